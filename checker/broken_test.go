@@ -55,7 +55,7 @@ func TestBrokenLocks(t *testing.T) {
 				if len(names) > 0 {
 					caughtIn++
 				}
-				if b.mostly && slices.Contains(names, b.named) && len(names) > 1 {
+				if b.mostly && (slices.Contains(names, b.named) && len(names) > 1 || slices.Equal(names, []string{Lease})) {
 					others++
 					continue
 				}

@@ -82,7 +82,8 @@ func TestVerdicts(t *testing.T) {
 			A renew 800-? info
 			B acquire 1100-1150 ok ttl=1000
 			A release 1200-1201 ok`,
-		want: map[string]Verdict{Mutex: Violated, Lease: Held, Release: Violated},
+		want:  map[string]Verdict{Mutex: Violated, Lease: Held, Release: Held},
+		finds: []string{LateRelease},
 	}, {
 		name: "a loss notice ends the claim",
 		history: `
@@ -355,7 +356,45 @@ func TestVerdicts(t *testing.T) {
 			A acquire 0-2 ok ttl=1000 until=1000
 			B acquire 20-1001 ok ttl=1000
 			A release 1100-1101 ok
-			B release 1300-1301 ok`,
+			C acquire 1200-1201 fail
+			B release 1300-1301 ok
+			B release 1400-1401 ok`,
+		want:  map[string]Verdict{Mutex: Held, Lease: Held, Release: Held},
+		finds: []string{LateRelease},
+	}, {
+		name: "a late write after a loss notice",
+		history: `
+			A acquire 0-1 ok
+			A lost 2
+			B acquire 3-4 ok
+			B write 5-7 ok
+			A write 8-10 ok
+			resource 6 accept B op=2
+			resource 9 accept A op=3`,
+		want: map[string]Verdict{Mutex: Held, Fence: Violated},
+	}, {
+		name: "a deadline as long as the lease, on a service whose clock gains 15 ms",
+		history: `
+			A acquire 0-2 ok ttl=598 until=600
+			B acquire 586-587 ok ttl=599 until=1186
+			A release 700-701 fail`,
+		options: Options{Drift: 0.025},
+		want:    map[string]Verdict{Mutex: Held, Lease: Held},
+	}, {
+		name: "a deadline that is later than the gain of the clock explains",
+		history: `
+			A acquire 0-2 ok ttl=598 until=620
+			B acquire 586-587 ok ttl=599 until=1186
+			A release 700-701 fail`,
+		options: Options{Drift: 0.025},
+		want:    map[string]Verdict{Mutex: Violated, Lease: Held},
+	}, {
+		name: "the holder finds its lock gone after another client's release",
+		history: `
+			A acquire 0-2 ok ttl=1000 until=1000
+			B acquire 20-1001 ok ttl=1000
+			A release 1100-1101 ok
+			B release 1300-1301 fail`,
 		want: map[string]Verdict{Mutex: Held, Lease: Held, Release: Violated},
 		why:  map[string]string{Release: `a release of "k" by A at 1100.0 ms was answered ok although B had got the lock at 1001.0 ms`},
 	}, {

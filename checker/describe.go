@@ -34,7 +34,7 @@ func definitions() []definition {
 		{Info{Token, "grants carry tokens that rise in the order of the grants and never repeat"}, "fencing tokens cannot tell old grants from new ones", true, (*claims).tokenVerdict},
 		{Info{Fence, "the resource accepts no write of an older grant after a write of a newer one"}, "a late write can still get through", false, (*claims).fenceVerdict},
 		{Info{State, "the protected data behaves as if operations came one at a time"}, "updates can be lost", false, nil},
-		{Info{Release, "only the holder's release frees the lock, and only that release is answered ok"}, "a release can free the lock of another client, or be confirmed after the lock was lost", true, (*claims).releaseVerdict},
+		{Info{Release, "only the holder's release frees the lock"}, "a release can free the lock of another client", true, (*claims).releaseVerdict},
 		{Info{Liveness, "a lock that nobody holds is granted again within a time limit"}, "the lock can stay taken although nobody holds it", false, (*claims).livenessVerdict},
 	}
 }
@@ -84,6 +84,7 @@ func Codes() []Info {
 		{Again, "a client was granted a lock that it already held"},
 		{Rejected, "the resource rejected a write although it had accepted no write of a newer grant"},
 		{Workload, "a client wrote while it did not hold the lock: a mistake of the workload, not of the lock"},
+		{LateRelease, "a late or second release was answered ok, but nothing shows that it freed another client's lock"},
 		{Unreleased, "a release got no answer, and the service still showed the client as the holder"},
 	}
 }

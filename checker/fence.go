@@ -96,9 +96,6 @@ func (cs *claims) fencing(k *lock, low *bounds, applied []int32, soundTokens, le
 			continue
 		}
 		h := &k.holds[w.hold]
-		if op := cs.operationNear(a.Op, &f.lastFound); op != nil && op.Call > h.endedAt {
-			continue // The client wrote although it knew that it had lost the lock. No lock can prevent that.
-		}
 		newer := write{hold: -1}
 		if late.hold >= 0 && h.confirmed < k.holds[late.hold].asked {
 			newer = late
@@ -134,7 +131,7 @@ func (cs *claims) fencing(k *lock, low *bounds, applied []int32, soundTokens, le
 
 // fenceVerdict returns the verdict on the property Fence.
 func (cs *claims) fenceVerdict(js []judged) Property {
-	p := Property{Name: Fence, Convention: cs.o.convention(Fence, "2")}
+	p := Property{Name: Fence, Convention: cs.o.convention(Fence, "3")}
 	accepted, judgedWrites, best := 0, 0, -1
 	for i := range js {
 		f := &js[i].fence

@@ -37,6 +37,12 @@ func (cs *claims) findings(js []judged) []Finding {
 		cs.findFalse(f, k, j.low)
 		cs.findGhosts(f, k)
 		cs.findAgain(f, k, j.low)
+		for _, b := range j.release.harmless {
+			op := &cs.h.Ops[b.op]
+			f.add(LateRelease, operationEvents(op), func() string {
+				return fmt.Sprintf("a release of %s by %s at %s was answered ok although %[2]s did not hold the lock; nothing shows that it freed another client's lock", cs.lockName(k), cs.processName(op.Process), formatMillis(op.Call))
+			})
+		}
 		for _, w := range j.liveness.stuck {
 			f.add(Stuck, operationEvents(&cs.h.Ops[w.attempt]), func() string {
 				return fmt.Sprintf("clients were refused %s until %s, although it must have been free for %s", cs.lockName(k), formatMillis(w.to), formatMillis(w.to-w.from))

@@ -173,6 +173,7 @@ type claims struct {
 	grants  int
 	held    bool    // somebody held a lock, through a grant or since before the record began
 	end     int64   // time of the last event
+	closed  int64   // when the harness closed the clients at the end of the story, or never
 	longest int64   // upper limit of all leases, since a grant may report only what was left of its lease when it was answered
 	faults  []fault // faults that affected anything besides clients, ordered by start
 	// clientFaults are the faults that affected only clients, by process.
@@ -216,7 +217,12 @@ func (cs *claims) termOf(op *history.Op) (lease, until int64) {
 		return 0, 0
 	}
 	term := &cs.h.Terms[op.Term]
-	return cs.o.lease(cmp.Or(term.TTL, cs.o.TTL)), term.Until
+	if until = term.Until; until > op.Call {
+		// A client that stops by the deadline of its own clock is not to blame for a faster
+		// clock of the service.
+		until = op.Call + cs.o.lease(until-op.Call)
+	}
+	return cs.o.lease(cmp.Or(term.TTL, cs.o.TTL)), until
 }
 
 // allHolds returns the claims of a history with the holds of all locks.
@@ -705,6 +711,7 @@ func (cs *claims) readOthers() {
 		names[name] = int32(i)
 	}
 	cs.faults, cs.clientFaults, cs.keepers = nil, map[int32][]fault{}, make([]bool, len(h.Processes))
+	cs.closed = never
 	ended := func(o open, t int64) {
 		if !o.clients {
 			cs.faults = append(cs.faults, fault{o.from, t})
@@ -736,6 +743,9 @@ func (cs *claims) readOthers() {
 		switch {
 		case e.Process == history.Harness && e.F == history.Close:
 			died(e.Targets(), earliest(e.Time, e.Until))
+			if e.Until == 0 { // otherwise one client ended by itself
+				cs.closed = e.Time
+			}
 		case e.Process == history.Harness && e.F == history.Keep:
 			for _, name := range e.Targets() {
 				if p, ok := names[name]; ok {

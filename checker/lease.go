@@ -206,20 +206,17 @@ func (cs *claims) leaseVerdict(js []judged) Property {
 	case i >= 0:
 		k, j := &cs.locks[i], &js[i]
 		a, b := &k.holds[sum.pair[0]], &k.holds[sum.pair[1]]
-		low := j.low.low[sum.pair[0]]
+		low := min(j.low.low[sum.pair[0]], a.confirmed)
 		p.Verdict, p.Count, p.Overlap, p.First = Violated, sum.count, time.Duration(sum.total), sum.first
 		p.Cause, p.Culprit = GrantedTwice, Service
 		if leaseFollows(js) {
 			p.FollowsFrom, p.Cause = Release, ForeignRelease
 		}
-		early := formatMillis(a.protectedUntil(low) - b.confirmed)
+		early := formatMillis(a.expiry(low) - b.confirmed)
 		end := "and its lease could not end before " + formatMillis(a.expiry(low))
 		freed := cs.processName(a.process) + "'s lease ended"
-		if a.endedAt < a.expiry(low) {
-			end = cs.describeBeliefEnd(a)
-			if a.end == byRelease {
-				freed = cs.processName(a.process) + " released it"
-			}
+		if a.endedAt < a.expiry(low) && a.end == byRelease {
+			early, end, freed = formatMillis(a.endedAt-b.confirmed), cs.describeBeliefEnd(a), cs.processName(a.process)+" released it"
 		}
 		p.Why = fmt.Sprintf("%s was granted %s at %s although %s held it %s: the service broke its promise by %s",
 			cs.processName(b.process), cs.lockName(k), formatMillis(b.confirmed), cs.processName(a.process), end, early)

@@ -116,7 +116,11 @@ func (cs *claims) mutexVerdict(js []judged) Property {
 	p.Cause, p.Culprit, p.Why = cs.doubleHolder(k, &js[i], sum.pair)
 	p.Story = fmt.Sprintf("%s and %s both believed", cs.processName(a.process), cs.processName(b.process))
 	if !cs.h.Timeless {
-		p.Story += " for " + formatMillis(min(a.believed, b.believed, max(cs.end, b.confirmed))-b.confirmed)
+		p.Story += " for "
+		if cs.cutShort(a, b) {
+			p.Story += "at least "
+		}
+		p.Story += formatMillis(min(a.believed, b.believed, max(cs.end, b.confirmed)) - b.confirmed)
 	}
 	p.Story += " that they held the lock"
 	if p.Count > 1 {
@@ -125,6 +129,13 @@ func (cs *claims) mutexVerdict(js []judged) Property {
 	low := js[i].low.low
 	p.Witness = cs.witness(k, p.Why, []Hold{cs.describe(a, low[sum.pair[0]]), cs.describe(b, low[sum.pair[1]])}, cs.events(a), cs.grantEvents(b))
 	return p
+}
+
+// cutShort reports whether the overlap of hold a with the later hold b would have lasted longer
+// if the story had gone on: the client of a never stopped believing, or b ended while a fault
+// still kept the news from that client.
+func (cs *claims) cutShort(a, b *hold) bool {
+	return a.believed >= min(cs.closed, cs.end+1) || b.believed < a.believed && cs.exposed(a.process, b.believed, b.believed)
 }
 
 // doubleHolder explains why two clients believed at once that they held the lock, and

@@ -11,8 +11,9 @@ import (
 
 // releaseResult describes the releases of one lock.
 type releaseResult struct {
-	tested int // releases by processes that did not hold the lock, or no longer did
-	faults []badRelease
+	tested   int          // releases by processes that did not hold the lock, or no longer did
+	faults   []badRelease // those that took another client's lock away
+	harmless []badRelease // those that only got a wrong answer
 	// explained lists the grants that overlap another client's hold because of a bad
 	// release, as ascending indexes in holds.
 	explained []int
@@ -42,8 +43,8 @@ type stray struct {
 }
 
 // releases finds the releases that were answered ok although their process did not hold
-// the lock. promise lists the overlapping leases or, if the lock has no leases, the
-// overlapping beliefs.
+// the lock, and tells the harmful ones from the others. promise lists the overlapping leases
+// or, if the lock has no leases, the overlapping beliefs.
 func (cs *claims) releases(k *lock, low *bounds, promise *overlaps, leasesKept bool) releaseResult {
 	var r releaseResult
 	strays := cs.strays(k, low, leasesKept)
@@ -61,7 +62,35 @@ func (cs *claims) releases(k *lock, low *bounds, promise *overlaps, leasesKept b
 		cs.explainOverlaps(k, low, promise, strays, &r)
 		slices.SortStableFunc(r.faults, func(x, y badRelease) int { return cmp.Compare(x.time, y.time) })
 	}
+	all := r.faults
+	r.faults = nil
+	for _, b := range all {
+		if b.nextGrant < 0 {
+			b.victim = cs.robbed(k, low, &cs.h.Ops[b.op])
+		}
+		if b.victim >= 0 {
+			r.faults = append(r.faults, b)
+		} else {
+			r.harmless = append(r.harmless, b)
+		}
+	}
+	if len(r.faults) == 0 {
+		r.explained = nil
+	}
 	return r
+}
+
+// robbed returns the hold of another client that the service called lost after a release,
+// although its lease was still valid. It returns -1 if there is none. A disturbed client is no
+// witness, because its library may have sent its own release twice.
+func (cs *claims) robbed(k *lock, low *bounds, release *history.Op) int {
+	for i := max(0, k.confirmedBefore(release.Call)-1); i < len(k.holds) && k.holds[i].asked < release.Ret; i++ {
+		h := &k.holds[i]
+		if told := cs.toldEarly(h, low.low[i]); h.process != release.Process && told > release.Call && !cs.exposed(h.process, h.confirmed, told) {
+			return i
+		}
+	}
+	return -1
 }
 
 // strays lists the releases by processes that did not hold the lock. It compares only
@@ -254,7 +283,7 @@ func (cs *claims) findForeignRelease(k *lock, strays []stray, victim int, t int6
 
 // releaseVerdict returns the verdict on the property Release.
 func (cs *claims) releaseVerdict(js []judged) Property {
-	p, none := cs.noGrants(Release, "2")
+	p, none := cs.noGrants(Release, "3")
 	tested, best := 0, -1
 	for i := range js {
 		r := &js[i].release
@@ -283,18 +312,15 @@ func (cs *claims) releaseVerdict(js []judged) Property {
 		p.Verdict, p.Why = NotApplicable, "no client tried to release a lock that it had lost or never held"
 	default:
 		p.Verdict = Held
-		p.Why = fmt.Sprintf("no release by a client that did not hold the lock was answered ok (%s)", plural(tested, "was tried", "were tried"))
+		p.Why = fmt.Sprintf("no release by a client that did not hold the lock was seen to free another client's lock (%s)", plural(tested, "was tried", "were tried"))
 	}
 	return p
 }
 
 func (cs *claims) releaseStory(k *lock, f *badRelease) string {
 	who := cs.processName(cs.h.Ops[f.op].Process)
-	switch {
-	case f.victim == f.ownHold:
-		return who + " released the lock twice, and was told twice that it had held it"
-	case f.nextGrant < 0:
-		return fmt.Sprintf("%s was told that it had released the lock, but %s held it", who, cs.processName(k.holds[f.victim].process))
+	if f.nextGrant < 0 {
+		return fmt.Sprintf("%s's release deleted %s's lock", who, cs.processName(k.holds[f.victim].process))
 	}
 	return fmt.Sprintf("%s's release deleted %s's lock, and %s got it too", who, cs.processName(k.holds[f.victim].process), cs.processName(k.holds[f.nextGrant].process))
 }
@@ -302,13 +328,11 @@ func (cs *claims) releaseStory(k *lock, f *badRelease) string {
 func (cs *claims) releaseWhy(k *lock, f *badRelease) string {
 	op := &cs.h.Ops[f.op]
 	who := cs.processName(op.Process)
-	if f.victim == f.ownHold {
-		return fmt.Sprintf("a release of %s by %s at %s was answered ok although %[2]s had released the lock before", cs.lockName(k), who, formatMillis(op.Call))
-	}
 	victim := &k.holds[f.victim]
 	V := cs.processName(victim.process)
 	if f.nextGrant < 0 {
-		return fmt.Sprintf("a release of %s by %s at %s was answered ok although %s had got the lock at %s", cs.lockName(k), who, formatMillis(op.Call), V, formatMillis(victim.confirmed))
+		return fmt.Sprintf("a release of %s by %s at %s was answered ok although %s had got the lock at %s, and %[4]s then found its lock gone before the end of its lease",
+			cs.lockName(k), who, formatMillis(op.Call), V, formatMillis(victim.confirmed))
 	}
 	answer := "answered ok"
 	if op.Outcome == history.Unknown {

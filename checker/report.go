@@ -159,6 +159,8 @@ const (
 	Again    = "granted again" // a client that held the lock was granted it again
 	Rejected = "rejected"      // the resource rejected a write but had accepted no write of a newer grant
 	Workload = "workload"      // a client wrote while it did not hold the lock: a mistake of the workload
+
+	LateRelease = "late release" // a release by a client without the lock was answered ok, but did no harm
 )
 
 // Finding is a noteworthy fact that violates no property.

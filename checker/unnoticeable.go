@@ -27,7 +27,8 @@ func (cs *claims) noticeable(js []judged) (pair [2]int, lock int) {
 // couldNotNotice reports whether two clients held a lock at once only because one of them
 // could not know that it had lost it. A client cannot know that while it works, or while it
 // is frozen or cut off, unless it keeps a deadline by its own clock. It must know as soon as
-// the service answers it again.
+// the service answers it again. A client that renews in the background must not lose the lock
+// at all unless a fault disturbs it.
 func (cs *claims) couldNotNotice(k *lock, low *bounds, pair [2]int) bool {
 	a, b := &k.holds[pair[0]], &k.holds[pair[1]]
 	loser := a
@@ -47,8 +48,11 @@ func (cs *claims) couldNotNotice(k *lock, low *bounds, pair [2]int) bool {
 		return false
 	}
 	end := min(a.believed, b.believed, max(cs.end, b.confirmed))
+	if cs.keepers[loser.process] && !cs.exposed(loser.process, loser.asked, b.confirmed) {
+		return false // nothing kept it from renewing the lock
+	}
 	if noticed := b.confirmed + loser.lease; loser.lease > 0 && end > noticed && cs.keepers[loser.process] && !cs.disturbed(loser.process, loser.confirmed, noticed) {
-		return false // nothing kept it from renewing the lock, or from noticing that it could not
+		return false // nothing kept it from noticing that it could not renew the lock
 	}
 	return !cs.confirms(loser.process, k.id, b.confirmed, end)
 }
@@ -56,6 +60,11 @@ func (cs *claims) couldNotNotice(k *lock, low *bounds, pair [2]int) bool {
 // disturbed reports whether a fault hit a client between two times.
 func (cs *claims) disturbed(process int32, from, to int64) bool {
 	return slices.ContainsFunc(cs.clientFaults[process], func(f fault) bool { return f.from <= to && f.to >= from })
+}
+
+// exposed reports whether a fault hit a client, a server or the network between two times.
+func (cs *claims) exposed(process int32, from, to int64) bool {
+	return cs.disturbed(process, from, to) || slices.ContainsFunc(cs.faults, func(f fault) bool { return f.from <= to && f.to >= from })
 }
 
 // confirms reports whether the service told a client before the time end that it still held a

@@ -44,9 +44,16 @@ func TestUnnoticeable(t *testing.T) {
 			B acquire 200-201 ok ttl=100
 			A release 280-281 fail
 			B release 300-301 ok`, false},
+		{"A renews in the background and loses the lock undisturbed", `
+			keep A
+			A acquire 0-1 ok ttl=100
+			B acquire 200-201 ok ttl=100
+			A lost 210
+			B release 300-301 ok`, false},
 		{"A renews in the background and needs a lease to notice", `
 			keep A
 			A acquire 0-1 ok ttl=100
+			fault 50-150
 			B acquire 200-201 ok ttl=100
 			A check 260-261 ok value=true
 			A lost 290

@@ -237,7 +237,7 @@ const Any = "any"
 
 // Findings returns the codes of findings that can be expected.
 func Findings() []string {
-	return []string{"lost", "late", "ghost", "stuck", "false answer", "unreleased", "granted again", "rejected", "workload"}
+	return []string{"lost", "late", "ghost", "stuck", "false answer", "unreleased", "granted again", "rejected", "workload", "late release"}
 }
 
 // Found and None are the possible expectations of a finding.

@@ -75,15 +75,22 @@ func (m *mistakes) report(t *testing.T, what string, of uint64) {
 
 func says(p *checker.Property) string { return string(p.Verdict) + ": " + p.Why }
 
+// detected reports whether the checker found what the oracle calls a violation. The oracle
+// knows which releases got a wrong answer, whether or not they did harm.
+func detected(r *checker.Report, property string) bool {
+	return r.Property(property).Verdict == checker.Violated ||
+		property == checker.Release && slices.ContainsFunc(r.Findings, func(f checker.Finding) bool { return f.Code == checker.LateRelease })
+}
+
 // disagreement returns the checker's verdict on a property if the exhaustive search
 // says the opposite, else "".
 func disagreement(events []history.Event, property string, o checker.Options, grace time.Duration, truth bool) string {
 	h := Build(events)
-	p := checker.Check(h, o).Property(property)
-	if Judge(h, int64(grace))[property] != truth || (p.Verdict == checker.Violated) == truth {
+	r := checker.Check(h, o)
+	if Judge(h, int64(grace))[property] != truth || detected(r, property) == truth {
 		return ""
 	}
-	return says(p)
+	return says(r.Property(property))
 }
 
 // TestOracleCorrect judges histories of correct services. Only what the simulation
@@ -99,7 +106,8 @@ func TestOracleCorrect(t *testing.T) {
 		exact := options
 		options.NoSecondOpinion = seed%10 != 0
 		options.Timeout = 100 * time.Millisecond
-		for i, p := range checker.Check(Build(events), options).Properties {
+		report := checker.Check(Build(events), options)
+		for i, p := range report.Properties {
 			if p.Second != nil && p.Second.Outcome == checker.Disagrees {
 				disagreements[i].add(seed, events, says(&p)+"\nbut: "+p.Second.Detail, nil)
 			}
@@ -109,7 +117,7 @@ func TestOracleCorrect(t *testing.T) {
 					return disagreement(events, p.Name, exact, time.Second, truth[p.Name])
 				}
 			}
-			switch violated := p.Verdict == checker.Violated; {
+			switch violated := detected(report, p.Name); {
 			case violated && !truth[p.Name]:
 				alarms[i].add(seed, events, says(&p), wrong)
 			case !violated && truth[p.Name] && p.Name == checker.Mutex && !traits.Cut && !traits.Reentrant && traits.Drift == 0: // the libraries of reentrant locks differ after a loss
@@ -142,7 +150,7 @@ func TestOracleSmall(t *testing.T) {
 			wrong := func(events []history.Event) string {
 				return disagreement(events, p, options, grace, truth[p])
 			}
-			violated := report.Property(p).Verdict == checker.Violated
+			violated := detected(report, p)
 			switch {
 			case violated && !truth[p]:
 				alarms[i].add(seed, events, "", wrong)
@@ -201,7 +209,7 @@ func TestOracleBroken(t *testing.T) {
 				}
 				all++
 				h := Build(events)
-				if checker.Check(h, oracleOptions(traits)).Property(want.property).Verdict == checker.Violated {
+				if detected(checker.Check(h, oracleOptions(traits)), want.property) {
 					found++
 				}
 				if Judge(h, int64(time.Second))[want.property] {

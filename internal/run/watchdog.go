@@ -27,7 +27,7 @@ type stalls struct {
 	offset     time.Duration // total of all steps of the machine's clock
 	stepped    time.Duration // largest offset so far
 	ttl        time.Duration
-	recent     []tick        // ticks within the last lease
+	recent     []tick        // ticks that span the last lease
 	gained     time.Duration // largest gain of the machine's clock within a lease
 }
 
@@ -54,7 +54,8 @@ func (s *stalls) tick(mono, wall time.Duration) {
 	// Even slow changes matter here. If a server's clock is slewed, as by NTP, a lease ends
 	// early, by the time that the clock has gained since the grant.
 	ahead := wall - mono
-	for len(s.recent) > 0 && s.recent[0].time < mono-s.ttl {
+	// A lease may begin between two ticks, so keep the last tick before it.
+	for len(s.recent) > 1 && s.recent[1].time <= mono-s.ttl {
 		s.recent = s.recent[1:]
 	}
 	for _, earlier := range s.recent {

@@ -93,3 +93,15 @@ func TestAGainingClockShortensLeases(t *testing.T) {
 		}
 	}
 }
+
+// Real ticks come late, so no two of them are exactly a lease apart.
+func TestTheGainBetweenTicksCounts(t *testing.T) {
+	const ms = time.Millisecond
+	s := stalls{every: 30 * ms, ttl: 600 * ms}
+	for mono := time.Duration(0); mono < 3*time.Second; mono += 32 * ms {
+		s.tick(mono, mono+mono/40)
+	}
+	if s.gained < 15*ms || s.gained > 16*ms {
+		t.Errorf("gained %v, want 15 to 16 ms", s.gained)
+	}
+}

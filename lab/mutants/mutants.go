@@ -63,6 +63,7 @@ func Twins() []Mutant {
 		{Name: "correct-redlock", strategy: redlockStrategy},
 		{Name: "correct-etcd", strategy: etcdStrategy},
 		{Name: "correct-postgres", strategy: postgresStrategy},
+		{Name: releaseAlwaysOK, strategy: redisStrategy}, // its answer is wrong, but does no harm
 	}
 }
 
@@ -104,7 +105,7 @@ func serve(args []string) int {
 // Serve runs the client's side of the protocol, like client.Serve.
 func (m Mutant) Serve(ctx context.Context, in io.Reader, out io.Writer, dial client.Dialer) error {
 	flaw := m.Name
-	if m.Twin == "" && m.Name != driftSubtracted {
+	if m.Twin == "" && m.Name != driftSubtracted && m.Name != releaseAlwaysOK {
 		flaw = ""
 	}
 	b := backends.Backend{

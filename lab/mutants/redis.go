@@ -60,7 +60,6 @@ func redisMutants() []Mutant {
 	return []Mutant{
 		m("K9", releaseAnyone, "release", "frozen-holder", "release deletes the key even if another client holds the lock", "lukas-krecan/ShedLock#2583", "sibson/redbeat#223"),
 		m("K9", releaseGetDel, "lease", "slow-release", "release reads the key and deletes it in two separate steps", "redis/redis-py#1031"),
-		m("K9", releaseAlwaysOK, "release", "frozen-holder", "release reports success even if the lock was already lost", "SaaSy-Solutions/mockforge#968"),
 		m("K4", releaseLate, "lease", "lost-release-reply", "the client repeats an unanswered release after its next acquire, and so deletes its new lock", "etcd-io/etcd#22082"),
 		m("K17", setThenExpire, "liveness", "dead-acquirer", "SETNX and EXPIRE are two steps: a client that dies between them leaves the lock forever", "jefferyjob/go-redislock#35"),
 		m("K17", noTTL, "liveness", "dead-acquirer", "the key never expires"),

@@ -195,7 +195,7 @@ func Choose(names, kinds []string) ([]Mutant, error) {
 		return nil, fmt.Errorf("no mutant has the kind %s", strings.Join(kinds, ", "))
 	}
 	for _, twin := range Twins() {
-		if slices.ContainsFunc(chosen, func(m Mutant) bool { return m.Twin == twin.Name }) {
+		if len(names)+len(kinds) == 0 || slices.ContainsFunc(chosen, func(m Mutant) bool { return m.Twin == twin.Name }) {
 			add(twin)
 		}
 	}
