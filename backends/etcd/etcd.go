@@ -15,6 +15,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/url"
+	"slices"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -36,6 +38,9 @@ const (
 )
 
 const defaultNodes = 3
+
+// loginTimeout limits the login, for which the library would wait for ever.
+const loginTimeout = 5 * time.Second
 
 func init() {
 	b := lock("etcd", "an etcd cluster, using Session and Mutex from etcd's client library", lockMutex)
@@ -112,18 +117,29 @@ func dial(c backends.Config) (*clientv3.Client, error) {
 }
 
 // ClientConfig returns a configuration for etcd's client library. The client writes no log, and
-// connects with dial. If dial is nil, it connects over the machine's network.
+// connects with dial. If dial is nil, it connects over the machine's network. It logs in with
+// the user and password of the URLs, if they have any.
 func ClientConfig(urls []string, dial func(ctx context.Context, network, addr string) (net.Conn, error)) clientv3.Config {
 	if dial == nil {
 		dial = new(net.Dialer).DialContext
 	}
-	return clientv3.Config{
-		Endpoints: urls,
+	config := clientv3.Config{
+		Endpoints: slices.Clone(urls),
 		Logger:    zap.NewNop(),
 		DialOptions: []grpc.DialOption{grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) {
 			return dial(ctx, "tcp", addr)
 		})},
 	}
+	for i, address := range urls {
+		if u, err := url.Parse(address); err == nil && u.User != nil {
+			config.Username = u.User.Username()
+			config.Password, _ = u.User.Password()
+			config.DialTimeout = loginTimeout
+			u.User = nil
+			config.Endpoints[i] = u.String()
+		}
+	}
+	return config
 }
 
 func open(ctx context.Context, c backends.Config, l locker) (backends.Client, error) {

@@ -2,6 +2,7 @@ package etcd_test
 
 import (
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -141,4 +142,22 @@ func admin(t *testing.T, servers []backends.Endpoint) *clientv3.Client {
 	}
 	t.Cleanup(func() { c.Close() })
 	return c
+}
+
+func TestLoginFromTheURL(t *testing.T) {
+	b, servers := cluster(t)
+	ctx, root := t.Context(), admin(t, servers)
+	must := func(_ any, err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	must(root.UserAdd(ctx, "root", "open/sesame"))
+	must(root.UserGrantRole(ctx, "root", "root"))
+	must(root.AuthEnable(ctx))
+	for i := range servers {
+		servers[i].URL = strings.Replace(servers[i].URL, "://", "://root:open%2Fsesame@", 1)
+	}
+	acquire(t, client(t, b, servers))
 }

@@ -7,6 +7,7 @@ import (
 	"database/sql/driver"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -32,6 +33,9 @@ type sessionClient struct {
 	db   *sql.DB
 	ttl  time.Duration
 	held map[string]*grant // by key
+	// precision is that of the waits of GET_LOCK. MySQL rounds them to seconds, so the client
+	// polls for the rest.
+	precision time.Duration
 }
 
 type grant struct {
@@ -48,8 +52,16 @@ func openSession(ctx context.Context, c backends.Config) (backends.Client, error
 	if err != nil {
 		return nil, err
 	}
+	var version string
+	if err := db.QueryRowContext(ctx, "SELECT VERSION()").Scan(&version); err != nil {
+		return nil, errors.Join(err, db.Close())
+	}
+	precision := time.Second
+	if strings.Contains(version, "MariaDB") {
+		precision = time.Millisecond
+	}
 	db.SetMaxIdleConns(0) // a connection that is given back is closed, which releases its lock
-	return &sessionClient{db, ttl, map[string]*grant{}}, nil
+	return &sessionClient{db, ttl, map[string]*grant{}, precision}, nil
 }
 
 // nameOf hashes the key, because GET_LOCK ignores case and MySQL allows only 64 characters.
@@ -65,16 +77,11 @@ func (s *sessionClient) Acquire(ctx context.Context, key string, wait time.Durat
 		close(lost)
 		go conn.Close() // it waits for the current request
 	})}
-	var got sql.NullBool
-	err = conn.QueryRowContext(ctx, "SELECT GET_LOCK(?, ?)", g.name, wait.Seconds()).Scan(&got)
-	switch {
-	case err != nil:
-		err = outcome(err)
-	case !got.Valid:
-		err = backends.Failed(errors.New("GET_LOCK returned NULL, which means an error"))
-	case !got.Bool:
-		err = backends.ErrBusy
-	default:
+	end := time.Now().Add(wait)
+	_, err = backends.Poll(ctx, wait, func(ctx context.Context) (backends.Grant, error) {
+		return backends.Grant{}, g.take(ctx, max(0, time.Until(end)).Round(time.Millisecond).Truncate(s.precision))
+	})
+	if err == nil {
 		if err = g.extend(ctx, s.ttl); err != nil { // the answer may be old
 			err = fmt.Errorf("the lock was granted, but the session may have ended since: %v", err)
 		}
@@ -85,6 +92,20 @@ func (s *sessionClient) Acquire(ctx context.Context, key string, wait time.Durat
 	}
 	s.held[key] = g
 	return backends.Grant{}, nil
+}
+
+// take lets the server wait for the lock.
+func (g *grant) take(ctx context.Context, wait time.Duration) error {
+	var got sql.NullBool
+	switch err := g.QueryRowContext(ctx, "SELECT GET_LOCK(?, ?)", g.name, wait.Seconds()).Scan(&got); {
+	case err != nil:
+		return outcome(err)
+	case !got.Valid:
+		return backends.Failed(errors.New("GET_LOCK returned NULL, which means an error"))
+	case !got.Bool:
+		return backends.ErrBusy
+	}
+	return nil
 }
 
 // extend asks the server whether the session has the lock. The request also restarts the

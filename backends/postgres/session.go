@@ -12,7 +12,16 @@ func init() {
 	open := func(args derive) opener {
 		return func(ctx context.Context, c backends.Config) (backends.Client, error) {
 			n, err := newConn(ctx, c, args)
-			return &session{n}, err
+			if err != nil {
+				return nil, err
+			}
+			// The version looks like "13.4 (Debian 13.4-1)".
+			version, major := n.pg.ParameterStatus("server_version"), 0
+			if _, err := fmt.Sscanf(version, "%d", &major); err == nil && major < 14 {
+				n.drop()
+				return nil, fmt.Errorf("this lock needs idle_session_timeout of PostgreSQL 14 or later, but the server is %s: upgrade it, or test postgres-xact or postgres-lease", version)
+			}
+			return &session{n}, nil
 		}
 	}
 	const summary = "PostgreSQL advisory lock of a session"
@@ -38,7 +47,7 @@ func (s *session) Acquire(ctx context.Context, key string, wait time.Duration) (
 	}
 	got, _, err := s.exec(ctx, sql)
 	if err != nil {
-		return backends.Grant{}, s.refused(err)
+		return backends.Grant{}, s.giveUp(ctx, key, err)
 	}
 	if got == "f" {
 		// The server must not end a waiting session for being idle.
@@ -48,6 +57,19 @@ func (s *session) Acquire(ctx context.Context, key string, wait time.Duration) (
 		return backends.Grant{}, backends.ErrBusy
 	}
 	return backends.Grant{}, s.granted(ctx, key)
+}
+
+// giveUp ends an acquire that failed with err. The server may have granted the lock just as the
+// statement timed out, and the lock of a session survives the error.
+func (s *session) giveUp(ctx context.Context, key string, err error) error {
+	if err = s.refused(err); !backends.IsFailed(err) {
+		return err // the session has ended, and its lock with it
+	}
+	if _, _, failed := s.exec(ctx, fmt.Sprintf("SELECT pg_advisory_unlock(%s)", s.args(key))); failed != nil {
+		s.drop()
+		return fmt.Errorf("%v; unlocking afterwards also failed: %w", err, failed)
+	}
+	return err
 }
 
 // Renew shows the server that the session is not idle.

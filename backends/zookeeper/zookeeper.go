@@ -10,8 +10,8 @@
 // The client gives up the lock when its connection is lost, and closes the session. If the
 // server falls silent, the library notices after two thirds of the TTL.
 //
-// Servers shorten a TTL above their maxSessionTimeout, which is 20 ticks by default. The library
-// does not tell the client.
+// Servers shorten a TTL above their maxSessionTimeout, which is 20 ticks by default. Grants
+// state the TTL that the server agreed to.
 package zookeeper
 
 import (
@@ -87,12 +87,13 @@ func open(ctx context.Context, c backends.Config) (backends.Client, error) {
 // library's requests cannot be canceled, but they all return when the session is closed.
 type session struct {
 	*zk.Conn
-	lost   chan struct{} // closed when the client gives up the session
-	giveUp func()        // closes lost and the session, without waiting for the server
+	lost    chan struct{} // closed when the client gives up the session
+	timeout *agreedTimeout
+	giveUp  func() // closes lost and the session, without waiting for the server
 }
 
 func connect(c backends.Config) (*session, error) {
-	s := &session{lost: make(chan struct{})}
+	s := &session{lost: make(chan struct{}), timeout: new(agreedTimeout)}
 	dialed := make(chan struct{})
 	s.giveUp = sync.OnceFunc(func() {
 		close(s.lost)
@@ -103,7 +104,7 @@ func connect(c backends.Config) (*session, error) {
 	})
 	hadSession := false
 	var err error
-	s.Conn, err = dial(c, func(state zk.State) {
+	s.Conn, err = dial(c, s.timeout, func(state zk.State) {
 		hadSession = hadSession || state == zk.StateHasSession
 		if hadSession && state == zk.StateDisconnected {
 			s.giveUp()
@@ -115,7 +116,7 @@ func connect(c backends.Config) (*session, error) {
 
 // dial returns at once, and the library connects in the background. It calls changed with each
 // new state. changed must not block.
-func dial(c backends.Config, changed func(zk.State)) (*zk.Conn, error) {
+func dial(c backends.Config, agreed *agreedTimeout, changed func(zk.State)) (*zk.Conn, error) {
 	var addresses []string
 	for _, u := range c.URLs("zookeeper") {
 		addresses = append(addresses, strings.TrimPrefix(u, "zookeeper://"))
@@ -134,7 +135,11 @@ func dial(c backends.Config, changed func(zk.State)) (*zk.Conn, error) {
 		zk.WithDialer(func(network, address string, timeout time.Duration) (net.Conn, error) {
 			ctx, cancel := context.WithTimeout(context.Background(), timeout)
 			defer cancel()
-			return connect(ctx, network, address)
+			conn, err := connect(ctx, network, address)
+			if err != nil {
+				return nil, err
+			}
+			return &handshake{Conn: conn, agreed: agreed}, nil
 		}),
 		zk.WithEventCallback(func(e zk.Event) {
 			if e.Type == zk.EventSession {
@@ -173,11 +178,11 @@ func (c *client) Acquire(ctx context.Context, key string, wait time.Duration) (b
 	if err != nil {
 		return backends.Grant{}, s.abandon(node, err)
 	}
-	if late := backends.TooLate(asked, c.config.TTL); late != nil {
+	if late := backends.TooLate(asked, s.timeout.get()); late != nil {
 		return backends.Grant{}, s.abandon(node, late)
 	}
 	c.held[key] = &grant{s, node, stat.Czxid}
-	return backends.Grant{Token: &stat.Czxid, TTL: asked.Sub(invoked) + promised(c.config.TTL)}, nil
+	return backends.Grant{Token: &stat.Czxid, TTL: asked.Sub(invoked) + promised(s.timeout.get())}, nil
 }
 
 // promised returns the shortest time for which the servers keep a session after a request. The
@@ -265,7 +270,7 @@ func (c *client) Renew(ctx context.Context, key string) (backends.Grant, error) 
 		g.giveUp()
 		return backends.Grant{}, backends.ErrNotHeld
 	}
-	return backends.Grant{Token: &g.zxid, TTL: promised(c.config.TTL)}, err
+	return backends.Grant{Token: &g.zxid, TTL: promised(g.timeout.get())}, err
 }
 
 // current returns the client's grant. The error is ErrNotHeld if there is none, or if the client
@@ -318,7 +323,7 @@ func (c *client) Close() error {
 type observer struct{ *zk.Conn }
 
 func observe(_ context.Context, c backends.Config) (backends.Observer, error) {
-	conn, err := dial(c, func(zk.State) {})
+	conn, err := dial(c, new(agreedTimeout), func(zk.State) {})
 	return observer{conn}, err
 }
 

@@ -52,3 +52,19 @@ func TestLostConnectionFreesTheLock(t *testing.T) {
 		t.Errorf("the lock is not free: %v", err)
 	}
 }
+
+func TestAGrantStatesTheTimeoutThatTheServerAgreedTo(t *testing.T) {
+	b, err := backends.Find("zookeeper")
+	if err != nil {
+		t.Fatal(err)
+	}
+	// These servers cap sessions at an hour.
+	c, err := b.Open(t.Context(), backends.Config{Process: "A", Servers: conformance.Servers(t, b, backends.Options{Nodes: 1}), TTL: 10 * time.Hour})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	if g, err := c.Acquire(t.Context(), "k", 0); err != nil || g.TTL > time.Hour || g.TTL < 45*time.Minute {
+		t.Errorf("the lease is %v: %v", g.TTL, err)
+	}
+}

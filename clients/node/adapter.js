@@ -1,5 +1,6 @@
 // lockcheck's client protocol for lock libraries in Node. Copy this file next to
 // your adapter; it needs nothing but Node 18. See docs/client-protocol.md.
+import http from 'node:http'
 import readline from 'node:readline'
 
 // NoEffect means that the operation certainly had no effect: another client holds the
@@ -90,16 +91,17 @@ export async function poll(attempt, wait, delay = 10) {
   }
 }
 
-// ask sends a write or a read to the resource, as the protocol requires.
+// ask sends a write or a read to the resource, as the protocol requires. It avoids fetch,
+// whose first call can take as long as a lease.
 async function ask(method, url) {
-  let r
-  try {
-    r = await fetch(url, { method, redirect: 'manual', signal: AbortSignal.timeout(5000) })
-  } catch (e) {
-    throw e?.cause?.code === 'ECONNREFUSED' ? new NoEffect('no connection to the resource') : e
-  }
-  const body = await r.text()
-  if (r.status === 409) throw new NoEffect(body)
-  if (r.status !== 200) throw new Error(`status ${r.status}: ${body}`)
+  const r = await new Promise((answered, failed) => {
+    http.request(url, { method, agent: false, signal: AbortSignal.timeout(5000) }, answered)
+      .on('error', e => failed(e.code === 'ECONNREFUSED' ? new NoEffect('no connection to the resource') : e))
+      .end()
+  })
+  let body = ''
+  for await (const chunk of r.setEncoding('utf8')) body += chunk
+  if (r.statusCode === 409) throw new NoEffect(body)
+  if (r.statusCode !== 200) throw new Error(`status ${r.statusCode}: ${body}`)
   return body
 }

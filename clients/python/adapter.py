@@ -62,7 +62,8 @@ def main(lock, name, version, capabilities):
             return {"value": lock.check(key)}
         if f == "release":
             tokens.pop(key, None)
-            return lock.release(key) or {}
+            lock.release(key)
+            return {}
         if f == "write":
             token = tokens.get(key)
             ask("POST", q["url"] if token is None else "%s&token=%d" % (q["url"], token))

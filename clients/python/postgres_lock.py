@@ -27,6 +27,11 @@ class Lock:
         # Frees the lock of a client that hangs. Else the server waits for ever.
         self.query("SET idle_session_timeout = %s", int(self.ttl * 1000))
 
+    def renew(self, key):
+        if key not in self.held:
+            raise adapter.NotHeld("never acquired")
+        self.query("SELECT 1")  # shows the server that the session is not idle
+
     def release(self, key):
         if key not in self.held:
             raise adapter.NotHeld("never acquired")
@@ -42,4 +47,4 @@ class Lock:
         self.query("SET idle_session_timeout = 0")
 
 
-adapter.main(Lock(), "psycopg2-advisory", psycopg2.__version__.split()[0], ["wait"])
+adapter.main(Lock(), "psycopg2-advisory", psycopg2.__version__.split()[0], ["wait", "renew"])

@@ -54,7 +54,7 @@ func init() {
 		requires: []requirement{{
 			name: "postgres", disables: disabledPostgres,
 			packages: map[string]string{"apt-get": "postgresql", "dnf": "postgresql-server", "apk": "postgresql", "brew": "postgresql"},
-			hint:     "install PostgreSQL 12 or later",
+			hint:     "install PostgreSQL 14 or later",
 		}, {
 			name: "user for Postgres", disables: disabledPostgres,
 			find: func(context.Context) (Binary, error) {

@@ -63,13 +63,29 @@ func (l *lock) Acquire(ctx context.Context, key string, wait time.Duration) (ada
 		}
 	}
 	var refused *pgconn.PgError
-	if !got || errors.As(err, &refused) && refused.Code == "55P03" { // lock_not_available
+	if errors.As(err, &refused) && refused.Code == "55P03" { // lock_not_available
+		// The server may have granted the lock just as the wait ended, and the error does not free it.
+		got = false
+		_, err = l.conn.Exec(ctx, "SELECT pg_advisory_unlock(hashtextextended($1, 0))", key)
+	}
+	if !got && err == nil {
 		return adapter.Grant{}, adapter.ErrBusy
 	}
 	if err != nil {
 		return adapter.Grant{}, err
 	}
 	return adapter.Grant{}, l.set(ctx, "idle_session_timeout", l.ttl)
+}
+
+// Renew shows the server that the session is not idle.
+func (l *lock) Renew(ctx context.Context, key string) (adapter.Grant, error) {
+	var holds bool
+	err := l.conn.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()
+		AND classid::bigint << 32 | objid::bigint = hashtextextended($1, 0))`, key).Scan(&holds)
+	if err == nil && !holds {
+		err = adapter.ErrNotHeld
+	}
+	return adapter.Grant{}, err
 }
 
 func (l *lock) set(ctx context.Context, name string, d time.Duration) error {
