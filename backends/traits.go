@@ -10,6 +10,7 @@ const (
 	Deadline    = "deadline"
 	KeepAlive   = "keepalive"
 	Reentrant   = "reentrant"
+	Exits       = "exits"
 	Session     = "session"
 	Transaction = "transaction"
 )
@@ -29,6 +30,7 @@ func Traits() []Trait {
 		{Deadline, "a client knows until when its grant is valid, and stops relying on it then"},
 		{KeepAlive, "a client renews its grants in the background, as long as its process runs"},
 		{Reentrant, "a client may acquire a lock that it holds, and must release it as often"},
+		{Exits, "a client ends its process on purpose when it loses a lock"},
 		{Session, "a grant lasts as long as the client's session with the server"},
 		{Transaction, "the protected write is part of the transaction that holds the lock, so it has no effect once the lock is lost"},
 	}

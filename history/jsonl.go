@@ -299,6 +299,11 @@ type jsonEvent struct {
 	Client  textOrNumber    `json:"client"`
 	Op      *int64          `json:"op"`
 	Error   string          `json:"error"`
+
+	// Other names for the time. They are only noticed.
+	Timestamp json.RawMessage `json:"timestamp"`
+	Elastic   json.RawMessage `json:"@timestamp"`
+	TS        json.RawMessage `json:"ts"`
 }
 
 // parseJSON decodes any JSON object that contains an event. It ignores unknown
@@ -319,6 +324,7 @@ func parseJSON(line []byte, r *record) error {
 	r.key, r.client, r.error = []byte(w.Key), []byte(w.Client), []byte(w.Error)
 	r.index, r.hasIndex = optional(w.Index)
 	r.time, r.hasTime = optional(w.Time)
+	r.otherTime = !r.hasTime && len(w.Timestamp)+len(w.Elastic)+len(w.TS) > 0
 	r.token, r.hasToken = optional(w.Token)
 	r.op, r.hasOp = optional(w.Op)
 	r.ttl, r.until = w.TTL, w.Until

@@ -105,6 +105,9 @@ type History struct {
 	// Timeless means that no event in the input has a time. Times are then the ordinal
 	// numbers of events: their order is meaningful, but durations are not.
 	Timeless bool
+	// Misordered says why the lines of a history in JSON may not be in the order of the events,
+	// as in joined logs. It is "" if nothing suggests that.
+	Misordered string
 	// Assumptions lists where a readable history breaks an assumption of the
 	// checker. It has the first MaxAssumptions of each code, in the order of lines.
 	// Broken counts all.

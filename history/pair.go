@@ -156,6 +156,13 @@ func (p *pairing) add(r *record) error {
 		return nil
 	}
 	p.h.Events++
+	switch {
+	case !p.order.native || p.h.Misordered != "":
+	case r.hasTime && r.time < p.order.stated && len(p.clients) > 1: // the lines of one process are in order anyway
+		p.h.Misordered = fmt.Sprintf("line %d has an earlier time than a line before it", r.line)
+	case r.otherTime:
+		p.h.Misordered = fmt.Sprintf(`line %d has no "time", and fields such as "timestamp" are ignored`, r.line)
+	}
 	if r.unterminated {
 		p.broken(r, index, Unterminated, "the line does not end with a line break, so a part of it may be missing")
 	}

@@ -13,6 +13,7 @@ type record struct {
 	value              []byte // JSON text; nil if missing
 	hasIndex, hasTime  bool
 	hasToken, hasOp    bool
+	otherTime          bool // a field that is not read seems to hold the time
 	unterminated       bool // the last line of a log, without a line break
 }
 

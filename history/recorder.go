@@ -28,6 +28,7 @@ type Recorder struct {
 	invalid  error  // error for the first value that was not JSON
 	closed   bool
 	watchers []func(Event)
+	redact   func(string) string // nil for none
 
 	written chan struct{} // closed when the writer has ended
 }
@@ -105,6 +106,14 @@ func (r *Recorder) Watch(f func(Event)) {
 	r.watchers = append(r.watchers, f)
 }
 
+// Redact makes Record replace the Error of every later event with what f returns for it. f must
+// not call the recorder.
+func (r *Recorder) Redact(f func(string) string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.redact = f
+}
+
 // Record stamps e with the next index and the current time, writes it, and
 // returns it as written. After a write error the run goes on, but the recorder writes
 // nothing more, and Err and Close return the error. So the run can report at its end that
@@ -118,6 +127,9 @@ func (r *Recorder) Record(e Event) Event {
 	}
 	e.Index = r.events
 	e.Time = max(int64(time.Since(r.start)), r.last+1)
+	if r.redact != nil && e.Error != "" {
+		e.Error = r.redact(e.Error)
+	}
 	if r.closed {
 		return e
 	}

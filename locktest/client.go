@@ -178,6 +178,9 @@ func serveLock(ctx context.Context, c Config, from io.Reader, out io.Writer, dia
 	if c.KeepAlive {
 		b.Traits = append(b.Traits, backends.KeepAlive)
 	}
+	if c.Exits {
+		b.Traits = append(b.Traits, backends.Exits)
+	}
 	lock, env, err := open(ctx, c, first, dial)
 	if err == nil {
 		if _, ok := lock.(Tokener); ok {

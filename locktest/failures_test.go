@@ -46,6 +46,7 @@ var failing = map[string]locktest.Config{
 // simulated lists tests of defective locks in virtual time.
 var simulated = map[string]locktest.Config{
 	"late-delete": {Lock: with(func(l *redisLock) locktest.Lock { return noOwnerCheck{l} }), Scenarios: []string{"turns"}},
+	"real-only":   {Lock: newRedisLock, Scenarios: []string{"clock-jump"}},
 	"ticks":       {Lock: with(func(l *redisLock) locktest.Lock { return ticks{l} }), Scenarios: []string{"no-fault"}},
 }
 
@@ -262,6 +263,12 @@ func TestAnInconclusiveRunIsSkippedIfThatIsAllowed(t *testing.T) {
 	out, passed := runInner(t, "hangs-allowed")
 	if !passed || !strings.Contains(out, "--- SKIP: TestInner/hangs-allowed/hasty") || !strings.Contains(out, "Inconclusive: ") {
 		t.Errorf("want a skip that says why:\n%s", out)
+	}
+}
+
+func TestASimulationThatCannotRunFailsIfItIsRequired(t *testing.T) {
+	if out, passed := runInner(t, "real-only", "LOCKCHECK_REQUIRE=1"); passed || !strings.Contains(out, "nothing may be skipped") {
+		t.Errorf("passed %v:\n%s", passed, out)
 	}
 }
 

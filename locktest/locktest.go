@@ -91,6 +91,9 @@ type Config struct {
 	// KeepAlive means that a client renews its grants by itself, in the background, so that
 	// a grant may last longer than its lease.
 	KeepAlive bool
+	// Exits means that a client ends its process on purpose when it loses a lock. Otherwise a
+	// client that ends fails the test. Such a lock cannot run in [Simulate].
+	Exits bool
 	// Resource is the kind of resource that the lock protects. "unfenced" accepts
 	// all writes; "fenced" rejects writes with an older token than it has seen. See
 	// `lockcheck list resources`. Default: the scenario's.
@@ -309,10 +312,10 @@ func (s *suite) run(t *testing.T, u unit) {
 	var runs int
 	var last *reports.Run
 	plan := batch.Plan{
-		Cases: []batch.Case{u.Case}, Repeat: max(s.Repeat, 1), Parallel: 1, FailFast: true, Expect: batch.Gate{}, Cache: s.cache, Out: out,
+		Cases: []batch.Case{u.Case}, Repeat: max(s.Repeat, 1), Parallel: 1, FailFast: true, Patient: true, Expect: batch.Gate{}, Cache: s.cache, Out: out,
 		Command: func(c batch.Case) string { return repeatCommand(t.Name(), c.Spec.Seed) },
 	}
-	_, err = plan.Run(ctx, func(_ batch.Case, r *reports.Run, _ batch.Judgement) {
+	outcome, err := plan.Run(ctx, func(_ batch.Case, r *reports.Run, _ batch.Judgement) {
 		runs++
 		last = r
 		race, err := races(r.Dir)
@@ -325,6 +328,9 @@ func (s *suite) run(t *testing.T, u unit) {
 	})
 	if err != nil {
 		t.Fatalf("locktest: %v", err)
+	}
+	for _, r := range outcome.TooSlow {
+		t.Logf("repeated with a longer lease, because the machine was too slow for %v", r.TTL)
 	}
 	const late = "the test ran out of time before all runs were made: give it more with go test -timeout"
 	if last == nil || last.Status == reports.Pass {

@@ -127,7 +127,7 @@ func linesFrom(lines []string, prefix string) []string {
 func excerpt(b *bytes.Buffer, client string, lines []string, limit int) {
 	fmt.Fprintf(b, "\nClient %s wrote:\n", client)
 	for _, line := range lines[:min(limit, len(lines))] {
-		fmt.Fprintf(b, "  %s\n", line)
+		fmt.Fprintf(b, "  %s\n", reports.Printable(strings.ReplaceAll(line, "\t", "    ")))
 	}
 	if len(lines) > limit {
 		fmt.Fprintf(b, "  and %d more lines\n", len(lines)-limit)

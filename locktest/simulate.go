@@ -51,7 +51,7 @@ func Simulate(t *testing.T, c Config) {
 		t.Run(u.name(), func(t *testing.T) {
 			t.Helper()
 			if err := run.CheckVirtual(u.Scenario, u.Spec); err != nil {
-				t.Skip(err)
+				s.skip(t, err.Error())
 			}
 			u.Spec = u.Spec.Virtual()
 			s.simulate(t, u)

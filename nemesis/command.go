@@ -24,8 +24,9 @@ func init() {
 			"heal":   "shell command that ends the fault; required, and also run if lockcheck is killed",
 			"proof":  "shell command that succeeds only while the fault is in effect",
 		},
-		New:      newCommand,
-		Anywhere: true,
+		New:           newCommand,
+		Anywhere:      true,
+		MayEndClients: true,
 		Trials: func(s Site) []Trial {
 			return TryEach(map[string]string{
 				"inject": "kill -STOP $LOCKCHECK_PIDS",

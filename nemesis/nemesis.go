@@ -73,6 +73,7 @@ type Kind struct {
 
 	FreezesClients  bool // clients that it hits do not run while it is in effect
 	EndsClients     bool // clients that it hits are dead from then on, and hold no lock
+	MayEndClients   bool // it may kill the clients that it hits, so their end is no crash
 	RestartsServers bool // servers that it hits lose all connections, but accept new ones while it is in effect
 	MovesPrimary    bool // the new primary stays the primary after the fault has healed
 	Anywhere        bool // it also works on servers that the run did not start

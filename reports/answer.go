@@ -14,9 +14,17 @@ import (
 // violations that a correct lock may show, but they do not make the lock unsafe.
 func Answer(purpose string, runs []*Run, untested ...string) string {
 	var counted, excused risks
+	var failed, skipped []string
+	proved := true
 	for _, r := range runs {
-		if r.Status == Inconclusive || r.Status == Error {
-			untested = addNew(untested, r.Scenario)
+		if !r.Status.Conclusive() {
+			untested, proved = addNew(untested, r.Scenario), false
+		}
+		if r.Status == Error {
+			failed = addNew(failed, r.Scenario)
+		}
+		for _, s := range r.Skipped {
+			skipped = addNew(skipped, s)
 		}
 		for _, p := range r.Ordered() {
 			switch {
@@ -32,13 +40,17 @@ func Answer(purpose string, runs []*Run, untested ...string) string {
 	switch {
 	case len(counted) > 0:
 		answer = fmt.Sprintf("Not safe to %s: %s", purpose, counted)
+	case len(failed) > 0:
+		answer = fmt.Sprintf("Not shown to be safe to %s: a client or a server failed (%s)", purpose, strings.Join(failed, ", "))
+	case !proved:
+		answer = "Not shown to be safe to " + purpose
 	case len(untested) > 0:
 		answer = "No problem found with using it to " + purpose
 	}
 	if len(counted) == 0 && len(excused) > 0 {
 		answer += ". As with any lock of its kind, " + excused.String()
 	}
-	if len(untested) > 0 {
+	if untested = append(untested, skipped...); len(untested) > 0 {
 		answer += ". Not tested: " + strings.Join(untested, ", ")
 	}
 	return answer + "."

@@ -24,7 +24,7 @@ func TestAnswer(t *testing.T) {
 	}{
 		{"Safe to work.", []*Run{clean, clean}},
 		{"Safe to work. As with any lock of its kind, a late write can still get through (frozen).", []*Run{clean, late, late}},
-		{"No problem found with using it to work. Not tested: idle.", []*Run{clean, idle}},
+		{"Not shown to be safe to work. Not tested: idle.", []*Run{clean, idle}},
 		{"Not safe to work: the lock can stay taken although nobody holds it (dead). Not tested: idle.", []*Run{late, stuck, idle}},
 	} {
 		if got := Answer("work", tt.runs); got != tt.want {

@@ -118,6 +118,7 @@ func (c canvas) render(o Options) string {
 // sanitize makes text from a history or a server safe for a terminal. It escapes
 // characters that do not print, and characters that could reorder or hide other text.
 func (o Options) sanitize(s string) string {
+	s = inlineCommands.Replace(s)
 	ok := func(r rune) bool {
 		if o.ASCII {
 			return r >= ' ' && r <= '~'
@@ -199,12 +200,12 @@ func wrap(s string, n int) []string {
 	for _, word := range strings.Fields(s) {
 		switch {
 		case line == "":
-			line = word
+			line = noCommand(word)
 		case textWidth(line)+1+textWidth(word) <= n:
 			line += " " + word
 		default:
 			lines = append(lines, line)
-			line = word
+			line = noCommand(word)
 		}
 	}
 	return append(lines, line)

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"time"
-	"unicode"
 )
 
 // Outcome is what a run means to the command that started it. For example, `lockcheck
@@ -25,6 +24,7 @@ type Case struct {
 	Outcome Outcome //
 	Message string  // one line: what is violated, unexpected or missing
 	Text    string  // report with diagram, for a run that did not pass
+	Variant string  // what tells the run from others of its scenario, backend and resource, such as a version
 }
 
 // JudgedBy returns the case for a run. It takes the outcome from the run's status.
@@ -41,19 +41,8 @@ func JudgedBy(r *Run) Case {
 			c.Message += ": " + strings.Join(r.Reasons, "; ")
 		}
 	}
-	c.Message = oneLine(c.Message)
+	c.Message = Printable(c.Message)
 	return c
-}
-
-// oneLine joins text from any source into one line.
-func oneLine(s string) string {
-	lines := strings.FieldsFunc(s, func(r rune) bool { return r == '\n' || r == '\r' })
-	return strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) {
-			return '?'
-		}
-		return r
-	}, strings.Join(lines, "; "))
 }
 
 // name returns the case's name within the list of its scenario.
@@ -64,6 +53,12 @@ func (c Case) name() string {
 	name := c.Run.Backend
 	if c.Run.Resource != "" {
 		name += ", " + c.Run.Resource
+	}
+	if c.Variant != "" {
+		name += ", " + c.Variant
+	}
+	if c.Run.AtMessage != "" {
+		name += ", with " + c.Run.AtMessage
 	}
 	if c.Run.Repeat > 1 {
 		name += fmt.Sprintf(", repeat %d", c.Run.Repeat)

@@ -39,7 +39,7 @@ func GitHubAnnotations(w io.Writer, cases []Case) error {
 			}
 			message := c.Message
 			if c.Run != nil && c.Run.Replay != "" {
-				message += "\nAgain: " + c.Run.Replay
+				message += "\nAgain: " + Printable(c.Run.Replay)
 			}
 			fmt.Fprintf(out, "::%s title=%s::%s\n", kind.command, escapeProperty("lockcheck: "+c.title()), escapeData(message))
 		}
@@ -61,15 +61,15 @@ func escapeProperty(s string) string {
 // then reports with diagrams of cases that did not pass, as many as fit.
 func GitHubSummary(w io.Writer, name string, cases []Case) error {
 	var b strings.Builder
-	fmt.Fprintf(&b, "## %s\n\n%s.\n\n", escapeCell(name), summarizeOutcomes(cases))
+	fmt.Fprintf(&b, "## %s\n\n%s.\n\n", MarkdownText(name), summarizeOutcomes(cases))
 	b.WriteString("| | scenario | backend | resource | what happened | ms |\n|---|---|---|---|---|--:|\n")
 	for _, c := range cases {
 		if c.Run == nil {
-			fmt.Fprintf(&b, "| %s | %s | | | %s | |\n", c.Outcome, escapeCell(c.Title), escapeCell(c.Message))
+			fmt.Fprintf(&b, "| %s | %s | | | %s | |\n", c.Outcome, MarkdownText(c.Title), MarkdownText(c.Message))
 			continue
 		}
-		fmt.Fprintf(&b, "| %s | %s | %s | %s | %s | %s |\n", outcomeCell(c.Outcome), escapeCell(c.Run.Scenario), escapeCell(c.Run.Backend),
-			escapeCell(c.Run.Resource), escapeCell(c.Message), milliseconds(int64(c.Run.Duration)))
+		fmt.Fprintf(&b, "| %s | %s | %s | %s | %s | %s |\n", outcomeCell(c.Outcome), MarkdownText(c.Run.Scenario), MarkdownText(c.Run.Backend),
+			MarkdownText(c.Run.Resource), MarkdownText(c.Message), milliseconds(int64(c.Run.Duration)))
 	}
 	left, open := 0, " open"
 	for _, c := range cases {
@@ -78,7 +78,7 @@ func GitHubSummary(w io.Writer, name string, cases []Case) error {
 		}
 		fence := fenceFor(c.Text)
 		part := fmt.Sprintf("\n<details%s><summary>%s: %s</summary>\n\n%stext\n%s\n%s\n\n</details>\n",
-			open, escapeCell(c.title()), escapeCell(c.Message), fence, strings.TrimRight(cmp.Or(c.Text, c.Message), "\n"), fence)
+			open, MarkdownText(c.title()), MarkdownText(c.Message), fence, strings.TrimRight(cmp.Or(c.Text, c.Message), "\n"), fence)
 		if b.Len()+len(part) > maxSummary {
 			left++
 			continue
@@ -98,11 +98,6 @@ func outcomeCell(o Outcome) string {
 		return string(o)
 	}
 	return "**" + string(o) + "**"
-}
-
-// escapeCell escapes text for a Markdown table or heading.
-func escapeCell(s string) string {
-	return strings.NewReplacer("\n", " ", "\r", " ", "|", `\|`, "<", "&lt;", ">", "&gt;", "&", "&amp;", "`", "\\`", "*", `\*`, "_", `\_`).Replace(s)
 }
 
 // fenceFor returns a fence that does not occur in the text.

@@ -32,8 +32,13 @@ func JUnit(w io.Writer, name string, cases []Case) error {
 	for _, scenario := range order {
 		group := byScenario[scenario]
 		suite := junitSuite{Name: scenario, junitCounts: countJUnit(group)}
+		named := map[string]int{} // GitLab shows only the first of several cases with one name
 		for _, c := range group {
-			suite.Cases = append(suite.Cases, junitCaseOf(scenario, c))
+			j := junitCaseOf(scenario, c)
+			if named[j.Name]++; named[j.Name] > 1 {
+				j.Name += fmt.Sprintf(" (%d)", named[j.Name])
+			}
+			suite.Cases = append(suite.Cases, j)
 		}
 		doc.Suites = append(doc.Suites, suite)
 	}

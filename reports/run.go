@@ -59,6 +59,7 @@ type Run struct {
 	Reasons          []string                     `json:"reasons,omitempty" jsonschema:"why the run is inconclusive or an error"`
 	Remarks          []string                     `json:"remarks,omitempty"` // remarks of the harness that a reader should know
 	Excused          []string                     `json:"excused,omitempty" jsonschema:"properties whose violation does not count"`
+	Skipped          []string                     `json:"skipped,omitempty" jsonschema:"operations of the scenario that the client does not offer"`
 	Known            []string                     `json:"known,omitempty" jsonschema:"properties whose violation is in the baseline and does not count"`
 	Gate             []string                     `json:"gate,omitempty"` // the properties whose violation counts, as the user chose; empty means all that are not excused
 	Properties       map[string]*checker.Property `json:"properties" jsonschema:"verdicts, by property"`
@@ -193,7 +194,7 @@ func (r *Run) Outline() string {
 	}
 	switch violated, unknown := verdicts[checker.Violated], verdicts[checker.Unknown]; {
 	case !r.Status.Conclusive() && len(r.Reasons) > 0:
-		return r.Reasons[0]
+		return Printable(r.Reasons[0])
 	case len(violated) > 0 && r.Status == Pass:
 		return "not counted: " + strings.Join(violated, ", ")
 	case len(violated) > 0:

@@ -9,7 +9,7 @@ import (
 )
 
 // Headline says in one sentence what happened.
-func (r *Run) Headline() string { return r.Story().String() }
+func (r *Run) Headline() string { return Printable(r.Story().String()) }
 
 // Story tells what happened in the run.
 func (r *Run) Story() checker.Story {
@@ -45,6 +45,16 @@ func (r *Run) passed() checker.Story {
 	}
 	if len(ignored) > 0 {
 		s.Text += " Violated, but not counted: " + strings.Join(ignored, ", ") + "."
+	}
+	harm := r.Report().Root(func(property string) bool { return property == checker.Fence || property == checker.State })
+	if harm == nil {
+		return s
+	}
+	data := r.Report().Story(harm, r.counts)
+	if len(r.Gate) > 0 {
+		s.Text += " " + data.String()
+	} else {
+		s.Title, s.Text = data.Title+", but not counted", data.Text+" "+s.Text
 	}
 	return s
 }

@@ -7,18 +7,18 @@ import (
 	"strings"
 )
 
-// TAP writes cases in the Test Anything Protocol, version 14. The report of a
-// case that did not pass follows it in comments.
+// TAP writes cases in the Test Anything Protocol, version 13, the latest that prove reads.
+// The report of a case that did not pass follows it in comments.
 func TAP(w io.Writer, cases []Case) error {
 	out := bufio.NewWriter(w)
-	fmt.Fprintf(out, "TAP version 14\n1..%d\n", len(cases))
+	fmt.Fprintf(out, "TAP version 13\n1..%d\n", len(cases))
 	for i, c := range cases {
 		result, directive := "ok", ""
 		switch c.Outcome {
 		case Failed, Errored:
 			result = "not ok"
 		case Skipped:
-			directive = " # SKIP " + oneLine(c.Message)
+			directive = " # SKIP " + Printable(c.Message)
 		}
 		fmt.Fprintf(out, "%s %d - %s%s\n", result, i+1, tapEscape(c.title()), directive)
 		if result == "ok" {

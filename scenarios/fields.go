@@ -42,6 +42,7 @@ func excuseFields(e *Excuse) []field {
 		{"properties", "properties whose violation does not count, unless the user asks for them", true, names(&e.Properties, nil)},
 		{"without", "only for clients that have none of these capabilities, such as token or lost", false, names(&e.Without, nil)},
 		{"unnoticeable", "only while a client cannot notice that it has lost the lock: it keeps no deadline, and the lock has not answered it since", false, boolean(&e.Unnoticeable)},
+		{"leased", "only for locks whose grants have a lease", false, boolean(&e.Leased)},
 		{"why", "the reason, in one line", true, text(&e.Why)},
 	}
 }
@@ -60,7 +61,7 @@ func stepFields(s *Step) []field {
 		{"on", "targets of the fault: clients, servers, resource, or roles: random, all, clients, servers, leader, primary, followers, majority, minority", false, names(&s.On, nil)},
 		{"with", "parameters of the fault", false, table(&s.With, nil, nil)},
 		{"heal", "kind of fault to end; the faults that remain after the last step end automatically", false, text(&s.Heal)},
-		{"await", "what to wait for: the answer to a client's queued operation (name the client); a message hit by a fault of an earlier step, or a fault injected by the nemesis (name the kind of fault); or a new leader since the last fault (leader)", false, text(&s.Await)},
+		{"await", "what to wait for: the answer to a client's queued operation (name the client); a message hit by a fault of an earlier step, or a fault injected by the nemesis (name the kind of fault); a new leader since the last fault (leader); or the end of a double holder, for at most a lease (one-holder)", false, text(&s.Await)},
 	}
 }
 

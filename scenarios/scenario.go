@@ -95,7 +95,7 @@ type Step struct {
 	// Await says what the step waits for. If it names a client, the step waits for the answer
 	// to the client's queued operation. If it names a kind of fault, the step waits until
 	// such a fault from an earlier step has hit a message, or until the nemesis has injected
-	// one. It can also be NewLeader.
+	// one. It can also be NewLeader or OneHolder.
 	Await string
 
 	Line int // line in the file
@@ -124,6 +124,21 @@ func (s *Scenario) Faults() (all []FaultUse) {
 		all = append(all, FaultUse{Fault: m.Fault, On: []string{m.Client, m.Server()}, AtMessage: true, Line: m.Line})
 	}
 	return all
+}
+
+// AsksFor reports whether the scenario asks clients for an operation, which is one of Operations.
+func (s *Scenario) AsksFor(operation string) bool {
+	switch w := s.Workload; {
+	case w == nil:
+		return slices.ContainsFunc(s.Steps, func(step Step) bool { return step.Do == operation })
+	case operation == "renew":
+		return !w.Renew.IsZero()
+	case operation == "check":
+		return w.Check
+	case operation == "read":
+		return w.Body == "rmw"
+	}
+	return true
 }
 
 // Selector chooses locks by backend and by trait. The zero value chooses all.
@@ -187,19 +202,25 @@ type Excuse struct {
 	// Unnoticeable limits the excuse to clients that cannot notice that they have lost the
 	// lock. It ends as soon as the lock answers such a client again.
 	Unnoticeable bool
-	Why          string
+	// Leased limits the excuse to locks whose grants have a lease.
+	Leased bool
+	Why    string
 
 	Line int
+}
+
+// ExcusesFor returns all excuses that apply to clients with the given capabilities.
+func (s *Scenario) ExcusesFor(can []string) []Excuse {
+	return slices.DeleteFunc(slices.Clone(s.Excuse), func(e Excuse) bool {
+		return slices.ContainsFunc(e.Without, func(c string) bool { return slices.Contains(can, c) })
+	})
 }
 
 // Excused returns the excuses that apply to clients with the given capabilities, by
 // property.
 func (s *Scenario) Excused(can []string) map[string]Excuse {
 	excused := map[string]Excuse{}
-	for _, e := range s.Excuse {
-		if slices.ContainsFunc(e.Without, func(c string) bool { return slices.Contains(can, c) }) {
-			continue
-		}
+	for _, e := range s.ExcusesFor(can) {
 		for _, p := range e.Properties {
 			if earlier, ok := excused[p]; !ok || earlier.Unnoticeable {
 				excused[p] = e // the excuse with the fewest conditions
@@ -219,6 +240,10 @@ const (
 // NewLeader is a value of Step.Await. The step then waits for a new leader: one that
 // differs from the leader before the last fault that a step injected.
 const NewLeader = "leader"
+
+// OneHolder is a value of Step.Await. The step then waits until at most one client believes that
+// it holds the scenario's lock, or until a lease has passed.
+const OneHolder = "one-holder"
 
 // The lists of words that files may use are functions, so that callers cannot change
 // them.

@@ -251,10 +251,10 @@ func (v *validator) heal(s *Step) {
 	delete(v.faults, s.Heal)
 }
 
-// canAwait reports whether a step without a client can wait for kind: a new leader, a fault
+// canAwait reports whether a step without a client can wait for kind: a new leader, one holder, a fault
 // that is in effect and will hit a message, or one that the nemesis injects.
 func (v *validator) canAwait(kind string) bool {
-	return kind == NewLeader || v.faults[kind] != nil || slices.ContainsFunc(v.scenario.Nemesis, func(i Injection) bool { return i.Fault == kind })
+	return kind == NewLeader || kind == OneHolder || v.faults[kind] != nil || slices.ContainsFunc(v.scenario.Nemesis, func(i Injection) bool { return i.Fault == kind })
 }
 
 func (v *validator) await(s *Step) {

@@ -143,7 +143,7 @@ compressed with gzip.
 			if err != nil {
 				return environment(err)
 			}
-			return ended(statusOf([]*reports.Run{r}))
+			return ended(exitOf[r.Status])
 		},
 	}
 	f.add(c)
@@ -156,7 +156,7 @@ compressed with gzip.
 // files count as wrong usage. All other errors belong to the environment.
 func inputError(err error) error {
 	var syntax *history.SyntaxError
-	if errors.As(err, &syntax) || errors.Is(err, run.ErrNoRun) || errors.Is(err, fs.ErrNotExist) {
+	if errors.As(err, &syntax) || errors.Is(err, run.ErrNoRun) || errors.Is(err, run.ErrNoSecrets) || errors.Is(err, fs.ErrNotExist) {
 		return usage(err)
 	}
 	return environment(err)

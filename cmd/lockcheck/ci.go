@@ -121,6 +121,13 @@ func (c *ci) close() error {
 // caseOf returns the case for a run, as the command judges it.
 func (o *output) caseOf(r *reports.Run, judgement batch.Judgement) reports.Case {
 	c := reports.JudgedBy(r)
+	var versions []string
+	for _, each := range o.plan.flags.EachVersion {
+		if software, _, _ := strings.Cut(each, "="); r.Versions[software] != "" {
+			versions = append(versions, software+" "+r.Versions[software])
+		}
+	}
+	c.Variant = strings.Join(versions, ", ")
 	known := batch.ViolatedAsKnown(r)
 	switch {
 	case o.asserts && judgement.OK:

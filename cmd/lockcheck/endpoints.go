@@ -63,7 +63,7 @@ func (f *runFlags) resolveEndpoints() error {
 // parse parses the URLs. It warns of what happens to servers on other machines.
 func (e *endpoints) parse() ([]backends.Endpoint, error) {
 	var all []backends.Endpoint
-	for i, s := range e.urls {
+	for i, s := range rejoin(e.urls) {
 		u, software, err := servers.ParseURL(s)
 		if err != nil {
 			return nil, usagef("--endpoints %s: %w", backends.RedactURL(s), err)
@@ -80,4 +80,18 @@ func (e *endpoints) parse() ([]backends.Endpoint, error) {
 		all = append(all, backends.Endpoint{Name: fmt.Sprintf("%s-%d", software, i+1), Software: software, URL: s})
 	}
 	return all, nil
+}
+
+// rejoin undoes the split of the flag's value at commas inside a password.
+func rejoin(parts []string) (urls []string) {
+	start := 0 // position of the last URL with a scheme
+	for _, part := range parts {
+		urls = append(urls, part)
+		if strings.Contains(part, "://") {
+			start = len(urls) - 1
+		} else if strings.Contains(part, "@") {
+			urls = append(urls[:start], strings.Join(urls[start:], ","))
+		}
+	}
+	return urls
 }

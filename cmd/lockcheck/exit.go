@@ -110,14 +110,3 @@ func finally(status int, err error) error {
 var exitOf = map[reports.Status]int{
 	reports.Violation: exitViolation, reports.Inconclusive: exitInconclusive, reports.Error: exitEnvironment,
 }
-
-// statusOf returns the most severe exit status of the runs.
-func statusOf(runs []*reports.Run) int {
-	worst := exitOK
-	for _, r := range runs {
-		if s := exitOf[r.Status]; rank(s) > rank(worst) {
-			worst = s
-		}
-	}
-	return worst
-}

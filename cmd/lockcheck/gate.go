@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -70,10 +70,7 @@ func writableDir(dir string) error {
 
 // status returns the exit status for all runs.
 func (g gate) status(runs []*reports.Run) int {
-	if !g.allowInconclusive || len(batch.Unproved(runs)) > 0 {
-		return statusOf(runs)
-	}
-	return statusOf(slices.DeleteFunc(slices.Clone(runs), func(r *reports.Run) bool { return r.Status == reports.Inconclusive }))
+	return exitOf[verdict.Suite(runs, g.allowInconclusive)]
 }
 
 // remarks returns lines about facts that the verdicts of single runs do not show.
@@ -88,7 +85,7 @@ func (g gate) remarks(runs []*reports.Run) (lines []string) {
 		if n > 0 {
 			lines = append(lines, fmt.Sprintf("%d of %s were inconclusive, which --allow-inconclusive accepts", n, reports.Counted(len(runs), "run")))
 		}
-		for _, t := range batch.Unproved(runs) {
+		for _, t := range verdict.Unproved(runs) {
 			lines = append(lines, fmt.Sprintf("%s: all runs were inconclusive, so it does not pass", t))
 		}
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -167,7 +168,7 @@ func (act *activity) Observe(e history.Event) {
 		act.phase, act.grants, act.effects = "starting", 0, run.Effects{}
 	case e.F == history.Close && e.Until == 0: // not just one client that ended by itself
 		act.phase = "ending"
-	case e.F == run.EndEvent:
+	case e.F == verdict.EndEvent:
 		act.phase = "checking"
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/signal"
 	"strconv"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -18,7 +19,9 @@ import (
 	_ "github.com/lockcheck/lockcheck/backends/all"   // registers all backends
 	_ "github.com/lockcheck/lockcheck/internal/agent" // registers the command agent
 	"github.com/lockcheck/lockcheck/internal/registry"
+	"github.com/lockcheck/lockcheck/internal/secret"
 	"github.com/lockcheck/lockcheck/internal/selfexec"
+	"github.com/lockcheck/lockcheck/reports"
 )
 
 func main() {
@@ -48,9 +51,18 @@ func (a *app) execute(ctx context.Context, args []string) int {
 	err := root.ExecuteContext(ctx)
 	var s silent
 	if err != nil && !errors.As(err, &s) {
-		fmt.Fprintf(a.stderr, "lockcheck: %v\n", err)
+		fmt.Fprintln(a.stderr, "lockcheck:", printableLines(secret.Find(args, nil).Hide(err.Error())))
 	}
 	return exitStatus(err)
+}
+
+// printableLines applies reports.Printable to each line of a text.
+func printableLines(text string) string {
+	lines := strings.Split(strings.ReplaceAll(text, "\t", "    "), "\n")
+	for i := range lines {
+		lines[i] = reports.Printable(lines[i])
+	}
+	return strings.Join(lines, "\n")
 }
 
 func (a *app) root() *cobra.Command {

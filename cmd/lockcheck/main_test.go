@@ -5,6 +5,7 @@ import (
 	"flag"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"testing"
 
@@ -18,7 +19,7 @@ var update = flag.Bool("update", false, "rewrite the expected output in testdata
 
 func TestMain(m *testing.M) {
 	selfexec.Main() // the test binary also runs as the clients and servers of its runs
-	testscript.Main(m, map[string]func(){"lockcheck": func() { os.Exit(runApp()) }, "hostile": hostile})
+	testscript.Main(m, map[string]func(){"lockcheck": func() { os.Exit(runApp()) }, "hostile": hostile, "spoilt": spoilt})
 }
 
 // TestScripts runs the real program on the scripts in testdata/script. They
@@ -36,6 +37,7 @@ func TestScripts(t *testing.T) {
 		Setup: func(e *testscript.Env) error {
 			// Servers that do not run as root must be able to enter it.
 			e.Setenv("TMPDIR", os.TempDir())
+			e.Setenv("XDG_STATE_HOME", filepath.Join(e.WorkDir, ".state"))
 			return nil
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": exits, "conforms": conforms},

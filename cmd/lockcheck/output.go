@@ -7,11 +7,14 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -37,6 +40,7 @@ type output struct {
 	gate    gate // the zero value for commands that assert a result
 	singles singleFaults
 	safeTo  string // what a lock that passes can be used for; "" if these runs do not say
+	note    string // the first harmless wrong answer in runs whose reports are not printed
 	runs    []*reports.Run
 	shown   *reports.Run // run whose full report is printed: the first that was not as expected, or else the first
 	ci      *ci
@@ -84,21 +88,15 @@ func (o *output) make(ctx context.Context) error {
 	if o.ci, err = o.openCI("lockcheck "+o.plan.command, o.plan.flags); err != nil {
 		return err
 	}
-	shows := liveOptions{total: o.total(), counts: o.manner.failure, reported: !o.many() || !o.plan.flags.json}
-	if o.plan.Budget > 0 {
-		shows.deadline = time.Now().Add(o.plan.Budget)
-	}
-	o.Outcome, err = o.runPlan(ctx, o.plan.Plan, shows, o.done)
-	if err == nil && !o.Cut {
-		err = o.trySingleFaults(ctx)
-	}
+	err = o.runAll(ctx)
 	// Write the cases even if the runs were cut short: readers must see what was made.
 	err = errors.Join(err, o.ci.write(append(o.cases, leftOut(o.plan.missing)...)))
 	if len(o.runs) == 0 && err == nil {
 		return exitError{exitInterrupted, errors.New("interrupted before anything was recorded")}
 	}
-	if ctx.Err() != nil {
-		o.safeTo = "" // the answer depends on all runs
+	unwritten := o.gate.finish(o.runs, err == nil && ctx.Err() == nil && !o.Cut)
+	if ctx.Err() != nil || err != nil || unwritten != nil {
+		o.safeTo = "" // the answer must agree with the exit status
 	}
 	if len(o.runs) > 0 {
 		err = errors.Join(err, o.end())
@@ -106,7 +104,51 @@ func (o *output) make(ctx context.Context) error {
 	if err == nil && ctx.Err() != nil {
 		err = exitError{exitInterrupted, fmt.Errorf("interrupted: %s made; the records are in %s", o.made(), o.plan.flags.out)}
 	}
-	return errors.Join(err, o.gate.finish(o.runs, err == nil && !o.Cut))
+	return errors.Join(err, unwritten)
+}
+
+// runAll checks the user's adapter, makes the runs of the plan, and tries single faults.
+func (o *output) runAll(ctx context.Context) (err error) {
+	o.plan.Cache = servers.NewCache()
+	defer o.plan.Cache.Close()
+	if !o.asserts {
+		wrong, err := o.plan.CheckAdapter(ctx)
+		if err != nil {
+			return environment(err)
+		}
+		if wrong != nil {
+			o.Cut = true
+			o.done(wrong, batch.Judgement{Word: string(wrong.Status)})
+			return nil
+		}
+	}
+	shows := liveOptions{total: o.total(), counts: o.manner.failure, reported: !o.many() || !o.plan.flags.json}
+	if o.plan.Budget > 0 {
+		shows.deadline = time.Now().Add(o.plan.Budget)
+	}
+	o.Outcome, err = o.runPlan(ctx, o.plan.Plan, shows, func(c batch.Case, r *reports.Run, judgement batch.Judgement) {
+		if !o.asserts {
+			o.err = errors.Join(o.err, o.singles.plan(c, r))
+		}
+		o.done(r, judgement)
+	})
+	if err != nil || o.Cut {
+		return err
+	}
+	return o.trySingleFaults(ctx)
+}
+
+// untested returns everything that was asked for and has no run.
+func (o *output) untested() (all []string) {
+	for _, c := range o.plan.Cases {
+		if !slices.ContainsFunc(o.runs, func(r *reports.Run) bool { return r.Scenario == c.Scenario.Name }) {
+			all = append(all, c.Scenario.Name)
+		}
+	}
+	for _, m := range o.plan.missing {
+		all = append(all, cmp.Or(m.Scenario, m.What))
+	}
+	return append(slices.Compact(all), o.singles.untested()...)
 }
 
 // runPlan makes the runs of a plan and shows their progress. It calls done with each run
@@ -125,17 +167,19 @@ func (a *app) runPlan(ctx context.Context, p batch.Plan, o liveOptions, done fun
 }
 
 // done handles a run that has ended.
-func (o *output) done(c batch.Case, r *reports.Run, judgement batch.Judgement) {
+func (o *output) done(r *reports.Run, judgement batch.Judgement) {
 	o.runs = append(o.runs, r)
-	if !o.asserts {
-		o.err = errors.Join(o.err, o.singles.plan(c, r))
+	if i := slices.IndexFunc(r.Findings, func(f checker.Finding) bool { return f.Code == checker.LateRelease }); i >= 0 && o.many() {
+		o.note = cmp.Or(o.note, r.Scenario+": "+r.Findings[i].Why)
 	}
 	if !judgement.OK {
 		what := r.Headline()
 		if o.asserts {
 			what = judgement.Word
+		} else if r.Status == reports.Violation {
+			what = strings.Join(append([]string{what}, verdict.Crashes(r)...), " Also, ")
 		}
-		o.failed = append(o.failed, failure{r, what})
+		o.failed = append(o.failed, failure{r, reports.Printable(what)})
 	}
 	if o.ci.used() {
 		o.cases = append(o.cases, o.caseOf(r, judgement))
@@ -152,11 +196,11 @@ func (o *output) done(c batch.Case, r *reports.Run, judgement batch.Judgement) {
 	r.Events = nil
 	r.Findings, r.Assumptions, r.Remarks, r.Versions = nil, nil, nil, nil
 	for name, p := range r.Properties {
-		verdict := checker.Property{Name: name, Verdict: p.Verdict}
-		if o.verdicts[verdict] == nil {
-			o.verdicts[verdict] = &verdict
+		bare := checker.Property{Name: name, Verdict: p.Verdict}
+		if o.verdicts[bare] == nil {
+			o.verdicts[bare] = &bare
 		}
-		r.Properties[name] = o.verdicts[verdict]
+		r.Properties[name] = o.verdicts[bare]
 	}
 }
 
@@ -216,8 +260,10 @@ func (o *output) end() error {
 	if !o.singles.until.IsZero() && !o.Cut {
 		fmt.Fprintln(o.stdout, &o.singles)
 	}
-	if o.safeTo != "" && !o.Cut {
-		fmt.Fprintln(o.stdout, reports.Answer(o.safeTo, o.runs, o.singles.untested()...))
+	if untested := o.untested(); o.safeTo != "" {
+		fmt.Fprintln(o.stdout, reports.Answer(o.safeTo, o.runs, untested...))
+	} else if len(untested) > 0 && !o.asserts {
+		fmt.Fprintf(o.stdout, "Not tested: %s.\n", strings.Join(untested, ", "))
 	}
 	o.remarks(o.stdout)
 	return nil
@@ -228,11 +274,17 @@ func (o *output) remarks(w io.Writer) {
 	for _, line := range o.gate.remarks(o.runs) {
 		fmt.Fprintln(w, line)
 	}
-	if o.Cut {
+	if o.note != "" {
+		fmt.Fprintln(w, "note:", reports.Printable(o.note))
+	}
+	if o.Cut && o.many() {
 		fmt.Fprintf(w, "stopped after the first failure: %s made\n", o.made())
 	}
 	for _, r := range o.Repeated {
 		fmt.Fprintf(w, "repeated alone, because other runs may have disturbed it: %s (%s); see %s\n", r.Title(), r.Outline(), r.Dir)
+	}
+	for _, r := range o.TooSlow {
+		fmt.Fprintf(w, "repeated with a longer lease, because the machine was too slow for %v: %s; see %s\n", r.TTL, r.Title(), r.Dir)
 	}
 	reportMissing(w, o.plan.missing)
 }
@@ -247,7 +299,7 @@ func reportMissing(w io.Writer, missing []batch.Missing) {
 // summary counts the runs that showed the asserted result, and lists the others.
 func (o *output) summary() string {
 	var b strings.Builder
-	made := len(o.runs) + o.singles.unlisted()
+	made := len(o.runs) + o.singles.passed + o.singles.alike
 	fmt.Fprintf(&b, "%d of %d %s", made-len(o.failed)-o.singles.alike, made, o.success)
 	const most = 20
 	for i, f := range o.failed {

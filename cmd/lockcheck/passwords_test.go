@@ -11,16 +11,17 @@ import (
 	"github.com/lockcheck/lockcheck/internal/execstop/stoptest"
 )
 
-// TestPasswordsStayPrivate runs on a server with a password. Only the file by which a run
-// is replayed may contain it.
+// TestPasswordsStayPrivate runs on a server with a password. No output and no file of a run may
+// contain it.
 func TestPasswordsStayPrivate(t *testing.T) {
-	const password = "open.sesame"
+	const password = "open,sesame"
 	_, db := stoptest.Redis(t, nil)
 	if err := db.ConfigSet(t.Context(), "requirepass", password).Err(); err != nil {
 		t.Fatal(err)
 	}
 	address := "redis://default:" + password + "@" + db.Options().Addr
 	dir := t.TempDir()
+	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	t.Setenv("GITHUB_STEP_SUMMARY", filepath.Join(dir, "summary.md"))
 	out := filepath.Join(dir, "runs")
 	on := func(address string, args ...string) []string {
@@ -60,8 +61,8 @@ func TestPasswordsStayPrivate(t *testing.T) {
 		}
 		files++
 		text, err := os.ReadFile(path)
-		if has := bytes.Contains(text, []byte("sesame")); has != (d.Name() == "options.json") {
-			t.Errorf("%s contains the password: %v", path, has)
+		if bytes.Contains(text, []byte("sesame")) {
+			t.Errorf("%s contains the password", path)
 		}
 		return err
 	})

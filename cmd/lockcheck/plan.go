@@ -156,7 +156,7 @@ func splitCommand(s string) ([]string, error) {
 	}
 	var args []string
 	if err := json.Unmarshal([]byte(s), &args); err != nil || len(args) == 0 {
-		return nil, usagef(`--client %s: not a JSON array of strings such as ["./my-lock", "an argument"]`, s)
+		return nil, usagef(`--client is not a JSON array of strings such as ["./my-lock", "an argument"]`)
 	}
 	return args, nil
 }

@@ -13,7 +13,9 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/client/protocolcheck"
 	"github.com/lockcheck/lockcheck/internal/guard"
+	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/reports"
 )
 
 // protocolFlags name the client to test and the servers that it uses.
@@ -90,6 +92,7 @@ func (a *app) protocolCheck(c *cobra.Command, f protocolFlags) (err error) {
 		defer func() { err = errors.Join(err, stop()) }()
 	}
 
+	o.Secrets = run.Spec{Client: command, Servers: o.Servers}.Secrets()
 	counts := map[protocolcheck.Result]int{}
 	o.Report = func(l protocolcheck.Line) {
 		counts[l.Result]++
@@ -97,9 +100,9 @@ func (a *app) protocolCheck(c *cobra.Command, f protocolFlags) (err error) {
 		if l.Why != "" {
 			text += ": " + l.Why
 		}
-		fmt.Fprintf(a.stdout, "%-6s %s\n", l.Result, text)
+		fmt.Fprintf(a.stdout, "%-6s %s\n", l.Result, reports.Printable(text))
 		for _, m := range l.Messages {
-			fmt.Fprintf(a.stdout, "       %s\n", m)
+			fmt.Fprintf(a.stdout, "       %s\n", reports.Printable(m))
 		}
 	}
 	if err := protocolcheck.Run(c.Context(), o); err != nil {
@@ -155,7 +158,7 @@ func (a *app) showLogs(dir string) {
 	for _, name := range []string{"A", "B"} {
 		b, err := os.ReadFile(filepath.Join(dir, "client-"+name+".log"))
 		if err == nil && len(b) > 0 {
-			fmt.Fprintf(a.stdout, "\nstandard error of %s:\n%s\n", name, strings.TrimSpace(string(b)))
+			fmt.Fprintf(a.stdout, "\nstandard error of %s:\n%s\n", name, printableLines(strings.TrimSpace(string(b))))
 		}
 	}
 }

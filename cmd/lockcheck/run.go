@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"math"
+	"runtime"
 	"slices"
 	"time"
 
@@ -43,6 +44,7 @@ upper limit for the rate of violations.`,
 				return err
 			}
 			p.Budget, p.Expect = g.budget, batch.Gate{AllowInconclusive: g.allowInconclusive}
+			p.Patient = true
 			for i, chosen := range p.Cases {
 				p.Cases[i].Spec.Known = g.known.Known(chosen)
 			}
@@ -50,6 +52,10 @@ upper limit for the rate of violations.`,
 			if slices.ContainsFunc(p.Cases, func(c batch.Case) bool { return c.Scenario.SingleFaults }) {
 				if p.Budget == 0 {
 					p.Budget, out.singles.least = singleFaultsBudget, singleFaultsLeast
+				}
+				out.singles.parallel = 4 * runtime.GOMAXPROCS(0) // a run mostly waits for leases to end
+				if c.Flags().Changed("parallel") {
+					out.singles.parallel = p.Parallel
 				}
 				out.singles.until = time.Now().Add(p.Budget)
 				p.Budget, g.budget = 0, 0 // spend the time on more faults instead of repeats

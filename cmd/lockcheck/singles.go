@@ -6,11 +6,10 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"runtime"
-	"strings"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -21,32 +20,39 @@ const (
 	// singleFaultsLeast is the minimum time for single faults, even if other runs have used up
 	// the default budget.
 	singleFaultsLeast = 15 * time.Second
+	// fewestSingleFaults are tried however short the budget is.
+	fewestSingleFaults = 4
 )
 
 // singleFaults are runs that repeat scenarios with one more fault each.
 type singleFaults struct {
 	until     time.Time     // no run begins after this time
 	least     time.Duration // minimum time for these runs; it may postpone until
+	parallel  int           // see batch.Plan
+	skipped   []string      // scenarios that cannot be repeated, for untested
 	scenarios int           // number of scenarios to repeat
 	cases     []batch.Case
 	made      int // number of cases with a run
-	tried     int // number of cases with a conclusive run
+	tried     int // number of cases whose run was not inconclusive
 
-	violated map[string]bool // kinds of violations found so far: their properties and scenario
-	alike    int             // number of runs that only repeated a kind of violation
+	passed int // number of runs that passed; they are not listed
+	alike  int // number of runs that are not listed because they fail like an earlier one
 }
 
 // plan adds the cases that repeat a run with one more fault each.
 func (s *singleFaults) plan(c batch.Case, r *reports.Run) error {
-	if r.Status == reports.Violation || r.Status == reports.Error || r.Repeat > 1 {
-		return nil // the scenario fails without another fault, or is already planned
+	if !c.Scenario.SingleFaults || r.Repeat > 1 {
+		return nil
 	}
+	c.Spec.TTL = r.TTL // longer, if the machine was too slow
 	cases, err := c.WithSingleFaults(r)
-	if len(cases) > 0 {
-		s.scenarios++
-		s.cases = append(s.cases, cases...)
+	if len(cases) == 0 || r.Status == reports.Violation || r.Status == reports.Error {
+		s.skipped = append(s.skipped, "single faults in "+r.Scenario)
+		return err
 	}
-	return err
+	s.scenarios++
+	s.cases = append(s.cases, cases...)
+	return nil
 }
 
 // String says how many of the faults were tried.
@@ -61,25 +67,22 @@ func (s *singleFaults) String() string {
 	return fmt.Sprintf("Single faults: tried %s that can hit a message in %s", tried, reports.Counted(s.scenarios, "scenario"))
 }
 
-// unlisted returns the number of conclusive runs that are not in output.runs. Only the first run
-// with each kind of violation is there.
-func (s *singleFaults) unlisted() int { return s.tried - len(s.violated) }
-
 // untested returns the tests that [reports.Answer] must list as missing.
 func (s *singleFaults) untested() []string {
 	switch left := len(s.cases) - s.tried; {
 	case s.until.IsZero() || s.tried > 0 && left == 0:
-		return nil
+		return s.skipped
 	case s.tried == 0:
 		return []string{"single faults"}
 	case s.made < len(s.cases):
-		return []string{fmt.Sprintf("%d of %d single faults (use a longer --budget to try more)", left, len(s.cases))}
+		return append(s.skipped, fmt.Sprintf("%d of %d single faults (use a longer --budget to try more)", left, len(s.cases)))
 	default:
-		return []string{fmt.Sprintf("%d of %d single faults", left, len(s.cases))}
+		return append(s.skipped, fmt.Sprintf("%d of %d single faults", left, len(s.cases)))
 	}
 }
 
-// trySingleFaults makes the runs with single faults, and lists each kind of violation once.
+// trySingleFaults makes the runs with single faults, and lists each kind of failure once. If no
+// run proves anything, it lists one of them, so that the suite is inconclusive.
 func (o *output) trySingleFaults(ctx context.Context) error {
 	s := &o.singles
 	if len(s.cases) == 0 {
@@ -92,26 +95,40 @@ func (o *output) trySingleFaults(ctx context.Context) error {
 		s.until = least
 	}
 	p := o.plan.Plan
-	p.Cases, p.Repeat, p.Budget, p.Parallel, p.Until = s.cases, 1, 0, 4*runtime.GOMAXPROCS(0), s.until // a run mostly waits for leases to end
+	p.Cases, p.Repeat, p.Budget, p.Parallel, p.Until, p.Least = s.cases, 1, 0, s.parallel, s.until, fewestSingleFaults
 	p.Expect, p.Command = batch.Gate{AllowInconclusive: true}, nil
-	s.violated = map[string]bool{}
+	listed := map[string]bool{}
+	var unproved *reports.Run
 	var errs []error
+	discard := func(r *reports.Run) { errs = append(errs, os.RemoveAll(r.Dir)) } // there may be hundreds of folders
 	shows := liveOptions{total: len(s.cases), deadline: s.until, counts: o.manner.failure, reported: true}
-	_, err := o.runPlan(ctx, p, shows, func(c batch.Case, r *reports.Run, judgement batch.Judgement) {
-		kind := strings.Join(append(r.Violated(), r.Scenario), " ")
+	outcome, err := o.runPlan(ctx, p, shows, func(_ batch.Case, r *reports.Run, judgement batch.Judgement) {
+		kind := fmt.Sprint(r.Scenario, r.Status, r.Violated(), len(verdict.Crashes(r)) > 0)
 		s.made++
-		if r.Status.Conclusive() {
+		if r.Status != reports.Inconclusive {
 			s.tried++
 		}
-		if r.Status != reports.Violation || s.violated[kind] {
-			if r.Status == reports.Violation {
-				s.alike++
-			}
-			errs = append(errs, os.RemoveAll(r.Dir)) // there may be hundreds of folders
-			return
+		switch {
+		case r.Status == reports.Inconclusive && unproved == nil:
+			unproved = r
+		case r.Status == reports.Inconclusive:
+			discard(r)
+		case r.Status == reports.Pass:
+			s.passed++
+			discard(r)
+		case listed[kind]:
+			s.alike++
+			discard(r)
+		default:
+			listed[kind] = true
+			o.done(r, judgement)
 		}
-		s.violated[kind] = true
-		o.done(c, r, judgement)
 	})
+	o.Repeated, o.TooSlow = append(o.Repeated, outcome.Repeated...), append(o.TooSlow, outcome.TooSlow...)
+	if unproved != nil && s.tried == 0 {
+		o.done(unproved, o.plan.Expect.Judge(batch.Case{}, unproved))
+	} else if unproved != nil {
+		discard(unproved)
+	}
 	return errors.Join(append(errs, err)...)
 }

@@ -52,8 +52,9 @@ type Selection struct {
 
 // Missing is something that was asked for but cannot run here.
 type Missing struct {
-	What string // such as "backend redis"
-	Why  error
+	What     string // such as "backend redis"
+	Why      error
+	Scenario string // "" if more than a scenario is missing
 }
 
 // UnavailableError means that something cannot run on this machine. Other errors of
@@ -91,7 +92,7 @@ func Choose(s Selection) ([]Case, []Missing, error) {
 	for _, c := range fitting {
 		if reason := run.OutOfReach(c.Scenario, c.Spec); reason != "" {
 			why = unavailable("%s is unavailable: %s", c, reason)
-			missing = append(missing, Missing{c.String(), errors.New(reason)})
+			missing = append(missing, Missing{c.String(), errors.New(reason), c.Scenario.Name})
 			continue
 		}
 		cases = append(cases, c)
@@ -154,14 +155,18 @@ func (s Selection) combine(all []*scenarios.Scenario) (cases []Case, missing []M
 	if len(s.Backends) > 0 {
 		locks, missing, err := s.ChooseBackends(all...)
 		for _, sc := range all {
-			cases = append(cases, s.casesOf(sc, locks)...)
+			fitting := s.casesOf(sc, locks)
+			if len(fitting) == 0 && slices.ContainsFunc(s.Scenarios, func(name string) bool { return name == sc.Name || name == sc.File }) {
+				missing = append(missing, Missing{"scenario " + sc.Name, errors.New("it is not meant for a chosen backend and resource"), sc.Name})
+			}
+			cases = append(cases, fitting...)
 		}
 		return cases, missing, err
 	}
 	for _, sc := range all {
 		lock, why := s.preferred(sc)
 		if why != nil {
-			missing, err = append(missing, Missing{"scenario " + sc.Name, why}), why
+			missing, err = append(missing, Missing{"scenario " + sc.Name, why, sc.Name}), why
 			continue
 		}
 		cases = append(cases, s.casesOf(sc, []backends.Backend{lock})...)
@@ -252,7 +257,7 @@ func (s Selection) Installed(names ...string) (locks []backends.Backend, missing
 			err = s.specFor(lock).Available()
 		}
 		if err != nil {
-			missing = append(missing, Missing{"backend " + name, err})
+			missing = append(missing, Missing{What: "backend " + name, Why: err})
 			continue
 		}
 		locks = append(locks, lock)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -32,7 +33,8 @@ func (g Gate) Judge(_ Case, r *reports.Run) Judgement {
 		word += ", known: " + strings.Join(known, ", ")
 	}
 	inconclusive := r.Status == reports.Inconclusive
-	return Judgement{r.Status == reports.Pass || inconclusive && g.AllowInconclusive, word, inconclusive}
+	overloaded := r.Status == reports.Error && len(verdict.Crashes(r)) == 0 // a server or client may have started too slowly
+	return Judgement{r.Status == reports.Pass || inconclusive && g.AllowInconclusive, word, inconclusive || overloaded}
 }
 
 // ViolatedAsKnown returns the violated properties whose violation is in the baseline. They
@@ -74,7 +76,7 @@ type AsExpected struct{}
 func (AsExpected) Judge(c Case, r *reports.Run) Judgement {
 	if wrong := run.Unexpected(c.Scenario, r); len(wrong) > 0 {
 		return Judgement{
-			Word:     "not as expected: " + strings.Join(wrong, ", "),
+			Word:     "not as expected: " + reports.Printable(strings.Join(wrong, ", ")),
 			Doubtful: r.Status != reports.Error && !run.Refuted(c.Scenario, r),
 		}
 	}

@@ -66,7 +66,7 @@ func (h Hunt) Run(ctx context.Context) (*Found, error) {
 		f.First = f.Elapsed
 		return f, err
 	}
-	begin, h.Time = time.Now(), h.Time-h.Time/virtualShare
+	begin, h.Time = time.Now(), h.Time-min(time.Since(begin), h.Time/virtualShare)
 	for ctx.Err() == nil && time.Since(begin) < h.Time {
 		hit, err := h.search(ctx, f, begin)
 		if err != nil {
@@ -184,10 +184,10 @@ func (f *Found) count(r *reports.Run) string {
 		return strings.Join(r.Violated(), ", ") + " violated"
 	case reports.Error:
 		f.Failed++
-		return "failed: " + strings.Join(r.Reasons, "; ")
+		return "failed: " + reports.Printable(strings.Join(r.Reasons, "; "))
 	case reports.Inconclusive:
 		f.Inconclusive++
-		return "inconclusive: " + strings.Join(r.Reasons, "; ")
+		return "inconclusive: " + reports.Printable(strings.Join(r.Reasons, "; "))
 	}
 	return "no violation"
 }

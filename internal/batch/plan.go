@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
@@ -23,6 +24,8 @@ type Plan struct {
 	Repeat   int                      // runs of each case, at least 1
 	Budget   time.Duration            // if not 0, cases are repeated until this time is over, instead of Repeat times
 	Until    time.Time                // if not zero, no run begins after this time
+	Least    int                      // number of runs that begin even after Until
+	Patient  bool                     // a run is repeated with a longer lease if the machine may have been too slow for it
 	SameSeed bool                     // all runs of a case have its seed; otherwise each repeat adds 1
 	Parallel int                      // runs at a time; 0 means as many as keep this machine busy
 	FailFast bool                     // no further run begins after an unexpected result
@@ -48,6 +51,7 @@ type Follower interface {
 type Outcome struct {
 	Cut      bool           // FailFast prevented some runs
 	Repeated []*reports.Run // runs that other runs may have disturbed; each was replaced by a run made alone
+	TooSlow  []*reports.Run // runs that the machine was too slow for; each was replaced by a run with a longer lease
 }
 
 // Run makes the runs of the plan. It calls done for each run, one at a time and in the
@@ -70,9 +74,10 @@ func (p Plan) Run(ctx context.Context, done func(Case, *reports.Run, Judgement))
 	w := &work{Plan: p, queue: newQueue(p.Cases, p.Repeat, p.Budget)}
 	ended := make(chan finished)
 	var workers sync.WaitGroup
+	var begun atomic.Int64
 	for range p.Parallel {
 		workers.Go(func() {
-			for ctx.Err() == nil && (p.Until.IsZero() || time.Now().Before(p.Until)) {
+			for ctx.Err() == nil && (p.Until.IsZero() || begun.Add(1) <= int64(p.Least) || time.Now().Before(p.Until)) {
 				j, ok := w.queue.take()
 				if !ok {
 					return
@@ -98,6 +103,10 @@ func (p Plan) Run(ctx context.Context, done func(Case, *reports.Run, Judgement))
 				f.replaced.History = nil
 				outcome.Repeated = append(outcome.Repeated, f.replaced)
 			}
+			if f.tooSlow != nil {
+				f.tooSlow.History = nil
+				outcome.TooSlow = append(outcome.TooSlow, f.tooSlow)
+			}
 			if f.run != nil {
 				done(f.Case, f.run, f.Judgement)
 				f.run.History = nil // there may be thousands of runs
@@ -121,6 +130,7 @@ type finished struct {
 	Judgement
 	run      *reports.Run // nil if there was no time left to begin it
 	replaced *reports.Run // the first attempt, made at the same time as other runs, if the run was repeated alone
+	tooSlow  *reports.Run // the first attempt, if the run was repeated with a longer lease
 	err      error
 }
 
@@ -141,7 +151,7 @@ func (w *work) do(ctx context.Context, j job) finished {
 		if w.Follow != nil {
 			follower = w.Follow(j.Case, j.place+1)
 		}
-		r, err := w.make(ctx, j, follower.Observe)
+		r, tooSlow, err := w.makePatiently(ctx, j, follower.Observe)
 		leave()
 		if err != nil {
 			w.queue.stop()
@@ -149,7 +159,7 @@ func (w *work) do(ctx context.Context, j job) finished {
 			f.err = err
 			return f
 		}
-		f.run, f.Judgement = r, w.Expect.Judge(j.Case, r)
+		f.run, f.tooSlow, f.Judgement = r, tooSlow, w.Expect.Judge(j.Case, r)
 		if !alone && !f.OK && f.Doubtful && ctx.Err() == nil {
 			follower.Leave(f.Word + " while other runs were in progress: it is repeated alone")
 			f.replaced, alone = r, true

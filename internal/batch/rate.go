@@ -3,7 +3,6 @@ package batch
 import (
 	"fmt"
 	"math"
-	"slices"
 	"strings"
 
 	"github.com/lockcheck/lockcheck/reports"
@@ -95,14 +94,4 @@ func percent(p float64) string {
 	}
 	scale := math.Pow10(digits)
 	return fmt.Sprintf("%.*f %%", digits, math.Ceil(p*100*scale-1e-9)/scale) // ignores floating-point errors
-}
-
-// Unproved returns the titles of the cases whose runs were all inconclusive.
-func Unproved(runs []*reports.Run) (titles []string) {
-	for _, group := range reports.Groups(runs) {
-		if !slices.ContainsFunc(group, func(r *reports.Run) bool { return r.Status != reports.Inconclusive }) {
-			titles = append(titles, group[0].Title())
-		}
-	}
-	return titles
 }

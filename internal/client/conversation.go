@@ -17,6 +17,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/secret"
 )
 
 // maxLine is the longest line that a client may write.
@@ -33,6 +34,7 @@ type Conversation struct {
 	space   string
 	via     []string // see Options
 	rec     *history.Recorder
+	secrets secret.Set
 	program program
 	lines   chan []byte   // requests that could not be written at once
 	queued  atomic.Int32  // requests in lines, not written yet
@@ -67,6 +69,7 @@ func converse(o Options, p program) (c *Conversation, read <-chan struct{}) {
 		space:   o.Space,
 		via:     o.Via,
 		rec:     o.Recorder,
+		secrets: o.Secrets,
 		program: p,
 		lines:   make(chan []byte, 2), // one operation and close
 		gone:    make(chan struct{}),
@@ -82,10 +85,15 @@ func converse(o Options, p program) (c *Conversation, read <-chan struct{}) {
 
 // end completes the open operation of a program that has ended.
 func (c *Conversation) end(why string) {
+	ended := fmt.Errorf("client %s %w (%s)", c.name, ErrEnded, why)
 	c.mu.Lock()
 	if !c.closed {
 		on, _ := json.Marshal(map[string]string{"on": c.name}) // strings can always be encoded
-		c.rec.Record(history.Event{Process: history.Harness, Type: history.Info, F: history.Close, Value: on, Until: c.heard})
+		e := history.Event{Process: history.Harness, Type: history.Info, F: history.Close, Value: on, Until: c.heard}
+		if c.err == nil { // otherwise the harness killed it for breaking the protocol
+			e.Error = ended.Error()
+		}
+		c.rec.Record(e)
 	}
 	switch {
 	case c.closed || c.err != nil:
@@ -94,7 +102,7 @@ func (c *Conversation) end(why string) {
 			c.complete(c.open, Response{Type: history.Info, Error: "no answer before the run ended"}, err)
 		}
 	default:
-		c.err = fmt.Errorf("client %s ended by itself (%s)", c.name, why)
+		c.err = ended
 		if c.open != nil {
 			c.complete(c.open, Response{Type: history.Info, Error: c.err.Error()}, c.err)
 		}
@@ -136,6 +144,10 @@ type OpenOptions struct {
 // The operation stays open: its completion is recorded if it comes later.
 var ErrUnanswered = errors.New("no answer yet")
 
+// ErrEnded means that a client's program ended before it was closed. The history has the error
+// too, in a close event.
+var ErrEnded = errors.New("ended by itself")
+
 // Name returns the client's name in the history.
 func (c *Conversation) Name() string { return c.name }
 
@@ -176,7 +188,7 @@ func (c *Conversation) Open(ctx context.Context, o OpenOptions) (Hello, error) {
 	if r.Protocol != Version {
 		return Hello{}, fmt.Errorf("open client %s: it speaks protocol %d, wanted %d (see docs/client-protocol.md)", c.name, r.Protocol, Version)
 	}
-	return Hello{Protocol: r.Protocol, Name: r.Name, Version: r.Version, Capabilities: r.Capabilities}, nil
+	return Hello{Protocol: r.Protocol, Name: c.secrets.Hide(r.Name), Version: c.secrets.Hide(r.Version), Capabilities: r.Capabilities}, nil
 }
 
 // Invoke records the invocation of an operation and sends it. The request is
@@ -298,7 +310,7 @@ func (c *Conversation) readOutput() {
 	s.Buffer(make([]byte, 0, 4096), maxLine)
 	for n := 1; s.Scan(); n++ {
 		if err := c.handleLine(s.Bytes()); err != nil {
-			c.fail(fmt.Errorf("line %d of client %s's output is wrong: %w: %s", n, c.name, err, excerpt(s.Bytes())))
+			c.fail(fmt.Errorf("line %d of client %s's output is wrong: %w: %s", n, c.name, err, excerpt([]byte(c.secrets.Hide(s.Text())))))
 			return
 		}
 	}

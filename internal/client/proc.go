@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"strings"
 	"sync/atomic"
 	"syscall"
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/guard"
+	"github.com/lockcheck/lockcheck/internal/secret"
 )
 
 // drainTimeout is how long to read the output of a process that has ended,
@@ -27,6 +27,7 @@ type Options struct {
 	Env      []string // added to the harness's environment
 	Stderr   string   // file for the program's standard error; "" discards it
 	Recorder *history.Recorder
+	Secrets  secret.Set // to hide in what the program writes
 	// Space is a prefix that requests to the program add to lock names. Histories do not
 	// contain it.
 	Space string
@@ -47,11 +48,12 @@ type Proc struct {
 
 // process is the program of a Proc. It leads a process group.
 type process struct {
-	log    string // file with its standard error, "" for none
-	cmd    *exec.Cmd
-	stdin  *os.File
-	stdout *os.File
-	via    []string
+	log       string // file with its standard error, "" for none
+	finishLog func() // see OpenLog
+	cmd       *exec.Cmd
+	stdin     *os.File
+	stdout    *os.File
+	via       []string
 
 	output   *bufio.Reader         // of stdout
 	answered bool                  // the program has begun to answer; only Read uses it
@@ -85,9 +87,10 @@ func Start(o Options) (*Proc, error) {
 	}
 	childFiles = append(childFiles, stdoutW)
 	cmd.Stdin, cmd.Stdout = stdinR, stdoutW
+	finishLog := func() {}
 	if o.Stderr != "" {
-		log, err := os.OpenFile(o.Stderr, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
-		if err != nil {
+		var log *os.File
+		if log, finishLog, err = OpenLog(o.Stderr, o.Secrets); err != nil {
 			stdinW.Close()
 			stdoutR.Close()
 			return nil, fmt.Errorf("start client %s: %w", o.Name, err)
@@ -104,7 +107,7 @@ func Start(o Options) (*Proc, error) {
 		stdoutR.Close()
 		return nil, fmt.Errorf("start client %s: %w", o.Name, err)
 	}
-	p := &process{log: o.Stderr, cmd: cmd, stdin: stdinW, stdout: stdoutR, via: o.Via, output: bufio.NewReader(stdoutR)}
+	p := &process{log: o.Stderr, finishLog: finishLog, cmd: cmd, stdin: stdinW, stdout: stdoutR, via: o.Via, output: bufio.NewReader(stdoutR)}
 	c, read := converse(o, p)
 	go p.reap(c, read)
 	return &Proc{c, p}, nil
@@ -212,25 +215,9 @@ func (p *process) reap(c *Conversation, read <-chan struct{}) {
 	if ended != nil {
 		why = ended.Error()
 	}
-	c.end(why + lastWords(p.log))
-}
-
-// lastWords returns the line of a log that probably says why the program ended: the line of
-// a panic, or else the last line that is not indented. It is used at the end of messages.
-func lastWords(log string) string {
-	const most = 300 // bytes
-	text, err := os.ReadFile(log)
-	if err != nil {
-		return "" // there may be no log
+	p.finishLog()
+	if words := LastWords(p.log); words != "" {
+		why += ": " + words
 	}
-	words := ""
-	for line := range strings.Lines(strings.ToValidUTF8(string(text), "?")) {
-		if line = strings.TrimRight(line, "\r\n"); line != "" && line[0] != ' ' && line[0] != '\t' {
-			words = ": " + line[:min(len(line), most)]
-		}
-		if strings.HasPrefix(line, "panic: ") {
-			break
-		}
-	}
-	return words
+	c.end(why)
 }

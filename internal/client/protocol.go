@@ -7,6 +7,7 @@ package client
 
 import (
 	"encoding/json"
+	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/history"
@@ -95,10 +96,25 @@ const (
 	// CanReentrant means that a client can acquire a lock that it already holds, and must
 	// then release it as often as it acquired it. Otherwise the harness never tries that.
 	CanReentrant = "reentrant"
+	// CanExit means that the program exits on purpose when it loses a lock.
+	CanExit = "exits"
 )
 
 // Capabilities returns all capabilities, in the order of the
 // specification.
 func Capabilities() []string {
-	return []string{CanWait, CanToken, CanLease, CanRenew, CanCheck, CanNotify, CanDeadline, CanReentrant, CanKeep}
+	return []string{CanWait, CanToken, CanLease, CanRenew, CanCheck, CanNotify, CanDeadline, CanReentrant, CanKeep, CanExit}
+}
+
+// CompareLease returns 0 if the lease that a client states fits the requested one, -1 if it is
+// too short, and +1 if it is too long. Libraries take a margin off, and servers round up to
+// seconds. Beyond that, the timing of the scenarios no longer works.
+func CompareLease(stated, requested time.Duration) int {
+	switch {
+	case stated < requested/2:
+		return -1
+	case stated > max(10*requested, 2*time.Second):
+		return +1
+	}
+	return 0
 }

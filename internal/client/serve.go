@@ -267,6 +267,7 @@ func (s *server) capabilities() []string {
 		{CanDeadline, s.backend.Has(backends.Deadline)},
 		{CanReentrant, s.backend.Has(backends.Reentrant)},
 		{CanKeep, s.backend.Has(backends.KeepAlive)},
+		{CanExit, s.backend.Has(backends.Exits)},
 	} {
 		if c.has {
 			can = append(can, c.capability)

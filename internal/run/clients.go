@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net/url"
 	"os/exec"
 	"path/filepath"
@@ -18,6 +17,7 @@ import (
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/guard"
+	"github.com/lockcheck/lockcheck/internal/verdict"
 )
 
 const (
@@ -54,8 +54,11 @@ func (p *participant) Invoke(ctx context.Context, r client.Request) (*client.Pen
 	return p.Conversation.Invoke(ctx, r)
 }
 
-// Disturbed reports whether the client may end early, because of a fault.
-func (p *participant) Disturbed() bool { return p.faults.mayBeHit(p.Name()) }
+// ended reports whether err only means that the client is gone. The history shows that, and
+// the verdict decides whether it is a crash. A killed client may also leave half a line behind.
+func (p *participant) ended(err error) bool {
+	return errors.Is(err, client.ErrEnded) || err != nil && p.Err() != nil && p.faults.mayBeKilled(p.Name())
+}
 
 // lockClient is a client of the lock that runs in its own process. It is also a target of
 // faults.
@@ -125,6 +128,7 @@ func (e *environment) startClient(ctx context.Context, name string, endpoints []
 		Command:  command,
 		Stderr:   filepath.Join(e.summary.Dir, "client-"+name+".log"),
 		Recorder: e.events,
+		Secrets:  e.secrets,
 		Space:    e.lockPrefix(),
 		Env:      []string{clientVariable + "=" + e.id},
 		Start:    func(cmd *exec.Cmd) error { return e.powers.start(name, cmd, false) },
@@ -161,8 +165,9 @@ func (e *environment) throughHarness(o client.OpenOptions, resource string) []st
 	return hosts
 }
 
-// noteCapabilities records the consequences of the clients' capabilities: the properties
-// that do not count, and the clients that renew their grants by themselves.
+// noteCapabilities records the clients' capabilities and their consequences: the properties
+// that do not count, the operations that are left out,
+// and the clients that renew their grants by themselves.
 func (r *record) noteCapabilities() {
 	var common []string
 	for _, capability := range client.Capabilities() {
@@ -170,9 +175,20 @@ func (r *record) noteCapabilities() {
 			common = append(common, capability)
 		}
 	}
-	excused := r.scenario.Excused(common)
-	for _, property := range slices.Sorted(maps.Keys(excused)) {
-		note(r.events, history.Event{F: excusedEvent, Key: property, Error: excused[property].Why, Value: encode(excused[property].Unnoticeable)})
+	can := map[string][]string{}
+	for _, p := range r.clients {
+		can[p.Name()] = slices.DeleteFunc(client.Capabilities(), func(c string) bool { return !p.Can(c) })
+	}
+	note(r.events, history.Event{F: verdict.ClientsEvent, Value: encode(can)})
+	for _, e := range r.scenario.ExcusesFor(common) {
+		for _, property := range e.Properties {
+			note(r.events, history.Event{F: verdict.ExcusedEvent, Key: property, Error: e.Why, Value: encode(verdict.Excuse{Unnoticeable: e.Unnoticeable, Leased: e.Leased})})
+		}
+	}
+	for _, operation := range []string{client.CanRenew, client.CanCheck} {
+		if r.scenario.AsksFor(operation) && !slices.Contains(common, operation) {
+			note(r.events, history.Event{F: verdict.UntestedEvent, Error: operation + " (the client does not declare it)"})
+		}
 	}
 	var renewing []string
 	for _, p := range r.clients {
@@ -203,8 +219,8 @@ func (r *record) closeClients(ctx context.Context, patience time.Duration) error
 	for _, p := range r.clients {
 		go func() {
 			err := p.Close(ctx)
-			if p.Disturbed() || patience == 0 || r.summary.Unusable {
-				err = nil // expected: a fault or this run ended the client, or it never started
+			if p.ended(err) || patience == 0 || r.summary.Unusable {
+				err = nil // the history already says why the client ended, or never started
 			}
 			closed <- err
 		}()

@@ -16,7 +16,7 @@ const (
 
 // contain makes the proxies reachable from containers.
 func (p *powers) contain() error {
-	if p.mesh == nil {
+	if p.mesh == nil || p.onlyWatches {
 		return nil
 	}
 	if !p.containers.Here() {

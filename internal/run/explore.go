@@ -217,7 +217,7 @@ func (e *exploration) add(at int, faults []scenarios.MessageFault, r outcome, er
 		e.TriedSets++
 	case len(faults) == 2:
 		e.TriedPairs++
-	case r.missed == 0:
+	default:
 		e.TriedSingles++
 	}
 	for _, p := range r.Properties {

@@ -32,6 +32,7 @@ type faults struct {
 	mu       sync.Mutex
 	inEffect []*fault        // in the order of injection
 	hit      map[string]bool // names of all targets so far
+	fatal    map[string]bool // those that a fault may have killed
 }
 
 func (fs *faults) add(f *fault) {
@@ -39,10 +40,11 @@ func (fs *faults) add(f *fault) {
 	defer fs.mu.Unlock()
 	fs.inEffect = append(fs.inEffect, f)
 	if fs.hit == nil {
-		fs.hit = map[string]bool{}
+		fs.hit, fs.fatal = map[string]bool{}, map[string]bool{}
 	}
 	for _, name := range f.targets {
 		fs.hit[name] = true
+		fs.fatal[name] = fs.fatal[name] || f.kind.EndsClients || f.kind.MayEndClients
 	}
 }
 
@@ -63,6 +65,13 @@ func (fs *faults) mayBeHit(target string) bool {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
 	return fs.outsiders || fs.hit[target]
+}
+
+// mayBeKilled reports whether a fault may have killed a client.
+func (fs *faults) mayBeKilled(client string) bool {
+	fs.mu.Lock()
+	defer fs.mu.Unlock()
+	return fs.outsiders || fs.fatal[client]
 }
 
 // inject injects a fault. If the fault cannot prove that it took effect, the run is
@@ -138,6 +147,9 @@ func (fs *faults) note(f *fault, t history.Type, proof nemesis.Proof, failure er
 	}
 	if f.kind.EndsClients {
 		value["ends"] = "clients"
+	}
+	if f.kind.MayEndClients {
+		value["may_end"] = true
 	}
 	if proof != "" {
 		value["proof"] = proof

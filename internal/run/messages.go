@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/nemesis"
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -131,25 +132,20 @@ func (m *messages) seen() []scenarios.Message {
 	return slices.Clone(m.all)
 }
 
-// missed returns the number of faults that did not happen.
-func (m *messages) missed() int {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return len(m.waiting) + len(m.failed)
-}
-
-// end records the messages if the scenario is repeated with faults at them. It returns an
-// error if a fault did not happen.
+// end records the messages if the scenario is repeated with faults at them, and the faults
+// whose messages never came. It returns an error if a fault could not be injected.
 func (m *messages) end() error {
 	if m.scenario.SingleFaults && len(m.scenario.Messages) == 0 {
 		note(m.events, history.Event{F: messagesEvent, Value: encode(m.seen())})
 	}
 	m.mu.Lock()
-	defer m.mu.Unlock()
-	if len(m.waiting) > 0 {
-		return inconclusive{fmt.Errorf("the fault did not happen, because its message was never sent: %s", m.waiting[0])}
+	missed, err := m.waiting, errors.Join(m.failed...)
+	m.waiting = nil
+	m.mu.Unlock() // the watcher of events locks it
+	for _, f := range missed {
+		note(m.events, history.Event{F: verdict.MissedEvent, Error: fmt.Sprintf("the fault did not happen, because its message was never sent: %s", f)})
 	}
-	return errors.Join(m.failed...)
+	return err
 }
 
 // examine decides what happens to a message. It injects the fault that waits for the

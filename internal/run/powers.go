@@ -27,6 +27,7 @@ import (
 type powers struct {
 	id              string              // the run's id
 	mesh            *proxy.Mesh         // nil if connections do not pass through proxies
+	onlyWatches     bool                // no fault needs the mesh, so only clients connect through it
 	containers      *servers.Containers // nil unless servers run in containers
 	namespaces      *namespaces         // nil if nodes do not have network namespaces
 	ownClocks       bool                // processes have their own clocks
@@ -65,7 +66,8 @@ func newPowers(ctx context.Context, sc *scenarios.Scenario, o Options) (_ *power
 			return nil, err
 		}
 	}
-	if slices.Contains(needs, nemesis.Links) {
+	p.onlyWatches = !slices.Contains(needs, nemesis.Links) && p.namespaces == nil && watchesTraffic(o.Spec)
+	if slices.Contains(needs, nemesis.Links) || p.onlyWatches {
 		if p.mesh, err = proxy.NewMesh(); err != nil {
 			return nil, err
 		}
@@ -179,13 +181,13 @@ func (p *powers) peer(server, addr string, peers []string) (string, error) {
 
 // serverOptions adds the hooks that the powers need.
 func (p *powers) serverOptions(o servers.Options) servers.Options {
-	if p.mesh != nil {
+	if p.mesh != nil && !p.onlyWatches {
 		o.Peer = p.peer
 	}
 	if p.namespaces != nil {
 		o.Host, o.Dial = p.namespaces.host, p.namespaces.dial
 	}
-	if p.mesh != nil || p.namespaces != nil || p.ownClocks || p.ownDisks {
+	if o.Peer != nil || p.namespaces != nil || p.ownClocks || p.ownDisks {
 		o.Start = p.startServer
 	}
 	if p.ownClocks || p.ownDisks {
@@ -215,7 +217,7 @@ func (p *powers) endpoint(n *servers.Node) (backends.Endpoint, error) {
 // route returns the URL at which source reaches a service of target. address is the
 // service's URL for this process, or "" if there is none.
 func (p *powers) route(source, target, address string) (string, error) {
-	if p.mesh == nil && p.namespaces == nil || address == "" {
+	if p.mesh == nil && p.namespaces == nil || address == "" || p.onlyWatches && target == resourceNode {
 		return address, nil
 	}
 	u, err := url.Parse(address)

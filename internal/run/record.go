@@ -13,6 +13,8 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/secret"
+	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -26,19 +28,12 @@ const (
 	sourceFile  = "scenario.yaml"
 )
 
-// Events of the process "harness", besides those in package history.
+// Events of the process "harness", besides those in the packages history and verdict.
 const (
-	EndEvent          = "end"          // the run reached its end; without this event, the history was cut off
-	answersEvent      = "answers"      // number of servers that answered an acquire
-	countsEvent       = "counts"       // counters of the servers
-	driftEvent        = "drift"        // how much the machine's clock gained during a lease
-	errorEvent        = "error"        // why the environment failed
-	excusedEvent      = "excused"      // a property (in key) that does not count, and why
-	inconclusiveEvent = "inconclusive" // why the run proves nothing
-	interruptEvent    = "interrupted"  // the user ended the run
-	messagesEvent     = "messages"     // the messages between the clients and the lock, in order
-	leaderEvent       = "leader"       // a change of the leader
-	remarkEvent       = "remark"       // something that a reader should know
+	answersEvent  = "answers"  // number of servers that answered an acquire
+	countsEvent   = "counts"   // counters of the servers
+	messagesEvent = "messages" // the messages between the clients and the lock, in order
+	leaderEvent   = "leader"   // a change of the leader
 )
 
 // record is what a run leaves behind: a folder with its history, its verdict and its
@@ -50,6 +45,8 @@ type record struct {
 	started  time.Time
 	summary  reports.Run
 	events   *history.Recorder
+	secrets  secret.Set     // to hide in everything that the run writes
+	unkept   error          // why the secrets could not be stored for a replay
 	servers  []string       // names of the lock's servers
 	clients  []*participant // those that have started
 	powers   *powers
@@ -58,6 +55,7 @@ type record struct {
 // newRecord creates the run's folder and starts its history.
 func newRecord(sc *scenarios.Scenario, o Options) (*record, error) {
 	r := describe(sc, o)
+	r.secrets = o.Secrets()
 	if err := r.makeFolder(); err != nil {
 		return nil, err
 	}
@@ -66,6 +64,9 @@ func newRecord(sc *scenarios.Scenario, o Options) (*record, error) {
 		return nil, err
 	}
 	r.begin(events)
+	if r.unkept != nil {
+		remark(events, "lockcheck replay cannot repeat this run, because its passwords could not be stored: "+r.unkept.Error())
+	}
 	return r, nil
 }
 
@@ -115,24 +116,37 @@ func (r *record) makeFolder() (err error) {
 	if err := os.WriteFile(filepath.Join(r.summary.Dir, sourceFile), r.scenario.Source, 0o600); err != nil {
 		return fmt.Errorf("write: %w", err)
 	}
-	return writeJSON(filepath.Join(r.summary.Dir, specFile), r.options.Spec)
+	var stored storedSpec
+	stored, r.unkept = store(r.options.Spec)
+	return writeJSON(filepath.Join(r.summary.Dir, specFile), stored)
 }
 
 // begin starts the history with the run's parameters.
 func (r *record) begin(events *history.Recorder) {
 	r.events = events
+	r.events.Redact(r.secrets.Hide)
 	sc, o := r.scenario, r.options
 	if o.Watch != nil {
 		r.events.Watch(o.Watch)
 	}
-	note(r.events, history.Event{F: history.Run, Value: encode(map[string]any{
-		"schema": reports.Schema, "scenario": sc.Name, "backend": o.Backend.Name, "resource": o.Resource,
-		"ttl_ms": o.TTL.Milliseconds(), "seed": o.Seed, "bound_ms": sc.Bound.Of(o.TTL).Milliseconds(),
-		"figures": sc.Measures(o.Backend.Name, o.Resource),
+	note(r.events, history.Event{F: history.Run, Value: encode(verdict.Header{
+		Schema: reports.Schema, Scenario: sc.Name, Backend: o.Backend.Name, Resource: o.Resource,
+		TTL: o.TTL.Milliseconds(), Seed: o.Seed, Bound: boundOf(sc, o).Milliseconds(),
+		Figures: sc.Measures(o.Backend.Name, o.Resource), Workload: sc.Workload != nil, Expects: len(sc.Expect) > 0,
+		Scheduled: len(sc.Nemesis), Random: len(o.Faults) > 0 || o.Random, Outsiders: o.Outsiders,
 	})})
 	if o.TTL > r.asked {
 		remark(r.events, fmt.Sprintf("the shortest lease that %s grants is %v: it is used instead of %v", o.Backend.Name, o.TTL, r.asked))
 	}
+}
+
+// boundOf returns how long a free lock without a lease may be refused; 0 means for ever. If the
+// scenario does not say, there is a limit only for workloads that nothing disturbs.
+func boundOf(sc *scenarios.Scenario, o Options) time.Duration {
+	if sc.Bound.IsZero() && sc.Workload != nil && len(sc.Faults()) == 0 && !o.Outsiders {
+		return o.TTL + time.Second
+	}
+	return sc.Bound.Of(o.TTL)
 }
 
 // ResourceOf returns the kind of resource of a run: the requested one, or the backend's
@@ -149,7 +163,7 @@ func note(events *history.Recorder, e history.Event) {
 
 // remark records something that a reader of the report should know.
 func remark(events *history.Recorder, text string) {
-	note(events, history.Event{F: remarkEvent, Error: text})
+	note(events, history.Event{F: verdict.RemarkEvent, Error: text})
 }
 
 // encode returns v as JSON. v must be a value that can always be encoded.

@@ -7,14 +7,65 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/secret"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
-// specFile holds the Spec of a run. It may contain passwords, but the folder is private.
+// specFile holds the storedSpec of a run.
 const specFile = "options.json"
+
+// ErrNoSecrets means that a run cannot be repeated without passwords that are not on this machine.
+var ErrNoSecrets = errors.New("the run's passwords are not stored for this user on this machine")
+
+// storedSpec is a Spec that can be shared, because its secrets are masked.
+type storedSpec struct {
+	Spec
+	Masked bool `json:"masked,omitempty"`
+	// KeptAs is the name under which package secret keeps the access.
+	KeptAs string `json:"kept_as,omitempty"`
+}
+
+// access is the part of a Spec that may contain secrets. It is kept whole, so that a changed
+// folder cannot send them to another program or server.
+type access struct {
+	Client  []string            `json:"client"`
+	Servers []backends.Endpoint `json:"servers"`
+}
+
+// store masks the secrets of a spec, and keeps them outside the run's folder. The result can be
+// written even after an error.
+func store(spec Spec) (s storedSpec, err error) {
+	s.Spec = spec
+	s.Client, s.Servers = secret.Args(spec.Client), slices.Clone(spec.Servers)
+	for i := range s.Servers {
+		s.Servers[i].URL = secret.URL(s.Servers[i].URL)
+	}
+	if s.Masked = !slices.Equal(s.Client, spec.Client) || !slices.Equal(s.Servers, spec.Servers); s.Masked {
+		s.KeptAs, err = secret.Keep(encode(access{spec.Client, spec.Servers}))
+	}
+	return s, err
+}
+
+// unmask puts the secrets back.
+func (s *storedSpec) unmask() error {
+	if !s.Masked {
+		return nil
+	}
+	data, err := secret.Load(s.KeptAs)
+	if err != nil {
+		return err
+	}
+	var a access
+	if err := json.Unmarshal(data, &a); err != nil {
+		return err
+	}
+	s.Client, s.Servers = a.Client, a.Servers
+	return nil
+}
 
 // Recorded is a run, read from its folder.
 type Recorded struct {
@@ -36,7 +87,7 @@ func Reload(dir string) (*Recorded, error) {
 	}
 	// Start with the values of run.json: the options file of an older run may lack some of
 	// them or be missing.
-	spec := Spec{Backend: backend, Resource: meta.Resource, TTL: meta.TTL, Seed: meta.Seed, Runtime: meta.Runtime, Known: meta.Known}
+	spec := storedSpec{Spec: Spec{Backend: backend, Resource: meta.Resource, TTL: meta.TTL, Seed: meta.Seed, Runtime: meta.Runtime, Known: meta.Known}}
 	b, err := os.ReadFile(filepath.Join(dir, specFile))
 	if err == nil {
 		err = json.Unmarshal(b, &spec)
@@ -46,7 +97,7 @@ func Reload(dir string) (*Recorded, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w: %w", filepath.Join(dir, specFile), ErrNoRun, err)
 	}
-	spec.Faults = nil
+	spec.Faults, spec.Random = nil, spec.Random || len(spec.Faults) > 0
 	if spec.Runtime == VirtualRuntime {
 		spec.Runtime = LocalRuntime
 	}
@@ -59,5 +110,8 @@ func Reload(dir string) (*Recorded, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Recorded{sc, spec, meta}, nil
+	if err := spec.unmask(); err != nil {
+		return nil, fmt.Errorf("%w (%v). Put them in place of %s, and run: %s", ErrNoSecrets, err, secret.Mask, spec.Command("run", sc))
+	}
+	return &Recorded{sc, spec.Spec, meta}, nil
 }

@@ -43,11 +43,25 @@ func Run(ctx context.Context, sc *scenarios.Scenario, o Options) (_ *reports.Run
 	env := newEnvironment(record)
 	running, failure := env.start(ctx)
 	if failure == nil {
-		failure = newStory(record, env).play(running)
-		if failure == nil && env.messages != nil {
-			failure = env.messages.end()
-		}
+		failure = record.play(running, env, env.messages)
 	}
 	failure = errors.Join(failure, env.end(ctx))
 	return record.judge(ctx, failure)
+}
+
+// play plays the run's story on a stage, in real or in virtual time, and records the evidence
+// that the verdict needs. m is nil if the run does not examine messages.
+func (r *record) play(ctx context.Context, on stage, m *messages) error {
+	defer r.watchTraffic()()
+	if mesh := r.powers.mesh; mesh != nil {
+		r.events.Watch(func(e history.Event) {
+			if e.F == history.Acquire && (e.Type == history.OK || e.Type == history.Fail) {
+				mesh.Answered(e.Process)
+			}
+		})
+	}
+	if err := newStory(r, on).play(ctx); err != nil || m == nil {
+		return err
+	}
+	return m.end()
 }

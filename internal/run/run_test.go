@@ -385,22 +385,25 @@ func TestEveryFaultTakesEffect(t *testing.T) {
 	}
 }
 
-// An entry that is never triggered is reported, but does not invalidate the
-// others' results.
-func TestAnEntryThatWasNotInjectedIsRemarked(t *testing.T) {
-	r, events := runOnce(t, parse(t, head+`nemesis:
+// An entry that is never triggered makes the run inconclusive, unless it was drawn at random.
+func TestAnEntryThatWasNotInjected(t *testing.T) {
+	sc := parse(t, head+`nemesis:
   - {fault: pause, on: servers, at: 1 ttl, for: 0.2 ttl}
   - {fault: pause, on: holder, when: grant, nth: 100000, for: 1 ttl}
-`), options(t, "redis"))
+`)
+	const missed = "did not occur 100000 times"
+	o := options(t, "redis")
+	if r, _ := runOnce(t, sc, o); r.Status == reports.Pass || !strings.Contains(strings.Join(r.Reasons, " "), missed) {
+		t.Errorf("status %s: %v", r.Status, r.Reasons)
+	}
+	o.Random = true
+	r, _ := runOnce(t, sc, o)
 	if r.Status == reports.Inconclusive || r.Status == reports.Error {
 		t.Errorf("status %s: %v", r.Status, r.Reasons)
 	}
-	for _, e := range events {
-		if e.F == "remark" && strings.Contains(e.Error, "did not occur 100000 times") {
-			return
-		}
+	if !strings.Contains(strings.Join(r.Remarks, " "), missed) {
+		t.Errorf("remarks: %v", r.Remarks)
 	}
-	t.Error("the history has no remark")
 }
 
 // A fault that no message of the lock has met shows nothing about the lock.

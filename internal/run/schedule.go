@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -165,7 +166,7 @@ func (s *schedule) carryOut(n int, delay time.Duration, q cue) {
 		return
 	}
 	if targets = s.reserve(i.Fault, targets); len(targets) == 0 {
-		s.skip(i, "the same fault was already in effect on its targets")
+		remark(s.events, fmt.Sprintf("not injected: %s on %s: the same fault was already in effect on its targets", i.Fault, strings.Join(i.On, ", ")))
 		return
 	}
 	defer s.free(i.Fault, targets)
@@ -335,6 +336,24 @@ func (s *schedule) await(find func(*tracker) string) ([]string, error) {
 	}
 }
 
+// awaitOverlapEnd waits until at most one client believes that it holds a lock, or until a lease
+// has passed.
+func (s *schedule) awaitOverlapEnd(key string) {
+	limit := s.events.Now() + int64(s.lease)
+	for {
+		s.mu.Lock()
+		end, changed := min(limit, s.tracker.overlapsUntil(key)), s.changed
+		s.mu.Unlock()
+		select {
+		case <-changed:
+		case <-time.After(time.Duration(end - s.events.Now())):
+			return
+		case <-s.ctx.Done():
+			return
+		}
+	}
+}
+
 // watchLeader records changes of the leader.
 func (s *schedule) watchLeader() {
 	last := ""
@@ -370,42 +389,15 @@ func (s *schedule) end() {
 	}
 }
 
-// outcome returns an inconclusive error if the run proves nothing. Otherwise it records
-// which entries were skipped. The schedule must have ended.
+// outcome records which entries were skipped. It returns an inconclusive error if a fault could
+// not be proved. The schedule must have ended.
 func (s *schedule) outcome() error {
-	if err := s.doubt(); err != nil {
-		return inconclusive{err}
-	}
-	// Do not hold mu here: the recorder calls observe, which locks it.
-	for _, entry := range s.skipped {
-		remark(s.events, "not injected: "+entry)
-	}
-	return nil
-}
-
-// doubt returns why the run proves nothing, or nil.
-func (s *schedule) doubt() error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	slices.Sort(s.skipped)
+	for _, entry := range s.skipped {
+		note(s.events, history.Event{F: verdict.MissedEvent, Error: entry})
+	}
 	if err := errors.Join(s.failed...); err != nil {
-		return err
-	}
-	skipped := strings.Join(s.skipped, "; ")
-	if s.scenario.Workload == nil {
-		if skipped != "" {
-			return fmt.Errorf("the scenario did not happen as written: %s", skipped)
-		}
-		return nil
-	}
-	faults := len(s.scenario.Nemesis)
-	switch {
-	case faults > 0 && len(s.skipped) == faults:
-		return fmt.Errorf("no fault took effect: %s", skipped)
-	case len(s.scenario.Clients) > 1 && !s.tracker.contended:
-		return errors.New("the clients did not contend: no acquire was refused, and no client asked for a lock that another one held")
-	case faults > 0 && !s.tracker.granted:
-		return errors.New("no lock was granted after the first fault")
+		return inconclusive{err}
 	}
 	return nil
 }

@@ -84,7 +84,6 @@ type outcome struct {
 	*reports.Run
 	history  []byte
 	messages []scenarios.Message
-	missed   int  // number of faults that did not happen
 	durable  bool // all servers continue after a restart as if they had never stopped
 }
 
@@ -107,7 +106,7 @@ func (s *Simulation) run(sc *scenarios.Scenario) (result outcome, err error) {
 		defer cancel()
 		failure := w.start(ctx)
 		if failure == nil {
-			failure = newStory(r, w).play(ctx)
+			failure = r.play(ctx, w, w.messages)
 		}
 		result.durable = !slices.ContainsFunc(w.machines, func(m *machine) bool { return !m.durable() })
 		failure = errors.Join(failure, w.end(ctx))
@@ -115,7 +114,7 @@ func (s *Simulation) run(sc *scenarios.Scenario) (result outcome, err error) {
 			killed = killed || c.killed.Load()
 		}
 		if w.messages != nil {
-			result.messages, result.missed = w.messages.seen(), w.messages.missed()
+			result.messages = w.messages.seen()
 		}
 		err = r.finish(ctx, failure)
 	})

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/secret"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -29,6 +30,8 @@ type Spec struct {
 	// Faults are kinds of faults. If there are any, the run injects a random schedule of
 	// them instead of the scenario's own faults. The scenario must have a workload.
 	Faults []Weighted `json:"faults,omitempty"`
+	// Random says that the scenario's own faults are such a schedule, from an earlier run.
+	Random bool `json:"random,omitempty"`
 
 	Client   []string          `json:"client,omitempty"`   // command line of an external client; nil means the backend's own client
 	Bin      map[string]string `json:"bin,omitempty"`      // paths of server binaries by software, to skip the search
@@ -55,6 +58,16 @@ func (s Spec) Lease(sc *scenarios.Scenario) time.Duration {
 		ttl = max(ttl, s.Backend.MinTTL(backends.Options{Nodes: s.Nodes, TTL: ttl}))
 	}
 	return ttl
+}
+
+// Secrets returns the passwords and tokens that clients get: in their command, in the addresses
+// of the servers, and in the environment.
+func (s Spec) Secrets() secret.Set {
+	var urls []string
+	for _, server := range s.Servers {
+		urls = append(urls, server.URL)
+	}
+	return secret.Find(append(urls, s.Client...), os.Environ())
 }
 
 // program returns how users can call this program: by its name if the shell finds it, or
@@ -107,7 +120,7 @@ func (s Spec) Command(verb string, sc *scenarios.Scenario) string {
 		add(software+"-version", s.Versions[software])
 	}
 	add("seed", strconv.FormatInt(s.Seed, 10))
-	add("client", joinCommand(s.Client))
+	add("client", joinCommand(secret.Args(s.Client)))
 	for _, software := range slices.Sorted(maps.Keys(s.Bin)) {
 		add("bin", software+"="+s.Bin[software])
 	}

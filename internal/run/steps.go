@@ -57,6 +57,9 @@ func (s *story) step(ctx context.Context, step scenarios.Step) error {
 		switch {
 		case !ok && step.Await == scenarios.NewLeader:
 			return s.awaitNewLeader(ctx)
+		case !ok && step.Await == scenarios.OneHolder:
+			s.nemesis.awaitOverlapEnd(s.scenario.Key)
+			return nil
 		case !ok && s.injected[step.Await] != nil:
 			return awaitHit(ctx, s.injected[step.Await])
 		case !ok:
@@ -168,7 +171,7 @@ func (s *story) operate(ctx context.Context, step scenarios.Step) error {
 	}
 	p, err := s.invoke(ctx, c, request)
 	if err != nil {
-		return fmt.Errorf("%s %s: %w", step.Client, step.Do, err)
+		return s.accept(ctx, c, step, history.Event{}, err)
 	}
 	if step.Queue {
 		c.queued = &queued{step, p.Wait}
@@ -265,8 +268,11 @@ func awaitAnswer(ctx context.Context, p *client.Pending, within time.Duration) (
 // not test what the scenario is about. Other operations may have any result, because the
 // run exists to observe it.
 func (s *story) accept(ctx context.Context, c *storyClient, step scenarios.Step, answer history.Event, err error) error {
-	if err != nil && step.MayFail && ctx.Err() == nil && c.Disturbed() {
-		return nil // a fault ended the client, as the history shows
+	if ctx.Err() == nil && c.ended(err) {
+		if step.MayFail || c.Can(client.CanExit) {
+			return nil
+		}
+		return inconclusive{fmt.Errorf("%s ended before it answered the %s", c.Name(), step.Do)}
 	}
 	if err != nil && (ctx.Err() != nil || !errors.Is(err, client.ErrUnanswered)) {
 		return fmt.Errorf("%s %s: %w", c.Name(), step.Do, err)

@@ -49,6 +49,7 @@ type story struct {
 	setting
 	clients map[string]*storyClient
 	nemesis *schedule
+	bound   time.Duration // see boundOf
 
 	injected map[string]*fault // faults that steps injected and have not healed yet, by kind
 	led      string            // the server that led before the last fault of a step; only set if a step awaits a new leader
@@ -70,6 +71,7 @@ func newStory(r *record, on stage) *story {
 			stage: on, scenario: r.scenario, lease: r.options.TTL, seed: r.options.Seed,
 			servers: r.servers, events: r.events,
 		},
+		bound:    boundOf(r.scenario, r.options),
 		clients:  map[string]*storyClient{},
 		injected: map[string]*fault{},
 	}

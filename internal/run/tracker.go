@@ -1,60 +1,62 @@
 package run
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/lockcheck/lockcheck/history"
 )
 
-// tracker follows a history: who holds and who awaits a lock, and whether clients
-// contended.
+// tracker follows a history: who holds and who awaits a lock.
 type tracker struct {
-	holds     []held            // in the order of the grants
-	waiting   map[string]string // clients that are trying to acquire a lock, and the lock that they want
-	contended bool              // an acquire was refused, or several clients wanted the same lock
-	faulted   bool              // a fault has taken effect
-	granted   bool              // a lock was granted after the first fault
+	holds   []held            // in the order of the grants
+	waiting map[string]string // clients that are trying to acquire a lock, and the lock that they want
 }
 
 // held is a grant that the client has neither released nor learned to be lost.
-type held struct{ client, key string }
+type held struct {
+	client, key string
+	until       int64 // when the client stops believing in it, by its deadline or a check
+}
 
 // observe handles the next event.
 func (t *tracker) observe(e history.Event) {
 	switch e.Process {
-	case history.Nemesis:
-		t.faulted = t.faulted || e.Type == history.OK
-		return
-	case history.Harness, history.Resource, history.Observer:
+	case history.Nemesis, history.Harness, history.Resource, history.Observer:
 		return
 	}
 	if t.waiting == nil {
 		t.waiting = map[string]string{}
 	}
-	switch {
+	own := func(h held) bool { return h.client == e.Process && h.key == e.Key }
+	switch i := slices.IndexFunc(t.holds, own); {
 	case e.F == history.Acquire && e.Type == history.Invoke:
 		t.waiting[e.Process] = e.Key
-		t.contended = t.contended || slices.ContainsFunc(t.holds, func(h held) bool { return h.key == e.Key && h.client != e.Process })
 	case e.F == history.Acquire:
 		delete(t.waiting, e.Process)
-		if e.Type == history.Fail {
-			t.contended = true
-		}
 		if e.Type == history.OK {
-			t.granted = t.granted || t.faulted
-			for _, key := range t.waiting {
-				t.contended = t.contended || key == e.Key
-			}
-			t.drop(e)
-			t.holds = append(t.holds, held{e.Process, e.Key})
+			t.holds = append(slices.DeleteFunc(t.holds, own), held{e.Process, e.Key, cmp.Or(e.Until, history.Never)})
 		}
+	case i < 0:
 	case e.F == history.Release && e.Type == history.Invoke, e.F == history.Lost:
-		t.drop(e)
+		t.holds = slices.Delete(t.holds, i, i+1)
+	case e.F == history.Renew && e.Type == history.OK:
+		t.holds[i].until = cmp.Or(e.Until, t.holds[i].until)
+	case e.F == history.Check && string(e.Value) == "false":
+		t.holds[i].until = e.Time
 	}
 }
 
-func (t *tracker) drop(e history.Event) {
-	t.holds = slices.DeleteFunc(t.holds, func(h held) bool { return h == held{e.Process, e.Key} })
+// overlapsUntil returns until when two clients believe that they hold a lock, unless something
+// else happens. It returns 0 if there is at most one holder.
+func (t *tracker) overlapsUntil(key string) int64 {
+	var last, second int64
+	for _, h := range t.holds {
+		if h.key == key {
+			last, second = max(last, h.until), max(second, min(last, h.until))
+		}
+	}
+	return second
 }
 
 // held reports whether a client is known to hold the lock.

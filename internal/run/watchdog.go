@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/verdict"
 )
 
 // watchdog detects two kinds of disturbances of the run's timing. This process may not have
@@ -117,7 +118,7 @@ func (s stalls) drift() *history.Event {
 	if s.gained < 100*time.Microsecond || s.ttl == 0 {
 		return nil
 	}
-	e := history.Event{F: driftEvent, Value: encode(s.gained.Seconds() / s.ttl.Seconds())}
+	e := history.Event{F: verdict.DriftEvent, Value: encode(s.gained.Seconds() / s.ttl.Seconds())}
 	if s.gained >= time.Millisecond {
 		e.Error = fmt.Sprintf("the machine's clock gained up to %.1f ms within a lease, so a server may have ended the lease that much earlier", 1e3*s.gained.Seconds())
 	}
@@ -140,10 +141,11 @@ func (s stalls) doubt() string {
 
 // report records what readers and the checker should know.
 func (s stalls) report(events *history.Recorder) {
+	note(events, history.Event{F: verdict.StallEvent, Value: encode(s.late)})
 	if e := s.drift(); e != nil {
 		note(events, *e)
 	}
 	if why := s.doubt(); why != "" {
-		note(events, history.Event{F: inconclusiveEvent, Error: why})
+		note(events, history.Event{F: verdict.InconclusiveEvent, Error: why})
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -45,11 +46,13 @@ func (s *story) contend(ctx context.Context) error {
 	left.Store(cmp.Or(int64(w.Operations), math.MaxInt64))
 	errs := make([]error, len(s.scenario.Clients))
 	var busy sync.WaitGroup
+	var workers []*worker
 	for i, name := range s.scenario.Clients {
 		l := &worker{
 			Workload: *w, storyClient: s.clients[name], story: s, left: &left,
 			rng: rand.New(rand.NewPCG(uint64(s.seed), uint64(1+i))),
 		}
+		workers = append(workers, l)
 		busy.Go(func() {
 			sleep(working, time.Duration(i)*w.Join.Of(s.lease))
 			errs[i] = l.work(working, finishing)
@@ -67,7 +70,31 @@ func (s *story) contend(ctx context.Context) error {
 	timer := time.AfterFunc(w.Wait.Of(s.lease)+workloadGrace, giveUp)
 	defer timer.Stop()
 	<-done
-	return errors.Join(errs...)
+	if err := errors.Join(errs...); err != nil {
+		return err
+	}
+	timer.Reset(2*s.bound + workloadGrace)
+	return s.takeLastTurn(finishing, workers)
+}
+
+// takeLastTurn lets the client with the fewest grants wait for the lock that it was last refused,
+// now that the others are done. Without a lease, a client can keep a lock without knowing it.
+// While that client takes turns, this looks like bad luck of the others.
+func (s *story) takeLastTurn(ctx context.Context, workers []*worker) error {
+	workers = slices.DeleteFunc(workers, func(w *worker) bool { return w.refused == "" || w.Can(client.CanLease) })
+	if len(workers) == 0 || s.bound == 0 || len(s.scenario.Faults()) > 0 {
+		return nil
+	}
+	w := slices.MinFunc(workers, func(a, b *worker) int { return a.turns - b.turns })
+	w.Wait = scenarios.Duration{Time: s.bound + s.bound/4}
+	answer, err := w.acquire(ctx, ctx, w.refused)
+	if err == nil && answer.Type == history.OK {
+		_, err = w.do(ctx, client.Request{F: history.Release, Key: w.refused})
+	}
+	if errors.Is(err, errStopped) {
+		return nil
+	}
+	return err
 }
 
 // countWhenContended records the servers' counters as soon as all clients but one are
@@ -103,10 +130,13 @@ type worker struct {
 	story *story
 	rng   *rand.Rand
 	left  *atomic.Int64 // sections that clients may still begin
+
+	turns   int    // grants so far
+	refused string // the lock of the last acquire that was refused
 }
 
-// errStopped means that a client cannot continue, because the run ends or because a fault
-// ended the client.
+// errStopped means that a client cannot continue, because the run ends or because the
+// client has ended.
 var errStopped = errors.New("stopped")
 
 // work runs sections until the first context ends. A section in progress may continue until
@@ -132,9 +162,13 @@ func (w *worker) section(working, finishing context.Context) error {
 		key += strconv.Itoa(1 + w.rng.IntN(w.Keys))
 	}
 	answer, err := w.acquire(working, finishing, key)
+	if answer.Type == history.Fail {
+		w.refused = key
+	}
 	if err != nil || answer.Type != history.OK {
 		return err // refused or unknown: never work without a grant
 	}
+	w.turns++
 	held, err := w.protected(working, finishing, key)
 	if err != nil {
 		return err
@@ -223,7 +257,7 @@ func (w *worker) acquire(working, finishing context.Context, key string) (histor
 }
 
 // do lets the client do one operation. It waits for the answer without a limit, because a
-// frozen client answers only when it resumes. If ctx ends, or if a fault ended the client,
+// frozen client answers only when it resumes. If ctx ends, or if the client has ended,
 // the error is errStopped.
 func (w *worker) do(ctx context.Context, r client.Request) (history.Event, error) {
 	var answer history.Event
@@ -239,8 +273,7 @@ func (w *worker) do(ctx context.Context, r client.Request) (history.Event, error
 			remark(w.story.events, w.Name()+" did not finish: "+err.Error())
 		}
 		return answer, errStopped
-	case w.Disturbed():
-		remark(w.story.events, w.Name()+" ended under a fault: "+err.Error())
+	case w.ended(err):
 		return answer, errStopped
 	}
 	return answer, err

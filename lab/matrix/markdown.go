@@ -62,5 +62,5 @@ func strong(a Answer) string {
 
 // escape escapes text that Markdown would interpret.
 func escape(s string) string {
-	return strings.NewReplacer("|", `\|`, "*", `\*`, "<", "&lt;", "\n", " ").Replace(s)
+	return strings.NewReplacer("|", `\|`, "*", `\*`, "<", "&lt;", "\n", " ", "[", `\[`, "://", "&#58;//").Replace(s)
 }

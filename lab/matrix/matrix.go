@@ -179,7 +179,7 @@ func (t *Table) Failure() string {
 				return ""
 			}
 			for _, run := range u[0].Runs {
-				why = cmp.Or(why, strings.Join(run.Reasons, "; "), string(run.Status))
+				why = cmp.Or(why, reports.Printable(strings.Join(run.Reasons, "; ")), string(run.Status))
 			}
 		}
 	}

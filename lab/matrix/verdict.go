@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/reports"
 )
 
 // Verdict says what a lock can be used for, according to the runs.
@@ -86,7 +87,7 @@ func (r *Row) decide() Verdict {
 		why := "no run without a fault kept all promises"
 		for _, t := range r.Cell(control).Trials {
 			if len(t.Runs) > 0 && len(t.Runs[0].Reasons) > 0 {
-				why += ": " + t.Runs[0].Reasons[0]
+				why += ": " + reports.Printable(t.Runs[0].Reasons[0])
 				break
 			}
 		}

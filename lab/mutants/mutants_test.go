@@ -134,7 +134,7 @@ func try(t *testing.T, m mutants.Mutant, cache *servers.Cache) *mutants.Result {
 			t.Fatal(err)
 		}
 		var r *mutants.Result
-		p := batch.Plan{Cases: trials.Cases, Repeat: 1, Parallel: 1, Cache: cache, Out: t.TempDir(), Expect: batch.Conclusive{}}
+		p := batch.Plan{Cases: trials.Cases, Repeat: 1, Parallel: 1, Patient: true, Cache: cache, Out: t.TempDir(), Expect: batch.Conclusive{}}
 		if _, err := p.Run(t.Context(), func(_ batch.Case, one *reports.Run, _ batch.Judgement) { r = trials.Add(one) }); err != nil {
 			t.Fatal(err)
 		}

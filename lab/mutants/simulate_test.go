@@ -84,7 +84,7 @@ func TestSimulationsReduceFaults(t *testing.T) {
 		Fields: map[string]string{"nemesis": "- {fault: pause, on: holder, when: grant, for: 0.1 ttl}"},
 		Messages: []scenarios.MessageFault{
 			{Fault: "reset", Message: scenarios.Message{Client: "c1", Do: "acquire", To: "redis"}},
-			{Fault: "latency", Message: scenarios.Message{Client: "c2", Do: "check", To: "redis"}},
+			{Fault: "reset", Message: scenarios.Message{Client: "c2", Do: "acquire", To: "redis"}},
 		},
 	})
 	if err != nil {

@@ -113,7 +113,7 @@ func (r *Result) add(one *reports.Run) {
 		r.Found = append(r.Found, one.Scenario+": "+property)
 	}
 	if len(violated) == 0 && one.Status != reports.Pass {
-		r.Problems = append(r.Problems, fmt.Sprintf("%s: %s: %s", one.Scenario, one.Status, strings.Join(one.Reasons, "; ")))
+		r.Problems = append(r.Problems, fmt.Sprintf("%s: %s: %s", one.Scenario, one.Status, reports.Printable(strings.Join(one.Reasons, "; "))))
 	}
 }
 

@@ -17,7 +17,7 @@ import (
 // none.
 var locks = map[string]struct {
 	locktest.Config
-	scenario string // one that shows the flaw, out of the suite "simulate"
+	scenario string // one that shows the flaw
 	headline string
 }{
 	"blind-overwrite":     {locktest.Config{Lock: newBlindOverwrite}, "long-wait", "Lock granted twice"},
@@ -29,7 +29,7 @@ var locks = map[string]struct {
 	"extend-unchecked":    {locktest.Config{Lock: newExtendUnchecked, Servers: locktest.Redlock}, "frozen-holder", "Lock granted twice"},
 	"late-quorum":         {locktest.Config{Lock: newLateQuorum, Servers: locktest.Redlock}, "slow-grant", "Double holder"},
 	"late-subscriber":     {locktest.Config{Lock: newLateSubscriber}, "turns", "Lock never freed"},
-	"silent-reacquire":    {locktest.Config{Lock: newSilentReacquire, KeepAlive: true}, "turns", "Your lock is broken"},
+	"silent-reacquire":    {locktest.Config{Lock: newSilentReacquire, KeepAlive: true}, "unnoticed-loss", "Double holder"},
 	"stale-timestamp":     {locktest.Config{Lock: newStaleTimestamp}, "turns", "Lock granted twice"},
 	"waiter-unit":         {locktest.Config{Lock: newWaiterUnit}, "turns", "Lock never freed"},
 	"watch-without-multi": {locktest.Config{Lock: newWatchWithoutMulti}, "turns", "Lock granted twice"},
@@ -63,6 +63,11 @@ func TestLock(t *testing.T) {
 		lock.Budget = 5 * time.Minute // for busy machines; the simulation ends when it finds the flaw
 	}
 	logging.Disable() // broken connections are the point
+	if lock.scenario == "unnoticed-loss" {
+		// In virtual time, the timers of a frozen client go on, and tell it of the loss.
+		locktest.Run(t, lock.Config)
+		return
+	}
 	locktest.Simulate(t, lock.Config)
 }
 
@@ -74,6 +79,9 @@ func TestReported(t *testing.T) {
 			cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.v", "-test.run=^TestLock$")
 			cmd.Env = append(os.Environ(), tested+"="+name)
 			out, err := cmd.CombinedOutput()
+			if strings.Contains(string(out), "the lock needs redis") {
+				t.Skipf("%s", out)
+			}
 			if (err != nil) != (lock.headline != "") || !strings.Contains(string(out), lock.headline) {
 				t.Errorf("%v, want %q:\n%s", err, lock.headline, out)
 			}

@@ -42,7 +42,7 @@ Files     lockcheck-runs/gc-pause-redis-1
 Again     lockcheck reproduce gc-pause --backend redis --resource unfenced --ttl 200ms --seed 1
 ]]></failure>
     </testcase>
-    <testcase name="redis, unfenced" classname="lockcheck.gc-pause" time="0.268">
+    <testcase name="redis, unfenced (2)" classname="lockcheck.gc-pause" time="0.268">
       <properties>
         <property name="seed" value="1"></property>
         <property name="folder" value="lockcheck-runs/gc-pause-redis-1"></property>
@@ -63,7 +63,7 @@ Again     lockcheck reproduce gc-pause --backend redis --resource unfenced --ttl
         <property name="folder" value="lockcheck-runs/gc-pause-redis-1"></property>
         <property name="again" value="lockcheck reproduce gc-pause --backend redis --resource fenced --ttl 200ms --seed 1"></property>
       </properties>
-      <error message="error: redis-server did not start: port 6379 is taken; client A &lt;did&gt; not start &amp; ?[31mexited" type="error"><![CDATA[gc-pause on redis, resource fenced, lease 200ms, seed 1, repeat 2
+      <error message="error: redis-server did not start: port 6379 is taken; client A &lt;did&gt; not start &amp; \x1b[31mexited" type="error"><![CDATA[gc-pause on redis, resource fenced, lease 200ms, seed 1, repeat 2
 
 The run failed: redis-server did not start: port 6379 is taken; client A <did> not start &
 \x1b[31mexited
@@ -86,7 +86,7 @@ Files     lockcheck-runs/gc-pause-etcd-1
 Again     lockcheck reproduce gc-pause --backend etcd --resource fenced --ttl 200ms --seed 1
 ]]></error>
     </testcase>
-    <testcase name="etcd, fenced" classname="lockcheck.gc-pause" time="0.268">
+    <testcase name="etcd, fenced (2)" classname="lockcheck.gc-pause" time="0.268">
       <properties>
         <property name="seed" value="1"></property>
         <property name="folder" value="lockcheck-runs/gc-pause-etcd-1"></property>

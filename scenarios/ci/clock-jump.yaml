@@ -20,9 +20,6 @@ steps:
   - {client: A, do: release, may_fail: true}
   - {client: B, do: release, may_fail: true}
 excuse:
-  - properties: [mutex]
-    unnoticeable: true
-    why: on a busy machine, injecting the fault may take longer than A's lease
   - properties: [fence]
     without: [token]
     why: the resource has no token with which to reject writes after the end of a lease

@@ -18,8 +18,9 @@ steps:
   - {client: B, do: acquire, within: 20 ttl}
   - {client: B, do: write, value: first-of-B}
   - {client: A, do: check, may_fail: true}
-  - {heal: partition}
+  - {await: one-holder}
   - {client: B, do: release, may_fail: true}
+  - {heal: partition}
 excuse:
   - properties: [mutex]
     without: [lost, deadline]

@@ -16,7 +16,7 @@ steps:
   - {client: A, do: write, value: first-of-A}
   - {client: A, do: release}
   - {fault: partition, on: A, with: {peers: servers, direction: replies, mode: hold}}
-  - {client: A, do: acquire, within: 5s, queue: true, may_fail: true}
+  - {client: A, do: acquire, within: 8 ttl, queue: true, may_fail: true}
   - {await: partition}
   - {fault: kill, on: A}
   - {await: A}

@@ -21,6 +21,9 @@ steps:
   - {client: A, do: write, value: late-of-A, queue: true, may_fail: true}
   - {client: B, do: acquire, within: 20 ttl}
   - {client: B, do: write, value: first-of-B}
+  # After a wait, nobody may know when B's lease began. A grant without a wait has an exact one.
+  - {client: B, do: release, may_fail: true}
+  - {client: B, do: acquire, within: 1 ttl, may_fail: true}
   - {heal: pause}
   - {await: A}
   - {client: A, do: check, may_fail: true}

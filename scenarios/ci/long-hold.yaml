@@ -62,9 +62,11 @@ steps:
 excuse:
   - properties: [mutex]
     without: [renew, keepalive]
+    leased: true
     why: a lease that nobody can renew ends while A still works
   - properties: [fence]
     without: [renew, keepalive, token]
+    leased: true
     why: the resource has no token with which to reject writes after the end of a lease
 expect:
   - properties: {mutex: held}

@@ -22,10 +22,8 @@ workload:
 excuse:
   - properties: [mutex]
     without: [renew, keepalive]
+    leased: true
     why: a lease that nobody can renew ends while its holder still works
-  - properties: [mutex]
-    unnoticeable: true
-    why: on a busy machine, a client may renew its lease too late
   - properties: [fence]
     without: [token]
     why: the resource has no token with which to reject writes after the end of a lease

@@ -45,10 +45,12 @@ steps:
   - {client: C, do: release, may_fail: true}
 excuse:
   - properties: [mutex]
-    without: [renew]
+    without: [renew, keepalive]
+    leased: true
     why: a lease that nobody can renew ends while A still works
   - properties: [fence]
-    without: [renew, token]
+    without: [renew, keepalive, token]
+    leased: true
     why: A's writes then come late, and the resource has no token to compare
 expect:
   - properties: {mutex: held}

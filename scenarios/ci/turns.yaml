@@ -21,9 +21,6 @@ workload:
   check: true
   operations: 6
 excuse:
-  - properties: [mutex]
-    unnoticeable: true
-    why: on a busy machine, a client may work for longer than its lease
   - properties: [fence]
     without: [token]
     why: the resource has no token with which to reject writes after the end of a lease

@@ -22,6 +22,6 @@ steps:
   - {client: X, do: acquire, key: other, within: 0s}
   - {client: A, do: release, may_fail: true}
   - {client: B, do: acquire, within: 0s, refused: true}
-  - {client: X, do: release, may_fail: true}
+  - {client: X, do: release, key: other, may_fail: true}
 expect:
   - properties: {mutex: held, fence: held, lease: not applicable, token: not applicable}

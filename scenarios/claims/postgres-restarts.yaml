@@ -27,9 +27,11 @@ steps:
 figures: [regranted-after]
 expect:
   - properties: {fence: held, lease: not applicable, token: not applicable, mutex: any}
-    why: |
-      The late write belongs to a transaction that died, or its condition no longer holds. The
-      client of postgres-session already knows that it lost the lock, so its write does not count.
+    why: the late write belongs to a transaction that died, or its condition no longer holds
+  - backends: postgres-session
+    properties: {fence: violated}
+    status: violation
+    why: the client is told that its session has ended, but the resource knows nothing of the session
   - backends: mariadb-session
     properties: {fence: violated}
     status: violation

@@ -16,6 +16,7 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/secret"
 	"github.com/lockcheck/lockcheck/nemesis"
 )
 
@@ -26,6 +27,7 @@ type Options struct {
 	TTL      time.Duration       // lease for clients that must lose the lock; others request a long one
 	Patience time.Duration       // how long to wait for an answer or an exit; 0 means 10 s
 	Dir      string              // for the clients' standard error
+	Secrets  secret.Set          // to hide in the lines and the logs
 	Report   func(Line)          // called with each line as soon as it is known
 }
 
@@ -140,6 +142,9 @@ type check struct {
 func (c *check) report(r Result, why string, messages []string) {
 	c.reported = true
 	if c.Report != nil {
+		for i, m := range messages {
+			messages[i] = c.Secrets.Hide(m)
+		}
 		c.Report(Line{r, c.what, why, messages})
 	}
 }
@@ -197,7 +202,7 @@ func (c *check) expect(p *peer, e *exchange, want history.Type, because string) 
 	}
 	why := fmt.Sprintf("%s answered %s, want %s: %s", p.name, e.Type, want, because)
 	if e.Error != "" {
-		why += fmt.Sprintf(" (it says %q)", excerpt([]byte(e.Error)))
+		why += fmt.Sprintf(" (it says %q)", p.excerpt([]byte(e.Error)))
 	}
 	if e.Type == history.Info && want == history.Fail {
 		c.report(Note, why+". info is allowed, but makes verdicts less precise", e.messages())
@@ -238,7 +243,7 @@ func (c *check) connect(name string, ttl time.Duration) *peer {
 		return nil
 	}
 	p.ttl = ttl
-	p.hello = client.Hello{Name: e.Name, Version: e.Version, Capabilities: e.Capabilities}
+	p.hello = client.Hello{Name: c.Secrets.Hide(e.Name), Version: c.Secrets.Hide(e.Version), Capabilities: e.Capabilities}
 	return p
 }
 
@@ -275,7 +280,7 @@ func (c *check) checkGrant(p *peer, e *exchange, waited bool) {
 	states(client.CanDeadline, "valid_ms", e.Valid > 0)
 	if e.TTL > 0 {
 		states(client.CanLease, "lease_ms", true)
-		if lease := time.Duration(e.TTL) * time.Millisecond; lease > 10*p.ttl || 10*lease < p.ttl {
+		if lease := time.Duration(e.TTL) * time.Millisecond; client.CompareLease(lease, p.ttl) != 0 {
 			c.report(Note, fmt.Sprintf("%s's lease is %v, but %v was requested: is the unit right?", p.name, lease, p.ttl), e.messages())
 		}
 	} else if !waited { // a library may not know what is left of a lease after a wait
@@ -328,12 +333,23 @@ func (c *check) checkBusy() {
 }
 
 func (c *check) checkForeignRelease() {
-	if !c.expect(c.b, c.request(c.b, client.Request{F: history.Release}), history.Fail, "B never had it") {
+	if !c.releaseWithoutLock(c.b, "B never had it") {
 		return
 	}
 	if c.expect(c.b, c.request(c.b, client.Request{F: history.Acquire}), history.Fail, "A still holds it: only the holder's release may free the lock") {
 		c.reportRight()
 	}
+}
+
+// releaseWithoutLock makes a client release a lock that it does not hold, and reports whether
+// the check can go on. The answer ok is only a note, because many libraries return nothing.
+func (c *check) releaseWithoutLock(p *peer, because string) bool {
+	e := c.request(p, client.Request{F: history.Release})
+	if e != nil && e.Type == history.OK {
+		c.report(Note, fmt.Sprintf("%s answered ok, although %s. Answer fail if the library can tell", p.name, because), e.messages())
+		return true
+	}
+	return c.expect(p, e, history.Fail, because)
 }
 
 func (c *check) checkWaitTimeout() {
@@ -463,7 +479,7 @@ func (c *check) checkRelease() {
 	if c.a.hello.Can(client.CanCheck) && !c.expectHolds(c.a, false) {
 		return
 	}
-	if !c.expect(c.a, c.request(c.a, client.Request{F: history.Release}), history.Fail, "A has already released it") {
+	if !c.releaseWithoutLock(c.a, "A has already released it") {
 		return
 	}
 	if c.a.hello.Can(client.CanRenew) && !c.expect(c.a, c.request(c.a, client.Request{F: history.Renew}), history.Fail, "A has released it") {
@@ -622,6 +638,10 @@ func (c *check) checkFreeze() {
 		c.reliable(holder, nil, sendErr)
 		return
 	}
+	if lost && holder.hello.Can(client.CanExit) {
+		c.report(Skipped, `skipped: the client declares "exits", and has lost the lock`, nil)
+		return
+	}
 	e, err = holder.awaitAnswer(c.ctx, read, request, begin, c.reportStray(holder))
 	c.web.requests()
 	if e = c.reliable(holder, e, err); !c.expect(holder, e, history.OK, "the resource answered 200") {
@@ -713,7 +733,7 @@ func (c *check) awaitNotice(p *peer) bool {
 			if err := client.Validate(client.LostNote, line); err == nil {
 				return true
 			}
-			c.reportWrong(p.name+" wrote a line that nobody asked for", []string{"← " + excerpt(line)})
+			c.reportWrong(p.name+" wrote a line that nobody asked for", []string{"← " + p.excerpt(line)})
 		case <-timeout.C:
 			return false
 		case <-c.ctx.Done():
@@ -738,7 +758,7 @@ func (c *check) checkClose() {
 		c.report(Note, "A left a process behind when it exited", nil)
 	}
 	for _, line := range c.a.kill() {
-		c.reportWrong("A wrote a line that nobody asked for", []string{"← " + excerpt(line)})
+		c.reportWrong("A wrote a line that nobody asked for", []string{"← " + c.a.excerpt(line)})
 	}
 	c.peers = slices.DeleteFunc(c.peers, func(p *peer) bool { return p == c.a })
 	c.reportRight()

@@ -18,6 +18,7 @@ import (
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/guard"
+	"github.com/lockcheck/lockcheck/internal/secret"
 )
 
 // Limits on a client's output.
@@ -37,6 +38,7 @@ type peer struct {
 	stdin    *os.File
 	stdout   *os.File
 	stderr   string // file
+	secrets  secret.Set
 	patience time.Duration
 	lines    chan []byte
 	exited   chan struct{} // closed when the process and its group have ended
@@ -66,7 +68,7 @@ func (f *faulty) Error() string { return f.why }
 func start(name string, o Options) (*peer, error) {
 	cmd := exec.Command(o.Command[0], o.Command[1:]...)
 	p := &peer{
-		name: name, cmd: cmd, stderr: filepath.Join(o.Dir, "client-"+name+".log"), patience: o.Patience,
+		name: name, cmd: cmd, stderr: filepath.Join(o.Dir, "client-"+name+".log"), patience: o.Patience, secrets: o.Secrets,
 		lines: make(chan []byte, maxStray), exited: make(chan struct{}),
 	}
 	stdinR, stdinW, err := os.Pipe()
@@ -80,7 +82,7 @@ func start(name string, o Options) (*peer, error) {
 		return nil, err
 	}
 	defer stdoutW.Close()
-	log, err := os.OpenFile(p.stderr, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+	log, finishLog, err := client.OpenLog(p.stderr, o.Secrets)
 	if err == nil {
 		defer log.Close()
 		cmd.Stdin, cmd.Stdout, cmd.Stderr = stdinR, stdoutW, log
@@ -93,12 +95,12 @@ func start(name string, o Options) (*peer, error) {
 	}
 	p.stdin, p.stdout = stdinW, stdoutR
 	go p.read()
-	go p.reap()
+	go p.reap(finishLog)
 	return p, nil
 }
 
 // reap waits for the process to end, and kills what it left behind.
-func (p *peer) reap() {
+func (p *peer) reap(finishLog func()) {
 	status := p.cmd.Wait()
 	left := false
 	for range 50 { // killed processes may take a moment to end
@@ -112,6 +114,7 @@ func (p *peer) reap() {
 		_ = syscall.Kill(-p.cmd.Process.Pid, syscall.SIGKILL)
 	}
 	guard.Forget(p.cmd)
+	finishLog()
 	p.mu.Lock()
 	p.status, p.leftProcesses = status, left
 	p.mu.Unlock()
@@ -204,10 +207,10 @@ func (p *peer) noAnswer(request, why string) *faulty {
 		f.why = why
 	}
 	if len(rest) > 0 {
-		f.messages = append(f.messages, "← "+excerpt(rest))
+		f.messages = append(f.messages, "← "+p.excerpt(rest))
 	}
-	if tail := p.lastErrorLine(); tail != "" {
-		f.messages = append(f.messages, "stderr: "+tail)
+	if tail := client.LastWords(p.stderr); tail != "" {
+		f.messages = append(f.messages, "stderr: "+p.excerpt([]byte(tail)))
 	}
 	return f
 }
@@ -220,16 +223,6 @@ func (p *peer) exitDescription() string {
 		return "exit status 0"
 	}
 	return p.status.Error()
-}
-
-// lastErrorLine returns the last line of the client's standard error.
-func (p *peer) lastErrorLine() string {
-	b, err := os.ReadFile(p.stderr)
-	if err != nil {
-		return ""
-	}
-	lines := strings.Split(strings.TrimSpace(string(b)), "\n")
-	return excerpt([]byte(lines[len(lines)-1]))
 }
 
 // exchange is a request and its answer.
@@ -266,7 +259,7 @@ func (p *peer) awaitAnswer(ctx context.Context, r client.Request, request string
 				p.awaitExit(time.Second)
 				return nil, p.noAnswer(request, "it closed its standard output")
 			}
-			e.line, e.duration = excerpt(line), time.Since(begin)
+			e.line, e.duration = p.excerpt(line), time.Since(begin)
 			done, err := p.parse(e, line, r)
 			if err == nil && done {
 				return e, nil
@@ -381,10 +374,10 @@ func (p *peer) kill() (unread [][]byte) {
 	return unread
 }
 
-// excerpt quotes a line with arbitrary bytes.
-func excerpt(line []byte) string {
+// excerpt quotes a line with arbitrary bytes, without secrets.
+func (p *peer) excerpt(line []byte) string {
 	const most = 200
-	line = bytes.ToValidUTF8(line, []byte("?"))
+	line = bytes.ToValidUTF8([]byte(p.secrets.Hide(string(line))), []byte("?"))
 	more := ""
 	if len(line) > most {
 		more = fmt.Sprintf(" ... and %d bytes more", len(line)-most)

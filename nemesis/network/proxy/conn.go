@@ -46,6 +46,8 @@ func (e *end) Read(b []byte) (int, error) {
 	n, err := e.socket.Read(b)
 	if e == e.client && n > 0 {
 		e.greeting.add(n)
+	} else if n > 0 {
+		e.greeting.reply()
 	}
 	if err != nil && !errors.Is(err, io.EOF) {
 		e.wasRST.Store(true)

@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"slices"
 	"sync"
 	"sync/atomic"
 )
@@ -12,6 +13,9 @@ type greeting struct {
 
 	mu       sync.Mutex
 	sizes    []int     // of the first messages
+	last     int       // size of the last message
+	replied  int       // size of the last message that got a reply
+	whole    bool      // sizes has the whole greeting and nothing else
 	previous *greeting // of the previous connection; nil for none, or if this greeting is over
 }
 
@@ -22,7 +26,8 @@ const longestGreeting = 16
 func (g *greeting) add(size int) {
 	g.mu.Lock()
 	n, previous := len(g.sizes), g.previous
-	if n < longestGreeting {
+	g.last = size
+	if n < longestGreeting && !g.whole {
 		g.sizes = append(g.sizes, size)
 	}
 	g.mu.Unlock()
@@ -43,4 +48,28 @@ func (g *greeting) has(n, size int) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return n < len(g.sizes) && g.sizes[n] == size
+}
+
+// reply handles a message of the target.
+func (g *greeting) reply() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.replied = g.last
+}
+
+// Answered tells the mesh that a source has just got the result of an operation. So the request
+// that was answered last is no part of a greeting, even if the source opens a new connection for
+// each operation and always sends the same.
+func (m *Mesh) Answered(source string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for name, l := range m.links {
+		if g := l.latest; name.Source == source && g != nil {
+			g.mu.Lock()
+			if i := slices.Index(g.sizes, g.replied); i >= 0 && !g.whole {
+				g.sizes, g.whole = g.sizes[:i], true
+			}
+			g.mu.Unlock()
+		}
+	}
 }

@@ -18,6 +18,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/reports/page"
 )
@@ -98,11 +99,11 @@ func (r *record) finish(ctx context.Context, failure error) error {
 	if failure != nil {
 		// Record the failure in the history, so that later checks of the folder give the
 		// same result.
-		reason := errorEvent
+		reason := verdict.ErrorEvent
 		if ctx.Err() != nil {
-			reason = interruptEvent
+			reason = verdict.InterruptEvent
 		} else if _, ok := errors.AsType[inconclusive](failure); ok {
-			reason = inconclusiveEvent
+			reason = verdict.InconclusiveEvent
 		}
 		note(r.events, history.Event{F: reason, Error: withoutRepeats(failure.Error())})
 	}
@@ -124,7 +125,7 @@ func withoutRepeats(message string) string {
 
 // close ends the history.
 func (r *record) close() error {
-	note(r.events, history.Event{F: EndEvent})
+	note(r.events, history.Event{F: verdict.EndEvent})
 	if err := r.events.Close(); err != nil {
 		return fmt.Errorf("%s: %w; lockcheck check can judge the events recorded before", r.summary.Dir, err)
 	}
@@ -208,69 +209,10 @@ func check(summary *reports.Run, path string, o CheckOptions) (*reports.Run, err
 
 // checkHistory judges a history and completes the summary, except for the events to show.
 func checkHistory(summary *reports.Run, h *history.History, o CheckOptions) *checker.Report {
-	end := endOf(h)
-	if o.Checker.Bound == 0 && !statesLease(h) {
-		o.Checker.Bound = end.bound
-	}
-	o.Checker.Drift = max(o.Checker.Drift, end.drift)
-	rep := checkModels(h, o.Checker)
-	summary.SetReport(rep)
 	summary.Gate = o.Gate
-	if len(o.Gate) == 0 {
-		summary.Excused = end.excused
-		for _, p := range rep.Properties {
-			if slices.Contains(end.unnoticeable, p.Name) && p.Verdict != checker.Held && (p.Verdict != checker.Violated || p.Unnoticeable) {
-				summary.Excused = append(summary.Excused, p.Name)
-			}
-		}
-	}
-	var counted []checker.Property
-	for _, p := range rep.Properties {
-		if summary.Counts(p.Name) {
-			counted = append(counted, p)
-		}
-	}
-	doubts := doubtsAbout(rep, counted)
-	summary.Status = statusOf(rep, counted, summary.Known, end, doubts)
-	summary.Reasons = end.reasons
-	if !end.failed {
-		summary.Reasons = append(summary.Reasons, doubts...)
-	}
-	summary.Remarks = end.remarks
-	if summary.Status == reports.Violation {
-		summary.Remarks = append(summary.Remarks, end.reasons...) // the violation is still valid, but readers should know
-	}
+	rep := verdict.Judge(summary, h, o.Checker)
 	summary.Faults, summary.GrantsUnderFault = countFaults(h)
-	summary.Figures = Measure(h, end.figures)
-	summary.History, summary.Timeless = h, h.Timeless
-	return rep
-}
-
-// checkModels checks the properties of locks. If o names a model, it also checks the
-// history against that model. If the model is not a lock, it checks nothing else.
-func checkModels(h *history.History, o checker.Options) *checker.Report {
-	if o.Model == "" {
-		return checker.Check(h, o)
-	}
-	m, err := checker.ParseModel(o.Model)
-	rep := checker.NewReport(h)
-	if err == nil && m.Lock() {
-		rep = checker.Check(h, o)
-	}
-	p := checker.CheckModel(h, o)
-	rep.Properties = slices.Insert(rep.Properties, 0, p)
-	if !m.Lock() || o.Convention != "" {
-		return rep
-	}
-	// A model needs a convention for failed releases. Report it if the verdict depends on
-	// the choice.
-	o.Convention = checker.FailedIgnored
-	if q := checker.CheckModel(h, o); q.Verdict != p.Verdict {
-		rep.Findings = append(rep.Findings, checker.Finding{
-			Code: "convention",
-			Why:  fmt.Sprintf("under the convention %s, %s would be %s: %s", q.Convention, q.Name, q.Verdict, q.Why),
-		})
-	}
+	summary.Figures = Measure(h, verdict.HeaderOf(h).Figures)
 	return rep
 }
 
@@ -324,117 +266,4 @@ func aroundWitness(rep *checker.Report) (first, last int64) {
 		}
 	}
 	return 0, nearWitness
-}
-
-// ending is what the run recorded about itself.
-type ending struct {
-	failed       bool     // the environment failed
-	inconclusive bool     // the run proves nothing, or did not reach its end
-	reasons      []string // why it failed or is inconclusive
-	remarks      []string
-	excused      []string      // properties that do not count
-	unnoticeable []string      // properties that do not count if no client could notice the violation
-	figures      []string      // what to measure
-	bound        time.Duration // limit for the liveness check if grants have no lease; 0 means none
-	drift        float64       // how much the machine's clock gained during a lease, as a fraction of the lease
-}
-
-// endOf collects what the run recorded about itself in its history.
-func endOf(h *history.History) ending {
-	var s ending
-	lockcheckRun, complete := false, false
-	for _, e := range h.Other {
-		if e.Process != history.Harness {
-			continue
-		}
-		switch e.F {
-		case history.Run:
-			lockcheckRun = true
-			var header struct {
-				Bound   int64    `json:"bound_ms"`
-				Figures []string `json:"figures"`
-			}
-			if json.Unmarshal(e.Value, &header) == nil {
-				s.bound = time.Duration(header.Bound) * time.Millisecond
-				s.figures = header.Figures
-			}
-		case remarkEvent:
-			s.remarks = append(s.remarks, e.Error)
-		case driftEvent:
-			if json.Unmarshal(e.Value, &s.drift) == nil && e.Error != "" {
-				s.remarks = append(s.remarks, e.Error)
-			}
-		case excusedEvent:
-			if string(e.Value) == "true" {
-				s.unnoticeable = append(s.unnoticeable, e.Key)
-			} else {
-				s.excused = append(s.excused, e.Key)
-			}
-		case EndEvent:
-			complete = true
-		case errorEvent:
-			s.failed = true
-			s.reasons = append(s.reasons, e.Error)
-		case inconclusiveEvent:
-			s.inconclusive = true
-			s.reasons = append(s.reasons, e.Error)
-		case interruptEvent:
-			s.inconclusive = true
-			s.reasons = append(s.reasons, "the run was interrupted")
-		}
-	}
-	if lockcheckRun && !complete {
-		s.inconclusive = true
-		s.reasons = append(s.reasons, "the history ends before the run did: lockcheck was killed, or could not write")
-	}
-	return s
-}
-
-// statesLease reports whether any grant of the history has a lease.
-func statesLease(h *history.History) bool {
-	return slices.ContainsFunc(h.Terms, func(t history.Term) bool { return t.TTL > 0 })
-}
-
-// statusOf returns the status of a run. A violation decides the status, unless it is known.
-func statusOf(rep *checker.Report, counted []checker.Property, known []string, end ending, doubts []string) reports.Status {
-	switch {
-	case slices.ContainsFunc(counted, func(p checker.Property) bool {
-		return p.Verdict == checker.Violated && !slices.Contains(known, p.Name)
-	}):
-		return reports.Violation
-	case end.failed, slices.ContainsFunc(rep.Properties, disputed):
-		return reports.Error
-	case end.inconclusive, len(doubts) > 0:
-		return reports.Inconclusive
-	}
-	return reports.Pass
-}
-
-// disputed reports whether the second checker came to another verdict.
-func disputed(p checker.Property) bool { return p.Second != nil && p.Second.Outcome == "disagrees" }
-
-// doubtsAbout returns what the checker could not decide or did not test. counted are the
-// properties whose verdict counts.
-func doubtsAbout(rep *checker.Report, counted []checker.Property) []string {
-	var doubts []string
-	for _, p := range rep.Properties {
-		if disputed(p) {
-			doubts = append(doubts, fmt.Sprintf("%s: porcupine disagrees: %s", p.Name, p.Second.Detail))
-		}
-	}
-	for _, p := range counted {
-		if p.Verdict == checker.Unknown {
-			doubts = append(doubts, fmt.Sprintf("%s is unknown: %s", p.Name, p.Why))
-		}
-	}
-	for _, a := range rep.Assumptions {
-		if history.Code(a.Code).Discards() && a.Count > 0 {
-			doubts = append(doubts, fmt.Sprintf("%s could not be used, so a grant or a release may be missing: %s", reports.Counted(a.Count, "event"), a.Why))
-		}
-	}
-	judged := func(p checker.Property) bool { return p.Verdict != checker.NotApplicable }
-	if len(doubts) == 0 && len(rep.Findings) == 0 && !slices.ContainsFunc(rep.Properties, judged) {
-		doubts = append(doubts, "nothing was tested: the recorded events are not enough to judge any property")
-	}
-	return doubts
 }

@@ -1,0 +1,62 @@
+package verdict
+
+import (
+	"slices"
+
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/reports"
+)
+
+// Crashes describes the clients of a run that ended when they should not. The run must still
+// have its history.
+func Crashes(r *reports.Run) []string {
+	crashes, _ := read(r.History).deaths()
+	return crashes
+}
+
+// deaths describes the clients that ended before they were closed. A crash fails the run. An
+// exit does not: the client declared it, or somebody else may have caused it.
+func (f *facts) deaths() (crashes, exits []string) {
+	if f.clients == nil {
+		return nil, nil // the run has already failed with the same error
+	}
+	for _, e := range f.ended {
+		name := e.Targets()[0]
+		killed := func(x fault) bool { return x.mayKill && x.from < e.Time && slices.Contains(x.on, name) }
+		switch lost, declared := f.mayHaveLostLock(name, e.Time), f.can(name, client.CanExit); {
+		case slices.ContainsFunc(f.faults, killed):
+		case f.Outsiders:
+			exits = append(exits, e.Error)
+		case declared && lost:
+			exits = append(exits, e.Error+`, which its capability "exits" allows`)
+		case declared:
+			crashes = append(crashes, e.Error+`. It declares "exits", but had not lost a lock`)
+		case lost:
+			crashes = append(crashes, e.Error+`. If it exits on purpose when it loses a lock, declare the capability "exits" (in locktest: Config.Exits)`)
+		default:
+			crashes = append(crashes, e.Error)
+		}
+	}
+	return crashes, exits
+}
+
+// mayHaveLostLock reports whether a client had reason to believe at t that it had lost a lock:
+// during its last grant of that lock, a fault disturbed it or most of a lease passed.
+func (f *facts) mayHaveLostLock(name string, t int64) bool {
+	seen := map[int32]bool{}
+	for _, s := range slices.Backward(f.sections) {
+		if s.client != name || seen[s.grant.Key] {
+			continue
+		}
+		seen[s.grant.Key] = true
+		end := t
+		if n := len(s.ops); n > 0 && s.ops[n-1].Kind == history.KindRelease {
+			end = min(t, s.ops[n-1].Ret)
+		}
+		if f.disturbed(name, s.grant.Call, end) || end-s.confirmation(end).Call >= f.lease/2 {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,80 @@
+package verdict
+
+import (
+	"slices"
+
+	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/reports"
+)
+
+// MayBeTooSlow reports whether a slow machine can explain all violations of a run: the service
+// kept its promises, and a client outlived its lease although no fault disturbed it. Only a run
+// with a longer lease can tell. The run must still have its history.
+func MayBeTooSlow(r *reports.Run) bool {
+	if r.Status != reports.Violation || slices.ContainsFunc(newViolations(r), func(p string) bool { return !slices.Contains(ofLateHolders, p) }) {
+		return false
+	}
+	f := read(r.History)
+	if crashes, _ := f.deaths(); len(crashes) > 0 || r.Verdict(checker.Lease) == checker.Violated {
+		return false // another run must not hide these
+	}
+	delay, slow := f.longestDelay(), false
+	for a, b := range f.takeovers {
+		// Either a outlived its lease, or b heard of its grant too late.
+		switch t := b.grant.Ret; max(f.lateness(a, t, delay), f.lateness(b, t, delay)) {
+		case unexplained:
+			return false
+		case bySlowness:
+			slow = true
+		case byFault:
+			if len(f.excuses[checker.Mutex]) == 0 {
+				return false
+			}
+		}
+	}
+	return slow
+}
+
+// cause says why a client was still in its section when another one had the lock.
+type cause int
+
+const (
+	unexplained cause = iota
+	bySlowness
+	byFault
+)
+
+// lateness returns why the client of a section may have lost its lock by t.
+func (f *facts) lateness(s *section, t, delay int64) cause {
+	op := s.confirmation(t)
+	began := op.Call
+	if op == s.grant && f.can(s.client, client.CanWait) {
+		began = max(began, op.Ret-delay) // the time before was spent waiting
+	}
+	switch {
+	case f.disturbed(s.client, began, t):
+		return byFault
+	case t-began < f.lease/2:
+		return unexplained
+	case f.leased() && !f.can(s.client, client.CanKeep):
+		return bySlowness
+	case delay >= f.lease/20: // time alone does not end such a lock, so the slowness must show
+		return bySlowness
+	}
+	return unexplained
+}
+
+// longestDelay returns how long the machine kept lockcheck or an undisturbed holder waiting.
+func (f *facts) longestDelay() int64 {
+	delay := f.stall
+	for _, s := range f.sections {
+		for _, op := range s.ops {
+			if op.Outcome != history.Unknown && took(op) > delay && !f.disturbed(s.client, op.Call, op.Ret) {
+				delay = took(op)
+			}
+		}
+	}
+	return delay
+}

@@ -1,0 +1,143 @@
+// Package verdict decides the status of a run and of a suite, in real and in virtual time. It
+// reads only the history, so a later check of a run's folder comes to the same result.
+//
+// A pass needs evidence that the lock was tested. A violation needs harm that no excuse covers,
+// and that no mistake in the set-up explains.
+package verdict
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/reports"
+)
+
+// Judge checks a history, and fills in the run's verdicts, status, reasons and remarks. r.Gate
+// and r.Known say which violations count.
+func Judge(r *reports.Run, h *history.History, o checker.Options) *checker.Report {
+	f := read(h)
+	if o.Bound == 0 && !f.statesLease {
+		o.Bound = time.Duration(f.Bound) * time.Millisecond
+	}
+	o.Drift = max(o.Drift, f.drift)
+	rep := checkModels(h, o)
+	var doubts []string
+	for _, m := range f.mistakes() {
+		m.withdraw(rep)
+		doubts = append(doubts, m.why)
+	}
+	r.SetReport(rep)
+	r.History, r.Timeless = h, h.Timeless
+	r.Excused, r.Skipped = nil, f.skipped
+	if len(r.Gate) == 0 {
+		r.Excused = f.excused(rep)
+	}
+	r.Known = withConsequences(r.Known, rep)
+	counted := slices.DeleteFunc(slices.Clone(rep.Properties), func(p checker.Property) bool { return !r.Counts(p.Name) })
+
+	crashes, exits := f.deaths()
+	failures := slices.Concat(f.failures, crashes)
+	doubts = append(doubts, f.doubts...)
+	if len(doubts) == 0 { // a story that did not reach its end lacks evidence anyway
+		doubts = f.missingEvidence()
+	}
+	r.Reasons = failures
+	if len(failures) == 0 {
+		r.Reasons = slices.Concat(doubts, doubtsAbout(h, rep, counted))
+	}
+	r.Remarks = slices.Concat(f.remarks, exits)
+	if i := slices.IndexFunc(rep.Findings, func(x checker.Finding) bool { return x.Code == checker.LateRelease }); i >= 0 {
+		r.Remarks = append(r.Remarks, rep.Findings[i].Why)
+	}
+	switch {
+	case len(newViolations(r)) > 0:
+		r.Status = reports.Violation
+		r.Remarks = slices.Concat(r.Remarks, failures, f.doubts) // the violation stands, but readers should know
+	case len(failures) > 0, slices.ContainsFunc(rep.Properties, disputed):
+		r.Status = reports.Error
+	case len(r.Reasons) > 0:
+		r.Status = reports.Inconclusive
+	default:
+		r.Status = reports.Pass
+	}
+	return rep
+}
+
+// newViolations returns the violated properties that count and are not in the baseline.
+func newViolations(r *reports.Run) []string {
+	return slices.DeleteFunc(r.Violated(), func(p string) bool { return slices.Contains(r.Known, p) })
+}
+
+// withConsequences adds the properties that are violated only because a known one is.
+func withConsequences(known []string, rep *checker.Report) []string {
+	all := slices.Clone(known)
+	for _, p := range rep.Properties {
+		if slices.Contains(known, p.FollowsFrom) && !slices.Contains(known, p.Name) {
+			all = append(all, p.Name)
+		}
+	}
+	return all
+}
+
+// checkModels checks the properties of locks. If o names a model, it also checks the
+// history against that model. If the model is not a lock, it checks nothing else.
+func checkModels(h *history.History, o checker.Options) *checker.Report {
+	if o.Model == "" {
+		return checker.Check(h, o)
+	}
+	m, err := checker.ParseModel(o.Model)
+	rep := checker.NewReport(h)
+	if err == nil && m.Lock() {
+		rep = checker.Check(h, o)
+	}
+	p := checker.CheckModel(h, o)
+	rep.Properties = slices.Insert(rep.Properties, 0, p)
+	if !m.Lock() || o.Convention != "" {
+		return rep
+	}
+	// A model needs a convention for failed releases. Report it if the verdict depends on
+	// the choice.
+	o.Convention = checker.FailedIgnored
+	if q := checker.CheckModel(h, o); q.Verdict != p.Verdict {
+		rep.Findings = append(rep.Findings, checker.Finding{
+			Code: "convention",
+			Why:  fmt.Sprintf("under the convention %s, %s would be %s: %s", q.Convention, q.Name, q.Verdict, q.Why),
+		})
+	}
+	return rep
+}
+
+// disputed reports whether the second checker came to another verdict.
+func disputed(p checker.Property) bool { return p.Second != nil && p.Second.Outcome == "disagrees" }
+
+// doubtsAbout returns what the checker could not decide or did not test. counted are the
+// properties whose verdict counts.
+func doubtsAbout(h *history.History, rep *checker.Report, counted []checker.Property) []string {
+	var doubts []string
+	for _, p := range rep.Properties {
+		if disputed(p) {
+			doubts = append(doubts, fmt.Sprintf("%s: porcupine disagrees: %s", p.Name, p.Second.Detail))
+		}
+	}
+	for _, p := range counted {
+		if p.Verdict == checker.Unknown {
+			doubts = append(doubts, fmt.Sprintf("%s is unknown: %s", p.Name, p.Why))
+		}
+	}
+	for _, a := range rep.Assumptions {
+		if history.Code(a.Code).Discards() && a.Count > 0 {
+			doubts = append(doubts, fmt.Sprintf("%s could not be used, so a grant or a release may be missing: %s", reports.Counted(a.Count, "event"), a.Why))
+		}
+	}
+	if h.Misordered != "" {
+		doubts = append(doubts, h.Misordered+`, so an overlap may be hidden: give each event its "time" in nanoseconds, and sort joined logs by it`)
+	}
+	judged := func(p checker.Property) bool { return p.Verdict != checker.NotApplicable }
+	if len(doubts) == 0 && len(rep.Findings) == 0 && !slices.ContainsFunc(rep.Properties, judged) {
+		doubts = append(doubts, "nothing was tested: the recorded events are not enough to judge any property")
+	}
+	return doubts
+}
