@@ -1,8 +1,6 @@
 import java.io.*;
 import java.net.*;
-import java.net.http.*;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.*;
 import java.util.regex.*;
 
@@ -86,8 +84,6 @@ public class RedisLock {
 
     // The rest is the protocol, which is the same for any lock.
 
-    static final HttpClient web = HttpClient.newBuilder().proxy(HttpClient.Builder.NO_PROXY).version(HttpClient.Version.HTTP_1_1).build();
-
     public static void main(String[] args) throws IOException {
         var out = new PrintStream(new FileOutputStream(FileDescriptor.out), true, StandardCharsets.UTF_8);
         System.setOut(System.err); // a print by mistake must not be taken for an answer
@@ -123,12 +119,19 @@ public class RedisLock {
         }
     }
 
+    // A plain socket, because the first request of HttpClient can take as long as a lease.
     static String ask(String method, String url) throws Exception {
-        var r = web.send(HttpRequest.newBuilder(URI.create(url)).timeout(Duration.ofSeconds(5))
-            .method(method, HttpRequest.BodyPublishers.noBody()).build(), HttpResponse.BodyHandlers.ofString());
-        if (r.statusCode() == 409) throw new NoEffect(r.body());
-        if (r.statusCode() != 200) throw new IOException("status " + r.statusCode() + ": " + r.body());
-        return r.body();
+        var uri = URI.create(url);
+        try (var web = new Socket(uri.getHost(), uri.getPort())) {
+            web.setSoTimeout(5000);
+            web.getOutputStream().write(String.join(" ", method, url, "HTTP/1.0\r\n\r\n").getBytes(StandardCharsets.UTF_8));
+            String[] answer = new String(web.getInputStream().readAllBytes(), StandardCharsets.UTF_8).split("\r\n\r\n", 2);
+            if (answer.length < 2) throw new EOFException("the resource did not answer");
+            String status = answer[0].split(" ")[1], body = answer[1];
+            if (status.equals("409")) throw new NoEffect(body);
+            if (!status.equals("200")) throw new IOException("status " + status + ": " + body);
+            return body;
+        }
     }
 
     // Java has no JSON parser. Searching for the quoted name finds a field, since quotes inside strings are escaped.

@@ -34,6 +34,6 @@ serve({
   name: 'template',
   version: '1',
   // What the lock can do: wait, token, lease, renew, check, lost, deadline, reentrant,
-  // and keepalive if it renews its lease by itself.
+  // keepalive if it renews its lease by itself, and exits if it exits when it loses a lock.
   capabilities: [],
 })

@@ -34,5 +34,5 @@ class Lock:
 
 
 # What the lock can do: wait, token, lease, renew, check, lost, deadline, reentrant,
-# and keepalive if it renews its lease by itself.
+# keepalive if it renews its lease by itself, and exits if it exits when it loses a lock.
 adapter.main(Lock(), "template", "1", [])

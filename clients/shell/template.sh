@@ -5,7 +5,7 @@
 
 name=template version=1
 # What the lock can do: wait, token, lease, renew, check, lost, deadline, reentrant,
-# and keepalive if it renews its lease by itself.
+# keepalive if it renews its lease by itself, and exits if it exits when it loses a lock.
 capabilities='[]'
 
 declare -A held=()

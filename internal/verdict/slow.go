@@ -53,8 +53,12 @@ func (f *facts) lateness(s *section, t, delay int64) cause {
 	if op == s.grant && f.can(s.client, client.CanWait) {
 		began = max(began, op.Ret-delay) // the time before was spent waiting
 	}
+	decided := t
+	if delay >= f.lease/4 {
+		decided = min(t, began+f.lease/2) // a later fault found much of the lease used up
+	}
 	switch {
-	case f.disturbed(s.client, began, t):
+	case f.disturbed(s.client, began, decided):
 		return byFault
 	case t-began < f.lease/2:
 		return unexplained
