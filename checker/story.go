@@ -40,7 +40,7 @@ var reasonFor = map[string]string{
 	LateAnswer:    "The grant reached %s only after its lease had ended. The lock service kept its promise.",
 }
 
-const fencing = "Have the lock service give each grant a higher number, a fencing token. Send it with every write, and have the data reject any number lower than the highest it has seen. A longer lease only makes the problem rarer."
+const fencing = "Have the lock service give each grant a higher number, a fencing token. Send it with every read and write, and have the data reject any number lower than the highest it has seen. A longer lease only makes the problem rarer."
 
 // advice says what helps against each cause.
 var advice = map[string]string{
