@@ -7,7 +7,7 @@ PLATFORMS   := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 TTL         ?= 1s
 
 .DEFAULT_GOAL := help
-.PHONY: help build image run verify servers kubernetes kubernetes-test kube-apiserver test race docker-test lint cross fuzz soak vuln bench bench-locks matrix mutants track-record try-docs screenshots docs man fmt clean
+.PHONY: help build image run verify servers kubernetes kubernetes-test kube-apiserver test race docker-test lint lint-clients cross fuzz soak vuln bench bench-locks matrix mutants track-record try-docs screenshots docs man fmt clean
 
 help: ## list all targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -62,6 +62,15 @@ lint: vuln ## vet, staticcheck, govulncheck and gofmt
 	$(GO) vet ./...
 	$(GO) run $(STATICCHECK) ./...
 	@test -z "$$(gofmt -l .)" || { gofmt -l . ; echo "these files are not formatted: run make fmt"; exit 1; }
+
+TYPED_JS = $$(grep -l '^// @ts-check' *.js)
+lint-clients: clients/node/node_modules ## lint and type-check the adapters for rueidislock and those that begin with @ts-check
+	cd clients/go && $(GO) vet ./rueidislock && $(GO) run $(STATICCHECK) ./rueidislock
+	cd clients/node && npx eslint eslint.config.js $(TYPED_JS)
+	cd clients/node && npx tsc --noEmit --allowJs --strict --skipLibCheck --module nodenext --types node $(TYPED_JS)
+
+clients/node/node_modules: clients/node/package-lock.json
+	cd clients/node && npm ci --no-audit --no-fund
 
 cross: ## check that the code compiles for all platforms, without building it
 	$(GO) run ./scripts/typecheck $(PLATFORMS)

@@ -56,12 +56,16 @@ func adapters() []adapter {
 		{"go/etcd", "etcd", golang("etcd"), nil, false, violated},
 		{"go/goose", "postgres-lease", golang("goose"), nil, false, violated},
 		{"go/goredis", "redis", golang("goredis"), nil, false, violated},
+		{"go/rueidislock", "redis", golang("rueidislock"), nil, false, violated},
 		{"go/pgx", "postgres-session", golang("pgx"), nil, false, violated},
 		{"python/redis_lock.py", "redis", python("redis_lock.py", "redis"), nil, true, violated},
 		{"python/postgres_lock.py", "postgres-session", python("postgres_lock.py", "psycopg2"), nil, true, violated},
 		{"node/redlock.js", "redis", node("redlock.js"), nil, true, violated},
 		{"node/redlock5.js", "redis", node("redlock5.js"), nil, false, violated},
 		{"node/bullmq.js", "redis", node("bullmq.js"), nil, false, violated},
+		{"node/redis-semaphore.js", "redis", node("redis-semaphore.js"), nil, false, violated},
+		{"node/sesame-redlock.js", "redis", node("sesame-redlock.js"), nil, false, violated},
+		{"node/advisory-lock.js", "postgres-session", node("advisory-lock.js"), nil, false, held},
 		{"node/ioredis.js", "redis", node("ioredis.js"), nil, true, violated},
 		{"java/RedisLock.java", "redis", java("RedisLock"), nil, true, violated},
 		{"shell/etcdctl.sh", "etcd", shell("etcdctl.sh", "jq", "curl", "etcdctl"), nil, true, violated},
@@ -252,7 +256,7 @@ func node(file string) func(*testing.T) []string {
 	return func(t *testing.T) []string {
 		t.Helper()
 		installed.Do(func() {
-			if _, err := os.Stat("node/node_modules/bullmq"); err == nil {
+			if _, err := os.Stat("node/node_modules/redis-semaphore"); err == nil {
 				return
 			}
 			install := exec.Command("npm", "ci", "--no-audit", "--no-fund")

@@ -166,8 +166,8 @@ func (e *environment) throughHarness(o client.OpenOptions, resource string) []st
 }
 
 // noteCapabilities records the clients' capabilities and their consequences: the properties
-// that do not count, the operations that are left out,
-// and the clients that renew their grants by themselves.
+// that do not count, the operations that are left out, and the clients that renew their grants
+// by themselves.
 func (r *record) noteCapabilities() {
 	var common []string
 	for _, capability := range client.Capabilities() {

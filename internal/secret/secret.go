@@ -24,7 +24,7 @@ var (
 	loginFlag = regexp.MustCompile(`^(?:-u|--user|--login)$`)
 	variable  = regexp.MustCompile(`(?i)^[\w.-]*` + anyWord + `$`)
 	// parameter matches a secret in the query of a URL.
-	parameter = regexp.MustCompile(`(?i)[?&][^=&]*(?:password|secret|token)[^=&]*=([^&#]*)`)
+	parameter = regexp.MustCompile(`(?i)[?&][^=&]*(?:(?:password|secret|token)[^=&]*|` + anyWord + `)=[^&#]*`)
 	// login matches an address in a text, up to the end of its user and password.
 	login = regexp.MustCompile(`(?i)[a-z][a-z0-9+.-]*://[^\s/"]*@|[\w.-]*:[^\s"]+@(?:tcp|unix)\(`)
 	// labelled matches a secret in a text by what stands before it. One of its groups is the secret.
