@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/lockcheck/lockcheck/checker"
@@ -22,8 +23,8 @@ func MayBeTooSlow(r *reports.Run) bool {
 	}
 	delay, slow := f.longestDelay(), false
 	for a, b := range f.takeovers {
-		// Either a outlived its lease, or b heard of its grant too late.
-		switch t := b.grant.Ret; max(f.lateness(a, t, delay), f.lateness(b, t, delay)) {
+		// If a did not outlive its lease, b may have heard of its grant too late.
+		switch t := b.grant.Ret; cmp.Or(f.lateness(a, t, delay), f.lateness(b, t, delay)) {
 		case unexplained:
 			return false
 		case bySlowness:

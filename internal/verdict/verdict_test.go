@@ -103,6 +103,7 @@ func TestMayBeTooSlow(t *testing.T) {
 		{"the lease ran out", "lease", contend + takeOver, true},
 		{"a fault is to blame", "lease", contend + frozen + takeOver + stalled, false},
 		{"the lease ran out before the fault", "lease keepalive", contend + strings.ReplaceAll(frozen, "2", "11") + takeOver + stalled, true},
+		{"the fault hit only the next holder", "lease", contend + strings.NewReplacer("A", "B", "pause", "clock").Replace(frozen) + takeOver, true},
 		{"the service is to blame", "lease", contend + "90 B acquire ok \"ttl\":100000000\n" + stalled, false},
 		{"no renewal on a quick machine", "lease keepalive", contend + takeOver, false},
 		{"no renewal on a slow machine", "lease keepalive", contend + takeOver + stalled, true},
