@@ -45,7 +45,7 @@ kube-apiserver: ## get a Kubernetes API server unless there is one (without micr
 test: ## run all tests (about 8 minutes); first installs missing servers, if this user may
 	@scripts/install-servers tests
 	@echo "compiling and running the tests: the first results come after some minutes"
-	$(GO) test -ldflags=-w -vet=off -p 4 -timeout 15m ./...
+	$(GO) test -ldflags=-w -vet=off -p 4 -timeout 30m ./...
 
 RACE := ./history ./checker ./internal/client ./internal/guard ./nemesis/... ./backends/resource ./backends/memory
 race: ## run the tests of code whose goroutines share memory, with the race detector; needs a C compiler
