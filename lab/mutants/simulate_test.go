@@ -100,8 +100,16 @@ func TestSimulationsReduceFaults(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if len(saved.Messages) != 1 || len(saved.Nemesis) > 0 || saved.Violates != e.Run.Primary().Name {
-			t.Errorf("want one fault that violates %s:\n%s", e.Run.Primary().Name, saved.Source)
+		if n := len(saved.Messages); n == 0 || n > len(several.Messages) || len(saved.Nemesis) > 0 || saved.Violates != e.Run.Primary().Name {
+			t.Errorf("want fewer faults that violate %s:\n%s", e.Run.Primary().Name, saved.Source)
+		}
+		// A harmless fault can be needed too: it decides who holds the lock when the release arrives.
+		for i, fault := range saved.Messages {
+			without := *saved
+			without.Messages = slices.Delete(slices.Clone(saved.Messages), i, i+1)
+			if !passes(t, m, &without) {
+				t.Errorf("the violation does not need %v:\n%s", fault, saved.Source)
+			}
 		}
 		if first != nil && !slices.Equal(first, saved.Messages) {
 			t.Errorf("the same seed found %v and %v", first, saved.Messages)
@@ -111,6 +119,16 @@ func TestSimulationsReduceFaults(t *testing.T) {
 			t.Errorf("%d of %d runs showed the violation again", e.Returned, e.Runs)
 		}
 	}
+}
+
+// passes reports whether a scenario passes with only its own faults.
+func passes(t *testing.T, m mutants.Mutant, sc *scenarios.Scenario) bool {
+	t.Helper()
+	e, err := simulate(t, m, sc)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return e.Singles > 0 // further faults are planned only after a pass
 }
 
 // simulate explores the single faults of a scenario.
