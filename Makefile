@@ -42,7 +42,7 @@ kube-apiserver: ## get a Kubernetes API server unless there is one (without micr
 
 # -w omits debug information, which halves the link time. Tests mostly wait for
 # servers, so -p 4 tests more packages at a time than there are processors.
-test: ## run all tests (about 8 minutes); first installs missing servers, if this user may
+test: ## run all tests; first installs missing servers, if this user may
 	@scripts/install-servers tests
 	@echo "compiling and running the tests: the first results come after some minutes"
 	$(GO) test -ldflags=-w -vet=off -p 4 -timeout 30m ./...
