@@ -1,5 +1,6 @@
 // @ts-check
 // Tests advisory-lock, which opens a connection to PostgreSQL for each acquire.
+import { createRequire } from 'node:module'
 import advisoryLock from 'advisory-lock'
 import { busy, notHeld, serve } from './adapter.js'
 
@@ -23,4 +24,8 @@ serve({
     held.delete(key)
     await unlock()
   },
-}, { name: 'advisory-lock', version: '2.0.0', capabilities: [] })
+}, {
+  name: 'advisory-lock',
+  version: createRequire(import.meta.url)('advisory-lock/package.json').version,
+  capabilities: [],
+})

@@ -1,5 +1,6 @@
 // @ts-check
 // Tests the Mutex of redis-semaphore or, with the argument "semaphore", its Semaphore with one permit.
+import { createRequire } from 'node:module'
 import { Redis } from 'ioredis'
 import { Mutex, Semaphore } from 'redis-semaphore'
 import { busy, lost, notHeld, serve } from './adapter.js'
@@ -34,4 +35,8 @@ serve({
     held.delete(key)
     await lock.release()
   },
-}, { name: 'redis-semaphore', version: '5.8.0', capabilities: ['lease', 'keepalive', 'check', 'lost'] })
+}, {
+  name: 'redis-semaphore',
+  version: createRequire(import.meta.url)('redis-semaphore/package.json').version,
+  capabilities: ['lease', 'keepalive', 'check', 'lost'],
+})

@@ -1,5 +1,6 @@
 // @ts-check
 // Tests using() of @sesamecare-oss/redlock. The work that it protects lasts until the release.
+import { createRequire } from 'node:module'
 import { Redis } from 'ioredis'
 import { Redlock, ResourceLockedError } from '@sesamecare-oss/redlock'
 import { busy, lost, notHeld, serve } from './adapter.js'
@@ -43,4 +44,8 @@ serve({
     held.delete(key)
     await work.finish()
   },
-}, { name: 'sesame-redlock', version: '1.4.0', capabilities: ['lease', 'keepalive', 'check', 'lost'] })
+}, {
+  name: 'sesame-redlock',
+  version: createRequire(import.meta.url)('@sesamecare-oss/redlock/package.json').version,
+  capabilities: ['lease', 'keepalive', 'check', 'lost'],
+})
