@@ -57,12 +57,13 @@ func longerLease(sc *scenarios.Scenario, lease time.Duration) time.Duration {
 // machine is not to blame, and the first run counts.
 func (w *work) makePatiently(ctx context.Context, j job, watch func(history.Event)) (counts, tooSlow *reports.Run, err error) {
 	first, err := w.make(ctx, j, watch)
-	if err != nil || !w.Patient {
+	if err != nil || !w.Patient || !verdict.MayBeTooSlow(first) {
 		return first, nil, err
 	}
-	for r := first; verdict.MayBeTooSlow(r); {
+	r := first
+	for {
 		if j.Spec.TTL = longerLease(j.Scenario, r.TTL); j.Spec.TTL == 0 {
-			break
+			return first, nil, nil
 		}
 		if r, err = w.make(ctx, j, watch); err != nil {
 			return nil, nil, err
@@ -74,5 +75,4 @@ func (w *work) makePatiently(ctx context.Context, j job, watch func(history.Even
 			return nil, nil, err
 		}
 	}
-	return first, nil, nil
 }
