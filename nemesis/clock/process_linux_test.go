@@ -21,6 +21,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lockcheck/lockcheck/internal/execstop"
@@ -560,16 +561,20 @@ func TestPostgresAsAnotherUser(t *testing.T) {
 	port := stoptest.FreePort(t)
 	cmd := as(bin+"/postgres", "-D", data, "-p", port, "-k", dir, "-h", "127.0.0.1", "-F")
 	stoptest.Start(t, cmd, c)
-	read := func(ctx context.Context) (time.Time, error) {
-		psql := exec.CommandContext(ctx, bin+"/psql", "-h", "127.0.0.1", "-p", port, "-U", "postgres", "-Atc", "select extract(epoch from clock_timestamp())")
-		out, err := psql.Output()
-		if err != nil {
-			return time.Time{}, err
-		}
-		s, err := strconv.ParseFloat(strings.TrimSpace(string(out)), 64)
-		return time.UnixMicro(int64(s * 1e6)), err
+	// The offset in the proof includes the time that a read takes, so connect beforehand.
+	var conn *pgx.Conn
+	stoptest.Eventually(t, func(ctx context.Context) (err error) {
+		conn, err = pgx.Connect(ctx, "postgres://postgres@127.0.0.1:"+port+"/postgres")
+		return err
+	})
+	defer conn.Close(t.Context())
+	read := func(ctx context.Context) (now time.Time, err error) {
+		err = conn.QueryRow(ctx, "select clock_timestamp()").Scan(&now)
+		return now, err
 	}
-	stoptest.Eventually(t, func(ctx context.Context) error { _, err := read(ctx); return err })
+	if _, err := read(t.Context()); err != nil { // prepares the statement
+		t.Fatal(err)
+	}
 	f := &fault{spec: spec{jump: 10 * time.Second, rate: 1, family: Wall}}
 	proof, err := f.Inject(t.Context(), []nemesis.Target{&server{"pg", cmd, c, read}})
 	if err != nil {
