@@ -64,7 +64,7 @@ lint: vuln ## vet, staticcheck, govulncheck and gofmt
 	@test -z "$$(gofmt -l .)" || { gofmt -l . ; echo "these files are not formatted: run make fmt"; exit 1; }
 
 TYPED_JS = $$(grep -l '^// @ts-check' *.js)
-lint-clients: clients/node/node_modules ## lint and type-check the adapters for rueidislock and those that begin with @ts-check
+lint-clients: clients/node/node_modules ## lint and type-check the rueidislock adapter and the Node adapters marked @ts-check
 	cd clients/go && $(GO) vet ./rueidislock && $(GO) run $(STATICCHECK) ./rueidislock
 	cd clients/node && npx eslint eslint.config.js $(TYPED_JS)
 	cd clients/node && npx tsc --noEmit --allowJs --strict --skipLibCheck --module nodenext --types node $(TYPED_JS)

@@ -119,7 +119,7 @@ public class RedisLock {
         }
     }
 
-    // A plain socket, because the first request of HttpClient can take as long as a lease.
+    // ask uses a plain socket, because the first request of HttpClient can take as long as a lease.
     static String ask(String method, String url) throws Exception {
         var uri = URI.create(url);
         try (var web = new Socket(uri.getHost(), uri.getPort())) {

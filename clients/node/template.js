@@ -34,6 +34,7 @@ serve({
   name: 'template',
   version: '1',
   // What the lock can do: wait, token, lease, renew, check, lost, deadline, reentrant,
-  // keepalive if it renews its lease by itself, and exits if it exits when it loses a lock.
+  // and keepalive if it renews its lease by itself.
+  // Add "exits" if the process ends on purpose after losing a lock.
   capabilities: [],
 })

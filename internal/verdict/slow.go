@@ -54,18 +54,20 @@ func (f *facts) lateness(s *section, t, delay int64) cause {
 	if op == s.grant && f.can(s.client, client.CanWait) {
 		began = max(began, op.Ret-delay) // the time before was spent waiting
 	}
-	decided := t
+	// On a slow machine, a fault in the second half of the lease is not to blame: the client
+	// was already late.
+	blameFaultsUntil := t
 	if delay >= f.lease/4 {
-		decided = min(t, began+f.lease/2) // a later fault found much of the lease used up
+		blameFaultsUntil = min(t, began+f.lease/2)
 	}
 	switch {
-	case f.disturbed(s.client, began, decided):
+	case f.disturbed(s.client, began, blameFaultsUntil):
 		return byFault
 	case t-began < f.lease/2:
 		return unexplained
 	case f.leased() && !f.can(s.client, client.CanKeep):
 		return bySlowness
-	case delay >= f.lease/20: // time alone does not end such a lock, so the slowness must show
+	case delay >= f.lease/20: // a lock with keepalive or without a lease needs a measured delay
 		return bySlowness
 	}
 	return unexplained

@@ -103,7 +103,8 @@ func TestSimulationsReduceFaults(t *testing.T) {
 		if n := len(saved.Messages); n == 0 || n > len(several.Messages) || len(saved.Nemesis) > 0 || saved.Violates != e.Run.Primary().Name {
 			t.Errorf("want fewer faults that violate %s:\n%s", e.Run.Primary().Name, saved.Source)
 		}
-		// A harmless fault can be needed too: it decides who holds the lock when the release arrives.
+		// More than one fault may remain, because faults also change the order of the clients' turns.
+		// Removing any one of them must make the run pass.
 		for i, fault := range saved.Messages {
 			without := *saved
 			without.Messages = slices.Delete(slices.Clone(saved.Messages), i, i+1)

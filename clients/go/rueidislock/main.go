@@ -47,7 +47,7 @@ func (l *lock) Acquire(ctx context.Context, key string, _ time.Duration) (adapte
 	return adapter.Grant{Lease: l.ttl, Lost: holding.Done()}, nil
 }
 
-// Release cannot tell whether the lock was still held, because the library reports no result.
+// Release also succeeds for a lost lock, because the library's release returns nothing.
 func (l *lock) Release(_ context.Context, key string) error {
 	release, ok := l.held[key]
 	if !ok {

@@ -18,7 +18,8 @@ func main() {
 	adapter.Main(adapter.Adapter{
 		Name: "template", // add Module, the library's import path
 		// What the lock can do: wait, token, lease, lost, deadline, reentrant,
-		// keepalive if it renews its lease by itself, and exits if it exits when it loses a lock.
+		// and keepalive if it renews its lease by itself.
+		// Add "exits" if the process ends on purpose after losing a lock.
 		// A lock with a method Renew or Check also has the capability renew or check.
 		Capabilities: nil,
 		Open:         open,
