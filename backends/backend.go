@@ -53,6 +53,11 @@ type Backend struct {
 	// Resources lists the resources that the backend can protect. Empty means
 	// all.
 	Resources []string
+
+	// Register keeps these fields in step with the traits Lease, Token, Deadline, KeepAlive and Reentrant.
+	//
+	// Deprecated: Use Traits.
+	Leased, Tokens, Deadline, KeepsAlive, Reentrant bool
 }
 
 // Options are the parts of a backend's topology that users may choose.
@@ -226,7 +231,7 @@ func IsFailed(err error) bool {
 var all = registry.New[Backend]("backend")
 
 // Register adds a backend. Call it only from init functions.
-func Register(b Backend) { all.Register(b.Name, b) }
+func Register(b Backend) { all.Register(b.Name, b.withTraitFields()) }
 
 // Names returns the names of all backends, sorted.
 func Names() []string { return all.Names() }

@@ -29,6 +29,7 @@ type Recorder struct {
 	closed   bool
 	watchers []func(Event)
 	redact   func(string) string // nil for none
+	journal  *journalPipe        // nil until Journal is called
 
 	written chan struct{} // closed when the writer has ended
 }
@@ -125,8 +126,14 @@ func (r *Recorder) Record(e Event) Event {
 	for len(r.pending) > maxPending {
 		r.hasRoom.Wait()
 	}
+	r.readJournal()
+	return r.add(e, r.Now())
+}
+
+// add records an event at the given time, or just after the last event. The caller must hold r.mu.
+func (r *Recorder) add(e Event, at int64) Event {
 	e.Index = r.events
-	e.Time = max(int64(time.Since(r.start)), r.last+1)
+	e.Time = max(at, r.last+1)
 	if r.redact != nil && e.Error != "" {
 		e.Error = r.redact(e.Error)
 	}
@@ -160,6 +167,7 @@ func (r *Recorder) Now() int64 { return int64(time.Since(r.start)) }
 func (r *Recorder) Len() int64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.readJournal()
 	return r.events
 }
 
@@ -175,6 +183,7 @@ func (r *Recorder) Err() error {
 // dropped.
 func (r *Recorder) Close() error {
 	r.mu.Lock()
+	r.closeJournal()
 	first := !r.closed
 	r.closed = true
 	r.wake.Signal()

@@ -49,8 +49,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lockcheck/lockcheck/backends"
-	_ "github.com/lockcheck/lockcheck/backends/memory" // this and the next three register their servers
+	_ "github.com/lockcheck/lockcheck/backends/alternative" // this and the next five register their servers
+	_ "github.com/lockcheck/lockcheck/backends/memory"
+	_ "github.com/lockcheck/lockcheck/backends/partitioned"
 	_ "github.com/lockcheck/lockcheck/backends/postgres"
 	_ "github.com/lockcheck/lockcheck/backends/redis"
 	_ "github.com/lockcheck/lockcheck/backends/redlock"
@@ -122,8 +123,7 @@ type Config struct {
 }
 
 // Servers names the servers that a lock needs. It is the name of a backend;
-// `lockcheck list backends` shows more than the constants below. For etcd, use
-// etcdtest.Servers from package github.com/lockcheck/lockcheck/locktest/etcdtest.
+// `lockcheck list backends` shows more than the constants below.
 type Servers string
 
 const (
@@ -131,6 +131,10 @@ const (
 	Redlock   Servers = "redlock"          // five independent Redis servers
 	Postgres  Servers = "postgres-session" // one PostgreSQL server
 	NoServers Servers = "memory"           // none; network faults are left out
+
+	// Etcd is a cluster of three etcd servers. If etcd is not installed, [Run] builds it with the
+	// go command. Package etcdtest builds it into the test instead, which [Simulate] needs.
+	Etcd Servers = "etcd"
 )
 
 // deadlineGrace is how long before the test's deadline the runs end, so that the test can
@@ -149,6 +153,11 @@ func Run(t *testing.T, c Config) {
 	s, err := newSuite(c)
 	if err != nil {
 		t.Fatalf("locktest: %v", err)
+	}
+	if lacksEtcd(s.Servers) {
+		if s.spec.Bin["etcd"], err = etcdProgram(); err != nil {
+			t.Fatalf("locktest: install etcd, or import %s: %v", etcdtestPackage, err)
+		}
 	}
 	if err := s.spec.Available(); err != nil {
 		s.skip(t, fmt.Sprintf("the lock needs %s: %v", s.Servers, err))
@@ -226,7 +235,7 @@ func newSuite(c Config) (*suite, error) {
 	case c.Lock == nil:
 		return nil, errors.New("Config.Lock is nil: it must connect a client of your lock")
 	case c.Servers == "":
-		return nil, errors.New("Config.Servers is empty: use locktest.Redis, Postgres, …, NoServers, or etcdtest.Servers")
+		return nil, errors.New("Config.Servers is empty: use locktest.Redis, Etcd, Postgres, … or NoServers")
 	case c.TTL < 0:
 		return nil, fmt.Errorf("Config.TTL is %v: it cannot be negative", c.TTL)
 	case c.Repeat < 0:
@@ -238,11 +247,8 @@ func newSuite(c Config) (*suite, error) {
 	if _, err := resource.Find(c.Resource); err != nil && c.Resource != "" {
 		return nil, fmt.Errorf("Config.Resource: %w", err)
 	}
-	backend, err := backends.Find(string(c.Servers))
+	backend, err := findBackend(c.Servers)
 	if err != nil {
-		if strings.HasPrefix(string(c.Servers), "etcd") {
-			err = fmt.Errorf("to test locks on %s, import github.com/lockcheck/lockcheck/locktest/etcdtest", c.Servers)
-		}
 		return nil, fmt.Errorf("Config.Servers: %w", err)
 	}
 	if seed := os.Getenv("LOCKCHECK_SEED"); seed != "" {
@@ -254,7 +260,7 @@ func newSuite(c Config) (*suite, error) {
 		s.Seed = int64(rand.Uint32())
 	}
 	s.Out = cmp.Or(os.Getenv("LOCKCHECK_OUT"), s.Out)
-	s.spec = run.Spec{Backend: backend, TTL: s.TTL, Seed: s.Seed, Gate: s.Gate}
+	s.spec = run.Spec{Backend: backend, TTL: s.TTL, Seed: s.Seed, Gate: s.Gate, Bin: map[string]string{}}
 	return s, s.load()
 }
 
@@ -264,7 +270,7 @@ func (s *suite) load() error {
 	if len(names) == 0 {
 		names = []string{"ci"}
 	}
-	all, err := batch.Load(names, s.TTL)
+	all, err := batch.Load(names, s.TTL, etcdBackends...)
 	if err != nil {
 		return fmt.Errorf("Config.Scenarios: %w", err)
 	}

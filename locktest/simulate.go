@@ -44,6 +44,9 @@ func Simulate(t *testing.T, c Config) {
 	if err != nil {
 		t.Fatalf("locktest: %v", err)
 	}
+	if lacksEtcd(s.Servers) {
+		t.Fatalf("locktest: to simulate locks on %s, import %s", s.Servers, etcdtestPackage)
+	}
 	// Each run leaves a megabyte of garbage. By default, the small heap of a test would be
 	// collected after every few runs.
 	defer debug.SetGCPercent(debug.SetGCPercent(400))

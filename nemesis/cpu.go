@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -19,6 +18,7 @@ func init() {
 		Available: cpuAvailable,
 		Params: map[string]string{
 			"share": "the part of one processor that each target keeps, from 0.001 to 0.5; 0.01 by default",
+			"by":    "deprecated: quota or crowd; both use a control group, and crowd makes 0.05 the default share",
 		},
 		New: newCPU,
 	})
@@ -29,19 +29,13 @@ const (
 	mostShare  = 0.5
 )
 
-// cpuAvailable creates a control group with a limit and removes it.
-func cpuAvailable() error {
-	g, err := starve.NewGroup(os.Getpid())
-	if err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), effectTimeout)
-	defer cancel()
-	return errors.Join((&quota{share: leastShare}).limit(g), g.Remove(ctx))
-}
+func cpuAvailable() error { return tryGroup(starve.CPU, (&quota{share: leastShare}).limit) }
 
 func newCPU(params map[string]string) (Fault, error) {
-	share := 0.01
+	share, ok := map[string]float64{"": 0.01, "quota": 0.01, "crowd": 0.05}[params["by"]]
+	if !ok {
+		return nil, fmt.Errorf("cpu: by is %q, want quota, crowd or nothing", params["by"])
+	}
 	if text, given := params["share"]; given {
 		var err error
 		if share, err = strconv.ParseFloat(text, 64); err != nil || !(share >= leastShare && share <= mostShare) {
@@ -123,7 +117,7 @@ func (q *quota) Inject(ctx context.Context, targets []Target) (Proof, error) {
 }
 
 func (q *quota) starve(ctx context.Context, t *limitedTarget) (_ string, err error) {
-	if t.enclosure, err = enclose(ctx, t.target, q.limit); err != nil {
+	if t.enclosure, err = enclose(ctx, starve.CPU, t.target, q.limit); err != nil {
 		return "", err
 	}
 	if t.busy, err = starve.StartBurner(ctx); err != nil {

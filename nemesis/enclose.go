@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -48,6 +49,17 @@ func runningProcesses(t Target) (Processes, []process, error) {
 	return ps, all, err
 }
 
+// tryGroup creates a control group, configures it with limit, and removes it.
+func tryGroup(c starve.Controller, limit func(*starve.Group) error) error {
+	g, err := c.NewGroup(os.Getpid())
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), effectTimeout)
+	defer cancel()
+	return errors.Join(limit(g), g.Remove(ctx))
+}
+
 // enclosure is a control group that holds the processes of a target.
 type enclosure struct {
 	*starve.Group
@@ -68,16 +80,16 @@ func (e *enclosure) String() string {
 // configures the group and checks the settings. It returns when all processes are in the
 // group. Processes that they start later join it too. The caller must release the result,
 // if any, even after an error.
-func enclose(ctx context.Context, t Target, limit func(*starve.Group) error) (*enclosure, error) {
+func enclose(ctx context.Context, c starve.Controller, t Target, limit func(*starve.Group) error) (*enclosure, error) {
 	ps, first, err := runningProcesses(t)
 	if err != nil {
 		return nil, err
 	}
-	home, err := starve.Home(first[0].pid)
+	home, err := c.Home(first[0].pid)
 	if err != nil {
 		return nil, err
 	}
-	g, err := starve.NewGroup(first[0].pid)
+	g, err := c.NewGroup(first[0].pid)
 	if err != nil {
 		return nil, err
 	}
@@ -101,7 +113,7 @@ func enclose(ctx context.Context, t Target, limit func(*starve.Group) error) (*e
 				continue
 			}
 			all = false
-			switch at, err := starve.Home(p.pid); {
+			switch at, err := c.Home(p.pid); {
 			case starve.Gone(err):
 				continue
 			case err != nil:

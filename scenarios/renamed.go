@@ -6,8 +6,7 @@ import (
 	"sync"
 )
 
-// renamed maps former names of scenarios to their current names. Former names still work
-// in this release; remove this file in the next one.
+// renamed maps former names of scenarios to their current names. Former names work for good.
 var renamed = map[string]string{
 	"a-kill":             "alternative-worker-dies",
 	"a-no-fault":         "alternative-no-fault",
@@ -98,7 +97,7 @@ func CurrentName(name string) string {
 		return name
 	}
 	if _, again := announced.LoadOrStore(name, true); !again {
-		fmt.Fprintf(os.Stderr, "scenario %s is now called %s: use the new name, because the old one will stop working\n", name, now)
+		fmt.Fprintf(os.Stderr, "scenario %s is now called %s; both names work\n", name, now)
 	}
 	return now
 }

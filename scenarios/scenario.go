@@ -61,6 +61,11 @@ type Scenario struct {
 	// break them.
 	Excuse []Excuse
 
+	// Backends is a copy of For.Backends.
+	//
+	// Deprecated: Use For.
+	Backends []string
+
 	File     string         // where the scenario came from, for messages
 	Embedded bool           // the scenario comes with lockcheck, and File is not a file on disk
 	Source   []byte         // the file's text
@@ -190,6 +195,11 @@ type Expectation struct {
 	Findings      map[string]string // by code of a finding: "found" or "none"
 	Status        string            // "pass", "violation", "inconclusive", or empty
 	Why           string
+
+	// Backends is a copy of For.Backends.
+	//
+	// Deprecated: Use For.
+	Backends []string
 
 	Line int
 }
@@ -342,7 +352,7 @@ func (s *Scenario) ExpectedStatus(subject Subject) string {
 }
 
 func (e Expectation) matches(subject Subject) bool {
-	return e.For.Includes(subject.Backend, subject.Traits) &&
+	return e.For.orBackends(e.Backends).Includes(subject.Backend, subject.Traits) &&
 		(len(e.Resources) == 0 || slices.Contains(e.Resources, subject.Resource)) &&
 		(len(e.Locks) == 0 || slices.ContainsFunc(e.Locks, func(l string) bool { return slices.Contains(subject.Locks, l) })) &&
 		limited(subject.Versions, e.Since, false) && limited(subject.Versions, e.Before, true)

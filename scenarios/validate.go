@@ -27,6 +27,7 @@ func (s *Scenario) Validate() error {
 	if s.TTL.IsZero() {
 		s.TTL = Duration{Time: DefaultTTL}
 	}
+	s.copyBackends()
 	v := &validator{scenario: s}
 	v.header()
 	if s.Workload != nil {
@@ -282,16 +283,23 @@ func (v *validator) frozen(client string) *Step {
 	return nil
 }
 
-// Known lists the names that exist in a program, for Check.
+// Known lists the names that exist in a program, for Check. Nil for Traits or Properties
+// means those of lockcheck.
 type Known struct {
 	Backends, Traits, Resources, Faults, Properties []string
 	Software                                        []string // nil allows any
 	Freezing                                        []string // the Faults that keep clients from running
+
+	// Params returns what is wrong with the parameters of a fault. Nil allows any.
+	//
+	// Deprecated: Check the results of [Scenario.Faults].
+	Params func(fault string, with map[string]string) error
 }
 
 // Check reports names in the scenario that are not known, and requests to frozen clients.
 // The error, if any, is of type Errors.
 func (s *Scenario) Check(known Known) error {
+	known = known.withDefaults()
 	v := &validator{scenario: s, freezing: known.Freezing}
 	v.steps() // again: Validate could not know which faults freeze clients
 	check := func(line int, what, name string, all []string) {
@@ -322,6 +330,9 @@ func (s *Scenario) Check(known Known) error {
 	}
 	for _, f := range s.Faults() {
 		check(f.Line, "fault", f.Fault, known.Faults)
+		if err := known.checkParams(f); err != nil {
+			v.errorf(f.Line, "%v", err)
+		}
 	}
 	if s.Violates != "" {
 		check(s.lines["violates"], "property", s.Violates, known.Properties)

@@ -47,7 +47,7 @@ func Bodies() []string { return []string{"write", "rmw"} }
 // which it begins and ends.
 type Injection struct {
 	Fault string
-	// On lists the fault's targets: names of clients or servers, or Roles,
+	// On lists the fault's targets: names of clients or servers, or roles,
 	// which are resolved at the moment of injection.
 	On   []string
 	With map[string]string // parameters; a time may be written as "1.5 ttl"

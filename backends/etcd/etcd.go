@@ -10,7 +10,6 @@
 package etcd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,18 +25,9 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/etcdcluster"
 	_ "github.com/lockcheck/lockcheck/internal/servers/etcd" // for machines where etcd is not installed
 )
-
-// The cluster's timing. etcd grants leases in whole seconds, of at least one and a
-// half election timeouts.
-const (
-	heartbeat = 50 * time.Millisecond
-	election  = 500 * time.Millisecond
-	minTTL    = time.Second
-)
-
-const defaultNodes = 3
 
 // loginTimeout limits the login, for which the library would wait for ever.
 const loginTimeout = 5 * time.Second
@@ -50,25 +40,10 @@ func init() {
 
 // lock returns a backend that takes the lock with l.
 func lock(name, summary string, l locker) backends.Backend {
-	return backends.Backend{
-		Name:    name,
-		Summary: summary,
-		Servers: servers,
-		Nodes:   []int{defaultNodes, 1, 5},
-		Open: func(ctx context.Context, c backends.Config) (backends.Client, error) {
-			return open(ctx, c, l)
-		},
-		Observe: observe,
-		MinTTL:  func(backends.Options) time.Duration { return minTTL },
-		Traits:  []string{backends.Lease, backends.Token, backends.KeepAlive},
-	}
-}
-
-func servers(o backends.Options) []backends.Server {
-	return backends.Cluster("etcd", cmp.Or(o.Nodes, defaultNodes), map[string]string{
-		"heartbeat-interval": fmt.Sprint(heartbeat.Milliseconds()),
-		"election-timeout":   fmt.Sprint(election.Milliseconds()),
-	})
+	b := etcdcluster.Backend(name)
+	b.Summary, b.Observe = summary, observe
+	b.Open = func(ctx context.Context, c backends.Config) (backends.Client, error) { return open(ctx, c, l) }
+	return b
 }
 
 // locker takes the lock named name with the session's lease. If wait is set, it

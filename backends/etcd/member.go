@@ -11,6 +11,7 @@ import (
 	"go.etcd.io/etcd/client/v3/concurrency"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/etcdcluster"
 )
 
 // These clients repeat published test results: they work like the clients in Jepsen's
@@ -23,18 +24,13 @@ func init() {
 }
 
 func registerMember(name, summary string, checked bool) {
-	backends.Register(backends.Backend{
-		Name:    name,
-		Summary: summary,
-		Apart:   "it is an old client, kept to repeat published test results",
-		Servers: servers,
-		Nodes:   []int{defaultNodes, 1, 5},
-		Open: func(ctx context.Context, c backends.Config) (backends.Client, error) {
-			return openMember(ctx, c, checked)
-		},
-		MinTTL: func(backends.Options) time.Duration { return minTTL },
-		Traits: []string{backends.Lease, backends.Token},
-	})
+	b := etcdcluster.Backend(name)
+	b.Summary, b.Traits = summary, []string{backends.Lease, backends.Token}
+	b.Apart = "it is an old client, kept to repeat published test results"
+	b.Open = func(ctx context.Context, c backends.Config) (backends.Client, error) {
+		return openMember(ctx, c, checked)
+	}
+	backends.Register(b)
 }
 
 // member is a client of one member. It is not safe for concurrent use.

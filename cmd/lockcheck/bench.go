@@ -25,6 +25,7 @@ type benchFlags struct {
 	bench.Options
 	backends []string
 	format   string
+	harness  bool
 }
 
 func (a *app) benchCommand() *cobra.Command {
@@ -52,6 +53,8 @@ rounds.`,
 	fs.DurationVar(&f.Work, "work", 200*time.Millisecond, "length of the work in a critical section; 0: do not measure it")
 	fs.StringVar(&f.format, "format", "text", "output format: json, markdown, text")
 	fs.StringToStringVar(&f.Bin, "bin", nil, "server program to use, as software=path (etcd=embedded: the etcd built into lockcheck)")
+	fs.BoolVar(&f.harness, "harness", false, "measure what lockcheck adds to each lock (default locks: redis and etcd)")
+	_ = fs.MarkHidden("harness") // of little use to those who choose a lock
 	return c
 }
 
@@ -74,7 +77,11 @@ func (a *app) bench(ctx context.Context, f benchFlags) error {
 			fmt.Fprintf(a.stderr, "\r\x1b[K%s", what)
 		}
 	}
-	r, err := bench.Run(ctx, f.Options)
+	measure := bench.Run
+	if f.harness {
+		measure = bench.RunHarness
+	}
+	r, err := measure(ctx, f.Options)
 	f.Progress("")
 	if ctx.Err() != nil {
 		return exitError{exitInterrupted, errors.New("interrupted: not everything was measured, so there is no report")}
@@ -94,6 +101,8 @@ func (a *app) benchSubjects(f benchFlags) ([]bench.Subject, error) {
 	subjects := bench.DefaultSubjects()
 	if len(f.backends) > 0 {
 		subjects = nil
+	} else if f.harness {
+		subjects = []bench.Subject{{Backend: "redis"}, {Backend: "etcd"}}
 	}
 	for _, name := range f.backends {
 		subjects = append(subjects, bench.Subject{Backend: name})

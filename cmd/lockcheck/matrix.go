@@ -153,7 +153,7 @@ func (a *app) makeMatrix(ctx context.Context, p *plan, mode string) (*matrix.Tab
 	if err != nil {
 		return nil, environment(err)
 	}
-	if p.Cases, err = t.Plan(p.Cases, p.flags.client); err != nil {
+	if p.Cases, err = t.Plan(p.Cases, strings.TrimSpace(p.flags.ClientImage+" "+p.flags.client)); err != nil {
 		return nil, err
 	}
 	p.Expect = batch.Conclusive{}

@@ -16,6 +16,8 @@ var runtimes = []string{run.LocalRuntime, run.DockerRuntime}
 func (f *runFlags) addRuntime(c *cobra.Command) {
 	fs := c.Flags()
 	fs.StringVar(&f.Runtime, "runtime", run.LocalRuntime, "where servers run: local (processes) or docker (containers)")
+	fs.StringVar(&f.ClientImage, "client-image", "", "run clients as containers of this image, with --runtime docker")
+	_ = fs.MarkHidden("client-image") // an agent does the same on any machine
 	f.version = map[string]*string{}
 	for _, software := range servers.Versioned() {
 		f.version[software] = fs.String(software+"-version", "", software+" version for --runtime docker")
@@ -36,6 +38,9 @@ func (f *runFlags) checkRuntime() error {
 		}
 	}
 	if f.Runtime != run.DockerRuntime {
+		if f.ClientImage != "" {
+			return usagef("--client-image needs --runtime docker: choose a local client with --client")
+		}
 		for software := range f.Versions {
 			return usagef("--%s-version needs --runtime docker: choose a local program with --bin %s=PATH", software, software)
 		}

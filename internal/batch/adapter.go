@@ -21,7 +21,7 @@ func (p Plan) CheckAdapter(ctx context.Context) (wrong *reports.Run, err error) 
 	var checks []Case
 	for _, c := range p.Cases {
 		sameBackend := func(other Case) bool { return other.Spec.Backend.Name == c.Spec.Backend.Name }
-		if len(c.Spec.Client) == 0 || slices.ContainsFunc(checks, sameBackend) {
+		if !c.Spec.ExternalClient() || slices.ContainsFunc(checks, sameBackend) {
 			continue
 		}
 		if c.Scenario, err = adapterCheck(p.Cases); err != nil {

@@ -56,7 +56,6 @@ func ReadBaseline(path string) (*Baseline, error) {
 		if err != nil {
 			break
 		}
-		k.Violations[i].Scenario = scenarios.CurrentName(v.Scenario)
 		switch {
 		case v.Scenario == "" || v.Backend == "" || v.Resource == "":
 			err = fmt.Errorf("violation %d: scenario, backend and resource are required", i+1)
@@ -82,11 +81,17 @@ func (k *Baseline) propertiesOf(scenario, backend, resource string) (names []str
 		return nil
 	}
 	for _, v := range k.Violations {
-		if v.Scenario == scenario && v.Backend == backend && v.Resource == resource && !slices.Contains(names, v.Property) {
+		if v.isOf(scenario, backend, resource) && !slices.Contains(names, v.Property) {
 			names = append(names, v.Property)
 		}
 	}
 	return names
+}
+
+// isOf reports whether the violation belongs to a case. A former name of a scenario matches
+// both the built-in scenario and a user's copy that still has this name.
+func (v KnownViolation) isOf(scenario, backend, resource string) bool {
+	return v.Backend == backend && v.Resource == resource && (v.Scenario == scenario || scenarios.CurrentName(v.Scenario) == scenario)
 }
 
 // seen counts the outcomes of a known violation in runs.
@@ -96,7 +101,7 @@ type seen struct {
 
 func (v KnownViolation) in(runs []*reports.Run) (s seen) {
 	for _, r := range runs {
-		if r.Scenario != v.Scenario || r.Backend != v.Backend || r.Resource != v.Resource {
+		if !v.isOf(r.Scenario, r.Backend, r.Resource) {
 			continue
 		}
 		switch verdict := r.Verdict(v.Property); {

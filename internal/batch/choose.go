@@ -127,14 +127,15 @@ func CheckProperties(names []string) error {
 }
 
 // Load reads scenarios, given the names of scenarios, suites and files. It checks that they
-// are valid with the lease ttl; 0 means the lease of each scenario.
-func Load(names []string, ttl time.Duration) ([]*scenarios.Scenario, error) {
+// are valid with the lease ttl; 0 means the lease of each scenario. Files may also name the
+// unregistered backends. Built-in scenarios may name any, because a test binary contains only some.
+func Load(names []string, ttl time.Duration, unregistered ...string) ([]*scenarios.Scenario, error) {
 	all, err := scenarios.LoadAll(names...)
 	if err != nil {
 		return nil, err
 	}
 	known := scenarios.Known{
-		Backends: backends.Names(), Traits: backends.TraitNames(), Resources: resource.Names(), Faults: nemesis.Names(),
+		Backends: append(backends.Names(), unregistered...), Traits: backends.TraitNames(), Resources: resource.Names(), Faults: nemesis.Names(),
 		Properties: checker.PropertyNames(), Software: servers.Names(),
 	}
 	for _, name := range known.Faults {
@@ -143,7 +144,10 @@ func Load(names []string, ttl time.Duration) ([]*scenarios.Scenario, error) {
 		}
 	}
 	for _, sc := range all {
-		if err := errors.Join(sc.Check(known), run.CheckParams(sc, cmp.Or(ttl, sc.TTL.Of(0)))); err != nil {
+		if !sc.Embedded {
+			err = sc.Check(known)
+		}
+		if err := errors.Join(err, run.CheckParams(sc, cmp.Or(ttl, sc.TTL.Of(0)))); err != nil {
 			return nil, err
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/guard"
+	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/verdict"
 )
 
@@ -65,7 +66,8 @@ func (p *participant) ended(err error) bool {
 type lockClient struct {
 	participant
 	connected
-	process *client.Proc
+	process   *client.Proc
+	container *servers.Container // nil unless it runs from Spec.ClientImage
 }
 
 // startClients starts and connects the scenario's clients concurrently.
@@ -87,29 +89,38 @@ func (e *environment) startClients(ctx context.Context, endpoints []backends.End
 	if len(errs) > 0 {
 		// All clients run the same program, so one reason is enough.
 		// If others disturb clients, one that could start may do so again.
-		e.summary.Unusable = len(e.options.Client) > 0 && len(errs) == len(e.scenario.Clients) && !(e.options.Outsiders && e.options.Repeat > 1)
+		e.summary.Unusable = e.options.ExternalClient() && len(errs) == len(e.scenario.Clients) && !(e.options.Outsiders && e.options.Repeat > 1)
 		return errs[0]
 	}
 	e.noteCapabilities()
 	return nil
 }
 
+// clientCommand returns the command that runs a client, and its container if it gets one.
+func (e *environment) clientCommand(ctx context.Context, name string) (command []string, _ *servers.Container, err error) {
+	for _, arg := range e.options.Client {
+		command = append(command, strings.ReplaceAll(arg, "{client}", strings.ToLower(name)))
+	}
+	backend := e.options.Backend
+	switch other := e.scenario.As[name]; {
+	case other != "":
+		if backend, err = backends.Find(other); err != nil {
+			return nil, nil, err
+		}
+	case e.options.ClientImage != "" && e.powers.containers != nil:
+		return e.powers.containers.Client(ctx, name, e.options.ClientImage, backend.Name, command)
+	case len(command) > 0:
+		return command, nil, nil
+	}
+	command, err = client.Command(backend)
+	return command, nil, err
+}
+
 // startClient may return both a client and an error; the client must then be closed.
 func (e *environment) startClient(ctx context.Context, name string, endpoints []backends.Endpoint) (_ *lockClient, err error) {
-	command := slices.Clone(e.options.Client)
-	for i := range command {
-		command[i] = strings.ReplaceAll(command[i], "{client}", strings.ToLower(name))
-	}
-	if backend := e.scenario.As[name]; backend != "" || len(command) == 0 {
-		b := e.options.Backend
-		if backend != "" {
-			if b, err = backends.Find(backend); err != nil {
-				return nil, err
-			}
-		}
-		if command, err = client.Command(b); err != nil {
-			return nil, err
-		}
+	command, container, err := e.clientCommand(ctx, name)
+	if err != nil {
+		return nil, err
 	}
 	o := client.OpenOptions{TTL: e.options.TTL}
 	if o.Servers, err = e.powers.routeAll(name, endpoints); err != nil {
@@ -122,7 +133,7 @@ func (e *environment) startClient(ctx context.Context, name string, endpoints []
 	if err != nil {
 		return nil, err
 	}
-	c := &lockClient{participant: participant{faults: &e.faults, resource: resource.At(address)}, connected: connected{e.powers}}
+	c := &lockClient{participant: participant{faults: &e.faults, resource: resource.At(address)}, connected: connected{e.powers}, container: container}
 	c.process, err = client.Start(client.Options{
 		Name:     name,
 		Command:  command,

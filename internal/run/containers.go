@@ -20,7 +20,7 @@ func (p *powers) contain() error {
 		return nil
 	}
 	if !p.containers.Here() {
-		return inconclusive{errors.New("the container engine runs on another machine, which cannot reach proxies on this one: network faults are not available there")}
+		return inconclusive{errors.New("the container engine runs on another machine, which cannot reach proxies on this one: network faults and --client-image are not available there")}
 	}
 	p.mesh.SetHost(p.meshHost)
 	return nil
@@ -31,6 +31,9 @@ func (p *powers) contain() error {
 func (p *powers) meshHost(source string) netip.Addr {
 	if source == "" || p.containers.Has(source) {
 		return netip.MustParseAddr(p.containers.Gateway(servers.PeersNetwork))
+	}
+	if p.clientsContained {
+		return netip.MustParseAddr(p.containers.Gateway(servers.ClientsNetwork))
 	}
 	return netip.AddrFrom4([4]byte{127, 0, 0, 1})
 }

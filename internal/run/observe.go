@@ -34,7 +34,7 @@ type observer struct {
 // external client, because the observer may not understand the locks of that client.
 func (e *environment) startObserver(ctx context.Context, endpoints []backends.Endpoint) error {
 	backend := e.options.Backend
-	if backend.Observe == nil || len(e.options.Client) > 0 {
+	if backend.Observe == nil || e.options.ExternalClient() {
 		return nil
 	}
 	source, err := backend.Observe(ctx, backends.Config{Process: history.Observer, Servers: endpoints, TTL: e.options.TTL})

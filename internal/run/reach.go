@@ -59,7 +59,7 @@ func onClients(target string, clients []string) bool {
 // serverless reports whether the lock belongs to an external client and so does not
 // use the backend's built-in servers, which have their own protocol.
 func serverless(spec Spec) bool {
-	if len(spec.Client) == 0 || spec.Backend.Servers == nil {
+	if !spec.ExternalClient() || spec.Backend.Servers == nil {
 		return false
 	}
 	return !slices.ContainsFunc(spec.Backend.Servers(backends.Options{Nodes: spec.Nodes, TTL: spec.TTL}), func(s backends.Server) bool {

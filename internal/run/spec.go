@@ -38,6 +38,9 @@ type Spec struct {
 	Runtime  string            `json:"runtime,omitempty"`  // LocalRuntime or DockerRuntime; "" means local
 	Versions map[string]string `json:"versions,omitempty"` // of container images, by software; see servers.ContainerOptions
 	Network  string            `json:"network,omitempty"`  // ProxyNetwork, NetnsNetwork, or "" for the one that the scenario's faults need
+	// ClientImage is an image from which each client runs as a container. Client then holds the
+	// arguments of its entry point. It needs DockerRuntime.
+	ClientImage string `json:"client_image,omitempty"`
 	// Servers are running servers, in the backend's order. The run only connects to them,
 	// as clients do. If Servers is nil, the run starts the servers that the backend needs.
 	// The URLs may contain passwords: use backends.RedactURL before you show them.
@@ -50,6 +53,9 @@ type Spec struct {
 	Gate  []string `json:"gate,omitempty"`  // properties whose violation counts; nil means all
 	Known []string `json:"known,omitempty"` // properties with a known violation, which does not count
 }
+
+// ExternalClient reports whether the clients are the user's, and not those of the backend.
+func (s Spec) ExternalClient() bool { return len(s.Client) > 0 || s.ClientImage != "" }
 
 // Lease returns the lease that clients request in a scenario.
 func (s Spec) Lease(sc *scenarios.Scenario) time.Duration {
@@ -119,6 +125,7 @@ func (s Spec) Command(verb string, sc *scenarios.Scenario) string {
 	for _, software := range slices.Sorted(maps.Keys(s.Versions)) {
 		add(software+"-version", s.Versions[software])
 	}
+	add("client-image", s.ClientImage)
 	add("seed", strconv.FormatInt(s.Seed, 10))
 	add("client", joinCommand(secret.Args(s.Client)))
 	for _, software := range slices.Sorted(maps.Keys(s.Bin)) {
@@ -153,7 +160,7 @@ func Quote(s string) string {
 
 // Available returns nil if the client and all servers that the backend needs are installed.
 func (s Spec) Available() error {
-	if s.Backend.Command != nil && len(s.Client) == 0 {
+	if s.Backend.Command != nil && !s.ExternalClient() {
 		if _, err := s.Backend.Command(); err != nil {
 			return err
 		}

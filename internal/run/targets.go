@@ -29,7 +29,7 @@ func (e *environment) target(kind nemesis.Kind, name string) (nemesis.Target, er
 	}
 	if c, ok := e.processes[name]; ok {
 		if isContained(c) && needsPatches(kind) {
-			return nil, inconclusive{fmt.Errorf("fault %s is unavailable: %s runs behind an agent, which can only freeze and kill it: use the fault command", kind.Name, name)}
+			return nil, inconclusive{fmt.Errorf("fault %s is unavailable: %s runs behind an agent or in a container, where it gets no clock or disk of its own: use the fault command", kind.Name, name)}
 		}
 		return c, nil
 	}
@@ -90,10 +90,18 @@ func (n node) Name() string { return n.name }
 func (c *lockClient) Run() string { return c.powers.id }
 
 // PIDs implements nemesis.Processes.
-func (c *lockClient) PIDs() ([]int, error) { return c.process.PIDs() }
+func (c *lockClient) PIDs() ([]int, error) {
+	if c.container != nil {
+		return c.container.PIDs()
+	}
+	return c.process.PIDs()
+}
 
 // Container implements nemesis.Contained.
 func (c *lockClient) Container() nemesis.Container {
+	if c.container != nil {
+		return c.container
+	}
 	if a := c.process.Agent(); a != nil {
 		return a
 	}

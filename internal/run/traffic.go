@@ -14,7 +14,7 @@ import (
 // no fault needs that. Their traffic is the proof that they use these servers. A proxy changes
 // the host in a URL, so it is left out where that can matter, as for a certificate.
 func watchesTraffic(spec Spec) bool {
-	return len(spec.Client) > 0 && !serverless(spec) && !slices.ContainsFunc(spec.Servers, func(s backends.Endpoint) bool {
+	return spec.ExternalClient() && !serverless(spec) && !slices.ContainsFunc(spec.Servers, func(s backends.Endpoint) bool {
 		u, err := url.Parse(s.URL)
 		if err != nil || u.Port() == "" || isRemote(s) {
 			return true
@@ -30,7 +30,7 @@ func (r *record) watchTraffic() (report func()) {
 	switch {
 	case len(r.servers) == 0 || serverless(r.options.Spec):
 		return func() {}
-	case r.powers.mesh == nil && len(r.options.Client) == 0:
+	case r.powers.mesh == nil && !r.options.ExternalClient():
 		return func() {} // the backend's own client knows no other servers
 	case r.powers.mesh == nil:
 		remark(r.events, "the traffic passes no proxy, so nothing shows that the clients use these servers")

@@ -64,7 +64,28 @@ var workClients = []int{1, 2, 4, 8, 16, 32, 64}
 // Run measures all subjects, first with one client and then with contention. Finally it
 // measures work under the baseline's lock. The measures are in the order of the subjects,
 // with those of one client first.
-func Run(ctx context.Context, o Options) (_ *Report, err error) {
+func Run(ctx context.Context, o Options) (*Report, error) {
+	return withFixtures(ctx, o, func(locks []*fixture, r *Report) (err error) {
+		baseline := max(slices.IndexFunc(o.Subjects, func(s Subject) bool { return s.String() == o.Baseline }), 0)
+		r.Baseline = o.Subjects[baseline].String()
+		for _, clients := range []int{1, o.Clients} {
+			measures, err := measureLocks(ctx, locks, clients, o)
+			if err != nil {
+				return err
+			}
+			r.Locks = append(r.Locks, measures...)
+		}
+		r.Compare()
+		if o.Work > 0 {
+			r.WorkTime = float64(o.Work) / float64(time.Millisecond)
+			r.Work, err = measureWork(ctx, locks[baseline], o)
+		}
+		return err
+	})
+}
+
+// withFixtures starts the servers of all subjects, and returns the report that measure fills.
+func withFixtures(ctx context.Context, o Options, measure func([]*fixture, *Report) error) (_ *Report, err error) {
 	dir, err := guard.TempDir()
 	if err != nil {
 		return nil, err
@@ -83,21 +104,9 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 		}
 		locks = append(locks, f)
 	}
-	baseline := max(slices.IndexFunc(o.Subjects, func(s Subject) bool { return s.String() == o.Baseline }), 0)
-	r := &Report{Made: time.Now().UTC().Format(time.RFC3339), Baseline: o.Subjects[baseline].String()}
-	for _, clients := range []int{1, o.Clients} {
-		measures, err := measureLocks(ctx, locks, clients, o)
-		if err != nil {
-			return nil, err
-		}
-		r.Locks = append(r.Locks, measures...)
-	}
-	r.Compare()
-	if o.Work > 0 {
-		r.WorkTime = float64(o.Work) / float64(time.Millisecond)
-		if r.Work, err = measureWork(ctx, locks[baseline], o); err != nil {
-			return nil, err
-		}
+	r := &Report{Made: time.Now().UTC().Format(time.RFC3339)}
+	if err := measure(locks, r); err != nil {
+		return nil, err
 	}
 	return r, nil
 }

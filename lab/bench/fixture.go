@@ -23,6 +23,7 @@ const ttl = 30 * time.Second
 // fixture holds the servers of a subject and their clients.
 type fixture struct {
 	subject   Subject
+	dir       string
 	backend   backends.Backend
 	servers   *servers.Local
 	endpoints []backends.Endpoint
@@ -38,7 +39,7 @@ func newFixture(ctx context.Context, s Subject, dir string, bin map[string]strin
 	if err != nil {
 		return nil, err
 	}
-	f := &fixture{subject: s, backend: backend}
+	f := &fixture{subject: s, dir: dir, backend: backend}
 	if err := f.open(ctx, dir, bin); err != nil {
 		return nil, errors.Join(err, f.close())
 	}
@@ -124,11 +125,19 @@ func (f *fixture) round(ctx context.Context, clients int, length, work time.Dura
 		if err != nil {
 			return err
 		}
-		all[i] = &worker{fixture: f, client: c, name: "c" + strconv.Itoa(i+1), key: key, work: work, durations: newHistogram()}
+		all[i] = &worker{fixture: f, client: c, name: "c" + strconv.Itoa(i+1), key: key, work: work}
+	}
+	return runWorkers(ctx, all, length, t)
+}
+
+// runWorkers runs all workers at once for the given length of time, and adds the results to t.
+func runWorkers(ctx context.Context, all []*worker, length time.Duration, t *tally) error {
+	for _, w := range all {
+		w.durations = newHistogram()
 	}
 	begin := time.Now()
 	end := begin.Add(length)
-	errs := make([]error, clients)
+	errs := make([]error, len(all))
 	var busy sync.WaitGroup
 	for i, w := range all {
 		busy.Go(func() { errs[i] = w.loop(ctx, end) })
@@ -146,10 +155,16 @@ func (f *fixture) round(ctx context.Context, clients int, length, work time.Dura
 	return nil
 }
 
+// locker is the part of a client that workers use.
+type locker interface {
+	Acquire(ctx context.Context, key string, wait time.Duration) (backends.Grant, error)
+	Release(ctx context.Context, key string) error
+}
+
 // worker is a client in a round.
 type worker struct {
 	*fixture
-	client    backends.Client
+	client    locker
 	name, key string
 	work      time.Duration
 	writes    int

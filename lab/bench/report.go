@@ -14,13 +14,14 @@ const Schema = "lockcheck-bench/v1"
 
 // Report holds all measurements of one run.
 type Report struct {
-	Schema   string    `json:"schema"`
-	Made     string    `json:"made"`
-	Baseline string    `json:"baseline,omitempty"` // subject that others are compared with
-	Locks    []Measure `json:"locks,omitempty"`
-	Costs    []Cost    `json:"costs,omitempty"`
-	Work     []Work    `json:"work,omitempty"`
-	WorkTime float64   `json:"work_ms,omitempty"`
+	Schema   string     `json:"schema"`
+	Made     string     `json:"made"`
+	Baseline string     `json:"baseline,omitempty"` // subject that others are compared with
+	Locks    []Measure  `json:"locks,omitempty"`
+	Costs    []Cost     `json:"costs,omitempty"`
+	Work     []Work     `json:"work,omitempty"`
+	WorkTime float64    `json:"work_ms,omitempty"`
+	Harness  []Overhead `json:"harness,omitempty"`
 }
 
 // Cost is what an addition to a lock costs, as ratios between two subjects of one run.
@@ -133,7 +134,20 @@ func (r *Report) tables() []table {
 		}
 		all = append(all, t)
 	}
+	if len(r.Harness) > 0 {
+		all = append(all, overheadTable(r.Harness))
+	}
 	return all
+}
+
+func overheadTable(all []Overhead) table {
+	t := table{caption: "What the harness adds; each client has its own lock", rows: [][]string{{"lock", "clients", "bare/s", "harness/s", "ratio", "bare p50", "harness p50"}}}
+	for _, o := range all {
+		t.rows = append(t.rows, []string{
+			o.Backend, fmt.Sprint(o.Clients), perSecond(o.Bare.PerSecond), perSecond(o.Through.PerSecond), ratio(o.Ratio), micros(o.Bare.P50), micros(o.Through.P50),
+		})
+	}
+	return t
 }
 
 // Text writes the report for a terminal.

@@ -1,4 +1,4 @@
-// Package etcdtest lets [locktest] test locks on etcd. It is a separate package so that
+// Package etcdtest builds etcd into tests that use [locktest]. It is a separate package so that
 // only tests of such locks compile etcd.
 //
 //	func TestMyLock(t *testing.T) {

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/dustin/go-humanize"
 )
 
 // params parses a fault's parameters and keeps the first error.
@@ -55,4 +57,18 @@ func (p *params) number(name string, byDefault, least, most int64) int64 {
 		p.fail(name, fmt.Sprintf("a number from %d to %d", least, most))
 	}
 	return n
+}
+
+// bytes returns a size such as 500 or 64KB. After an error it returns the default.
+func (p *params) bytes(name string, byDefault, least, most uint64) int {
+	v, ok := p.values[name]
+	if !ok {
+		return int(byDefault)
+	}
+	n, err := humanize.ParseBytes(v)
+	if err != nil || n < least || n > most {
+		p.fail(name, fmt.Sprintf("bytes from %d to %d, such as 64KB", least, most))
+		return int(byDefault)
+	}
+	return int(n)
 }

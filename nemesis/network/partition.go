@@ -17,19 +17,23 @@ func init() {
 		Virtual: true,
 		Summary: "cut links between nodes, for open and new connections, in any shape and direction",
 		Needs:   []string{nemesis.Links},
-		Params: map[string]string{
-			"shape":     "isolate (each target from all other nodes; the default), split (into groups), or halves, bridge or ring (which cut only links between the targets)",
-			"groups":    "for split: the groups, such as A,n1|B,n2,n3; nodes outside the groups keep all their links",
-			"peers":     "for isolate: the nodes that the targets are cut off from, such as n2,n3; all by default",
-			"mode":      "hold (deliver the data on heal; the default), drop (lose the data, and reset the connections that lost some on heal), refuse (reset connections, and refuse new ones)",
-			"direction": "both (the default), to or from the targets (for split: the first group), or replies (stop only answers; connections can still be opened)",
-			"match":     "stop each stream only from the first occurrence of this text on, such as PEXPIRE for renewals; ignores case, and cannot look into TLS or HTTP/2",
-			"seed":      "seed for the random choices of halves, bridge and ring; 1 by default",
-		},
-		New:    func(values map[string]string) (nemesis.Fault, error) { return partition("partition", values) },
-		Trials: partitionTrials,
-		Random: randomPartition,
+		Params:  partitionParams(),
+		New:     func(values map[string]string) (nemesis.Fault, error) { return partition("partition", values) },
+		Trials:  partitionTrials,
+		Random:  randomPartition,
 	})
+}
+
+func partitionParams() map[string]string {
+	return map[string]string{
+		"shape":     "isolate (each target from all other nodes; the default), split (into groups), or halves, bridge or ring (which cut only links between the targets)",
+		"groups":    "for split: the groups, such as A,n1|B,n2,n3; nodes outside the groups keep all their links",
+		"peers":     "for isolate: the nodes that the targets are cut off from, such as n2,n3; all by default",
+		"mode":      "hold (deliver the data on heal; the default), drop (lose the data, and reset the connections that lost some on heal), refuse (reset connections, and refuse new ones)",
+		"direction": "both (the default), to or from the targets (for split: the first group), or replies (stop only answers; connections can still be opened)",
+		"match":     "stop each stream only from the first occurrence of this text on, such as PEXPIRE for renewals; ignores case, and cannot look into TLS or HTTP/2",
+		"seed":      "seed for the random choices of halves, bridge and ring; 1 by default",
+	}
 }
 
 func partitionTrials(s nemesis.Site) []nemesis.Trial {

@@ -46,7 +46,12 @@ func StartBurner(ctx context.Context) (*Burner, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := guard.Start(cmd); err != nil {
+	err = guard.StartBy(cmd, func() error {
+		// Some kernels share processor time among sessions, so each burner gets its own.
+		cmd.SysProcAttr.Setpgid, cmd.SysProcAttr.Setsid = false, true
+		return cmd.Start()
+	})
+	if err != nil {
 		return nil, fmt.Errorf("start a process that uses up processor time: %w", err)
 	}
 	b := &Burner{cmd}
@@ -85,11 +90,14 @@ func (b *Burner) Used() (time.Duration, error) {
 }
 
 // Close ends the burner. It may be called repeatedly.
-func (b *Burner) Close(ctx context.Context) error {
-	if err := guard.Kill(ctx, b.cmd); err != nil {
+func (b *Burner) Close(ctx context.Context) error { return end(ctx, b.cmd) }
+
+// end kills a process that the guard started, and waits for it.
+func end(ctx context.Context, cmd *exec.Cmd) error {
+	if err := guard.Kill(ctx, cmd); err != nil {
 		return err
 	}
-	_ = b.cmd.Wait() // always fails: the process was killed
-	guard.Forget(b.cmd)
+	_ = cmd.Wait() // always fails: the process was killed
+	guard.Forget(cmd)
 	return nil
 }

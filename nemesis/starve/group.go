@@ -1,4 +1,4 @@
-// Package starve takes processor time from processes with Linux control groups.
+// Package starve takes processor time and memory from processes with Linux control groups.
 package starve
 
 import (
@@ -23,29 +23,39 @@ import (
 // this program ends, even if the program is killed. Its methods must not be called
 // concurrently.
 type Group struct {
-	V2   bool
-	dir  string // its folder
-	home string // folder of the group that its processes come from
+	V2         bool
+	controller Controller
+	dir        string // its folder
+	home       string // folder of the group that its processes come from
 }
 
-// controller is the cgroup controller for processor time.
-const controller = "cpu"
+// Controller names the resource that a control group limits.
+type Controller string
+
+// The controllers that faults use.
+const (
+	CPU    Controller = "cpu"
+	Memory Controller = "memory"
+)
+
+// NewGroup is [Controller.NewGroup] for CPU.
+func NewGroup(pid int) (*Group, error) { return CPU.NewGroup(pid) }
 
 // NewGroup creates a control group for a process and for other processes of its current
 // group. The caller must call Remove.
-func NewGroup(pid int) (*Group, error) {
+func (c Controller) NewGroup(pid int) (*Group, error) {
 	if runtime.GOOS != "linux" {
 		return nil, errors.New("only Linux has control groups")
 	}
-	at, err := find("/proc", pid)
+	at, err := c.find("/proc", pid)
 	if err != nil {
 		return nil, err
 	}
 	if base := filepath.Base(at.home); strings.HasPrefix(base, guard.Prefix) {
 		return nil, fmt.Errorf("process %d is already in control group %s, which belongs to another fault", pid, base)
 	}
-	name := fmt.Sprintf("%s%s-%08x", guard.Prefix, controller, rand.Uint32())
-	g := &Group{V2: at.v2, dir: filepath.Join(at.parent, name), home: at.home}
+	name := fmt.Sprintf("%s%s-%08x", guard.Prefix, c, rand.Uint32())
+	g := &Group{V2: at.v2, controller: c, dir: filepath.Join(at.parent, name), home: at.home}
 	if err := guard.KeepGroup(g.dir, g.home); err != nil {
 		return nil, err
 	}
@@ -102,11 +112,14 @@ func (g *Group) Get(setting string) (string, error) {
 	return strings.TrimSpace(string(b)), err
 }
 
-// Count reads a counter: the value after key in a file.
+// Count reads a counter: the value after key in a file, or the only value if key is "".
 func (g *Group) Count(file, key string) (int64, error) {
 	b, err := os.ReadFile(filepath.Join(g.dir, file))
 	if err != nil {
 		return 0, err
+	}
+	if key == "" {
+		return strconv.ParseInt(strings.TrimSpace(string(b)), 10, 64)
 	}
 	for line := range strings.Lines(string(b)) {
 		if f := strings.Fields(line); len(f) == 2 && f[0] == key {
@@ -125,13 +138,16 @@ func (g *Group) Remove(ctx context.Context) error {
 // IsHome reports whether a process is in the group from which the processes of g came. If
 // the process is gone, [Gone] returns true for the error.
 func (g *Group) IsHome(pid int) (bool, error) {
-	at, err := find("/proc", pid)
+	at, err := g.controller.find("/proc", pid)
 	return at.home == g.home, err
 }
 
+// Home is [Controller.Home] for CPU.
+func Home(pid int) (string, error) { return CPU.Home(pid) }
+
 // Home returns the folder of the control group that a process is in.
-func Home(pid int) (string, error) {
-	at, err := find("/proc", pid)
+func (c Controller) Home(pid int) (string, error) {
+	at, err := c.find("/proc", pid)
 	return at.home, err
 }
 
@@ -144,7 +160,7 @@ type place struct {
 
 // find finds the place from the files in proc, which is /proc except in tests.
 // See cgroups(7) and proc_pid_mountinfo(5).
-func find(proc string, pid int) (place, error) {
+func (c Controller) find(proc string, pid int) (place, error) {
 	groups, err := os.ReadFile(filepath.Join(proc, strconv.Itoa(pid), "cgroup"))
 	if err != nil {
 		return place{}, err
@@ -153,15 +169,15 @@ func find(proc string, pid int) (place, error) {
 	if err != nil {
 		return place{}, err
 	}
-	if at, ok := findV1(groups, mounts); ok {
+	if at, ok := findV1(groups, mounts, string(c)); ok {
 		return at, nil
 	}
-	return findV2(groups, mounts)
+	return findV2(groups, mounts, string(c))
 }
 
 // findV1 searches the hierarchy of the controller, where a group can have both
 // processes and subgroups.
-func findV1(groups, mounts []byte) (place, bool) {
+func findV1(groups, mounts []byte, controller string) (place, bool) {
 	for line := range bytes.Lines(groups) {
 		f := strings.SplitN(strings.TrimSuffix(string(line), "\n"), ":", 3)
 		if len(f) != 3 || !slices.Contains(strings.Split(f[1], ","), controller) {
@@ -180,7 +196,7 @@ func findV1(groups, mounts []byte) (place, bool) {
 
 // findV2 searches the unified hierarchy. There, only groups without processes
 // can have subgroups with controllers, so the new group is a sibling.
-func findV2(groups, mounts []byte) (place, error) {
+func findV2(groups, mounts []byte, controller string) (place, error) {
 	for line := range bytes.Lines(groups) {
 		path, ok := strings.CutPrefix(strings.TrimSuffix(string(line), "\n"), "0::")
 		if !ok {

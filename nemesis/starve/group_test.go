@@ -94,7 +94,7 @@ func TestFind(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			root := machine(t, tt.cgroup, tt.mounts, tt.controllers)
-			got, err := find(filepath.Join(root, "proc"), 7)
+			got, err := CPU.find(filepath.Join(root, "proc"), 7)
 			if tt.want != "" {
 				if err == nil || !strings.Contains(err.Error(), tt.want) {
 					t.Errorf("%+v, %v; want %q", got, err, tt.want)
@@ -107,7 +107,7 @@ func TestFind(t *testing.T) {
 			}
 		})
 	}
-	if _, err := find(filepath.Join(machine(t, "", "", nil), "proc"), 8); !Gone(err) {
+	if _, err := CPU.find(filepath.Join(machine(t, "", "", nil), "proc"), 8); !Gone(err) {
 		t.Errorf("of a process that is gone: %v", err)
 	}
 }

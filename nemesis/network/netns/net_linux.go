@@ -348,3 +348,11 @@ func (n *Net) Close() error {
 		return errors.New("the network's hub had to be killed")
 	}
 }
+
+// runInHub runs a command in the hub's namespace.
+func (n *Net) runInHub(argv ...string) error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	_, _, err := n.ask(request{Op: "run", Argv: argv})
+	return err
+}

@@ -32,3 +32,4 @@ func (*Net) Dropped(Flow) (int64, error)            { return 0, errUnavailable }
 func (*Net) Ping(Flow, time.Duration) (bool, error) { return false, errUnavailable }
 func (*Net) dropped() []Flow                        { return nil }
 func (*Net) Close() error                           { return nil }
+func (*Net) runInHub(...string) error               { return errUnavailable }

@@ -39,6 +39,7 @@ type end struct {
 	socket socket
 	early  []byte      // read before the connection had reached its target
 	wasRST atomic.Bool // reading failed: the peer reset the connection
+	writes atomic.Int64
 }
 
 // Read implements io.Reader.
@@ -89,6 +90,7 @@ func (e *end) ReadFrom(r io.Reader) (int64, error) {
 // Write implements io.Writer. If the socket fails, Write aborts the connection, but returns
 // no error: after an error, toxiproxy would leave the rest of its pipeline blocked forever.
 func (e *end) Write(b []byte) (int, error) {
+	e.writes.Add(1)
 	if _, err := e.socket.Write(b); err != nil {
 		e.abort()
 	}
@@ -141,6 +143,7 @@ func (m *Mesh) serve(ln *listener, client socket) {
 	probe := m.probeOf(client)
 	l := m.linkOf(ln, client, probe)
 	if l == nil {
+		m.strangers.Add(1)
 		refuse()
 		return
 	}

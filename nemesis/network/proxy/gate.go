@@ -19,8 +19,8 @@ func init() { toxics.Register(gateType, new(gate)) }
 // the network swallowed its packets.
 const holdLimit = 1 << 20
 
-// gate is the only toxic in each direction of a connection, and stays there for
-// its whole life. Adding and removing toxiproxy's own toxics may lose bytes in transit. A
+// gate is the only toxic in the pipeline of each direction of a connection, and stays there
+// for its whole life. Adding and removing toxics there may lose bytes in transit. A
 // gate passes bytes and the end of the stream at a pace, holds them, or drops them. It
 // always keeps the order: data after something held is held too, and data after something
 // dropped never arrives, as in TCP.
@@ -41,6 +41,7 @@ type gate struct {
 	ended  bool      // the end of the stream is in queue, or was dropped
 	dead   bool      // the connection was aborted: nothing is sent any more
 	due    time.Time // when to send the head of the queue; zero if not decided yet
+	shaper *shaper   // nil until data meets a pace that needs one
 
 	aborted atomic.Bool  // the sender reset the connection; any goroutine may read it
 	stopped atomic.Int64 // bytes held or dropped so far; the end of the stream counts as one; any goroutine may read it
@@ -95,6 +96,7 @@ func (g *gate) obey(o orders) {
 func (g *gate) Pipe(stub *toxics.ToxicStub) {
 	defer close(g.done)
 	defer stub.Close()
+	defer g.stopShaper()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
@@ -109,6 +111,7 @@ func (g *gate) Pipe(stub *toxics.ToxicStub) {
 
 		var out chan<- *stream.StreamChunk
 		var chunk *stream.StreamChunk
+		var shaped <-chan *stream.StreamChunk
 		var tick <-chan time.Time
 		if mode == Pass && len(g.queue) > 0 {
 			wait := g.wait()
@@ -119,7 +122,9 @@ func (g *gate) Pipe(stub *toxics.ToxicStub) {
 			case g.queue[0].data == nil:
 				return
 			default:
-				out, chunk = stub.Output, &stream.StreamChunk{Data: g.queue[0].data}
+				if chunk, shaped = g.next(); chunk != nil {
+					out = stub.Output
+				}
 			}
 		}
 		in := stub.Input
@@ -133,8 +138,10 @@ func (g *gate) Pipe(stub *toxics.ToxicStub) {
 		case <-g.kill:
 			g.kill, g.dead = nil, true
 		case <-tick:
+		case piece := <-shaped:
+			g.shaper.piece = piece
 		case out <- chunk:
-			g.sent()
+			g.sent(len(chunk.Data))
 		case c := <-in:
 			i := item{at: time.Now()}
 			if c == nil {
@@ -202,6 +209,7 @@ func (g *gate) account(mode Mode) {
 // clear empties the queue.
 func (g *gate) clear() {
 	g.queue, g.queued, g.held, g.due = nil, 0, 0, time.Time{}
+	g.stopShaper()
 }
 
 // forget drops held data after the sender reset the connection: TCP would not
@@ -235,11 +243,38 @@ func (g *gate) judge(data []byte) time.Duration {
 	return t.Delay
 }
 
-// sent removes the sent item from the queue.
-func (g *gate) sent() {
-	n := len(g.queue[0].data)
+// next returns the next piece of the head of the queue, or else the channel that will deliver it.
+func (g *gate) next() (*stream.StreamChunk, <-chan *stream.StreamChunk) {
+	if !g.orders.pace.shapes() {
+		return &stream.StreamChunk{Data: g.queue[0].data}, nil
+	}
+	if g.shaper == nil {
+		g.shaper = newShaper(g.orders.pace)
+	}
+	if g.shaper.piece != nil {
+		return g.shaper.piece, nil
+	}
+	g.shaper.feed(g.queue[0].data)
+	return nil, g.shaper.out
+}
+
+func (g *gate) stopShaper() {
+	if g.shaper != nil {
+		g.shaper.stop()
+		g.shaper = nil
+	}
+}
+
+// sent removes n sent bytes from the head of the queue.
+func (g *gate) sent(n int) {
 	g.count.passed.Add(int64(n))
 	g.queued -= n
+	if g.shaper != nil {
+		g.shaper.sent()
+	}
+	if g.queue[0].data = g.queue[0].data[n:]; len(g.queue[0].data) > 0 {
+		return
+	}
 	g.due = time.Time{}
 	g.queue = g.queue[1:]
 	g.held = max(0, g.held-1)
@@ -257,6 +292,9 @@ func (g *gate) replace(o orders) {
 				o.rules[i] = old
 			}
 		}
+	}
+	if o.pace != g.orders.pace {
+		g.stopShaper()
 	}
 	g.orders = o
 	g.due = time.Time{}

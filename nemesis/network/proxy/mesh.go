@@ -17,6 +17,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/Shopify/toxiproxy/v2"
@@ -41,6 +42,8 @@ type Mesh struct {
 	api    *toxiproxy.ApiServer // toxiproxy's functions need it; it never listens
 	sink   *sink                // target of the probes
 	alive  sync.WaitGroup       // accept loops and connections
+
+	strangers atomic.Int64 // connections from an unknown source
 
 	// host returns this machine's address for connections from a source, see
 	// SetHost; nil means 127.0.0.1.

@@ -212,6 +212,16 @@ func (p *Probe) Took() time.Duration {
 	return p.took
 }
 
+// Pieces returns in how many writes the proxy has passed on the probe's data, and its echo.
+func (p *Probe) Pieces() (up, down int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.conn == nil {
+		return 0, 0
+	}
+	return p.conn.target.writes.Load(), p.conn.client.writes.Load()
+}
+
 // Ended waits until the connection has ended, and returns the error.
 func (p *Probe) Ended(ctx context.Context) error {
 	_, err := p.until(ctx, func() (Fate, bool) { return CutOff, false })
