@@ -1,13 +1,14 @@
 # All development tasks of this project. `make help` lists them.
 
 GO          ?= go
+GOTEST      ?= $(GO) test
 BIN         := bin/lockcheck
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 PLATFORMS   := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 TTL         ?= 1s
 
 .DEFAULT_GOAL := help
-.PHONY: help build image run verify servers kubernetes kubernetes-test kube-apiserver test race docker-test lint lint-clients cross fuzz soak vuln bench bench-locks matrix mutants track-record try-docs screenshots docs man fmt clean
+.PHONY: help build image run verify servers kubernetes kubernetes-test kube-apiserver test quick modules compat race docker-test lint lint-clients cross fuzz soak vuln bench bench-locks matrix mutants track-record try-docs screenshots docs man fmt clean
 
 help: ## list all targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -40,16 +41,34 @@ kubernetes-test: kubernetes ## test the leader election of client-go
 kube-apiserver: ## get a Kubernetes API server unless there is one (without micromamba or conda: 12 minutes of processor time)
 	@scripts/kube-apiserver
 
-# -w omits debug information, which halves the link time. Tests mostly wait for
-# servers, so -p 4 tests more packages at a time than there are processors.
-test: ## run all tests; first installs missing servers, if this user may
+# -s -w omits debug information, which halves the link time. Tests often wait for
+# leases, so -p 4 tests more packages at a time than there are processors.
+TESTFLAGS := -ldflags='-s -w' -vet=off -p 4 -timeout 30m
+# The slowest packages start first, so that none of them runs alone at the end.
+SLOWEST := ./cmd/lockcheck ./internal/run
+test: ## run the tests of the main module; first installs missing servers, if this user may
 	@scripts/install-servers tests
 	@echo "compiling and running the tests: the first results come after some minutes"
-	$(GO) test -ldflags=-w -vet=off -p 4 -timeout 30m ./...
+	$(GOTEST) $(TESTFLAGS) $(SLOWEST) ./...
+
+QUICK := ./checker/... ./history ./scenarios ./reports ./reports/plot ./backends ./backends/memory ./nemesis/network/proxy \
+	./internal/agent ./internal/client ./internal/guard ./internal/memnet ./internal/registry ./internal/secret ./internal/verdict ./internal/virtual/...
+quick: ## run the tests of packages that need no server
+	$(GO) test $(TESTFLAGS) -short $(QUICK)
+
+modules: ## build and test the nested Go modules
+	cd clients/go && $(GOTEST) $(TESTFLAGS) ./...
+	cd clients/kubernetes && $(GOTEST) -trimpath $(TESTFLAGS) ./...
+
+compat: clients/node/node_modules ## check that programs and files of the releases still work: see docs/compatibility.md
+	@scripts/install-servers tests
+	scripts/api-diff
+	$(GOTEST) $(TESTFLAGS) -count=1 -tags compat -run '^TestCompat' ./cmd/lockcheck
 
 RACE := ./history ./checker ./internal/client ./internal/guard ./nemesis/... ./backends/resource ./backends/memory
 race: ## run the tests of code whose goroutines share memory, with the race detector; needs a C compiler
 	$(GO) test -race -short -timeout 15m $(RACE)
+	$(GOTEST) -race -vet=off -run 'TestADataRace|TestALockOn' ./locktest # whole runs, through batch, run and servers
 
 docker-test: ## run all tests with containers; starts a container engine if none is running, and stops it afterwards
 	@ours=; docker version >/dev/null 2>&1 || ours=1; \
@@ -59,15 +78,12 @@ docker-test: ## run all tests with containers; starts a container engine if none
 	status=$$?; [ -z "$$ours" ] || scripts/docker-engine stop; exit $$status
 
 lint: vuln ## vet, staticcheck, govulncheck and gofmt
-	$(GO) vet ./...
-	$(GO) run $(STATICCHECK) ./...
+	$(GO) vet -tags compat ./...
+	$(GO) run $(STATICCHECK) -tags compat ./...
 	@test -z "$$(gofmt -l .)" || { gofmt -l . ; echo "these files are not formatted: run make fmt"; exit 1; }
 
-TYPED_JS = $$(grep -l '^// @ts-check' *.js)
-lint-clients: clients/node/node_modules ## lint and type-check the rueidislock adapter and the Node adapters marked @ts-check
-	cd clients/go && $(GO) vet ./rueidislock && $(GO) run $(STATICCHECK) ./rueidislock
-	cd clients/node && npx eslint eslint.config.js $(TYPED_JS)
-	cd clients/node && npx tsc --noEmit --allowJs --strict --skipLibCheck --module nodenext --types node $(TYPED_JS)
+lint-clients: clients/node/node_modules ## lint and type-check Python, JavaScript, shell and the nested Go modules
+	scripts/lint $(STATICCHECK)
 
 clients/node/node_modules: clients/node/package-lock.json
 	cd clients/node && npm ci --no-audit --no-fund

@@ -2,22 +2,17 @@ package checker
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/corpus"
 )
 
-// recorded opens a history recorded by others, or skips the test.
+// recorded opens a history recorded by others.
 func recorded(t *testing.T, path string) *history.History {
 	t.Helper()
-	path = filepath.Join("..", "..", "shared", "histories", path)
-	if _, err := os.Stat(path); err != nil {
-		t.Skipf("the recorded histories are not here: %v", err)
-	}
 	h, err := history.Open(path, history.ReadOptions{})
 	if err != nil {
 		t.Fatal(err)
@@ -33,7 +28,7 @@ func TestRecordedEtcdRegisters(t *testing.T) {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {
-			h := recorded(t, filepath.Join("porcupine-etcd", name))
+			h := recorded(t, corpus.Porcupine(t, "jepsen/"+name))
 			want := Violated
 			if slices.Contains(linearizable, i) {
 				want = Held
@@ -49,7 +44,7 @@ func TestRecordedEtcdRegisters(t *testing.T) {
 func TestRecordedKeyValueStores(t *testing.T) {
 	for _, name := range []string{"c01-ok", "c01-bad", "c10-ok", "c10-bad"} {
 		t.Run(name, func(t *testing.T) {
-			h := recorded(t, filepath.Join("porcupine-kv", name+".txt"))
+			h := recorded(t, corpus.Porcupine(t, "kv/"+name+".txt"))
 			want := Held
 			if strings.HasSuffix(name, "-bad") {
 				want = Violated
@@ -63,7 +58,7 @@ func TestRecordedKeyValueStores(t *testing.T) {
 }
 
 func TestRecordedMutexUnderPartitions(t *testing.T) {
-	h := recorded(t, filepath.Join("knossos", "etcd-mutex-prefix1118.edn"))
+	h := recorded(t, corpus.KnossosMutex(t))
 	for _, model := range []string{"mutex", "owner-mutex", "reentrant-mutex", "semaphore:1", "rwlock"} {
 		for _, convention := range []string{FailedEnds, FailedIgnored} {
 			p := CheckModel(h, Options{Model: model, Convention: convention})
@@ -78,7 +73,7 @@ func TestRecordedMutexUnderPartitions(t *testing.T) {
 // convention. No failed release in it lies within a hold. A failed release
 // within a hold would show who lost the lock early.
 func TestRecordedClaimsUnderPartitions(t *testing.T) {
-	whole := recorded(t, filepath.Join("knossos", "etcd-mutex-prefix1118.edn"))
+	whole := recorded(t, corpus.KnossosMutex(t))
 	for _, convention := range []string{FailedEnds, FailedIgnored} {
 		for _, loses := range []bool{false, true} {
 			h := *whole
@@ -118,9 +113,9 @@ func TestRecordedClaimsUnderPartitions(t *testing.T) {
 
 // Unless it is told the model, Check judges none of these objects.
 func TestRecordedObjectsNeedTheirModel(t *testing.T) {
-	for name, model := range map[string]string{"porcupine-etcd/etcd_000.log": "--model cas-register", "porcupine-kv/c01-bad.txt": "--model kv"} {
+	for name, model := range map[string]string{"jepsen/etcd_000.log": "--model cas-register", "kv/c01-bad.txt": "--model kv"} {
 		t.Run(name, func(t *testing.T) {
-			r := Check(recorded(t, name), Options{})
+			r := Check(recorded(t, corpus.Porcupine(t, name)), Options{})
 			for _, p := range r.Properties {
 				if p.Verdict != NotApplicable || p.Name == State && !strings.Contains(p.Why, model) {
 					t.Errorf("%s is %s: %s", p.Name, p.Verdict, p.Why)

@@ -72,12 +72,11 @@ func adapters() []adapter {
 	}
 }
 
-// find skips the test where the backend is not part of this program.
 func find(t *testing.T, name string) backends.Backend {
 	t.Helper()
 	b, err := backends.Find(name)
 	if err != nil {
-		t.Skip(err)
+		t.Fatal(err)
 	}
 	return b
 }
@@ -192,12 +191,7 @@ func TestAdaptersInScenarios(t *testing.T) {
 			if r := run("no-fault", 10*time.Second); r.Status != reports.Pass {
 				t.Errorf("no-fault: %s: %s", r.Status, r.Outline())
 			}
-			r := run("gc-pause", 0)
-			for range 2 { // on a busy machine, a lease may end before the pause begins
-				if r.Verdict(checker.Fence) != a.fence {
-					r = run("gc-pause", 0)
-				}
-			}
+			r := run("gc-pause", 2*time.Second)
 			if r.Verdict(checker.Fence) != a.fence || r.Verdict(checker.Lease) == checker.Violated {
 				t.Errorf("gc-pause: %s, want fence %s", r.Outline(), a.fence)
 			}
@@ -220,14 +214,14 @@ func golang(name string) func(*testing.T) []string {
 			if built.dir, built.err = os.MkdirTemp("", "lockcheck-clients-"); built.err != nil {
 				return
 			}
-			build := exec.Command("go", "build", "-o", built.dir+"/", "./...")
+			build := exec.Command("go", "build", "-ldflags=-s -w", "-o", built.dir+"/", "./...")
 			build.Dir = "go"
 			if out, err := build.CombinedOutput(); err != nil {
 				built.err = errors.New(strings.TrimSpace(string(out)))
 			}
 		})
 		if built.err != nil {
-			t.Skipf("the Go module cannot be built: %v", built.err)
+			t.Fatalf("the Go module cannot be built: %v", built.err)
 		}
 		return []string{filepath.Join(built.dir, name)}
 	}
@@ -236,7 +230,7 @@ func golang(name string) func(*testing.T) []string {
 func python(file, module string) func(*testing.T) []string {
 	return func(t *testing.T) []string {
 		t.Helper()
-		for _, p := range []string{"python3", "/usr/bin/python3"} {
+		for _, p := range []string{"/usr/bin/python3", "python3"} {
 			if exec.Command(p, "-c", "import "+module).Run() == nil {
 				return []string{p, absolute(t, "python", file)}
 			}
@@ -255,6 +249,7 @@ var installed struct {
 func node(file string) func(*testing.T) []string {
 	return func(t *testing.T) []string {
 		t.Helper()
+		need(t, "node", "npm")
 		installed.Do(func() {
 			if _, err := os.Stat("node/node_modules/redis-semaphore"); err == nil {
 				return
@@ -266,7 +261,7 @@ func node(file string) func(*testing.T) []string {
 			}
 		})
 		if installed.err != nil {
-			t.Skip(installed.err)
+			t.Fatal(installed.err)
 		}
 		return []string{"node", absolute(t, "node", file)}
 	}
@@ -289,12 +284,18 @@ func java(class string) func(*testing.T) []string {
 func shell(file string, needs ...string) func(*testing.T) []string {
 	return func(t *testing.T) []string {
 		t.Helper()
-		for _, program := range needs {
-			if _, err := exec.LookPath(program); err != nil {
-				t.Skipf("no %s", program)
-			}
-		}
+		need(t, needs...)
 		return []string{"bash", absolute(t, "shell", file)}
+	}
+}
+
+// need skips the test if a program is not installed.
+func need(t *testing.T, programs ...string) {
+	t.Helper()
+	for _, program := range programs {
+		if _, err := exec.LookPath(program); err != nil {
+			t.Skipf("no %s", program)
+		}
 	}
 }
 
@@ -313,12 +314,8 @@ func TestLossNotices(t *testing.T) {
 		{"python3", "-c", "import adapter; print('debug'); adapter.lost('job-7')"},
 		{"node", "--input-type=module", "-e", "import { lost } from './adapter.js'; lost('job-7')"},
 	} {
-		program, err := exec.LookPath(command[0])
-		if err != nil {
-			t.Log(err)
-			continue
-		}
-		cmd := exec.Command(program, command[1:]...)
+		need(t, command[0])
+		cmd := exec.Command(command[0], command[1:]...)
 		cmd.Dir = strings.TrimSuffix(command[0], "3")
 		out, err := cmd.Output()
 		if got := strings.ReplaceAll(string(out), " ", ""); err != nil || got != `{"f":"lost","key":"job-7"}`+"\n" {

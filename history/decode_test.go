@@ -16,6 +16,8 @@ import (
 	"testing/iotest"
 	"time"
 	"unsafe"
+
+	"github.com/lockcheck/lockcheck/internal/corpus"
 )
 
 var update = flag.Bool("update", false, "rewrite golden files")
@@ -693,17 +695,8 @@ func TestScannerErrors(t *testing.T) {
 	}
 }
 
-func shared(t *testing.T, elem ...string) string {
-	t.Helper()
-	root := filepath.Join("..", "..", "shared", "histories")
-	if _, err := os.Stat(root); err != nil {
-		t.Skipf("the histories recorded by others are not here: %v", err)
-	}
-	return filepath.Join(append([]string{root}, elem...)...)
-}
-
 func TestSharedEtcd(t *testing.T) {
-	paths, err := filepath.Glob(shared(t, "porcupine-etcd", "*.log"))
+	paths, err := filepath.Glob(corpus.Porcupine(t, "jepsen/*[02468].log"))
 	if err != nil || len(paths) != 52 {
 		t.Fatalf("%d files, want 52 (%v)", len(paths), err)
 	}
@@ -763,7 +756,7 @@ func TestSharedEtcd(t *testing.T) {
 
 func TestSharedKV(t *testing.T) {
 	for name, ops := range map[string]int{"c01-bad.txt": 38, "c01-ok.txt": 58, "c10-bad.txt": 405, "c10-ok.txt": 337} {
-		h, err := Open(shared(t, "porcupine-kv", name), ReadOptions{})
+		h, err := Open(corpus.Porcupine(t, "kv/"+name), ReadOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -779,7 +772,7 @@ func TestSharedKV(t *testing.T) {
 }
 
 func TestSharedKnossos(t *testing.T) {
-	h, err := Open(shared(t, "knossos", "etcd-mutex-prefix1118.edn"), ReadOptions{})
+	h, err := Open(corpus.KnossosMutex(t), ReadOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}

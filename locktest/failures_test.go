@@ -2,6 +2,7 @@ package locktest_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -39,13 +40,13 @@ var failing = map[string]locktest.Config{
 	"no-lock":        {Lock: func(context.Context, locktest.Env) (locktest.Lock, error) { return nil, nil }, Scenarios: []string{"no-fault"}},
 	"misspelt":       {Lock: newRedisLock, Scenarios: []string{"no-fualt"}},
 	"gate":           {Lock: newRedisLock, Gate: []string{"mutexx"}},
-	"import":         {Lock: newRedisLock, Servers: "etcd"}, // also shows that this program contains no etcd
 	"no-servers":     {Lock: newRedisLock, Servers: locktest.NoServers, Scenarios: []string{"cut-holder"}},
 }
 
 // simulated lists tests of defective locks in virtual time.
 var simulated = map[string]locktest.Config{
 	"late-delete": {Lock: with(func(l *redisLock) locktest.Lock { return noOwnerCheck{l} }), Scenarios: []string{"turns"}},
+	"import":      {Lock: newRedisLock, Servers: locktest.Etcd}, // also shows that this program contains no etcd
 	"real-only":   {Lock: newRedisLock, Scenarios: []string{"clock-jump"}},
 	"ticks":       {Lock: with(func(l *redisLock) locktest.Lock { return ticks{l} }), Scenarios: []string{"no-fault"}},
 }
@@ -140,7 +141,7 @@ func TestInner(t *testing.T) {
 	}
 	for name, c := range simulated {
 		t.Run(name, func(t *testing.T) {
-			c.Servers, c.Seed = locktest.Redis, 1
+			c.Servers, c.Seed = cmp.Or(c.Servers, locktest.Redis), 1
 			locktest.Simulate(t, c)
 		})
 	}
@@ -223,7 +224,7 @@ func TestALockThatCannotBeTestedFailsTheTest(t *testing.T) {
 		"misspelt":      {`Config.Scenarios: `, `"no-fualt"`, `no-fault`},
 		"ticks":         {"it needs a method Close() error that ends all goroutines that it has started"},
 		"gate":          {`Config.Gate: unknown property "mutexx": did you mean "mutex"?`},
-		"import":        {"Config.Servers: to test locks on etcd, import github.com/lockcheck/lockcheck/locktest/etcdtest"},
+		"import":        {"to simulate locks on etcd, import github.com/lockcheck/lockcheck/locktest/etcdtest"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -45,7 +45,8 @@ func Roles() []string {
 //
 // Deprecated: Use s.For.Includes.
 func (s *Scenario) Supports(backend string) bool {
-	locks := s.For.orBackends(s.Backends)
+	locks := s.For
+	locks.Backends = s.Backends
 	b, err := backends.Find(backend)
 	if err != nil {
 		locks.Traits = nil
@@ -65,7 +66,7 @@ func Format(s *Scenario, comment string) []byte {
 	for _, field := range [][2]string{
 		{"name", plain(s.Name)}, {"summary", plain(s.Summary)}, {"why", plain(s.Why)}, {"claims", list(s.Claims)},
 		{"key", plain(s.Key)}, {"ttl", s.TTL.String()},
-		{"backends", list(s.For.orBackends(s.Backends).Backends)}, {"traits", list(s.For.Traits)}, {"without", list(s.For.Without)},
+		{"backends", list(s.Backends)}, {"traits", list(s.For.Traits)}, {"without", list(s.For.Without)},
 		{"resources", list(s.Resources)}, {"as", flow(s.As)}, {"settings", flow(s.Settings)}, {"violates", s.Violates},
 	} {
 		if name, value := field[0], field[1]; value != "" && value != "[]" && value != "{}" {

@@ -77,7 +77,7 @@ func TestBackendsInContainers(t *testing.T) {
 // runOn runs the suite on a backend. start is Servers or Containers.
 func runOn(t *testing.T, name string, start func(*testing.T, backends.Backend, backends.Options) []backends.Endpoint) {
 	if why := exempt[name]; why != "" {
-		t.Skip(why)
+		t.Skip("exempt:", why)
 	}
 	b, err := backends.Find(name)
 	if err != nil {
@@ -95,4 +95,18 @@ func runOn(t *testing.T, name string, start func(*testing.T, backends.Backend, b
 		Brief: slices.Contains(brief, name) && os.Getenv("LOCKCHECK_ALL") == "",
 		Fails: fails[name],
 	})
+}
+
+func TestBackendsDeclareKnownTraits(t *testing.T) {
+	for _, name := range backends.Names() {
+		b, err := backends.Find(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, trait := range b.Traits {
+			if !slices.Contains(backends.TraitNames(), trait) {
+				t.Errorf("%s declares the trait %q, which is none of %v", name, trait, backends.TraitNames())
+			}
+		}
+	}
 }

@@ -107,7 +107,7 @@ func TestScarceMachine(t *testing.T) {
 			if e, ok := err.(*exec.ExitError); ok {
 				exit = e
 			}
-			if exit == nil || exit.ExitCode() != exitEnvironment || !strings.Contains(string(text), tt.want) || strings.Contains(string(text), "goroutine ") {
+			if exit == nil || exit.ExitCode() != exitEnvironment || !strings.Contains(strings.ReplaceAll(string(text), "\n", " "), tt.want) || strings.Contains(string(text), "goroutine ") {
 				t.Errorf("it ended with %v, want status %d and %q:\n%s", err, exitEnvironment, tt.want, text)
 			}
 		})

@@ -20,7 +20,8 @@ func TestCampaignKeepsNoRuns(t *testing.T) {
 	)
 	file := filepath.Join(t.TempDir(), "overlap.yaml")
 	text := "name: overlap\nsummary: A writes when its lease has ended\nclients: [A, B]\nttl: 20ms\nsteps:\n" +
-		"  - {client: A, do: acquire}\n  - {client: B, do: acquire, within: 10s}\n  - {client: A, do: write}\n"
+		// Without a fault, lockcheck would suspect a slow machine, and repeat each run with longer leases.
+		"  - {client: A, do: acquire}\n  - {fault: pause, on: A}\n  - {client: B, do: acquire, within: 10s}\n  - {heal: pause}\n  - {client: A, do: write}\n"
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -25,10 +25,7 @@ func needContainers(t *testing.T, software ...string) {
 // clients hold the lock. The container has no network of its own.
 func TestPausedClientContainer(t *testing.T) {
 	needContainers(t, "redis")
-	image := os.Getenv("LOCKCHECK_CLIENT_IMAGE")
-	if image == "" {
-		t.Skip("LOCKCHECK_CLIENT_IMAGE names no image of clients: see scripts/docker-images")
-	}
+	image := clientImage(t)
 	out := t.TempDir()
 	label := "org.lockcheck.test=" + filepath.Base(filepath.Dir(out))
 	cmd := lockcheck(t, "run", "gc-pause", "--runtime", "docker", "--backend", "redis", "--ttl", "500ms", "--out", out,

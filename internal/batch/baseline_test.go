@@ -154,3 +154,12 @@ func FuzzBaseline(f *testing.F) {
 		}
 	})
 }
+
+func TestABaselineWithAFormerName(t *testing.T) {
+	k := &Baseline{Violations: []KnownViolation{{Scenario: "r7-clock", Backend: "redis", Resource: "fenced", Property: checker.Lease}}}
+	for scenario, want := range map[string]int{"redis-clock-jumps": 1, "r7-clock": 1, "gc-pause": 0} {
+		if got := k.propertiesOf(scenario, "redis", "fenced"); len(got) != want {
+			t.Errorf("%s: known are %v", scenario, got)
+		}
+	}
+}

@@ -53,7 +53,7 @@ func TestRandomSchedulesLeaveNothing(t *testing.T) {
 	defer cache.Close()
 	base := parse(t, "name: test\nworkload: {clients: 4, work: 0.2 ttl, think: 5ms, renew: 0.08 ttl, check: true, body: rmw, for: 5 ttl}\n")
 	// Omit faults that make no sense on a single Redis server or with proxies.
-	others := []string{"packets", "failover", "terminate-session"}
+	others := []string{"packets", "disconnect", "failover", "terminate-session"}
 	proxied := available(t, slices.DeleteFunc(nemesis.Names(), func(name string) bool { return slices.Contains(others, name) }))
 	packets := available(t, []string{"pause", "packets"})
 	if _, err := servers.Find(t.Context(), "postgres", ""); err != nil {

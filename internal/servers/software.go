@@ -216,7 +216,8 @@ var embeddedVersions = map[string]string{}
 // server fails. Call Embed only from init functions.
 func Embed(software, version string, serve func(conf string) error) {
 	embeddedVersions[software] = version
-	selfexec.Register(software+"-"+embedded, func(args []string) int {
+	role := software + "-" + embedded
+	selfexec.Register(role, func(args []string) int {
 		err := errors.New("want the path of a configuration file")
 		if len(args) == 1 {
 			err = serve(args[0])
@@ -224,6 +225,10 @@ func Embed(software, version string, serve func(conf string) error) {
 		fmt.Fprintf(os.Stderr, "%s: %v\n", software, err)
 		return 1
 	})
+	// Package locktest runs roles from its init function, which may already have returned.
+	if len(os.Args) > 1 && os.Args[1] == role {
+		selfexec.Main()
+	}
 }
 
 // embeddedCommand returns the command that runs a built-in program.

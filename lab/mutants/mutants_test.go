@@ -96,6 +96,7 @@ func TestMutantsAreCaughtAndTheirTwinsAreNot(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			if r := try(t, m, cache); !r.OK {
 				t.Errorf("%s: want a violation of %s: %s", m.Scenario, m.Property, r.Outcome())
 			}
@@ -111,12 +112,10 @@ func TestMutantsAreCaughtAndTheirTwinsAreNot(t *testing.T) {
 	}
 }
 
-// tries is how often a client's scenario runs until it shows something. On a busy
-// machine, a holder may lose its lock before it gets to the flaw.
+// tries limits how often a scenario runs while it stays inconclusive, as it may on a busy machine.
 const tries = 5
 
-// try runs the client's scenario until the flaw shows or, for a correct client, until
-// a run is conclusive. One alarm about a correct client is enough.
+// try returns the result of the first conclusive run of the client's scenario.
 func try(t *testing.T, m mutants.Mutant, cache *servers.Cache) *mutants.Result {
 	t.Helper()
 	b, err := backends.Find(m.Backend())
@@ -134,11 +133,12 @@ func try(t *testing.T, m mutants.Mutant, cache *servers.Cache) *mutants.Result {
 			t.Fatal(err)
 		}
 		var r *mutants.Result
+		var status reports.Status
 		p := batch.Plan{Cases: trials.Cases, Repeat: 1, Parallel: 1, Patient: true, Cache: cache, Out: t.TempDir(), Expect: batch.Conclusive{}}
-		if _, err := p.Run(t.Context(), func(_ batch.Case, one *reports.Run, _ batch.Judgement) { r = trials.Add(one) }); err != nil {
+		if _, err := p.Run(t.Context(), func(_ batch.Case, one *reports.Run, _ batch.Judgement) { r, status = trials.Add(one), one.Status }); err != nil {
 			t.Fatal(err)
 		}
-		if alarm := r.Correct && len(r.Found) > 0; r.OK || alarm || n == tries {
+		if status != reports.Inconclusive || n == tries {
 			return r
 		}
 	}

@@ -5,7 +5,8 @@ import (
 	"fmt"
 )
 
-// Syncer is a target that can be made to sync. The fault then proves that it hits that sync.
+// Syncer is a target that can be made to sync. If it exposes no processes, the fault proves
+// that it hits that sync.
 //
 // Deprecated: Implement [nemesis.Processes], which is enough for the proof.
 type Syncer interface {

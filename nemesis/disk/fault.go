@@ -139,10 +139,10 @@ func (f *fault) Inject(ctx context.Context, targets []nemesis.Target) (nemesis.P
 }
 
 func (t touch) prove(ctx context.Context, b Behaviour) (string, error) {
-	if s, ok := t.target.(Syncer); ok {
+	p, ok := t.target.(nemesis.Processes)
+	if s, syncs := t.target.(Syncer); syncs && !ok {
 		return t.proveBySync(ctx, s)
 	}
-	p, ok := t.target.(nemesis.Processes)
 	if !ok {
 		return "", errors.New("cannot check whether it has the disk: it exposes no processes")
 	}

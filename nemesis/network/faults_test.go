@@ -291,15 +291,19 @@ func TestRandomShapesAreEffective(t *testing.T) {
 
 func TestSlowLinksAreMeasured(t *testing.T) {
 	for _, tc := range []struct {
+		kind   string
 		params params
 		least  time.Duration
 	}{
-		{params{"delay": "20ms", "jitter": "5ms"}, 30 * time.Millisecond},
-		{params{"delay": "20ms", "direction": "to"}, 20 * time.Millisecond},
+		{"latency", params{"delay": "20ms", "jitter": "5ms"}, 30 * time.Millisecond},
+		{"latency", params{"delay": "20ms", "direction": "to"}, 20 * time.Millisecond},
+		{"bandwidth", params{"rate": "1KB"}, 5 * time.Millisecond},
+		{"bandwidth", params{"rate": "500"}, 10 * time.Millisecond},
+		{"slicer", params{"size": "2", "pause": "2ms"}, 5 * time.Millisecond},
 	} {
-		t.Run(fmt.Sprint(tc.params), func(t *testing.T) {
+		t.Run(fmt.Sprint(tc.kind, tc.params), func(t *testing.T) {
 			w := newWorld(t)
-			f := newFault(t, "latency", tc.params)
+			f := newFault(t, tc.kind, tc.params)
 			inject(t, f, w.targets("n1"))
 			for _, l := range w.mesh.Links() {
 				start := time.Now()
@@ -361,6 +365,9 @@ func TestWrongUseIsAnError(t *testing.T) {
 		{"partition", params{"shape": "ring", "direction": "to"}, "no meaning"},
 		{"partition", params{"mode": "refuse", "match": "x"}, "match"},
 		{"partition", params{"mode": "refuse", "direction": "to"}, "both directions"},
+		{"bandwidth", params{"rate": "0"}, "bytes from"},
+		{"slicer", params{"size": "none"}, "bytes from"},
+		{"flapping", params{"duty": "100"}, "duty"},
 		{"latency", params{"delay": "soon"}, "a time"},
 		{"latency", params{"delay": "1ms", "jitter": "2ms"}, "jitter"},
 		{"latency", params{"delay": "1m"}, "at most"},
@@ -444,5 +451,32 @@ func TestHundredsOfFaultsLeaveNothing(t *testing.T) {
 			t.Fatalf("%d goroutines, %d files; before: %d, %d", runtime.NumGoroutine(), files(), goroutines, fds)
 		}
 		time.Sleep(time.Millisecond)
+	}
+}
+
+func TestFlappingComesAndGoes(t *testing.T) {
+	w := newWorld(t)
+	l := proxy.Link{Source: "A", Target: "n1"}
+	f := newFault(t, "flapping", params{"period": "40ms", "peers": "A"})
+	inject(t, f, w.targets("n1"))
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	p, err := w.mesh.Probe(ctx, l)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.Close()
+	for cuts := 0; cuts < 3; {
+		fate, err := p.Try(ctx, nil)
+		if err := errors.Join(err, p.Delivered(ctx), ctx.Err()); err != nil {
+			t.Fatalf("after %d cuts: %v", cuts, err)
+		}
+		if fate != proxy.Answered {
+			cuts++
+		}
+	}
+	heal(t, f)
+	if got := w.talk(t, l); got != "works" {
+		t.Error(got)
 	}
 }

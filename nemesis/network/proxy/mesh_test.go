@@ -728,7 +728,7 @@ func TestRulesUnderLoad(t *testing.T) {
 		}
 		heal(t, cut(t, m, Cut{Link: ab, Up: true, Mode: Hold}))
 		heal(t, cut(t, m, Cut{Link: ab, Down: true, Mode: Hold}))
-		trouble, err := m.Slow(Slowdown{Link: ab, Up: true, Down: true, Pace: Pace{Delay: time.Millisecond, Jitter: time.Millisecond}})
+		trouble, err := m.Slow(Slowdown{Link: ab, Up: true, Down: true, Pace: Pace{Delay: time.Millisecond, Jitter: time.Millisecond, Rate: 1e6, Slice: 2}})
 		if err != nil {
 			t.Fatal(err)
 		}

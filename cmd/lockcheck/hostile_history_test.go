@@ -1,12 +1,10 @@
-package checker_test
+package main
 
 import (
 	"bytes"
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"runtime"
 	"strings"
 	"syscall"
@@ -16,13 +14,6 @@ import (
 // Hostile input to the program itself must give a clear finding with the line,
 // no panic, and memory limited to what must be kept.
 func TestHostileHistories(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it builds and runs the program")
-	}
-	program := filepath.Join(t.TempDir(), "lockcheck")
-	if out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", program, "../cmd/lockcheck").CombinedOutput(); err != nil {
-		t.Fatalf("build: %v\n%s", err, out)
-	}
 	open := 100_000
 	if os.Getenv("LOCKCHECK_LARGE") != "" {
 		open = 10_000_000
@@ -109,7 +100,7 @@ func TestHostileHistories(t *testing.T) {
 		memory: 150 * megabytes,
 	}} {
 		t.Run(tt.name, func(t *testing.T) {
-			cmd := exec.Command(program, "check", "-")
+			cmd := lockcheck(t, "check", "-")
 			in, err := cmd.StdinPipe()
 			if err != nil {
 				t.Fatal(err)

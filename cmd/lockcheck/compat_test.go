@@ -1,0 +1,132 @@
+//go:build compat
+
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/reports"
+)
+
+// These tests use what the releases stored in compat/testdata. See docs/compatibility.md.
+
+func TestCompatRunFolders(t *testing.T) {
+	eachStored(t, "runs/*", func(t *testing.T, stored string) {
+		dir := copyOf(t, stored)
+		recorded, err := run.Reload(dir)
+		mustWork(t, err)
+		recorded.Run.Dir = "run" // where it was stored
+		for file, opened := range map[string]any{"run.json": recorded.Run, "options.json": recorded.Spec} {
+			written, err := json.Marshal(opened)
+			mustWork(t, err)
+			var old, now any
+			mustWork(t, errors.Join(json.Unmarshal(contents(t, dir, file), &old), json.Unmarshal(written, &now)))
+			wantAllOf(t, file, old, now)
+		}
+		status := map[reports.Status]int{reports.Pass: exitOK, reports.Violation: exitViolation}[recorded.Run.Status]
+		wantStatus(t, status, "check", dir)
+		wantStatus(t, exitOK, "replay", dir)
+	})
+}
+
+// wantAllOf reports each value in the JSON document old that now lacks.
+func wantAllOf(t *testing.T, path string, old, now any) {
+	switch old := old.(type) {
+	case map[string]any:
+		fields, _ := now.(map[string]any)
+		for name, value := range old {
+			wantAllOf(t, path+"."+name, value, fields[name])
+		}
+	case []any:
+		items, _ := now.([]any)
+		if len(items) != len(old) {
+			t.Errorf("%s has %d items, had %d", path, len(items), len(old))
+			return
+		}
+		for i := range old {
+			wantAllOf(t, fmt.Sprint(path, ".", i), old[i], items[i])
+		}
+	default:
+		if old != now {
+			t.Errorf("%s is %v, was %v", path, now, old)
+		}
+	}
+}
+
+func TestCompatScenarios(t *testing.T) {
+	eachStored(t, "scenarios/*", func(t *testing.T, file string) {
+		_, err := batch.Load([]string{file}, 0)
+		mustWork(t, err)
+	})
+}
+
+func TestCompatBaselines(t *testing.T) {
+	eachStored(t, "baseline.json", func(t *testing.T, file string) {
+		args := []string{"run", "frozen-holder", "--backend", "redis", "--ttl", "1s", "--client", "lockcheck mutant release-without-owner-check"}
+		wantStatus(t, exitViolation, args...)
+		wantStatus(t, exitOK, append(args, "--baseline", file)...)
+	})
+}
+
+func TestCompatAdapters(t *testing.T) {
+	eachStored(t, "clients/*", func(t *testing.T, stored string) {
+		dir := copyOf(t, stored)
+		var client string
+		switch filepath.Base(stored) {
+		case "python":
+			client = "/usr/bin/python3 " + dir + "/redis_lock.py" // scripts/install-servers installs its library
+		case "node":
+			client = "node " + dir + "/ioredis.js"
+			mustWork(t, os.Symlink(filepath.Join(stored, "../../../../../clients/node/node_modules"), dir+"/node_modules"))
+		case "go":
+			client = dir + "/client"
+			if out, err := exec.Command("go", "-C", stored, "build", "-ldflags=-w", "-o", client, "./goredis").CombinedOutput(); err != nil {
+				t.Fatalf("%v:\n%s", err, out)
+			}
+		}
+		for _, command := range [][]string{{"protocol-check"}, {"run", "no-fault", "frozen-holder"}, {"reproduce", "gc-pause"}} {
+			wantStatus(t, exitOK, append(command, "--backend", "redis", "--ttl", "1s", "--client", client)...)
+		}
+	})
+}
+
+// TestCompatPrograms runs the Go tests of each release, with a PATH that lacks etcd.
+func TestCompatPrograms(t *testing.T) {
+	eachStored(t, "programs", func(t *testing.T, dir string) {
+		bin := t.TempDir()
+		for _, name := range []string{"go", "gcc", "as", "ld", "redis-server"} {
+			if path, err := exec.LookPath(name); err == nil {
+				mustWork(t, os.Symlink(path, filepath.Join(bin, name)))
+			}
+		}
+		cmd := exec.Command("go", "-C", dir, "test", "-count=1", "-vet=off", "-ldflags=-w", "./...")
+		cmd.Env = append(os.Environ(), "LOCKCHECK_REQUIRE=1", "PATH="+bin)
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Errorf("%v:\n%s", err, out)
+		}
+	})
+}
+
+func copyOf(t *testing.T, stored string) string {
+	dir := t.TempDir()
+	mustWork(t, os.CopyFS(dir, os.DirFS(stored)))
+	return dir
+}
+
+// wantStatus runs lockcheck in an empty folder, and checks its exit status.
+func wantStatus(t *testing.T, want int, args ...string) {
+	t.Helper()
+	cmd := lockcheck(t, args...)
+	cmd.Dir = t.TempDir()
+	if out, err := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != want {
+		t.Errorf("%q: %v, want exit status %d:\n%s", args, err, want, out)
+	}
+}
