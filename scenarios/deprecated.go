@@ -85,7 +85,7 @@ func Format(s *Scenario, comment string) []byte {
 	return b.Bytes()
 }
 
-// orBackends returns the selector with the names of a deprecated field Backends, unless it has its own.
+// orBackends returns s. If s names no backends, the result has the given names.
 func (s Selector) orBackends(names []string) Selector {
 	if len(s.Backends) == 0 {
 		s.Backends = names

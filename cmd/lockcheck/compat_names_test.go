@@ -72,7 +72,7 @@ func publicNames(t *testing.T) []string {
 	for _, s := range suites {
 		add("scenario", s.Name)
 	}
-	schemas, err := filepath.Glob("../../*/*.schema.json") // other tests keep them up to date
+	schemas, err := filepath.Glob("../../*/*.schema.json") // other tests check that these files match the code
 	mustWork(t, err)
 	for _, file := range schemas {
 		var s jsonschema.Schema

@@ -17,7 +17,7 @@ func (f *runFlags) addRuntime(c *cobra.Command) {
 	fs := c.Flags()
 	fs.StringVar(&f.Runtime, "runtime", run.LocalRuntime, "where servers run: local (processes) or docker (containers)")
 	fs.StringVar(&f.ClientImage, "client-image", "", "run clients as containers of this image, with --runtime docker")
-	_ = fs.MarkHidden("client-image") // an agent does the same on any machine
+	_ = fs.MarkHidden("client-image") // new users should run "lockcheck agent" in their container
 	f.version = map[string]*string{}
 	for _, software := range servers.Versioned() {
 		f.version[software] = fs.String(software+"-version", "", software+" version for --runtime docker")
