@@ -41,15 +41,18 @@ kubernetes-test: kubernetes ## test the leader election of client-go
 kube-apiserver: ## get a Kubernetes API server unless there is one (without micromamba or conda: 12 minutes of processor time)
 	@scripts/kube-apiserver
 
-# -s -w omits debug information, which halves the link time, and GOGC saves another fifth.
+# -s -w omits debug information, which halves the link time.
 # Tests often wait for leases, so -p 4 tests more packages at a time than there are processors.
-TESTFLAGS := -ldflags='-s -w' -toolexec='env GOGC=400' -vet=off -p 4 -timeout 30m
+TESTFLAGS := -ldflags='-s -w' -vet=off -p 4 -timeout 30m
+# Compilers, linkers and clients end soon, so they need not collect much garbage.
+test quick modules compat: export GOGC := 400
 # The slowest packages start first, so that none of them runs alone at the end.
 SLOWEST := ./cmd/lockcheck ./internal/run
 test: ## run the tests of the main module; first installs missing servers, if this user may
 	@scripts/install-servers tests
 	@echo "compiling and running the tests: the first results come after some minutes"
-	$(GOTEST) $(TESTFLAGS) $(SLOWEST) ./...
+	templates=$$(mktemp -d) && trap 'rm -rf "$$templates"' EXIT INT TERM && \
+	LOCKCHECK_TEST_TEMPLATES=$$templates $(GOTEST) $(TESTFLAGS) $(SLOWEST) ./...
 
 QUICK := ./checker/... ./history ./scenarios ./reports ./reports/plot ./backends ./backends/memory ./nemesis/network/proxy \
 	./internal/agent ./internal/client ./internal/guard ./internal/memnet ./internal/registry ./internal/secret ./internal/verdict ./internal/virtual/...

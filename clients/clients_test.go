@@ -3,7 +3,9 @@
 package clients_test
 
 import (
+	"bytes"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,8 +15,11 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
-	_ "github.com/lockcheck/lockcheck/backends/all"
 	"github.com/lockcheck/lockcheck/backends/conformance"
+	_ "github.com/lockcheck/lockcheck/backends/etcd"
+	_ "github.com/lockcheck/lockcheck/backends/postgres"
+	_ "github.com/lockcheck/lockcheck/backends/redis"
+	_ "github.com/lockcheck/lockcheck/backends/redlock"
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/client/protocolcheck"
 	"github.com/lockcheck/lockcheck/internal/run"
@@ -26,11 +31,7 @@ import (
 
 func TestMain(m *testing.M) {
 	selfexec.Main()
-	status := m.Run()
-	if built.dir != "" {
-		os.RemoveAll(built.dir)
-	}
-	os.Exit(status)
+	os.Exit(m.Run())
 }
 
 // adapter is one of this folder.
@@ -168,11 +169,15 @@ func TestAdaptersInScenarios(t *testing.T) {
 			b := find(t, a.backend)
 			command := append(a.command(t), a.args...)
 			run := func(scenario string, ttl time.Duration) *reports.Run {
-				sc, err := scenarios.LoadAll(scenario)
+				sc, err := scenarios.Load(scenario)
+				if err == nil && a.backend == "postgres-session" && a.fence == checker.Held {
+					// The frozen holder keeps this lock, so B waits in vain until its time is up.
+					sc, err = scenarios.Parse(sc.File, bytes.Replace(sc.Source, []byte("within: 30s"), []byte("within: 2 ttl"), 1))
+				}
 				if err != nil {
 					t.Fatal(err)
 				}
-				r, err := run.Run(t.Context(), sc[0], run.Options{
+				r, err := run.Run(t.Context(), sc, run.Options{
 					Spec:   run.Spec{Backend: b, Resource: "unfenced", TTL: ttl, Seed: 1, Client: command},
 					Repeat: 1, Cache: cache, Out: t.TempDir(),
 				})
@@ -199,31 +204,36 @@ func TestAdaptersInScenarios(t *testing.T) {
 	}
 }
 
-// built are the programs of the Go module, built once.
-var built struct {
-	sync.Once
-	dir string
-	err error
+// programs is the folder of the compiled adapters. It is kept, so that go build links only
+// those that have changed.
+const programs = "../bin/clients"
+
+// once returns a function that runs a command in dir at its first call, and returns the same
+// error at every call.
+func once(dir, program string, args ...string) func() error {
+	return sync.OnceValue(func() error {
+		cmd := exec.Command(program, args...)
+		cmd.Dir = dir
+		if out, err := cmd.CombinedOutput(); err != nil {
+			return fmt.Errorf("%s: %w\n%s", cmd, err, out)
+		}
+		return nil
+	})
 }
+
+var (
+	buildGo   = once("go", "go", "build", "-ldflags=-s -w", "-o", "../"+programs+"/", "./...")
+	buildJava = once(".", "javac", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-d", programs, "java/RedisLock.java")
+)
 
 // golang builds the Go module, which is one of its own.
 func golang(name string) func(*testing.T) []string {
 	return func(t *testing.T) []string {
 		t.Helper()
-		built.Do(func() {
-			if built.dir, built.err = os.MkdirTemp("", "lockcheck-clients-"); built.err != nil {
-				return
-			}
-			build := exec.Command("go", "build", "-ldflags=-s -w", "-o", built.dir+"/", "./...")
-			build.Dir = "go"
-			if out, err := build.CombinedOutput(); err != nil {
-				built.err = errors.New(strings.TrimSpace(string(out)))
-			}
-		})
-		if built.err != nil {
-			t.Fatalf("the Go module cannot be built: %v", built.err)
+		if err := buildGo(); err != nil {
+			t.Fatal(err)
 		}
-		return []string{filepath.Join(built.dir, name)}
+		return []string{absolute(t, programs, name)}
 	}
 }
 
@@ -270,14 +280,11 @@ func node(file string) func(*testing.T) []string {
 func java(class string) func(*testing.T) []string {
 	return func(t *testing.T) []string {
 		t.Helper()
-		dir := t.TempDir()
-		if out, err := exec.Command("javac", "-d", dir, filepath.Join("java", class+".java")).CombinedOutput(); err != nil {
-			if errors.Is(err, exec.ErrNotFound) {
-				t.Skip("no javac (Debian: apt install default-jdk-headless)")
-			}
-			t.Fatalf("javac: %s", out)
+		need(t, "javac")
+		if err := buildJava(); err != nil {
+			t.Fatal(err)
 		}
-		return []string{"java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", dir, class}
+		return []string{"java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", absolute(t, programs), class}
 	}
 }
 

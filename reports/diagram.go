@@ -73,11 +73,28 @@ type client struct {
 	grant  int // number of the client's current grant, counted over all clients; 0 for none
 	token  *int64
 	holds  []checker.Period // the client's holds of the lock that is shown, in order
+	// believed[i] is the latest end of belief among holds[:i+1], which may overlap.
+	believed []int64
 }
 
 // believesAt reports whether the client believes at time t that it holds the lock.
 func (c *client) believesAt(t int64) bool {
-	return slices.ContainsFunc(c.holds, func(p checker.Period) bool { return p.Confirmed <= t && t < p.Believed })
+	n := confirmedBy(c.holds, t)
+	return n > 0 && t < c.believed[n-1]
+}
+
+// addHold appends the client's next hold.
+func (c *client) addHold(p checker.Period) {
+	latest := p.Believed
+	if n := len(c.believed); n > 0 {
+		latest = max(latest, c.believed[n-1])
+	}
+	c.holds, c.believed = append(c.holds, p), append(c.believed, latest)
+}
+
+// confirmedBy returns how many of the ordered holds were confirmed at or before time t.
+func confirmedBy(holds []checker.Period, t int64) int {
+	return sort.Search(len(holds), func(i int) bool { return holds[i].Confirmed > t })
 }
 
 // operation is an invocation that may still be open.
@@ -684,9 +701,10 @@ func (d *diagram) recordHolds(events []history.Event) {
 		if c == nil {
 			continue
 		}
-		c.holds = append(c.holds, *p)
-		outlived := slices.ContainsFunc(all, func(o checker.Period) bool {
-			return !o.Resumed && o.Process != p.Process && d.clients[h.Processes[o.Process]] != nil && p.Confirmed < o.Confirmed && o.Confirmed < p.Believed
+		c.addHold(*p)
+		later := all[confirmedBy(all, p.Confirmed):]
+		outlived := slices.ContainsFunc(later[:confirmedBy(later, p.Believed-1)], func(o checker.Period) bool {
+			return !o.Resumed && o.Process != p.Process && d.clients[h.Processes[o.Process]] != nil
 		})
 		if outlived && p.Expiry > 0 {
 			d.expiries = append(d.expiries, expiry{c, p.Expiry, true})

@@ -67,8 +67,7 @@ finish() {
 }
 
 while IFS= read -r line; do
-	IFS=$'\t' read -r id f wait ttl_ms < <(jq -r '[.id, .f, .wait_ms // 0, .ttl_ms // 0] | @tsv' <<<"$line")
-	url=$(jq -r '.url // empty' <<<"$line")
+	IFS=$'\t' read -r id f wait ttl_ms url < <(jq -r '[.id, .f, .wait_ms // 0, .ttl_ms // 0, .url] | @tsv' <<<"$line")
 	case $f in
 	open)
 		endpoints=$(jq -r '[.servers[].url] | join(",")' <<<"$line")

@@ -37,6 +37,9 @@ func TestScripts(t *testing.T) {
 		Setup: func(e *testscript.Env) error {
 			// Servers that do not run as root must be able to enter it.
 			e.Setenv("TMPDIR", os.TempDir())
+			for _, name := range []string{"GOGC", servers.TemplatesVariable} { // set by make test
+				e.Setenv(name, os.Getenv(name))
+			}
 			e.Setenv("XDG_STATE_HOME", filepath.Join(e.WorkDir, ".state"))
 			return nil
 		},

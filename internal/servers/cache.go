@@ -7,11 +7,11 @@ import (
 	"github.com/lockcheck/lockcheck/internal/guard"
 )
 
-// Cache keeps the results of expensive steps: the versions of programs, and
+// Cache keeps the results of expensive steps: the versions of programs in images, and
 // initialised Postgres clusters. Several runtimes may share it, even at the same time.
 type Cache struct {
 	mu        sync.Mutex
-	binaries  map[string]Binary    // by software and requested path, or image and program
+	binaries  map[string]Binary    // by image and program
 	templates map[string]*template // by path of the server program
 }
 
@@ -62,7 +62,9 @@ func (c *Cache) Close() error {
 	defer c.mu.Unlock()
 	var err error
 	for path, t := range c.templates {
-		err = errors.Join(err, guard.RemoveDir(t.root))
+		if t.root != "" {
+			err = errors.Join(err, guard.RemoveDir(t.root))
+		}
 		delete(c.templates, path)
 	}
 	return err

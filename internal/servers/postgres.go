@@ -2,7 +2,6 @@ package servers
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -177,60 +176,11 @@ func (p *postgres) cmd(name string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// template is an initialised cluster that has never run.
-type template struct {
-	root     string // the temporary folder
-	data     string // inside root
-	password string // of the superuser
-}
-
-func (p *postgres) newTemplate(ctx context.Context) (_ *template, err error) {
-	root, err := guard.TempDir()
-	if err != nil {
-		return nil, err
-	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, guard.RemoveDir(root))
-		}
-	}()
-	t := &template{root: root, data: filepath.Join(root, "postgres"), password: rand.Text()}
-	secret := filepath.Join(root, "password")
-	if err := os.Chmod(root, 0o711); err != nil {
-		return nil, err
-	}
-	if err := os.WriteFile(secret, []byte(t.password), 0o600); err != nil {
-		return nil, err
-	}
-	if err := os.Mkdir(t.data, 0o700); err != nil {
-		return nil, err
-	}
-	if p.owner != nil {
-		for _, path := range []string{secret, t.data} {
-			if err := os.Chown(path, int(p.owner.Uid), int(p.owner.Gid)); err != nil {
-				return nil, err
-			}
-		}
-	}
-	cmd := p.cmd(initdb(p.bin.Path), "--pgdata", t.data, "--username", superuser, "--pwfile", secret,
-		"--auth", "scram-sha-256", "--encoding", "UTF8", "--no-locale", "--no-sync",
-		"--wal-segsize", "1") // MB; with the default of 16 MB, most of the copied data would be WAL
-	cmd.Dir = t.data
-	if err := p.run(ctx, cmd, root); err != nil {
-		as := ""
-		if p.owner != nil {
-			as = fmt.Sprintf(" as the user with id %d (who needs access to %s; set TMPDIR to use another folder)", p.owner.Uid, filepath.Dir(root))
-		}
-		return nil, fmt.Errorf("%s%s: %w", cmd.Path, as, err)
-	}
-	return t, nil
-}
-
 func (p *postgres) prepare(ctx context.Context, _ bool) error {
 	if p.primary != nil {
 		return p.clone(ctx)
 	}
-	t, err := p.cache.template(p.templateOf(), func() (*template, error) { return p.newTemplate(ctx) })
+	t, err := p.cache.template(p.templateOf(), func() (*template, error) { return p.sharedTemplate(ctx) })
 	if err != nil {
 		return err
 	}
@@ -261,14 +211,6 @@ func (p *postgres) prepare(ctx context.Context, _ bool) error {
 	return appendTo(filepath.Join(p.dir, "postgresql.conf"), conf.String())
 }
 
-// templateOf returns the cache key of the template.
-func (p *postgres) templateOf() string {
-	if p.image != nil {
-		return p.image.ref
-	}
-	return p.bin.Path
-}
-
 func appendTo(path, text string) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
@@ -276,40 +218,6 @@ func appendTo(path, text string) error {
 	}
 	_, err = f.WriteString(text)
 	return errors.Join(err, f.Close())
-}
-
-// copyTree copies a folder with all its files and folders. The copies belong to
-// p.owner.
-func (p *postgres) copyTree(from, to string) error {
-	return filepath.WalkDir(from, func(path string, d fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		target := to + strings.TrimPrefix(path, from)
-		if d.IsDir() {
-			err = os.Mkdir(target, 0o700)
-		} else {
-			err = copyFile(path, target)
-		}
-		if err != nil || p.owner == nil {
-			return err
-		}
-		return os.Lchown(target, int(p.owner.Uid), int(p.owner.Gid))
-	})
-}
-
-func copyFile(from, to string) error {
-	in, err := os.Open(from)
-	if err != nil {
-		return err
-	}
-	defer in.Close()
-	out, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = out.ReadFrom(in)
-	return errors.Join(err, out.Close())
 }
 
 func (p *postgres) command() (*exec.Cmd, error) {

@@ -93,3 +93,25 @@ func TestPostgresTemplateIsMadeOnce(t *testing.T) {
 		t.Errorf("%d templates", len(cache.templates))
 	}
 }
+
+func TestPostgresTemplateIsShared(t *testing.T) {
+	need(t, "postgres")
+	t.Setenv(TemplatesVariable, t.TempDir())
+	passwords := map[string]bool{} // initdb gets a new one each time
+	for range 3 {
+		l, err := NewLocal(Options{Dir: t.TempDir()})
+		if err != nil {
+			t.Fatal(err)
+		}
+		start(t, l, one("postgres"))
+		for _, template := range l.cache.templates {
+			passwords[template.password] = true
+		}
+		if err := l.Close(); err != nil {
+			t.Error(err)
+		}
+	}
+	if len(passwords) != 1 {
+		t.Errorf("initdb ran %d times", len(passwords))
+	}
+}

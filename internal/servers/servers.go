@@ -266,8 +266,7 @@ func (l *Local) setUp(ctx context.Context, group []*Node) error {
 		return nil
 	}
 	found := sw.installed()
-	path := l.options.Bin[found.Name]
-	bin, err := l.cache.binary(found.Name+" "+path, func() (Binary, error) { return found.find(ctx, path) })
+	bin, err := found.find(ctx, l.options.Bin[found.Name])
 	if err != nil {
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/registry"
@@ -292,13 +293,34 @@ func compareNumbers(a, b string) int {
 	return slices.Compare(numbers(a), numbers(b))
 }
 
-// versionOf asks a program for its version.
+// programFile identifies an installed program until it is replaced.
+type programFile struct {
+	software, path string
+	size, modified int64
+}
+
+// knownVersions has the version of each programFile that has been asked.
+var knownVersions sync.Map
+
+// versionOf asks a program for its version, unless it has answered before.
 func (s Software) versionOf(ctx context.Context, path string) (string, error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return "", err
+	}
+	file := programFile{s.Name, path, info.Size(), info.ModTime().UnixNano()}
+	if version, ok := knownVersions.Load(file); ok {
+		return version.(string), nil
+	}
 	out, err := output(ctx, exec.Command(path, s.versionArgument()))
 	if err != nil {
 		return "", fmt.Errorf("ask %s for its version: %w", path, err)
 	}
-	return s.versionIn(out, path)
+	version, err := s.versionIn(out, path)
+	if err == nil {
+		knownVersions.Store(file, version)
+	}
+	return version, err
 }
 
 func (s Software) versionArgument() string { return cmp.Or(s.versionArg, "--version") }

@@ -5,7 +5,10 @@ import (
 	"testing"
 
 	"github.com/lockcheck/lockcheck/backends"
-	_ "github.com/lockcheck/lockcheck/backends/all"
+	_ "github.com/lockcheck/lockcheck/backends/etcd"
+	_ "github.com/lockcheck/lockcheck/backends/postgres"
+	_ "github.com/lockcheck/lockcheck/backends/redis"
+	_ "github.com/lockcheck/lockcheck/backends/redlock"
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/batch"
 	"github.com/lockcheck/lockcheck/internal/guard/guardtest"

@@ -24,7 +24,7 @@ func (c Clients) Build(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	build := exec.CommandContext(ctx, "go", "build", "-o", bin+string(filepath.Separator), "./...")
+	build := exec.CommandContext(ctx, "go", "build", "-ldflags=-s -w", "-o", bin+string(filepath.Separator), "./...")
 	build.Dir = filepath.Join(c.Dir, "go")
 	if out, err := build.CombinedOutput(); err != nil {
 		return fmt.Errorf("build the programs in %s: %w: %s", build.Dir, err, strings.TrimSpace(string(out)))

@@ -165,17 +165,16 @@ func TestReportsAreReproduced(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	clients := trackrecord.Clients{Dir: "../../clients", Bin: t.TempDir()}
-	built := clients.Build(t.Context())
+	clients := trackrecord.Clients{Dir: "../../clients", Bin: "../../bin/trackrecord"} // kept, so that go build links only what has changed
+	if err := clients.Build(t.Context()); err != nil {
+		t.Fatal(err)
+	}
 	all, err := trackrecord.Choose([]string{"bug-shedlock-2583", "bug-redlock-py-6", "bug-mockforge-968", "bug-redsync-126"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, r := range all {
 		t.Run(r.Scenario, func(t *testing.T) {
-			if built != nil && !strings.HasPrefix(r.Subject.What, "mutant") {
-				t.Skip(built)
-			}
 			res, err := trackrecord.Run(t.Context(), r, trackrecord.Options{Runs: 1, Clients: clients, Cache: cache, Out: t.TempDir()})
 			if errors.Is(err, exec.ErrNotFound) {
 				t.Skipf("%v (lockcheck doctor says how to install it)", err)
