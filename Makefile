@@ -51,8 +51,8 @@ SLOWEST := ./cmd/lockcheck ./internal/run
 test: ## run the tests of the main module; first installs missing servers, if this user may
 	@scripts/install-servers tests
 	@echo "compiling and running the tests: the first results come after some minutes"
-	templates=$$(mktemp -d) && trap 'rm -rf "$$templates"' EXIT INT TERM && \
-	LOCKCHECK_TEST_TEMPLATES=$$templates $(GOTEST) $(TESTFLAGS) $(SLOWEST) ./...
+	@mkdir -p bin/templates
+	TMPDIR=$$(scripts/test-tmpdir) LOCKCHECK_TEST_TEMPLATES=$$PWD/bin/templates $(GOTEST) $(TESTFLAGS) $(SLOWEST) ./...
 
 QUICK := ./checker/... ./history ./scenarios ./reports ./reports/plot ./backends ./backends/memory ./nemesis/network/proxy \
 	./internal/agent ./internal/client ./internal/guard ./internal/memnet ./internal/registry ./internal/secret ./internal/verdict ./internal/virtual/...

@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"bytes"
 	"embed"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/lockcheck/lockcheck/internal/registry"
 )
@@ -135,7 +137,8 @@ func List() ([]*Scenario, error) {
 
 // ListSuites returns the suites that come with lockcheck, by name.
 func ListSuites() ([]*Suite, error) {
-	return each(func(s source) bool { return isSuite(s.file, s.text) }, source.suite)
+	// Most files do not have the word, and need not be parsed.
+	return each(func(s source) bool { return bytes.Contains(s.text, []byte("scenarios:")) && isSuite(s.file, s.text) }, source.suite)
 }
 
 // each parses the embedded files for which want returns true, sorted by name.
@@ -194,8 +197,8 @@ func readFile(name string) (source, error) {
 }
 
 // embedded returns the files of the scenarios and suites that come with lockcheck, by
-// name.
-func embedded() map[string]string {
+// name. Callers must not change the map.
+var embedded = sync.OnceValue(func() map[string]string {
 	all := map[string]string{}
 	for _, pattern := range []string{"*.yaml", "*/*.yaml"} {
 		matches, _ := fs.Glob(files, pattern) // only a malformed pattern fails
@@ -204,4 +207,4 @@ func embedded() map[string]string {
 		}
 	}
 	return all
-}
+})

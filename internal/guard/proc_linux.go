@@ -41,10 +41,19 @@ func table() ([]process, error) {
 
 // lookup reads /proc/PID/stat, see proc(5).
 func lookup(pid int) (process, error) {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	// Every kill reads this file of all processes, and os.ReadFile needs ten system calls.
+	path := fmt.Sprintf("/proc/%d/stat", pid)
+	fd, err := syscall.Open(path, syscall.O_RDONLY|syscall.O_CLOEXEC, 0)
 	if err != nil {
-		return process{}, err
+		return process{}, &os.PathError{Op: "open", Path: path, Err: err}
 	}
+	defer syscall.Close(fd)
+	var buffer [1024]byte // enough for the fields up to the start time
+	n, err := syscall.Read(fd, buffer[:])
+	if err != nil {
+		return process{}, &os.PathError{Op: "read", Path: path, Err: err}
+	}
+	stat := buffer[:n]
 	// The second field is a name in parentheses, which may itself contain
 	// parentheses and spaces.
 	f := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))

@@ -134,7 +134,7 @@ func TestWorkloads(t *testing.T) {
 	}{
 		{"without a fault", "{clients: 4, keys: 2, wait: 2 ttl, work: 0.02 ttl, renew: 0.008 ttl, check: true, body: rmw, for: 4 ttl}", "", ""},
 		{"as fast as they can", "{clients: 3, wait: 2 ttl, for: 2 ttl}", "", ""},
-		{"a holder is frozen", "{clients: 3, wait: 4 ttl, work: 0.5 ttl, for: 6 ttl}", "nemesis: [{fault: pause, on: holder, at: 1 ttl, for: 3 ttl}]\n", "mutex fence"},
+		{"a holder is frozen", "{clients: 3, wait: 4 ttl, work: 0.5 ttl, for: 6 ttl}", "nemesis: [{fault: pause, on: holder, when: grant, for: 3 ttl}]\n", "mutex fence"},
 		{"a holder is killed", "{clients: 3, wait: 4 ttl, work: 0.5 ttl, for: 4 ttl}", "nemesis: [{fault: kill, on: holder, at: 1 ttl}]\n", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -142,12 +142,8 @@ func TestWorkloads(t *testing.T) {
 			o.TTL = time.Second
 			o.Gate = []string{"mutex", "lease", "fence", "release"}
 			sc := parse(t, "name: test\nworkload: "+c.workload+"\n"+c.nemesis)
-			violated := func(r *reports.Run) string { return strings.Join(r.Violated(), " ") }
 			r, events := runOnce(t, sc, o)
-			for n := 0; n < 3 && violated(r) != c.violated && c.violated != ""; n++ {
-				r, events = runOnce(t, sc, o) // the holder had already written before the pause
-			}
-			if got := violated(r); got != c.violated || r.Status == reports.Inconclusive {
+			if got := strings.Join(r.Violated(), " "); got != c.violated || r.Status == reports.Inconclusive {
 				t.Errorf("violated: %q, want %q; status %s %v", got, c.violated, r.Status, r.Reasons)
 			}
 			if r.Grants < 5 {

@@ -63,9 +63,8 @@ func (p *postgres) newTemplate(ctx context.Context) (_ *template, err error) {
 	return t, nil
 }
 
-// TemplatesVariable is the environment variable that names a private folder in which
-// processes share templates. Whoever sets it must remove the folder. `make test` sets it,
-// because initdb takes a second.
+// TemplatesVariable is the environment variable that names a folder in which
+// processes share templates. `make test` sets it, because initdb takes a second.
 const TemplatesVariable = "LOCKCHECK_TEST_TEMPLATES"
 
 // sharedTemplate returns the template that another process has shared, or makes and shares one.
@@ -74,7 +73,7 @@ func (p *postgres) sharedTemplate(ctx context.Context) (*template, error) {
 	if dir == "" {
 		return p.newTemplate(ctx)
 	}
-	shared := filepath.Join(dir, url.PathEscape(p.templateOf()))
+	shared := filepath.Join(dir, url.PathEscape(p.templateOf()+"@"+p.bin.Version))
 	if password, err := os.ReadFile(filepath.Join(shared, "password")); err == nil {
 		return &template{data: filepath.Join(shared, "postgres"), password: string(password)}, nil
 	}
@@ -83,8 +82,8 @@ func (p *postgres) sharedTemplate(ctx context.Context) (*template, error) {
 		return nil, err
 	}
 	// Sharing only saves time, so it may fail, as it does if another process was faster.
-	if partial := filepath.Join(dir, rand.Text()); p.copyTree(t.root, partial) == nil {
-		_ = os.Rename(partial, shared)
+	if partial := filepath.Join(dir, rand.Text()); p.copyTree(t.root, partial) != nil || os.Rename(partial, shared) != nil {
+		_ = os.RemoveAll(partial)
 	}
 	return t, nil
 }

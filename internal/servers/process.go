@@ -157,7 +157,7 @@ func output(ctx context.Context, cmd *exec.Cmd) (string, error) {
 	}
 }
 
-// poll is the interval for checking whether a server is ready.
+// poll is the shortest interval for checking whether a server is ready.
 const poll = time.Millisecond
 
 // life is one run of a server, from start to end.
@@ -228,7 +228,7 @@ func (s *lives) serve(ctx context.Context, l *life, ready func(context.Context) 
 		case <-living.Done():
 		}
 	}()
-	for {
+	for began := time.Now(); ; {
 		err := ready(living)
 		if err == nil && s.served(l) {
 			return nil
@@ -238,7 +238,7 @@ func (s *lives) serve(ctx context.Context, l *life, ready func(context.Context) 
 			return fmt.Errorf("%s %w: %w%s", s.node.Name(), errDied, l.err, tail(s.node.log))
 		case <-ctx.Done():
 			return fmt.Errorf("start %s: not ready: %w (last: %v)%s", s.node.Name(), context.Cause(ctx), err, tail(s.node.log))
-		case <-time.After(poll):
+		case <-time.After(max(poll, time.Since(began)/20)): // each question slows a starting server down
 		}
 	}
 }

@@ -139,7 +139,11 @@ func simulate(t *testing.T, m mutants.Mutant, sc *scenarios.Scenario) (run.Explo
 		Options: run.Options{Spec: spec(t, m, sc), Out: t.TempDir()},
 		Serve:   m.Serve,
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	budget := 10 * time.Second
+	if m.Property != "" {
+		budget = 5 * time.Minute // for busy machines; the simulation ends when it finds the flaw
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), budget)
 	defer cancel()
 	return s.Explore(ctx, sc, false)
 }

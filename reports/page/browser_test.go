@@ -2,6 +2,7 @@ package page_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"net/url"
@@ -37,34 +38,21 @@ type browser struct {
 	requests []string
 }
 
-// open opens a page in its own browser.
+// open opens a page in its own tab.
 func open(t testing.TB, html string, width, height int64) *browser {
 	t.Helper()
-	path, err := exec.LookPath("chromium")
-	if err != nil {
+	shared, err := chromium()
+	if errors.Is(err, exec.ErrNotFound) {
 		t.Skip("chromium is not installed: scripts/install-servers tests installs it")
 	}
-	// Delete what the browser leaves behind. It makes a socket there, for which the
-	// path of t.TempDir may be too long.
-	short, err := os.MkdirTemp("", "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { os.RemoveAll(short) })
-	t.Setenv("TMPDIR", short)
-	dir := t.TempDir()
-	file := filepath.Join(dir, "page.html")
+	file := filepath.Join(t.TempDir(), "page.html")
 	if err := os.WriteFile(file, []byte(html), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	flags := append(chromedp.DefaultExecAllocatorOptions[:],
-		chromedp.ExecPath(path), chromedp.NoSandbox, chromedp.DisableGPU,
-		chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true),
-		chromedp.UserDataDir(filepath.Join(dir, "profile")), chromedp.WindowSize(int(width), int(height)),
-	)
-	ctx, cancel := chromedp.NewExecAllocator(t.Context(), flags...)
-	t.Cleanup(cancel)
-	ctx, cancel = chromedp.NewContext(ctx)
+	ctx, cancel := chromedp.NewContext(shared)
 	t.Cleanup(cancel)
 	b := &browser{TB: t, ctx: ctx}
 	if err := chromedp.Listen(ctx, b.heard); err != nil {
