@@ -13,8 +13,9 @@ TTL         ?= 1s
 help: ## list all targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
+# With other compiler flags than the tests, such as -trimpath, every package would be compiled twice.
 build: ## build bin/lockcheck
-	$(GO) build -trimpath -o $(BIN) ./cmd/lockcheck
+	$(GO) build -o $(BIN) ./cmd/lockcheck
 
 image: ## build the container image lockcheck, which holds nothing but the program
 	CGO_ENABLED=0 $(GO) build -trimpath -ldflags='-s -w' -o dist/image/lockcheck ./cmd/lockcheck
@@ -33,7 +34,7 @@ servers: ## install missing servers, if this user may install packages
 
 KUBERNETES_CLIENT := $${XDG_CACHE_HOME:-$$HOME/.cache}/lockcheck/kubernetes-client
 kubernetes: ## build the client of the backend kubernetes, which uses client-go
-	cd clients/kubernetes && $(GO) build -trimpath -o "$(KUBERNETES_CLIENT)" .
+	cd clients/kubernetes && $(GO) build -o "$(KUBERNETES_CLIENT)" .
 
 kubernetes-test: kubernetes ## test the leader election of client-go
 	$(GO) test -ldflags=-w -vet=off -timeout 15m -run 'TestBackends/kubernetes' ./backends/conformance
@@ -47,7 +48,7 @@ TESTFLAGS := -ldflags='-s -w' -vet=off -p 4 -timeout 30m
 # Compilers, linkers and clients end soon, so they need not collect much garbage.
 test quick modules compat: export GOGC := 400
 # The slowest packages start first, so that none of them runs alone at the end.
-SLOWEST := ./cmd/lockcheck ./internal/run
+SLOWEST := ./cmd/lockcheck ./internal/run ./backends/conformance ./lab/... ./clients ./locktest/... ./internal/servers ./nemesis/...
 test: ## run the tests of the main module; first installs missing servers, if this user may
 	@scripts/install-servers tests
 	@echo "compiling and running the tests: the first results come after some minutes"
@@ -61,7 +62,7 @@ quick: ## run the tests of packages that need no server
 
 modules: ## build and test the nested Go modules
 	cd clients/go && $(GOTEST) $(TESTFLAGS) ./...
-	cd clients/kubernetes && $(GOTEST) -trimpath $(TESTFLAGS) ./...
+	cd clients/kubernetes && $(GOTEST) $(TESTFLAGS) ./...
 
 compat: clients/node/node_modules ## check that programs and files of the releases still work: see docs/compatibility.md
 	@scripts/install-servers tests

@@ -24,7 +24,7 @@ hold() {
 # contended reports whether another client has a key as well.
 contended() {
 	local count
-	count=$(etcdctl --endpoints "$endpoints" -w fields get --prefix --count-only "$key/" | sed -n 's/^"Count" : //p')
+	count=$(etcdctl --endpoints "$endpoints" -w fields get --prefix --keys-only "$key/" | sed -n 's/^"Count" : //p')
 	[ "${count:-0}" -gt 1 ]
 }
 
