@@ -222,8 +222,9 @@ func once(dir, program string, args ...string) func() error {
 }
 
 var (
-	buildGo   = once("go", "go", "build", "-ldflags=-s -w", "-o", "../"+programs+"/", "./...")
-	buildJava = once(".", "javac", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-d", programs, "java/RedisLock.java")
+	buildGo     = once("go", "go", "build", "-ldflags=-s -w", "-o", "../"+programs+"/", "./...")
+	buildJava   = once(".", "javac", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-d", programs, "java/RedisLock.java")
+	installNode = once("..", "make", "-s", "clients/node/node_modules")
 )
 
 // golang builds the Go module, which is one of its own.
@@ -250,28 +251,13 @@ func python(file, module string) func(*testing.T) []string {
 	}
 }
 
-var installed struct {
-	sync.Once
-	err error
-}
-
 // node installs the packages that package-lock.json names.
 func node(file string) func(*testing.T) []string {
 	return func(t *testing.T) []string {
 		t.Helper()
-		need(t, "node", "npm")
-		installed.Do(func() {
-			if _, err := os.Stat("node/node_modules/redis-semaphore"); err == nil {
-				return
-			}
-			install := exec.Command("npm", "ci", "--no-audit", "--no-fund")
-			install.Dir = "node"
-			if out, err := install.CombinedOutput(); err != nil {
-				installed.err = errors.New("npm ci: " + err.Error() + " " + strings.TrimSpace(string(out)))
-			}
-		})
-		if installed.err != nil {
-			t.Fatal(installed.err)
+		need(t, "node", "npm", "make")
+		if err := installNode(); err != nil {
+			t.Fatal(err)
 		}
 		return []string{"node", absolute(t, "node", file)}
 	}

@@ -390,3 +390,28 @@ func BenchmarkRedisSet(b *testing.B) {
 		})
 	}
 }
+
+func TestProofForATargetThatCanOnlySync(t *testing.T) {
+	type syncOnly interface {
+		nemesis.Target
+		Syncer
+		Disk() *Control
+	}
+	kind, err := nemesis.Find("disk")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for appendonly, proven := range map[string]bool{"yes": true, "no": false} {
+		s := startRedis(t, newControl(t, Options{}), "--appendonly", appendonly, "--appendfsync", "always")
+		f, err := kind.New(map[string]string{"fsync": "slow 10ms"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if proof, err := f.Inject(t.Context(), []nemesis.Target{struct{ syncOnly }{s}}); (err == nil) != proven {
+			t.Errorf("appendonly %s: %q, %v", appendonly, proof, err)
+		}
+		if _, err := f.Heal(t.Context()); err != nil {
+			t.Error(err)
+		}
+	}
+}

@@ -590,6 +590,9 @@ func TestPeersAreToldApart(t *testing.T) {
 	if !errors.Is(err, syscall.ECONNRESET) {
 		t.Errorf("a stranger: %v, want a reset", err)
 	}
+	if n := m.Strangers(); n != 1 {
+		t.Errorf("%d strangers, want 1", n)
+	}
 }
 
 func TestIdentifyBySocket(t *testing.T) {
