@@ -559,7 +559,7 @@ func TestPostgresAsAnotherUser(t *testing.T) {
 	}
 	c := newControl(t)
 	port := stoptest.FreePort(t)
-	cmd := as(bin+"/postgres", "-D", data, "-p", port, "-k", dir, "-h", "127.0.0.1", "-F")
+	cmd := as(bin+"/postgres", "-D", data, "-c", "dynamic_shared_memory_type=mmap", "-p", port, "-k", dir, "-h", "127.0.0.1", "-F")
 	stoptest.Start(t, cmd, c)
 	// The offset in the proof includes the time that a read takes, so connect beforehand.
 	var conn *pgx.Conn

@@ -315,7 +315,7 @@ func TestSlowCommitOfPostgres(t *testing.T) {
 		t.Fatalf("initdb: %v\n%s", err, out)
 	}
 	c := newControl(t, Options{})
-	cmd := as(bin+"/postgres", "-D", data, "-k", dir, "-h", "")
+	cmd := as(bin+"/postgres", "-D", data, "-c", "dynamic_shared_memory_type=mmap", "-k", dir, "-h", "")
 	if err := guard.StartBy(cmd, func() error { return execstop.Start(cmd, execstop.Options{}, c) }); err != nil {
 		t.Fatal(err)
 	}

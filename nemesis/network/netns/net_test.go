@@ -460,7 +460,7 @@ func TestHalfOpenTCPToPostgres(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			n := newTestNet(t)
 			server, a := node(t, n, "pg"), node(t, n, "A")
-			start(t, server, as, append([]string{filepath.Join(bin, "postgres"), "-D", data, "-p", "5432",
+			start(t, server, as, append([]string{filepath.Join(bin, "postgres"), "-D", data, "-c", "dynamic_shared_memory_type=mmap", "-p", "5432",
 				"-c", "listen_addresses=" + server.Addr.String(), "-c", "unix_socket_directories=", "-c", "fsync=off"}, options(tc.settings)...)...)
 			ctx, cancel := context.WithTimeout(t.Context(), 60*time.Second)
 			defer cancel()
