@@ -1,6 +1,7 @@
 package starve
 
 import (
+	"context"
 	"slices"
 	"testing"
 )
@@ -11,7 +12,7 @@ func TestBurnersStayOnTheirProcessor(t *testing.T) {
 		t.Fatal(err)
 	}
 	b, err := StartBurners(t.Context(), 2, cpus[0])
-	defer b.Close(t.Context())
+	t.Cleanup(func() { b.Close(context.Background()) })
 	if err != nil || len(b.PIDs()) != 2 {
 		t.Fatal(b.PIDs(), err)
 	}
