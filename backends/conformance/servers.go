@@ -2,9 +2,7 @@ package conformance
 
 import (
 	"errors"
-	"os"
 	"os/exec"
-	"sync"
 	"testing"
 
 	"github.com/lockcheck/lockcheck/backends"
@@ -15,17 +13,7 @@ import (
 // if one is not installed.
 func Servers(t *testing.T, b backends.Backend, o backends.Options) []backends.Endpoint {
 	t.Helper()
-	return serve(t, b.Servers(o), servers.Options{Cache: sharedCache()})
-}
-
-// caches has a *servers.Cache for each temporary folder, because a test may set and remove its own.
-var caches sync.Map
-
-// sharedCache lets all tests of a process copy one initialised PostgreSQL cluster. The guard
-// removes it when the process ends.
-func sharedCache() *servers.Cache {
-	c, _ := caches.LoadOrStore(os.TempDir(), servers.NewCache())
-	return c.(*servers.Cache)
+	return serve(t, b.Servers(o), servers.Options{})
 }
 
 // Containers starts a backend's servers as containers for the duration of the test.
