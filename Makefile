@@ -13,7 +13,7 @@ TTL         ?= 1s
 help: ## list all targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-# With other compiler flags than the tests, such as -trimpath, every package would be compiled twice.
+# build omits -trimpath, so that the tests can reuse its compiled packages.
 build: ## build bin/lockcheck
 	$(GO) build -o $(BIN) ./cmd/lockcheck
 

@@ -208,8 +208,8 @@ func TestAdaptersInScenarios(t *testing.T) {
 // those that have changed.
 const programs = "../bin/clients"
 
-// once returns a function that runs a command in dir at its first call, and returns the same
-// error at every call.
+// once returns a function that runs a command in dir. Only the first call runs it; later calls
+// return the same result.
 func once(dir, program string, args ...string) func() error {
 	return sync.OnceValue(func() error {
 		cmd := exec.Command(program, args...)

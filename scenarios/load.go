@@ -137,7 +137,7 @@ func List() ([]*Scenario, error) {
 
 // ListSuites returns the suites that come with lockcheck, by name.
 func ListSuites() ([]*Suite, error) {
-	// Most files do not have the word, and need not be parsed.
+	// Parsing is slow, so skip the files that lack the field "scenarios".
 	return each(func(s source) bool { return bytes.Contains(s.text, []byte("scenarios:")) && isSuite(s.file, s.text) }, source.suite)
 }
 
@@ -196,8 +196,8 @@ func readFile(name string) (source, error) {
 	return source{file: name, text: text}, nil
 }
 
-// embedded returns the files of the scenarios and suites that come with lockcheck, by
-// name. Callers must not change the map.
+// embedded maps the name of each built-in scenario and suite to its file.
+// Callers share the map, and must not change it.
 var embedded = sync.OnceValue(func() map[string]string {
 	all := map[string]string{}
 	for _, pattern := range []string{"*.yaml", "*/*.yaml"} {

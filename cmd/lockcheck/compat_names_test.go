@@ -46,7 +46,8 @@ func TestCompatNames(t *testing.T) {
 	})
 }
 
-// publicNames returns the names that users' scripts and files can contain, sorted.
+// publicNames returns the sorted names of all commands, flags, backends, resources, faults,
+// scenarios and schema fields.
 func publicNames(t *testing.T) []string {
 	names := commandNames((&app{stdout: io.Discard, stderr: io.Discard}).root())
 	add := func(kind string, all ...string) {

@@ -25,8 +25,9 @@ var porcupineDir = sync.OnceValues(func() ([]byte, error) {
 	return exec.Command("go", "list", "-f", "{{.Dir}}", "github.com/anishathalye/porcupine").Output()
 })
 
-// KnossosMutex returns the path of the first 1,118 events of Knossos's history of an etcd mutex,
-// relative to a top-level package. No module contains the file, so the test is skipped without it.
+// KnossosMutex returns the path of a history from Knossos: the first 1,118 events of an etcd mutex.
+// The path works only in the tests of top-level packages.
+// The file is outside the repository. If it is missing, KnossosMutex skips the test.
 func KnossosMutex(t testing.TB) string {
 	t.Helper()
 	path := filepath.Join("..", "..", "shared", "histories", "knossos", "etcd-mutex-prefix1118.edn")

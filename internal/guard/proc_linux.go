@@ -41,7 +41,7 @@ func table() ([]process, error) {
 
 // lookup reads /proc/PID/stat, see proc(5).
 func lookup(pid int) (process, error) {
-	// Every kill reads this file of all processes, and os.ReadFile needs ten system calls.
+	// Kill calls this for every process on the machine, so avoid the extra system calls of os.ReadFile.
 	path := fmt.Sprintf("/proc/%d/stat", pid)
 	fd, err := syscall.Open(path, syscall.O_RDONLY|syscall.O_CLOEXEC, 0)
 	if err != nil {

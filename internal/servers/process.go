@@ -238,7 +238,7 @@ func (s *lives) serve(ctx context.Context, l *life, ready func(context.Context) 
 			return fmt.Errorf("%s %w: %w%s", s.node.Name(), errDied, l.err, tail(s.node.log))
 		case <-ctx.Done():
 			return fmt.Errorf("start %s: not ready: %w (last: %v)%s", s.node.Name(), context.Cause(ctx), err, tail(s.node.log))
-		case <-time.After(max(poll, time.Since(began)/20)): // each question slows a starting server down
+		case <-time.After(max(poll, time.Since(began)/20)): // back off, because polling slows the server down
 		}
 	}
 }

@@ -299,7 +299,7 @@ type programFile struct {
 	size, modified int64
 }
 
-// knownVersions has the version of each programFile that has been asked.
+// knownVersions caches the results of versionOf, by programFile.
 var knownVersions sync.Map
 
 // versionOf asks a program for its version, unless it has answered before.
