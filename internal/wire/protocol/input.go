@@ -16,14 +16,18 @@ type input struct {
 	unreadable string
 }
 
-// label describes a request. The zero label stands for no request.
-type label struct {
-	kind        Kind
-	name, shape string
+// mark is the position at which an unfinished message began.
+type mark struct {
+	start int64
+	begun bool
 }
 
-// plain returns the label of a request whose name has no varying parts.
-func plain(kind Kind, name string) label { return label{kind, name, name} }
+// beginAt sets the mark unless it is set.
+func (m *mark) beginAt(position int64) {
+	if !m.begun {
+		*m = mark{position, true}
+	}
+}
 
 func (in *input) position() int64 { return in.base + int64(in.read) }
 

@@ -16,7 +16,7 @@ import (
 
 // MaxBuffered bounds the bytes that one Decoder holds, whatever the traffic. It does not
 // count the result of the latest Feed, which grows with the data of that call.
-const MaxBuffered = 2 << 20
+const MaxBuffered = 4 << 20
 
 // Limits that add up to less than MaxBuffered.
 const (
@@ -81,6 +81,10 @@ var protocols = []struct {
 	start func() parser
 }{
 	{opensTLS, func() parser { return opaque(encrypted) }},
+	{opensPostgres, func() parser { return new(postgres) }},
+	{opensMySQL, func() parser { return new(mysql) }},
+	{opensHTTP2, func() parser { return new(h2) }},
+	{opensHTTP1, func() parser { return new(http1) }},
 	{opensRESP, func() parser { return new(resp) }},
 }
 
@@ -145,13 +149,14 @@ func (d *Decoder) recognise(request bool, data []byte) {
 
 // choose returns the parser for a connection's first bytes, or nil if it needs more of them.
 func choose(request bool, first []byte) parser {
+	best := no
 	for _, p := range protocols {
-		switch m := p.opens(request, first); {
-		case m == yes:
+		if best = max(best, p.opens(request, first)); best == yes {
 			return p.start()
-		case m == maybe && len(first) < maxOpening:
-			return nil
 		}
+	}
+	if best == maybe && len(first) < maxOpening {
+		return nil
 	}
 	return opaque(unknown)
 }

@@ -24,11 +24,11 @@ type respCall struct {
 // opensRESP recognises an array of bulk strings or a known inline command. The latter must
 // be in upper case, which tells it from memcached.
 func opensRESP(request bool, first []byte) match {
-	n := span(first, func(c byte) bool { return 'A' <= c && c <= 'Z' })
+	n := span(first, isUpper)
 	switch {
 	case !request:
 		return no
-	case n == len(first):
+	case n == len(first) || opensHTTP1(request, first) == maybe:
 		return maybe
 	case lookUp(respCommands, first[:n]).verb != "":
 		return startsWith(first[n:], " ", "\r", "\n")

@@ -14,7 +14,7 @@ const (
 
 // respValue reads one RESP value, and keeps its first scalars.
 type respValue struct {
-	start   int64
+	mark
 	typ     byte // of the outermost value; '_' for every nil, 0 for an inline command
 	length  int  // elements of the outermost aggregate
 	sum     hash
@@ -24,7 +24,6 @@ type respValue struct {
 	current respItem
 	open    []respAggregate
 
-	begun      bool
 	bulkLeft   int  // bytes that are missing from a bulk string
 	afterBulk  bool // the next line is the empty one that ends a bulk string
 	chunked    bool // inside a streamed string
@@ -58,9 +57,7 @@ func (v *respValue) reset() {
 
 // read consumes some input, and reports whether the value is complete.
 func (v *respValue) read(in *input) bool {
-	if !v.begun {
-		v.begun, v.start = true, in.position()
-	}
+	v.beginAt(in.position())
 	if v.bulkLeft > 0 {
 		v.extendItem(in.take(&v.bulkLeft))
 		return false

@@ -57,6 +57,27 @@ func (q *queue[T]) pop() T {
 	return v
 }
 
+// statements remembers at least the maxPending most recently used prepared statements.
+type statements struct{ recent, older map[hash]label }
+
+func (s *statements) put(id hash, l label) {
+	if s.recent == nil || len(s.recent) > maxPending {
+		s.older, s.recent = s.recent, map[hash]label{}
+	}
+	s.recent[id] = l
+}
+
+func (s *statements) get(id hash) label {
+	if l, ok := s.recent[id]; ok {
+		return l
+	}
+	if l, ok := s.older[id]; ok {
+		s.put(id, l)
+		return l
+	}
+	return label{Work, "prepared statement", string(appendHash([]byte("prepared statement"), id))}
+}
+
 // hash is a running hash in the manner of FNV-1a that can start from zero. It is the same
 // in every process, and however the bytes are split.
 type hash uint64

@@ -1,0 +1,134 @@
+package protocol
+
+import (
+	"bytes"
+	"slices"
+)
+
+// sqlBeforeObject lists the keywords after which an identifier is shown.
+const sqlBeforeObject = `FROM INTO UPDATE IGNORE ONLY TABLE TABLES INDEX SEQUENCE EXISTS LOCK TRUNCATE COPY CALL
+	WITH LISTEN UNLISTEN NOTIFY SET SESSION LOCAL SHOW USE DO`
+
+var (
+	sqlIntroducers = words(sqlBeforeObject)
+	sqlKeywords    = words(sqlBeforeObject + ` SELECT INSERT DELETE REPLACE MERGE CREATE ALTER DROP IF NOT
+		TEMPORARY USER ROLE GRANT REVOKE BEGIN START TRANSACTION COMMIT END ROLLBACK SAVEPOINT RELEASE
+		UNLOCK PREPARE EXECUTE DEALLOCATE DECLARE FETCH CLOSE DISCARD RESET ALL KILL LOAD XA NAMES`)
+	// sqlGenerated lists the statements whose identifiers clients make up as they go.
+	sqlGenerated = words("SAVEPOINT RELEASE ROLLBACK PREPARE DEALLOCATE DECLARE FETCH CLOSE LISTEN UNLISTEN NOTIFY")
+)
+
+// label describes one or more statements. sql may be cut off anywhere.
+func (d dialect) label(sql []byte) (l label) {
+	for tokens := d.tokens(sql); len(tokens) > 0; {
+		n := slices.IndexFunc(tokens, func(t token) bool { return t.is(";") })
+		if n < 0 {
+			n = len(tokens)
+		}
+		if n > 0 {
+			l = l.then(d.statement(tokens[:n]))
+		}
+		tokens = tokens[max(n, 1):]
+	}
+	switch {
+	case l.name != "":
+		return l
+	case len(sql) > maxBody/2: // a statement may follow a comment that was cut off
+		return plain(Work, "statement")
+	}
+	return plain(Ping, "ping")
+}
+
+func (d dialect) statement(t []token) label {
+	var name []byte
+	switch verb := sqlKeywords.find(t[0].text); {
+	case verb == "SELECT" && len(t) == 2 && t[1].is("1"):
+		return plain(Ping, "SELECT 1")
+	case verb == "SELECT":
+		name = selectName(t[1:])
+	case verb == "":
+		name = []byte("statement")
+	default:
+		name = commandName(t)
+	}
+	if t[0].is("DO") && len(t) > 1 && t[1].text[0] == '$' { // the literal is code
+		_, code, _ := bytes.Cut(t[1].text[1:], []byte("$"))
+		t = append(t[:1:1], d.tokens(code)...)
+	}
+	return label{Work, nameOf(name), shapeOf(appendHash(appendMasked(nil, name), structure(t)))}
+}
+
+// structure hashes a statement without its literals.
+func structure(tokens []token) (h hash) {
+	generated := sqlGenerated.find(tokens[0].text) != ""
+	for _, t := range tokens {
+		switch h = h.mix(uint64(t.kind)); {
+		case t.kind == word && generated:
+			h = h.add(appendMasked(nil, t.text))
+		case t.kind != literal:
+			h = h.add(t.text)
+		}
+	}
+	return h
+}
+
+// commandName shows the leading keywords, and the object that they introduce.
+func commandName(t []token) (name []byte) {
+	object := false
+	for ; len(t) > 0 && sqlKeywords.find(t[0].text) != ""; t = t[1:] {
+		name = append(append(name, ' '), sqlKeywords.find(t[0].text)...)
+		object = sqlIntroducers.find(t[0].text) != ""
+	}
+	if object {
+		name, t = appendIdentifier(name, t)
+	}
+	return appendOmitted(name[1:], t)
+}
+
+// selectName shows the function that the list of a SELECT begins with, and the first table.
+func selectName(t []token) []byte {
+	from := outside(t, "FROM")
+	name, list := []byte("SELECT"), t[:from]
+	if call, rest := appendIdentifier(name, list); len(rest) < len(list) && len(rest) > 0 && rest[0].is("(") {
+		name, list = append(call, "(…)"...), rest[min(outside(rest, ")")+1, len(rest)):]
+	}
+	name = appendOmitted(name, list)
+	if from == len(t) {
+		return name
+	}
+	return appendOmitted(appendIdentifier(append(name, " FROM"...), t[from+1:]))
+}
+
+// outside returns the index of the first such token that leaves no parenthesis open, or len(tokens).
+func outside(tokens []token, text string) int {
+	depth := 0
+	for i, t := range tokens {
+		if t.is("(") {
+			depth++
+		} else if t.is(")") {
+			depth--
+		}
+		if depth == 0 && t.is(text) {
+			return i
+		}
+	}
+	return len(tokens)
+}
+
+// appendIdentifier moves a leading identifier such as public.locks, if any, from t to name.
+func appendIdentifier(name []byte, t []token) ([]byte, []token) {
+	for separator := byte(' '); len(t) > 0 && t[0].kind == word; separator, t = '.', t[1:] {
+		name = append(append(name, separator), bytes.Trim(t[0].text, "\"`")...)
+		if t = t[1:]; len(t) == 0 || !t[0].is(".") {
+			break
+		}
+	}
+	return name, t
+}
+
+func appendOmitted(name []byte, rest []token) []byte {
+	if len(rest) == 0 {
+		return name
+	}
+	return append(name, " "+ellipsis...)
+}

@@ -1,0 +1,116 @@
+package protocol
+
+import "bytes"
+
+// dialect decides how SQL is quoted and commented.
+type dialect int
+
+const (
+	postgresSQL dialect = iota
+	mySQL
+)
+
+type tokenKind int
+
+const (
+	blank   tokenKind = iota // white space or a comment
+	word                     // a keyword or an identifier, quoted or not
+	literal                  // a string, a number, or text that cannot be told from one
+	symbol
+)
+
+type token struct {
+	kind tokenKind
+	text []byte
+}
+
+func (t token) is(text string) bool { return bytes.EqualFold(t.text, []byte(text)) }
+
+// tokens splits sql and drops the blanks. Adjacent literals count as one, which covers
+// doubled quotes. A string or comment that does not end runs to the end of sql.
+func (d dialect) tokens(sql []byte) []token {
+	tokens := make([]token, 0, 16)
+	for previous := blank; len(sql) > 0; {
+		kind, n := d.scan(sql)
+		if kind != blank && (kind != literal || previous != literal) {
+			tokens = append(tokens, token{kind, sql[:n]})
+		}
+		previous, sql = kind, sql[n:]
+	}
+	return tokens
+}
+
+// scan returns the kind and length of the first token.
+func (d dialect) scan(sql []byte) (tokenKind, int) {
+	switch c := sql[0]; {
+	case c <= ' ':
+		return blank, 1
+	case d.opensLineComment(sql):
+		return blank, span(sql, func(c byte) bool { return c != '\n' && (c != '\r' || d == mySQL) })
+	case startsWith(sql, "/*") == yes:
+		return d.scanComment(sql)
+	case c == '\'' || c == '"' && d == mySQL:
+		return scanQuoted(literal, sql)
+	case c == '"' || c == '`' && d == mySQL:
+		return scanQuoted(word, sql)
+	case startsWith(sql, "#", "-#") == yes:
+		return literal, 1 + span(sql[1:], func(c byte) bool { return isAlnum(c) || c == '.' })
+	case c == '$':
+		return scanDollar(sql)
+	case inWord(c):
+		return word, span(sql, func(c byte) bool { return inWord(c) || c == '$' })
+	}
+	return symbol, 1
+}
+
+func inWord(c byte) bool { return isAlnum(c) || c == '_' || c >= 0x80 }
+
+func (d dialect) opensLineComment(sql []byte) bool {
+	dashes := startsWith(sql, "--") == yes
+	if d == mySQL {
+		return sql[0] == '#' || dashes && (len(sql) == 2 || sql[2] <= ' ')
+	}
+	return dashes
+}
+
+// scanQuoted hides all the rest if a backslash precedes the closing quote: whether that
+// escapes it depends on the settings and the character set of the session.
+func scanQuoted(kind tokenKind, sql []byte) (tokenKind, int) {
+	end := 1 + bytes.IndexByte(sql[1:], sql[0])
+	if end == 0 || sql[end-1] == '\\' {
+		return literal, len(sql)
+	}
+	return kind, end + 1
+}
+
+// scanDollar scans $tag$text$tag$, or a parameter such as $1.
+func scanDollar(sql []byte) (tokenKind, int) {
+	n := 1 + span(sql[1:], inWord)
+	if n == len(sql) || sql[n] != '$' || isDigit(sql[1]) {
+		return symbol, n
+	}
+	_, rest, _ := bytes.Cut(sql[n+1:], sql[:n+1])
+	return literal, len(sql) - len(rest)
+}
+
+// scanComment scans /* text */. PostgreSQL nests these. MySQL executes some, and a string
+// in those may contain */.
+func (d dialect) scanComment(sql []byte) (tokenKind, int) {
+	kind := blank
+	if d == mySQL && startsWith(sql, "/*!", "/*M!") == yes {
+		kind = literal
+	}
+	for i, depth := 2, 1; i+1 < len(sql); i++ {
+		switch pair := string(sql[i : i+2]); {
+		case kind == literal && (sql[i] == '\'' || sql[i] == '"'):
+			return literal, len(sql)
+		case pair == "/*" && d == postgresSQL:
+			i, depth = i+1, depth+1
+		case pair == "*/":
+			if i, depth = i+1, depth-1; depth == 0 {
+				return kind, i + 1
+			}
+		}
+	}
+	return literal, len(sql)
+}
