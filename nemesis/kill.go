@@ -15,6 +15,10 @@ func init() {
 		Summary: "kill processes with SIGKILL; healing restarts servers with their data, but clients stay dead",
 		New:     func(map[string]string) (Fault, error) { return &kill{}, nil },
 		Trials:  func(s Site) []Trial { return TryEach(nil, append([]string{s.Victim}, s.Samples...)...) },
+		AtMessage: &AtMessage{
+			Describe:     func(m Message) string { return m.Client + " killed" },
+			SkipRequests: true, // the server still receives the request, as if the client died at the reply
+		},
 
 		EndsClients: true,
 	})

@@ -70,6 +70,8 @@ type Kind struct {
 	// or names, as in scenarios. They are chosen so that the fault is likely to change who
 	// holds the lock. A nil function means: without parameters, mostly on the holder.
 	Random func(Draw) (on []string, params map[string]string)
+	// AtMessage is nil unless the fault can begin at a single message.
+	AtMessage *AtMessage
 
 	FreezesClients  bool // clients that it hits do not run while it is in effect
 	EndsClients     bool // clients that it hits are dead from then on, and hold no lock

@@ -24,6 +24,10 @@ func init() {
 			}
 			return []string{target}, nil
 		},
+		AtMessage: &AtMessage{
+			Describe: func(m Message) string { return fmt.Sprintf("%s frozen for %v", m.Client, m.For) },
+			Holds:    true, // as if the client had not sent or read the message yet
+		},
 		FreezesClients: true,
 	})
 }

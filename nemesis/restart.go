@@ -35,6 +35,7 @@ func init() {
 		},
 		Trials:          func(s Site) []Trial { return TryEach(nil, s.Samples...) },
 		Random:          onServer,
+		AtMessage:       &AtMessage{OnServer: true, Describe: func(m Message) string { return m.Server + " restarted" }},
 		RestartsServers: true,
 		Virtual:         true,
 	})

@@ -3,6 +3,7 @@ package scenarios
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/registry"
 )
@@ -16,13 +17,20 @@ type Message struct {
 	To     string `json:"to,omitempty"`   // the server that receives the message, or ""
 	From   string `json:"from,omitempty"` // the server that sends the message, or ""
 	Number int    `json:"message"`        // which of the operation's messages to or from this server, from 1
+	// Command is the first word in the name of the request, such as "SET" or "KV/Txn"; a reply has
+	// that of its request. Number counts only the messages with this command. Without a command, it
+	// counts chunks: what one end wrote at once.
+	Command string `json:"command,omitempty"`
 }
 
 // Server returns the server that sends or receives the message.
 func (m Message) Server() string { return m.To + m.From }
 
 // String describes the message.
-func (m Message) String() string {
+func (m Message) String() string { return m.Describe(m.Command) }
+
+// Describe describes the message by the name that it had in a run, such as "SET k NX PX 600".
+func (m Message) Describe(name string) string {
 	text := fmt.Sprintf("%s's %s %d", m.Client, m.Do, m.Nth)
 	if m.From != "" {
 		text = fmt.Sprintf("the answer of %s to %s", m.From, text)
@@ -31,6 +39,9 @@ func (m Message) String() string {
 	}
 	if m.Number > 1 {
 		text += fmt.Sprintf(" (message %d)", m.Number)
+	}
+	if name != "" {
+		text += " [" + name + "]"
 	}
 	return text
 }
@@ -55,7 +66,8 @@ func messageFields(f *MessageFault) []field {
 		{"nth", "which of the client's operations of this kind, counted from 1; 1 if left out", false, number(&f.Nth)},
 		{"to", "server that receives the message", false, text(&f.To)},
 		{"from", "server that sends the message", false, text(&f.From)},
-		{"message", "which of the operation's messages to or from this server, counted from 1; 1 if left out", false, number(&f.Number)},
+		{"command", "first word in the name of the request, such as SET, DELETE or KV/Txn; a reply has that of its request", false, text(&f.Command)},
+		{"message", "which of the operation's messages with this command, counted from 1; 1 if left out. Without a command, what is written at once counts as one message", false, number(&f.Number)},
 	}
 }
 
@@ -70,6 +82,9 @@ func (f MessageFault) YAML() string {
 	} else {
 		pairs = append(pairs, "from: "+plain(f.From))
 	}
+	if f.Command != "" {
+		pairs = append(pairs, "command: "+plain(f.Command))
+	}
 	if f.Number > 1 {
 		pairs = append(pairs, fmt.Sprintf("message: %d", f.Number))
 	}
@@ -80,6 +95,9 @@ func (f MessageFault) YAML() string {
 func (v *validator) message(f MessageFault) {
 	if (f.To == "") == (f.From == "") {
 		v.errorf(f.Line, "a message goes \"to\" a server or comes \"from\" one: name one of them")
+	}
+	if words := strings.Fields(f.Command); len(words) > 1 {
+		v.errorf(f.Line, "a command is one word: write %s, and choose among several with \"message\"", quote(words[0]))
 	}
 	if f.Client != "" && !slices.Contains(v.scenario.Clients, f.Client) {
 		v.errorf(f.Line, "unknown client %s%s", quote(f.Client), registry.Hint(f.Client, v.scenario.Clients))

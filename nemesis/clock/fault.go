@@ -43,13 +43,7 @@ func init() {
 		Available: Available,
 		Needs:     []string{nemesis.Clock},
 		Virtual:   true,
-		New: func(params map[string]string) (nemesis.Fault, error) {
-			s, err := parse(params)
-			if err != nil {
-				return nil, err
-			}
-			return &fault{spec: s}, nil
-		},
+		New:       newFault,
 		Params: map[string]string{
 			"jump":   "move the clock by this much, such as 10s or -60s (monotonic: forward only)",
 			"rate":   "how fast the clock runs: 1 is the true rate, 1.1 gains 100 ms per second",
@@ -58,7 +52,24 @@ func init() {
 		},
 		Trials: trials,
 		Random: random,
+		AtMessage: &nemesis.AtMessage{
+			New: func(m nemesis.Message) (nemesis.Fault, error) {
+				return newFault(map[string]string{"jump": m.For.String()})
+			},
+			Describe: func(m nemesis.Message) string {
+				return fmt.Sprintf("clock of %s %v ahead for %v", m.Server, m.For, m.For)
+			},
+			OnServer: true,
+		},
 	})
+}
+
+func newFault(params map[string]string) (nemesis.Fault, error) {
+	s, err := parse(params)
+	if err != nil {
+		return nil, err
+	}
+	return &fault{spec: s}, nil
 }
 
 func trials(s nemesis.Site) []nemesis.Trial {

@@ -18,6 +18,7 @@ type cut struct {
 	// sample is data that the cuts match, or nil if they stop everything.
 	sample []byte
 
+	mesh    *proxy.Mesh
 	trouble *proxy.Trouble
 	watch   *watch
 	cuts    []proxy.Cut
@@ -33,6 +34,7 @@ func (c *cut) Inject(ctx context.Context, targets []nemesis.Target) (nemesis.Pro
 	if err != nil {
 		return "", err
 	}
+	c.mesh = mesh
 	if c.cuts, err = c.choose(mesh, names); err != nil {
 		return "", err
 	}
@@ -47,7 +49,7 @@ func (c *cut) Inject(ctx context.Context, targets []nemesis.Target) (nemesis.Pro
 		c.watch.close()
 		return "", fmt.Errorf("%s: %w", c.name, err)
 	}
-	if c.trouble, err = c.watch.mesh.Cut(c.cuts...); err != nil {
+	if c.trouble, err = mesh.Cut(c.cuts...); err != nil {
 		return "", fmt.Errorf("%s: %w", c.name, err)
 	}
 	want := map[proxy.Link]proxy.Cut{}

@@ -77,7 +77,7 @@ func (f *flapping) Inject(ctx context.Context, targets []nemesis.Target) (nemesi
 // flap repeats the cut until ctx ends, and leaves the links up.
 func (f *flapping) flap(ctx context.Context) error {
 	for sleep(ctx, f.up) {
-		trouble, err := f.cut.watch.mesh.Cut(f.cut.cuts...)
+		trouble, err := f.cut.mesh.Cut(f.cut.cuts...)
 		if err != nil {
 			return err
 		}

@@ -22,6 +22,18 @@ func init() {
 		Random: func(d nemesis.Draw) ([]string, map[string]string) {
 			return []string{d.HolderOrServer(0.3)}, map[string]string{"delay": d.TTLs(0.1, 0.6)}
 		},
+		AtMessage: &nemesis.AtMessage{
+			New: func(m nemesis.Message) (nemesis.Fault, error) {
+				values := map[string]string{"peers": m.Server, "direction": string(To)}
+				if m.Request {
+					values["direction"] = string(From)
+				}
+				return latency(&params{fault: "latency", values: values}, proxy.Pace{Delay: m.For})
+			},
+			Describe:    func(m nemesis.Message) string { return fmt.Sprintf("delay of %v", m.For) },
+			Holds:       true,
+			SkipReplies: true, // a partition delays the reply too
+		},
 	})
 }
 
@@ -36,10 +48,14 @@ func newLatency(values map[string]string) (nemesis.Fault, error) {
 	if pace.Delay+pace.Jitter > probeTimeout/4 {
 		p.fail("delay", fmt.Sprintf("at most %v including jitter: to stop a link for longer, cut it", probeTimeout/4))
 	}
+	return latency(p, pace)
+}
+
+func latency(p *params, pace proxy.Pace) (nemesis.Fault, error) {
 	return newSlowdown(p, &slowdown{pace: pace, prove: func(r roundTrip) (string, error) {
 		if least := time.Duration(r.slowedWays) * (pace.Delay - pace.Jitter); r.took < least {
 			return "", fmt.Errorf("a round trip took %v, want at least %v", r.took, least)
 		}
-		return fmt.Sprintf("a round trip of %v (before: %v)", r.took, r.before), nil
+		return r.String(), nil
 	}})
 }

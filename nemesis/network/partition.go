@@ -21,6 +21,14 @@ func init() {
 		New:     func(values map[string]string) (nemesis.Fault, error) { return partition("partition", values) },
 		Trials:  partitionTrials,
 		Random:  randomPartition,
+		AtMessage: &nemesis.AtMessage{
+			New: func(m nemesis.Message) (nemesis.Fault, error) {
+				return partition("partition", map[string]string{"peers": strings.Join(m.Servers, ",")})
+			},
+			Describe:     func(m nemesis.Message) string { return fmt.Sprintf("%s cut off for %v", m.Client, m.For) },
+			Holds:        true,
+			SkipRequests: true, // latency delays the request too
+		},
 	})
 }
 

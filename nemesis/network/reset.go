@@ -18,16 +18,23 @@ func init() {
 		Params: map[string]string{
 			"peers": "reset only the connections with these nodes, such as n2,n3; all connections by default",
 		},
-		New: func(values map[string]string) (nemesis.Fault, error) {
-			isolate := map[string]string{"mode": "refuse"}
-			maps.Copy(isolate, values)
-			c, err := partition("reset", isolate)
-			if err != nil {
-				return nil, err
-			}
-			return &reset{choice: c}, nil
+		New: newReset,
+		AtMessage: &nemesis.AtMessage{
+			New:      func(m nemesis.Message) (nemesis.Fault, error) { return newReset(map[string]string{"peers": m.Server}) },
+			Describe: func(nemesis.Message) string { return "broken connection" },
+			Instant:  true,
 		},
 	})
+}
+
+func newReset(values map[string]string) (nemesis.Fault, error) {
+	isolate := map[string]string{"mode": "refuse"}
+	maps.Copy(isolate, values)
+	c, err := partition("reset", isolate)
+	if err != nil {
+		return nil, err
+	}
+	return &reset{choice: c}, nil
 }
 
 // reset resets connections. The fault is over when Inject returns.
@@ -54,14 +61,15 @@ func (r *reset) Inject(ctx context.Context, targets []nemesis.Target) (nemesis.P
 	for _, c := range cuts {
 		links = append(links, c.Link)
 	}
-	r.watch, err = newWatch(ctx, mesh, links, nil)
+	within := scopeOf(mesh, targets)
+	r.watch, err = newWatch(ctx, within, links, nil)
 	defer r.watch.close()
 	if err != nil {
 		return "", fmt.Errorf("reset: %w", err)
 	}
 	ended := 0
 	for _, l := range links {
-		n, err := mesh.Reset(l)
+		n, err := within.Reset(l)
 		if err != nil {
 			return "", err
 		}

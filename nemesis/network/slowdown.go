@@ -21,6 +21,9 @@ type slowdown struct {
 	choice  *cut // only used to choose links and directions
 	trouble *proxy.Trouble
 	watch   *watch
+	// scoped means that the fault hits one connection, and ends with its delay. So the probe's round
+	// trip is known only when the fault heals.
+	scoped bool
 }
 
 // roundTrip is what a probe measured on a slowed link.
@@ -28,6 +31,10 @@ type roundTrip struct {
 	took, before time.Duration
 	pieces       int64 // in the direction that had more
 	slowedWays   int   // 1 or 2
+}
+
+func (r roundTrip) String() string {
+	return fmt.Sprintf("a round trip of %v (before: %v)", r.took, r.before)
 }
 
 // slowdownParams adds the parameters that all slowdowns have.
@@ -78,11 +85,13 @@ func (f *slowdown) Inject(ctx context.Context, targets []nemesis.Target) (nemesi
 			ways[c.Link] = 2
 		}
 	}
-	if f.watch, err = newWatch(ctx, mesh, links, f.payload); err != nil {
+	within := scopeOf(mesh, targets)
+	_, f.scoped = within.(*proxy.Scope)
+	if f.watch, err = newWatch(ctx, within, links, f.payload); err != nil {
 		f.watch.close()
 		return "", fmt.Errorf("%s: %w", f.name, err)
 	}
-	if f.trouble, err = mesh.Slow(slowdowns...); err != nil {
+	if f.trouble, err = within.Slow(slowdowns...); err != nil {
 		return "", fmt.Errorf("%s: %w", f.name, err)
 	}
 	example := make(chan string, len(links))
@@ -109,6 +118,9 @@ func (f *slowdown) Inject(ctx context.Context, targets []nemesis.Target) (nemesi
 func (f *slowdown) measure(ctx context.Context, l *watched, slowedWays int) (string, error) {
 	upBefore, downBefore := l.old.Pieces()
 	fate, err := l.old.Try(ctx, f.payload)
+	if f.scoped && (fate == proxy.StoppedUp || fate == proxy.StoppedDown) {
+		return fmt.Sprintf("a round trip that is still delayed (before: %v)", l.took), err
+	}
 	if err := expect("on an open connection", fate, proxy.Answered, err); err != nil {
 		return "", err
 	}
@@ -125,6 +137,12 @@ func (f *slowdown) Heal(ctx context.Context) (nemesis.Proof, error) {
 	traffic := f.watch.traffic()
 	if err := f.trouble.Heal(); err != nil {
 		return "", fmt.Errorf("%s: %w", f.name, err)
+	}
+	if l := f.watch.links[0]; f.scoped && l.old != nil {
+		if err := l.old.Delivered(ctx); err != nil {
+			return "", fmt.Errorf("%s: delayed data did not arrive: %w", f.name, err)
+		}
+		traffic += fmt.Sprint(". Measured: ", roundTrip{took: l.old.Took(), before: l.took})
 	}
 	troubled, err := f.watch.answers(ctx)
 	if err != nil {

@@ -8,6 +8,7 @@
 package network
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -22,6 +23,29 @@ import (
 type Linked interface {
 	nemesis.Target
 	Links() *proxy.Mesh
+}
+
+// Scoped is a target at the moment of one of its messages. Resets and slowdowns affect only the
+// connection of that message, so that the target's other connections can overtake it.
+type Scoped interface {
+	Scope() *proxy.Scope
+}
+
+// scope is a whole mesh, or one connection.
+type scope interface {
+	Probe(context.Context, proxy.Link) (*proxy.Probe, error)
+	Slow(...proxy.Slowdown) (*proxy.Trouble, error)
+	Reset(proxy.Link) (int, error)
+	Stats(proxy.Link) (proxy.Stats, error)
+	Troubled(proxy.Link) bool
+}
+
+// scopeOf returns the scope of a Scoped target, or else the mesh.
+func scopeOf(mesh *proxy.Mesh, targets []nemesis.Target) scope {
+	if s, ok := targets[0].(Scoped); ok {
+		return s.Scope()
+	}
+	return mesh
 }
 
 // meshOf returns the mesh that contains all targets, and their names.

@@ -18,7 +18,7 @@ const probeTimeout = 10 * time.Second
 
 // watch uses probes to observe what a fault does to links.
 type watch struct {
-	mesh    *proxy.Mesh
+	mesh    scope
 	payload []byte
 	links   []*watched
 }
@@ -34,7 +34,7 @@ type watched struct {
 }
 
 // newWatch opens a probe through each link and sends payload through it.
-func newWatch(ctx context.Context, mesh *proxy.Mesh, links []proxy.Link, payload []byte) (*watch, error) {
+func newWatch(ctx context.Context, mesh scope, links []proxy.Link, payload []byte) (*watch, error) {
 	w := &watch{mesh: mesh, payload: payload}
 	for _, l := range links {
 		w.links = append(w.links, &watched{Link: l})

@@ -212,6 +212,9 @@ func (m *Mesh) linkOf(ln *listener, client socket, probe *Probe) *link {
 // dropped its data, or the client or the mesh has closed it. A client that gave up must
 // never reach the target: on a real network, it would never have connected.
 func (m *Mesh) wait(l *link, client socket, probe *Probe) (early []byte, ok bool) {
+	if probe != nil && probe.scope != nil {
+		return nil, true
+	}
 	waits, lost := false, false
 	count := &l.up
 	if probe != nil {
@@ -318,7 +321,7 @@ func (m *Mesh) join(l *link, client, target socket, early []byte, probe *Probe) 
 	if l.refused() {
 		return nil, errors.New("refused")
 	}
-	up, down := l.orders()
+	up, down := l.orders(c)
 	if probe == nil {
 		c.greeting.previous, l.latest = l.latest, c.greeting
 		for i := range down.rules {
@@ -337,6 +340,12 @@ func (m *Mesh) join(l *link, client, target socket, early []byte, probe *Probe) 
 	}
 	if c.down, err = c.addGate("downstream", downCount, caught, down, m.examinerOf(c, false)); err != nil {
 		return nil, err
+	}
+	c.up.delayStops, c.down.delayStops = !c.within(nil), !c.within(nil)
+	if probe == nil && m.tap != nil {
+		if tap := m.tap(l.Link); tap != nil {
+			c.up.split, c.down.split = m.splitterOf(c, tap, true), m.splitterOf(c, tap, false)
+		}
 	}
 	l.conns[c] = struct{}{}
 	return c, nil

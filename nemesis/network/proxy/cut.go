@@ -33,6 +33,11 @@ type Slowdown struct {
 	Pace     Pace
 }
 
+type scopedSlowdown struct {
+	Slowdown
+	scope *Scope // nil for the whole link
+}
+
 // Trouble represents cuts, slowdowns or a tally in effect.
 type Trouble struct {
 	mesh   *Mesh
@@ -71,12 +76,14 @@ func (m *Mesh) Cut(cuts ...Cut) (*Trouble, error) {
 }
 
 // Slow applies all slowdowns, at most one per link. Otherwise it works like Cut.
-func (m *Mesh) Slow(slowdowns ...Slowdown) (*Trouble, error) {
+func (m *Mesh) Slow(slowdowns ...Slowdown) (*Trouble, error) { return m.slow(nil, slowdowns) }
+
+func (m *Mesh) slow(scope *Scope, slowdowns []Slowdown) (*Trouble, error) {
 	links := make([]Link, len(slowdowns))
 	for i, s := range slowdowns {
 		links[i] = s.Link
 	}
-	return m.trouble("slow", links, func(id int, i int, l *link) { l.slowdowns[id] = slowdowns[i] })
+	return m.trouble("slow", links, func(id int, i int, l *link) { l.slowdowns[id] = scopedSlowdown{slowdowns[i], scope} })
 }
 
 func (m *Mesh) trouble(what string, names []Link, add func(id int, i int, l *link)) (*Trouble, error) {
@@ -131,7 +138,9 @@ func (t *Trouble) Heal() error {
 
 // Reset resets the open connections on a link, and returns how many there were, not
 // counting probes. New connections are accepted.
-func (m *Mesh) Reset(name Link) (int, error) {
+func (m *Mesh) Reset(name Link) (int, error) { return m.reset(nil, name) }
+
+func (m *Mesh) reset(scope *Scope, name Link) (int, error) {
 	m.mu.Lock()
 	l, err := m.find(name)
 	if err != nil {
@@ -142,7 +151,7 @@ func (m *Mesh) Reset(name Link) (int, error) {
 	m.mu.Unlock()
 	n := 0
 	for _, c := range conns {
-		if c.reset() && c.probe == nil {
+		if c.within(scope) && c.reset() && c.probe == nil {
 			n++
 		}
 	}
@@ -190,7 +199,7 @@ func (m *Mesh) enforce(links []*link) error {
 				continue
 			}
 			m.mu.Lock()
-			up, down := l.orders()
+			up, down := l.orders(c)
 			upWhole, downWhole := l.whole()
 			m.mu.Unlock()
 			c.up.obey(up)

@@ -32,16 +32,20 @@ type gate struct {
 	done    chan struct{} // closed when the stream has ended
 	count   *counters     // counters of the link's direction
 	examine examiner      // nil if nobody examines messages
+	split   splitter      // nil if nobody taps the connection
 	caught  func()        // called whenever data was held or dropped
+	// delayStops makes delayed data count as stopped, see Scope.Probe.
+	delayStops bool
 
 	orders orders
 	queue  []item
-	queued int       // bytes in queue
-	held   int       // how many items of queue are already counted as held or dropped
-	ended  bool      // the end of the stream is in queue, or was dropped
-	dead   bool      // the connection was aborted: nothing is sent any more
-	due    time.Time // when to send the head of the queue; zero if not decided yet
-	shaper *shaper   // nil until data meets a pace that needs one
+	queued int           // bytes in queue
+	held   int           // how many items of queue are already counted as held or dropped
+	ended  bool          // the end of the stream is in queue, or was dropped
+	dead   bool          // the connection was aborted: nothing is sent any more
+	due    time.Time     // when to send the head of the queue; zero if not decided yet
+	resume chan struct{} // closed when the stop at the head of the queue is over; nil if none has begun
+	shaper *shaper       // nil until data meets a pace that needs one
 
 	aborted atomic.Bool  // the sender reset the connection; any goroutine may read it
 	stopped atomic.Int64 // bytes held or dropped so far; the end of the stream counts as one; any goroutine may read it
@@ -53,6 +57,7 @@ type item struct {
 	data  []byte // nil means the end of the stream
 	at    time.Time
 	delay time.Duration // in addition to the pace
+	stop  func()        // must have returned before data is sent; may be nil
 }
 
 // size returns the number of bytes; the end of the stream counts as one.
@@ -100,6 +105,7 @@ func (g *gate) Pipe(stub *toxics.ToxicStub) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
+		g.beginStop()
 		mode := g.mode()
 		g.account(mode)
 		if mode == Drop || g.dead {
@@ -113,7 +119,7 @@ func (g *gate) Pipe(stub *toxics.ToxicStub) {
 		var chunk *stream.StreamChunk
 		var shaped <-chan *stream.StreamChunk
 		var tick <-chan time.Time
-		if mode == Pass && len(g.queue) > 0 {
+		if mode == Pass && len(g.queue) > 0 && g.resume == nil {
 			wait := g.wait()
 			switch {
 			case wait > 0:
@@ -138,6 +144,8 @@ func (g *gate) Pipe(stub *toxics.ToxicStub) {
 		case <-g.kill:
 			g.kill, g.dead = nil, true
 		case <-tick:
+		case <-g.resume:
+			g.resume, g.queue[0].stop, g.queue[0].at = nil, nil, time.Now()
 		case piece := <-shaped:
 			g.shaper.piece = piece
 		case out <- chunk:
@@ -153,10 +161,35 @@ func (g *gate) Pipe(stub *toxics.ToxicStub) {
 				i.data = c.Data
 				i.delay = g.judge(c.Data)
 			}
-			g.queue = append(g.queue, i)
-			g.queued += len(i.data)
+			g.enqueue(i)
 		}
 	}
+}
+
+func (g *gate) enqueue(i item) {
+	g.queued += len(i.data)
+	if g.split == nil || i.data == nil || g.dead {
+		g.queue = append(g.queue, i)
+	} else {
+		g.queue = append(g.queue, g.split(i)...)
+	}
+	if g.delayStops && g.wait() > 0 {
+		g.stopped.Add(i.size())
+		g.caught()
+	}
+}
+
+// beginStop starts the stop at the head of the queue, if there is one that has not begun.
+func (g *gate) beginStop() {
+	if len(g.queue) == 0 || g.queue[0].stop == nil || g.resume != nil || g.dead {
+		return
+	}
+	stop, resume := g.queue[0].stop, make(chan struct{})
+	g.resume = resume
+	go func() {
+		defer close(resume)
+		stop()
+	}()
 }
 
 // mode returns the strictest mode that rules set for the head of the queue.
@@ -208,7 +241,7 @@ func (g *gate) account(mode Mode) {
 
 // clear empties the queue.
 func (g *gate) clear() {
-	g.queue, g.queued, g.held, g.due = nil, 0, 0, time.Time{}
+	g.queue, g.queued, g.held, g.due, g.resume = nil, 0, 0, time.Time{}, nil
 	g.stopShaper()
 }
 
@@ -245,7 +278,7 @@ func (g *gate) judge(data []byte) time.Duration {
 
 // next returns the next piece of the head of the queue, or else the channel that will deliver it.
 func (g *gate) next() (*stream.StreamChunk, <-chan *stream.StreamChunk) {
-	if !g.orders.pace.shapes() {
+	if !g.orders.pace.shapes() || len(g.queue[0].data) == 0 {
 		return &stream.StreamChunk{Data: g.queue[0].data}, nil
 	}
 	if g.shaper == nil {
@@ -269,7 +302,7 @@ func (g *gate) stopShaper() {
 func (g *gate) sent(n int) {
 	g.count.passed.Add(int64(n))
 	g.queued -= n
-	if g.shaper != nil {
+	if g.shaper != nil && n > 0 {
 		g.shaper.sent()
 	}
 	if g.queue[0].data = g.queue[0].data[n:]; len(g.queue[0].data) > 0 {
@@ -302,7 +335,7 @@ func (g *gate) replace(o orders) {
 
 // room returns the queue size in bytes at which reading stops.
 func (g *gate) room(mode Mode) int {
-	if mode == Hold || g.orders.pace.Delay > 0 || len(g.queue) > 0 && g.queue[0].delay > 0 {
+	if mode == Hold || g.resume != nil || g.orders.pace.Delay > 0 || len(g.queue) > 0 && g.queue[0].delay > 0 {
 		return holdLimit
 	}
 	return 1

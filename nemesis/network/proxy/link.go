@@ -23,7 +23,7 @@ type link struct {
 	Link
 	listeners []*listener
 	cuts      map[int]Cut
-	slowdowns map[int]Slowdown
+	slowdowns map[int]scopedSlowdown
 	tallies   map[int]*Tally
 	conns     map[*conn]struct{}
 	latest    *greeting     // of the latest connection, nil for none
@@ -63,7 +63,7 @@ func newLink(l Link) *link {
 	return &link{
 		Link:      l,
 		cuts:      map[int]Cut{},
-		slowdowns: map[int]Slowdown{},
+		slowdowns: map[int]scopedSlowdown{},
 		tallies:   map[int]*Tally{},
 		conns:     map[*conn]struct{}{},
 		changed:   make(chan struct{}),
@@ -125,7 +125,18 @@ func (l *link) opening() Mode {
 }
 
 // orders returns new orders for the gates of a connection.
-func (l *link) orders() (up, down orders) {
+func (l *link) orders(to *conn) (up, down orders) {
+	for _, s := range l.slowdowns {
+		if s.Up && to.within(s.scope) {
+			up.pace = up.pace.and(s.Pace)
+		}
+		if s.Down && to.within(s.scope) {
+			down.pace = down.pace.and(s.Pace)
+		}
+	}
+	if !to.within(nil) {
+		return up, down
+	}
 	for id, c := range l.cuts {
 		if c.Up {
 			up.rules = append(up.rules, newRule(id, c))
@@ -138,14 +149,6 @@ func (l *link) orders() (up, down orders) {
 		ask, answer := t.rules(id, l.Target)
 		up.rules = append(up.rules, ask)
 		down.rules = append(down.rules, answer)
-	}
-	for _, s := range l.slowdowns {
-		if s.Up {
-			up.pace = up.pace.and(s.Pace)
-		}
-		if s.Down {
-			down.pace = down.pace.and(s.Pace)
-		}
 	}
 	return up, down
 }

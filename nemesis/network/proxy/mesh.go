@@ -57,6 +57,7 @@ type Mesh struct {
 	upstreams map[upstreamKey]*upstream
 	lastID    int
 	examine   func(Message) Treatment // nil if nobody examines messages
+	tap       func(Link) Tap          // nil if nobody taps connections
 	closed    bool
 
 	dialing sync.Mutex // held while a probe dials and until it is added to probes

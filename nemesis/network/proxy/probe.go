@@ -22,6 +22,7 @@ import (
 type Probe struct {
 	link   Link
 	mesh   *Mesh
+	scope  *Scope // nil if it tests faults on the whole link
 	socket net.Conn
 	seq    uint64
 	sentAt time.Time
@@ -54,7 +55,9 @@ func (f Fate) String() string {
 
 // Probe opens a probe. If the link refuses it, the error wraps
 // syscall.ECONNREFUSED or ECONNRESET. The caller must Close it.
-func (m *Mesh) Probe(ctx context.Context, l Link) (*Probe, error) {
+func (m *Mesh) Probe(ctx context.Context, l Link) (*Probe, error) { return m.probe(ctx, l, nil) }
+
+func (m *Mesh) probe(ctx context.Context, l Link, scope *Scope) (*Probe, error) {
 	m.mu.Lock()
 	found, err := m.find(l)
 	if err != nil {
@@ -64,7 +67,7 @@ func (m *Mesh) Probe(ctx context.Context, l Link) (*Probe, error) {
 	addr := found.listeners[0].addr
 	m.mu.Unlock()
 
-	p := &Probe{link: l, mesh: m, signal: make(chan struct{}, 1)}
+	p := &Probe{link: l, mesh: m, scope: scope, signal: make(chan struct{}, 1)}
 	dialing, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	m.dialing.Lock() // until the proxy can find it in probes
@@ -137,7 +140,7 @@ const frameHeader = 12 // length of the frame, and its number
 
 // listen reads the echoes.
 func (p *Probe) listen() {
-	in := bufio.NewReader(p.socket)
+	in := bufio.NewReaderSize(p.socket, 256)
 	var head [frameHeader]byte
 	for {
 		_, err := io.ReadFull(in, head[:])
@@ -296,7 +299,9 @@ func newSink(n Network) (*sink, error) {
 			// Ends when the proxy closes its end, which it does for every probe.
 			s.busy.Go(func() {
 				defer c.Close()
-				io.Copy(c, c)
+				buf := copyBuffers.Get().(*[32 << 10]byte)
+				defer copyBuffers.Put(buf)
+				io.CopyBuffer(c, c, buf[:])
 			})
 		}
 	})
