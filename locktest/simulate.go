@@ -14,6 +14,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/batch"
 	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/internal/search"
 	_ "github.com/lockcheck/lockcheck/internal/virtual/redis" // registers the server
 	"github.com/lockcheck/lockcheck/reports"
 )
@@ -56,7 +57,6 @@ func Simulate(t *testing.T, c Config) {
 			if err := run.CheckVirtual(u.Scenario, u.Spec); err != nil {
 				s.skip(t, err.Error())
 			}
-			u.Spec = u.Spec.Virtual()
 			s.simulate(t, u)
 		})
 	}
@@ -69,19 +69,12 @@ func (s *suite) simulate(t *testing.T, u unit) {
 	if err != nil {
 		t.Fatalf("locktest: %v", err)
 	}
-	simulation := run.Simulation{
-		Options: run.Options{
-			Spec:   u.Spec,
-			Out:    out,
-			Replay: repeatCommand(t.Name(), s.Seed),
-		},
+	found, err := search.Simulation{
+		Case: u.Case, Out: out, Command: repeatCommand(t.Name(), s.Seed), Time: cmp.Or(s.Budget, defaultBudget), Combine: s.Budget > 0,
 		Serve: func(ctx context.Context, in io.Reader, out io.Writer, dial client.Dialer) error {
 			return serveLock(ctx, s.Config, in, out, dial)
 		},
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), cmp.Or(s.Budget, defaultBudget))
-	defer cancel()
-	found, err := simulation.Explore(ctx, u.Scenario, s.Budget > 0)
+	}.Run(t.Context())
 	if err != nil {
 		t.Fatalf("locktest: %v", err)
 	}
@@ -94,11 +87,10 @@ func (s *suite) simulate(t *testing.T, u unit) {
 			t.Skip(text)
 		}
 		if r.Status == reports.Violation {
-			u.Scenario = found.Scenario
-			if text, err = s.confirm(t, u, out, text); err != nil {
+			if text, err = s.confirm(t, found.Finding, out, text); err != nil {
 				t.Errorf("locktest: %v", err)
 			}
-			text += fmt.Sprintf("\n%-10s%d of %d repeated runs in virtual time showed the violation", "Virtual", found.Returned, found.Runs)
+			text += fmt.Sprintf("\n%-10s%d of %d repeated runs in virtual time showed the violation", "Virtual", found.Hits, found.Runs)
 		}
 		t.Fatal(text)
 	}
@@ -119,33 +111,25 @@ const realRuns = 5
 // confirm repeats a violation on real servers if the user wants that. It returns the report
 // of the first real run with a violation, or the given text if there is none. It adds a
 // line that says how many real runs had a violation.
-func (s *suite) confirm(t *testing.T, u unit, out, text string) (string, error) {
+func (s *suite) confirm(t *testing.T, f search.Finding, out, text string) (string, error) {
 	t.Helper()
 	const label = "%s\n%-10s%s"
 	if wanted, _ := strconv.ParseBool(os.Getenv("LOCKCHECK_REAL")); !wanted {
 		return fmt.Sprintf(label, text, "Confirm", "LOCKCHECK_REAL=1 repeats it on real servers, with a process for each client"), nil
 	}
-	if err := u.Spec.Available(); err != nil {
+	if err := f.Spec.Available(); err != nil {
 		return text, fmt.Errorf("the violation cannot be repeated on real servers: %w", err)
 	}
-	var err error
-	if u.Spec.Client, err = clientCommand(t.Name()); err != nil {
+	command, err := clientCommand(t.Name())
+	if err != nil {
 		return text, err
 	}
-	shown := 0
-	plan := batch.Plan{
-		Cases: []batch.Case{u.Case}, Repeat: realRuns, SameSeed: true, Parallel: 1, Expect: batch.Gate{}, Out: out,
-		Command: func(c batch.Case) string { return "LOCKCHECK_REAL=1 " + repeatCommand(t.Name(), c.Spec.Seed) },
+	plan := batch.Plan{Out: out, Command: func(c batch.Case) string { return "LOCKCHECK_REAL=1 " + repeatCommand(t.Name(), c.Spec.Seed) }}
+	again, err := f.OnRealServers(t.Context(), plan, command, search.Rule{Runs: realRuns})
+	if again.Run != nil {
+		if report, err := reportText(again.Run, s.Out != "" || artifacts()); err == nil {
+			text = report
+		}
 	}
-	_, err = plan.Run(t.Context(), func(_ batch.Case, r *reports.Run, _ batch.Judgement) {
-		if r.Status != reports.Violation {
-			return
-		}
-		if shown++; shown == 1 {
-			if real, err := reportText(r, s.Out != "" || artifacts()); err == nil {
-				text = real
-			}
-		}
-	})
-	return fmt.Sprintf(label, text, "Real", fmt.Sprintf("%d of %d runs on real servers showed a violation", shown, realRuns)), err
+	return fmt.Sprintf(label, text, "Real", fmt.Sprintf("%d of %d runs on real servers showed a violation", again.Hits, again.Runs)), err
 }

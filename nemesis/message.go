@@ -1,6 +1,9 @@
 package nemesis
 
-import "time"
+import (
+	"fmt"
+	"time"
+)
 
 // Message is the place of a fault that begins at one message between a client and a server. The
 // message is held back until the fault is in effect.
@@ -26,6 +29,22 @@ type AtMessage struct {
 
 	// Searches in real time skip requests or replies if another fault has nearly the same effect.
 	SkipRequests, SkipReplies bool
+}
+
+// MakeAt creates a fault that begins at a message, and returns the name of its target.
+func (k Kind) MakeAt(m Message) (f Fault, on string, err error) {
+	switch {
+	case k.AtMessage == nil:
+		return nil, "", fmt.Errorf("fault %s cannot begin at a message", k.Name)
+	case k.AtMessage.New == nil:
+		f, err = k.Make(nil)
+	default:
+		f, err = k.AtMessage.New(m)
+	}
+	if k.AtMessage.OnServer {
+		return f, m.Server, err
+	}
+	return f, m.Client, err
 }
 
 // AtMessages returns the kinds of faults that can begin at a message, sorted by name.

@@ -12,6 +12,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/batch"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/stage"
 )
 
 // endpoints are the flags that name servers that the user runs.
@@ -71,7 +72,7 @@ func (e *endpoints) parse() ([]backends.Endpoint, error) {
 		if strings.Contains(s, backends.Redaction) {
 			return nil, usagef("--endpoints %s: replace %s, which hides the password in commands and reports, with the password; or use lockcheck replay RUNDIR, which knows it", s, backends.Redaction)
 		}
-		if !run.IsLoopback(u.Hostname()) {
+		if !stage.IsLoopback(u.Hostname()) {
 			if !e.allowRemote {
 				return nil, usagef("--endpoints %s is on another machine: add --allow-remote if its locks may be tested", backends.RedactURL(s))
 			}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/batch"
 	"github.com/lockcheck/lockcheck/internal/run"
-	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/search"
 	_ "github.com/lockcheck/lockcheck/internal/virtual/etcd" // this and the next one register servers for virtual time
 	_ "github.com/lockcheck/lockcheck/internal/virtual/redis"
 	"github.com/lockcheck/lockcheck/reports"
@@ -44,7 +44,7 @@ were inconclusive.`,
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: completeScenarios,
 		RunE: func(c *cobra.Command, args []string) error {
-			h := batch.Hunt{Time: within, Save: save}
+			h := search.Hunt{Time: within, Save: save}
 			var err error
 			if len(args) == 0 {
 				args = []string{"contention"}
@@ -83,31 +83,29 @@ were inconclusive.`,
 	return c
 }
 
-func (a *app) hunt(ctx context.Context, h batch.Hunt) error {
-	chosen := h.Cases[0]
+func (a *app) hunt(ctx context.Context, h search.Hunt) error {
+	chosen := h.Plan.Cases[0]
 	if h.Save == "" {
-		h.Save = filepath.Join(h.Out, fmt.Sprintf("hunt-%s-%d.yaml", chosen.Spec.Backend.Name, chosen.Spec.Seed))
+		h.Save = filepath.Join(h.Plan.Out, fmt.Sprintf("hunt-%s-%d.yaml", chosen.Spec.Backend.Name, chosen.Spec.Seed))
 	}
-	h.Cache = servers.NewCache()
-	defer h.Cache.Close()
 	l := a.live(ctx, liveOptions{counts: "violation", deadline: time.Now().Add(h.Time), reported: true})
 	defer l.close()
-	h.Follow = func(c batch.Case, _ int) batch.Follower { return l.begin(c.String(), 0) }
+	h.Plan.Follow = func(c batch.Case, _ int) batch.Follower { return l.begin(c.String(), 0) }
 	h.Progress = func(line string) { l.print(func() { fmt.Fprintln(a.stdout, line) }) }
 	f, err := h.Run(ctx)
 	l.close()
 	if err != nil {
 		return environment(err)
 	}
-	what := fmt.Sprintf("%s in %v", reports.Counted(f.Runs, "run"), f.Elapsed.Round(time.Second))
-	if f.Run == nil {
+	what := fmt.Sprintf("%s in %v", reports.Counted(f.Trials, "run"), f.Elapsed.Round(time.Second))
+	if f.Finding == nil {
 		fmt.Fprintf(a.stdout, "no violation of %s in %s (%d inconclusive, %d failed)\n", strings.Join(chosen.Spec.Gate, ", "), what, f.Inconclusive, f.Failed)
 		switch {
 		case ctx.Err() != nil:
 			return exitError{exitInterrupted, errors.New("interrupted")}
-		case f.Runs > 0 && f.Failed == f.Runs:
+		case f.Trials > 0 && f.Failed == f.Trials:
 			return ended(exitEnvironment)
-		case f.Inconclusive+f.Failed == f.Runs:
+		case f.Inconclusive+f.Failed == f.Trials:
 			return ended(exitInconclusive)
 		}
 		return nil
@@ -116,6 +114,6 @@ func (a *app) hunt(ctx context.Context, h batch.Hunt) error {
 		what += fmt.Sprintf(" (an earlier violation, after %v, could not be reproduced)", f.First.Round(time.Second))
 	}
 	fmt.Fprintf(a.stdout, "%s is violated, found after %s; see %s\n%s; saved as %s:\n%s",
-		f.Property, what, f.Run.Dir, f.Rated(), f.File, f.Shrunk.Source)
+		f.Property, what, f.Run.Dir, f.Rated(), h.Save, f.Scenario.Source)
 	return ended(exitViolation)
 }

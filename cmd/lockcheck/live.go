@@ -12,7 +12,6 @@ import (
 	"unicode"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/reports"
 )
@@ -68,7 +67,7 @@ type activity struct {
 	begun   time.Time
 	phase   string
 	grants  int
-	effects run.Effects
+	effects verdict.Effects
 }
 
 // live shows the progress of a command until close is called. When ctx ends, it shows that
@@ -165,7 +164,7 @@ func (act *activity) Observe(e history.Event) {
 			act.grants++
 		}
 	case e.F == history.Run: // an activity may have many runs
-		act.phase, act.grants, act.effects = "starting", 0, run.Effects{}
+		act.phase, act.grants, act.effects = "starting", 0, verdict.Effects{}
 	case e.F == history.Close && e.Until == 0: // not just one client that ended by itself
 		act.phase = "ending"
 	case e.F == verdict.EndEvent:

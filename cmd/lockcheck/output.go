@@ -13,7 +13,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/batch"
-	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/search"
 	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/reports"
 )
@@ -37,15 +37,15 @@ type output struct {
 	*app
 	plan *plan
 	manner
-	gate    gate // the zero value for commands that assert a result
-	singles singleFaults
-	safeTo  string // what a lock that passes can be used for; "" if these runs do not say
-	note    string // the first harmless wrong answer in runs whose reports are not printed
-	runs    []*reports.Run
-	shown   *reports.Run // run whose full report is printed: the first that was not as expected, or else the first
-	ci      *ci
-	cases   []reports.Case // the runs as cases for continuous integration, if enabled
-	failed  []failure      // runs that were not as expected
+	gate   gate          // the zero value for commands that assert a result
+	suite  *search.Suite // nil for those commands
+	safeTo string        // what a lock that passes can be used for; "" if these runs do not say
+	note   string        // the first harmless wrong answer in runs whose reports are not printed
+	runs   []*reports.Run
+	shown  *reports.Run // run whose full report is printed: the first that was not as expected, or else the first
+	ci     *ci
+	cases  []reports.Case // the runs as cases for continuous integration, if enabled
+	failed []failure      // runs that were not as expected
 	batch.Outcome
 	err error // error from writing the output
 
@@ -64,8 +64,8 @@ func (a *app) output(p *plan, m manner) *output {
 
 // total returns the number of planned runs, or 0 if a time limit decides it.
 func (o *output) total() int {
-	if o.plan.Budget > 0 {
-		return 0
+	if o.suite != nil {
+		return o.suite.Total()
 	}
 	return len(o.plan.Cases) * o.plan.Repeat
 }
@@ -79,7 +79,9 @@ func (o *output) made() string {
 }
 
 // many reports whether there may be several runs. If so, each run is printed as one line.
-func (o *output) many() bool { return o.total() != 1 || !o.singles.until.IsZero() }
+func (o *output) many() bool { return o.total() != 1 || o.hasSingleFaults() }
+
+func (o *output) hasSingleFaults() bool { return o.suite != nil && o.suite.HasSingleFaults() }
 
 // make makes the runs of the plan and prints them. Even after an error, the caller must
 // judge the runs that were made.
@@ -107,35 +109,41 @@ func (o *output) make(ctx context.Context) error {
 	return errors.Join(err, unwritten)
 }
 
-// runAll checks the user's adapter, makes the runs of the plan, and tries single faults.
+// runAll makes the runs, and shows their progress.
 func (o *output) runAll(ctx context.Context) (err error) {
-	o.plan.Cache = servers.NewCache()
-	defer o.plan.Cache.Close()
-	if !o.asserts {
-		wrong, err := o.plan.CheckAdapter(ctx)
-		if err != nil {
-			return environment(err)
-		}
-		if wrong != nil {
-			o.Cut = true
-			o.done(wrong, batch.Judgement{Word: string(wrong.Status)})
-			return nil
-		}
-	}
 	shows := liveOptions{total: o.total(), counts: o.manner.failure, reported: !o.many() || !o.plan.flags.json}
-	if o.plan.Budget > 0 {
-		shows.deadline = time.Now().Add(o.plan.Budget)
-	}
-	o.Outcome, err = o.runPlan(ctx, o.plan.Plan, shows, func(c batch.Case, r *reports.Run, judgement batch.Judgement) {
-		if !o.asserts {
-			o.err = errors.Join(o.err, o.singles.plan(c, r))
-		}
-		o.done(r, judgement)
-	})
-	if err != nil || o.Cut {
+	if o.suite == nil {
+		o.Outcome, err = o.runPlan(ctx, o.plan.Plan, shows, func(_ batch.Case, r *reports.Run, judgement batch.Judgement) { o.done(r, judgement) })
 		return err
 	}
-	return o.trySingleFaults(ctx)
+	d := &phases{open: func(total int, deadline time.Time) *live {
+		next := shows
+		next.total, next.deadline, shows.reported = total, deadline, true // single faults are too many for a line each
+		return o.live(ctx, next)
+	}}
+	defer func() { d.current.close() }()
+	o.Outcome, err = o.suite.Run(ctx, d, func(r *reports.Run, judgement batch.Judgement) {
+		d.current.print(func() { o.done(r, judgement) })
+	})
+	if err != nil {
+		return environment(err)
+	}
+	return nil
+}
+
+// phases is a search.Display. It shows each phase of a suite by itself.
+type phases struct {
+	open    func(total int, deadline time.Time) *live
+	current *live
+}
+
+func (p *phases) Expect(total int, deadline time.Time) {
+	p.current.close()
+	p.current = p.open(total, deadline)
+}
+
+func (p *phases) Follow(c batch.Case, place int) batch.Follower {
+	return p.current.begin(c.String(), place)
 }
 
 // untested returns everything that was asked for and has no run.
@@ -148,7 +156,10 @@ func (o *output) untested() (all []string) {
 	for _, m := range o.plan.missing {
 		all = append(all, cmp.Or(m.Scenario, m.What))
 	}
-	return append(slices.Compact(all), o.singles.untested()...)
+	if all = slices.Compact(all); o.suite != nil {
+		all = append(all, o.suite.Untested()...)
+	}
+	return all
 }
 
 // runPlan makes the runs of a plan and shows their progress. It calls done with each run
@@ -257,8 +268,8 @@ func (o *output) end() error {
 	if o.many() || o.asserts {
 		fmt.Fprintln(o.stdout, o.summary())
 	}
-	if !o.singles.until.IsZero() && !o.Cut {
-		fmt.Fprintln(o.stdout, &o.singles)
+	if o.hasSingleFaults() && !o.Cut {
+		fmt.Fprintln(o.stdout, o.suite.Covered())
 	}
 	if untested := o.untested(); o.safeTo != "" {
 		fmt.Fprintln(o.stdout, reports.Answer(o.safeTo, o.runs, untested...))
@@ -299,8 +310,11 @@ func reportMissing(w io.Writer, missing []batch.Missing) {
 // summary counts the runs that showed the asserted result, and lists the others.
 func (o *output) summary() string {
 	var b strings.Builder
-	made := len(o.runs) + o.singles.passed + o.singles.alike
-	fmt.Fprintf(&b, "%d of %d %s", made-len(o.failed)-o.singles.alike, made, o.success)
+	made, failed := len(o.runs), len(o.failed)
+	if o.suite != nil {
+		made, failed = made+o.suite.Passed+o.suite.Alike, failed+o.suite.Alike
+	}
+	fmt.Fprintf(&b, "%d of %d %s", made-failed, made, o.success)
 	const most = 20
 	for i, f := range o.failed {
 		if i == most {

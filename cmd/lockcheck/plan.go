@@ -13,8 +13,8 @@ import (
 	"github.com/lockcheck/lockcheck/backends/resource"
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/batch"
-	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/nemesis/network/netns"
 )
 
@@ -69,14 +69,14 @@ func (f *runFlags) addPace(c *cobra.Command, parallel int) {
 	c.Flags().BoolVar(&f.failFast, "fail-fast", false, "stop after the first run that fails")
 }
 
-var networks = []string{run.ProxyNetwork, run.NetnsNetwork}
+var networks = []string{stage.ProxyNetwork, stage.NetnsNetwork}
 
 // checkNetwork returns an error if the network is unknown or unavailable here.
 func (f *runFlags) checkNetwork() error {
 	if err := oneOf("network", "network", f.Network, networks); err != nil && f.Network != "" {
 		return err
 	}
-	if f.Network == run.NetnsNetwork {
+	if f.Network == stage.NetnsNetwork {
 		if err := netns.Available(); err != nil {
 			return environment(fmt.Errorf("--network netns: %w", err))
 		}

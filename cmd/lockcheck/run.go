@@ -1,16 +1,16 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"math"
-	"runtime"
 	"slices"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/lockcheck/lockcheck/internal/batch"
 	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/internal/search"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -44,21 +44,16 @@ upper limit for the rate of violations.`,
 				return err
 			}
 			p.Budget, p.Expect = g.budget, batch.Gate{AllowInconclusive: g.allowInconclusive}
-			p.Patient = true
 			for i, chosen := range p.Cases {
 				p.Cases[i].Spec.Known = g.known.Known(chosen)
 			}
 			out := a.output(p, gating)
-			if slices.ContainsFunc(p.Cases, func(c batch.Case) bool { return c.Scenario.SingleFaults }) {
-				if p.Budget == 0 {
-					p.Budget, out.singles.least = singleFaultsBudget, singleFaultsLeast
-				}
-				out.singles.parallel = 4 * runtime.GOMAXPROCS(0) // a run mostly waits for leases to end
-				if c.Flags().Changed("parallel") {
-					out.singles.parallel = p.Parallel
-				}
-				out.singles.until = time.Now().Add(p.Budget)
-				p.Budget, g.budget = 0, 0 // spend the time on more faults instead of repeats
+			out.suite = &search.Suite{Plan: p.Plan}
+			if c.Flags().Changed("parallel") {
+				out.suite.SinglesParallel = cmp.Or(p.Parallel, batch.DefaultParallel())
+			}
+			if out.suite.HasSingleFaults() {
+				g.budget = 0 // there are no repeats, so there is no rate to report
 			}
 			out.gate = g
 			if !slices.ContainsFunc(p.Cases, func(c batch.Case) bool { return c.Spec.Backend.Name != p.Cases[0].Spec.Backend.Name }) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/stage"
 )
 
 var runtimes = []string{run.LocalRuntime, run.DockerRuntime}
@@ -49,7 +50,7 @@ func (f *runFlags) checkRuntime() error {
 	if len(f.Bin) > 0 {
 		return usagef("--bin needs --runtime local: choose the image of a server with --redis-version and similar flags")
 	}
-	if f.Network == run.NetnsNetwork {
+	if f.Network == stage.NetnsNetwork {
 		return usagef("--network netns needs --runtime local: containers already have their own network namespaces")
 	}
 	if err := servers.CheckContainers(context.Background(), nil); err != nil {

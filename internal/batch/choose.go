@@ -15,6 +15,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/registry"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/story"
 	"github.com/lockcheck/lockcheck/nemesis"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -147,7 +148,7 @@ func Load(names []string, ttl time.Duration, unregistered ...string) ([]*scenari
 		if !sc.Embedded {
 			err = sc.Check(known)
 		}
-		if err := errors.Join(err, run.CheckParams(sc, cmp.Or(ttl, sc.TTL.Of(0)))); err != nil {
+		if err := errors.Join(err, story.CheckParams(sc, cmp.Or(ttl, sc.TTL.Of(0)))); err != nil {
 			return nil, err
 		}
 	}

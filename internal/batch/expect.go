@@ -4,7 +4,6 @@ import (
 	"strings"
 
 	"github.com/lockcheck/lockcheck/checker"
-	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/reports"
 )
@@ -63,7 +62,7 @@ type Reproduced struct{}
 
 // Judge implements Expectation.
 func (Reproduced) Judge(c Case, r *reports.Run) Judgement {
-	if r.Verdict(c.Scenario.Violates) == checker.Violated || r.Status == reports.Violation && len(run.Unexpected(c.Scenario, r)) == 0 {
+	if r.Verdict(c.Scenario.Violates) == checker.Violated || r.Status == reports.Violation && len(verdict.Unexpected(c.Scenario, r)) == 0 {
 		return Judgement{OK: true, Word: "reproduced"}
 	}
 	return Judgement{Word: "not reproduced", Doubtful: r.Status == reports.Inconclusive}
@@ -74,10 +73,10 @@ type AsExpected struct{}
 
 // Judge implements Expectation.
 func (AsExpected) Judge(c Case, r *reports.Run) Judgement {
-	if wrong := run.Unexpected(c.Scenario, r); len(wrong) > 0 {
+	if wrong := verdict.Unexpected(c.Scenario, r); len(wrong) > 0 {
 		return Judgement{
 			Word:     "not as expected: " + reports.Printable(strings.Join(wrong, ", ")),
-			Doubtful: r.Status != reports.Error && !run.Refuted(c.Scenario, r),
+			Doubtful: r.Status != reports.Error && !verdict.Refuted(c.Scenario, r),
 		}
 	}
 	return Judgement{OK: true, Word: "as expected"}

@@ -3,38 +3,43 @@
 package batch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"path/filepath"
 	"runtime"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
 // Plan says how to run cases.
 type Plan struct {
 	Cases    []Case
+	Next     func() (Case, bool)      // if not nil, it replaces Cases: each case runs once, until it returns false; not called concurrently
 	Repeat   int                      // runs of each case, at least 1
 	Budget   time.Duration            // if not 0, cases are repeated until this time is over, instead of Repeat times
-	Until    time.Time                // if not zero, no run begins after this time
-	Least    int                      // number of runs that begin even after Until
 	Patient  bool                     // a run is repeated with a longer lease if the machine may have been too slow for it
 	SameSeed bool                     // all runs of a case have its seed; otherwise each repeat adds 1
 	Parallel int                      // runs at a time; 0 means as many as keep this machine busy
 	FailFast bool                     // no further run begins after an unexpected result
 	Out      string                   // parent of the runs' folders
+	Keep     []reports.Status         // statuses of the runs that keep their folders; nil means all
+	Serve    stage.Serve              // the client in virtual time; nil means the backend's own
 	Cache    *servers.Cache           // shared by plans; nil means one for this plan
 	Expect   Expectation              // required
 	Command  func(c Case) string      // returns the command that repeats a run; c has the seed of that run; may be nil
 	Follow   func(Case, int) Follower // called when a run begins, with the run's number in the plan, from 1; may be nil
 }
+
+// DefaultParallel returns how many runs keep this machine busy. A run mostly waits for leases to end.
+func DefaultParallel() int { return 2 * runtime.GOMAXPROCS(0) }
 
 // Follower shows a run while it is in progress.
 type Follower interface {
@@ -60,9 +65,7 @@ type Outcome struct {
 // why runs could not be made.
 func (p Plan) Run(ctx context.Context, done func(Case, *reports.Run, Judgement)) (Outcome, error) {
 	var outcome Outcome
-	if p.Parallel == 0 {
-		p.Parallel = 2 * runtime.GOMAXPROCS(0) // a run mostly waits for leases to end
-	}
+	p.Parallel = cmp.Or(p.Parallel, DefaultParallel())
 	var err error
 	if p.Out, err = filepath.Abs(p.Out); err != nil {
 		return outcome, err
@@ -72,12 +75,12 @@ func (p Plan) Run(ctx context.Context, done func(Case, *reports.Run, Judgement))
 		defer p.Cache.Close()
 	}
 	w := &work{Plan: p, queue: newQueue(p.Cases, p.Repeat, p.Budget)}
+	w.queue.generate = p.Next
 	ended := make(chan finished)
 	var workers sync.WaitGroup
-	var begun atomic.Int64
 	for range p.Parallel {
 		workers.Go(func() {
-			for ctx.Err() == nil && (p.Until.IsZero() || begun.Add(1) <= int64(p.Least) || time.Now().Before(p.Until)) {
+			for ctx.Err() == nil {
 				j, ok := w.queue.take()
 				if !ok {
 					return
@@ -139,7 +142,8 @@ func (w *work) do(ctx context.Context, j job) finished {
 	// The duration includes the wait for other runs, because that uses up the budget too.
 	defer func(begun time.Time) { w.queue.recordDuration(j, time.Since(begun)) }(time.Now())
 	f := finished{job: j}
-	alone := j.Scenario.Alone || w.Parallel == 1
+	realTime := j.Spec.Runtime != run.VirtualRuntime // runs in virtual time cannot disturb each other
+	alone := realTime && j.Scenario.Alone || w.Parallel == 1
 	for {
 		leave := w.company.enter(alone)
 		if ctx.Err() != nil {
@@ -160,7 +164,7 @@ func (w *work) do(ctx context.Context, j job) finished {
 			return f
 		}
 		f.run, f.tooSlow, f.Judgement = r, tooSlow, w.Expect.Judge(j.Case, r)
-		if !alone && !f.OK && f.Doubtful && ctx.Err() == nil {
+		if realTime && !alone && !f.OK && f.Doubtful && ctx.Err() == nil {
 			follower.Leave(f.Word + " while other runs were in progress: it is repeated alone")
 			f.replaced, alone = r, true
 			continue
@@ -180,7 +184,7 @@ func (w *work) make(ctx context.Context, j job, watch func(history.Event)) (*rep
 	if !w.SameSeed {
 		c.Spec.Seed += int64(j.repeat)
 	}
-	o := run.Options{Spec: c.Spec, Repeat: j.repeat + 1, Cache: w.Cache, Out: w.Out, Watch: watch}
+	o := run.Options{Spec: c.Spec, Repeat: j.repeat + 1, Cache: w.Cache, Out: w.Out, Watch: watch, Keep: w.Keep, Serve: w.Serve}
 	if w.Command != nil {
 		o.Replay = w.Command(c)
 	}

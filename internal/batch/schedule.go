@@ -20,6 +20,8 @@ type queue struct {
 	budget time.Duration // replaces repeat, if not 0
 	end    time.Time     // when the budget ends
 
+	generate func() (Case, bool) // replaces cases, if not nil
+
 	mu      sync.Mutex
 	begun   int             // runs handed out so far
 	turn    int             // with a budget: round*len(cases) + index of the next case
@@ -43,6 +45,13 @@ func (q *queue) take() (job, bool) {
 
 // next implements take. The caller must hold mu.
 func (q *queue) next() (job, bool) {
+	if q.generate != nil {
+		c, ok := q.generate()
+		if ok {
+			q.begun++
+		}
+		return job{Case: c, place: q.begun - 1}, ok
+	}
 	var index, repeat int
 	if q.budget == 0 {
 		if index, repeat = q.begun/q.repeat, q.begun%q.repeat; index == len(q.cases) {
@@ -73,7 +82,9 @@ func (q *queue) fits(index int) bool {
 func (q *queue) recordDuration(j job, d time.Duration) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.longest[j.index] = max(q.longest[j.index], d)
+	if q.generate == nil {
+		q.longest[j.index] = max(q.longest[j.index], d)
+	}
 }
 
 // stop prevents further runs from starting.
@@ -87,8 +98,8 @@ func (q *queue) stop() {
 func (q *queue) cut() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if !q.stopped {
-		return false
+	if !q.stopped || q.generate != nil { // asking for another case would use it up
+		return q.stopped
 	}
 	q.stopped = false
 	_, more := q.next()

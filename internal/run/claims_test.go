@@ -3,8 +3,8 @@ package run_test
 import (
 	"testing"
 
-	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -36,7 +36,7 @@ func TestScenariosOfClaims(t *testing.T) {
 			o := options(t, c.backend)
 			o.TTL, o.Cache = 0, cache
 			r, _ := runOnce(t, sc, o)
-			of := run.SubjectOf(r)
+			of := verdict.SubjectOf(r)
 			for property, want := range sc.Expected(of) {
 				if got := string(r.Verdict(property)); got != want {
 					t.Errorf("%s is %s, want %s", property, got, want)

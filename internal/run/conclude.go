@@ -14,7 +14,6 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"time"
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
@@ -79,22 +78,7 @@ func CheckFile(path string, o CheckOptions) (*reports.Run, error) {
 	return check(&reports.Run{}, path, o)
 }
 
-// inconclusive marks an error that makes a run prove nothing, although the environment
-// works.
-type inconclusive struct{ error }
-
-func (i inconclusive) Unwrap() error { return i.error }
-
-// judge ends the history, judges it, and writes the reports. failure says why the run
-// did not reach its end; nil means that it did.
-func (r *record) judge(ctx context.Context, failure error) (*reports.Run, error) {
-	if err := r.finish(ctx, failure); err != nil {
-		return nil, err
-	}
-	return conclude(&r.summary, r.options.Gate)
-}
-
-// finish ends the history. failure has the same meaning as in judge.
+// finish ends the history. failure says why the run did not reach its end; nil means that it did.
 func (r *record) finish(ctx context.Context, failure error) error {
 	if failure != nil {
 		// Record the failure in the history, so that later checks of the folder give the
@@ -102,12 +86,11 @@ func (r *record) finish(ctx context.Context, failure error) error {
 		reason := verdict.ErrorEvent
 		if ctx.Err() != nil {
 			reason = verdict.InterruptEvent
-		} else if _, ok := errors.AsType[inconclusive](failure); ok {
+		} else if verdict.IsInconclusive(failure) {
 			reason = verdict.InconclusiveEvent
 		}
-		note(r.events, history.Event{F: reason, Error: withoutRepeats(failure.Error())})
+		verdict.Note(r.events, history.Event{F: reason, Error: withoutRepeats(failure.Error())})
 	}
-	r.summary.Duration = time.Since(r.started)
 	return r.close()
 }
 
@@ -125,7 +108,7 @@ func withoutRepeats(message string) string {
 
 // close ends the history.
 func (r *record) close() error {
-	note(r.events, history.Event{F: verdict.EndEvent})
+	verdict.Note(r.events, history.Event{F: verdict.EndEvent})
 	if err := r.events.Close(); err != nil {
 		return fmt.Errorf("%s: %w; lockcheck check can judge the events recorded before", r.summary.Dir, err)
 	}
@@ -133,10 +116,14 @@ func (r *record) close() error {
 }
 
 // conclude judges a run that has just ended, and writes the result, the report and the
-// pictures into the run's folder.
-func conclude(summary *reports.Run, gate []string) (*reports.Run, error) {
-	if _, err := check(summary, filepath.Join(summary.Dir, historyFile), CheckOptions{Gate: gate}); err != nil {
+// pictures into the run's folder. It removes the folder of a run that is not kept.
+func conclude(summary *reports.Run, o Options) (*reports.Run, error) {
+	if _, err := check(summary, filepath.Join(summary.Dir, historyFile), CheckOptions{Gate: o.Gate}); err != nil {
 		return nil, err
+	}
+	if dir := summary.Dir; !o.keeps(summary) {
+		summary.Dir = ""
+		return summary, os.RemoveAll(dir)
 	}
 	// The verdict is valid even if a picture is missing.
 	drawing := func(w io.Writer) error { return page.Write(w, summary) }
@@ -202,18 +189,10 @@ func check(summary *reports.Run, path string, o CheckOptions) (*reports.Run, err
 	if err != nil {
 		return nil, err
 	}
-	rep := checkHistory(summary, h, o)
-	summary.Events, err = eventsToShow(rep, h, path, o.Read)
-	return summary, err
-}
-
-// checkHistory judges a history and completes the summary, except for the events to show.
-func checkHistory(summary *reports.Run, h *history.History, o CheckOptions) *checker.Report {
 	summary.Gate = o.Gate
 	rep := verdict.Judge(summary, h, o.Checker)
-	summary.Faults, summary.GrantsUnderFault = countFaults(h)
-	summary.Figures = Measure(h, verdict.HeaderOf(h).Figures)
-	return rep
+	summary.Events, err = eventsToShow(rep, h, path, o.Read)
+	return summary, err
 }
 
 // Limits for the events in a report. If a history has more than wholeHistory events, the

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -24,7 +25,7 @@ func TestTheVerdictStandsWithoutAPage(t *testing.T) {
 		t.Fatal(err)
 	}
 	run := &reports.Run{Dir: dir}
-	if _, err := conclude(run, nil); err != nil {
+	if _, err := conclude(run, Options{}); err != nil {
 		t.Fatal(err)
 	}
 	if run.Status != reports.Violation {
@@ -35,5 +36,32 @@ func TestTheVerdictStandsWithoutAPage(t *testing.T) {
 	}
 	if _, err := os.Stat(filepath.Join(dir, runFile)); err != nil {
 		t.Error(err)
+	}
+}
+
+// A lease is not violated if it ended early by no more than the service's clock gained.
+// It is if it ended earlier.
+func TestAGainingClockShortensLeases(t *testing.T) {
+	for drift, want := range map[string]checker.Verdict{"": checker.Violated, "0.0044": checker.Violated, "0.0046": checker.Held} {
+		lines := []string{
+			`{"index":0,"time":1,"process":"A","type":"invoke","f":"acquire","key":"k"}`,
+			`{"index":1,"time":2,"process":"A","type":"ok","f":"acquire","key":"k","ttl":1000000000}`,
+			`{"index":2,"time":990000000,"process":"B","type":"invoke","f":"acquire","key":"k"}`,
+			`{"index":3,"time":995500000,"process":"B","type":"ok","f":"acquire","key":"k","ttl":1000000000}`,
+		}
+		if drift != "" {
+			lines = append(lines, `{"index":4,"time":999000000,"process":"harness","type":"info","f":"drift","value":`+drift+`}`)
+		}
+		path := filepath.Join(t.TempDir(), "history.jsonl")
+		if err := os.WriteFile(path, []byte(strings.Join(lines, "\n")+"\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		r, err := CheckFile(path, CheckOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := r.Verdict(checker.Lease); got != want {
+			t.Errorf("with a drift of %q lease is %s, want %s", drift, got, want)
+		}
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"io"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -15,30 +14,6 @@ import (
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
-
-func TestAMissedFaultProvesNothingInRealAndVirtualTime(t *testing.T) {
-	sc := parse(t, `
-name: missed
-clients: [A, B]
-steps:
-  - {client: A, do: acquire}
-  - {client: B, do: acquire, within: 0s, refused: true}
-messages:
-  - {fault: reset, client: A, do: release, to: redis}
-`)
-	o := options(t, "redis")
-	o.TTL = time.Minute
-	inRealTime, _ := runOnce(t, sc, o)
-	simulated, err := (&run.Simulation{Options: o}).Explore(t.Context(), sc, false)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, r := range []*reports.Run{inRealTime, simulated.Run} {
-		if r.Status != reports.Inconclusive || !strings.Contains(r.Headline(), "its message was never sent") {
-			t.Errorf("%s: %s", r.Runtime, r.Headline())
-		}
-	}
-}
 
 // redisClient is what the tests below use of the backend's client. It cannot renew.
 type redisClient struct {
@@ -78,15 +53,15 @@ func simulateWith(t *testing.T, sc *scenarios.Scenario, c redisClient, traits ..
 		own.Client, err = o.Backend.Open(ctx, config)
 		return &own, err
 	}}
-	s := run.Simulation{Options: o, Serve: func(ctx context.Context, in io.Reader, out io.Writer, dial client.Dialer) error {
+	o.Spec = o.Virtual()
+	o.Serve = func(ctx context.Context, in io.Reader, out io.Writer, dial client.Dialer) error {
 		return client.Serve(ctx, in, out, b, dial)
-	}}
-	s.Faults = []run.Weighted{{Kind: "none"}}
-	e, err := s.Explore(t.Context(), sc, false)
+	}
+	r, err := run.Run(t.Context(), sc, o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return e.Run
+	return r
 }
 
 func TestOnlyALeaseExcusesItsEnd(t *testing.T) {

@@ -2,8 +2,6 @@ package run
 
 import (
 	"fmt"
-	"net/netip"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -75,25 +73,3 @@ func outOfReachOfOthers(kind nemesis.Kind, with map[string]string, on, clients [
 	}
 	return ""
 }
-
-// IsLoopback reports whether a host is this machine: localhost or a loopback address. It does
-// not resolve other host names, because that can take many seconds.
-func IsLoopback(host string) bool {
-	ip, err := netip.ParseAddr(host)
-	return host == "localhost" || err == nil && ip.IsLoopback()
-}
-
-// isRemote reports whether a server may be on another machine.
-func isRemote(s backends.Endpoint) bool {
-	u, err := url.Parse(s.URL)
-	return err == nil && !IsLoopback(u.Hostname())
-}
-
-// serverOfOthers is a server that the run did not start, as a target of faults.
-type serverOfOthers struct{ name, run string }
-
-// Name implements nemesis.Target.
-func (s serverOfOthers) Name() string { return s.name }
-
-// Run implements nemesis.Member.
-func (s serverOfOthers) Run() string { return s.run }

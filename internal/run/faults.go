@@ -11,8 +11,8 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
-	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/servers/engine"
+	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/nemesis"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -42,7 +42,7 @@ func VerifyFaults(ctx context.Context, o Options) ([]FaultCheck, error) {
 		Name: "faults", Clients: []string{"A", "B"}, Key: scenarios.DefaultKey,
 		TTL: scenarios.Duration{Time: scenarios.DefaultTTL}, Source: []byte("# every fault, to see whether it works here\n"),
 	}
-	o.Network = cmp.Or(o.Network, ProxyNetwork)
+	o.Network = cmp.Or(o.Network, stage.ProxyNetwork)
 	o.Resource = "unfenced" // this resource needs no server that a fault might hit
 	afar, err := farEngine(ctx, o.Runtime)
 	if err != nil {
@@ -61,15 +61,17 @@ func VerifyFaults(ctx context.Context, o Options) ([]FaultCheck, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := &verification{environment: newEnvironment(record), afar: afar}
+	platform, played := record.realPlatform(), false
 	var checks []FaultCheck
-	_, err = v.start(ctx)
-	if ctx.Err() != nil {
-		err = nil // the user interrupted the run
-	} else if err == nil {
-		checks = v.tryAll(ctx)
+	_, err = stage.Run(ctx, platform, record.config(), func(_ context.Context, s *stage.Stage) error {
+		v := &verification{Stage: s, platform: platform, afar: afar}
+		checks, played = v.tryAll(ctx), true
+		return nil
+	})
+	if ctx.Err() != nil && !played {
+		err = nil // the user interrupted the start
 	}
-	if err := errors.Join(err, v.end(ctx), record.close()); err != nil {
+	if err := errors.Join(err, record.close()); err != nil {
 		return checks, err
 	}
 	return checks, writeJSON(filepath.Join(record.summary.Dir, "faults.json"), checks)
@@ -77,9 +79,9 @@ func VerifyFaults(ctx context.Context, o Options) ([]FaultCheck, error) {
 
 // tryAll tries every fault, until ctx ends.
 func (v *verification) tryAll(ctx context.Context) (checks []FaultCheck) {
-	victims := v.scenario.Clients[2:]
+	victims := v.Scenario.Clients[2:]
 	for _, kind := range kindsInOrder() {
-		site := v.site(ctx)
+		site := v.platform.Site(ctx)
 		if kind.EndsClients {
 			site.Victim, victims = victims[0], victims[1:]
 		}
@@ -128,7 +130,7 @@ func kindsInOrder() []nemesis.Kind {
 // worksIn reports whether a kind of fault works in a network, which is a value of
 // Options.Network.
 func worksIn(network string, k nemesis.Kind) bool {
-	if network == NetnsNetwork {
+	if network == stage.NetnsNetwork {
 		return len(k.Needs) == 0 || slices.Equal(k.Needs, []string{nemesis.Namespaces})
 	}
 	return !slices.Contains(k.Needs, nemesis.Namespaces)
@@ -136,58 +138,21 @@ func worksIn(network string, k nemesis.Kind) bool {
 
 // verification is a run that tries faults.
 type verification struct {
-	*environment
-	keys int  // number of lock names used so far
-	afar bool // servers are containers on another machine
-}
-
-// site describes the clients and servers on which faults can be tried.
-func (v *verification) site(ctx context.Context) nemesis.Site {
-	s := nemesis.Site{
-		Client: v.scenario.Clients[0], Servers: v.servers, Replicas: v.replicas(ctx),
-	}
-	sampled := map[string]bool{} // software of which a server was already chosen
-	for _, n := range v.nodes {
-		if !sampled[n.Software()] {
-			sampled[n.Software()] = true
-			s.Samples = append(s.Samples, n.Name())
-		}
-		s.Elects = s.Elects || n.Elects()
-		s.HandsOver = s.HandsOver || n.HandsOver()
-	}
-	return s
-}
-
-// replicas returns the servers that replicate the same data, or nil if there is no replica
-// that could become the primary.
-func (v *verification) replicas(ctx context.Context) []string {
-	var all []string
-	primaries := 0
-	for _, n := range v.nodes {
-		role, err := n.Role(ctx)
-		if err != nil {
-			continue // servers of this software have no roles
-		}
-		all = append(all, n.Name())
-		if role == servers.Primary {
-			primaries++
-		}
-	}
-	if len(all) < 2 || primaries > 1 {
-		return nil
-	}
-	return all
+	*stage.Stage
+	platform *stage.Real
+	keys     int  // number of lock names used so far
+	afar     bool // servers are containers on another machine
 }
 
 // verifyFault injects a fault while a client holds a lock, heals it, and checks that
 // a lock is granted again.
 func (v *verification) verifyFault(ctx context.Context, kind nemesis.Kind, t nemesis.Trial) FaultCheck {
-	c := FaultCheck{Fault: kind.Name, With: t.Params, Backend: v.options.Backend.Name, Targets: t.On}
+	c := FaultCheck{Fault: kind.Name, With: t.Params, Backend: v.Backend.Name, Targets: t.On}
 	if err := v.reachable(kind, t.On[0]); err != nil {
 		c.Unavailable = err.Error()
 		return c
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*injectTimeout+2*grantTimeout)
+	ctx, cancel := context.WithTimeout(ctx, trialTimeout)
 	defer cancel()
 	fail := func(err error) {
 		if err != nil && c.Error == "" {
@@ -196,18 +161,18 @@ func (v *verification) verifyFault(ctx context.Context, kind nemesis.Kind, t nem
 	}
 	// Hold a lock first: a fault may need an open connection, a session to end, or a key to
 	// evict.
-	holder := v.processes[v.scenario.Clients[0]]
+	holder := v.Actors()[0]
 	key, err := v.granted(ctx, holder)
 	if err != nil {
 		fail(fmt.Errorf("before the fault: %w", err))
 		return c
 	}
 	begin := time.Now()
-	f, err := v.inject(ctx, kind.Name, t.Params, t.On)
+	f, err := v.Inject(ctx, kind.Name, t.Params, t.On)
 	var unsuitable nemesis.Unsuitable
 	if errors.As(err, &unsuitable) {
 		c.Unavailable = string(unsuitable)
-		fail(v.heal(ctx, f))
+		fail(v.Heal(ctx, f))
 		_, err = holder.Do(ctx, client.Request{F: history.Release, Key: key})
 		fail(err)
 		return c
@@ -218,8 +183,8 @@ func (v *verification) verifyFault(ctx context.Context, kind nemesis.Kind, t nem
 		return c
 	}
 	begin = time.Now()
-	fail(v.heal(ctx, f))
-	c.Heal, c.Proof, c.Healed = time.Since(begin), string(f.proof), string(f.healed)
+	fail(v.Heal(ctx, f))
+	c.Heal, c.Proof, c.Healed = time.Since(begin), string(f.Proof), string(f.Healed)
 	begin = time.Now()
 	// The fault may have freed the lock, so any answer to the release will do.
 	_, err = holder.Do(ctx, client.Request{F: history.Release, Key: key})
@@ -236,19 +201,22 @@ func (v *verification) verifyFault(ctx context.Context, kind nemesis.Kind, t nem
 	return c
 }
 
-// grantTimeout limits the wait for a free lock.
-const grantTimeout = 15 * time.Second
+const (
+	trialTimeout = time.Minute      // for a fault and the grants before and after it
+	grantTimeout = 15 * time.Second // for a free lock
+	tryInterval  = 5 * time.Millisecond
+)
 
 // granted lets a client try free locks until it is granted one, and returns the name of
 // that lock. Each try uses a new name, because an earlier try with an unknown outcome may
 // have taken its lock.
-func (v *verification) granted(ctx context.Context, holder *lockClient) (key string, err error) {
+func (v *verification) granted(ctx context.Context, holder *stage.Actor) (key string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, grantTimeout)
 	defer cancel()
 	last := ""
 	for {
 		v.keys++
-		key = fmt.Sprintf("%s-%d", v.scenario.Key, v.keys)
+		key = fmt.Sprintf("%s-%d", v.Scenario.Key, v.keys)
 		answer, err := holder.Do(ctx, client.Request{F: history.Acquire, Key: key})
 		switch {
 		case err != nil:
@@ -257,7 +225,7 @@ func (v *verification) granted(ctx context.Context, holder *lockClient) (key str
 			return key, nil
 		}
 		last = answer.Error
-		if !sleep(ctx, tryInterval) {
+		if time.Sleep(tryInterval); ctx.Err() != nil {
 			return "", fmt.Errorf("no lock was granted in %v: %s", grantTimeout, last)
 		}
 	}
@@ -271,7 +239,7 @@ func (v *verification) reachable(kind nemesis.Kind, target string) error {
 			return err
 		}
 	}
-	t, err := v.target(kind, target)
+	t, err := v.Target(kind, target)
 	if err != nil {
 		return err
 	}
@@ -283,8 +251,14 @@ func (v *verification) reachable(kind nemesis.Kind, target string) error {
 			return err // the server runs inside the harness
 		}
 	}
-	if !worksIn(v.options.Network, kind) {
-		return fmt.Errorf("it does not work with --network %s: try another network", v.options.Network)
+	if !worksIn(v.platform.Network, kind) {
+		return fmt.Errorf("it does not work with --network %s: try another network", v.platform.Network)
 	}
 	return nil
+}
+
+// isContained reports whether a target runs in a container.
+func isContained(t nemesis.Target) bool {
+	c, ok := t.(nemesis.Contained)
+	return ok && c.Container() != nil
 }

@@ -1,7 +1,6 @@
 package run
 
 import (
-	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -9,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/story"
 	"github.com/lockcheck/lockcheck/nemesis"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -70,14 +70,14 @@ func TestSchedulesAreScenarios(t *testing.T) {
 		if err != nil || !reflect.DeepEqual(again.Nemesis, d.Nemesis) || len(d.Nemesis) < leastEntries {
 			t.Fatalf("seed %d: %v in\n%s", seed, err, d.Source)
 		}
+		if err := story.CheckParams(d, spec.TTL); err != nil {
+			t.Errorf("seed %d: %v", seed, err)
+		}
 		for _, i := range d.Nemesis {
 			used[i.Fault]++
 			kind, err := nemesis.Find(i.Fault)
 			if err != nil {
 				t.Fatal(err)
-			}
-			if _, err := kind.New(paramsInTime(i.With, 300*time.Millisecond)); err != nil {
-				t.Errorf("seed %d: %s: %v", seed, i, err)
 			}
 			for p := range i.With {
 				if _, ok := kind.Params[p]; !ok {
@@ -108,17 +108,5 @@ func TestParseFaults(t *testing.T) {
 		if _, err := ParseFaults(strings.Split(text, ",")); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v; want %q in it", text, err, want)
 		}
-	}
-}
-
-func TestParamsMayBeMultiplesOfTheTTL(t *testing.T) {
-	got := paramsInTime(map[string]string{
-		"jump": "-1.5 ttl", "strobe": "100ms,2 ttl", "fsync": "slow 0.5 ttl", "match": "pexpire", "peers": "a,b",
-	}, 200*time.Millisecond)
-	want := map[string]string{
-		"jump": "-300ms", "strobe": "100ms,400ms", "fsync": "slow 100ms", "match": "pexpire", "peers": "a,b",
-	}
-	if !maps.Equal(got, want) {
-		t.Errorf("%v\nwant %v", got, want)
 	}
 }

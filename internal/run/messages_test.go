@@ -111,13 +111,13 @@ func find(t *testing.T, r *reports.Run, client string, kind history.Kind) histor
 
 func virtualRun(t *testing.T, sc *scenarios.Scenario) *reports.Run {
 	t.Helper()
-	s := virtualOf(t, "redis")
-	s.TTL = sc.TTL.Of(0) // as in real time
-	r, err := s.run(sc)
+	o := virtualOf(t, "redis")
+	o.TTL = sc.TTL.Of(0) // as in real time
+	r, err := Run(t.Context(), sc, o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return r.Run
+	return r
 }
 
 func realRun(t *testing.T, sc *scenarios.Scenario) *reports.Run {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -25,31 +26,19 @@ const (
 	PageFile    = "page.html"
 	runFile     = "run.json"
 	reportFile  = "report.txt"
-	sourceFile  = "scenario.yaml"
-)
-
-// Events of the process "harness", besides those in the packages history and verdict.
-const (
-	answersEvent  = "answers"  // number of servers that answered an acquire
-	countsEvent   = "counts"   // counters of the servers
-	messagesEvent = "messages" // the messages between the clients and the lock, in order
-	leaderEvent   = "leader"   // a change of the leader
+	SourceFile  = "scenario.yaml"
 )
 
 // record is what a run leaves behind: a folder with its history, its verdict and its
-// reports. It also knows who takes part in the run, and how faults reach them.
+// reports.
 type record struct {
 	scenario *scenarios.Scenario
 	options  Options       // with the defaults filled in
 	asked    time.Duration // requested lease; options.TTL is longer if the backend cannot grant one that short
-	started  time.Time
 	summary  reports.Run
 	events   *history.Recorder
-	secrets  secret.Set     // to hide in everything that the run writes
-	unkept   error          // why the secrets could not be stored for a replay
-	servers  []string       // names of the lock's servers
-	clients  []*participant // those that have started
-	powers   *powers
+	secrets  secret.Set // to hide in everything that the run writes
+	unkept   error      // why the secrets could not be stored for a replay
 }
 
 // newRecord creates the run's folder and starts its history.
@@ -65,7 +54,7 @@ func newRecord(sc *scenarios.Scenario, o Options) (*record, error) {
 	}
 	r.begin(events)
 	if r.unkept != nil {
-		remark(events, "lockcheck replay cannot repeat this run, because its passwords could not be stored: "+r.unkept.Error())
+		verdict.Remark(events, "lockcheck replay cannot repeat this run, because its passwords could not be stored: "+r.unkept.Error())
 	}
 	return r, nil
 }
@@ -83,7 +72,7 @@ func describe(sc *scenarios.Scenario, o Options) *record {
 	for _, f := range sc.Messages {
 		faults = append(faults, f.String())
 	}
-	return &record{scenario: sc, options: o, asked: asked, started: time.Now(), summary: reports.Run{
+	return &record{scenario: sc, options: o, asked: asked, summary: reports.Run{
 		Schema:    reports.Schema,
 		Scenario:  sc.Name,
 		Summary:   sc.Summary,
@@ -113,12 +102,38 @@ func (r *record) makeFolder() (err error) {
 	if err := writeJSON(filepath.Join(r.summary.Dir, runFile), r.summary); err != nil {
 		return err
 	}
-	if err := os.WriteFile(filepath.Join(r.summary.Dir, sourceFile), r.scenario.Source, 0o600); err != nil {
+	source, err := sourceOf(r.scenario)
+	if err != nil {
+		return err
+	}
+	if err := os.WriteFile(filepath.Join(r.summary.Dir, SourceFile), source, 0o600); err != nil {
 		return fmt.Errorf("write: %w", err)
 	}
 	var stored storedSpec
 	stored, r.unkept = store(r.options.Spec)
 	return writeJSON(filepath.Join(r.summary.Dir, specFile), stored)
+}
+
+// WithFaults returns a scenario with more faults at messages. Only a run's folder has a source
+// that contains them, because writing one takes long compared with a run in virtual time.
+func WithFaults(sc *scenarios.Scenario, faults ...scenarios.MessageFault) *scenarios.Scenario {
+	d := *sc
+	d.Messages, d.SingleFaults = slices.Concat(sc.Messages, faults), false
+	return &d
+}
+
+// sourceOf returns a scenario's source, including the faults that WithFaults has added.
+func sourceOf(sc *scenarios.Scenario) ([]byte, error) {
+	if !slices.ContainsFunc(sc.Messages, func(f scenarios.MessageFault) bool { return f.Line == 0 }) {
+		return sc.Source, nil
+	}
+	edited, err := sc.Edit(scenarios.Edit{
+		Comment: sc.Name + " with faults at messages.", Fields: map[string]string{"single_faults": ""}, Messages: sc.Messages,
+	})
+	if err != nil {
+		return nil, err
+	}
+	return edited.Source, nil
 }
 
 // begin starts the history with the run's parameters.
@@ -129,14 +144,14 @@ func (r *record) begin(events *history.Recorder) {
 	if o.Watch != nil {
 		r.events.Watch(o.Watch)
 	}
-	note(r.events, history.Event{F: history.Run, Value: encode(verdict.Header{
+	verdict.Note(r.events, history.Event{F: history.Run, Value: verdict.Encode(verdict.Header{
 		Schema: reports.Schema, Scenario: sc.Name, Backend: o.Backend.Name, Resource: o.Resource,
 		TTL: o.TTL.Milliseconds(), Seed: o.Seed, Bound: boundOf(sc, o).Milliseconds(),
 		Figures: sc.Measures(o.Backend.Name, o.Resource), Workload: sc.Workload != nil, Expects: len(sc.Expect) > 0,
 		Scheduled: len(sc.Nemesis), Random: len(o.Faults) > 0 || o.Random, Outsiders: o.Outsiders,
 	})})
 	if o.TTL > r.asked {
-		remark(r.events, fmt.Sprintf("the shortest lease that %s grants is %v: it is used instead of %v", o.Backend.Name, o.TTL, r.asked))
+		verdict.Remark(r.events, fmt.Sprintf("the shortest lease that %s grants is %v: it is used instead of %v", o.Backend.Name, o.TTL, r.asked))
 	}
 }
 
@@ -153,26 +168,6 @@ func boundOf(sc *scenarios.Scenario, o Options) time.Duration {
 // default if asked is "".
 func ResourceOf(b backends.Backend, asked string) string {
 	return cmp.Or(asked, b.Resource, "unfenced")
-}
-
-// note records an event of the run itself.
-func note(events *history.Recorder, e history.Event) {
-	e.Process, e.Type = history.Harness, history.Info
-	events.Record(e)
-}
-
-// remark records something that a reader of the report should know.
-func remark(events *history.Recorder, text string) {
-	note(events, history.Event{F: verdict.RemarkEvent, Error: text})
-}
-
-// encode returns v as JSON. v must be a value that can always be encoded.
-func encode(v any) json.RawMessage {
-	b, err := json.Marshal(v)
-	if err != nil {
-		panic(err)
-	}
-	return b
 }
 
 // makeRunDir creates a new private folder for a run. Its parent is the folder out.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/secret"
+	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -45,7 +46,7 @@ func store(spec Spec) (s storedSpec, err error) {
 		s.Servers[i].URL = secret.URL(s.Servers[i].URL)
 	}
 	if s.Masked = !slices.Equal(s.Client, spec.Client) || !slices.Equal(s.Servers, spec.Servers); s.Masked {
-		s.KeptAs, err = secret.Keep(encode(access{spec.Client, spec.Servers}))
+		s.KeptAs, err = secret.Keep(verdict.Encode(access{spec.Client, spec.Servers}))
 	}
 	return s, err
 }
@@ -106,7 +107,7 @@ func Reload(dir string) (*Recorded, error) {
 			return nil, err
 		}
 	}
-	sc, err := scenarios.Load(filepath.Join(dir, sourceFile))
+	sc, err := scenarios.Load(filepath.Join(dir, SourceFile))
 	if err != nil {
 		return nil, err
 	}

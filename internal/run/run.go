@@ -1,14 +1,19 @@
-// Package run makes one run. An environment starts the servers, the resource and the
-// clients. In a story, the clients work while the nemesis disturbs them. A record keeps the
-// history in the run's folder, judges it, and writes the reports.
+// Package run makes one run, with its Spec and its folder. It sets up a stage, plays a story on
+// it, asks for the verdict, and writes the reports.
 package run
 
 import (
+	"cmp"
 	"context"
-	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/stage"
+	"github.com/lockcheck/lockcheck/internal/story"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -23,12 +28,20 @@ type Options struct {
 	// Watch is called with every event of the history, in order, as it is recorded. It must
 	// be quick, because the run waits for it. It may be nil.
 	Watch func(history.Event)
+	// Keep lists the statuses of the runs that keep a folder; nil means all. Other runs have no Dir.
+	Keep []reports.Status
+	// Serve is the client in virtual time; nil means the backend's own.
+	Serve stage.Serve
+}
+
+func (o Options) keeps(r *reports.Run) bool {
+	return o.Keep == nil || slices.Contains(o.Keep, r.Status)
 }
 
 // Run runs a scenario once and returns the result. It returns an error only if there is no
 // run at all, for example because a folder cannot be written. A run that fails later is
 // returned with status error. If ctx ends, Run ends the run cleanly, and keeps and checks
-// everything recorded.
+// everything recorded. A run in virtual time ignores ctx.
 func Run(ctx context.Context, sc *scenarios.Scenario, o Options) (_ *reports.Run, err error) {
 	defer func() { err = suggestSpace(err) }()
 	if len(o.Faults) > 0 {
@@ -36,32 +49,37 @@ func Run(ctx context.Context, sc *scenarios.Scenario, o Options) (_ *reports.Run
 			return nil, err
 		}
 	}
+	if o.Runtime == VirtualRuntime {
+		r, err := runVirtual(sc, o)
+		if err != nil && len(sc.Messages) > 0 {
+			err = fmt.Errorf("with the faults %v: %w", sc.Messages, err)
+		}
+		return r, err
+	}
 	record, err := newRecord(sc, o)
 	if err != nil {
 		return nil, err
 	}
-	env := newEnvironment(record)
-	running, failure := env.start(ctx)
-	if failure == nil {
-		failure = record.play(running, env, env.messages)
+	if err := record.play(ctx, record.realPlatform()); err != nil {
+		return nil, err
 	}
-	failure = errors.Join(failure, env.end(ctx))
-	return record.judge(ctx, failure)
+	return conclude(&record.summary, o)
 }
 
-// play plays the run's story on a stage, in real or in virtual time, and records the evidence
-// that the verdict needs. m is nil if the run does not examine messages.
-func (r *record) play(ctx context.Context, on stage, m *messages) error {
-	defer r.watchTraffic()()
-	if mesh := r.powers.mesh; mesh != nil {
-		r.events.Watch(func(e history.Event) {
-			if e.F == history.Acquire && (e.Type == history.OK || e.Type == history.Fail) {
-				mesh.Answered(e.Process)
-			}
-		})
-	}
-	if err := newStory(r, on).play(ctx); err != nil || m == nil {
-		return err
-	}
-	return m.end()
+// play plays the run's story on a platform, and ends the history. It returns an error only if the
+// history is incomplete.
+func (r *record) play(ctx context.Context, on stage.Platform) error {
+	o, began := r.options, time.Now()
+	report, failure := stage.Run(ctx, on, r.config(), func(ctx context.Context, s *stage.Stage) error {
+		in := story.Setting{Stage: s, Scenario: r.scenario, Lease: o.TTL, Bound: boundOf(r.scenario, o), Seed: o.Seed, Events: r.events}
+		for _, a := range s.Actors() {
+			in.Actors = append(in.Actors, a)
+		}
+		return story.Play(ctx, in)
+	})
+	r.summary.Duration, r.summary.Versions = time.Since(began), report.Versions
+	r.summary.AtMessage = cmp.Or(strings.Join(report.AtMessages, " and "), r.summary.AtMessage)
+	// If others disturb clients, one that could start may do so again.
+	r.summary.Unusable = report.NoActors && o.ExternalClient() && !(o.Outsiders && o.Repeat > 1)
+	return r.finish(ctx, failure)
 }

@@ -16,7 +16,15 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/secret"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/scenarios"
+)
+
+// Runtimes, the values of Spec.Runtime.
+const (
+	LocalRuntime   = "local"   // servers are processes of this machine
+	DockerRuntime  = "docker"  // servers are containers
+	VirtualRuntime = "virtual" // servers and clients are goroutines, in virtual time
 )
 
 // Spec is what a user asks for, apart from the scenario. Flags fill it, the run's folder
@@ -33,11 +41,14 @@ type Spec struct {
 	// Random says that the scenario's own faults are such a schedule, from an earlier run.
 	Random bool `json:"random,omitempty"`
 
+	// NodeOf names the node of each client that shares one with others, so that faults hit them together.
+	NodeOf map[string]string `json:"node_of,omitempty"`
+
 	Client   []string          `json:"client,omitempty"`   // command line of an external client; nil means the backend's own client
 	Bin      map[string]string `json:"bin,omitempty"`      // paths of server binaries by software, to skip the search
-	Runtime  string            `json:"runtime,omitempty"`  // LocalRuntime or DockerRuntime; "" means local
+	Runtime  string            `json:"runtime,omitempty"`  // "" means LocalRuntime
 	Versions map[string]string `json:"versions,omitempty"` // of container images, by software; see servers.ContainerOptions
-	Network  string            `json:"network,omitempty"`  // ProxyNetwork, NetnsNetwork, or "" for the one that the scenario's faults need
+	Network  string            `json:"network,omitempty"`  // stage.ProxyNetwork, stage.NetnsNetwork, or "" for the one that the scenario's faults need
 	// ClientImage is an image from which each client runs as a container. Client then holds the
 	// arguments of its entry point. It needs DockerRuntime.
 	ClientImage string `json:"client_image,omitempty"`
@@ -116,7 +127,7 @@ func (s Spec) Command(verb string, sc *scenarios.Scenario) string {
 	for _, server := range s.Servers {
 		add("endpoints", backends.RedactURL(server.URL))
 	}
-	if slices.ContainsFunc(s.Servers, isRemote) {
+	if slices.ContainsFunc(s.Servers, stage.IsRemote) {
 		args = append(args, "--allow-remote")
 	}
 	if s.Runtime != LocalRuntime {

@@ -10,6 +10,7 @@ import (
 // Events of the process "harness", with which a run tells what only it can know.
 const (
 	ClientsEvent      = "clients"      // the clients have started; the value has the capabilities of each
+	CountsEvent       = "counts"       // counters of the servers; the value is a Counts
 	DriftEvent        = "drift"        // how much the machine's clock gained, as a fraction of a lease
 	EndEvent          = "end"          // the run reached its end; without this event, the history was cut off
 	ErrorEvent        = "error"        // why the environment failed

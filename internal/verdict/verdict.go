@@ -15,8 +15,8 @@ import (
 	"github.com/lockcheck/lockcheck/reports"
 )
 
-// Judge checks a history, and fills in the run's verdicts, status, reasons and remarks. r.Gate
-// and r.Known say which violations count.
+// Judge checks a history, and fills in the run's verdicts, figures, status, reasons and remarks.
+// r.Gate and r.Known say which violations count.
 func Judge(r *reports.Run, h *history.History, o checker.Options) *checker.Report {
 	f := read(h)
 	if o.Bound == 0 && !f.statesLease {
@@ -31,6 +31,8 @@ func Judge(r *reports.Run, h *history.History, o checker.Options) *checker.Repor
 	}
 	r.SetReport(rep)
 	r.History, r.Timeless = h, h.Timeless
+	r.Faults, r.GrantsUnderFault = countFaults(h)
+	r.Figures = Measure(h, f.Figures)
 	r.Excused, r.Skipped = nil, f.skipped
 	if len(r.Gate) == 0 {
 		r.Excused = f.excused(rep)

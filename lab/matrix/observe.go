@@ -6,7 +6,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -41,7 +41,7 @@ func valuesOf(h *history.History, asks []Question) map[string]float64 {
 		names = append(names, q.figure()) // Measure skips ""
 	}
 	values := map[string]float64{}
-	for _, f := range run.Measure(h, names) {
+	for _, f := range verdict.Measure(h, names) {
 		if f.Missing == "" {
 			values[f.Name] = f.Value
 		}

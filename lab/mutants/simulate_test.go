@@ -1,7 +1,7 @@
 package mutants_test
 
 import (
-	"context"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -10,7 +10,9 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/batch"
 	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/internal/search"
 	_ "github.com/lockcheck/lockcheck/internal/virtual/redis"
 	"github.com/lockcheck/lockcheck/lab/mutants"
 	"github.com/lockcheck/lockcheck/reports"
@@ -49,8 +51,8 @@ func TestSimulationsFindMutants(t *testing.T) {
 			if !slices.Contains(e.Run.Violated(), want) {
 				t.Errorf("want a violation of %s: %s (%s)", want, e.Run.Headline(), e.Covered())
 			}
-			if e.Returned < 9 {
-				t.Errorf("%d of %d runs showed the violation again", e.Returned, e.Runs)
+			if e.Hits < 9 {
+				t.Errorf("%d of %d runs showed the violation again", e.Hits, e.Runs)
 			}
 		})
 	}
@@ -96,7 +98,7 @@ func TestSimulationsReduceFaults(t *testing.T) {
 		if err != nil || e.Run.Status != reports.Violation {
 			t.Fatal(err, e.Run.Headline())
 		}
-		saved, err := scenarios.Load(e.Scenario.File)
+		saved, err := scenarios.Load(filepath.Join(e.Run.Dir, run.SourceFile))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -116,8 +118,8 @@ func TestSimulationsReduceFaults(t *testing.T) {
 			t.Errorf("the same seed found %v and %v", first, saved.Messages)
 		}
 		first = saved.Messages
-		if e.Returned < 9 {
-			t.Errorf("%d of %d runs showed the violation again", e.Returned, e.Runs)
+		if e.Hits < 9 {
+			t.Errorf("%d of %d runs showed the violation again", e.Hits, e.Runs)
 		}
 	}
 }
@@ -133,19 +135,13 @@ func passes(t *testing.T, m mutants.Mutant, sc *scenarios.Scenario) bool {
 }
 
 // simulate explores the single faults of a scenario.
-func simulate(t *testing.T, m mutants.Mutant, sc *scenarios.Scenario) (run.Exploration, error) {
+func simulate(t *testing.T, m mutants.Mutant, sc *scenarios.Scenario) (search.Exploration, error) {
 	t.Helper()
-	s := run.Simulation{
-		Options: run.Options{Spec: spec(t, m, sc), Out: t.TempDir()},
-		Serve:   m.Serve,
-	}
 	budget := 10 * time.Second
 	if m.Property != "" {
 		budget = 5 * time.Minute // for busy machines; the simulation ends when it finds the flaw
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), budget)
-	defer cancel()
-	return s.Explore(ctx, sc, false)
+	return search.Simulation{Case: batch.Case{Scenario: sc, Spec: spec(t, m, sc)}, Serve: m.Serve, Out: t.TempDir(), Time: budget}.Run(t.Context())
 }
 
 // spec says how to run a scenario with a mutant.

@@ -19,6 +19,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/batch"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -146,7 +147,7 @@ func runTrial(ctx context.Context, r Report, t Trial, o Options) (Outcome, error
 // add adds a run, and returns how it differs from the scenario's expectations. It returns
 // an error if the client does not test the lock that the expectations describe.
 func (o *Outcome) add(t Trial, sc *scenarios.Scenario, r *reports.Run) (differences []string, err error) {
-	subject := run.SubjectOf(r)
+	subject := verdict.SubjectOf(r)
 	if len(subject.Locks) > 0 && !slices.Contains(subject.Locks, t.lock()) {
 		return nil, fmt.Errorf("the client says that it tests %s, not %q", strings.Join(subject.Locks, ", "), t.lock())
 	}
@@ -159,7 +160,7 @@ func (o *Outcome) add(t Trial, sc *scenarios.Scenario, r *reports.Run) (differen
 			o.Figures[name] = append(o.Figures[name], f.Value)
 		}
 	}
-	differences = run.Unexpected(sc, r)
+	differences = verdict.Unexpected(sc, r)
 	if len(differences) == 0 {
 		o.AsExpected++
 	} else {

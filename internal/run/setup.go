@@ -1,0 +1,77 @@
+package run
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/backends/resource"
+	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/stage"
+	"github.com/lockcheck/lockcheck/scenarios"
+)
+
+// config returns what takes part in the run.
+func (r *record) config() stage.Config {
+	o := r.options
+	return stage.Config{
+		Scenario: r.scenario, Backend: o.Backend, Needed: neededServers(r.scenario, o), Given: o.Servers, Resource: o.Resource, Lease: o.TTL, Nodes: o.NodeOf,
+		ExternalClient: o.ExternalClient(), Serverless: serverless(o.Spec), Outsiders: o.Outsiders,
+		Events: r.events, Secrets: r.secrets,
+	}
+}
+
+// realPlatform returns the platform for a run in real time. The run must have its folder.
+func (r *record) realPlatform() *stage.Real {
+	o := r.options
+	return &stage.Real{
+		Dir: r.summary.Dir, Client: o.Client, ClientImage: o.ClientImage, Containers: o.Runtime == DockerRuntime,
+		Versions: o.Versions, Bin: o.Bin, Cache: o.Cache, Network: o.Network,
+	}
+}
+
+// neededServers returns the backend's servers, plus one for the resource if it needs a
+// database that the backend does not have.
+func neededServers(sc *scenarios.Scenario, o Options) []backends.Server {
+	var needed []backends.Server
+	if o.Backend.Servers != nil && len(o.Servers) == 0 {
+		// Clone it: the backend may return the same slice to the next run.
+		needed = slices.Clone(o.Backend.Servers(backends.Options{Nodes: o.Nodes, TTL: o.TTL}))
+	}
+	for i, s := range needed {
+		if len(sc.Settings) > 0 {
+			needed[i].Options = map[string]string{}
+			maps.Copy(needed[i].Options, s.Options)
+			maps.Copy(needed[i].Options, sc.Settings)
+		}
+	}
+	kind, err := resource.Find(o.Resource)
+	if err != nil || kind.Software == "" {
+		return needed // the stage reports an unknown kind
+	}
+	if slices.ContainsFunc(needed, func(s backends.Server) bool { return s.Software == kind.Software }) {
+		return needed
+	}
+	return append(needed, backends.Server{Name: stage.ResourceServer, Software: kind.Software})
+}
+
+// tolerant returns the scenario for runs with a fault at any moment. Each of its steps may
+// fail. It excuses the violations that a correct lock cannot prevent when a client is
+// frozen or cut off for longer than a lease.
+func tolerant(sc *scenarios.Scenario) *scenarios.Scenario {
+	changed := *sc
+	changed.Steps = slices.Clone(sc.Steps)
+	for i := range changed.Steps {
+		changed.Steps[i].MayFail = true
+	}
+	changed.Excuse = append(slices.Clone(sc.Excuse),
+		scenarios.Excuse{
+			Properties: []string{checker.Mutex}, Unnoticeable: true,
+			Why: "a client that is frozen or cut off cannot notice that its lease ends",
+		},
+		scenarios.Excuse{
+			Properties: []string{checker.Fence, checker.State}, Without: []string{"token"},
+			Why: "a resource that gets no token has nothing to compare",
+		})
+	return &changed
+}

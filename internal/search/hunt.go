@@ -1,0 +1,162 @@
+package search
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/verdict"
+	"github.com/lockcheck/lockcheck/reports"
+	"github.com/lockcheck/lockcheck/scenarios"
+)
+
+// Hunt is a search for a schedule of faults that violates a property reproducibly.
+type Hunt struct {
+	// Plan has one case, whose scenario is a workload. Its Spec names the faults from which
+	// schedules are drawn and, in Gate, the properties to violate.
+	Plan batch.Plan
+	// Short is a shorter scenario for the search in virtual time, which tries faults at every
+	// message. Nil means the scenario of the plan.
+	Short    *scenarios.Scenario
+	Time     time.Duration     // limit for finding a violation; shrinking takes extra time
+	Save     string            // file for the shrunk scenario
+	Progress func(line string) // called with one line for each event of the hunt
+}
+
+// Found is the result of a hunt.
+type Found struct {
+	*Finding // nil if there is none; its scenario is the saved one
+
+	Trials       int // number of runs until the violation, or of all runs
+	Inconclusive int // number of inconclusive runs
+	Failed       int // number of runs that failed because of the environment
+	Elapsed      time.Duration
+	First        time.Duration // time until the first run with a violation, reproducible or not
+}
+
+// virtualShare limits the search in virtual time: it may take 1/virtualShare of a hunt's time.
+const virtualShare = 4
+
+// Run first searches in virtual time, if the lock can run there. If it finds no
+// violation that real servers show too, it runs random schedules until one violates a property
+// reproducibly. It shrinks that schedule by running parts of it, and saves the result as a
+// scenario. If time runs out first, it saves the last schedule that showed a violation, with
+// its hit rate. It returns an error only if runs cannot be made at all.
+func (h Hunt) Run(ctx context.Context) (*Found, error) {
+	h.Plan.Cache, h.Plan.Command, h.Plan.Keep = servers.NewCache(), nil, []reports.Status{reports.Violation}
+	defer h.Plan.Cache.Close()
+	begin := time.Now()
+	if f, err := h.simulate(ctx); err != nil || f != nil {
+		return f, err
+	}
+	h.Time -= min(time.Since(begin), h.Time/virtualShare)
+	return h.drawSchedules(ctx)
+}
+
+// simulate searches for faults that break the lock in virtual time, and repeats what it finds
+// on real servers. It returns nil unless a real run showed the violation.
+func (h Hunt) simulate(ctx context.Context) (*Found, error) {
+	begin, c := time.Now(), h.Plan.Cases[0]
+	c.Scenario = cmp.Or(h.Short, c.Scenario)
+	if run.CheckVirtual(c.Scenario, c.Spec) != nil {
+		return nil, nil // the search in real time needs no simulation
+	}
+	e, err := Simulation{Case: c, Out: h.Plan.Out, Time: h.Time / virtualShare, Combine: true}.Run(ctx)
+	if err != nil {
+		h.Progress("the simulation in virtual time failed: " + err.Error())
+		return nil, nil
+	}
+	if e.Run.Status != reports.Violation {
+		h.Progress("in virtual time: " + e.Covered())
+		return nil, nil
+	}
+	h.Progress(fmt.Sprintf("in virtual time: %s (%s); repeating it on real servers", e.Run.Title(), e.Run.Outline()))
+	confirmed, err := e.OnRealServers(ctx, h.Plan, nil, Rule{Runs: 10, Hits: 1, Within: 3})
+	if err != nil {
+		return nil, err
+	}
+	if confirmed.Run == nil {
+		h.Progress(fmt.Sprintf("none of %d runs on real servers showed the violation: the fault may need a moment that they miss, such as a renewal in the background, or the simulation is wrong; see %s", confirmed.Runs, e.Run.Dir))
+		return nil, nil
+	}
+	took := time.Since(begin)
+	f := &Found{Finding: confirmed, Trials: 1 + e.TriedSingles + e.TriedPairs + e.TriedSets, Elapsed: took, First: took}
+	return f, f.save(h.Save, fmt.Sprintf("Found in virtual time and confirmed on real servers, both with seed %d", c.Spec.Seed))
+}
+
+// drawSchedules searches in real time, with a random schedule for each seed.
+func (h Hunt) drawSchedules(ctx context.Context) (*Found, error) {
+	begin, f := time.Now(), &Found{}
+	s := search{
+		plan: h.Plan, until: begin.Add(h.Time), progress: h.Progress, insist: true,
+		shrinkBy: Rule{Runs: 3, Hits: 3, Within: 3}, confirmBy: Rule{Runs: 10, Hits: 9, Within: 10},
+	}
+	s.next = func(number int) (batch.Case, bool) {
+		c := h.Plan.Cases[0]
+		c.Spec.Seed += int64(number)
+		return c, true
+	}
+	drawn := 0 // number of faults in the schedule of the last finding
+	s.tried = func(t trial) {
+		f.Trials, f.Elapsed = s.counted, time.Since(begin)
+		scheduled := verdict.HeaderOf(t.run.History).Scheduled
+		if t.first {
+			f.First, drawn = cmp.Or(f.First, f.Elapsed), scheduled
+		}
+		h.Progress(fmt.Sprintf("run %d, seed %d, %d faults: %s", f.Trials, t.run.Seed, scheduled, f.count(t.run)))
+	}
+	if err := s.run(ctx); err != nil || len(s.findings) == 0 {
+		return f, err
+	}
+	f.Finding = s.findings[len(s.findings)-1]
+	return f, f.save(h.Save, fmt.Sprintf("Found from seed %d and shrunk from %d faults to %d", f.Run.Seed, drawn, len(f.Scenario.Nemesis)))
+}
+
+// count updates the counters for a run and describes its result.
+func (f *Found) count(r *reports.Run) string {
+	switch r.Status {
+	case reports.Violation:
+		return strings.Join(r.Violated(), ", ") + " violated"
+	case reports.Error:
+		f.Failed++
+		return "failed: " + reports.Printable(strings.Join(r.Reasons, "; "))
+	case reports.Inconclusive:
+		f.Inconclusive++
+		return "inconclusive: " + reports.Printable(strings.Join(r.Reasons, "; "))
+	}
+	return "no violation"
+}
+
+// save saves the scenario that showed the violation. The file begins
+// with a comment that contains how, such as "Found from seed 1".
+func (f *Found) save(file, how string) (err error) {
+	f.Scenario, err = f.Scenario.Edit(scenarios.Edit{
+		Comment: fmt.Sprintf("%s.\n%s is violated. %s.", how, f.Property, f.Rated()),
+		Fields: map[string]string{
+			"name": fmt.Sprintf("hunt-%s-%d", f.Run.Backend, f.Run.Seed), "summary": fmt.Sprintf("A schedule under which %s is violated", f.Property),
+			"violates": f.Property, "resources": f.Run.Resource, "ttl": f.Run.TTL.String(),
+		},
+		Messages: f.Scenario.Messages,
+	})
+	if err != nil {
+		return err
+	}
+	if err := os.WriteFile(file, f.Scenario.Source, 0o644); err != nil {
+		return fmt.Errorf("save the scenario: %w", err)
+	}
+	return nil
+}
+
+// Rated says how often the shrunk scenario showed the violation.
+func (f *Found) Rated() string {
+	if f.Runs == 0 {
+		return "It was not run again, because the hunt was interrupted"
+	}
+	return fmt.Sprintf("Reproduced in %d of %d runs", f.Hits, f.Runs)
+}

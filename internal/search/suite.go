@@ -1,0 +1,171 @@
+package search
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/wire"
+	"github.com/lockcheck/lockcheck/reports"
+)
+
+const (
+	// singleFaultsBudget is the default budget of a suite with single faults. It includes all
+	// other runs.
+	singleFaultsBudget = 50 * time.Second
+	// singleFaultsLeast is the minimum time for single faults, even if other runs have used up
+	// the default budget.
+	singleFaultsLeast = 15 * time.Second
+)
+
+// Suite tests a lock in real time. It checks the user's adapter, runs the cases of a plan, and
+// repeats those with single_faults with one more fault each.
+type Suite struct {
+	batch.Plan
+	SinglesParallel int // runs with single faults at a time; 0 means twice the default of a plan
+
+	// Runs with single faults that are not passed to done.
+	Passed int // those that passed
+	Alike  int // those that failed like an earlier one
+
+	singles   []batch.Case
+	scenarios int      // number of scenarios among singles
+	skipped   []string // scenarios that cannot be repeated, for Untested
+	made      int      // number of singles with a run
+	tried     int      // number of singles whose run was not inconclusive
+}
+
+// Display shows the progress of a suite.
+type Display interface {
+	// Expect announces the next runs: their number or 0, and when the last one begins, if that is known.
+	Expect(total int, deadline time.Time)
+	// Follow is called when a run begins; see batch.Plan.
+	Follow(batch.Case, int) batch.Follower
+}
+
+// HasSingleFaults reports whether the suite tries single faults. It then spends its budget on
+// those, and not on repeats.
+func (s *Suite) HasSingleFaults() bool {
+	return slices.ContainsFunc(s.Cases, func(c batch.Case) bool { return c.Scenario.SingleFaults })
+}
+
+// Total returns the number of runs before the single faults, or 0 if the budget decides it.
+func (s *Suite) Total() int {
+	if s.Budget > 0 && !s.HasSingleFaults() {
+		return 0
+	}
+	return len(s.Cases) * s.Repeat
+}
+
+// Run calls done with each run of the plan, and with one run for each way in which single faults
+// break the lock. If no single fault proves anything, one of these runs follows, so that the suite
+// is inconclusive. If the adapter is wrong, the only run is the one that shows it.
+func (s *Suite) Run(ctx context.Context, show Display, done func(*reports.Run, batch.Judgement)) (batch.Outcome, error) {
+	p, until := s.Plan, time.Now().Add(cmp.Or(s.Budget, singleFaultsBudget))
+	p.Cache, p.Patient = servers.NewCache(), true
+	defer p.Cache.Close()
+	wrong, err := p.CheckAdapter(ctx)
+	if err != nil {
+		return batch.Outcome{}, err
+	}
+	if wrong != nil {
+		done(wrong, batch.Judgement{Word: string(wrong.Status)})
+		return batch.Outcome{Cut: true}, nil
+	}
+	if p.Follow = show.Follow; s.Total() == 0 {
+		show.Expect(0, time.Now().Add(p.Budget))
+	} else {
+		p.Budget = 0
+		show.Expect(s.Total(), time.Time{})
+	}
+	outcome, err := p.Run(ctx, func(c batch.Case, r *reports.Run, judgement batch.Judgement) {
+		s.addSingleFaults(c, r)
+		done(r, judgement)
+	})
+	if err != nil || outcome.Cut || len(s.singles) == 0 {
+		return outcome, err
+	}
+	if least := time.Now().Add(singleFaultsLeast); s.Budget == 0 && until.Before(least) {
+		until = least
+	}
+	show.Expect(len(s.singles), until)
+	p.Parallel, p.Command = cmp.Or(s.SinglesParallel, 2*batch.DefaultParallel()), nil
+	p.Keep = []reports.Status{reports.Violation, reports.Error, reports.Inconclusive}
+	singles := search{plan: p, until: until, least: fewestTrials, errorsFail: true, findAll: true, Outcome: outcome}
+	err = s.trySingleFaults(ctx, &singles, done)
+	return singles.Outcome, err
+}
+
+// addSingleFaults adds the cases that repeat a run with one more fault each.
+func (s *Suite) addSingleFaults(c batch.Case, r *reports.Run) {
+	if !c.Scenario.SingleFaults || r.Repeat > 1 {
+		return
+	}
+	faults := realTimeFaults(c.Scenario, wire.Recorded(r.History))
+	if len(faults) == 0 || r.Status == reports.Violation || r.Status == reports.Error {
+		s.skipped = append(s.skipped, "single faults in "+r.Scenario)
+		return
+	}
+	s.scenarios++
+	c.Spec.TTL = r.TTL // longer, if the machine was too slow
+	for _, f := range faults {
+		one := c
+		one.Scenario = run.WithFaults(c.Scenario, f)
+		s.singles = append(s.singles, one)
+	}
+}
+
+// trySingleFaults neither shrinks nor repeats its findings: one fault is the least, and one
+// violation fails the suite.
+func (s *Suite) trySingleFaults(ctx context.Context, in *search, done func(*reports.Run, batch.Judgement)) error {
+	shuffle(s.singles, s.Cases[0].Spec.Seed)
+	in.next = func(number int) (c batch.Case, ok bool) {
+		if number < len(s.singles) {
+			return s.singles[number], true
+		}
+		return c, false
+	}
+	in.tried = func(t trial) {
+		switch {
+		case t.first:
+			done(t.run, t.Judgement)
+		case t.run.Status == reports.Pass:
+			s.Passed++
+		case t.run.Status != reports.Inconclusive:
+			s.Alike++
+		}
+	}
+	err := in.run(ctx)
+	s.made, s.tried = in.counted, in.counted-int(in.inconclusive.Load())
+	if in.unproved != nil {
+		done(in.unproved, s.Expect.Judge(batch.Case{}, in.unproved))
+	}
+	return err
+}
+
+// Covered says how many of the single faults were tried.
+func (s *Suite) Covered() string {
+	if len(s.singles) == 0 {
+		return "Single faults: none tried, because lockcheck saw no messages between the clients and the lock in any run without violations"
+	}
+	return fmt.Sprintf("Single faults: tried %s that can hit a message in %s", share(s.tried, len(s.singles)), reports.Counted(s.scenarios, "scenario"))
+}
+
+// Untested returns the single faults that [reports.Answer] must list as missing.
+func (s *Suite) Untested() []string {
+	switch left := len(s.singles) - s.tried; {
+	case !s.HasSingleFaults() || s.tried > 0 && left == 0:
+		return s.skipped
+	case s.tried == 0:
+		return []string{"single faults"}
+	case s.made < len(s.singles):
+		return append(s.skipped, fmt.Sprintf("%d of %d single faults (use a longer --budget to try more)", left, len(s.singles)))
+	default:
+		return append(s.skipped, fmt.Sprintf("%d of %d single faults", left, len(s.singles)))
+	}
+}

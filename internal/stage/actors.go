@@ -1,0 +1,215 @@
+package stage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/backends/resource"
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/verdict"
+)
+
+const (
+	openTimeout  = 15 * time.Second // for a client to start and to connect
+	closeTimeout = time.Second      // for a client to finish its operation and to close
+)
+
+// Actor is what holds locks, whether it runs as a process or as a goroutine.
+type Actor struct {
+	*client.Conversation
+	hello    client.Hello
+	resource resource.At // the resource's address for this actor
+	faults   *faults
+}
+
+// Can reports whether the client declared the capability.
+func (a *Actor) Can(capability string) bool { return a.hello.Can(capability) }
+
+// Invoke starts an operation. Reads and writes go to the run's resource.
+func (a *Actor) Invoke(ctx context.Context, r client.Request) (*client.Pending, error) {
+	switch r.F {
+	case history.Write:
+		r.URL = a.resource.WriteURL(a.Name(), r.Key, r.Value)
+	case history.Read:
+		r.URL = a.resource.ReadURL(a.Name(), r.Key)
+	}
+	return a.Conversation.Invoke(ctx, r)
+}
+
+// Ended reports whether err only means that the client is gone. The history shows that, and
+// the verdict decides whether it is a crash. A killed client may also leave half a line behind.
+func (a *Actor) Ended(err error) bool {
+	return errors.Is(err, client.ErrEnded) || err != nil && a.Err() != nil && a.faults.mayBeKilled(a.Name())
+}
+
+// Actors returns an actor for each client of the scenario, in the same order.
+func (s *Stage) Actors() []*Actor { return s.actors }
+
+// NodeOf returns the name of an actor's node. It returns any other name as it is.
+func (s *Stage) NodeOf(name string) string { return cmp.Or(s.Nodes[name], name) }
+
+// actorsOf returns the names of the actors in a node.
+func (s *Stage) actorsOf(node string) []string {
+	return slices.DeleteFunc(slices.Clone(s.Scenario.Clients), func(actor string) bool { return s.NodeOf(actor) != node })
+}
+
+// startActors starts and connects the scenario's clients.
+func (s *Stage) startActors(ctx context.Context) error {
+	names := s.Scenario.Clients
+	actors, errs := make([]*Actor, len(names)), make([]error, len(names))
+	var starting sync.WaitGroup
+	for _, name := range names {
+		together := s.actorsOf(s.NodeOf(name))
+		if name != together[0] {
+			continue
+		}
+		n := s.platform.newClientNode(s.member(s.NodeOf(name)))
+		s.nodes[n.Name()] = n
+		starting.Go(func() {
+			for _, name := range together {
+				i := slices.Index(names, name)
+				actors[i], errs[i] = s.startActor(ctx, n, name)
+			}
+		})
+		if !s.platform.realTime() {
+			starting.Wait() // so that a seed gives the same order of messages
+		}
+	}
+	starting.Wait()
+	s.actors = slices.DeleteFunc(actors, func(a *Actor) bool { return a == nil })
+	for _, a := range s.actors {
+		s.report.Versions[verdict.ClientVersion+a.hello.Name] = a.hello.Version
+	}
+	if err := cmp.Or(errs...); err != nil { // all actors run the same program, so one reason is enough
+		s.report.NoActors = !slices.Contains(errs, nil)
+		return err
+	}
+	s.noteCapabilities()
+	return nil
+}
+
+// startActor may return both an actor and an error; the actor must then be closed.
+func (s *Stage) startActor(ctx context.Context, in clientNode, name string) (_ *Actor, err error) {
+	o := client.OpenOptions{TTL: s.Lease}
+	if o.Servers, err = s.net.routeAll(in.Name(), s.endpoints); err != nil {
+		return nil, err
+	}
+	if o.ResourceDSN, err = s.net.route(in.Name(), resourceNode, s.resource.DSN()); err != nil {
+		return nil, err
+	}
+	address, err := s.net.route(in.Name(), resourceNode, string(s.resource.At))
+	if err != nil {
+		return nil, err
+	}
+	a := &Actor{faults: &s.faults, resource: resource.At(address)}
+	a.Conversation, err = in.startActor(ctx, client.Options{
+		Name: name, Recorder: s.Events, Secrets: s.Secrets, Space: s.lockPrefix(), Via: s.throughHarness(o, address),
+	})
+	if err != nil {
+		return nil, err
+	}
+	opening, cancel := context.WithTimeout(ctx, openTimeout)
+	defer cancel()
+	a.hello, err = a.Open(opening, o)
+	if err != nil && opening.Err() != nil && ctx.Err() == nil && s.platform.realTime() {
+		err = fmt.Errorf("client %s did not answer \"open\" within %v: does it read its standard input, and write a line for each request at once? (lockcheck protocol-check tells more)", name, openTimeout)
+	}
+	return a, err
+}
+
+// throughHarness returns the hosts and ports that only this process is sure to reach. A client
+// on another machine reaches them through its agent. It connects directly to servers that were
+// given with another address than this machine's.
+func (s *Stage) throughHarness(o client.OpenOptions, resource string) []string {
+	all := []string{resource, o.ResourceDSN}
+	for _, e := range o.Servers {
+		all = append(all, e.URL)
+	}
+	var hosts []string
+	for _, address := range all {
+		direct := slices.ContainsFunc(s.Given, func(g backends.Endpoint) bool { return g.URL == address && IsRemote(g) })
+		if u, err := url.Parse(address); err == nil && u.Host != "" && !direct {
+			hosts = append(hosts, u.Host)
+		}
+	}
+	return hosts
+}
+
+// noteCapabilities records the clients' capabilities and their consequences: the properties
+// that do not count, the operations that are left out, and the clients that renew their grants
+// by themselves.
+func (s *Stage) noteCapabilities() {
+	var common []string
+	for _, capability := range client.Capabilities() {
+		if !slices.ContainsFunc(s.actors, func(a *Actor) bool { return !a.Can(capability) }) {
+			common = append(common, capability)
+		}
+	}
+	can := map[string][]string{}
+	for _, a := range s.actors {
+		can[a.Name()] = slices.DeleteFunc(client.Capabilities(), func(c string) bool { return !a.Can(c) })
+	}
+	verdict.Note(s.Events, history.Event{F: verdict.ClientsEvent, Value: verdict.Encode(can)})
+	for _, e := range s.Scenario.ExcusesFor(common) {
+		for _, property := range e.Properties {
+			verdict.Note(s.Events, history.Event{F: verdict.ExcusedEvent, Key: property, Error: e.Why, Value: verdict.Encode(verdict.Excuse{Unnoticeable: e.Unnoticeable, Leased: e.Leased})})
+		}
+	}
+	for _, operation := range []string{client.CanRenew, client.CanCheck} {
+		if s.Scenario.AsksFor(operation) && !slices.Contains(common, operation) {
+			verdict.Note(s.Events, history.Event{F: verdict.UntestedEvent, Error: operation + " (the client does not declare it)"})
+		}
+	}
+	var renewing []string
+	for _, a := range s.actors {
+		if a.Can(client.CanKeep) {
+			renewing = append(renewing, a.Name())
+		}
+	}
+	if len(renewing) > 0 {
+		slices.Sort(renewing)
+		verdict.Note(s.Events, history.Event{F: history.Keep, Value: verdict.Encode(map[string]any{"on": renewing})})
+	}
+}
+
+// closeActors closes the actors, and kills those that do not close in time.
+func (s *Stage) closeActors(ctx context.Context) error {
+	if len(s.actors) == 0 {
+		return nil
+	}
+	var names []string
+	for _, a := range s.actors {
+		names = append(names, a.Name())
+	}
+	slices.Sort(names)
+	verdict.Note(s.Events, history.Event{F: history.Close, Value: verdict.Encode(map[string]any{"on": names})})
+	patience := closeTimeout
+	if s.dead.Load() {
+		patience = 0 // the actors may be waiting for the dead server
+	}
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	closed := make(chan error)
+	for _, a := range s.actors {
+		go func() {
+			err := a.Close(ctx)
+			if a.Ended(err) || patience == 0 || s.report.NoActors {
+				err = nil // the history already says why the client ended, or never started
+			}
+			closed <- err
+		}()
+	}
+	var errs []error
+	for range s.actors {
+		errs = append(errs, <-closed)
+	}
+	return errors.Join(errs...)
+}

@@ -1,0 +1,129 @@
+package stage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/verdict"
+	"github.com/lockcheck/lockcheck/internal/wire"
+	"github.com/lockcheck/lockcheck/nemesis"
+	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
+)
+
+// MessageFaultDuration returns how long a fault at a message lasts.
+func MessageFaultDuration(lease time.Duration) time.Duration { return lease * 3 / 2 }
+
+// mostMessages limits the messages in the history of a run that no search builds on.
+const mostMessages = 1000
+
+// messageFaults injects the scenario's faults when the wire has found their messages.
+type messageFaults struct {
+	stage *Stage
+	wire  *wire.Wire
+	over  chan struct{} // closed when the story has ended
+
+	mu     sync.Mutex
+	failed []error // why faults could not be injected
+}
+
+// watchMessages starts to read the traffic between the actors and the lock's servers.
+func (s *Stage) watchMessages(ctx context.Context) *messageFaults {
+	m := &messageFaults{stage: s, over: make(chan struct{})}
+	o := wire.Options{
+		Events: s.Events, Secrets: s.Secrets, Servers: s.Servers(), Nodes: map[string]string{}, Faults: s.Scenario.Messages,
+		Hit: func(h wire.Hit) { m.carryOut(context.WithoutCancel(ctx), h) },
+	}
+	for _, actor := range s.Scenario.Clients {
+		o.Nodes[actor] = s.NodeOf(actor)
+	}
+	if s.platform.realTime() && !s.Scenario.SingleFaults {
+		o.Limit = mostMessages
+	}
+	m.wire = wire.New(o)
+	s.net.mesh.Tap(m.wire.Tap)
+	s.Events.Watch(func(e history.Event) {
+		if e.F == history.Acquire && (e.Type == history.OK || e.Type == history.Fail) {
+			s.net.mesh.Answered(s.NodeOf(e.Process))
+		}
+	})
+	return m
+}
+
+// carryOut injects a fault at its message, and heals it when its time or the story is over.
+func (m *messageFaults) carryOut(ctx context.Context, h wire.Hit) {
+	f, err := m.stage.injectAt(ctx, h)
+	if err != nil {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.failed = append(m.failed, err)
+		return
+	}
+	if !f.Kind.AtMessage.Holds {
+		h.Release()
+	}
+	if !f.Kind.AtMessage.Instant {
+		select {
+		case <-time.After(MessageFaultDuration(m.stage.Lease)):
+		case <-m.over:
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, teardownTimeout)
+	defer cancel()
+	_ = m.stage.Heal(ctx, f) // the history shows a failure: a step's fault may have reset the probes
+}
+
+// injectAt injects a fault while the wire holds back its message.
+func (s *Stage) injectAt(ctx context.Context, h wire.Hit) (*Fault, error) {
+	kind, err := nemesis.Find(h.Fault)
+	if err != nil {
+		return nil, err
+	}
+	at := nemesis.Message{Client: h.Client, Server: h.Server(), Request: h.To != "", Servers: s.Servers(), For: MessageFaultDuration(s.Lease)}
+	made, on, err := kind.MakeAt(at)
+	if err != nil {
+		return nil, err
+	}
+	target, err := s.Target(kind, on)
+	if err != nil {
+		return nil, err
+	}
+	if slices.Contains(kind.Needs, nemesis.Links) {
+		target = scoped{s.member(target.Name()), h.Scope}
+	}
+	verdict.Remark(s.Events, kind.AtMessage.Describe(at)+" at "+h.Describe(h.Name))
+	return s.inject(ctx, kind, made, target)
+}
+
+// scoped is a node at the moment of one of its messages.
+type scoped struct {
+	member
+	scope *proxy.Scope
+}
+
+// Scope implements network.Scoped.
+func (s scoped) Scope() *proxy.Scope { return s.scope }
+
+// end heals the faults and records the messages. If the story was played to its end, it records
+// the faults whose messages never came. It returns an error if a fault could not be injected. m
+// may be nil.
+func (m *messageFaults) end(played bool) error {
+	if m == nil {
+		return nil
+	}
+	close(m.over)
+	s, names := m.stage, m.wire.End()
+	for i, f := range s.Scenario.Messages {
+		name, hit := names[i]
+		s.report.AtMessages = append(s.report.AtMessages, f.Fault+" at "+f.Describe(cmp.Or(name, f.Command)))
+		if !hit && played {
+			verdict.Note(s.Events, history.Event{F: verdict.MissedEvent, Error: fmt.Sprintf("the fault did not happen, because its message was never sent: %s%s", f, m.wire.Hint(f.Message))})
+		}
+	}
+	return errors.Join(m.failed...)
+}

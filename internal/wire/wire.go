@@ -1,0 +1,202 @@
+// Package wire follows the messages between actors and servers. It numbers them within their
+// operations, records their names, and holds one back while a fault begins.
+package wire
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/secret"
+	"github.com/lockcheck/lockcheck/internal/verdict"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol"
+	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
+	"github.com/lockcheck/lockcheck/scenarios"
+)
+
+// Options say which traffic to read, and where to stop it.
+type Options struct {
+	Events  *history.Recorder
+	Secrets secret.Set        // to hide in names
+	Servers []string          // the lock's servers
+	Nodes   map[string]string // the node of each actor
+	Limit   int               // how many messages to record at most; 0 means all
+	Faults  []scenarios.MessageFault
+	// Hit is called in its own goroutine when the message of a fault comes.
+	Hit func(Hit)
+}
+
+// Hit is a message that is held back for a fault.
+type Hit struct {
+	scenarios.MessageFault
+	Name  string       // of the message
+	Scope *proxy.Scope // its connection
+	// Release lets the message go on. Otherwise it goes on when Options.Hit returns.
+	Release func()
+}
+
+// Wire reads the traffic of one run. Its methods may be called concurrently.
+type Wire struct {
+	Options
+	hits sync.WaitGroup // calls of Hit
+
+	mu         sync.Mutex
+	over       bool
+	operations operations
+	exchanges  map[proxy.Link]*exchange
+	messages   []Message
+	names      map[int]string // of the messages that faults have hit, by index in Faults
+}
+
+// New returns a wire that follows the operations in o.Events. Pass its method Tap to the mesh.
+func New(o Options) *Wire {
+	w := &Wire{Options: o, operations: newOperations(), exchanges: map[proxy.Link]*exchange{}, names: map[int]string{}}
+	o.Events.Watch(func(e history.Event) {
+		if node, ok := w.Nodes[e.Process]; ok {
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			w.operations.observe(node, e)
+		}
+	})
+	return w
+}
+
+// Tap returns the tap for a new connection, or nil if it is not between an actor and the lock.
+func (w *Wire) Tap(l proxy.Link) proxy.Tap {
+	if !slices.Contains(w.Servers, l.Target) || slices.Contains(w.Servers, l.Source) {
+		return nil
+	}
+	decoder := protocol.NewDecoder()
+	return func(up bool, data []byte) []proxy.Stop {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		if w.over || w.full() && len(w.names) == len(w.Faults) {
+			return nil
+		}
+		return w.read(decoder, proxy.Message{Link: l, Up: up, Data: data})
+	}
+}
+
+func (w *Wire) full() bool { return w.Limit > 0 && len(w.messages) >= w.Limit }
+
+// read numbers a chunk and the messages that end in it, and returns the stops for their faults.
+// The caller must hold mu.
+func (w *Wire) read(d *protocol.Decoder, chunk proxy.Message) (stops []proxy.Stop) {
+	x := w.exchanges[chunk.Link]
+	if current := w.operations.of(chunk.Source); x == nil || x.operation != current {
+		x = newExchange(current, chunk.Target)
+		w.exchanges[chunk.Link] = x
+	}
+	decoded := d.Feed(chunk.Up, chunk.Data)
+	if place, ok := x.numberChunk(chunk); ok {
+		m := w.named(place, chief(decoded))
+		stops = w.appendStops(stops, m, 0)
+		if m.Unreadable = d.Unreadable(); m.Unreadable != "" {
+			w.record(m)
+		}
+	}
+	if d.Unreadable() != "" {
+		return stops
+	}
+	pipelined := false
+	for _, one := range decoded {
+		if place, ok := x.number(one, w.Secrets.Hide(commandOf(one))); ok {
+			m := w.named(place, one)
+			m.Pipelined = pipelined
+			stops = w.appendStops(stops, m, one.Start)
+			w.record(m)
+		}
+		pipelined = pipelined || one.Kind == protocol.Work
+	}
+	return stops
+}
+
+// chief returns the message after which a chunk is named: the first that does work, if any does.
+func chief(all []protocol.Message) protocol.Message {
+	if len(all) == 0 {
+		return protocol.Message{Name: "part of a message"}
+	}
+	return all[max(0, slices.IndexFunc(all, func(m protocol.Message) bool { return m.Kind == protocol.Work }))]
+}
+
+// commandOf returns the first word of a request, or of the request that a reply answers.
+func commandOf(m protocol.Message) string {
+	command, _, _ := strings.Cut(cmp.Or(m.Answers, m.Name), " ")
+	return cmp.Or(command, "?")
+}
+
+func (w *Wire) named(place scenarios.Message, m protocol.Message) Message {
+	return Message{Message: place, Name: m.Name, Answers: m.Answers, Kind: kinds[m.Kind], Time: w.Events.Now()}
+}
+
+func (w *Wire) record(m Message) {
+	if !w.full() {
+		m.Name, m.Answers = w.Secrets.Hide(m.Name), w.Secrets.Hide(m.Answers)
+		w.messages = append(w.messages, m)
+	}
+}
+
+// appendStops appends a stop for each fault that waits for a message.
+func (w *Wire) appendStops(stops []proxy.Stop, m Message, offset int) []proxy.Stop {
+	for i, f := range w.Faults {
+		if strings.EqualFold(f.Command, m.Command) {
+			f.Command = m.Command
+		}
+		if f.Message == m.Message {
+			name := w.Secrets.Hide(m.title())
+			stops = append(stops, proxy.Stop{Offset: offset, During: func(s *proxy.Scope) { w.hold(i, name, s) }})
+		}
+	}
+	return stops
+}
+
+// hold calls Hit for the ith fault, and returns when the message may go on.
+func (w *Wire) hold(i int, name string, scope *proxy.Scope) {
+	released := make(chan struct{})
+	release := sync.OnceFunc(func() { close(released) })
+	w.mu.Lock()
+	if _, hit := w.names[i]; hit || w.over {
+		release()
+	} else {
+		w.names[i] = name
+		w.hits.Go(func() {
+			defer release()
+			w.Hit(Hit{w.Faults[i], name, scope, release})
+		})
+	}
+	w.mu.Unlock()
+	<-released
+}
+
+// End stops reading, waits for the calls of Hit, and records the messages in the history. It
+// returns the names of the messages that faults have hit, by index in Faults.
+func (w *Wire) End() map[int]string {
+	w.mu.Lock()
+	w.over = true
+	w.mu.Unlock()
+	w.hits.Wait()
+	if len(w.messages) > 0 {
+		verdict.Note(w.Events, history.Event{F: messagesEvent, Value: verdict.Encode(w.messages)})
+	}
+	if why := Unreadable(w.messages); why != "" {
+		verdict.Remark(w.Events, why)
+	}
+	return w.names
+}
+
+// Hint returns the commands that an operation had in place of a missed one, as the end of a
+// sentence, or "". The wire must have ended.
+func (w *Wire) Hint(missed scenarios.Message) string {
+	var commands []string
+	for _, m := range w.messages {
+		if m.SameOperation(missed) && m.Command != "" && !slices.Contains(commands, m.Command) {
+			commands = append(commands, m.Command)
+		}
+	}
+	if missed.Command == "" || len(commands) == 0 {
+		return ""
+	}
+	return "; the commands of that operation were " + strings.Join(commands, ", ")
+}
