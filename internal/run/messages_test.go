@@ -3,13 +3,14 @@ package run
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/redis/go-redis/v9/logging"
 
-	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/wire"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -63,10 +64,10 @@ steps:
 		if err != nil {
 			t.Fatal(err)
 		}
-		for time, run := range map[string]func(*testing.T, *scenarios.Scenario) *reports.Run{"virtual": virtualRun, "real": realRun} {
-			t.Run(fmt.Sprintf("%s %s/%s", c.fault, c.at, time), func(t *testing.T) {
+		for _, runtime := range bothRuntimes {
+			t.Run(fmt.Sprintf("%s %s/%s", c.fault, c.at, runtime), func(t *testing.T) {
 				t.Parallel()
-				r := run(t, sc)
+				r := runOnRedis(t, sc, Spec{Runtime: runtime})
 				if r.Status != reports.Pass {
 					t.Fatalf("%s: %v", r.Status, r.Reasons)
 				}
@@ -79,6 +80,36 @@ steps:
 				}
 				if want := min(len(c.fault), 1); r.Faults != want {
 					t.Errorf("%d faults, want %d", r.Faults, want)
+				}
+			})
+		}
+	}
+}
+
+// The history names the messages, and has the measurements of the fault's own probes.
+func TestAFaultAtAMessageIsNamedAndProved(t *testing.T) {
+	logging.Disable() // broken connections are the point
+	for fault, proofs := range map[string][2]string{
+		"latency":   {"a round trip that is still delayed", "Measured: a round trip of "},
+		"partition": {"they are stopped, and new connections wait", "held probe data arrived late"},
+		"reset":     {"1 real connections on 1 links", "new probes are answered on 1 of 1 links"},
+	} {
+		sc := parseScenario(t, contend+"messages: [{fault: "+fault+", client: B, do: acquire, to: redis, command: SET}]")
+		for _, runtime := range bothRuntimes {
+			t.Run(fault+"/"+runtime, func(t *testing.T) {
+				t.Parallel()
+				r := runOnRedis(t, sc, Spec{Runtime: runtime, TTL: 700 * time.Millisecond})
+				const name = "SET k PX 700 NX"
+				if want := fault + " at B's acquire 1 to redis [" + name + "]"; r.AtMessage != want {
+					t.Errorf("%q, want %q", r.AtMessage, want)
+				}
+				if !slices.ContainsFunc(wire.Recorded(r.History), func(m wire.Message) bool { return m.Answers == name && m.Name == "OK" }) {
+					t.Errorf("the history lacks A's grant: %+v", wire.Recorded(r.History))
+				}
+				for i, stage := range []history.Type{history.OK, history.Info} {
+					if e := faultEvent(t, r, fault, stage); !strings.Contains(string(e.Value), proofs[i]) {
+						t.Errorf("the proof is %s, want %q in it", e.Value, proofs[i])
+					}
 				}
 			})
 		}
@@ -107,32 +138,4 @@ func find(t *testing.T, r *reports.Run, client string, kind history.Kind) histor
 	}
 	t.Fatalf("%s did nothing of this kind", client)
 	return history.Op{}
-}
-
-func virtualRun(t *testing.T, sc *scenarios.Scenario) *reports.Run {
-	t.Helper()
-	o := virtualOf(t, "redis")
-	o.TTL = sc.TTL.Of(0) // as in real time
-	r, err := Run(t.Context(), sc, o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return r
-}
-
-func realRun(t *testing.T, sc *scenarios.Scenario) *reports.Run {
-	t.Helper()
-	b, err := backends.Find("redis")
-	if err != nil {
-		t.Fatal(err)
-	}
-	o := Options{Spec: Spec{Backend: b, Seed: 1}, Out: t.TempDir()}
-	if err := o.Available(); err != nil {
-		t.Skip(err)
-	}
-	r, err := Run(t.Context(), sc, o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return r
 }

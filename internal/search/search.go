@@ -69,6 +69,16 @@ type search struct {
 	batch.Outcome
 }
 
+// each generates the given cases.
+func each(all []batch.Case) func(int) (batch.Case, bool) {
+	return func(number int) (c batch.Case, ok bool) {
+		if number < len(all) {
+			return all[number], true
+		}
+		return c, false
+	}
+}
+
 // fewestTrials is the usual value of search.least.
 const fewestTrials = 4
 

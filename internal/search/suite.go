@@ -33,11 +33,12 @@ type Suite struct {
 	Passed int // those that passed
 	Alike  int // those that failed like an earlier one
 
-	singles   []batch.Case
-	scenarios int      // number of scenarios among singles
-	skipped   []string // scenarios that cannot be repeated, for Untested
-	made      int      // number of singles with a run
-	tried     int      // number of singles whose run was not inconclusive
+	singles    []batch.Case
+	scenarios  int      // number of scenarios among singles
+	skipped    []string // scenarios that cannot be repeated, for Untested
+	unreadable string   // why the messages are only chunks, or ""
+	made       int      // number of singles with a run
+	tried      int      // number of singles whose run was not inconclusive
 }
 
 // Display shows the progress of a suite.
@@ -106,12 +107,13 @@ func (s *Suite) addSingleFaults(c batch.Case, r *reports.Run) {
 	if !c.Scenario.SingleFaults || r.Repeat > 1 {
 		return
 	}
-	faults := realTimeFaults(c.Scenario, wire.Recorded(r.History))
+	messages := wire.Recorded(r.History)
+	faults := realTimeFaults(c.Scenario, messages)
 	if len(faults) == 0 || r.Status == reports.Violation || r.Status == reports.Error {
 		s.skipped = append(s.skipped, "single faults in "+r.Scenario)
 		return
 	}
-	s.scenarios++
+	s.scenarios, s.unreadable = s.scenarios+1, cmp.Or(s.unreadable, wire.Unreadable(messages))
 	c.Spec.TTL = r.TTL // longer, if the machine was too slow
 	for _, f := range faults {
 		one := c
@@ -124,12 +126,7 @@ func (s *Suite) addSingleFaults(c batch.Case, r *reports.Run) {
 // violation fails the suite.
 func (s *Suite) trySingleFaults(ctx context.Context, in *search, done func(*reports.Run, batch.Judgement)) error {
 	shuffle(s.singles, s.Cases[0].Spec.Seed)
-	in.next = func(number int) (c batch.Case, ok bool) {
-		if number < len(s.singles) {
-			return s.singles[number], true
-		}
-		return c, false
-	}
+	in.next = each(s.singles)
 	in.tried = func(t trial) {
 		switch {
 		case t.first:
@@ -153,7 +150,11 @@ func (s *Suite) Covered() string {
 	if len(s.singles) == 0 {
 		return "Single faults: none tried, because lockcheck saw no messages between the clients and the lock in any run without violations"
 	}
-	return fmt.Sprintf("Single faults: tried %s that can hit a message in %s", share(s.tried, len(s.singles)), reports.Counted(s.scenarios, "scenario"))
+	text := fmt.Sprintf("Single faults: tried %s that can hit a message in %s", share(s.tried, len(s.singles)), reports.Counted(s.scenarios, "scenario"))
+	if s.unreadable != "" {
+		text += "\nnote: " + s.unreadable
+	}
+	return text
 }
 
 // Untested returns the single faults that [reports.Answer] must list as missing.

@@ -10,7 +10,11 @@ import (
 )
 
 // messagesEvent is the event of the process "harness" that lists the messages of a run, in order.
-const messagesEvent = "messages"
+// Each lists at most messagesPerEvent, because readers limit the length of a line.
+const (
+	messagesEvent    = "messages"
+	messagesPerEvent = 1000
+)
 
 // Kinds of messages that do no work.
 const (
@@ -31,8 +35,8 @@ type Message struct {
 	Unreadable        string `json:"unreadable,omitempty"` // why it is only a chunk, such as "encrypted"
 }
 
-// SameOperation reports whether two messages belong to one operation.
-func (m Message) SameOperation(other scenarios.Message) bool {
+// sameOperation reports whether two messages belong to one operation.
+func (m Message) sameOperation(other scenarios.Message) bool {
 	return m.Client == other.Client && m.Do == other.Do && m.Nth == other.Nth
 }
 
@@ -48,7 +52,9 @@ func (m Message) title() string {
 func Recorded(h *history.History) (all []Message) {
 	for _, e := range h.Other {
 		if e.Process == history.Harness && e.F == messagesEvent {
-			_ = json.Unmarshal(e.Value, &all) // this program wrote the event
+			var some []Message
+			_ = json.Unmarshal(e.Value, &some) // this program wrote the event
+			all = append(all, some...)
 		}
 	}
 	return all

@@ -102,7 +102,7 @@ func (w *Wire) read(d *protocol.Decoder, chunk proxy.Message) (stops []proxy.Sto
 	}
 	pipelined := false
 	for _, one := range decoded {
-		if place, ok := x.number(one, w.Secrets.Hide(commandOf(one))); ok {
+		if place, ok := x.number(one, commandOf(one)); ok {
 			m := w.named(place, one)
 			m.Pipelined = pipelined
 			stops = w.appendStops(stops, m, one.Start)
@@ -133,7 +133,6 @@ func (w *Wire) named(place scenarios.Message, m protocol.Message) Message {
 
 func (w *Wire) record(m Message) {
 	if !w.full() {
-		m.Name, m.Answers = w.Secrets.Hide(m.Name), w.Secrets.Hide(m.Answers)
 		w.messages = append(w.messages, m)
 	}
 }
@@ -177,8 +176,17 @@ func (w *Wire) End() map[int]string {
 	w.over = true
 	w.mu.Unlock()
 	w.hits.Wait()
-	if len(w.messages) > 0 {
-		verdict.Note(w.Events, history.Event{F: messagesEvent, Value: verdict.Encode(w.messages)})
+	hidden := map[string]string{} // hiding is slow, and there are few different names
+	for i := range w.messages {
+		for _, name := range []*string{&w.messages[i].Name, &w.messages[i].Answers} {
+			if _, ok := hidden[*name]; !ok {
+				hidden[*name] = w.Secrets.Hide(*name)
+			}
+			*name = hidden[*name]
+		}
+	}
+	for some := range slices.Chunk(w.messages, messagesPerEvent) {
+		verdict.Note(w.Events, history.Event{F: messagesEvent, Value: verdict.Encode(some)})
 	}
 	if why := Unreadable(w.messages); why != "" {
 		verdict.Remark(w.Events, why)
@@ -191,7 +199,7 @@ func (w *Wire) End() map[int]string {
 func (w *Wire) Hint(missed scenarios.Message) string {
 	var commands []string
 	for _, m := range w.messages {
-		if m.SameOperation(missed) && m.Command != "" && !slices.Contains(commands, m.Command) {
+		if m.sameOperation(missed) && m.Command != "" && !slices.Contains(commands, m.Command) {
 			commands = append(commands, m.Command)
 		}
 	}
