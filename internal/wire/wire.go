@@ -69,35 +69,35 @@ func (w *Wire) Tap(l proxy.Link) proxy.Tap {
 		return nil
 	}
 	decoder := protocol.NewDecoder()
-	return func(up bool, data []byte) []proxy.Stop {
+	return func(up bool, data []byte) ([]proxy.Stop, bool) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		if w.over || w.full() && len(w.names) == len(w.Faults) {
-			return nil
+			return nil, false
 		}
-		return w.read(decoder, proxy.Message{Link: l, Up: up, Data: data})
+		decoded := decoder.Feed(up, data)
+		return w.number(proxy.Message{Link: l, Up: up, Data: data}, decoded, decoder.Unreadable()), chief(decoded).Kind == protocol.Handshake
 	}
 }
 
 func (w *Wire) full() bool { return w.Limit > 0 && len(w.messages) >= w.Limit }
 
-// read numbers a chunk and the messages that end in it, and returns the stops for their faults.
+// number numbers a chunk and the messages that end in it, and returns the stops for their faults.
 // The caller must hold mu.
-func (w *Wire) read(d *protocol.Decoder, chunk proxy.Message) (stops []proxy.Stop) {
+func (w *Wire) number(chunk proxy.Message, decoded []protocol.Message, unreadable string) (stops []proxy.Stop) {
 	x := w.exchanges[chunk.Link]
 	if current := w.operations.of(chunk.Source); x == nil || x.operation != current {
 		x = newExchange(current, chunk.Target)
 		w.exchanges[chunk.Link] = x
 	}
-	decoded := d.Feed(chunk.Up, chunk.Data)
 	if place, ok := x.numberChunk(chunk); ok {
 		m := w.named(place, chief(decoded))
 		stops = w.appendStops(stops, m, 0)
-		if m.Unreadable = d.Unreadable(); m.Unreadable != "" {
+		if m.Unreadable = unreadable; m.Unreadable != "" {
 			w.record(m)
 		}
 	}
-	if d.Unreadable() != "" {
+	if unreadable != "" {
 		return stops
 	}
 	pipelined := false

@@ -52,7 +52,8 @@ func connect(o wire.Options) *connection {
 func (c *connection) do(operation string, chunks ...string) {
 	c.Events.Record(history.Event{Process: "A", Type: history.Invoke, F: operation, Key: "k"})
 	for i, chunk := range chunks {
-		for _, stop := range c.tap(i%2 == 0, []byte(chunk)) {
+		stops, _ := c.tap(i%2 == 0, []byte(chunk))
+		for _, stop := range stops {
 			c.rest = chunk[stop.Offset:]
 			stop.During(nil)
 		}
@@ -94,6 +95,14 @@ func TestPollsAreRepetitionsAndOtherCommandsAreNot(t *testing.T) {
 	}
 	if got := requests(c.recorded(t)); !slices.Equal(got, want) {
 		t.Errorf("%q\nwant %q", got, want)
+	}
+}
+
+func TestAChunkWithWorkIsNoHandshake(t *testing.T) {
+	for chunk, want := range map[string]bool{resp("HELLO 3", "SELECT 1"): true, resp("HELLO 3", "GET k"): false, resp("PING"): false} {
+		if _, got := connect(wire.Options{}).tap(true, []byte(chunk)); got != want {
+			t.Errorf("%q: handshake is %v", chunk, got)
+		}
 	}
 }
 

@@ -326,7 +326,7 @@ func (m *Mesh) join(l *link, client, target socket, early []byte, probe *Probe) 
 		c.greeting.previous, l.latest = l.latest, c.greeting
 		for i := range down.rules {
 			if r := &down.rules[i]; l.cuts[r.id].Established {
-				r.match = func([]byte) bool { return c.greeting.over.Load() }
+				r.match = func([]byte) bool { return c.greeting.over.Load() && !c.greeting.handshake.Load() }
 			}
 		}
 	}

@@ -19,10 +19,10 @@ type Cut struct {
 	// stops that content and everything after it. Nil stops all streams at once.
 	Match Matcher
 	// Established lets clients open and greet the target on new connections during the cut. A
-	// greeting is the first messages of a connection, as long as they have the same sizes as
-	// those of the previous connection. If neither Established nor Match is set, new connections
-	// wait: the client believes that it is connected, but the target sees the connection only
-	// after the cut has healed, and only if the client is still there.
+	// greeting is what a Tap calls a handshake, and the first messages of a connection, as long
+	// as they have the same sizes as those of the previous one. If neither Established nor Match
+	// is set, new connections wait: the client believes that it is connected, but the target sees
+	// the connection only after the cut has healed, and only if the client is still there.
 	Established bool
 }
 

@@ -7,9 +7,11 @@ import (
 )
 
 // greeting recognises the messages with which a client begins each connection, such as its
-// name and password. They have the same sizes as those of the previous connection.
+// name and password. A tap may know them as the protocol's handshake. Other ones, such as a
+// library's first queries, have the same sizes as those of the previous connection.
 type greeting struct {
-	over atomic.Bool // the client has sent a message that is not part of the greeting
+	handshake atomic.Bool // the tap knows the last message of the client as part of a handshake
+	over      atomic.Bool // the client has sent a message that is not part of the greeting
 
 	mu       sync.Mutex
 	sizes    []int     // of the first messages

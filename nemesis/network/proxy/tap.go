@@ -2,8 +2,9 @@ package proxy
 
 // A Tap reads the traffic of one connection before the mesh forwards it. It is called with each
 // chunk, concurrently for the two directions, and must neither change data nor wait. It returns
-// the places in the chunk at which the stream stops, in order.
-type Tap func(up bool, data []byte) []Stop
+// the places in the chunk at which the stream stops, in order. handshake means that a chunk from
+// the source only sets up the connection; see Cut.Established.
+type Tap func(up bool, data []byte) (stops []Stop, handshake bool)
 
 // A Stop holds back a stream while a function runs.
 type Stop struct {
@@ -30,7 +31,11 @@ func (m *Mesh) splitterOf(c *conn, tap Tap, up bool) splitter {
 	return func(rest item) []item {
 		pieces = pieces[:0]
 		offset := 0
-		for _, stop := range tap(up, rest.data) {
+		stops, handshake := tap(up, rest.data)
+		if up {
+			c.greeting.handshake.Store(handshake)
+		}
+		for _, stop := range stops {
 			if n := stop.Offset - offset; n > 0 || rest.stop != nil {
 				before := rest
 				before.data, rest.data, rest.delay = rest.data[:n], rest.data[n:], 0

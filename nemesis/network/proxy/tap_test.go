@@ -12,11 +12,11 @@ import (
 // stopAt makes the mesh stop requests before a word.
 func stopAt(m *Mesh, word string, during func(*Scope)) {
 	m.Tap(func(Link) Tap {
-		return func(up bool, data []byte) []Stop {
+		return func(up bool, data []byte) ([]Stop, bool) {
 			if i := bytes.Index(data, []byte(word)); up && i >= 0 {
-				return []Stop{{Offset: i, During: during}}
+				return []Stop{{Offset: i, During: during}}, false
 			}
-			return nil
+			return nil, false
 		}
 	})
 }
@@ -77,17 +77,34 @@ func TestAScopeConfinesFaultsToItsConnection(t *testing.T) {
 	}
 }
 
+// Without the tap, a source's first connection has no greeting, because there is none to compare.
+func TestAHandshakePassesACutOfReplies(t *testing.T) {
+	s, m := newLines(t), newTestMesh(t)
+	m.Tap(func(Link) Tap {
+		return func(_ bool, data []byte) ([]Stop, bool) { return nil, string(data) == "hello\n" }
+	})
+	addr := listen(t, m, "A", "b", s.ln.Addr().String())
+	trouble := cut(t, m, Cut{Link: Link{"A", "b"}, Down: true, Mode: Hold, Established: true})
+	c := dial(t, addr)
+	c.say(t, "hello")
+	c.hear(t, "re hello")
+	c.say(t, "work")
+	eventually(t, "the reply is held", trouble.Hit)
+	heal(t, trouble)
+	c.hear(t, "re work")
+}
+
 func TestBytesPassATapUnchanged(t *testing.T) {
 	m := newTestMesh(t)
 	m.Tap(func(Link) Tap {
-		return func(_ bool, data []byte) (stops []Stop) {
+		return func(_ bool, data []byte) (stops []Stop, handshake bool) {
 			for i, c := range data {
 				if c == 0 && (i == 0 || data[i-1] < 16) {
 					stop := Stop{Offset: i, During: func(*Scope) {}}
 					stops = append(stops, stop, stop) // two faults may wait for one message
 				}
 			}
-			return stops
+			return stops, false
 		}
 	})
 	c := dial(t, listen(t, m, "A", "echo", m.sink.addr))
