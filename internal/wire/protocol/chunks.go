@@ -15,10 +15,11 @@ func (in *input) chunk(data []byte) {
 	if len(rest) == 0 {
 		return
 	}
-	start, name := in.base+int64(in.reported), count(len(rest), "byte")
+	in.read = len(data)
+	name := count(len(rest), "byte")
 	if in.request {
-		in.ask(start, plain(Work, name))
+		in.ask(plain(Work, name))
 		return
 	}
-	in.answer(start, label{Work, in.latest.name, in.latest.shape}, name, hash(0).add(rest))
+	in.answer(label{Work, in.latest.name, in.latest.shape}, name, hash(0).add(rest))
 }

@@ -2,7 +2,6 @@ package protocol
 
 // frame reads a head of fixed length, and the body whose size the head states.
 type frame struct {
-	mark
 	head       [9]byte
 	have       int // bytes of head
 	size, left int // bytes of the body: all, and missing
@@ -23,7 +22,6 @@ func (f *frame) readHead(in *input, how framing) bool {
 	if missing == 0 {
 		return true
 	}
-	f.beginAt(in.position())
 	if f.have += copy(f.head[f.have:], in.take(&missing)); missing > 0 {
 		return false
 	}

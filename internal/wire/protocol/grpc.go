@@ -36,17 +36,16 @@ func grpcStatusName(code int) string {
 // readGRPC consumes some of a gRPC message. A response answers the latest request of its stream.
 func (s *h2Stream) readGRPC(in *input) {
 	f := s.messages.of(in.request)
-	s.unreported.of(in.request).beginAt(in.position())
 	switch {
 	case in.request && f.read(in, grpcRequest):
 		s.label = s.method
 		if whole := f.head[0] == 0 && len(f.body) == f.size; whole { // neither compressed nor cut off
 			s.shape = string(appendHash(append(make([]byte, 0, 64), s.shape...), protobufStructure(fields(f.body), 4)))
 		}
-		in.ask(s.takeStart(in), s.label)
+		in.ask(s.label)
 		f.reset()
 	case !in.request && f.read(in, grpcResponse):
-		in.answer(s.takeStart(in), s.label, "response", f.sum)
+		in.answer(s.label, "response", f.sum)
 		s.reply.continued = true
 		f.reset()
 	}

@@ -35,7 +35,6 @@ const (
 )
 
 type http1Message struct {
-	mark
 	phase http1Phase
 	left  int    // bytes of the body or chunk
 	lines buffer // the head, or one line
@@ -56,7 +55,6 @@ func (*http1) protocol() string { return "HTTP" }
 
 func (h *http1) step(in *input) {
 	m := h.messages.of(in.request)
-	m.beginAt(in.position())
 	switch {
 	case m.phase == untilClose:
 		in.take(new(math.MaxInt))
@@ -102,7 +100,8 @@ func (h *http1) lines(in *input, m *http1Message) {
 	case in.request || !h.reply.continued:
 		h.finish(in, m, inHead)
 	default: // the end of a response whose chunks were reported
-		m.mark, m.phase = mark{}, inHead
+		m.phase = inHead
+		in.skip()
 	}
 }
 
@@ -170,9 +169,9 @@ func (h *http1) expectBody(in *input, m *http1Message, length int64, encodings [
 // finish reports the message, and goes on in the next phase.
 func (h *http1) finish(in *input, m *http1Message, next http1Phase) {
 	if in.request {
-		in.ask(m.start, h.call)
+		in.ask(h.call)
 	} else {
-		h.reply.report(in, m.start, h.answered)
+		h.reply.report(in, h.answered)
 	}
-	m.mark, m.phase = mark{}, next
+	m.phase = next
 }

@@ -28,20 +28,18 @@ type h2Peer struct {
 }
 
 type h2Head struct {
-	start  int64
 	typ    http2.FrameType
 	flags  http2.Flags
 	stream int
 }
 
 type h2Stream struct {
-	label      // of the latest request
-	method     label
-	grpc       bool
-	unreported sides[mark]
-	messages   sides[frame] // of gRPC
-	reply      httpReply
-	sized      bool // the response states its length
+	label    // of the latest request
+	method   label
+	grpc     bool
+	messages sides[frame] // of gRPC
+	reply    httpReply
+	sized    bool // the response states its length
 }
 
 // opensHTTP2 recognises the client's preface, or the settings that a server may send before it.
@@ -66,7 +64,7 @@ func (h *h2) step(in *input) {
 	if !p.readHead(in, h2Framing) {
 		return
 	}
-	head := h2Head{p.start, http2.FrameType(p.head[3]), http2.Flags(p.head[4]), bigEndian(p.head[5:]) & (1<<31 - 1)}
+	head := h2Head{http2.FrameType(p.head[3]), http2.Flags(p.head[4]), bigEndian(p.head[5:]) & (1<<31 - 1)}
 	if head.typ == http2.FrameData {
 		h.readData(in, p, head)
 	} else if p.read(in, h2Framing) {
@@ -87,7 +85,7 @@ func (h *h2) readPreface(in *input) {
 		in.giveUp(unknown)
 	case yes:
 		h.streams = map[int]*h2Stream{}
-		in.ask(0, plain(Handshake, "preface"))
+		in.ask(plain(Handshake, "preface"))
 	}
 }
 
@@ -101,9 +99,9 @@ func (h *h2) controlFrame(in *input, p *h2Peer, head h2Head) {
 		head.report(in, Ping)
 	case http2.FrameRSTStream:
 		if s := h.streams[head.stream]; s != nil && in.request {
-			in.ask(head.start, s.method.after("cancel"))
+			in.ask(s.method.after("cancel"))
 		} else if s != nil {
-			in.answer(head.start, s.label, "reset", p.sum)
+			in.answer(s.label, "reset", p.sum)
 		}
 		delete(h.streams, head.stream)
 	}
@@ -116,9 +114,9 @@ func (head h2Head) report(in *input, kind Kind) {
 		name, to = name+" ack", plain(kind, name)
 	}
 	if in.request {
-		in.ask(head.start, plain(kind, name))
+		in.ask(plain(kind, name))
 	} else {
-		in.answer(head.start, to, name, 0)
+		in.answer(to, name, 0)
 	}
 }
 
@@ -165,12 +163,11 @@ func (h *h2) headers(in *input, head h2Head, found headers) {
 	if s == nil {
 		return
 	}
-	s.unreported.of(in.request).beginAt(head.start)
 	if status := found[statusHeader]; status != nil && !in.request {
 		s.reply, s.sized = httpReply{status: status.number}, found[lengthHeader] != nil
 		s.grpc = s.grpc && status.number == http.StatusOK
 		if status.number < http.StatusOK {
-			s.reply.report(in, s.takeStart(in), s.label)
+			s.reply.report(in, s.label)
 		}
 	}
 	if head.flags.Has(http2.FlagHeadersEndStream) {
@@ -199,9 +196,6 @@ func (h *h2) open(in *input, id int, found headers) {
 // readData consumes some of a DATA frame, without buffering it.
 func (h *h2) readData(in *input, p *h2Peer, head h2Head) {
 	s := h.streams[head.stream]
-	if s != nil && p.left == p.size {
-		s.unreported.of(in.request).beginAt(head.start)
-	}
 	switch content := p.left - p.padding; {
 	case p.left == 0 || in.read == len(in.data):
 	case p.left == p.size && head.flags.Has(http2.FlagDataPadded):
@@ -215,7 +209,7 @@ func (h *h2) readData(in *input, p *h2Peer, head h2Head) {
 		return
 	}
 	if !in.request && !s.grpc && !s.sized && p.size > 0 {
-		s.reply.report(in, s.takeStart(in), s.label)
+		s.reply.report(in, s.label)
 	}
 	if head.flags.Has(http2.FlagDataEndStream) {
 		h.end(in, head.stream, nil)
@@ -235,26 +229,21 @@ func (s *h2Stream) readContent(in *input, limit int) int {
 	return in.read - before
 }
 
-// takeStart returns the start of the message that is about to be reported, and clears its mark.
-func (s *h2Stream) takeStart(in *input) int64 {
-	m := s.unreported.of(in.request)
-	m.begun = false
-	return m.start
-}
-
 // end handles the end of one direction of a stream. The successful end of a response is
 // no message if parts of it were reported.
 func (h *h2) end(in *input, id int, grpcStatus *header) {
 	switch s := h.streams[id]; {
 	case in.request:
 		if !s.grpc {
-			in.ask(s.takeStart(in), s.label)
+			in.ask(s.label)
 		}
 		return
 	case grpcStatus != nil && (grpcStatus.number != 0 || !s.reply.continued):
-		in.answer(s.takeStart(in), s.label, grpcStatusName(grpcStatus.number), hash(grpcStatus.number))
+		in.answer(s.label, grpcStatusName(grpcStatus.number), hash(grpcStatus.number))
 	case !s.reply.continued:
-		s.reply.report(in, s.takeStart(in), s.label)
+		s.reply.report(in, s.label)
+	default:
+		in.skip()
 	}
 	delete(h.streams, id)
 }

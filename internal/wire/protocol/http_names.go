@@ -56,11 +56,11 @@ type httpReply struct {
 	continued bool // a part was reported
 }
 
-func (r *httpReply) report(in *input, start int64, to label) {
+func (r *httpReply) report(in *input, to label) {
 	name := statusName(r.status)
 	if r.continued {
 		name += ", continued"
 	}
-	in.answer(start, to, name, r.sum.mix(uint64(r.status)))
+	in.answer(to, name, r.sum.mix(uint64(r.status)))
 	r.sum, r.continued = 0, true
 }

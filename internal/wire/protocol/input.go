@@ -2,34 +2,17 @@ package protocol
 
 import "bytes"
 
-// input is what a parser reads from and reports to. Positions count the bytes of one
-// direction since the connection began.
+// input is what a parser reads from and reports to.
 type input struct {
 	request  bool
 	data     []byte
-	base     int64 // position of data[0]
-	read     int   // bytes of data that were consumed
-	reported int   // bytes of data up to the end of the last message
+	read     int // bytes of data that were consumed
+	reported int // bytes of data up to the end of the last message
 
 	messages   []Message
 	latest     label // of the latest request
 	unreadable string
 }
-
-// mark is the position at which an unfinished message began.
-type mark struct {
-	start int64
-	begun bool
-}
-
-// beginAt sets the mark unless it is set.
-func (m *mark) beginAt(position int64) {
-	if !m.begun {
-		*m = mark{position, true}
-	}
-}
-
-func (in *input) position() int64 { return in.base + int64(in.read) }
 
 // take consumes up to *left bytes, and subtracts them from *left.
 func (in *input) take(left *int) []byte {
@@ -49,25 +32,29 @@ func (in *input) line() (part []byte, ended bool) {
 	return part, ended
 }
 
-// ask reports a request that began at position start and ends here.
-func (in *input) ask(start int64, l label) {
+// ask reports a request that ends here.
+func (in *input) ask(l label) {
 	in.latest = l
-	in.report(start, Message{Kind: l.kind, Name: l.name, Shape: l.shape})
+	in.report(Message{Kind: l.kind, Name: l.name, Shape: l.shape})
 }
 
-// answer reports a reply that began at position start and ends here.
-func (in *input) answer(start int64, to label, name string, sum hash) {
+// answer reports a reply that ends here.
+func (in *input) answer(to label, name string, sum hash) {
 	if to.kind == Handshake {
 		sum = hash(0).add([]byte(name))
 	}
-	in.report(start, Message{Kind: to.kind, Name: name, Shape: to.shape, Answers: to.name, Sum: uint64(sum)})
+	in.report(Message{Kind: to.kind, Name: name, Shape: to.shape, Answers: to.name, Sum: uint64(sum)})
 }
 
-func (in *input) report(start int64, m Message) {
-	m.Request, m.Start = in.request, int(max(start-in.base, 0))
+func (in *input) report(m Message) {
+	m.Request, m.Start = in.request, min(in.reported, in.read-1)
 	in.messages = append(in.messages, m)
 	in.reported = in.read
 }
+
+// skip passes over the bytes since the last message, so that holding back the next one
+// does not delay them.
+func (in *input) skip() { in.reported = in.read }
 
 // dropMessages forgets the reported messages, and their array if it has grown large.
 func (in *input) dropMessages() {

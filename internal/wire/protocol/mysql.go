@@ -33,7 +33,6 @@ type mysql struct {
 	greeted      bool
 	loginSent    bool
 	uploading    bool // the server asked for a local file
-	upload       mark
 	prepared     statements
 	pending      queue[myCall]
 	reply        myReply
@@ -87,16 +86,16 @@ func (m *mysql) step(in *input) {
 	case !m.loginSent:
 		m.login(in, f)
 	case f.head[3] != 0 && !*long: // only commands restart the sequence
-		m.send(in, f, myCall{label: plain(Handshake, "authenticate"), expects: myVerdict})
+		m.send(in, myCall{label: plain(Handshake, "authenticate"), expects: myVerdict})
 	default:
-		m.send(in, f, m.command(fields(f.body)))
+		m.send(in, m.command(fields(f.body)))
 	}
 	f.reset()
 	*long = false
 }
 
-func (m *mysql) send(in *input, f *frame, call myCall) {
-	in.ask(f.start, call.label)
+func (m *mysql) send(in *input, call myCall) {
+	in.ask(call.label)
 	if call.expects != myNothing {
 		m.pending.push(in, call)
 	}
@@ -110,19 +109,18 @@ func (m *mysql) login(in *input, f *frame) {
 	case m.capabilities&myProtocol41 == 0:
 		in.giveUp(unknown)
 	case m.capabilities&mySSL != 0:
-		in.ask(f.start, plain(Handshake, "request encryption"))
+		in.ask(plain(Handshake, "request encryption"))
 		in.giveUp(encrypted)
 	default:
-		m.send(in, f, myCall{label: plain(Handshake, "login"), expects: myVerdict})
+		m.send(in, myCall{label: plain(Handshake, "login"), expects: myVerdict})
 	}
 }
 
 // uploadPacket reads the file of LOAD DATA LOCAL, which ends with an empty packet.
 func (m *mysql) uploadPacket(in *input, f *frame) {
-	m.upload.beginAt(f.start)
 	if len(f.body) == 0 {
-		in.ask(m.upload.start, plain(Work, "LOAD data"))
-		m.uploading, m.upload = false, mark{}
+		in.ask(plain(Work, "LOAD data"))
+		m.uploading = false
 	}
 }
 

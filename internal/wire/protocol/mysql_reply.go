@@ -29,7 +29,7 @@ const (
 
 // myReply is an unfinished reply.
 type myReply struct {
-	mark
+	begun   bool
 	phase   myPhase
 	left    int // packets of definitions
 	rows    int
@@ -40,8 +40,7 @@ type myReply struct {
 func (m *mysql) serverPacket(in *input, f *frame) {
 	r, body := &m.reply, fields(f.body)
 	if !r.begun {
-		r.beginAt(f.start)
-		r.phase = m.pending.first().expects
+		r.begun, r.phase = true, m.pending.first().expects
 	}
 	switch {
 	case len(body) == 0:
@@ -80,7 +79,7 @@ func (m *mysql) finish(in *input, name string, status int) {
 	if !m.loginSent {
 		to.kind = Handshake
 	}
-	in.answer(r.start, to, r.outcome.name, r.sum.add([]byte(r.outcome.shape)))
+	in.answer(to, r.outcome.name, r.sum.add([]byte(r.outcome.shape)))
 	*r = myReply{}
 }
 
@@ -118,7 +117,7 @@ func (m *mysql) result(in *input, body fields) {
 	case myEOF:
 		m.finish(in, "OK", 0)
 	case myLocalFile:
-		in.answer(r.start, m.pending.first().label, "ready for data", 0)
+		in.answer(m.pending.first().label, "ready for data", 0)
 		m.uploading, *r = true, myReply{}
 	default:
 		columns := body.lengthEncoded()

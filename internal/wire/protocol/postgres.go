@@ -33,7 +33,6 @@ type postgres struct {
 
 // pgBatch is an unfinished request.
 type pgBatch struct {
-	mark
 	executes, prepares, other label
 	steps                     int // frames that the server confirms one by one
 }
@@ -46,7 +45,7 @@ type pgCall struct {
 
 // pgReply is an unfinished reply.
 type pgReply struct {
-	mark
+	begun   bool
 	outcome label
 	steps   int
 	sum     hash
@@ -68,7 +67,7 @@ func (p *postgres) step(in *input) {
 		handle = p.clientFrame
 	case in.request:
 		how, handle = pgUntyped, p.startup
-	case p.pending.first().label == pgEncryption && !f.begun && in.data[in.read] != 'E':
+	case p.pending.first().label == pgEncryption && f.have == 0 && in.data[in.read] != 'E':
 		p.encryptionReply(in)
 		return
 	}
@@ -88,23 +87,22 @@ func (p *postgres) startup(in *input, f *frame) {
 	default:
 		p.started = true
 	}
-	in.ask(f.start, l)
+	in.ask(l)
 	p.pending.push(in, pgCall{label: l})
 }
 
 // encryptionReply reads the single byte that answers a request for encryption.
 func (p *postgres) encryptionReply(in *input) {
-	start, name := in.position(), "refused"
+	name := "refused"
 	if in.take(new(1))[0] != 'N' {
 		name = "accepted"
 		in.giveUp(encrypted)
 	}
-	in.answer(start, p.pending.pop().label, name, 0)
+	in.answer(p.pending.pop().label, name, 0)
 }
 
 func (p *postgres) clientFrame(in *input, f *frame) {
 	b, typ, body := &p.batch, f.head[0], fields(f.body)
-	b.beginAt(f.start)
 	switch typ {
 	case 'P', 'B', 'E', 'D', 'C':
 		p.extend(typ, body)
@@ -156,7 +154,7 @@ func (p *postgres) extend(typ byte, body fields) {
 func (p *postgres) send(in *input, typ byte, alone label, answered bool) {
 	b := &p.batch
 	l := cmp.Or(b.executes, b.prepares, b.other, alone)
-	in.ask(b.start, l)
+	in.ask(l)
 	if answered {
 		p.pending.push(in, pgCall{l, typ, b.steps})
 	}
@@ -170,11 +168,11 @@ func (p *postgres) serverFrame(in *input, f *frame) {
 		if n.Decode(f.body) != nil {
 			n.Channel = ellipsis
 		}
-		in.answer(f.start, label{}, nameOf([]byte("notification "+n.Channel)), f.sum)
+		in.answer(label{}, nameOf([]byte("notification "+n.Channel)), f.sum)
 	case (typ == 'N' || typ == 'S') && len(p.pending) == 0 && !p.reply.begun:
-		in.answer(f.start, label{}, "notice", f.sum)
+		in.answer(label{}, "notice", f.sum)
 	default:
-		p.reply.beginAt(f.start)
+		p.reply.begun = true
 		p.replyFrame(in, f)
 	}
 }
@@ -221,7 +219,7 @@ func (p *postgres) replyFrame(in *input, f *frame) {
 // finish reports the reply, under this name if it has no outcome.
 func (p *postgres) finish(in *input, call pgCall, name string) {
 	r := &p.reply
-	in.answer(r.start, call.label, cmp.Or(r.outcome.name, name), r.sum.add([]byte(r.outcome.shape)))
+	in.answer(call.label, cmp.Or(r.outcome.name, name), r.sum.add([]byte(r.outcome.shape)))
 	*r = pgReply{}
 }
 

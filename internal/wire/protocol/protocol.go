@@ -9,11 +9,6 @@
 // message ends.
 package protocol
 
-import (
-	"cmp"
-	"slices"
-)
-
 // MaxBuffered bounds the bytes that one Decoder holds, whatever the traffic. It does not
 // count the result of the latest Feed, which grows with the data of that call.
 const MaxBuffered = 4 << 20
@@ -52,8 +47,8 @@ type Message struct {
 	// Sum is a hash of a reply's content without framing. In a handshake, whose content
 	// may be secret, it covers only the Name.
 	Sum uint64
-	// Start is the offset at which the message begins in the data of Feed, or 0 if it began
-	// in an earlier call. The peer cannot act on the message while data[Start:] is held back.
+	// Start is an offset in the data of Feed. While data[Start:] is held back, the peer has
+	// the earlier messages in full, but not this one.
 	Start int
 }
 
@@ -94,7 +89,6 @@ type Decoder struct {
 	parser  parser // nil while undecided and after a fallback
 	in      input
 	opening sides[buffer] // the first bytes, while undecided
-	fed     sides[int64]  // bytes given to the parser
 }
 
 // NewDecoder returns a decoder for a connection on which nothing has been sent yet.
@@ -114,8 +108,8 @@ func (d *Decoder) Protocol() string {
 func (d *Decoder) Unreadable() string { return d.in.unreadable }
 
 // Feed takes the next bytes in one direction, and returns the messages whose last byte is
-// among them, ordered by Start. The result is valid until the next call. A request must
-// be fed before its reply.
+// among them, in the order in which they end. The result is valid until the next call.
+// A request must be fed before its reply.
 //
 // The call that falls back returns the messages that it could read, and one chunk for the rest.
 func (d *Decoder) Feed(request bool, data []byte) []Message {
@@ -129,7 +123,6 @@ func (d *Decoder) Feed(request bool, data []byte) []Message {
 		d.parser = nil
 		in.chunk(data)
 	}
-	slices.SortStableFunc(in.messages, func(a, b Message) int { return cmp.Compare(a.Start, b.Start) })
 	return in.messages
 }
 
@@ -163,12 +156,12 @@ func choose(request bool, first []byte) parser {
 
 // parse runs the parser over data, if there is one.
 func (d *Decoder) parse(request bool, data []byte) {
-	in, fed := &d.in, d.fed.of(request)
-	in.request, in.data, in.base, in.read, in.reported = request, data, *fed, 0, 0
+	in := &d.in
+	in.request, in.data, in.read, in.reported = request, data, 0, 0
 	for d.parser != nil && in.unreadable == "" && in.read < len(data) {
 		d.parser.step(in)
 	}
-	*fed, in.data = in.position(), nil
+	in.data = nil
 }
 
 // match says whether the first bytes of a connection belong to a protocol.

@@ -54,7 +54,7 @@ func (r *resp) step(in *input) {
 func (r *resp) command(in *input, v *respValue) {
 	c := findCommand(v)
 	call := respCall{c.label(v), c.verb, v.length - 1}
-	in.ask(v.start, call.label)
+	in.ask(call.label)
 	skip := r.skipNext
 	r.skipNext = call.name == "CLIENT REPLY SKIP"
 	switch call.name {
@@ -77,11 +77,11 @@ func (r *resp) reply(in *input, v *respValue) {
 		if call.verb == "RESET" {
 			r.channels, r.patterns, r.shards, r.arraysPush = 0, 0, 0, false
 		}
-		in.answer(v.start, call.label, respReplyName(v), v.sum)
+		in.answer(call.label, respReplyName(v), v.sum)
 	case strings.HasSuffix(event, "SUBSCRIBE"):
-		in.answer(v.start, r.confirm(event, v), respPushName(event, v), v.sum)
+		in.answer(r.confirm(event, v), respPushName(event, v), v.sum)
 	default:
-		in.answer(v.start, label{}, respPushName(event, v), v.sum)
+		in.answer(label{}, respPushName(event, v), v.sum)
 	}
 }
 

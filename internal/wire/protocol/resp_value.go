@@ -14,7 +14,6 @@ const (
 
 // respValue reads one RESP value, and keeps its first scalars.
 type respValue struct {
-	mark
 	typ     byte // of the outermost value; '_' for every nil, 0 for an inline command
 	length  int  // elements of the outermost aggregate
 	sum     hash
@@ -57,7 +56,6 @@ func (v *respValue) reset() {
 
 // read consumes some input, and reports whether the value is complete.
 func (v *respValue) read(in *input) bool {
-	v.beginAt(in.position())
 	if v.bulkLeft > 0 {
 		v.extendItem(in.take(&v.bulkLeft))
 		return false

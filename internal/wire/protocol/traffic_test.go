@@ -41,7 +41,9 @@ func pgSession(turns ...turn) conversation {
 	}, turns...)
 }
 
-func pgQuery(sql string) conversation { return pgSession(client(pgFrames(&pgproto3.Query{String: sql}))) }
+func pgQuery(sql string) conversation {
+	return pgSession(client(pgFrames(&pgproto3.Query{String: sql})))
+}
 
 func mysqlPacket(sequence byte, body string) string {
 	return string([]byte{byte(len(body)), byte(len(body) >> 8), byte(len(body) >> 16), sequence}) + body
