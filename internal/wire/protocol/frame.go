@@ -49,7 +49,7 @@ func (f *frame) read(in *input, how framing) bool {
 }
 
 func (f *frame) reset() {
-	f.body.wipe()
+	f.body.reset()
 	*f = frame{body: f.body}
 }
 

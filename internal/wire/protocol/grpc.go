@@ -2,6 +2,7 @@ package protocol
 
 import (
 	"encoding/binary"
+	"strconv"
 	"strings"
 )
 
@@ -15,19 +16,24 @@ var (
 		Unavailable DataLoss Unauthenticated`)
 )
 
-// grpcMethod turns "/etcdserverpb.KV/Txn" into "KV/Txn". Other paths get the zero label.
-func grpcMethod(path string) label {
-	service, method, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
+// grpcMethod turns "/etcdserverpb.KV/Txn" into "KV/Txn", and reports whether the request is one of gRPC.
+func grpcMethod(request headers) (label, bool) {
+	encoding, ok := strings.CutPrefix(request.contentType, "application/grpc")
+	if !ok || strings.HasPrefix(encoding, "-web") {
+		return label{}, false
+	}
+	service, method, _ := strings.Cut(strings.TrimPrefix(request.path, "/"), "/")
 	service = service[strings.LastIndexByte(service, '.')+1:]
 	if !all([]byte(service), inWord) || !all([]byte(method), inWord) {
-		return label{}
+		return label{}, false
 	}
 	name := []byte(service + "/" + method)
-	return label{grpcKinds[string(name)], nameOf(name), shapeOf(name)}
+	return label{grpcKinds[string(name)], nameOf(name), shapeOf(name)}, true
 }
 
-func grpcStatusName(code int) string {
-	if code < 0 || code >= len(grpcStatuses) {
+func grpcStatusName(status string) string {
+	code, err := strconv.Atoi(status)
+	if err != nil || code < 0 || code >= len(grpcStatuses) {
 		return "Unknown"
 	}
 	return grpcStatuses[code]

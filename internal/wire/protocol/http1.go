@@ -67,7 +67,7 @@ func (h *http1) step(in *input) {
 		}
 	case m.readLines(in):
 		h.lines(in, m)
-		m.lines.wipe()
+		m.lines.reset()
 	}
 }
 

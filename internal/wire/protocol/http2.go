@@ -1,19 +1,23 @@
 package protocol
 
 import (
+	"bytes"
 	"cmp"
 	"net/http"
+	"strconv"
 
 	"golang.org/x/net/http2"
 )
 
 var h2Framing = framing{9, maxHeaders, func(head []byte) int { return bigEndian(head[:3]) }}
 
-// h2 follows HTTP/2 in clear text. It reads the frames itself, because http2.Framer
-// buffers each one whole.
+// h2 follows HTTP/2 in clear text. http2.Framer needs a whole frame, so it gets only
+// those with headers.
 type h2 struct {
 	peers   sides[h2Peer]
-	streams map[int]*h2Stream
+	streams map[uint32]*h2Stream
+	source  bytes.Reader // of the framer
+	framer  *http2.Framer
 	preface int // bytes that were read of it
 	name    string
 }
@@ -22,15 +26,7 @@ type h2 struct {
 type h2Peer struct {
 	frame
 	padding int // of a DATA frame
-	table   headerTable
-	block   buffer // unfinished headers
-	opener  h2Head // the frame that began them
-}
-
-type h2Head struct {
-	typ    http2.FrameType
-	flags  http2.Flags
-	stream int
+	headers headerReader
 }
 
 type h2Stream struct {
@@ -64,8 +60,9 @@ func (h *h2) step(in *input) {
 	if !p.readHead(in, h2Framing) {
 		return
 	}
-	head := h2Head{http2.FrameType(p.head[3]), http2.Flags(p.head[4]), bigEndian(p.head[5:]) & (1<<31 - 1)}
-	if head.typ == http2.FrameData {
+	h.source.Reset(p.head[:])
+	head, _ := http2.ReadFrameHeader(&h.source) // fails only if bytes are missing
+	if head.Type == http2.FrameData {
 		h.readData(in, p, head)
 	} else if p.read(in, h2Framing) {
 		h.controlFrame(in, p, head)
@@ -84,33 +81,33 @@ func (h *h2) readPreface(in *input) {
 	case no:
 		in.giveUp(unknown)
 	case yes:
-		h.streams = map[int]*h2Stream{}
+		h.streams = map[uint32]*h2Stream{}
 		in.ask(plain(Handshake, "preface"))
 	}
 }
 
-func (h *h2) controlFrame(in *input, p *h2Peer, head h2Head) {
-	switch head.typ {
+func (h *h2) controlFrame(in *input, p *h2Peer, head http2.FrameHeader) {
+	switch head.Type {
 	case http2.FrameHeaders, http2.FramePushPromise, http2.FrameContinuation:
 		h.headerFrame(in, p, head)
 	case http2.FrameSettings, http2.FrameGoAway:
-		head.report(in, Handshake)
+		reportConnectionFrame(in, head, Handshake)
 	case http2.FramePing:
-		head.report(in, Ping)
+		reportConnectionFrame(in, head, Ping)
 	case http2.FrameRSTStream:
-		if s := h.streams[head.stream]; s != nil && in.request {
+		if s := h.streams[head.StreamID]; s != nil && in.request {
 			in.ask(s.method.after("cancel"))
 		} else if s != nil {
 			in.answer(s.label, "reset", p.sum)
 		}
-		delete(h.streams, head.stream)
+		delete(h.streams, head.StreamID)
 	}
 }
 
-// report reports a frame that concerns the whole connection.
-func (head h2Head) report(in *input, kind Kind) {
-	name, to := head.typ.String(), label{kind: kind}
-	if head.flags.Has(http2.FlagPingAck) { // the same bit as in SETTINGS
+// reportConnectionFrame reports a frame that concerns the whole connection.
+func reportConnectionFrame(in *input, head http2.FrameHeader, kind Kind) {
+	name, to := head.Type.String(), label{kind: kind}
+	if head.Flags.Has(http2.FlagPingAck) { // the same bit as in SETTINGS
 		name, to = name+" ack", plain(kind, name)
 	}
 	if in.request {
@@ -120,85 +117,66 @@ func (head h2Head) report(in *input, kind Kind) {
 	}
 }
 
-// fragment strips what surrounds the headers in a HEADERS or PUSH_PROMISE frame.
-func (head h2Head) fragment(body fields) fields {
-	padding := 0
-	if head.flags.Has(http2.FlagHeadersPadded) {
-		padding = body.littleEndian(1)
-	}
-	if head.typ == http2.FramePushPromise {
-		body.next(4)
-	} else if head.flags.Has(http2.FlagHeadersPriority) {
-		body.next(5)
-	}
-	return body[:max(len(body)-padding, 0)]
-}
-
-func (h *h2) headerFrame(in *input, p *h2Peer, head h2Head) {
-	fragment := fields(p.body)
-	if head.typ != http2.FrameContinuation {
-		p.opener, fragment = head, head.fragment(fragment)
-	}
-	if len(p.block)+p.size > maxHeaders {
+func (h *h2) headerFrame(in *input, p *h2Peer, head http2.FrameHeader) {
+	if p.size > len(p.body) {
 		in.giveUp(overLimit)
 		return
 	}
-	if p.block.add(fragment, maxHeaders); !head.flags.Has(http2.FlagHeadersEndHeaders) {
+	if h.framer == nil {
+		h.framer = http2.NewFramer(nil, &h.source)
+	}
+	h.source.Reset(p.body)
+	f, err := h.framer.ReadFrameForHeader(head)
+	if err != nil {
+		in.giveUp(malformed)
 		return
 	}
-	found, ok := p.table.decode(fields(p.block))
-	p.block.wipe()
-	if !ok {
-		in.giveUp(malformed)
-	} else if p.opener.typ == http2.FrameHeaders {
-		h.headers(in, p.opener, found)
+	if found, ended := p.headers.read(in, f.(headerFrame)); ended && p.headers.opener.Type == http2.FrameHeaders {
+		h.headers(in, p.headers.opener, found)
 	}
 }
 
-func (h *h2) headers(in *input, head h2Head, found headers) {
-	if in.request && found[methodHeader] != nil {
-		h.open(in, head.stream, found)
+func (h *h2) headers(in *input, head http2.FrameHeader, found headers) {
+	if in.request && found.method != "" {
+		h.open(in, head.StreamID, found)
 	}
-	s := h.streams[head.stream]
+	s := h.streams[head.StreamID]
 	if s == nil {
 		return
 	}
-	if status := found[statusHeader]; status != nil && !in.request {
-		s.reply, s.sized = httpReply{status: status.number}, found[lengthHeader] != nil
-		s.grpc = s.grpc && status.number == http.StatusOK
-		if status.number < http.StatusOK {
+	if found.status != "" && !in.request {
+		status, _ := strconv.Atoi(found.status)
+		s.reply, s.sized = httpReply{status: status}, found.contentLength != ""
+		s.grpc = s.grpc && status == http.StatusOK
+		if status < http.StatusOK {
 			s.reply.report(in, s.label)
 		}
 	}
-	if head.flags.Has(http2.FlagHeadersEndStream) {
-		h.end(in, head.stream, found[grpcStatusHeader])
+	if head.Flags.Has(http2.FlagHeadersEndStream) {
+		h.end(in, head.StreamID, found.grpcStatus)
 	}
 }
 
-func (h *h2) open(in *input, id int, found headers) {
+func (h *h2) open(in *input, id uint32, found headers) {
 	if len(h.streams) == maxPending {
 		in.giveUp(overLimit)
 		return
 	}
-	path := cmp.Or(found[pathHeader], ignoredHeader)
-	s := &h2Stream{grpc: cmp.Or(found[typeHeader], ignoredHeader).grpc && path.rpc.name != ""}
-	if s.grpc {
-		h.name, s.method = "gRPC", path.rpc
+	s := new(h2Stream)
+	if s.method, s.grpc = grpcMethod(found); s.grpc {
+		h.name = "gRPC"
 	} else {
-		h.name, s.method = cmp.Or(h.name, "HTTP"), path.label.after(found[methodHeader].label.name)
-		if path.rpc.name != "" { // What looks like a method may be a token.
-			path.rpc = path.label
-		}
+		h.name, s.method = cmp.Or(h.name, "HTTP"), pathLabel(found.path).after(methodName(found.method))
 	}
 	s.label, h.streams[id] = s.method, s
 }
 
 // readData consumes some of a DATA frame, without buffering it.
-func (h *h2) readData(in *input, p *h2Peer, head h2Head) {
-	s := h.streams[head.stream]
+func (h *h2) readData(in *input, p *h2Peer, head http2.FrameHeader) {
+	s := h.streams[head.StreamID]
 	switch content := p.left - p.padding; {
 	case p.left == 0 || in.read == len(in.data):
-	case p.left == p.size && head.flags.Has(http2.FlagDataPadded):
+	case p.left == p.size && head.Flags.Has(http2.FlagDataPadded):
 		p.padding, p.left = int(in.take(new(1))[0]), p.left-1
 	case s != nil && content > 0:
 		p.left -= s.readContent(in, content)
@@ -211,8 +189,8 @@ func (h *h2) readData(in *input, p *h2Peer, head h2Head) {
 	if !in.request && !s.grpc && !s.sized && p.size > 0 {
 		s.reply.report(in, s.label)
 	}
-	if head.flags.Has(http2.FlagDataEndStream) {
-		h.end(in, head.stream, nil)
+	if head.Flags.Has(http2.FlagDataEndStream) {
+		h.end(in, head.StreamID, "")
 	}
 }
 
@@ -231,15 +209,16 @@ func (s *h2Stream) readContent(in *input, limit int) int {
 
 // end handles the end of one direction of a stream. The successful end of a response is
 // no message if parts of it were reported.
-func (h *h2) end(in *input, id int, grpcStatus *header) {
+func (h *h2) end(in *input, id uint32, grpcStatus string) {
 	switch s := h.streams[id]; {
 	case in.request:
 		if !s.grpc {
 			in.ask(s.label)
 		}
 		return
-	case grpcStatus != nil && (grpcStatus.number != 0 || !s.reply.continued):
-		in.answer(s.label, grpcStatusName(grpcStatus.number), hash(grpcStatus.number))
+	case grpcStatus != "" && (grpcStatus != "0" || !s.reply.continued):
+		name := grpcStatusName(grpcStatus)
+		in.answer(s.label, name, hash(0).add([]byte(name)))
 	case !s.reply.continued:
 		s.reply.report(in, s.label)
 	default:

@@ -1,160 +1,75 @@
 package protocol
 
 import (
-	"math"
-	"slices"
-	"strconv"
-	"strings"
-
+	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
 )
 
-type headerName int
-
+// The sizes of HPACK's dynamic table: at first, and the largest that a peer may choose.
 const (
-	otherHeader headerName = iota
-	methodHeader
-	pathHeader
-	statusHeader
-	typeHeader
-	lengthHeader
-	grpcStatusHeader
-	headerCount
+	initialTable = 4 << 10
+	maxTable     = 64 << 10
 )
 
-var headerNames = map[string]headerName{
-	":method": methodHeader, ":path": pathHeader, ":status": statusHeader,
-	"content-type": typeHeader, "content-length": lengthHeader, "grpc-status": grpcStatusHeader,
+// headers has the fields of a block that matter, and "" for those that are absent.
+type headers struct {
+	method, path, contentType, expect string
+	status, contentLength, grpcStatus string
 }
 
-// header is the little that is kept of a header field.
-type header struct {
-	name   headerName
-	number int   // of a status
-	grpc   bool  // of a content type
-	label  label // of a method or a path
-	rpc    label // of a path, if it is one of gRPC
+func (h *headers) note(f hpack.HeaderField) {
+	switch f.Name {
+	case ":method":
+		h.method = f.Value
+	case ":path":
+		h.path = f.Value
+	case "content-type":
+		h.contentType = f.Value
+	case "expect":
+		h.expect = f.Value
+	case ":status":
+		h.status = f.Value
+	case "content-length":
+		h.contentLength = f.Value
+	case "grpc-status":
+		h.grpcStatus = f.Value
+	}
 }
 
-// headers has the fields of one block, and nil for those that are absent.
-type headers [headerCount]*header
-
-var ignoredHeader = new(header)
-
-func newHeader(name headerName, value string) *header {
-	h := &header{name: name}
-	switch name {
-	case methodHeader:
-		h.label = plain(Work, methodName(value))
-	case pathHeader:
-		h.label, h.rpc = pathLabel(value), grpcMethod(value)
-	case statusHeader, grpcStatusHeader:
-		h.number, _ = strconv.Atoi(value)
-	case typeHeader:
-		h.grpc = value == "application/grpc" || strings.HasPrefix(value, "application/grpc+")
-	}
-	return h
+// headerFrame is a HEADERS, PUSH_PROMISE or CONTINUATION frame.
+type headerFrame interface {
+	http2.Frame
+	HeaderBlockFragment() []byte
+	HeadersEnded() bool
 }
 
-// staticHeaders is HPACK's static table, whose first index is 1.
-var staticHeaders = func() (table [62]*header) {
-	for i := 1; i < len(table); i++ {
-		f, _ := hpack.NewDecoder(0, nil).DecodeFull([]byte{0x80 | byte(i)})
-		table[i] = newHeader(headerNames[f[0].Name], f[0].Value)
-	}
-	return table
-}()
-
-// headerTable is HPACK's dynamic table, oldest entry first. It replaces hpack.Decoder,
-// whose table would keep credentials. Indexes count from the newest entry, so there is no
-// need to evict when the peer does.
-type headerTable []*header
-
-// maxTable entries are enough for a table of 16 KiB. The default is 4 KiB.
-const maxTable = 512
-
-func (t headerTable) at(index int) *header {
-	if index < len(staticHeaders) {
-		return staticHeaders[index]
-	}
-	if age := index - len(staticHeaders); age < len(t) {
-		return t[len(t)-1-age]
-	}
-	return nil
+// headerReader decodes the blocks of headers in one direction.
+type headerReader struct {
+	decoder *hpack.Decoder
+	opener  http2.FrameHeader // of the frame that began the block
+	size    int               // of the block so far
+	found   headers
 }
 
-// decode reads a block of headers, and reports whether it is well-formed.
-func (t *headerTable) decode(block fields) (found headers, ok bool) {
-	for len(block) > 0 {
-		h := ignoredHeader
-		switch first := block[0]; {
-		case first&0x80 != 0:
-			h = t.at(block.hpackInteger(7))
-		case first&0x40 != 0:
-			h = t.literal(&block, 6)
-			if *t = append(*t, h); len(*t) > maxTable {
-				*t = slices.Delete(*t, 0, 1)
-			}
-		case first&0x20 != 0: // a new size of the table
-			block.hpackInteger(5)
-		default:
-			h = t.literal(&block, 4)
-		}
-		if h == nil {
-			return found, false
-		}
-		found[h.name] = h
+// read adds a frame to the block, and returns its fields if that ends it.
+func (r *headerReader) read(in *input, f headerFrame) (found headers, ended bool) {
+	if r.decoder == nil {
+		r.decoder = hpack.NewDecoder(initialTable, r.found.note)
+		r.decoder.SetAllowedMaxDynamicTableSize(maxTable)
 	}
-	return found, true
-}
-
-// literal reads a field whose name has an index of so many bits. It returns nil if that is malformed.
-func (t headerTable) literal(block *fields, bits int) *header {
-	var name headerName
-	if index := block.hpackInteger(bits); index == 0 {
-		text, _ := block.hpackString(true)
-		name = headerNames[text]
-	} else if h := t.at(index); h != nil {
-		name = h.name
-	} else {
-		return nil
+	if f.Header().Type != http2.FrameContinuation {
+		r.opener = f.Header()
 	}
-	switch value, ok := block.hpackString(name != otherHeader); {
-	case !ok:
-		return nil
-	case name != otherHeader:
-		return newHeader(name, value)
+	if r.size += len(f.HeaderBlockFragment()); r.size > maxHeaders {
+		in.giveUp(overLimit)
+		return headers{}, false
 	}
-	return ignoredHeader
-}
-
-// hpackInteger consumes an integer with a prefix of so many bits. A malformed one is huge.
-func (f *fields) hpackInteger(bits int) int {
-	full := 1<<bits - 1
-	if n := f.littleEndian(1) & full; n < full {
-		return n
+	if _, err := r.decoder.Write(f.HeaderBlockFragment()); err != nil || f.HeadersEnded() && r.decoder.Close() != nil {
+		in.giveUp(malformed)
+		return headers{}, false
 	}
-	more, ok := f.varint()
-	if !ok || more > 1<<30 {
-		return math.MaxInt
+	if f.HeadersEnded() {
+		found, r.found, r.size = r.found, headers{}, 0
 	}
-	return full + int(more)
-}
-
-// hpackString consumes a string, and decodes it only if it is wanted.
-func (f *fields) hpackString(wanted bool) (text string, ok bool) {
-	if len(*f) == 0 {
-		return "", false
-	}
-	huffman := (*f)[0]&0x80 != 0
-	size := f.hpackInteger(7)
-	switch raw := f.next(size); {
-	case !wanted || len(raw) < size:
-		return "", len(raw) == size
-	case huffman:
-		text, err := hpack.HuffmanDecodeToString(raw)
-		return text, err == nil
-	default:
-		return string(raw), true
-	}
+	return found, f.HeadersEnded()
 }

@@ -5,8 +5,7 @@
 // cannot read falls back to chunks, one message for each call of Feed.
 //
 // Names consist of commands, keys, identifiers, paths and status codes. Values, literals,
-// headers and error texts are left out, and are wiped from the buffers when their
-// message ends.
+// headers and error texts are left out, and so credentials never reach a Message.
 package protocol
 
 // MaxBuffered bounds the bytes that one Decoder holds, whatever the traffic. It does not

@@ -49,7 +49,7 @@ func (v *respValue) item(i int) []byte {
 }
 
 func (v *respValue) reset() {
-	v.text.wipe()
+	v.text.reset()
 	clear(v.items)
 	*v = respValue{items: v.items[:0], text: v.text, line: v.line, open: v.open}
 }
@@ -68,7 +68,7 @@ func (v *respValue) read(in *input) bool {
 	if !ended {
 		return false
 	}
-	defer v.line.wipe()
+	defer v.line.reset()
 	return v.readLine(in, trimLineEnd(line))
 }
 

@@ -10,7 +10,7 @@ func (s *sides[T]) of(request bool) *T {
 	return &s.server
 }
 
-// buffer holds a copy of traffic, and must be wiped when its message ends.
+// buffer holds a copy of the beginning of a message.
 type buffer []byte
 
 // add appends as much of p as keeps the length within limit.
@@ -21,10 +21,7 @@ func (b *buffer) add(p []byte, limit int) {
 	*b = append(*b, p[:min(len(p), max(limit-len(*b), 0))]...)
 }
 
-func (b *buffer) wipe() {
-	clear(*b)
-	*b = (*b)[:0]
-}
+func (b *buffer) reset() { *b = (*b)[:0] }
 
 // queue holds the requests that await a reply, oldest first.
 type queue[T any] []T
