@@ -45,7 +45,8 @@ func (s *h2Stream) readGRPC(in *input) {
 	switch {
 	case in.request && f.read(in, grpcRequest):
 		s.label = s.method
-		if whole := f.head[0] == 0 && len(f.body) == f.size; whole { // neither compressed nor cut off
+		// A handshake may have a password, and other messages may be compressed or cut off.
+		if whole := f.head[0] == 0 && len(f.body) == f.size; whole && s.kind != Handshake {
 			s.shape = string(appendHash(append(make([]byte, 0, 64), s.shape...), protobufStructure(fields(f.body), 4)))
 		}
 		in.ask(s.label)

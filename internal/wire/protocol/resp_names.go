@@ -18,6 +18,7 @@ type respCommand struct {
 	//
 	//	-  hidden       k  key          n  number       w  one of respWords
 	//	o  one of respWords, or a number after one of respTimeouts
+	//	t  key, but the last argument is a timeout
 	//	s  script       h  its SHA-1    f  function     c  number of keys that follow
 	roles string
 }
@@ -38,11 +39,12 @@ var respCommands = func() map[string]respCommand {
 	add(Work, "ws-", "SCRIPT")
 	add(Work, "n", "WAIT WAITAOF")
 	add(Work, "k", `GET MGET GETDEL DEL UNLINK EXISTS TOUCH WATCH TTL PTTL PERSIST TYPE INCR DECR RENAME
-		RENAMENX BLPOP BRPOP BZPOPMIN BZPOPMAX RPOPLPUSH BRPOPLPUSH LMOVE BLMOVE
+		RENAMENX RPOPLPUSH LMOVE
 		SUBSCRIBE UNSUBSCRIBE PSUBSCRIBE PUNSUBSCRIBE SSUBSCRIBE SUNSUBSCRIBE`)
 	add(Work, "k-", `SETNX GETSET MSET MSETNX APPEND PUBLISH SPUBLISH HGET HMGET HGETALL HSET HMSET HSETNX
 		HDEL HEXISTS HINCRBY HLEN LPUSH RPUSH LPOP RPOP LREM LLEN LINDEX LRANGE SADD SREM SCARD SISMEMBER
 		SMEMBERS ZADD ZREM ZCARD ZCOUNT ZRANK ZSCORE ZRANGE ZRANGEBYSCORE ZREMRANGEBYSCORE ZPOPMIN XADD`)
+	add(Work, "t", "BLPOP BRPOP BZPOPMIN BZPOPMAX BRPOPLPUSH BLMOVE")
 	add(Work, "k-o", "SET")
 	add(Work, "ko", "GETEX DELEX")
 	add(Work, "kn-", "SETEX PSETEX INCRBY DECRBY")
@@ -104,15 +106,18 @@ func (c respCommand) label(v *respValue) label {
 	return label{c.kind, nameOf(name), shapeOf(shape)}
 }
 
-// role returns the role of argument i, with 'o' resolved.
+// role returns the role of argument i, with 'o' and 't' resolved.
 func (c respCommand) role(v *respValue, i int) byte {
-	if role := c.roles[min(i, len(c.roles))-1]; role != 'o' {
+	switch role := c.roles[min(i, len(c.roles))-1]; {
+	case role == 't' && i == v.length-1, role == 'o' && isNumber(v.item(i)) && respTimeouts.find(v.item(i-1)) != "":
+		return 'n'
+	case role == 't':
+		return 'k'
+	case role == 'o':
+		return 'w'
+	default:
 		return role
 	}
-	if respTimeouts.find(v.item(i-1)) != "" && isNumber(v.item(i)) {
-		return 'n'
-	}
-	return 'w'
 }
 
 func isNumber(b []byte) bool {

@@ -58,13 +58,16 @@ func (d dialect) statement(t []token) label {
 	return label{Work, nameOf(name), shapeOf(appendHash(appendMasked(nil, name), structure(t)))}
 }
 
-// structure hashes a statement without its literals.
+// structure hashes a statement without its literals. It stops where a password may follow,
+// which is no literal if it is quoted wrongly.
 func structure(tokens []token) (h hash) {
 	generated := sqlGenerated.find(tokens[0].text) != ""
 	for _, t := range tokens {
 		switch h = h.mix(uint64(t.kind)); {
+		case t.is("PASSWORD") || t.is("IDENTIFIED"):
+			return h
 		case t.kind == word && generated:
-			h = h.add(appendMasked(nil, t.text))
+			h = h.add(bytes.TrimRight(appendMasked(nil, t.text), "0123456789"))
 		case t.kind != literal:
 			h = h.add(t.text)
 		}

@@ -14,6 +14,7 @@ const (
 
 func isDigit(c byte) bool  { return '0' <= c && c <= '9' }
 func isUpper(c byte) bool  { return 'A' <= c && c <= 'Z' }
+func isLower(c byte) bool  { return 'a' <= c && c <= 'z' }
 func isLetter(c byte) bool { return 'a' <= c|0x20 && c|0x20 <= 'z' }
 func isAlnum(c byte) bool  { return isDigit(c) || isLetter(c) }
 func isHex(c byte) bool    { return isDigit(c) || 'a' <= c|0x20 && c|0x20 <= 'f' }
@@ -68,26 +69,6 @@ func shapeOf(text []byte) string {
 
 func appendHash(dst []byte, h hash) []byte {
 	return strconv.AppendUint(append(dst, " #"...), uint64(h), 36)
-}
-
-// appendMasked appends a key, with ? for the parts that may vary between attempts: UUIDs,
-// words with a digit, and words of 20 letters or more.
-func appendMasked(dst, key []byte) []byte {
-	const uuid = "????????-????-????-????-????????????"
-	for len(key) > 0 {
-		n := span(key, isAlnum)
-		switch {
-		case n == 8 && startsWith(key, uuid) == yes:
-			dst, n = append(dst, '?'), len(uuid)
-		case n >= 20 || span(key, isLetter) < n:
-			dst = append(dst, '?')
-		default:
-			n = max(n, 1)
-			dst = append(dst, key[:n]...)
-		}
-		key = key[n:]
-	}
-	return dst
 }
 
 // vocabulary is an allow-list of words in upper case.
