@@ -128,6 +128,10 @@ func (h *http1) requestHead(in *input, m *http1Message) {
 	method := methodName(r.Method)
 	h.call = pathLabel(r.URL.EscapedPath() + "?" + r.URL.RawQuery).after(method)
 	h.pending.push(in, http1Call{h.call, method}) // The server may answer before the body ends.
+	if r.ContentLength != 0 && awaitsContinue(r.Header.Get("Expect")) {
+		in.ask(h.call)
+		h.call = bodyOf(h.call)
+	}
 	h.expectBody(in, m, r.ContentLength, r.TransferEncoding)
 }
 

@@ -30,12 +30,13 @@ type h2Peer struct {
 }
 
 type h2Stream struct {
-	label    // of the latest request
-	method   label
-	grpc     bool
-	messages sides[frame] // of gRPC
-	reply    httpReply
-	sized    bool // the response states its length
+	label     // of the latest request
+	method    label
+	grpc      bool
+	messages  sides[frame] // of gRPC
+	reply     httpReply
+	announced bool // the request was reported before its body
+	sized     bool // the response states its length
 }
 
 // opensHTTP2 recognises the client's preface, or the settings that a server may send before it.
@@ -154,6 +155,9 @@ func (h *h2) headers(in *input, head http2.FrameHeader, found headers) {
 	}
 	if head.Flags.Has(http2.FlagHeadersEndStream) {
 		h.end(in, head.StreamID, found.grpcStatus)
+	} else if in.request && !s.grpc && awaitsContinue(found.expect) {
+		in.ask(s.label)
+		s.announced = true
 	}
 }
 
@@ -212,7 +216,9 @@ func (s *h2Stream) readContent(in *input, limit int) int {
 func (h *h2) end(in *input, id uint32, grpcStatus string) {
 	switch s := h.streams[id]; {
 	case in.request:
-		if !s.grpc {
+		if s.announced {
+			in.ask(bodyOf(s.label))
+		} else if !s.grpc {
 			in.ask(s.label)
 		}
 		return

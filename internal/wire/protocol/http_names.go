@@ -43,6 +43,15 @@ func pathLabel(target string) label {
 
 func methodName(method string) string { return cmp.Or(httpMethods[method], "request") }
 
+// awaitsContinue reports whether a request with this header Expect sends its body only when
+// the server agrees. Its head is then a message, and its body another.
+func awaitsContinue(expect string) bool { return strings.EqualFold(expect, "100-continue") }
+
+// bodyOf returns the label of a body that follows its request as a message of its own.
+func bodyOf(request label) label {
+	return label{request.kind, nameOf([]byte(request.name + ", continued")), request.shape}
+}
+
 // statusName uses the standard text, because the server's own may echo the request.
 func statusName(code int) string {
 	return strings.TrimSpace(strconv.Itoa(code) + " " + http.StatusText(code))

@@ -27,12 +27,21 @@ const (
 	myCursorOpen  = 0x40
 )
 
+// myLockResults has the rows in which functions such as GET_LOCK answer: as text, and binary in 4 or 8 bytes.
+var myLockResults = map[string]string{
+	"\x010": "0", "\x00\x00\x00\x00\x00\x00": "0", "\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00": "0",
+	"\x011": "1", "\x00\x00\x01\x00\x00\x00": "1", "\x00\x00\x01\x00\x00\x00\x00\x00\x00\x00": "1",
+	"\xfb": "NULL", "\x00\x04": "NULL",
+}
+
 // myReply is an unfinished reply.
 type myReply struct {
 	begun   bool
 	phase   myPhase
 	left    int // packets of definitions
+	columns int
 	rows    int
+	value   string // of the latest row, if it is one of myLockResults
 	outcome label
 	sum     hash
 }
@@ -62,9 +71,12 @@ func (m *mysql) serverPacket(in *input, f *frame) {
 	case r.phase == myText:
 		m.finish(in, "OK", 0)
 	case body[0] == myEOF && !m.long.server:
-		m.finish(in, count(r.rows, "row"), m.status(body))
+		m.finish(in, rowsName(r.rows, r.value), m.status(body))
 	default:
 		r.rows, r.sum = r.rows+1, r.sum.mix(uint64(f.sum))
+		if r.value = ""; r.columns == 1 {
+			r.value = myLockResults[string(body)]
+		}
 	}
 }
 
@@ -121,7 +133,7 @@ func (m *mysql) result(in *input, body fields) {
 		m.uploading, *r = true, myReply{}
 	default:
 		columns := body.lengthEncoded()
-		r.phase, r.left = myColumns, m.definitionPackets(columns)
+		r.phase, r.columns, r.left = myColumns, columns, m.definitionPackets(columns)
 		if string(body) == "\x00" { // the client has the definitions already
 			r.left -= columns
 		}

@@ -2,6 +2,8 @@ package protocol
 
 import (
 	"cmp"
+	"strconv"
+	"strings"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 )
@@ -45,10 +47,11 @@ type pgCall struct {
 
 // pgReply is an unfinished reply.
 type pgReply struct {
-	begun   bool
-	outcome label
-	steps   int
-	sum     hash
+	begun, failed bool
+	value         string // of the latest row, if that is one boolean
+	outcome       label
+	steps         int
+	sum           hash
 }
 
 func opensPostgres(request bool, first []byte) match {
@@ -182,9 +185,9 @@ func (p *postgres) replyFrame(in *input, f *frame) {
 	switch f.head[0] {
 	case 'N', 'S', 'K', 'v', 't', 'H', 'c': // neither content nor the end of a step
 	case 'D', 'd', 'V': // rows and results
-		r.sum = r.sum.mix(uint64(f.sum))
+		r.sum, r.value = r.sum.mix(uint64(f.sum)), pgBooleans[string(f.body)]
 	case 'C':
-		r.outcome = r.outcome.then(plain(Work, pgCommandTag(f.body)))
+		r.outcome = r.outcome.then(plain(Work, pgCommandTag(f.body, r.value)))
 		fallthrough
 	case '1', '2', '3', 'T', 'n', 'I', 's': // No ReadyForQuery follows a Flush, so steps are counted.
 		if r.steps++; call.end == 'H' && r.steps >= call.steps {
@@ -192,7 +195,7 @@ func (p *postgres) replyFrame(in *input, f *frame) {
 		}
 	case 'E':
 		name, fatal := pgError(f.body)
-		if r.outcome = plain(Work, name); fatal || call.end == 'H' || call.kind == Handshake {
+		if r.outcome, r.failed = plain(Work, name), true; fatal || call.end == 'H' || call.kind == Handshake {
 			p.finish(in, p.pending.pop(), name)
 		}
 	case 'R':
@@ -208,7 +211,11 @@ func (p *postgres) replyFrame(in *input, f *frame) {
 		for p.pending.first().end == 'H' { // skipped after an error
 			p.pending.pop()
 		}
-		p.finish(in, p.pending.pop(), "OK")
+		// An error may come before the Flush of the request that caused it. That request is the oldest.
+		if last := p.pending.pop(); !r.failed {
+			call = last
+		}
+		p.finish(in, call, "OK")
 	case 'W': // replication
 		in.giveUp(unknown)
 	default:
@@ -225,10 +232,20 @@ func (p *postgres) finish(in *input, call pgCall, name string) {
 
 func isCode(c byte) bool { return isUpper(c) || isDigit(c) || c == ' ' }
 
-func pgCommandTag(body []byte) string {
+// pgBooleans has the rows in which functions such as pg_try_advisory_lock answer, as text and binary.
+var pgBooleans = map[string]string{
+	"\x00\x01\x00\x00\x00\x01t": "true", "\x00\x01\x00\x00\x00\x01\x01": "true",
+	"\x00\x01\x00\x00\x00\x01f": "false", "\x00\x01\x00\x00\x00\x01\x00": "false",
+}
+
+// pgCommandTag names the end of a statement. It spells out "SELECT 1", which reads like a request.
+func pgCommandTag(body []byte, value string) string {
 	var c pgproto3.CommandComplete
 	if c.Decode(body) != nil || !all(c.CommandTag, isCode) {
 		return "OK"
+	}
+	if rows, err := strconv.Atoi(strings.TrimPrefix(string(c.CommandTag), "SELECT ")); err == nil {
+		return rowsName(rows, value)
 	}
 	return nameOf(c.CommandTag)
 }

@@ -26,8 +26,8 @@ type respCall struct {
 func opensRESP(request bool, first []byte) match {
 	n := span(first, isUpper)
 	switch {
-	case !request:
-		return no
+	case !request: // The server refuses the connection.
+		return startsWith(first, "-ERR max ", "-DENIED ")
 	case n == len(first) || opensHTTP1(request, first) == maybe:
 		return maybe
 	case lookUp(respCommands, first[:n]).verb != "":
@@ -77,7 +77,11 @@ func (r *resp) reply(in *input, v *respValue) {
 		if call.verb == "RESET" {
 			r.channels, r.patterns, r.shards, r.arraysPush = 0, 0, 0, false
 		}
-		in.answer(call.label, respReplyName(v), v.sum)
+		name := respReplyName(v)
+		if call.verb == "PING" && v.typ == '*' { // while subscribed in RESP 2
+			name = "PONG"
+		}
+		in.answer(call.label, name, v.sum)
 	case strings.HasSuffix(event, "SUBSCRIBE"):
 		in.answer(r.confirm(event, v), respPushName(event, v), v.sum)
 	default:

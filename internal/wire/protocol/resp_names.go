@@ -58,9 +58,11 @@ var respCommands = func() map[string]respCommand {
 var (
 	respTimeouts = words("EX PX EXAT PXAT")
 	respWords    = words(`EX PX EXAT PXAT NX XX GT LT GET SET KEEPTTL PERSIST IFEQ IFNE LOAD EXISTS FLUSH KILL
-		LIST ID INFO SETNAME SETINFO TRACKING MAINT_NOTIFICATIONS REPLY ON OFF SKIP SETUSER WHOAMI SLOTS
-		SHARDS NODES MASTER MASTERS REPLICAS SLAVES SENTINELS GET-MASTER-ADDR-BY-NAME NUMSUB`)
-	respEvents = words(`MESSAGE PMESSAGE SMESSAGE INVALIDATE
+		LIST ID INFO SETNAME SETINFO TRACKING MAINT_NOTIFICATIONS REPLY ON OFF SKIP SETUSER WHOAMI UNBLOCK PAUSE UNPAUSE
+		SLOTS SHARDS NODES MASTER MASTERS REPLICAS SLAVES SENTINELS GET-MASTER-ADDR-BY-NAME NUMSUB`)
+	// respInterventions lists what CLIENT does to other connections.
+	respInterventions = words("KILL UNBLOCK PAUSE UNPAUSE")
+	respEvents        = words(`MESSAGE PMESSAGE SMESSAGE INVALIDATE
 		SUBSCRIBE UNSUBSCRIBE PSUBSCRIBE PUNSUBSCRIBE SSUBSCRIBE SUNSUBSCRIBE`)
 	respStatuses = words("OK PONG QUEUED RESET NOKEY")
 	respErrors   = words(`NOSCRIPT WRONGTYPE NOAUTH WRONGPASS NOPERM NOPROTO READONLY LOADING BUSY MOVED ASK
@@ -71,6 +73,9 @@ var (
 func findCommand(v *respValue) respCommand {
 	verb := v.item(0)
 	if c := lookUp(respCommands, verb); c.verb != "" {
+		if c.verb == "CLIENT" && respInterventions.find(v.item(1)) != "" {
+			c.kind = Work
+		}
 		return c
 	}
 	if v.typ == '*' && len(verb) <= 20 && all(verb, func(c byte) bool { return isLetter(c) || c == '.' || c == '_' }) {

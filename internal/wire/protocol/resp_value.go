@@ -113,6 +113,9 @@ func (v *respValue) readLine(in *input, line []byte) bool {
 func (v *respValue) readInline(line []byte) {
 	if i := bytes.IndexAny(line, `"'`); i >= 0 {
 		line = line[:i]
+		if len(bytes.TrimSpace(line)) == 0 { // It is a command all the same, and gets a reply.
+			line = []byte("?")
+		}
 	}
 	for word := range bytes.FieldsSeq(line) {
 		v.extendItem(word)

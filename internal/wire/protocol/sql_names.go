@@ -13,7 +13,9 @@ var (
 	sqlIntroducers = words(sqlBeforeObject)
 	sqlKeywords    = words(sqlBeforeObject + ` SELECT INSERT DELETE REPLACE MERGE CREATE ALTER DROP IF NOT
 		TEMPORARY USER ROLE GRANT REVOKE BEGIN START TRANSACTION COMMIT END ROLLBACK SAVEPOINT RELEASE
-		UNLOCK PREPARE EXECUTE DEALLOCATE DECLARE FETCH CLOSE DISCARD RESET ALL KILL LOAD XA NAMES`)
+		UNLOCK PREPARE EXECUTE DEALLOCATE DECLARE FETCH CLOSE DISCARD RESET ALL KILL LOAD XA NAMES
+		EXPLAIN VACUUM ANALYZE`)
+	sqlRowLocks = words("UPDATE SHARE")
 	// sqlGenerated lists the statements whose identifiers clients make up as they go.
 	sqlGenerated = words("SAVEPOINT RELEASE ROLLBACK PREPARE DEALLOCATE DECLARE FETCH CLOSE LISTEN UNLISTEN NOTIFY")
 )
@@ -88,7 +90,8 @@ func commandName(t []token) (name []byte) {
 	return appendOmitted(name[1:], t)
 }
 
-// selectName shows the function that the list of a SELECT begins with, and the first table.
+// selectName shows the function that the list of a SELECT begins with, the first table,
+// and whether it locks rows.
 func selectName(t []token) []byte {
 	from := outside(t, "FROM")
 	name, list := []byte("SELECT"), t[:from]
@@ -99,7 +102,19 @@ func selectName(t []token) []byte {
 	if from == len(t) {
 		return name
 	}
-	return appendOmitted(appendIdentifier(append(name, " FROM"...), t[from+1:]))
+	end, locking := outside(t, "FOR"), ""
+	if end > from && end+1 < len(t) && sqlRowLocks.find(t[end+1].text) != "" {
+		t, locking = t[:end], " FOR "+sqlRowLocks.find(t[end+1].text)
+	}
+	return append(appendOmitted(appendIdentifier(append(name, " FROM"...), t[from+1:])), locking...)
+}
+
+// rowsName names the result of a query. The value of a single row is shown unless it is "".
+func rowsName(rows int, value string) string {
+	if rows == 1 && value != "" {
+		return "1 row: " + value
+	}
+	return count(rows, "row")
 }
 
 // outside returns the index of the first such token that leaves no parenthesis open, or len(tokens).
