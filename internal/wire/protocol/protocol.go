@@ -1,93 +1,65 @@
 // Package protocol cuts the traffic of one TCP connection into named messages.
 //
-// A Decoder is passive: it never changes, retains or delays the caller's bytes, and has
+// A Decoder is passive: it never changes or retains the caller's slices, and has
 // no goroutines or timers. It recognises the protocol by the first bytes. Traffic that it
 // cannot read falls back to chunks, one message for each call of Feed.
 //
-// Names consist of commands, keys, identifiers, paths and status codes. Values, literals,
-// headers and error texts are left out, and so credentials never reach a Message.
+// Names consist of commands, keys, identifiers, paths and status codes. A reply also shows a
+// number or truth value that says how a lock answered. Other values, literals, headers and
+// error texts are left out, so that credentials never reach a Message.
 package protocol
+
+import (
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/h2"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/http1"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/label"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/mysql"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/postgres"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/resp"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/scan"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/stream"
+)
 
 // MaxBuffered bounds the bytes that one Decoder holds, whatever the traffic. It does not
 // count the result of the latest Feed, which grows with the data of that call.
 const MaxBuffered = 4 << 20
 
-// Limits that add up to less than MaxBuffered.
-const (
-	maxOpening = 24       // bytes that recognise a protocol
-	maxBody    = 16 << 10 // bytes kept of a statement, a packet or a line
-	maxHeaders = 64 << 10 // bytes in the headers of an HTTP message
-	maxPending = 1024     // entries in a queue or table of requests
-)
+// Message is a request, a reply, or a push from the server.
+type Message = stream.Message
 
 // Kind says what a message is for.
-type Kind int
+type Kind = label.Kind
 
 // Kinds of messages.
 const (
-	Work      Kind = iota // everything else
-	Handshake             // sets up, authenticates or closes the connection
-	Ping                  // checks that the connection is alive
+	Work      = label.Work      // everything else
+	Handshake = label.Handshake // sets up, authenticates or closes the connection
+	Ping      = label.Ping      // checks that the connection is alive
 )
 
-// Message is a request, a reply, or a push from the server.
-type Message struct {
-	// Request is true from client to server.
-	Request bool
-	// Kind of a reply is that of its request.
-	Kind Kind
-	// Name has at most 60 printable runes of valid UTF-8.
-	Name string
-	// Shape identifies the request without the values that vary between attempts. A reply
-	// has the Shape of its request, or "" if it answers none.
-	Shape string
-	// Answers is the Name of a reply's request, or "" if there is none.
-	Answers string
-	// Sum is a hash of a reply's content without framing. In a handshake, whose content
-	// may be secret, it covers only the Name.
-	Sum uint64
-	// Start is an offset in the data of Feed. While data[Start:] is held back, the peer has
-	// the earlier messages in full, but not this one.
-	Start int
-}
+// maxOpening is the number of bytes that recognise a protocol.
+const maxOpening = 24
 
-// Results of Decoder.Unreadable.
-const (
-	encrypted  = "encrypted"
-	unknown    = "in an unknown protocol"
-	compressed = "compressed"
-	malformed  = "malformed"
-	overLimit  = "beyond the limits of the decoder"
-)
-
-// A parser follows both directions of a connection in one protocol.
-type parser interface {
-	// protocol is the result of Decoder.Protocol.
-	protocol() string
-	// step consumes at least one byte of the input, or gives up.
-	step(in *input)
-}
-
-// protocols are tried in order. Each must recognise itself within maxOpening bytes, and
-// no later than at the last byte of the first message.
+// protocols are tried in order, so that "GET /" is HTTP and not RESP. Each must decide within
+// maxOpening bytes, and no later than at the last byte of the first message of any protocol.
 var protocols = []struct {
-	opens func(request bool, first []byte) match
-	start func() parser
+	opens func(request bool, first []byte) scan.Match
+	start func() stream.Parser
 }{
-	{opensTLS, func() parser { return opaque(encrypted) }},
-	{opensPostgres, func() parser { return new(postgres) }},
-	{opensMySQL, func() parser { return new(mysql) }},
-	{opensHTTP2, func() parser { return new(h2) }},
-	{opensHTTP1, func() parser { return new(http1) }},
-	{opensRESP, func() parser { return new(resp) }},
+	{opensTLS, func() stream.Parser { return opaque(stream.Encrypted) }},
+	{postgres.Opens, postgres.New},
+	{mysql.Opens, mysql.New},
+	{h2.Opens, h2.New},
+	{http1.Opens, http1.New},
+	{resp.Opens, resp.New},
 }
 
 // Decoder follows both directions of one connection. The zero value is ready for use.
 // It is not safe for concurrent use.
 type Decoder struct {
-	parser  parser // nil while undecided and after a fallback
-	in      input
-	opening sides[buffer] // the first bytes, while undecided
+	parser  stream.Parser // nil while undecided and after a fallback
+	in      stream.Input
+	opening stream.Sides[stream.Buffer] // the first bytes, while undecided
 }
 
 // NewDecoder returns a decoder for a connection on which nothing has been sent yet.
@@ -99,12 +71,12 @@ func (d *Decoder) Protocol() string {
 	if d.parser == nil {
 		return ""
 	}
-	return d.parser.protocol()
+	return d.parser.Protocol()
 }
 
 // Unreadable returns why the decoder fell back to chunks, in words that follow "the
 // traffic is ", or "" if it did not. A fallback is final.
-func (d *Decoder) Unreadable() string { return d.in.unreadable }
+func (d *Decoder) Unreadable() string { return d.in.Unreadable }
 
 // Feed takes the next bytes in one direction, and returns the messages whose last byte is
 // among them, in the order in which they end. The result is valid until the next call.
@@ -113,90 +85,41 @@ func (d *Decoder) Unreadable() string { return d.in.unreadable }
 // The call that falls back returns the messages that it could read, and one chunk for the rest.
 func (d *Decoder) Feed(request bool, data []byte) []Message {
 	in := &d.in
-	in.dropMessages()
-	if d.parser == nil && in.unreadable == "" && len(data) > 0 {
+	in.DropMessages()
+	if d.parser == nil && in.Unreadable == "" && len(data) > 0 {
 		d.recognise(request, data)
 	}
-	d.parse(request, data)
-	if in.unreadable != "" {
+	in.Parse(d.parser, request, data)
+	if in.Unreadable != "" {
 		d.parser = nil
-		in.chunk(data)
+		in.Chunk(data)
 	}
-	return in.messages
+	return in.Messages
 }
 
 // recognise chooses the parser if data settles it, and gives it the bytes of earlier calls.
 func (d *Decoder) recognise(request bool, data []byte) {
-	first := d.opening.of(request)
+	first := d.opening.Of(request)
 	earlier := len(*first)
-	first.add(data, maxOpening)
+	first.Add(data, maxOpening)
 	if d.parser = choose(request, *first); d.parser == nil {
 		return
 	}
-	d.parse(!request, *d.opening.of(!request))
-	d.parse(request, (*first)[:earlier])
-	d.in.dropMessages()
-	d.opening = sides[buffer]{}
+	d.in.Parse(d.parser, !request, *d.opening.Of(!request))
+	d.in.Parse(d.parser, request, (*first)[:earlier])
+	d.in.DropMessages()
+	d.opening = stream.Sides[stream.Buffer]{}
 }
 
 // choose returns the parser for a connection's first bytes, or nil if it needs more of them.
-func choose(request bool, first []byte) parser {
-	best := no
+func choose(request bool, first []byte) stream.Parser {
 	for _, p := range protocols {
-		if best = max(best, p.opens(request, first)); best == yes {
+		switch m := p.opens(request, first); {
+		case m == scan.Yes:
 			return p.start()
+		case m == scan.Maybe && len(first) < maxOpening:
+			return nil
 		}
 	}
-	if best == maybe && len(first) < maxOpening {
-		return nil
-	}
-	return opaque(unknown)
-}
-
-// parse runs the parser over data, if there is one.
-func (d *Decoder) parse(request bool, data []byte) {
-	in := &d.in
-	in.request, in.data, in.read, in.reported = request, data, 0, 0
-	for d.parser != nil && in.unreadable == "" && in.read < len(data) {
-		d.parser.step(in)
-	}
-	in.data = nil
-}
-
-// match says whether the first bytes of a connection belong to a protocol.
-type match int
-
-const (
-	no    match = iota
-	maybe       // more bytes are needed
-	yes
-)
-
-// startsWith matches the beginning of b with any of the patterns, in which ? stands for
-// any byte, # for a digit and @ for a letter or an underscore.
-func startsWith(b []byte, patterns ...string) match {
-	best := no
-	for _, p := range patterns {
-		i := 0
-		for i < min(len(b), len(p)) && fits(b[i], p[i]) {
-			i++
-		}
-		switch i {
-		case len(p):
-			return yes
-		case len(b):
-			best = maybe
-		}
-	}
-	return best
-}
-
-func fits(c, pattern byte) bool {
-	switch pattern {
-	case '#':
-		return isDigit(c)
-	case '@':
-		return isLetter(c) || c == '_'
-	}
-	return pattern == '?' || pattern == c
+	return opaque(stream.Unknown)
 }

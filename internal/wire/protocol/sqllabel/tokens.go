@@ -1,13 +1,18 @@
-package protocol
+package sqllabel
 
-import "bytes"
+import (
+	"bytes"
 
-// dialect decides how SQL is quoted and commented.
-type dialect int
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/scan"
+)
 
+// Dialect decides how SQL is quoted and commented.
+type Dialect int
+
+// The dialects.
 const (
-	postgresSQL dialect = iota
-	mySQL
+	PostgreSQL Dialect = iota
+	MySQL
 )
 
 type tokenKind int
@@ -28,7 +33,7 @@ func (t token) is(text string) bool { return bytes.EqualFold(t.text, []byte(text
 
 // tokens splits sql and drops the blanks. Adjacent literals count as one, which covers
 // doubled quotes. A string or comment that does not end runs to the end of sql.
-func (d dialect) tokens(sql []byte) []token {
+func (d Dialect) tokens(sql []byte) []token {
 	tokens := make([]token, 0, 16)
 	for previous := blank; len(sql) > 0; {
 		kind, n := d.scan(sql)
@@ -41,33 +46,31 @@ func (d dialect) tokens(sql []byte) []token {
 }
 
 // scan returns the kind and length of the first token.
-func (d dialect) scan(sql []byte) (tokenKind, int) {
+func (d Dialect) scan(sql []byte) (tokenKind, int) {
 	switch c := sql[0]; {
 	case c <= ' ':
 		return blank, 1
 	case d.opensLineComment(sql):
-		return blank, span(sql, func(c byte) bool { return c != '\n' && (c != '\r' || d == mySQL) })
-	case startsWith(sql, "/*") == yes:
+		return blank, scan.Span(sql, func(c byte) bool { return c != '\n' && (c != '\r' || d == MySQL) })
+	case scan.StartsWith(sql, "/*") == scan.Yes:
 		return d.scanComment(sql)
-	case c == '\'' || c == '"' && d == mySQL:
+	case c == '\'' || c == '"' && d == MySQL:
 		return scanQuoted(literal, sql)
-	case c == '"' || c == '`' && d == mySQL:
+	case c == '"' || c == '`' && d == MySQL:
 		return scanQuoted(word, sql)
-	case startsWith(sql, "#", "-#") == yes:
-		return literal, 1 + span(sql[1:], func(c byte) bool { return isAlnum(c) || c == '.' })
+	case scan.StartsWith(sql, "#", "-#") == scan.Yes:
+		return literal, 1 + scan.Span(sql[1:], func(c byte) bool { return scan.IsAlnum(c) || c == '.' })
 	case c == '$':
 		return scanDollar(sql)
-	case inWord(c):
-		return word, span(sql, func(c byte) bool { return inWord(c) || c == '$' })
+	case scan.InWord(c):
+		return word, scan.Span(sql, func(c byte) bool { return scan.InWord(c) || c == '$' })
 	}
 	return symbol, 1
 }
 
-func inWord(c byte) bool { return isAlnum(c) || c == '_' || c >= 0x80 }
-
-func (d dialect) opensLineComment(sql []byte) bool {
-	dashes := startsWith(sql, "--") == yes
-	if d == mySQL {
+func (d Dialect) opensLineComment(sql []byte) bool {
+	dashes := scan.StartsWith(sql, "--") == scan.Yes
+	if d == MySQL {
 		return sql[0] == '#' || dashes && (len(sql) == 2 || sql[2] <= ' ')
 	}
 	return dashes
@@ -85,8 +88,8 @@ func scanQuoted(kind tokenKind, sql []byte) (tokenKind, int) {
 
 // scanDollar scans $tag$text$tag$, or a parameter such as $1.
 func scanDollar(sql []byte) (tokenKind, int) {
-	n := 1 + span(sql[1:], inWord)
-	if n == len(sql) || sql[n] != '$' || isDigit(sql[1]) {
+	n := 1 + scan.Span(sql[1:], scan.InWord)
+	if n == len(sql) || sql[n] != '$' || scan.IsDigit(sql[1]) {
 		return symbol, n
 	}
 	_, rest, _ := bytes.Cut(sql[n+1:], sql[:n+1])
@@ -95,16 +98,16 @@ func scanDollar(sql []byte) (tokenKind, int) {
 
 // scanComment scans /* text */. PostgreSQL nests these. MySQL executes some, and a string
 // in those may contain */.
-func (d dialect) scanComment(sql []byte) (tokenKind, int) {
+func (d Dialect) scanComment(sql []byte) (tokenKind, int) {
 	kind := blank
-	if d == mySQL && startsWith(sql, "/*!", "/*M!") == yes {
+	if d == MySQL && scan.StartsWith(sql, "/*!", "/*M!") == scan.Yes {
 		kind = literal
 	}
 	for i, depth := 2, 1; i+1 < len(sql); i++ {
 		switch pair := string(sql[i : i+2]); {
 		case kind == literal && (sql[i] == '\'' || sql[i] == '"'):
 			return literal, len(sql)
-		case pair == "/*" && d == postgresSQL:
+		case pair == "/*" && d == PostgreSQL:
 			i, depth = i+1, depth+1
 		case pair == "*/":
 			if i, depth = i+1, depth-1; depth == 0 {

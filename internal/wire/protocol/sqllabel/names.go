@@ -1,51 +1,56 @@
-package protocol
+// Package sqllabel describes SQL statements without their literals.
+package sqllabel
 
 import (
 	"bytes"
 	"slices"
+
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/label"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/scan"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/stream"
 )
 
-// sqlBeforeObject lists the keywords after which an identifier is shown.
-const sqlBeforeObject = `FROM INTO UPDATE IGNORE ONLY TABLE TABLES INDEX SEQUENCE EXISTS LOCK TRUNCATE COPY CALL
+// beforeObject lists the keywords after which an identifier is shown.
+const beforeObject = `FROM INTO UPDATE IGNORE ONLY TABLE TABLES INDEX SEQUENCE EXISTS LOCK TRUNCATE COPY CALL
 	WITH LISTEN UNLISTEN NOTIFY SET SESSION LOCAL SHOW USE DO`
 
 var (
-	sqlIntroducers = words(sqlBeforeObject)
-	sqlKeywords    = words(sqlBeforeObject + ` SELECT INSERT DELETE REPLACE MERGE CREATE ALTER DROP IF NOT
+	introducers = scan.Words(beforeObject)
+	keywords    = scan.Words(beforeObject + ` SELECT INSERT DELETE REPLACE MERGE CREATE ALTER DROP IF NOT
 		TEMPORARY USER ROLE GRANT REVOKE BEGIN START TRANSACTION COMMIT END ROLLBACK SAVEPOINT RELEASE
 		UNLOCK PREPARE EXECUTE DEALLOCATE DECLARE FETCH CLOSE DISCARD RESET ALL KILL LOAD XA NAMES
 		EXPLAIN VACUUM ANALYZE`)
-	sqlRowLocks = words("UPDATE SHARE")
-	// sqlGenerated lists the statements whose identifiers clients make up as they go.
-	sqlGenerated = words("SAVEPOINT RELEASE ROLLBACK PREPARE DEALLOCATE DECLARE FETCH CLOSE LISTEN UNLISTEN NOTIFY")
+	rowLocks = scan.Words("UPDATE SHARE")
+	// generatingVerbs lists the statements whose identifiers clients make up as they go.
+	generatingVerbs = scan.Words("SAVEPOINT RELEASE ROLLBACK PREPARE DEALLOCATE DECLARE FETCH CLOSE LISTEN UNLISTEN NOTIFY")
 )
 
-// label describes one or more statements. sql may be cut off anywhere.
-func (d dialect) label(sql []byte) (l label) {
+// Label describes one or more statements. sql may be cut off anywhere.
+func (d Dialect) Label(sql []byte) (l label.Label) {
 	for tokens := d.tokens(sql); len(tokens) > 0; {
 		n := slices.IndexFunc(tokens, func(t token) bool { return t.is(";") })
 		if n < 0 {
 			n = len(tokens)
 		}
 		if n > 0 {
-			l = l.then(d.statement(tokens[:n]))
+			l = l.Then(d.statement(tokens[:n]))
 		}
 		tokens = tokens[max(n, 1):]
 	}
 	switch {
-	case l.name != "":
+	case l.Name != "":
 		return l
-	case len(sql) > maxBody/2: // a statement may follow a comment that was cut off
-		return plain(Work, "statement")
+	case len(sql) > stream.MaxBody/2: // a statement may follow a comment that was cut off
+		return label.Plain(label.Work, "statement")
 	}
-	return plain(Ping, "ping")
+	return label.Plain(label.Ping, "ping")
 }
 
-func (d dialect) statement(t []token) label {
+func (d Dialect) statement(t []token) label.Label {
 	var name []byte
-	switch verb := sqlKeywords.find(t[0].text); {
+	switch verb := keywords.Find(t[0].text); {
 	case verb == "SELECT" && len(t) == 2 && t[1].is("1"):
-		return plain(Ping, "SELECT 1")
+		return label.Plain(label.Ping, "SELECT 1")
 	case verb == "SELECT":
 		name = selectName(t[1:])
 	case verb == "":
@@ -57,21 +62,21 @@ func (d dialect) statement(t []token) label {
 		_, code, _ := bytes.Cut(t[1].text[1:], []byte("$"))
 		t = append(t[:1:1], d.tokens(code)...)
 	}
-	return label{Work, nameOf(name), shapeOf(appendHash(appendMasked(nil, name), structure(t)))}
+	return label.Label{Kind: label.Work, Name: label.NameOf(name), Shape: label.ShapeOf(label.AppendHash(label.AppendMasked(nil, name), structure(t)))}
 }
 
 // structure hashes a statement without its literals. It stops where a password may follow,
 // which is no literal if it is quoted wrongly.
-func structure(tokens []token) (h hash) {
-	generated := sqlGenerated.find(tokens[0].text) != ""
+func structure(tokens []token) (h label.Hash) {
+	generated := generatingVerbs.Find(tokens[0].text) != ""
 	for _, t := range tokens {
-		switch h = h.mix(uint64(t.kind)); {
+		switch h = h.Mix(uint64(t.kind)); {
 		case t.is("PASSWORD") || t.is("IDENTIFIED"):
 			return h
 		case t.kind == word && generated:
-			h = h.add(bytes.TrimRight(appendMasked(nil, t.text), "0123456789"))
+			h = h.Add(bytes.TrimRight(label.AppendMasked(nil, t.text), "0123456789"))
 		case t.kind != literal:
-			h = h.add(t.text)
+			h = h.Add(t.text)
 		}
 	}
 	return h
@@ -80,9 +85,9 @@ func structure(tokens []token) (h hash) {
 // commandName shows the leading keywords, and the object that they introduce.
 func commandName(t []token) (name []byte) {
 	object := false
-	for ; len(t) > 0 && sqlKeywords.find(t[0].text) != ""; t = t[1:] {
-		name = append(append(name, ' '), sqlKeywords.find(t[0].text)...)
-		object = sqlIntroducers.find(t[0].text) != ""
+	for ; len(t) > 0 && keywords.Find(t[0].text) != ""; t = t[1:] {
+		name = append(append(name, ' '), keywords.Find(t[0].text)...)
+		object = introducers.Find(t[0].text) != ""
 	}
 	if object {
 		name, t = appendIdentifier(name, t)
@@ -103,18 +108,10 @@ func selectName(t []token) []byte {
 		return name
 	}
 	end, locking := outside(t, "FOR"), ""
-	if end > from && end+1 < len(t) && sqlRowLocks.find(t[end+1].text) != "" {
-		t, locking = t[:end], " FOR "+sqlRowLocks.find(t[end+1].text)
+	if end > from && end+1 < len(t) && rowLocks.Find(t[end+1].text) != "" {
+		t, locking = t[:end], " FOR "+rowLocks.Find(t[end+1].text)
 	}
 	return append(appendOmitted(appendIdentifier(append(name, " FROM"...), t[from+1:])), locking...)
-}
-
-// rowsName names the result of a query. The value of a single row is shown unless it is "".
-func rowsName(rows int, value string) string {
-	if rows == 1 && value != "" {
-		return "1 row: " + value
-	}
-	return count(rows, "row")
 }
 
 // outside returns the index of the first such token that leaves no parenthesis open, or len(tokens).
@@ -148,5 +145,5 @@ func appendOmitted(name []byte, rest []token) []byte {
 	if len(rest) == 0 {
 		return name
 	}
-	return append(name, " "+ellipsis...)
+	return append(name, " "+label.Ellipsis...)
 }

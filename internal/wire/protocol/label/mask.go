@@ -1,12 +1,16 @@
-package protocol
+package label
 
-import "bytes"
+import (
+	"bytes"
 
-// appendMasked appends a key, with ? for the parts that look generated, such as UUIDs,
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/scan"
+)
+
+// AppendMasked appends a key, with ? for the parts that look generated, such as UUIDs,
 // random tokens and timestamps. Short numbers stay, since lock:1 is not lock:2.
-func appendMasked(dst, key []byte) []byte {
+func AppendMasked(dst, key []byte) []byte {
 	for len(key) > 0 {
-		n := span(key, inToken)
+		n := scan.Span(key, inToken)
 		if n == 0 {
 			dst, key = append(dst, key[0]), key[1:]
 			continue
@@ -17,7 +21,7 @@ func appendMasked(dst, key []byte) []byte {
 }
 
 // inToken accepts the separators too, because UUIDs and base64 have them.
-func inToken(c byte) bool     { return isAlnum(c) || isSeparator(rune(c)) }
+func inToken(c byte) bool     { return scan.IsAlnum(c) || isSeparator(rune(c)) }
 func isSeparator(c rune) bool { return c == '-' || c == '_' || c == '+' || c == '=' }
 
 // appendToken appends a token whose words all look chosen. Of any other it keeps only the
@@ -32,7 +36,7 @@ func appendToken(dst, token []byte) []byte {
 	}
 	masked := false
 	for word := range bytes.FieldsFuncSeq(token, isSeparator) {
-		if len(word) >= 4 && all(word, isLower) && !all(word, isHex) {
+		if len(word) >= 4 && scan.All(word, scan.IsLower) && !scan.All(word, scan.IsHex) {
 			dst, masked = append(append(dst, word...), '-'), false
 		} else if !masked {
 			dst, masked = append(dst, "?-"...), true
@@ -43,9 +47,9 @@ func appendToken(dst, token []byte) []byte {
 
 // looksChosen accepts words such as "k8s", "orders", "ORDERS", "orderQueue12" and "12".
 func looksChosen(word []byte) bool {
-	letters, capitals := span(word, isLetter), 0
+	letters, capitals := scan.Span(word, scan.IsLetter), 0
 	for _, c := range word[:letters] {
-		if isUpper(c) {
+		if scan.IsUpper(c) {
 			capitals++
 		}
 	}
@@ -53,7 +57,7 @@ func looksChosen(word []byte) bool {
 	switch {
 	case len(word) <= 3:
 		return true
-	case len(word) >= 8 && all(word, isHex), letters >= 20, len(number) > 5, span(number, isDigit) < len(number):
+	case len(word) >= 8 && scan.All(word, scan.IsHex), letters >= 20, len(number) > 5, scan.Span(number, scan.IsDigit) < len(number):
 		return false
 	}
 	return capitals == letters || 3*capitals <= letters+2

@@ -1,27 +1,33 @@
-package protocol
+package resp
 
 import (
 	"bytes"
+	"slices"
 	"strconv"
+
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/label"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/scan"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/stream"
 )
 
 const (
 	maxItems    = 16  // kept of one value
+	usualItems  = 8   // allocated at once
 	maxItemText = 256 // bytes kept of one item
 	maxNesting  = 128
 	streamed    = -2 // the length "?"
 )
 
-// respValue reads one RESP value, and keeps its first scalars.
-type respValue struct {
+// value reads one RESP value, and keeps its first scalars.
+type value struct {
 	typ     byte // of the outermost value; '_' for every nil, 0 for an inline command
 	length  int  // elements of the outermost aggregate
-	sum     hash
-	items   []respItem
-	text    buffer // of all items
-	line    buffer
-	current respItem
-	open    []respAggregate
+	sum     label.Hash
+	items   []item
+	text    stream.Buffer // of all items
+	line    stream.Buffer
+	current item
+	open    []aggregate
 
 	bulkLeft   int  // bytes that are missing from a bulk string
 	afterBulk  bool // the next line is the empty one that ends a bulk string
@@ -29,63 +35,59 @@ type respValue struct {
 	attributes int  // how many of open are attributes, whose content is ignored
 }
 
-// respItem is a scalar that begins with text[from:to]. The sum covers all of it.
-type respItem struct {
+// item is a scalar that begins with text[from:to]. The sum covers all of it.
+type item struct {
 	from, to int
-	sum      hash
+	sum      label.Hash
 }
 
-type respAggregate struct {
+type aggregate struct {
 	left      int // elements, or streamed
 	attribute bool
 }
 
 // item returns the beginning of scalar i, or nil.
-func (v *respValue) item(i int) []byte {
+func (v *value) item(i int) []byte {
 	if i >= len(v.items) {
 		return nil
 	}
 	return v.text[v.items[i].from:v.items[i].to]
 }
 
-func (v *respValue) reset() {
-	v.text.reset()
+func (v *value) reset() {
+	v.text.Reset()
 	clear(v.items)
-	*v = respValue{items: v.items[:0], text: v.text, line: v.line, open: v.open}
+	*v = value{items: v.items[:0], text: v.text, line: v.line, open: v.open}
 }
 
 // read consumes some input, and reports whether the value is complete.
-func (v *respValue) read(in *input) bool {
+func (v *value) read(in *stream.Input) bool {
 	if v.bulkLeft > 0 {
-		v.extendItem(in.take(&v.bulkLeft))
+		v.extendItem(in.Take(&v.bulkLeft))
 		return false
 	}
-	line, ended := in.line()
-	if !ended || len(v.line) > 0 || len(line) > maxBody {
-		v.line.add(line, maxBody)
+	line, ended := in.Line()
+	if !ended || len(v.line) > 0 || len(line) > stream.MaxBody {
+		v.line.Add(line, stream.MaxBody)
 		line = v.line
 	}
 	if !ended {
 		return false
 	}
-	defer v.line.reset()
-	return v.readLine(in, trimLineEnd(line))
+	defer v.line.Reset()
+	return v.readLine(in, scan.TrimLineEnd(line))
 }
 
-func trimLineEnd(line []byte) []byte {
-	return bytes.TrimSuffix(bytes.TrimSuffix(line, []byte("\n")), []byte("\r"))
-}
-
-func (v *respValue) readLine(in *input, line []byte) bool {
+func (v *value) readLine(in *stream.Input, line []byte) bool {
 	switch {
-	case in.request && v.typ == 0 && (len(line) == 0 || line[0] != '*'):
+	case in.Request && v.typ == 0 && (len(line) == 0 || line[0] != '*'):
 		v.readInline(line)
 		return true
 	case v.afterBulk && len(line) == 0:
 		v.afterBulk = false
 		return !v.chunked && v.endItem()
 	case v.afterBulk || len(line) == 0 || v.chunked != (line[0] == ';'):
-		in.giveUp(malformed)
+		in.GiveUp(stream.Malformed)
 		return false
 	}
 	switch line[0] {
@@ -105,12 +107,12 @@ func (v *respValue) readLine(in *input, line []byte) bool {
 			return v.endAggregate()
 		}
 	}
-	in.giveUp(malformed)
+	in.GiveUp(stream.Malformed)
 	return false
 }
 
 // readInline keeps the words before the first quote, after which spaces may be part of a value.
-func (v *respValue) readInline(line []byte) {
+func (v *value) readInline(line []byte) {
 	if i := bytes.IndexAny(line, `"'`); i >= 0 {
 		line = line[:i]
 		if len(bytes.TrimSpace(line)) == 0 { // It is a command all the same, and gets a reply.
@@ -125,7 +127,7 @@ func (v *respValue) readInline(line []byte) {
 }
 
 // readHeader begins a string or an aggregate of length n.
-func (v *respValue) readHeader(in *input, typ byte, n int) bool {
+func (v *value) readHeader(in *stream.Input, typ byte, n int) bool {
 	switch {
 	case typ == ';':
 		v.bulkLeft, v.afterBulk, v.chunked = n, n > 0, n > 0
@@ -138,7 +140,7 @@ func (v *respValue) readHeader(in *input, typ byte, n int) bool {
 		v.bulkLeft, v.afterBulk, v.chunked = n, n != streamed, n == streamed
 		return false
 	case len(v.open) == maxNesting:
-		in.giveUp(overLimit)
+		in.GiveUp(stream.OverLimit)
 		return false
 	case typ == '|':
 		v.attributes++
@@ -147,16 +149,16 @@ func (v *respValue) readHeader(in *input, typ byte, n int) bool {
 		n *= 2
 	}
 	v.begin(typ)
-	v.open = append(v.open, respAggregate{left: n, attribute: typ == '|'})
+	v.open = append(v.open, aggregate{left: n, attribute: typ == '|'})
 	return n == 0 && v.endAggregate()
 }
 
 // begin notes the type of the next element.
-func (v *respValue) begin(typ byte) {
+func (v *value) begin(typ byte) {
 	if v.attributes > 0 {
 		return
 	}
-	v.sum = v.sum.mix(uint64(len(v.open))).mix(uint64(typ))
+	v.sum = v.sum.Mix(uint64(len(v.open))).Mix(uint64(typ))
 	switch len(v.open) {
 	case 0:
 		v.typ = typ
@@ -165,26 +167,26 @@ func (v *respValue) begin(typ byte) {
 	}
 }
 
-func (v *respValue) extendItem(p []byte) {
-	v.current.sum = v.current.sum.add(p)
+func (v *value) extendItem(p []byte) {
+	v.current.sum = v.current.sum.Add(p)
 	if v.attributes == 0 && len(v.items) < maxItems {
-		v.text.add(p, v.current.from+maxItemText)
+		v.text.Add(p, v.current.from+maxItemText)
 	}
 }
 
 // endItem, endElement and endAggregate report whether the whole value ends too.
-func (v *respValue) endItem() bool {
+func (v *value) endItem() bool {
 	if v.attributes == 0 {
-		v.sum = v.sum.mix(uint64(v.current.sum))
+		v.sum = v.sum.Mix(uint64(v.current.sum))
 		if v.current.to = len(v.text); len(v.items) < maxItems {
-			v.items = append(v.items, v.current)
+			v.items = append(slices.Grow(v.items, max(usualItems-len(v.items), 0)), v.current)
 		}
 	}
-	v.current = respItem{from: len(v.text)}
+	v.current = item{from: len(v.text)}
 	return v.endElement()
 }
 
-func (v *respValue) endElement() bool {
+func (v *value) endElement() bool {
 	if len(v.open) == 0 {
 		return true
 	}
@@ -195,7 +197,7 @@ func (v *respValue) endElement() bool {
 	return parent.left == 0 && v.endAggregate()
 }
 
-func (v *respValue) endAggregate() bool {
+func (v *value) endAggregate() bool {
 	ended := v.open[len(v.open)-1]
 	v.open = v.open[:len(v.open)-1]
 	if ended.attribute {

@@ -1,8 +1,10 @@
-package protocol
+package h2
 
 import (
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
+
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/stream"
 )
 
 // The sizes of HPACK's dynamic table: at first, and the largest that a peer may choose.
@@ -52,7 +54,7 @@ type headerReader struct {
 }
 
 // read adds a frame to the block, and returns its fields if that ends it.
-func (r *headerReader) read(in *input, f headerFrame) (found headers, ended bool) {
+func (r *headerReader) read(in *stream.Input, f headerFrame) (found headers, ended bool) {
 	if r.decoder == nil {
 		r.decoder = hpack.NewDecoder(initialTable, r.found.note)
 		r.decoder.SetAllowedMaxDynamicTableSize(maxTable)
@@ -60,12 +62,12 @@ func (r *headerReader) read(in *input, f headerFrame) (found headers, ended bool
 	if f.Header().Type != http2.FrameContinuation {
 		r.opener = f.Header()
 	}
-	if r.size += len(f.HeaderBlockFragment()); r.size > maxHeaders {
-		in.giveUp(overLimit)
+	if r.size += len(f.HeaderBlockFragment()); r.size > stream.MaxHeaders {
+		in.GiveUp(stream.OverLimit)
 		return headers{}, false
 	}
 	if _, err := r.decoder.Write(f.HeaderBlockFragment()); err != nil || f.HeadersEnded() && r.decoder.Close() != nil {
-		in.giveUp(malformed)
+		in.GiveUp(stream.Malformed)
 		return headers{}, false
 	}
 	if f.HeadersEnded() {

@@ -1,0 +1,122 @@
+package postgres
+
+import (
+	"cmp"
+	"strconv"
+	"strings"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/label"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/scan"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/stream"
+)
+
+// reply is an unfinished reply.
+type reply struct {
+	begun, failed bool
+	value         string // of the latest row, if that is one boolean
+	outcome       label.Label
+	steps         int
+	sum           label.Hash
+}
+
+func (p *parser) serverFrame(in *stream.Input, f *stream.Frame) {
+	switch typ := f.Head[0]; {
+	case typ == 'A':
+		var n pgproto3.NotificationResponse
+		if n.Decode(f.Body) != nil {
+			n.Channel = label.Ellipsis
+		}
+		in.Answer(label.Label{}, label.NameOf([]byte("notification "+n.Channel)), f.Sum)
+	case (typ == 'N' || typ == 'S') && len(p.pending) == 0 && !p.reply.begun:
+		in.Answer(label.Label{}, "notice", f.Sum)
+	default:
+		p.reply.begun = true
+		p.replyFrame(in, f)
+	}
+}
+
+func (p *parser) replyFrame(in *stream.Input, f *stream.Frame) {
+	r, call := &p.reply, p.pending.First()
+	switch f.Head[0] {
+	case 'N', 'S', 'K', 'v', 't', 'H', 'c': // neither content nor the end of a step
+	case 'D', 'd', 'V': // rows and results
+		r.sum, r.value = r.sum.Mix(uint64(f.Sum)), booleans[string(f.Body)]
+	case 'C':
+		r.outcome = r.outcome.Then(label.Plain(label.Work, commandTag(f.Body, r.value)))
+		fallthrough
+	case '1', '2', '3', 'T', 'n', 'I', 's': // No ReadyForQuery follows a Flush, so steps are counted.
+		if r.steps++; call.end == 'H' && r.steps >= call.steps {
+			p.finish(in, p.pending.Pop(), "OK")
+		}
+	case 'E':
+		name, fatal := errorName(f.Body)
+		if r.outcome, r.failed = label.Plain(label.Work, name), true; fatal || call.end == 'H' || call.Kind == label.Handshake {
+			p.finish(in, p.pending.Pop(), name)
+		}
+	case 'R':
+		if code := scan.BigEndian(f.Body[:min(4, len(f.Body))]); code != pgproto3.AuthTypeOk && code != pgproto3.AuthTypeSASLFinal {
+			p.finish(in, p.pending.Pop(), "challenge")
+		}
+	case 'G':
+		if call.end != 'Q' { // The server ignores this call's Sync, and answers the one after the data.
+			p.pending.Pop()
+		}
+		p.finish(in, call, "ready for data")
+	case 'Z':
+		for p.pending.First().end == 'H' { // skipped after an error
+			p.pending.Pop()
+		}
+		// An error may come before the Flush of the request that caused it. That request is the oldest.
+		if last := p.pending.Pop(); !r.failed {
+			call = last
+		}
+		p.finish(in, call, "OK")
+	case 'W': // replication
+		in.GiveUp(stream.Unknown)
+	default:
+		in.GiveUp(stream.Malformed)
+	}
+}
+
+// finish reports the reply, under this name if it has no outcome.
+func (p *parser) finish(in *stream.Input, call request, name string) {
+	r := &p.reply
+	in.Answer(call.Label, cmp.Or(r.outcome.Name, name), r.sum.Add([]byte(r.outcome.Shape)))
+	*r = reply{}
+}
+
+func isCode(c byte) bool { return scan.IsUpper(c) || scan.IsDigit(c) || c == ' ' }
+
+// booleans has the rows in which functions such as pg_try_advisory_lock answer, as text and binary.
+var booleans = map[string]string{
+	"\x00\x01\x00\x00\x00\x01t": "true", "\x00\x01\x00\x00\x00\x01\x01": "true",
+	"\x00\x01\x00\x00\x00\x01f": "false", "\x00\x01\x00\x00\x00\x01\x00": "false",
+}
+
+// commandTag names the end of a statement. It spells out "SELECT 1", which reads like a request.
+func commandTag(body []byte, value string) string {
+	var c pgproto3.CommandComplete
+	if c.Decode(body) != nil || !scan.All(c.CommandTag, isCode) {
+		return "OK"
+	}
+	if rows, err := strconv.Atoi(strings.TrimPrefix(string(c.CommandTag), "SELECT ")); err == nil {
+		return label.RowsName(rows, value)
+	}
+	return label.NameOf(c.CommandTag)
+}
+
+// errorName names an error, and reports whether the server closes the connection after it.
+func errorName(body []byte) (name string, fatal bool) {
+	var e pgproto3.ErrorResponse
+	_ = e.Decode(body) // A body that was cut off still yields the first fields.
+	name = "ERROR"
+	if severity := cmp.Or(e.SeverityUnlocalized, e.Severity); severity == "FATAL" || severity == "PANIC" {
+		name, fatal = severity, true
+	}
+	if len(e.Code) == 5 && scan.All([]byte(e.Code), isCode) {
+		name += " " + e.Code
+	}
+	return name, fatal
+}

@@ -1,0 +1,24 @@
+package stream
+
+import "github.com/lockcheck/lockcheck/internal/wire/protocol/label"
+
+// Message is a request, a reply, or a push from the server.
+type Message struct {
+	// Request is true from client to server.
+	Request bool
+	// Kind of a reply is that of its request.
+	Kind label.Kind
+	// Name has at most 60 printable runes of valid UTF-8.
+	Name string
+	// Shape identifies the request without the values that vary between attempts. A reply
+	// has the Shape of its request, or "" if it answers none.
+	Shape string
+	// Answers is the Name of a reply's request, or "" if there is none.
+	Answers string
+	// Sum is a hash of a reply's content without framing. In a handshake, whose content
+	// may be secret, it covers only the Name.
+	Sum uint64
+	// Start is an offset in the data of Feed. While data[Start:] is held back, the peer has
+	// the earlier messages in full, but not this one.
+	Start int
+}
