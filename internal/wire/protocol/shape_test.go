@@ -61,7 +61,7 @@ func TestPollsHaveOneShape(t *testing.T) {
 		id := make([]byte, 16)
 		random.Read(id)
 		tokens = append(tokens, hex.EncodeToString(id), hex.EncodeToString(id[:8]), base64.RawURLEncoding.EncodeToString(id),
-			fmt.Sprintf("%x-%x-%x-%x-%x", id[:4], id[4:6], id[6:8], id[8:10], id[10:]), fmt.Sprint(1700000000000+b))
+			fmt.Sprintf("%x-%x-%x-%x-%x", id[:4], id[4:6], id[6:8], id[8:10], id[10:]), fmt.Sprint(1700000000+b))
 	}
 	for _, poll := range []struct {
 		send     func(string) conversation

@@ -24,7 +24,7 @@ type parser struct {
 	streams map[uint32]*exchange
 	source  bytes.Reader // of the framer
 	framer  *http2.Framer
-	preface int // bytes that were read of it
+	preface int    // bytes that were read of it
 	name    string // of the protocol
 }
 
