@@ -70,7 +70,7 @@ var commands = map[int]request{
 
 // Opens recognises a greeting, or an error in its place.
 func Opens(request bool, first []byte) scan.Match {
-	if request {
+	if request || len(first) > 0 && first[0] < 4 { // too short for either
 		return scan.No
 	}
 	return scan.StartsWith(first, "?\x00\x00\x00\x0a#.", "?\x00\x00\x00\x0a##.", "?\x00\x00\x00\xff?\x04")

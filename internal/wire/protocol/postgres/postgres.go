@@ -52,7 +52,10 @@ func Opens(request bool, first []byte) scan.Match {
 	if !request {
 		return scan.No
 	}
-	return scan.StartsWith(first, "\x00\x00??\x00\x03??@@@@", "\x00\x00??"+cancelCode, "\x00\x00\x00\x08"+sslCode, "\x00\x00\x00\x08"+gssCode)
+	if len(first) >= 4 && scan.BigEndian(first[:4]) < 12 { // too short for the other two
+		return scan.StartsWith(first, "\x00\x00\x00\x08"+sslCode, "\x00\x00\x00\x08"+gssCode)
+	}
+	return scan.StartsWith(first, "\x00\x00??\x00\x03??@@@@", "\x00\x00??"+cancelCode)
 }
 
 // New returns a parser for one connection.
