@@ -21,21 +21,22 @@ import (
 
 // Plan says how to run cases.
 type Plan struct {
-	Cases    []Case
-	Next     func() (Case, bool)      // if not nil, it replaces Cases: each case runs once, until it returns false; not called concurrently
-	Repeat   int                      // runs of each case, at least 1
-	Budget   time.Duration            // if not 0, cases are repeated until this time is over, instead of Repeat times
-	Patient  bool                     // a run is repeated with a longer lease if the machine may have been too slow for it
-	SameSeed bool                     // all runs of a case have its seed; otherwise each repeat adds 1
-	Parallel int                      // runs at a time; 0 means as many as keep this machine busy
-	FailFast bool                     // no further run begins after an unexpected result
-	Out      string                   // parent of the runs' folders
-	Keep     []reports.Status         // statuses of the runs that keep their folders; nil means all
-	Serve    stage.Serve              // the client in virtual time; nil means the backend's own
-	Cache    *servers.Cache           // shared by plans; nil means one for this plan
-	Expect   Expectation              // required
-	Command  func(c Case) string      // returns the command that repeats a run; c has the seed of that run; may be nil
-	Follow   func(Case, int) Follower // called when a run begins, with the run's number in the plan, from 1; may be nil
+	Cases      []Case
+	Next       func() (Case, bool)      // if not nil, it replaces Cases: each case runs once, until it returns false; not called concurrently
+	Repeat     int                      // runs of each case, at least 1
+	Budget     time.Duration            // if not 0, cases are repeated until this time is over, instead of Repeat times
+	Patient    bool                     // a run is repeated with a longer lease if the machine may have been too slow for it
+	SameSeed   bool                     // all runs of a case have its seed; otherwise each repeat adds 1
+	Parallel   int                      // runs at a time; 0 means as many as keep this machine busy
+	FailFast   bool                     // no further run begins after an unexpected result
+	Out        string                   // parent of the runs' folders
+	Keep       []reports.Status         // statuses of the runs that keep their folders; nil means all
+	Serve      stage.Serve              // the client in virtual time; nil means the backend's own
+	NoMessages bool                     // see run.Options
+	Cache      *servers.Cache           // shared by plans; nil means one for this plan
+	Expect     Expectation              // required
+	Command    func(c Case) string      // returns the command that repeats a run; c has the seed of that run; may be nil
+	Follow     func(Case, int) Follower // called when a run begins, with the run's number in the plan, from 1; may be nil
 }
 
 // DefaultParallel returns how many runs keep this machine busy. A run mostly waits for leases to end.
@@ -184,7 +185,7 @@ func (w *work) make(ctx context.Context, j job, watch func(history.Event)) (*rep
 	if !w.SameSeed {
 		c.Spec.Seed += int64(j.repeat)
 	}
-	o := run.Options{Spec: c.Spec, Repeat: j.repeat + 1, Cache: w.Cache, Out: w.Out, Watch: watch, Keep: w.Keep, Serve: w.Serve}
+	o := run.Options{Spec: c.Spec, Repeat: j.repeat + 1, Cache: w.Cache, Out: w.Out, Watch: watch, Keep: w.Keep, Serve: w.Serve, NoMessages: w.NoMessages}
 	if w.Command != nil {
 		o.Replay = w.Command(c)
 	}

@@ -30,6 +30,8 @@ type Options struct {
 	Watch func(history.Event)
 	// Keep lists the statuses of the runs that keep a folder; nil means all. Other runs have no Dir.
 	Keep []reports.Status
+	// NoMessages leaves the list of messages out of the history, which makes a run faster.
+	NoMessages bool
 	// Serve is the client in virtual time; nil means the backend's own.
 	Serve stage.Serve
 }

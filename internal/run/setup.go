@@ -2,6 +2,7 @@ package run
 
 import (
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/lockcheck/lockcheck/backends"
@@ -17,8 +18,22 @@ func (r *record) config() stage.Config {
 	return stage.Config{
 		Scenario: r.scenario, Backend: o.Backend, Needed: neededServers(r.scenario, o), Given: o.Servers, Resource: o.Resource, Lease: o.TTL, Nodes: o.NodeOf,
 		ExternalClient: o.ExternalClient(), Serverless: serverless(o.Spec), Outsiders: o.Outsiders,
-		Events: r.events, Secrets: r.secrets,
+		MessageLimit: r.messageLimit(), Events: r.events, Secrets: r.secrets,
 	}
+}
+
+// mostMessages limits the messages in the history of a run that no search builds on.
+const mostMessages = 1000
+
+// messageLimit returns how many messages the history lists.
+func (r *record) messageLimit() int {
+	switch {
+	case r.options.NoMessages:
+		return 0
+	case r.options.Runtime == VirtualRuntime || r.scenario.SingleFaults:
+		return math.MaxInt
+	}
+	return mostMessages
 }
 
 // realPlatform returns the platform for a run in real time. The run must have its folder.

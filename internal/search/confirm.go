@@ -39,7 +39,7 @@ func repeat(ctx context.Context, p batch.Plan, c batch.Case, property string, ru
 	p.Cases, p.Repeat, p.Parallel, p.Expect = []batch.Case{c}, 1, 1, batch.Gate{}
 	rate, err = rule.apply(ctx, func() (hit bool, removed error) {
 		if p.Keep = []reports.Status{}; keep && kept == nil {
-			p.Keep = []reports.Status{reports.Violation}
+			p.Keep, p.NoMessages = []reports.Status{reports.Violation}, false
 		}
 		_, err := p.Run(ctx, func(_ batch.Case, r *reports.Run, _ batch.Judgement) {
 			hit = r.Status == reports.Violation && (property == "" || slices.Contains(r.Violated(), property))

@@ -1,6 +1,7 @@
 package search
 
 import (
+	"bytes"
 	"os"
 	"slices"
 	"testing"
@@ -32,7 +33,7 @@ func searchThrough(t *testing.T, s *search, cases string) (tried string, folders
 		}
 		all = append(all, batch.Case{Scenario: sc, Spec: c.Spec.Virtual()})
 	}
-	s.plan, s.next = batch.Plan{Parallel: 3, Out: t.TempDir()}, each(all)
+	s.plan, s.next = batch.Plan{Parallel: 3, NoMessages: true, Out: t.TempDir()}, each(all)
 	s.tried = func(t trial) { tried += string(t.run.Status[:1]) }
 	if err := s.run(t.Context()); err != nil {
 		t.Fatal(err)
@@ -89,6 +90,9 @@ func TestAFindingIsShrunkAndConfirmed(t *testing.T) {
 	}
 	if faults := saved.Faults(); len(faults) != 1 || faults[0].Fault != "restart" || saved.Violates != "lease" {
 		t.Errorf("want only the restart, which violates lease:\n%s", saved.Source)
+	}
+	if text, err := os.ReadFile(f.Run.Dir + "/history.jsonl"); err != nil || !bytes.Contains(text, []byte(`"name":"SET k`)) {
+		t.Errorf("the history of the finding names no message: %v", err)
 	}
 	if f.Rate != (Rate{4, 4}) || f.Run.Status != reports.Violation || !slices.Contains(f.Run.Violated(), f.Property) {
 		t.Errorf("%s in %+v: %s", f.Property, f.Rate, f.Run.Headline())

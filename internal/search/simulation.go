@@ -73,6 +73,7 @@ func (m Simulation) Run(ctx context.Context) (e Exploration, err error) {
 	shuffle(faults.singles, m.Spec.Seed)
 	e.Singles, e.Pairs = len(faults.singles), faults.pairs()
 	s.plan.Keep, s.shrinkBy = []reports.Status{reports.Violation, reports.Error}, Rule{Runs: 1, Hits: 1, Within: 1}
+	s.plan.NoMessages = true // the run that confirms a violation has them
 	s.next = func(number int) (batch.Case, bool) {
 		c, set := m.Case, faults.at(number)
 		c.Scenario = run.WithFaults(c.Scenario, set...)

@@ -19,9 +19,6 @@ import (
 // MessageFaultDuration returns how long a fault at a message lasts.
 func MessageFaultDuration(lease time.Duration) time.Duration { return lease * 3 / 2 }
 
-// mostMessages limits the messages in the history of a run that no search builds on.
-const mostMessages = 1000
-
 // messageFaults injects the scenario's faults when the wire has found their messages.
 type messageFaults struct {
 	stage *Stage
@@ -36,14 +33,11 @@ type messageFaults struct {
 func (s *Stage) watchMessages(ctx context.Context) *messageFaults {
 	m := &messageFaults{stage: s, over: make(chan struct{})}
 	o := wire.Options{
-		Events: s.Events, Secrets: s.Secrets, Servers: s.Servers(), Nodes: map[string]string{}, Faults: s.Scenario.Messages,
+		Events: s.Events, Secrets: s.Secrets, Servers: s.Servers(), Nodes: map[string]string{}, Faults: s.Scenario.Messages, Limit: s.MessageLimit,
 		Hit: func(h wire.Hit) { m.carryOut(context.WithoutCancel(ctx), h) },
 	}
 	for _, actor := range s.Scenario.Clients {
 		o.Nodes[actor] = s.NodeOf(actor)
-	}
-	if s.platform.realTime() && !s.Scenario.SingleFaults {
-		o.Limit = mostMessages
 	}
 	m.wire = wire.New(o)
 	s.net.mesh.Tap(m.wire.Tap)

@@ -41,6 +41,8 @@ type Config struct {
 	Serverless     bool // that program uses none of the servers
 	Outsiders      bool // others may disturb nodes at any time
 
+	MessageLimit int // how many messages the history lists
+
 	Events  *history.Recorder
 	Secrets secret.Set // to hide in everything that the stage records
 }

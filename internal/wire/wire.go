@@ -22,7 +22,7 @@ type Options struct {
 	Secrets secret.Set        // to hide in names
 	Servers []string          // the lock's servers
 	Nodes   map[string]string // the node of each actor
-	Limit   int               // how many messages to record at most; 0 means all
+	Limit   int               // how many messages to record; after them, it reads only while a fault waits
 	Faults  []scenarios.MessageFault
 	// Hit is called in its own goroutine when the message of a fault comes.
 	Hit func(Hit)
@@ -80,7 +80,7 @@ func (w *Wire) Tap(l proxy.Link) proxy.Tap {
 	}
 }
 
-func (w *Wire) full() bool { return w.Limit > 0 && len(w.messages) >= w.Limit }
+func (w *Wire) full() bool { return len(w.messages) >= w.Limit }
 
 // number numbers a chunk and the messages that end in it, and returns the stops for their faults.
 // The caller must hold mu.

@@ -2,7 +2,9 @@ package wire_test
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -42,6 +44,7 @@ type connection struct {
 func connect(o wire.Options) *connection {
 	c := &connection{}
 	o.Events, o.Servers, o.Nodes = history.NewRecorder(&c.text), []string{"s"}, map[string]string{"A": "A"}
+	o.Limit = cmp.Or(o.Limit, math.MaxInt)
 	o.Hit = func(h wire.Hit) { c.held = append(c.held, h.Name, c.rest) }
 	c.Wire = wire.New(o)
 	c.tap = c.Tap(proxy.Link{Source: "A", Target: "s"})
