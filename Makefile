@@ -117,9 +117,11 @@ vuln: ## look for known vulnerabilities, if the database at GOVULNDB can be reac
 		echo "did not look for vulnerabilities: $$why"; \
 	fi
 
-bench: ## measure how fast histories are checked and read, compared with porcupine: see checker/performance.md (LARGE=1: also 10^7 operations)
+bench: ## measure checkers, readers, simulations and proxies: see docs/performance.md (LARGE=1: also check 10^7 operations)
 	$(GO) test ./checker -run '^$$' -bench 'Check|Porcupine' -benchtime 1x -timeout 0 $(if $(LARGE),-args -large)
 	$(GO) test ./history -run '^$$' -bench Decode
+	$(GO) test ./internal/search -run '^$$' -bench Simulate -benchtime 5s
+	$(GO) test ./internal/wire -run '^$$' -bench RoundTrip
 
 bench-locks: build ## measure what locks cost, for the table in docs/performance.md
 	$(BIN) bench --format markdown
