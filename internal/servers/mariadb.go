@@ -3,9 +3,10 @@ package servers
 import (
 	"context"
 	"crypto/rand"
-	"database/sql"
 	"errors"
 	"fmt"
+	"io"
+	"net"
 	"net/url"
 	"os"
 	"os/exec"
@@ -13,9 +14,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"strconv"
+	"strings"
 	"time"
-
-	"github.com/go-sql-driver/mysql"
 )
 
 func init() {
@@ -78,8 +78,9 @@ func (m *mariadb) arguments() []string {
 	return []string{"--no-defaults", "--datadir=" + m.data(), "--tmpdir=" + m.dir, "--user=" + username, "--skip-name-resolve", "--innodb-log-file-size=16M"}
 }
 
-func (m *mariadb) data() string  { return filepath.Join(m.dir, "data") }
-func (m *mariadb) users() string { return filepath.Join(m.dir, "users.sql") }
+func (m *mariadb) data() string    { return filepath.Join(m.dir, "data") }
+func (m *mariadb) users() string   { return filepath.Join(m.dir, "users.sql") }
+func (m *mariadb) pidFile() string { return filepath.Join(m.dir, "pid") }
 
 func (m *mariadb) prepare(ctx context.Context, _ bool) error {
 	users := fmt.Sprintf(createUser, superuser, m.password)
@@ -96,24 +97,40 @@ func (m *mariadb) command() (*exec.Cmd, error) {
 		"--port="+strconv.Itoa(m.port),
 		"--bind-address=127.0.0.1",
 		"--socket=", // no Unix socket: its path could be too long
-		"--pid-file="+filepath.Join(m.dir, "pid"),
+		"--pid-file="+m.pidFile(),
 		"--innodb-flush-log-at-trx-commit=2", // write the log at each commit, without fsync: a killed process loses nothing
 	)...), nil
 }
 
-// ready connects with the password, which only this server accepts.
-func (m *mariadb) ready(ctx context.Context, _ int) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	c := mysql.NewConfig()
-	c.Net, c.Addr, c.User, c.Passwd, c.Logger = "tcp", address(m.port), superuser, m.password, &mysql.NopLogger{}
-	connector, err := mysql.NewConnector(c)
+// greetingVersion is the first byte of a server's greeting. A refusal begins with 0xff.
+const greetingVersion = 10
+
+// ready reads the process id from the PID file, which the server writes once it has bound its
+// port. Then it waits for a greeting, which the server sends only after it has created the user.
+func (m *mariadb) ready(ctx context.Context, pid int) error {
+	text, err := os.ReadFile(m.pidFile())
 	if err != nil {
 		return err
 	}
-	db := sql.OpenDB(connector)
-	defer db.Close()
-	return db.PingContext(ctx)
+	if got := strings.TrimSpace(string(text)); got != strconv.Itoa(pid) {
+		return fmt.Errorf("its PID file says %q, not %d", got, pid)
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address(m.port))
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { conn.Close() })()
+	var start [5]byte // the header of a packet, and its first byte
+	if _, err := io.ReadFull(conn, start[:]); err != nil {
+		return fmt.Errorf("no greeting: %w", err)
+	}
+	if start[4] != greetingVersion {
+		return fmt.Errorf("the greeting begins with %#x", start[4])
+	}
+	return nil
 }
 
 func (m *mariadb) ended() error { return nil }

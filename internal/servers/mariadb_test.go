@@ -31,3 +31,15 @@ func TestMariaDB(t *testing.T) {
 		return has, err
 	}, true)
 }
+
+func TestMariaDBOfAnotherProcessIsNotReady(t *testing.T) {
+	need(t, "mariadb")
+	n := start(t, newLocal(t, nil), one("mariadb"))[0]
+	pid := pids(t, n)[0]
+	if err := n.program.ready(t.Context(), pid); err != nil {
+		t.Errorf("ready = %v", err)
+	}
+	if err := n.program.ready(t.Context(), pid+1); err == nil {
+		t.Error("it is ready as a process that it is not")
+	}
+}

@@ -1,7 +1,6 @@
 package servers
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -15,9 +14,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	goredis "github.com/redis/go-redis/v9"
-	"github.com/redis/go-redis/v9/maintnotifications"
 )
 
 // redis is a Redis server. Its options are directives of its configuration file. By
@@ -118,31 +114,15 @@ func (r *redis) command() (*exec.Cmd, error) { return exec.Command(r.bin.Path, r
 func (r *redis) ready(ctx context.Context, pid int) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", r.address())
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { conn.Close() })()
-	if _, err := fmt.Fprint(conn, "PING\r\nINFO server\r\n"); err != nil {
-		return err
-	}
-	lines := bufio.NewScanner(conn)
-	if !lines.Scan() {
-		return fmt.Errorf("no answer to PING: %v", lines.Err())
-	}
-	if pong := lines.Text(); pong != "+PONG" {
-		return fmt.Errorf("the answer to PING is %q", pong)
-	}
-	for lines.Scan() {
-		if id, ok := strings.CutPrefix(lines.Text(), "process_id:"); ok {
-			if pid != 0 && id != strconv.Itoa(pid) {
-				return fmt.Errorf("the server on port %d is process %s, not %d", r.port, id, pid)
-			}
-			return r.linked(ctx)
+	return withConn(ctx, r.address(), func(c conn) error {
+		if err := c.do("PING"); err != nil {
+			return err
 		}
-	}
-	return fmt.Errorf("no process_id in the answer to INFO: %v", lines.Err())
+		if err := c.checkProcess(pid); err != nil {
+			return err
+		}
+		return r.linked(c)
+	})
 }
 
 func (r *redis) ended() error    { return nil }
@@ -165,65 +145,41 @@ func (r *redis) replication() string {
 // linked returns an error until a replica has received all of its primary's data. From
 // then on, the replica counts as ready even without its primary, which may never come
 // back.
-func (r *redis) linked(ctx context.Context) error {
+func (r *redis) linked(c conn) error {
 	if r.primary == "" || r.synced {
 		return nil
 	}
-	return r.withClient(ctx, func(c *goredis.Client) error {
-		// The answer is "slave", host, port, state, offset.
-		role, err := c.Do(ctx, "ROLE").Slice()
-		if err != nil {
-			return err
-		}
-		if len(role) < 4 || role[0] != "slave" || role[3] != "connected" {
-			return fmt.Errorf("its role is %v, not that of a connected replica", role)
-		}
-		r.synced = true
-		return nil
-	})
-}
-
-// withClient calls f with a client of the server.
-func (r *redis) withClient(ctx context.Context, f func(*goredis.Client) error) error {
-	return withRedis(ctx, r.address(), f)
-}
-
-// withRedis calls f with a client of the server at an address. The client has
-// one connection and reports every failure at once. withRedis dials the server itself,
-// since the library would log a failure if the server is down.
-func withRedis(ctx context.Context, address string, f func(*goredis.Client) error) error {
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	// The answer is "slave", host, port, state, offset.
+	role, err := ask[[]any](c, "ROLE")
 	if err != nil {
 		return err
 	}
-	defer conn.Close()
-	used := false
-	c := goredis.NewClient(&goredis.Options{
-		Addr: address, MaxRetries: -1, DialerRetries: 1, PoolSize: 1, ContextTimeoutEnabled: true, DisableIdentity: true,
-		MaintNotificationsConfig: &maintnotifications.Config{Mode: maintnotifications.ModeDisabled},
-		Dialer: func(context.Context, string, string) (net.Conn, error) {
-			if used {
-				return nil, errors.New("the connection broke")
-			}
-			used = true
-			return conn, nil
-		},
-	})
-	defer c.Close()
-	return f(c)
+	if len(role) < 4 || role[0] != "slave" || role[3] != "connected" {
+		return fmt.Errorf("its role is %v, not that of a connected replica", role)
+	}
+	r.synced = true
+	return nil
 }
 
 func (r *redis) time(ctx context.Context) (now time.Time, err error) {
-	err = r.withClient(ctx, func(c *goredis.Client) (err error) {
-		now, err = c.Time(ctx).Result()
-		return err
+	err = withConn(ctx, r.address(), func(c conn) error {
+		answer, err := ask[[]any](c, "TIME")
+		if err != nil {
+			return err
+		}
+		var seconds, micros int64
+		if _, err := fmt.Sscan(fmt.Sprintln(answer...), &seconds, &micros); err != nil {
+			return fmt.Errorf("the answer to TIME is %v: %w", answer, err)
+		}
+		now = time.Unix(seconds, micros*int64(time.Microsecond))
+		return nil
 	})
 	return now, err
 }
 
 func (r *redis) role(ctx context.Context) (role string, err error) {
-	err = r.withClient(ctx, func(c *goredis.Client) error {
-		answer, err := c.Do(ctx, "ROLE").Slice()
+	err = withConn(ctx, r.address(), func(c conn) error {
+		answer, err := ask[[]any](c, "ROLE")
 		switch {
 		case err != nil:
 			return err
@@ -238,11 +194,11 @@ func (r *redis) role(ctx context.Context) (role string, err error) {
 }
 
 func (r *redis) promote(ctx context.Context) error {
-	err := r.withClient(ctx, func(c *goredis.Client) error {
-		if err := c.ReplicaOf(ctx, "NO", "ONE").Err(); err != nil {
+	err := withConn(ctx, r.address(), func(c conn) error {
+		if err := c.do("REPLICAOF", "NO", "ONE"); err != nil {
 			return err
 		}
-		return c.ConfigRewrite(ctx).Err() // keeps it a primary after a restart
+		return c.do("CONFIG", "REWRITE") // keeps it a primary after a restart
 	})
 	if err != nil {
 		return err
@@ -277,7 +233,7 @@ func (r *redis) follow(to peer) error {
 func (n *Node) LimitMemory(ctx context.Context) (int64, error) {
 	var evicted int64
 	err := n.redis(func(r *redis) error {
-		return r.withClient(ctx, func(c *goredis.Client) (err error) {
+		return withConn(ctx, r.address(), func(c conn) (err error) {
 			evicted, err = r.evict(ctx, c)
 			return err
 		})
@@ -288,21 +244,21 @@ func (n *Node) LimitMemory(ctx context.Context) (int64, error) {
 // spare is the memory left for new keys, in bytes.
 const spare = 64 << 10
 
-func (r *redis) evict(ctx context.Context, c *goredis.Client) (int64, error) {
-	before, err := info(ctx, c, "stats", "evicted_keys")
+func (r *redis) evict(ctx context.Context, c conn) (int64, error) {
+	before, err := c.info("stats", "evicted_keys")
 	if err != nil {
 		return 0, err
 	}
-	if err := c.ConfigSet(ctx, "maxmemory-policy", "allkeys-random").Err(); err != nil {
+	if err := c.do("CONFIG", "SET", "maxmemory-policy", "allkeys-random"); err != nil {
 		return 0, err
 	}
-	if err := c.ConfigSet(ctx, "maxmemory", "1").Err(); err != nil {
+	if err := c.do("CONFIG", "SET", "maxmemory", "1"); err != nil {
 		return 0, err
 	}
 	// Every command makes the server evict keys. Continue until none is
 	// left.
 	for {
-		left, err := c.DBSize(ctx).Result()
+		left, err := ask[int](c, "DBSIZE")
 		if err != nil {
 			return 0, err
 		}
@@ -315,14 +271,14 @@ func (r *redis) evict(ctx context.Context, c *goredis.Client) (int64, error) {
 			return 0, fmt.Errorf("%d keys are left: %w", left, context.Cause(ctx))
 		}
 	}
-	used, err := info(ctx, c, "memory", "used_memory")
+	used, err := c.info("memory", "used_memory")
 	if err != nil {
 		return 0, err
 	}
-	if err := c.ConfigSet(ctx, "maxmemory", fmt.Sprint(used+spare)).Err(); err != nil {
+	if err := c.do("CONFIG", "SET", "maxmemory", fmt.Sprint(used+spare)); err != nil {
 		return 0, err
 	}
-	after, err := info(ctx, c, "stats", "evicted_keys")
+	after, err := c.info("stats", "evicted_keys")
 	return after - before, err
 }
 
@@ -330,34 +286,18 @@ func (r *redis) evict(ctx context.Context, c *goredis.Client) (int64, error) {
 // with.
 func (n *Node) FreeMemory(ctx context.Context) error {
 	return n.redis(func(r *redis) error {
-		return r.withClient(ctx, func(c *goredis.Client) error {
+		return withConn(ctx, r.address(), func(c conn) error {
 			for option, standard := range map[string]string{"maxmemory": "0", "maxmemory-policy": "noeviction"} {
 				if v, ok := r.options[option]; ok {
 					standard = v
 				}
-				if err := c.ConfigSet(ctx, option, standard).Err(); err != nil {
+				if err := c.do("CONFIG", "SET", option, standard); err != nil {
 					return err
 				}
 			}
 			return nil
 		})
 	})
-}
-
-// info returns a number from a section of INFO.
-func info(ctx context.Context, c *goredis.Client, section, name string) (int64, error) {
-	all, err := c.InfoMap(ctx, section).Result()
-	if err != nil {
-		return 0, err
-	}
-	for _, fields := range all {
-		if v, ok := fields[name]; ok {
-			var n int64
-			_, err := fmt.Sscan(v, &n)
-			return n, err
-		}
-	}
-	return 0, fmt.Errorf("INFO %s has no %s", section, name)
 }
 
 // redis calls f with the Redis server of the node. It returns an error if the node runs

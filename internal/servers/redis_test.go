@@ -2,6 +2,7 @@ package servers
 
 import (
 	"testing"
+	"time"
 
 	goredis "github.com/redis/go-redis/v9"
 )
@@ -55,5 +56,15 @@ func TestRedisOfAnotherProcessIsNotReady(t *testing.T) {
 	}
 	if err := r.ready(t.Context(), pid+1); err == nil {
 		t.Error("it is ready as a process that it is not")
+	}
+}
+
+func TestRedisTellsItsTime(t *testing.T) {
+	need(t, "redis")
+	n := start(t, newLocal(t, nil), one("redis"))[0]
+	before := time.Now().Truncate(time.Microsecond)
+	got, err := n.TimeSource()(t.Context())
+	if after := time.Now(); err != nil || got.Before(before) || got.After(after) {
+		t.Errorf("its time is %v, %v; want one from %v to %v", got, err, before, after)
 	}
 }

@@ -15,8 +15,6 @@ import (
 	"strconv"
 	"strings"
 
-	goredis "github.com/redis/go-redis/v9"
-
 	"github.com/lockcheck/lockcheck/backends"
 )
 
@@ -152,21 +150,21 @@ func (x *sentinel) command() (*exec.Cmd, error) {
 // ready checks the process id, and that the Sentinel sees the primary, its
 // replicas and the other Sentinels.
 func (x *sentinel) ready(ctx context.Context, pid int) error {
-	return withRedis(ctx, x.address(), func(c *goredis.Client) error {
-		process, err := info(ctx, c, "server", "process_id")
+	return withConn(ctx, x.address(), func(c conn) error {
+		if err := c.checkProcess(pid); err != nil {
+			return err
+		}
+		pairs, err := ask[[]any](c, "SENTINEL", "MASTER", SentinelMaster)
 		if err != nil {
 			return err
 		}
-		if pid != 0 && process != int64(pid) {
-			return fmt.Errorf("the server on port %d is process %d, not %d", x.port, process, pid)
+		state := map[string]any{}
+		for i := 1; i < len(pairs); i += 2 {
+			state[fmt.Sprint(pairs[i-1])] = pairs[i]
 		}
-		state := goredis.NewMapStringStringCmd(ctx, "SENTINEL", "MASTER", SentinelMaster)
-		if err := c.Process(ctx, state); err != nil {
-			return err
-		}
-		replicas, others := state.Val()["num-slaves"], state.Val()["num-other-sentinels"]
+		replicas, others := state["num-slaves"], state["num-other-sentinels"]
 		if replicas != strconv.Itoa(x.replicas) || others != strconv.Itoa(len(x.group)-1) {
-			return fmt.Errorf("it sees %s replicas and %s other Sentinels, not %d and %d", replicas, others, x.replicas, len(x.group)-1)
+			return fmt.Errorf("it sees %v replicas and %v other Sentinels, not %d and %d", replicas, others, x.replicas, len(x.group)-1)
 		}
 		return nil
 	})
