@@ -60,6 +60,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/guard"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	_ "github.com/lockcheck/lockcheck/internal/servers/all" // backends and scenarios of the user may name any software
 	"github.com/lockcheck/lockcheck/reports"
 )
 

@@ -15,6 +15,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/guard/guardtest"
 	"github.com/lockcheck/lockcheck/internal/selfexec"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	_ "github.com/lockcheck/lockcheck/internal/servers/all"
 	"github.com/lockcheck/lockcheck/nemesis"
 )
 

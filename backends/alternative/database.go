@@ -16,6 +16,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/lockcheck/lockcheck/backends"
+	_ "github.com/lockcheck/lockcheck/internal/servers/postgres" // registers the software
 )
 
 func servers(backends.Options) []backends.Server {

@@ -7,6 +7,8 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	_ "github.com/lockcheck/lockcheck/internal/servers/all"    // a backend may need any software
+	_ "github.com/lockcheck/lockcheck/internal/servers/docker" // registers the engine
 )
 
 // Servers starts a backend's servers for the duration of the test. It skips the test

@@ -26,7 +26,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/etcdcluster"
-	_ "github.com/lockcheck/lockcheck/internal/servers/etcd" // for machines where etcd is not installed
+	_ "github.com/lockcheck/lockcheck/internal/servers/etcd/embedded" // for machines where etcd is not installed
 )
 
 // loginTimeout limits the login, for which the library would wait for ever.

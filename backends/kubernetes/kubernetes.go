@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/servers"
-	_ "github.com/lockcheck/lockcheck/internal/servers/leases" // for machines without an API server
+	"github.com/lockcheck/lockcheck/internal/servers/kubernetes"
+	_ "github.com/lockcheck/lockcheck/internal/servers/kubernetes/leases" // for machines without an API server
 )
 
 func init() {
@@ -35,6 +35,6 @@ func init() {
 }
 
 func command() ([]string, error) {
-	path, err := servers.KubernetesClient()
+	path, err := kubernetes.Client()
 	return []string{path}, err
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/lockcheck/lockcheck/backends"
+	_ "github.com/lockcheck/lockcheck/internal/servers/mariadb" // registers the software
 )
 
 func servers(backends.Options) []backends.Server {

@@ -35,7 +35,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/lockcheck/lockcheck/backends"
-	_ "github.com/lockcheck/lockcheck/internal/servers/nats" // for machines where NATS is not installed
+	_ "github.com/lockcheck/lockcheck/internal/servers/nats/embedded" // for machines where NATS is not installed
 )
 
 const (

@@ -10,6 +10,8 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/lockcheck/lockcheck/backends"
+	_ "github.com/lockcheck/lockcheck/internal/servers/pgbouncer" // registers the software
+	_ "github.com/lockcheck/lockcheck/internal/servers/postgres"  // registers the software
 )
 
 type opener = func(context.Context, backends.Config) (backends.Client, error)

@@ -21,6 +21,7 @@ import (
 	"github.com/redis/go-redis/v9/maintnotifications"
 
 	"github.com/lockcheck/lockcheck/backends"
+	_ "github.com/lockcheck/lockcheck/internal/servers/redis" // registers the software
 )
 
 func init() {

@@ -15,6 +15,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/lockcheck/lockcheck/history"
+	_ "github.com/lockcheck/lockcheck/internal/servers/postgres" // registers the software
 )
 
 func init() {

@@ -30,6 +30,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/lockcheck/lockcheck/backends"
+	_ "github.com/lockcheck/lockcheck/internal/servers/zookeeper" // registers the software
 )
 
 // The servers' timing. ZooKeeper grants sessions of at least two ticks.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/selfexec"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/servers/postgres"
 )
 
 var update = flag.Bool("update", false, "rewrite the expected output in testdata/script")
@@ -37,7 +38,7 @@ func TestScripts(t *testing.T) {
 		Setup: func(e *testscript.Env) error {
 			// Servers that do not run as root must be able to enter it.
 			e.Setenv("TMPDIR", os.TempDir())
-			for _, name := range []string{"GOGC", servers.TemplatesVariable} { // set by make test
+			for _, name := range []string{"GOGC", postgres.TemplatesVariable} { // set by make test
 				e.Setenv(name, os.Getenv(name))
 			}
 			e.Setenv("XDG_STATE_HOME", filepath.Join(e.WorkDir, ".state"))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	_ "github.com/lockcheck/lockcheck/internal/servers/docker" // registers the engine
 )
 
 var runtimes = []string{run.LocalRuntime, run.DockerRuntime}

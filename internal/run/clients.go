@@ -67,7 +67,7 @@ type lockClient struct {
 	participant
 	connected
 	process   *client.Proc
-	container *servers.Container // nil unless it runs from Spec.ClientImage
+	container servers.Container // nil unless it runs from Spec.ClientImage
 }
 
 // startClients starts and connects the scenario's clients concurrently.
@@ -97,7 +97,7 @@ func (e *environment) startClients(ctx context.Context, endpoints []backends.End
 }
 
 // clientCommand returns the command that runs a client, and its container if it gets one.
-func (e *environment) clientCommand(ctx context.Context, name string) (command []string, _ *servers.Container, err error) {
+func (e *environment) clientCommand(ctx context.Context, name string) (command []string, _ servers.Container, err error) {
 	for _, arg := range e.options.Client {
 		command = append(command, strings.ReplaceAll(arg, "{client}", strings.ToLower(name)))
 	}

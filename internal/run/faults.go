@@ -12,7 +12,6 @@ import (
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/servers"
-	"github.com/lockcheck/lockcheck/internal/servers/engine"
 	"github.com/lockcheck/lockcheck/nemesis"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -103,11 +102,8 @@ func farEngine(ctx context.Context, runtime string) (bool, error) {
 	if runtime != DockerRuntime {
 		return false, nil
 	}
-	e, err := engine.Connect(ctx)
-	if err != nil {
-		return false, err
-	}
-	return !e.Here(), e.Close()
+	here, err := servers.ContainersHere(ctx)
+	return !here, err
 }
 
 // kindsInOrder returns all kinds of faults in the order in which to try them. Those

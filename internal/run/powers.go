@@ -25,15 +25,15 @@ import (
 // powers are the means by which faults reach clients and servers, besides signals to their
 // processes. A run sets up only the powers that its faults need.
 type powers struct {
-	id               string              // the run's id
-	mesh             *proxy.Mesh         // nil if connections do not pass through proxies
-	onlyWatches      bool                // no fault needs the mesh, so only clients connect through it
-	containers       *servers.Containers // nil unless servers run in containers
-	clientsContained bool                // clients run in containers too
-	namespaces       *namespaces         // nil if nodes do not have network namespaces
-	ownClocks        bool                // processes have their own clocks
-	ownDisks         bool                // servers have their own disks
-	interceptWrites  bool                // the disks intercept writes too, for faults that fill them
+	id               string             // the run's id
+	mesh             *proxy.Mesh        // nil if connections do not pass through proxies
+	onlyWatches      bool               // no fault needs the mesh, so only clients connect through it
+	containers       servers.Containers // nil unless servers run in containers
+	clientsContained bool               // clients run in containers too
+	namespaces       *namespaces        // nil if nodes do not have network namespaces
+	ownClocks        bool               // processes have their own clocks
+	ownDisks         bool               // servers have their own disks
+	interceptWrites  bool               // the disks intercept writes too, for faults that fill them
 
 	mu     sync.Mutex
 	clocks map[string]*clock.Control // by name of the node, as are the disks

@@ -2,70 +2,46 @@ package servers
 
 import (
 	"errors"
+	"io"
 	"sync"
-
-	"github.com/lockcheck/lockcheck/internal/guard"
 )
 
-// Cache keeps the results of expensive steps: the versions of programs in images, and
-// initialised Postgres clusters. Several runtimes may share it, even at the same time.
+// Cache keeps the results of expensive steps, such as the version of a program in an image,
+// or an initialised data folder. Several runtimes may share it, even at the same time.
 type Cache struct {
-	mu        sync.Mutex
-	binaries  map[string]Binary    // by image and program
-	templates map[string]*template // by path of the server program
+	mu      sync.Mutex
+	results map[string]any
 }
 
 // NewCache returns an empty cache. The caller must close it.
-func NewCache() *Cache {
-	return &Cache{binaries: map[string]Binary{}, templates: map[string]*template{}}
-}
+func NewCache() *Cache { return &Cache{results: map[string]any{}} }
 
-// binary calls find once per key and caches the result.
-func (c *Cache) binary(key string, find func() (Binary, error)) (Binary, error) {
-	c.mu.Lock()
-	bin, ok := c.binaries[key]
-	c.mu.Unlock()
-	if ok {
-		return bin, nil
-	}
-	bin, err := find()
-	if err != nil {
-		return Binary{}, err
-	}
-	c.mu.Lock()
-	c.binaries[key] = bin
-	c.mu.Unlock()
-	return bin, nil
-}
-
-// template returns an initialised Postgres cluster to copy. path names the server
-// program or image. template calls make once per path.
-func (c *Cache) template(path string, make func() (*template, error)) (*template, error) {
-	// Hold the lock during make, so that other callers wait instead of making their own
-	// cluster.
+// Cached returns the result for key, and calls make if there is none. make must not use
+// the cache. A result that is an [io.Closer] is closed with the cache.
+func Cached[T any](c *Cache, key string, make func() (T, error)) (T, error) {
+	// Hold the lock during make, so that other callers wait instead of repeating the work.
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if t, ok := c.templates[path]; ok {
-		return t, nil
+	if result, ok := c.results[key].(T); ok {
+		return result, nil
 	}
-	t, err := make()
-	if err != nil {
-		return nil, err
+	result, err := make()
+	if err == nil {
+		c.results[key] = result
 	}
-	c.templates[path] = t
-	return t, nil
+	return result, err
 }
 
-// Close removes all templates. The cache can be used again.
+// Close closes and forgets all results. The cache can be used again.
 func (c *Cache) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var err error
-	for path, t := range c.templates {
-		if t.root != "" {
-			err = errors.Join(err, guard.RemoveDir(t.root))
+	for _, result := range c.results {
+		if closer, ok := result.(io.Closer); ok {
+			err = errors.Join(err, closer.Close())
 		}
-		delete(c.templates, path)
 	}
+	clear(c.results)
 	return err
 }

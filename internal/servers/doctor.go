@@ -5,13 +5,11 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"regexp"
 	"runtime"
 	"sync"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/execstop"
-	"github.com/lockcheck/lockcheck/internal/servers/engine"
 )
 
 // Check is the result for one thing that runs may need.
@@ -30,13 +28,13 @@ type Check struct {
 	Install string `json:"install,omitempty"`
 }
 
-// requirement is something that Doctor looks for.
-type requirement struct {
-	name     string
-	disables string
-	find     func(context.Context) (Binary, error)
-	packages map[string]string // package manager → what to install
-	hint     string            // advice if no package manager is known
+// Requirement is something that Doctor looks for.
+type Requirement struct {
+	Name     string
+	Disables string                                // what does not work without it
+	Find     func(context.Context) (Binary, error) // in Software.Requires, nil looks for the program
+	Packages map[string]string                     // package manager → what to install
+	Hint     string                                // advice if no package manager is known
 }
 
 // managers are package managers with their commands, in order of
@@ -62,57 +60,49 @@ func Doctor(ctx context.Context) []Check {
 	return checks
 }
 
-func requirements() []requirement {
-	var all []requirement
+func requirements() []Requirement {
+	var all []Requirement
 	for _, name := range Names() {
 		s, _ := programs.Find(name)
-		for _, w := range s.requires {
-			if w.find == nil {
-				w.find = func(ctx context.Context) (Binary, error) { return s.find(ctx, "") }
+		for _, w := range s.Requires {
+			if w.Find == nil {
+				w.Find = func(ctx context.Context) (Binary, error) { return s.Find(ctx, "") }
 			}
 			all = append(all, w)
 		}
 	}
-	return append(all, []requirement{
+	if engine != nil {
+		all = append(all, engine.Requirements()...)
+	}
+	return append(all, []Requirement{
 		{
-			name: "docker", find: dockerCommand, disables: "the docker runtime",
-			packages: map[string]string{"apt-get": "docker.io", "dnf": "moby-engine", "apk": "docker", "brew": "--cask docker"},
-			hint:     "install Docker",
+			Name: "network namespaces", Find: namespaces, Disables: "network faults at packet level; network faults through proxies still work",
+			Hint: "run as root, or allow unprivileged user namespaces (sysctl kernel.unprivileged_userns_clone=1)",
 		}, {
-			name: "docker compose", find: composePlugin, disables: "the docker runtime",
-			// No package name: it differs between releases.
-			hint: "install Docker's compose plugin (such as docker-compose-v2), or run scripts/docker-engine",
-		}, {
-			name: "container engine", find: containerEngine, disables: "the docker runtime",
-			hint: "start Docker, run scripts/docker-engine, or set DOCKER_HOST to the address of an engine",
-		}, {
-			name: "network namespaces", find: namespaces, disables: "network faults at packet level; network faults through proxies still work",
-			hint: "run as root, or allow unprivileged user namespaces (sysctl kernel.unprivileged_userns_clone=1)",
-		}, {
-			name: "clock injection", find: clocks, disables: "clock faults",
-			hint: "run on Linux on amd64",
+			Name: "clock injection", Find: clocks, Disables: "clock faults",
+			Hint: "run on Linux on amd64",
 		},
 	}...)
 }
 
-func (r requirement) check(ctx context.Context) Check {
-	c := Check{Name: r.name}
-	bin, err := r.find(ctx)
+func (r Requirement) check(ctx context.Context) Check {
+	c := Check{Name: r.Name}
+	bin, err := r.Find(ctx)
 	if err == nil {
 		c.Found, c.Path, c.Version = true, bin.Path, bin.Version
 		return c
 	}
-	c.Problem, c.Disables, c.Install = err.Error(), r.disables, r.install()
+	c.Problem, c.Disables, c.Install = err.Error(), r.Disables, r.install()
 	return c
 }
 
 // install returns the command for the package manager of this machine.
-func (r requirement) install() string {
+func (r Requirement) install() string {
 	for _, m := range managers {
 		if _, err := exec.LookPath(m.program); err != nil {
 			continue
 		}
-		pkg, ok := r.packages[m.program]
+		pkg, ok := r.Packages[m.program]
 		if !ok {
 			break
 		}
@@ -122,40 +112,7 @@ func (r requirement) install() string {
 		}
 		return fmt.Sprintf("%s%s %s", sudo, m.command, pkg)
 	}
-	return r.hint
-}
-
-// dockerCommand looks for Docker's client.
-func dockerCommand(ctx context.Context) (Binary, error) {
-	docker := Software{program: "docker", version: regexp.MustCompile(`Docker version ([^,\s]+)`)}
-	return docker.find(ctx, "")
-}
-
-// composePlugin looks for the compose plugin of the docker command.
-func composePlugin(ctx context.Context) (Binary, error) {
-	v, err := composeVersion(ctx)
-	return Binary{Version: v}, err
-}
-
-// containerEngine looks for an engine that answers. The result's Path is the engine's
-// address.
-func containerEngine(ctx context.Context) (Binary, error) {
-	e, err := engine.Connect(ctx)
-	if err != nil {
-		return Binary{}, err
-	}
-	defer e.Close()
-	if err := checkOS(e); err != nil {
-		return Binary{}, err
-	}
-	b := Binary{Path: e.DaemonHost(), Version: e.Version}
-	if e.Podman {
-		b.Version = "Podman " + b.Version
-	}
-	if !e.Here() {
-		b.Path += "  (another machine: network faults through proxies, clock faults, disk faults and kills are not available)"
-	}
-	return b, nil
+	return r.Hint
 }
 
 // namespaces checks that a network namespace can be created, by creating one.
@@ -171,7 +128,7 @@ func namespaces(ctx context.Context) (Binary, error) {
 	if os.Geteuid() != 0 {
 		flags = "-Urn"
 	}
-	_, err = output(ctx, exec.Command(path, flags, "true"))
+	_, err = Output(ctx, exec.Command(path, flags, "true"))
 	return Binary{}, err
 }
 

@@ -1,15 +1,15 @@
-package servers
+package servers_test
 
 import (
 	"context"
-	"path/filepath"
-	"strings"
 	"testing"
+
+	"github.com/lockcheck/lockcheck/internal/servers"
 )
 
 func TestDoctorSaysWhatToDo(t *testing.T) {
-	checks := Doctor(t.Context())
-	seen := map[string]Check{}
+	checks := servers.Doctor(t.Context())
+	seen := map[string]servers.Check{}
 	for _, c := range checks {
 		t.Logf("%+v", c)
 		seen[c.Name] = c
@@ -24,51 +24,15 @@ func TestDoctorSaysWhatToDo(t *testing.T) {
 
 func TestDoctorWithNothingInstalled(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
-	redis, err := programs.Find("redis")
+	redis, err := servers.Lookup("redis")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if p, err := locate("", redis.program, usualPlaces(redis.program)...); err == nil {
+	if p, err := servers.Locate("", redis.Program); err == nil {
 		t.Skipf("%s is found whatever PATH says", p)
 	}
-	w := requirement{name: "x", disables: "all", hint: "install x", find: func(ctx context.Context) (Binary, error) { return redis.find(ctx, "") }}
-	if c := w.check(t.Context()); c.Found || c.Install != "install x" {
+	w := servers.Requirement{Name: "x", Disables: "all", Hint: "install x", Find: func(ctx context.Context) (servers.Binary, error) { return redis.Find(ctx, "") }}
+	if c := w.Check(t.Context()); c.Found || c.Install != "install x" {
 		t.Errorf("check = %+v", c)
-	}
-}
-
-func TestDoctorSaysWhereNoEngineAnswers(t *testing.T) {
-	none := "unix://" + filepath.Join(t.TempDir(), "none.sock")
-	t.Setenv("DOCKER_HOST", none)
-	t.Setenv("PATH", t.TempDir())
-	seen := map[string]Check{}
-	for _, w := range requirements() {
-		if w.name == "container engine" || w.name == "docker compose" {
-			seen[w.name] = w.check(t.Context())
-		}
-	}
-	for name, want := range map[string]string{"container engine": none, "docker compose": "no docker command"} {
-		c := seen[name]
-		if c.Found || !strings.Contains(c.Problem, want) || c.Disables != "the docker runtime" || c.Install == "" {
-			t.Errorf("%s: %+v, want %q in its problem, and what to do", name, c, want)
-		}
-	}
-}
-
-func TestCompareNumbers(t *testing.T) {
-	tests := []struct {
-		a, b string
-		want int
-	}{
-		{"/usr/lib/postgresql/9.6/bin", "/usr/lib/postgresql/15/bin", -1},
-		{"/usr/lib/postgresql/16/bin", "/usr/lib/postgresql/15/bin", 1},
-		{"7.0.15", "7", 1},
-		{"6.2", "7", -1},
-		{"7", "7", 0},
-	}
-	for _, tt := range tests {
-		if got := compareNumbers(tt.a, tt.b); got != tt.want {
-			t.Errorf("compareNumbers(%s, %s) = %d, want %d", tt.a, tt.b, got, tt.want)
-		}
 	}
 }

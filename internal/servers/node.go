@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"sync"
-	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
 )
@@ -20,8 +19,8 @@ type Node struct {
 
 	ops       sync.Mutex // serializes Kill and Restart
 	instance  instance
-	program   program          // nil if the server runs inside the harness
-	container *serverContainer // nil if the server does not run in a container
+	program   Program    // nil if the server runs inside the harness
+	container *contained // nil if the server does not run in a container
 }
 
 // instance is how a server runs: as a process, as a container, or in the harness.
@@ -41,25 +40,14 @@ func (n *Node) Software() string { return n.software.Name }
 
 // HandsOver reports whether the server, as the leader, hands over to another one on
 // request.
-func (n *Node) HandsOver() bool { return n.software.leads }
+func (n *Node) HandsOver() bool { return n.software.Leads }
 
 // Elects reports whether servers of this kind choose a new primary if the old one is
 // gone.
-func (n *Node) Elects() bool { return n.software.leads || n.software.promotes }
+func (n *Node) Elects() bool { return n.software.Leads || n.software.Promotes }
 
 // StandbyOf returns the software whose servers this one copies and can replace, or "".
-func (n *Node) StandbyOf() string { return n.software.standbyOf }
-
-// TimeSource returns a function that asks the server for its time, or nil if the server
-// cannot report it.
-func (n *Node) TimeSource() func(context.Context) (time.Time, error) {
-	if c, ok := n.program.(interface {
-		time(context.Context) (time.Time, error)
-	}); ok {
-		return c.time
-	}
-	return nil
-}
+func (n *Node) StandbyOf() string { return n.software.StandbyOf }
 
 // Version returns the version that the software reports, or "" if it is part
 // of the harness.
@@ -69,6 +57,9 @@ func (n *Node) Version() string { return n.version }
 func (n *Node) Endpoint() backends.Endpoint {
 	return backends.Endpoint{Name: n.Name(), Software: n.Software(), URL: n.instance.url()}
 }
+
+// Program returns the program that runs the server, or nil if it runs inside the harness.
+func (n *Node) Program() Program { return n.program }
 
 // Log returns the path of the file with the server's standard output and
 // error, from all its starts.
@@ -111,7 +102,7 @@ func (n *Node) kill(ctx context.Context) error {
 
 // Restart kills the server if it is running, and starts it again on the same ports.
 // With keepData, the server keeps its data on disk, otherwise it starts empty. Restart
-// returns when the server is ready. An etcd member that lost its data joins as a new
+// returns when the server is ready. A member of a cluster that lost its data may join as a new
 // member, which needs a majority of the others.
 func (n *Node) Restart(ctx context.Context, keepData bool) error {
 	ctx, done, err := n.local.begin(ctx)

@@ -9,18 +9,12 @@ import (
 	"strings"
 )
 
-// peer is a server as seen by another one.
-type peer struct {
-	address string // host and port
-	program program
-}
-
 // needs returns the names of the servers that must start before n.
 func (n *Node) needs() []string {
-	if n.software.needs == nil {
+	if n.software.Needs == nil {
 		return nil
 	}
-	return n.software.needs(n.server)
+	return n.software.Needs(n.server)
 }
 
 // inOrder starts groups of servers concurrently. Each group waits until the servers
@@ -115,34 +109,34 @@ func (l *Local) node(name string) (*Node, error) {
 
 // reach returns the server named target, with the address at which the server named
 // source reaches it. The target must have started.
-func (l *Local) reach(source, target string) (peer, error) {
+func (l *Local) reach(source, target string) (Peer, error) {
 	n, err := l.node(target)
 	if err != nil {
-		return peer{}, err
+		return Peer{}, err
 	}
 	if n.program == nil {
-		return peer{}, fmt.Errorf("%s runs inside lockcheck, so %s cannot use it", target, source)
+		return Peer{}, fmt.Errorf("%s runs inside lockcheck, so %s cannot use it", target, source)
 	}
 	at, err := l.addressFor(n)
 	if err != nil {
-		return peer{}, fmt.Errorf("address of %s: %w", target, err)
+		return Peer{}, fmt.Errorf("address of %s: %w", target, err)
 	}
 	if l.options.Peer != nil {
 		if at, err = l.options.Peer(target, at, []string{source}); err != nil {
-			return peer{}, fmt.Errorf("address of %s for %s: %w", target, source, err)
+			return Peer{}, fmt.Errorf("address of %s for %s: %w", target, source, err)
 		}
 	}
-	return peer{at, n.program}, nil
+	return Peer{at, n.program}, nil
 }
 
 // addressFor returns the address at which other servers reach a server's program.
 func (l *Local) addressFor(n *Node) (string, error) {
-	u, err := url.Parse(n.program.url())
+	u, err := url.Parse(n.program.URL())
 	if err != nil {
 		return "", err
 	}
-	if l.options.Containers != nil {
-		return net.JoinHostPort(l.options.Containers.Address(n.Name(), PeersNetwork), u.Port()), nil
+	if n.container != nil {
+		return net.JoinHostPort(n.container.image.PeerHost(n.Name()), u.Port()), nil
 	}
 	return u.Host, nil
 }

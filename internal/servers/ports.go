@@ -91,14 +91,15 @@ func (p *ports) close() error {
 
 // portTaken reports whether a port is in use.
 func portTaken(port int) bool {
-	l, err := net.Listen("tcp", address(port))
+	l, err := net.Listen("tcp", Address(port))
 	if err == nil {
 		l.Close()
 	}
 	return errors.Is(err, syscall.EADDRINUSE)
 }
 
-func address(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }
+// Address returns the loopback address with a port.
+func Address(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }
 
 // portTakenError means that another program took a server's port.
 type portTakenError struct {

@@ -9,21 +9,19 @@ import (
 	"os"
 	"os/exec"
 	"strings"
-	"sync"
-	"time"
 
 	"github.com/lockcheck/lockcheck/internal/guard"
 )
 
 // process is a server that runs as a process.
 type process struct {
-	program program
+	program Program
 	dir     string
 	ran     bool // its folder was prepared before
 	lives
 }
 
-func (p *process) url() string { return p.program.url() }
+func (p *process) url() string { return p.program.URL() }
 
 func (p *process) pids() ([]int, error) {
 	l := p.current()
@@ -36,7 +34,7 @@ func (p *process) pids() ([]int, error) {
 func (p *process) start(ctx context.Context) error {
 	name := p.node.Name()
 	if _, err := os.Stat(p.dir); errors.Is(err, os.ErrNotExist) {
-		if err := p.program.prepare(ctx, p.ran); err != nil {
+		if err := p.program.Prepare(ctx, p.ran); err != nil {
 			// Remove the partial folder: the next start would take it for a complete
 			// one.
 			return errors.Join(fmt.Errorf("prepare %s: %w", name, err), p.wipe())
@@ -47,10 +45,10 @@ func (p *process) start(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("start %s: %w", name, err)
 	}
-	err = p.serve(ctx, l, func(ctx context.Context) error { return p.program.ready(ctx, l.cmd.Process.Pid) })
+	err = p.serve(ctx, l, func(ctx context.Context) error { return p.program.Ready(ctx, l.cmd.Process.Pid) })
 	switch {
 	case errors.Is(err, errDied):
-		for _, port := range p.program.listens() {
+		for _, port := range p.program.Listens() {
 			if portTaken(port) {
 				return &portTakenError{server: name, port: port, cause: err}
 			}
@@ -68,7 +66,7 @@ func (p *process) launch() (*life, error) {
 		return nil, err
 	}
 	defer log.Close()
-	cmd, err := p.program.command()
+	cmd, err := p.program.Command()
 	if err != nil {
 		return nil, err
 	}
@@ -96,7 +94,7 @@ func (p *process) reap(cmd *exec.Cmd) error {
 	defer cancel()
 	err = errors.Join(err, guard.Kill(ctx, cmd))
 	guard.Forget(cmd)
-	return errors.Join(err, p.program.ended())
+	return errors.Join(err, p.program.Ended())
 }
 
 func (p *process) kill(ctx context.Context) error {
@@ -133,9 +131,9 @@ func tail(path string) string {
 	return fmt.Sprintf("; the end of %s:\n    %s", path, strings.Join(lines, "\n    "))
 }
 
-// output runs a program until it ends and returns its standard output and
+// Output runs a program until it ends and returns its standard output and
 // error. The error includes them too.
-func output(ctx context.Context, cmd *exec.Cmd) (string, error) {
+func Output(ctx context.Context, cmd *exec.Cmd) (string, error) {
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out
 	if err := guard.Start(cmd); err != nil {
@@ -154,122 +152,5 @@ func output(ctx context.Context, cmd *exec.Cmd) (string, error) {
 		err := guard.Kill(context.WithoutCancel(ctx), cmd)
 		<-done
 		return "", errors.Join(context.Cause(ctx), err)
-	}
-}
-
-// poll is the shortest interval for checking whether a server is ready.
-const poll = time.Millisecond
-
-// life is one run of a server, from start to end.
-type life struct {
-	cmd  *exec.Cmd     // nil for a container
-	done chan struct{} // closed when the server is gone and its log is written
-
-	// guarded by lives.mu
-	up     bool // it has been ready
-	killed bool // by us
-	ended  bool
-	err    error // how it ended, if it has
-}
-
-// lives tracks the successive runs of a server. Its methods may be called
-// concurrently.
-type lives struct {
-	node *Node
-	mu   sync.Mutex
-	now  *life // nil if the server is down
-}
-
-// errDied means that a server ended before it was ready.
-var errDied = errors.New("ended while it started")
-
-// begin records that the server was started, by cmd or as a container.
-func (s *lives) begin(cmd *exec.Cmd) *life {
-	l := &life{cmd: cmd, done: make(chan struct{})}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.now = l
-	return l
-}
-
-// end records how a run ended, and reports it if the server died by itself.
-func (s *lives) end(l *life, err error) {
-	s.mu.Lock()
-	l.ended, l.err = true, err
-	if s.now == l {
-		s.now = nil
-	}
-	died := l.up && !l.killed
-	s.mu.Unlock()
-	if local := s.node.local; died && local.ctx.Err() == nil && local.options.Died != nil {
-		local.options.Died(s.node.Name(), fmt.Errorf("server %s ended by itself: %w%s", s.node.Name(), err, tail(s.node.log)))
-	}
-	close(l.done)
-}
-
-// current returns the current run, or nil if the server is down.
-func (s *lives) current() *life {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.now
-}
-
-func (s *lives) runs() bool { return s.current() != nil }
-
-// serve waits until ready returns nil. If the server ends first, it returns errDied,
-// even if another program answers in its place.
-func (s *lives) serve(ctx context.Context, l *life, ready func(context.Context) error) error {
-	living, cancel := context.WithCancel(ctx)
-	defer cancel()
-	go func() {
-		select {
-		case <-l.done:
-			cancel()
-		case <-living.Done():
-		}
-	}()
-	for began := time.Now(); ; {
-		err := ready(living)
-		if err == nil && s.served(l) {
-			return nil
-		}
-		select {
-		case <-l.done:
-			return fmt.Errorf("%s %w: %w%s", s.node.Name(), errDied, l.err, tail(s.node.log))
-		case <-ctx.Done():
-			return fmt.Errorf("start %s: not ready: %w (last: %v)%s", s.node.Name(), context.Cause(ctx), err, tail(s.node.log))
-		case <-time.After(max(poll, time.Since(began)/20)): // back off, because polling slows the server down
-		}
-	}
-}
-
-// served marks the server as up, unless it has already ended. It reports whether the
-// server is up.
-func (s *lives) served(l *life) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	l.up = !l.ended
-	return l.up
-}
-
-// kill terminates the server unless it is already down, and waits for its end.
-func (s *lives) kill(ctx context.Context, end func(*life) error) error {
-	s.mu.Lock()
-	l := s.now
-	if l != nil {
-		l.killed = true
-	}
-	s.mu.Unlock()
-	if l == nil {
-		return nil
-	}
-	if err := end(l); err != nil {
-		return err
-	}
-	select {
-	case <-l.done:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
 	}
 }

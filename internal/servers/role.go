@@ -4,48 +4,27 @@ import (
 	"context"
 	"errors"
 	"fmt"
-
-	"github.com/lockcheck/lockcheck/backends"
 )
 
 // Roles of a server among the servers with the same data.
 const (
-	Primary  = "primary"  // accepts writes; also the leader of an etcd cluster
+	Primary  = "primary"  // accepts writes; also the leader of a cluster
 	Replica  = "replica"  // follows a primary
 	Electing = "electing" // knows no primary
 )
 
-// replicated is a program that shares its data with other servers.
-type replicated interface {
-	// role returns the role that the server reports.
-	role(context.Context) (string, error)
-	// promote makes the running server the primary, and returns once it
+// Replicated is a Program that shares its data with other servers.
+type Replicated interface {
+	// Role returns the role that the server reports.
+	Role(context.Context) (string, error)
+	// Promote makes the running server the primary, and returns once it
 	// reports that role.
-	promote(context.Context) error
-	// follow configures a server that is down to start as a replica of another server.
-	follow(peer) error
+	Promote(context.Context) error
+	// Follow configures a server that is down to start as a replica of another server.
+	Follow(Peer) error
 }
 
-// serversIn returns a function for Software.needs. It collects the server names in the
-// given options.
-func serversIn(options ...string) func(backends.Server) []string {
-	return func(s backends.Server) []string {
-		var names []string
-		for _, o := range options {
-			if name := s.Options[o]; name != "" {
-				names = append(names, name)
-			}
-		}
-		return names
-	}
-}
-
-func (n *Node) replicated() (replicated, error) {
-	if r, ok := n.program.(replicated); ok {
-		return r, nil
-	}
-	return nil, fmt.Errorf("%s is %s, which has no replicas: %w", n.Name(), n.Software(), errors.ErrUnsupported)
-}
+func (n *Node) replicated() (Replicated, error) { return able[Replicated](n, "has no replicas") }
 
 // Role returns the role that the server reports: [Primary], [Replica] or
 // [Electing]. It returns an error if the server is down.
@@ -59,7 +38,7 @@ func (n *Node) Role(ctx context.Context) (string, error) {
 		// the attempt would hang.
 		return "", fmt.Errorf("ask %s for its role: it is down", n.Name())
 	}
-	role, err := r.role(ctx)
+	role, err := r.Role(ctx)
 	if err != nil {
 		return "", fmt.Errorf("ask %s for its role: %w", n.Name(), err)
 	}
@@ -67,7 +46,7 @@ func (n *Node) Role(ctx context.Context) (string, error) {
 }
 
 // Promote makes the server the primary and returns once it reports that role.
-// It does not change the old primary, except in an etcd cluster, where the leader hands
+// It does not change the old primary, except in a cluster whose leader hands
 // over.
 func (n *Node) Promote(ctx context.Context) error {
 	ctx, done, err := n.local.begin(ctx)
@@ -81,7 +60,7 @@ func (n *Node) Promote(ctx context.Context) error {
 	}
 	n.ops.Lock()
 	defer n.ops.Unlock()
-	if err := r.promote(ctx); err != nil {
+	if err := r.Promote(ctx); err != nil {
 		return fmt.Errorf("promote %s: %w", n.Name(), err)
 	}
 	return nil
@@ -89,7 +68,7 @@ func (n *Node) Promote(ctx context.Context) error {
 
 // Follow kills the server if it is running, and starts it again as a replica of the
 // server named primary, which must be running. It returns once the two are connected. A
-// member of an etcd cluster finds its leader by itself.
+// member of a cluster finds its leader by itself.
 func (n *Node) Follow(ctx context.Context, primary string) error {
 	ctx, done, err := n.local.begin(ctx)
 	if err != nil {
@@ -112,7 +91,7 @@ func (n *Node) Follow(ctx context.Context, primary string) error {
 	}
 	n.ops.Lock()
 	defer n.ops.Unlock()
-	if err := r.follow(to); err != nil {
+	if err := r.Follow(to); err != nil {
 		return fmt.Errorf("make %s follow %s: %w", n.Name(), primary, err)
 	}
 	if n.container != nil {

@@ -1,8 +1,9 @@
-// Package servers runs the servers of a lock system, as child processes on free loopback
+// Package servers supervises the servers of a lock system, as child processes on free loopback
 // ports or as containers. Nothing that it starts outlives the harness, no matter how the
 // harness ends.
 //
-// The supported programs are in a registry of [Software], with one file each.
+// It knows no server software and no container engine. The packages below it register these
+// when they are imported: see [Software] and [Engine].
 package servers
 
 import (
@@ -16,6 +17,8 @@ import (
 	"regexp"
 	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/execstop"
@@ -31,8 +34,8 @@ type Options struct {
 	// created if missing, and never removed. Required.
 	Dir string
 	// Bin maps software to the path of its program: "redis" →
-	// "/opt/redis/bin/redis-server". Programs that are not in Bin are searched for. For
-	// "postgres" it is the server, with initdb next to it. "etcd" may also be "embedded".
+	// "/opt/redis/bin/redis-server". Programs that are not in Bin are searched for. The
+	// path [Embedded] chooses a program that is built into this one.
 	Bin map[string]string
 	// Cache shares expensive results with other runtimes. If it is nil, the
 	// runtime makes its own and removes it on Close.
@@ -58,7 +61,7 @@ type Options struct {
 	Host func(server string) (string, error)
 	// Containers runs servers as containers; nil runs them as processes. Close ends it.
 	// With Containers, the options Bin, Start, Host and Dial are ignored.
-	Containers *Containers
+	Containers Containers
 	// Dial connects to a server at its Host; nil means an ordinary connection.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 }
@@ -84,7 +87,8 @@ type Local struct {
 	closed  error
 }
 
-var errClosed = errors.New("the servers are being stopped")
+// ErrClosed means that an operation was refused or cut short by Close.
+var ErrClosed = errors.New("the servers are being stopped")
 
 // NewLocal returns a runtime without servers. The caller must close it.
 func NewLocal(o Options) (*Local, error) {
@@ -121,9 +125,13 @@ func NewLocal(o Options) (*Local, error) {
 	return l, nil
 }
 
+// DataDir returns the folder that contains the data folder of each server, under its name.
+// Close removes it.
+func (l *Local) DataDir() string { return l.root }
+
 // Start starts servers and returns them in the given order once all of them are ready.
-// They start at the same time, except that a server waits for those that it needs. Etcd
-// servers that are started together form one cluster. If one server fails to start,
+// They start at the same time, except that a server waits for those that it needs. Servers
+// of a [Software.Cluster] form one cluster. If one server fails to start,
 // none is left running. The context only applies to the start.
 func (l *Local) Start(ctx context.Context, servers []backends.Server) ([]*Node, error) {
 	ctx, done, err := l.begin(ctx)
@@ -162,11 +170,11 @@ func (l *Local) begin(ctx context.Context) (context.Context, func(), error) {
 	l.busy.RLock()
 	if err := l.ctx.Err(); err != nil {
 		l.busy.RUnlock()
-		return nil, nil, errClosed
+		return nil, nil, ErrClosed
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	ctx, stop := context.WithTimeoutCause(ctx, startLimit, fmt.Errorf("it took longer than %v", startLimit))
-	unhook := context.AfterFunc(l.ctx, func() { cancel(errClosed) })
+	unhook := context.AfterFunc(l.ctx, func() { cancel(ErrClosed) })
 	return ctx, func() {
 		unhook()
 		stop()
@@ -220,7 +228,7 @@ func groupByCluster(nodes []*Node) [][]*Node {
 		case ok:
 			groups[i] = append(groups[i], n)
 			continue
-		case n.software.cluster:
+		case n.software.Cluster:
 			cluster[n.software.Name] = len(groups)
 		}
 		groups = append(groups, []*Node{n})
@@ -265,28 +273,45 @@ func (l *Local) setUp(ctx context.Context, group []*Node) error {
 		}
 		return nil
 	}
-	found := sw.installed()
-	bin, err := found.find(ctx, l.options.Bin[found.Name])
-	if err != nil {
+	s := Site{Port: l.port, Peer: l.options.Peer, Cache: l.cache, Reach: l.reach}
+	for _, n := range group {
+		s.Servers = append(s.Servers, n.server)
+		s.Dirs = append(s.Dirs, filepath.Join(l.root, n.Name()))
+	}
+	place := l.placeHere
+	if l.options.Containers != nil {
+		place = l.placeInContainers
+	}
+	if err := place(ctx, sw, &s); err != nil {
 		return err
 	}
-	if l.options.Host != nil && !sw.anywhere {
-		return fmt.Errorf("set up %s: a %s server cannot run in a network namespace", group[0].Name(), sw.Name)
-	}
-	s := site{bin: bin, host: l.options.Host, dial: l.options.Dial, port: l.port, peer: l.options.Peer, cache: l.cache, reach: l.reach}
-	for _, n := range group {
-		dir := filepath.Join(l.root, n.Name())
-		s.servers = append(s.servers, n.server)
-		s.dirs = append(s.dirs, dir)
-		n.version = bin.Version
-	}
-	programs, err := sw.programs(s)
+	programs, err := sw.Programs(s)
 	if err != nil {
 		return fmt.Errorf("set up %s: %w", group[0].Name(), err)
 	}
 	for i, n := range group {
-		n.program = programs[i]
-		n.instance = &process{lives: lives{node: n}, program: n.program, dir: s.dirs[i]}
+		n.program, n.version = programs[i], s.Bin.Version
+		if s.Image == nil {
+			n.instance = &process{lives: lives{node: n}, program: n.program, dir: s.Dirs[i]}
+			continue
+		}
+		n.container = &contained{lives: lives{node: n}, program: n.program, dir: s.Dirs[i], image: s.Image}
+		n.instance = n.container
+	}
+	return nil
+}
+
+// placeHere completes a site whose servers are processes of this machine.
+func (l *Local) placeHere(ctx context.Context, sw Software, s *Site) (err error) {
+	found := sw.Installed()
+	if s.Bin, err = found.Find(ctx, l.options.Bin[found.Name]); err != nil {
+		return err
+	}
+	s.Host, s.Dial = l.options.Host, l.options.Dial
+	if s.Host == nil {
+		s.Host = func(string) (string, error) { return "127.0.0.1", nil }
+	} else if !sw.Anywhere {
+		return fmt.Errorf("set up %s: a %s server cannot run in a network namespace", s.Servers[0].Name, sw.Name)
 	}
 	return nil
 }
@@ -295,7 +320,7 @@ func (l *Local) setUp(ctx context.Context, group []*Node) error {
 // Logs stay. Further calls wait for the first and return its result.
 func (l *Local) Close() error {
 	l.closing.Do(func() {
-		l.cancel(errClosed)
+		l.cancel(ErrClosed)
 		l.busy.Lock() // waits for current operations to end
 		defer l.busy.Unlock()
 		ctx, cancel := context.WithTimeout(context.Background(), startLimit)
@@ -307,7 +332,6 @@ func (l *Local) Close() error {
 		l.closed = errors.Join(
 			forEach(ctx, nodes, func(_ context.Context, n *Node) error { return n.kill(ctx) }),
 			l.removeContainers(ctx),
-			l.free(),
 			l.ports.close(),
 			guard.RemoveDir(l.root),
 		)
@@ -318,40 +342,12 @@ func (l *Local) Close() error {
 	return l.closed
 }
 
-func (l *Local) removeContainers(ctx context.Context) error {
-	if l.options.Containers == nil {
-		return nil
-	}
-	return errors.Join(l.options.Containers.close(ctx), l.options.Containers.engine.Close())
-}
-
-// free ends the keepers of containers and removes their sockets.
-func (l *Local) free() error {
-	var errs []error
-	for _, n := range l.nodes {
-		errs = append(errs, n.free())
-	}
-	return errors.Join(errs...)
-}
-
 // forEach calls f for all items concurrently, waits for all calls, and returns
 // the first error. That error also cancels the context of the other calls.
 func forEach[T any](ctx context.Context, all []T, f func(context.Context, T) error) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	var wg sync.WaitGroup
-	var once sync.Once
-	var first error
+	g, ctx := errgroup.WithContext(ctx)
 	for _, x := range all {
-		wg.Go(func() {
-			if err := f(ctx, x); err != nil {
-				once.Do(func() {
-					first = err
-					cancel(errors.New("another server failed to start"))
-				})
-			}
-		})
+		g.Go(func() error { return f(ctx, x) })
 	}
-	wg.Wait()
-	return first
+	return g.Wait()
 }

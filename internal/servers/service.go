@@ -29,7 +29,7 @@ func (s *service) start(context.Context) error {
 		}
 		s.port = port
 	}
-	l, err := net.Listen("tcp", address(s.port))
+	l, err := net.Listen("tcp", Address(s.port))
 	if errors.Is(err, syscall.EADDRINUSE) {
 		// The port may even be taken by the socket with which this program tested it: a
 		// process that was forked meanwhile keeps a copy of that socket until it executes

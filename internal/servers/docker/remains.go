@@ -1,0 +1,177 @@
+package docker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/moby/moby/client"
+
+	"github.com/lockcheck/lockcheck/internal/guard"
+)
+
+// Labels of everything that a run creates in an engine.
+const (
+	runLabel   = "org.lockcheck.run"   // unique name of the run
+	ownerLabel = "org.lockcheck.owner" // process that owns the run, see self
+)
+
+// self returns an identifier of this process: machine, process id, start
+// time. With it, other processes on this machine can find out whether this one still
+// runs.
+func self() (string, error) {
+	machine, err := machine()
+	if err != nil {
+		return "", err
+	}
+	return fmt.Sprintf("%s/%d/%s", machine, os.Getpid(), startTime(os.Getpid())), nil
+}
+
+// machine returns an identifier of this machine that changes when it boots.
+func machine() (string, error) {
+	if b, err := os.ReadFile("/proc/sys/kernel/random/boot_id"); err == nil {
+		return strings.TrimSpace(string(b)), nil
+	}
+	name, err := os.Hostname()
+	if err != nil {
+		return "", fmt.Errorf("find the name of this machine: %w", err)
+	}
+	return name, nil
+}
+
+// startTime returns when a process started, in the system's units, or "" if
+// there is no such process.
+func startTime(pid int) string {
+	state, start, err := guard.State(pid)
+	if err != nil || state == 'Z' {
+		return ""
+	}
+	return strconv.FormatInt(start, 10)
+}
+
+// dead reports whether the labels belong to a run of this machine whose
+// process is gone.
+func dead(labels map[string]string) bool {
+	here, err := machine()
+	if err != nil {
+		return false
+	}
+	parts := strings.Split(labels[ownerLabel], "/")
+	if len(parts) != 3 || parts[0] != here || parts[2] == "" {
+		return false
+	}
+	pid, err := strconv.Atoi(parts[1])
+	if err != nil {
+		return false
+	}
+	return startTime(pid) != parts[2]
+}
+
+// Remains lists what runs have created in an engine, whether it is left over or still in
+// use.
+type Remains struct {
+	Containers, Networks, Volumes []string // names
+}
+
+// Empty reports whether there are no remains.
+func (r Remains) Empty() bool { return len(r.Containers)+len(r.Networks)+len(r.Volumes) == 0 }
+
+// Cleanup removes what killed runs of this machine have left in the engine. If all is
+// set, it also removes everything that belongs to active runs and to runs of other
+// machines. It returns what it removed.
+func Cleanup(ctx context.Context, all bool) (Remains, error) {
+	e, err := Connect(ctx)
+	if err != nil {
+		return Remains{}, err
+	}
+	defer e.Close()
+	if all {
+		return sweep(ctx, e, func(map[string]string) bool { return true })
+	}
+	return sweep(ctx, e, dead)
+}
+
+// sweep removes the objects that runs have created, if chosen returns true for their
+// labels.
+func sweep(ctx context.Context, e *Engine, chosen func(labels map[string]string) bool) (Remains, error) {
+	var r Remains
+	filters := Labelled(runLabel)
+	containers, err := e.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: filters})
+	if err != nil {
+		return r, err
+	}
+	var errs []error
+	// remove removes one object and records its name, unless chosen returns false for it.
+	remove := func(names *[]string, name string, labels map[string]string, do func() error) {
+		if !chosen(labels) {
+			return
+		}
+		if err := Existing(do()); err != nil {
+			errs = append(errs, err)
+			return
+		}
+		*names = append(*names, name)
+	}
+	for _, c := range containers.Items {
+		name := strings.TrimPrefix(slices.Concat(c.Names, []string{c.ID})[0], "/")
+		remove(&r.Containers, name, c.Labels, func() error { return e.Remove(ctx, c.ID) })
+	}
+	networks, err := e.NetworkList(ctx, client.NetworkListOptions{Filters: filters})
+	errs = append(errs, err)
+	for _, n := range networks.Items {
+		remove(&r.Networks, n.Name, n.Labels, func() error {
+			_, err := e.NetworkRemove(ctx, n.ID, client.NetworkRemoveOptions{})
+			return err
+		})
+	}
+	volumes, err := e.VolumeList(ctx, client.VolumeListOptions{Filters: filters})
+	errs = append(errs, err)
+	for _, v := range volumes.Items {
+		remove(&r.Volumes, v.Name, v.Labels, func() error {
+			_, err := e.VolumeRemove(ctx, v.Name, client.VolumeRemoveOptions{})
+			return err
+		})
+	}
+	return r, errors.Join(errs...)
+}
+
+// freezer returns the kernel's freezer state of a process's control group.
+func freezer(pid int) (string, error) {
+	groups, err := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", pid))
+	if err != nil {
+		return "", err
+	}
+	for line := range strings.Lines(string(groups)) {
+		f := strings.SplitN(strings.TrimSpace(line), ":", 3)
+		if len(f) != 3 {
+			continue
+		}
+		switch {
+		case f[1] == "freezer": // version 1 of control groups
+			b, err := os.ReadFile("/sys/fs/cgroup/freezer" + f[2] + "/freezer.state")
+			if err != nil {
+				return "", fmt.Errorf("%w: %w", errNoFreezer, err)
+			}
+			return strings.TrimSpace(string(b)), nil
+		case f[0] == "0":
+			b, err := os.ReadFile("/sys/fs/cgroup" + f[2] + "/cgroup.events")
+			if err != nil {
+				return "", fmt.Errorf("%w: %w", errNoFreezer, err)
+			}
+			if strings.Contains(string(b), "frozen 1") {
+				return frozen, nil
+			}
+		}
+	}
+	return "", errNoFreezer
+}
+
+// frozen is the state of a frozen control group.
+const frozen = "FROZEN"
+
+// errNoFreezer means that this machine does not show whether a process is frozen.
+var errNoFreezer = errors.New("the control groups of the process do not show whether it is frozen")

@@ -1,0 +1,6 @@
+package etcd_test
+
+// The tests run the built-in servers.
+import (
+	_ "github.com/lockcheck/lockcheck/internal/servers/etcd/embedded"
+)

@@ -1,0 +1,7 @@
+package kubernetes_test
+
+// The tests run the built-in servers.
+import (
+	_ "github.com/lockcheck/lockcheck/internal/servers/etcd/embedded"
+	_ "github.com/lockcheck/lockcheck/internal/servers/kubernetes/leases"
+)

@@ -1,0 +1,49 @@
+package mariadb
+
+import (
+	"database/sql"
+	"net/url"
+	"testing"
+
+	_ "github.com/go-sql-driver/mysql"
+
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
+)
+
+func TestMain(m *testing.M) { serverstest.Main(m) }
+
+func TestMariaDB(t *testing.T) {
+	open := func(at string) *sql.DB {
+		u, err := url.Parse(at)
+		if err != nil {
+			t.Fatal(err)
+		}
+		db, err := sql.Open("mysql", u.User.String()+"@tcp("+u.Host+")"+u.Path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { db.Close() })
+		return db
+	}
+	l := serverstest.NewLocal(t, nil)
+	n := serverstest.Start(t, l, serverstest.One("mariadb"))[0]
+	serverstest.Lifecycle(t, l, n, func(url string) error {
+		_, err := open(url).Exec("CREATE TABLE IF NOT EXISTS k (k int)")
+		return err
+	}, func(url string) (has bool, err error) {
+		err = open(url).QueryRow("SELECT count(*) FROM information_schema.tables WHERE table_name = 'k'").Scan(&has)
+		return has, err
+	}, true)
+}
+
+func TestMariaDBOfAnotherProcessIsNotReady(t *testing.T) {
+	serverstest.Need(t, "mariadb")
+	n := serverstest.Start(t, serverstest.NewLocal(t, nil), serverstest.One("mariadb"))[0]
+	pid := serverstest.PIDs(t, n)[0]
+	if err := n.Program().Ready(t.Context(), pid); err != nil {
+		t.Errorf("ready = %v", err)
+	}
+	if err := n.Program().Ready(t.Context(), pid+1); err == nil {
+		t.Error("it is ready as a process that it is not")
+	}
+}

@@ -1,0 +1,83 @@
+package redis
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/alicebob/miniredis/v2/proto"
+)
+
+// answerLimit is how long a server may take to answer a command.
+const answerLimit = 5 * time.Second
+
+// conn is a connection to a Redis server or a Sentinel. It does not use go-redis, because the
+// tests of users link this package and choose their own version of that library.
+type conn struct {
+	socket net.Conn
+	client *proto.Client
+}
+
+// withConn calls f with a connection to the server at an address. The connection ends with ctx.
+func withConn(ctx context.Context, address string, f func(conn) error) error {
+	socket, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return err
+	}
+	defer socket.Close()
+	defer context.AfterFunc(ctx, func() { socket.Close() })()
+	err = f(conn{socket, proto.NewClient(socket)})
+	if err != nil && ctx.Err() != nil {
+		return fmt.Errorf("%w: %w", context.Cause(ctx), err)
+	}
+	return err
+}
+
+// ask sends a command and returns the answer, which must be a string, an int or a []any of these.
+func ask[T any](c conn, command ...string) (answer T, err error) {
+	if err := c.socket.SetDeadline(time.Now().Add(answerLimit)); err != nil {
+		return answer, err
+	}
+	raw, err := c.client.Do(command...)
+	if err != nil {
+		return answer, fmt.Errorf("no answer to %s: %w", command[0], err)
+	}
+	parsed, err := proto.Parse(raw)
+	answer, ok := parsed.(T)
+	if err != nil || !ok {
+		return answer, fmt.Errorf("the answer to %s is %q", command[0], strings.TrimSpace(raw))
+	}
+	return answer, nil
+}
+
+// do sends a command whose answer only says whether it worked.
+func (c conn) do(command ...string) error {
+	_, err := ask[string](c, command...)
+	return err
+}
+
+// info returns a number from a section of INFO.
+func (c conn) info(section, name string) (int64, error) {
+	text, err := ask[string](c, "INFO", section)
+	if err != nil {
+		return 0, err
+	}
+	for line := range strings.Lines(text) {
+		if v, ok := strings.CutPrefix(line, name+":"); ok {
+			return strconv.ParseInt(strings.TrimSpace(v), 10, 64)
+		}
+	}
+	return 0, fmt.Errorf("INFO %s has no %s", section, name)
+}
+
+// checkProcess returns an error unless the server is the process pid, or pid is 0.
+func (c conn) checkProcess(pid int) error {
+	id, err := c.info("server", "process_id")
+	if err == nil && pid != 0 && id != int64(pid) {
+		err = fmt.Errorf("the server at %s is process %d, not %d", c.socket.RemoteAddr(), id, pid)
+	}
+	return err
+}
