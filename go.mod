@@ -5,6 +5,9 @@ go 1.26.0
 // locktest builds it for tests that neither have an installed etcd nor import etcdtest.
 tool go.etcd.io/etcd/server/v3
 
+// locktest builds it for scenarios that run lockcheck's own clients for Redis.
+tool github.com/lockcheck/lockcheck/locktest/internal/redisworker
+
 require (
 	github.com/HdrHistogram/hdrhistogram-go v1.4.0
 	github.com/Shopify/toxiproxy/v2 v2.12.0

@@ -25,7 +25,8 @@ type Backend struct {
 	// Nodes lists the numbers of servers that users may choose with
 	// Options.Nodes, the default first. Empty means that there is no choice.
 	Nodes []int
-	// Open connects one client, which the caller must close. Required.
+	// Open connects one client, which the caller must close. It is nil if the program
+	// contains no client: see [Register].
 	Open func(context.Context, Config) (Client, error)
 	// Command returns the command that runs one client, which speaks the client protocol.
 	// It is for clients whose libraries lockcheck does not contain; Open then returns an
@@ -230,8 +231,15 @@ func IsFailed(err error) bool {
 
 var all = registry.New[Backend]("backend")
 
-// Register adds a backend. Call it only from init functions.
-func Register(b Backend) { all.Register(b.Name, b.withTraitFields()) }
+// Register adds a backend. Call it only from init functions. A backend without Open yields to
+// one of the same name that has it, whichever is registered first.
+func Register(b Backend) {
+	if b.Open == nil {
+		all.RegisterFallback(b.Name, b.withTraitFields())
+		return
+	}
+	all.Register(b.Name, b.withTraitFields())
+}
 
 // Names returns the names of all backends, sorted.
 func Names() []string { return all.Names() }

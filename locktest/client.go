@@ -5,12 +5,14 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"io"
 	"net"
 	"os"
 	"regexp"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -26,6 +28,10 @@ import (
 // clientRole is the first argument of a client process. The second names the
 // client's test. The user's own flags follow.
 const clientRole = "locktest-client"
+
+// workerRole is the first argument of a process that runs the client of a backend. The second
+// names the backend.
+const workerRole = "worker"
 
 // openTimeout is how long a client waits for Config.Lock before it gives up and exits. The
 // context of Config.Lock ends after half of that time.
@@ -47,6 +53,9 @@ func role() *clientProcess {
 	if !testing.Testing() {
 		return nil // a program that imports this package has its own arguments
 	}
+	if len(os.Args) == 3 && os.Args[1] == workerRole && !slices.Contains(backends.Names(), os.Args[2]) {
+		return laterWorker()
+	}
 	selfexec.Main()
 	if len(os.Args) < 3 || os.Args[1] != clientRole {
 		return nil
@@ -66,6 +75,19 @@ func role() *clientProcess {
 	}
 	p.out = os.NewFile(uintptr(out), "answers")
 	return p
+}
+
+// laterWorker puts off the role of a worker, whose backend is in a package that Go initialises
+// after this one. The worker runs when package testing parses the flags.
+func laterWorker() *clientProcess {
+	args := os.Args
+	flag.BoolFunc("locktest.worker", "", func(string) error {
+		os.Args = args
+		selfexec.Main()
+		return nil
+	})
+	os.Args = []string{args[0], "-locktest.worker"}
+	return &clientProcess{}
 }
 
 // exactPattern returns a pattern for go test -run that matches only the given test.

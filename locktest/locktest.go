@@ -49,18 +49,12 @@ import (
 	"testing"
 	"time"
 
-	_ "github.com/lockcheck/lockcheck/backends/alternative" // this and the next five register their servers
-	_ "github.com/lockcheck/lockcheck/backends/memory"
-	_ "github.com/lockcheck/lockcheck/backends/partitioned"
-	_ "github.com/lockcheck/lockcheck/backends/postgres"
-	_ "github.com/lockcheck/lockcheck/backends/redis"
-	_ "github.com/lockcheck/lockcheck/backends/redlock"
+	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/backends/resource"
 	"github.com/lockcheck/lockcheck/internal/batch"
 	"github.com/lockcheck/lockcheck/internal/guard"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
-	_ "github.com/lockcheck/lockcheck/internal/servers/all" // backends and scenarios of the user may name any software
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -185,6 +179,9 @@ func Run(t *testing.T, c Config) {
 				s.skip(t, err.Error())
 			}
 			judged = true
+			if err := prepareOthers(u.Scenario); err != nil {
+				t.Fatalf("locktest: %v", err)
+			}
 			s.run(t, u)
 		})
 	}
@@ -248,10 +245,11 @@ func newSuite(c Config) (*suite, error) {
 	if _, err := resource.Find(c.Resource); err != nil && c.Resource != "" {
 		return nil, fmt.Errorf("Config.Resource: %w", err)
 	}
-	backend, err := findBackend(c.Servers)
+	backend, err := backends.Find(string(c.Servers))
 	if err != nil {
 		return nil, fmt.Errorf("Config.Servers: %w", err)
 	}
+	backend.Command = nil // the lock under test is the client
 	if seed := os.Getenv("LOCKCHECK_SEED"); seed != "" {
 		if s.Seed, err = strconv.ParseInt(seed, 10, 64); err != nil {
 			return nil, fmt.Errorf("LOCKCHECK_SEED=%s: it must be a whole number", seed)
@@ -271,7 +269,7 @@ func (s *suite) load() error {
 	if len(names) == 0 {
 		names = []string{"ci"}
 	}
-	all, err := batch.Load(names, s.TTL, etcdBackends...)
+	all, err := batch.Load(names, s.TTL)
 	if err != nil {
 		return fmt.Errorf("Config.Scenarios: %w", err)
 	}

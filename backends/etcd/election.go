@@ -5,13 +5,10 @@ import (
 	"errors"
 	"time"
 
-	"github.com/lockcheck/lockcheck/backends"
 	"go.etcd.io/etcd/client/v3/concurrency"
 )
 
-func init() {
-	backends.Register(lock("etcd-election", "leadership of an etcd election, using Session and Election from etcd's client library", lockElection))
-}
+func init() { register("etcd-election", lockElection) }
 
 // lead is how long a single try may campaign after it has found no leader. It needs a
 // limit because another client may become the leader first.

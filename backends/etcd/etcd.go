@@ -25,25 +25,18 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/etcdcluster"
+	"github.com/lockcheck/lockcheck/internal/catalog"
 	_ "github.com/lockcheck/lockcheck/internal/servers/etcd/embedded" // for machines where etcd is not installed
 )
 
 // loginTimeout limits the login, for which the library would wait for ever.
 const loginTimeout = 5 * time.Second
 
-func init() {
-	b := lock("etcd", "an etcd cluster, using Session and Mutex from etcd's client library", lockMutex)
-	b.Default = 3 // it is always found, since it is also built in
-	backends.Register(b)
-}
+func init() { register("etcd", lockMutex) }
 
-// lock returns a backend that takes the lock with l.
-func lock(name, summary string, l locker) backends.Backend {
-	b := etcdcluster.Backend(name)
-	b.Summary, b.Observe = summary, observe
-	b.Open = func(ctx context.Context, c backends.Config) (backends.Client, error) { return open(ctx, c, l) }
-	return b
+// register registers a backend that takes the lock with l.
+func register(name string, l locker) {
+	catalog.Register(name, func(ctx context.Context, c backends.Config) (backends.Client, error) { return open(ctx, c, l) }, observe)
 }
 
 // locker takes the lock named name with the session's lease. If wait is set, it

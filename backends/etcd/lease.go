@@ -4,14 +4,11 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/lockcheck/lockcheck/backends"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
 )
 
-func init() {
-	backends.Register(lock("etcd-lease", "a key with a lease on an etcd cluster, created by a transaction unless it exists", lockKey))
-}
+func init() { register("etcd-lease", lockKey) }
 
 // lockKey is the lock that people build without the library, for example with etcdctl.
 // A transaction creates the key with a lease, unless the key exists, and keep-alives

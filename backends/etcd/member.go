@@ -11,7 +11,7 @@ import (
 	"go.etcd.io/etcd/client/v3/concurrency"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/etcdcluster"
+	"github.com/lockcheck/lockcheck/internal/catalog"
 )
 
 // These clients repeat published test results: they work like the clients in Jepsen's
@@ -19,18 +19,14 @@ import (
 // alive, and queues with a key. Up to etcd 3.4.3, a client had the lock once all
 // earlier keys were gone. Since 3.4.4, it also checks that its own key still exists.
 func init() {
-	registerMember("etcd-member", "etcd's mutex through a single member, with today's rule: after the wait, the client checks that its own key still exists", true)
-	registerMember("etcd-member-unchecked", "etcd's mutex through a single member, with the rule until 3.4.3: after the wait, the client does not check its own key", false)
+	registerMember("etcd-member", true)
+	registerMember("etcd-member-unchecked", false)
 }
 
-func registerMember(name, summary string, checked bool) {
-	b := etcdcluster.Backend(name)
-	b.Summary, b.Traits = summary, []string{backends.Lease, backends.Token}
-	b.Apart = "it is an old client, kept to repeat published test results"
-	b.Open = func(ctx context.Context, c backends.Config) (backends.Client, error) {
+func registerMember(name string, checked bool) {
+	catalog.Register(name, func(ctx context.Context, c backends.Config) (backends.Client, error) {
 		return openMember(ctx, c, checked)
-	}
-	backends.Register(b)
+	}, nil)
 }
 
 // member is a client of one member. It is not safe for concurrent use.

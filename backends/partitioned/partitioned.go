@@ -23,20 +23,10 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	lock "github.com/lockcheck/lockcheck/backends/redis"
+	"github.com/lockcheck/lockcheck/internal/catalog"
 )
 
-func init() {
-	backends.Register(backends.Backend{
-		Name:    "partitioned",
-		Summary: "no lock, but one consumer for each key: a consumer group of Redis Streams",
-		Servers: func(backends.Options) []backends.Server {
-			return []backends.Server{{Name: "redis", Software: "redis"}}
-		},
-		Open:   open,
-		MinTTL: func(backends.Options) time.Duration { return time.Millisecond },
-		Traits: []string{backends.Lease},
-	})
-}
+func init() { catalog.Register("partitioned", open, nil) }
 
 // group is the name of the only consumer group.
 const group = "lockcheck"

@@ -18,49 +18,15 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
-	"github.com/redis/go-redis/v9/maintnotifications"
 
 	"github.com/lockcheck/lockcheck/backends"
-	_ "github.com/lockcheck/lockcheck/internal/servers/redis" // registers the software
+	"github.com/lockcheck/lockcheck/internal/catalog"
 )
 
 func init() {
-	b := lock("redis", "one Redis server: SET NX PX, compare-and-delete", single(nil), open, observe)
-	b.Default = 1 // it starts fastest
-	backends.Register(b)
-	for _, fsync := range []string{"everysec", "always"} {
-		register("redis-aof-"+fsync, "redis with an append-only file, fsync "+fsync,
-			single(map[string]string{"appendonly": "yes", "appendfsync": fsync}), open, observe)
+	for _, name := range []string{"redis", "redis-aof-everysec", "redis-aof-always"} {
+		catalog.Register(name, open, observe)
 	}
-}
-
-func register(
-	name, summary string, servers []backends.Server,
-	open func(context.Context, backends.Config) (backends.Client, error),
-	observe func(context.Context, backends.Config) (backends.Observer, error),
-) {
-	backends.Register(lock(name, summary, servers, open, observe))
-}
-
-// lock returns a backend that uses these servers.
-func lock(
-	name, summary string, servers []backends.Server,
-	open func(context.Context, backends.Config) (backends.Client, error),
-	observe func(context.Context, backends.Config) (backends.Observer, error),
-) backends.Backend {
-	return backends.Backend{
-		Name:    name,
-		Summary: summary,
-		Servers: func(backends.Options) []backends.Server { return servers },
-		Open:    open,
-		Observe: observe,
-		MinTTL:  func(backends.Options) time.Duration { return time.Millisecond },
-		Traits:  []string{backends.Lease},
-	}
-}
-
-func single(options map[string]string) []backends.Server {
-	return []backends.Server{{Name: "redis", Software: "redis", Options: options}}
 }
 
 // leases implements [backends.LeaseService] on a server. It is not safe for concurrent use.
@@ -166,13 +132,6 @@ type Server struct{ rdb *redis.Client }
 // at a time. But after PoolSize failed dials, the library dials only once a
 // second, so it would notice too late that a server is back.
 const PoolSize = 10000
-
-// NoNotifications is an option for the client library. It turns off notices from
-// Redis Cloud, which no server here sends. Preparing for them takes longer than
-// the rest of the start.
-func NoNotifications() *maintnotifications.Config {
-	return &maintnotifications.Config{Mode: maintnotifications.ModeDisabled}
-}
 
 // Dial returns the server at a URL. It connects on first use, with dial. If dial is nil, it
 // connects over the machine's network.

@@ -13,27 +13,10 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/catalog"
 )
 
-func init() {
-	register("redis-replicated", "a Redis primary with an asynchronous replica that is promoted by hand", pair(), openReplicated, nil)
-}
-
-// pair returns a primary and its replica. Diskless replication is off, since the first
-// copy would wait for more replicas.
-func pair() []backends.Server {
-	options := func(replicaof string) map[string]string {
-		o := map[string]string{"repl-diskless-sync": "no", "hz": "100"}
-		if replicaof != "" {
-			o["replicaof"] = replicaof
-		}
-		return o
-	}
-	return []backends.Server{
-		{Name: "redis-1", Software: "redis", Options: options("")},
-		{Name: "redis-2", Software: "redis", Options: options("redis-1")},
-	}
-}
+func init() { catalog.Register("redis-replicated", openReplicated, nil) }
 
 func openReplicated(ctx context.Context, c backends.Config) (backends.Client, error) {
 	s, err := dialPrimary(c)

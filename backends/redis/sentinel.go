@@ -5,55 +5,34 @@ import (
 	"fmt"
 	"net"
 	"strings"
-	"time"
 
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/catalog"
+	software "github.com/lockcheck/lockcheck/internal/servers/redis"
 )
 
-func init() {
-	servers := pair()
-	for i := range sentinels {
-		servers = append(servers, backends.Server{
-			Name: fmt.Sprintf("sentinel-%d", i+1), Software: sentinelSoftware,
-			Options: map[string]string{
-				"monitor":                 "redis-1",
-				"replicas":                "redis-2",
-				"down-after-milliseconds": fmt.Sprint(downAfter.Milliseconds()),
-				"failover-timeout":        fmt.Sprint((10 * downAfter).Milliseconds()),
-			},
-		})
-	}
-	register("redis-sentinel", "like redis-replicated, but three Sentinels promote the replica", servers, openSentinel, nil)
-}
-
-const (
-	sentinels        = 3
-	sentinelSoftware = "redis-sentinel"
-	downAfter        = 300 * time.Millisecond
-	// sentinelMaster is the primary's name in the configuration of the Sentinels.
-	sentinelMaster = "lockcheck"
-)
+func init() { catalog.Register("redis-sentinel", openSentinel, nil) }
 
 // openSentinel returns a client that follows the Sentinels through its library.
 func openSentinel(ctx context.Context, c backends.Config) (backends.Client, error) {
-	addresses := func(software string) (all []string) {
-		for _, u := range c.URLs(software) {
+	addresses := func(name string) (all []string) {
+		for _, u := range c.URLs(name) {
 			all = append(all, strings.TrimPrefix(u, "redis://"))
 		}
 		return all
 	}
-	watchers := addresses(sentinelSoftware)
+	watchers := addresses(software.SentinelSoftware)
 	if len(watchers) == 0 {
-		return nil, fmt.Errorf("the lock behind Sentinel needs %s servers, got none", sentinelSoftware)
+		return nil, fmt.Errorf("the lock behind Sentinel needs %s servers, got none", software.SentinelSoftware)
 	}
 	paths, err := announced(ctx, c.URLs("redis"))
 	if err != nil {
 		return nil, err
 	}
 	s := &Server{redis.NewFailoverClient(&redis.FailoverOptions{
-		MasterName:            sentinelMaster,
+		MasterName:            software.SentinelMaster,
 		SentinelAddrs:         watchers,
 		MaxRetries:            -1,
 		ContextTimeoutEnabled: true,

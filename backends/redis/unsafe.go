@@ -7,20 +7,14 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/catalog"
 )
 
 // Two incorrect releases that many clients use. They do not compare and delete
 // in one step.
 func init() {
-	const apart = "it is here to show what a wrong release does"
-	registerApart("redis-del", apart, "one Redis server: SET NX PX, and a release that deletes the key even if another client holds it", openDel)
-	registerApart("redis-get-del", apart, "one Redis server: SET NX PX, and a release that gets the key, compares, then deletes it", openGetDel)
-}
-
-func registerApart(name, apart, summary string, open func(context.Context, backends.Config) (backends.Client, error)) {
-	b := lock(name, summary, single(nil), open, observe)
-	b.Apart = apart
-	backends.Register(b)
+	catalog.Register("redis-del", openDel, observe)
+	catalog.Register("redis-get-del", openGetDel, observe)
 }
 
 func openDel(ctx context.Context, c backends.Config) (backends.Client, error) {

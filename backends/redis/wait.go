@@ -7,11 +7,10 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/catalog"
 )
 
-func init() {
-	register("redis-wait", "like redis-replicated, but the lock is granted only once the replica has the key (WAIT)", pair(), openWait, nil)
-}
+func init() { catalog.Register("redis-wait", openWait, nil) }
 
 func openWait(ctx context.Context, c backends.Config) (backends.Client, error) {
 	s, err := dialPrimary(c)

@@ -12,7 +12,6 @@
 package redlock
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -23,29 +22,10 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/backends/redis"
+	"github.com/lockcheck/lockcheck/internal/catalog"
 )
 
-const defaultNodes = 5
-
-func init() {
-	backends.Register(backends.Backend{
-		Name:    "redlock",
-		Summary: "five independent Redis servers: the Redlock algorithm",
-		Servers: serversOf,
-		Nodes:   []int{defaultNodes, 3, 7},
-		Open:    open,
-		MinTTL:  func(backends.Options) time.Duration { return minTTL },
-		Traits:  []string{backends.Lease, backends.Deadline},
-	})
-}
-
-func serversOf(o backends.Options) []backends.Server {
-	return backends.Cluster("redis", cmp.Or(o.Nodes, defaultNodes), nil)
-}
-
-// minTTL is the smallest usable lease. Part of it must be left after the allowance for
-// clock drift and the timeouts of a minority of the servers.
-const minTTL = 200 * time.Millisecond
+func init() { catalog.Register("redlock", open, nil) }
 
 // Bounds for one server's timeout, which is a twentieth of the lease.
 const (
@@ -102,8 +82,8 @@ func open(_ context.Context, c backends.Config) (backends.Client, error) {
 	if len(urls) == 0 {
 		return nil, errors.New("redlock needs redis servers, got none")
 	}
-	if c.TTL < minTTL {
-		return nil, fmt.Errorf("redlock needs a TTL of at least %v, got %v", minTTL, c.TTL)
+	if c.TTL < catalog.RedlockMinTTL {
+		return nil, fmt.Errorf("redlock needs a TTL of at least %v, got %v", catalog.RedlockMinTTL, c.TTL)
 	}
 	l := newClient(c.TTL.Truncate(time.Millisecond), nil, time.Now)
 	for _, u := range urls {

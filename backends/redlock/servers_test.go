@@ -32,7 +32,11 @@ func five(t *testing.T, ttl time.Duration, names ...string) ([]*servers.Node, []
 			t.Error(err)
 		}
 	})
-	nodes, err := l.Start(t.Context(), serversOf(backends.Options{}))
+	b, err := backends.Find("redlock")
+	if err != nil {
+		t.Fatal(err)
+	}
+	nodes, err := l.Start(t.Context(), b.Servers(backends.Options{}))
 	if err != nil {
 		t.Fatal(err)
 	}

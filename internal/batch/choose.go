@@ -127,15 +127,15 @@ func CheckProperties(names []string) error {
 }
 
 // Load reads scenarios, given the names of scenarios, suites and files. It checks that they
-// are valid with the lease ttl; 0 means the lease of each scenario. Files may also name the
-// unregistered backends. Built-in scenarios may name any, because a test binary contains only some.
-func Load(names []string, ttl time.Duration, unregistered ...string) ([]*scenarios.Scenario, error) {
+// are valid with the lease ttl; 0 means the lease of each scenario. Built-in scenarios may
+// name any backend, because a test binary contains only some.
+func Load(names []string, ttl time.Duration) ([]*scenarios.Scenario, error) {
 	all, err := scenarios.LoadAll(names...)
 	if err != nil {
 		return nil, err
 	}
 	known := scenarios.Known{
-		Backends: append(backends.Names(), unregistered...), Traits: backends.TraitNames(), Resources: resource.Names(), Faults: nemesis.Names(),
+		Backends: backends.Names(), Traits: backends.TraitNames(), Resources: resource.Names(), Faults: nemesis.Names(),
 		Properties: checker.PropertyNames(), Software: servers.Names(),
 	}
 	for _, name := range known.Faults {

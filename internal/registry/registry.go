@@ -11,23 +11,31 @@ import (
 // usable. Call Register only from init functions. Afterwards the registry is read-only,
 // and several goroutines may read it.
 type Registry[T any] struct {
-	kind string
-	all  map[string]T
+	kind  string
+	all   map[string]T
+	final map[string]bool // names that are taken by more than a fallback
 }
 
 // New returns an empty registry. kind is what messages call the things in it, such as
 // "backend".
 func New[T any](kind string) *Registry[T] {
-	return &Registry[T]{kind: kind, all: map[string]T{}}
+	return &Registry[T]{kind: kind, all: map[string]T{}, final: map[string]bool{}}
 }
 
 // Register adds a thing. It panics if the name is taken, since that is a
 // mistake in the program.
 func (r *Registry[T]) Register(name string, thing T) {
-	if _, taken := r.all[name]; taken {
+	if r.final[name] {
 		panic(r.kind + " " + name + " is registered twice")
 	}
-	r.all[name] = thing
+	r.all[name], r.final[name] = thing, true
+}
+
+// RegisterFallback adds a thing that counts only if Register is never called with its name.
+func (r *Registry[T]) RegisterFallback(name string, thing T) {
+	if !r.final[name] {
+		r.all[name] = thing
+	}
 }
 
 // Names returns all names, sorted.

@@ -25,3 +25,17 @@ func TestRegistry(t *testing.T) {
 	}()
 	r.Register("one", 3)
 }
+
+func TestAFallbackYields(t *testing.T) {
+	r := New[string]("word")
+	r.RegisterFallback("before", "fallback")
+	r.Register("before", "final")
+	r.Register("after", "final")
+	r.RegisterFallback("after", "fallback")
+	r.RegisterFallback("alone", "fallback")
+	for name, want := range map[string]string{"before": "final", "after": "final", "alone": "fallback"} {
+		if got, err := r.Find(name); got != want || err != nil {
+			t.Errorf("Find(%s) = %q, %v; want %q", name, got, err, want)
+		}
+	}
+}

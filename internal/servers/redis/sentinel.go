@@ -19,6 +19,9 @@ import (
 	"github.com/lockcheck/lockcheck/internal/servers"
 )
 
+// SentinelSoftware is the software of Sentinels.
+const SentinelSoftware = "redis-sentinel"
+
 // SentinelMaster is the name that Sentinels use for the primary they watch.
 const SentinelMaster = "lockcheck"
 
@@ -33,7 +36,7 @@ const (
 // together know each other from the start, and agree by majority.
 func init() {
 	servers.Register(servers.Software{
-		Name:     "redis-sentinel",
+		Name:     SentinelSoftware,
 		Binary:   "redis",
 		Ports:    []int{26379},
 		Cluster:  true,

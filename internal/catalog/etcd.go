@@ -1,0 +1,58 @@
+package catalog
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/lockcheck/lockcheck/backends"
+	_ "github.com/lockcheck/lockcheck/internal/servers/etcd" // registers the software
+)
+
+// The cluster's timing. etcd grants leases in whole seconds, of at least one and a
+// half election timeouts.
+const (
+	heartbeat  = 50 * time.Millisecond
+	election   = 500 * time.Millisecond
+	etcdMinTTL = time.Second
+)
+
+const etcdNodes = 3
+
+// Etcd returns the backends on etcd.
+func Etcd() []backends.Backend {
+	mutex := onEtcd("etcd", "an etcd cluster, using Session and Mutex from etcd's client library")
+	mutex.Default = 3 // it is always found, since it is also built in
+	member := func(name, summary string) backends.Backend {
+		b := onEtcd(name, summary)
+		b.Traits = []string{backends.Lease, backends.Token}
+		b.Apart = "it is an old client, kept to repeat published test results"
+		return b
+	}
+	return []backends.Backend{
+		mutex,
+		onEtcd("etcd-election", "leadership of an etcd election, using Session and Election from etcd's client library"),
+		onEtcd("etcd-lease", "a key with a lease on an etcd cluster, created by a transaction unless it exists"),
+		member("etcd-member", "etcd's mutex through a single member, with today's rule: after the wait, the client checks that its own key still exists"),
+		member("etcd-member-unchecked", "etcd's mutex through a single member, with the rule until 3.4.3: after the wait, the client does not check its own key"),
+	}
+}
+
+// onEtcd returns a backend that uses a cluster.
+func onEtcd(name, summary string) backends.Backend {
+	return backends.Backend{
+		Name:    name,
+		Summary: summary,
+		Servers: etcdCluster,
+		Nodes:   []int{etcdNodes, 1, 5},
+		MinTTL:  func(backends.Options) time.Duration { return etcdMinTTL },
+		Traits:  []string{backends.Lease, backends.Token, backends.KeepAlive},
+	}
+}
+
+func etcdCluster(o backends.Options) []backends.Server {
+	return backends.Cluster("etcd", cmp.Or(o.Nodes, etcdNodes), map[string]string{
+		"heartbeat-interval": fmt.Sprint(heartbeat.Milliseconds()),
+		"election-timeout":   fmt.Sprint(election.Milliseconds()),
+	})
+}

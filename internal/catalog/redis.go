@@ -1,0 +1,103 @@
+package catalog
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/servers/redis"
+)
+
+// Redis returns the backends on Redis.
+func Redis() []backends.Backend {
+	plain := onRedis("redis", "one Redis server: SET NX PX, compare-and-delete", single(nil))
+	plain.Default = 1 // it starts fastest
+	aof := func(fsync string) backends.Backend {
+		return onRedis("redis-aof-"+fsync, "redis with an append-only file, fsync "+fsync,
+			single(map[string]string{"appendonly": "yes", "appendfsync": fsync}))
+	}
+	wrong := func(name, summary string) backends.Backend {
+		b := onRedis(name, summary, single(nil))
+		b.Apart = "it is here to show what a wrong release does"
+		return b
+	}
+	return []backends.Backend{
+		plain, aof("everysec"), aof("always"),
+		wrong("redis-del", "one Redis server: SET NX PX, and a release that deletes the key even if another client holds it"),
+		wrong("redis-get-del", "one Redis server: SET NX PX, and a release that gets the key, compares, then deletes it"),
+		onRedis("redis-replicated", "a Redis primary with an asynchronous replica that is promoted by hand", pair()),
+		onRedis("redis-wait", "like redis-replicated, but the lock is granted only once the replica has the key (WAIT)", pair()),
+		onRedis("redis-sentinel", "like redis-replicated, but three Sentinels promote the replica", watchedPair()),
+		onRedis("partitioned", "no lock, but one consumer for each key: a consumer group of Redis Streams", single(nil)),
+		{
+			Name:    "redlock",
+			Summary: "five independent Redis servers: the Redlock algorithm",
+			Servers: func(o backends.Options) []backends.Server {
+				return backends.Cluster("redis", cmp.Or(o.Nodes, redlockNodes), nil)
+			},
+			Nodes:  []int{redlockNodes, 3, 7},
+			MinTTL: func(backends.Options) time.Duration { return RedlockMinTTL },
+			Traits: []string{backends.Lease, backends.Deadline},
+		},
+	}
+}
+
+const redlockNodes = 5
+
+// RedlockMinTTL is the smallest usable lease of Redlock. Part of it must be left after the
+// allowance for clock drift and the timeouts of a minority of the servers.
+const RedlockMinTTL = 200 * time.Millisecond
+
+// onRedis returns a backend that uses these servers.
+func onRedis(name, summary string, servers []backends.Server) backends.Backend {
+	return backends.Backend{
+		Name:    name,
+		Summary: summary,
+		Servers: func(backends.Options) []backends.Server { return servers },
+		MinTTL:  func(backends.Options) time.Duration { return time.Millisecond },
+		Traits:  []string{backends.Lease},
+	}
+}
+
+func single(options map[string]string) []backends.Server {
+	return []backends.Server{{Name: "redis", Software: "redis", Options: options}}
+}
+
+// pair returns a primary and its replica. Diskless replication is off, since the first
+// copy would wait for more replicas.
+func pair() []backends.Server {
+	options := func(replicaof string) map[string]string {
+		o := map[string]string{"repl-diskless-sync": "no", "hz": "100"}
+		if replicaof != "" {
+			o["replicaof"] = replicaof
+		}
+		return o
+	}
+	return []backends.Server{
+		{Name: "redis-1", Software: "redis", Options: options("")},
+		{Name: "redis-2", Software: "redis", Options: options("redis-1")},
+	}
+}
+
+const (
+	sentinels = 3
+	downAfter = 300 * time.Millisecond
+)
+
+// watchedPair returns a pair and its Sentinels.
+func watchedPair() []backends.Server {
+	servers := pair()
+	for i := range sentinels {
+		servers = append(servers, backends.Server{
+			Name: fmt.Sprintf("sentinel-%d", i+1), Software: redis.SentinelSoftware,
+			Options: map[string]string{
+				"monitor":                 "redis-1",
+				"replicas":                "redis-2",
+				"down-after-milliseconds": fmt.Sprint(downAfter.Milliseconds()),
+				"failover-timeout":        fmt.Sprint((10 * downAfter).Milliseconds()),
+			},
+		})
+	}
+	return servers
+}
