@@ -391,6 +391,7 @@ func normal(t *testing.T, out string) []byte {
 	for _, paragraph := range regexp.MustCompile(`\n\s*\n`).Split(out[legend:end], -1)[1:] {
 		paragraph = strings.Join(strings.Fields(paragraph), " ")
 		paragraph = regexp.MustCompile(`\d+\.\d+ ms`).ReplaceAllString(paragraph, "T ms")
+		paragraph = regexp.MustCompile(`v\d+\.\d+\.\d+`).ReplaceAllString(paragraph, "VERSION")
 		b.WriteString(strings.ReplaceAll(paragraph, "go test -count=1 -race ", "go test -count=1 ") + "\n\n")
 	}
 	return append(bytes.TrimSpace(b.Bytes()), '\n')

@@ -260,6 +260,9 @@ func newSuite(c Config) (*suite, error) {
 	}
 	s.Out = cmp.Or(os.Getenv("LOCKCHECK_OUT"), s.Out)
 	s.spec = run.Spec{Backend: backend, TTL: s.TTL, Seed: s.Seed, Gate: s.Gate, Bin: map[string]string{}}
+	if process == nil { // a client writes no report
+		s.spec.Libraries = libraries(backend)
+	}
 	return s, s.load()
 }
 
@@ -342,7 +345,7 @@ func (s *suite) run(t *testing.T, u unit) {
 		if runs < plan.Repeat {
 			t.Fatalf("%s (%d of %d runs made)", late, runs, plan.Repeat)
 		}
-		t.Logf("%d of %d: %s; seed %d", runs, runs, strings.TrimSuffix(last.Headline(), "."), s.Seed)
+		t.Logf("%d of %d: %s; seed %d%s", runs, runs, strings.TrimSuffix(last.Headline(), "."), s.Seed, s.with())
 		return
 	}
 	text, err := reportText(last, kept)

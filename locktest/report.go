@@ -36,6 +36,9 @@ func reportText(r *reports.Run, kept bool) (string, error) {
 	if err := reports.Text(&b, &t, reports.Options{Width: reportWidth}); err != nil {
 		return "", err
 	}
+	if named := namedLibraries(r.Versions); named != "" {
+		fmt.Fprintf(&b, "%-10s%s\n", "With", named)
+	}
 	if len(excused) > 0 {
 		why := "in this scenario, violations are possible even with a correct lock"
 		if len(t.Gate) > 0 {

@@ -102,7 +102,7 @@ func (s *suite) simulate(t *testing.T, u unit) {
 		}
 		t.Fatal(text)
 	}
-	covered := fmt.Sprintf("%s; seed %d", found.Covered(), s.Seed)
+	covered := fmt.Sprintf("%s; seed %d%s", found.Covered(), s.Seed, s.with())
 	switch {
 	case len(found.Judged) > 0:
 		t.Log(covered)

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -83,6 +84,8 @@ func describe(sc *scenarios.Scenario, o Options) *record {
 	for _, f := range sc.Messages {
 		faults = append(faults, f.String())
 	}
+	versions := map[string]string{}
+	maps.Copy(versions, o.Libraries)
 	return &record{scenario: sc, options: o, asked: asked, started: time.Now(), summary: reports.Run{
 		Schema:    reports.Schema,
 		Scenario:  sc.Name,
@@ -93,7 +96,7 @@ func describe(sc *scenarios.Scenario, o Options) *record {
 		Seed:      o.Seed,
 		Repeat:    o.Repeat,
 		TTL:       o.TTL,
-		Versions:  map[string]string{},
+		Versions:  versions,
 		Replay:    o.Replay,
 		AtMessage: strings.Join(faults, " and "),
 		Violates:  sc.Violates,

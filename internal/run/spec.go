@@ -46,6 +46,9 @@ type Spec struct {
 	// The URLs may contain passwords: use backends.RedactURL before you show them.
 	Servers []backends.Endpoint `json:"servers,omitempty"`
 
+	// Libraries are the versions of the libraries in Client, by module. The report names them.
+	Libraries map[string]string `json:"-"`
+
 	// Outsiders says that others may disturb clients and servers too, so a client that ends
 	// does not end the run.
 	Outsiders bool `json:"outsiders,omitempty"`
