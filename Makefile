@@ -67,7 +67,7 @@ modules: ## build and test the nested Go modules
 compat: clients/node/node_modules ## check that programs and files of the releases still work: see docs/compatibility.md
 	@scripts/install-servers tests
 	scripts/api-diff
-	$(GOTEST) $(TESTFLAGS) -count=1 -tags compat -run '^TestCompat' ./cmd/lockcheck
+	$(GOTEST) $(TESTFLAGS) -count=1 -tags compat -run '^TestCompat' ./cmd/lockcheck ./locktest
 
 RACE := ./history ./checker ./internal/client ./internal/guard ./nemesis/... ./backends/resource ./backends/memory
 race: ## run the tests of code whose goroutines share memory, with the race detector; needs a C compiler

@@ -4,8 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/redis/go-redis/v9/logging"
-
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest/logging"
 	"github.com/lockcheck/lockcheck/locktest"
 )
 

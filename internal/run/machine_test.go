@@ -3,12 +3,11 @@ package run
 import (
 	"testing"
 
-	"github.com/redis/go-redis/v9/logging"
-
 	"github.com/lockcheck/lockcheck/backends"
 	_ "github.com/lockcheck/lockcheck/backends/etcd"
 	_ "github.com/lockcheck/lockcheck/backends/redis"
 	_ "github.com/lockcheck/lockcheck/backends/redlock"
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest/logging"
 	_ "github.com/lockcheck/lockcheck/internal/virtual/etcd"
 	_ "github.com/lockcheck/lockcheck/internal/virtual/redis"
 	"github.com/lockcheck/lockcheck/scenarios"
