@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/lockcheck/lockcheck/internal/servers/docker"
+	containers "github.com/lockcheck/lockcheck/internal/servers/docker"
 )
 
 // cleanupLimit limits the duration of a cleanup, which usually takes seconds.
@@ -28,7 +28,7 @@ Runs on local processes never leave anything behind.`,
 		RunE: func(c *cobra.Command, _ []string) error {
 			ctx, cancel := context.WithTimeout(c.Context(), cleanupLimit)
 			defer cancel()
-			r, err := docker.Cleanup(ctx, all)
+			r, err := containers.Cleanup(ctx, all)
 			for _, kind := range []struct {
 				what  string
 				names []string
