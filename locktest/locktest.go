@@ -49,12 +49,7 @@ import (
 	"testing"
 	"time"
 
-	_ "github.com/lockcheck/lockcheck/backends/alternative" // this and the next five register their servers
-	_ "github.com/lockcheck/lockcheck/backends/memory"
-	_ "github.com/lockcheck/lockcheck/backends/partitioned"
-	_ "github.com/lockcheck/lockcheck/backends/postgres"
-	_ "github.com/lockcheck/lockcheck/backends/redis"
-	_ "github.com/lockcheck/lockcheck/backends/redlock"
+	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/backends/resource"
 	"github.com/lockcheck/lockcheck/internal/batch"
 	"github.com/lockcheck/lockcheck/internal/guard"
@@ -184,6 +179,9 @@ func Run(t *testing.T, c Config) {
 				s.skip(t, err.Error())
 			}
 			judged = true
+			if err := prepareOthers(u.Scenario); err != nil {
+				t.Fatalf("locktest: %v", err)
+			}
 			s.run(t, u)
 		})
 	}
@@ -247,10 +245,11 @@ func newSuite(c Config) (*suite, error) {
 	if _, err := resource.Find(c.Resource); err != nil && c.Resource != "" {
 		return nil, fmt.Errorf("Config.Resource: %w", err)
 	}
-	backend, err := findBackend(c.Servers)
+	backend, err := backends.Find(string(c.Servers))
 	if err != nil {
 		return nil, fmt.Errorf("Config.Servers: %w", err)
 	}
+	backend.Command = nil // the lock under test is the client
 	if seed := os.Getenv("LOCKCHECK_SEED"); seed != "" {
 		if s.Seed, err = strconv.ParseInt(seed, 10, 64); err != nil {
 			return nil, fmt.Errorf("LOCKCHECK_SEED=%s: it must be a whole number", seed)
@@ -261,6 +260,9 @@ func newSuite(c Config) (*suite, error) {
 	}
 	s.Out = cmp.Or(os.Getenv("LOCKCHECK_OUT"), s.Out)
 	s.spec = run.Spec{Backend: backend, TTL: s.TTL, Seed: s.Seed, Gate: s.Gate, Bin: map[string]string{}}
+	if process == nil { // a client writes no report
+		s.spec.Libraries = libraries(backend)
+	}
 	return s, s.load()
 }
 
@@ -270,7 +272,7 @@ func (s *suite) load() error {
 	if len(names) == 0 {
 		names = []string{"ci"}
 	}
-	all, err := batch.Load(names, s.TTL, etcdBackends...)
+	all, err := batch.Load(names, s.TTL)
 	if err != nil {
 		return fmt.Errorf("Config.Scenarios: %w", err)
 	}
@@ -343,7 +345,7 @@ func (s *suite) run(t *testing.T, u unit) {
 		if runs < plan.Repeat {
 			t.Fatalf("%s (%d of %d runs made)", late, runs, plan.Repeat)
 		}
-		t.Logf("%d of %d: %s; seed %d", runs, runs, strings.TrimSuffix(last.Headline(), "."), s.Seed)
+		t.Logf("%d of %d: %s; seed %d%s", runs, runs, strings.TrimSuffix(last.Headline(), "."), s.Seed, s.with())
 		return
 	}
 	text, err := reportText(last, kept)

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -80,6 +81,7 @@ func (r *record) play(ctx context.Context, on stage.Platform) error {
 		return story.Play(ctx, in)
 	})
 	r.summary.Duration, r.summary.Versions = time.Since(began), report.Versions
+	maps.Copy(r.summary.Versions, o.Libraries)
 	r.summary.AtMessage = cmp.Or(strings.Join(report.AtMessages, " and "), r.summary.AtMessage)
 	// If others disturb clients, one that could start may do so again.
 	r.summary.Unusable = report.NoActors && o.ExternalClient() && !(o.Outsiders && o.Repeat > 1)

@@ -5,13 +5,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/redis/go-redis/v9/logging"
-
 	"github.com/lockcheck/lockcheck/backends"
 	_ "github.com/lockcheck/lockcheck/backends/redis"
 	_ "github.com/lockcheck/lockcheck/backends/redlock"
 	"github.com/lockcheck/lockcheck/internal/batch"
 	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest/logging"
 	_ "github.com/lockcheck/lockcheck/internal/virtual/redis"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"

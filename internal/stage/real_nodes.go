@@ -27,7 +27,7 @@ type processes struct {
 	member
 	platform  *Real
 	all       []*client.Proc
-	container *servers.Container // nil unless the actor runs from Real.ClientImage
+	container servers.Container // nil unless the actor runs from Real.ClientImage
 }
 
 func (n *processes) startActor(ctx context.Context, o client.Options) (_ *client.Conversation, err error) {
@@ -50,7 +50,7 @@ func (n *processes) startActor(ctx context.Context, o client.Options) (_ *client
 }
 
 // clientCommand returns the command that runs a client, and its container if it gets one.
-func (r *Real) clientCommand(ctx context.Context, name string) (command []string, _ *servers.Container, err error) {
+func (r *Real) clientCommand(ctx context.Context, name string) (command []string, _ servers.Container, err error) {
 	for _, arg := range r.Client {
 		command = append(command, strings.ReplaceAll(arg, "{client}", strings.ToLower(name)))
 	}

@@ -26,11 +26,11 @@ import (
 // processes. A run sets up only the powers that its faults need.
 type powers struct {
 	network
-	containers       *servers.Containers // nil unless servers run in containers
-	clientsContained bool                // clients run in containers too
-	ownClocks        bool                // processes have their own clocks
-	ownDisks         bool                // servers have their own disks
-	interceptWrites  bool                // the disks intercept writes too, for faults that fill them
+	containers       servers.Containers // nil unless servers run in containers
+	clientsContained bool               // clients run in containers too
+	ownClocks        bool               // processes have their own clocks
+	ownDisks         bool               // servers have their own disks
+	interceptWrites  bool               // the disks intercept writes too, for faults that fill them
 
 	mu     sync.Mutex
 	clocks map[string]*clock.Control // by name of the node, as are the disks
