@@ -99,7 +99,7 @@ func (a *app) runMutants(ctx context.Context, all []mutants.Mutant, f mutantFlag
 	}
 	var score mutants.Score
 	var printing error
-	p := batch.Plan{Cases: trials.Cases, Repeat: 1, Parallel: 1, Patient: true, Out: f.out, Expect: batch.Conclusive{}, Command: mutants.Command}
+	p := trials.Batch(f.out)
 	_, err = a.runPlan(ctx, p, liveOptions{total: len(p.Cases), reported: !f.json}, func(_ batch.Case, one *reports.Run, _ batch.Judgement) {
 		if ctx.Err() != nil {
 			return // the run was cut short

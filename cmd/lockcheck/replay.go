@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -16,7 +15,7 @@ import (
 )
 
 func (a *app) replayCommand() *cobra.Command {
-	p := batch.Plan{Parallel: 1}
+	var p batch.Plan
 	var asJSON bool
 	c := &cobra.Command{
 		Use:   "replay [RUNDIR]",
@@ -52,9 +51,7 @@ func (a *app) replay(ctx context.Context, dir string, p batch.Plan, asJSON bool)
 	if err := rec.Spec.Available(); err != nil {
 		return environment(fmt.Errorf("backend %s: %w", rec.Spec.Backend.Name, err))
 	}
-	want := returned{first: rec.Run, violated: rec.Run.Violated()}
-	p.Cases, p.SameSeed, p.Expect = []batch.Case{{Scenario: rec.Scenario, Spec: rec.Spec}}, true, want
-	p.Command = func(batch.Case) string { return "lockcheck replay " + run.Quote(dir) }
+	p = p.Replaying(dir, rec)
 	var runs, returns, failed int
 	var printing error
 	shows := liveOptions{total: p.Repeat, counts: "failure", reported: !asJSON || p.Repeat == 1}
@@ -80,8 +77,8 @@ func (a *app) replay(ctx context.Context, dir string, p batch.Plan, asJSON bool)
 		summary = a.stderr
 	}
 	what := string(rec.Run.Status)
-	if len(want.violated) > 0 {
-		what = strings.Join(want.violated, ", ") + " violated"
+	if violated := rec.Run.Violated(); len(violated) > 0 {
+		what = strings.Join(violated, ", ") + " violated"
 	}
 	fmt.Fprintf(summary, "the result (%s) returned in %d of %d runs\n", what, returns, runs)
 	switch {
@@ -93,21 +90,4 @@ func (a *app) replay(ctx context.Context, dir string, p batch.Plan, asJSON bool)
 		return ended(exitEnvironment)
 	}
 	return ended(exitViolation)
-}
-
-// returned expects the result of an earlier run: one of its violations or, if there were
-// none, its status.
-type returned struct {
-	first    *reports.Run
-	violated []string
-}
-
-// Judge implements batch.Expectation.
-func (w returned) Judge(_ batch.Case, r *reports.Run) batch.Judgement {
-	ok := len(w.violated) == 0 && r.Status == w.first.Status ||
-		slices.ContainsFunc(r.Violated(), func(p string) bool { return slices.Contains(w.violated, p) })
-	if !ok {
-		return batch.Judgement{Word: "did not return"}
-	}
-	return batch.Judgement{OK: true, Word: "returned"}
 }

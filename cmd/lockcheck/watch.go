@@ -42,7 +42,7 @@ a violation, 3 if nothing was proved, and 4 if all runs failed.`,
 			if _, err := p.singleCase("watch"); err != nil {
 				return err
 			}
-			p.Budget, p.FailFast, p.Expect = within, true, unviolated{}
+			p.Budget, p.FailFast, p.Expect = within, true, batch.Unviolated{}
 			w := watch{app: a, count: map[reports.Status]int{}}
 			_, err = a.runPlan(c.Context(), p.Plan, liveOptions{counts: "violation", deadline: time.Now().Add(within), reported: true}, w.done)
 			w.summarize()
@@ -59,14 +59,6 @@ a violation, 3 if nothing was proved, and 4 if all runs failed.`,
 	}
 	c.Flags().DurationVar(&within, "for", 10*time.Minute, "how long to watch")
 	return c
-}
-
-// unviolated expects that the lock keeps its promises, whatever happens to clients and servers.
-type unviolated struct{}
-
-// Judge implements batch.Expectation.
-func (unviolated) Judge(_ batch.Case, r *reports.Run) batch.Judgement {
-	return batch.Judgement{OK: r.Status != reports.Violation, Word: string(r.Status)}
 }
 
 // watch adds up what happened in the runs of the command watch.

@@ -56,6 +56,14 @@ func (Conclusive) Judge(_ Case, r *reports.Run) Judgement {
 	return Judgement{OK: !inconclusive, Word: r.Outline(), Doubtful: inconclusive}
 }
 
+// Unviolated expects that the lock keeps its promises, whatever happens to clients and servers.
+type Unviolated struct{}
+
+// Judge implements Expectation.
+func (Unviolated) Judge(_ Case, r *reports.Run) Judgement {
+	return Judgement{OK: r.Status != reports.Violation, Word: string(r.Status)}
+}
+
 // Reproduced expects the violation that the scenario names, or another one that the
 // scenario file expects for the lock.
 type Reproduced struct{}

@@ -137,7 +137,8 @@ func try(t *testing.T, m mutants.Mutant, cache *servers.Cache) *mutants.Result {
 		}
 		var r *mutants.Result
 		var status reports.Status
-		p := batch.Plan{Cases: trials.Cases, Repeat: 1, Parallel: 1, Patient: true, Cache: cache, Out: t.TempDir(), Expect: batch.Conclusive{}}
+		p := trials.Batch(t.TempDir())
+		p.Cache = cache
 		if _, err := p.Run(t.Context(), func(_ batch.Case, one *reports.Run, _ batch.Judgement) { r, status = trials.Add(one), one.Status }); err != nil {
 			t.Fatal(err)
 		}

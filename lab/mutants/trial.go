@@ -82,6 +82,11 @@ func Plan(clients []Mutant, named string, repeat int, bin map[string]string) (*T
 	return t, nil
 }
 
+// Batch returns the plan that runs each case once, with its folder in out.
+func (t *Trials) Batch(out string) batch.Plan {
+	return batch.Plan{Cases: t.Cases, Repeat: 1, Parallel: 1, Patient: true, Out: out, Expect: batch.Conclusive{}, Command: Command}
+}
+
 // Command returns the command that repeats the run of a case.
 func Command(c batch.Case) string {
 	return run.Spec{Backend: c.Spec.Backend, Client: []string{"lockcheck", "mutant", c.Client}, Seed: c.Spec.Seed}.Command("run", c.Scenario)
