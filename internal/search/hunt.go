@@ -140,7 +140,7 @@ func (f *Found) save(file, how string) (err error) {
 		Comment: fmt.Sprintf("%s.\n%s is violated. %s.", how, f.Property, f.Rated()),
 		Fields: map[string]string{
 			"name": fmt.Sprintf("hunt-%s-%d", f.Run.Backend, f.Run.Seed), "summary": fmt.Sprintf("A schedule under which %s is violated", f.Property),
-			"violates": f.Property, "resources": f.Run.Resource, "ttl": f.Run.TTL.String(),
+			"violates": f.Property, "backends": f.Run.Backend, "resources": f.Run.Resource, "ttl": f.Run.TTL.String(),
 		},
 		Messages: f.Scenario.Messages,
 	})

@@ -59,9 +59,9 @@ func TestAScopeConfinesFaultsToItsConnection(t *testing.T) {
 				injected <- trouble
 			})
 			addr := listen(t, m, "A", "b", s.ln.Addr().String())
-			other := dial(t, addr)
-			s.await(t, "<open>")
-			dial(t, addr).say(t, "two")
+			other, hit := dial(t, addr), dial(t, addr)
+			s.await(t, "<open>", "<open>")
+			hit.say(t, "two")
 			trouble, want := <-injected, []string{"<open>", "<open>", c.last, "other"}
 			if trouble == nil {
 				s.await(t, want[:3]...)
