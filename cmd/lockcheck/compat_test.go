@@ -68,6 +68,18 @@ func TestCompatScenarios(t *testing.T) {
 	})
 }
 
+// A fault without a command counts chunks, as in the release that saved it.
+func TestCompatFaultsAtMessages(t *testing.T) {
+	eachStored(t, "scenarios/messages.yaml", func(t *testing.T, file string) {
+		out, err := lockcheck(t, "run", file, "--backend", "redis", "--ttl", "700ms", "--json", "--out", t.TempDir()).Output()
+		var r reports.Run
+		mustWork(t, errors.Join(err, json.Unmarshal(out, &r)))
+		if want := "latency at the answer of redis to A's acquire 1 [SET k PX 700 NX → OK]"; r.AtMessage != want || r.Faults != 1 {
+			t.Errorf("%d faults: %q, want %q", r.Faults, r.AtMessage, want)
+		}
+	})
+}
+
 func TestCompatBaselines(t *testing.T) {
 	eachStored(t, "baseline.json", func(t *testing.T, file string) {
 		args := []string{"run", "frozen-holder", "--backend", "redis", "--ttl", "1s", "--client", "lockcheck mutant release-without-owner-check"}

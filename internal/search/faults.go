@@ -32,7 +32,7 @@ func flow(m wire.Message) scenarios.Message {
 
 // ofOperations returns the messages at which faults are worth trying. Those are the work of an
 // operation, and the first message of its handshake. Pings come at any time, so they count only in a
-// check that does nothing else.
+// check or a renewal that does nothing else.
 func ofOperations(all []wire.Message) (worth []wire.Message) {
 	works, greeted := map[scenarios.Message]bool{}, map[scenarios.Message]bool{}
 	for _, m := range all {
@@ -41,7 +41,7 @@ func ofOperations(all []wire.Message) (worth []wire.Message) {
 	for _, m := range all {
 		switch {
 		case !slices.Contains(scenarios.Operations(), m.Do): // the client connects or disconnects
-		case m.Kind == wire.Ping && (works[flow(m)] || m.Do != history.Check), m.Kind == wire.Handshake && greeted[flow(m)]:
+		case m.Kind == wire.Ping && (works[flow(m)] || m.Do != history.Check && m.Do != history.Renew), m.Kind == wire.Handshake && greeted[flow(m)]:
 		default:
 			greeted[flow(m)] = greeted[flow(m)] || m.Kind == wire.Handshake
 			worth = append(worth, m)

@@ -17,7 +17,7 @@ func TestWhichMessagesGetFaults(t *testing.T) {
 	all := []wire.Message{
 		request("", "INFO", ""), request("acquire", "HELLO", wire.Handshake), request("acquire", "AUTH", wire.Handshake),
 		request("acquire", "MULTI", ""), pipelined, request("acquire", "GET", ""), request("acquire", "SET", ""), request("acquire", "PTTL", ""),
-		request("write", "KEEPALIVE", wire.Ping), request("check", "PING", wire.Ping),
+		request("write", "KEEPALIVE", wire.Ping), request("check", "PING", wire.Ping), request("renew", "SELECT", wire.Ping),
 	}
 	var inVirtualTime, inRealTime []string
 	for _, m := range ofOperations(all) {
@@ -28,10 +28,10 @@ func TestWhichMessagesGetFaults(t *testing.T) {
 			inRealTime = append(inRealTime, f.Command)
 		}
 	}
-	if want := []string{"HELLO", "MULTI", "EXEC", "GET", "SET", "PTTL", "PING"}; !slices.Equal(inVirtualTime, want) {
+	if want := []string{"HELLO", "MULTI", "EXEC", "GET", "SET", "PTTL", "PING", "SELECT"}; !slices.Equal(inVirtualTime, want) {
 		t.Errorf("in virtual time: %v, want %v", inVirtualTime, want)
 	}
-	if want := []string{"HELLO", "MULTI", "GET", "SET", "PING"}; !slices.Equal(inRealTime, want) {
+	if want := []string{"HELLO", "MULTI", "GET", "SET", "PING", "SELECT"}; !slices.Equal(inRealTime, want) {
 		t.Errorf("in real time: %v, want %v", inRealTime, want)
 	}
 }
