@@ -105,6 +105,12 @@ func TestOutOfReachOnServersThatRunAlready(t *testing.T) {
 			t.Errorf("%s on %s: %q, want %q", tt.scenario, tt.o.Backend.Name, got, tt.why)
 		}
 	}
+	for fault, reachable := range map[string]bool{"reset": true, "pause": true, "restart": false, "clock": false} {
+		sc := parse(t, impatient+"messages: [{fault: "+fault+", client: c1, do: acquire, to: redis}]")
+		if why := run.OutOfReach(sc, at("redis", "redis").Spec); (why == "") != reachable {
+			t.Errorf("%s at a message: %q", fault, why)
+		}
+	}
 }
 
 func TestNameServers(t *testing.T) {

@@ -17,6 +17,9 @@ func OutOfReach(sc *scenarios.Scenario, spec Spec) string {
 		return why
 	}
 	for _, f := range sc.Faults() {
+		if kind, _ := nemesis.Find(f.Fault); f.AtMessage && kind.AtMessage != nil && !kind.AtMessage.OnServer {
+			f.On = f.On[:1] // the client; the server is only the other end of the message
+		}
 		if why := outOfReach(f.Fault, f.With, f.On, sc.Clients, spec); why != "" {
 			return why
 		}
