@@ -56,7 +56,8 @@ test: ## run the tests of the main module; first installs missing servers, if th
 	TMPDIR=$$(scripts/test-tmpdir) LOCKCHECK_TEST_TEMPLATES=$$PWD/bin/templates $(GOTEST) $(TESTFLAGS) $(SLOWEST) ./...
 
 QUICK := ./checker/... ./history ./scenarios ./reports ./reports/plot ./backends ./backends/memory ./nemesis/network/proxy \
-	./internal/agent ./internal/client ./internal/guard ./internal/memnet ./internal/registry ./internal/secret ./internal/verdict ./internal/virtual/...
+	./internal/agent ./internal/client ./internal/guard ./internal/memnet ./internal/registry ./internal/secret ./internal/verdict ./internal/virtual/... \
+	./internal ./internal/search ./internal/stage ./internal/story ./internal/tracker ./internal/wire/...
 quick: ## run the tests of packages that need no server
 	$(GO) test $(TESTFLAGS) -short $(QUICK)
 
