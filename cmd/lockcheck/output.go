@@ -116,11 +116,7 @@ func (o *output) runAll(ctx context.Context) (err error) {
 		o.Outcome, err = o.runPlan(ctx, o.plan.Plan, shows, func(_ batch.Case, r *reports.Run, judgement batch.Judgement) { o.done(r, judgement) })
 		return err
 	}
-	d := &phases{open: func(total int, deadline time.Time) *live {
-		next := shows
-		next.total, next.deadline, shows.reported = total, deadline, true // single faults are too many for a line each
-		return o.live(ctx, next)
-	}}
+	d := &phases{open: func(shows liveOptions) *live { return o.live(ctx, shows) }, shows: shows}
 	defer func() { d.current.close() }()
 	o.Outcome, err = o.suite.Run(ctx, d, func(r *reports.Run, judgement batch.Judgement) {
 		d.current.print(func() { o.done(r, judgement) })
@@ -133,13 +129,18 @@ func (o *output) runAll(ctx context.Context) (err error) {
 
 // phases is a search.Display. It shows each phase of a suite by itself.
 type phases struct {
-	open    func(total int, deadline time.Time) *live
+	open    func(liveOptions) *live
+	shows   liveOptions
 	current *live
 }
 
 func (p *phases) Expect(total int, deadline time.Time) {
-	p.current.close()
-	p.current = p.open(total, deadline)
+	if p.current != nil {
+		p.current.close()
+		p.shows.reported = true // single faults are too many for a line each
+	}
+	p.shows.total, p.shows.deadline = total, deadline
+	p.current = p.open(p.shows)
 }
 
 func (p *phases) Follow(c batch.Case, place int) batch.Follower {
@@ -156,7 +157,8 @@ func (o *output) untested() (all []string) {
 	for _, m := range o.plan.missing {
 		all = append(all, cmp.Or(m.Scenario, m.What))
 	}
-	if all = slices.Compact(all); o.suite != nil {
+	all = slices.Compact(all)
+	if o.suite != nil {
 		all = append(all, o.suite.Untested()...)
 	}
 	return all

@@ -12,9 +12,13 @@ import (
 	"github.com/lockcheck/lockcheck/reports"
 )
 
-// Rule says how often to repeat a case: Runs times, unless fewer than Hits of the first Within runs
-// show the violation.
-type Rule struct{ Runs, Hits, Within int }
+// Rule says how often to repeat a case. The repeats stop early once the first Within runs can no
+// longer have enough hits.
+type Rule struct {
+	Runs   int // how many runs to make
+	Hits   int // how many of the first Within runs must show the violation
+	Within int
+}
 
 // Rate says how many of the repeated runs showed the violation.
 type Rate struct{ Hits, Runs int }
@@ -26,7 +30,8 @@ func (rule Rule) apply(ctx context.Context, once func() (hit bool, err error)) (
 		if err != nil || ctx.Err() != nil {
 			return rate, err
 		}
-		if rate.Runs++; hit {
+		rate.Runs++
+		if hit {
 			rate.Hits++
 		}
 	}
@@ -38,7 +43,8 @@ func (rule Rule) apply(ctx context.Context, once func() (hit bool, err error)) (
 func repeat(ctx context.Context, p batch.Plan, c batch.Case, property string, rule Rule, keep bool) (rate Rate, kept *reports.Run, err error) {
 	p.Cases, p.Repeat, p.Parallel, p.Expect = []batch.Case{c}, 1, 1, batch.Gate{}
 	rate, err = rule.apply(ctx, func() (hit bool, removed error) {
-		if p.Keep = []reports.Status{}; keep && kept == nil {
+		p.Keep = []reports.Status{} // keep no folder
+		if keep && kept == nil {
 			p.Keep, p.NoMessages = []reports.Status{reports.Violation}, false
 		}
 		_, err := p.Run(ctx, func(_ batch.Case, r *reports.Run, _ batch.Judgement) {

@@ -62,7 +62,8 @@ func realTimeFaults(sc *scenarios.Scenario, all []wire.Message) []scenarios.Mess
 		case len(kept) > 0 && m.Server() != kept[0].Server(): // and so do the servers of a lock
 		case m.Nth > mostOperations, m.Pipelined, counts[flow(m)] == mostMessages:
 		default:
-			if kept = append(kept, m); m.Kind != wire.Handshake {
+			kept = append(kept, m)
+			if m.Kind != wire.Handshake {
 				counts[flow(m)]++
 			}
 		}

@@ -47,8 +47,8 @@ type search struct {
 	plan batch.Plan                          // how to make runs
 	next func(number int) (batch.Case, bool) // generates the cases, from number 0
 
-	until time.Time // no trial begins after this time,
-	least int       // unless fewer than these can still prove something
+	until time.Time // when the time for trials is over
+	least int       // number of conclusive trials that the search wants even after that time
 
 	errorsFail bool // a run that ends in an error is a finding
 	findAll    bool // the trials continue after a finding

@@ -81,7 +81,8 @@ func (m Simulation) Run(ctx context.Context) (e Exploration, err error) {
 	}
 	s.tried = func(t trial) { e.add(t.run, len(t.Scenario.Messages)-len(m.Scenario.Messages)) }
 	err = s.run(ctx)
-	if e.Stopped = s.stopped; len(s.findings) > 0 {
+	e.Stopped = s.stopped
+	if len(s.findings) > 0 {
 		e.Finding = *s.findings[0]
 	}
 	return e, err
@@ -98,7 +99,7 @@ func wanted(chosen []run.Weighted, durable bool) func(nemesis.Kind, wire.Message
 	}
 }
 
-// add counts a run with some more faults.
+// add counts a run. faults is the number of faults that the search added to its scenario.
 func (e *Exploration) add(r *reports.Run, faults int) {
 	switch {
 	case r.Status == reports.Inconclusive:

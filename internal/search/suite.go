@@ -78,7 +78,8 @@ func (s *Suite) Run(ctx context.Context, show Display, done func(*reports.Run, b
 		done(wrong, batch.Judgement{Word: string(wrong.Status)})
 		return batch.Outcome{Cut: true}, nil
 	}
-	if p.Follow = show.Follow; s.Total() == 0 {
+	p.Follow = show.Follow
+	if s.Total() == 0 {
 		show.Expect(0, time.Now().Add(p.Budget))
 	} else {
 		p.Budget = 0
