@@ -166,18 +166,13 @@ func (c *Control) probe(ctx context.Context, span time.Duration, f Family) (stri
 // judge compares samples with the row and describes them: the offset from the
 // true time, the rate, and the strobe, if any.
 func judge(r *row, samples []sample) (string, error) {
-	seen := map[bool]bool{} // positions of the strobe
+	seen := map[int64]bool{} // positions of the strobe
 	for _, s := range samples {
-		lo, hi := r.at(s.Before), r.at(s.After)
-		if s.Shown < min(lo, hi) || s.Shown > max(lo, hi) {
-			return "", fmt.Errorf("shows %v, want %v to %v", time.Duration(s.Shown), time.Duration(lo), time.Duration(hi))
+		position, err := positionOf(r, s)
+		if err != nil {
+			return "", err
 		}
-		if r.period != 0 {
-			still := *r
-			still.period = 0
-			swung := time.Duration(s.Shown - still.at(s.Before)).Abs()
-			seen[swung > time.Duration(r.swing).Abs()/2] = true
-		}
+		seen[position] = true
 	}
 	if r.period != 0 {
 		if len(seen) < 2 {
@@ -189,6 +184,20 @@ func judge(r *row, samples []sample) (string, error) {
 	offset := time.Duration(first.Shown - first.Before)
 	rate := float64(last.Shown-first.Shown) / float64(last.Before-first.Before)
 	return fmt.Sprintf("%+.3fs at rate %.3f", offset.Seconds(), rate), nil
+}
+
+// positionOf returns what the strobe of r added to the reading s, or an error if r cannot have
+// shown s. The strobe may jump during a reading, but only once: see blurred.
+func positionOf(r *row, s sample) (int64, error) {
+	still := *r
+	still.period = 0
+	lo, hi := still.at(s.Before), still.at(s.After)
+	for _, position := range []int64{r.at(s.Before) - lo, r.at(s.After) - hi} {
+		if lo+position <= s.Shown && s.Shown <= hi+position {
+			return position, nil
+		}
+	}
+	return 0, fmt.Errorf("shows %v, want %v to %v", time.Duration(s.Shown), time.Duration(r.at(s.Before)), time.Duration(r.at(s.After)))
 }
 
 // sharpest returns the sample whose reading took the shortest time.
