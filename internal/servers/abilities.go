@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Clock is a Program that reports its time.
+// Clock is a Program that can be asked what its clock shows.
 type Clock interface {
 	Time(context.Context) (time.Time, error)
 }

@@ -44,7 +44,7 @@ type Software struct {
 	Leads bool
 	// Promotes means that servers choose a new primary by themselves if the old one is gone.
 	Promotes bool
-	// Anywhere means that it can listen on other addresses than 127.0.0.1.
+	// Anywhere means that a server can listen on any address, not only on 127.0.0.1.
 	Anywhere bool
 	// Cluster means that servers that start together form one system.
 	Cluster bool

@@ -90,6 +90,13 @@ func (r *row) at(t int64) int64 {
 	return v
 }
 
+// steady returns what the row's clock would show at true time t without the strobe.
+func (r *row) steady(t int64) int64 {
+	still := *r
+	still.period = 0
+	return still.at(t)
+}
+
 // from returns a row that starts at true time t and continues r without the strobe.
 func (r *row) from(t int64) row {
 	if r.active == 0 {

@@ -307,18 +307,17 @@ func read(ctx context.Context, c *Control, r Reader) (string, error) {
 		return "", err
 	}
 	off := got.Sub(time.Unix(0, before))
-	still := rows[realtime]
-	still.period = 0
-	lo := time.Unix(0, still.at(before)).Add(-readTolerance)
-	hi := time.Unix(0, still.at(after)).Add(readTolerance)
-	swing := time.Duration(rows[realtime].swing)
+	wall := &rows[realtime]
+	lo := time.Unix(0, wall.steady(before)).Add(-readTolerance)
+	hi := time.Unix(0, wall.steady(after)).Add(readTolerance)
+	swing := time.Duration(wall.swing)
 	for _, d := range []time.Duration{0, swing} { // the two positions of a strobe
 		if !got.Before(lo.Add(d)) && !got.After(hi.Add(d)) {
 			return fmt.Sprintf("its clock is off by %+.3fs", off.Seconds()), nil
 		}
 	}
 	return "", fmt.Errorf("its clock is off by %+.3fs, want %+.3fs",
-		off.Seconds(), time.Duration(still.at(before)-before).Seconds())
+		off.Seconds(), time.Duration(wall.steady(before)-before).Seconds())
 }
 
 // Heal implements nemesis.Fault. A monotonic clock keeps what it has gained,

@@ -189,9 +189,7 @@ func judge(r *row, samples []sample) (string, error) {
 // positionOf returns what the strobe of r added to the reading s, or an error if r cannot have
 // shown s. The strobe may jump during a reading, but only once: see blurred.
 func positionOf(r *row, s sample) (int64, error) {
-	still := *r
-	still.period = 0
-	lo, hi := still.at(s.Before), still.at(s.After)
+	lo, hi := r.steady(s.Before), r.steady(s.After)
 	for _, position := range []int64{r.at(s.Before) - lo, r.at(s.After) - hi} {
 		if lo+position <= s.Shown && s.Shown <= hi+position {
 			return position, nil

@@ -77,28 +77,21 @@ func TestPostgresTemplateIsMadeOnce(t *testing.T) {
 		}
 	})
 	t.Setenv(TemplatesVariable, "")
-	passwords := map[string]bool{} // initdb gets a new one each time
-	for range 3 {
-		l, err := servers.NewLocal(servers.Options{Dir: t.TempDir(), Cache: cache})
-		if err != nil {
-			t.Fatal(err)
-		}
-		passwords[serverstest.Start(t, l, serverstest.One("postgres"))[0].Program().(*postgres).password] = true
-		if err := l.Close(); err != nil {
-			t.Error(err)
-		}
-	}
-	if len(passwords) != 1 {
-		t.Errorf("%d templates", len(passwords))
-	}
+	wantOneTemplate(t, cache)
 }
 
 func TestPostgresTemplateIsShared(t *testing.T) {
 	serverstest.Need(t, "postgres")
 	t.Setenv(TemplatesVariable, t.TempDir())
+	wantOneTemplate(t, nil)
+}
+
+// wantOneTemplate starts three servers, one after another, and checks that initdb ran only once.
+func wantOneTemplate(t *testing.T, cache *servers.Cache) {
+	t.Helper()
 	passwords := map[string]bool{} // initdb gets a new one each time
 	for range 3 {
-		l, err := servers.NewLocal(servers.Options{Dir: t.TempDir()})
+		l, err := servers.NewLocal(servers.Options{Dir: t.TempDir(), Cache: cache})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -89,7 +89,8 @@ func (p *parser) finish(in *stream.Input, call request, name string) {
 
 func isCode(c byte) bool { return scan.IsUpper(c) || scan.IsDigit(c) || c == ' ' }
 
-// booleans has the rows in which functions such as pg_try_advisory_lock answer, as text and binary.
+// booleans names the rows that hold a single boolean, in text and in binary format. Functions such as
+// pg_try_advisory_lock return such a row.
 var booleans = map[string]string{
 	"\x00\x01\x00\x00\x00\x01t": "true", "\x00\x01\x00\x00\x00\x01\x01": "true",
 	"\x00\x01\x00\x00\x00\x01f": "false", "\x00\x01\x00\x00\x00\x01\x00": "false",

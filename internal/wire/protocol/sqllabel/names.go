@@ -25,7 +25,7 @@ var (
 	generatingVerbs = scan.Words("SAVEPOINT RELEASE ROLLBACK PREPARE DEALLOCATE DECLARE FETCH CLOSE LISTEN UNLISTEN NOTIFY")
 )
 
-// Label describes one or more statements. sql may be cut off anywhere.
+// Label returns the label of the statements in sql, even if their text is incomplete.
 func (d Dialect) Label(sql []byte) (l label.Label) {
 	for tokens := d.tokens(sql); len(tokens) > 0; {
 		n := slices.IndexFunc(tokens, func(t token) bool { return t.is(";") })
