@@ -128,6 +128,7 @@ type Hello struct {
 	Name         string
 	Version      string
 	Capabilities []string
+	Permits      int // of a semaphore; 0 for other locks
 }
 
 // Can reports whether the client declared the capability.

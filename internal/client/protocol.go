@@ -38,6 +38,8 @@ type Request struct {
 	Key string `json:"key,omitempty"`
 	// Wait is how long an acquire waits for the lock; 0 is a single try.
 	Wait int64 `json:"wait_ms,omitempty"`
+	// Mode is Shared for an acquire that other such acquires may join. Otherwise it is "".
+	Mode string `json:"mode,omitempty"`
 	// URL is where to POST a write or GET a read. The client adds "&token=N" to
 	// a write if its grant has a token. It answers ok for status 200, fail for
 	// 409 (with the body as error), else info. A read's value is the body.
@@ -47,6 +49,9 @@ type Request struct {
 	// Op is the index of the invocation in the history. Invoke sets it.
 	Op int64 `json:"op,omitempty"`
 }
+
+// Shared is the value of Request.Mode for a reader of a read-write lock.
+const Shared = "shared"
 
 // Response answers the request with the same ID. With F "lost" and no ID it
 // is a loss notice.
@@ -98,12 +103,26 @@ const (
 	CanReentrant = "reentrant"
 	// CanExit means that the program exits on purpose when it loses a lock.
 	CanExit = "exits"
+	// CanActors means that one process serves several actors, whose requests may be open at the
+	// same time.
+	CanActors = "actors"
+	// CanShare means that the lock is a read-write lock: an acquire may have the mode Shared.
+	CanShare = "shared"
+	// CanCount means that the lock is a semaphore. The answer to open says how many permits it has.
+	CanCount = "semaphore"
+	// CanShutDown means that the client releases its locks before it answers close.
+	CanShutDown = "shutdown"
+	// CanSurvive means that grants and tokens survive a restart of the servers.
+	CanSurvive = "durable"
 )
 
 // Capabilities returns all capabilities, in the order of the
 // specification.
 func Capabilities() []string {
-	return []string{CanWait, CanToken, CanLease, CanRenew, CanCheck, CanNotify, CanDeadline, CanReentrant, CanKeep, CanExit}
+	return []string{
+		CanWait, CanToken, CanLease, CanRenew, CanCheck, CanNotify, CanDeadline, CanReentrant, CanKeep, CanExit,
+		CanActors, CanShare, CanCount, CanShutDown, CanSurvive,
+	}
 }
 
 // CompareLease returns 0 if the lease that a client states fits the requested one, -1 if it is

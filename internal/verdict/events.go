@@ -10,6 +10,7 @@ import (
 // Events of the process "harness", with which a run tells what only it can know.
 const (
 	ClientsEvent      = "clients"      // the clients have started; the value has the capabilities of each
+	ClosedEvent       = "closed"       // the clients in the value have answered close and ended, in the middle of a story
 	CountsEvent       = "counts"       // counters of the servers; the value is a Counts
 	DriftEvent        = "drift"        // how much the machine's clock gained, as a fraction of a lease
 	EndEvent          = "end"          // the run reached its end; without this event, the history was cut off
@@ -18,8 +19,10 @@ const (
 	InconclusiveEvent = "inconclusive" // why the story could not go on
 	InterruptEvent    = "interrupted"  // the user ended the run
 	MissedEvent       = "missed"       // a fault that did not happen, and why
+	PermitsEvent      = "permits"      // the lock is a semaphore; the value is its number of permits
 	RemarkEvent       = "remark"       // something that a reader should know
 	StallEvent        = "stall"        // the longest time for which the machine kept lockcheck waiting, in nanoseconds
+	StartedEvent      = "started"      // the clients in the value had ended, and run again as new processes
 	TrafficEvent      = "traffic"      // how many bytes each client sent to the lock's servers
 	UntestedEvent     = "untested"     // something that the run left out
 )
@@ -35,6 +38,7 @@ type Header struct {
 	Bound     int64    `json:"bound_ms"`            // limit for liveness if grants have no lease; 0 means none
 	Figures   []string `json:"figures"`             // what to measure
 	Workload  bool     `json:"workload,omitempty"`  // the clients work on their own, instead of following steps
+	Moves     bool     `json:"moves,omitempty"`     // the story consists of moves, so its excuses follow from the capabilities
 	Expects   bool     `json:"expects,omitempty"`   // the scenario states what it should show
 	Scheduled int      `json:"scheduled,omitempty"` // number of faults that the nemesis should inject
 	Random    bool     `json:"random,omitempty"`    // the faults were drawn at random, so some may find no moment
