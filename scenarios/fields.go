@@ -9,6 +9,7 @@ func scenarioFields(s *Scenario) []field {
 		{"why", "why the scenario exists", false, text(&s.Why)},
 		{"claims", "ids of the claims and public bug reports that the scenario tests", false, names(&s.Claims, nil)},
 		{"clients", "names of the clients, each of which runs in its own process", false, names(&s.Clients, nil)},
+		{"nodes", "clients that share the node of another client, and its process if the program declares \"actors\": {A2: A}", false, table(&s.Nodes, nil, nil)},
 		{"key", "name of the lock; k if left out", false, scalarText(&s.Key)},
 		{"ttl", "lease to ask for; 1s if left out", false, duration(&s.TTL)},
 		{"backends", "only for these backends", false, names(&s.For.Backends, nil)},
@@ -21,6 +22,8 @@ func scenarioFields(s *Scenario) []field {
 		{"violates", "property that `reproduce` must find violated; left out for controls", false, text(&s.Violates)},
 		{"steps", "what happens, one after the other", false,
 			objects(&s.Steps, "a step", stepFields, func(s *Step, line int) { s.Line = line })},
+		{"moves", "a story in the form in which lockcheck generates them; it replaces steps", false,
+			objects(&s.Moves, "a move", moveFields, func(m *Move, line int) { m.Line = line })},
 		{"workload", "a loop that each client runs on its own; it replaces clients and steps", false,
 			mapping(&s.Workload, "a workload", workloadFields, func(w *Workload, line int) { w.Line = line })},
 		{"nemesis", "faults to inject at certain moments while the workload or the steps run", false,
@@ -94,6 +97,7 @@ func suiteFields(s *Suite) []field {
 		{"name", "the suite's name: small letters, digits and dashes", true, text(&s.Name)},
 		{"summary", "what it is for, in one line", false, text(&s.Summary)},
 		{"safe_to", "what a lock that passes can be used for, such as: avoid duplicate work", false, text(&s.SafeTo)},
+		{"generate", "true if `lockcheck run` and locktest play generated stories in place of the scenarios", false, boolean(&s.Generate)},
 		{"scenarios", "names of scenarios, or files relative to this one", true, names(&s.Scenarios, &s.lines)},
 	}
 }

@@ -2,10 +2,7 @@ package scenarios
 
 import (
 	"fmt"
-	"slices"
 	"strings"
-
-	"github.com/lockcheck/lockcheck/internal/registry"
 )
 
 // Message names a message between a client and a server of the lock. Every run of a
@@ -99,7 +96,5 @@ func (v *validator) message(f MessageFault) {
 	if words := strings.Fields(f.Command); len(words) > 1 {
 		v.errorf(f.Line, "a command is one word: write %s, and choose among several with \"message\"", quote(words[0]))
 	}
-	if f.Client != "" && !slices.Contains(v.scenario.Clients, f.Client) {
-		v.errorf(f.Line, "unknown client %s%s", quote(f.Client), registry.Hint(f.Client, v.scenario.Clients))
-	}
+	v.knownClients(f.Line, f.Client)
 }

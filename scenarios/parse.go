@@ -50,8 +50,9 @@ func (p *parser) story(root *yaml.Node, given map[string]int, fields []field) {
 	if _, ok := given["workload"]; ok || given == nil {
 		return
 	}
+	_, hasMoves := given["moves"]
 	for _, f := range fields {
-		if _, ok := given[f.name]; !ok && (f.name == "clients" || f.name == "steps") {
+		if _, ok := given[f.name]; !ok && (f.name == "clients" || f.name == "steps" && !hasMoves) {
 			p.errorf(root, "a scenario needs the field %s (%s)", quote(f.name), f.doc)
 		}
 	}

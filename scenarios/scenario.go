@@ -5,7 +5,7 @@
 // A directed scenario is a script: a list of steps, mostly operations of named clients.
 // Steps run one after the other. Each ends once its effect has been observed, not after a
 // fixed time. In a workload scenario, clients contend independently, and a nemesis
-// disturbs them. docs/writing-a-scenario.md is the manual.
+// disturbs them. A scenario with moves is a generated story. docs/writing-a-scenario.md is the manual.
 package scenarios
 
 import (
@@ -24,7 +24,10 @@ type Scenario struct {
 	Why     string // why the scenario exists
 	Claims  []string
 	Clients []string // names of the clients, as in the history
-	Key     string   // the lock, and the object that it protects
+	// Nodes maps a client to another one, whose node it shares. They share a process too, if
+	// the program declares the capability "actors".
+	Nodes map[string]string
+	Key   string // the lock, and the object that it protects
 	// TTL is the lease that clients request. It is always a plain duration, never a multiple
 	// of the TTL.
 	TTL Duration
@@ -40,7 +43,8 @@ type Scenario struct {
 	Figures []string
 	// Violates is the property that `reproduce` must find violated; empty for controls.
 	Violates string
-	// A scenario has either steps or a workload; a nemesis may disturb both.
+	// A scenario has steps, a workload or moves; a nemesis may disturb the first two.
+	Moves    []Move
 	Steps    []Step
 	Workload *Workload
 	Nemesis  []Injection
@@ -405,6 +409,9 @@ type Suite struct {
 	Summary   string
 	SafeTo    string   // what a lock that passes can be used for: "avoid duplicate work"; may be empty
 	Scenarios []string // names, or files relative to the suite's own
+	// Generate means that `lockcheck run` and package locktest play generated stories in place
+	// of the scenarios.
+	Generate bool
 
 	File  string
 	lines []int // lines of Scenarios in the file

@@ -30,11 +30,15 @@ func (s *Scenario) Validate() error {
 	s.copyBackends()
 	v := &validator{scenario: s}
 	v.header()
-	if s.Workload != nil {
+	switch {
+	case len(s.Moves) > 0:
+		v.moves()
+	case s.Workload != nil:
 		v.workload()
-	} else {
+	default:
 		v.steps()
 	}
+	v.nodes()
 	for i := range s.Nemesis {
 		v.injection(&s.Nemesis[i])
 	}
@@ -123,8 +127,12 @@ func (v *validator) directed() {
 	if len(s.Clients) == 0 {
 		v.errorf(s.lines["clients"], "\"clients\" is empty: a scenario needs at least one")
 	}
-	if len(s.Steps) == 0 {
-		v.errorf(s.lines["steps"], "\"steps\" is empty: nothing would happen")
+	story := "steps"
+	if _, given := s.lines["moves"]; given {
+		story = "moves"
+	}
+	if len(s.Steps)+len(s.Moves) == 0 {
+		v.errorf(s.lines[story], "%q is empty: nothing would happen", story)
 	}
 }
 

@@ -25,6 +25,9 @@ const (
 // Actor is what holds locks, whether it runs as a process or as a goroutine.
 type Actor struct {
 	*client.Conversation
+	// Warm is for the story. It says that the actor has used its servers since it or they started.
+	Warm bool
+
 	hello    client.Hello
 	resource resource.At // the resource's address for this actor
 	faults   *faults
@@ -32,6 +35,9 @@ type Actor struct {
 
 // Can reports whether the client declared the capability.
 func (a *Actor) Can(capability string) bool { return a.hello.Can(capability) }
+
+// Permits returns how many clients may hold a semaphore, or 0 for another kind of lock.
+func (a *Actor) Permits() int { return a.hello.Permits }
 
 // Invoke starts an operation. Reads and writes go to the run's resource.
 func (a *Actor) Invoke(ctx context.Context, r client.Request) (*client.Pending, error) {
@@ -64,36 +70,54 @@ func (s *Stage) actorsOf(node string) []string {
 // startActors starts and connects the scenario's clients.
 func (s *Stage) startActors(ctx context.Context) error {
 	names := s.Scenario.Clients
-	actors, errs := make([]*Actor, len(names)), make([]error, len(names))
+	started, errs := make([][]*Actor, len(names)), make([]error, len(names))
 	var starting sync.WaitGroup
-	for _, name := range names {
-		together := s.actorsOf(s.NodeOf(name))
-		if name != together[0] {
+	for i, name := range names {
+		if name != s.actorsOf(s.NodeOf(name))[0] {
 			continue
 		}
-		n := s.platform.newClientNode(s.member(s.NodeOf(name)))
-		s.nodes[n.Name()] = n
-		starting.Go(func() {
-			for _, name := range together {
-				i := slices.Index(names, name)
-				actors[i], errs[i] = s.startActor(ctx, n, name)
-			}
-		})
+		n := s.newClientNode(s.NodeOf(name))
+		starting.Go(func() { started[i], errs[i] = s.startNode(ctx, n) })
 		if !s.platform.realTime() {
 			starting.Wait() // so that a seed gives the same order of messages
 		}
 	}
 	starting.Wait()
-	s.actors = slices.DeleteFunc(actors, func(a *Actor) bool { return a == nil })
+	s.actors = slices.Concat(started...)
+	slices.SortFunc(s.actors, func(a, b *Actor) int { return slices.Index(names, a.Name()) - slices.Index(names, b.Name()) })
 	for _, a := range s.actors {
 		s.report.Versions[verdict.ClientVersion+a.hello.Name] = a.hello.Version
 	}
-	if err := cmp.Or(errs...); err != nil { // all actors run the same program, so one reason is enough
-		s.report.NoActors = !slices.Contains(errs, nil)
-		return err
+	err := cmp.Or(errs...) // all actors run the same program, so one reason is enough
+	s.report.NoActors = err != nil && !slices.ContainsFunc(s.actors, func(a *Actor) bool { return a.hello.Protocol > 0 })
+	return err
+}
+
+func (s *Stage) newClientNode(name string) clientNode {
+	n := s.platform.newClientNode(s.member(name))
+	s.nodes[name] = n
+	return n
+}
+
+// startNode starts the actors of a node. They share the first one's program if it allows that.
+// startNode may return both actors and an error; the actors must then be closed.
+func (s *Stage) startNode(ctx context.Context, n clientNode) (started []*Actor, err error) {
+	for _, name := range s.actorsOf(n.Name()) {
+		if len(started) > 0 && started[0].Can(client.CanActors) {
+			a := *started[0]
+			a.Conversation = a.Actor(name)
+			started = append(started, &a)
+			continue
+		}
+		a, err := s.startActor(ctx, n, name)
+		if a != nil {
+			started = append(started, a)
+		}
+		if err != nil {
+			return started, err
+		}
 	}
-	s.noteCapabilities()
-	return nil
+	return started, nil
 }
 
 // startActor may return both an actor and an error; the actor must then be closed.
@@ -158,6 +182,9 @@ func (s *Stage) noteCapabilities() {
 		can[a.Name()] = slices.DeleteFunc(client.Capabilities(), func(c string) bool { return !a.Can(c) })
 	}
 	verdict.Note(s.Events, history.Event{F: verdict.ClientsEvent, Value: verdict.Encode(can)})
+	if permits := s.actors[0].Permits(); permits > 0 {
+		verdict.Note(s.Events, history.Event{F: verdict.PermitsEvent, Value: verdict.Encode(permits)})
+	}
 	for _, e := range s.Scenario.ExcusesFor(common) {
 		for _, property := range e.Properties {
 			verdict.Note(s.Events, history.Event{F: verdict.ExcusedEvent, Key: property, Error: e.Why, Value: verdict.Encode(verdict.Excuse{Unnoticeable: e.Unnoticeable, Leased: e.Leased})})
@@ -176,7 +203,7 @@ func (s *Stage) noteCapabilities() {
 	}
 	if len(renewing) > 0 {
 		slices.Sort(renewing)
-		verdict.Note(s.Events, history.Event{F: history.Keep, Value: verdict.Encode(map[string]any{"on": renewing})})
+		s.noteActors(history.Keep, renewing)
 	}
 }
 
@@ -190,7 +217,7 @@ func (s *Stage) closeActors(ctx context.Context) error {
 		names = append(names, a.Name())
 	}
 	slices.Sort(names)
-	verdict.Note(s.Events, history.Event{F: history.Close, Value: verdict.Encode(map[string]any{"on": names})})
+	s.noteActors(history.Close, names)
 	patience := closeTimeout
 	if s.dead.Load() {
 		patience = 0 // the actors may be waiting for the dead server

@@ -19,6 +19,8 @@ type Fault struct {
 	Targets []string      // the servers that it hit, and all actors of the nodes that it hit
 	Proof   nemesis.Proof // proof that the fault took effect
 	Healed  nemesis.Proof // proof that the fault is over
+
+	minority bool // it takes away only a minority of the servers
 }
 
 // faults knows which faults are in effect, and whom faults have hit.
@@ -58,6 +60,16 @@ func (fs *faults) remove(f *Fault) bool {
 		fs.inEffect = slices.Delete(fs.inEffect, i, i+1)
 	}
 	return i >= 0
+}
+
+// forget forgets the faults that have hit actors which are now new ones.
+func (fs *faults) forget(actors []string) {
+	fs.mu.Lock()
+	defer fs.mu.Unlock()
+	for _, name := range actors {
+		delete(fs.hit, name)
+		delete(fs.fatal, name)
+	}
 }
 
 // mayBeHit reports whether a fault may be why the target fails.
@@ -103,17 +115,25 @@ func (s *Stage) Target(kind nemesis.Kind, name string) (nemesis.Target, error) {
 // effect, the error is inconclusive. Inject may return both a fault and an error. The stage heals
 // the fault when it ends, unless the caller has done so.
 func (s *Stage) Inject(ctx context.Context, name string, params map[string]string, on []string) (*Fault, error) {
-	kind, err := nemesis.Find(name)
-	if err != nil {
+	return s.injectNamed(ctx, &Fault{}, name, params, on)
+}
+
+// LoseMinority is like Inject, for a fault that takes away only a minority of the servers. The
+// history says so, because the lock must go on working.
+func (s *Stage) LoseMinority(ctx context.Context, name string, params map[string]string, on []string) (*Fault, error) {
+	return s.injectNamed(ctx, &Fault{minority: true}, name, params, on)
+}
+
+func (s *Stage) injectNamed(ctx context.Context, f *Fault, name string, params map[string]string, on []string) (_ *Fault, err error) {
+	if f.Kind, err = nemesis.Find(name); err != nil {
 		return nil, err
 	}
-	made, err := kind.Make(params)
-	if err != nil {
+	if f.Fault, err = f.Kind.Make(params); err != nil {
 		return nil, err
 	}
 	var targets []nemesis.Target
 	for _, name := range on {
-		t, err := s.Target(kind, name)
+		t, err := s.Target(f.Kind, name)
 		if err != nil {
 			return nil, err
 		}
@@ -121,12 +141,11 @@ func (s *Stage) Inject(ctx context.Context, name string, params map[string]strin
 			targets = append(targets, t)
 		}
 	}
-	return s.inject(ctx, kind, made, targets...)
+	return s.inject(ctx, f, targets...)
 }
 
 // inject injects a fault, at a step or at a message, and records its proof.
-func (s *Stage) inject(ctx context.Context, kind nemesis.Kind, made nemesis.Fault, targets ...nemesis.Target) (f *Fault, err error) {
-	f = &Fault{Fault: made, Kind: kind}
+func (s *Stage) inject(ctx context.Context, f *Fault, targets ...nemesis.Target) (_ *Fault, err error) {
 	for _, t := range targets {
 		names := s.actorsOf(t.Name())
 		if len(names) == 0 {
@@ -134,12 +153,12 @@ func (s *Stage) inject(ctx context.Context, kind nemesis.Kind, made nemesis.Faul
 		}
 		f.Targets = append(f.Targets, names...)
 	}
-	defer s.faults.awaitTurn(kind)()
+	defer s.faults.awaitTurn(f.Kind)()
 	s.faults.add(f)
 	s.noteFault(f, history.Invoke, "", nil)
 	if f.Proof, err = f.Inject(ctx, targets); err != nil {
 		s.noteFault(f, history.Fail, f.Proof, err)
-		return f, verdict.Inconclusive(fmt.Errorf("fault %s did not take effect: %w", kind.Name, err))
+		return f, verdict.Inconclusive(fmt.Errorf("fault %s did not take effect: %w", f.Kind.Name, err))
 	}
 	s.noteFault(f, history.OK, f.Proof, nil)
 	return f, nil
@@ -187,6 +206,9 @@ func (s *Stage) noteFault(f *Fault, t history.Type, proof nemesis.Proof, failure
 	}
 	if f.Kind.MayEndClients {
 		value["may_end"] = true
+	}
+	if f.minority {
+		value["minority"] = true
 	}
 	if proof != "" {
 		value["proof"] = proof

@@ -34,7 +34,8 @@ func (s *Stage) watchMessages(ctx context.Context) *messageFaults {
 	m := &messageFaults{stage: s, over: make(chan struct{})}
 	o := wire.Options{
 		Events: s.Events, Secrets: s.Secrets, Servers: s.Servers(), Nodes: map[string]string{}, Faults: s.Scenario.Messages, Limit: s.MessageLimit,
-		Hit: func(h wire.Hit) { m.carryOut(context.WithoutCancel(ctx), h) },
+		Followed: len(s.Scenario.Moves) > 0,
+		Hit:      func(h wire.Hit) { m.carryOut(context.WithoutCancel(ctx), h) },
 	}
 	for _, actor := range s.Scenario.Clients {
 		o.Nodes[actor] = s.NodeOf(actor)
@@ -51,7 +52,7 @@ func (s *Stage) watchMessages(ctx context.Context) *messageFaults {
 
 // carryOut injects a fault at its message, and heals it when its time or the story is over.
 func (m *messageFaults) carryOut(ctx context.Context, h wire.Hit) {
-	f, err := m.stage.injectAt(ctx, h)
+	f, err := m.stage.InjectAt(ctx, h)
 	if err != nil {
 		m.mu.Lock()
 		defer m.mu.Unlock()
@@ -72,8 +73,37 @@ func (m *messageFaults) carryOut(ctx context.Context, h wire.Hit) {
 	_ = m.stage.Heal(ctx, f) // the history shows a failure: a step's fault may have reset the probes
 }
 
-// injectAt injects a fault while the wire holds back its message.
-func (s *Stage) injectAt(ctx context.Context, h wire.Hit) (*Fault, error) {
+// Follow follows the traffic of an actor's node; see [wire.Wire.Follow]. It returns nil if no
+// traffic passes proxies. The scenario must have moves.
+func (s *Stage) Follow(actor string, awaited scenarios.Message) *wire.Following {
+	if s.messages == nil {
+		return nil
+	}
+	return s.messages.wire.Follow(actor, awaited)
+}
+
+// Overtake records that a message is held back, as a fault on its actor. Healing the fault lets the
+// message go on.
+func (s *Stage) Overtake(ctx context.Context, h wire.Hit) (*Fault, error) {
+	return s.inject(ctx, &Fault{Fault: heldBack(h), Kind: nemesis.Kind{Name: "overtaking"}}, s.member(s.NodeOf(h.Client)))
+}
+
+// heldBack is a message as a fault.
+type heldBack wire.Hit
+
+// Inject implements nemesis.Fault.
+func (h heldBack) Inject(context.Context, []nemesis.Target) (nemesis.Proof, error) {
+	return nemesis.Proof("the proxy holds back " + h.Name), nil
+}
+
+// Heal implements nemesis.Fault.
+func (h heldBack) Heal(context.Context) (nemesis.Proof, error) {
+	h.Release()
+	return "the message goes on", nil
+}
+
+// InjectAt injects a fault while the wire holds back its message.
+func (s *Stage) InjectAt(ctx context.Context, h wire.Hit) (*Fault, error) {
 	kind, err := nemesis.Find(h.Fault)
 	if err != nil {
 		return nil, err
@@ -91,7 +121,7 @@ func (s *Stage) injectAt(ctx context.Context, h wire.Hit) (*Fault, error) {
 		target = scoped{s.member(target.Name()), h.Scope}
 	}
 	verdict.Remark(s.Events, kind.AtMessage.Describe(at)+" at "+h.Describe(h.Name))
-	return s.inject(ctx, kind, made, target)
+	return s.inject(ctx, &Fault{Fault: made, Kind: kind}, target)
 }
 
 // scoped is a node at the moment of one of its messages.

@@ -10,7 +10,8 @@ import (
 )
 
 // Platform runs the nodes of one stage: it is a [Real] or a [Virtual]. The stage calls the methods
-// in this order. It calls the last three even after an error.
+// in this order. It calls the last three even after an error. It calls watch and settle
+// for each scene.
 type Platform interface {
 	// realTime reports whether time passes as on this machine.
 	realTime() bool
@@ -46,6 +47,8 @@ type clientNode interface {
 	node
 	// startActor starts the program of an actor. It is not called concurrently for one node.
 	startActor(context.Context, client.Options) (*client.Conversation, error)
+	// end ends what the node's closed actors have left behind.
+	end()
 }
 
 // server is a server that a platform has started.

@@ -84,6 +84,7 @@ func (r *Real) watch(ctx context.Context) error {
 func (r *Real) settle() error {
 	if r.watchdog != nil {
 		r.watchdog.end().report(r.stage.Events)
+		r.watchdog = nil
 	}
 	return r.observer.stop()
 }

@@ -49,6 +49,9 @@ func (n *processes) startActor(ctx context.Context, o client.Options) (_ *client
 	return p.Conversation, nil
 }
 
+// end does nothing: the end of a process is also that of its group.
+func (*processes) end() {}
+
 // clientCommand returns the command that runs a client, and its container if it gets one.
 func (r *Real) clientCommand(ctx context.Context, name string) (command []string, _ servers.Container, err error) {
 	for _, arg := range r.Client {

@@ -32,10 +32,11 @@ type observer struct {
 }
 
 // startObserver starts the observer, if the backend has one. It does nothing for an
-// external client, because the observer may not understand the locks of that client.
+// external client, because the observer may not understand the locks of that client, nor
+// on a kept stage, whose findings are repeated on a new one.
 func (r *Real) startObserver(ctx context.Context) error {
 	backend := r.stage.Backend
-	if backend.Observe == nil || r.stage.ExternalClient {
+	if backend.Observe == nil || r.stage.ExternalClient || r.stage.Kept {
 		return nil
 	}
 	source, err := backend.Observe(ctx, backends.Config{Process: history.Observer, Servers: r.stage.endpoints, TTL: r.stage.Lease})

@@ -19,7 +19,6 @@ import (
 	"github.com/lockcheck/lockcheck/nemesis/disk"
 	_ "github.com/lockcheck/lockcheck/nemesis/network" // registers its faults
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
-	"github.com/lockcheck/lockcheck/scenarios"
 )
 
 // powers are the means by which faults reach clients and servers, besides signals to their
@@ -48,9 +47,9 @@ func newPowers(ctx context.Context, c Config, o *Real) (_ *powers, err error) {
 			err = errors.Join(err, p.close())
 		}
 	}()
-	needs, fills := neededPowers(c.Scenario)
+	needs, fills := neededPowers(c)
 	p.clientsContained = o.ClientImage != ""
-	examines := len(c.Scenario.Messages) > 0 || c.Scenario.SingleFaults && o.Network != NetnsNetwork && !c.Serverless
+	examines := len(c.Scenario.Messages) > 0 || (c.Scenario.SingleFaults || len(c.Scenario.Moves) > 0) && o.Network != NetnsNetwork && !c.Serverless
 	if examines || p.clientsContained { // containers reach the resource only through a proxy
 		needs = append(needs, nemesis.Links)
 	}
@@ -84,14 +83,14 @@ func newPowers(ctx context.Context, c Config, o *Real) (_ *powers, err error) {
 // neededPowers returns the powers that a scenario's faults and triggers need, and whether a
 // fault fills a disk. It ignores faults that are unavailable on this machine: their
 // injection reports the error.
-func neededPowers(sc *scenarios.Scenario) (needs []string, fills bool) {
-	for _, f := range sc.Faults() {
+func neededPowers(c Config) (needs []string, fills bool) {
+	for _, f := range c.Faults {
 		fills = fills || f.With["full"] != ""
 		if k, err := nemesis.Find(f.Fault); err == nil && (k.Available == nil || k.Available() == nil) {
 			needs = append(needs, k.Needs...)
 		}
 	}
-	for _, i := range sc.Nemesis {
+	for _, i := range c.Scenario.Nemesis {
 		if i.Answers > 0 {
 			needs = append(needs, nemesis.Links)
 		}

@@ -45,6 +45,9 @@ func (s *Stage) Servers() []string {
 	return names
 }
 
+// Endpoints returns the lock's servers, as this process reaches them.
+func (s *Stage) Endpoints() []backends.Endpoint { return s.endpoints }
+
 // CountServers records the counters of the servers, if there are any and figures need them.
 func (s *Stage) CountServers(ctx context.Context) {
 	if slices.ContainsFunc(s.Scenario.Measures(s.Backend.Name, s.Resource), verdict.NeedsCounts) {
@@ -91,16 +94,16 @@ func (s *Stage) openResource(ctx context.Context) (err error) {
 			o.Standbys = append(o.Standbys, n.URL)
 		}
 	}
-	if len(o.Standbys) == 0 && o.DSN != "" && restartsServers(s.Scenario) {
+	if len(o.Standbys) == 0 && o.DSN != "" && restartsServers(s.Faults) {
 		o.Standbys = []string{o.DSN} // the resource reconnects to the same server after a restart
 	}
 	s.resource, err = resource.Open(ctx, s.Resource, o)
 	return err
 }
 
-// restartsServers reports whether the scenario's faults may restart servers.
-func restartsServers(sc *scenarios.Scenario) bool {
-	return slices.ContainsFunc(sc.Faults(), func(f scenarios.FaultUse) bool {
+// restartsServers reports whether any of the faults may restart servers.
+func restartsServers(faults []scenarios.FaultUse) bool {
+	return slices.ContainsFunc(faults, func(f scenarios.FaultUse) bool {
 		k, err := nemesis.Find(f.Fault)
 		return err == nil && k.RestartsServers
 	})

@@ -29,6 +29,7 @@ const ResourceServer = "resource-db"
 // Config says what takes part in a run, on any platform.
 type Config struct {
 	Scenario *scenarios.Scenario
+	Faults   []scenarios.FaultUse // those that the story may inject
 	Backend  backends.Backend
 	Needed   []backends.Server   // servers to start
 	Given    []backends.Endpoint // servers that are already running
@@ -40,6 +41,8 @@ type Config struct {
 	ExternalClient bool // the actors run the user's program
 	Serverless     bool // that program uses none of the servers
 	Outsiders      bool // others may disturb nodes at any time
+
+	Kept bool // play calls Scene for each of many stories
 
 	MessageLimit int // how many messages the history lists
 
@@ -55,7 +58,7 @@ type Report struct {
 }
 
 // Stage is the world of one run: the servers, the resource, the actors, and the network
-// between them. Its methods may be called concurrently.
+// between them. Its methods may be called concurrently, unless they say otherwise.
 type Stage struct {
 	Config
 	platform Platform
@@ -87,9 +90,12 @@ func Run(ctx context.Context, on Platform, c Config, play func(context.Context, 
 		s.faults.probing = make(chan struct{}, 1)
 	}
 	err := s.start(running)
-	if err != nil {
+	switch {
+	case err != nil:
 		err = cmp.Or(context.Cause(running), err) // err may be only a consequence of the cause
-	} else {
+	case c.Kept:
+		err = play(running, s)
+	default:
 		noteTraffic := s.watchTraffic()
 		err = play(running, s)
 		noteTraffic()
@@ -114,9 +120,10 @@ func (s *Stage) start(ctx context.Context) (err error) {
 	if s.net.mesh != nil {
 		s.messages = s.watchMessages(ctx)
 	}
-	if err := s.startActors(ctx); err != nil {
+	if err := s.startActors(ctx); err != nil || s.Kept {
 		return err
 	}
+	s.noteCapabilities()
 	return s.platform.watch(ctx)
 }
 

@@ -148,7 +148,7 @@ func (v *Virtual) settle() error {
 
 func (v *Virtual) endClients(ctx context.Context) {
 	for _, n := range v.clients {
-		n.kill()
+		n.end()
 		for _, ended := range n.ended {
 			select {
 			case <-ended:

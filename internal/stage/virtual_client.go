@@ -2,6 +2,7 @@ package stage
 
 import (
 	"context"
+	"errors"
 	"io"
 
 	"github.com/lockcheck/lockcheck/backends"
@@ -54,7 +55,14 @@ func (n *goroutines) startActor(ctx context.Context, o client.Options) (*client.
 	return client.Converse(o, near), nil
 }
 
-func (n *goroutines) kill() {
+func (n *goroutines) admits(kind nemesis.Kind) error {
+	if needsPatches(kind) {
+		return errors.New("in virtual time, all clients read the same clock")
+	}
+	return nil
+}
+
+func (n *goroutines) end() {
 	n.host.Kill()
 	n.stop()
 }
@@ -63,7 +71,7 @@ func (n *goroutines) kill() {
 func (n *goroutines) Container() nemesis.Container {
 	return traffic{n.name, n.host, func(context.Context) error {
 		n.platform.killed.Store(true)
-		n.kill()
+		n.end()
 		return nil
 	}}
 }

@@ -40,6 +40,10 @@ func (m Message) sameOperation(other scenarios.Message) bool {
 	return m.Client == other.Client && m.Do == other.Do && m.Nth == other.Nth
 }
 
+// listed reports whether lists show the message. They show a chunk only if it cannot be cut into
+// messages.
+func (m Message) listed() bool { return m.Command != "" || m.Unreadable != "" }
+
 // title returns the name, after that of the request for a reply.
 func (m Message) title() string {
 	if m.Answers == "" {

@@ -4,6 +4,7 @@ package wire
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"strings"
 	"sync"
@@ -18,12 +19,13 @@ import (
 
 // Options say which traffic to read, and where to stop it.
 type Options struct {
-	Events  *history.Recorder
-	Secrets secret.Set        // to hide in names
-	Servers []string          // the lock's servers
-	Nodes   map[string]string // the node of each actor
-	Limit   int               // how many messages to record; after them, it reads only while a fault waits
-	Faults  []scenarios.MessageFault
+	Events   *history.Recorder
+	Secrets  secret.Set        // to hide in names
+	Servers  []string          // the lock's servers
+	Nodes    map[string]string // the node of each actor
+	Limit    int               // how many messages to record; after them, it reads only while a fault waits
+	Followed bool              // Follow will be called, so it reads all traffic
+	Faults   []scenarios.MessageFault
 	// Hit is called in its own goroutine when the message of a fault comes.
 	Hit func(Hit)
 }
@@ -46,6 +48,7 @@ type Wire struct {
 	over       bool
 	operations operations
 	exchanges  map[proxy.Link]*exchange
+	following  []*Following
 	messages   []Message
 	names      map[int]string // of the messages that faults have hit, by index in Faults
 }
@@ -72,7 +75,7 @@ func (w *Wire) Tap(l proxy.Link) proxy.Tap {
 	return func(up bool, data []byte) ([]proxy.Stop, bool) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		if w.over || w.full() && len(w.names) == len(w.Faults) {
+		if w.over || !w.Followed && w.full() && len(w.names) == len(w.Faults) {
 			return nil, false
 		}
 		decoded := decoder.Feed(up, data)
@@ -90,27 +93,44 @@ func (w *Wire) number(chunk proxy.Message, decoded []protocol.Message, unreadabl
 		x = newExchange(current, chunk.Target)
 		w.exchanges[chunk.Link] = x
 	}
-	if place, ok := x.numberChunk(chunk); ok {
-		m := w.named(place, chief(decoded))
-		stops = w.appendStops(stops, m, 0)
-		if m.Unreadable = unreadable; m.Unreadable != "" {
+	for m, offset := range w.place(x, chunk, decoded, unreadable) {
+		stops = w.appendStops(stops, m, offset)
+		if m.listed() {
 			w.record(m)
 		}
 	}
-	if unreadable != "" {
-		return stops
-	}
-	pipelined := false
-	for _, one := range decoded {
-		if place, ok := x.number(one, commandOf(one)); ok {
-			m := w.named(place, one)
-			m.Pipelined = pipelined
-			stops = w.appendStops(stops, m, one.Start)
-			w.record(m)
-		}
-		pipelined = pipelined || one.Kind == protocol.Work
+	for _, f := range w.following {
+		stops = append(stops, f.number(chunk, decoded, unreadable)...)
 	}
 	return stops
+}
+
+// place numbers a chunk and then the messages that end in it, and yields each with its offset.
+// It leaves out repetitions.
+func (w *Wire) place(x *exchange, chunk proxy.Message, decoded []protocol.Message, unreadable string) iter.Seq2[Message, int] {
+	return func(yield func(Message, int) bool) {
+		if place, ok := x.numberChunk(chunk); ok {
+			m := w.named(place, chief(decoded))
+			m.Unreadable = unreadable
+			if !yield(m, 0) {
+				return
+			}
+		}
+		if unreadable != "" {
+			return
+		}
+		pipelined := false
+		for _, one := range decoded {
+			if place, ok := x.number(one, commandOf(one)); ok {
+				m := w.named(place, one)
+				m.Pipelined = pipelined
+				if !yield(m, one.Start) {
+					return
+				}
+			}
+			pipelined = pipelined || one.Kind == protocol.Work
+		}
+	}
 }
 
 // chief returns the message after which a chunk is named: the first that does work, if any does.
@@ -140,10 +160,7 @@ func (w *Wire) record(m Message) {
 // appendStops appends a stop for each fault that waits for a message.
 func (w *Wire) appendStops(stops []proxy.Stop, m Message, offset int) []proxy.Stop {
 	for i, f := range w.Faults {
-		if strings.EqualFold(f.Command, m.Command) {
-			f.Command = m.Command
-		}
-		if f.Message == m.Message {
+		if m.is(f.Message) {
 			name := w.Secrets.Hide(m.title())
 			stops = append(stops, proxy.Stop{Offset: offset, During: func(s *proxy.Scope) { w.hold(i, name, s) }})
 		}

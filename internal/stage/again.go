@@ -1,0 +1,83 @@
+package stage
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/verdict"
+)
+
+// Actor returns the actor with a name, or nil. It is another one after StartAgain.
+func (s *Stage) Actor(name string) *Actor {
+	if i := slices.IndexFunc(s.actors, func(a *Actor) bool { return a.Name() == name }); i >= 0 {
+		return s.actors[i]
+	}
+	return nil
+}
+
+// ShutDown asks the actors in the node of an actor to end, and kills those that take too long.
+// It must not be called concurrently with StartAgain.
+func (s *Stage) ShutDown(ctx context.Context, actor string) error {
+	names := s.actorsOf(s.NodeOf(actor))
+	s.noteActors(history.Close, names)
+	ctx, cancel := context.WithTimeout(ctx, closeTimeout)
+	defer cancel()
+	var errs []error
+	for _, name := range names {
+		errs = append(errs, s.Actor(name).Close(ctx))
+	}
+	if !slices.ContainsFunc(names, func(name string) bool { return !s.Actor(name).ClosedCleanly() }) {
+		s.noteActors(verdict.ClosedEvent, names)
+	}
+	return errors.Join(errs...)
+}
+
+// StartAgain starts the actors in the node of an actor anew, under the same names. It kills those
+// that still run. No other method of the stage may be called meanwhile.
+func (s *Stage) StartAgain(ctx context.Context, actor string) error {
+	node := s.NodeOf(actor)
+	names := s.actorsOf(node)
+	now, cancel := context.WithCancel(ctx)
+	cancel()
+	for _, name := range names {
+		_ = s.Actor(name).Close(now) // the history says why it ended
+	}
+	s.nodes[node].(clientNode).end()
+	started, err := s.startNode(ctx, s.newClientNode(node))
+	for _, a := range started {
+		s.actors[slices.Index(s.actors, s.Actor(a.Name()))] = a
+	}
+	if err != nil {
+		return err
+	}
+	s.faults.forget(names)
+	s.noteActors(verdict.StartedEvent, names)
+	return nil
+}
+
+// noteActors records an event about actors.
+func (s *Stage) noteActors(event string, names []string) {
+	verdict.Note(s.Events, history.Event{F: event, Value: verdict.Encode(map[string]any{"on": names})})
+}
+
+// Scene plays one of many stories on a stage with Config.Kept. The events from its call to its
+// return are a complete history, except for the first and the last one of a run.
+func (s *Stage) Scene(ctx context.Context, play func(context.Context, *Stage) error) error {
+	s.noteCapabilities()
+	if err := s.platform.watch(ctx); err != nil {
+		return err
+	}
+	noteTraffic := s.watchTraffic()
+	err := play(ctx, s)
+	noteTraffic()
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), teardownTimeout)
+	defer cancel()
+	err = errors.Join(err, s.healAll(ctx), s.platform.settle(), s.resource.Sync(ctx))
+	s.noteActors(history.Close, s.Scenario.Clients)
+	return err
+}
+
+// Versions returns the versions of the servers and clients, as in reports.Run.
+func (s *Stage) Versions() map[string]string { return s.report.Versions }

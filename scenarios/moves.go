@@ -1,0 +1,159 @@
+package scenarios
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/lockcheck/lockcheck/internal/registry"
+)
+
+// Move is one thing that a client or the nemesis does in a story. docs/reference/moves.md lists
+// the moves. lockcheck adds a probe after each move, and the same ending to each story.
+type Move struct {
+	Name   string
+	Client string // who makes the move; "" for moves of time and of servers
+	At     At     // the zero value means that nothing disturbs the move's messages
+
+	Line int
+}
+
+// At is what happens at one message of a move: a fault begins, or another client overtakes it.
+type At struct {
+	Fault string // kind of fault; "" if the message is overtaken
+	By    string // the client that makes the move Doing while the message waits
+	Doing string
+
+	To, From string // as in Message
+	Command  string
+	Number   int
+}
+
+// Message returns the place of the message within its move.
+func (a At) Message() Message {
+	return Message{To: a.To, From: a.From, Command: a.Command, Number: a.Number}
+}
+
+// String describes the move, such as "A release (latency at DEL to redis)".
+func (m Move) String() string {
+	text, at := strings.TrimSpace(m.Client+" "+m.Name), m.At
+	if at == (At{}) {
+		return text
+	}
+	what, message := at.Fault, at.Command
+	if at.By != "" {
+		what = at.By + " " + at.Doing
+	}
+	switch {
+	case message == "":
+		message = fmt.Sprint("message ", at.Number)
+	case at.Number > 1:
+		message += fmt.Sprint(" ", at.Number)
+	}
+	if at.From != "" {
+		return fmt.Sprintf("%s (%s before the answer of %s to %s)", text, what, at.From, message)
+	}
+	return fmt.Sprintf("%s (%s before %s reaches %s)", text, what, message, at.To)
+}
+
+// YAML returns the move as one line in the syntax of scenario files.
+func (m Move) YAML() string {
+	var pairs []string
+	at := m.At
+	for _, f := range [][2]string{
+		{"client", m.Client}, {"move", m.Name}, {"fault", at.Fault}, {"overtaken_by", at.By}, {"doing", at.Doing},
+		{"to", at.To}, {"from", at.From}, {"command", at.Command},
+	} {
+		if f[1] != "" {
+			pairs = append(pairs, f[0]+": "+plain(f[1]))
+		}
+	}
+	if at.Number > 1 {
+		pairs = append(pairs, fmt.Sprintf("message: %d", at.Number))
+	}
+	return join(pairs)
+}
+
+// MovesFile returns the text of a scenario with moves. It has the fields that such a story needs,
+// and no others.
+func MovesFile(s *Scenario) []byte {
+	text := fmt.Appendf(nil, "name: %s\n", s.Name)
+	for _, f := range [][2]string{
+		{"summary", plain(s.Summary)}, {"clients", list(s.Clients)}, {"nodes", flow(s.Nodes)}, {"key", plain(s.Key)}, {"ttl", s.TTL.String()},
+		{"backends", list(s.For.Backends)}, {"resources", list(s.Resources)}, {"violates", s.Violates},
+	} {
+		if f[1] != "" && f[1] != "[]" && f[1] != "{}" {
+			text = fmt.Appendf(text, "%s: %s\n", f[0], f[1])
+		}
+	}
+	text = append(text, "moves:\n"...)
+	for _, m := range s.Moves {
+		text = fmt.Appendf(text, "  - %s\n", m.YAML())
+	}
+	return text
+}
+
+func moveFields(m *Move) []field {
+	return []field{
+		{"move", "what happens: `lockcheck list moves` names the moves", true, text(&m.Name)},
+		{"client", "client that makes the move; left out for moves of time and of servers", false, text(&m.Client)},
+		{"fault", "kind of fault that begins at one message of the move", false, text(&m.At.Fault)},
+		{"overtaken_by", "client that makes a whole move while one message of this move waits", false, text(&m.At.By)},
+		{"doing", "the move of that client", false, text(&m.At.Doing)},
+		{"to", "server that receives the message", false, text(&m.At.To)},
+		{"from", "server that sends the message", false, text(&m.At.From)},
+		{"command", "first word in the name of the request, such as SET, DELETE or KV/Txn; a reply has that of its request", false, text(&m.At.Command)},
+		{"message", "which of the move's messages with this command, counted from 1; 1 if left out", false, number(&m.At.Number)},
+	}
+}
+
+// moves checks a scenario with moves, and fills in the number of each message.
+func (v *validator) moves() {
+	s := v.scenario
+	for _, name := range []string{"steps", "workload", "nemesis", "messages", "excuse", "single_faults", "as"} {
+		if line, given := s.lines[name]; given {
+			v.errorf(line, "%q cannot be used with \"moves\"", name)
+		}
+	}
+	for i, m := range s.Moves {
+		v.knownClients(m.Line, m.Client, m.At.By)
+		at := m.At
+		if at == (At{}) {
+			continue
+		}
+		s.Moves[i].At.Number = max(1, at.Number)
+		switch {
+		case m.Client == "":
+			v.errorf(m.Line, "only the move of a client has messages: add \"client\"")
+		case (at.Fault == "") == (at.By == ""):
+			v.errorf(m.Line, "what happens at the message? Name one of \"fault\" and \"overtaken_by\"")
+		case (at.By == "") != (at.Doing == ""):
+			v.errorf(m.Line, "\"overtaken_by\" and \"doing\" belong together: name both")
+		case at.By == m.Client:
+			v.errorf(m.Line, "%s cannot overtake itself: name another client", quote(at.By))
+		}
+		v.message(MessageFault{Message: at.Message(), Line: m.Line})
+	}
+}
+
+// nodes checks the clients that share a node.
+func (v *validator) nodes() {
+	s := v.scenario
+	for _, client := range slices.Sorted(maps.Keys(s.Nodes)) {
+		host := s.Nodes[client]
+		v.knownClients(s.lines["nodes"], client, host)
+		if s.Nodes[host] != "" {
+			v.errorf(s.lines["nodes"], "%s cannot join %s, which has no node of its own", quote(client), quote(host))
+		}
+	}
+}
+
+// knownClients reports the names that are neither "" nor a client.
+func (v *validator) knownClients(line int, names ...string) {
+	for _, name := range names {
+		if name != "" && !slices.Contains(v.scenario.Clients, name) {
+			v.errorf(line, "unknown client %s%s", quote(name), registry.Hint(name, v.scenario.Clients))
+		}
+	}
+}
