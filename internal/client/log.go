@@ -49,10 +49,13 @@ var (
 
 // LastWords returns the line of a client's log that names the error with which the client
 // ended, or "". If something else follows that line, the last line is added.
-func LastWords(log string) string {
+func LastWords(log string) string { return lastWords(log, 0) }
+
+// lastWords is LastWords for the part of the log that begins at the offset from.
+func lastWords(log string, from int64) string {
 	const near, longest = 8, 300 // lines, bytes
 	var lines []string
-	for line := range strings.Lines(tail(log)) {
+	for line := range strings.Lines(tail(log, from)) {
 		line = strings.ToValidUTF8(strings.TrimRight(line[:min(len(line), longest)], "\r\n"), "?")
 		if crashLine.MatchString(line) {
 			return line
@@ -71,14 +74,23 @@ func LastWords(log string) string {
 	return lines[0]
 }
 
-// tail returns the last megabyte of a file, or as much as can be read.
-func tail(path string) string {
+// tail returns the last megabyte of a file after the offset from, or as much as can be read.
+func tail(path string, from int64) string {
 	f, err := os.Open(path)
 	if err != nil {
 		return ""
 	}
 	defer f.Close()
-	_, _ = f.Seek(-1<<20, io.SeekEnd) // a shorter file is read from its start
+	_, _ = f.Seek(max(from, fileSize(path)-1<<20), io.SeekStart) // if that fails, all of it is read
 	text, _ := io.ReadAll(f)
 	return string(text)
+}
+
+// fileSize returns the size of a file, or 0 if there is none.
+func fileSize(path string) int64 {
+	info, err := os.Stat(path)
+	if err != nil {
+		return 0
+	}
+	return info.Size()
 }

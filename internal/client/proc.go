@@ -25,7 +25,7 @@ type Options struct {
 	Command  []string // program and arguments
 	Dir      string   // "" means the current folder
 	Env      []string // added to the harness's environment
-	Stderr   string   // file for the program's standard error; "" discards it
+	Stderr   string   // file to which the program's standard error is appended; "" discards it
 	Recorder *history.Recorder
 	Secrets  secret.Set // to hide in what the program writes
 	// Space is a prefix that requests to the program add to lock names. Histories do not
@@ -49,6 +49,7 @@ type Proc struct {
 // process is the program of a Proc. It leads a process group.
 type process struct {
 	log       string // file with its standard error, "" for none
+	logStart  int64  // what comes before this offset is from earlier processes
 	finishLog func() // see OpenLog
 	cmd       *exec.Cmd
 	stdin     *os.File
@@ -87,7 +88,7 @@ func Start(o Options) (*Proc, error) {
 	}
 	childFiles = append(childFiles, stdoutW)
 	cmd.Stdin, cmd.Stdout = stdinR, stdoutW
-	finishLog := func() {}
+	finishLog, logStart := func() {}, fileSize(o.Stderr)
 	if o.Stderr != "" {
 		var log *os.File
 		if log, finishLog, err = OpenLog(o.Stderr, o.Secrets); err != nil {
@@ -107,7 +108,7 @@ func Start(o Options) (*Proc, error) {
 		stdoutR.Close()
 		return nil, fmt.Errorf("start client %s: %w", o.Name, err)
 	}
-	p := &process{log: o.Stderr, finishLog: finishLog, cmd: cmd, stdin: stdinW, stdout: stdoutR, via: o.Via, output: bufio.NewReader(stdoutR)}
+	p := &process{log: o.Stderr, logStart: logStart, finishLog: finishLog, cmd: cmd, stdin: stdinW, stdout: stdoutR, via: o.Via, output: bufio.NewReader(stdoutR)}
 	c, read := converse(o, p)
 	go p.reap(c, read)
 	return &Proc{c, p}, nil
@@ -216,7 +217,7 @@ func (p *process) reap(c *Conversation, read <-chan struct{}) {
 		why = ended.Error()
 	}
 	p.finishLog()
-	if words := LastWords(p.log); words != "" {
+	if words := lastWords(p.log, p.logStart); words != "" {
 		why += ": " + words
 	}
 	c.end(why)

@@ -36,7 +36,8 @@ func TestMain(m *testing.M) {
 }
 
 // say answers the nth request with the nth argument, in which ID stands for
-// the request's id. "exit" ends the process; "fork" leaves a child behind.
+// the request's id. "exit" ends the process, also as the last line of an answer; "fork" leaves a
+// child behind; "skip" does not answer; "echo" answers with the request as the error.
 func say(answers []string) int {
 	in := bufio.NewScanner(os.Stdin)
 	for _, a := range answers {
@@ -48,6 +49,10 @@ func say(answers []string) int {
 			return 1
 		}
 		switch a {
+		case "skip":
+			continue
+		case "echo":
+			a = fmt.Sprintf(`{"id":ID,"type":"fail","error":%q}`, in.Text())
 		case "exit":
 			return 7
 		case "fork":
@@ -65,7 +70,11 @@ func say(answers []string) int {
 				}
 			}
 		}
+		a, exit := strings.CutSuffix(a, "\nexit")
 		fmt.Println(strings.ReplaceAll(a, "ID", fmt.Sprint(r.ID)))
+		if exit {
+			return 0
+		}
 	}
 	for in.Scan() {
 		var r client.Request

@@ -16,8 +16,8 @@ import (
 // Version is the version of the protocol.
 const Version = 1
 
-// Request is a request from the harness to a client. A client has at most one
-// open operation: the harness sends the next request after it has read the last
+// Request is a request from the harness to a client. An actor has at most one
+// open operation: the harness sends its next request after it has read the last
 // answer. Only close may come at any time.
 type Request struct {
 	ID int64 `json:"id"`
@@ -36,6 +36,8 @@ type Request struct {
 
 	// fields of all other requests
 	Key string `json:"key,omitempty"`
+	// Actor says whose operation it is. Invoke sets it if the client declared CanActors.
+	Actor string `json:"actor,omitempty"`
 	// Wait is how long an acquire waits for the lock; 0 is a single try.
 	Wait int64 `json:"wait_ms,omitempty"`
 	// Mode is Shared for an acquire that other such acquires may join. Otherwise it is "".
@@ -64,6 +66,7 @@ type Response struct {
 	Name         string   `json:"name,omitempty"`         // name of the client, such as "redis" or "my-lock"
 	Version      string   `json:"version,omitempty"`      // version of the client
 	Capabilities []string `json:"capabilities,omitempty"` // see Capability constants
+	Permits      int      `json:"permits,omitempty"`      // of a semaphore
 
 	// fields of acquire and renew; a write has the token too
 	Token *int64 `json:"token,omitempty"`
@@ -76,8 +79,9 @@ type Response struct {
 	// fields of check and read
 	Value json.RawMessage `json:"value,omitempty"`
 
-	F     string `json:"f,omitempty"`   // "lost"
-	Key   string `json:"key,omitempty"` // name of the lost lock
+	F     string `json:"f,omitempty"`     // "lost"
+	Key   string `json:"key,omitempty"`   // name of the lost lock
+	Actor string `json:"actor,omitempty"` // who lost it, if the client declared CanActors
 	Error string `json:"error,omitempty"`
 
 	// An agent adds when the client sent this: Elapsed nanoseconds after the agent had read

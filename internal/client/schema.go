@@ -83,6 +83,8 @@ func protocolSchema() *jsonschema.Schema {
 	id := property{"id", integer(1, "number of the request; its answer has the same id"), true}
 	key := property{"key", nonEmptyText("name of the lock"), true}
 	op := property{"op", integer(0, "index of the invocation in the history"), false}
+	actor := property{"actor", nonEmptyText("whose operation or loss it is, if the client declared actors"), false}
+	mode := property{"mode", &jsonschema.Schema{Type: "string", Enum: []any{Shared}, Description: "take the lock as a reader; only if the client declared shared"}, false}
 	url := property{"url", nonEmptyText("URL of the resource, to be used as it is"), true}
 	token := property{"token", &jsonschema.Schema{Type: "integer", Description: "fencing token"}, false}
 	request := func(f, doc string, more ...property) *jsonschema.Schema {
@@ -113,20 +115,21 @@ func protocolSchema() *jsonschema.Schema {
 			property{"servers", &jsonschema.Schema{Type: "array", Items: server}, false},
 			property{"ttl_ms", integer(1, "lease to request"), false},
 			property{"resource_dsn", nonEmptyText("database of the protected object, if it is in PostgreSQL"), false})},
-		{history.Acquire, request(history.Acquire, "Request: take the lock.", key, wait, op)},
-		{history.Renew, request(history.Renew, "Request: extend the lease of the current grant.", key, op)},
-		{history.Release, request(history.Release, "Request: give the lock up.", key, op)},
-		{history.Check, request(history.Check, "Request: say whether the client believes that it holds the lock.", key, op)},
-		{history.Write, request(history.Write, "Request: POST to url.", key, url, op,
+		{history.Acquire, request(history.Acquire, "Request: take the lock.", key, actor, wait, mode, op)},
+		{history.Renew, request(history.Renew, "Request: extend the lease of the current grant.", key, actor, op)},
+		{history.Release, request(history.Release, "Request: give the lock up.", key, actor, op)},
+		{history.Check, request(history.Check, "Request: say whether the client believes that it holds the lock.", key, actor, op)},
+		{history.Write, request(history.Write, "Request: POST to url.", key, actor, url, op,
 			property{"value", &jsonschema.Schema{Type: "string", Description: "what is written; it is part of url"}, false})},
-		{history.Read, request(history.Read, "Request: GET url.", key, url, op)},
+		{history.Read, request(history.Read, "Request: GET url.", key, actor, url, op)},
 		{"close", request("close", "Request: answer, then exit.")},
 
 		{OpenOK, ok("Answer to open: connected.",
 			property{"protocol", constant(Version), true},
 			property{"name", nonEmptyText("name of the client"), true},
 			property{"version", &jsonschema.Schema{Type: "string", Description: "version of the client"}, false},
-			property{"capabilities", capabilities, false})},
+			property{"capabilities", capabilities, false},
+			property{"permits", integer(1, "how many may hold the lock at a time; required with semaphore, and only then"), false})},
 		{GrantedOK, ok("Answer to acquire or renew: granted.", token,
 			property{"lease_ms", integer(1, "lease that the service promises, from the moment at which the request was read"), false},
 			property{"valid_ms", integer(1, "how long the client acts as a holder, from the moment at which the request was read"), false})},
@@ -138,7 +141,7 @@ func protocolSchema() *jsonschema.Schema {
 			property{"type", &jsonschema.Schema{Type: "string", Enum: []any{string(history.Fail), string(history.Info)}}, true},
 			property{"error", &jsonschema.Schema{Type: "string", Description: "why"}, false}, token)},
 		{LostNote, object("Loss notice: it may come at any time, at most once per grant.",
-			property{"f", constant(history.Lost), true}, key,
+			property{"f", constant(history.Lost), true}, key, actor,
 			property{"error", &jsonschema.Schema{Type: "string", Description: "why"}, false})},
 	}
 	root := &jsonschema.Schema{

@@ -1,0 +1,68 @@
+package client
+
+import (
+	"encoding/json"
+	"time"
+
+	"github.com/lockcheck/lockcheck/history"
+)
+
+// isOperation reports whether requests of this kind are part of the history.
+func isOperation(f string) bool { return f != "open" && f != "close" }
+
+func jsonString(s string) json.RawMessage {
+	b, _ := json.Marshal(s) // marshalling a string cannot fail
+	return b
+}
+
+// invocationEvent returns the event with which an operation begins.
+func invocationEvent(actor string, r Request, client Hello) history.Event {
+	e := history.Event{Process: actor, Type: history.Invoke, F: r.F, Key: r.Key}
+	switch {
+	case r.F == history.Write:
+		e.Value = jsonString(r.Value)
+	case r.F == history.Acquire && r.Mode == Shared:
+		e.Value = jsonString("read")
+	case r.F == history.Acquire && client.Can(CanShare):
+		e.Value = jsonString("write")
+	}
+	return e
+}
+
+// completionEvent returns the event that ends the operation. answeredAt is the time at
+// which the answer was read. wait is how long an acquire could wait for the lock, in
+// milliseconds.
+func completionEvent(invoked history.Event, r Response, wait, answeredAt int64) history.Event {
+	e := history.Event{Process: invoked.Process, Type: r.Type, F: invoked.F, Key: invoked.Key, Error: r.Error}
+	if e.F == history.Acquire {
+		e.Value = invoked.Value
+	}
+	if e.F == history.Acquire && r.Type == history.Fail && wait > 0 {
+		e.Until = min(answeredAt, invoked.Time+wait*int64(time.Millisecond))
+	}
+	switch e.F {
+	case history.Acquire, history.Renew:
+		if r.Type == history.OK {
+			e.Token = r.Token
+			e.TTL = r.TTL * int64(time.Millisecond)
+			if e.F == history.Acquire && e.TTL > 0 {
+				// The client counts the lease from the moment at which it read the request,
+				// and may have waited since. The history counts the lease from the grant,
+				// which may have come at any time up to now.
+				e.TTL = max(1, e.TTL-(answeredAt-invoked.Time))
+			}
+			if r.Valid > 0 {
+				// Count from the invocation, which came before the client read the request.
+				// So Until is never later than the client's own deadline.
+				e.Until = invoked.Time + r.Valid*int64(time.Millisecond)
+			}
+		}
+	case history.Write:
+		e.Value, e.Token = invoked.Value, r.Token
+	case history.Read, history.Check:
+		if r.Type == history.OK {
+			e.Value = r.Value
+		}
+	}
+	return e
+}

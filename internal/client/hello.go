@@ -1,0 +1,84 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/history"
+)
+
+// Hello is a client's description of itself, sent when it is opened.
+type Hello struct {
+	Protocol     int
+	Name         string
+	Version      string
+	Capabilities []string
+	Permits      int // of a semaphore; 0 for other locks
+}
+
+// Can reports whether the client declared the capability.
+func (h Hello) Can(capability string) bool { return slices.Contains(h.Capabilities, capability) }
+
+// CheckKind returns an error unless the capabilities and the permits describe one kind of lock.
+func (h Hello) CheckKind() error {
+	switch {
+	case h.Can(CanCount) && h.Can(CanShare):
+		return errors.New(`it declares both "shared" and "semaphore", but a lock is a read-write lock or a semaphore, not both`)
+	case h.Can(CanCount) && h.Permits < 1:
+		return errors.New(`it declares "semaphore", so its answer to open needs "permits", a whole number of at least 1`)
+	case !h.Can(CanCount) && h.Permits != 0:
+		return errors.New(`it states "permits", but does not declare "semaphore"`)
+	}
+	return nil
+}
+
+// OpenOptions say what a client connects to.
+type OpenOptions struct {
+	Servers     []backends.Endpoint
+	TTL         time.Duration // lease to request
+	ResourceDSN string        // database of the resource, if it is in Postgres
+}
+
+// Open connects the client to the servers. The history does not record it.
+func (c *Conversation) Open(ctx context.Context, o OpenOptions) (Hello, error) {
+	h, err := c.greet(ctx, o)
+	if err != nil {
+		return Hello{}, fmt.Errorf("open client %s: %w", c.name, err)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.hello = h
+	return h, nil
+}
+
+func (c *Conversation) greet(ctx context.Context, o OpenOptions) (Hello, error) {
+	n, err := c.send(ctx, Request{
+		F:           "open",
+		Protocol:    Version,
+		Process:     c.process,
+		Servers:     o.Servers,
+		TTL:         o.TTL.Milliseconds(),
+		ResourceDSN: o.ResourceDSN,
+		Via:         c.via,
+	})
+	if err != nil {
+		return Hello{}, err
+	}
+	if _, err := n.Wait(ctx); err != nil {
+		return Hello{}, err
+	}
+	r := n.response
+	if r.Type != history.OK {
+		return Hello{}, errors.New(cmp.Or(r.Error, "it answered "+string(r.Type)))
+	}
+	if r.Protocol != Version {
+		return Hello{}, fmt.Errorf("it speaks protocol %d, wanted %d (see docs/client-protocol.md)", r.Protocol, Version)
+	}
+	h := Hello{Protocol: r.Protocol, Name: c.secrets.Hide(r.Name), Version: c.secrets.Hide(r.Version), Capabilities: r.Capabilities, Permits: r.Permits}
+	return h, h.CheckKind()
+}
