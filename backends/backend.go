@@ -121,8 +121,8 @@ func (c Config) URLs(software string) []string {
 }
 
 // Client is one client of a lock service. Its methods are called one at a time.
-// It shows further abilities by implementing Renewer, Checker, Notifier or
-// Writer.
+// It shows further abilities by implementing Renewer, Checker, Notifier,
+// Writer, MultiActor, SharedLocker, Semaphore or AllReleaser.
 //
 // Errors: if an error wraps ErrBusy or ErrNotHeld, or was made by [Failed], the
 // operation certainly had no effect. After any other error, the outcome is
@@ -154,6 +154,31 @@ type Checker interface {
 // channel that Lost returned for the current grant of key.
 type Notifier interface {
 	Lost(key string) <-chan struct{}
+}
+
+// MultiActor is a Client that several actors use at the same time, as threads share a
+// connection pool. All operations then go to the actors' clients.
+type MultiActor interface {
+	// Actor returns the client of one actor, which has the same abilities and is never
+	// closed. It is called once for each name, while other actors may be at work.
+	Actor(name string) Client
+}
+
+// SharedLocker is a Client of a read-write lock. Its Acquire takes the lock as the writer.
+type SharedLocker interface {
+	// AcquireShared is like Acquire, but other readers may hold the lock too.
+	AcquireShared(ctx context.Context, key string, wait time.Duration) (Grant, error)
+}
+
+// Semaphore is a Client of a lock that several may hold at a time. An Acquire takes one permit.
+type Semaphore interface {
+	Permits() int
+}
+
+// AllReleaser is a Client that releases its locks when it shuts down.
+type AllReleaser interface {
+	// ReleaseAll releases the locks of all actors. Only Close is called after it.
+	ReleaseAll(ctx context.Context) error
 }
 
 // Observer reports who holds a lock according to the service itself, no matter what the

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"sync"
 	"time"
 )
 
@@ -118,9 +119,14 @@ const (
 
 type pausesKey struct{}
 
-// WithPauses returns a context in which Poll takes its pauses from next.
+// WithPauses returns a context in which Poll takes its pauses from next, one call at a time.
 func WithPauses(ctx context.Context, next func() time.Duration) context.Context {
-	return context.WithValue(ctx, pausesKey{}, next)
+	var mu sync.Mutex // the actors of a client share the context
+	return context.WithValue(ctx, pausesKey{}, func() time.Duration {
+		mu.Lock()
+		defer mu.Unlock()
+		return next()
+	})
 }
 
 // Poll implements Acquire for a lock service that cannot queue waiting clients. It

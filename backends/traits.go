@@ -11,6 +11,7 @@ const (
 	KeepAlive   = "keepalive"
 	Reentrant   = "reentrant"
 	Exits       = "exits"
+	Durable     = "durable"
 	Session     = "session"
 	Transaction = "transaction"
 )
@@ -31,6 +32,7 @@ func Traits() []Trait {
 		{KeepAlive, "a client renews its grants in the background, as long as its process runs"},
 		{Reentrant, "a client may acquire a lock that it holds, and must release it as often"},
 		{Exits, "a client ends its process on purpose when it loses a lock"},
+		{Durable, "grants and the order of tokens survive when the servers are killed and start again with their data"},
 		{Session, "a grant lasts as long as the client's session with the server"},
 		{Transaction, "the protected write is part of the transaction that holds the lock, so it has no effect once the lock is lost"},
 	}

@@ -20,7 +20,7 @@ func init() {
 		Open:    openLease,
 		Observe: observe,
 		MinTTL:  func(backends.Options) time.Duration { return time.Millisecond },
-		Traits:  []string{backends.Lease, backends.Token},
+		Traits:  []string{backends.Lease, backends.Token, backends.Durable},
 	})
 }
 

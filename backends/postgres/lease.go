@@ -19,7 +19,7 @@ func init() {
 		Summary: "a row in PostgreSQL with its owner, a lease by the server's clock, and a fencing token",
 		Open:    openLease,
 		MinTTL:  func(backends.Options) time.Duration { return time.Millisecond },
-		Traits:  []string{backends.Lease, backends.Token},
+		Traits:  []string{backends.Lease, backends.Token, backends.Durable},
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -46,6 +47,8 @@ func pooled(mode string, connections int) []backends.Server {
 func register(lock string, b backends.Backend) {
 	registerAt("postgres-"+lock, "", single, b)
 	b.Default = 0
+	// A standby that takes over may lack the last grants.
+	b.Traits = slices.DeleteFunc(slices.Clone(b.Traits), func(t string) bool { return t == backends.Durable })
 	registerAt("postgres-replicated-"+lock, ", with an asynchronous standby", replicated, b)
 }
 

@@ -49,35 +49,67 @@ type server interface {
 }
 
 func open(ctx context.Context, c backends.Config) (backends.Client, error) {
-	return openAround(ctx, c, func(s *Server) server { return s })
+	s, err := dialOnly(c)
+	if err != nil {
+		return nil, err
+	}
+	if err := prepare(ctx, s, c); err != nil {
+		return nil, err
+	}
+	return pool{leaseClient(s, s, c.Process, c.TTL), s, c.TTL}, nil
 }
+
+// pool is a [backends.MultiActor] whose actors share the connections to a server.
+type pool struct {
+	*backends.LeaseClient
+	server *Server
+	ttl    time.Duration
+}
+
+func (p pool) Actor(name string) backends.Client { return leaseClient(p.server, p.server, name, p.ttl) }
 
 // openAround returns a client of the only server, wrapped by around.
 func openAround(ctx context.Context, c backends.Config, around func(*Server) server) (backends.Client, error) {
-	urls := c.URLs("redis")
-	if len(urls) != 1 {
-		return nil, fmt.Errorf("the redis lock needs one redis server, got %d", len(urls))
-	}
-	s, err := Dial(urls[0], c.Dial)
+	s, err := dialOnly(c)
 	if err != nil {
 		return nil, err
 	}
 	return newClient(ctx, s, around(s), c)
 }
 
+func dialOnly(c backends.Config) (*Server, error) {
+	urls := c.URLs("redis")
+	if len(urls) != 1 {
+		return nil, fmt.Errorf("the redis lock needs one redis server, got %d", len(urls))
+	}
+	return Dial(urls[0], c.Dial)
+}
+
 // newClient returns a client once the server answers. If the server does not answer,
 // newClient closes s.
 func newClient(ctx context.Context, s *Server, around server, c backends.Config) (backends.Client, error) {
+	if err := prepare(ctx, s, c); err != nil {
+		return nil, err
+	}
+	return leaseClient(s, around, c.Process, c.TTL), nil
+}
+
+// prepare closes s and returns an error, unless the TTL is usable and the server answers.
+func prepare(ctx context.Context, s *Server, c backends.Config) error {
 	if c.TTL < time.Millisecond {
 		s.Close()
-		return nil, fmt.Errorf("the redis lock needs a TTL of at least 1ms, got %v", c.TTL)
+		return fmt.Errorf("the redis lock needs a TTL of at least 1ms, got %v", c.TTL)
 	}
 	if err := s.Ping(ctx); err != nil {
 		s.Close()
-		return nil, fmt.Errorf("redis at %s: %w", s.rdb.Options().Addr, err)
+		return fmt.Errorf("redis at %s: %w", s.rdb.Options().Addr, err)
 	}
-	ttl := c.TTL.Truncate(time.Millisecond)
-	return backends.NewLeaseClient(&leases{around, c.Process, ttl, s, map[string][]string{}}, ttl), nil
+	return nil
+}
+
+func leaseClient(s *Server, around server, name string, ttl time.Duration) *backends.LeaseClient {
+	ttl = ttl.Truncate(time.Millisecond)
+	return backends.NewLeaseClient(&leases{around, name, ttl, s, map[string][]string{}}, ttl)
 }
 
 func (l *leases) Take(ctx context.Context, key string) (value string, token *int64, err error) {
@@ -123,7 +155,7 @@ func checkHeld(had bool, err error) error {
 	return err
 }
 
-// Server provides the lock's operations, each atomic on the server. It is not safe for
+// Server provides the lock's operations, each atomic on the server. It is safe for
 // concurrent use. If [backends.IsFailed] returns true for an error, the operation had
 // no effect. After any other error, the outcome is unknown.
 type Server struct{ rdb *redis.Client }

@@ -25,7 +25,7 @@ func Etcd() []backends.Backend {
 	mutex.Default = 3 // it is always found, since it is also built in
 	member := func(name, summary string) backends.Backend {
 		b := onEtcd(name, summary)
-		b.Traits = []string{backends.Lease, backends.Token}
+		b.Traits = []string{backends.Lease, backends.Token, backends.Durable}
 		b.Apart = "it is an old client, kept to repeat published test results"
 		return b
 	}
@@ -46,7 +46,7 @@ func onEtcd(name, summary string) backends.Backend {
 		Servers: etcdCluster,
 		Nodes:   []int{etcdNodes, 1, 5},
 		MinTTL:  func(backends.Options) time.Duration { return etcdMinTTL },
-		Traits:  []string{backends.Lease, backends.Token, backends.KeepAlive},
+		Traits:  []string{backends.Lease, backends.Token, backends.KeepAlive, backends.Durable},
 	}
 }
 

@@ -17,13 +17,15 @@ func Redis() []backends.Backend {
 		return onRedis("redis-aof-"+fsync, "redis with an append-only file, fsync "+fsync,
 			single(map[string]string{"appendonly": "yes", "appendfsync": fsync}))
 	}
+	always := aof("always") // with everysec, Redis may put off a write until after its answer
+	always.Traits = []string{backends.Lease, backends.Durable}
 	wrong := func(name, summary string) backends.Backend {
 		b := onRedis(name, summary, single(nil))
 		b.Apart = "it is here to show what a wrong release does"
 		return b
 	}
 	return []backends.Backend{
-		plain, aof("everysec"), aof("always"),
+		plain, aof("everysec"), always,
 		wrong("redis-del", "one Redis server: SET NX PX, and a release that deletes the key even if another client holds it"),
 		wrong("redis-get-del", "one Redis server: SET NX PX, and a release that gets the key, compares, then deletes it"),
 		onRedis("redis-replicated", "a Redis primary with an asynchronous replica that is promoted by hand", pair()),

@@ -131,7 +131,12 @@ func (p trialPlan) backendFor(b backends.Backend, sc *scenarios.Scenario) string
 // same software.
 func isVariant(b backends.Backend, name string) bool {
 	named, err := backends.Find(name)
-	return err == nil && len(b.Traits) > 0 && slices.Equal(b.Traits, named.Traits) && mainSoftware(b) == mainSoftware(named)
+	return err == nil && len(b.Traits) > 0 && slices.Equal(clientTraits(b), clientTraits(named)) && mainSoftware(b) == mainSoftware(named)
+}
+
+// clientTraits returns the traits of a lock that do not depend on how its servers are set up.
+func clientTraits(b backends.Backend) []string {
+	return slices.DeleteFunc(slices.Clone(b.Traits), func(t string) bool { return t == backends.Durable })
 }
 
 // mainSoftware returns the software of the first server that clients of a lock connect to, or
