@@ -193,32 +193,13 @@ func serveLock(ctx context.Context, c Config, from io.Reader, out io.Writer, dia
 	if err != nil {
 		return nil // the harness has ended
 	}
-	b := backends.Backend{Name: "my lock"}
-	if !c.NoLease {
-		b.Traits = append(b.Traits, backends.Lease)
-	}
-	if c.KeepAlive {
-		b.Traits = append(b.Traits, backends.KeepAlive)
-	}
-	if c.Exits {
-		b.Traits = append(b.Traits, backends.Exits)
-	}
 	lock, env, err := open(ctx, c, first, dial)
-	if err == nil {
-		if _, ok := lock.(Tokener); ok {
-			b.Traits = append(b.Traits, backends.Token)
-		}
-		b.Name = fmt.Sprintf("%T", lock)
-	}
+	b := backends.Backend{Name: fmt.Sprintf("%T", lock), Traits: traits(c, lock)}
 	b.Open = func(context.Context, backends.Config) (backends.Client, error) {
 		if err != nil {
 			return nil, fmt.Errorf("Config.Lock: %w", err)
 		}
-		ttl := env.TTL
-		if c.NoLease {
-			ttl = 0
-		}
-		return adapt(lock, ttl), nil
+		return adapt(c, lock, env.TTL)
 	}
 	return client.Serve(ctx, io.MultiReader(bytes.NewReader(first), in), out, b, dial)
 }

@@ -4,8 +4,6 @@ import (
 	"context"
 	"strings"
 	"testing"
-
-	"github.com/lockcheck/lockcheck/backends"
 )
 
 func TestClientsGetTheUsersArguments(t *testing.T) {
@@ -69,40 +67,48 @@ func TestALockCanDoWhatItsMethodsSay(t *testing.T) {
 			notifies
 		}{},
 	} {
-		if got := strings.Join(powers(adapt(l, 0)), " "); got != want {
-			t.Errorf("it can %q, want %q", got, want)
+		if got, want := opening(t, Config{NoLease: true}, l), `"capabilities":["`+strings.Join(strings.Fields("wait "+want), `","`)+`"]`; !strings.Contains(got, want) {
+			t.Errorf("%s, want %s", got, want)
 		}
 	}
 }
 
-// powers returns the abilities of a lock that the client protocol sees.
-func powers(c backends.Client) []string {
-	var all []string
-	if _, ok := c.(backends.Renewer); ok {
-		all = append(all, "renew")
+// opening returns the answer to open of a client of l.
+func opening(t *testing.T, c Config, l Lock) string {
+	t.Helper()
+	c.Lock = func(context.Context, Env) (Lock, error) { return l, nil }
+	var out strings.Builder
+	if err := serveLock(t.Context(), c, strings.NewReader(`{"id":1,"f":"open","protocol":1,"ttl_ms":1000}`+"\n"), &out, nil); err != nil {
+		t.Fatal(err)
 	}
-	if _, ok := c.(backends.Checker); ok {
-		all = append(all, "check")
-	}
-	if _, ok := c.(backends.Notifier); ok {
-		all = append(all, "lost")
-	}
-	return all
+	return out.String()
 }
 
 func TestTheConfigSaysWhatMethodsCannot(t *testing.T) {
 	for want, c := range map[string]Config{
-		`["wait","lease"]`:             {},
-		`["wait"]`:                     {NoLease: true},
-		`["wait","lease","keepalive"]`: {KeepAlive: true},
+		`["wait","lease"]`:                         {},
+		`["wait"]`:                                 {NoLease: true},
+		`["wait","lease","keepalive"]`:             {KeepAlive: true},
+		`["wait","lease","reentrant","durable"]`:   {Reentrant: true, Durable: true},
+		`["wait","lease","semaphore"],"permits":2`: {Permits: 2},
 	} {
-		c.Lock = func(context.Context, Env) (Lock, error) { return struct{ Lock }{}, nil }
-		var out strings.Builder
-		if err := serveLock(t.Context(), c, strings.NewReader(`{"id":1,"f":"open","protocol":1,"ttl_ms":1000}`+"\n"), &out, nil); err != nil {
-			t.Fatal(err)
+		if got := opening(t, c, struct{ Lock }{}); !strings.Contains(got, `"capabilities":`+want) {
+			t.Errorf("%s, want the capabilities %s", got, want)
 		}
-		if !strings.Contains(out.String(), `"capabilities":`+want) {
-			t.Errorf("%s, want the capabilities %s", out.String(), want)
+	}
+}
+
+func TestTheConfigMustFitTheLock(t *testing.T) {
+	readWrite := struct {
+		Lock
+		SharedLocker
+	}{}
+	for want, c := range map[string]Config{
+		"a semaphore or a read-write lock, not both": {Permits: 2},
+		"has no method Close":                        {ReleasesOnClose: true},
+	} {
+		if got := opening(t, c, readWrite); !strings.Contains(got, want) || strings.Contains(got, `"ok"`) {
+			t.Errorf("%s, want an error with %q", got, want)
 		}
 	}
 }

@@ -10,8 +10,8 @@ import (
 
 // Lock is one client of the lock under test, in its own process. Its methods are called one
 // at a time. If it has a Close method, that is called at the end. It shows further
-// abilities by implementing [Renewer], [Checker], [Notifier], [Tokener] or [Leaser].
-// Abilities that it lacks are neither used nor judged.
+// abilities by implementing [Renewer], [Checker], [Notifier], [Tokener], [Leaser],
+// [SharedLocker] or [MultiActor]. Abilities that it lacks are neither used nor judged.
 //
 // An error says whether it is certain that nothing happened. If it wraps [ErrBusy] or
 // [ErrNotHeld], or was made by [Failed], the operation certainly had no effect and never
@@ -72,6 +72,25 @@ type Leaser interface {
 	Lease(key string) time.Duration
 }
 
+// SharedLocker is a Lock that is a read-write lock. Its Acquire takes the lock as the writer, and
+// its Release ends either kind of grant.
+type SharedLocker interface {
+	// AcquireShared is like Acquire, but other readers may hold the lock at the same time.
+	AcquireShared(ctx context.Context, key string, wait time.Duration) error
+}
+
+// MultiActor is a Lock that several actors of one process use at the same time, as the goroutines
+// of a program share one connected library object. Actors must exclude each other as processes
+// do. Of the MultiActor itself, only Actor and Close are called.
+type MultiActor interface {
+	// Actor returns the Lock of one actor. It must have the same abilities, share what
+	// the users of the library share, and keep its own grants. It is never closed.
+	//
+	// Actor is called once for each name, on the goroutine that then makes all calls of
+	// that actor. Other actors may be at work meanwhile.
+	Actor(name string) Lock
+}
+
 // Env is the environment of one client of the lock.
 type Env struct {
 	Process string        // name of the client, such as "A"
@@ -111,103 +130,4 @@ func Failed(err error) error {
 		return nil
 	}
 	return backends.Failed(err)
-}
-
-// adapter adapts a Lock to the client protocol.
-type adapter struct {
-	Lock
-	ttl time.Duration // lease of a grant if the lock does not state it; 0 for none
-}
-
-// adapt returns a client with the abilities of the lock.
-func adapt(l Lock, ttl time.Duration) backends.Client {
-	a := &adapter{l, ttl}
-	r, canRenew := l.(Renewer)
-	renew := renewer{a, r}
-	c, canCheck := l.(Checker)
-	n, canNotify := l.(Notifier)
-	switch {
-	case canRenew && canCheck && canNotify:
-		return struct {
-			*adapter
-			renewer
-			Checker
-			Notifier
-		}{a, renew, c, n}
-	case canRenew && canCheck:
-		return struct {
-			*adapter
-			renewer
-			Checker
-		}{a, renew, c}
-	case canRenew && canNotify:
-		return struct {
-			*adapter
-			renewer
-			Notifier
-		}{a, renew, n}
-	case canCheck && canNotify:
-		return struct {
-			*adapter
-			Checker
-			Notifier
-		}{a, c, n}
-	case canRenew:
-		return struct {
-			*adapter
-			renewer
-		}{a, renew}
-	case canCheck:
-		return struct {
-			*adapter
-			Checker
-		}{a, c}
-	case canNotify:
-		return struct {
-			*adapter
-			Notifier
-		}{a, n}
-	}
-	return a
-}
-
-func (a *adapter) Acquire(ctx context.Context, key string, wait time.Duration) (backends.Grant, error) {
-	end := time.Now().Add(wait)
-	return backends.Poll(ctx, wait, func(ctx context.Context) (backends.Grant, error) {
-		if err := a.Lock.Acquire(ctx, key, max(time.Until(end), 0)); err != nil {
-			return backends.Grant{}, err
-		}
-		return a.grant(key), nil
-	})
-}
-
-func (a *adapter) grant(key string) backends.Grant {
-	g := backends.Grant{TTL: a.ttl}
-	if l, ok := a.Lock.(Leaser); ok {
-		g.TTL = l.Lease(key)
-	}
-	if t, ok := a.Lock.(Tokener); ok {
-		token := t.Token(key)
-		g.Token = &token
-	}
-	return g
-}
-
-func (a *adapter) Close() error {
-	if c, ok := a.Lock.(interface{ Close() error }); ok {
-		return c.Close()
-	}
-	return nil
-}
-
-type renewer struct {
-	a *adapter
-	r Renewer
-}
-
-func (r renewer) Renew(ctx context.Context, key string) (backends.Grant, error) {
-	if err := r.r.Renew(ctx, key); err != nil {
-		return backends.Grant{}, err
-	}
-	return r.a.grant(key), nil
 }

@@ -90,6 +90,18 @@ type Config struct {
 	// Exits means that a client ends its process on purpose when it loses a lock. Otherwise a
 	// client that ends fails the test. Such a lock cannot run in [Simulate].
 	Exits bool
+	// Reentrant means that an actor may acquire a lock that it holds, and holds it until it
+	// has released it as often.
+	Reentrant bool
+	// Permits makes the lock a semaphore: that many actors may hold a key at a time, each
+	// with one permit. 0 means that it is none. A semaphore cannot be a [SharedLocker].
+	Permits int
+	// ReleasesOnClose means that the lock's method Close releases the locks of all its actors.
+	// If Close returns nil, others must not have to wait for a lease to end.
+	ReleasesOnClose bool
+	// Durable means that grants and the order of tokens survive when the servers are killed and
+	// start again with their data. [Redis] keeps no data: use the servers "redis-aof-always".
+	Durable bool
 	// Resource is the kind of resource that the lock protects. "unfenced" accepts
 	// all writes; "fenced" rejects writes with an older token than it has seen. See
 	// `lockcheck list resources`. Default: the scenario's.
@@ -236,6 +248,8 @@ func newSuite(c Config) (*suite, error) {
 		return nil, errors.New("Config.Servers is empty: use locktest.Redis, Etcd, Postgres, … or NoServers")
 	case c.TTL < 0:
 		return nil, fmt.Errorf("Config.TTL is %v: it cannot be negative", c.TTL)
+	case c.Permits < 0:
+		return nil, fmt.Errorf("Config.Permits is %d: it cannot be negative", c.Permits)
 	case c.Repeat < 0:
 		return nil, fmt.Errorf("Config.Repeat is %d: it cannot be negative", c.Repeat)
 	}
