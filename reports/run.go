@@ -70,6 +70,7 @@ type Run struct {
 	Grants           int                          `json:"grants" jsonschema:"number of grants in the history"`
 	Faults           int                          `json:"faults" jsonschema:"number of faults that took effect"`
 	GrantsUnderFault int                          `json:"grants_under_fault" jsonschema:"number of grants confirmed while a fault was in effect"`
+	Coverage         *Coverage                    `json:"coverage,omitempty" jsonschema:"only in the run that stands for all generated stories that passed"`
 
 	Versions map[string]string `json:"versions" jsonschema:"versions, by software"`
 	Dir      string            `json:"dir" jsonschema:"folder of the run"`

@@ -6,6 +6,7 @@
 name: ci
 summary: A gate for a lock of your own, of any kind, in about a minute
 safe_to: avoid duplicate work
+generate: true
 scenarios:
   - no-fault
   - contention

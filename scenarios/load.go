@@ -104,6 +104,16 @@ func LoadAll(namesOrFiles ...string) ([]*Scenario, error) {
 	return all, nil
 }
 
+// Generates reports whether a name or a file is that of a suite with [Suite.Generate].
+func Generates(nameOrFile string) bool {
+	src, err := read(nameOrFile)
+	if err != nil {
+		return false
+	}
+	suite, err := src.suite()
+	return err == nil && suite.Generate
+}
+
 // members returns the files of a suite's scenarios and skips missing ones.
 func (s source) members() ([]source, error) {
 	suite, err := s.suite()

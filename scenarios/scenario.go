@@ -138,6 +138,8 @@ func (s *Scenario) Faults() (all []FaultUse) {
 // AsksFor reports whether the scenario asks clients for an operation, which is one of Operations.
 func (s *Scenario) AsksFor(operation string) bool {
 	switch w := s.Workload; {
+	case len(s.Moves) > 0:
+		return operation != "read"
 	case w == nil:
 		return slices.ContainsFunc(s.Steps, func(step Step) bool { return step.Do == operation })
 	case operation == "renew":

@@ -4,4 +4,5 @@
 # so they must be short.
 name: simulate
 summary: Short scenarios for faults at every message, in virtual time
+generate: true
 scenarios: [turns, long-turns, no-fault, frozen-holder, slow-release, lost-release-reply, lost-release, lost-acquire-reply, slow-grant, dead-acquirer, cut-holder, cut-acquirer, two-locks, waiters, long-wait]

@@ -24,6 +24,9 @@ const latest = "latest"
 
 // linkLatest makes the link latest point to a run's folder.
 func linkLatest(dir string) error {
+	if dir == "" {
+		return nil // stories that pass leave no folder
+	}
 	link := filepath.Join(filepath.Dir(dir), latest)
 	next := dir + "." + latest // a link cannot be replaced in place
 	if err := os.Symlink(filepath.Base(dir), next); err != nil {

@@ -7,12 +7,15 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/moves"
+	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/search"
 	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/reports"
@@ -81,6 +84,8 @@ func (o *output) made() string {
 // many reports whether there may be several runs. If so, each run is printed as one line.
 func (o *output) many() bool { return o.total() != 1 || o.hasSingleFaults() }
 
+func (o *output) generates() bool { return o.suite != nil && o.suite.Generates() }
+
 func (o *output) hasSingleFaults() bool { return o.suite != nil && o.suite.HasSingleFaults() }
 
 // make makes the runs of the plan and prints them. Even after an error, the caller must
@@ -137,7 +142,7 @@ type phases struct {
 func (p *phases) Expect(total int, deadline time.Time) {
 	if p.current != nil {
 		p.current.close()
-		p.shows.reported = true // single faults are too many for a line each
+		p.shows.reported = true // single faults and stories are too many for a line each
 	}
 	p.shows.total, p.shows.deadline = total, deadline
 	p.current = p.open(p.shows)
@@ -209,7 +214,7 @@ func (o *output) done(r *reports.Run, judgement batch.Judgement) {
 	r.Events = nil
 	r.Findings, r.Assumptions, r.Remarks, r.Versions = nil, nil, nil, nil
 	for name, p := range r.Properties {
-		bare := checker.Property{Name: name, Verdict: p.Verdict}
+		bare := checker.Property{Name: name, Verdict: p.Verdict, Cause: p.Cause}
 		if o.verdicts[bare] == nil {
 			o.verdicts[bare] = &bare
 		}
@@ -250,7 +255,7 @@ func (o *output) end() error {
 		o.remarks(o.stderr) // stderr, because stdout must contain only JSON objects
 		return nil
 	}
-	if len(reports.Groups(o.runs)) < len(o.runs) { // otherwise the lines above already show everything
+	if len(reports.Groups(o.runs)) < len(o.runs) && !o.generates() { // otherwise the lines above already show everything
 		fmt.Fprintln(o.stdout)
 		if err := reports.Table(o.stdout, o.runs, o.reportOptions()); err != nil {
 			return err
@@ -273,6 +278,11 @@ func (o *output) end() error {
 	if o.hasSingleFaults() && !o.Cut {
 		fmt.Fprintln(o.stdout, o.suite.Covered())
 	}
+	if o.suite != nil {
+		for _, c := range o.suite.Coverage {
+			fmt.Fprintln(o.stdout, c)
+		}
+	}
 	if untested := o.untested(); o.safeTo != "" {
 		fmt.Fprintln(o.stdout, reports.Answer(o.safeTo, o.runs, untested...))
 	} else if len(untested) > 0 && !o.asserts {
@@ -290,7 +300,9 @@ func (o *output) remarks(w io.Writer) {
 	if o.note != "" {
 		fmt.Fprintln(w, "note:", reports.Printable(o.note))
 	}
-	if o.Cut && o.many() {
+	if o.Cut && o.generates() && !o.plan.FailFast {
+		fmt.Fprintln(w, "stopped early, because the lock fails so often")
+	} else if o.Cut && o.many() {
 		fmt.Fprintf(w, "stopped after the first failure: %s made\n", o.made())
 	}
 	for _, r := range o.Repeated {
@@ -323,7 +335,11 @@ func (o *output) summary() string {
 			fmt.Fprintf(&b, "\n  and %d more", len(o.failed)-most)
 			break
 		}
-		fmt.Fprintf(&b, "\n  %s: %s\n    see %s", f.Title(), f.what, cmp.Or(f.Page, f.Dir))
+		fmt.Fprintf(&b, "\n  %s: %s", f.Title(), f.what)
+		if f.Scenario == moves.Name && f.Summary != "" {
+			fmt.Fprintf(&b, "\n    moves: %s\n    saved as %s", reports.Printable(f.Summary), filepath.Join(f.Dir, run.SourceFile))
+		}
+		fmt.Fprintf(&b, "\n    see %s", cmp.Or(f.Page, f.Dir))
 	}
 	return b.String()
 }

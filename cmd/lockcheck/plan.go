@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -16,6 +17,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/nemesis/network/netns"
+	"github.com/lockcheck/lockcheck/scenarios"
 )
 
 // runFlags are the flags of commands that make runs. Most of them fill the selection
@@ -135,7 +137,12 @@ func newPlan(command string, f runFlags, names []string) (*plan, error) {
 	}
 	return &plan{command: command, flags: f, missing: missing, Plan: batch.Plan{
 		Cases: cases, Repeat: f.repeat, Parallel: f.parallel, FailFast: f.failFast, Out: f.out,
-		Command: func(c batch.Case) string { return c.Spec.Command(command, c.Scenario) },
+		Command: func(c batch.Case) string {
+			if c.Generated() {
+				return c.Spec.Command(command, &scenarios.Scenario{File: names[slices.IndexFunc(names, scenarios.Generates)]})
+			}
+			return c.Spec.Command(command, c.Scenario)
+		},
 	}}, nil
 }
 

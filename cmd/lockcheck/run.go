@@ -11,6 +11,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/batch"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/search"
+	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -18,13 +19,15 @@ func (a *app) runCommand() *cobra.Command {
 	var f runFlags
 	var gated gateFlags
 	var faults []string
+	var named bool
 	c := &cobra.Command{
 		Use:   "run NAME|FILE...",
 		Short: "Test a lock: exit with 1 if it breaks a promise",
 		Long: `Run scenarios and fail if the lock breaks a promise. The exit status is 1 after a
 violation, 3 if a run proved nothing, 4 if a server, client or file failed, and
-otherwise 0. With --budget, lockcheck repeats the runs for that long and reports an
-upper limit for the rate of violations.`,
+otherwise 0. The suite ci generates stories until they have covered its plan; --budget
+ends them early, or goes on to more unusual ones. Scenarios are repeated for as long as
+--budget says, and lockcheck reports an upper limit for the rate of violations.`,
 		Example: `  lockcheck run ci --backend redis --client './my-lock'
   lockcheck run ci --backend redis --client './my-lock' --baseline known.json
   lockcheck run gc-pause --backend redis --gate lease
@@ -39,6 +42,8 @@ upper limit for the rate of violations.`,
 			if f.Faults, err = run.ParseFaults(faults); err != nil {
 				return usage(fmt.Errorf("--faults: %w", err))
 			}
+			// Random faults need a workload, and namespaces leave no room for the proxies of moves.
+			f.Generate = !named && len(f.Faults) == 0 && f.Network != stage.NetnsNetwork
 			p, err := newPlan("run", f, args)
 			if err != nil {
 				return err
@@ -48,11 +53,11 @@ upper limit for the rate of violations.`,
 				p.Cases[i].Spec.Known = g.known.Known(chosen)
 			}
 			out := a.output(p, gating)
-			out.suite = &search.Suite{Plan: p.Plan}
+			out.suite = &search.Suite{Plan: p.Plan, Exhaustive: g.writeBaseline != ""}
 			if c.Flags().Changed("parallel") {
 				out.suite.SinglesParallel = cmp.Or(p.Parallel, batch.DefaultParallel())
 			}
-			if out.suite.HasSingleFaults() {
+			if out.suite.HasSingleFaults() || out.suite.Generates() {
 				g.budget = 0 // there are no repeats, so there is no rate to report
 			}
 			out.gate = g
@@ -68,6 +73,7 @@ upper limit for the rate of violations.`,
 	f.addPace(c, 1)
 	gated.add(c)
 	c.Flags().StringSliceVar(&faults, "faults", nil, "inject random faults of these kinds, with optional weights: pause,clock:0.2")
+	c.Flags().BoolVar(&named, "named", false, "run the named scenarios of a suite such as ci, instead of generated stories")
 	return c
 }
 

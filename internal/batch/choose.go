@@ -12,6 +12,7 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/backends/resource"
 	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/moves"
 	"github.com/lockcheck/lockcheck/internal/registry"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
@@ -36,6 +37,9 @@ func (c Case) String() string {
 	return s
 }
 
+// Generated reports whether the case stands for generated stories, instead of having a scenario.
+func (c Case) Generated() bool { return c.Scenario.Source == nil && c.Scenario.Name == moves.Name }
+
 func (c Case) resource() string { return run.ResourceOf(c.Spec.Backend, c.Spec.Resource) }
 
 // All stands for every backend whose servers are installed, except those with a reason in
@@ -47,6 +51,7 @@ type Selection struct {
 	Scenarios   []string // names of scenarios and suites, and files
 	Backends    []string // names, or All; empty means, for each scenario, an installed one that suits it
 	Resources   []string // empty means those of each scenario
+	Generate    bool     // suites that ask for it stand for generated stories
 	EachVersion []string // runs each case with each version of a software, as in "etcd=3.4.23,3.6.16"
 	run.Spec             // what all cases share; Backend and Resource are replaced
 }
@@ -80,7 +85,11 @@ func Choose(s Selection) ([]Case, []Missing, error) {
 			return nil, nil, err
 		}
 	}
-	all, err := Load(s.Scenarios, s.TTL)
+	load := Load
+	if s.Generate {
+		load = LoadGenerating
+	}
+	all, err := load(s.Scenarios, s.TTL)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -148,11 +157,22 @@ func Load(names []string, ttl time.Duration) ([]*scenarios.Scenario, error) {
 		if !sc.Embedded {
 			err = sc.Check(known)
 		}
-		if err := errors.Join(err, story.CheckParams(sc, cmp.Or(ttl, sc.TTL.Of(0)))); err != nil {
+		if err := errors.Join(err, story.CheckParams(sc, cmp.Or(ttl, sc.TTL.Of(0))), moves.Check(sc)); err != nil {
 			return nil, err
 		}
 	}
 	return all, nil
+}
+
+// LoadGenerating is like Load, but one scenario stands for all suites that ask for generated
+// stories: see [Case.Generated].
+func LoadGenerating(names []string, ttl time.Duration) ([]*scenarios.Scenario, error) {
+	named := slices.DeleteFunc(slices.Clone(names), scenarios.Generates)
+	all, err := Load(named, ttl)
+	if len(named) < len(names) {
+		all = append(all, moves.Opening())
+	}
+	return all, err
 }
 
 // combine returns a case for each scenario, backend and resource that fit together.
@@ -193,6 +213,9 @@ func (s Selection) casesOf(sc *scenarios.Scenario, locks []backends.Backend) (ca
 		if len(protected) == 0 {
 			protected = sc.Resources
 		}
+		if len(protected) == 0 && (Case{Scenario: sc}).Generated() {
+			protected = []string{StoriesResource(lock)}
+		}
 		if len(protected) == 0 {
 			protected = []string{""}
 		}
@@ -206,6 +229,16 @@ func (s Selection) casesOf(sc *scenarios.Scenario, locks []backends.Backend) (ca
 		}
 	}
 	return cases
+}
+
+// StoriesResource returns the default resource of generated stories: one that checks tokens, if
+// the lock can protect it.
+func StoriesResource(lock backends.Backend) string {
+	const fenced = "fenced"
+	if len(lock.Resources) > 0 && !slices.Contains(lock.Resources, fenced) {
+		return ""
+	}
+	return fenced
 }
 
 // ChooseBackends returns the backends of the selection, and those of All that are missing

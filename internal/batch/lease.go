@@ -12,10 +12,10 @@ import (
 )
 
 // A run that the machine was too slow for is repeated with leaseFactor times the lease, up to
-// longestLease.
+// LongestLease.
 const (
 	leaseFactor  = 4
-	longestLease = 5 * time.Second
+	LongestLease = 5 * time.Second
 )
 
 // longerLease returns the lease with which to repeat a scenario, or 0 if there is none. Times
@@ -40,7 +40,7 @@ func longerLease(sc *scenarios.Scenario, lease time.Duration) time.Duration {
 			fixed = append(fixed, d.Abs())
 		}
 	}
-	longer := min(leaseFactor*lease, longestLease)
+	longer := min(leaseFactor*lease, LongestLease)
 	for _, d := range fixed {
 		if d > 0 {
 			longer = min(longer, d/2)

@@ -78,8 +78,8 @@ func CheckFile(path string, o CheckOptions) (*reports.Run, error) {
 	return check(&reports.Run{}, path, o)
 }
 
-// finish ends the history. failure says why the run did not reach its end; nil means that it did.
-func (r *record) finish(ctx context.Context, failure error) error {
+// finish records the last events. failure says why the run did not reach its end; nil means that it did.
+func (r *record) finish(ctx context.Context, failure error) {
 	if failure != nil {
 		// Record the failure in the history, so that later checks of the folder give the
 		// same result.
@@ -91,7 +91,7 @@ func (r *record) finish(ctx context.Context, failure error) error {
 		}
 		verdict.Note(r.events, history.Event{F: reason, Error: withoutRepeats(failure.Error())})
 	}
-	return r.close()
+	verdict.Note(r.events, history.Event{F: verdict.EndEvent})
 }
 
 // withoutRepeats drops a line of a message if an earlier line ends with the same text. A
@@ -108,7 +108,6 @@ func withoutRepeats(message string) string {
 
 // close ends the history.
 func (r *record) close() error {
-	verdict.Note(r.events, history.Event{F: verdict.EndEvent})
 	if err := r.events.Close(); err != nil {
 		return fmt.Errorf("%s: %w; lockcheck check can judge the events recorded before", r.summary.Dir, err)
 	}

@@ -27,6 +27,14 @@ func OutOfReach(sc *scenarios.Scenario, spec Spec) string {
 	return ""
 }
 
+// reachable returns those of some faults that can affect the lock.
+func reachable(faults []scenarios.FaultUse, spec Spec) []scenarios.FaultUse {
+	return slices.DeleteFunc(faults, func(f scenarios.FaultUse) bool {
+		kind, _ := nemesis.Find(f.Fault)
+		return outOfReach(f.Fault, nil, f.On, nil, spec) != "" || spec.Runtime == VirtualRuntime && !kind.Virtual
+	})
+}
+
 // FaultOutOfReach returns why a kind of fault cannot affect the lock on any target, or "".
 func FaultOutOfReach(kind string, spec Spec) string {
 	return outOfReach(kind, nil, []string{"holder"}, nil, spec)

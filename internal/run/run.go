@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/moves"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/internal/story"
@@ -74,6 +75,9 @@ func Run(ctx context.Context, sc *scenarios.Scenario, o Options) (_ *reports.Run
 func (r *record) play(ctx context.Context, on stage.Platform) error {
 	o, began := r.options, time.Now()
 	report, failure := stage.Run(ctx, on, r.config(), func(ctx context.Context, s *stage.Stage) error {
+		if len(r.scenario.Moves) > 0 {
+			return moves.Play(ctx, s, r.scenario, reachable(moves.Faults(), o.Spec))
+		}
 		in := story.Setting{Stage: s, Scenario: r.scenario, Lease: o.TTL, Bound: boundOf(r.scenario, o), Seed: o.Seed, Events: r.events}
 		for _, a := range s.Actors() {
 			in.Actors = append(in.Actors, a)
@@ -85,5 +89,6 @@ func (r *record) play(ctx context.Context, on stage.Platform) error {
 	r.summary.AtMessage = cmp.Or(strings.Join(report.AtMessages, " and "), r.summary.AtMessage)
 	// If others disturb clients, one that could start may do so again.
 	r.summary.Unusable = report.NoActors && o.ExternalClient() && !(o.Outsiders && o.Repeat > 1)
-	return r.finish(ctx, failure)
+	r.finish(ctx, failure)
+	return r.close()
 }

@@ -8,18 +8,31 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/backends/resource"
 	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/moves"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
 // config returns what takes part in the run.
 func (r *record) config() stage.Config {
-	o := r.options
+	o, nodes := r.options, map[string]string{}
+	maps.Copy(nodes, r.scenario.Nodes)
+	maps.Copy(nodes, o.NodeOf)
 	return stage.Config{
-		Scenario: r.scenario, Backend: o.Backend, Needed: neededServers(r.scenario, o), Given: o.Servers, Resource: o.Resource, Lease: o.TTL, Nodes: o.NodeOf,
+		Scenario: r.scenario, Faults: faultsOf(r.scenario, o.Spec),
+		Backend: o.Backend, Needed: neededServers(r.scenario, o), Given: o.Servers, Resource: o.Resource, Lease: o.TTL, Nodes: nodes,
 		ExternalClient: o.ExternalClient(), Serverless: serverless(o.Spec), Outsiders: o.Outsiders,
 		MessageLimit: r.messageLimit(), Events: r.events, Secrets: r.secrets,
 	}
+}
+
+// faultsOf returns the faults that a scenario may inject. A story of moves gets the means for all
+// of them, so that it runs the same way on a lane and by itself.
+func faultsOf(sc *scenarios.Scenario, spec Spec) []scenarios.FaultUse {
+	if len(sc.Moves) > 0 {
+		return reachable(moves.Faults(), spec)
+	}
+	return sc.Faults()
 }
 
 // mostMessages limits the messages in the history of a run that no search builds on.

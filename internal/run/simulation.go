@@ -6,15 +6,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
-	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/stage"
-	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/internal/virtual"
 	"github.com/lockcheck/lockcheck/internal/virtual/bubble"
 	"github.com/lockcheck/lockcheck/nemesis"
@@ -55,17 +51,28 @@ func (s Spec) Virtual() Spec {
 	return s
 }
 
-// shortestLease is the shortest lease in virtual time, unless the user asks for another one.
+// VirtualLease is the shortest lease in virtual time, unless the user asks for another one.
 // The checker allows clients a second until they take a free lock, and the time that clients
 // wait depends on the lease. It is not a whole number of seconds, because some locks round
 // leases.
-const shortestLease = 1500 * time.Millisecond
+const VirtualLease = 1500 * time.Millisecond
 
-// runVirtual makes a run in virtual time. Its history is in memory until the run has turned out to
-// be worth keeping.
+// runVirtual makes a run in virtual time.
 func runVirtual(sc *scenarios.Scenario, o Options) (*reports.Run, error) {
+	played, err := PlayVirtual(sc, o)
+	switch {
+	case err != nil:
+		return nil, err
+	case o.keeps(played.Run):
+		return played.Keep()
+	}
+	return played.Run, nil
+}
+
+// PlayVirtual makes a run in virtual time, without a folder.
+func PlayVirtual(sc *scenarios.Scenario, o Options) (*Played, error) {
 	o.Spec = o.Virtual()
-	o.TTL = cmp.Or(o.TTL, max(sc.TTL.Of(0), shortestLease))
+	o.TTL = cmp.Or(o.TTL, max(sc.TTL.Of(0), VirtualLease))
 	r, text := describe(sc, o), &buffer{}
 	platform := &stage.Virtual{Serve: o.Serve, Seed: o.Seed, Dir: o.Out}
 	err := errors.New("the run has not ended")
@@ -82,25 +89,11 @@ func runVirtual(sc *scenarios.Scenario, o Options) (*reports.Run, error) {
 	if err != nil {
 		return nil, errors.Join(left, err)
 	}
-	h, err := history.Decode(bytes.NewReader(text.Bytes()), history.ReadOptions{Name: historyFile, Size: int64(text.Len())})
-	if err != nil {
-		return nil, err
-	}
-	r.summary.Gate = o.Gate
-	verdict.Judge(&r.summary, h, checker.Options{})
-	if left != nil && r.summary.Status != reports.Violation { // a violation matters more than goroutines that do not end
+	played, err := r.judge(text.Bytes())
+	if err == nil && left != nil && played.Status != reports.Violation { // a violation matters more than goroutines that do not end
 		return nil, left
 	}
-	if !o.keeps(&r.summary) {
-		return &r.summary, nil
-	}
-	if err := r.makeFolder(); err != nil {
-		return nil, err
-	}
-	if err := os.WriteFile(filepath.Join(r.summary.Dir, historyFile), text.Bytes(), 0o600); err != nil {
-		return nil, fmt.Errorf("write: %w", err)
-	}
-	return conclude(&r.summary, o)
+	return played, err
 }
 
 // buffer is a history in memory.

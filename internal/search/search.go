@@ -23,6 +23,8 @@ type Finding struct {
 	Run        *reports.Run // a run of the case that failed, or else of the case before it was shrunk
 	Property   string       // the violated property; "" if the run ended in an error
 	Rate                    // of the violation in repeated runs
+
+	symptom string // of a generated story
 }
 
 func newFinding(c batch.Case, r *reports.Run) *Finding {

@@ -23,13 +23,16 @@ const (
 	singleFaultsLeast = 15 * time.Second
 )
 
-// Suite tests a lock in real time. It checks the user's adapter, runs the cases of a plan, and
-// repeats those with single_faults with one more fault each.
+// Suite tests a lock in real time. It checks the user's adapter, runs the cases of a plan, repeats
+// those with single_faults with one more fault each, and plays generated stories.
 type Suite struct {
 	batch.Plan
-	SinglesParallel int // runs with single faults at a time; 0 means twice the default of a plan
+	SinglesParallel int  // runs with single faults or stories at a time; 0 means as many as suit the machine
+	Exhaustive      bool // see Stories
 
-	// Runs with single faults that are not passed to done.
+	Coverage []reports.Coverage // of each search with generated stories
+
+	// Runs with single faults, and stories, that are not passed to done.
 	Passed int // those that passed
 	Alike  int // those that failed like an earlier one
 
@@ -55,9 +58,12 @@ func (s *Suite) HasSingleFaults() bool {
 	return slices.ContainsFunc(s.Cases, func(c batch.Case) bool { return c.Scenario.SingleFaults })
 }
 
-// Total returns the number of runs before the single faults, or 0 if the budget decides it.
+// Generates reports whether the suite plays generated stories. It then spends its budget on those.
+func (s *Suite) Generates() bool { return slices.ContainsFunc(s.Cases, batch.Case.Generated) }
+
+// Total returns the number of runs before the single faults, or 0 if it is not known yet.
 func (s *Suite) Total() int {
-	if s.Budget > 0 && !s.HasSingleFaults() {
+	if s.Budget > 0 && !s.HasSingleFaults() || s.Generates() {
 		return 0
 	}
 	return len(s.Cases) * s.Repeat
@@ -79,11 +85,24 @@ func (s *Suite) Run(ctx context.Context, show Display, done func(*reports.Run, b
 		return batch.Outcome{Cut: true}, nil
 	}
 	p.Follow = show.Follow
-	if s.Total() == 0 {
+	outcome, err := s.runScenarios(ctx, p, until, show, done)
+	if err == nil && !outcome.Cut {
+		outcome.Cut, err = s.tellStories(ctx, p, show, done)
+	}
+	return outcome, err
+}
+
+// runScenarios runs the cases that have a scenario, and tries their single faults until some time.
+func (s *Suite) runScenarios(ctx context.Context, p batch.Plan, until time.Time, show Display, done func(*reports.Run, batch.Judgement)) (batch.Outcome, error) {
+	p.Cases = slices.DeleteFunc(slices.Clone(p.Cases), batch.Case.Generated)
+	if s.Total() == 0 && !s.Generates() {
 		show.Expect(0, time.Now().Add(p.Budget))
 	} else {
 		p.Budget = 0
-		show.Expect(s.Total(), time.Time{})
+		show.Expect(len(p.Cases)*p.Repeat, time.Time{})
+	}
+	if len(p.Cases) == 0 {
+		return batch.Outcome{}, nil
 	}
 	outcome, err := p.Run(ctx, func(c batch.Case, r *reports.Run, judgement batch.Judgement) {
 		s.addSingleFaults(c, r)
@@ -101,6 +120,36 @@ func (s *Suite) Run(ctx context.Context, show Display, done func(*reports.Run, b
 	singles := search{plan: p, until: until, least: fewestTrials, errorsFail: true, findAll: true, Outcome: outcome}
 	err = s.trySingleFaults(ctx, &singles, done)
 	return singles.Outcome, err
+}
+
+// tellStories plays the generated stories of each case, and reports whether findings cut them short.
+// The cases share the budget evenly.
+func (s *Suite) tellStories(ctx context.Context, p batch.Plan, show Display, done func(*reports.Run, batch.Judgement)) (cut bool, err error) {
+	cases := slices.DeleteFunc(slices.Clone(p.Cases), func(c batch.Case) bool { return !c.Generated() })
+	p.Parallel, p.Command = s.SinglesParallel, nil
+	for i := range len(cases) * p.Repeat {
+		c, deadline := cases[i/p.Repeat], time.Time{}
+		c.Spec.Seed += int64(i % p.Repeat)
+		if p.Budget = s.Budget / time.Duration(len(cases)); p.Budget > 0 {
+			deadline = time.Now().Add(p.Budget)
+		}
+		show.Expect(0, deadline)
+		result, err := Stories{Spec: c.Spec, Plan: p, Exhaustive: s.Exhaustive}.Run(ctx, func(f *Finding) { done(f.Run, p.Expect.Judge(f.Case, f.Run)) })
+		if r := result.Summary; r != nil {
+			if s.Command != nil {
+				r.Replay = s.Command(c)
+			}
+			s.Coverage = append(s.Coverage, *r.Coverage)
+			s.Passed, s.Alike = s.Passed+r.Coverage.Passed()-1, s.Alike+r.Coverage.Failed-len(result.Findings)
+			judgement := p.Expect.Judge(c, r)
+			judgement.Word = reports.Stories(r.Coverage.Passed()) + " " + judgement.Word
+			done(r, judgement)
+		}
+		if cut = cut || result.Cut; err != nil || ctx.Err() != nil || cut && p.FailFast {
+			return cut, err
+		}
+	}
+	return cut, nil
 }
 
 // addSingleFaults adds the cases that repeat a run with one more fault each.
@@ -158,8 +207,18 @@ func (s *Suite) Covered() string {
 	return text
 }
 
-// Untested returns the single faults that [reports.Answer] must list as missing.
+// Untested returns the single faults and the pairs that [reports.Answer] must list as missing.
 func (s *Suite) Untested() []string {
+	all := s.untestedFaults()
+	for _, c := range s.Coverage {
+		if missing := c.Untested(); missing != "" {
+			all = append(all, missing)
+		}
+	}
+	return all
+}
+
+func (s *Suite) untestedFaults() []string {
 	switch left := len(s.singles) - s.tried; {
 	case !s.HasSingleFaults() || s.tried > 0 && left == 0:
 		return s.skipped

@@ -191,7 +191,7 @@ func (s *Stage) noteCapabilities() {
 		}
 	}
 	for _, operation := range []string{client.CanRenew, client.CanCheck} {
-		if s.Scenario.AsksFor(operation) && !slices.Contains(common, operation) {
+		if len(s.Scenario.Moves) == 0 && s.Scenario.AsksFor(operation) && !slices.Contains(common, operation) {
 			verdict.Note(s.Events, history.Event{F: verdict.UntestedEvent, Error: operation + " (the client does not declare it)"})
 		}
 	}

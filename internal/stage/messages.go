@@ -14,6 +14,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/wire"
 	"github.com/lockcheck/lockcheck/nemesis"
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
+	"github.com/lockcheck/lockcheck/scenarios"
 )
 
 // MessageFaultDuration returns how long a fault at a message lasts.

@@ -1,0 +1,413 @@
+package moves
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/client"
+)
+
+// Times of a story, as parts of a lease.
+const (
+	halfLease  = 0.55 // two of them outlast a lease
+	shortWait  = 0.2
+	tryPause   = 0.08 // between the tries of an actor that keeps asking
+	renewPause = 0.35
+	longWait   = 8 // an actor that waits asks again after so many leases
+)
+
+func (p *player) leases(n float64) time.Duration { return time.Duration(n * float64(p.lease)) }
+
+// grace is how long a lock that should be free may still be refused. Some servers look for expired
+// leases and ended sessions only now and then.
+func (p *player) grace() time.Duration { return p.lease/2 + time.Second }
+
+func acquire(key string, shared bool, wait time.Duration) client.Request {
+	r := client.Request{F: history.Acquire, Key: key, Wait: wait.Milliseconds()}
+	if shared {
+		r.Mode = client.Shared
+	}
+	return r
+}
+
+// repeat returns work that makes a request until it succeeds or the time is over.
+func (p *player) repeat(r client.Request, within time.Duration) func(asker) history.Event {
+	end, pause := time.Now().Add(within), p.leases(tryPause)
+	return func(ask asker) history.Event {
+		for {
+			last := !time.Now().Before(end)
+			if answer := ask(r); answer.Type == history.OK || answer.Type == "" || last || !p.sleep(pause) {
+				return answer
+			}
+		}
+	}
+}
+
+// try asks for the lock once. It asks for a little longer if the lock should be free.
+func (p *player) try(i int, shared bool) {
+	a := p.seats[i]
+	expected := (a.grip.stands() || p.admits(shared)) && a.health.connected()
+	if p.rehearsing() {
+		if expected {
+			p.grant(i, shared, plain)
+		}
+		// A writer that waits may keep new readers out.
+		p.unknown = p.unknown || expected && p.some(func(a seat) bool { return a.grip == waits }) && !a.grip.stands() && shared
+		return
+	}
+	var within time.Duration
+	if expected && p.hurry == 0 && p.hits == nil {
+		within = p.grace()
+	}
+	p.take(i, shared, within)
+}
+
+// take asks for the lock until it is granted or the time is over, and then writes.
+func (p *player) take(i int, shared bool, within time.Duration) (granted bool) {
+	p.begin(i, p.repeat(acquire(p.key, shared, 0), within), func(answer history.Event) {
+		granted = p.accept(i, answer, shared, plain)
+	})
+	if p.await(i, within) && granted {
+		p.write(i)
+	}
+	return granted
+}
+
+// accept applies the answer to an acquire, and reports whether it is a grant.
+func (p *player) accept(i int, answer history.Event, shared bool, how past) bool {
+	if p.seats[i].health == down {
+		return false
+	}
+	if answer.Type != history.OK {
+		return false
+	}
+	p.noteTakeover(i)
+	p.grant(i, shared, how)
+	p.cast[i].mayLose = !p.seats[i].health.connected() || p.hurry > 0
+	p.noteLease(i, answer)
+	return true
+}
+
+// noteTakeover notes that others who believe that they hold the lock may learn of a loss from now on.
+func (p *player) noteTakeover(by int) {
+	for i, a := range p.seats {
+		if i != by && a.grants > 0 && a.grip != superseded {
+			p.cast[i].learns = time.Now()
+		}
+	}
+}
+
+// noteLease notes the lease of a grant or a renewal.
+func (p *player) noteLease(i int, answer history.Event) {
+	p.lease = max(p.lease, min(time.Duration(answer.TTL), 10*p.stage.Lease)) // some locks round leases up
+	p.cast[i].until = time.Now().Add(p.leases(0.95))
+}
+
+// wait lets an actor wait for the lock while the story goes on.
+func (p *player) wait(i int, shared bool) {
+	p.seats[i].grip, p.seats[i].shared = waits, shared
+	if p.rehearsing() {
+		return
+	}
+	var wait time.Duration
+	if p.can(client.CanWait) {
+		wait = p.leases(longWait)
+	}
+	p.begin(i, p.repeat(acquire(p.key, shared, wait), time.Hour), func(answer history.Event) {
+		if a := &p.seats[i]; a.grip == waits {
+			*a = seat{health: a.health}
+			p.accept(i, answer, shared, waited)
+		}
+	})
+	p.idle(p.leases(tryPause), nil) // nothing shows when a server has queued a waiter
+}
+
+// handOver gives a free lock to those who wait for it.
+func (p *player) handOver() {
+	for p.stage == nil || p.hurry == 0 {
+		var next []int
+		for i, a := range p.seats {
+			switch {
+			case a.grip != waits || !p.admits(a.shared):
+			case a.health.connected():
+				next = append(next, i)
+			case !p.can(client.CanLease):
+				p.unknown = true // the server may grant the lock to an actor that cannot know
+			}
+		}
+		if len(next) == 0 {
+			return
+		}
+		p.unknown = p.unknown || len(next) > 1
+		if p.rehearsing() {
+			p.grant(next[0], p.seats[next[0]].shared, waited)
+		} else if !p.awaitAny(next, p.lease+p.grace()) {
+			p.unknown = true
+			return
+		}
+	}
+}
+
+// awaitAny reports whether one of some waiting actors got an answer in time.
+func (p *player) awaitAny(actors []int, within time.Duration) bool {
+	answered := func(i int) bool { return p.seats[i].grip != waits }
+	for end := time.Now().Add(within); time.Now().Before(end) && !p.stopped(); {
+		var done <-chan struct{}
+		if c := p.cast[actors[0]].open; c != nil {
+			done = c.done
+		}
+		if p.idle(p.leases(tryPause), done); slices.ContainsFunc(actors, answered) {
+			return true
+		}
+	}
+	return false
+}
+
+func (p *player) giveUp(i int) {
+	if p.rehearsing() {
+		return
+	}
+	wait := p.leases(shortWait)
+	p.begin(i, p.repeat(acquire(p.key, false, wait), 0), func(answer history.Event) { p.accept(i, answer, false, waited) })
+	p.await(i, wait)
+}
+
+func (p *player) visit(i int) {
+	if p.try(i, false); p.seats[i].grants > 0 {
+		p.release(i)
+	}
+}
+
+func (p *player) forget(i int) {
+	p.try(i, p.seats[i].shared)
+	p.unknown = true // a re-entrant lock may or may not count the old grant
+}
+
+func (p *player) renew(i int) {
+	extend := func() {
+		a := &p.seats[i]
+		if a.grip = holds; a.past != several {
+			a.past = renewed
+		}
+	}
+	if p.rehearsing() {
+		a := p.seats[i]
+		if a.grip.stands() {
+			extend()
+		}
+		p.unknown = p.unknown || a.health == apart || a.grip.lost() && p.admits(a.shared) // some locks grant a free lock anew
+		return
+	}
+	p.ask(i, history.Renew, p.key, func(answer history.Event) {
+		switch a := &p.seats[i]; {
+		case a.grants == 0:
+		case answer.Type == history.OK:
+			extend()
+			p.noteLease(i, answer)
+		case a.grip.stands():
+			a.grip = expired
+		}
+	})
+	for _, key := range p.cast[i].sample() {
+		p.ask(i, history.Renew, key, ignore)
+	}
+}
+
+func (p *player) check(i int) {
+	if p.rehearsing() {
+		return
+	}
+	p.letLearn(i)
+	p.ask(i, history.Check, p.key, ignore)
+}
+
+// letLearn gives an actor that renews in the background the time to learn that it has lost the lock.
+func (p *player) letLearn(i int) {
+	if a := p.seats[i]; p.can(client.CanKeep) && a.grip == superseded && a.health.connected() {
+		p.idle(time.Until(p.cast[i].learns.Add(p.leases(2*halfLease))), nil)
+	}
+}
+
+func (p *player) write(i int) {
+	if !p.rehearsing() && p.writes(p.seats[i]) {
+		p.ask(i, history.Write, p.key, ignore)
+	}
+}
+
+func (p *player) release(i int) {
+	a := p.seats[i]
+	p.unknown = p.unknown || a.health == apart || a.grants > 1 && a.grip.lost()
+	p.ideal.release(i)
+	if !p.rehearsing() {
+		p.ask(i, history.Release, p.key, ignore)
+	}
+}
+
+// pass lets halves of a lease pass.
+func (p *player) pass(halves int) {
+	for range halves {
+		p.age()
+	}
+	if halves > 1 {
+		p.forgetRelease()
+		for i, a := range p.seats {
+			if a.grip == waits {
+				p.seats[i].past = long
+			}
+		}
+	}
+	p.idle(p.leases(float64(halves)*halfLease), nil)
+}
+
+// keep lets an actor hold on to the lock for two leases, and probes meanwhile.
+func (p *player) keep(i int) {
+	const rounds = 6
+	renews, before := p.lapses(p.seats[i]), p.seats[i]
+	for range rounds {
+		if p.idle(p.leases(renewPause), nil); !p.seats[i].grip.stands() || p.unknown && !p.rehearsing() && p.atHit != nil {
+			break
+		}
+		p.probe()
+		if renews {
+			p.renew(i)
+		}
+	}
+	kept := p.seats[i]
+	p.age()
+	p.age()
+	for other, a := range p.seats {
+		if a.grip == waits {
+			p.seats[other].past = long
+		}
+	}
+	p.forgetRelease()
+	if p.seats[i] = kept; kept.grip.stands() {
+		p.seats[i].past = before.past
+	}
+}
+
+// takeMore lets a holder take more locks. It stops at the first that is not granted, because a
+// client may have a limit.
+func (p *player) takeMore(i int, keys []string) {
+	p.seats[i].past = several
+	for _, key := range keys {
+		m, granted := p.cast[i], false
+		if slices.ContainsFunc(p.cast, func(m *member) bool { return slices.Contains(m.others, key) }) {
+			continue
+		}
+		p.ask(i, history.Acquire, key, func(answer history.Event) {
+			if granted = answer.Type == history.OK && p.seats[i].health != down; granted {
+				m.others = append(m.others, key)
+			}
+		})
+		if !granted {
+			return
+		}
+	}
+}
+
+func (p *player) takeHundreds(i int) {
+	var keys []string
+	for n := 0; n < 200 && !p.rehearsing(); n++ {
+		keys = append(keys, fmt.Sprintf("%s-no%d", p.key, n))
+	}
+	p.takeMore(i, keys)
+	p.pass(2)
+	p.unknown = true
+}
+
+// sample returns the first and the last of an actor's further locks.
+func (m *member) sample() []string {
+	if n := len(m.others); n > 2 {
+		return []string{m.others[0], m.others[n-1]}
+	}
+	return m.others
+}
+
+// visitOthers shows that the lock does not stand in the way of others with similar names. Its
+// holders keep it meanwhile, if they can.
+func (p *player) visitOthers(i int) {
+	for _, key := range p.similarKeys() {
+		granted := false
+		for end := time.Now().Add(p.patience()); !granted && time.Now().Before(end) && !p.stopped(); {
+			within := p.leases(renewPause)
+			p.begin(i, p.repeat(acquire(key, false, 0), within), func(answer history.Event) {
+				if granted = answer.Type == history.OK; granted {
+					p.cast[i].others = append(p.cast[i].others, key)
+				}
+			})
+			if !p.await(i, within) {
+				return
+			}
+			if !granted {
+				p.renewAll()
+			}
+		}
+		if !granted {
+			return
+		}
+	}
+	if !p.rehearsing() {
+		p.releaseOthers(i)
+	}
+}
+
+// renewAll lets each holder renew the lock, if it must and can.
+func (p *player) renewAll() {
+	for i, a := range p.seats {
+		if p.lapses(a) && a.health.connected() && p.can(client.CanRenew) {
+			p.renew(i)
+			p.seats[i].past = a.past
+		}
+	}
+}
+
+func (p *player) releaseOthers(i int) {
+	for m := p.cast[i]; len(m.others) > 0 && m.open == nil && !p.stopped(); {
+		key := m.others[0]
+		m.others = m.others[1:]
+		p.ask(i, history.Release, key, ignore)
+	}
+}
+
+func (p *player) race(int) {
+	p.unknown = true
+	if p.rehearsing() {
+		return
+	}
+	racers := p.askers()
+	for _, i := range racers {
+		p.begin(i, p.repeat(acquire(p.key, false, 0), 0), func(answer history.Event) { p.accept(i, answer, false, plain) })
+	}
+	for _, i := range racers {
+		p.await(i, 0)
+	}
+}
+
+func (p *player) contend(int) {
+	const tries = 40
+	if p.forgetRelease(); p.rehearsing() {
+		return
+	}
+	key, shares := p.key, p.can(client.CanShare)
+	for i := range p.cast {
+		p.begin(i, func(ask asker) (answer history.Event) {
+			for n := 0; n < tries; n++ {
+				shared := shares && (i+n)%2 == 0
+				if ask(acquire(key, shared, 0)).Type != history.OK {
+					continue
+				}
+				if !shared && p.Permits <= 1 {
+					ask(client.Request{F: history.Write, Key: key})
+				}
+				ask(client.Request{F: history.Release, Key: key})
+			}
+			return answer
+		}, ignore)
+	}
+	for i := range p.cast {
+		p.await(i, answerTimeout)
+	}
+}

@@ -1,0 +1,89 @@
+package moves
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/scenarios"
+)
+
+// Name is the name of generated scenarios.
+const Name = "stories"
+
+// MostPermits is the largest semaphore that stories can fill.
+const MostPermits = 10
+
+// roommate is the actor that shares the process of A.
+const roommate = "A2"
+
+// Cast returns all clients that the stories for a lock need, and those that share a node. A
+// semaphore needs enough to fill it while two actors are busy.
+func (l *Lock) Cast() (clients []string, nodes map[string]string) {
+	for i := range max(players, min(l.Permits, MostPermits)+2) {
+		clients = append(clients, string(rune('A'+i)))
+	}
+	if l.can(client.CanActors) {
+		return append(clients, roommate), map[string]string{roommate: "A"}
+	}
+	return clients, nil
+}
+
+// Opening returns the first story. Its trace shows what the lock can do.
+func Opening() *scenarios.Scenario {
+	clients, _ := new(Lock).Cast()
+	return &scenarios.Scenario{
+		Name: Name, Clients: clients, Key: scenarios.DefaultKey, TTL: scenarios.Duration{Time: time.Second},
+		Moves: []scenarios.Move{{Name: "visit", Client: clients[0]}},
+	}
+}
+
+// Scenario returns the name, the clients and the moves of a story.
+func (p *Plan) Scenario(s *Story) *scenarios.Scenario {
+	sc := &scenarios.Scenario{Name: Name}
+	sc.Clients, sc.Nodes = p.lock.Cast()
+	sc.Clients = slices.DeleteFunc(sc.Clients, func(name string) bool { return name == roommate })
+	if s.edges[0].from.together {
+		sc.Clients[1] = roommate
+	} else {
+		sc.Nodes = nil
+	}
+	for _, e := range s.edges {
+		m := scenarios.Move{Name: e.move.name, At: e.at}
+		if e.actor >= 0 {
+			m.Client = sc.Clients[e.actor]
+		}
+		if e.at.Doing != "" {
+			m.At.By = sc.Clients[e.rival]
+		}
+		sc.Moves = append(sc.Moves, m)
+	}
+	return sc
+}
+
+// Undeclared returns the capabilities that would add moves or checks, and that the lock lacks.
+func (l *Lock) Undeclared() []string {
+	all := []string{client.CanRenew, client.CanCheck, client.CanActors, client.CanReentrant, client.CanShutDown, client.CanSurvive}
+	if !l.can(client.CanShare) && !l.can(client.CanCount) { // a lock has at most one of them
+		all = append(all, client.CanShare, client.CanCount)
+	}
+	return slices.DeleteFunc(all, l.can)
+}
+
+// WithFaults returns the lock with only some kinds of faults; nil means all.
+func (l Lock) WithFaults(kinds []string) Lock {
+	l.Faults = slices.DeleteFunc(slices.Clone(l.Faults), func(id string) bool {
+		return kinds != nil && !slices.ContainsFunc(kinds, func(kind string) bool { return id == kind || id == fault{kind, true}.id() })
+	})
+	return l
+}
+
+// Unavailable returns the moves that the lock has, but whose faults cannot reach it here.
+func (l *Lock) Unavailable() (names []string) {
+	for _, m := range table {
+		if m.fault != (fault{}) && (m.needs == "" || l.can(m.needs)) && (!m.quorum || l.Quorum) && !l.offers(&m) {
+			names = append(names, m.name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,217 @@
+package moves
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/verdict"
+)
+
+// warmUp lets actors that are new to their servers use another lock first. They connect and load
+// their scripts, so that a move sends the same messages on new processes as on kept ones.
+func (p *player) warmUp() {
+	for i, m := range p.cast {
+		a := p.stage.Actor(m.name)
+		if a.Warm {
+			continue
+		}
+		key, granted := p.key+"-"+fmt.Sprint(i), false
+		p.begin(i, p.repeat(acquire(key, false, 0), 0), func(answer history.Event) { granted = answer.Type == history.OK })
+		if p.await(i, 0); !granted {
+			continue
+		}
+		for _, f := range []string{history.Renew, history.Check, history.Release} {
+			if f == history.Release || a.Can(f) {
+				p.ask(i, f, key, ignore)
+			}
+		}
+		a.Warm = true
+	}
+}
+
+// probers returns the actors that can probe, the least involved first.
+func (p *player) probers() (all []int) {
+	for _, g := range []grip{idle, done} {
+		for i := len(p.cast) - 1; i >= 0; i-- {
+			if p.cast[i].open == nil && (i >= players && g == idle || i < players && p.seats[i] == seat{grip: g}) {
+				all = append(all, i)
+			}
+		}
+	}
+	return all
+}
+
+// probe lets free actors ask for each lock that is held, so that a flaw shows at the move that
+// caused it. The checker judges the answers.
+func (p *player) probe() {
+	if p.rehearsing() {
+		return
+	}
+	if p.taken() {
+		p.fill(p.key, false, 0)
+	}
+	if p.can(client.CanShare) && !p.admits(true) {
+		p.fill(p.key, true, 0)
+	}
+	for _, m := range p.cast {
+		for _, key := range m.sample() {
+			p.fill(key, false, 0)
+		}
+	}
+}
+
+// fill lets free actors take a lock until one is refused, and then release it. It asks one more
+// actor than the lock can admit, and the first one for some time.
+func (p *player) fill(key string, shared bool, within time.Duration) {
+	inside := 0
+	probers := p.probers()
+	for _, i := range probers[:min(len(probers), max(1, p.Permits))] {
+		m, before := p.cast[i], inside
+		p.begin(i, p.repeat(acquire(key, shared, 0), within), func(answer history.Event) {
+			if answer.Type != history.OK {
+				return
+			}
+			inside++
+			m.others = append(m.others, key) // if the answer comes late, the ending releases the lock
+			if key == p.key {
+				p.noteTakeover(i)
+				p.supersede(i, shared)
+			}
+		})
+		if !p.await(i, within) || inside == before {
+			break
+		}
+		within = 0
+	}
+	for _, i := range probers[:inside] {
+		m := p.cast[i]
+		if !shared && p.Permits <= 1 {
+			p.ask(i, history.Write, key, ignore)
+		}
+		m.others = slices.DeleteFunc(m.others, func(k string) bool { return k == key })
+		p.ask(i, history.Release, key, ignore)
+	}
+}
+
+// finish ends each story the same way: it heals the faults, asks who still believes that it holds
+// the lock, lets everybody release, and gives everybody a turn.
+func (p *player) finish() {
+	for _, part := range []func(){p.recover, p.question, p.vacate, p.takeTurns} {
+		if !p.stopped() {
+			part()
+		}
+	}
+}
+
+func (p *player) beginAgain(int) {
+	p.finish()
+	p.state = state{together: p.together}
+	p.newKey()
+	p.warmUp()
+}
+
+// patience returns how long to ask for a free lock before the checker has seen enough.
+func (p *player) patience() time.Duration { return verdict.Patience(p.lease, p.broken) }
+
+// recover heals the faults that keep actors from their servers, and collects their answers. The
+// clocks stay wrong, because no lock can bear a jump back while it is held. A minority of the
+// servers stays down, because the lock must work without them.
+func (p *player) recover() {
+	for i, a := range p.seats {
+		if !a.health.connected() && a.health != down {
+			p.mend(i)
+		}
+	}
+	for i, m := range p.cast {
+		if (i >= players || p.seats[i].grip != waits) && !p.await(i, 0) {
+			p.fail(verdict.Inconclusive(fmt.Errorf("%s did not answer within %v, although nothing disturbed it", m.name, answerTimeout)))
+		}
+	}
+}
+
+// question lets another actor have the lock if its holder may have lost it, and then asks the
+// holder what it believes.
+func (p *player) question() {
+	for i := range p.seats {
+		if a := p.seats[i]; a.grip.stands() && p.cast[i].mayLose && p.can(client.CanKeep) {
+			p.pass(2) // it may have stopped renewing
+			break
+		}
+	}
+	p.handOver()
+	if !p.taken() && p.some(func(a seat) bool { return a.grip == expired }) {
+		p.fill(p.key, false, 0)
+	} else {
+		p.probe()
+	}
+	for i := range p.seats {
+		if !believes(nil, p.seats[i]) {
+			continue
+		}
+		if p.can(client.CanCheck) || p.can(client.CanNotify) {
+			p.letLearn(i)
+		}
+		if p.can(client.CanCheck) {
+			p.check(i)
+		}
+		if p.can(client.CanRenew) && p.seats[i].grip.lost() {
+			p.renew(i)
+			p.probe()
+		}
+	}
+}
+
+// vacate lets all actors release their locks, and the waiting ones when they have got theirs.
+func (p *player) vacate() {
+	for !p.stopped() {
+		var waiting []int
+		for i := range p.cast {
+			for i < players && p.seats[i].grants > 0 && p.cast[i].open == nil && !p.stopped() {
+				p.release(i)
+			}
+			if i < players && p.seats[i].grip == waits {
+				waiting = append(waiting, i)
+			} else {
+				p.releaseOthers(i)
+			}
+		}
+		switch within := p.patience() + p.leases(longWait); {
+		case p.some(func(a seat) bool { return a.grants > 0 }):
+			p.recover()
+		case len(waiting) == 0:
+			return
+		case !p.awaitAny(waiting, within):
+			p.fail(verdict.Inconclusive(fmt.Errorf("%s waited for %v for a lock that nobody held", p.cast[waiting[0]].name, within)))
+		default:
+			p.probe()
+		}
+	}
+}
+
+// takeTurns lets each actor take the lock. The one that moved last comes last, because its next
+// acquire may remove what it has left behind.
+func (p *player) takeTurns() {
+	p.left = seat{}
+	for n := range players {
+		i := (p.mover + 1 + n) % players
+		if p.seats[i].health == down {
+			p.start(i)
+		}
+		within := p.patience()
+		if !p.take(i, false, within) && p.seats[i].health != down {
+			p.fail(verdict.Inconclusive(fmt.Errorf("%s did not get the free lock within %v", p.cast[i].name, within)))
+		}
+		p.probe()
+		p.vacate()
+	}
+	for i, a := range p.seats {
+		if a.health == down {
+			p.start(i)
+		}
+		p.mend(i)
+	}
+	p.regainMinority(0)
+}

@@ -1,0 +1,103 @@
+package moves
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/verdict"
+	"github.com/lockcheck/lockcheck/internal/wire"
+	"github.com/lockcheck/lockcheck/scenarios"
+)
+
+// follow makes a move of an actor, and disturbs one of its messages if the move says so. It returns
+// the messages that a plan can rely on, and whether the awaited one never came.
+func (p *player) follow(m scenarios.Move, move func()) (messages []scenarios.Message, missed bool) {
+	warm := p.stage.Actor(m.Client).Warm
+	traffic := p.stage.Follow(m.Client, m.At.Message())
+	hit := false
+	if traffic != nil && m.At != (scenarios.At{}) {
+		p.hits, p.atHit = traffic.Hit, func(h wire.Hit) {
+			hit = true
+			p.disturb(p.index(m.Client), m.At, h)
+		}
+	}
+	move()
+	p.hits, p.atHit = nil, nil
+	if traffic != nil {
+		messages = worthDisturbing(traffic.End())
+	}
+	if missed = m.At != (scenarios.At{}) && !hit; missed {
+		verdict.Note(p.stage.Events, history.Event{F: verdict.UntestedEvent, Error: fmt.Sprintf("move %s (that message was never sent)", m)})
+	}
+	if !warm || hit {
+		return nil, missed
+	}
+	return messages, missed
+}
+
+// worthDisturbing leaves out handshakes, what is written together with other work, and pings
+// unless there is nothing else. The result is not nil.
+func worthDisturbing(all []wire.Message) []scenarios.Message {
+	kind := ""
+	if !slices.ContainsFunc(all, func(m wire.Message) bool { return m.Kind == "" }) {
+		kind = wire.Ping
+	}
+	worth := []scenarios.Message{}
+	for _, m := range all {
+		if m.Kind == kind && !m.Pipelined {
+			worth = append(worth, m.Message)
+		}
+	}
+	return worth
+}
+
+// disturb does what a move says while its message is held back.
+func (p *player) disturb(i int, at scenarios.At, h wire.Hit) {
+	defer h.Release()
+	p.unknown, p.cast[i].mayLose = true, true
+	if at.By != "" {
+		f, err := p.stage.Overtake(p.ctx, h)
+		p.fail(err)
+		p.hurry = p.leases(renewPause)
+		if rival, m := p.index(at.By), find(at.Doing); p.allows(m, rival) {
+			m.do(p, rival)
+		}
+		p.hurry = 0
+		p.heal(f)
+		return
+	}
+	h.Fault, p.broken = at.Fault, true
+	f, err := p.stage.InjectAt(p.ctx, h)
+	if p.fail(err); f == nil {
+		return
+	}
+	switch {
+	case f.Kind.EndsClients:
+		p.bury(i)
+	case f.Kind.AtMessage.Holds:
+		p.outwait(i)
+	}
+	p.heal(f)
+	p.cast[i].learns = time.Now()
+}
+
+// outwait lets the leases end while a message of an actor is held. Another actor then takes the
+// lock if it can, so that the message arrives at the worst moment.
+func (p *player) outwait(i int) {
+	health := p.seats[i].health
+	p.seats[i].health, p.hurry = cut, p.leases(renewPause)
+	p.pass(2)
+	if rivals := p.askers(); len(rivals) > 0 && p.admits(false) {
+		within := p.leases(shortWait)
+		if p.can(client.CanKeep) {
+			within = p.grace()
+		}
+		p.take(rivals[0], false, within)
+	}
+	if p.hurry = 0; p.seats[i].health == cut {
+		p.seats[i].health = health
+	}
+}

@@ -1,0 +1,335 @@
+package moves
+
+import (
+	"cmp"
+	"math/rand/v2"
+	"slices"
+
+	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/scenarios"
+)
+
+const (
+	gateWeight = 3 // the gate covers the situations up to this weight
+	mostWeight = 6 // a longer search goes up to this one
+	mostMoves  = 8 // in a story, unless it takes more to reach its situation
+)
+
+// Plan generates stories until they have covered every reachable pair of situation and move. It
+// begins with the pairs that an ideal lock has, and adds those at messages when it has seen the
+// messages. Its methods must not be called concurrently.
+type Plan struct {
+	lock   Lock
+	rng    *rand.Rand
+	weight int
+
+	nodes     map[state]*node
+	starts    []*node
+	reachable []*node // nil if it must be found again
+	pairs     map[string]*pair
+	messages  map[string][]scenarios.Message // of the pairs whose messages are known
+}
+
+// node is a state with the moves that the plan makes in it.
+type node struct {
+	state
+	edges []*edge
+
+	distance int   // cost of the cheapest path from a start
+	via      *edge // the end of that path
+}
+
+// edge is a move in a state.
+type edge struct {
+	from, to *node // to is nil if the story ends here
+	move     *move
+	actor    int
+	plain    *pair // the pair of situation and move
+	pair     *pair // the same, unless a message is disturbed
+	at       scenarios.At
+	rival    int // who overtakes, if at says so
+}
+
+// pair is what the plan covers.
+type pair struct {
+	name string
+	move string // what reports call it
+
+	covered, claimed bool // claimed means that a story in progress is meant to cover it
+	again            bool // it is to be covered once more
+	// The lock may differ from the ideal one. These count the stories in which the move did not
+	// happen, and in which it did and did not lead to the expected situation.
+	absent, followed, strayed int
+	unproved                  int // stories for it that proved nothing
+}
+
+// attempts is how often a move may fail to happen or go astray, before the plan does without it.
+const attempts = 3
+
+func (p *pair) possible() bool { return p.covered || p.absent < attempts }
+func (p *pair) open() bool {
+	return (!p.covered || p.again) && !p.claimed && p.possible() && p.unproved < attempts
+}
+
+// leads reports whether stories can go on after the edge.
+func (e *edge) leads() bool {
+	p := e.pair
+	return e.to != nil && p.absent < attempts+p.followed && p.strayed < attempts+p.followed
+}
+
+// NewPlan returns the plan of the gate for a lock.
+func NewPlan(l Lock, seed int64) *Plan {
+	p := &Plan{
+		lock: l, rng: rand.New(rand.NewPCG(uint64(seed), 0)), weight: gateWeight,
+		pairs: map[string]*pair{}, messages: map[string][]scenarios.Message{},
+	}
+	p.build()
+	return p
+}
+
+// Extend adds more unusual situations to the plan. When there are none left, it begins again, with
+// other stories for the same pairs. No story may be in progress.
+func (p *Plan) Extend() {
+	for _, one := range p.pairs {
+		one.again = one.covered && p.weight == mostWeight
+	}
+	p.weight = min(p.weight+1, mostWeight)
+	p.build()
+}
+
+// build rehearses each move in each state up to the plan's weight.
+func (p *Plan) build() {
+	p.nodes, p.reachable = map[state]*node{}, nil
+	var fresh []*node
+	nodeOf := func(s state) *node {
+		if p.nodes[s] == nil {
+			p.nodes[s] = &node{state: s}
+			fresh = append(fresh, p.nodes[s])
+		}
+		return p.nodes[s]
+	}
+	p.starts = []*node{nodeOf(state{})}
+	if p.lock.can(client.CanActors) {
+		p.starts = append(p.starts, nodeOf(state{together: true}))
+	}
+	for ; len(fresh) > 0; fresh = fresh[1:] {
+		n := fresh[0]
+		from := ideal{&p.lock, n.state}
+		for i := range table {
+			m := &table[i]
+			if n.weight()+m.cost > p.weight {
+				continue
+			}
+			for _, actor := range n.movers(m) {
+				if !from.allows(m, actor) {
+					continue
+				}
+				e := &edge{from: n, move: m, actor: actor, plain: p.pairOf(pairName(n.state, m, actor), m.name)}
+				e.pair = e.plain
+				if next := rehearse(from, m, actor); !next.unknown && next.weight() <= p.weight {
+					e.to = nodeOf(next)
+				}
+				n.edges = append(n.edges, e)
+				p.disturb(e)
+			}
+		}
+	}
+}
+
+// movers returns who may make a move. Of actors that are alike, the first stands for all.
+func (s state) movers(m *move) (all []int) {
+	if m.general {
+		return []int{-1}
+	}
+	for i := range s.seats {
+		if !slices.ContainsFunc(all, func(other int) bool { return s.alike(i, other) }) {
+			all = append(all, i)
+		}
+	}
+	return all
+}
+
+func (s state) alike(i, j int) bool {
+	return s.seats[i] == s.seats[j] && (!s.together || i < 2 == (j < 2))
+}
+
+func (p *Plan) pairOf(name, move string) *pair {
+	if p.pairs[name] == nil {
+		p.pairs[name] = &pair{name: name, move: move}
+	}
+	return p.pairs[name]
+}
+
+// reach returns the states that stories can reach, each with its cheapest path.
+func (p *Plan) reach() []*node {
+	if p.reachable != nil {
+		return p.reachable
+	}
+	for _, n := range p.nodes {
+		n.distance, n.via = -1, nil
+	}
+	for _, n := range p.starts {
+		n.distance = 0
+	}
+	p.reachable = slices.Clone(p.starts)
+	for changed := slices.Clone(p.starts); len(changed) > 0; changed = changed[1:] {
+		for _, e := range changed[0].edges {
+			distance := e.from.distance + 1 + 2*e.move.cost
+			if !e.leads() || e.to.distance >= 0 && e.to.distance <= distance {
+				continue
+			}
+			if e.to.distance < 0 {
+				p.reachable = append(p.reachable, e.to)
+			}
+			e.to.distance, e.to.via, changed = distance, e, append(changed, e.to)
+		}
+	}
+	return p.reachable
+}
+
+// Story is a sequence of moves that a plan wants played.
+type Story struct {
+	edges  []*edge
+	claims []*pair
+}
+
+// Next returns a story with pairs that no other story has covered or is meant to cover. It returns
+// nil if there is none now; a story in progress may yet add some.
+func (p *Plan) Next() *Story {
+	all := p.reach()
+	first := p.rng.IntN(len(all))
+	for i := range all {
+		n := all[(first+i)%len(all)]
+		if p.choose(n) == nil {
+			continue
+		}
+		s := &Story{}
+		for at := n; at.via != nil; at = at.via.from {
+			s.edges = slices.Insert(s.edges, 0, at.via)
+		}
+		for _, e := range s.edges {
+			s.claim(e.pair)
+		}
+		p.continueFrom(n, s)
+		return s
+	}
+	return nil
+}
+
+// continueFrom adds untried moves to a story. If a situation has none, it looks one quick move further.
+func (p *Plan) continueFrom(n *node, s *Story) {
+	for added := 0; added == 0 || len(s.edges) < mostMoves; added++ {
+		e := p.choose(n)
+		if e == nil && len(s.edges) < mostMoves-1 {
+			e = pick(p.rng, n.edges, func(e *edge) bool {
+				return e.leads() && e.move.cost == 0 && !e.move.general && e.move.fault == fault{} && p.choose(e.to) != nil
+			})
+		}
+		if e == nil {
+			return
+		}
+		s.edges = append(s.edges, e)
+		if s.claim(e.pair); !e.leads() {
+			return
+		}
+		n = e.to
+	}
+}
+
+func (s *Story) claim(p *pair) {
+	if p.open() {
+		p.claimed, s.claims = true, append(s.claims, p)
+	}
+}
+
+// choose returns an untried move of a state, or nil. It prefers those after which a story goes on.
+func (p *Plan) choose(n *node) *edge {
+	return cmp.Or(
+		pick(p.rng, n.edges, func(e *edge) bool { return e.pair.open() && e.leads() }),
+		pick(p.rng, n.edges, func(e *edge) bool { return e.pair.open() }),
+	)
+}
+
+// pick returns a random edge that meets a condition, or nil.
+func pick(rng *rand.Rand, edges []*edge, condition func(*edge) bool) (picked *edge) {
+	n := 0
+	for _, e := range edges {
+		if !condition(e) {
+			continue
+		}
+		if n++; rng.IntN(n) == 0 {
+			picked = e
+		}
+	}
+	return picked
+}
+
+// followed returns how many moves happened as planned.
+func (s *Story) followed(t *Trace) (n int) {
+	for n < min(len(s.edges), len(t.Moves)) && t.Moves[n].Pair == s.edges[n].plain.name && !t.Moves[n].Missed {
+		n++
+	}
+	return n
+}
+
+// Learn ends a story, and covers the pairs that happened as planned.
+func (p *Plan) Learn(s *Story, t *Trace) {
+	for _, claimed := range s.claims {
+		claimed.claimed, claimed.again = false, false
+	}
+	n := s.followed(t)
+	for i, e := range s.edges[:n] {
+		e.pair.covered = true
+		if i > 0 {
+			s.edges[i-1].pair.followed++
+		}
+		p.learnMessages(e, t.Moves[i].Messages)
+	}
+	if n == len(s.edges) {
+		return
+	}
+	if n == 0 || n < len(t.Moves) && t.Moves[n].Pair == s.edges[n].plain.name {
+		s.edges[n].pair.absent++
+	} else {
+		s.edges[n-1].pair.strayed++
+	}
+	p.reachable = nil
+}
+
+// Drop ends a story that proved nothing. Its pairs stay missing if that happens again and again.
+func (p *Plan) Drop(s *Story) {
+	for _, claimed := range s.claims {
+		claimed.claimed, claimed.again = false, false
+	}
+	s.claims[len(s.claims)-1].unproved++
+}
+
+// Coverage says how far a plan has come.
+type Coverage struct {
+	Planned, Covered int            // pairs of situation and move
+	Missing          map[string]int // the difference, by move
+	Unreachable      int            // further pairs of an ideal lock, which did not come about with this one
+}
+
+// Coverage counts the pairs.
+func (p *Plan) Coverage() Coverage {
+	c, planned := Coverage{Missing: map[string]int{}}, map[*pair]bool{}
+	for _, n := range p.reach() {
+		for _, e := range n.edges {
+			planned[e.pair] = e.pair.possible()
+		}
+	}
+	for _, one := range p.pairs {
+		switch {
+		case one.covered:
+			c.Covered++
+			c.Planned++
+		case planned[one]:
+			c.Missing[one.move]++
+			c.Planned++
+		default:
+			c.Unreachable++
+		}
+	}
+	return c
+}

@@ -1,0 +1,115 @@
+package moves
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/nemesis"
+	"github.com/lockcheck/lockcheck/scenarios"
+)
+
+// mostMessages limits the messages of one move and one server that the plan disturbs.
+const mostMessages = 10
+
+// learnMessages adds the pairs at the messages of a move, when it sees them for the first time.
+func (p *Plan) learnMessages(seen *edge, messages []scenarios.Message) {
+	if _, known := p.messages[seen.plain.name]; known || messages == nil || seen.pair != seen.plain {
+		return
+	}
+	p.messages[seen.plain.name] = messages
+	if !p.teaches(seen) {
+		return
+	}
+	for _, n := range p.nodes {
+		for _, e := range n.edges {
+			if e.pair == seen.plain {
+				p.disturb(e)
+			}
+		}
+	}
+}
+
+// teaches reports whether the plan disturbs the messages of an edge. The disturbance adds to the
+// weight of its situation, and stands in for all other faults.
+func (p *Plan) teaches(e *edge) bool {
+	s := e.from.state
+	unusual := func(a seat) bool { return a.health != up || a.past != plain || a.grip == done || a.grip == aging }
+	if !e.move.talks || s.weight() >= p.weight || s.minority || s.restarted || s.left.grip != idle || slices.ContainsFunc(s.seats[:], unusual) {
+		return false
+	}
+	return !e.move.background || p.lock.can(client.CanKeep) && s.weight()+1 < p.weight
+}
+
+// disturb adds an edge for each way to disturb each known message of an edge.
+func (p *Plan) disturb(plain *edge) {
+	messages := p.messages[plain.plain.name]
+	if len(messages) == 0 || !p.teaches(plain) {
+		return
+	}
+	// The servers of a lock all do the same. A client that asks them in turn can be overtaken halfway.
+	servers := slices.DeleteFunc(slices.Clone(p.lock.Servers), func(server string) bool {
+		return !slices.ContainsFunc(messages, func(m scenarios.Message) bool { return m.Server() == server })
+	})
+	for _, server := range slices.Compact([]string{servers[0], servers[len(servers)/2]}) {
+		exchange := slices.DeleteFunc(slices.Clone(messages), func(m scenarios.Message) bool { return m.Server() != server })
+		limit := mostMessages
+		if plain.move.background {
+			limit = 2 // the rest repeats them
+		}
+		exchange = exchange[:min(len(exchange), limit)]
+		path := ""
+		for i, m := range exchange {
+			path += fmt.Sprintf(" %s/%d/%v", m.Command, m.Number, m.To != "")
+			at := scenarios.At{To: m.To, From: m.From, Command: m.Command, Number: m.Number}
+			if server == servers[0] {
+				p.addFaults(plain, at, path)
+			}
+			if m.To != "" || i == len(exchange)-1 { // to hold an earlier reply is to hold the next request
+				p.addOvertaking(plain, at, server+path)
+			}
+		}
+	}
+}
+
+// addFaults adds each single fault at a message. These take a lease, so a message counts once for
+// a free lock and once for a held one. path names the message by all that came before it.
+func (p *Plan) addFaults(plain *edge, at scenarios.At, path string) {
+	m := ideal{&p.lock, plain.from.state}
+	own := m.seats[plain.actor]
+	if own.grip.lost() || m.together || m.some(func(a seat) bool { return a.grip == waits }) {
+		return
+	}
+	for _, k := range faultsAtMessages() {
+		if !slices.Contains(p.lock.Faults, k.Name) || redundant(k, at) {
+			continue
+		}
+		e := *plain
+		e.to, e.at, e.at.Fault = nil, at, k.Name
+		e.pair = p.pairOf(fmt.Sprintf("%s at%s of %s when %s, taken %v", k.Name, path, e.move.name, own, m.taken()), k.Name+" at a message")
+		e.from.edges = append(e.from.edges, &e)
+	}
+}
+
+// redundant reports whether another fault has nearly the same effect at a message.
+func redundant(k nemesis.Kind, at scenarios.At) bool {
+	return at.To != "" && k.AtMessage.SkipRequests || at.From != "" && k.AtMessage.SkipReplies
+}
+
+// addOvertaking adds each whole move that another actor can make while a message waits.
+func (p *Plan) addOvertaking(plain *edge, at scenarios.At, path string) {
+	m := ideal{&p.lock, plain.from.state}
+	for rival, a := range m.seats {
+		for i := range table {
+			doing := &table[i]
+			if rival == plain.actor || !doing.overtakes || !m.allows(doing, rival) {
+				continue
+			}
+			e := *plain
+			e.to, e.rival, e.at, e.at.Doing = nil, rival, at, doing.name
+			beside := m.together && rival+plain.actor == 1
+			e.pair = p.pairOf(fmt.Sprintf("%s, overtaken at %s by %s (%s, %v)", plain.plain.name, path, doing.name, a, beside), "overtaking")
+			e.from.edges = append(e.from.edges, &e)
+		}
+	}
+}

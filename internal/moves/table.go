@@ -1,0 +1,272 @@
+package moves
+
+import (
+	"slices"
+
+	"github.com/lockcheck/lockcheck/internal/client"
+)
+
+// move is an entry of the table.
+type move struct {
+	name, summary string
+	general       bool   // no actor makes it
+	needs         string // capability, or ""
+	fault         fault  // the zero value for none
+	quorum        bool   // it needs Lock.Quorum
+	// cost keeps a slow move out of unusual situations: it adds to their weight.
+	cost int
+	// talks means that the plan disturbs each message of the move, and overtakes that others may
+	// make it while a message waits.
+	talks, overtakes bool
+	background       bool // its only messages of its own are those of a client with keepalive
+	inProcess        bool // the plan also has it for actors that share a process
+
+	when func(m *ideal, a seat) bool // a is the zero value for general moves
+	do   func(p *player, actor int)
+}
+
+// fault is a fault that a move injects.
+type fault struct {
+	kind      string
+	onServers bool
+}
+
+// id names the fault in Lock.Faults.
+func (f fault) id() string {
+	if f.onServers {
+		return f.kind + " on servers"
+	}
+	return f.kind
+}
+
+var (
+	pause     = fault{kind: "pause"}
+	kill      = fault{kind: "kill"}
+	reset     = fault{kind: "reset"}
+	partition = fault{kind: "partition"}
+	clock     = fault{kind: "clock"}
+	restart   = fault{kind: "restart", onServers: true}
+	isolate   = fault{kind: "partition", onServers: true}
+)
+
+// table lists all moves. It is filled in init, because moves at messages look up other moves.
+var table []move
+
+func init() {
+	table = []move{
+		// Actors.
+		{
+			name: "try", summary: "asks for the lock once, and writes if it is granted", talks: true, overtakes: true, inProcess: true,
+			when: func(_ *ideal, a seat) bool { return a.grip.free() && a.health <= apart },
+			do:   func(p *player, i int) { p.try(i, false) },
+		}, {
+			name: "try-shared", summary: "asks once for the lock as a reader", needs: client.CanShare, talks: true, overtakes: true, inProcess: true,
+			when: asks,
+			do:   func(p *player, i int) { p.try(i, true) },
+		}, {
+			name: "wait", summary: "waits for the lock, for as many leases as it takes", cost: 1, talks: true, inProcess: true,
+			when: func(m *ideal, a seat) bool { return asks(m, a) && !m.admits(false) },
+			do:   func(p *player, i int) { p.wait(i, false) },
+		}, {
+			name: "wait-shared", summary: "waits for the lock as a reader", needs: client.CanShare, cost: 1, talks: true, inProcess: true,
+			when: func(m *ideal, a seat) bool { return asks(m, a) && !m.admits(true) },
+			do:   func(p *player, i int) { p.wait(i, true) },
+		}, {
+			name: "give-up", summary: "waits for a fifth of a lease, and gives up", needs: client.CanWait, cost: 1, inProcess: true,
+			when: func(m *ideal, a seat) bool { return asks(m, a) && !m.admits(false) },
+			do:   (*player).giveUp,
+		}, {
+			name: "visit", summary: "takes a free lock, writes and releases", cost: 1, overtakes: true, inProcess: true,
+			when: func(m *ideal, a seat) bool { return asks(m, a) && m.admits(false) },
+			do:   (*player).visit,
+		}, {
+			name: "re-enter", summary: "takes the lock again while it holds it", needs: client.CanReentrant, talks: true, inProcess: true,
+			when: func(_ *ideal, a seat) bool { return a.grip.stands() && a.grants == 1 && a.health.connected() },
+			do:   func(p *player, i int) { p.try(i, p.seats[i].shared) },
+		}, {
+			name: "renew", summary: "extends its lease, also too late", needs: client.CanRenew, talks: true, overtakes: true, inProcess: true,
+			when: believes,
+			do:   (*player).renew,
+		}, {
+			name: "check", summary: "is asked whether it still holds the lock", needs: client.CanCheck, talks: true, inProcess: true,
+			when: believes,
+			do:   (*player).check,
+		}, {
+			name: "write", summary: "writes to the resource, also too late", inProcess: true,
+			when: func(m *ideal, a seat) bool { return believes(m, a) && m.writes(a) },
+			do:   (*player).write,
+		}, {
+			name: "release", summary: "releases the lock, also too late", talks: true, overtakes: true, inProcess: true,
+			when: believes,
+			do:   (*player).release,
+		}, {
+			name: "release-again", summary: "releases the lock a second time", inProcess: true,
+			when: func(_ *ideal, a seat) bool { return a.grip == done && a.health.connected() },
+			do:   (*player).release,
+		}, {
+			name: "forget", summary: "has finished without releasing, and asks for the lock again after its lease", needs: client.CanLease, inProcess: true,
+			when: func(m *ideal, a seat) bool { return a.grip.lost() && a.health.connected() && !m.can(client.CanKeep) },
+			do:   (*player).forget,
+		}, {
+			name: "keep", summary: "keeps the lock for two leases, and renews it if it must", cost: 1, talks: true, background: true, inProcess: true,
+			when: func(m *ideal, a seat) bool {
+				return a.grip == holds && a.health.connected() && (!m.lapses(a) || m.can(client.CanRenew))
+			},
+			do: (*player).keep,
+		}, {
+			name: "take-more", summary: "takes two more locks with similar names, and holds them until the story ends", cost: 1, inProcess: true,
+			when: func(m *ideal, a seat) bool { return a.grip == holds && a.past == plain && a.health.connected() },
+			do:   func(p *player, i int) { p.takeMore(i, p.similarKeys()) },
+		}, {
+			name: "take-hundreds", summary: "takes up to 200 more locks, keeps them for a while, and ends the story", cost: 2,
+			when: func(m *ideal, a seat) bool { return a.grip == holds && a.health == up },
+			do:   (*player).takeHundreds,
+		}, {
+			name: "visit-others", summary: "takes and releases locks with similar names, while this one is held", cost: 1, inProcess: true,
+			when: func(m *ideal, a seat) bool { return asks(m, a) && m.taken() && !m.some(hasSeveral) },
+			do:   (*player).visitOthers,
+		}, {
+			name: "race", summary: "all free clients ask for the lock at the same moment", general: true, cost: 1, inProcess: true,
+			when: func(m *ideal, _ seat) bool { return m.admits(false) && len(m.askers()) > 1 },
+			do:   (*player).race,
+		}, {
+			name: "contend", summary: "all clients take turns at the lock as fast as they can", general: true, cost: 2, inProcess: true,
+			when: func(m *ideal, _ seat) bool { return !m.taken() && len(m.askers()) == players },
+			do:   (*player).contend,
+		},
+
+		// Time.
+		{
+			name: "linger", summary: "a little more than half a lease passes", general: true, inProcess: true,
+			when: func(m *ideal, _ seat) bool { return m.some(m.lapses) },
+			do:   func(p *player, _ int) { p.pass(1) },
+		}, {
+			name: "outlast", summary: "more than a lease passes, and nobody renews on request", general: true, inProcess: true,
+			when: func(m *ideal, _ seat) bool {
+				return m.left.grip.stands() || m.some(func(a seat) bool {
+					return a.grip == holds && m.lapses(a) || !a.health.connected() && a.grip == waits || a.grip == done && m.can(client.CanKeep)
+				})
+			},
+			do: func(p *player, _ int) { p.pass(2) },
+		},
+
+		// Nodes.
+		{
+			name: "shut-down", summary: "is asked to close, and ends", cost: 2,
+			when: func(_ *ideal, a seat) bool { return a.health == up && a.grip != done },
+			do:   (*player).shutDown,
+		}, {
+			name: "die", summary: "is killed", fault: kill, cost: 1,
+			when: engaged,
+			do:   (*player).die,
+		}, {
+			name: "start", summary: "starts again, whoever holds the lock",
+			when: func(_ *ideal, a seat) bool { return a.health == down },
+			do:   (*player).start,
+		}, {
+			name: "freeze", summary: "is frozen", fault: pause, cost: 1,
+			when: engaged,
+			do:   func(p *player, i int) { p.harm(i, frozen, pause, nil) },
+		}, {
+			name: "cut", summary: "is cut off from the servers: its traffic is held", fault: partition, cost: 1,
+			when: engaged,
+			do:   (*player).cut,
+		}, {
+			name: "split", summary: "reaches only a minority of the servers, if any, and the others only the majority", fault: partition, cost: 2,
+			when: func(m *ideal, a seat) bool {
+				return a.health == up && a.grip != done && !m.minority && !m.some(isApart)
+			},
+			do: (*player).split,
+		}, {
+			name: "reset", summary: "loses its connections, and may open new ones", fault: reset, cost: 2,
+			when: func(_ *ideal, a seat) bool { return a.health == up && a.grip != done },
+			do:   (*player).reset,
+		}, {
+			name: "clock-ahead", summary: "has its clock set two leases ahead", fault: clock, cost: 2,
+			when: func(_ *ideal, a seat) bool { return a == seat{} },
+			do:   func(p *player, i int) { p.skew(i, ahead, 2) },
+		}, {
+			name: "clock-behind", summary: "has its clock set two leases back", fault: clock, cost: 2,
+			when: func(_ *ideal, a seat) bool { return a == seat{} },
+			do:   func(p *player, i int) { p.skew(i, behind, -2) },
+		}, {
+			name: "mend", summary: "runs again, or reaches the servers again",
+			when: func(_ *ideal, a seat) bool { return !a.health.connected() && a.health != down },
+			do:   (*player).mend,
+		},
+
+		// Servers.
+		{
+			name: "restart", summary: "all servers restart while nobody holds the lock; the story goes on with a new lock, unless it is durable",
+			general: true, fault: restart, cost: 2,
+			when: func(m *ideal, _ seat) bool { return len(m.askers()) == players && m.left.grip == idle && !m.minority },
+			do:   (*player).restart,
+		}, {
+			name: "restart-held", summary: "all servers restart while the lock is held", general: true, needs: client.CanSurvive, fault: restart, cost: 1,
+			when: func(m *ideal, _ seat) bool { return m.taken() && !m.minority && !m.some(isHarmed) },
+			do:   (*player).restart,
+		}, {
+			name: "lose-minority", summary: "a minority of the servers refuses all connections", general: true, fault: isolate, quorum: true, cost: 2,
+			when: func(m *ideal, _ seat) bool { return !m.minority && !m.some(isApart) },
+			do:   (*player).loseMinority,
+		}, {
+			name: "regain-minority", summary: "these servers are back", general: true, fault: isolate, quorum: true,
+			when: func(m *ideal, _ seat) bool { return m.minority },
+			do:   (*player).regainMinority,
+		},
+
+		{
+			name: BeginAgain, summary: "ends the story, and begins another one with a new lock and the same processes", general: true, cost: never, inProcess: true,
+			when: func(*ideal, seat) bool { return true },
+			do:   (*player).beginAgain,
+		},
+	}
+}
+
+// BeginAgain is the move that joins two stories.
+const BeginAgain = "begin-again"
+
+// never is the cost of a move that no plan has.
+const never = 1000
+
+func asks(_ *ideal, a seat) bool     { return a.grip.free() && a.health.connected() }
+func believes(_ *ideal, a seat) bool { return a.grants > 0 && a.health <= apart }
+func engaged(_ *ideal, a seat) bool  { return a.health == up && (a.grip.stands() || a.grip == waits) }
+func hasSeveral(a seat) bool         { return a.past == several }
+func isApart(a seat) bool            { return a.health == apart }
+func isHarmed(a seat) bool           { return a.health != up }
+
+// askers returns the actors that can ask for the lock.
+func (m *ideal) askers() (all []int) {
+	for i, a := range m.seats {
+		if asks(m, a) {
+			all = append(all, i)
+		}
+	}
+	return all
+}
+
+// writes reports whether a holder is the only one, so that it may write.
+func (m *ideal) writes(a seat) bool { return !a.shared && m.Permits <= 1 }
+
+// find returns the move with a name, or nil.
+func find(name string) *move {
+	if i := slices.IndexFunc(table, func(m move) bool { return m.name == name }); i >= 0 {
+		return &table[i]
+	}
+	return nil
+}
+
+// offers reports whether a move exists for the lock.
+func (l *Lock) offers(m *move) bool {
+	return (m.needs == "" || l.can(m.needs)) && (!m.quorum || l.Quorum) && (m.fault == fault{} || slices.Contains(l.Faults, m.fault.id()))
+}
+
+// allows reports whether an actor can make a move now; actor is -1 for general moves.
+func (m *ideal) allows(mv *move, actor int) bool {
+	var a seat
+	if actor >= 0 {
+		a = m.seats[actor]
+	}
+	return m.offers(mv) && (mv.inProcess || !m.together) && mv.when(m, a)
+}

@@ -1,0 +1,153 @@
+package run
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/guard"
+	"github.com/lockcheck/lockcheck/internal/moves"
+	"github.com/lockcheck/lockcheck/internal/stage"
+	"github.com/lockcheck/lockcheck/scenarios"
+)
+
+// Lane keeps servers and client processes from story to story. It plays one story at a time, in
+// real time, and shares nothing with other lanes. Its methods must not be called concurrently.
+type Lane struct {
+	options Options
+	dir     string // for the servers' files and the logs
+	events  *history.Recorder
+	faults  []scenarios.FaultUse
+
+	stage   *stage.Stage
+	running context.Context // ends when a server dies
+	closing chan struct{}
+	closed  chan error
+	spoilt  bool
+
+	mu    sync.Mutex
+	scene *scene // nil between stories
+}
+
+// OpenLane starts the servers and the clients of a scenario with moves. The caller must close the
+// lane unless there is an error.
+func OpenLane(ctx context.Context, cast *scenarios.Scenario, o Options) (_ *Lane, err error) {
+	r := describe(cast, o)
+	r.secrets, r.events = o.Secrets(), history.NewRecorder(discard{io.Discard})
+	r.events.Redact(r.secrets.Hide)
+	l := &Lane{options: r.options, events: r.events, closing: make(chan struct{}), closed: make(chan error, 1)}
+	if l.dir, err = guard.TempDir(); err != nil {
+		return nil, errors.Join(err, r.events.Close())
+	}
+	r.events.Watch(l.observe)
+	r.summary.Dir, l.faults = l.dir, reachable(moves.Faults(), r.options.Spec)
+	config := r.config()
+	config.Kept, config.MessageLimit, config.Faults = true, 0, l.faults
+	opened := make(chan struct{})
+	go func() {
+		_, err := stage.Run(ctx, r.realPlatform(), config, func(ctx context.Context, s *stage.Stage) error {
+			l.stage, l.running = s, ctx
+			close(opened)
+			<-l.closing
+			return nil
+		})
+		l.closed <- errors.Join(err, r.events.Close())
+	}()
+	select {
+	case <-opened:
+		return l, nil
+	case err := <-l.closed:
+		return nil, errors.Join(err, guard.RemoveDir(l.dir))
+	}
+}
+
+// discard is the file of a lane's own history, of which only the parts are of interest.
+type discard struct{ io.Writer }
+
+func (discard) Close() error { return nil }
+
+// Play plays a story with some of the lane's clients. Its key must be new to the lane.
+func (l *Lane) Play(sc *scenarios.Scenario) (*Played, error) {
+	r, began := describe(sc, l.options), time.Now()
+	part := &scene{stem: moves.KeyStem(sc.Key)}
+	l.setScene(part)
+	r.begin(l.events)
+	failure := l.stage.Scene(l.running, func(ctx context.Context, s *stage.Stage) error { return moves.Play(ctx, s, sc, l.faults) })
+	r.finish(l.running, failure)
+	l.setScene(nil)
+	l.spoilt = failure != nil
+	r.summary.Duration, r.summary.Versions = time.Since(began), maps.Clone(l.stage.Versions())
+	maps.Copy(r.summary.Versions, l.options.Libraries)
+	return r.judge(part.text.Bytes())
+}
+
+// Spoilt reports whether the last story did not reach its end, so that no other may follow.
+func (l *Lane) Spoilt() bool { return l.spoilt || l.running.Err() != nil }
+
+// Memory returns the size of the lane's processes in bytes, or 0 if it is not known.
+func (l *Lane) Memory() int64 { return l.stage.Memory() }
+
+// Close ends the clients and the servers. If inspect is not nil, Close then calls it with the folder
+// that has their logs.
+func (l *Lane) Close(inspect func(dir string)) error {
+	close(l.closing)
+	err := <-l.closed
+	if l.Spoilt() {
+		err = nil // the story has it
+	}
+	if inspect != nil {
+		inspect(l.dir)
+	}
+	return errors.Join(err, guard.RemoveDir(l.dir))
+}
+
+func (l *Lane) setScene(s *scene) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.scene = s
+}
+
+func (l *Lane) observe(e history.Event) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.scene != nil {
+		l.scene.add(e)
+	}
+}
+
+// scene is the part of a lane's history that belongs to one story, with indexes and times of its own.
+type scene struct {
+	stem    string
+	indexes []int64 // in the lane's history, by index in this one
+	start   int64
+	text    bytes.Buffer
+}
+
+func (s *scene) add(e history.Event) {
+	if len(s.indexes) == 0 {
+		if e.F != history.Run {
+			return
+		}
+		s.start = e.Time
+	}
+	if e.Key != "" && e.Process != history.Harness && !strings.HasPrefix(e.Key, s.stem) {
+		return // late news of an earlier story
+	}
+	s.indexes = append(s.indexes, e.Index)
+	e.Index, e.Time = int64(len(s.indexes)-1), e.Time-s.start
+	if e.Until != 0 {
+		e.Until = max(1, e.Until-s.start)
+	}
+	if e.Op != nil {
+		op, _ := slices.BinarySearch(s.indexes, *e.Op)
+		e.Op = new(int64(op))
+	}
+	s.text.WriteString(e.String() + "\n")
+}

@@ -1,0 +1,44 @@
+package run
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/verdict"
+	"github.com/lockcheck/lockcheck/reports"
+)
+
+// Played is a run whose history is in memory, until it has turned out to be worth keeping.
+type Played struct {
+	*reports.Run
+	record *record
+	text   []byte
+}
+
+// judge judges the text of the run's history.
+func (r *record) judge(text []byte) (*Played, error) {
+	h, err := history.Decode(bytes.NewReader(text), history.ReadOptions{Name: historyFile, Size: int64(len(text))})
+	if err != nil {
+		return nil, err
+	}
+	r.summary.Gate = r.options.Gate
+	verdict.Judge(&r.summary, h, checker.Options{})
+	return &Played{&r.summary, r, text}, nil
+}
+
+// Keep writes the run's folder.
+func (p *Played) Keep() (*reports.Run, error) {
+	r, o := p.record, p.record.options
+	r.summary.Known, o.Keep = o.Known, nil
+	if err := r.makeFolder(); err != nil {
+		return nil, err
+	}
+	if err := os.WriteFile(filepath.Join(r.summary.Dir, historyFile), p.text, 0o600); err != nil {
+		return nil, fmt.Errorf("write: %w", err)
+	}
+	return conclude(&r.summary, o)
+}

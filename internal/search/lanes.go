@@ -1,0 +1,160 @@
+package search
+
+import (
+	"context"
+	"errors"
+	"runtime"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/scenarios"
+)
+
+// Limits of the lanes. A story mostly waits, so a processor serves many.
+const (
+	lanesPerProcessor  = 9 // with the default lease; a longer one allows up to twice as many
+	mostLanes          = 64
+	memoryPerProcessor = 700 << 20
+	mostMemory         = 4 << 30
+	remembered         = 3 // earlier stories of a lane that may have prepared a failure
+)
+
+// lanes plays stories in real time, each on a lane of its own. Its methods may be called concurrently.
+type lanes struct {
+	cast    *scenarios.Scenario // has all clients
+	options run.Options
+	inspect func(dir string) // see run.Lane.Close
+	opening chan struct{}    // limits how many lanes start at a time
+
+	mu     sync.Mutex
+	idle   []*lane
+	open   int
+	most   int
+	sized  bool    // most takes the memory of a lane into account
+	pace   float64 // how many stories may be in progress
+	slowed time.Time
+	errs   []error
+}
+
+// lane is a run.Lane with its past.
+type lane struct {
+	*run.Lane
+	lease   time.Duration
+	earlier []*scenarios.Scenario // the latest last
+}
+
+// newLanes opens no lane yet. most limits their number; 0 means as many as this machine has room for.
+func newLanes(cast *scenarios.Scenario, o run.Options, most int, inspect func(string)) *lanes {
+	processors := runtime.GOMAXPROCS(0)
+	l := &lanes{cast: cast, options: o, inspect: inspect, opening: make(chan struct{}, processors), most: most, sized: most > 0}
+	if most == 0 {
+		perProcessor := lanesPerProcessor * min(max(1, float64(o.TTL)/float64(defaultLease)), 2)
+		l.most = min(int(perProcessor)*processors, mostLanes)
+	}
+	l.pace = float64(l.most)
+	return l
+}
+
+// room returns how many stories may be in progress now.
+func (l *lanes) room() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.sized {
+		return 1
+	}
+	return min(l.most, int(l.pace))
+}
+
+// adapt plays fewer stories at a time if the machine has kept one waiting, and slowly more if not.
+func (l *lanes) adapt(stalled bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	switch {
+	case !stalled:
+		l.pace = min(l.pace+1/l.pace, float64(l.most))
+	case time.Since(l.slowed) > 5*l.options.TTL: // all stories in progress saw the same stall
+		l.pace, l.slowed = max(1, 0.75*l.pace), time.Now()
+	}
+}
+
+// play plays a story with the lease of its scenario. It also returns the stories that the lane
+// played just before.
+func (l *lanes) play(ctx context.Context, sc *scenarios.Scenario) (_ *run.Played, earlier []*scenarios.Scenario, err error) {
+	one, err := l.take(ctx, sc.TTL.Time)
+	if err != nil {
+		return nil, nil, err
+	}
+	played, err := one.Play(sc)
+	earlier = one.earlier
+	one.earlier = append(slices.Clone(earlier[max(0, len(earlier)-remembered+1):]), sc)
+	if one.Spoilt() {
+		l.discard(one)
+		return played, earlier, err
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.idle = append(l.idle, one)
+	return played, earlier, err
+}
+
+// take returns an idle lane with a lease, or else a new one.
+func (l *lanes) take(ctx context.Context, lease time.Duration) (*lane, error) {
+	one, spare := l.reserve(lease)
+	if one != nil {
+		return one, nil
+	}
+	l.opening <- struct{}{}
+	defer func() { <-l.opening }()
+	if spare != nil {
+		l.discard(spare)
+	}
+	o := l.options
+	o.TTL = lease
+	opened, err := run.OpenLane(ctx, l.cast, o)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if err != nil {
+		l.open--
+		return nil, err
+	}
+	if !l.sized {
+		memory := min(int64(runtime.GOMAXPROCS(0))*memoryPerProcessor, mostMemory)
+		l.most, l.sized = max(1, min(l.most, int(memory/max(1, opened.Memory())))), true
+	}
+	return &lane{Lane: opened, lease: lease}, nil
+}
+
+// reserve takes an idle lane with a lease. If there is none, it counts a new lane, and returns the
+// idle one that must make room for it, if any.
+func (l *lanes) reserve(lease time.Duration) (fitting, spare *lane) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if i := slices.IndexFunc(l.idle, func(one *lane) bool { return one.lease == lease }); i >= 0 {
+		fitting, l.idle = l.idle[i], slices.Delete(l.idle, i, i+1)
+		return fitting, nil
+	}
+	if l.open++; l.open > l.most+2 && len(l.idle) > 0 {
+		spare, l.idle = l.idle[0], l.idle[1:]
+	}
+	return nil, spare
+}
+
+func (l *lanes) discard(one *lane) {
+	err := one.Close(l.inspect)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.open--
+	l.errs = append(l.errs, err)
+}
+
+// close closes the lanes. No story may be in progress.
+func (l *lanes) close() error {
+	var closing sync.WaitGroup
+	for _, one := range l.idle {
+		closing.Go(func() { l.discard(one) })
+	}
+	closing.Wait()
+	return errors.Join(l.errs...)
+}

@@ -1,0 +1,269 @@
+package search
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"runtime"
+	"slices"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/moves"
+	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/internal/verdict"
+	"github.com/lockcheck/lockcheck/internal/virtual/bubble"
+	"github.com/lockcheck/lockcheck/reports"
+	"github.com/lockcheck/lockcheck/scenarios"
+)
+
+const (
+	// defaultLease is short, because stories wait for leases to end, and yet long enough for a
+	// busy machine.
+	defaultLease = 400 * time.Millisecond
+	// mostFailures ends a search for a lock that fails all the time. Such stories are slow.
+	mostFailures = 25
+)
+
+// leaseFactors has an entry for each time that a story is played, if it was too slow for its lease.
+var leaseFactors = []time.Duration{1, 1, 4, 4, 12}
+
+// Stories tests a lock with generated stories, until they have covered the plan of package moves.
+type Stories struct {
+	Spec run.Spec // with run.VirtualRuntime, the stories run in virtual time
+	// Plan says how to make runs. Parallel limits the stories in progress, and 0 leaves that to the
+	// search. A Budget ends the search early, or extends the plan. FailFast ends it at the first finding.
+	Plan batch.Plan
+	// Exhaustive makes the search go on however many stories fail.
+	Exhaustive bool
+	// Faults limits the kinds of faults that moves inject; nil means all.
+	Faults []string
+	// Inspect is called with each folder that has logs of clients, before it is removed. It may be
+	// nil, and is called concurrently.
+	Inspect func(dir string)
+}
+
+// Result is the result of generated stories.
+type Result struct {
+	Findings []*Finding // one for each cause that the baseline does not know
+	// Summary stands for all stories that passed, and has the coverage. It has no folder, and is nil
+	// if no story passed.
+	Summary *reports.Run
+	Cut     bool // the search ended because of its findings
+}
+
+// telling is one search with generated stories.
+type telling struct {
+	Stories
+	Result
+	virtual bool
+	lease   time.Duration
+	lock    moves.Lock
+	plan    *moves.Plan
+	lanes   *lanes // nil in virtual time
+	keys    *rand.Rand
+	again   []*job // stories to play once more
+	total   tally
+}
+
+// job is a story to play.
+type job struct {
+	*moves.Story
+	attempt int // index in leaseFactors
+
+	scenario *scenarios.Scenario
+	played   *run.Played
+	earlier  []*scenarios.Scenario // what its lane played before
+	err      error
+}
+
+// Run plays the stories. It calls found with each finding, as soon as that is shrunk and confirmed.
+// The result is valid even after an error.
+func (s Stories) Run(ctx context.Context, found func(*Finding)) (_ Result, err error) {
+	began := time.Now()
+	t := &telling{Stories: s, virtual: s.Spec.Runtime == run.VirtualRuntime, keys: rand.New(rand.NewPCG(uint64(s.Spec.Seed), 1))}
+	t.Spec.TTL = cmp.Or(s.Spec.TTL, defaultLease)
+	if t.virtual {
+		t.Spec.TTL = cmp.Or(s.Spec.TTL, run.VirtualLease)
+	}
+	t.lease = t.Spec.Lease(moves.Opening())
+	if err := t.open(ctx); err != nil || t.plan == nil {
+		for _, f := range t.Findings {
+			found(f)
+		}
+		return t.Result, err
+	}
+	if !t.virtual {
+		cast := moves.Opening()
+		cast.Clients, cast.Nodes = t.lock.Cast()
+		t.lanes = newLanes(cast, t.options(t.lease), s.Plan.Parallel, s.Inspect)
+		defer func() { err = errors.Join(err, t.lanes.close()) }()
+	}
+	err = t.explore(ctx, began, found)
+	t.Summary = t.total.summary(t.lock, t.plan.Coverage(), time.Since(began))
+	return t.Result, err
+}
+
+func (t *telling) options(lease time.Duration) run.Options {
+	o := run.Options{Spec: t.Spec, Repeat: 1, Cache: t.Plan.Cache, Out: t.Plan.Out, Serve: t.Plan.Serve, NoMessages: true}
+	o.TTL = lease
+	return o
+}
+
+// complete gives a generated scenario its lease, and a key that no other has.
+func (t *telling) complete(sc *scenarios.Scenario, lease time.Duration) *scenarios.Scenario {
+	completed := *sc
+	completed.Key, completed.TTL = fmt.Sprintf("job-%08xa", t.keys.Uint32()), scenarios.Duration{Time: lease}
+	return &completed
+}
+
+// open plays the first story on new processes, and makes the plan for what the lock declares. If
+// the story never begins, it is the only finding.
+func (t *telling) open(ctx context.Context) error {
+	p := t.Plan
+	p.Cases, p.Expect = []batch.Case{{Scenario: t.complete(moves.Opening(), t.lease), Spec: t.Spec}}, batch.Gate{}
+	p.Repeat, p.Parallel, p.Budget, p.Follow, p.Keep = 1, 1, 0, nil, nil
+	var removed error
+	_, err := p.Run(ctx, func(c batch.Case, r *reports.Run, _ batch.Judgement) {
+		trace := moves.TraceOf(r.History)
+		if trace == nil || verdict.WrongSetUp(r) {
+			t.Findings, t.Cut = []*Finding{newFinding(c, r)}, true
+			return
+		}
+		t.lock = trace.Lock.WithFaults(t.Faults)
+		t.plan, removed = moves.NewPlan(t.lock, t.Spec.Seed), os.RemoveAll(r.Dir)
+	})
+	if t.lock.Permits > moves.MostPermits {
+		t.plan, err = nil, fmt.Errorf("the semaphore has %d permits, and stories can fill at most %d: test it with fewer", t.lock.Permits, moves.MostPermits)
+	}
+	return errors.Join(err, removed)
+}
+
+// explore keeps as many stories in progress as there is room for.
+func (t *telling) explore(ctx context.Context, began time.Time, found func(*Finding)) (err error) {
+	ended, playing := make(chan *job, max(mostLanes, t.room())), 0
+	for {
+		hasTime := t.Plan.Budget == 0 || time.Since(began) < t.Plan.Budget || t.total.Stories+playing < fewestTrials
+		goOn := err == nil && ctx.Err() == nil && !t.Cut && hasTime
+		if goOn && playing < t.room() {
+			if j := t.next(); j != nil {
+				playing++
+				go func() { t.play(ctx, j); ended <- j }()
+				continue
+			}
+		}
+		switch {
+		case playing > 0:
+			j := <-ended
+			if playing--; err == nil && ctx.Err() == nil && !t.Cut {
+				err = t.count(ctx, j, found)
+			}
+		case goOn && t.Plan.Budget > 0 && t.total.Stories > 0:
+			t.total.gate = cmp.Or(t.total.gate, new(t.plan.Coverage()))
+			t.plan.Extend()
+		default:
+			return err
+		}
+	}
+}
+
+func (t *telling) room() int {
+	if t.virtual {
+		return cmp.Or(t.Plan.Parallel, runtime.GOMAXPROCS(0))
+	}
+	return t.lanes.room()
+}
+
+// next returns the story to play next, or nil.
+func (t *telling) next() (j *job) {
+	if len(t.again) > 0 {
+		j, t.again = t.again[0], t.again[1:]
+	} else if story := t.plan.Next(); story != nil {
+		j = &job{Story: story}
+	} else {
+		return nil
+	}
+	j.scenario = t.complete(t.plan.Scenario(j.Story), min(t.lease*leaseFactors[j.attempt], max(t.lease, batch.LongestLease)))
+	return j
+}
+
+// play plays a story. It is called concurrently.
+func (t *telling) play(ctx context.Context, j *job) {
+	if follow := t.Plan.Follow; follow != nil {
+		follower := follow(batch.Case{Scenario: j.scenario, Spec: t.Spec}, 0)
+		defer func() {
+			proved := j.err == nil && j.played.Status.Conclusive()
+			follower.End("", proved && j.played.Status == reports.Violation, !proved)
+		}()
+	}
+	if t.virtual {
+		j.played, j.err = run.PlayVirtual(j.scenario, t.options(j.scenario.TTL.Time))
+		return
+	}
+	j.played, j.earlier, j.err = t.lanes.play(ctx, j.scenario)
+	t.lanes.adapt(j.err != nil || verdict.Stall(j.played.History) > j.scenario.TTL.Time/4)
+}
+
+// retry plays a story once more, and reports whether it may be.
+func (t *telling) retry(j *job) bool {
+	if t.virtual || j.attempt+1 == len(leaseFactors) {
+		return false
+	}
+	t.again = append(t.again, &job{Story: j.Story, attempt: j.attempt + 1})
+	return true
+}
+
+// count handles a story that has ended.
+func (t *telling) count(ctx context.Context, j *job, found func(*Finding)) error {
+	switch {
+	case errors.Is(j.err, bubble.ErrStopped):
+		t.total.Stopped++
+		t.plan.Drop(j.Story)
+		return nil
+	case errors.Is(j.err, bubble.ErrLeft) && len(t.Findings) > 0: // the finding matters more
+		t.plan.Drop(j.Story)
+		return nil
+	case j.err != nil && t.retry(j):
+		return nil
+	case j.err != nil:
+		return fmt.Errorf("in the story %q: %w", describe(j.scenario), j.err)
+	}
+	r := j.played.Run
+	trace := cmp.Or(moves.TraceOf(r.History), &moves.Trace{})
+	symptom, known := symptomOf(r)
+	t.total.Stories++
+	switch {
+	case symptom == "" || known:
+		t.total.add(r, symptom)
+		if trace.Late && t.retry(j) {
+			return nil
+		}
+	case slices.ContainsFunc(t.Findings, func(f *Finding) bool { return f.symptom == symptom }):
+		t.total.Failed++
+	case symptom == inconclusive && j.attempt == 0 && t.retry(j):
+		t.total.Unproved++
+		return nil
+	default:
+		f, err := t.examine(ctx, j, symptom)
+		if err != nil {
+			return err
+		}
+		if f == nil {
+			t.total.addUnconfirmed(r)
+			if !t.retry(j) {
+				t.plan.Drop(j.Story)
+			}
+			return nil
+		}
+		t.total.Failed++
+		t.total.note(r, symptom)
+		t.Findings = append(t.Findings, f)
+		found(f)
+	}
+	t.plan.Learn(j.Story, trace)
+	t.Cut = len(t.Findings) > 0 && (t.Plan.FailFast || !t.Exhaustive && t.total.Failed >= mostFailures)
+	return nil
+}

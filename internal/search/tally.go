@@ -1,0 +1,98 @@
+package search
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/moves"
+	"github.com/lockcheck/lockcheck/reports"
+)
+
+// tally adds up generated stories.
+type tally struct {
+	reports.Coverage
+	sum  *reports.Run    // of the stories that passed
+	gate *moves.Coverage // of the plan before it was extended; nil until then
+}
+
+// add counts a story that passed, or that has only a known symptom.
+func (t *tally) add(r *reports.Run, known string) {
+	if t.sum == nil {
+		t.sum = &reports.Run{
+			Schema: r.Schema, Scenario: r.Scenario, Backend: r.Backend, Resource: r.Resource, Runtime: r.Runtime, TTL: r.TTL, Seed: r.Seed, Repeat: r.Repeat,
+			Status: reports.Pass, Gate: r.Gate, Versions: r.Versions, Properties: map[string]*checker.Property{},
+		}
+	}
+	sum := t.sum
+	sum.Operations, sum.Grants = sum.Operations+r.Operations, sum.Grants+r.Grants
+	sum.Faults, sum.GrantsUnderFault = sum.Faults+r.Faults, sum.GrantsUnderFault+r.GrantsUnderFault
+	ranks := []checker.Verdict{checker.NotApplicable, checker.Held, checker.Violated}
+	for name, p := range r.Properties {
+		if slices.Index(ranks, p.Verdict) > slices.Index(ranks, sum.Verdict(name)) {
+			sum.Properties[name] = &checker.Property{Name: name, Convention: p.Convention, Verdict: p.Verdict, Why: p.Why, Cause: p.Cause}
+		}
+		switch {
+		case p.Verdict != checker.Violated:
+		case r.Counts(name):
+			sum.Known = withName(sum.Known, name)
+		default:
+			sum.Excused = withName(sum.Excused, name)
+		}
+	}
+	if i := slices.IndexFunc(r.Findings, func(f checker.Finding) bool { return f.Code == checker.LateRelease }); i >= 0 && sum.Findings == nil {
+		sum.Findings = []checker.Finding{{Code: checker.LateRelease, Why: r.Findings[i].Why}}
+	}
+	if known != "" {
+		t.note(r, known)
+	}
+}
+
+// note notes the symptom of a story that has violated a property.
+func (t *tally) note(r *reports.Run, symptom string) {
+	if len(r.Violated()) > 0 {
+		t.Violations = withName(t.Violations, symptom)
+	}
+}
+
+// addUnconfirmed counts a story that failed, and did not fail again on new processes.
+func (t *tally) addUnconfirmed(r *reports.Run) {
+	if r.Status != reports.Violation {
+		t.Unproved++
+		return
+	}
+	t.Unconfirmed++
+	t.Doubt = cmp.Or(t.Doubt, r.Primary().Why)
+}
+
+func withName(names []string, name string) []string {
+	if at, found := slices.BinarySearch(names, name); !found {
+		return slices.Insert(names, at, name)
+	}
+	return names
+}
+
+// summary returns the run that stands for all stories that passed, or nil if none did.
+func (t *tally) summary(lock moves.Lock, plan moves.Coverage, took time.Duration) *reports.Run {
+	if t.sum == nil {
+		return nil
+	}
+	c := t.Coverage
+	if t.gate != nil {
+		c.Beyond, plan = plan.Covered-t.gate.Covered, *t.gate
+	}
+	c.Planned, c.Covered, c.Unreachable, c.Missing = plan.Planned, plan.Covered, plan.Unreachable, maps.Clone(plan.Missing)
+	r := t.sum
+	r.Coverage, r.Duration, r.Summary = &c, took, "Generated stories"
+	r.Excused = slices.DeleteFunc(r.Excused, func(name string) bool { return slices.Contains(r.Known, name) })
+	if names := lock.Undeclared(); len(names) > 0 {
+		r.Skipped = append(r.Skipped, "the capabilities "+strings.Join(names, ", ")+" (the client does not declare them)")
+	}
+	if names := lock.Unavailable(); len(names) > 0 {
+		r.Skipped = append(r.Skipped, "the moves "+strings.Join(names, ", ")+" (their faults are not available here)")
+	}
+	return r
+}

@@ -1,0 +1,85 @@
+package reports
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Coverage says what generated stories have tested.
+type Coverage struct {
+	Stories     int `json:"stories" jsonschema:"number of stories that were played"`
+	Failed      int `json:"failed,omitempty" jsonschema:"stories that failed in the way of a finding"`
+	Unproved    int `json:"unproved,omitempty" jsonschema:"stories that proved nothing, and were played again"`
+	Unconfirmed int `json:"unconfirmed,omitempty" jsonschema:"stories with a violation that a slow machine can explain, and that new processes did not show"`
+	Stopped     int `json:"stopped,omitempty" jsonschema:"further stories that could not end, because virtual time stood still"`
+
+	Planned     int            `json:"planned" jsonschema:"pairs of situation and move in the plan"`
+	Covered     int            `json:"covered" jsonschema:"planned pairs that were tested"`
+	Missing     map[string]int `json:"missing,omitempty" jsonschema:"planned pairs that were not tested, by move"`
+	Unreachable int            `json:"unreachable,omitempty" jsonschema:"further pairs of an ideal lock, which did not come about with this one"`
+	Beyond      int            `json:"beyond,omitempty" jsonschema:"pairs in more unusual situations, for which the budget left time"`
+
+	Violations []string `json:"violations,omitempty" jsonschema:"violations that count, known ones included, as property: cause"`
+	Doubt      string   `json:"doubt,omitempty" jsonschema:"the first violation that was not confirmed"`
+}
+
+// Symptom names a violation by its property and its cause, as Coverage.Violations and Run.Known do.
+func Symptom(property, cause string) string {
+	if cause == "" {
+		return property
+	}
+	return property + ": " + cause
+}
+
+// Passed returns the number of stories that passed.
+func (c Coverage) Passed() int { return c.Stories - c.Failed - c.Unproved - c.Unconfirmed }
+
+// String says how many stories covered how much, with a further line for each reservation.
+func (c Coverage) String() string {
+	share := fmt.Sprintf("%d of %d", c.Covered, c.Planned)
+	if c.Covered == c.Planned {
+		share = fmt.Sprint("all ", c.Planned)
+	}
+	text := fmt.Sprintf("%s covered %s planned pairs of situation and move", Stories(c.Stories), share)
+	if c.Beyond > 0 {
+		text += fmt.Sprintf(", and %d in more unusual situations", c.Beyond)
+	}
+	if c.Unreachable > 0 {
+		text += fmt.Sprintf("; %d more did not come about with this lock", c.Unreachable)
+	}
+	if c.Stopped > 0 {
+		text += fmt.Sprintf("\nnote: %s could not end in virtual time, because a goroutine waited for a mutex", Stories(c.Stopped))
+	}
+	if c.Unconfirmed > 0 {
+		text += fmt.Sprintf("\nnote: %s showed a violation that a slow machine can explain, and that did not return on new processes: %s", Stories(c.Unconfirmed), Printable(c.Doubt))
+	}
+	return text
+}
+
+// Untested describes the missing pairs, or returns "" if there are none.
+func (c Coverage) Untested() string {
+	if c.Covered == c.Planned {
+		return ""
+	}
+	const most = 5
+	names := slices.SortedFunc(maps.Keys(c.Missing), func(a, b string) int { return cmp.Or(c.Missing[b]-c.Missing[a], cmp.Compare(a, b)) })
+	var parts []string
+	for _, name := range names[:min(most, len(names))] {
+		parts = append(parts, fmt.Sprintf("%s %d", name, c.Missing[name]))
+	}
+	if len(names) > most {
+		parts = append(parts, Counted(len(names)-most, "other move"))
+	}
+	return fmt.Sprintf("%d of %d pairs of situation and move (%s)", c.Planned-c.Covered, c.Planned, strings.Join(parts, ", "))
+}
+
+// Stories returns "1 story" or "2 stories".
+func Stories(n int) string {
+	if n == 1 {
+		return "1 story"
+	}
+	return fmt.Sprint(n, " stories")
+}
