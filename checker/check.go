@@ -14,19 +14,16 @@ import (
 // even if it is only Unknown. Check may be called concurrently, but the history must not
 // change during a call.
 //
-// If o.Model is a reentrant lock, Check judges its outermost sections. If several
-// clients may hold the lock, the model decides exclusion, and the properties of a
-// lock with one holder do not apply.
+// The kind of lock is o.Model, or else what the clients declared in the history. Holds, Visualize
+// and Shrink choose it in the same way. Check judges the outermost sections of a reentrant lock.
 func Check(h *history.History, o Options) *Report {
 	h = nameLocks(h)
 	r := NewReport(h)
-	if m, err := ParseModel(o.Model); err == nil && (m.Name == modelRWLock || m.Permits > 1) {
-		r.Properties = checkShared(h, o, m)
-		r.Grants = countGrants(h)
-		r.insertState(checkState(h, o))
+	cs := newClaims(h, o)
+	if cs.shares() {
+		cs.checkShared(r)
 		return r
 	}
-	cs := newClaims(h, o)
 	quick := cs.quickCheck()
 	var state Property
 	var done sync.WaitGroup
@@ -101,6 +98,8 @@ type judged struct {
 	fence      fenceResult
 	release    releaseResult
 	liveness   livenessResult
+	claims     []violation // of mutex, besides the overlaps of beliefs
+	writers    *writers    // of a read-write lock
 
 	observed, observedJudged int
 	observedPair             [2]int32
@@ -132,26 +131,39 @@ func (cs *claims) judge() []judged {
 			return
 		}
 		k, j := &cs.locks[i], &js[i]
-		j.low = k.grantBounds()
-		j.beliefs = cs.beliefs(k)
-		promise := &j.beliefs
-		if k.leases {
-			j.lease = k.brokenLeases(j.low)
-			if j.lease.undecided {
-				cs.settle(k, j)
-			}
-			promise = &j.lease.overlaps
-			j.leasesKept = j.lease.count == 0 && !j.lease.undecided
+		if cs.shares() {
+			cs.judgeShared(k, j, applied[i])
+		} else {
+			cs.judgeExclusive(k, j, applied[i], writes[i])
 		}
-		j.tokens = k.risingTokens(j.low, j.leasesKept)
-		j.fence = cs.fencing(k, j.low, applied[i], j.tokens.count == 0, j.leasesKept)
-		j.observed, j.observedJudged, j.observedPair = cs.observed(writes[i])
-		j.release = cs.releases(k, j.low, promise, j.leasesKept)
+		if cs.moves {
+			j.claims = append(cs.unnoticedLosses(k, j.low), cs.expiredGrants(k, j.low)...)
+		}
 		if bounded {
-			j.liveness = cs.refusals(k, bound)
+			j.liveness = cs.liveness(k, bound)
 		}
 	})
 	return js
+}
+
+// judgeExclusive judges the safety of a lock with one holder. applied has the positions of its
+// requests in History.Applied, and writes those of its confirmed writes with a token in Ops.
+func (cs *claims) judgeExclusive(k *lock, j *judged, applied, writes []int32) {
+	j.low = k.grantBounds()
+	j.beliefs = cs.beliefs(k, j.low)
+	promise := &j.beliefs
+	if k.leases {
+		j.lease = k.brokenLeases(j.low)
+		if j.lease.undecided {
+			cs.settle(k, j)
+		}
+		promise = &j.lease.overlaps
+		j.leasesKept = j.lease.count == 0 && !j.lease.undecided
+	}
+	j.tokens = k.risingTokens(j.low, j.leasesKept)
+	j.fence = cs.fencing(k, j.low, applied, j.tokens.count == 0, j.leasesKept)
+	j.observed, j.observedJudged, j.observedPair = cs.observed(writes)
+	j.release = cs.releases(k, j.low, promise, j.leasesKept)
 }
 
 // parallel calls f for 0 to n-1, on all processors.

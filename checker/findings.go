@@ -45,6 +45,9 @@ func (cs *claims) findings(js []judged) []Finding {
 		}
 		for _, w := range j.liveness.stuck {
 			f.add(Stuck, operationEvents(&cs.h.Ops[w.attempt]), func() string {
+				if w.cause == EndlessErrors {
+					return fmt.Sprintf("acquires of %s ended in errors from %s to %s, although nobody held it", cs.lockName(k), formatMillis(w.from), formatMillis(w.to))
+				}
 				return fmt.Sprintf("clients were refused %s until %s, although it must have been free for %s", cs.lockName(k), formatMillis(w.to), formatMillis(w.to-w.from))
 			})
 		}
@@ -130,7 +133,7 @@ func (cs *claims) findFalse(f *findingSet, k *lock, low *bounds) {
 	}
 	for i := range k.holds {
 		h := &k.holds[i]
-		if h.resumed() {
+		if h.resumed() && !cs.shares() {
 			cs.findRevived(f, k, i)
 		}
 		t := cs.toldEarly(h, low.low[i])

@@ -44,6 +44,9 @@ type hold struct {
 	early    endEarly // why believed is before endedAt
 	hasToken bool
 	pending  bool // at the release, a request of the client was unanswered and may be granted later
+	shared   bool // the client holds a read-write lock as a reader
+	mixed    bool // nested acquires had both modes, so a reader may also be a writer
+	inner    bool // a nested acquire was released during the hold
 }
 
 // reason says how a hold ended.
@@ -58,9 +61,10 @@ const (
 	byCheck
 	byReacquire
 	byRenewal // a renewal that may have come after the lease had ended; another hold continues this one
+	byClose   // the client was asked to shut down, and may have released the lock
 )
 
-var reasons = [...]string{"end of history", "release", "failed release", "loss notice", "failed renewal", "check", "acquired again", "renewed after its lease may have ended"}
+var reasons = [...]string{"end of history", "release", "failed release", "loss notice", "failed renewal", "check", "acquired again", "renewed after its lease may have ended", "shutdown"}
 
 // endEarly says what ended a belief before the service could know about it.
 type endEarly uint8
@@ -166,30 +170,24 @@ type ghost struct{ acquire, release int32 }
 
 // claims says who held which lock in a history, and when.
 type claims struct {
-	h       *history.History
-	o       Options
+	h *history.History
+	o Options
+	setting
+	disturbances
 	suspect []bool // by lock: whether its holds must be read
 	locks   []lock
 	grants  int
 	held    bool    // somebody held a lock, through a grant or since before the record began
 	end     int64   // time of the last event
-	closed  int64   // when the harness closed the clients at the end of the story, or never
 	longest int64   // upper limit of all leases, since a grant may report only what was left of its lease when it was answered
-	faults  []fault // faults that affected anything besides clients, ordered by start
-	// clientFaults are the faults that affected only clients, by process.
-	clientFaults map[int32][]fault
-	keepers      []bool  // by process: whether it renews in the background
-	unsent       []bool  // by index in Errors: whether the request was never sent
-	census       *census // what the history contains
-	partial      bool    // for some locks, only the first holds were read
+	unsent  []bool  // by index in Errors: whether the request was never sent
+	census  *census // what the history contains
+	partial bool    // for some locks, only the first holds were read
 }
-
-// fault is a time during which a fault was in effect.
-type fault struct{ from, to int64 }
 
 // newClaims prepares claims; read fills in the holds.
 func newClaims(h *history.History, o Options) *claims {
-	cs := &claims{h: h, o: o, suspect: make([]bool, len(h.Keys)), unsent: make([]bool, max(1, len(h.Errors)))}
+	cs := &claims{h: h, o: o, setting: settingOf(h, o), suspect: make([]bool, len(h.Keys)), unsent: make([]bool, max(1, len(h.Errors)))}
 	for i, text := range h.Errors {
 		cs.unsent[i] = neverSent(text)
 	}
@@ -228,11 +226,16 @@ func (cs *claims) termOf(op *history.Op) (lease, until int64) {
 // allHolds returns the claims of a history with the holds of all locks.
 func allHolds(h *history.History, o Options) *claims {
 	cs := newClaims(h, o)
+	cs.readAll()
+	return cs
+}
+
+// readAll finds the holds of all locks.
+func (cs *claims) readAll() {
 	for i := range cs.suspect {
 		cs.suspect[i] = true
 	}
 	cs.read()
-	return cs
 }
 
 // read finds the holds of all suspect locks in one pass over the history.
@@ -256,6 +259,7 @@ func (cs *claims) read() {
 			cs.locks[i].holds = make([]hold, 0, grants[i])
 		}
 	}
+	cs.readOthers()
 	r := reading{claims: cs, slots: newSlots(len(h.Processes), len(h.Keys)), falseValue: int32(slices.Index(h.Values, "false"))}
 	notices := h.Notices
 	for i := range h.Ops {
@@ -271,10 +275,16 @@ func (cs *claims) read() {
 		r.readNotice(&notices[i])
 	}
 	cs.end = h.End()
-	cs.readOthers()
+	cs.endHoldsWithClients()
+	if cs.moves {
+		// Stories wait for many leases, so the time that a grant took says little about its lease.
+		cs.longest = max(cs.requested, cs.longestStated())
+	}
 	for i := range cs.locks {
 		k := &cs.locks[i]
-		k.joinHolds(h.Ops)
+		if !cs.shares() {
+			k.joinHolds(h.Ops)
+		}
 		sortHolds(k.holds)
 		cs.held = cs.held || len(k.holds) > 0
 		for j := range k.holds {
@@ -384,25 +394,8 @@ func (r *reading) readAcquire(i int32, op *history.Op) {
 		return
 	}
 	lease, until := r.recordTerm(op)
-	if r.o.reentrant() && s.last >= 0 {
-		last := &k.holds[s.last]
-		if nested := s.open >= 0 && last.believed > op.Call; nested && last.renewedBy(op, lease, until) {
-			s.depth++
-			return
-		} else if nested || op.HasToken && last.hasToken && last.token == op.Token {
-			// The lease may have ended before this acquire. In that case the service
-			// needs only one release, but the client makes several.
-			depth := s.depth + 1
-			if op.HasToken && op.Token != last.token {
-				k.endHold(s.open, op.Call, op.Index, byReacquire)
-				r.beginHold(k, s, i, op, lease, until)
-			} else {
-				r.resumeHold(k, s, i, op, lease, until)
-			}
-			s.depth, s.doubtful, s.pending = depth, true, true
-			return
-		}
-		s.pending = s.pending || s.open >= 0 // the service may count one more acquire
+	if r.reentrant && s.last >= 0 && r.endOfClient(op.Process, k.holds[s.last].asked).time > op.Call && r.readNested(k, s, i, op, lease, until) {
+		return
 	}
 	if s.open >= 0 {
 		// The client was granted a lock that it already held. By asking again, it showed that it
@@ -410,6 +403,42 @@ func (r *reading) readAcquire(i int32, op *history.Op) {
 		k.endHold(s.open, op.Call, op.Index, byReacquire)
 	}
 	r.beginHold(k, s, i, op, lease, until)
+}
+
+// readNested reads a grant of a reentrant lock to a process that has held it before. It reports
+// whether the grant is nested in an earlier one.
+func (r *reading) readNested(k *lock, s *slot, i int32, op *history.Op, lease, until int64) bool {
+	last := &k.holds[s.last]
+	nested := s.open >= 0 && last.believed > op.Call
+	if !nested && !(op.HasToken && last.hasToken && last.token == op.Token) {
+		s.pending = s.pending || s.open >= 0 // the service may count one more acquire
+		return false
+	}
+	mixed := last.mixed || last.shared != r.reads(op)
+	inTime := nested && !mixed && op.Ret <= min(last.expiry(last.asked), last.believed) && last.endedAt == never
+	depth := s.depth + 1
+	switch {
+	case inTime && lease == 0 && last.lease > 0:
+		last.seen = op.Ret // the grant promises no longer lease, but may have got one
+	case inTime && last.renewedBy(op, lease, until):
+	case op.HasToken && op.Token != last.token:
+		k.endHold(s.open, op.Call, op.Index, byReacquire)
+		r.beginHold(k, s, i, op, lease, until)
+		inTime = false
+	default:
+		r.resumeHold(k, s, i, op, lease, until)
+	}
+	s.depth = depth
+	if mixed {
+		k.holds[s.last].shared, k.holds[s.last].mixed = true, true
+	}
+	if !inTime {
+		// The lease may have ended before this acquire. In that case the service needs only one
+		// release, but the client makes several. With both modes, nobody knows which of them a
+		// release ends.
+		s.doubtful, s.pending = true, true
+	}
+	return true
 }
 
 // recordTerm returns what a confirmed acquire or renewal promises, and updates the
@@ -424,7 +453,7 @@ func (r *reading) recordTerm(op *history.Op) (lease, until int64) {
 
 // beginHold adds a hold.
 func (r *reading) beginHold(k *lock, s *slot, i int32, op *history.Op, lease, until int64) *hold {
-	k.holds = append(k.holds, hold{answer: i, acquire: i, release: -1, event: -1, process: op.Process, previous: -1})
+	k.holds = append(k.holds, hold{answer: i, acquire: i, release: -1, event: -1, process: op.Process, previous: -1, shared: r.reads(op)})
 	s.open = int32(len(k.holds) - 1)
 	s.last, s.depth, s.miss, s.released, s.doubtful, s.gaveUp, s.sentRelease = s.open, 1, -1, false, false, false, false
 	h := &k.holds[s.open]
@@ -486,7 +515,7 @@ func (r *reading) resumeHold(k *lock, s *slot, i int32, op *history.Op, lease, u
 	last := s.last
 	old := k.holds[last]
 	h := r.beginHold(k, s, i, op, cmp.Or(lease, old.lease), until)
-	h.acquire, h.previous = old.acquire, last
+	h.acquire, h.previous, h.shared, h.mixed = old.acquire, last, old.shared, old.mixed
 	s.depth, s.doubtful, s.gaveUp, s.sentRelease = was.depth, was.doubtful, was.gaveUp, was.sentRelease
 	if !op.HasToken {
 		h.token, h.hasToken = old.token, old.hasToken
@@ -543,9 +572,7 @@ func (r *reading) readRelease(i int32, op *history.Op) {
 		if op.Outcome != history.Failed {
 			s.depth--
 		}
-		for n := s.open; s.doubtful && n >= 0; n = k.holds[n].previous {
-			k.holds[n].endedAt = min(k.holds[n].endedAt, op.Call)
-		}
+		r.leaveInner(k, s, op)
 		return
 	}
 	why := byRelease
@@ -560,6 +587,24 @@ func (r *reading) readRelease(i int32, op *history.Op) {
 	s.asked = s.asked || s.released
 	k.endHold(s.open, op.Call, op.Index, why)
 	s.open = -1
+}
+
+// leaveInner reads the release of a nested acquire. If the service may count fewer acquires than
+// the client, this release may already free the lock.
+func (r *reading) leaveInner(k *lock, s *slot, op *history.Op) {
+	for n := s.open; n >= 0; n = k.holds[n].previous {
+		h := &k.holds[n]
+		h.inner = true
+		if !s.doubtful {
+			return
+		}
+		h.endedAt = min(h.endedAt, op.Call)
+		// A client that renews in the background has no reason to count anew, unless a fault hit it.
+		kept := r.keepers[op.Process] && !r.exposed(op.Process, r.h.Begin(), op.Call) && !k.holds[s.open].mixed
+		if (r.moves || r.shares()) && !kept {
+			h.close(op.Call, op.Index, byRelease)
+		}
+	}
 }
 
 // endByLoss ends the hold of a process that was told at t that it had lost the lock.
@@ -626,7 +671,7 @@ func (k *lock) joinHolds(ops []history.Op) {
 				last.renewed, last.seen, last.lease = h.asked, h.seen, h.lease
 				last.endedAt, last.believed, last.early = h.endedAt, h.believed, h.early
 				last.end, last.event, last.release, last.freed = h.end, h.event, h.release, h.freed
-				last.unsure, last.pending = last.unsure+h.unsure, h.pending
+				last.unsure, last.pending, last.inner = last.unsure+h.unsure, h.pending, last.inner || h.inner
 				continue
 			}
 		}
@@ -690,114 +735,6 @@ func sortHolds(hs []hold) {
 			}
 			hs[j] = hs[from]
 			j = from
-		}
-	}
-}
-
-// readOthers reads the events of the harness and the nemesis: which clients died and
-// when, which renew in the background, and when faults affected anything but clients.
-// A dead client believes nothing, but its lease remains valid.
-func (cs *claims) readOthers() {
-	type open struct {
-		f       string
-		from    int64
-		on      []string
-		clients bool // all targets are clients
-		fatal   bool // the fault kills the clients among its targets
-	}
-	h := cs.h
-	names := make(map[string]int32, len(h.Processes))
-	for i, name := range h.Processes {
-		names[name] = int32(i)
-	}
-	cs.faults, cs.clientFaults, cs.keepers = nil, map[int32][]fault{}, make([]bool, len(h.Processes))
-	cs.closed = never
-	ended := func(o open, t int64) {
-		if !o.clients {
-			cs.faults = append(cs.faults, fault{o.from, t})
-			return
-		}
-		for _, name := range o.on {
-			cs.clientFaults[names[name]] = append(cs.clientFaults[names[name]], fault{o.from, t})
-		}
-	}
-	deaths := map[int32][]int64{} // by process
-	died := func(on []string, t int64) {
-		for _, name := range on {
-			if p, ok := names[name]; ok {
-				deaths[p] = append(deaths[p], t)
-			}
-		}
-	}
-	var opened []open
-	lastOpened := func(f string) int { // the index of the last open fault named f, or -1
-		for i := len(opened) - 1; i >= 0; i-- {
-			if opened[i].f == f {
-				return i
-			}
-		}
-		return -1
-	}
-	for i := range h.Other {
-		e := &h.Other[i]
-		switch {
-		case e.Process == history.Harness && e.F == history.Close:
-			died(e.Targets(), earliest(e.Time, e.Until))
-			if e.Until == 0 { // otherwise one client ended by itself
-				cs.closed = e.Time
-			}
-		case e.Process == history.Harness && e.F == history.Keep:
-			for _, name := range e.Targets() {
-				if p, ok := names[name]; ok {
-					cs.keepers[p] = true
-				}
-			}
-		case e.Process != history.Nemesis:
-		case e.Type == history.Invoke:
-			on := e.Targets()
-			clients := len(on) > 0 && !slices.ContainsFunc(on, func(name string) bool { _, ok := names[name]; return !ok })
-			opened = append(opened, open{e.F, e.Time, on, clients, e.EndsClients()})
-		case e.Type == history.OK && e.EndsClients():
-			// Assume that the client died as soon as the fault began. Ending its belief too early
-			// cannot cause a false alarm.
-			from := e.Time
-			if j := lastOpened(e.F); j >= 0 {
-				from = opened[j].from
-			}
-			died(e.Targets(), from)
-		case e.Type == history.Info || e.Type == history.Fail: // healed, or never in effect
-			if j := lastOpened(e.F); j >= 0 {
-				ended(opened[j], e.Time)
-				opened = slices.Delete(opened, j, j+1)
-			}
-		}
-	}
-	for _, f := range opened {
-		ended(f, never)
-		if f.fatal {
-			died(f.on, f.from) // the record ends before the fault was confirmed
-		}
-	}
-	slices.SortFunc(cs.faults, func(x, y fault) int { return cmp.Compare(x.from, y.from) })
-	cs.endBeliefsAtDeath(deaths)
-}
-
-// endBeliefsAtDeath ends each client's beliefs when it died. deaths holds the times by
-// process.
-func (cs *claims) endBeliefsAtDeath(deaths map[int32][]int64) {
-	if len(deaths) == 0 {
-		return
-	}
-	for _, all := range deaths {
-		slices.Sort(all)
-	}
-	for i := range cs.locks {
-		for j := range cs.locks[i].holds {
-			x := &cs.locks[i].holds[j]
-			all := deaths[x.process]
-			if n, _ := slices.BinarySearch(all, x.confirmed); n < len(all) && all[n] < x.believed {
-				x.believed, x.early = all[n], byDeath
-			}
 		}
 	}
 }

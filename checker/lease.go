@@ -51,19 +51,25 @@ type bounds struct {
 	predecessor []int32 // the earlier hold whose end is the value in low, -1 if low is the time of the request
 }
 
+// requestBounds returns the bounds that follow from the requests alone.
+func (k *lock) requestBounds() *bounds {
+	l := &bounds{make([]int64, len(k.holds)), make([]int32, len(k.holds))}
+	for i := range k.holds {
+		l.low[i], l.predecessor[i] = k.holds[i].asked, -1
+	}
+	return l
+}
+
 // grantBounds computes the bounds. Hold i came before hold j if j cannot have ended by
 // the time i was confirmed. The holds before j delay the grant of j, and so the end of j.
 // A later end can show that more holds came before j, so the search repeats until it
 // finds no more.
 func (k *lock) grantBounds() *bounds {
+	if !k.leases {
+		return k.requestBounds()
+	}
 	n := len(k.holds)
 	l := &bounds{make([]int64, n), make([]int32, n)}
-	if !k.leases {
-		for i := range k.holds {
-			l.low[i], l.predecessor[i] = k.holds[i].asked, -1
-		}
-		return l
-	}
 	before := make([]latestEnds, n+1) // before[i] has the ends of the first i holds
 	before[0] = noEnds
 	for j := range k.holds {
@@ -203,12 +209,15 @@ func (cs *claims) leaseVerdict(js []judged) Property {
 		p.Verdict, p.Why = NotApplicable, "the history has no timestamps, so leases cannot be checked"
 	case !leased:
 		p.Verdict, p.Why = NotApplicable, "no grant has a lease, and --ttl was not given"
+	case i >= 0 && cs.shares():
+		p.Count = sum.count
+		cs.brokenSharedLease(&cs.locks[i], &js[i]).describe(&p)
 	case i >= 0:
 		k, j := &cs.locks[i], &js[i]
 		a, b := &k.holds[sum.pair[0]], &k.holds[sum.pair[1]]
 		low := min(j.low.low[sum.pair[0]], a.confirmed)
 		p.Verdict, p.Count, p.Overlap, p.First = Violated, sum.count, time.Duration(sum.total), sum.first
-		p.Cause, p.Culprit = GrantedTwice, Service
+		p.Cause, p.Culprit = cs.brokenLeaseCause(a, b), Service
 		if leaseFollows(js) {
 			p.FollowsFrom, p.Cause = Release, ForeignRelease
 		}
@@ -228,11 +237,37 @@ func (cs *claims) leaseVerdict(js []judged) Property {
 	case undecided >= 0:
 		p.Verdict = Unknown
 		p.Why = fmt.Sprintf("the order of the grants of %s is uncertain, and one possible order breaks a lease: there are no tokens, and some leases may have ended before their grant was confirmed", cs.lockName(&cs.locks[undecided]))
+	case cs.shares():
+		p.Verdict = Held
+		p.Why = fmt.Sprintf("none of %s was made while valid leases left no room for it", plural(cs.grants, "grant", "grants"))
 	default:
 		p.Verdict = Held
 		p.Why = fmt.Sprintf("none of %s was made while another lease was valid", plural(cs.grants, "grant", "grants"))
 	}
 	return p
+}
+
+// brokenLeaseCause says how hold b came to be granted during the lease of hold a.
+func (cs *claims) brokenLeaseCause(a, b *hold) string {
+	switch {
+	case cs.moves && cs.h.Ops[b.answer].Kind == history.KindRenew:
+		return LostRenewed
+	case a.inner && cs.releasedBetween(a, b.confirmed):
+		return InnerRelease
+	}
+	return GrantedTwice
+}
+
+// releasedBetween reports whether the client of a hold invoked a release of its lock between the
+// grant and t.
+func (cs *claims) releasedBetween(h *hold, t int64) bool {
+	ops := cs.h.Ops[h.answer:]
+	for i := 0; i < len(ops) && ops[i].Call < t; i++ {
+		if op := &ops[i]; op.Kind == history.KindRelease && op.Process == h.process && op.Key == ops[0].Key {
+			return true
+		}
+	}
+	return false
 }
 
 // renewalEvents returns the events of the last renewal that certainly came in time.

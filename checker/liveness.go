@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+
+	"github.com/lockcheck/lockcheck/history"
 )
 
 // livenessResult describes how soon one lock could be acquired again.
@@ -18,6 +20,7 @@ type window struct {
 	from, to int64
 	attempt  int32 // position in Ops of the refused acquire
 	last     int   // the hold that ended last, -1 for none
+	cause    string
 }
 
 // entitlement is a time during which somebody may have held a lock.
@@ -26,8 +29,35 @@ type entitlement struct {
 	hold     int // -1 if it is not from a hold
 }
 
-// refusals finds the acquires that were refused although the lock must have been
-// free for longer than bound.
+// liveness finds the times during which clients could not get a free lock.
+func (cs *claims) liveness(k *lock, bound int64) livenessResult {
+	held := cs.entitlements(k)
+	r := cs.refusals(k, k.misses, held, bound)
+	if cs.model.Name == modelRWLock && len(r.stuck) == 0 {
+		r.stuck = cs.refusedReaders(k, held, bound)
+	}
+	if cs.watched {
+		for _, w := range slices.Concat(cs.keptAtShutdown(k, held), cs.starved(k, held, bound)) {
+			// Both rules see a lock that is refused for long.
+			if !slices.ContainsFunc(r.stuck, func(x window) bool { return x.from <= w.to && w.from <= x.to && w.cause != KeptAtExit }) {
+				r.stuck = append(r.stuck, w)
+			}
+		}
+	}
+	return r
+}
+
+// entitlements returns the times during which the holds of a lock may have lasted.
+func (cs *claims) entitlements(k *lock) []entitlement {
+	held := make([]entitlement, len(k.holds))
+	for i := range k.holds {
+		held[i] = entitlement{k.holds[i].asked, cs.entitledUntil(&k.holds[i]), i}
+	}
+	return held
+}
+
+// refusals finds, among the misses, the acquires that were refused although the lock must
+// have been free for longer than bound. held has the entitlements of the holds.
 //
 // Only a refusal proves anything: a late answer may report a grant that was made at once.
 // The service refused the request between call and answer, but not before the client's
@@ -38,11 +68,11 @@ type entitlement struct {
 //   - a client that a fault hit during an acquire, until that acquire failed
 //   - a client that held it before the record began, for one lease
 //   - any client during a fault on servers or the network
-func (cs *claims) refusals(k *lock, bound int64) livenessResult {
+func (cs *claims) refusals(k *lock, misses []int32, held []entitlement, bound int64) livenessResult {
 	var r livenessResult
 	ops := cs.h.Ops
 	var refused []int32 // positions in Ops
-	for _, i := range k.misses {
+	for _, i := range misses {
 		if cs.refused(&ops[i]) {
 			refused = append(refused, i)
 		}
@@ -52,12 +82,15 @@ func (cs *claims) refusals(k *lock, bound int64) livenessResult {
 		return r
 	}
 	slices.SortFunc(refused, func(x, y int32) int { return cmp.Compare(ops[x].Ret, ops[y].Ret) })
-	held := make([]entitlement, 0, len(k.holds)+len(cs.faults)+1)
-	for i := range k.holds {
-		held = append(held, entitlement{k.holds[i].asked, cs.entitledUntil(&k.holds[i]), i})
-	}
-	for _, f := range cs.faults {
+	held = slices.Clone(held)
+	for _, f := range cs.outages {
 		held = append(held, entitlement{f.from, f.to, -1})
+	}
+	for _, i := range k.pending {
+		// Without a lease, the service keeps such a grant until it hears from the client again.
+		if op := &ops[i]; cs.moves && !k.leases {
+			held = append(held, entitlement{op.Call, cs.lastDisturbed(op.Process, op.Call, op.Ret), -1})
+		}
 	}
 	for _, i := range refused {
 		op := &ops[i]
@@ -94,14 +127,27 @@ func (cs *claims) refusals(k *lock, bound int64) livenessResult {
 			occupied(granted+cs.longest, -1)
 		}
 		switch {
-		case from-free <= bound:
+		case from-free <= bound, cs.moves && cs.recovering(i):
 		case reported:
 			r.stuck[len(r.stuck)-1].to = from
 		default:
-			r.stuck, reported = append(r.stuck, window{free, from, i, last}), true
+			r.stuck, reported = append(r.stuck, window{free, from, i, last, cs.refusalCause(k, last, from)}), true
 		}
 	}
 	return r
+}
+
+// refusalCause says why a lock may have been refused at t. last is the hold that ended last, or -1.
+func (cs *claims) refusalCause(k *lock, last int, t int64) string {
+	if last < 0 || k.holds[last].release < 0 || cs.h.Ops[k.holds[last].release].Outcome != history.Done {
+		return NeverFreed
+	}
+	for _, i := range k.misses {
+		if op := &cs.h.Ops[i]; op.Call < t && op.Ret > k.holds[last].asked && (op.Outcome == history.Unknown || cs.exposed(op.Process, op.Call, op.Ret)) {
+			return NeverFreed // this request may have taken it
+		}
+	}
+	return StillTaken
 }
 
 // countWaits counts the grants requested while another client held the lock.
@@ -120,19 +166,36 @@ func (k *lock) countWaits() (n int) {
 // entitledUntil returns the latest time until which a service that keeps its
 // promises may hold the lock for a client.
 func (cs *claims) entitledUntil(h *hold) int64 {
-	switch {
-	case h.freed > 0:
+	if h.freed > 0 {
 		return h.freed
+	}
+	end := h.endedAt
+	if h.inner && h.end != byReacquire {
+		// An inner release may have ended the promise, but the service may keep the lock until the last.
+		if end = never; h.release >= 0 {
+			end = cs.h.Ops[h.release].Call
+		}
+	}
+	end = min(end, cs.endOfClient(h.process, h.confirmed).time)
+	switch {
+	case h.lease == 0 && cs.moves:
+		// The service may not hear of the end before the client's links work again.
+		return max(end, cs.lastDisturbed(h.process, end, end))
 	case h.lease == 0:
 		return min(h.endedAt, h.believed)
-	case cs.keepers[h.process]:
-		end := h.endedAt // unrecorded renewals in the background move the client's own deadline
-		if h.early == byDeath {
-			end = h.believed
-		}
+	case cs.keepers[h.process]: // unrecorded renewals in the background move the client's own deadline
 		return min(end, never-cs.longest) + cs.longest
 	}
 	return h.seen + cs.longest
+}
+
+// longestStated returns the longest lease that the options or a grant state.
+func (cs *claims) longestStated() int64 {
+	longest := cs.o.TTL
+	for i := range cs.h.Terms {
+		longest = max(longest, cs.h.Terms[i].TTL)
+	}
+	return longest
 }
 
 // bound returns how long clients may be refused a free lock, and whether there is such a
@@ -144,47 +207,38 @@ func (cs *claims) bound() (int64, bool) {
 	if cs.o.Bound > 0 {
 		return int64(cs.o.Bound), true
 	}
-	longest := max(cs.o.TTL, cs.longest)
-	for i := range cs.h.Terms {
-		longest = max(longest, cs.h.Terms[i].TTL)
-	}
+	longest := max(cs.longest, cs.longestStated())
 	return longest + cs.o.grace(), longest > 0
 }
 
 // livenessVerdict returns the verdict on the property Liveness.
 func (cs *claims) livenessVerdict(js []judged) Property {
-	p, none := cs.noGrants(Liveness, "2")
+	version := "2"
+	if cs.watched {
+		version = "3"
+	}
+	p, none := cs.noGrants(Liveness, version)
 	bound, bounded := cs.bound()
-	tested, best := 0, -1
+	tested := 0
+	var all []violation
 	for i := range js {
 		l := &js[i].liveness
 		tested += l.tested
 		p.Count += len(l.stuck)
-		if len(l.stuck) > 0 && (best < 0 || l.stuck[0].from < js[best].liveness.stuck[0].from) {
-			best = i
+		for n, w := range l.stuck {
+			if !slices.ContainsFunc(l.stuck[:n], func(x window) bool { return x.cause == w.cause }) {
+				all = append(all, cs.describeWindow(&cs.locks[i], js[i].low, w, bound))
+			}
 		}
 	}
 	switch {
-	case none && best < 0:
+	case none && len(all) == 0:
 	case cs.h.Timeless:
 		p.Verdict, p.Why = NotApplicable, "the history has no timestamps"
 	case !bounded:
 		p.Verdict, p.Why = NotApplicable, "no bound was given and no grant has a lease, so there is no limit to how long a free lock may be refused"
-	case best >= 0:
-		k, w := &cs.locks[best], &js[best].liveness.stuck[0]
-		op := &cs.h.Ops[w.attempt]
-		p.Verdict, p.First, p.Cause, p.Culprit = Violated, w.from+bound, NeverFreed, Service
-		p.Why = fmt.Sprintf("%s was refused %s at %s, although nobody can have held it since %s: that is %s, and the bound is %s",
-			cs.processName(op.Process), cs.lockName(k), formatMillis(w.to), formatMillis(w.from), formatMillis(w.to-w.from), formatMillis(bound))
-		p.Story = fmt.Sprintf("%s could not get a lock that nobody had held for %s", cs.processName(op.Process), formatMillis(w.to-w.from))
-		events := [][]int64{operationEvents(op)}
-		var holds []Hold
-		if w.last >= 0 {
-			h := &k.holds[w.last]
-			holds = append(holds, cs.describe(h, js[best].low.low[w.last]))
-			events = append(events, cs.events(h))
-		}
-		p.Witness = cs.witness(k, p.Why, holds, events...)
+	case len(all) > 0:
+		cs.firstOf(Liveness, all).describe(&p)
 	case tested == 0:
 		p.Verdict, p.Why = NotApplicable, "nobody had to wait for a lock"
 	default:
@@ -192,4 +246,38 @@ func (cs *claims) livenessVerdict(js []judged) Property {
 		p.Why = "clients had to wait for the lock, but none was refused it after it had been free for longer than the bound"
 	}
 	return p
+}
+
+// describeWindow returns the violation that a window proves.
+func (cs *claims) describeWindow(k *lock, low *bounds, w window, bound int64) violation {
+	op := &cs.h.Ops[w.attempt]
+	who, name := cs.processName(op.Process), cs.lockName(k)
+	from, to, long := formatMillis(w.from), formatMillis(w.to), formatMillis(w.to-w.from)
+	limit := fmt.Sprintf("that is %s, and the bound is %s", long, formatMillis(bound))
+	v := violation{time: w.from + bound, cause: w.cause, culprit: Service}
+	switch w.cause {
+	case EndlessErrors:
+		v.why = fmt.Sprintf("%s asked for %s in vain from %s to %s, although nobody held it and any fault had had time to pass: %s; the last error is %q",
+			who, name, from, to, limit, cs.h.Errors[op.Error])
+		v.story = fmt.Sprintf("%s got errors instead of a free lock for %s", who, long)
+	case KeptAtExit:
+		v.time, v.culprit = w.to, cs.processName(k.holds[w.last].process)
+		v.why = fmt.Sprintf("%s was refused %s at %s, although its holder %s promises to release at shutdown and had shut down at %s", who, name, to, v.culprit, from)
+		v.story = fmt.Sprintf("%s could not get the lock %s after its holder %s had shut down", who, long, v.culprit)
+	case ReaderRefused:
+		v.why = fmt.Sprintf("%s was refused %s as a reader at %s, although no writer can have held it or waited for it since %s: %s", who, name, to, from, limit)
+		v.story = fmt.Sprintf("%s could not join the readers, although no writer had come for %s", who, long)
+	default:
+		v.why = fmt.Sprintf("%s was refused %s at %s, although nobody can have held it since %s: %s", who, name, to, from, limit)
+		v.story = fmt.Sprintf("%s could not get a lock that nobody had held for %s", who, long)
+	}
+	events := [][]int64{operationEvents(op)}
+	var holds []Hold
+	if w.last >= 0 {
+		h := &k.holds[w.last]
+		holds = append(holds, cs.describe(h, low.low[w.last]))
+		events = append(events, cs.events(h))
+	}
+	v.witness = cs.witness(k, v.why, holds, events...)
+	return v
 }

@@ -68,8 +68,10 @@ func checkModel(h *history.History, o Options) (Property, string) {
 	switch {
 	case r.Outcome == porcupine.Illegal:
 		p.Verdict, p.Count, p.First, p.Why = Violated, r.Keys, r.Last.Ret, illegal(h, m, &r)
+		p.Cause = classSearch
 		p.Witness = &Witness{Why: p.Why, Key: h.Keys[r.Last.Key], Events: r.Events}
 		if m.Lock() && !r.Strangers {
+			p.Cause = classOverlap
 			return p, classOverlap
 		}
 		return p, classSearch
@@ -117,15 +119,21 @@ func checkLeaseModel(h *history.History, o Options) Property {
 	return q
 }
 
-// checkShared returns the verdicts on a lock that several clients may hold at once.
-func checkShared(h *history.History, o Options, m Model) []Property {
+// verdictsByModel returns the verdicts on a lock that several clients may hold at once, from its
+// model alone. The model knows no leases, but lets one client hold several permits.
+func verdictsByModel(h *history.History, o Options, m Model) []Property {
 	p := CheckModel(h, o)
 	p.Name = Mutex
 	ps := []Property{p}
 	for _, name := range []string{Lease, Token, Fence, Release, Liveness} {
-		ps = append(ps, Property{Name: name, Convention: o.convention(name, "1"), Verdict: NotApplicable, Why: "it is a property of a lock with one holder, and a " + m.String() + " may have several"})
+		ps = append(ps, needsOneHolder(name, o, m))
 	}
 	return ps
+}
+
+// needsOneHolder returns the verdict on a property that says nothing about the model.
+func needsOneHolder(name string, o Options, m Model) Property {
+	return Property{Name: name, Convention: o.convention(name, "1"), Verdict: NotApplicable, Why: "it is a property of a lock with one holder, and a " + m.String() + " may have several"}
 }
 
 func countGrants(h *history.History) (n int) {

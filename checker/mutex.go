@@ -43,7 +43,7 @@ func (o *overlaps) contains(grant int) bool {
 // harness itself observed both ends of each belief, so nothing is uncertain here. With
 // holds ordered by confirmation, a grant overlaps an earlier hold if and only if it was
 // confirmed before the latest end so far.
-func (cs *claims) beliefs(k *lock) overlaps {
+func (cs *claims) beliefs(k *lock, low *bounds) overlaps {
 	var o overlaps
 	last, covered := -1, int64(-1) // hold with the latest end; end of the time counted in total
 	for i := range k.holds {
@@ -54,7 +54,7 @@ func (cs *claims) beliefs(k *lock) overlaps {
 		if last >= 0 {
 			l := &k.holds[last]
 			if h.confirmed < l.believed {
-				o.add(last, i, h.confirmed)
+				o.add(cs.worstBeliever(k, low, last, i), i, h.confirmed)
 				end := min(h.believed, l.believed, max(cs.end, h.confirmed))
 				if from := max(h.confirmed, covered); end > from {
 					o.total += end - from
@@ -68,6 +68,19 @@ func (cs *claims) beliefs(k *lock) overlaps {
 		last = i
 	}
 	return o
+}
+
+// worstBeliever returns the hold to blame for the overlap of hold i with the earlier hold last. In a
+// story of moves, a client often goes on believing for long without being to blame, and must not
+// hide the overlaps of others.
+func (cs *claims) worstBeliever(k *lock, low *bounds, last, i int) int {
+	h := &k.holds[i]
+	for n := i - 1; n >= 0 && cs.moves; n-- {
+		if x := &k.holds[n]; x.process != h.process && x.believed > h.confirmed && !cs.couldNotNotice(k, low, [2]int{n, i}) {
+			return n
+		}
+	}
+	return last
 }
 
 // sumOverlap adds up the overlaps of all locks. first is the lock with the first
@@ -89,10 +102,35 @@ func sumOverlap(locks []*overlaps) (sum overlaps, first int) {
 
 // mutexVerdict returns the verdict on the property Mutex.
 func (cs *claims) mutexVerdict(js []judged) Property {
-	p, none := cs.noGrants(Mutex, "2")
-	if none {
+	version := "2"
+	if cs.moves || cs.shares() {
+		version = "3"
+	}
+	p, none := cs.noGrants(Mutex, version)
+	switch {
+	case none:
+		return p
+	case cs.shares():
+		p = cs.sharedBeliefVerdict(p, js)
+	default:
+		p = cs.beliefVerdict(p, js)
+	}
+	var claims []violation
+	for i := range js {
+		claims = append(claims, js[i].claims...)
+	}
+	v := cs.firstOf(Mutex, claims)
+	stands := p.Verdict == Violated && !p.Unnoticeable
+	if v == nil || stands && (!cs.o.knows(Mutex, p.Cause) || cs.o.knows(Mutex, v.cause)) {
 		return p
 	}
+	p.Count, p.Unnoticeable, p.FollowsFrom = max(p.Count, len(claims)), false, ""
+	v.describe(&p)
+	return p
+}
+
+// beliefVerdict completes the verdict on Mutex from the overlaps of beliefs.
+func (cs *claims) beliefVerdict(p Property, js []judged) Property {
 	all := make([]*overlaps, len(js))
 	for i := range js {
 		all[i] = &js[i].beliefs
@@ -149,19 +187,38 @@ func (cs *claims) doubleHolder(k *lock, j *judged, pair [2]int) (cause, culprit,
 	switch {
 	case j.release.explains(pair[1]):
 		return ForeignRelease, Service, last + "; in between, a client that did not hold the lock had released it"
+	case a.inner && (a.lease == 0 || cs.keepers[a.process]) && !cs.exposed(a.process, a.asked, b.confirmed) && cs.releasedBetween(a, b.confirmed):
+		return InnerRelease, Service, last + "; in between, " + A + " had released only a nested acquire"
 	case a.lease == 0:
-		return "", "", last + "; the grant had no lease, so the service either granted the lock twice, or had ended " + A + "'s session"
+		cause = TwoHolders
+		if cs.mayHaveLostSession(a, b.confirmed) {
+			cause = LostSession
+		}
+		return cause, "", last + "; the grant had no lease, so the service either granted the lock twice, or had ended " + A + "'s session"
 	case j.lease.contains(pair[1]):
-		return GrantedTwice, Service, fmt.Sprintf("%s; %s's lease was valid until at least %s: the service broke its promise", last, A, formatMillis(leaseEnd))
+		return cs.brokenLeaseCause(a, b), Service, fmt.Sprintf("%s; %s's lease was valid until at least %s: the service broke its promise", last, A, formatMillis(leaseEnd))
 	case leaseEnd > b.confirmed:
 		// The grant that was confirmed last was made first.
 		return LateAnswer, B, fmt.Sprintf("%s heard only at %s that it had been granted %s. Its lease had ended by then, and %s had held the lock since %s: %s relied on an answer that came too late, the service kept its promise",
 			B, formatMillis(b.confirmed), cs.lockName(k), A, formatMillis(a.confirmed), B)
 	}
 	if a.confirmed < b.asked || j.low.heldUntil(k, int32(pair[1])) > a.confirmed {
-		return OutlivedLease, A, fmt.Sprintf("%s; %s's lease had ended by then: the client outlived its lease, the service kept its promise", last, A)
+		return cs.outlivedCause(a, b), A, fmt.Sprintf("%s; %s's lease had ended by then: the client outlived its lease, the service kept its promise", last, A)
 	}
-	return "", "", fmt.Sprintf("%s. Either %s outlived its lease, or the answer to %s came after the lease in it had ended: the service kept its promise", last, A, B)
+	return LeaseOver, "", fmt.Sprintf("%s. Either %s outlived its lease, or the answer to %s came after the lease in it had ended: the service kept its promise", last, A, B)
+}
+
+// outlivedCause says why the client of hold a still relied on its lease when b was confirmed.
+// Only a story of moves shows more than the fact, since it knows all that the client could do.
+func (cs *claims) outlivedCause(a, b *hold) string {
+	switch {
+	case !cs.moves:
+	case cs.keepers[a.process] && !cs.exposed(a.process, a.asked, b.confirmed):
+		return NotRenewed
+	case cs.h.Terms[cs.h.Ops[a.answer].Term].Until > 0:
+		return LateDeadline
+	}
+	return OutlivedLease
 }
 
 // mutexFollows returns the property whose violations explain all overlapping beliefs, or

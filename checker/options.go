@@ -2,6 +2,8 @@ package checker
 
 import (
 	"cmp"
+	"slices"
+	"strings"
 	"time"
 )
 
@@ -15,10 +17,11 @@ const (
 	FailedIgnored = "strict"
 )
 
-// Options say how to judge a history. The zero value means a plain mutex with the leases
-// that the history contains.
+// Options say how to judge a history. The zero value means the kind of lock that the clients
+// declared in the history, or else a plain mutex, with the leases that the history contains.
 type Options struct {
-	// Model is the kind of lock or object, one of Models. Empty means "mutex".
+	// Model is the kind of lock or object, one of Models. Empty means the lock that the
+	// clients declared, or else "mutex".
 	Model string
 	// Initial is the initial value of a register, as JSON text without white space
 	// between tokens. If it is empty, the first reads determine the value.
@@ -46,9 +49,15 @@ type Options struct {
 	Budget int
 	// NoSecondOpinion leaves out porcupine.
 	NoSecondOpinion bool
+	// Known has the violations that the reader knows already, by Property.Identity, one a line. If
+	// mutex or liveness is also violated for another cause, its verdict describes that violation.
+	Known string
 }
 
-func (o Options) grace() int64 { return int64(cmp.Or(o.Grace, time.Second)) }
+// DefaultGrace is the value of Options.Grace that 0 stands for.
+const DefaultGrace = time.Second
+
+func (o Options) grace() int64 { return int64(cmp.Or(o.Grace, DefaultGrace)) }
 
 func (o Options) strict() bool { return o.Convention == FailedIgnored }
 
@@ -58,9 +67,9 @@ func (o Options) opinion() time.Duration { return cmp.Or(o.Timeout, time.Second)
 
 func (o Options) budget() int { return cmp.Or(o.Budget, 20000) }
 
-// reentrant reports whether the holder may acquire the lock again.
-func (o Options) reentrant() bool {
-	return o.Model == modelReentrant || o.Model == modelReentrantFenced
+// knows reports whether Known has the violation of a property for a cause.
+func (o Options) knows(property, cause string) bool {
+	return slices.Contains(strings.Split(o.Known, "\n"), identify(property, cause))
 }
 
 // lease shortens a lease by the allowance for drift. A lease never becomes 0.

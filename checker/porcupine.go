@@ -314,6 +314,13 @@ func (cs *claims) second(p *Property, js []judged) {
 	default:
 		return // decided without a search, by the resource's own order or by durations
 	}
+	if p.Name == Mutex && slices.ContainsFunc(js, func(j judged) bool { return describes(p, j.claims) }) {
+		return // decided by durations
+	}
+	if cs.shares() {
+		cs.secondOnShared(p, js)
+		return
+	}
 	deadline := time.Now().Add(cs.o.opinion())
 	budget, total, saw, whole := cs.o.budget(), 0, 0, true
 	if cs.grants > budget {
@@ -412,6 +419,12 @@ func Visualize(h *history.History, o Options, property string, w io.Writer) erro
 	}
 	cs := allHolds(h, o)
 	js := cs.judge()
+	switch {
+	case cs.shares() && property == Token:
+		cs, js = cs.onlyWriters(js)
+	case cs.shares():
+		return cs.visualizeShared(property, js, w)
+	}
 	worst := cs.worstFirst(property, js)
 	if len(worst) == 0 {
 		return fmt.Errorf("%s: %w", property, ErrNothingToShow)
@@ -425,8 +438,12 @@ func Visualize(h *history.History, o Options, property string, w io.Writer) erro
 	if len(ts) > 4*around {
 		ts = []grantInput{q.grants[q.first], q.grants[q.last]}
 	}
-	m := q.model(cs.processName)
-	_, info := porcupine.CheckOperationsVerbose(m, q.operations(ts, false, false), o.timeout())
+	return cs.draw(property, q.model(cs.processName), q.operations(ts, false, false), w)
+}
+
+// draw writes porcupine's page about operations that violate a property.
+func (cs *claims) draw(property string, m porcupine.Model, ops []porcupine.Operation, w io.Writer) error {
+	_, info := porcupine.CheckOperationsVerbose(m, ops, cs.o.timeout())
 	if err := porcupine.Visualize(m, info, w); err != nil {
 		return fmt.Errorf("draw %s: %w", property, err)
 	}

@@ -43,11 +43,12 @@ type current struct {
 func (cs *claims) quickCheck() []quickResult {
 	h := cs.h
 	locks := make([]quickResult, len(h.Keys))
+	all := len(h.Assumptions) > 0 || cs.moves // stories of moves are short, and have rules of their own
 	for i := range locks {
 		locks[i].token = minToken
-		locks[i].suspect = len(h.Assumptions) > 0
+		locks[i].suspect = all
 	}
-	if len(h.Assumptions) > 0 {
+	if all {
 		cs.census = countKinds(h)
 		return locks
 	}
@@ -89,6 +90,8 @@ func (cs *claims) quickCheck() []quickResult {
 				if cs.refused(op) {
 					l.contended = true
 					l.suspect = bounded && op.Ret-l.last > bound
+				} else if cs.watched {
+					l.suspect = bounded && op.Call-l.last > bound
 				}
 				continue
 			}

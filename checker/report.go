@@ -63,9 +63,9 @@ type Property struct {
 	// one. If a service breaks its lease, two clients believe that they hold the
 	// lock: mutex follows from lease.
 	FollowsFrom string `json:"follows_from,omitempty"`
-	// Cause says what went wrong in the first violation, and Culprit who broke the
-	// promise: the name of a client, Service or Resource. Both are empty if the
-	// history does not show it.
+	// Cause says what went wrong in the violation that Why describes. Every violated property
+	// has one, and it does not depend on names or times. Culprit says who broke the promise:
+	// the name of a client, Service or Resource. It is empty if the history does not show it.
 	Cause   string `json:"cause,omitempty"`
 	Culprit string `json:"culprit,omitempty"`
 	// Unnoticeable means that no client could have noticed that it had lost its lock, in any
@@ -89,7 +89,28 @@ const (
 	OutlivedLease  = "outlived lease" // a client relied on a lease that had ended
 	LateAnswer     = "late answer"    // a client relied on a grant whose answer came after its lease had ended
 	StaleWrite     = "stale write"    // the resource accepted a write of an older grant
+
+	TwoHolders    = "two holders"              // a lock without a lease was granted although nothing had disturbed its holder
+	LostSession   = "lost session"             // a fault ended the session of a holder without a lease
+	LeaseOver     = "lease over"               // either OutlivedLease or LateAnswer
+	NotRenewed    = "not renewed"              // a client that renews in the background lost its lock without a fault
+	LateDeadline  = "deadline after lease"     // a client's own deadline came after the end of its lease
+	UnnoticedLoss = "unnoticed loss"           // a client claimed a lost lock although it had had time to learn of the loss
+	ExpiredGrant  = "expired on arrival"       // a client accepted a grant after its own deadline for that grant
+	InnerRelease  = "freed by inner release"   // the release of a nested acquire freed the lock
+	LostRenewed   = "lost lock renewed"        // the service confirmed a renewal during another client's lease
+	TooMany       = "too many holders"         // a semaphore had more holders than permits
+	WriterShared  = "writer not alone"         // a read-write lock had a writer and another holder
+	StillTaken    = "refused after release"    // the service refused a lock whose last holder had released it
+	EndlessErrors = "endless errors"           // acquires of a free lock kept ending in errors
+	KeptAtExit    = "not released at shutdown" // a lock stayed taken after a holder that declares "shutdown" had shut down
+	ReaderRefused = "reader refused"           // a reader was refused although only readers held the lock
 )
+
+// Identity names a violation in a way that is the same in other runs: "property: cause".
+func (p *Property) Identity() string { return identify(p.Name, p.Cause) }
+
+func identify(property, cause string) string { return property + ": " + cause }
 
 // Culprits other than clients.
 const (

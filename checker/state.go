@@ -109,7 +109,7 @@ func stateOf(h *history.History, o Options, seen *census) (Property, string) {
 	}
 	if b := c.first; b != nil {
 		p.Verdict, p.Why, p.Count, p.First = Violated, b.why, c.breaches, b.time
-		p.Story = classStories[b.class]
+		p.Story, p.Cause = classStories[b.class], b.class
 		if c.breaches > 1 {
 			p.Why += fmt.Sprintf(" (the first of %d violations)", c.breaches)
 		}

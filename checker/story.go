@@ -34,10 +34,23 @@ var titles = map[string]string{
 	Liveness: "Lock never freed",
 }
 
+// causeTitles has the titles of the causes for which that of their property would mislead.
+var causeTitles = map[string]string{
+	UnnoticedLoss: "Loss not noticed",
+	ExpiredGrant:  "Grant already over",
+	TooMany:       "Too many holders",
+	WriterShared:  "Writer not alone",
+	EndlessErrors: "Endless errors",
+	KeptAtExit:    "Lock not released at shutdown",
+	ReaderRefused: "Reader kept out",
+}
+
 // reasonFor says, by cause, who is to blame for a violation. %s stands for the culprit's name.
 var reasonFor = map[string]string{
 	OutlivedLease: "%[1]s's lease had ended, so the lock service was right to grant the lock again. %[1]s did not notice.",
 	LateAnswer:    "The grant reached %s only after its lease had ended. The lock service kept its promise.",
+	NotRenewed:    "%s renews its lease in the background, and no fault kept it from that. The lease ended all the same.",
+	LateDeadline:  "%s's own deadline came after the end of its lease. The lock service kept its promise.",
 }
 
 const fencing = "Have the lock service give each grant a higher number, a fencing token. Send it with every read and write, and have the data reject any number lower than the highest it has seen. A longer lease only makes the problem rarer."
@@ -52,12 +65,24 @@ var advice = map[string]string{
 	TokenRepeated:  "Take the token from a counter that no restart, failover or deletion can reset.",
 	TokenFell:      "Take the token from a counter that no restart, failover or deletion can reset.",
 	NeverFreed:     "Give each lock a lease, or a session that ends with its client.",
+	NotRenewed:     "Renew several times within each lease, from the grant until the release, and try again after an error.",
+	LateDeadline:   "Count the deadline from the time of the request, and subtract an allowance for clock drift.",
+	UnnoticedLoss:  "End the hold when a renewal is refused, when the session ends, or when a lease has passed without a confirmed renewal. Never take a lost lock again in the background.",
+	ExpiredGrant:   "Read the clock when the answer comes. If the deadline has passed, release the lock and report that the acquire failed.",
+	InnerRelease:   "Count the acquires of the holder, and free the lock only at the last release.",
+	LostRenewed:    "Extend the lease only if the lock still has your value, in one atomic step, and report a refusal to the caller.",
+	TooMany:        "Give each holder its own expiry. Count the holders and add the new one in one atomic step.",
+	WriterShared:   "Give each reader its own expiry. Look for other holders and add the new one in one atomic step.",
+	StillTaken:     "Make a release undo all that the client has set up: renewals, nested locks and places in a queue. A waiter that gives up must do the same.",
+	EndlessErrors:  "After an error, connect again, and set up again what a server may have forgotten: scripts, sessions and prepared statements.",
+	KeptAtExit:     "Release all locks before the client ends, and wait for the answers.",
+	ReaderRefused:  "Let readers join each other, and remove the mark of a writer that has given up.",
 }
 
 // Story describes the violation of a property and what it did to the data. counts reports
 // whether the lock is to blame for a violation of a property.
 func (r *Report) Story(p *Property, counts func(property string) bool) Story {
-	s := Story{Title: cmp.Or(titles[p.Name], p.Name+" is violated"), Text: cmp.Or(p.Story, strings.TrimSuffix(p.Why, ".")), Advice: advice[p.Cause]}
+	s := Story{Title: cmp.Or(causeTitles[p.Cause], titles[p.Name], p.Name+" is violated"), Text: cmp.Or(p.Story, strings.TrimSuffix(p.Why, ".")), Advice: advice[p.Cause]}
 	if reason := reasonFor[p.Cause]; reason != "" {
 		s.Reason = fmt.Sprintf(reason, p.Culprit)
 	}

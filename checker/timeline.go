@@ -58,7 +58,7 @@ func Holds(h *history.History, o Options) *Timeline {
 			if p.Expiry > 0 {
 				p.Until = h.protectedUntil(low)
 			}
-			if i > 0 && h.lease == 0 {
+			if i > 0 && h.lease == 0 && !cs.shares() {
 				if last := &t.Periods[len(t.Periods)-1]; last.Expiry == 0 && last.Until > h.confirmed {
 					last.Until, last.Vague = h.confirmed, true
 				}
@@ -73,6 +73,9 @@ func Holds(h *history.History, o Options) *Timeline {
 			})
 		}
 		t.Stale = append(t.Stale, j.fence.stale...)
+		if j.writers != nil {
+			t.Stale = append(t.Stale, j.writers.fence.stale...)
+		}
 	}
 	return t
 }

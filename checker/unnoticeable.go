@@ -8,16 +8,22 @@ import (
 )
 
 // noticeable returns the first overlap of beliefs, of any lock, that a client should have
-// noticed, and the index of its lock. The index is -1 if there is none.
+// noticed, and the index of its lock. It prefers those whose cause is not known. The index is -1
+// if there is none.
 func (cs *claims) noticeable(js []judged) (pair [2]int, lock int) {
 	lock = -1
-	first := int64(never)
+	first, fresh := int64(never), false
 	for i := range js {
 		o, k := &js[i].beliefs, &cs.locks[i]
 		for n, later := range o.grants {
 			overlap := [2]int{o.earlier[n], later}
-			if start := k.holds[later].confirmed; start < first && !cs.couldNotNotice(k, js[i].low, overlap) {
-				first, pair, lock = start, overlap, i
+			start := k.holds[later].confirmed
+			if fresh && start >= first || cs.couldNotNotice(k, js[i].low, overlap) {
+				continue
+			}
+			cause, _, _ := cs.doubleHolder(k, &js[i], overlap)
+			if unknown := !cs.o.knows(Mutex, cause); unknown || !fresh && start < first {
+				first, pair, lock, fresh = start, overlap, i, unknown
 			}
 		}
 	}
@@ -33,9 +39,11 @@ func (cs *claims) couldNotNotice(k *lock, low *bounds, pair [2]int) bool {
 	a, b := &k.holds[pair[0]], &k.holds[pair[1]]
 	loser := a
 	switch {
+	case cs.moves && b.asked < a.confirmed && cs.frozen(b.process, b.asked, b.confirmed):
+		loser = b // it may have been frozen after its last look at the clock
 	case a.lease == 0:
 		// Only a fault can end a session without the client's knowledge.
-		if !slices.ContainsFunc(cs.clientFaults[a.process], func(f fault) bool { return f.from >= a.confirmed && f.from <= b.confirmed }) {
+		if !cs.mayHaveLostSession(a, b.confirmed) {
 			return false
 		}
 	case low.heldUntil(k, int32(pair[0])) > b.confirmed:
@@ -51,25 +59,24 @@ func (cs *claims) couldNotNotice(k *lock, low *bounds, pair [2]int) bool {
 	if cs.keepers[loser.process] && !cs.exposed(loser.process, loser.asked, b.confirmed) {
 		return false // nothing kept it from renewing the lock
 	}
-	if noticed := b.confirmed + loser.lease; loser.lease > 0 && end > noticed && cs.keepers[loser.process] && !cs.disturbed(loser.process, loser.confirmed, noticed) {
+	if noticed := b.confirmed + loser.lease; !cs.moves && loser.lease > 0 && end > noticed && cs.keepers[loser.process] && !cs.disturbed(loser.process, loser.confirmed, noticed) {
 		return false // nothing kept it from noticing that it could not renew the lock
 	}
 	return !cs.confirms(loser.process, k.id, b.confirmed, end)
 }
 
-// disturbed reports whether a fault hit a client between two times.
-func (cs *claims) disturbed(process int32, from, to int64) bool {
-	return slices.ContainsFunc(cs.clientFaults[process], func(f fault) bool { return f.from <= to && f.to >= from })
-}
-
-// exposed reports whether a fault hit a client, a server or the network between two times.
-func (cs *claims) exposed(process int32, from, to int64) bool {
-	return cs.disturbed(process, from, to) || slices.ContainsFunc(cs.faults, func(f fault) bool { return f.from <= to && f.to >= from })
+// mayHaveLostSession reports whether a fault may have ended the session of a hold by t.
+func (cs *claims) mayHaveLostSession(h *hold, t int64) bool {
+	if cs.moves {
+		return cs.exposed(h.process, h.confirmed, t)
+	}
+	return slices.ContainsFunc(cs.clientFaults[h.process], func(f fault) bool { return f.from >= h.confirmed && f.from <= t })
 }
 
 // confirms reports whether the service told a client before the time end that it still held a
 // lock. Only replies to requests after the loss of the lock count. A client that renews in the
-// background may need up to a lease to notice the loss.
+// background may need up to a lease to notice the loss. In a story of moves, checks are left to
+// unnoticedLosses.
 func (cs *claims) confirms(process, key int32, lost, end int64) bool {
 	if cs.keepers[process] {
 		lost += cs.longest
@@ -78,7 +85,7 @@ func (cs *claims) confirms(process, key int32, lost, end int64) bool {
 	first, _ := slices.BinarySearchFunc(ops, lost, func(op history.Op, t int64) int { return cmp.Compare(op.Call, t) })
 	for i := first; i < len(ops) && ops[i].Call < end; i++ {
 		op := &ops[i]
-		if op.Process == process && op.Key == key && op.Outcome == history.Done && op.Ret < end && (op.Kind == history.KindRenew || op.Kind == history.KindCheck) {
+		if op.Process == process && op.Key == key && op.Outcome == history.Done && op.Ret < end && (op.Kind == history.KindRenew || op.Kind == history.KindCheck && !cs.moves) {
 			return true
 		}
 	}

@@ -96,6 +96,7 @@ func (cs *claims) describeBeliefEnd(h *hold) string {
 		byFailedRenewal: "until a renewal failed at ",
 		byCheck:         "until a check told it of the loss at ",
 		byReacquire:     "until it asked for the lock again at ",
+		byClose:         "until it was asked to shut down at ",
 		byRenewal:       "until it renewed the lock at ",
 	}
 	return how[h.end] + formatMillis(h.believed)

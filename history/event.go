@@ -34,6 +34,11 @@ const (
 	Close   = "close" // by the harness: the clients named in Value end, so they hold no lock from now on
 	Keep    = "keep"  // by the harness: from now on, the clients named in Value renew their grants in the background, without events
 	Skip    = "skip"  // the harness skipped a step; Error has the reason
+
+	Clients = "clients" // by the harness: the clients have started; Value has the capabilities of each, by name
+	Permits = "permits" // by the harness: the lock is a semaphore; Value is its number of permits
+	Closed  = "closed"  // by the harness: the clients named in Value have answered Close and ended, in the middle of a story
+	Started = "started" // by the harness: the clients named in Value had ended, and run again as new processes
 )
 
 // Processes that are not lock clients.
@@ -106,6 +111,19 @@ func (e *Event) FreezesClients() bool {
 		Freezes string `json:"freezes"`
 	}
 	return e.F == "pause" || json.Unmarshal(e.Value, &v) == nil && v.Freezes == "clients"
+}
+
+// SparesLinks reports whether a fault leaves the connections of the clients among its targets
+// alone. It does if it ends or freezes them, or if its name is "clock".
+func (e *Event) SparesLinks() bool { return e.F == "clock" || e.EndsClients() || e.FreezesClients() }
+
+// HitsMinority reports whether a fault leaves a majority of the servers working. It does if the
+// field "minority" of the event's value is true.
+func (e *Event) HitsMinority() bool {
+	var v struct {
+		Minority bool `json:"minority"`
+	}
+	return json.Unmarshal(e.Value, &v) == nil && v.Minority
 }
 
 // Targets returns the names of a fault's targets: the field "on" of the event's

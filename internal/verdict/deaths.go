@@ -23,7 +23,9 @@ func (f *facts) deaths() (crashes, exits []string) {
 	}
 	for _, e := range f.ended {
 		name := e.Targets()[0]
-		killed := func(x fault) bool { return x.mayKill && x.from < e.Time && slices.Contains(x.on, name) }
+		killed := func(x fault) bool {
+			return x.mayKill && x.from < e.Time && x.from > f.startOf(name, e.Time) && slices.Contains(x.on, name)
+		}
 		switch lost, declared := f.mayHaveLostLock(name, e.Time), f.can(name, client.CanExit); {
 		case slices.ContainsFunc(f.faults, killed):
 		case f.Outsiders:
@@ -41,12 +43,22 @@ func (f *facts) deaths() (crashes, exits []string) {
 	return crashes, exits
 }
 
+// startOf returns when the process that a client was at t had started again, or -1 for its first one.
+func (f *facts) startOf(name string, t int64) int64 {
+	for _, e := range slices.Backward(f.closings) {
+		if e.F == StartedEvent && e.Time < t && slices.Contains(e.Targets(), name) {
+			return e.Time
+		}
+	}
+	return -1
+}
+
 // mayHaveLostLock reports whether a client had reason to believe at t that it had lost a lock:
 // during its last grant of that lock, a fault disturbed it or most of a lease passed.
 func (f *facts) mayHaveLostLock(name string, t int64) bool {
-	seen := map[int32]bool{}
+	seen, start := map[int32]bool{}, f.startOf(name, t)
 	for _, s := range slices.Backward(f.sections) {
-		if s.client != name || seen[s.grant.Key] {
+		if s.client != name || s.grant.Call < start || s.grant.Call > t || seen[s.grant.Key] {
 			continue
 		}
 		seen[s.grant.Key] = true

@@ -9,22 +9,22 @@ import (
 
 // Events of the process "harness", with which a run tells what only it can know.
 const (
-	ClientsEvent      = "clients"      // the clients have started; the value has the capabilities of each
-	ClosedEvent       = "closed"       // the clients in the value have answered close and ended, in the middle of a story
-	CountsEvent       = "counts"       // counters of the servers; the value is a Counts
-	DriftEvent        = "drift"        // how much the machine's clock gained, as a fraction of a lease
-	EndEvent          = "end"          // the run reached its end; without this event, the history was cut off
-	ErrorEvent        = "error"        // why the environment failed
-	ExcusedEvent      = "excused"      // a property (in key) that does not count, and why; the value is an Excuse
-	InconclusiveEvent = "inconclusive" // why the story could not go on
-	InterruptEvent    = "interrupted"  // the user ended the run
-	MissedEvent       = "missed"       // a fault that did not happen, and why
-	PermitsEvent      = "permits"      // the lock is a semaphore; the value is its number of permits
-	RemarkEvent       = "remark"       // something that a reader should know
-	StallEvent        = "stall"        // the longest time for which the machine kept lockcheck waiting, in nanoseconds
-	StartedEvent      = "started"      // the clients in the value had ended, and run again as new processes
-	TrafficEvent      = "traffic"      // how many bytes each client sent to the lock's servers
-	UntestedEvent     = "untested"     // something that the run left out
+	ClientsEvent      = history.Clients // the clients have started; the value has the capabilities of each
+	ClosedEvent       = history.Closed  // the clients in the value have answered close and ended, in the middle of a story
+	CountsEvent       = "counts"        // counters of the servers; the value is a Counts
+	DriftEvent        = "drift"         // how much the machine's clock gained, as a fraction of a lease
+	EndEvent          = "end"           // the run reached its end; without this event, the history was cut off
+	ErrorEvent        = "error"         // why the environment failed
+	ExcusedEvent      = "excused"       // a property (in key) that does not count, and why; the value is an Excuse
+	InconclusiveEvent = "inconclusive"  // why the story could not go on
+	InterruptEvent    = "interrupted"   // the user ended the run
+	MissedEvent       = "missed"        // a fault that did not happen, and why
+	PermitsEvent      = history.Permits // the lock is a semaphore; the value is its number of permits
+	RemarkEvent       = "remark"        // something that a reader should know
+	StallEvent        = "stall"         // the longest time for which the machine kept lockcheck waiting, in nanoseconds
+	StartedEvent      = history.Started // the clients in the value had ended, and run again as new processes
+	TrafficEvent      = "traffic"       // how many bytes each client sent to the lock's servers
+	UntestedEvent     = "untested"      // something that the run left out
 )
 
 // Header is the value of the first event of a run.
@@ -39,6 +39,7 @@ type Header struct {
 	Figures   []string `json:"figures"`             // what to measure
 	Workload  bool     `json:"workload,omitempty"`  // the clients work on their own, instead of following steps
 	Moves     bool     `json:"moves,omitempty"`     // the story consists of moves, so its excuses follow from the capabilities
+	Messages  bool     `json:"messages,omitempty"`  // faults begin at single messages, so the same excuses apply
 	Expects   bool     `json:"expects,omitempty"`   // the scenario states what it should show
 	Scheduled int      `json:"scheduled,omitempty"` // number of faults that the nemesis should inject
 	Random    bool     `json:"random,omitempty"`    // the faults were drawn at random, so some may find no moment

@@ -29,8 +29,12 @@ func (f *facts) missingEvidence() (doubts []string) {
 			doubts = append(doubts, f.describeFailure(o.name, op))
 		}
 	}
-	if f.needsContention() && !f.contended() {
+	switch {
+	case !f.needsContention():
+	case !f.contended(false):
 		doubts = append(doubts, "the clients did not contend: no client asked for a lock while another one held it")
+	case !f.Moves && !f.contended(true): // a search needs that of only some of its stories
+		doubts = append(doubts, "the clients did not contend: no client asked for a lock while its holders left no room for it")
 	}
 	return doubts
 }
@@ -67,6 +71,10 @@ func (f *facts) neverSucceeded(kind history.Kind) *history.Op {
 			if op.Kind != kind || f.disturbed(s.client, s.grant.Call, min(op.Ret, op.Call+f.lease)) {
 				continue
 			}
+			// Moves ask on purpose when the lease is over, or before a client has recovered from a fault.
+			if f.Moves && (op.Call-s.confirmation(op.Call).Call >= f.lease/2 || f.disturbed(s.client, 0, op.Call)) {
+				continue
+			}
 			if op.Outcome == history.Unknown && op.RetIndex >= 0 || op.Ret-s.confirmation(op.Call).Call < f.lease/2 {
 				return op
 			}
@@ -101,12 +109,18 @@ func (f *facts) describeFailure(name string, op *history.Op) string {
 // needsContention reports whether the story is about exclusion. One client cannot show it. Steps
 // may be about something else, if they have a fault or say what they expect.
 func (f *facts) needsContention() bool {
-	return len(f.clients) > 1 && (f.Workload || len(f.faults) == 0 && !f.Expects)
+	return len(f.clients) > 1 && (f.Workload || f.Moves || len(f.faults) == 0 && !f.Expects)
 }
 
+// Crowded reports whether a client asked for a lock while its holders left no room for it: all
+// permits of a semaphore were taken, or a writer met another client. One story of moves can pass
+// without that, but a search proves nothing unless some of its stories have it.
+func Crowded(h *history.History) bool { return read(h).contended(true) }
+
 // contended reports whether a client asked for a lock while another one held it. Steps may also
-// ask for another lock, to show that the two are independent.
-func (f *facts) contended() bool {
+// ask for another lock, to show that the two are independent. With crowded, the holders must have
+// left no room for the client.
+func (f *facts) contended(crowded bool) bool {
 	for i := range f.h.Ops {
 		op := &f.h.Ops[i]
 		if op.Kind != history.KindAcquire {
@@ -115,7 +129,13 @@ func (f *facts) contended() bool {
 		for _, s := range f.sections {
 			// Under a fault, an acquire without an answer may have taken the lock.
 			open := s.grant.Index < op.RetIndex || op.Outcome == history.Unknown && len(f.faults) > 0
-			if open && op.Call < s.end && s.grant.Process != op.Process && (s.grant.Key == op.Key || !f.Workload) {
+			if open && op.Call < s.end && s.grant.Process != op.Process && (s.grant.Key == op.Key || !f.Workload && !f.Moves) {
+				if crowded && s.shared && f.reads(op) {
+					continue
+				}
+				if crowded && !f.full(op) {
+					break
+				}
 				return true
 			}
 		}

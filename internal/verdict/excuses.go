@@ -11,7 +11,7 @@ import (
 // excused returns the properties that do not count, because an excuse covers what happened.
 func (f *facts) excused(rep *checker.Report) (names []string) {
 	for _, p := range rep.Properties {
-		noticeable := p.Verdict == checker.Held || p.Verdict == checker.Violated && (!p.Unnoticeable || f.overlookedLoss())
+		noticeable := p.Verdict == checker.Held || p.Verdict == checker.Violated && (!p.Unnoticeable || !f.Moves && f.overlookedLoss())
 		covers := func(e Excuse) bool { return !(e.Unnoticeable && noticeable) && !(e.Leased && !f.leased()) }
 		if slices.ContainsFunc(f.excuses[p.Name], covers) {
 			names = append(names, p.Name)
@@ -21,7 +21,8 @@ func (f *facts) excused(rep *checker.Report) (names []string) {
 }
 
 // overlookedLoss reports whether a client that watches its lock never learned that another one
-// had got it, although nothing disturbed it in the last two leases before its release.
+// had got it, although nothing disturbed it in the last two leases before its release. In a story
+// of moves, the checker judges that itself.
 func (f *facts) overlookedLoss() bool {
 	for a, b := range f.takeovers {
 		calm := a.end - 2*f.lease

@@ -21,10 +21,12 @@ type facts struct {
 	// clients has the capabilities by client. It is nil if the clients never started, and in
 	// histories from elsewhere. Evidence cannot be asked of those.
 	clients     map[string][]string
+	permits     int              // of a semaphore, 0 for other locks
 	traffic     map[string]int64 // nil if the run could not see it
 	faults      []fault          // ordered by from
 	firstEffect int64            // when the first fault had taken effect
 	ended       []history.Event  // of the clients that ended before they were closed
+	closings    []history.Event  // of all ends of clients, and of their new starts
 	sections    []*section       // ordered by the time of their grants
 	drift       float64
 	stall       int64
@@ -49,6 +51,8 @@ type section struct {
 	grant  *history.Op
 	ops    []*history.Op // after the grant, including the release
 	end    int64         // when the release was invoked or the client ended; history.Never if neither happened
+	shared bool          // the client is a reader
+	nested int           // acquires after the grant that are not released yet
 }
 
 func read(h *history.History) *facts {
@@ -72,6 +76,9 @@ func read(h *history.History) *facts {
 	if f.clients != nil {
 		f.readSections()
 	}
+	if f.Moves || f.Messages {
+		f.deriveExcuses()
+	}
 	return f
 }
 
@@ -93,9 +100,20 @@ func (f *facts) readNote(e history.Event) {
 		_ = json.Unmarshal(e.Value, &excuse)
 		f.excuses[e.Key] = append(f.excuses[e.Key], excuse)
 	case history.Close:
-		if e.Error != "" && len(e.Targets()) == 1 {
+		f.closings = append(f.closings, e)
+		if e.Error != "" && len(e.Targets()) > 0 {
 			f.ended = append(f.ended, e)
 		}
+	case StartedEvent:
+		f.closings = append(f.closings, e)
+		on := e.Targets()
+		for i, x := range f.faults {
+			if x.mayKill && slices.ContainsFunc(x.on, func(name string) bool { return slices.Contains(on, name) }) {
+				f.faults[i].to = min(x.to, e.Time)
+			}
+		}
+	case PermitsEvent:
+		_ = json.Unmarshal(e.Value, &f.permits)
 	case RemarkEvent:
 		f.remarks = append(f.remarks, e.Error)
 	case UntestedEvent:
@@ -138,39 +156,61 @@ func (f *facts) readFault(e history.Event) {
 
 func (f *facts) readSections() {
 	open := map[[2]int32]*section{}
-	for i := range f.h.Ops {
-		op := &f.h.Ops[i]
-		id := [2]int32{op.Process, op.Key}
-		granted := op.Kind == history.KindAcquire && op.Outcome == history.Done
-		if s := open[id]; s != nil {
-			if op.Kind != history.KindAcquire {
-				s.ops = append(s.ops, op)
+	closings := f.closings
+	endClients := func(until int64) {
+		for ; len(closings) > 0 && closings[0].Time <= until; closings = closings[1:] {
+			e, on := closings[0], closings[0].Targets()
+			if e.Error == "" && !f.Moves {
+				continue // the end of the story
 			}
-			if granted || op.Kind == history.KindRelease {
-				s.end = op.Call
-				delete(open, id)
+			for id, s := range open {
+				if slices.Contains(on, s.client) {
+					s.end = e.Time
+					delete(open, id)
+				}
 			}
 		}
-		if granted {
-			open[id] = &section{client: f.h.Processes[op.Process], grant: op, end: history.Never}
+	}
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		endClients(op.Call)
+		id := [2]int32{op.Process, op.Key}
+		granted := op.Kind == history.KindAcquire && op.Outcome == history.Done
+		if s := open[id]; s != nil && s.add(op, f.can(s.client, client.CanReentrant)) {
+			s.end = op.Call
+			delete(open, id)
+		}
+		if granted && open[id] == nil {
+			open[id] = &section{client: f.h.Processes[op.Process], grant: op, end: history.Never, shared: f.reads(op)}
 			f.sections = append(f.sections, open[id])
 		}
 	}
-	for _, e := range f.ended {
-		name := e.Targets()[0]
-		for _, s := range open {
-			if s.client == name {
-				s.end = e.Time
-			}
-		}
-	}
+	endClients(history.Never)
 	slices.SortFunc(f.sections, func(a, b *section) int { return cmp.Compare(a.grant.Ret, b.grant.Ret) })
 }
 
-// confirmation returns the section's grant, or the last successful renewal invoked before t.
+// add adds the client's next operation on the lock, and reports whether it ends the section.
+func (s *section) add(op *history.Op, reentrant bool) (ends bool) {
+	switch {
+	case op.Kind == history.KindAcquire && (op.Outcome != history.Done || !reentrant):
+		return op.Outcome == history.Done
+	case op.Kind == history.KindAcquire:
+		s.nested++
+	case op.Kind == history.KindRelease:
+		s.nested--
+	}
+	s.ops = append(s.ops, op)
+	return s.nested < 0
+}
+
+// reads reports whether an acquire is that of a reader.
+func (f *facts) reads(op *history.Op) bool { return op.Value >= 0 && f.h.Values[op.Value] == `"read"` }
+
+// confirmation returns the section's grant, or the last successful renewal or nested acquire
+// invoked before t.
 func (s *section) confirmation(t int64) *history.Op {
 	for _, op := range slices.Backward(s.ops) {
-		if op.Call < t && op.Kind == history.KindRenew && op.Outcome == history.Done {
+		if op.Call < t && (op.Kind == history.KindRenew || op.Kind == history.KindAcquire) && op.Outcome == history.Done {
 			return op
 		}
 	}
@@ -187,18 +227,41 @@ func (f *facts) leased() bool {
 	return f.statesLease || len(f.sections) > 0 && f.can(f.sections[0].client, client.CanLease)
 }
 
-// takeovers yields each section with each grant of its lock that another client got meanwhile.
+// takeovers yields each section with each grant of its lock that another client got meanwhile,
+// and that left no room for it.
 func (f *facts) takeovers(yield func(earlier, later *section) bool) {
 	for i, a := range f.sections {
 		for _, b := range f.sections[i+1:] {
 			if b.grant.Ret >= a.end {
 				break
 			}
-			if b.client != a.client && b.grant.Key == a.grant.Key && !yield(a, b) {
+			if b.client != a.client && b.grant.Key == a.grant.Key && !(a.shared && b.shared) && f.full(b.grant) && !yield(a, b) {
 				return
 			}
 		}
 	}
+}
+
+// full reports whether other clients had all permits of a semaphore at some time during an acquire.
+// For other locks it is true.
+func (f *facts) full(op *history.Op) bool {
+	if f.permits <= 1 {
+		return true
+	}
+	var others []*section
+	for _, s := range f.sections {
+		if s.grant.Ret >= op.Ret {
+			break
+		}
+		if s.grant.Key != op.Key || s.grant.Process == op.Process || s.end <= op.Call {
+			continue
+		}
+		others = append(slices.DeleteFunc(others, func(x *section) bool { return x.end <= s.grant.Ret }), s)
+		if len(others) >= f.permits {
+			return true
+		}
+	}
+	return false
 }
 
 // disturbed reports whether a fault may have affected a client between two times. Only faults

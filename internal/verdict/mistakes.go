@@ -17,6 +17,7 @@ import (
 type mistake struct {
 	why      string
 	explains []string // properties that it can break in a correct lock
+	byErrors bool     // the only sign of it is that operations end in errors
 }
 
 // ofLateHolders lists the properties that a client breaks by working after the end of its lease.
@@ -28,10 +29,11 @@ func WrongSetUp(r *reports.Run) bool {
 	return r.Status == reports.Inconclusive && len(read(r.History).mistakes()) > 0
 }
 
-// withdraw turns the violations that the mistake explains into unknown verdicts.
-func (m mistake) withdraw(rep *checker.Report) {
+// withdraw turns the violations that the mistake explains into unknown verdicts. After a fault,
+// errors without end are the lock's own.
+func (m mistake) withdraw(rep *checker.Report, faults bool) {
 	for _, name := range m.explains {
-		if p := rep.Property(name); p != nil && p.Verdict == checker.Violated {
+		if p := rep.Property(name); p != nil && p.Verdict == checker.Violated && !(faults && p.Cause == checker.EndlessErrors && m.byErrors) {
 			*p = checker.Property{Name: name, Convention: p.Convention, Verdict: checker.Unknown, Why: "it cannot be judged until the set-up is right"}
 		}
 	}
@@ -49,7 +51,7 @@ func (f *facts) mistakes() []mistake {
 	for _, o := range operations {
 		// A holder that is refused may have lost the lock, which is for the checker to judge.
 		if op := f.neverSucceeded(o.kind); op != nil && (op.Outcome == history.Unknown || o.kind == history.KindAcquire) {
-			all = append(all, mistake{f.describeFailure(o.name, op), o.explains})
+			all = append(all, mistake{f.describeFailure(o.name, op), o.explains, true})
 		}
 	}
 	return all
@@ -72,7 +74,7 @@ func (f *facts) refusedByServer() []mistake {
 	}
 	for _, op := range f.h.Ops {
 		if matches[op.Error] && op.Kind == history.KindAcquire && (len(f.faults) == 0 || op.Call < f.faults[0].from) {
-			return []mistake{{"the servers are not set up for this lock: " + f.h.Errors[op.Error], []string{checker.Liveness}}}
+			return []mistake{{why: "the servers are not set up for this lock: " + f.h.Errors[op.Error], explains: []string{checker.Liveness}}}
 		}
 	}
 	return nil
@@ -89,8 +91,8 @@ func (f *facts) bypassedServers() []mistake {
 		who = "no client used"
 	}
 	return []mistake{{
-		who + ` the servers of this run: connect to the addresses in the request "open", or use --backend memory for a lock without servers`,
-		[]string{checker.Liveness}, // an earlier run may have left its lock on the other servers
+		why:      who + ` the servers of this run: connect to the addresses in the request "open", or use --backend memory for a lock without servers`,
+		explains: []string{checker.Liveness}, // an earlier run may have left its lock on the other servers
 	}}
 }
 
@@ -108,7 +110,7 @@ func (f *facts) wrongGrants() (all []mistake) {
 	}
 	name, op, term := quick.client, quick.grant, f.h.Terms[quick.grant.Term]
 	add := func(explains []string, format string, args ...any) {
-		all = append(all, mistake{name + fmt.Sprintf(format, args...), explains})
+		all = append(all, mistake{why: name + fmt.Sprintf(format, args...), explains: explains})
 	}
 	requested := time.Duration(f.lease)
 	// The history has what was left of the lease at the answer, or 1 ns.
@@ -130,8 +132,11 @@ func (f *facts) wrongGrants() (all []mistake) {
 		add(nil, " relies on a lease of %v for only %v: is the unit right? State valid_ms in milliseconds", requested, valid)
 	}
 	carriesToken := func(a history.Applied) bool { return a.HasToken }
-	if f.can(name, client.CanToken) && (!op.HasToken || f.succeeded(history.KindWrite) && !slices.ContainsFunc(f.h.Applied, carriesToken)) {
+	if f.can(name, client.CanToken) && !quick.shared && (!op.HasToken || f.succeeded(history.KindWrite) && !slices.ContainsFunc(f.h.Applied, carriesToken)) {
 		add([]string{checker.Fence, checker.State}, ` declares "token", but its grants or its writes carry none`)
+	}
+	if f.can(name, client.CanCount) && f.permits == 0 {
+		add([]string{checker.Mutex, checker.Lease, checker.Token, checker.Fence, checker.Release}, ` declares "semaphore", but states no number of permits`)
 	}
 	return all
 }

@@ -14,6 +14,9 @@ import (
 // kept its promises, and a client outlived its lease although no fault disturbed it. Only a run
 // with a longer lease can tell. The run must still have its history.
 func MayBeTooSlow(r *reports.Run) bool {
+	if r.Status == reports.Violation && HeaderOf(r.History).Moves {
+		return read(r.History).movesMayBeTooSlow(r)
+	}
 	if r.Status != reports.Violation || slices.ContainsFunc(newViolations(r), func(p string) bool { return !slices.Contains(ofLateHolders, p) }) {
 		return false
 	}
@@ -36,6 +39,38 @@ func MayBeTooSlow(r *reports.Run) bool {
 		}
 	}
 	return slow
+}
+
+// movesMayBeTooSlow is MayBeTooSlow for a story of moves. Its holders outlive their leases on
+// purpose, so only the cause of each violation can tell.
+func (f *facts) movesMayBeTooSlow(r *reports.Run) bool {
+	if crashes, _ := f.deaths(); len(crashes) > 0 {
+		return false
+	}
+	delay := f.longestDelay()
+	return !slices.ContainsFunc(newViolations(r), func(name string) bool {
+		p := r.Properties[name]
+		return p.FollowsFrom != "" || !f.slownessExplains(p, delay)
+	})
+}
+
+// slownessExplains reports whether a correct lock can show a violation if the machine delays it.
+func (f *facts) slownessExplains(p *checker.Property, delay int64) bool {
+	switch p.Cause {
+	case checker.NotRenewed:
+		return delay >= f.lease/20
+	case checker.TwoHolders, checker.TooMany, checker.WriterShared:
+		// A session may end when its heartbeats come late, but not right after the grant.
+		return p.Name == checker.Mutex && delay >= f.lease/20 && p.First-p.Witness.Holds[0].From >= f.lease/2
+	case checker.LateAnswer, checker.LeaseOver:
+		late := p.Witness.Holds[len(p.Witness.Holds)-1]
+		return !f.disturbed(cmp.Or(p.Culprit, late.Process), p.First-f.lease, p.First) || delay >= f.lease/4
+	case checker.UnnoticedLoss:
+		return delay >= f.lease/4 && (f.can(p.Culprit, client.CanKeep) || f.can(p.Culprit, client.CanNotify))
+	case checker.OutlivedLease, checker.ExpiredGrant, checker.KeptAtExit:
+		return delay >= f.lease/4
+	}
+	return false
 }
 
 // cause says why a client was still in its section when another one had the lock.

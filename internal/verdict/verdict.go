@@ -8,6 +8,7 @@ package verdict
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lockcheck/lockcheck/checker"
@@ -16,17 +17,21 @@ import (
 )
 
 // Judge checks a history, and fills in the run's verdicts, figures, status, reasons and remarks.
-// r.Gate and r.Known say which violations count.
+// r.Gate and r.Known say which violations count. An entry of r.Known is a property, or a property
+// with one cause, as in checker.Property.Identity. Afterwards r.Known has only properties.
+//
+// Unless o names a model, the capabilities of the clients choose it.
 func Judge(r *reports.Run, h *history.History, o checker.Options) *checker.Report {
 	f := read(h)
 	if o.Bound == 0 && !f.statesLease {
 		o.Bound = time.Duration(f.Bound) * time.Millisecond
 	}
 	o.Drift = max(o.Drift, f.drift)
+	o.Known = strings.Join(r.Known, "\n")
 	rep := checkModels(h, o)
 	var doubts []string
 	for _, m := range f.mistakes() {
-		m.withdraw(rep)
+		m.withdraw(rep, len(f.faults) > 0)
 		doubts = append(doubts, m.why)
 	}
 	r.SetReport(rep)
@@ -37,7 +42,7 @@ func Judge(r *reports.Run, h *history.History, o checker.Options) *checker.Repor
 	if len(r.Gate) == 0 {
 		r.Excused = f.excused(rep)
 	}
-	r.Known = withConsequences(r.Known, rep)
+	r.Known = withConsequences(knownProperties(r.Known, rep), rep)
 	counted := slices.DeleteFunc(slices.Clone(rep.Properties), func(p checker.Property) bool { return !r.Counts(p.Name) })
 
 	crashes, exits := f.deaths()
@@ -71,6 +76,18 @@ func Judge(r *reports.Run, h *history.History, o checker.Options) *checker.Repor
 // newViolations returns the violated properties that count and are not in the baseline.
 func newViolations(r *reports.Run) []string {
 	return slices.DeleteFunc(r.Violated(), func(p string) bool { return slices.Contains(r.Known, p) })
+}
+
+// knownProperties returns the entries of known that name a property alone, and the properties that
+// are violated for a cause that an entry names.
+func knownProperties(known []string, rep *checker.Report) []string {
+	names := slices.DeleteFunc(slices.Clone(known), func(entry string) bool { return strings.Contains(entry, ":") })
+	for _, p := range rep.Properties {
+		if p.Verdict == checker.Violated && slices.Contains(known, p.Identity()) && !slices.Contains(names, p.Name) {
+			names = append(names, p.Name)
+		}
+	}
+	return names
 }
 
 // withConsequences adds the properties that are violated only because a known one is.

@@ -1,0 +1,55 @@
+package checker
+
+import (
+	"fmt"
+
+	"github.com/lockcheck/lockcheck/history"
+)
+
+// expiredGrants finds the grants that a client accepted although they were over when they arrived,
+// by its own deadline or else by the lease that it stated.
+//
+// Both count from the invocation, and a client that waited or tried again may not have added that
+// time. The machine may also have delayed the client's answer. So the times alone prove nothing. A
+// fault on the client's links must have lasted for well over a lease of the acquire, and the history
+// must show at once that the grant was gone.
+func (cs *claims) expiredGrants(k *lock, low *bounds) (found []violation) {
+	margin := cs.requested / 4
+	for n := range k.holds {
+		h := &k.holds[n]
+		op := &cs.h.Ops[h.answer]
+		term := cs.h.Terms[op.Term]
+		cause, limit := ExpiredGrant, "its own deadline"
+		if term.Until == 0 {
+			cause, limit = LateAnswer, "the lease"
+		}
+		// A TTL of 1 is what is left of a lease that was over at the answer.
+		if op.Kind != history.KindAcquire || term.Until == 0 && term.TTL != 1 || cs.frozen(h.process, op.Call, op.Ret) {
+			continue
+		}
+		over := int64(never)
+		for _, f := range cs.faultsOn(h.process) {
+			if end := max(term.Until, max(f.from, op.Call)+cs.requested); f.breaks && min(f.to, op.Ret) >= end+margin {
+				over = min(over, end)
+			}
+		}
+		if over == never {
+			continue
+		}
+		soon := op.Ret + cs.requested/2
+		holds, events := []Hold{cs.describe(h, h.asked)}, cs.events(h)
+		told := h.endedAt < soon && (h.end == byNotice || h.end == byCheck || h.end == byFailedRenewal || h.end == byFailedRelease && cs.h.Ops[h.release].Ret < soon)
+		if rival := cs.displacer(k, low, n, op.Ret, min(soon, h.endedAt)); rival >= 0 {
+			holds, events = append(holds, cs.describe(&k.holds[rival], low.low[rival])), append(events, cs.grantEvents(&k.holds[rival])...)
+		} else if !told || cause != ExpiredGrant {
+			continue
+		}
+		who := cs.processName(h.process)
+		why := fmt.Sprintf("%s accepted a grant of %s at %s, although a fault had held the answer back until %s was over, at %s", who, cs.lockName(k), formatMillis(op.Ret), limit, formatMillis(over))
+		found = append(found, violation{
+			time: op.Ret, cause: cause, culprit: who, why: why, witness: cs.witness(k, why, holds, events),
+			story: fmt.Sprintf("%s was told that it had the lock %s after the grant had ended", who, formatMillis(op.Ret-over)),
+		})
+	}
+	return found
+}
