@@ -45,10 +45,10 @@ func (cs *claims) expiredGrants(k *lock, low *bounds) (found []violation) {
 			continue
 		}
 		who := cs.processName(h.process)
-		why := fmt.Sprintf("%s accepted a grant of %s at %s, although a fault had held the answer back until %s was over, at %s", who, cs.lockName(k), formatMillis(op.Ret), limit, formatMillis(over))
+		why := fmt.Sprintf("%s accepted a grant of %s at %s, although a fault had held the answer back until after the end of %s", who, cs.lockName(k), formatMillis(op.Ret), limit)
 		found = append(found, violation{
 			time: op.Ret, cause: cause, culprit: who, why: why, witness: cs.witness(k, why, holds, events),
-			story: fmt.Sprintf("%s was told that it had the lock %s after the grant had ended", who, formatMillis(op.Ret-over)),
+			story: fmt.Sprintf("%s was told that it had the lock at least %s after the grant had ended", who, formatMillis(op.Ret-over)),
 		})
 	}
 	return found

@@ -409,7 +409,8 @@ func (r *reading) readAcquire(i int32, op *history.Op) {
 // whether the grant is nested in an earlier one.
 func (r *reading) readNested(k *lock, s *slot, i int32, op *history.Op, lease, until int64) bool {
 	last := &k.holds[s.last]
-	nested := s.open >= 0 && last.believed > op.Call
+	// Unrecorded renewals in the background move the client's own deadline.
+	nested := s.open >= 0 && (last.believed > op.Call || r.keepers[op.Process] && last.early == byDeadline)
 	if !nested && !(op.HasToken && last.hasToken && last.token == op.Token) {
 		s.pending = s.pending || s.open >= 0 // the service may count one more acquire
 		return false
@@ -539,6 +540,9 @@ func (r *reading) resumeHold(k *lock, s *slot, i int32, op *history.Op, lease, u
 func (r *reading) readRelease(i int32, op *history.Op) {
 	k, s := &r.locks[op.Key], r.slots.find(op.Process, op.Key)
 	again := s.sentRelease
+	if s.depth > 1 && s.last >= 0 && r.endOfClient(op.Process, k.holds[s.last].asked).time < op.Call {
+		s.depth = 1 // a new process knows nothing of the old one's count
+	}
 	s.gaveUp = s.gaveUp || s.depth <= 1
 	s.sentRelease = s.sentRelease || s.depth <= 1 && (op.Outcome != history.Failed || r.refused(op))
 	if s.open < 0 && op.Outcome == history.Done && r.o.Model == modelMutex {
@@ -596,7 +600,7 @@ func (r *reading) leaveInner(k *lock, s *slot, op *history.Op) {
 		h := &k.holds[n]
 		h.inner = true
 		if !s.doubtful {
-			return
+			continue
 		}
 		h.endedAt = min(h.endedAt, op.Call)
 		// A client that renews in the background has no reason to count anew, unless a fault hit it.

@@ -131,15 +131,19 @@ func (cs *claims) refusals(k *lock, misses []int32, held []entitlement, bound in
 		case reported:
 			r.stuck[len(r.stuck)-1].to = from
 		default:
-			r.stuck, reported = append(r.stuck, window{free, from, i, last, cs.refusalCause(k, last, from)}), true
+			r.stuck, reported = append(r.stuck, window{free, from, i, last, cs.refusalCause(k, from)}), true
 		}
 	}
 	return r
 }
 
-// refusalCause says why a lock may have been refused at t. last is the hold that ended last, or -1.
-func (cs *claims) refusalCause(k *lock, last int, t int64) string {
-	if last < 0 || k.holds[last].release < 0 || cs.h.Ops[k.holds[last].release].Outcome != history.Done {
+// refusalCause says why a free lock may have been refused at t.
+func (cs *claims) refusalCause(k *lock, t int64) string {
+	last := k.confirmedBefore(t) - 1
+	kept := func(h hold) bool {
+		return h.end != byRenewal && (h.release < 0 || cs.h.Ops[h.release].Outcome != history.Done)
+	}
+	if last < 0 || kept(k.holds[last]) || cs.shares() && slices.ContainsFunc(k.holds[:last], kept) {
 		return NeverFreed
 	}
 	for _, i := range k.misses {

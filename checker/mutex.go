@@ -124,7 +124,7 @@ func (cs *claims) mutexVerdict(js []judged) Property {
 	if v == nil || stands && (!cs.o.knows(Mutex, p.Cause) || cs.o.knows(Mutex, v.cause)) {
 		return p
 	}
-	p.Count, p.Unnoticeable, p.FollowsFrom = max(p.Count, len(claims)), false, ""
+	p.Count, p.Overlap, p.Unnoticeable, p.FollowsFrom = len(claims), 0, false, ""
 	v.describe(&p)
 	return p
 }

@@ -87,7 +87,7 @@ func (s *setting) declares(capability string) bool {
 }
 
 // shares reports whether several clients may hold the lock at once.
-func (s *setting) shares() bool { return s.model.Name == modelRWLock || s.model.Permits > 1 }
+func (s *setting) shares() bool { return s.model.Shared() }
 
 // reads reports whether an acquire is that of a reader.
 func (s *setting) reads(op *history.Op) bool { return s.readValue >= 0 && op.Value == s.readValue }

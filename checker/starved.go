@@ -71,7 +71,7 @@ func (cs *claims) starved(k *lock, held []entitlement, bound int64) (found []win
 		case failing && s.failing:
 			found, s.reported = append(found, window{from, asked, i, last, EndlessErrors}), true
 		case cs.moves:
-			found, s.reported = append(found, window{from, asked, i, last, cs.refusalCause(k, last, asked)}), true
+			found, s.reported = append(found, window{from, asked, i, last, cs.refusalCause(k, asked)}), true
 		}
 		s.to, s.count, s.failing = answered, s.count+1, failing
 		series[op.Process] = s

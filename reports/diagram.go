@@ -144,6 +144,8 @@ type diagram struct {
 	resourceLane  int      // lane of the resource, -1 for none
 	hiddenClients map[string]bool
 	freezes       map[string]bool // faults that keep clients from running
+	shared        bool            // several clients may hold the lock, so only the times in crowds are marked
+	crowds        []checker.Overlap
 
 	rows         []row
 	ops          int
@@ -326,7 +328,7 @@ func (d *diagram) addRow(e history.Event, time int64, marks ...mark) {
 			believe++
 		}
 	}
-	r.twoHolders = believe > 1
+	r.twoHolders = believe > 1 && (!d.shared || slices.ContainsFunc(d.crowds, func(o checker.Overlap) bool { return o.From <= eventTime && eventTime <= o.To }))
 	d.rows = append(d.rows, r)
 	if len(d.rows) >= maxBufferedRows {
 		d.dropHiddenRows()
@@ -693,7 +695,10 @@ func (d *diagram) recordHolds(events []history.Event) {
 	if err != nil {
 		return // an unreadable history shows no holds
 	}
-	all := checker.Holds(h, checker.Options{}).Periods
+	held := checker.Holds(h, checker.Options{})
+	all := held.Periods
+	d.shared = checker.ModelOf(h).Shared()
+	d.crowds = slices.DeleteFunc(held.Overlaps, func(o checker.Overlap) bool { return h.Keys[all[o.B].Key] != d.shownKey })
 	all = slices.DeleteFunc(all, func(p checker.Period) bool { return h.Keys[p.Key] != d.shownKey })
 	for i := range all {
 		p := &all[i]

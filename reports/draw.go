@@ -273,7 +273,8 @@ func (d *diagram) drawLegend(w *bufio.Writer, both bool) {
 	}{
 		{held, g.lives[holds], "believes it holds"},
 		{froze, g.lives[frozen], "frozen"},
-		{both, g.both, "two believe they hold"},
+		{both && !d.shared, g.both, "two believe they hold"},
+		{both && d.shared, g.both, "too many believe they hold"},
 		{ended, g.expiry, "earliest end of a lease"},
 		{dotted, g.dotted, "outcome unknown"},
 	} {

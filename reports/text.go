@@ -174,6 +174,8 @@ func (t *textReport) describeHold(h checker.Hold) string {
 	switch {
 	case h.To >= history.Never:
 		s += " and never gave it up"
+	case h.To < h.From && h.End == checker.EndDeadline:
+		s += ", after its own deadline at " + t.o.formatTime(h.To)
 	case h.End != "":
 		s += ", and believed that it held it until " + t.o.formatTime(h.To) + " (" + h.End + ")"
 	default:

@@ -76,6 +76,9 @@ func (m Model) String() string {
 // Lock reports whether the model is a lock rather than an object.
 func (m Model) Lock() bool { return m.Permits > 0 }
 
+// Shared reports whether several clients may hold the lock at once.
+func (m Model) Shared() bool { return m.Name == RWLock || m.Permits > 1 }
+
 // Register reports whether Options.Initial can set the model's initial value.
 func (m Model) Register() bool { return m.Name == Register || m.Name == CAS }
 

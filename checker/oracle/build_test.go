@@ -23,7 +23,7 @@ func Build(events []history.Event) *history.History {
 	for _, e := range events {
 		index := int32(e.Index)
 		process := number(&h.Processes, e.Process)
-		if e.Process == history.Nemesis {
+		if e.Process == history.Nemesis || e.Process == history.Harness {
 			h.Other = append(h.Other, e)
 			continue
 		}

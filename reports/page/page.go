@@ -183,6 +183,12 @@ func (v *view) exclusionAnswer() answer {
 	if mutex == nil {
 		return held
 	}
+	switch {
+	case mutex.Cause == checker.UnnoticedLoss, mutex.Cause == checker.ExpiredGrant:
+		held.Question = "Did a client claim a lock that it did not hold?"
+	case checker.ModelOf(v.h).Shared():
+		held.Question = "Did too many clients believe that they held the lock?"
+	}
 	held.Short = shortAnswer(mutex, "No", "Yes")
 	if mutex.Verdict == checker.Violated {
 		held.Bad = true
@@ -281,6 +287,9 @@ func describeBelief(h checker.Hold) string {
 	}
 	if h.To >= history.Never {
 		return who + " from " + milliseconds(h.From) + " ms to the end"
+	}
+	if h.To < h.From && h.End == checker.EndDeadline {
+		return who + " at " + milliseconds(h.From) + " ms, after its own deadline"
 	}
 	return who + " from " + milliseconds(h.From) + " to " + milliseconds(h.To) + " ms"
 }

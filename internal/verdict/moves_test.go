@@ -1,0 +1,353 @@
+package verdict
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/reports"
+	"github.com/lockcheck/lockcheck/reports/page"
+)
+
+// moves returns the events of a story of moves by the clients A to D, with a lease of 300 ms. Times
+// are in milliseconds. Lines are separated by line breaks or semicolons:
+//
+//	10 A acquire ok                 answered within a millisecond
+//	10-460 A acquire ok valid=300   also: read, token=N, lease=MS, key=K, false, error=TEXT
+//	10..900 B acquire fail          every 20 ms
+//	10-460 pause A                  a fault; also: minority
+//	10 close A                      also: closed, started, crash, lost
+//
+// The capability "semaphore" means two permits. Grants state what the capabilities promise.
+func moves(t *testing.T, capabilities, story string) []history.Event {
+	t.Helper()
+	const ms = int64(time.Millisecond)
+	can, names := strings.Fields(capabilities), []string{"A", "B", "C", "D"}
+	var events []history.Event
+	note := func(at int64, f string, value any) {
+		events = append(events, history.Event{Time: at, Process: history.Harness, Type: history.Info, F: f, Value: Encode(value)})
+	}
+	note(0, history.Run, Header{TTL: 300, Moves: true})
+	note(0, ClientsEvent, map[string][]string{"A": can, "B": can, "C": can, "D": can})
+	if slices.Contains(can, "semaphore") {
+		note(0, PermitsEvent, 2)
+	}
+	if slices.Contains(can, "keepalive") {
+		note(0, history.Keep, map[string]any{"on": names})
+	}
+	number := func(s string) int64 {
+		n, err := strconv.ParseInt(s, 10, 64)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return n
+	}
+	operation := func(from, to int64, f []string) {
+		options := map[string]string{}
+		for _, s := range f[3:] {
+			name, value, _ := strings.Cut(s, "=")
+			options[name] = cmp.Or(value, "1")
+		}
+		call := history.Event{Time: from, Process: f[0], Type: history.Invoke, F: f[1], Key: cmp.Or(options["key"], "k")}
+		if call.F == history.Acquire && slices.Contains(can, "shared") {
+			call.Value = Encode(map[bool]string{true: "read", false: "write"}[options["read"] != ""])
+		}
+		answer := history.Event{Time: to, Process: f[0], Type: history.Type(f[2]), F: f[1], Key: call.Key, Error: options["error"]}
+		if s := options["token"]; s != "" {
+			answer.Token = new(number(s))
+		}
+		switch {
+		case answer.Type != history.OK:
+		case call.F == history.Check:
+			answer.Value = Encode(options["false"] == "")
+		case call.F == history.Write:
+			events = append(events, history.Event{Time: from + 1, Process: history.Resource, Type: history.OK, F: call.F, Key: call.Key, Client: f[0], Token: answer.Token})
+		case call.F != history.Release && slices.Contains(can, "lease"):
+			answer.TTL = max(1, number(cmp.Or(options["lease"], "300"))*ms-(to-from))
+			if slices.Contains(can, "deadline") {
+				answer.Until = from + number(cmp.Or(options["valid"], "290"))*ms
+			}
+		}
+		events = append(events, call, answer)
+	}
+	for line := range strings.Lines(strings.ReplaceAll(story, ";", "\n")) {
+		f := strings.Fields(line)
+		if len(f) == 0 {
+			continue
+		}
+		first, last, repeated := strings.Cut(f[0], "..")
+		if !repeated {
+			first, last, _ = strings.Cut(f[0], "-")
+		}
+		from, to, on := number(first)*ms, number(cmp.Or(last, first))*ms+ms/2, map[string]any{"on": f[2:3]}
+		switch {
+		case repeated:
+			for ; from < to; from += 20 * ms {
+				operation(from, from+ms/2, f[1:])
+			}
+		case slices.Contains(names, f[1]):
+			operation(from, to, f[1:])
+		case f[1] == history.Lost:
+			events = append(events, history.Event{Time: from, Process: f[2], Type: history.Info, F: f[1], Key: "k"})
+		case f[1] == "crash":
+			note(from, history.Close, on)
+			events[len(events)-1].Error, events[len(events)-1].Until = f[2]+" ended", from-1
+		case f[1] == history.Close, f[1] == ClosedEvent, f[1] == StartedEvent:
+			note(from, f[1], on)
+		case f[1] == StallEvent:
+			note(from, f[1], number(f[2])*ms)
+		default:
+			on["minority"] = slices.Contains(f, "minority")
+			for at, phase := range map[int64]history.Type{from: history.Invoke, from + 1000: history.OK, to: history.Info} {
+				events = append(events, history.Event{Time: at, Process: history.Nemesis, Type: phase, F: f[1], Value: Encode(on)})
+			}
+		}
+	}
+	slices.SortStableFunc(events, func(x, y history.Event) int { return cmp.Compare(x.Time, y.Time) })
+	note(events[len(events)-1].Time, EndEvent, true)
+	for i := range events {
+		events[i].Index = int64(i)
+		if i > 0 {
+			events[i].Time = max(events[i].Time, events[i-1].Time+1)
+		}
+	}
+	return events
+}
+
+func judgeMoves(t *testing.T, capabilities, story string, known ...string) *reports.Run {
+	t.Helper()
+	r := &reports.Run{Known: known, Events: moves(t, capabilities, story)}
+	var text bytes.Buffer
+	for _, e := range r.Events {
+		fmt.Fprintln(&text, e)
+	}
+	h, err := history.Decode(&text, history.ReadOptions{})
+	if err != nil || len(h.Assumptions) > 0 {
+		t.Fatal(err, h.Assumptions)
+	}
+	Judge(r, h, checker.Options{})
+	return r
+}
+
+// outcome returns the identity of a run's violation, or else its status.
+func outcome(r *reports.Run) string {
+	if r.Status == reports.Violation {
+		return r.Primary().Identity()
+	}
+	return string(r.Status)
+}
+
+const (
+	held     = "10 A acquire ok; 12 B acquire fail;"
+	used     = held + "14 A release ok;"
+	replaced = "400 B acquire ok; 402 B release ok;"
+	keeper   = "lease keepalive lost"
+)
+
+func TestMoves(t *testing.T) {
+	for _, c := range []struct{ name, can, story, want string }{
+		{"nobody contends", "lease", "10 A acquire ok; 20-30 pause B", "inconclusive"},
+		{"the holder outlives its lease", "lease", held + replaced + "410 A check ok false; 412 A renew fail; 414 A release fail", "pass"},
+		{"the only renewal is late, and raises an error", "lease", held + "400 A renew info", "pass"},
+		{"a late write without a token", "lease", held + "400 B acquire ok; 402 B write ok; 404 A write ok", "pass"},
+		{"a late write with a token", "lease token", "10 A acquire ok token=1; 400 B acquire ok token=2; 402 B write ok token=2; 404 A write ok token=1", "fence: stale write"},
+		{"a deadline after the lease", "lease deadline", "10 A acquire ok valid=500;" + replaced, "mutex: deadline after lease"},
+		{"no renewal in the background", keeper, held + replaced, "mutex: not renewed"},
+		{"no renewal under a wrong clock", keeper, "2-900 clock A;" + held + replaced, "mutex: not renewed"},
+		{"a late holder hides no other", "lease", held + "400-850 latency B; 400-852 B acquire ok; 800 C acquire ok", "mutex: late answer"},
+		{"frozen before it could answer", "lease", used + "400-850 pause B; 399-852 B acquire ok; 800 C acquire ok", "pass"},
+		{"a lost lock is renewed", "lease", held + "400 B acquire ok; 410 A renew ok", "lease: lost lock renewed"},
+		{"two holders of a session", "", "10 A acquire ok; 12 B acquire ok", "mutex: two holders"},
+
+		{"nested", "lease reentrant", held + "20 A acquire ok; 22 A release ok; 24 B acquire fail; 26 A release ok; 28 B acquire ok", "pass"},
+		{"nested without a count", "lease reentrant", held + "20 A acquire ok; 22 A release ok; 24 B acquire ok", "lease: freed by inner release"},
+		{"slowly nested without a count", "lease reentrant", held + "20-90 A acquire ok; 92 A release ok; 94 B acquire ok", "lease: freed by inner release"},
+		{"nested without a count or a lease", "reentrant", held + "20 A acquire ok; 22 A release ok; 24 B acquire ok", "mutex: freed by inner release"},
+		{"nested late without a count", keeper + " reentrant", held + "500 A acquire ok; 502 A release ok; 504 B acquire ok", "mutex: freed by inner release"},
+		{"a nested grant extends the lease", "lease reentrant", held + "200 A acquire ok; 400 B acquire ok", "lease: granted twice"},
+		{"a new grant after a loss", "lease deadline reentrant", held + replaced + "410 A acquire ok; 412 A release ok; 414 B acquire ok; 416 A release fail", "pass"},
+		{"a new grant after the lease", "lease reentrant", held + "410 A acquire ok; 412 A release ok; 414 B acquire ok; 416 A release fail", "pass"},
+		{"the outer hold lasts", keeper + " reentrant", held + "20-30 pause A; 500 A acquire ok; 502 A release ok; 600..3000 B acquire fail", "pass"},
+		{"nested after the first deadline", keeper + " deadline reentrant", held + "500 A acquire ok; 502 A release ok; 600..3000 B acquire fail", "pass"},
+		{"a new process counts anew", "reentrant", held + "20-30 kill A; 40 started A; 50 A acquire ok; 52 A release ok; 54 B acquire ok", "pass"},
+
+		{"two permits", "lease semaphore", "10 A acquire ok; 12 B acquire ok; 14 C acquire fail; 16 A release ok; 18 C acquire ok", "pass"},
+		{"three inside", "lease semaphore", "10 A acquire ok; 200 B acquire ok; 320 C acquire ok; 322 D acquire ok", "lease: too many holders"},
+		{"three inside without a lease", "semaphore", "10 A acquire ok; 12 B acquire ok; 14 C acquire ok", "mutex: too many holders"},
+		{"a permit expires", "lease semaphore", "10 A acquire ok; 200 B acquire ok; 320 C acquire ok; 322 D acquire fail; 324 A check ok false", "pass"},
+		{"an expired permit is kept", "lease semaphore", "10 A acquire ok; 200 B acquire ok; 480 C acquire fail; 482 A check ok; 484 A release ok", "pass"},
+		{"an expired permit is claimed", "lease semaphore", "10 A acquire ok; 200 B acquire ok; 320 C acquire ok; 324 A check ok", "mutex: unnoticed loss"},
+		{"a permit is not renewed", keeper + " semaphore", "10 A acquire ok; 200 B acquire ok; 320 C acquire ok", "mutex: not renewed"},
+		{"a nested permit", "lease semaphore reentrant", "10 A acquire ok; 12 A acquire ok; 14 B acquire ok; 16 A release ok; 18 C acquire ok", "lease: too many holders"},
+		{"permits never return", "lease semaphore", "10 A acquire ok; 12 B acquire ok; 20..1700 C acquire fail", "liveness: never freed"},
+		{"readers share", "lease shared", "10 A acquire ok read; 12 B acquire ok read; 14 C acquire fail; 400 C acquire ok", "pass"},
+		{"a writer joins a reader", "lease shared", "10 A acquire ok read; 12 B acquire ok", "lease: writer not alone"},
+		{"a reader joins a writer", "shared", "10 A acquire ok; 12 B acquire ok read", "mutex: writer not alone"},
+		{"a writer becomes a reader", "lease shared reentrant", "10 A acquire ok; 12 A acquire ok read; 14 A release ok; 16 B acquire ok read", "pass"},
+		{"readers have one token", "lease shared token", "10 A acquire ok read token=1; 12 B acquire ok read token=1", "pass"},
+		{"writers have one token", "lease shared token", "10 A acquire ok token=1; 12 A release ok; 14 B acquire ok token=1", "token: token repeated"},
+		{"a reader is kept out", keeper + " shared", "10 A acquire ok read; 20..1700 B acquire fail read", "liveness: reader refused"},
+		{"a writer goes first", keeper + " shared", "10 A acquire ok read; 15-1800 C acquire fail; 20..1700 B acquire fail read", "pass"},
+
+		{"errors after a restart", "lease", used + "20-100 restart n1; 110..6500 A acquire info error=NOSCRIPT", "liveness: endless errors"},
+		{"errors in all operations", "lease", held + "14-18 restart n1; 20 A release info; 110..6500 A acquire info", "liveness: endless errors"},
+		{"no grant ever after a restart", "lease", "20-100 restart n1; 110..6500 A acquire fail error=ECONNREFUSED", "liveness: endless errors"},
+		{"slow recovery", "lease", used + "20-100 restart n1; 110..5000 A acquire info; 5100 A acquire ok", "pass"},
+		{"errors that look like refusals", "lease", used + "20-100 partition B; 110..5000 B acquire fail; 5100 B acquire ok", "pass"},
+		{"broken connections are found late", "lease", used + "20-100 partition B; 30..90 B acquire info; 9000..9020 B acquire info; 9100 B acquire ok", "pass"},
+		{"a broken connection looks like a refusal", "lease", used + "20-21 reset B; 9000 B acquire fail; 9100 B acquire ok", "pass"},
+		{"errors while the servers are down", "lease", used + "20-9000 kill n1; 110..8000 A acquire info", "pass"},
+		{"errors while a minority is down", "lease", used + "20-9000 kill n1 minority; 110..8000 A acquire info", "liveness: endless errors"},
+		{"errors while another holds", keeper, held + "20..9000 B acquire info", "pass"},
+		{"errors without a fault or a grant", "lease", "20..3000 B acquire info", "inconclusive"},
+		{"a session outlives a partition", "", held + "20-3000 partition A; 30 A release info; 40..2900 B acquire fail", "pass"},
+		{"refused after the release", "lease", used + "20..1700 B acquire fail", "liveness: refused after release"},
+		{"a dead holder with a deadline", keeper + " deadline", held + "500-9000 kill A; 520..2200 B acquire fail", "liveness: never freed"},
+
+		{"released at shutdown", "lease shutdown", held + "20 close A; 22 closed A; 24 B acquire fail; 30 B acquire ok", "pass"},
+		{"released at shutdown without a promise", "lease", held + "20 close A; 22 closed A; 30 B acquire ok", "pass"},
+		{"kept at shutdown", "lease shutdown", held + "20 close A; 22 closed A; 100 B acquire fail", "liveness: not released at shutdown"},
+		{"kept at shutdown without a promise", "lease", held + "20 close A; 22 closed A; 100 B acquire fail", "pass"},
+		{"cut off at shutdown", "lease shutdown", held + "15-50 partition A; 20 close A; 22 closed A; 100 B acquire fail", "pass"},
+		{"taken after a shutdown", "lease shutdown", held + "20 close A; 22 closed A; 30 C acquire ok; 100 B acquire fail", "pass"},
+		{"killed and started again", keeper, held + "20-30 kill A; 25 crash A; 40 started A; 400 B acquire ok; 402 A acquire fail", "pass"},
+		{"the new process crashes", keeper, held + "20-30 kill A; 25 crash A; 40 started A; 50 crash A", "error"},
+
+		{"a check from memory", "lease", held + replaced + "410 A check ok", "mutex: unnoticed loss"},
+		{"a check from memory, then a renewal", "", held + "20-21 reset A;" + replaced + "410 A check ok; 412 A renew ok", "mutex: unnoticed loss"},
+		{"a check after the deadline", "lease deadline", held + replaced + "410 A check ok", "mutex: unnoticed loss"},
+		{"a check after a confirmed renewal", "lease", held + replaced + "410 A renew ok; 412 A check ok", "pass"},
+		{"a check after an unanswered renewal", "lease", held + "20 A renew ok;" + replaced + "410 A renew info; 412 A check ok", "pass"},
+		{"a check while cut off", "", held + "20-500 partition A;" + replaced + "410 A check ok", "pass"},
+		{"a check right after a pause", keeper, held + "20-900 pause A; 400 B acquire ok; 905 A check ok; 950 lost A", "pass"},
+		{"a check a lease after a pause", keeper, held + "20-390 pause A;" + replaced + "703 A check ok", "mutex: unnoticed loss"},
+		{"a check before it can reconnect", keeper, held + "20-390 partition A;" + replaced + "703 A check ok; 1400 lost A", "pass"},
+		{"silence after a pause", keeper, held + "20-390 pause A;" + replaced + "1100 A release ok", "mutex: unnoticed loss"},
+
+		{"over on arrival", "lease deadline", used + "20-470 latency A; 19-471 A acquire ok; 473 B acquire ok", "mutex: expired on arrival"},
+		{"over on arrival, as a check shows", "lease deadline", used + "20-470 latency A; 19-471 A acquire ok; 473 A check ok false", "mutex: expired on arrival"},
+		{"over on arrival without a deadline", "lease", used + "20-470 latency A; 19-471 A acquire ok; 473 B acquire ok", "mutex: late answer"},
+		{"over after a pause", "lease deadline", used + "20-470 pause A; 19-471 A acquire ok; 473 B acquire ok", "pass"},
+		{"over on a slow machine", "lease deadline", used + "19-471 A acquire ok; 473 B acquire ok", "pass"},
+		{"the wait is not added", "lease deadline", used + "20-470 partition A; 19-471 A acquire ok; 473 B acquire fail", "pass"},
+		{"a wait, then a short delay", "lease deadline", used + "220-470 latency A; 19-471 A acquire ok; 530 B acquire ok", "pass"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			r := judgeMoves(t, c.can, c.story)
+			if got := outcome(r); got != c.want {
+				t.Errorf("%s (%s), want %s", got, r.Headline(), c.want)
+			}
+			for _, p := range r.Ordered() {
+				if p.Verdict != checker.Violated {
+					continue
+				}
+				if p.Cause == "" || p.Story == "" || p.Witness == nil || p.Second != nil && p.Second.Outcome != checker.Agrees {
+					t.Errorf("incomplete verdict: %+v", p)
+				}
+				if err := checker.Visualize(r.History, checker.Options{}, p.Name, io.Discard); err != nil && !errors.Is(err, checker.ErrNothingToShow) {
+					t.Error(err)
+				}
+			}
+			var text strings.Builder
+			if err := errors.Join(reports.Text(&text, r, reports.Options{Width: 100, Verbose: true}), page.Write(io.Discard, r)); err != nil {
+				t.Error(err)
+			}
+			t.Log(text.String())
+		})
+	}
+}
+
+func TestPatience(t *testing.T) {
+	for _, c := range []struct {
+		can, story string
+		broken     bool
+	}{
+		{"lease", held + "98-99 kill A; 20..80 C acquire info", false},
+		{keeper, held + "98-99 kill A", false},
+		{keeper, held + "20-99 pause A; 30-99 A release info", false},
+		{"", held + "20-99 partition A; 30 A release info", true},
+		{"lease", used + "20-99 restart n1; 30..90 C acquire info", true},
+	} {
+		last := 100 + int(Patience(300*time.Millisecond, c.broken).Milliseconds())
+		for _, answer := range []string{"fail", "info"} {
+			tries := fmt.Sprintf(";100..%d B acquire %s; %d B acquire %[2]s", last-1, answer, last)
+			waits := ""
+			for at := 100; at < last+301; at += 301 {
+				waits += fmt.Sprintf(";%d-%d B acquire %s", at, at+300, answer)
+			}
+			for _, asks := range []string{tries, waits} {
+				if r := judgeMoves(t, c.can, c.story+asks); r.Status != reports.Violation || r.Primary().Name != checker.Liveness {
+					t.Errorf("%s%s: %s", c.story, asks, r.Headline())
+				}
+			}
+		}
+	}
+}
+
+func TestKnownCauses(t *testing.T) {
+	const (
+		late = held + "20-470 latency C; 19-471 C acquire ok; 400 B acquire ok; 480 B release ok; 482 C release fail;"
+		both = late + "490 A check ok"
+	)
+	for _, c := range []struct{ story, known, want string }{
+		{late, "mutex", "pass"},
+		{late, "mutex: late answer", "pass"},
+		{late, "mutex: unnoticed loss", "mutex: late answer"},
+		{both, "mutex: late answer", "mutex: unnoticed loss"},
+		{both, "mutex: unnoticed loss", "mutex: late answer"},
+		{both, "mutex: late answer,mutex: unnoticed loss", "pass"},
+		{"10 A acquire ok; 12 B acquire ok", "lease: granted twice", "pass"},
+	} {
+		r := judgeMoves(t, "lease", c.story, strings.Split(c.known, ",")...)
+		if got := outcome(r); got != c.want || slices.Contains(r.Known, checker.Mutex) != (got == "pass") {
+			t.Errorf("%s, with %s known: %s, and %v known; want %s", c.story, c.known, got, r.Known, c.want)
+		}
+	}
+}
+
+func TestMovesMayBeTooSlow(t *testing.T) {
+	for _, c := range []struct {
+		can, story string
+		want       bool
+	}{
+		{keeper, held + replaced, false},
+		{keeper, held + replaced + "500 stall 100", true},
+		{"keepalive", held + replaced + "500 stall 100", true},
+		{"keepalive", "10 A acquire ok; 12 B acquire ok; 500 stall 100", false},
+		{"lease", held + replaced + "410 A check ok; 500 stall 100", false},
+		{"lease", used + "19-471 A acquire ok; 400 B acquire ok", true},
+		{"lease", used + "20-470 latency A; 19-471 A acquire ok; 400 B acquire ok", false},
+		{"lease", held + replaced + "410 B acquire ok; 412 C acquire ok; 500 stall 100", false},
+	} {
+		if r := judgeMoves(t, c.can, c.story); r.Status != reports.Violation || MayBeTooSlow(r) != c.want {
+			t.Errorf("%s: %s, and too slow is not %v", c.story, r.Headline(), c.want)
+		}
+	}
+}
+
+func TestCrowded(t *testing.T) {
+	for _, c := range []struct {
+		can, story string
+		want       bool
+	}{
+		{"", held, true},
+		{"semaphore", "10 A acquire ok; 12 B acquire ok; 14 A release ok; 16 C acquire ok", false},
+		{"semaphore", "10 A acquire ok; 12 B acquire ok; 14 C acquire fail", true},
+		{"shared", "10 A acquire ok read; 12 B acquire ok read", false},
+		{"shared", "10 A acquire ok read; 12 B acquire fail", true},
+		{"reentrant", "10 A acquire ok; 12 A acquire ok; 14 A release ok; 16 B acquire fail", true},
+	} {
+		if r := judgeMoves(t, c.can, c.story); r.Status != reports.Pass || Crowded(r.History) != c.want {
+			t.Errorf("%s: %s, and crowded is not %v", c.story, r.Headline(), c.want)
+		}
+	}
+}
