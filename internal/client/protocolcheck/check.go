@@ -83,6 +83,7 @@ func Run(ctx context.Context, o Options) error {
 	}{
 		{"open connects", (*check).checkOpen},
 		{"acquire of a free lock is granted", (*check).checkAcquire},
+		{"a semaphore grants all its permits", (*check).checkPermits},
 		{"check confirms that the holder has the lock", (*check).checkHolder},
 		{"acquire of a lock that another client holds fails", (*check).checkBusy},
 		{"release by a client without the lock fails", (*check).checkForeignRelease},
@@ -95,6 +96,9 @@ func Run(ctx context.Context, o Options) error {
 		{"acquire that waits is granted on release", (*check).checkHandOver},
 		{"fields of a later version are ignored", (*check).checkUnknownFields},
 		{"keys may contain any characters", (*check).checkAnyKey},
+		{"actors of one process are served at the same time", (*check).checkActors},
+		{"readers share the lock, and a writer has it alone", (*check).checkShared},
+		{"close releases the client's locks", (*check).checkShutdown},
 		{"a lease ends unless the client renews it", (*check).checkLeaseEnd},
 		{"a frozen client continues when it thaws", (*check).checkFreeze},
 		{"close ends the client", (*check).checkClose},
@@ -130,8 +134,9 @@ type check struct {
 	key   string
 	peers []*peer
 	a, b  *peer
-	d     *peer  // nil until a check needs it
-	token *int64 // token of the previous grant
+	d     *peer   // nil until a check needs it
+	crowd []*peer // of a semaphore: they hold all permits but one, with long leases
+	token *int64  // token of the previous grant
 
 	what     string // the current step
 	reported bool   // a line about the current step was reported
@@ -181,7 +186,7 @@ func (c *check) reliable(p *peer, e *exchange, err error) *exchange {
 	case err != nil:
 		c.err = err
 		return nil
-	case e.ID != p.last:
+	case e.ID != p.awaited:
 		return nil // a wrong answer, which is already reported
 	}
 	return e
@@ -243,7 +248,12 @@ func (c *check) connect(name string, ttl time.Duration) *peer {
 		return nil
 	}
 	p.ttl = ttl
-	p.hello = client.Hello{Name: c.Secrets.Hide(e.Name), Version: c.Secrets.Hide(e.Version), Capabilities: e.Capabilities}
+	p.hello = client.Hello{Name: c.Secrets.Hide(e.Name), Version: c.Secrets.Hide(e.Version), Capabilities: e.Capabilities, Permits: e.Permits}
+	if err := p.hello.CheckKind(); err != nil {
+		c.reportWrong(name+": "+err.Error(), e.messages())
+		c.stopped = true
+		return nil
+	}
 	return p
 }
 
@@ -256,6 +266,9 @@ func (c *check) checkOpen() {
 	}
 	if !slices.Equal(c.a.hello.Capabilities, c.b.hello.Capabilities) {
 		c.reportWrong(fmt.Sprintf("A and B declare different capabilities: %q and %q", c.a.hello.Capabilities, c.b.hello.Capabilities), nil)
+	}
+	if c.a.hello.Permits != c.b.hello.Permits {
+		c.reportWrong(fmt.Sprintf("A and B state different permits: %d and %d", c.a.hello.Permits, c.b.hello.Permits), nil)
 	}
 	if c.a.hello.Can(client.CanDeadline) && !c.a.hello.Can(client.CanLease) {
 		c.report(Note, "it declares \"deadline\" but not \"lease\": a deadline without a lease protects nobody", nil)
@@ -459,19 +472,6 @@ func (c *check) checkRenew() {
 	}
 }
 
-func (c *check) checkReentrant() {
-	if !c.a.hello.Can(client.CanReentrant) {
-		c.reportSkipped(client.CanReentrant)
-		return
-	}
-	ok := c.expect(c.a, c.request(c.a, client.Request{F: history.Acquire}), history.OK, `A holds it, and declares "reentrant"`) &&
-		c.expect(c.a, c.request(c.a, client.Request{F: history.Release}), history.OK, "it was acquired twice") &&
-		c.expect(c.b, c.request(c.b, client.Request{F: history.Acquire}), history.Fail, "A acquired it twice and released it only once")
-	if ok {
-		c.reportRight()
-	}
-}
-
 func (c *check) checkRelease() {
 	if !c.expect(c.a, c.request(c.a, client.Request{F: history.Release}), history.OK, "A holds it") {
 		return
@@ -547,6 +547,7 @@ func (c *check) checkAnyKey() {
 	c.token = nil
 	key := c.key + `/a "b" ä`
 	if c.expect(c.a, c.request(c.a, client.Request{F: history.Acquire, Key: key}), history.OK, "the lock is free") &&
+		c.fill(c.crowd, key) &&
 		c.expect(c.b, c.request(c.b, client.Request{F: history.Acquire, Key: key}), history.Fail, "A holds it") &&
 		c.expect(c.a, c.request(c.a, client.Request{F: history.Release, Key: key}), history.OK, "A holds it") {
 		c.reportRight()
@@ -564,12 +565,14 @@ func (c *check) checkLeaseEnd() {
 	if holder == nil {
 		return
 	}
+	crowd, dismiss := c.briefCrowd(holder)
+	defer dismiss()
 	rival := c.connectRival()
-	if rival == nil {
+	if rival == nil || c.stopped {
 		return
 	}
 	e := c.request(holder, client.Request{F: history.Acquire})
-	if !c.expect(holder, e, history.OK, "the lock is free") {
+	if !c.expect(holder, e, history.OK, "the lock is free") || !c.fill(crowd, c.key) {
 		return
 	}
 	c.checkGrant(holder, e, false)
@@ -603,12 +606,14 @@ func (c *check) checkFreeze() {
 	if holder == nil {
 		return
 	}
+	crowd, dismiss := c.briefCrowd(holder)
+	defer dismiss()
 	rival := c.connectRival()
-	if rival == nil {
+	if rival == nil || c.stopped {
 		return
 	}
 	e := c.request(holder, client.Request{F: history.Acquire})
-	if !c.expect(holder, e, history.OK, "the lock is free") {
+	if !c.expect(holder, e, history.OK, "the lock is free") || !c.fill(crowd, c.key) {
 		return
 	}
 	lease := max(c.TTL, time.Duration(e.TTL)*time.Millisecond)
@@ -730,7 +735,10 @@ func (c *check) awaitNotice(p *peer) bool {
 			if !more {
 				return false
 			}
-			if err := client.Validate(client.LostNote, line); err == nil {
+			if client.Validate(client.LostNote, line) == nil {
+				if err := p.checkNotice(line); err != nil {
+					c.reportWrong(p.name+": "+err.Error(), []string{"← " + p.excerpt(line)})
+				}
 				return true
 			}
 			c.reportWrong(p.name+" wrote a line that nobody asked for", []string{"← " + p.excerpt(line)})

@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -37,7 +38,13 @@ const (
 // talk returns the report on a kind of adapter, until enough returns true.
 func talk(t *testing.T, kind string, enough func(protocolcheck.Line) bool) []protocolcheck.Line {
 	t.Helper()
-	command, err := selfexec.Command("adapter", kind, t.TempDir())
+	return talkTo(t, "adapter", kind, enough)
+}
+
+// talkTo is like talk, for any role of the test binary.
+func talkTo(t *testing.T, role, kind string, enough func(protocolcheck.Line) bool) []protocolcheck.Line {
+	t.Helper()
+	command, err := selfexec.Command(role, kind, t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,14 +67,15 @@ func talk(t *testing.T, kind string, enough func(protocolcheck.Line) bool) []pro
 }
 
 func TestGoodAdapter(t *testing.T) {
+	undeclared := regexp.MustCompile(`^skipped: .* "(reentrant|semaphore|actors|shared|shutdown)"$`)
 	lines := talk(t, "good", func(protocolcheck.Line) bool { return false })
 	for _, l := range lines {
-		if l.Result != protocolcheck.Right && l.What != "acquire of a lock that the client holds is granted" {
+		if l.Result != protocolcheck.Right && !undeclared.MatchString(l.Why) {
 			t.Errorf("%+v", l)
 		}
 	}
-	if len(lines) != 18 {
-		t.Errorf("%d lines, want 18", len(lines))
+	if len(lines) != 22 {
+		t.Errorf("%d lines, want 22", len(lines))
 	}
 }
 

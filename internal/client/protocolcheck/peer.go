@@ -3,6 +3,7 @@ package protocolcheck
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -43,10 +44,11 @@ type peer struct {
 	lines    chan []byte
 	exited   chan struct{} // closed when the process and its group have ended
 
-	hello client.Hello
-	ttl   time.Duration // lease that the client must request
-	last  int64         // id of the last request
-	stray int
+	hello   client.Hello
+	ttl     time.Duration // lease that the client must request
+	last    int64         // id of the last request
+	awaited int64         // id of the request whose answer must come next
+	stray   int
 
 	mu            sync.Mutex
 	rest          []byte // output after the last newline
@@ -165,7 +167,10 @@ func (p *peer) stopReading(why error) {
 // send writes a request. It adds the fields in more, which the protocol does not define.
 func (p *peer) send(r client.Request, more map[string]any) (string, error) {
 	p.last++
-	r.ID = p.last
+	r.ID, p.awaited = p.last, p.last
+	if p.hello.Can(client.CanActors) && r.F != "close" {
+		r.Actor = cmp.Or(r.Actor, p.name)
+	}
 	b, err := json.Marshal(r)
 	if err != nil {
 		return "", err
@@ -298,7 +303,7 @@ func (p *peer) parse(e *exchange, line []byte, r client.Request) (answer bool, e
 		return false, fmt.Errorf("it wrote a line that is not an answer: %w", err)
 	}
 	if head.F == history.Lost && head.ID == nil {
-		return false, client.Validate(client.LostNote, line)
+		return false, p.checkNotice(line)
 	}
 	if head.ID == nil {
 		return false, errors.New("its line has no id: an answer repeats the id of its request")
@@ -307,10 +312,10 @@ func (p *peer) parse(e *exchange, line []byte, r client.Request) (answer bool, e
 	switch {
 	case err != nil:
 		return false, fmt.Errorf("its id is %s, not the number of a request", *head.ID)
-	case id < p.last && id > 0:
+	case id < p.awaited && id > 0:
 		return false, fmt.Errorf("it answered request %d a second time", id)
-	case id != p.last:
-		return false, fmt.Errorf("it answered request %d, but request %d was open: an answer repeats the id of its request", id, p.last)
+	case id != p.awaited:
+		return false, fmt.Errorf("it answered request %d, but request %d was open: an answer repeats the id of its request", id, p.awaited)
 	}
 	switch head.Type {
 	case history.OK, history.Fail, history.Info:
@@ -324,6 +329,19 @@ func (p *peer) parse(e *exchange, line []byte, r client.Request) (answer bool, e
 		return true, fmt.Errorf("its answer cannot be read: %w", err)
 	}
 	return true, nil
+}
+
+// checkNotice returns an error unless the line is a loss notice of the first actor. The checks
+// make no other actor lose a lock.
+func (p *peer) checkNotice(line []byte) error {
+	if err := client.Validate(client.LostNote, line); err != nil {
+		return err
+	}
+	var notice client.Response
+	if p.hello.Can(client.CanActors) && (json.Unmarshal(line, &notice) != nil || notice.Actor != p.name) {
+		return fmt.Errorf(`it declares "actors", so its loss notice needs "actor":%q`, p.name)
+	}
+	return nil
 }
 
 // reason returns the end of a validation error, without the schema's path.

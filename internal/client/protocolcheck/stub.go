@@ -19,6 +19,7 @@ type stub struct {
 	status   int
 	body     string
 	received []webRequest
+	open     chan struct{} // answers wait until it is closed; nil if they do not
 }
 
 type webRequest struct {
@@ -41,10 +42,25 @@ func (s *stub) close() { s.server.Close() }
 
 func (s *stub) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
+	open := s.open
+	s.mu.Unlock()
+	if open != nil {
+		<-open
+	}
+	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.received = append(s.received, webRequest{r.Method, r.URL.Query()})
 	w.WriteHeader(s.status)
 	fmt.Fprint(w, s.body)
+}
+
+// hold holds all answers back until the returned function is called.
+func (s *stub) hold() (release func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	open := make(chan struct{})
+	s.open = open
+	return func() { close(open) }
 }
 
 // setAnswer sets the answer to further requests, and returns the URL for them.

@@ -9,19 +9,21 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/backends/conformance"
 	_ "github.com/lockcheck/lockcheck/backends/postgres"
+	_ "github.com/lockcheck/lockcheck/backends/redis"
 	_ "github.com/lockcheck/lockcheck/backends/redlock"
 	"github.com/lockcheck/lockcheck/internal/client/protocolcheck"
 	"github.com/lockcheck/lockcheck/internal/selfexec"
 )
 
-// The built-in clients state their capabilities correctly. One keeps a deadline,
-// and one has a reentrant lock.
+// The built-in clients state their capabilities correctly. One serves several actors, one keeps
+// a deadline, and one has a reentrant lock.
 func TestWorkers(t *testing.T) {
 	for _, c := range []struct {
 		backend    string
 		capability string
 		right      string // check that must have been made
 	}{
+		{"redis-aof-always", "actors, durable", "actors of one process are served at the same time"},
 		{"redlock", "deadline", "acquire of a free lock is granted"},
 		{"postgres-session-stacked", "reentrant", "acquire of a lock that the client holds is granted"},
 	} {
