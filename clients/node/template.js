@@ -36,5 +36,8 @@ serve({
   // What the lock can do: wait, token, lease, renew, check, lost, deadline, reentrant,
   // and keepalive if it renews its lease by itself.
   // Add "exits" if the process ends on purpose after losing a lock.
+  // More kinds: "actors" if tasks may use the lock at the same time (keep grants by actor()),
+  // "shared" with a function acquireShared, "shutdown" if a function close releases all
+  // locks, "durable" if grants survive a restart of the servers. A semaphore adds permits: N.
   capabilities: [],
 })

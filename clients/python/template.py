@@ -36,4 +36,7 @@ class Lock:
 # What the lock can do: wait, token, lease, renew, check, lost, deadline, reentrant,
 # and keepalive if it renews its lease by itself.
 # Add "exits" if the process ends on purpose after losing a lock.
+# More kinds: "actors" if threads may share this object, "shared" with a method
+# acquire_shared, "shutdown" if a method close releases all locks, "durable" if grants
+# survive a restart of the servers. A semaphore passes permits=N.
 adapter.main(Lock(), "template", "1", [])

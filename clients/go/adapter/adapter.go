@@ -5,6 +5,7 @@ package adapter
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -14,6 +15,7 @@ import (
 	"net/http"
 	"os"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -25,6 +27,7 @@ type Adapter struct {
 	Module       string   // its import path, for the version; "" means none
 	Capabilities []string // in addition to those that follow from the methods of its Lock
 	Open         func(context.Context, Config) (Lock, error)
+	Permits      int // more than 0 makes the lock a semaphore with that many permits
 }
 
 // Config says what a client connects to.
@@ -34,8 +37,9 @@ type Config struct {
 	TTL     time.Duration // lease to request
 }
 
-// Lock is one client of a lock, used by one goroutine. It may also be a Renewer
-// or Checker.
+// Lock is one client of a lock, used by one goroutine. It may also be a Renewer,
+// Checker, SharedLocker or MultiActor. If it is an io.Closer, it is closed before close is
+// answered. Name the capability "shutdown" if that releases its locks.
 //
 // An error that wraps ErrBusy or ErrNotHeld means that the operation certainly had no
 // effect. After any other error, the outcome is unknown.
@@ -54,6 +58,19 @@ type Renewer interface {
 // asking a server.
 type Checker interface {
 	Check(key string) bool
+}
+
+// SharedLocker is a Lock that is a read-write lock. Its Acquire takes the lock as the writer.
+type SharedLocker interface {
+	AcquireShared(ctx context.Context, key string, wait time.Duration) (Grant, error)
+}
+
+// MultiActor is a Lock that several actors use at the same time, as goroutines share a library's
+// client. All operations then go to the actors' Locks.
+type MultiActor interface {
+	// Actor returns the Lock of one actor, which has the same methods and keeps its own
+	// grants. It is called once for each name, on the goroutine of that actor.
+	Actor(name string) Lock
 }
 
 // Grant is the result of an acquire or a renewal. Fields that a library does not support
@@ -77,36 +94,34 @@ const operationTimeout = 5 * time.Second
 // Main serves requests on standard input until it is asked to close or the
 // harness is gone.
 func Main(a Adapter) {
-	s := &server{adapter: a, grants: map[string]*grant{}, out: json.NewEncoder(os.Stdout)}
-	requests := make(chan request)
-	go func() {
-		defer os.Exit(0) // the harness is gone, so no operation matters any more
-		in := bufio.NewReader(os.Stdin)
-		for {
-			line, err := in.ReadBytes('\n')
-			var q request
-			if err != nil || json.Unmarshal(line, &q) != nil {
-				return
-			}
-			requests <- q
+	s := &server{adapter: a, out: json.NewEncoder(os.Stdout)}
+	actors := map[string]chan request{} // the first has no name, unless the lock is a MultiActor
+	var working sync.WaitGroup
+	for in := bufio.NewReader(os.Stdin); ; {
+		line, err := in.ReadBytes('\n')
+		var q request
+		if err != nil || json.Unmarshal(line, &q) != nil {
+			os.Exit(0) // the harness is gone, so no operation matters any more
 		}
-	}()
-	for q := range requests {
-		read := time.Now()
-		ctx, cancel := context.WithTimeout(context.Background(), time.Duration(q.Wait)*time.Millisecond+operationTimeout)
-		r, err := s.serve(ctx, q, read)
-		cancel()
-		r["id"], r["type"] = q.ID, "ok"
-		if err != nil {
-			r["type"], r["error"] = "info", err.Error()
-			if errors.Is(err, ErrBusy) || errors.Is(err, ErrNotHeld) || errors.Is(err, errNoEffect) {
-				r["type"] = "fail"
-			}
-		}
-		s.send(r)
 		if q.F == "close" {
+			for _, requests := range actors {
+				close(requests)
+			}
+			working.Wait()
+			s.answer(q, s.close)
 			os.Exit(0)
 		}
+		requests := actors[q.Actor]
+		if requests == nil {
+			requests = make(chan request, 1)
+			actors[q.Actor] = requests
+			working.Add(1)
+			go func() {
+				defer working.Done()
+				s.act(q.Actor, requests)
+			}()
+		}
+		requests <- q
 	}
 }
 
@@ -118,25 +133,36 @@ type request struct {
 	Servers []struct {
 		URL string `json:"url"`
 	} `json:"servers"`
-	TTL  int64  `json:"ttl_ms"`
-	Key  string `json:"key"`
-	Wait int64  `json:"wait_ms"`
-	URL  string `json:"url"`
+	TTL   int64  `json:"ttl_ms"`
+	Key   string `json:"key"`
+	Actor string `json:"actor"`
+	Mode  string `json:"mode"`
+	Wait  int64  `json:"wait_ms"`
+	URL   string `json:"url"`
 }
 
 type answer = map[string]any
 
 type server struct {
 	adapter Adapter
-	lock    Lock
-	grants  map[string]*grant // by key
+	opened  Lock
 
 	mu  sync.Mutex // guards out, since loss notices come at any time
 	out *json.Encoder
 }
 
+// actor is what holds locks.
+type actor struct {
+	*server
+	name   string
+	lock   Lock
+	grants map[string]*grant // by key
+}
+
 // grant is an unreleased grant.
 type grant struct {
+	nested  int // further acquires of a re-entrant lock that are not released
+	lost    <-chan struct{}
 	token   int64
 	until   time.Time
 	dropped chan struct{} // closed by forgetGrant
@@ -148,26 +174,64 @@ var errNoEffect = errors.New("it had no effect")
 
 func noEffect(err error) error { return fmt.Errorf("%w (%w)", err, errNoEffect) }
 
-func (s *server) serve(ctx context.Context, q request, read time.Time) (answer, error) {
+// act answers the requests of one actor.
+func (s *server) act(name string, requests <-chan request) {
+	a := &actor{server: s, name: name, grants: map[string]*grant{}}
+	if name != "" {
+		a.lock = s.opened.(MultiActor).Actor(name)
+	}
+	for q := range requests {
+		s.answer(q, a.serve)
+	}
+	for key := range a.grants {
+		a.forgetGrant(key)
+	}
+}
+
+// answer serves a request and sends the answer.
+func (s *server) answer(q request, serve func(context.Context, request) (answer, error)) {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Duration(q.Wait)*time.Millisecond+operationTimeout)
+	defer cancel()
+	r, err := serve(ctx, q)
+	r["id"], r["type"] = q.ID, "ok"
+	if err != nil {
+		r["type"], r["error"] = "info", err.Error()
+		if errors.Is(err, ErrBusy) || errors.Is(err, ErrNotHeld) || errors.Is(err, errNoEffect) {
+			r["type"] = "fail"
+		}
+	}
+	s.send(r)
+}
+
+func (a *actor) serve(ctx context.Context, q request) (answer, error) {
+	read := time.Now()
 	switch {
-	case q.F == "close":
-		return answer{}, nil
 	case q.F == "open":
-		return s.open(ctx, q)
-	case s.lock == nil:
+		r, err := a.open(ctx, q)
+		a.lock = a.opened
+		return r, err
+	case a.lock == nil:
 		return answer{}, noEffect(errors.New("not open"))
 	}
 	switch q.F {
 	case "acquire":
-		g, err := s.lock.Acquire(ctx, q.Key, time.Duration(q.Wait)*time.Millisecond)
+		acquire := a.lock.Acquire
+		if q.Mode == "shared" {
+			acquire = a.lock.(SharedLocker).AcquireShared
+		}
+		g, err := acquire(ctx, q.Key, time.Duration(q.Wait)*time.Millisecond)
 		if err != nil {
 			return answer{}, err
 		}
-		s.forgetGrant(q.Key)
-		s.watchGrant(q.Key, g)
+		if k := a.grants[q.Key]; k != nil && slices.Contains(a.adapter.Capabilities, "reentrant") && !closed(k.lost) {
+			k.nested, k.token, k.until = k.nested+1, cmp.Or(g.Token, k.token), g.Until
+		} else {
+			a.forgetGrant(q.Key)
+			a.watchGrant(q.Key, g)
+		}
 		return g.answer(read), nil
 	case "renew":
-		l, ok := s.lock.(Renewer)
+		l, ok := a.lock.(Renewer)
 		if !ok {
 			break
 		}
@@ -175,19 +239,23 @@ func (s *server) serve(ctx context.Context, q request, read time.Time) (answer, 
 		if err != nil {
 			return answer{}, err
 		}
-		if k := s.grants[q.Key]; k != nil {
+		if k := a.grants[q.Key]; k != nil {
 			k.until = g.Until
 		}
 		return g.answer(read), nil
 	case "release":
-		s.forgetGrant(q.Key)
-		return answer{}, s.lock.Release(ctx, q.Key)
+		if k := a.grants[q.Key]; k != nil && k.nested > 0 {
+			k.nested--
+		} else {
+			a.forgetGrant(q.Key)
+		}
+		return answer{}, a.lock.Release(ctx, q.Key)
 	case "check":
-		if l, ok := s.lock.(Checker); ok {
+		if l, ok := a.lock.(Checker); ok {
 			return answer{"value": l.Check(q.Key)}, nil
 		}
 	case "write":
-		r, g := answer{}, s.grants[q.Key]
+		r, g := answer{}, a.grants[q.Key]
 		if g != nil && !g.until.IsZero() && time.Now().After(g.until) {
 			return r, noEffect(fmt.Errorf("%w: its deadline has passed", ErrNotHeld))
 		}
@@ -209,18 +277,40 @@ func (s *server) open(ctx context.Context, q request) (answer, error) {
 	for _, e := range q.Servers {
 		c.URLs = append(c.URLs, e.URL)
 	}
-	var err error
-	if s.lock, err = s.adapter.Open(ctx, c); err != nil {
+	lock, err := s.adapter.Open(ctx, c)
+	if err != nil {
 		return answer{}, err
 	}
+	s.opened = lock
+	r := answer{"protocol": 1, "name": s.adapter.Name, "version": version(s.adapter.Module)}
 	can := append([]string{}, s.adapter.Capabilities...)
-	if _, ok := s.lock.(Renewer); ok {
-		can = append(can, "renew")
+	declare := func(capability string, has bool) {
+		if has && !slices.Contains(can, capability) {
+			can = append(can, capability)
+		}
 	}
-	if _, ok := s.lock.(Checker); ok {
-		can = append(can, "check")
+	declare("renew", is[Renewer](lock))
+	declare("check", is[Checker](lock))
+	declare("actors", is[MultiActor](lock))
+	declare("shared", is[SharedLocker](lock))
+	declare("semaphore", s.adapter.Permits > 0)
+	r["capabilities"] = can
+	if s.adapter.Permits > 0 {
+		r["permits"] = s.adapter.Permits
 	}
-	return answer{"protocol": 1, "name": s.adapter.Name, "version": version(s.adapter.Module), "capabilities": can}, nil
+	return r, nil
+}
+
+func is[T any](l Lock) bool {
+	_, ok := l.(T)
+	return ok
+}
+
+func (s *server) close(context.Context, request) (answer, error) {
+	if c, ok := s.opened.(io.Closer); ok {
+		return answer{}, c.Close()
+	}
+	return answer{}, nil
 }
 
 func version(module string) string {
@@ -249,29 +339,40 @@ func (g Grant) answer(read time.Time) answer {
 }
 
 // watchGrant records a grant and forwards the notice of its loss.
-func (s *server) watchGrant(key string, g Grant) {
-	k := &grant{token: g.Token, until: g.Until, dropped: make(chan struct{}), watched: make(chan struct{})}
-	s.grants[key] = k
+func (a *actor) watchGrant(key string, g Grant) {
+	k := &grant{lost: g.Lost, token: g.Token, until: g.Until, dropped: make(chan struct{}), watched: make(chan struct{})}
+	a.grants[key] = k
 	go func() {
 		defer close(k.watched)
 		select {
 		case <-g.Lost: // never, if it is nil
-			select {
-			case <-k.dropped:
-			default:
-				s.send(answer{"f": "lost", "key": key})
+			notice := answer{"f": "lost", "key": key}
+			if a.name != "" {
+				notice["actor"] = a.name
+			}
+			if !closed(k.dropped) {
+				a.send(notice)
 			}
 		case <-k.dropped:
 		}
 	}()
 }
 
+func closed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
+
 // forgetGrant forgets a grant. When it returns, no notice of its loss can come any more.
-func (s *server) forgetGrant(key string) {
-	if g := s.grants[key]; g != nil {
+func (a *actor) forgetGrant(key string) {
+	if g := a.grants[key]; g != nil {
 		close(g.dropped)
 		<-g.watched
-		delete(s.grants, key)
+		delete(a.grants, key)
 	}
 }
 

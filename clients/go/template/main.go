@@ -20,7 +20,9 @@ func main() {
 		// What the lock can do: wait, token, lease, lost, deadline, reentrant,
 		// and keepalive if it renews its lease by itself.
 		// Add "exits" if the process ends on purpose after losing a lock.
-		// A lock with a method Renew or Check also has the capability renew or check.
+		// Add "shutdown" if its method Close releases all locks, and "durable" if grants
+		// survive a restart of the servers. A semaphore sets Permits.
+		// The methods Renew, Check, AcquireShared and Actor add their capabilities.
 		Capabilities: nil,
 		Open:         open,
 	})
