@@ -77,6 +77,17 @@ func (e *edge) leads() bool {
 	return e.to != nil && p.absent < attempts+p.followed && p.strayed < attempts+p.followed
 }
 
+// duration ranks moves by the time that they take.
+func (e *edge) duration() int {
+	switch {
+	case e.move.cost > 1:
+		return 6
+	case e.move.general || e.move.background:
+		return 4
+	}
+	return 1
+}
+
 // NewPlan returns the plan of the gate for a lock.
 func NewPlan(l Lock, seed int64) *Plan {
 	p := &Plan{
@@ -174,7 +185,7 @@ func (p *Plan) reach() []*node {
 	p.reachable = slices.Clone(p.starts)
 	for changed := slices.Clone(p.starts); len(changed) > 0; changed = changed[1:] {
 		for _, e := range changed[0].edges {
-			distance := e.from.distance + 1 + 2*e.move.cost
+			distance := e.from.distance + e.duration()
 			if !e.leads() || e.to.distance >= 0 && e.to.distance <= distance {
 				continue
 			}

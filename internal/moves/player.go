@@ -168,9 +168,13 @@ func (p *player) begin(i int, work func(asker) history.Event, then func(history.
 			if r.F == history.Write {
 				r.Value = fmt.Sprintf("%s-%d", m.name, p.written.Add(1))
 			}
-			answer, err := a.Do(p.ctx, r)
+			pending, err := a.Invoke(p.ctx, r)
 			if err != nil {
 				return history.Event{} // collect finds out why
+			}
+			answer, err := pending.Wait(p.ctx)
+			if err != nil {
+				return history.Event{}
 			}
 			return answer
 		})

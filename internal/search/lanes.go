@@ -132,7 +132,8 @@ func (l *lanes) reserve(lease time.Duration) (fitting, spare *lane) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if i := slices.IndexFunc(l.idle, func(one *lane) bool { return one.lease == lease }); i >= 0 {
-		fitting, l.idle = l.idle[i], slices.Delete(l.idle, i, i+1)
+		fitting = l.idle[i]
+		l.idle = slices.Delete(l.idle, i, i+1)
 		return fitting, nil
 	}
 	if l.open++; l.open > l.most+2 && len(l.idle) > 0 {

@@ -192,13 +192,6 @@ func (t *telling) next() (j *job) {
 
 // play plays a story. It is called concurrently.
 func (t *telling) play(ctx context.Context, j *job) {
-	if follow := t.Plan.Follow; follow != nil {
-		follower := follow(batch.Case{Scenario: j.scenario, Spec: t.Spec}, 0)
-		defer func() {
-			proved := j.err == nil && j.played.Status.Conclusive()
-			follower.End("", proved && j.played.Status == reports.Violation, !proved)
-		}()
-	}
 	if t.virtual {
 		j.played, j.err = run.PlayVirtual(j.scenario, t.options(j.scenario.TTL.Time))
 		return
@@ -235,6 +228,10 @@ func (t *telling) count(ctx context.Context, j *job, found func(*Finding)) error
 	trace := cmp.Or(moves.TraceOf(r.History), &moves.Trace{})
 	symptom, known := symptomOf(r)
 	t.total.Stories++
+	debugStory(t, j, trace, symptom) // DEBUG
+	if t.Plan.Follow != nil {        // stories are too short to watch, so they only count
+		t.Plan.Follow(batch.Case{Scenario: j.scenario, Spec: t.Spec}, 0).End("", r.Status == reports.Violation && !known, !r.Status.Conclusive())
+	}
 	switch {
 	case symptom == "" || known:
 		t.total.add(r, symptom)
