@@ -351,3 +351,13 @@ func TestCrowded(t *testing.T) {
 		}
 	}
 }
+
+func TestFaultsAtMessagesNeedNoExcuses(t *testing.T) {
+	r := judgeMoves(t, "lease", held+"20-390 pause A;"+replaced)
+	for _, header := range []Header{{TTL: 300}, {TTL: 300, Messages: true}} {
+		r.History.Other[0].Value = Encode(header)
+		if Judge(r, r.History, checker.Options{}); (r.Status == reports.Pass) != header.Messages {
+			t.Errorf("%+v: %s", header, r.Headline())
+		}
+	}
+}

@@ -82,6 +82,7 @@ func TestJudge(t *testing.T) {
 		{"an exit without a loss", "lease exits", contend + dies, failed, "had not lost a lock"},
 		{"killed", "lease", contend + strings.ReplaceAll(frozen, "pause", "kill") + dies, pass, ""},
 
+		{"a semaphore without permits", "lease semaphore", contend + "12 B acquire ok \"ttl\":100000000", inconclusive, "no number of permits"},
 		{"a lease ends", "lease", ifLeased + contend + takeOver, pass, ""},
 		{"a lock without a lease ends", "", ifLeased + "10 A acquire ok\n120 B acquire ok", violation, "Double holder"},
 		{"an undisturbed client fails to renew", "lease keepalive", ifUnnoticeable + "3 harness keep info \"value\":{\"on\":[\"A\"]}\n" + contend + takeOver, violation, "Double holder"},
