@@ -22,16 +22,9 @@ type Coverage struct {
 	Unreachable int            `json:"unreachable,omitempty" jsonschema:"further pairs of an ideal lock, which did not come about with this one"`
 	Beyond      int            `json:"beyond,omitempty" jsonschema:"pairs in more unusual situations, for which the budget left time"`
 
+	Assumed    []string `json:"assumed,omitempty" jsonschema:"capabilities that the lock showed, although the client does not declare them"`
 	Violations []string `json:"violations,omitempty" jsonschema:"violations that count, known ones included, as property: cause"`
 	Doubt      string   `json:"doubt,omitempty" jsonschema:"the first violation that was not confirmed"`
-}
-
-// Symptom names a violation by its property and its cause, as Coverage.Violations and Run.Known do.
-func Symptom(property, cause string) string {
-	if cause == "" {
-		return property
-	}
-	return property + ": " + cause
 }
 
 // Passed returns the number of stories that passed.
@@ -49,6 +42,9 @@ func (c Coverage) String() string {
 	}
 	if c.Unreachable > 0 {
 		text += fmt.Sprintf("; %d more did not come about with this lock", c.Unreachable)
+	}
+	for _, capability := range c.Assumed {
+		text += fmt.Sprintf("\nnote: the lock behaves like one with the capability %q, and was tested as one; its client should declare that", capability)
 	}
 	if c.Stopped > 0 {
 		text += fmt.Sprintf("\nnote: %s could not end in virtual time, because a goroutine waited for a mutex", Stories(c.Stopped))

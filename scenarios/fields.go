@@ -17,6 +17,7 @@ func scenarioFields(s *Scenario) []field {
 		{"without", "only for locks with none of these traits", false, names(&s.For.Without, nil)},
 		{"resources", "resources that the lock protects, each in its own run, unless the user chooses others; the backend's default if left out", false, names(&s.Resources, nil)},
 		{"as", "clients that use another backend, on the same servers: {C: redis}", false, table(&s.As, nil, nil)},
+		{"assume", "capabilities that the clients have without declaring them; only keepalive", false, words(&s.Assume, []string{"keepalive"})},
 		{"settings", "settings of the backend's servers, such as tcp_keepalives_idle: \"1\" for PostgreSQL", false, table(&s.Settings, nil, nil)},
 		{"figures", "what to measure: " + strings.Join(figureNames(), ", "), false, names(&s.Figures, nil)},
 		{"violates", "property that `reproduce` must find violated; left out for controls", false, text(&s.Violates)},

@@ -25,10 +25,13 @@ type At struct {
 	By    string // the client that makes the move Doing while the message waits
 	Doing string
 
-	To, From string // as in Message
+	To, From string // a server, or AnyServer
 	Command  string
 	Number   int
 }
+
+// AnyServer is a value of At.To and At.From. The messages of all servers are then counted together.
+const AnyServer = "servers"
 
 // Message returns the place of the message within its move.
 func (a At) Message() Message {
@@ -51,10 +54,13 @@ func (m Move) String() string {
 	case at.Number > 1:
 		message += fmt.Sprint(" ", at.Number)
 	}
-	if at.From != "" {
-		return fmt.Sprintf("%s (%s before the answer of %s to %s)", text, what, at.From, message)
+	if server := at.To + at.From; server != AnyServer {
+		message += " on " + server
 	}
-	return fmt.Sprintf("%s (%s before %s reaches %s)", text, what, message, at.To)
+	if at.From != "" {
+		message = "the answer to " + message
+	}
+	return fmt.Sprintf("%s (%s before %s)", text, what, message)
 }
 
 // YAML returns the move as one line in the syntax of scenario files.
@@ -81,7 +87,7 @@ func MovesFile(s *Scenario) []byte {
 	text := fmt.Appendf(nil, "name: %s\n", s.Name)
 	for _, f := range [][2]string{
 		{"summary", plain(s.Summary)}, {"clients", list(s.Clients)}, {"nodes", flow(s.Nodes)}, {"key", plain(s.Key)}, {"ttl", s.TTL.String()},
-		{"backends", list(s.For.Backends)}, {"resources", list(s.Resources)}, {"violates", s.Violates},
+		{"backends", list(s.For.Backends)}, {"resources", list(s.Resources)}, {"assume", list(s.Assume)}, {"violates", s.Violates},
 	} {
 		if f[1] != "" && f[1] != "[]" && f[1] != "{}" {
 			text = fmt.Appendf(text, "%s: %s\n", f[0], f[1])
@@ -101,8 +107,8 @@ func moveFields(m *Move) []field {
 		{"fault", "kind of fault that begins at one message of the move", false, text(&m.At.Fault)},
 		{"overtaken_by", "client that makes a whole move while one message of this move waits", false, text(&m.At.By)},
 		{"doing", "the move of that client", false, text(&m.At.Doing)},
-		{"to", "server that receives the message", false, text(&m.At.To)},
-		{"from", "server that sends the message", false, text(&m.At.From)},
+		{"to", "server that receives the message, or \"servers\" for any", false, text(&m.At.To)},
+		{"from", "server that sends the message, or \"servers\" for any", false, text(&m.At.From)},
 		{"command", "first word in the name of the request, such as SET, DELETE or KV/Txn; a reply has that of its request", false, text(&m.At.Command)},
 		{"message", "which of the move's messages with this command, counted from 1; 1 if left out", false, number(&m.At.Number)},
 	}

@@ -298,6 +298,19 @@ func names(dst *[]string, lines *[]int) value {
 	}
 }
 
+// words is a list of names that must be among the allowed ones.
+func words(dst *[]string, allowed []string) value {
+	v := names(dst, nil)
+	return value{v.schema, func(p *parser, n *yaml.Node, what string) {
+		v.set(p, n, what)
+		for _, name := range *dst {
+			if !slices.Contains(allowed, name) {
+				p.errorf(n, "%s cannot have %s%s", what, quote(name), registry.Hint(name, allowed))
+			}
+		}
+	}}
+}
+
 // boolean is true or false.
 func boolean(dst *bool) value {
 	return value{

@@ -39,6 +39,8 @@ type Scenario struct {
 	As map[string]string
 	// Settings override the settings that the backend gives its servers.
 	Settings map[string]string
+	// Assume lists capabilities that the clients have, whether or not they declare them.
+	Assume []string
 	// Figures lists what a run measures besides its verdicts. See the function [Figures].
 	Figures []string
 	// Violates is the property that `reproduce` must find violated; empty for controls.

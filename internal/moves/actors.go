@@ -61,13 +61,18 @@ func (p *player) try(i int, shared bool) {
 	if expected && p.hurry == 0 && p.hits == nil {
 		within = p.grace()
 	}
-	p.take(i, shared, within)
+	if !p.take(i, shared, within) && within > 0 {
+		p.outlived = p.outlived || p.some(func(a seat) bool { return a.grip == expired && a.health == up })
+	}
 }
 
 // take asks for the lock until it is granted or the time is over, and then writes.
 func (p *player) take(i int, shared bool, within time.Duration) (granted bool) {
-	p.begin(i, p.repeat(acquire(p.key, shared, 0), within), func(answer history.Event) {
-		granted = p.accept(i, answer, shared, plain)
+	tries, work := 0, p.repeat(acquire(p.key, shared, 0), within)
+	p.begin(i, func(ask asker) history.Event {
+		return work(func(r client.Request) history.Event { tries++; return ask(r) })
+	}, func(answer history.Event) {
+		granted, p.retried = p.accept(i, answer, shared, plain), p.retried || tries > 1
 	})
 	if p.await(i, within) && granted {
 		p.write(i)
@@ -85,7 +90,7 @@ func (p *player) accept(i int, answer history.Event, shared bool, how past) bool
 	}
 	p.noteTakeover(i)
 	p.grant(i, shared, how)
-	p.cast[i].mayLose = !p.seats[i].health.connected() || p.hurry > 0
+	p.cast[i].mayLose = p.cast[i].mayLose && p.unknown || !p.seats[i].health.connected()
 	p.noteLease(i, answer)
 	return true
 }
@@ -223,10 +228,14 @@ func (p *player) check(i int) {
 	p.ask(i, history.Check, p.key, ignore)
 }
 
-// letLearn gives an actor that renews in the background the time to learn that it has lost the lock.
+// letLearn gives an actor that watches its lock in the background the time to learn that it has lost the lock.
 func (p *player) letLearn(i int) {
-	if a := p.seats[i]; p.can(client.CanKeep) && a.grip == superseded && a.health.connected() {
-		p.idle(time.Until(p.cast[i].learns.Add(p.leases(2*halfLease))), nil)
+	if a := p.seats[i]; (p.can(client.CanKeep) || p.can(client.CanNotify)) && a.grip == superseded && a.health.connected() {
+		leases := 2 * halfLease
+		if !p.can(client.CanCheck) {
+			leases++ // only its silence shows what it believes
+		}
+		p.idle(time.Until(p.cast[i].learns.Add(p.leases(leases))), nil)
 	}
 }
 

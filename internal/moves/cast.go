@@ -34,13 +34,24 @@ func Opening() *scenarios.Scenario {
 	clients, _ := new(Lock).Cast()
 	return &scenarios.Scenario{
 		Name: Name, Clients: clients, Key: scenarios.DefaultKey, TTL: scenarios.Duration{Time: time.Second},
-		Moves: []scenarios.Move{{Name: "visit", Client: clients[0]}},
+		Moves: []scenarios.Move{{Name: "try", Client: clients[0]}, {Name: "outlast"}, {Name: "try", Client: clients[1]}},
 	}
+}
+
+// Learnt returns the lock that the trace of the opening shows. A lock that outlives its lease
+// counts as one with keepalive. If it never expires instead, the death of a holder shows that.
+func (t *Trace) Learnt() Lock {
+	l := t.Lock
+	if t.Outlived && !l.can(client.CanKeep) {
+		l.Assumed = []string{client.CanKeep}
+		l.Can = slices.Concat(l.Can, l.Assumed)
+	}
+	return l
 }
 
 // Scenario returns the name, the clients and the moves of a story.
 func (p *Plan) Scenario(s *Story) *scenarios.Scenario {
-	sc := &scenarios.Scenario{Name: Name}
+	sc := &scenarios.Scenario{Name: Name, Assume: p.lock.Assumed}
 	sc.Clients, sc.Nodes = p.lock.Cast()
 	sc.Clients = slices.DeleteFunc(sc.Clients, func(name string) bool { return name == roommate })
 	if s.edges[0].from.together {
@@ -59,6 +70,12 @@ func (p *Plan) Scenario(s *Story) *scenarios.Scenario {
 		sc.Moves = append(sc.Moves, m)
 	}
 	return sc
+}
+
+// NeedsCluster reports whether a story tells the servers of a cluster apart. For other stories,
+// one member is as good as several.
+func NeedsCluster(sc *scenarios.Scenario) bool {
+	return slices.ContainsFunc(sc.Moves, func(m scenarios.Move) bool { return find(m.Name).divides })
 }
 
 // Undeclared returns the capabilities that would add moves or checks, and that the lock lacks.

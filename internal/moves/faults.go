@@ -100,6 +100,7 @@ func (p *player) die(i int) {
 		p.heal(p.inject(kill, nil, p.cast[i].name))
 	}
 	p.bury(i)
+	p.await(i, 0)
 }
 
 // bury notes that the process of an actor has ended.
@@ -120,6 +121,7 @@ func (p *player) shutDown(i int) {
 	p.bury(i)
 	if !p.rehearsing() {
 		p.fail(p.stage.ShutDown(p.ctx, p.cast[i].name))
+		p.await(i, 0)
 	}
 	if !held || !p.can(client.CanLease) {
 		return
@@ -147,6 +149,10 @@ func (p *player) start(i int) {
 		if other == i || p.together && other+i == 1 {
 			p.seats[other] = seat{}
 		}
+	}
+	if p.left.grip.stands() { // nobody knows how much of its lease the start has taken
+		p.probe()
+		p.pass(2)
 	}
 }
 

@@ -14,10 +14,11 @@ import (
 
 // follow makes a move of an actor, and disturbs one of its messages if the move says so. It returns
 // the messages that a plan can rely on, and whether the awaited one never came.
-func (p *player) follow(m scenarios.Move, move func()) (messages []scenarios.Message, missed bool) {
+func (p *player) follow(m scenarios.Move, move func()) (_ []scenarios.Message, missed bool) {
 	warm := p.stage.Actor(m.Client).Warm
 	traffic := p.stage.Follow(m.Client, m.At.Message())
 	hit := false
+	p.retried = false
 	if traffic != nil && m.At != (scenarios.At{}) {
 		p.hits, p.atHit = traffic.Hit, func(h wire.Hit) {
 			hit = true
@@ -26,16 +27,17 @@ func (p *player) follow(m scenarios.Move, move func()) (messages []scenarios.Mes
 	}
 	move()
 	p.hits, p.atHit = nil, nil
+	var all []wire.Message
 	if traffic != nil {
-		messages = worthDisturbing(traffic.End())
+		all = traffic.End()
 	}
 	if missed = m.At != (scenarios.At{}) && !hit; missed {
 		verdict.Note(p.stage.Events, history.Event{F: verdict.UntestedEvent, Error: fmt.Sprintf("move %s (that message was never sent)", m)})
 	}
-	if !warm || hit {
+	if !warm || hit || p.retried {
 		return nil, missed
 	}
-	return messages, missed
+	return worthDisturbing(all), missed
 }
 
 // worthDisturbing leaves out handshakes, what is written together with other work, and pings
@@ -57,7 +59,7 @@ func worthDisturbing(all []wire.Message) []scenarios.Message {
 // disturb does what a move says while its message is held back.
 func (p *player) disturb(i int, at scenarios.At, h wire.Hit) {
 	defer h.Release()
-	p.unknown, p.cast[i].mayLose = true, true
+	p.unknown = true
 	if at.By != "" {
 		f, err := p.stage.Overtake(p.ctx, h)
 		p.fail(err)
@@ -69,7 +71,7 @@ func (p *player) disturb(i int, at scenarios.At, h wire.Hit) {
 		p.heal(f)
 		return
 	}
-	h.Fault, p.broken = at.Fault, true
+	h.Fault, p.broken, p.cast[i].mayLose = at.Fault, true, true
 	f, err := p.stage.InjectAt(p.ctx, h)
 	if p.fail(err); f == nil {
 		return

@@ -60,6 +60,7 @@ type pair struct {
 	// The lock may differ from the ideal one. These count the stories in which the move did not
 	// happen, and in which it did and did not lead to the expected situation.
 	absent, followed, strayed int
+	unheard                   int // stories in which its messages were not the usual ones
 	unproved                  int // stories for it that proved nothing
 }
 
@@ -210,26 +211,39 @@ func (p *Plan) Next() *Story {
 	all := p.reach()
 	first := p.rng.IntN(len(all))
 	for i := range all {
-		n := all[(first+i)%len(all)]
-		if p.choose(n) == nil {
+		wanted := p.choose(all[(first+i)%len(all)])
+		if wanted == nil {
 			continue
 		}
 		s := &Story{}
-		for at := n; at.via != nil; at = at.via.from {
-			s.edges = slices.Insert(s.edges, 0, at.via)
+		for e := cheapest(all, wanted); e != nil; e = e.from.via {
+			s.edges = slices.Insert(s.edges, 0, e)
 		}
 		for _, e := range s.edges {
 			s.claim(e.pair)
 		}
-		p.continueFrom(n, s)
+		p.extend(s)
 		return s
 	}
 	return nil
 }
 
-// continueFrom adds untried moves to a story. If a situation has none, it looks one quick move further.
-func (p *Plan) continueFrom(n *node, s *Story) {
-	for added := 0; added == 0 || len(s.edges) < mostMoves; added++ {
+// cheapest returns the edge with the same pair that is reached soonest.
+func cheapest(nodes []*node, best *edge) *edge {
+	for _, n := range nodes {
+		for _, e := range n.edges {
+			if e.pair == best.pair && n.distance < best.from.distance {
+				best = e
+			}
+		}
+	}
+	return best
+}
+
+// extend adds untried moves to a story. If a situation has none, it looks one quick move further.
+func (p *Plan) extend(s *Story) {
+	for last := s.edges[len(s.edges)-1]; last.leads() && len(s.edges) < mostMoves; {
+		n := last.to
 		e := p.choose(n)
 		if e == nil && len(s.edges) < mostMoves-1 {
 			e = pick(p.rng, n.edges, func(e *edge) bool {
@@ -239,11 +253,8 @@ func (p *Plan) continueFrom(n *node, s *Story) {
 		if e == nil {
 			return
 		}
-		s.edges = append(s.edges, e)
-		if s.claim(e.pair); !e.leads() {
-			return
-		}
-		n = e.to
+		s.edges, last = append(s.edges, e), e
+		s.claim(e.pair)
 	}
 }
 
@@ -290,11 +301,11 @@ func (p *Plan) Learn(s *Story, t *Trace) {
 	}
 	n := s.followed(t)
 	for i, e := range s.edges[:n] {
-		e.pair.covered = true
+		heard := p.learnMessages(e, t.Moves[i].Messages)
+		e.pair.covered = e.pair.covered || heard
 		if i > 0 {
 			s.edges[i-1].pair.followed++
 		}
-		p.learnMessages(e, t.Moves[i].Messages)
 	}
 	if n == len(s.edges) {
 		return

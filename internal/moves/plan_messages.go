@@ -12,15 +12,17 @@ import (
 // mostMessages limits the messages of one move and one server that the plan disturbs.
 const mostMessages = 10
 
-// learnMessages adds the pairs at the messages of a move, when it sees them for the first time.
-func (p *Plan) learnMessages(seen *edge, messages []scenarios.Message) {
-	if _, known := p.messages[seen.plain.name]; known || messages == nil || seen.pair != seen.plain {
-		return
+// learnMessages adds the pairs at the messages of a move, when it sees them for the first time. It
+// returns false if the plan still needs them, so that the move must be made again.
+func (p *Plan) learnMessages(seen *edge, messages []scenarios.Message) bool {
+	if _, known := p.messages[seen.plain.name]; known || seen.pair != seen.plain || !p.teaches(seen) {
+		return true
+	}
+	if messages == nil {
+		seen.pair.unheard++
+		return seen.pair.unheard >= attempts
 	}
 	p.messages[seen.plain.name] = messages
-	if !p.teaches(seen) {
-		return
-	}
 	for _, n := range p.nodes {
 		for _, e := range n.edges {
 			if e.pair == seen.plain {
@@ -28,6 +30,7 @@ func (p *Plan) learnMessages(seen *edge, messages []scenarios.Message) {
 			}
 		}
 	}
+	return true
 }
 
 // teaches reports whether the plan disturbs the messages of an edge. The disturbance adds to the
@@ -38,6 +41,11 @@ func (p *Plan) teaches(e *edge) bool {
 	if !e.move.talks || s.weight() >= p.weight || s.minority || s.restarted || s.left.grip != idle || slices.ContainsFunc(s.seats[:], unusual) {
 		return false
 	}
+	for i, a := range s.seats {
+		if a.grip == superseded && i != e.actor { // the servers have forgotten it
+			return false
+		}
+	}
 	return !e.move.background || p.lock.can(client.CanKeep) && s.weight()+1 < p.weight
 }
 
@@ -47,8 +55,12 @@ func (p *Plan) disturb(plain *edge) {
 	if len(messages) == 0 || !p.teaches(plain) {
 		return
 	}
+	servers := slices.Clone(p.lock.Servers)
+	if p.lock.OneService {
+		messages, servers = toAnyServer(messages), []string{scenarios.AnyServer}
+	}
 	// The servers of a lock all do the same. A client that asks them in turn can be overtaken halfway.
-	servers := slices.DeleteFunc(slices.Clone(p.lock.Servers), func(server string) bool {
+	servers = slices.DeleteFunc(servers, func(server string) bool {
 		return !slices.ContainsFunc(messages, func(m scenarios.Message) bool { return m.Server() == server })
 	})
 	for _, server := range slices.Compact([]string{servers[0], servers[len(servers)/2]}) {
@@ -70,6 +82,21 @@ func (p *Plan) disturb(plain *edge) {
 			}
 		}
 	}
+}
+
+// toAnyServer numbers messages as if all servers were one.
+func toAnyServer(messages []scenarios.Message) (all []scenarios.Message) {
+	counts := map[scenarios.Message]int{}
+	for _, m := range messages {
+		place := scenarios.Message{Command: m.Command, To: scenarios.AnyServer}
+		if m.To == "" {
+			place.To, place.From = "", scenarios.AnyServer
+		}
+		counts[place]++
+		place.Number = counts[place]
+		all = append(all, place)
+	}
+	return all
 }
 
 // addFaults adds each single fault at a message. These take a lease, so a message counts once for

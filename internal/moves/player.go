@@ -39,6 +39,8 @@ type player struct {
 	minorityFault *stage.Fault
 	broken        bool // a fault has hit links or servers
 	late          bool // a lease ended when the story did not mean it to
+	retried       bool // an actor has needed several tries for the lock in this move
+	outlived      bool // see Trace
 	mover         int  // the actor that moved last
 	err           error
 
@@ -84,7 +86,7 @@ func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario, available
 		}
 		trace.Moves = append(trace.Moves, p.make(m))
 	}
-	trace.Late = p.late
+	trace.Late, trace.Outlived = p.late, p.outlived
 	verdict.Note(s.Events, history.Event{F: traceEvent, Value: verdict.Encode(trace)})
 	p.finish()
 	return cmp.Or(context.Cause(ctx), p.err)
@@ -187,6 +189,9 @@ const answerTimeout = 10 * time.Second
 // await waits for the work of an actor that should take about as long as expected. If that takes
 // much longer, as it may under a fault, the work stays open, and await returns false.
 func (p *player) await(i int, expected time.Duration) bool {
+	if p.rehearsing() {
+		return true
+	}
 	patience := answerTimeout
 	if p.disturbed() {
 		patience = cmp.Or(p.hurry, p.lease)

@@ -16,10 +16,13 @@ import (
 // Lock is what decides which moves exist: what the lock declares, and what can be done to it here.
 type Lock struct {
 	Can     []string `json:"can"` // capabilities
+	Assumed []string `json:"-"`   // those of them that the client does not declare
 	Permits int      `json:"permits,omitempty"`
 	Servers []string `json:"servers,omitempty"`
 	Quorum  bool     `json:"quorum,omitempty"` // the servers are three or more of one kind
-	Faults  []string `json:"faults,omitempty"` // see fault.id
+	// OneService means that a client may ask any of the servers, and gets the same answer.
+	OneService bool     `json:"-"`
+	Faults     []string `json:"faults,omitempty"` // see fault.id
 }
 
 func (l *Lock) can(capability string) bool { return slices.Contains(l.Can, capability) }

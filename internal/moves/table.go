@@ -13,6 +13,7 @@ type move struct {
 	needs         string // capability, or ""
 	fault         fault  // the zero value for none
 	quorum        bool   // it needs Lock.Quorum
+	divides       bool   // it tells the servers of a cluster apart
 	// cost keeps a slow move out of unusual situations: it adds to their weight.
 	cost int
 	// talks means that the plan disturbs each message of the move, and overtakes that others may
@@ -172,7 +173,7 @@ func init() {
 			when: engaged,
 			do:   (*player).cut,
 		}, {
-			name: "split", summary: "reaches only a minority of the servers, if any, and the others only the majority", fault: partition, cost: 2,
+			name: "split", summary: "reaches only a minority of the servers, if any, and the others only the majority", fault: partition, divides: true, cost: 2,
 			when: func(m *ideal, a seat) bool {
 				return a.health == up && a.grip != done && !m.minority && !m.some(isApart)
 			},
@@ -206,11 +207,11 @@ func init() {
 			when: func(m *ideal, _ seat) bool { return m.taken() && !m.minority && !m.some(isHarmed) },
 			do:   (*player).restart,
 		}, {
-			name: "lose-minority", summary: "a minority of the servers refuses all connections", general: true, fault: isolate, quorum: true, cost: 2,
+			name: "lose-minority", summary: "a minority of the servers refuses all connections", general: true, fault: isolate, quorum: true, divides: true, cost: 2,
 			when: func(m *ideal, _ seat) bool { return !m.minority && !m.some(isApart) },
 			do:   (*player).loseMinority,
 		}, {
-			name: "regain-minority", summary: "these servers are back", general: true, fault: isolate, quorum: true,
+			name: "regain-minority", summary: "these servers are back", general: true, fault: isolate, quorum: true, divides: true,
 			when: func(m *ideal, _ seat) bool { return m.minority },
 			do:   (*player).regainMinority,
 		},

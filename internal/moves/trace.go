@@ -26,6 +26,8 @@ type Trace struct {
 	Lock  Lock   `json:"lock"`
 	Moves []Made `json:"moves"` // fewer than the scenario has, if the story was cut short
 	Late  bool   `json:"late,omitempty"`
+	// Outlived means that the lock was still refused long after an undisturbed holder's lease.
+	Outlived bool `json:"outlived,omitempty"`
 }
 
 // Made is a move as it happened.

@@ -151,7 +151,7 @@ func (r *record) begin(events *history.Recorder) {
 	verdict.Note(r.events, history.Event{F: history.Run, Value: verdict.Encode(verdict.Header{
 		Schema: reports.Schema, Scenario: sc.Name, Backend: o.Backend.Name, Resource: o.Resource,
 		TTL: o.TTL.Milliseconds(), Seed: o.Seed, Bound: boundOf(sc, o).Milliseconds(),
-		Figures: sc.Measures(o.Backend.Name, o.Resource), Workload: sc.Workload != nil, Moves: len(sc.Moves) > 0, Expects: len(sc.Expect) > 0,
+		Figures: sc.Measures(o.Backend.Name, o.Resource), Workload: sc.Workload != nil, Moves: len(sc.Moves) > 0, Messages: len(sc.Messages) > 0, Expects: len(sc.Expect) > 0,
 		Scheduled: len(sc.Nemesis), Random: len(o.Faults) > 0 || o.Random, Outsiders: o.Outsiders,
 	})})
 	if o.TTL > r.asked {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/backends/resource"
-	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/moves"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -83,23 +82,12 @@ func neededServers(sc *scenarios.Scenario, o Options) []backends.Server {
 	return append(needed, backends.Server{Name: stage.ResourceServer, Software: kind.Software})
 }
 
-// tolerant returns the scenario for runs with a fault at any moment. Each of its steps may
-// fail. It excuses the violations that a correct lock cannot prevent when a client is
-// frozen or cut off for longer than a lease.
+// tolerant returns the scenario for runs with a fault at any moment: each of its steps may fail.
 func tolerant(sc *scenarios.Scenario) *scenarios.Scenario {
 	changed := *sc
 	changed.Steps = slices.Clone(sc.Steps)
 	for i := range changed.Steps {
 		changed.Steps[i].MayFail = true
 	}
-	changed.Excuse = append(slices.Clone(sc.Excuse),
-		scenarios.Excuse{
-			Properties: []string{checker.Mutex}, Unnoticeable: true,
-			Why: "a client that is frozen or cut off cannot notice that its lease ends",
-		},
-		scenarios.Excuse{
-			Properties: []string{checker.Fence, checker.State}, Without: []string{"token"},
-			Why: "a resource that gets no token has nothing to compare",
-		})
 	return &changed
 }

@@ -45,11 +45,14 @@ func CheckVirtual(sc *scenarios.Scenario, spec Spec) error {
 // there: clients see no difference, and it is faster.
 func (s Spec) Virtual() Spec {
 	s.Runtime = VirtualRuntime
-	if topologyOf(s).Leader {
+	if s.OneService() {
 		s.Nodes = 1
 	}
 	return s
 }
+
+// OneService reports whether the lock's servers have a leader, so that clients see them as one.
+func (s Spec) OneService() bool { return topologyOf(s).Leader }
 
 // VirtualLease is the shortest lease in virtual time, unless the user asks for another one.
 // The checker allows clients a second until they take a free lock, and the time that clients

@@ -32,7 +32,7 @@ func symptomOf(r *reports.Run) (symptom string, known bool) {
 	case len(verdict.Crashes(r)) > 0 && r.Status != reports.Violation:
 		return crash, false
 	case root != nil && (r.Status == reports.Violation || slices.Contains(r.Known, root.Name)):
-		return reports.Symptom(root.Name, string(root.Cause)), slices.Contains(r.Known, root.Name)
+		return root.Identity(), slices.Contains(r.Known, root.Name)
 	case r.Status == reports.Error:
 		return failure, false
 	case r.Status == reports.Inconclusive:
@@ -85,7 +85,7 @@ func (t *telling) examine(ctx context.Context, j *job, symptom string) (*Finding
 	if err != nil {
 		return nil, err
 	}
-	f := newFinding(batch.Case{Scenario: j.scenario, Spec: t.Spec}, r)
+	f := newFinding(batch.Case{Scenario: j.scenario, Spec: t.specOf(j.scenario)}, r)
 	f.Runs, f.symptom = repeats, symptom
 	return f, nil
 }
@@ -133,7 +133,7 @@ func (t *telling) confirm(ctx context.Context, sc *scenarios.Scenario, like *rep
 	runs = slices.DeleteFunc(runs, func(r *reports.Run) bool { return !isHit(r) })
 	var f *Finding
 	if 2*len(runs) > repeats || certain && len(runs) > 0 {
-		f = newFinding(batch.Case{Scenario: &saved, Spec: t.Spec}, runs[0])
+		f = newFinding(batch.Case{Scenario: &saved, Spec: t.specOf(sc)}, runs[0])
 		f.Rate, f.symptom, runs = Rate{Hits: len(runs), Runs: repeats}, symptom, runs[1:]
 	}
 	for _, r := range runs {
@@ -153,9 +153,7 @@ func (t *telling) show(ctx context.Context, symptom string, keep bool, stories [
 		p.Keep = nil
 	}
 	for _, sc := range stories {
-		c := batch.Case{Scenario: t.complete(sc, sc.TTL.Time), Spec: t.Spec}
-		c.Spec.TTL = sc.TTL.Time
-		p.Cases = append(p.Cases, c)
+		p.Cases = append(p.Cases, batch.Case{Scenario: t.complete(sc, sc.TTL.Time), Spec: t.specOf(sc)})
 	}
 	hits = make([]*reports.Run, len(stories))
 	var removed error

@@ -16,8 +16,9 @@ import (
 const (
 	lanesPerProcessor  = 9 // with the default lease; a longer one allows up to twice as many
 	mostLanes          = 64
-	memoryPerProcessor = 700 << 20
+	memoryPerProcessor = 800 << 20
 	mostMemory         = 4 << 30
+	spareLanes         = 3 // idle ones of another kind
 	remembered         = 3 // earlier stories of a lane that may have prepared a failure
 )
 
@@ -41,8 +42,14 @@ type lanes struct {
 // lane is a run.Lane with its past.
 type lane struct {
 	*run.Lane
-	lease   time.Duration
+	kind    kind
 	earlier []*scenarios.Scenario // the latest last
+}
+
+// kind is what lanes differ in.
+type kind struct {
+	lease time.Duration
+	nodes int
 }
 
 // newLanes opens no lane yet. most limits their number; 0 means as many as this machine has room for.
@@ -79,10 +86,10 @@ func (l *lanes) adapt(stalled bool) {
 	}
 }
 
-// play plays a story with the lease of its scenario. It also returns the stories that the lane
+// play plays a story with the lease of its scenario, and with some number of servers. It also returns the stories that the lane
 // played just before.
-func (l *lanes) play(ctx context.Context, sc *scenarios.Scenario) (_ *run.Played, earlier []*scenarios.Scenario, err error) {
-	one, err := l.take(ctx, sc.TTL.Time)
+func (l *lanes) play(ctx context.Context, sc *scenarios.Scenario, nodes int) (_ *run.Played, earlier []*scenarios.Scenario, err error) {
+	one, err := l.take(ctx, kind{sc.TTL.Time, nodes})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -99,9 +106,9 @@ func (l *lanes) play(ctx context.Context, sc *scenarios.Scenario) (_ *run.Played
 	return played, earlier, err
 }
 
-// take returns an idle lane with a lease, or else a new one.
-func (l *lanes) take(ctx context.Context, lease time.Duration) (*lane, error) {
-	one, spare := l.reserve(lease)
+// take returns an idle lane of a kind, or else a new one.
+func (l *lanes) take(ctx context.Context, k kind) (*lane, error) {
+	one, spare := l.reserve(k)
 	if one != nil {
 		return one, nil
 	}
@@ -111,7 +118,7 @@ func (l *lanes) take(ctx context.Context, lease time.Duration) (*lane, error) {
 		l.discard(spare)
 	}
 	o := l.options
-	o.TTL = lease
+	o.TTL, o.Nodes = k.lease, k.nodes
 	opened, err := run.OpenLane(ctx, l.cast, o)
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -123,20 +130,20 @@ func (l *lanes) take(ctx context.Context, lease time.Duration) (*lane, error) {
 		memory := min(int64(runtime.GOMAXPROCS(0))*memoryPerProcessor, mostMemory)
 		l.most, l.sized = max(1, min(l.most, int(memory/max(1, opened.Memory())))), true
 	}
-	return &lane{Lane: opened, lease: lease}, nil
+	return &lane{Lane: opened, kind: k}, nil
 }
 
-// reserve takes an idle lane with a lease. If there is none, it counts a new lane, and returns the
+// reserve takes an idle lane of a kind. If there is none, it counts a new lane, and returns the
 // idle one that must make room for it, if any.
-func (l *lanes) reserve(lease time.Duration) (fitting, spare *lane) {
+func (l *lanes) reserve(k kind) (fitting, spare *lane) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if i := slices.IndexFunc(l.idle, func(one *lane) bool { return one.lease == lease }); i >= 0 {
+	if i := slices.IndexFunc(l.idle, func(one *lane) bool { return one.kind == k }); i >= 0 {
 		fitting = l.idle[i]
 		l.idle = slices.Delete(l.idle, i, i+1)
 		return fitting, nil
 	}
-	if l.open++; l.open > l.most+2 && len(l.idle) > 0 {
+	if l.open++; l.open > l.most+spareLanes && len(l.idle) > 0 {
 		spare, l.idle = l.idle[0], l.idle[1:]
 	}
 	return nil, spare

@@ -99,6 +99,7 @@ func (s Stories) Run(ctx context.Context, found func(*Finding)) (_ Result, err e
 	if !t.virtual {
 		cast := moves.Opening()
 		cast.Clients, cast.Nodes = t.lock.Cast()
+		cast.Assume = t.lock.Assumed
 		t.lanes = newLanes(cast, t.options(t.lease), s.Plan.Parallel, s.Inspect)
 		defer func() { err = errors.Join(err, t.lanes.close()) }()
 	}
@@ -111,6 +112,17 @@ func (t *telling) options(lease time.Duration) run.Options {
 	o := run.Options{Spec: t.Spec, Repeat: 1, Cache: t.Plan.Cache, Out: t.Plan.Out, Serve: t.Plan.Serve, NoMessages: true}
 	o.TTL = lease
 	return o
+}
+
+// specOf returns the spec for a story. Unless the user has chosen the size of a cluster, it has one
+// member wherever more would only take room.
+func (t *telling) specOf(sc *scenarios.Scenario) run.Spec {
+	spec := t.Spec
+	spec.TTL = sc.TTL.Time
+	if spec.Nodes == 0 && t.lock.OneService && slices.Contains(spec.Backend.Nodes, 1) && !moves.NeedsCluster(sc) {
+		spec.Nodes = 1
+	}
+	return spec
 }
 
 // complete gives a generated scenario its lease, and a key that no other has.
@@ -133,7 +145,8 @@ func (t *telling) open(ctx context.Context) error {
 			t.Findings, t.Cut = []*Finding{newFinding(c, r)}, true
 			return
 		}
-		t.lock = trace.Lock.WithFaults(t.Faults)
+		t.lock = trace.Learnt().WithFaults(t.Faults)
+		t.lock.OneService = t.Spec.OneService()
 		t.plan, removed = moves.NewPlan(t.lock, t.Spec.Seed), os.RemoveAll(r.Dir)
 	})
 	if t.lock.Permits > moves.MostPermits {
@@ -196,7 +209,7 @@ func (t *telling) play(ctx context.Context, j *job) {
 		j.played, j.err = run.PlayVirtual(j.scenario, t.options(j.scenario.TTL.Time))
 		return
 	}
-	j.played, j.earlier, j.err = t.lanes.play(ctx, j.scenario)
+	j.played, j.earlier, j.err = t.lanes.play(ctx, j.scenario, t.specOf(j.scenario).Nodes)
 	t.lanes.adapt(j.err != nil || verdict.Stall(j.played.History) > j.scenario.TTL.Time/4)
 }
 

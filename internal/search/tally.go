@@ -8,15 +8,18 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/moves"
+	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
 // tally adds up generated stories.
 type tally struct {
 	reports.Coverage
-	sum  *reports.Run    // of the stories that passed
-	gate *moves.Coverage // of the plan before it was extended; nil until then
+	sum     *reports.Run    // of the stories that passed
+	crowded bool            // see verdict.Crowded
+	gate    *moves.Coverage // of the plan before it was extended; nil until then
 }
 
 // add counts a story that passed, or that has only a known symptom.
@@ -28,6 +31,7 @@ func (t *tally) add(r *reports.Run, known string) {
 		}
 	}
 	sum := t.sum
+	t.crowded = t.crowded || verdict.Crowded(r.History)
 	sum.Operations, sum.Grants = sum.Operations+r.Operations, sum.Grants+r.Grants
 	sum.Faults, sum.GrantsUnderFault = sum.Faults+r.Faults, sum.GrantsUnderFault+r.GrantsUnderFault
 	ranks := []checker.Verdict{checker.NotApplicable, checker.Held, checker.Violated}
@@ -85,7 +89,11 @@ func (t *tally) summary(lock moves.Lock, plan moves.Coverage, took time.Duration
 		c.Beyond, plan = plan.Covered-t.gate.Covered, *t.gate
 	}
 	c.Planned, c.Covered, c.Unreachable, c.Missing = plan.Planned, plan.Covered, plan.Unreachable, maps.Clone(plan.Missing)
+	c.Assumed = lock.Assumed
 	r := t.sum
+	if !t.crowded && (lock.Permits > 1 || slices.Contains(lock.Can, client.CanShare)) {
+		r.Status, r.Reasons = reports.Inconclusive, []string{"the lock never had as many holders at once as it declares that it allows"}
+	}
 	r.Coverage, r.Duration, r.Summary = &c, took, "Generated stories"
 	r.Excused = slices.DeleteFunc(r.Excused, func(name string) bool { return slices.Contains(r.Known, name) })
 	if names := lock.Undeclared(); len(names) > 0 {

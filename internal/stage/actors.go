@@ -143,6 +143,7 @@ func (s *Stage) startActor(ctx context.Context, in clientNode, name string) (_ *
 	opening, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
 	a.hello, err = a.Open(opening, o)
+	a.hello.Capabilities = append(a.hello.Capabilities, s.Scenario.Assume...)
 	if err != nil && opening.Err() != nil && ctx.Err() == nil && s.platform.realTime() {
 		err = fmt.Errorf("client %s did not answer \"open\" within %v: does it read its standard input, and write a line for each request at once? (lockcheck protocol-check tells more)", name, openTimeout)
 	}

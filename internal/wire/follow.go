@@ -22,7 +22,7 @@ type Following struct {
 	ended   chan struct{}
 
 	// The wire's mu guards these.
-	exchanges map[proxy.Link]*exchange
+	exchanges map[string]*exchange
 	messages  []Message
 }
 
@@ -31,7 +31,7 @@ type Following struct {
 // It needs Options.Followed.
 func (w *Wire) Follow(actor string, awaited scenarios.Message) *Following {
 	f := &Following{
-		Hit: make(chan Hit), wire: w, actor: actor, awaited: awaited, ended: make(chan struct{}), exchanges: map[proxy.Link]*exchange{},
+		Hit: make(chan Hit), wire: w, actor: actor, awaited: awaited, ended: make(chan struct{}), exchanges: map[string]*exchange{},
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -45,15 +45,24 @@ func (f *Following) number(chunk proxy.Message, decoded []protocol.Message, unre
 	if chunk.Source != f.wire.Nodes[f.actor] {
 		return nil
 	}
-	if f.exchanges[chunk.Link] == nil {
-		f.exchanges[chunk.Link] = newExchange(operation{}, chunk.Target)
+	server := chunk.Target
+	if f.awaited.Server() == scenarios.AnyServer {
+		server = scenarios.AnyServer
 	}
-	for m, offset := range f.wire.place(f.exchanges[chunk.Link], chunk, decoded, unreadable) {
+	if f.exchanges[server] == nil {
+		f.exchanges[server] = newExchange(operation{}, server)
+	}
+	for m, offset := range f.wire.place(f.exchanges[server], chunk, decoded, unreadable) {
 		if m.listed() {
 			f.messages = append(f.messages, m)
 		}
 		if m.is(f.awaited) {
 			m.Client = f.actor
+			if m.To != "" {
+				m.To = chunk.Target
+			} else {
+				m.From = chunk.Target
+			}
 			hit := Hit{MessageFault: scenarios.MessageFault{Message: m.Message}, Name: f.wire.Secrets.Hide(m.title())}
 			stops = append(stops, proxy.Stop{Offset: offset, During: func(s *proxy.Scope) { f.hold(hit, s) }})
 		}
