@@ -44,6 +44,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -56,6 +57,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/reports"
+	"github.com/lockcheck/lockcheck/scenarios"
 )
 
 // Config says what to test and how. Lock and Servers are required.
@@ -69,7 +71,7 @@ type Config struct {
 	Servers Servers
 	// Scenarios lists files, or names of built-in scenarios and suites (`lockcheck
 	// list scenarios`). Each scenario is a subtest. Default: the suite "ci", which
-	// suits locks of any kind and takes about a minute.
+	// generates stories for locks of any kind, in the subtest "stories".
 	Scenarios []string
 
 	// TTL is the lease to request, at least 1ms. If a server grants no less than a second,
@@ -117,9 +119,9 @@ type Config struct {
 	// Repeat is how many times to run each scenario. It stops at the first failed run.
 	// Default: 1.
 	Repeat int
-	// Budget is how long [Simulate] looks for faults that break the lock, in real time for
-	// each scenario. It tries single faults first, then pairs. By default, it stops when it
-	// has tried all single faults, or after 5s.
+	// Budget is how long to generate stories, in real time. By default, they end when
+	// they have covered their plan. For a named scenario, it is how long [Simulate] tries
+	// single faults and then pairs; by default it tries single faults, for at most 5s.
 	Budget time.Duration
 	// Seed seeds all random choices; each repetition adds 1. Default: a new seed
 	// for each Run.
@@ -148,7 +150,8 @@ const (
 // clean up and report.
 const deadlineGrace = 5 * time.Second
 
-// Run tests the lock in each scenario, as subtests of t. Tests may call Run in parallel,
+// Run tests the lock with generated stories or in each scenario, as subtests of t.
+// Tests may call Run in parallel,
 // but the runs then compete for this machine's processors. That can pause clients as a
 // fault does, and a run that becomes too slow is inconclusive.
 func Run(t *testing.T, c Config) {
@@ -176,29 +179,48 @@ func Run(t *testing.T, c Config) {
 		}
 	})
 	ran, judged := false, false
-	for _, u := range s.units {
-		t.Run(u.name(), func(t *testing.T) {
-			t.Helper()
-			ran = true
-			if !u.Scenario.For.Includes(s.spec.Backend.Name, s.spec.Backend.Traits) {
-				s.skip(t, fmt.Sprintf("scenario %s is not meant for the servers %s: it is for %s", u.Scenario.Name, s.Servers, u.Scenario.For))
-			}
-			var err error
-			if u.Spec.Client, err = clientCommand(t.Name()); err != nil {
-				t.Fatalf("locktest: %v", err)
-			}
-			if err := u.CheckFaults(); err != nil {
-				s.skip(t, err.Error())
-			}
-			judged = true
-			if err := prepareOthers(u.Scenario); err != nil {
-				t.Fatalf("locktest: %v", err)
-			}
+	s.each(t, func(t *testing.T, u unit) {
+		t.Helper()
+		ran = true
+		if !u.Scenario.For.Includes(s.spec.Backend.Name, s.spec.Backend.Traits) {
+			s.skip(t, fmt.Sprintf("scenario %s is not meant for the servers %s: it is for %s", u.Scenario.Name, s.Servers, u.Scenario.For))
+		}
+		var err error
+		if u.Spec.Client, err = clientCommand(t.Name()); err != nil {
+			t.Fatalf("locktest: %v", err)
+		}
+		if err := u.CheckFaults(); err != nil {
+			s.skip(t, err.Error())
+		}
+		judged = true
+		if err := prepareOthers(u.Scenario); err != nil {
+			t.Fatalf("locktest: %v", err)
+		}
+		if u.Generated() {
+			s.tell(t, u.Spec)
+		} else {
 			s.run(t, u)
-		})
-	}
+		}
+	})
 	if ran && !judged {
 		t.Skip("nothing was tested: each scenario was skipped")
+	}
+}
+
+// each runs a subtest for each unit. The scenarios that generated stories stand for run only if
+// go test -run leaves the stories out, as it does to select one of them by name.
+func (s *suite) each(t *testing.T, test func(*testing.T, unit)) {
+	t.Helper()
+	told := false
+	for _, u := range s.units {
+		if u.replaced && told {
+			continue
+		}
+		t.Run(u.name(), func(t *testing.T) {
+			t.Helper()
+			told = told || u.Generated()
+			test(t, u)
+		})
 	}
 }
 
@@ -228,7 +250,8 @@ type suite struct {
 // unit is a subtest.
 type unit struct {
 	batch.Case
-	several bool // the scenario runs on several resources
+	several  bool // the scenario runs on several resources
+	replaced bool // generated stories stand for it
 }
 
 func (u unit) name() string {
@@ -286,22 +309,37 @@ func (s *suite) load() error {
 	if len(names) == 0 {
 		names = []string{"ci"}
 	}
-	all, err := batch.Load(names, s.TTL)
+	all, err := batch.LoadGenerating(names, s.TTL)
 	if err != nil {
 		return fmt.Errorf("Config.Scenarios: %w", err)
 	}
 	for _, sc := range all {
-		on := sc.Resources
-		if s.Resource != "" || len(on) == 0 {
-			on = []string{s.Resource}
-		}
-		for _, name := range on {
-			c := batch.Case{Scenario: sc, Spec: s.spec}
-			c.Spec.Resource = name
-			s.units = append(s.units, unit{c, len(on) > 1})
+		s.add(sc, false)
+	}
+	replaced, err := batch.Load(slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !scenarios.Generates(name) }), s.TTL)
+	if err != nil {
+		return fmt.Errorf("Config.Scenarios: %w", err)
+	}
+	for _, sc := range replaced {
+		if !slices.ContainsFunc(all, func(other *scenarios.Scenario) bool { return other.Name == sc.Name }) {
+			s.add(sc, true)
 		}
 	}
 	return nil
+}
+
+// add adds a unit for each resource of a scenario.
+func (s *suite) add(sc *scenarios.Scenario, replaced bool) {
+	c, on := batch.Case{Scenario: sc, Spec: s.spec}, sc.Resources
+	if c.Generated() {
+		on = []string{batch.StoriesResource(s.spec.Backend)}
+	}
+	if s.Resource != "" || len(on) == 0 {
+		on = []string{s.Resource}
+	}
+	for _, c.Spec.Resource = range on {
+		s.units = append(s.units, unit{c, len(on) > 1, replaced})
+	}
 }
 
 // skip skips the test, or fails it if skipping is forbidden.
@@ -318,6 +356,19 @@ func required() bool {
 	return on || err != nil && os.Getenv("LOCKCHECK_REQUIRE") != ""
 }
 
+const (
+	outOfTime = "the test ran out of time before all runs were made: give it more with go test -timeout"
+	raceFound = "the race detector found a data race in a client:\n%s"
+)
+
+// inTime returns a context that ends shortly before the test's deadline.
+func inTime(t *testing.T) (context.Context, context.CancelFunc) {
+	if end, ok := t.Deadline(); ok {
+		return context.WithDeadline(t.Context(), end.Add(-deadlineGrace))
+	}
+	return context.WithCancel(t.Context())
+}
+
 // run repeats a scenario as configured, and reports the first run that fails.
 func (s *suite) run(t *testing.T, u unit) {
 	t.Helper()
@@ -325,12 +376,8 @@ func (s *suite) run(t *testing.T, u unit) {
 	if err != nil {
 		t.Fatalf("locktest: %v", err)
 	}
-	ctx := t.Context()
-	if end, ok := t.Deadline(); ok {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithDeadline(ctx, end.Add(-deadlineGrace))
-		defer cancel()
-	}
+	ctx, cancel := inTime(t)
+	defer cancel()
 	var runs int
 	var last *reports.Run
 	plan := batch.Plan{
@@ -345,7 +392,7 @@ func (s *suite) run(t *testing.T, u unit) {
 			t.Errorf("locktest: %v", err)
 		}
 		if race != "" {
-			t.Errorf("the race detector found a data race in a client:\n%s", race)
+			t.Errorf(raceFound, race)
 		}
 	})
 	if err != nil {
@@ -354,10 +401,9 @@ func (s *suite) run(t *testing.T, u unit) {
 	for _, r := range outcome.TooSlow {
 		t.Logf("repeated with a longer lease, because the machine was too slow for %v", r.TTL)
 	}
-	const late = "the test ran out of time before all runs were made: give it more with go test -timeout"
 	if last == nil || last.Status == reports.Pass {
 		if runs < plan.Repeat {
-			t.Fatalf("%s (%d of %d runs made)", late, runs, plan.Repeat)
+			t.Fatalf("%s (%d of %d runs made)", outOfTime, runs, plan.Repeat)
 		}
 		t.Logf("%d of %d: %s; seed %d%s", runs, runs, strings.TrimSuffix(last.Headline(), "."), s.Seed, s.with())
 		return
@@ -367,7 +413,7 @@ func (s *suite) run(t *testing.T, u unit) {
 		t.Fatalf("locktest: %v", err)
 	}
 	if ctx.Err() != nil && t.Context().Err() == nil {
-		text = late + "\n" + text
+		text = outOfTime + "\n" + text
 	}
 	if last.Status == reports.Inconclusive && s.AllowInconclusive {
 		t.Skip(text)

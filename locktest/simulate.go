@@ -2,9 +2,7 @@ package locktest
 
 import (
 	"cmp"
-	"context"
 	"fmt"
-	"io"
 	"os"
 	"runtime/debug"
 	"strconv"
@@ -12,20 +10,19 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/batch"
-	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/search"
 	_ "github.com/lockcheck/lockcheck/internal/virtual/redis" // registers the server
 	"github.com/lockcheck/lockcheck/reports"
 )
 
-// defaultBudget is the default of Config.Budget.
+// defaultBudget is the default of Config.Budget for a named scenario.
 const defaultBudget = 5 * time.Second
 
 // Simulate is like Run, but in virtual time: a run takes milliseconds, whatever the lease.
-// It needs no server, no process and no privileges. It runs each scenario once as it is.
-// Then it repeats the scenario with one more fault, at each message between a client and a
-// server in turn. The default scenarios are those of the suite "simulate".
+// It needs no server, no process and no privileges. By default it generates the same stories
+// as Run, except those with wrong clocks. It runs a named scenario once as it is, and then
+// with one more fault, at each message between a client and a server in turn.
 //
 // Servers and clients are goroutines in a bubble of package testing/synctest. So the lock
 // must connect with [Env.Dial], and its Close method must end the goroutines that it has
@@ -51,15 +48,17 @@ func Simulate(t *testing.T, c Config) {
 	// Each run leaves a megabyte of garbage. By default, the small heap of a test would be
 	// collected after every few runs.
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
-	for _, u := range s.units {
-		t.Run(u.name(), func(t *testing.T) {
-			t.Helper()
-			if err := run.CheckVirtual(u.Scenario, u.Spec); err != nil {
-				s.skip(t, err.Error())
-			}
+	s.each(t, func(t *testing.T, u unit) {
+		t.Helper()
+		if err := run.CheckVirtual(u.Scenario, u.Spec); err != nil {
+			s.skip(t, err.Error())
+		}
+		if u.Generated() {
+			s.tell(t, u.Spec.Virtual())
+		} else {
 			s.simulate(t, u)
-		})
-	}
+		}
+	})
 }
 
 // simulate explores a scenario, and reports the first run that fails.
@@ -71,9 +70,7 @@ func (s *suite) simulate(t *testing.T, u unit) {
 	}
 	found, err := search.Simulation{
 		Case: u.Case, Out: out, Command: repeatCommand(t.Name(), s.Seed), Time: cmp.Or(s.Budget, defaultBudget), Combine: s.Budget > 0,
-		Serve: func(ctx context.Context, in io.Reader, out io.Writer, dial client.Dialer) error {
-			return serveLock(ctx, s.Config, in, out, dial)
-		},
+		Serve: s.serve,
 	}.Run(t.Context())
 	if err != nil {
 		t.Fatalf("locktest: %v", err)

@@ -33,6 +33,7 @@ func (a *app) huntCommand() *cobra.Command {
 		Short: "Search for a sequence of faults that breaks a lock",
 		Long: `Inject faults into a workload until the lock breaks a promise. Then remove the faults
 that the violation does not need, and save the others as a scenario file.
+Without a scenario, the hunt begins with generated stories that have these faults.
 Locks that come with lockcheck are first simulated in virtual time, with faults at
 each message. If that finds a violation, it is repeated on real servers. Otherwise,
 and for all other locks, the hunt injects random faults in real time.
@@ -44,7 +45,7 @@ were inconclusive.`,
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: completeScenarios,
 		RunE: func(c *cobra.Command, args []string) error {
-			h := search.Hunt{Time: within, Save: save}
+			h := search.Hunt{Time: within, Save: save, Generate: len(args) == 0}
 			var err error
 			if len(args) == 0 {
 				args = []string{"contention"}

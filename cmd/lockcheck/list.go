@@ -10,6 +10,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/backends/resource"
+	"github.com/lockcheck/lockcheck/internal/moves"
 	"github.com/lockcheck/lockcheck/internal/registry"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/nemesis"
@@ -20,6 +21,15 @@ import (
 // descriptions. A row without a description is a heading.
 var lists = map[string]func() ([][2]string, error){
 	"scenarios": listScenarios,
+	"moves": func() (rows [][2]string, _ error) {
+		for _, m := range moves.List() {
+			if m.Needs != "" {
+				m.Summary += " [" + m.Needs + "]"
+			}
+			rows = append(rows, [2]string{m.Name, m.Summary})
+		}
+		return rows, nil
+	},
 	"backends": func() ([][2]string, error) {
 		var rows [][2]string
 		for _, name := range backends.Names() {
@@ -105,10 +115,10 @@ func listScenarios() ([][2]string, error) {
 }
 
 func (a *app) listCommand() *cobra.Command {
-	names := []string{"scenarios", "backends", "resources", "faults"}
+	names := []string{"scenarios", "backends", "resources", "faults", "moves"}
 	return &cobra.Command{
 		Use:       "list [" + strings.Join(names, "|") + "]",
-		Short:     "List the scenarios, backends, resources and faults",
+		Short:     "List the scenarios, backends, resources, faults and moves",
 		Args:      cobra.MaximumNArgs(1),
 		ValidArgs: names,
 		RunE: func(_ *cobra.Command, args []string) error {

@@ -214,7 +214,7 @@ func (o *output) done(r *reports.Run, judgement batch.Judgement) {
 	r.Events = nil
 	r.Findings, r.Assumptions, r.Remarks, r.Versions = nil, nil, nil, nil
 	for name, p := range r.Properties {
-		bare := checker.Property{Name: name, Verdict: p.Verdict, Cause: p.Cause}
+		bare := checker.Property{Name: name, Verdict: p.Verdict, Cause: p.Cause, FollowsFrom: p.FollowsFrom}
 		if o.verdicts[bare] == nil {
 			o.verdicts[bare] = &bare
 		}

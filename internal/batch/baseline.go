@@ -11,8 +11,10 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/moves"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -33,6 +35,7 @@ type KnownViolation struct {
 	Backend  string `json:"backend" jsonschema:"as --backend names it"`
 	Resource string `json:"resource" jsonschema:"as --resource names it"`
 	Property string `json:"property" jsonschema:"name of the violated property"`
+	Cause    string `json:"cause,omitempty" jsonschema:"cause of the violation, for generated stories; any cause if left out"`
 	Note     string `json:"note,omitempty" jsonschema:"why the violation is accepted; kept when the file is written again"`
 }
 
@@ -69,23 +72,40 @@ func ReadBaseline(path string) (*Baseline, error) {
 	return &k, nil
 }
 
-// Known returns the properties that a case is known to violate. It returns none for a nil
-// baseline.
-func (k *Baseline) Known(c Case) []string {
-	return k.propertiesOf(c.Scenario.Name, c.Spec.Backend.Name, c.resource())
-}
-
-// propertiesOf does the same as Known, for a case that is given by its names.
-func (k *Baseline) propertiesOf(scenario, backend, resource string) (names []string) {
+// Known returns the violations that are known of a case, as in reports.Run.Known. It returns none
+// for a nil baseline.
+func (k *Baseline) Known(c Case) (names []string) {
 	if k == nil {
 		return nil
 	}
 	for _, v := range k.Violations {
-		if v.isOf(scenario, backend, resource) && !slices.Contains(names, v.Property) {
-			names = append(names, v.Property)
+		inherited := c.Scenario.Name == moves.Name && v.Backend == c.Spec.Backend.Name && replacedByStories(v.Scenario)
+		if (inherited || v.isOf(c.Scenario.Name, c.Spec.Backend.Name, c.resource())) && !slices.Contains(names, v.identity()) {
+			names = append(names, v.identity())
 		}
 	}
 	return names
+}
+
+// replacedByStories reports whether a scenario belongs to a built-in suite that generates stories.
+// The stories would find its violations again.
+func replacedByStories(scenario string) bool {
+	return slices.ContainsFunc(builtInSuites(), func(s *scenarios.Suite) bool {
+		return s.Generate && slices.Contains(s.Scenarios, scenarios.CurrentName(scenario))
+	})
+}
+
+var builtInSuites = sync.OnceValue(func() []*scenarios.Suite {
+	all, _ := scenarios.ListSuites() // tests check the built-in files
+	return all
+})
+
+// identity names the violation as reports.Run.Known does.
+func (v KnownViolation) identity() string {
+	if v.Cause == "" {
+		return v.Property
+	}
+	return (&checker.Property{Name: v.Property, Cause: v.Cause}).Identity()
 }
 
 // isOf reports whether the violation belongs to a case. A former name of a scenario matches
@@ -104,10 +124,19 @@ func (v KnownViolation) in(runs []*reports.Run) (s seen) {
 		if !v.isOf(r.Scenario, r.Backend, r.Resource) {
 			continue
 		}
-		switch verdict := r.Verdict(v.Property); {
-		case verdict == checker.Violated:
+		violated := slices.ContainsFunc(violationsOf(r), func(w KnownViolation) bool {
+			return w.Property == v.Property && (v.Cause == "" || v.Cause == w.Cause)
+		})
+		held := r.Verdict(v.Property) == checker.Held
+		if r.Scenario == moves.Name { // one story shows little
+			held = r.Coverage != nil && r.Coverage.Covered == r.Coverage.Planned
+		} else {
+			violated = r.Verdict(v.Property) == checker.Violated
+		}
+		switch {
+		case violated:
 			s.violated++
-		case verdict == checker.Held && r.Status != reports.Inconclusive && r.Status != reports.Error:
+		case held && r.Status.Conclusive():
 			s.held++
 		default:
 			s.undecided++
@@ -116,11 +145,34 @@ func (v KnownViolation) in(runs []*reports.Run) (s seen) {
 	return s
 }
 
+// violationsOf returns the violations of a run that count. Those of stories have their cause, which
+// is the same under every seed.
+func violationsOf(r *reports.Run) (all []KnownViolation) {
+	add := func(property, cause string) {
+		all = append(all, KnownViolation{Scenario: r.Scenario, Backend: r.Backend, Resource: r.Resource, Property: property, Cause: cause})
+	}
+	switch {
+	case r.Coverage != nil:
+		for _, identity := range r.Coverage.Violations {
+			property, cause, _ := strings.Cut(identity, ": ")
+			add(property, cause)
+		}
+	case r.Scenario != moves.Name:
+		for _, property := range r.Violated() {
+			add(property, "")
+		}
+	case len(r.Violated()) > 0:
+		root := r.Report().Root(r.Counts)
+		add(root.Name, root.Cause)
+	}
+	return all
+}
+
 // vanished reports whether the property held in at least one run and was violated in none.
 func (s seen) vanished() bool { return s.violated == 0 && s.held > 0 }
 
 func (v KnownViolation) String() string {
-	return fmt.Sprintf("%s on %s, %s: %s", v.Scenario, v.Backend, v.Resource, v.Property)
+	return fmt.Sprintf("%s on %s, %s: %s", v.Scenario, v.Backend, v.Resource, v.identity())
 }
 
 // Compare lists the known violations that vanished or stayed undecided, and counts those
@@ -155,14 +207,17 @@ func (k *Baseline) After(runs []*reports.Run) *Baseline {
 		}
 	}
 	for _, r := range runs {
-		for _, p := range r.Violated() {
-			if !slices.Contains(next.propertiesOf(r.Scenario, r.Backend, r.Resource), p) {
-				next.Violations = append(next.Violations, KnownViolation{Scenario: r.Scenario, Backend: r.Backend, Resource: r.Resource, Property: p})
+		for _, v := range violationsOf(r) {
+			covers := func(w KnownViolation) bool {
+				return w.isOf(v.Scenario, v.Backend, v.Resource) && w.Property == v.Property && (w.Cause == "" || w.Cause == v.Cause)
+			}
+			if !slices.ContainsFunc(next.Violations, covers) {
+				next.Violations = append(next.Violations, v)
 			}
 		}
 	}
 	slices.SortStableFunc(next.Violations, func(a, b KnownViolation) int {
-		return cmp.Or(cmp.Compare(a.Scenario, b.Scenario), cmp.Compare(a.Backend, b.Backend), cmp.Compare(a.Resource, b.Resource), cmp.Compare(a.Property, b.Property))
+		return cmp.Or(cmp.Compare(a.Scenario, b.Scenario), cmp.Compare(a.Backend, b.Backend), cmp.Compare(a.Resource, b.Resource), cmp.Compare(a.identity(), b.identity()))
 	})
 	return next
 }

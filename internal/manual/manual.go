@@ -30,6 +30,7 @@ func Markdown(root *cobra.Command) ([]Page, error) {
 	pages := []Page{
 		{"commands.md", commands(root)},
 		{"faults.md", faults()},
+		{"moves.md", allMoves()},
 		{"verdicts.md", verdicts()},
 		{"figures.md", figures()},
 	}

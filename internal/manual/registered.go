@@ -11,6 +11,7 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/backends/resource"
 	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/moves"
 	"github.com/lockcheck/lockcheck/nemesis"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -49,6 +50,20 @@ func faults() []byte {
 		}
 		d.table([]string{"parameter", "meaning"}, rows)
 	}
+	return d.Bytes()
+}
+
+// allMoves returns the page of the moves.
+func allMoves() []byte {
+	d := newDocument("Moves", "Everything that happens in [generated stories](../stories.md), besides what happens at single messages.")
+	var rows [][]string
+	for _, m := range moves.List() {
+		if m.Client {
+			m.Summary = "a client " + m.Summary
+		}
+		rows = append(rows, []string{code(m.Name), m.Summary, code(m.Needs)})
+	}
+	d.table([]string{"move", "what happens", "needs the capability"}, rows)
 	return d.Bytes()
 }
 

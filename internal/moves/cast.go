@@ -38,6 +38,11 @@ func Opening() *scenarios.Scenario {
 	}
 }
 
+// Least returns the moves for a story whose ending is all that matters. A scenario needs one.
+func Least(sc *scenarios.Scenario) []scenarios.Move {
+	return []scenarios.Move{{Name: "visit", Client: sc.Clients[0]}}
+}
+
 // Learnt returns the lock that the trace of the opening shows. A lock that outlives its lease
 // counts as one with keepalive. If it never expires instead, the death of a holder shows that.
 func (t *Trace) Learnt() Lock {

@@ -204,23 +204,23 @@ func firstShown(candidates []*scenarios.Scenario, show func([]*scenarios.Scenari
 			return nil, err
 		}
 		if i := slices.IndexFunc(hits, isHit); i >= 0 {
-			return withMoves(some[i], possible(some[i].Moves, hits[i])), nil
+			return withMoves(some[i], possible(some[i], hits[i])), nil
 		}
 	}
 	return nil, nil
 }
 
 // possible returns the moves that a run has made. Leaving out one move often rules out later ones.
-func possible(all []scenarios.Move, r *reports.Run) (made []scenarios.Move) {
+func possible(sc *scenarios.Scenario, r *reports.Run) (made []scenarios.Move) {
 	if trace := moves.TraceOf(r.History); trace != nil {
 		for i, m := range trace.Moves {
 			if m.Pair != "" {
-				made = append(made, all[i])
+				made = append(made, sc.Moves[i])
 			}
 		}
 	}
 	if made == nil {
-		return all[:1] // a scenario needs a move
+		return moves.Least(sc)
 	}
 	return made
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/moves"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/verdict"
@@ -24,6 +25,7 @@ type Hunt struct {
 	// Short is a shorter scenario for the search in virtual time, which tries faults at every
 	// message. Nil means the scenario of the plan.
 	Short    *scenarios.Scenario
+	Generate bool              // generated stories come first
 	Time     time.Duration     // limit for finding a violation; shrinking takes extra time
 	Save     string            // file for the shrunk scenario
 	Progress func(line string) // called with one line for each event of the hunt
@@ -40,10 +42,11 @@ type Found struct {
 	First        time.Duration // time until the first run with a violation, reproducible or not
 }
 
-// virtualShare limits the search in virtual time: it may take 1/virtualShare of a hunt's time.
-const virtualShare = 4
+// phaseShare limits the stories and the search in virtual time: each may take 1/phaseShare of a
+// hunt's time.
+const phaseShare = 4
 
-// Run first searches in virtual time, if the lock can run there. If it finds no
+// Run first plays generated stories, if it should. Then it searches in virtual time, if the lock can run there. If it finds no
 // violation that real servers show too, it runs random schedules until one violates a property
 // reproducibly. It shrinks that schedule by running parts of it, and saves the result as a
 // scenario. If time runs out first, it saves the last schedule that showed a violation, with
@@ -52,11 +55,67 @@ func (h Hunt) Run(ctx context.Context) (*Found, error) {
 	h.Plan.Cache, h.Plan.Command, h.Plan.Keep = servers.NewCache(), nil, []reports.Status{reports.Violation}
 	defer h.Plan.Cache.Close()
 	begin := time.Now()
-	if f, err := h.simulate(ctx); err != nil || f != nil {
-		return f, err
+	for _, search := range []func(context.Context) (*Found, error){h.tellStories, h.simulate} {
+		if f, err := search(ctx); err != nil || f != nil {
+			return f, err
+		}
 	}
-	h.Time -= min(time.Since(begin), h.Time/virtualShare)
+	h.Time -= min(time.Since(begin), 2*h.Time/phaseShare)
 	return h.drawSchedules(ctx)
+}
+
+// tellStories plays generated stories with the hunt's kinds of faults. They run in virtual time
+// if the lock can. It returns nil unless real servers showed
+// a violation.
+func (h Hunt) tellStories(ctx context.Context) (*Found, error) {
+	if !h.Generate {
+		return nil, nil
+	}
+	begin, stories := time.Now(), Stories{Spec: h.Plan.Cases[0].Spec, Plan: h.Plan, Faults: []string{}, Within: h.Time / phaseShare}
+	for _, f := range stories.Spec.Faults {
+		stories.Faults = append(stories.Faults, f.Kind)
+	}
+	stories.Spec.Faults, stories.Plan.FailFast = nil, true
+	virtual := run.CheckVirtual(moves.Opening(), stories.Spec) == nil
+	if virtual {
+		stories.Spec = stories.Spec.Virtual()
+	}
+	result, err := stories.Run(ctx, func(*Finding) {})
+	if err != nil {
+		h.Progress("the generated stories failed: " + err.Error())
+		return nil, nil
+	}
+	f := &Found{Trials: 1}
+	if result.Summary != nil {
+		f.Trials = result.Summary.Coverage.Stories
+		h.Progress(result.Summary.Coverage.String())
+	}
+	if len(result.Findings) == 0 || result.Findings[0].Property == "" {
+		return nil, nil
+	}
+	f.Finding = result.Findings[0]
+	if virtual {
+		if f.Finding, err = h.onRealServers(ctx, f.Finding); f.Finding == nil {
+			return nil, err
+		}
+	}
+	f.Elapsed = time.Since(begin)
+	f.First = f.Elapsed
+	return f, f.save(h.Save, fmt.Sprintf("Found among the stories of seed %d", stories.Spec.Seed))
+}
+
+// onRealServers repeats a finding in virtual time on real servers. It returns nil if they do not show it.
+func (h Hunt) onRealServers(ctx context.Context, f *Finding) (*Finding, error) {
+	h.Progress(fmt.Sprintf("in virtual time: %s (%s); repeating it on real servers", f.Run.Title(), f.Run.Outline()))
+	confirmed, err := f.OnRealServers(ctx, h.Plan, nil, Rule{Runs: 10, Hits: 1, Within: 3})
+	if err != nil {
+		return nil, err
+	}
+	if confirmed.Run == nil {
+		h.Progress(fmt.Sprintf("none of %d runs on real servers showed the violation: the fault may need a moment that they miss, such as a renewal in the background, or the simulation is wrong; see %s", confirmed.Runs, f.Run.Dir))
+		return nil, nil
+	}
+	return confirmed, nil
 }
 
 // simulate searches for faults that break the lock in virtual time, and repeats what it finds
@@ -67,7 +126,7 @@ func (h Hunt) simulate(ctx context.Context) (*Found, error) {
 	if run.CheckVirtual(c.Scenario, c.Spec) != nil {
 		return nil, nil // the search in real time needs no simulation
 	}
-	e, err := Simulation{Case: c, Out: h.Plan.Out, Time: h.Time / virtualShare, Combine: true}.Run(ctx)
+	e, err := Simulation{Case: c, Out: h.Plan.Out, Time: h.Time / phaseShare, Combine: true}.Run(ctx)
 	if err != nil {
 		h.Progress("the simulation in virtual time failed: " + err.Error())
 		return nil, nil
@@ -76,14 +135,9 @@ func (h Hunt) simulate(ctx context.Context) (*Found, error) {
 		h.Progress("in virtual time: " + e.Covered())
 		return nil, nil
 	}
-	h.Progress(fmt.Sprintf("in virtual time: %s (%s); repeating it on real servers", e.Run.Title(), e.Run.Outline()))
-	confirmed, err := e.OnRealServers(ctx, h.Plan, nil, Rule{Runs: 10, Hits: 1, Within: 3})
-	if err != nil {
+	confirmed, err := h.onRealServers(ctx, &e.Finding)
+	if confirmed == nil {
 		return nil, err
-	}
-	if confirmed.Run == nil {
-		h.Progress(fmt.Sprintf("none of %d runs on real servers showed the violation: the fault may need a moment that they miss, such as a renewal in the background, or the simulation is wrong; see %s", confirmed.Runs, e.Run.Dir))
-		return nil, nil
 	}
 	took := time.Since(begin)
 	f := &Found{Finding: confirmed, Trials: 1 + e.TriedSingles + e.TriedPairs + e.TriedSets, Elapsed: took, First: took}
@@ -136,6 +190,7 @@ func (f *Found) count(r *reports.Run) string {
 // save saves the scenario that showed the violation. The file begins
 // with a comment that contains how, such as "Found from seed 1".
 func (f *Found) save(file, how string) (err error) {
+	f.Scenario.Source = f.Source()
 	f.Scenario, err = f.Scenario.Edit(scenarios.Edit{
 		Comment: fmt.Sprintf("%s.\n%s is violated. %s.", how, f.Property, f.Rated()),
 		Fields: map[string]string{

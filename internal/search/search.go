@@ -15,6 +15,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/internal/virtual/bubble"
 	"github.com/lockcheck/lockcheck/reports"
+	"github.com/lockcheck/lockcheck/scenarios"
 )
 
 // Finding is a case that fails.
@@ -33,6 +34,14 @@ func newFinding(c batch.Case, r *reports.Run) *Finding {
 		f.Property = r.Primary().Name
 	}
 	return f
+}
+
+// Source returns the scenario file of the finding.
+func (f *Finding) Source() []byte {
+	if f.Scenario.Source == nil {
+		return scenarios.MovesFile(f.Scenario)
+	}
+	return f.Scenario.Source
 }
 
 // trial is the run of a generated case.

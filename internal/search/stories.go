@@ -37,6 +37,8 @@ type Stories struct {
 	// Plan says how to make runs. Parallel limits the stories in progress, and 0 leaves that to the
 	// search. A Budget ends the search early, or extends the plan. FailFast ends it at the first finding.
 	Plan batch.Plan
+	// Within ends the search early, and never extends the plan; 0 means no limit.
+	Within time.Duration
 	// Exhaustive makes the search go on however many stories fail.
 	Exhaustive bool
 	// Faults limits the kinds of faults that moves inject; nil means all.
@@ -111,6 +113,9 @@ func (s Stories) Run(ctx context.Context, found func(*Finding)) (_ Result, err e
 func (t *telling) options(lease time.Duration) run.Options {
 	o := run.Options{Spec: t.Spec, Repeat: 1, Cache: t.Plan.Cache, Out: t.Plan.Out, Serve: t.Plan.Serve, NoMessages: true}
 	o.TTL = lease
+	if t.Plan.Command != nil {
+		o.Replay = t.Plan.Command(batch.Case{Spec: t.Spec})
+	}
 	return o
 }
 
@@ -159,7 +164,8 @@ func (t *telling) open(ctx context.Context) error {
 func (t *telling) explore(ctx context.Context, began time.Time, found func(*Finding)) (err error) {
 	ended, playing := make(chan *job, max(mostLanes, t.room())), 0
 	for {
-		hasTime := t.Plan.Budget == 0 || time.Since(began) < t.Plan.Budget || t.total.Stories+playing < fewestTrials
+		limit := cmp.Or(t.Plan.Budget, t.Within)
+		hasTime := limit == 0 || time.Since(began) < limit || t.total.Stories+playing < fewestTrials
 		goOn := err == nil && ctx.Err() == nil && !t.Cut && hasTime
 		if goOn && playing < t.room() {
 			if j := t.next(); j != nil {
