@@ -191,6 +191,24 @@ func (p *player) vacate() {
 	}
 }
 
+// useTurn lets a holder use the lock in every way, because what an earlier failure has left in the
+// client may harm only some. With slowly, it also waits for what the client does in the background.
+func (p *player) useTurn(i int, slowly bool) {
+	if p.seats[i].grants == 0 {
+		return
+	}
+	if p.can(client.CanRenew) {
+		p.renew(i)
+	}
+	if p.can(client.CanCheck) {
+		p.check(i)
+	}
+	if slowly {
+		p.pass(1)
+	}
+	p.probe()
+}
+
 // takeTurns lets each actor take the lock. The one that moved last comes last, because its next
 // acquire may remove what it has left behind.
 func (p *player) takeTurns() {
@@ -204,7 +222,7 @@ func (p *player) takeTurns() {
 		if !p.take(i, false, within) && p.seats[i].health != down {
 			p.fail(verdict.Inconclusive(fmt.Errorf("%s did not get the free lock within %v", p.cast[i].name, within)))
 		}
-		p.probe()
+		p.useTurn(i, n == players-1 && p.broken)
 		p.vacate()
 	}
 	for i, a := range p.seats {

@@ -41,22 +41,13 @@ func symptomOf(r *reports.Run) (symptom string, known bool) {
 	return "", false
 }
 
-// beyondDoubt reports whether a run has failed in a way that no slow machine can explain.
-func beyondDoubt(r *reports.Run) bool {
-	if r.Status != reports.Violation {
-		return len(verdict.Crashes(r)) > 0
-	}
-	p := r.Primary()
-	return checker.ServiceBreaks(p.Name) || p.Name == checker.Mutex && p.Culprit == checker.Service
-}
-
 // repeats is how often a story is played on new processes to confirm it. Most must fail.
 const repeats = 3
 
 // examine shrinks a story that has failed, and confirms it on new processes. It returns nil if the
-// failure does not return, and may have been the machine's fault.
+// failure does not return.
 func (t *telling) examine(ctx context.Context, j *job, symptom string) (*Finding, error) {
-	certain := t.virtual || beyondDoubt(j.played.Run)
+	certain := t.certain(j)
 	// Kept processes keep what earlier stories did to them.
 	for _, whole := range slices.Compact([]*scenarios.Scenario{j.scenario, joined(j.earlier, j.scenario)}) {
 		hits, err := t.show(ctx, symptom, false, slices.Repeat([]*scenarios.Scenario{whole}, repeats))
@@ -78,15 +69,38 @@ func (t *telling) examine(ctx context.Context, j *job, symptom string) (*Finding
 			}
 		}
 	}
-	if !certain {
-		return nil, nil
+	return nil, nil
+}
+
+// certain reports whether a story has failed in a way that no slow machine can explain.
+func (t *telling) certain(j *job) bool {
+	r := j.played.Run
+	if t.virtual || r.Status != reports.Violation {
+		return t.virtual || len(verdict.Crashes(r)) > 0
 	}
-	r, err := j.played.Keep()
+	p := r.Primary()
+	return checker.ServiceBreaks(p.Name) || p.Name == checker.Mutex && p.Culprit == checker.Service
+}
+
+// rarity is a certain failure that has not returned on new processes. It becomes a finding at the
+// end of the search, unless a later story shows the same more reliably.
+type rarity struct {
+	*job
+	symptom  string
+	examined int
+}
+
+// mostExaminations limits the stories that are examined for one rarity.
+const mostExaminations = 4
+
+// finding returns the rarity as it happened.
+func (t *telling) finding(rare *rarity) (*Finding, error) {
+	r, err := rare.played.Keep()
 	if err != nil {
 		return nil, err
 	}
-	f := newFinding(batch.Case{Scenario: j.scenario, Spec: t.specOf(j.scenario)}, r)
-	f.Runs, f.symptom = repeats, symptom
+	f := newFinding(batch.Case{Scenario: rare.scenario, Spec: t.specOf(rare.scenario)}, r)
+	f.Runs, f.symptom = repeats, rare.symptom
 	return f, nil
 }
 

@@ -50,7 +50,8 @@ type Stories struct {
 
 // Result is the result of generated stories.
 type Result struct {
-	Findings []*Finding // one for each cause that the baseline does not know
+	Findings []*Finding        // one for each cause that the baseline does not know
+	Coverage *reports.Coverage // nil if no story could be played
 	// Summary stands for all stories that passed, and has the coverage. It has no folder, and is nil
 	// if no story passed.
 	Summary *reports.Run
@@ -68,6 +69,7 @@ type telling struct {
 	lanes   *lanes // nil in virtual time
 	keys    *rand.Rand
 	again   []*job // stories to play once more
+	rare    []*rarity
 	total   tally
 }
 
@@ -106,7 +108,14 @@ func (s Stories) Run(ctx context.Context, found func(*Finding)) (_ Result, err e
 		defer func() { err = errors.Join(err, t.lanes.close()) }()
 	}
 	err = t.explore(ctx, began, found)
-	t.Summary = t.total.summary(t.lock, t.plan.Coverage(), time.Since(began))
+	for _, rare := range t.rare {
+		f, unkept := t.finding(rare)
+		if err = errors.Join(err, unkept); f != nil {
+			t.report(f, found)
+		}
+	}
+	t.Coverage = t.total.coverage(t.lock, t.plan.Coverage())
+	t.Summary = t.total.summary(t.lock, t.Coverage, time.Since(began))
 	return t.Result, err
 }
 
@@ -206,6 +215,7 @@ func (t *telling) next() (j *job) {
 		return nil
 	}
 	j.scenario = t.complete(t.plan.Scenario(j.Story), min(t.lease*leaseFactors[j.attempt], max(t.lease, batch.LongestLease)))
+	j.scenario.Summary = describe(j.scenario)
 	return j
 }
 
@@ -263,23 +273,43 @@ func (t *telling) count(ctx context.Context, j *job, found func(*Finding)) error
 		t.total.Unproved++
 		return nil
 	default:
-		f, err := t.examine(ctx, j, symptom)
-		if err != nil {
-			return err
-		}
-		if f == nil {
+		if failed, err := t.suspect(ctx, j, symptom, found); !failed {
 			t.total.addUnconfirmed(r)
 			if !t.retry(j) {
 				t.plan.Drop(j.Story)
 			}
-			return nil
+			return err
 		}
 		t.total.Failed++
 		t.total.note(r, symptom)
-		t.Findings = append(t.Findings, f)
-		found(f)
 	}
 	t.plan.Learn(j.Story, trace)
-	t.Cut = len(t.Findings) > 0 && (t.Plan.FailFast || !t.Exhaustive && t.total.Failed >= mostFailures)
+	t.Cut = len(t.Findings) > 0 && t.Plan.FailFast || !t.Exhaustive && t.total.Failed >= mostFailures
 	return nil
+}
+
+// suspect handles a story with a symptom that no finding has, and reports whether it has really failed.
+func (t *telling) suspect(ctx context.Context, j *job, symptom string, found func(*Finding)) (failed bool, err error) {
+	same := func(r *rarity) bool { return r.symptom == symptom }
+	if t.certain(j) && !slices.ContainsFunc(t.rare, same) {
+		t.rare = append(t.rare, &rarity{job: j, symptom: symptom})
+	}
+	if i := slices.IndexFunc(t.rare, same); i >= 0 {
+		failed = true
+		if t.rare[i].examined++; t.rare[i].examined > mostExaminations {
+			return true, nil
+		}
+	}
+	f, err := t.examine(ctx, j, symptom)
+	if f == nil || err != nil {
+		return failed && err == nil, err
+	}
+	t.rare = slices.DeleteFunc(t.rare, same)
+	t.report(f, found)
+	return true, nil
+}
+
+func (t *telling) report(f *Finding, found func(*Finding)) {
+	t.Findings = append(t.Findings, f)
+	found(f)
 }

@@ -135,12 +135,15 @@ func (s *Suite) tellStories(ctx context.Context, p batch.Plan, show Display, don
 		}
 		show.Expect(0, deadline)
 		result, err := Stories{Spec: c.Spec, Plan: p, Exhaustive: s.Exhaustive}.Run(ctx, func(f *Finding) { done(f.Run, p.Expect.Judge(f.Case, f.Run)) })
+		if c := result.Coverage; c != nil {
+			s.Coverage = append(s.Coverage, *c)
+			s.Alike += max(0, c.Failed-len(result.Findings))
+		}
 		if r := result.Summary; r != nil {
 			if s.Command != nil {
 				r.Replay = s.Command(c)
 			}
-			s.Coverage = append(s.Coverage, *r.Coverage)
-			s.Passed, s.Alike = s.Passed+r.Coverage.Passed()-1, s.Alike+r.Coverage.Failed-len(result.Findings)
+			s.Passed += r.Coverage.Passed() - 1
 			judgement := p.Expect.Judge(c, r)
 			judgement.Word = reports.Stories(r.Coverage.Passed()) + " " + judgement.Word
 			done(r, judgement)

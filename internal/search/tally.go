@@ -2,7 +2,6 @@ package search
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -79,22 +78,26 @@ func withName(names []string, name string) []string {
 	return names
 }
 
-// summary returns the run that stands for all stories that passed, or nil if none did.
-func (t *tally) summary(lock moves.Lock, plan moves.Coverage, took time.Duration) *reports.Run {
-	if t.sum == nil {
-		return nil
-	}
+// coverage returns the coverage of the gate's plan, and what went beyond it.
+func (t *tally) coverage(lock moves.Lock, plan moves.Coverage) *reports.Coverage {
 	c := t.Coverage
 	if t.gate != nil {
 		c.Beyond, plan = plan.Covered-t.gate.Covered, *t.gate
 	}
-	c.Planned, c.Covered, c.Unreachable, c.Missing = plan.Planned, plan.Covered, plan.Unreachable, maps.Clone(plan.Missing)
-	c.Assumed = lock.Assumed
+	c.Planned, c.Covered, c.Unreachable, c.Missing, c.Assumed = plan.Planned, plan.Covered, plan.Unreachable, plan.Missing, lock.Assumed
+	return &c
+}
+
+// summary returns the run that stands for all stories that passed, or nil if none did.
+func (t *tally) summary(lock moves.Lock, c *reports.Coverage, took time.Duration) *reports.Run {
+	if t.sum == nil {
+		return nil
+	}
 	r := t.sum
 	if !t.crowded && (lock.Permits > 1 || slices.Contains(lock.Can, client.CanShare)) {
 		r.Status, r.Reasons = reports.Inconclusive, []string{"the lock never had as many holders at once as it declares that it allows"}
 	}
-	r.Coverage, r.Duration, r.Summary = &c, took, "Generated stories"
+	r.Coverage, r.Duration, r.Summary = c, took, "Generated stories"
 	r.Excused = slices.DeleteFunc(r.Excused, func(name string) bool { return slices.Contains(r.Known, name) })
 	if names := lock.Undeclared(); len(names) > 0 {
 		r.Skipped = append(r.Skipped, "the capabilities "+strings.Join(names, ", ")+" (the client does not declare them)")
