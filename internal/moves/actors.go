@@ -267,13 +267,18 @@ func (p *player) pass(halves int) {
 			}
 		}
 	}
-	p.idle(p.leases(float64(halves)*halfLease), nil)
+	for range halves {
+		if !p.rehearsing() && !p.can(client.CanLease) {
+			p.renewAll() // no lease is meant to end
+		}
+		p.idle(p.leases(halfLease), nil)
+	}
 }
 
 // keep lets an actor hold on to the lock for two leases, and probes meanwhile.
 func (p *player) keep(i int) {
 	const rounds = 6
-	renews, before := p.lapses(p.seats[i]), p.seats[i]
+	renews, before := p.mustRenew(p.seats[i]), p.seats[i]
 	for range rounds {
 		if p.idle(p.leases(renewPause), nil); !p.seats[i].grip.stands() || p.unknown && !p.rehearsing() && p.atHit != nil {
 			break
@@ -363,10 +368,16 @@ func (p *player) visitOthers(i int) {
 	}
 }
 
-// renewAll lets each holder renew the lock, if it must and can.
+// mustRenew reports whether a holder keeps the lock only by renewals on request. Without a lease,
+// they may be what keeps its session alive.
+func (m *ideal) mustRenew(a seat) bool {
+	return a.grip.stands() && a.health.connected() && m.can(client.CanRenew) && !m.can(client.CanKeep)
+}
+
+// renewAll lets each holder renew the lock, if it must.
 func (p *player) renewAll() {
 	for i, a := range p.seats {
-		if p.lapses(a) && a.health.connected() && p.can(client.CanRenew) {
+		if p.mustRenew(a) {
 			p.renew(i)
 			p.seats[i].past = a.past
 		}

@@ -78,6 +78,11 @@ func (e *edge) leads() bool {
 	return e.to != nil && p.absent < attempts+p.followed && p.strayed < attempts+p.followed
 }
 
+func (e *edge) injects() bool { return e.move.fault != fault{} }
+
+// calm reports whether the cheapest path to a state has no fault.
+func (n *node) calm() bool { return n.via == nil || !n.via.injects() && n.via.from.calm() }
+
 // duration ranks moves by the time that they take.
 func (e *edge) duration() int {
 	switch {
@@ -244,10 +249,13 @@ func cheapest(nodes []*node, best *edge) *edge {
 func (p *Plan) extend(s *Story) {
 	for last := s.edges[len(s.edges)-1]; last.leads() && len(s.edges) < mostMoves; {
 		n := last.to
+		if n.calm() && slices.ContainsFunc(s.edges, (*edge).injects) {
+			return // the checker forgives much after a fault, so this would test the situation less well
+		}
 		e := p.choose(n)
 		if e == nil && len(s.edges) < mostMoves-1 {
 			e = pick(p.rng, n.edges, func(e *edge) bool {
-				return e.leads() && e.move.cost == 0 && !e.move.general && e.move.fault == fault{} && p.choose(e.to) != nil
+				return e.leads() && e.move.cost == 0 && !e.move.general && !e.injects() && e.to.calm() == n.calm() && p.choose(e.to) != nil
 			})
 		}
 		if e == nil {

@@ -1,24 +1,172 @@
 package moves
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"testing"
-	"time"
+
+	"github.com/lockcheck/lockcheck/internal/client"
+	_ "github.com/lockcheck/lockcheck/nemesis/network"
+	"github.com/lockcheck/lockcheck/scenarios"
 )
 
-func TestSizes(t *testing.T) {
-	for _, can := range []string{"lease", "wait lease renew", "wait lease token keepalive check lost durable", "wait check", "wait lease renew check actors reentrant", "wait lease renew shared"} {
-		began := time.Now()
-		p := NewPlan(Lock{Can: strings.Fields(can), Servers: []string{"s"}, Faults: []string{"pause", "kill", "reset", "partition", "clock", "restart on servers"}}, 1)
-		c := p.Coverage()
-		n, moves, by := 0, 0, map[string]int{}
-		for s := p.Next(); s != nil; s = p.Next() {
-			n++
-			for _, e := range s.edges {
-				moves++
-				by[e.move.name]++
+func lockWith(capabilities string) Lock {
+	l := Lock{Can: strings.Fields(capabilities), Servers: []string{"s1", "s2", "s3"}, Quorum: true}
+	for _, use := range Faults() {
+		l.Faults = append(l.Faults, fault{use.Fault, use.On[0] == onServers}.id())
+	}
+	return l
+}
+
+// perfect returns the trace of a lock that does what the plan expects, with a GET and a SET in each move.
+func perfect(s *Story) *Trace {
+	t := &Trace{}
+	for _, e := range s.edges {
+		made := Made{Pair: e.plain.name}
+		for _, command := range []string{"GET", "SET"} {
+			made.Messages = append(made.Messages, scenarios.Message{To: "s1", Command: command, Number: 1}, scenarios.Message{From: "s1", Command: command, Number: 1})
+		}
+		t.Moves = append(t.Moves, made)
+	}
+	return t
+}
+
+// playAll plays a plan to its end, and returns the stories.
+func playAll(t *testing.T, p *Plan, play func(*Story) *Trace) (all []*scenarios.Scenario) {
+	t.Helper()
+	for s := p.Next(); s != nil; s = p.Next() {
+		if all = append(all, p.Scenario(s)); len(all) > 20000 {
+			t.Fatal("the plan does not end")
+		}
+		p.Learn(s, play(s))
+	}
+	return all
+}
+
+func TestEachSeedCoversTheSamePairsWithOtherStories(t *testing.T) {
+	var pairs, stories [3][]string
+	for i, seed := range []int64{1, 1, 2} {
+		p := NewPlan(lockWith("lease renew wait"), seed)
+		for _, sc := range playAll(t, p, perfect) {
+			stories[i] = append(stories[i], string(scenarios.MovesFile(sc)))
+		}
+		if c := p.Coverage(); c.Covered != c.Planned || c.Unreachable > 0 || len(c.Missing) > 0 {
+			t.Errorf("seed %d: %+v", seed, c)
+		}
+		pairs[i] = slices.Sorted(maps.Keys(p.pairs))
+	}
+	if !slices.Equal(stories[0], stories[1]) || slices.Equal(stories[0], stories[2]) {
+		t.Error("the stories must depend on the seed, and on nothing else")
+	}
+	if !slices.Equal(pairs[0], pairs[2]) {
+		t.Errorf("one seed has %d pairs, and another %d", len(pairs[0]), len(pairs[2]))
+	}
+}
+
+func TestPlansHaveEachMoveAndOnlyThoseOfTheLock(t *testing.T) {
+	made := map[string]bool{BeginAgain: true}
+	for _, capabilities := range []string{"", "lease", "wait lease renew check reentrant actors durable", "wait lease keepalive shared shutdown"} {
+		l := lockWith(capabilities)
+		for _, sc := range playAll(t, NewPlan(l, 1), perfect) {
+			sc.TTL = Opening().TTL
+			parsed, err := scenarios.Parse("story", scenarios.MovesFile(sc))
+			if err == nil {
+				err = Check(parsed)
+			}
+			if err != nil {
+				t.Fatalf("%v\n%s", err, scenarios.MovesFile(sc))
+			}
+			for i, m := range sc.Moves {
+				if m.Line = parsed.Moves[i].Line; m != parsed.Moves[i] {
+					t.Fatalf("%v was read as %v", m, parsed.Moves[i])
+				}
+				if needs := find(m.Name).needs; needs != "" && !l.can(needs) || len(sc.Nodes) > 0 && !l.can(client.CanActors) {
+					t.Fatalf("a lock with %q has the story\n%s", capabilities, parsed.Source)
+				}
+				made[m.Name], made[m.At.Fault], made["overtaken by "+m.At.Doing] = true, true, true
 			}
 		}
-		t.Log(can, len(p.nodes), "pairs", c.Planned, "stories", n, "moves", moves, time.Since(began), by)
+	}
+	for _, m := range table {
+		if !made[m.name] || m.overtakes && !made["overtaken by "+m.name] {
+			t.Errorf("no plan has the move %s", m.name)
+		}
+	}
+	for _, k := range faultsAtMessages() {
+		if !made[k.Name] {
+			t.Errorf("no plan has the fault %s at a message", k.Name)
+		}
+	}
+}
+
+func TestAPlanDoesWithoutWhatNeverHappens(t *testing.T) {
+	p := NewPlan(lockWith("lease"), 1)
+	playAll(t, p, func(s *Story) *Trace {
+		trace := perfect(s)
+		if i := slices.IndexFunc(s.edges, func(e *edge) bool { return e.move.name == "freeze" }); i >= 0 && i+1 < len(s.edges) {
+			trace.Moves[i+1].Pair = "another situation"
+		}
+		return trace
+	})
+	if c := p.Coverage(); c.Covered != c.Planned || c.Unreachable == 0 {
+		t.Errorf("%+v", c)
+	}
+	for name, pair := range p.pairs {
+		if pair.covered == strings.Contains(name, "frozen") && pair.move != "overtaking" {
+			t.Errorf("%s: covered is %v", name, pair.covered)
+		}
+	}
+}
+
+func TestStoriesThatProveNothingLeaveTheirPairsMissing(t *testing.T) {
+	p := NewPlan(lockWith("lease"), 1)
+	for s := p.Next(); s != nil; s = p.Next() {
+		if s.edges[len(s.edges)-1].move.name == "race" {
+			p.Drop(s)
+		} else {
+			p.Learn(s, perfect(s))
+		}
+	}
+	if c := p.Coverage(); len(c.Missing) != 1 || c.Missing["race"] != c.Planned-c.Covered {
+		t.Errorf("%+v", c)
+	}
+}
+
+func TestALongerSearchNeverRunsOutOfStories(t *testing.T) {
+	p := NewPlan(Lock{Servers: []string{"s1"}}, 1)
+	playAll(t, p, perfect)
+	gate := p.Coverage().Covered
+	for range mostWeight {
+		p.Extend()
+		playAll(t, p, perfect)
+	}
+	if p.Extend(); p.Next() == nil || p.Coverage().Covered <= gate {
+		t.Errorf("the gate covers %d pairs, and a longer search %+v", gate, p.Coverage())
+	}
+}
+
+func TestMistakesInMoves(t *testing.T) {
+	for move, want := range map[string]string{
+		"{client: A, move: tri}":                                        `unknown move "tri"`,
+		"{move: try}":                                                   `Add "client"`,
+		"{client: A, move: outlast}":                                    `leave out "client"`,
+		"{client: D, move: try}":                                        "only the first 3 clients",
+		"{client: E, move: try}":                                        `unknown client "E"`,
+		"{client: A, move: try, fault: reset}":                          "name one of them",
+		"{client: A, move: try, to: s}":                                 `Name one of "fault" and "overtaken_by"`,
+		"{client: A, move: try, to: s, overtaken_by: B}":                "belong together",
+		"{client: A, move: try, to: s, overtaken_by: A, doing: try}":    "cannot overtake itself",
+		"{client: A, move: try, to: s, overtaken_by: B, doing: freeze}": `cannot overtake with the move "freeze"`,
+		"{client: A, move: try, to: s, fault: restart}":                 `fault "restart" cannot begin`,
+		"{client: A, move: freeze, to: s, fault: reset}":                "cannot be disturbed",
+	} {
+		sc, err := scenarios.Parse("file", []byte("name: x\nclients: [A, B, C, D]\nmoves:\n  - "+move))
+		if err == nil {
+			err = Check(sc)
+		}
+		if err == nil || !strings.HasPrefix(err.Error(), "file:4: ") || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %s", move, err, want)
+		}
 	}
 }

@@ -102,6 +102,9 @@ func (t *tally) summary(lock moves.Lock, c *reports.Coverage, took time.Duration
 	if names := lock.Undeclared(); len(names) > 0 {
 		r.Skipped = append(r.Skipped, "the capabilities "+strings.Join(names, ", ")+" (the client does not declare them)")
 	}
+	if slices.Contains(lock.Can, client.CanNotify) && !slices.Contains(lock.Can, client.CanDeadline) {
+		r.Skipped = append(r.Skipped, "whether a holder learns of its loss while it is still cut off (scenario cut-holder)")
+	}
 	if names := lock.Unavailable(); len(names) > 0 {
 		r.Skipped = append(r.Skipped, "the moves "+strings.Join(names, ", ")+" (their faults are not available here)")
 	}

@@ -1,0 +1,139 @@
+package search
+
+import (
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/reports"
+	"github.com/lockcheck/lockcheck/scenarios"
+)
+
+// virtualStories returns a search in virtual time for a testLock.
+func virtualStories(t testing.TB, kind string, flawed bool) Stories {
+	t.Helper()
+	spec := caseOf(t, "turns", "redis").Spec.Virtual()
+	return Stories{Spec: spec, Plan: batch.Plan{Out: t.TempDir(), Serve: serveTestLock(kind, flawed)}}
+}
+
+func tell(t testing.TB, s Stories) Result {
+	t.Helper()
+	result, err := s.Run(t.Context(), func(*Finding) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return result
+}
+
+// Each flaw needs another move, or another kind of lock.
+var flaws = []struct{ kind, property, needs string }{
+	{"scripts", "liveness", "restart"},
+	{"actors", "lease", "nodes: {A2: A}"},
+	{"reentrant", "lease", "re-enter"},
+	{"semaphore", "lease", "linger"},
+	{"shared", "lease", "try-shared"},
+	{"shutdown", "liveness", "shut-down"},
+	{"two steps", "lease", ""},
+}
+
+func TestStoriesFindShrinkAndSaveEachKindOfFlaw(t *testing.T) {
+	for _, flaw := range flaws {
+		t.Run(flaw.kind, func(t *testing.T) {
+			s := virtualStories(t, flaw.kind, true)
+			s.Plan.FailFast = true
+			result := tell(t, s)
+			if len(result.Findings) != 1 {
+				t.Fatalf("%d findings: %v", len(result.Findings), result.Coverage)
+			}
+			f := result.Findings[0]
+			saved, err := scenarios.Load(filepath.Join(f.Run.Dir, run.SourceFile))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if f.Property != flaw.property || len(saved.Moves) > 4 || !strings.Contains(string(saved.Source), flaw.needs) {
+				t.Errorf("want a violation of %s with %q: %s\n%s", flaw.property, flaw.needs, f.Run.Headline(), saved.Source)
+			}
+			if folders, _ := os.ReadDir(s.Plan.Out); len(folders) != 1 {
+				t.Errorf("the folders are %v", folders)
+			}
+			for flawed, want := range map[bool]reports.Status{true: reports.Violation, false: reports.Pass} {
+				r, err := run.PlayVirtual(saved, run.Options{Spec: s.Spec, Serve: serveTestLock(flaw.kind, flawed)})
+				if err != nil || r.Status != want {
+					t.Errorf("the saved story, flawed %v: %v, %s", flawed, err, r.Headline())
+				}
+			}
+		})
+	}
+}
+
+func TestStoriesPassEachKindOfCorrectLock(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(400))
+	kinds := []string{"shutdown", "actors", "reentrant", "semaphore", "shared"}
+	if testing.Short() {
+		kinds = kinds[:1]
+	}
+	for _, kind := range kinds {
+		t.Run(kind, func(t *testing.T) {
+			s := virtualStories(t, kind, false)
+			result := tell(t, s)
+			for _, f := range result.Findings {
+				t.Errorf("%s\n%s", f.Run.Headline(), f.Source())
+			}
+			c := result.Coverage
+			if result.Summary.Status != reports.Pass || c.Covered != c.Planned || c.Unreachable > c.Planned/20 || c.Passed() != c.Stories {
+				t.Errorf("%s: %+v", result.Summary.Headline(), *c)
+			}
+			if untested := strings.Join(result.Summary.Skipped, "; "); strings.Contains(untested, kind) || !strings.Contains(untested, "durable") {
+				t.Errorf("not tested: %s", untested)
+			}
+			if folders, _ := os.ReadDir(s.Plan.Out); len(folders) > 0 {
+				t.Errorf("the folders are %v", folders)
+			}
+		})
+	}
+}
+
+func TestACauseIsReportedOnceAndIsKnownUnderAnotherSeed(t *testing.T) {
+	s := virtualStories(t, "scripts", true)
+	s.Exhaustive = true
+	first := tell(t, s)
+	if len(first.Findings) != 1 || first.Coverage.Failed < 2 {
+		t.Fatalf("%d findings in %+v", len(first.Findings), *first.Coverage)
+	}
+	s.Spec.Seed, s.Spec.Known = 2, first.Coverage.Violations
+	if again := tell(t, s); len(again.Findings) > 0 || !slices.Equal(again.Coverage.Violations, s.Spec.Known) {
+		t.Errorf("with the baseline %q: %d findings, %+v", s.Spec.Known, len(again.Findings), *again.Coverage)
+	}
+	s.Plan.Serve, s.Plan.FailFast = serveTestLock("shutdown", true), true
+	if other := tell(t, s); len(other.Findings) != 1 || other.Findings[0].Property != first.Findings[0].Property {
+		t.Errorf("the baseline %q hides another cause: %+v", s.Spec.Known, *other.Coverage)
+	}
+}
+
+func TestAShortBudgetSaysWhatIsMissing(t *testing.T) {
+	s := virtualStories(t, "plain", false)
+	s.Plan.Budget = time.Nanosecond
+	c := tell(t, s).Coverage
+	if c.Stories != fewestTrials || c.Covered == 0 || !strings.Contains(c.Untested(), "pairs of situation and move (") {
+		t.Errorf("%s; not tested: %s", c, c.Untested())
+	}
+}
+
+// BenchmarkStories covers the plan for the built-in Redis lock, as locktest.Simulate does.
+func BenchmarkStories(b *testing.B) {
+	defer debug.SetGCPercent(debug.SetGCPercent(400))
+	s, stories := virtualStories(b, "", false), 0
+	s.Plan.Serve = nil
+	for b.Loop() {
+		c := tell(b, s).Coverage
+		stories += c.Stories
+		b.ReportMetric(float64(c.Covered), "pairs")
+	}
+	b.ReportMetric(float64(stories)/b.Elapsed().Seconds(), "stories/s")
+}
