@@ -249,8 +249,13 @@ func (p *player) release(i int) {
 	a := p.seats[i]
 	p.unknown = p.unknown || a.health == apart || a.grants > 1 && a.grip.lost()
 	p.ideal.release(i)
-	if !p.rehearsing() {
-		p.ask(i, history.Release, p.key, ignore)
+	if p.rehearsing() {
+		return
+	}
+	p.ask(i, history.Release, p.key, ignore)
+	if p.seats[i].grants == 0 && len(p.cast[i].others) > 0 {
+		p.probe() // the release must have left them alone
+		p.releaseOthers(i)
 	}
 }
 

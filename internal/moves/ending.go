@@ -203,10 +203,11 @@ func (p *player) useTurn(i int, slowly bool) {
 	if p.can(client.CanCheck) {
 		p.check(i)
 	}
+	p.probe()
 	if slowly {
 		p.pass(1)
+		p.probe()
 	}
-	p.probe()
 }
 
 // takeTurns lets each actor take the lock. The one that moved last comes last, because its next

@@ -163,6 +163,11 @@ func (p *player) restart(int) {
 	if p.rehearsing() {
 		return
 	}
+	for i := range p.cast {
+		if !held {
+			p.releaseOthers(i)
+		}
+	}
 	p.renewAll()
 	p.heal(p.inject(restart, nil, p.Servers...))
 	for i, m := range p.cast {

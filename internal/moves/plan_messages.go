@@ -37,12 +37,12 @@ func (p *Plan) learnMessages(seen *edge, messages []scenarios.Message) bool {
 // weight of its situation, and stands in for all other faults.
 func (p *Plan) teaches(e *edge) bool {
 	s := e.from.state
-	unusual := func(a seat) bool { return a.health != up || a.past != plain || a.grip == done || a.grip == aging }
+	unusual := func(a seat) bool { return a.health != up || a.past != plain || a.grip == aging }
 	if !e.move.talks || s.weight() >= p.weight || s.minority || s.restarted || s.left.grip != idle || slices.ContainsFunc(s.seats[:], unusual) {
 		return false
 	}
 	for i, a := range s.seats {
-		if a.grip == superseded && i != e.actor { // the servers have forgotten it
+		if a.grip == superseded && i != e.actor || a.grip == done && i == e.actor { // the servers have forgotten both
 			return false
 		}
 	}
@@ -127,6 +127,9 @@ func redundant(k nemesis.Kind, at scenarios.At) bool {
 func (p *Plan) addOvertaking(plain *edge, at scenarios.At, path string) {
 	m := ideal{&p.lock, plain.from.state}
 	for rival, a := range m.seats {
+		if a.grip == done {
+			a.grip = idle // as in the name of the plain pair
+		}
 		for i := range table {
 			doing := &table[i]
 			if rival == plain.actor || !doing.overtakes || !m.allows(doing, rival) {

@@ -115,7 +115,7 @@ func init() {
 			},
 			do: (*player).keep,
 		}, {
-			name: "take-more", summary: "takes two more locks with similar names, and holds them until the story ends", cost: 1, inProcess: true,
+			name: "take-more", summary: "takes two more locks with similar names, and holds them until just after it has released the first", cost: 1, inProcess: true,
 			when: func(m *ideal, a seat) bool { return a.grip == holds && a.past == plain && a.health.connected() },
 			do:   func(p *player, i int) { p.takeMore(i, p.similarKeys()) },
 		}, {
