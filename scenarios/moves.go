@@ -136,8 +136,6 @@ func (v *validator) moves() {
 			v.errorf(m.Line, "what happens at the message? Name one of \"fault\" and \"overtaken_by\"")
 		case (at.By == "") != (at.Doing == ""):
 			v.errorf(m.Line, "\"overtaken_by\" and \"doing\" belong together: name both")
-		case at.By == m.Client:
-			v.errorf(m.Line, "%s cannot overtake itself: name another client", quote(at.By))
 		}
 		v.message(MessageFault{Message: at.Message(), Line: m.Line})
 	}

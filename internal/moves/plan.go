@@ -177,7 +177,8 @@ func (p *Plan) pairOf(name, move string) *pair {
 	return p.pairs[name]
 }
 
-// reach returns the states that stories can reach, each with its cheapest path.
+// reach returns the states that stories can reach, each with its cheapest path. The most ordinary
+// come first, because a flaw that shows there is the easiest to understand and to repeat.
 func (p *Plan) reach() []*node {
 	if p.reachable != nil {
 		return p.reachable
@@ -201,6 +202,8 @@ func (p *Plan) reach() []*node {
 			e.to.distance, e.to.via, changed = distance, e, append(changed, e.to)
 		}
 	}
+	p.rng.Shuffle(len(p.reachable), func(i, j int) { p.reachable[i], p.reachable[j] = p.reachable[j], p.reachable[i] })
+	slices.SortStableFunc(p.reachable, func(a, b *node) int { return a.weight() - b.weight() })
 	return p.reachable
 }
 
@@ -214,9 +217,8 @@ type Story struct {
 // nil if there is none now; a story in progress may yet add some.
 func (p *Plan) Next() *Story {
 	all := p.reach()
-	first := p.rng.IntN(len(all))
-	for i := range all {
-		wanted := p.choose(all[(first+i)%len(all)])
+	for _, n := range all {
+		wanted := p.choose(n)
 		if wanted == nil {
 			continue
 		}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/nemesis"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -46,7 +45,7 @@ func (p *Plan) teaches(e *edge) bool {
 			return false
 		}
 	}
-	return !e.move.background || p.lock.can(client.CanKeep) && s.weight()+1 < p.weight
+	return !e.move.background || !(&ideal{&p.lock, s}).mustRenew(s.seats[e.actor]) && s.weight()+1 < p.weight
 }
 
 // disturb adds an edge for each way to disturb each known message of an edge.
@@ -123,7 +122,8 @@ func redundant(k nemesis.Kind, at scenarios.At) bool {
 	return at.To != "" && k.AtMessage.SkipRequests || at.From != "" && k.AtMessage.SkipReplies
 }
 
-// addOvertaking adds each whole move that another actor can make while a message waits.
+// addOvertaking adds each whole move that another actor can make while a message waits. An actor
+// can overtake what its own client does in the background, too.
 func (p *Plan) addOvertaking(plain *edge, at scenarios.At, path string) {
 	m := ideal{&p.lock, plain.from.state}
 	for rival, a := range m.seats {
@@ -132,12 +132,12 @@ func (p *Plan) addOvertaking(plain *edge, at scenarios.At, path string) {
 		}
 		for i := range table {
 			doing := &table[i]
-			if rival == plain.actor || !doing.overtakes || !m.allows(doing, rival) {
+			if rival == plain.actor && !plain.move.background || !doing.overtakes || !m.allows(doing, rival) {
 				continue
 			}
 			e := *plain
 			e.to, e.rival, e.at, e.at.Doing = nil, rival, at, doing.name
-			beside := m.together && rival+plain.actor == 1
+			beside := rival == plain.actor || m.together && rival+plain.actor == 1
 			e.pair = p.pairOf(fmt.Sprintf("%s, overtaken at %s by %s (%s, %v)", plain.plain.name, path, doing.name, a, beside), "overtaking")
 			e.from.edges = append(e.from.edges, &e)
 		}

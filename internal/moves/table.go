@@ -19,7 +19,7 @@ type move struct {
 	// talks means that the plan disturbs each message of the move, and overtakes that others may
 	// make it while a message waits.
 	talks, overtakes bool
-	background       bool // its only messages of its own are those of a client with keepalive
+	background       bool // its only messages of its own are those that a client sends by itself
 	inProcess        bool // the plan also has it for actors that share a process
 
 	when func(m *ideal, a seat) bool // a is the zero value for general moves

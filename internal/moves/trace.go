@@ -161,6 +161,8 @@ func Check(sc *scenarios.Scenario) error {
 			wrong("the messages of %s cannot be disturbed%s", m.Name, registry.Hint(m.Name, talking))
 		case m.At.By != "" && !slices.Contains(overtaking, m.At.Doing):
 			wrong("a client cannot overtake with the move %q%s", m.At.Doing, registry.Hint(m.At.Doing, overtaking))
+		case m.At.By != "" && m.At.By == m.Client && !known.background:
+			wrong("%s cannot overtake itself in the move %s: name another client", m.Client, m.Name)
 		case m.At.Fault != "" && !slices.Contains(kinds, m.At.Fault):
 			wrong("fault %q cannot begin at the message of a move%s", m.At.Fault, registry.Hint(m.At.Fault, kinds))
 		}

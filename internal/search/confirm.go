@@ -101,7 +101,7 @@ func (s *search) confirm(ctx context.Context, f *Finding) (err error) {
 
 // stepBack confirms the last candidate of a trail. If the violation is too rare, that candidate was
 // accepted by luck, and stepBack goes back halfway to the start of the trail.
-func stepBack(ctx context.Context, trail []candidate, confirm func(candidate) (bool, error)) error {
+func stepBack[T any](ctx context.Context, trail []T, confirm func(T) (bool, error)) error {
 	for at := len(trail) - 1; ; at /= 2 {
 		if confirmed, err := confirm(trail[at]); confirmed || err != nil || at == 0 || ctx.Err() != nil {
 			return err

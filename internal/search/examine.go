@@ -7,9 +7,11 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/moves"
 	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/internal/virtual/bubble"
@@ -44,45 +46,61 @@ func symptomOf(r *reports.Run) (symptom string, known bool) {
 // repeats is how often a story is played on new processes to confirm it. Most must fail.
 const repeats = 3
 
-// examine shrinks a story that has failed, and confirms it on new processes. It returns nil if the
-// failure does not return.
-func (t *telling) examine(ctx context.Context, j *job, symptom string) (*Finding, error) {
-	certain := t.certain(j)
+// shrinkTime limits the shrinking of a story.
+const shrinkTime = time.Minute
+
+// examine shrinks a story that has failed, and confirms it on new processes. It returns nil unless
+// the failure returns reliably; returned says whether it did at all.
+func (t *telling) examine(ctx context.Context, j *job, symptom string) (_ *Finding, returned bool, err error) {
 	// Kept processes keep what earlier stories did to them.
 	for _, whole := range slices.Compact([]*scenarios.Scenario{j.scenario, joined(j.earlier, j.scenario)}) {
-		hits, err := t.show(ctx, symptom, false, slices.Repeat([]*scenarios.Scenario{whole}, repeats))
+		runs, err := t.show(ctx, symptom, false, slices.Repeat([]*scenarios.Scenario{whole}, repeats))
 		if err != nil || ctx.Err() != nil {
-			return nil, err
+			return nil, false, err
 		}
-		if !slices.ContainsFunc(hits, isHit) {
-			continue
+		hits := len(slices.DeleteFunc(runs, isMiss))
+		if returned = hits > 0; 2*hits > repeats {
+			f, err := t.reduce(ctx, whole, j.played.Run, symptom)
+			return f, f != nil, err
 		}
-		shrunk, err := shrinkMoves(whole, func(candidates []*scenarios.Scenario) ([]*reports.Run, error) {
-			return t.show(ctx, symptom, false, candidates)
-		})
-		if err != nil {
-			return nil, err
-		}
-		for _, sc := range slices.Compact([]*scenarios.Scenario{shrunk, whole}) {
-			if f, err := t.confirm(ctx, sc, j.played.Run, symptom, certain); f != nil || err != nil {
-				return f, err
-			}
+		if returned {
+			break
 		}
 	}
-	return nil, nil
+	return nil, returned, nil
+}
+
+// reduce returns the finding for the smallest part of a story that is confirmed, or nil.
+func (t *telling) reduce(ctx context.Context, whole *scenarios.Scenario, like *reports.Run, symptom string) (*Finding, error) {
+	end := time.Now().Add(shrinkTime)
+	trail, err := shrinkMoves(whole, func(candidates []*scenarios.Scenario) ([]*reports.Run, error) {
+		if time.Now().After(end) || ctx.Err() != nil {
+			return nil, nil
+		}
+		return t.show(ctx, symptom, false, candidates)
+	})
+	var f *Finding
+	if err == nil {
+		err = stepBack(ctx, trail, func(sc *scenarios.Scenario) (_ bool, err error) {
+			f, err = t.confirm(ctx, sc, like, symptom)
+			return f != nil, err
+		})
+	}
+	return f, err
 }
 
 // certain reports whether a story has failed in a way that no slow machine can explain.
 func (t *telling) certain(j *job) bool {
 	r := j.played.Run
 	if t.virtual || r.Status != reports.Violation {
-		return t.virtual || len(verdict.Crashes(r)) > 0
+		// A client that exits on purpose may do so because of the story before.
+		return t.virtual || len(verdict.Crashes(r)) > 0 && !slices.Contains(t.lock.Can, client.CanExit)
 	}
 	p := r.Primary()
 	return checker.ServiceBreaks(p.Name) || p.Name == checker.Mutex && p.Culprit == checker.Service
 }
 
-// rarity is a certain failure that has not returned on new processes. It becomes a finding at the
+// rarity is a real failure that does not return reliably on new processes. It becomes a finding at the
 // end of the search, unless a later story shows the same more reliably.
 type rarity struct {
 	*job
@@ -100,11 +118,12 @@ func (t *telling) finding(rare *rarity) (*Finding, error) {
 		return nil, err
 	}
 	f := newFinding(batch.Case{Scenario: rare.scenario, Spec: t.specOf(rare.scenario)}, r)
-	f.Runs, f.symptom = repeats, rare.symptom
+	f.symptom = rare.symptom
 	return f, nil
 }
 
-func isHit(r *reports.Run) bool { return r != nil }
+func isHit(r *reports.Run) bool  { return r != nil }
+func isMiss(r *reports.Run) bool { return r == nil }
 
 // joined returns one story that plays several in a row. It leaves out those with other clients.
 func joined(earlier []*scenarios.Scenario, last *scenarios.Scenario) *scenarios.Scenario {
@@ -137,16 +156,16 @@ func describe(sc *scenarios.Scenario) string {
 
 // confirm repeats a story as a scenario file, and returns the finding if enough runs show the
 // symptom. like is the run that showed it first.
-func (t *telling) confirm(ctx context.Context, sc *scenarios.Scenario, like *reports.Run, symptom string, certain bool) (*Finding, error) {
+func (t *telling) confirm(ctx context.Context, sc *scenarios.Scenario, like *reports.Run, symptom string) (*Finding, error) {
 	saved := *sc
 	saved.Summary, saved.For.Backends, saved.Resources = describe(sc), []string{like.Backend}, []string{like.Resource}
 	if like.Status == reports.Violation {
 		saved.Violates = like.Primary().Name
 	}
 	runs, err := t.show(ctx, symptom, true, slices.Repeat([]*scenarios.Scenario{&saved}, repeats))
-	runs = slices.DeleteFunc(runs, func(r *reports.Run) bool { return !isHit(r) })
+	runs = slices.DeleteFunc(runs, isMiss)
 	var f *Finding
-	if 2*len(runs) > repeats || certain && len(runs) > 0 {
+	if 2*len(runs) > repeats {
 		f = newFinding(batch.Case{Scenario: &saved, Spec: t.specOf(sc)}, runs[0])
 		f.Rate, f.symptom, runs = Rate{Hits: len(runs), Runs: repeats}, symptom, runs[1:]
 	}
@@ -188,9 +207,10 @@ func (t *telling) show(ctx context.Context, symptom string, keep bool, stories [
 	return hits, errors.Join(err, removed)
 }
 
-// shrinkMoves returns a story with as few of the moves as possible. show tries candidates, and has
-// a run for each that fails in the same way.
-func shrinkMoves(sc *scenarios.Scenario, show func([]*scenarios.Scenario) ([]*reports.Run, error)) (*scenarios.Scenario, error) {
+// shrinkMoves returns a trail of ever shorter stories that fail, from the whole one on. show tries
+// candidates, and has a run for each that fails in the same way.
+func shrinkMoves(sc *scenarios.Scenario, show func([]*scenarios.Scenario) ([]*reports.Run, error)) ([]*scenarios.Scenario, error) {
+	trail := []*scenarios.Scenario{sc}
 	for _, simpler := range []func([]scenarios.Move) [][]scenarios.Move{withoutOne, withoutTwo, withoutOne} {
 		for {
 			var candidates []*scenarios.Scenario
@@ -204,10 +224,10 @@ func shrinkMoves(sc *scenarios.Scenario, show func([]*scenarios.Scenario) ([]*re
 			if next == nil {
 				break
 			}
-			sc = next
+			sc, trail = next, append(trail, next)
 		}
 	}
-	return sc, nil
+	return trail, nil
 }
 
 // firstShown returns the first candidate that fails, or nil. It tries a few at a time.

@@ -291,22 +291,24 @@ func (t *telling) count(ctx context.Context, j *job, found func(*Finding)) error
 // suspect handles a story with a symptom that no finding has, and reports whether it has really failed.
 func (t *telling) suspect(ctx context.Context, j *job, symptom string, found func(*Finding)) (failed bool, err error) {
 	same := func(r *rarity) bool { return r.symptom == symptom }
-	if t.certain(j) && !slices.ContainsFunc(t.rare, same) {
-		t.rare = append(t.rare, &rarity{job: j, symptom: symptom})
-	}
-	if i := slices.IndexFunc(t.rare, same); i >= 0 {
-		failed = true
-		if t.rare[i].examined++; t.rare[i].examined > mostExaminations {
+	i := slices.IndexFunc(t.rare, same)
+	if i >= 0 {
+		if t.rare[i].examined++; t.rare[i].examined >= mostExaminations {
 			return true, nil
 		}
 	}
-	f, err := t.examine(ctx, j, symptom)
-	if f == nil || err != nil {
-		return failed && err == nil, err
+	f, returned, err := t.examine(ctx, j, symptom)
+	switch {
+	case f != nil:
+		t.rare = slices.DeleteFunc(t.rare, same)
+		t.report(f, found)
+	case i >= 0:
+	case t.certain(j) || returned && symptom != failure && symptom != inconclusive && !verdict.MayBeTooSlow(j.played.Run):
+		t.rare = append(t.rare, &rarity{job: j, symptom: symptom})
+	default:
+		return false, err
 	}
-	t.rare = slices.DeleteFunc(t.rare, same)
-	t.report(f, found)
-	return true, nil
+	return true, err
 }
 
 func (t *telling) report(f *Finding, found func(*Finding)) {

@@ -86,7 +86,7 @@ func (s *Stage) Follow(actor string, awaited scenarios.Message) *wire.Following 
 // Overtake records that a message is held back, as a fault on its actor. Healing the fault lets the
 // message go on.
 func (s *Stage) Overtake(ctx context.Context, h wire.Hit) (*Fault, error) {
-	return s.inject(ctx, &Fault{Fault: heldBack(h), Kind: nemesis.Kind{Name: "overtaking"}}, s.member(s.NodeOf(h.Client)))
+	return s.inject(ctx, &Fault{Fault: heldBack(h), Kind: nemesis.Kind{Name: verdict.Overtaking}}, s.member(s.NodeOf(h.Client)))
 }
 
 // heldBack is a message as a fault.

@@ -21,12 +21,22 @@ func (f *facts) deaths() (crashes, exits []string) {
 	if f.clients == nil {
 		return nil, nil // the run has already failed with the same error
 	}
-	for _, e := range f.ended {
+	for i, e := range f.ended {
 		name := e.Targets()[0]
+		// The actors of a process end together, each with the same error.
+		sameProcess := func(other history.Event) bool {
+			return other.Error == e.Error && f.startOf(name, other.Time) == f.startOf(name, e.Time)
+		}
+		if slices.ContainsFunc(f.ended[:i], sameProcess) {
+			continue
+		}
+		lost := slices.ContainsFunc(f.ended[i:], func(other history.Event) bool {
+			return sameProcess(other) && f.mayHaveLostLock(other.Targets()[0], other.Time)
+		})
 		killed := func(x fault) bool {
 			return x.mayKill && x.from < e.Time && x.from > f.startOf(name, e.Time) && slices.Contains(x.on, name)
 		}
-		switch lost, declared := f.mayHaveLostLock(name, e.Time), f.can(name, client.CanExit); {
+		switch declared := f.can(name, client.CanExit); {
 		case slices.ContainsFunc(f.faults, killed):
 		case f.Outsiders:
 			exits = append(exits, e.Error)
@@ -57,6 +67,8 @@ func (f *facts) startOf(name string, t int64) int64 {
 // during its last grant of that lock, a fault disturbed it or most of a lease passed.
 func (f *facts) mayHaveLostLock(name string, t int64) bool {
 	seen, start := map[int32]bool{}, f.startOf(name, t)
+	harmful := *f // a message that is overtaken costs no lock, unless that takes long
+	harmful.faults = slices.DeleteFunc(slices.Clone(f.faults), func(x fault) bool { return x.kind == Overtaking })
 	for _, s := range slices.Backward(f.sections) {
 		if s.client != name || s.grant.Call < start || s.grant.Call > t || seen[s.grant.Key] {
 			continue
@@ -66,7 +78,7 @@ func (f *facts) mayHaveLostLock(name string, t int64) bool {
 		if n := len(s.ops); n > 0 && s.ops[n-1].Kind == history.KindRelease {
 			end = min(t, s.ops[n-1].Ret)
 		}
-		if f.disturbed(name, s.grant.Call, end) || end-s.confirmation(end).Call >= f.lease/2 {
+		if harmful.disturbed(name, s.grant.Call, end) || end-s.confirmation(end).Call >= f.lease/2 {
 			return true
 		}
 	}
