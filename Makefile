@@ -57,7 +57,7 @@ test: ## run the tests of the main module; first installs missing servers, if th
 
 QUICK := ./checker/... ./history ./scenarios ./reports ./reports/plot ./backends ./backends/memory ./nemesis/network/proxy \
 	./internal/agent ./internal/client ./internal/guard ./internal/memnet ./internal/registry ./internal/secret ./internal/verdict ./internal/virtual/... \
-	./internal ./internal/search ./internal/stage ./internal/story ./internal/tracker ./internal/wire/...
+	./internal ./internal/moves ./internal/search ./internal/stage ./internal/story ./internal/tracker ./internal/wire/...
 quick: ## run the tests of packages that need no server
 	$(GO) test $(TESTFLAGS) -short $(QUICK)
 
@@ -118,11 +118,12 @@ vuln: ## look for known vulnerabilities, if the database at GOVULNDB can be reac
 		echo "did not look for vulnerabilities: $$why"; \
 	fi
 
-bench: ## measure checkers, readers, simulations and proxies: see docs/performance.md (LARGE=1: also check 10^7 operations)
+bench: build ## measure checkers, readers, simulations, proxies and the gate: see docs/performance.md (LARGE=1: also check 10^7 operations)
 	$(GO) test ./checker -run '^$$' -bench 'Check|Porcupine' -benchtime 1x -timeout 0 $(if $(LARGE),-args -large)
 	$(GO) test ./history -run '^$$' -bench Decode
-	$(GO) test ./internal/search -run '^$$' -bench Simulate -benchtime 5s
+	$(GO) test ./internal/search -run '^$$' -bench 'Simulate|Stories' -benchtime 5s
 	$(GO) test ./internal/wire -run '^$$' -bench RoundTrip
+	scripts/bench-gate $(BIN)
 
 bench-locks: build ## measure what locks cost, for the table in docs/performance.md
 	$(BIN) bench --format markdown
@@ -135,6 +136,7 @@ matrix: build ## test each lock under faults, for docs/matrix.md and docs/choose
 	$(GO) run ./lab/matrix/cmd $(MATRIX)/locks 'Redis with a token from INCR='$(MATRIX)/token
 
 mutants: build ## show that the suite ci rejects every lock that is broken on purpose, and passes the correct ones
+	$(BIN) mutants --stories --out $${TMPDIR:-/tmp}/lockcheck-mutants
 	$(BIN) mutants --out $${TMPDIR:-/tmp}/lockcheck-mutants
 
 RUNS    ?= 10

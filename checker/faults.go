@@ -51,7 +51,8 @@ func (f fault) recovered() int64 {
 
 // clientEnd is the end of a client's process.
 type clientEnd struct {
-	time   int64
+	time   int64 // the earliest at which it can have ended
+	seen   int64 // when the harness recorded it; 0 for a fault
 	asked  bool  // the harness asked it to close
 	event  int32 // Index of that request
 	closed int64 // when it had answered and ended; 0 if the history does not say so
@@ -123,7 +124,7 @@ func (r *faultReading) readHarness(e *history.Event) {
 	switch e.F {
 	case history.Close:
 		asked := e.Until == 0 // otherwise one client ended by itself
-		r.endClients(e.Targets(), clientEnd{time: earliest(e.Time, e.Until), asked: asked && e.Error == "", event: int32(e.Index)})
+		r.endClients(e.Targets(), clientEnd{time: earliest(e.Time, e.Until), seen: e.Time, asked: asked && e.Error == "", event: int32(e.Index)})
 		if asked {
 			r.closed = e.Time
 		}

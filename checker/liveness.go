@@ -180,7 +180,9 @@ func (cs *claims) entitledUntil(h *hold) int64 {
 			end = cs.h.Ops[h.release].Call
 		}
 	}
-	end = min(end, cs.endOfClient(h.process, h.confirmed).time)
+	if gone := cs.endOfClient(h.process, h.confirmed); gone.time <= end {
+		end = max(gone.time, gone.seen) // it may have held on long after it was last heard
+	}
 	switch {
 	case h.lease == 0 && cs.moves:
 		// The service may not hear of the end before the client's links work again.

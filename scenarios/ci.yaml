@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=./scenario.schema.json
 #
-# A test of your own lock: `lockcheck run ci --client './my-lock'`. Each scenario lists in
-# "excuse" the properties that a correct lock may break there, and why. All other
-# violations count. lab/mutants/README.md shows which broken locks it catches.
+# A test of your own lock: `lockcheck run ci --client './my-lock'` plays generated stories, see
+# docs/stories.md. With --named it runs these scenarios. Each lists in "excuse" the properties
+# that a correct lock may break there, and why. All other violations count.
 name: ci
 summary: A gate for a lock of your own, of any kind, in about a minute
 safe_to: avoid duplicate work

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=./scenario.schema.json
 #
-# locktest.Simulate repeats each of these scenarios with a fault at each of its messages,
-# so they must be short.
+# locktest.Simulate plays generated stories. If `go test -run` selects one of these scenarios, it
+# repeats that with a fault at each of its messages, so they must be short.
 name: simulate
 summary: Short scenarios for faults at every message, in virtual time
 generate: true

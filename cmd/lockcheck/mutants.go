@@ -27,6 +27,7 @@ the scenario that was made for its bug. The exit status is 0 if all bugs were fo
 without a false alarm.`,
 		Example: `  lockcheck mutants
   lockcheck mutants release-without-owner-check --full
+  lockcheck mutants --stories --repeat 3
   lockcheck run ci --backend redis --client 'lockcheck mutant loss-only-logged'`,
 		ValidArgsFunction: func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 			all, _ := mutants.Choose(nil, nil) // fails only for unknown names and kinds
@@ -51,7 +52,8 @@ without a false alarm.`,
 		},
 	}
 	fs := c.Flags()
-	fs.BoolVar(&f.full, "full", false, "run the whole suite against each broken lock")
+	fs.BoolVar(&f.full, "full", false, "run all scenarios of the suite against each broken lock")
+	fs.BoolVar(&f.stories, "stories", false, "play generated stories instead of scenarios, with as many seeds as --repeat says")
 	fs.BoolVar(&f.list, "list", false, "only list the broken locks")
 	fs.BoolVar(&f.json, "json", false, "print one JSON object per lock, and one for the score")
 	fs.IntVar(&f.repeat, "repeat", 1, "number of runs of the suite against each correct lock")
@@ -63,6 +65,7 @@ without a false alarm.`,
 
 type mutantFlags struct {
 	full, list, json bool
+	stories          bool
 	repeat           int
 	kinds            []string
 	out              string
@@ -86,28 +89,12 @@ const mutantRow = "%-5s %-34s %-16s %-10s %-20s %s\n"
 
 // runMutants tries each client, and prints its result as soon as it is known.
 func (a *app) runMutants(ctx context.Context, all []mutants.Mutant, f mutantFlags) error {
-	suite := ""
-	if f.full {
-		suite = mutants.Suite
-	}
-	trials, err := mutants.Plan(all, suite, f.repeat, f.bin)
-	if err != nil {
-		return environment(err)
-	}
 	if !f.json {
 		fmt.Fprintf(a.stdout, mutantRow, "kind", "client", "servers", "property", "scenario", "outcome")
 	}
 	var score mutants.Score
 	var printing error
-	p := trials.Batch(f.out)
-	_, err = a.runPlan(ctx, p, liveOptions{total: len(p.Cases), reported: !f.json}, func(_ batch.Case, one *reports.Run, _ batch.Judgement) {
-		if ctx.Err() != nil {
-			return // the run was cut short
-		}
-		r := trials.Add(one)
-		if r == nil {
-			return
-		}
+	err := a.tryMutants(ctx, all, f, func(r *mutants.Result) {
 		score.Add(*r)
 		if f.json {
 			printing = errors.Join(printing, json.NewEncoder(a.stdout).Encode(r))
@@ -115,7 +102,7 @@ func (a *app) runMutants(ctx context.Context, all []mutants.Mutant, f mutantFlag
 		}
 		fmt.Fprintf(a.stdout, mutantRow, cmp.Or(r.Kind, "-"), r.Name, r.Backend, cmp.Or(r.Property, "-"), cmp.Or(r.Scenario, "-"), r.Outcome())
 	})
-	if err := errors.Join(err, printing, a.printScore(score, f.json)); err != nil {
+	if err := errors.Join(err, printing, a.printScore(score, f)); err != nil {
 		return environment(err)
 	}
 	status := exitOK
@@ -128,15 +115,48 @@ func (a *app) runMutants(ctx context.Context, all []mutants.Mutant, f mutantFlag
 	return ended(status)
 }
 
-func (a *app) printScore(s mutants.Score, asJSON bool) error {
-	if asJSON {
+// tryMutants calls done with the result of each client, unless an interrupt has cut it short.
+func (a *app) tryMutants(ctx context.Context, all []mutants.Mutant, f mutantFlags, done func(*mutants.Result)) error {
+	if f.stories {
+		for _, m := range all {
+			r, err := mutants.Tell(ctx, m, f.repeat, f.out, f.bin)
+			if err != nil || ctx.Err() != nil {
+				return err
+			}
+			done(r)
+		}
+		return nil
+	}
+	suite := ""
+	if f.full {
+		suite = mutants.Suite
+	}
+	trials, err := mutants.Plan(all, suite, f.repeat, f.bin)
+	if err != nil {
+		return err
+	}
+	p := trials.Batch(f.out)
+	_, err = a.runPlan(ctx, p, liveOptions{total: len(p.Cases), reported: !f.json}, func(_ batch.Case, one *reports.Run, _ batch.Judgement) {
+		if r := trials.Add(one); r != nil && ctx.Err() == nil {
+			done(r)
+		}
+	})
+	return err
+}
+
+func (a *app) printScore(s mutants.Score, f mutantFlags) error {
+	if f.json {
 		return json.NewEncoder(a.stdout).Encode(s)
 	}
 	untested := ""
 	if s.Untested > 0 {
 		untested = fmt.Sprintf(", %d more were not fully tested", s.Untested)
 	}
-	_, err := fmt.Fprintf(a.stdout, "\n%d of %d mutants caught by the right property, %d of %d correct clients raised an alarm%s, in %.0f s\n",
-		s.Caught, s.Mutants, s.Alarms, s.Correct, untested, float64(s.Millis)/1000)
+	how := " by the right property"
+	if f.stories {
+		how = ""
+	}
+	_, err := fmt.Fprintf(a.stdout, "\n%d of %d mutants caught%s, %d of %d correct clients raised an alarm%s, in %.0f s\n",
+		s.Caught, s.Mutants, how, s.Alarms, s.Correct, untested, float64(s.Millis)/1000)
 	return err
 }

@@ -53,8 +53,9 @@ func (p *player) try(i int, shared bool) {
 		if expected {
 			p.grant(i, shared, plain)
 		}
-		// A writer that waits may keep new readers out.
-		p.unknown = p.unknown || expected && p.some(func(a seat) bool { return a.grip == waits }) && !a.grip.stands() && shared
+		if shared && expected && !a.grip.stands() && p.some(isWaiting) {
+			p.unknown = true // a writer that waits may keep new readers out
+		}
 		return
 	}
 	var within time.Duration
@@ -82,15 +83,12 @@ func (p *player) take(i int, shared bool, within time.Duration) (granted bool) {
 
 // accept applies the answer to an acquire, and reports whether it is a grant.
 func (p *player) accept(i int, answer history.Event, shared bool, how past) bool {
-	if p.seats[i].health == down {
-		return false
-	}
-	if answer.Type != history.OK {
+	if p.seats[i].health == down || answer.Type != history.OK {
 		return false
 	}
 	p.noteTakeover(i)
 	p.grant(i, shared, how)
-	p.cast[i].mayLose = p.cast[i].mayLose && p.unknown || !p.seats[i].health.connected()
+	p.cast[i].mayLose = p.cast[i].mayLose && p.wasHit() || !p.seats[i].health.connected()
 	p.noteLease(i, answer)
 	return true
 }
@@ -131,7 +129,7 @@ func (p *player) wait(i int, shared bool) {
 
 // handOver gives a free lock to those who wait for it.
 func (p *player) handOver() {
-	for p.stage == nil || p.hurry == 0 {
+	for p.hurry == 0 {
 		var next []int
 		for i, a := range p.seats {
 			switch {
@@ -163,7 +161,8 @@ func (p *player) awaitAny(actors []int, within time.Duration) bool {
 		if c := p.cast[actors[0]].open; c != nil {
 			done = c.done
 		}
-		if p.idle(p.leases(tryPause), done); slices.ContainsFunc(actors, answered) {
+		p.idle(p.leases(tryPause), done)
+		if slices.ContainsFunc(actors, answered) {
 			return true
 		}
 	}
@@ -180,7 +179,8 @@ func (p *player) giveUp(i int) {
 }
 
 func (p *player) visit(i int) {
-	if p.try(i, false); p.seats[i].grants > 0 {
+	p.try(i, false)
+	if p.seats[i].grants > 0 {
 		p.release(i)
 	}
 }
@@ -193,7 +193,8 @@ func (p *player) forget(i int) {
 func (p *player) renew(i int) {
 	extend := func() {
 		a := &p.seats[i]
-		if a.grip = holds; a.past != several {
+		a.grip = holds
+		if a.past != several {
 			a.past = renewed
 		}
 	}
@@ -261,17 +262,7 @@ func (p *player) release(i int) {
 
 // pass lets halves of a lease pass.
 func (p *player) pass(halves int) {
-	for range halves {
-		p.age()
-	}
-	if halves > 1 {
-		p.forgetRelease()
-		for i, a := range p.seats {
-			if a.grip == waits {
-				p.seats[i].past = long
-			}
-		}
-	}
+	p.ideal.pass(halves)
 	for range halves {
 		if !p.rehearsing() && !p.can(client.CanLease) {
 			p.renewAll() // no lease is meant to end
@@ -285,7 +276,8 @@ func (p *player) keep(i int) {
 	const rounds = 6
 	renews, before := p.mustRenew(p.seats[i]), p.seats[i]
 	for range rounds {
-		if p.idle(p.leases(renewPause), nil); !p.seats[i].grip.stands() || p.unknown && !p.rehearsing() && p.atHit != nil {
+		p.idle(p.leases(renewPause), nil)
+		if !p.seats[i].grip.stands() || p.wasHit() {
 			break
 		}
 		p.probe()
@@ -294,17 +286,11 @@ func (p *player) keep(i int) {
 		}
 	}
 	kept := p.seats[i]
-	p.age()
-	p.age()
-	for other, a := range p.seats {
-		if a.grip == waits {
-			p.seats[other].past = long
-		}
+	p.ideal.pass(2)
+	if kept.grip.stands() {
+		kept.past = before.past
 	}
-	p.forgetRelease()
-	if p.seats[i] = kept; kept.grip.stands() {
-		p.seats[i].past = before.past
-	}
+	p.seats[i] = kept
 }
 
 // takeMore lets a holder take more locks. It stops at the first that is not granted, because a
@@ -413,13 +399,14 @@ func (p *player) race(int) {
 
 func (p *player) contend(int) {
 	const tries = 40
-	if p.forgetRelease(); p.rehearsing() {
+	p.forgetRelease()
+	if p.rehearsing() {
 		return
 	}
 	key, shares := p.key, p.can(client.CanShare)
 	for i := range p.cast {
 		p.begin(i, func(ask asker) (answer history.Event) {
-			for n := 0; n < tries; n++ {
+			for n := range tries {
 				shared := shares && (i+n)%2 == 0
 				if ask(acquire(key, shared, 0)).Type != history.OK {
 					continue

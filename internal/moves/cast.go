@@ -100,10 +100,10 @@ func (l Lock) WithFaults(kinds []string) Lock {
 	return l
 }
 
-// Unavailable returns the moves that the lock has, but whose faults cannot reach it here.
+// Unavailable returns the moves that the lock has, but that cannot be made here.
 func (l *Lock) Unavailable() (names []string) {
 	for _, m := range table {
-		if m.fault != (fault{}) && (m.needs == "" || l.can(m.needs)) && (!m.quorum || l.Quorum) && !l.offers(&m) {
+		if l.has(&m) && !l.offers(&m) {
 			names = append(names, m.name)
 		}
 	}

@@ -20,7 +20,7 @@ func (p *player) warmUp() {
 		}
 		key, granted := p.key+"-"+fmt.Sprint(i), false
 		p.begin(i, p.repeat(acquire(key, false, 0), 0), func(answer history.Event) { granted = answer.Type == history.OK })
-		if p.await(i, 0); !granted {
+		if !p.await(i, 0) || !granted {
 			continue
 		}
 		for _, f := range []string{history.Renew, history.Check, history.Release} {

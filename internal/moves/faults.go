@@ -44,7 +44,8 @@ func (p *player) harm(i int, h health, f fault, with map[string]string) {
 // mend heals the fault on an actor's node.
 func (p *player) mend(i int) {
 	a := &p.seats[i]
-	if a.health = up; a.grip == aging && p.can(client.CanKeep) {
+	a.health = up
+	if a.grip == aging && p.can(client.CanKeep) {
 		a.grip, a.past = holds, renewed
 	}
 	if !p.rehearsing() {
@@ -106,7 +107,7 @@ func (p *player) die(i int) {
 // bury notes that the process of an actor has ended.
 func (p *player) bury(i int) {
 	for other := range p.seats {
-		if other != i && !(p.together && other+i == 1) {
+		if !p.shareProcess(i, other) {
 			continue
 		}
 		p.end(other)
@@ -132,7 +133,7 @@ func (p *player) shutDown(i int) {
 	}
 	// The lock must be free long before the lease would have ended.
 	p.left = seat{}
-	if others := p.askers(); len(others) > 0 && p.admits(false) && !p.some(func(a seat) bool { return a.grip == waits }) {
+	if others := p.askers(); len(others) > 0 && p.admits(false) && !p.some(isWaiting) {
 		p.visit(others[0])
 	}
 }
@@ -146,7 +147,7 @@ func (p *player) start(i int) {
 		p.fail(p.stage.StartAgain(p.ctx, p.cast[i].name))
 	}
 	for other := range p.seats {
-		if other == i || p.together && other+i == 1 {
+		if p.shareProcess(i, other) {
 			p.seats[other] = seat{}
 		}
 	}

@@ -17,21 +17,19 @@ import (
 func (p *player) follow(m scenarios.Move, move func()) (_ []scenarios.Message, missed bool) {
 	warm := p.stage.Actor(m.Client).Warm
 	traffic := p.stage.Follow(m.Client, m.At.Message())
-	hit := false
 	p.retried = false
 	if traffic != nil && m.At != (scenarios.At{}) {
-		p.hits, p.atHit = traffic.Hit, func(h wire.Hit) {
-			hit = true
-			p.disturb(p.index(m.Client), m.At, h)
-		}
+		p.hits, p.atHit = traffic.Hit, func(h wire.Hit) { p.disturb(p.index(m.Client), m.At, h) }
 	}
 	move()
+	hit := p.wasHit()
 	p.hits, p.atHit = nil, nil
 	var all []wire.Message
 	if traffic != nil {
 		all = traffic.End()
 	}
-	if missed = m.At != (scenarios.At{}) && !hit; missed {
+	missed = m.At != (scenarios.At{}) && !hit
+	if missed {
 		verdict.Note(p.stage.Events, history.Event{F: verdict.UntestedEvent, Error: fmt.Sprintf("move %s (that message was never sent)", m)})
 	}
 	if !warm || hit || p.retried {
@@ -39,6 +37,9 @@ func (p *player) follow(m scenarios.Move, move func()) (_ []scenarios.Message, m
 	}
 	return worthDisturbing(all), missed
 }
+
+// wasHit reports whether the awaited message of the present move has come.
+func (p *player) wasHit() bool { return p.atHit != nil && p.hits == nil }
 
 // worthDisturbing leaves out handshakes, what is written together with other work, and pings
 // unless there is nothing else. The result is not nil.
@@ -73,7 +74,8 @@ func (p *player) disturb(i int, at scenarios.At, h wire.Hit) {
 	}
 	h.Fault, p.broken, p.cast[i].mayLose = at.Fault, true, true
 	f, err := p.stage.InjectAt(p.ctx, h)
-	if p.fail(err); f == nil {
+	p.fail(err)
+	if f == nil {
 		return
 	}
 	switch {
@@ -99,7 +101,8 @@ func (p *player) outwait(i int) {
 		}
 		p.take(rivals[0], false, within)
 	}
-	if p.hurry = 0; p.seats[i].health == cut {
+	p.hurry = 0
+	if p.seats[i].health == cut {
 		p.seats[i].health = health
 	}
 }

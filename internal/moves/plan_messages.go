@@ -54,14 +54,13 @@ func (p *Plan) disturb(plain *edge) {
 	if len(messages) == 0 || !p.teaches(plain) {
 		return
 	}
-	servers := slices.Clone(p.lock.Servers)
-	if p.lock.OneService {
+	servers := slices.DeleteFunc(slices.Clone(p.lock.Servers), func(server string) bool {
+		return !slices.ContainsFunc(messages, func(m scenarios.Message) bool { return m.Server() == server })
+	})
+	if p.lock.OneService || len(servers) == 1 && len(p.lock.Servers) > 1 { // another client may choose another server
 		messages, servers = toAnyServer(messages), []string{scenarios.AnyServer}
 	}
 	// The servers of a lock all do the same. A client that asks them in turn can be overtaken halfway.
-	servers = slices.DeleteFunc(servers, func(server string) bool {
-		return !slices.ContainsFunc(messages, func(m scenarios.Message) bool { return m.Server() == server })
-	})
 	for _, server := range slices.Compact([]string{servers[0], servers[len(servers)/2]}) {
 		exchange := slices.DeleteFunc(slices.Clone(messages), func(m scenarios.Message) bool { return m.Server() != server })
 		limit := mostMessages
@@ -103,7 +102,7 @@ func toAnyServer(messages []scenarios.Message) (all []scenarios.Message) {
 func (p *Plan) addFaults(plain *edge, at scenarios.At, path string) {
 	m := ideal{&p.lock, plain.from.state}
 	own := m.seats[plain.actor]
-	if own.grip.lost() || m.together || m.some(func(a seat) bool { return a.grip == waits }) {
+	if own.grip.lost() || m.together || m.some(isWaiting) {
 		return
 	}
 	for _, k := range faultsAtMessages() {
@@ -137,7 +136,7 @@ func (p *Plan) addOvertaking(plain *edge, at scenarios.At, path string) {
 			}
 			e := *plain
 			e.to, e.rival, e.at, e.at.Doing = nil, rival, at, doing.name
-			beside := rival == plain.actor || m.together && rival+plain.actor == 1
+			beside := m.shareProcess(rival, plain.actor)
 			e.pair = p.pairOf(fmt.Sprintf("%s, overtaken at %s by %s (%s, %v)", plain.plain.name, path, doing.name, a, beside), "overtaking")
 			e.from.edges = append(e.from.edges, &e)
 		}

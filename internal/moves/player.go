@@ -38,7 +38,7 @@ type player struct {
 
 	minorityFault *stage.Fault
 	broken        bool // a fault has hit links or servers
-	late          bool // a lease ended when the story did not mean it to
+	late          bool // see Trace
 	retried       bool // an actor has needed several tries for the lock in this move
 	outlived      bool // see Trace
 	mover         int  // the actor that moved last
@@ -77,7 +77,7 @@ func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario, available
 	for _, name := range sc.Clients {
 		p.cast = append(p.cast, &member{name: name})
 	}
-	p.Lock, p.together = describeLock(s, sc.Clients[0], available), s.NodeOf(sc.Clients[0]) == s.NodeOf(sc.Clients[1]) && len(sc.Nodes) > 0
+	p.Lock, p.together = describeLock(s, sc.Clients[0], available), s.NodeOf(sc.Clients[0]) == s.NodeOf(sc.Clients[1])
 	trace := Trace{Lock: *p.Lock}
 	p.warmUp()
 	for _, m := range sc.Moves {
@@ -115,8 +115,8 @@ func (p *player) make(m scenarios.Move) Made {
 		return Made{}
 	}
 	verdict.Note(p.stage.Events, history.Event{F: moveEvent, Value: verdict.Encode(m.String())})
-	made, late := Made{Pair: pairName(p.state, mv, actor)}, p.late
-	p.late, p.mover = false, max(actor, 0)
+	made := Made{Pair: pairName(p.state, mv, actor)}
+	p.mover = max(actor, 0)
 	if mv.talks {
 		made.Messages, made.Missed = p.follow(m, func() { p.step(mv, actor) })
 	} else {
@@ -124,14 +124,17 @@ func (p *player) make(m scenarios.Move) Made {
 	}
 	p.probe()
 	p.noteLapses()
-	made.Late, p.late = p.late, p.late || late
 	return made
 }
 
 // ready reports whether a move can be made now.
 func (p *player) ready(m *move, actor int) bool {
-	busy := func(i int) bool { return p.cast[i].open != nil && p.seats[i].grip != waits }
-	return p.allows(m, actor) && (m.name == BeginAgain || !slices.ContainsFunc([]int{0, 1, 2}, busy))
+	for i, a := range p.seats {
+		if p.cast[i].open != nil && !isWaiting(a) && m.name != BeginAgain {
+			return false // nobody knows the situation until that answer has come
+		}
+	}
+	return p.allows(m, actor)
 }
 
 // step makes a move, and lets waiters have the lock if it has become free.
@@ -229,9 +232,8 @@ func (p *player) idle(d time.Duration, done <-chan struct{}) {
 		case hit := <-p.hits:
 			p.hits = nil
 			p.atHit(hit)
-			if waiting = done != nil; waiting {
-				timer.Reset(d)
-			}
+			waiting = done != nil // a pause is over by now, but an answer may still come
+			timer.Reset(d)
 		case <-done:
 			waiting = false
 		case <-timer.C:

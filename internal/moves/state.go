@@ -15,11 +15,12 @@ import (
 
 // Lock is what decides which moves exist: what the lock declares, and what can be done to it here.
 type Lock struct {
-	Can     []string `json:"can"` // capabilities
-	Assumed []string `json:"-"`   // those of them that the client does not declare
-	Permits int      `json:"permits,omitempty"`
-	Servers []string `json:"servers,omitempty"`
-	Quorum  bool     `json:"quorum,omitempty"` // the servers are three or more of one kind
+	Can      []string `json:"can"` // capabilities
+	Assumed  []string `json:"-"`   // those of them that the client does not declare
+	Permits  int      `json:"permits,omitempty"`
+	Servers  []string `json:"servers,omitempty"`
+	Quorum   bool     `json:"quorum,omitempty"`   // the servers are three or more of one kind
+	Borrowed bool     `json:"borrowed,omitempty"` // the servers are the user's, and all stories share them
 	// OneService means that a client may ask any of the servers, and gets the same answer.
 	OneService bool     `json:"-"`
 	Faults     []string `json:"faults,omitempty"` // see fault.id
@@ -117,6 +118,8 @@ type state struct {
 	restarted bool // the servers have restarted, and nobody has asked them since
 	unknown   bool // correct locks may differ in what happens next, so the plan ends the story
 }
+
+func (s state) shareProcess(i, j int) bool { return i == j || s.together && i < 2 && j < 2 }
 
 // weight says how unusual the state is. The plan covers the states up to some weight.
 func (s state) weight() (n int) {
@@ -249,15 +252,26 @@ func (m *ideal) forgetRelease() {
 	}
 }
 
-// age lets a little more than half a lease pass.
-func (m *ideal) age() {
-	for i, a := range m.seats {
-		if m.lapses(a) {
-			m.seats[i].grip++
+// pass lets halves of a lease pass, each a little more than that.
+func (m *ideal) pass(halves int) {
+	for range halves {
+		for i, a := range m.seats {
+			if m.lapses(a) {
+				m.seats[i].grip++
+			}
+		}
+		if m.left.grip.stands() {
+			m.left.grip++
 		}
 	}
-	if m.left.grip.stands() {
-		m.left.grip++
+	if halves < 2 {
+		return
+	}
+	m.forgetRelease()
+	for i, a := range m.seats {
+		if isWaiting(a) {
+			m.seats[i].past = long
+		}
 	}
 }
 

@@ -14,6 +14,7 @@ type move struct {
 	fault         fault  // the zero value for none
 	quorum        bool   // it needs Lock.Quorum
 	divides       bool   // it tells the servers of a cluster apart
+	strains       bool   // it may use up the connections of the servers
 	// cost keeps a slow move out of unusual situations: it adds to their weight.
 	cost int
 	// talks means that the plan disturbs each message of the move, and overtakes that others may
@@ -119,7 +120,7 @@ func init() {
 			when: func(m *ideal, a seat) bool { return a.grip == holds && a.past == plain && a.health.connected() },
 			do:   func(p *player, i int) { p.takeMore(i, p.similarKeys()) },
 		}, {
-			name: "take-hundreds", summary: "takes up to 200 more locks, keeps them for a while, and ends the story", cost: 2,
+			name: "take-hundreds", summary: "takes up to 200 more locks, keeps them for a while, and ends the story", cost: 2, strains: true,
 			when: func(m *ideal, a seat) bool { return a.grip == holds && a.health == up },
 			do:   (*player).takeHundreds,
 		}, {
@@ -234,6 +235,7 @@ func asks(_ *ideal, a seat) bool     { return a.grip.free() && a.health.connecte
 func believes(_ *ideal, a seat) bool { return a.grants > 0 && a.health <= apart }
 func engaged(_ *ideal, a seat) bool  { return a.health == up && (a.grip.stands() || a.grip == waits) }
 func hasSeveral(a seat) bool         { return a.past == several }
+func isWaiting(a seat) bool          { return a.grip == waits }
 func isApart(a seat) bool            { return a.health == apart }
 func isHarmed(a seat) bool           { return a.health != up }
 
@@ -258,9 +260,12 @@ func find(name string) *move {
 	return nil
 }
 
-// offers reports whether a move exists for the lock.
+// has reports whether a move makes sense for the lock.
+func (l *Lock) has(m *move) bool { return (m.needs == "" || l.can(m.needs)) && (!m.quorum || l.Quorum) }
+
+// offers reports whether the lock has a move, and it can be made here.
 func (l *Lock) offers(m *move) bool {
-	return (m.needs == "" || l.can(m.needs)) && (!m.quorum || l.Quorum) && (m.fault == fault{} || slices.Contains(l.Faults, m.fault.id()))
+	return l.has(m) && !(m.strains && l.Borrowed) && (m.fault == fault{} || slices.Contains(l.Faults, m.fault.id()))
 }
 
 // allows reports whether an actor can make a move now; actor is -1 for general moves.

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/lockcheck/lockcheck/backends"
@@ -24,8 +25,8 @@ const (
 // Trace is what a plan learns from a story.
 type Trace struct {
 	Lock  Lock   `json:"lock"`
-	Moves []Made `json:"moves"` // fewer than the scenario has, if the story was cut short
-	Late  bool   `json:"late,omitempty"`
+	Moves []Made `json:"moves"`          // fewer than the scenario has, if the story was cut short
+	Late  bool   `json:"late,omitempty"` // a lease ended when the story did not mean it to
 	// Outlived means that the lock was still refused long after an undisturbed holder's lease.
 	Outlived bool `json:"outlived,omitempty"`
 }
@@ -35,7 +36,6 @@ type Made struct {
 	Pair     string              `json:"pair,omitempty"`   // the situation and the move; "" if the move was not possible
 	Messages []scenarios.Message `json:"messages"`         // nil if they are not known, or may differ next time
 	Missed   bool                `json:"missed,omitempty"` // the message to disturb never came
-	Late     bool                `json:"late,omitempty"`   // a lease ended before the move and its probe did
 }
 
 // TraceOf returns the trace in the history of a story, or nil if the story never began.
@@ -54,7 +54,7 @@ func pairName(s state, m *move, actor int) string { return m.name + " when " + s
 // describeLock asks the stage what the lock declares, and which of some faults can hit it.
 func describeLock(s *stage.Stage, actor string, faults []scenarios.FaultUse) *Lock {
 	a, servers := s.Actor(actor), s.Endpoints()
-	l := &Lock{Permits: a.Permits(), Servers: s.Servers()}
+	l := &Lock{Permits: a.Permits(), Servers: s.Servers(), Borrowed: len(s.Given) > 0}
 	l.Can = slices.DeleteFunc(client.Capabilities(), func(c string) bool { return !a.Can(c) })
 	l.Quorum = len(servers) >= 3 && !slices.ContainsFunc(servers, func(e backends.Endpoint) bool { return e.Software != servers[0].Software })
 	for _, use := range faults {
@@ -149,6 +149,8 @@ func Check(sc *scenarios.Scenario) error {
 		switch known := find(m.Name); {
 		case len(sc.Clients) < players && n == 0:
 			wrong("moves need at least %d clients, because some of them probe: add more to \"clients\"", players)
+		case n == 0 && len(sc.Nodes) > 0 && !maps.Equal(sc.Nodes, map[string]string{sc.Clients[1]: sc.Clients[0]}):
+			wrong("with moves, only the second client can share the node of the first: change \"nodes\" or the order of \"clients\"")
 		case known == nil:
 			wrong("unknown move %q%s", m.Name, registry.Hint(m.Name, names))
 		case known.general && m.Client != "":

@@ -14,6 +14,7 @@ import (
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/guard"
 	"github.com/lockcheck/lockcheck/internal/moves"
+	"github.com/lockcheck/lockcheck/internal/secret"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -24,6 +25,7 @@ type Lane struct {
 	options Options
 	dir     string // for the servers' files and the logs
 	events  *history.Recorder
+	secrets secret.Set
 	faults  []scenarios.FaultUse
 
 	stage   *stage.Stage
@@ -42,7 +44,7 @@ func OpenLane(ctx context.Context, cast *scenarios.Scenario, o Options) (_ *Lane
 	r := describe(cast, o)
 	r.secrets, r.events = o.Secrets(), history.NewRecorder(discard{io.Discard})
 	r.events.Redact(r.secrets.Hide)
-	l := &Lane{options: r.options, events: r.events, closing: make(chan struct{}), closed: make(chan error, 1)}
+	l := &Lane{options: r.options, events: r.events, secrets: r.secrets, closing: make(chan struct{}), closed: make(chan error, 1)}
 	if l.dir, err = guard.TempDir(); err != nil {
 		return nil, errors.Join(err, r.events.Close())
 	}
@@ -58,6 +60,9 @@ func OpenLane(ctx context.Context, cast *scenarios.Scenario, o Options) (_ *Lane
 			<-l.closing
 			return nil
 		})
+		if err != nil { // no history hides the secrets of this error
+			err = errors.New(r.secrets.Hide(err.Error()))
+		}
 		l.closed <- errors.Join(err, r.events.Close())
 	}()
 	select {
@@ -76,6 +81,7 @@ func (discard) Close() error { return nil }
 // Play plays a story with some of the lane's clients. Its key must be new to the lane.
 func (l *Lane) Play(sc *scenarios.Scenario) (*Played, error) {
 	r, began := describe(sc, l.options), time.Now()
+	r.secrets = l.secrets
 	part := &scene{stem: moves.KeyStem(sc.Key)}
 	l.setScene(part)
 	r.begin(l.events)

@@ -16,6 +16,7 @@ import (
 const (
 	lanesPerProcessor  = 9 // with the default lease; a longer one allows up to twice as many
 	mostLanes          = 64
+	mostScarceLanes    = 8 // an engine has few networks, and a server few connections
 	memoryPerProcessor = 800 << 20
 	mostMemory         = 4 << 30
 	spareLanes         = 3 // idle ones of another kind
@@ -59,6 +60,9 @@ func newLanes(cast *scenarios.Scenario, o run.Options, most int, inspect func(st
 	if most == 0 {
 		perProcessor := lanesPerProcessor * min(max(1, float64(o.TTL)/float64(defaultLease)), 2)
 		l.most = min(int(perProcessor)*processors, mostLanes)
+		if o.Runtime == run.DockerRuntime || len(o.Servers) > 0 {
+			l.most = min(l.most, mostScarceLanes)
+		}
 	}
 	l.pace = float64(l.most)
 	return l

@@ -1,6 +1,7 @@
-// Package search looks for faults that break a lock. One loop generates cases, tries them, shrinks
-// those that fail, and confirms the result. [Suite], [Simulation] and [Hunt] differ in the cases
-// that they generate, and in how often a violation must return.
+// Package search looks for stories and faults that break a lock. It generates cases, tries them,
+// shrinks those that fail, and confirms the result. [Stories] generates whole stories. [Suite],
+// [Simulation] and [Hunt] add faults to named scenarios, with one loop. They differ in the cases that
+// they generate, and in how often a violation must return.
 package search
 
 import (

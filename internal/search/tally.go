@@ -106,7 +106,7 @@ func (t *tally) summary(lock moves.Lock, c *reports.Coverage, took time.Duration
 		r.Skipped = append(r.Skipped, "whether a holder learns of its loss while it is still cut off (scenario cut-holder)")
 	}
 	if names := lock.Unavailable(); len(names) > 0 {
-		r.Skipped = append(r.Skipped, "the moves "+strings.Join(names, ", ")+" (their faults are not available here)")
+		r.Skipped = append(r.Skipped, "the moves "+strings.Join(names, ", ")+" (not available here)")
 	}
 	return r
 }

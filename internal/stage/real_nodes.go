@@ -134,6 +134,9 @@ func (r *Real) newServerNode(n *servers.Node) node {
 func (s serverNode) Name() string { return s.name }
 
 func (s serverNode) admits(kind nemesis.Kind) error {
+	if kind.RestartsServers && servers.BuiltIn(s.Software()) {
+		return nemesis.Unsuitable(s.name + " runs inside lockcheck: it has no separate process")
+	}
 	if s.Container() == nil || !needsPatches(kind) {
 		return nil
 	}

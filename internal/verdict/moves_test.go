@@ -25,7 +25,7 @@ import (
 //	10-460 A acquire ok valid=300   also: read, token=N, lease=MS, key=K, false, error=TEXT
 //	10..900 B acquire fail          every 20 ms
 //	10-460 pause A                  a fault; also: minority
-//	10 close A                      also: closed, started, crash, lost
+//	10 close A                      also: closed, started, lost, crash, crash with heard=MS
 //
 // The capability "semaphore" means two permits. Grants state what the capabilities promise.
 func moves(t *testing.T, capabilities, story string) []history.Event {
@@ -101,6 +101,9 @@ func moves(t *testing.T, capabilities, story string) []history.Event {
 		case f[1] == "crash":
 			note(from, history.Close, on)
 			events[len(events)-1].Error, events[len(events)-1].Until = f[2]+" ended", from-1
+			if heard, ok := strings.CutPrefix(f[len(f)-1], "heard="); ok {
+				events[len(events)-1].Until = number(heard) * ms
+			}
 		case f[1] == history.Close, f[1] == ClosedEvent, f[1] == StartedEvent:
 			note(from, f[1], on)
 		case f[1] == StallEvent:
@@ -211,6 +214,7 @@ func TestMoves(t *testing.T) {
 		{"errors without a fault or a grant", "lease", "20..3000 B acquire info", "inconclusive"},
 		{"a session outlives a partition", "", held + "20-3000 partition A; 30 A release info; 40..2900 B acquire fail", "pass"},
 		{"refused after the release", "lease", used + "20..1700 B acquire fail", "liveness: refused after release"},
+		{"a dead holder that was long silent", keeper, held + "3000-3005 kill A; 3010 crash A heard=20; 3020..3200 B acquire fail; 3400 B acquire ok", "pass"},
 		{"a dead holder with a deadline", keeper + " deadline", held + "500-9000 kill A; 520..2200 B acquire fail", "liveness: never freed"},
 
 		{"released at shutdown", "lease shutdown", held + "20 close A; 22 closed A; 24 B acquire fail; 30 B acquire ok", "pass"},

@@ -31,6 +31,15 @@ type Result struct {
 	Problems []string `json:"problems,omitempty" jsonschema:"runs that proved nothing"`
 	Runs     []string `json:"runs" jsonschema:"folders of the runs"`
 	Millis   int64    `json:"duration_ms" jsonschema:"duration of all runs, in milliseconds"`
+	Stories  int      `json:"stories,omitempty" jsonschema:"number of generated stories that were played"`
+	Moves    int      `json:"moves,omitempty" jsonschema:"number of moves in the longest shrunk story"`
+}
+
+func newResult(m Mutant) *Result {
+	return &Result{
+		Name: m.Name, Kind: m.Kind, Backend: m.Backend(), Flaw: m.Flaw, Reports: m.Reports,
+		Property: m.Property, Scenario: m.Scenario, Correct: m.Twin == "", Found: []string{}, Runs: []string{},
+	}
 }
 
 // Trials holds the runs that try the chosen clients, and their results.
@@ -48,10 +57,7 @@ type Trials struct {
 func Plan(clients []Mutant, named string, repeat int, bin map[string]string) (*Trials, error) {
 	t := &Trials{}
 	for _, m := range clients {
-		res := &Result{
-			Name: m.Name, Kind: m.Kind, Backend: m.Backend(), Flaw: m.Flaw, Reports: m.Reports,
-			Property: m.Property, Scenario: m.Scenario, Correct: m.Twin == "", Found: []string{}, Runs: []string{},
-		}
+		res := newResult(m)
 		lock, err := backends.Find(m.Backend())
 		if err != nil {
 			return nil, err
@@ -130,6 +136,8 @@ func (r Result) Outcome() string {
 		return "no alarm"
 	case r.Correct && len(r.Found) > 0:
 		return "FALSE ALARM: " + found
+	case r.OK && r.Moves > 0:
+		return "caught with " + reports.Counted(r.Moves, "move")
 	case r.OK:
 		return "caught"
 	case len(r.Found) > 0:

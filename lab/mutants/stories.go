@@ -1,0 +1,55 @@
+package mutants
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/moves"
+	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/internal/search"
+	"github.com/lockcheck/lockcheck/internal/servers"
+)
+
+// Tell tries a client with the generated stories of the seeds 1 to seeds, each time until the first
+// finding. A mutant is caught if every seed shows a violation, of whatever property.
+func Tell(ctx context.Context, m Mutant, seeds int, out string, bin map[string]string) (*Result, error) {
+	res, began := newResult(m), time.Now()
+	res.Property, res.Scenario = "", moves.Name
+	lock, err := backends.Find(m.Backend())
+	if err != nil {
+		return nil, err
+	}
+	command, err := m.Command()
+	if err != nil {
+		return nil, err
+	}
+	cache := servers.NewCache()
+	defer cache.Close()
+	caught := 0
+	for seed := range int64(seeds) {
+		spec := run.Spec{Backend: lock, Resource: batch.StoriesResource(lock), Client: command, Seed: seed + 1, Bin: bin}
+		told, err := search.Stories{Spec: spec, Plan: batch.Plan{Out: out, Cache: cache, FailFast: true}}.Run(ctx, func(f *search.Finding) {
+			res.add(f.Run)
+			res.Moves = max(res.Moves, len(f.Scenario.Moves))
+		})
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", m.Name, err)
+		}
+		if told.Coverage != nil {
+			res.Stories += told.Coverage.Stories
+		}
+		if len(told.Findings) > 0 && told.Findings[0].Property != "" {
+			caught++
+		}
+	}
+	res.OK, res.Millis = caught == seeds, time.Since(began).Milliseconds()
+	if res.Correct {
+		res.OK = len(res.Found)+len(res.Problems) == 0
+	} else if !res.OK {
+		res.Found, res.Problems = nil, append(res.Problems, fmt.Sprintf("%d of %d seeds showed a violation", caught, seeds))
+	}
+	return res, nil
+}
