@@ -300,7 +300,7 @@ func (o *output) remarks(w io.Writer) {
 	if o.note != "" {
 		fmt.Fprintln(w, "note:", reports.Printable(o.note))
 	}
-	if o.Cut && o.many() && !o.generates() { // the coverage of stories shows it
+	if o.Cut && o.many() && (o.suite == nil || len(o.suite.Coverage) == 0) { // the coverage of stories shows it
 		fmt.Fprintf(w, "stopped after the first failure: %s made\n", o.made())
 	}
 	for _, r := range o.Repeated {

@@ -74,13 +74,18 @@ func ReadBaseline(path string) (*Baseline, error) {
 
 // Known returns the violations that are known of a case, as in reports.Run.Known. It returns none
 // for a nil baseline.
-func (k *Baseline) Known(c Case) (names []string) {
+func (k *Baseline) Known(c Case) []string {
+	return k.propertiesOf(c.Scenario.Name, c.Spec.Backend.Name, c.resource())
+}
+
+// propertiesOf does the same as Known, for a case that is given by its names.
+func (k *Baseline) propertiesOf(scenario, backend, resource string) (names []string) {
 	if k == nil {
 		return nil
 	}
 	for _, v := range k.Violations {
-		inherited := c.Scenario.Name == moves.Name && v.Backend == c.Spec.Backend.Name && replacedByStories(v.Scenario)
-		if (inherited || v.isOf(c.Scenario.Name, c.Spec.Backend.Name, c.resource())) && !slices.Contains(names, v.identity()) {
+		inherited := scenario == moves.Name && v.Backend == backend && replacedByStories(v.Scenario)
+		if (inherited || v.isOf(scenario, backend, resource)) && !slices.Contains(names, v.identity()) {
 			names = append(names, v.identity())
 		}
 	}

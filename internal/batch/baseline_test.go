@@ -163,3 +163,19 @@ func TestABaselineWithAFormerName(t *testing.T) {
 		}
 	}
 }
+
+func TestABaselineOfStoriesKeepsEachCauseUntilAWholePlanLacksIt(t *testing.T) {
+	summary := func(covered int, violations ...string) []*reports.Run {
+		return []*reports.Run{{
+			Scenario: "stories", Backend: "redis", Resource: "fenced", Status: reports.Pass,
+			Coverage: &reports.Coverage{Planned: 10, Covered: covered, Violations: violations},
+		}}
+	}
+	both := []string{"liveness: endless errors", "liveness: never freed"}
+	k := (*Baseline)(nil).After(summary(10, both...))
+	for covered, want := range map[int][]string{9: both, 10: both[:1]} {
+		if got := k.After(summary(covered, both[0])).propertiesOf("stories", "redis", "fenced"); !slices.Equal(got, want) {
+			t.Errorf("after %d of 10 pairs, the baseline has %q", covered, got)
+		}
+	}
+}

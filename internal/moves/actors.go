@@ -1,8 +1,6 @@
 package moves
 
 import (
-	"fmt"
-	"slices"
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
@@ -30,19 +28,6 @@ func acquire(key string, shared bool, wait time.Duration) client.Request {
 		r.Mode = client.Shared
 	}
 	return r
-}
-
-// repeat returns work that makes a request until it succeeds or the time is over.
-func (p *player) repeat(r client.Request, within time.Duration) func(asker) history.Event {
-	end, pause := time.Now().Add(within), p.leases(tryPause)
-	return func(ask asker) history.Event {
-		for {
-			last := !time.Now().Before(end)
-			if answer := ask(r); answer.Type == history.OK || answer.Type == "" || last || !p.sleep(pause) {
-				return answer
-			}
-		}
-	}
 }
 
 // try asks for the lock once. It asks for a little longer if the lock should be free.
@@ -106,76 +91,6 @@ func (p *player) noteTakeover(by int) {
 func (p *player) noteLease(i int, answer history.Event) {
 	p.lease = max(p.lease, min(time.Duration(answer.TTL), 10*p.stage.Lease)) // some locks round leases up
 	p.cast[i].until = time.Now().Add(p.leases(0.95))
-}
-
-// wait lets an actor wait for the lock while the story goes on.
-func (p *player) wait(i int, shared bool) {
-	p.seats[i].grip, p.seats[i].shared = waits, shared
-	if p.rehearsing() {
-		return
-	}
-	var wait time.Duration
-	if p.can(client.CanWait) {
-		wait = p.leases(longWait)
-	}
-	p.begin(i, p.repeat(acquire(p.key, shared, wait), time.Hour), func(answer history.Event) {
-		if a := &p.seats[i]; a.grip == waits {
-			*a = seat{health: a.health}
-			p.accept(i, answer, shared, waited)
-		}
-	})
-	p.idle(p.leases(tryPause), nil) // nothing shows when a server has queued a waiter
-}
-
-// handOver gives a free lock to those who wait for it.
-func (p *player) handOver() {
-	for p.hurry == 0 {
-		var next []int
-		for i, a := range p.seats {
-			switch {
-			case a.grip != waits || !p.admits(a.shared):
-			case a.health.connected():
-				next = append(next, i)
-			case !p.can(client.CanLease):
-				p.unknown = true // the server may grant the lock to an actor that cannot know
-			}
-		}
-		if len(next) == 0 {
-			return
-		}
-		p.unknown = p.unknown || len(next) > 1
-		if p.rehearsing() {
-			p.grant(next[0], p.seats[next[0]].shared, waited)
-		} else if !p.awaitAny(next, p.lease+p.grace()) {
-			p.unknown = true
-			return
-		}
-	}
-}
-
-// awaitAny reports whether one of some waiting actors got an answer in time.
-func (p *player) awaitAny(actors []int, within time.Duration) bool {
-	answered := func(i int) bool { return p.seats[i].grip != waits }
-	for end := time.Now().Add(within); time.Now().Before(end) && !p.stopped(); {
-		var done <-chan struct{}
-		if c := p.cast[actors[0]].open; c != nil {
-			done = c.done
-		}
-		p.idle(p.leases(tryPause), done)
-		if slices.ContainsFunc(actors, answered) {
-			return true
-		}
-	}
-	return false
-}
-
-func (p *player) giveUp(i int) {
-	if p.rehearsing() {
-		return
-	}
-	wait := p.leases(shortWait)
-	p.begin(i, p.repeat(acquire(p.key, false, wait), 0), func(answer history.Event) { p.accept(i, answer, false, waited) })
-	p.await(i, wait)
 }
 
 func (p *player) visit(i int) {
@@ -293,72 +208,6 @@ func (p *player) keep(i int) {
 	p.seats[i] = kept
 }
 
-// takeMore lets a holder take more locks. It stops at the first that is not granted, because a
-// client may have a limit.
-func (p *player) takeMore(i int, keys []string) {
-	p.seats[i].past = several
-	for _, key := range keys {
-		m, granted := p.cast[i], false
-		if slices.ContainsFunc(p.cast, func(m *member) bool { return slices.Contains(m.others, key) }) {
-			continue
-		}
-		p.ask(i, history.Acquire, key, func(answer history.Event) {
-			if granted = answer.Type == history.OK && p.seats[i].health != down; granted {
-				m.others = append(m.others, key)
-			}
-		})
-		if !granted {
-			return
-		}
-	}
-}
-
-func (p *player) takeHundreds(i int) {
-	var keys []string
-	for n := 0; n < 200 && !p.rehearsing(); n++ {
-		keys = append(keys, fmt.Sprintf("%s-no%d", p.key, n))
-	}
-	p.takeMore(i, keys)
-	p.pass(2)
-	p.unknown = true
-}
-
-// sample returns the first and the last of an actor's further locks.
-func (m *member) sample() []string {
-	if n := len(m.others); n > 2 {
-		return []string{m.others[0], m.others[n-1]}
-	}
-	return m.others
-}
-
-// visitOthers shows that the lock does not stand in the way of others with similar names. Its
-// holders keep it meanwhile, if they can.
-func (p *player) visitOthers(i int) {
-	for _, key := range p.similarKeys() {
-		granted := false
-		for end := time.Now().Add(p.patience()); !granted && time.Now().Before(end) && !p.stopped(); {
-			within := p.leases(renewPause)
-			p.begin(i, p.repeat(acquire(key, false, 0), within), func(answer history.Event) {
-				if granted = answer.Type == history.OK; granted {
-					p.cast[i].others = append(p.cast[i].others, key)
-				}
-			})
-			if !p.await(i, within) {
-				return
-			}
-			if !granted {
-				p.renewAll()
-			}
-		}
-		if !granted {
-			return
-		}
-	}
-	if !p.rehearsing() {
-		p.releaseOthers(i)
-	}
-}
-
 // mustRenew reports whether a holder keeps the lock only by renewals on request. Without a lease,
 // they may be what keeps its session alive.
 func (m *ideal) mustRenew(a seat) bool {
@@ -372,14 +221,6 @@ func (p *player) renewAll() {
 			p.renew(i)
 			p.seats[i].past = a.past
 		}
-	}
-}
-
-func (p *player) releaseOthers(i int) {
-	for m := p.cast[i]; len(m.others) > 0 && m.open == nil && !p.stopped(); {
-		key := m.others[0]
-		m.others = m.others[1:]
-		p.ask(i, history.Release, key, ignore)
 	}
 }
 

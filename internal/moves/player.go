@@ -3,10 +3,8 @@ package moves
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -58,13 +56,6 @@ type member struct {
 	mayLose bool         // something has disturbed its grant
 	learns  time.Time    // since when it can have known that it has lost the lock
 	others  []string     // further locks that it holds
-}
-
-// call is the work of an actor: one request, or several in a row.
-type call struct {
-	done   chan struct{}
-	answer history.Event
-	then   func(history.Event)
 }
 
 // Play plays a scenario with moves, and records its [Trace]. available lists the faults of
@@ -155,131 +146,6 @@ func (p *player) index(name string) int {
 	return slices.IndexFunc(p.cast, func(m *member) bool { return m.name == name })
 }
 
-// asker sends a request, and returns the answer. The answer has no type if the client or the story
-// has ended.
-type asker func(client.Request) history.Event
-
-// begin lets an actor work in the background. collect calls then with the result.
-func (p *player) begin(i int, work func(asker) history.Event, then func(history.Event)) {
-	m := p.cast[i]
-	if m.open != nil || p.stopped() {
-		return
-	}
-	c, a := &call{done: make(chan struct{}), then: then}, p.stage.Actor(m.name)
-	m.open = c
-	p.calls.Go(func() {
-		defer close(c.done)
-		c.answer = work(func(r client.Request) history.Event {
-			if r.F == history.Write {
-				r.Value = fmt.Sprintf("%s-%d", m.name, p.written.Add(1))
-			}
-			pending, err := a.Invoke(p.ctx, r)
-			if err != nil {
-				return history.Event{} // collect finds out why
-			}
-			answer, err := pending.Wait(p.ctx)
-			if err != nil {
-				return history.Event{}
-			}
-			return answer
-		})
-	})
-}
-
-// answerTimeout is how long an undisturbed client may take for an answer.
-const answerTimeout = 10 * time.Second
-
-// await waits for the work of an actor that should take about as long as expected. If that takes
-// much longer, as it may under a fault, the work stays open, and await returns false.
-func (p *player) await(i int, expected time.Duration) bool {
-	if p.rehearsing() {
-		return true
-	}
-	patience := answerTimeout
-	if p.disturbed() {
-		patience = cmp.Or(p.hurry, p.lease)
-	}
-	if c := p.cast[i].open; c != nil {
-		p.idle(expected+patience, c.done)
-	}
-	p.unknown = p.unknown || p.cast[i].open != nil
-	return p.cast[i].open == nil
-}
-
-// disturbed reports whether a fault in effect may keep an actor from answering.
-func (p *player) disturbed() bool {
-	return p.hurry > 0 || p.some(func(a seat) bool { return !a.health.connected() && a.health != down })
-}
-
-// ask lets an actor make one request, and calls then with the answer.
-func (p *player) ask(i int, f, key string, then func(history.Event)) {
-	p.begin(i, func(ask asker) history.Event { return ask(client.Request{F: f, Key: key}) }, then)
-	p.await(i, 0)
-}
-
-// ignore is for answers that change no state.
-func ignore(history.Event) {}
-
-// idle waits for some time, or until done is closed. It handles the awaited message if that comes.
-func (p *player) idle(d time.Duration, done <-chan struct{}) {
-	if p.rehearsing() {
-		return
-	}
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	for waiting := p.err == nil; waiting; {
-		select {
-		case hit := <-p.hits:
-			p.hits = nil
-			p.atHit(hit)
-			waiting = done != nil // a pause is over by now, but an answer may still come
-			timer.Reset(d)
-		case <-done:
-			waiting = false
-		case <-timer.C:
-			waiting = false
-		case <-p.ctx.Done():
-			waiting = false
-		}
-	}
-	p.collect()
-}
-
-// sleep pauses the work of an actor. It reports whether the story goes on.
-func (p *player) sleep(d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-p.ctx.Done():
-		return false
-	}
-}
-
-// collect applies the answers that have come, and notices clients that have ended.
-func (p *player) collect() {
-	for i, m := range p.cast {
-		if c := m.open; c != nil {
-			select {
-			case <-c.done:
-				m.open = nil
-				c.then(c.answer)
-			default:
-			}
-		}
-		a := p.stage.Actor(m.name)
-		switch err := a.Err(); {
-		case err == nil || i < players && p.seats[i].health == down:
-		case !a.Ended(err):
-			p.fail(err)
-		case !a.Can(client.CanExit) || i >= players:
-			p.fail(verdict.Inconclusive(errors.New(m.name + " ended before the story did"))) // the verdict decides whether it crashed
-		default:
-			p.bury(i)
-			p.unknown = true
-		}
-	}
-}
-
 // noteLapses notices leases that have ended although the story did not let that much time pass.
 func (p *player) noteLapses() {
 	for i, a := range p.seats {
@@ -287,29 +153,4 @@ func (p *player) noteLapses() {
 			p.seats[i].grip, p.late = expired, true
 		}
 	}
-}
-
-// newKey makes the story go on with a lock that nobody has used.
-func (p *player) newKey() {
-	p.keys++
-	p.key = fmt.Sprintf("%s-%da", p.stem, p.keys)
-}
-
-// similarKeys returns two names that a careless lock takes for the story's key: one of the same
-// length, and one that begins with it.
-func (p *player) similarKeys() []string {
-	if p.rehearsing() {
-		return nil
-	}
-	last := "b"
-	if strings.HasSuffix(p.key, last) {
-		last = "c"
-	}
-	return []string{KeyStem(p.key) + last, p.key + "0"}
-}
-
-// KeyStem returns what all keys of a story begin with, given the key of its scenario.
-func KeyStem(key string) string {
-	runes := []rune(key)
-	return string(runes[:len(runes)-1])
 }

@@ -1,0 +1,79 @@
+package moves
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/client"
+)
+
+// wait lets an actor wait for the lock while the story goes on.
+func (p *player) wait(i int, shared bool) {
+	p.seats[i].grip, p.seats[i].shared = waits, shared
+	if p.rehearsing() {
+		return
+	}
+	var wait time.Duration
+	if p.can(client.CanWait) {
+		wait = p.leases(longWait)
+	}
+	p.begin(i, p.repeat(acquire(p.key, shared, wait), time.Hour), func(answer history.Event) {
+		if a := &p.seats[i]; a.grip == waits {
+			*a = seat{health: a.health}
+			p.accept(i, answer, shared, waited)
+		}
+	})
+	p.idle(p.leases(tryPause), nil) // nothing shows when a server has queued a waiter
+}
+
+// handOver gives a free lock to those who wait for it.
+func (p *player) handOver() {
+	for p.hurry == 0 {
+		var next []int
+		for i, a := range p.seats {
+			switch {
+			case a.grip != waits || !p.admits(a.shared):
+			case a.health.connected():
+				next = append(next, i)
+			case !p.can(client.CanLease):
+				p.unknown = true // the server may grant the lock to an actor that cannot know
+			}
+		}
+		if len(next) == 0 {
+			return
+		}
+		p.unknown = p.unknown || len(next) > 1
+		if p.rehearsing() {
+			p.grant(next[0], p.seats[next[0]].shared, waited)
+		} else if !p.awaitAny(next, p.lease+p.grace()) {
+			p.unknown = true
+			return
+		}
+	}
+}
+
+// awaitAny reports whether one of some waiting actors got an answer in time.
+func (p *player) awaitAny(actors []int, within time.Duration) bool {
+	answered := func(i int) bool { return p.seats[i].grip != waits }
+	for end := time.Now().Add(within); time.Now().Before(end) && !p.stopped(); {
+		var done <-chan struct{}
+		if c := p.cast[actors[0]].open; c != nil {
+			done = c.done
+		}
+		p.idle(p.leases(tryPause), done)
+		if slices.ContainsFunc(actors, answered) {
+			return true
+		}
+	}
+	return false
+}
+
+func (p *player) giveUp(i int) {
+	if p.rehearsing() {
+		return
+	}
+	wait := p.leases(shortWait)
+	p.begin(i, p.repeat(acquire(p.key, false, wait), 0), func(answer history.Event) { p.accept(i, answer, false, waited) })
+	p.await(i, wait)
+}
