@@ -63,8 +63,8 @@ func (t *telling) examine(ctx context.Context, j *job, symptom string) (_ *Findi
 			f, err := t.reduce(ctx, whole, j.played.Run, symptom)
 			return f, f != nil, err
 		}
-		if returned {
-			break
+		if returned || slices.ContainsFunc(t.rare, func(r *rarity) bool { return r.symptom == symptom }) {
+			break // it is a matter of luck, not of earlier stories
 		}
 	}
 	return nil, returned, nil
@@ -109,7 +109,7 @@ type rarity struct {
 }
 
 // mostExaminations limits the stories that are examined for one rarity.
-const mostExaminations = 4
+const mostExaminations = 8
 
 // finding returns the rarity as it happened.
 func (t *telling) finding(rare *rarity) (*Finding, error) {

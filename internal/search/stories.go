@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"runtime"
 	"slices"
 	"time"
 
@@ -26,6 +25,7 @@ const (
 	defaultLease = 400 * time.Millisecond
 	// mostFailures ends a search for a lock that fails all the time. Such stories are slow.
 	mostFailures = 25
+	virtualRoom  = 8 // stories in progress in virtual time
 )
 
 // leaseFactors has an entry for each time that a story is played, if it was too slow for its lease.
@@ -34,7 +34,7 @@ var leaseFactors = []time.Duration{1, 1, 4, 4, 12}
 // Stories tests a lock with generated stories, until they have covered the plan of package moves.
 type Stories struct {
 	Spec run.Spec // with run.VirtualRuntime, the stories run in virtual time
-	// Plan says how to make runs. Parallel limits the stories in progress, and 0 leaves that to the
+	// Plan says how to make runs. Parallel limits the lanes, and 0 leaves that to the
 	// search. A Budget ends the search early, or extends the plan. FailFast ends it at the first finding.
 	Plan batch.Plan
 	// Within ends the search early, and never extends the plan; 0 means no limit.
@@ -82,6 +82,7 @@ type job struct {
 	played   *run.Played
 	earlier  []*scenarios.Scenario // what its lane played before
 	err      error
+	ended    bool // only in virtual time
 }
 
 // Run plays the stories. It calls found with each finding, as soon as that is shrunk and confirmed.
@@ -171,22 +172,24 @@ func (t *telling) open(ctx context.Context) error {
 
 // explore keeps as many stories in progress as there is room for.
 func (t *telling) explore(ctx context.Context, began time.Time, found func(*Finding)) (err error) {
-	ended, playing := make(chan *job, max(mostLanes, t.room())), 0
+	var playing []*job // in the order in which they began
+	ended := make(chan *job, max(mostLanes, t.room()))
 	for {
 		limit := cmp.Or(t.Plan.Budget, t.Within)
-		hasTime := limit == 0 || time.Since(began) < limit || t.total.Stories+playing < fewestTrials
+		hasTime := limit == 0 || time.Since(began) < limit || t.total.Stories+len(playing) < fewestTrials
 		goOn := err == nil && ctx.Err() == nil && !t.Cut && hasTime
-		if goOn && playing < t.room() {
+		if goOn && len(playing) < t.room() {
 			if j := t.next(); j != nil {
-				playing++
+				playing = append(playing, j)
 				go func() { t.play(ctx, j); ended <- j }()
 				continue
 			}
 		}
 		switch {
-		case playing > 0:
-			j := <-ended
-			if playing--; err == nil && ctx.Err() == nil && !t.Cut {
+		case len(playing) > 0:
+			j := t.await(playing, ended)
+			playing = slices.DeleteFunc(playing, func(other *job) bool { return other == j })
+			if err == nil && ctx.Err() == nil && !t.Cut {
 				err = t.count(ctx, j, found)
 			}
 		case goOn && t.Plan.Budget > 0 && t.total.Stories > 0:
@@ -198,9 +201,21 @@ func (t *telling) explore(ctx context.Context, began time.Time, found func(*Find
 	}
 }
 
+// await returns a story that has ended. In virtual time that is the oldest, so that a seed gives
+// the same stories on every machine.
+func (t *telling) await(playing []*job, ended <-chan *job) *job {
+	if !t.virtual {
+		return <-ended
+	}
+	for !playing[0].ended {
+		(<-ended).ended = true
+	}
+	return playing[0]
+}
+
 func (t *telling) room() int {
 	if t.virtual {
-		return cmp.Or(t.Plan.Parallel, runtime.GOMAXPROCS(0))
+		return virtualRoom
 	}
 	return t.lanes.room()
 }
@@ -293,7 +308,12 @@ func (t *telling) suspect(ctx context.Context, j *job, symptom string, found fun
 	same := func(r *rarity) bool { return r.symptom == symptom }
 	i := slices.IndexFunc(t.rare, same)
 	if i >= 0 {
-		if t.rare[i].examined++; t.rare[i].examined >= mostExaminations {
+		rare := t.rare[i]
+		if t.certain(j) && len(j.scenario.Moves) < len(rare.scenario.Moves) {
+			rare.job = j
+		}
+		rare.examined++
+		if rare.examined >= mostExaminations {
 			return true, nil
 		}
 	}
