@@ -272,7 +272,7 @@ func (t *telling) count(ctx context.Context, j *job, found func(*Finding)) error
 	trace := cmp.Or(moves.TraceOf(r.History), &moves.Trace{})
 	symptom, known := symptomOf(r)
 	t.total.Stories++
-	if t.Plan.Follow != nil {        // stories are too short to watch, so they only count
+	if t.Plan.Follow != nil { // stories are too short to watch, so they only count
 		t.Plan.Follow(batch.Case{Scenario: j.scenario, Spec: t.Spec}, 0).End("", r.Status == reports.Violation && !known, !r.Status.Conclusive())
 	}
 	switch {
