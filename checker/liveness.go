@@ -176,7 +176,8 @@ func (cs *claims) entitledUntil(h *hold) int64 {
 	end := h.endedAt
 	if h.inner && h.end != byReacquire {
 		// An inner release may have ended the promise, but the service may keep the lock until the last.
-		if end = never; h.release >= 0 {
+		end = never
+		if h.release >= 0 {
 			end = cs.h.Ops[h.release].Call
 		}
 	}

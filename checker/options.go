@@ -17,8 +17,8 @@ const (
 	FailedIgnored = "strict"
 )
 
-// Options say how to judge a history. The zero value means the kind of lock that the clients
-// declared in the history, or else a plain mutex, with the leases that the history contains.
+// Options say how to judge a history. The zero value takes the leases and the kind of lock from
+// the history. If the history names no kind, the lock is a plain mutex.
 type Options struct {
 	// Model is the kind of lock or object, one of Models. Empty means the lock that the
 	// clients declared, or else "mutex".

@@ -21,8 +21,10 @@ const (
 // setting is what the options and the harness say about a lock and its run.
 type setting struct {
 	model     Model
-	reentrant bool  // the holder may acquire the lock again; this combines with any model
-	readValue int32 // index in Values of the mode of a reader; -1 unless the lock is a read-write lock
+	reentrant bool // the holder may acquire the lock again; this combines with any model
+	// readValue is the Op.Value of an acquire in read mode: the index of "read" in History.Values.
+	// It is -1 if the lock has no readers.
+	readValue int32
 
 	capabilities map[string][]string // by client; nil in a history from elsewhere
 	requested    int64               // the lease that the harness asked for, 0 if unknown

@@ -10,13 +10,13 @@ type violation struct {
 	witness        *Witness
 }
 
-// describe makes the violation the one that a verdict reports.
+// describe marks the property as violated, and copies the violation into it.
 func (v *violation) describe(p *Property) {
 	p.Verdict, p.First, p.Cause, p.Culprit = Violated, v.time, v.cause, v.culprit
 	p.Why, p.Story, p.Witness = v.why, v.story, v.witness
 }
 
-// describes reports whether a verdict reports one of the violations.
+// describes reports whether the violation in the property is one of all.
 func describes(p *Property, all []violation) bool {
 	return slices.ContainsFunc(all, func(v violation) bool { return v.witness == p.Witness })
 }

@@ -151,9 +151,8 @@ const (
 const deadlineGrace = 5 * time.Second
 
 // Run tests the lock with generated stories or in each scenario, as subtests of t.
-// Tests may call Run in parallel,
-// but the runs then compete for this machine's processors. That can pause clients as a
-// fault does, and a run that becomes too slow is inconclusive.
+// Tests may call Run in parallel, but the runs then compete for this machine's processors.
+// That can pause clients as a fault does, and a run that becomes too slow is inconclusive.
 func Run(t *testing.T, c Config) {
 	t.Helper()
 	if process != nil {

@@ -38,7 +38,7 @@ func (a At) Message() Message {
 	return Message{To: a.To, From: a.From, Command: a.Command, Number: a.Number}
 }
 
-// String describes the move, such as "A release (latency at DEL to redis)".
+// String describes the move, such as "A release (latency before DEL on redis)".
 func (m Move) String() string {
 	text, at := strings.TrimSpace(m.Client+" "+m.Name), m.At
 	if at == (At{}) {

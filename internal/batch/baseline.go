@@ -129,14 +129,12 @@ func (v KnownViolation) in(runs []*reports.Run) (s seen) {
 		if !v.isOf(r.Scenario, r.Backend, r.Resource) {
 			continue
 		}
-		violated := slices.ContainsFunc(violationsOf(r), func(w KnownViolation) bool {
-			return w.Property == v.Property && (v.Cause == "" || v.Cause == w.Cause)
-		})
-		held := r.Verdict(v.Property) == checker.Held
-		if r.Scenario == moves.Name { // one story shows little
-			held = r.Coverage != nil && r.Coverage.Covered == r.Coverage.Planned
-		} else {
-			violated = r.Verdict(v.Property) == checker.Violated
+		violated, held := r.Verdict(v.Property) == checker.Violated, r.Verdict(v.Property) == checker.Held
+		if r.Scenario == moves.Name {
+			violated = slices.ContainsFunc(violationsOf(r), func(w KnownViolation) bool {
+				return w.Property == v.Property && (v.Cause == "" || v.Cause == w.Cause)
+			})
+			held = r.Coverage != nil && r.Coverage.Covered == r.Coverage.Planned // one story shows little
 		}
 		switch {
 		case violated:

@@ -126,7 +126,8 @@ func (c *Conversation) send(ctx context.Context, r Request) (*Pending, error) {
 	if r.Key != "" {
 		r.Key = c.space + r.Key
 	}
-	if r.Actor = ""; c.hello.Can(CanActors) {
+	r.Actor = ""
+	if c.hello.Can(CanActors) {
 		r.Actor = c.name
 	}
 	r.ID = c.request(r)

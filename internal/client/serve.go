@@ -175,7 +175,7 @@ func (s *server) send(r Response) {
 func (s *server) close() {
 	s.stopActors()
 	if s.opened != nil {
-		s.opened.Close() // the process ends, so nobody needs the error
+		s.opened.Close() // the client is about to exit, so it ignores the error
 	}
 	s.web.CloseIdleConnections()
 }

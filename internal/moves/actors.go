@@ -252,7 +252,7 @@ func (p *player) contend(int) {
 				if ask(acquire(key, shared, 0)).Type != history.OK {
 					continue
 				}
-				if !shared && p.Permits <= 1 {
+				if p.writes(seat{shared: shared}) {
 					ask(client.Request{F: history.Write, Key: key})
 				}
 				ask(client.Request{F: history.Release, Key: key})

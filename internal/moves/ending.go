@@ -51,26 +51,26 @@ func (p *player) probe() {
 		return
 	}
 	if p.taken() {
-		p.fill(p.key, false, 0)
+		p.fill(p.key, false)
 	}
 	if p.can(client.CanShare) && !p.admits(true) {
-		p.fill(p.key, true, 0)
+		p.fill(p.key, true)
 	}
 	for _, m := range p.cast {
 		for _, key := range m.sample() {
-			p.fill(key, false, 0)
+			p.fill(key, false)
 		}
 	}
 }
 
-// fill lets free actors take a lock until one is refused, and then release it. It asks one more
-// actor than the lock can admit, and the first one for some time.
-func (p *player) fill(key string, shared bool, within time.Duration) {
+// fill lets free actors try for a lock, one by one, until one is refused or as many as the lock
+// admits have got it. Those that got it then release it.
+func (p *player) fill(key string, shared bool) {
 	inside := 0
 	probers := p.probers()
 	for _, i := range probers[:min(len(probers), max(1, p.Permits))] {
 		m, before := p.cast[i], inside
-		p.begin(i, p.repeat(acquire(key, shared, 0), within), func(answer history.Event) {
+		p.begin(i, p.repeat(acquire(key, shared, 0), 0), func(answer history.Event) {
 			if answer.Type != history.OK {
 				return
 			}
@@ -81,14 +81,13 @@ func (p *player) fill(key string, shared bool, within time.Duration) {
 				p.supersede(i, shared)
 			}
 		})
-		if !p.await(i, within) || inside == before {
+		if !p.await(i, 0) || inside == before {
 			break
 		}
-		within = 0
 	}
 	for _, i := range probers[:inside] {
 		m := p.cast[i]
-		if !shared && p.Permits <= 1 {
+		if p.writes(seat{shared: shared}) {
 			p.ask(i, history.Write, key, ignore)
 		}
 		m.others = slices.DeleteFunc(m.others, func(k string) bool { return k == key })
@@ -143,7 +142,7 @@ func (p *player) question() {
 	}
 	p.handOver()
 	if !p.taken() && p.some(func(a seat) bool { return a.grip == expired }) {
-		p.fill(p.key, false, 0)
+		p.fill(p.key, false)
 	} else {
 		p.probe()
 	}
@@ -151,11 +150,10 @@ func (p *player) question() {
 		if !believes(nil, p.seats[i]) {
 			continue
 		}
-		if p.can(client.CanCheck) || p.can(client.CanNotify) {
-			p.letLearn(i)
-		}
 		if p.can(client.CanCheck) {
 			p.check(i)
+		} else if p.can(client.CanNotify) {
+			p.letLearn(i)
 		}
 		if p.can(client.CanRenew) && p.seats[i].grip.lost() {
 			p.renew(i)
@@ -191,8 +189,8 @@ func (p *player) vacate() {
 	}
 }
 
-// useTurn lets a holder use the lock in every way, because what an earlier failure has left in the
-// client may harm only some. With slowly, it also waits for what the client does in the background.
+// useTurn lets a holder renew and check its lock, because an earlier fault may have broken only one
+// of these calls. With slowly, it also holds for half a lease, so that background renewals run.
 func (p *player) useTurn(i int, slowly bool) {
 	if p.seats[i].grants == 0 {
 		return

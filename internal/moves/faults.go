@@ -1,7 +1,6 @@
 package moves
 
 import (
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -60,7 +59,7 @@ func (p *player) cut(i int) {
 }
 
 func (p *player) split(i int) {
-	with := map[string]string{"mode": "refuse", "peers": strings.Join(p.Servers, ",")}
+	with := map[string]string{"mode": "refuse"}
 	if p.Quorum && !p.rehearsing() {
 		minority := p.minorityOfServers()
 		own := append([]string{p.cast[i].name}, minority...)
@@ -69,8 +68,9 @@ func (p *player) split(i int) {
 			rest = append(rest, p.stage.NodeOf(m.name))
 		}
 		rest = slices.DeleteFunc(rest, func(name string) bool { return slices.Contains(own, name) })
-		delete(with, "peers")
-		maps.Copy(with, map[string]string{"shape": "split", "groups": strings.Join(own, ",") + "|" + strings.Join(rest, ",")})
+		with["shape"], with["groups"] = "split", strings.Join(own, ",")+"|"+strings.Join(rest, ",")
+	} else {
+		with["peers"] = strings.Join(p.Servers, ",")
 	}
 	p.harm(i, apart, partition, with)
 }
@@ -164,8 +164,8 @@ func (p *player) restart(int) {
 	if p.rehearsing() {
 		return
 	}
-	for i := range p.cast {
-		if !held {
+	if !held {
+		for i := range p.cast {
 			p.releaseOthers(i)
 		}
 	}

@@ -44,7 +44,8 @@ func (p *player) takeMore(i int, keys []string) {
 			continue
 		}
 		p.ask(i, history.Acquire, key, func(answer history.Event) {
-			if granted = answer.Type == history.OK && p.seats[i].health != down; granted {
+			granted = answer.Type == history.OK && p.seats[i].health != down
+			if granted {
 				m.others = append(m.others, key)
 			}
 		})
@@ -80,7 +81,8 @@ func (p *player) visitOthers(i int) {
 		for end := time.Now().Add(p.patience()); !granted && time.Now().Before(end) && !p.stopped(); {
 			within := p.leases(renewPause)
 			p.begin(i, p.repeat(acquire(key, false, 0), within), func(answer history.Event) {
-				if granted = answer.Type == history.OK; granted {
+				granted = answer.Type == history.OK
+				if granted {
 					p.cast[i].others = append(p.cast[i].others, key)
 				}
 			})

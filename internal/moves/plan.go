@@ -274,6 +274,12 @@ func (s *Story) claim(p *pair) {
 	}
 }
 
+func (s *Story) unclaim() {
+	for _, p := range s.claims {
+		p.claimed, p.again = false, false
+	}
+}
+
 // choose returns an untried move of a state, or nil. It prefers those after which a story goes on.
 func (p *Plan) choose(n *node) *edge {
 	return cmp.Or(
@@ -289,7 +295,8 @@ func pick(rng *rand.Rand, edges []*edge, condition func(*edge) bool) (picked *ed
 		if !condition(e) {
 			continue
 		}
-		if n++; rng.IntN(n) == 0 {
+		n++
+		if rng.IntN(n) == 0 {
 			picked = e
 		}
 	}
@@ -306,9 +313,7 @@ func (s *Story) followed(t *Trace) (n int) {
 
 // Learn ends a story, and covers the pairs that happened as planned.
 func (p *Plan) Learn(s *Story, t *Trace) {
-	for _, claimed := range s.claims {
-		claimed.claimed, claimed.again = false, false
-	}
+	s.unclaim()
 	n := s.followed(t)
 	for i, e := range s.edges[:n] {
 		heard := p.learnMessages(e, t.Moves[i].Messages)
@@ -330,9 +335,7 @@ func (p *Plan) Learn(s *Story, t *Trace) {
 
 // Drop ends a story that proved nothing. Its pairs stay missing if that happens again and again.
 func (p *Plan) Drop(s *Story) {
-	for _, claimed := range s.claims {
-		claimed.claimed, claimed.again = false, false
-	}
+	s.unclaim()
 	s.claims[len(s.claims)-1].unproved++
 }
 

@@ -58,9 +58,9 @@ type member struct {
 	others  []string     // further locks that it holds
 }
 
-// Play plays a scenario with moves, and records its [Trace]. available lists the faults of
-// [Faults] that can reach the lock. An inconclusive error means that the story proves nothing.
-func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario, available []scenarios.FaultUse) error {
+// Play plays a scenario with moves, and records its [Trace]. It injects only the faults that the
+// stage was set up for. An inconclusive error means that the story proves nothing.
+func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario) error {
 	running, cancel := context.WithCancel(ctx)
 	p := &player{stage: s, ctx: running, stem: sc.Key, key: sc.Key, lease: s.Lease}
 	defer p.calls.Wait()
@@ -68,7 +68,7 @@ func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario, available
 	for _, name := range sc.Clients {
 		p.cast = append(p.cast, &member{name: name})
 	}
-	p.Lock, p.together = describeLock(s, sc.Clients[0], available), s.NodeOf(sc.Clients[0]) == s.NodeOf(sc.Clients[1])
+	p.Lock, p.together = describeLock(s, sc.Clients[0]), s.NodeOf(sc.Clients[0]) == s.NodeOf(sc.Clients[1])
 	trace := Trace{Lock: *p.Lock}
 	p.warmUp()
 	for _, m := range sc.Moves {

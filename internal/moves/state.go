@@ -74,10 +74,10 @@ type health uint8
 const (
 	up     health = iota
 	shaken        // its connections were reset, and it has not acted since
-	ahead         // its clock is
-	behind
-	apart // it reaches at most a minority of the servers, and the others refuse it
-	cut   // its traffic is held
+	ahead         // its clock has jumped forward
+	behind        // its clock has jumped back
+	apart         // it reaches at most a minority of the servers, and the others refuse it
+	cut           // its traffic is held
 	frozen
 	down
 )
@@ -196,7 +196,7 @@ func (m *ideal) admits(shared bool) bool {
 	return holders < max(1, m.Permits)
 }
 
-// taken reports whether anybody holds the lock.
+// taken reports whether any grant is still valid, even that of an actor that has ended.
 func (m *ideal) taken() bool {
 	return m.left.grip.stands() || m.some(func(a seat) bool { return a.grip.stands() })
 }

@@ -26,7 +26,6 @@ type Lane struct {
 	dir     string // for the servers' files and the logs
 	events  *history.Recorder
 	secrets secret.Set
-	faults  []scenarios.FaultUse
 
 	stage   *stage.Stage
 	running context.Context // ends when a server dies
@@ -49,9 +48,9 @@ func OpenLane(ctx context.Context, cast *scenarios.Scenario, o Options) (_ *Lane
 		return nil, errors.Join(err, r.events.Close())
 	}
 	r.events.Watch(l.observe)
-	r.summary.Dir, l.faults = l.dir, reachable(moves.Faults(), r.options.Spec)
+	r.summary.Dir = l.dir
 	config := r.config()
-	config.Kept, config.MessageLimit, config.Faults = true, 0, l.faults
+	config.Kept, config.MessageLimit = true, 0
 	opened := make(chan struct{})
 	go func() {
 		_, err := stage.Run(ctx, r.realPlatform(), config, func(ctx context.Context, s *stage.Stage) error {
@@ -85,7 +84,7 @@ func (l *Lane) Play(sc *scenarios.Scenario) (*Played, error) {
 	part := &scene{stem: moves.KeyStem(sc.Key)}
 	l.setScene(part)
 	r.begin(l.events)
-	failure := l.stage.Scene(l.running, func(ctx context.Context, s *stage.Stage) error { return moves.Play(ctx, s, sc, l.faults) })
+	failure := l.stage.Scene(l.running, func(ctx context.Context, s *stage.Stage) error { return moves.Play(ctx, s, sc) })
 	r.finish(l.running, failure)
 	l.setScene(nil)
 	l.spoilt = failure != nil

@@ -76,7 +76,7 @@ func (r *record) play(ctx context.Context, on stage.Platform) error {
 	o, began := r.options, time.Now()
 	report, failure := stage.Run(ctx, on, r.config(), func(ctx context.Context, s *stage.Stage) error {
 		if len(r.scenario.Moves) > 0 {
-			return moves.Play(ctx, s, r.scenario, reachable(moves.Faults(), o.Spec))
+			return moves.Play(ctx, s, r.scenario)
 		}
 		in := story.Setting{Stage: s, Scenario: r.scenario, Lease: o.TTL, Bound: boundOf(r.scenario, o), Seed: o.Seed, Events: r.events}
 		for _, a := range s.Actors() {

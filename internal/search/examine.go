@@ -59,7 +59,8 @@ func (t *telling) examine(ctx context.Context, j *job, symptom string) (_ *Findi
 			return nil, false, err
 		}
 		hits := len(slices.DeleteFunc(runs, isMiss))
-		if returned = hits > 0; 2*hits > repeats {
+		returned = hits > 0
+		if 2*hits > repeats {
 			f, err := t.reduce(ctx, whole, j.played.Run, symptom)
 			return f, f != nil, err
 		}

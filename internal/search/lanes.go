@@ -90,8 +90,8 @@ func (l *lanes) adapt(stalled bool) {
 	}
 }
 
-// play plays a story with the lease of its scenario, and with some number of servers. It also returns the stories that the lane
-// played just before.
+// play plays a story on a lane that has the story's lease and the given number of servers. It also
+// returns the last stories that the lane played before.
 func (l *lanes) play(ctx context.Context, sc *scenarios.Scenario, nodes int) (_ *run.Played, earlier []*scenarios.Scenario, err error) {
 	one, err := l.take(ctx, kind{sc.TTL.Time, nodes})
 	if err != nil {
@@ -147,7 +147,8 @@ func (l *lanes) reserve(k kind) (fitting, spare *lane) {
 		l.idle = slices.Delete(l.idle, i, i+1)
 		return fitting, nil
 	}
-	if l.open++; l.open > l.most+spareLanes && len(l.idle) > 0 {
+	l.open++
+	if l.open > l.most+spareLanes && len(l.idle) > 0 {
 		spare, l.idle = l.idle[0], l.idle[1:]
 	}
 	return nil, spare

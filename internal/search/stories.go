@@ -111,7 +111,8 @@ func (s Stories) Run(ctx context.Context, found func(*Finding)) (_ Result, err e
 	err = t.explore(ctx, began, found)
 	for _, rare := range t.rare {
 		f, unkept := t.finding(rare)
-		if err = errors.Join(err, unkept); f != nil {
+		err = errors.Join(err, unkept)
+		if f != nil {
 			t.report(f, found)
 		}
 	}
@@ -148,7 +149,7 @@ func (t *telling) complete(sc *scenarios.Scenario, lease time.Duration) *scenari
 }
 
 // open plays the first story on new processes, and makes the plan for what the lock declares. If
-// the story never begins, it is the only finding.
+// the clients cannot start or are set up wrongly, it makes no plan, and that run is the only finding.
 func (t *telling) open(ctx context.Context) error {
 	p := t.Plan
 	p.Cases, p.Expect = []batch.Case{{Scenario: t.complete(moves.Opening(), t.lease), Spec: t.Spec}}, batch.Gate{}

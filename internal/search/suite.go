@@ -130,7 +130,8 @@ func (s *Suite) tellStories(ctx context.Context, p batch.Plan, show Display, don
 	for i := range len(cases) * p.Repeat {
 		c, deadline := cases[i/p.Repeat], time.Time{}
 		c.Spec.Seed += int64(i % p.Repeat)
-		if p.Budget = s.Budget / time.Duration(len(cases)); p.Budget > 0 {
+		p.Budget = s.Budget / time.Duration(len(cases))
+		if p.Budget > 0 {
 			deadline = time.Now().Add(p.Budget)
 		}
 		show.Expect(0, deadline)
@@ -148,7 +149,8 @@ func (s *Suite) tellStories(ctx context.Context, p batch.Plan, show Display, don
 			judgement.Word = reports.Stories(r.Coverage.Passed()) + " " + judgement.Word
 			done(r, judgement)
 		}
-		if cut = cut || result.Cut; err != nil || ctx.Err() != nil || cut && p.FailFast {
+		cut = cut || result.Cut
+		if err != nil || ctx.Err() != nil || cut && p.FailFast {
 			return cut, err
 		}
 	}

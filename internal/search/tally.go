@@ -54,7 +54,7 @@ func (t *tally) add(r *reports.Run, known string) {
 	}
 }
 
-// note notes the symptom of a story that has violated a property.
+// note adds a story's symptom to the list of violations, if the story violated a property.
 func (t *tally) note(r *reports.Run, symptom string) {
 	if len(r.Violated()) > 0 {
 		t.Violations = withName(t.Violations, symptom)

@@ -25,7 +25,7 @@ const (
 // Actor is what holds locks, whether it runs as a process or as a goroutine.
 type Actor struct {
 	*client.Conversation
-	// Warm is for the story. It says that the actor has used its servers since it or they started.
+	// Warm says that the actor has used its servers since it or they last started. The story sets it.
 	Warm bool
 
 	hello    client.Hello
@@ -168,6 +168,11 @@ func (s *Stage) throughHarness(o client.OpenOptions, resource string) []string {
 	return hosts
 }
 
+// Declared returns the actor's capabilities, in the order of [client.Capabilities].
+func (a *Actor) Declared() []string {
+	return slices.DeleteFunc(client.Capabilities(), func(c string) bool { return !a.Can(c) })
+}
+
 // noteCapabilities records the clients' capabilities and their consequences: the properties
 // that do not count, the operations that are left out, and the clients that renew their grants
 // by themselves.
@@ -180,7 +185,7 @@ func (s *Stage) noteCapabilities() {
 	}
 	can := map[string][]string{}
 	for _, a := range s.actors {
-		can[a.Name()] = slices.DeleteFunc(client.Capabilities(), func(c string) bool { return !a.Can(c) })
+		can[a.Name()] = a.Declared()
 	}
 	verdict.Note(s.Events, history.Event{F: verdict.ClientsEvent, Value: verdict.Encode(can)})
 	if permits := s.actors[0].Permits(); permits > 0 {

@@ -34,7 +34,7 @@ func (f *facts) missingEvidence() (doubts []string) {
 	case !f.contended(false):
 		doubts = append(doubts, "the clients did not contend: no client asked for a lock while another one held it")
 	case !f.Moves && !f.contended(true): // a search needs that of only some of its stories
-		doubts = append(doubts, "the clients did not contend: no client asked for a lock while its holders left no room for it")
+		doubts = append(doubts, "the clients did not contend: no client asked for a lock that it had to wait for, such as a semaphore with all permits taken")
 	}
 	return doubts
 }

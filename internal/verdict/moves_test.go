@@ -141,7 +141,7 @@ func judgeMoves(t *testing.T, capabilities, story string, known ...string) *repo
 	return r
 }
 
-// outcome returns the identity of a run's violation, or else its status.
+// outcome returns "property: cause" for a run with a violation, and the status for any other run.
 func outcome(r *reports.Run) string {
 	if r.Status == reports.Violation {
 		return r.Primary().Identity()

@@ -78,8 +78,8 @@ func newViolations(r *reports.Run) []string {
 	return slices.DeleteFunc(r.Violated(), func(p string) bool { return slices.Contains(r.Known, p) })
 }
 
-// knownProperties returns the entries of known that name a property alone, and the properties that
-// are violated for a cause that an entry names.
+// knownProperties returns the properties whose violations a baseline accepts. An entry "property"
+// accepts any violation. An entry "property: cause" accepts only a violation with that cause.
 func knownProperties(known []string, rep *checker.Report) []string {
 	names := slices.DeleteFunc(slices.Clone(known), func(entry string) bool { return strings.Contains(entry, ":") })
 	for _, p := range rep.Properties {

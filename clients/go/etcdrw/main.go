@@ -64,7 +64,7 @@ func (l *lock) take(ctx context.Context, key string, wait time.Duration, lock, u
 	}
 	m := recipe.NewRWMutex(s, key)
 	if err := lock(m); err != nil {
-		// Closing the session gives up the place in the queue.
+		// A failed attempt may leave its key in etcd, where it blocks others. Closing the session deletes it.
 		closed := s.Close()
 		if closed == nil && errors.Is(err, recipe.ErrNoWatcher) {
 			return adapter.Grant{}, adapter.ErrBusy

@@ -77,7 +77,7 @@ func ServesAllKinds(t *testing.T, command []string) {
 	e, err := waiter.Wait(ctx)
 	granted(e, err, 2)
 	do("A3", client.Request{F: history.Acquire, Key: "k", Mode: client.Shared}, 3)
-	do("A", write, 1) // each actor has its own token, until its last release
+	do("A", write, 1) // A has one of its two grants left, so it still writes with its token
 	do("A2", write, 2)
 	do("A", release, 0)
 	do("A", write, 0)

@@ -31,7 +31,8 @@ func (c *check) checkPermits() {
 		c.stopped = true
 		return
 	}
-	if c.crowd = c.connectCrowd(c.a); c.stopped || !c.fill(c.crowd, c.key) {
+	c.crowd = c.connectCrowd(c.a)
+	if c.stopped || !c.fill(c.crowd, c.key) {
 		c.stopped = true
 		return
 	}
@@ -55,7 +56,8 @@ func (c *check) connectCrowd(holder *peer) []*peer {
 // briefCrowd connects a crowd for a holder with a short lease. A semaphore gets a new key,
 // because it may apply one client's lease to the permits of all.
 func (c *check) briefCrowd(holder *peer) (crowd []*peer, dismiss func()) {
-	if crowd = c.connectCrowd(holder); len(crowd) > 0 {
+	crowd = c.connectCrowd(holder)
+	if len(crowd) > 0 {
 		c.key, c.token = c.key+"-"+holder.name, nil
 	}
 	return crowd, func() {
