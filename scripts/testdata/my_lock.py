@@ -4,9 +4,8 @@ import secrets
 import time
 from typing import Any
 
-import redis
-
 import adapter
+import redis
 
 DELETE_OWN = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end return 0"
 
