@@ -252,18 +252,18 @@ func (cs *claims) brokenLeaseCause(a, b *hold) string {
 	switch {
 	case cs.moves && cs.h.Ops[b.answer].Kind == history.KindRenew:
 		return LostRenewed
-	case a.inner && cs.releasedBetween(a, b.confirmed):
+	case a.inner && cs.releasedBetween(a, a.asked, b.confirmed):
 		return InnerRelease
 	}
 	return GrantedTwice
 }
 
-// releasedBetween reports whether the client of a hold invoked a release of its lock between the
-// grant and t.
-func (cs *claims) releasedBetween(h *hold, t int64) bool {
+// releasedBetween reports whether the client of a hold invoked a release of its lock after the
+// grant, and between from and to.
+func (cs *claims) releasedBetween(h *hold, from, to int64) bool {
 	ops := cs.h.Ops[h.answer:]
-	for i := 0; i < len(ops) && ops[i].Call < t; i++ {
-		if op := &ops[i]; op.Kind == history.KindRelease && op.Process == h.process && op.Key == ops[0].Key {
+	for i := 0; i < len(ops) && ops[i].Call < to; i++ {
+		if op := &ops[i]; op.Kind == history.KindRelease && op.Call >= from && op.Process == h.process && op.Key == ops[0].Key {
 			return true
 		}
 	}

@@ -187,7 +187,7 @@ func (cs *claims) doubleHolder(k *lock, j *judged, pair [2]int) (cause, culprit,
 	switch {
 	case j.release.explains(pair[1]):
 		return ForeignRelease, Service, last + "; in between, a client that did not hold the lock had released it"
-	case a.inner && (a.lease == 0 || cs.keepers[a.process]) && !cs.exposed(a.process, a.asked, b.confirmed) && cs.releasedBetween(a, b.confirmed):
+	case a.inner && (a.lease == 0 || cs.keepers[a.process]) && !cs.exposed(a.process, a.asked, b.confirmed) && cs.releasedBetween(a, a.asked, b.confirmed):
 		return InnerRelease, Service, last + "; in between, " + A + " had released only a nested acquire"
 	case a.lease == 0:
 		cause = TwoHolders

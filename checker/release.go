@@ -261,7 +261,7 @@ func (cs *claims) latestEnd(k *lock, low *bounds, i int) int64 {
 // findForeignRelease returns a stray release by another process that may have deleted the
 // victim's lock before t. The release was not refused. It was invoked after the victim's
 // grant was confirmed, or it was still under way at that time and the lease of its
-// process had ended.
+// process had ended. If the victim released a nested acquire afterwards, that is blamed instead.
 func (cs *claims) findForeignRelease(k *lock, strays []stray, victim int, t int64) (stray, bool) {
 	v := &k.holds[victim]
 	n, _ := slices.BinarySearchFunc(strays, t, func(s stray, t int64) int { return cmp.Compare(cs.h.Ops[s.op].Call, t) })
@@ -275,7 +275,7 @@ func (cs *claims) findForeignRelease(k *lock, strays []stray, victim int, t int6
 		}
 		late := s.ownHold >= 0 && k.holds[s.ownHold].lease > 0 && k.holds[s.ownHold].expiry(k.holds[s.ownHold].asked) <= v.confirmed
 		if op.Call >= v.confirmed || late && op.Ret > v.confirmed {
-			return s, true
+			return s, !v.inner || !cs.releasedBetween(v, op.Ret, t)
 		}
 	}
 	return stray{}, false

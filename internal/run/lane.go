@@ -102,9 +102,10 @@ func (l *Lane) Memory() int64 { return l.stage.Memory() }
 // Close ends the clients and the servers. If inspect is not nil, Close then calls it with the folder
 // that has their logs.
 func (l *Lane) Close(inspect func(dir string)) error {
+	spoilt := l.Spoilt() // closing ends l.running too
 	close(l.closing)
 	err := <-l.closed
-	if l.Spoilt() {
+	if spoilt {
 		err = nil // the story has it
 	}
 	if inspect != nil {

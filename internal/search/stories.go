@@ -288,12 +288,16 @@ func (t *telling) count(ctx context.Context, j *job, found func(*Finding)) error
 		t.total.Unproved++
 		return nil
 	default:
-		if failed, err := t.suspect(ctx, j, symptom, found); !failed {
+		failed, err := t.suspect(ctx, j, symptom, found)
+		if err != nil {
+			return err
+		}
+		if !failed {
 			t.total.addUnconfirmed(r)
 			if !t.retry(j) {
 				t.plan.Drop(j.Story)
 			}
-			return err
+			return nil
 		}
 		t.total.Failed++
 		t.total.note(r, symptom)

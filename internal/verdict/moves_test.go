@@ -173,6 +173,8 @@ func TestMoves(t *testing.T) {
 
 		{"nested", "lease reentrant", held + "20 A acquire ok; 22 A release ok; 24 B acquire fail; 26 A release ok; 28 B acquire ok", "pass"},
 		{"nested without a count", "lease reentrant", held + "20 A acquire ok; 22 A release ok; 24 B acquire ok", "lease: freed by inner release"},
+		{"a late release is not to blame for an inner one", "lease reentrant", held + "400 B acquire ok; 402 B acquire ok; 404 A release ok; 406 B release ok; 408 C acquire ok", "lease: freed by inner release"},
+		{"a late release after an inner one", "lease reentrant", held + "400 B acquire ok; 402 B acquire ok; 404 B release ok; 406 C acquire fail; 408 A release ok; 410 C acquire ok", "release: foreign release"},
 		{"slowly nested without a count", "lease reentrant", held + "20-90 A acquire ok; 92 A release ok; 94 B acquire ok", "lease: freed by inner release"},
 		{"nested without a count or a lease", "reentrant", held + "20 A acquire ok; 22 A release ok; 24 B acquire ok", "mutex: freed by inner release"},
 		{"nested late without a count", keeper + " reentrant", held + "500 A acquire ok; 502 A release ok; 504 B acquire ok", "mutex: freed by inner release"},
@@ -331,6 +333,8 @@ func TestMovesMayBeTooSlow(t *testing.T) {
 		{"lease", used + "19-471 A acquire ok; 400 B acquire ok", true},
 		{"lease", used + "20-470 latency A; 19-471 A acquire ok; 400 B acquire ok", false},
 		{"lease", held + replaced + "410 B acquire ok; 412 C acquire ok; 500 stall 100", false},
+		{"lease", used + "20-100 restart n1; 110..6500 A acquire info error=timeout", false},
+		{"lease", used + "20-100 restart n1; 110..6500 A acquire info error=timeout; 6600 stall 40", true},
 	} {
 		if r := judgeMoves(t, c.can, c.story); r.Status != reports.Violation || MayBeTooSlow(r) != c.want {
 			t.Errorf("%s: %s, and too slow is not %v", c.story, r.Headline(), c.want)

@@ -59,6 +59,9 @@ func (f *facts) slownessExplains(p *checker.Property, delay int64) bool {
 	switch p.Cause {
 	case checker.NotRenewed:
 		return delay >= f.lease/20
+	case checker.EndlessErrors:
+		// A client's timeout is often a small part of the lease.
+		return delay >= f.lease/20
 	case checker.TwoHolders, checker.TooMany, checker.WriterShared:
 		// A session may end when its heartbeats come late, but not right after the grant.
 		return p.Name == checker.Mutex && delay >= f.lease/20 && p.First-p.Witness.Holds[0].From >= f.lease/2
