@@ -18,15 +18,13 @@ public class RedisLock {
     static final String CAPABILITIES = "[\"wait\",\"lease\",\"renew\"]";
     static final String IF_MINE = "if redis.call('get',KEYS[1])==ARGV[1] then return redis.call(%s) else return 0 end";
 
-    static Socket redis;
+    static URI server;
+    static Socket redis; // null until the next command connects
     static long ttl;
     static final Map<String, String> held = new HashMap<>();
 
     static void open(String url, long ttlMillis) throws IOException {
-        URI u = URI.create(url);
-        redis = new Socket(u.getHost(), u.getPort());
-        redis.setSoTimeout(5000);
-        redis.setTcpNoDelay(true);
+        server = URI.create(url);
         ttl = ttlMillis;
         redis("PING");
     }
@@ -39,6 +37,7 @@ public class RedisLock {
             if ("OK".equals(redis("SET", key, value, "NX", "PX", "" + ttl))) break;
             if (System.nanoTime() >= end) throw new NoEffect("lock is held by another");
         }
+        if (System.nanoTime() - tried >= ttl * 1_000_000) throw new IOException("the lease was over when the answer came");
         held.put(key, value);
         return "\"lease_ms\":" + (ttl + (tried - asked) / 1_000_000); // counts from the request
     }
@@ -57,8 +56,25 @@ public class RedisLock {
             throw new NoEffect("lock is not held");
     }
 
-    /** Sends a command and returns the answer, null for nil. After an exception, the connection is unusable. */
+    /** Sends a command and returns the answer, null for nil. */
     static String redis(String... command) throws IOException {
+        if (redis == null) {
+            redis = new Socket(server.getHost(), server.getPort());
+            redis.setSoTimeout(5000);
+            redis.setTcpNoDelay(true);
+        }
+        try {
+            return exchange(command);
+        } catch (IOException e) {
+            // A late answer must not be taken for that of the next command.
+            Socket broken = redis;
+            redis = null;
+            broken.close();
+            throw e;
+        }
+    }
+
+    static String exchange(String... command) throws IOException {
         var out = new ByteArrayOutputStream();
         out.write(("*" + command.length + "\r\n").getBytes());
         for (String word : command) {

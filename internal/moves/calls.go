@@ -82,6 +82,22 @@ func (p *player) await(i int, expected time.Duration) bool {
 	return p.cast[i].open == nil
 }
 
+// awaitOrReturn is await for an acquire that the state does not follow. If its grant comes late,
+// the actor releases the lock at once. Otherwise it might be told to acquire a lock that it holds.
+func (p *player) awaitOrReturn(i int, key string) bool {
+	if p.await(i, 0) {
+		return true
+	}
+	late := p.cast[i].open
+	p.begin(i, func(ask asker) history.Event {
+		if late.answer.Type != history.OK {
+			return late.answer
+		}
+		return ask(client.Request{F: history.Release, Key: key})
+	}, ignore)
+	return false
+}
+
 // disturbed reports whether a fault in effect may keep an actor from answering.
 func (p *player) disturbed() bool {
 	return p.hurry > 0 || p.some(func(a seat) bool { return !a.health.connected() && a.health != down })

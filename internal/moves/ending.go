@@ -2,7 +2,6 @@ package moves
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
@@ -20,7 +19,7 @@ func (p *player) warmUp() {
 		}
 		key, granted := p.key+"-"+fmt.Sprint(i), false
 		p.begin(i, p.repeat(acquire(key, false, 0), 0), func(answer history.Event) { granted = answer.Type == history.OK })
-		if !p.await(i, 0) || !granted {
+		if !p.awaitOrReturn(i, key) || !granted {
 			continue
 		}
 		for _, f := range []string{history.Renew, history.Check, history.Release} {
@@ -69,28 +68,25 @@ func (p *player) fill(key string, shared bool) {
 	inside := 0
 	probers := p.probers()
 	for _, i := range probers[:min(len(probers), max(1, p.Permits))] {
-		m, before := p.cast[i], inside
+		before := inside
 		p.begin(i, p.repeat(acquire(key, shared, 0), 0), func(answer history.Event) {
 			if answer.Type != history.OK {
 				return
 			}
 			inside++
-			m.others = append(m.others, key) // if the answer comes late, the ending releases the lock
 			if key == p.key {
 				p.noteTakeover(i)
 				p.supersede(i, shared)
 			}
 		})
-		if !p.await(i, 0) || inside == before {
+		if !p.awaitOrReturn(i, key) || inside == before {
 			break
 		}
 	}
 	for _, i := range probers[:inside] {
-		m := p.cast[i]
 		if p.writes(seat{shared: shared}) {
 			p.ask(i, history.Write, key, ignore)
 		}
-		m.others = slices.DeleteFunc(m.others, func(k string) bool { return k == key })
 		p.ask(i, history.Release, key, ignore)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -30,14 +31,13 @@ type lanes struct {
 	inspect func(dir string) // see run.Lane.Close
 	opening chan struct{}    // limits how many lanes start at a time
 
-	mu     sync.Mutex
-	idle   []*lane
-	open   int
-	most   int
-	sized  bool    // most takes the memory of a lane into account
-	pace   float64 // how many stories may be in progress
-	slowed time.Time
-	errs   []error
+	mu    sync.Mutex
+	idle  []*lane
+	open  int
+	most  int
+	sized bool // most takes the memory of a lane into account
+	pace  *pace
+	errs  []error
 }
 
 // lane is a run.Lane with its past.
@@ -54,7 +54,8 @@ type kind struct {
 }
 
 // newLanes opens no lane yet. most limits their number; 0 means as many as this machine has room for.
-func newLanes(cast *scenarios.Scenario, o run.Options, most int, inspect func(string)) *lanes {
+// alone is the typical time of an operation while no other story is in progress.
+func newLanes(cast *scenarios.Scenario, o run.Options, most int, alone time.Duration, inspect func(string)) *lanes {
 	processors := runtime.GOMAXPROCS(0)
 	l := &lanes{cast: cast, options: o, inspect: inspect, opening: make(chan struct{}, processors), most: most, sized: most > 0}
 	if most == 0 {
@@ -64,7 +65,7 @@ func newLanes(cast *scenarios.Scenario, o run.Options, most int, inspect func(st
 			l.most = min(l.most, mostScarceLanes)
 		}
 	}
-	l.pace = float64(l.most)
+	l.pace = newPace(o.TTL, alone, processors)
 	return l
 }
 
@@ -75,19 +76,13 @@ func (l *lanes) room() int {
 	if !l.sized {
 		return 1
 	}
-	return min(l.most, int(l.pace))
+	return l.pace.limit(l.most)
 }
 
-// adapt plays fewer stories at a time if the machine has kept one waiting, and slowly more if not.
-func (l *lanes) adapt(stalled bool) {
+func (l *lanes) adapt(lagged bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	switch {
-	case !stalled:
-		l.pace = min(l.pace+1/l.pace, float64(l.most))
-	case time.Since(l.slowed) > 5*l.options.TTL: // all stories in progress saw the same stall
-		l.pace, l.slowed = max(1, 0.75*l.pace), time.Now()
-	}
+	l.pace.adapt(lagged, l.most, time.Now())
 }
 
 // play plays a story on a lane that has the story's lease and the given number of servers. It also
@@ -95,9 +90,11 @@ func (l *lanes) adapt(stalled bool) {
 func (l *lanes) play(ctx context.Context, sc *scenarios.Scenario, nodes int) (_ *run.Played, earlier []*scenarios.Scenario, err error) {
 	one, err := l.take(ctx, kind{sc.TTL.Time, nodes})
 	if err != nil {
+		l.adapt(true)
 		return nil, nil, err
 	}
 	played, err := one.Play(sc)
+	l.adapt(err != nil || l.pace.lags(sc.TTL.Time, verdict.Stall(played.History), typicalOperation(played.History)))
 	earlier = one.earlier
 	one.earlier = append(slices.Clone(earlier[max(0, len(earlier)-remembered+1):]), sc)
 	if one.Spoilt() {

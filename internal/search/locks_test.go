@@ -21,10 +21,11 @@ type testLock struct {
 	kind   string
 	flawed bool
 	*redis.Client
-	ttl     time.Duration
-	process string
-	sha     string
-	mine    map[string]*testGrant
+	ttl      time.Duration
+	process  string
+	sha      string
+	acquires int
+	mine     map[string]*testGrant
 }
 
 type testGrant struct {
@@ -58,6 +59,9 @@ func (l *testLock) Acquire(ctx context.Context, key string, _ time.Duration) (ba
 }
 
 func (l *testLock) take(ctx context.Context, key, mode string) (backends.Grant, error) {
+	if l.acquires++; l.kind == "slow" && l.process == "C" && l.acquires == 3 {
+		time.Sleep(l.ttl * 3 / 2)
+	}
 	asked, g := time.Now(), l.mine[key]
 	if g == nil || l.kind != "reentrant" {
 		g = &testGrant{field: mode + rand.Text()}

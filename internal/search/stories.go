@@ -64,6 +64,7 @@ type telling struct {
 	Result
 	virtual bool
 	lease   time.Duration
+	alone   time.Duration // the typical operation of the first story
 	lock    moves.Lock
 	plan    *moves.Plan
 	lanes   *lanes // nil in virtual time
@@ -105,7 +106,7 @@ func (s Stories) Run(ctx context.Context, found func(*Finding)) (_ Result, err e
 		cast := moves.Opening()
 		cast.Clients, cast.Nodes = t.lock.Cast()
 		cast.Assume = t.lock.Assumed
-		t.lanes = newLanes(cast, t.options(t.lease), s.Plan.Parallel, s.Inspect)
+		t.lanes = newLanes(cast, t.options(t.lease), s.Plan.Parallel, t.alone, s.Inspect)
 		defer func() { err = errors.Join(err, t.lanes.close()) }()
 	}
 	err = t.explore(ctx, began, found)
@@ -161,7 +162,7 @@ func (t *telling) open(ctx context.Context) error {
 			t.Findings, t.Cut = []*Finding{newFinding(c, r)}, true
 			return
 		}
-		t.lock = trace.Learnt().WithFaults(t.Faults)
+		t.lock, t.alone = trace.Learnt().WithFaults(t.Faults), typicalOperation(r.History)
 		t.lock.OneService = t.Spec.OneService()
 		t.plan, removed = moves.NewPlan(t.lock, t.Spec.Seed), os.RemoveAll(r.Dir)
 	})
@@ -242,7 +243,6 @@ func (t *telling) play(ctx context.Context, j *job) {
 		return
 	}
 	j.played, j.earlier, j.err = t.lanes.play(ctx, j.scenario, t.specOf(j.scenario).Nodes)
-	t.lanes.adapt(j.err != nil || verdict.Stall(j.played.History) > j.scenario.TTL.Time/4)
 }
 
 // retry plays a story once more, and reports whether it may be.

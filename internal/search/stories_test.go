@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/batch"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/reports"
@@ -113,6 +114,34 @@ func TestACauseIsReportedOnceAndIsKnownUnderAnotherSeed(t *testing.T) {
 	s.Plan.Serve, s.Plan.FailFast = serveTestLock("shutdown", true), true
 	if other := tell(t, s); len(other.Findings) != 1 || other.Findings[0].Property != first.Findings[0].Property {
 		t.Errorf("the baseline %q hides another cause: %+v", s.Spec.Known, *other.Coverage)
+	}
+}
+
+// C's third acquire is the probe while A is frozen. It is granted only when the story has gone on.
+func TestAProbeThatIsGrantedLateReleasesTheLock(t *testing.T) {
+	sc, err := scenarios.Parse("late.yaml", []byte("name: late\nclients: [A, B, C]\nmoves: [{client: A, move: try}, {client: A, move: freeze}]"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := virtualStories(t, "slow", false)
+	r, err := run.PlayVirtual(sc, run.Options{Spec: s.Spec, Serve: s.Plan.Serve})
+	if err != nil {
+		t.Fatal(err)
+	}
+	holds, grants := false, 0
+	for _, op := range r.History.Ops {
+		switch {
+		case r.History.Processes[op.Process] != "C":
+		case op.Kind == history.KindAcquire && holds:
+			t.Fatalf("C acquires at %v, although it holds the lock", time.Duration(op.Call))
+		case op.Kind == history.KindAcquire && op.Outcome == history.Done:
+			holds, grants = true, grants+1
+		case op.Kind == history.KindRelease:
+			holds = false
+		}
+	}
+	if grants < 3 || len(r.Skipped) > 0 || r.Status != reports.Pass {
+		t.Errorf("%d grants to C, want those of its warm-up, a probe and its turn: %s", grants, r.Headline())
 	}
 }
 

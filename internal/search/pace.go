@@ -1,0 +1,61 @@
+package search
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lockcheck/lockcheck/history"
+)
+
+// pace says how many stories the machine can keep in time. It grows slowly and falls quickly.
+type pace struct {
+	lease   time.Duration
+	alone   time.Duration // the typical operation, while no other story is in progress
+	stories float64
+	slowed  time.Time
+}
+
+// tolerance returns by how much other stories may delay the typical operation.
+func tolerance(lease time.Duration) time.Duration { return lease / 8 }
+
+// newPace begins with as many stories as are tolerable if an operation is all processor time, as
+// it is in a shell script.
+func newPace(lease, alone time.Duration, processors int) *pace {
+	perProcessor := 1 + float64(tolerance(lease))/float64(max(alone, 1))
+	return &pace{lease: lease, alone: alone, stories: min(float64(processors)*perProcessor, mostLanes)}
+}
+
+// limit returns how many stories may be in progress now.
+func (p *pace) limit(most int) int { return min(most, int(p.stories)) }
+
+// lags reports whether a story with this lease was kept waiting. Busy clients may be slow while
+// lockcheck, which mostly sleeps, has no stall. It may be called concurrently with other methods.
+func (p *pace) lags(lease, stall, typical time.Duration) bool {
+	return stall > lease/4 || typical > p.alone+tolerance(lease)
+}
+
+// adapt follows a story that has ended.
+func (p *pace) adapt(lagged bool, most int, now time.Time) {
+	switch p.stories = min(p.stories, float64(most)); {
+	case !lagged:
+		p.stories += 1 / p.stories
+	case now.Sub(p.slowed) > 5*p.lease: // all stories in progress saw the same stall
+		p.stories, p.slowed = max(1, 0.75*p.stories), now
+	}
+}
+
+// typicalOperation returns the median time that an answer took, or 0 if there was none. Waits and
+// faults delay only a few operations.
+func typicalOperation(h *history.History) time.Duration {
+	var times []time.Duration
+	for _, op := range h.Ops {
+		if op.Outcome != history.Unknown {
+			times = append(times, time.Duration(op.Ret-op.Call))
+		}
+	}
+	if len(times) == 0 {
+		return 0
+	}
+	slices.Sort(times)
+	return times[len(times)/2]
+}
