@@ -51,6 +51,7 @@ acquire() {
 		[ "$name" != '"CreateRevision"' ] || token=$value
 		if [ "$name" = '"Count"' ]; then
 			: >"$dir/held"
+			kill -0 "$(cat "$dir/pid")" 2>/dev/null || break # it ended too early for a loss notice
 			answer "{type: \"ok\", token: $token, lease_ms: $(( ttl * 1000 ))}"
 			return
 		fi
@@ -76,11 +77,15 @@ while IFS= read -r line; do
 		answer "{type: \"ok\", protocol: 1, name: \"etcdctl lock\", version: \"$version\", capabilities: [\"wait\", \"token\", \"lease\", \"lost\", \"keepalive\"]}"
 		;;
 	acquire)
+		if [ -e "$dir/held" ]; then
+			say fail 'this client holds one lock at a time'
+			continue
+		fi
 		key=$(jq -r .key <<<"$line")
 		acquire "$wait"
 		;;
 	release)
-		if [ -e "$dir/held" ] && finish; then answer '{type: "ok"}'; else say fail 'not held'; fi
+		if [ -e "$dir/held" ] && [ "$key" = "$(jq -r .key <<<"$line")" ] && finish; then answer '{type: "ok"}'; else say fail 'not held'; fi
 		;;
 	write)
 		[ -z "$token" ] || url="$url&token=$token"

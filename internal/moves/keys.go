@@ -96,9 +96,7 @@ func (p *player) visitOthers(i int) {
 		if !granted {
 			return
 		}
-	}
-	if !p.rehearsing() {
-		p.releaseOthers(i)
+		p.releaseOthers(i) // before the next, because a client may hold only one lock at a time
 	}
 }
 

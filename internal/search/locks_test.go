@@ -63,6 +63,9 @@ func (l *testLock) take(ctx context.Context, key, mode string) (backends.Grant, 
 		time.Sleep(l.ttl * 3 / 2)
 	}
 	asked, g := time.Now(), l.mine[key]
+	if l.kind == "one at a time" && g == nil && len(l.mine) > 0 {
+		return backends.Grant{}, backends.ErrBusy
+	}
 	if g == nil || l.kind != "reentrant" {
 		g = &testGrant{field: mode + rand.Text()}
 	}

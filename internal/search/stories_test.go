@@ -100,6 +100,12 @@ func TestStoriesPassEachKindOfCorrectLock(t *testing.T) {
 	}
 }
 
+func TestAClientMayRefuseToHoldASecondLock(t *testing.T) {
+	for _, f := range tell(t, virtualStories(t, "one at a time", false)).Findings {
+		t.Errorf("%s\n%s", f.Run.Headline(), f.Source())
+	}
+}
+
 func TestACauseIsReportedOnceAndIsKnownUnderAnotherSeed(t *testing.T) {
 	s := virtualStories(t, "scripts", true)
 	s.Exhaustive = true
