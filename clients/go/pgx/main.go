@@ -41,8 +41,12 @@ func open(ctx context.Context, c adapter.Config) (adapter.Lock, error) {
 	return l, l.connect(ctx)
 }
 
-func (l *lock) connect(ctx context.Context) (err error) {
-	l.conn, err = pgx.ConnectConfig(ctx, l.config)
+// connect keeps the closed connection if it fails, so that other calls return an error.
+func (l *lock) connect(ctx context.Context) error {
+	conn, err := pgx.ConnectConfig(ctx, l.config)
+	if err == nil {
+		l.conn = conn
+	}
 	return err
 }
 
