@@ -144,7 +144,7 @@ func (p *player) start(i int) {
 		p.await(i, answerTimeout)
 		p.renewAll()
 		p.mend(i)
-		p.fail(p.stage.StartAgain(p.ctx, p.cast[i].name))
+		p.fail(p.startAgain(p.cast[i].name))
 	}
 	for other := range p.seats {
 		if p.shareProcess(i, other) {
@@ -154,6 +154,17 @@ func (p *player) start(i int) {
 	if p.left.grip.stands() { // nobody knows how much of its lease the start has taken
 		p.probe()
 		p.pass(2)
+	}
+}
+
+// startAgain starts a process as a supervisor does. Its client may fail to connect while the
+// servers recover from a fault.
+func (p *player) startAgain(actor string) error {
+	for end := time.Now().Add(p.patience()); ; {
+		last := !p.broken || !time.Now().Before(end)
+		if err := p.stage.StartAgain(p.ctx, actor); err == nil || last || !p.sleep(p.leases(halfLease)) {
+			return err
+		}
 	}
 }
 

@@ -147,6 +147,10 @@ func (l withShutdown) ReleaseAll(ctx context.Context) (err error) {
 
 // serveTestLock returns the client of a testLock.
 func serveTestLock(kind string, flawed bool) func(context.Context, io.Reader, io.Writer, client.Dialer) error {
+	return serve(testBackend(kind, flawed))
+}
+
+func testBackend(kind string, flawed bool) backends.Backend {
 	b := backends.Backend{Name: kind, Traits: []string{backends.Lease}}
 	if kind == "reentrant" {
 		b.Traits = append(b.Traits, backends.Reentrant)
@@ -165,6 +169,10 @@ func serveTestLock(kind string, flawed bool) func(context.Context, io.Reader, io
 		}
 		return l, err
 	}
+	return b
+}
+
+func serve(b backends.Backend) func(context.Context, io.Reader, io.Writer, client.Dialer) error {
 	return func(ctx context.Context, in io.Reader, out io.Writer, dial client.Dialer) error {
 		return client.Serve(ctx, in, out, b, dial)
 	}

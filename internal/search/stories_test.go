@@ -1,14 +1,18 @@
 package search
 
 import (
+	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"runtime/debug"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/batch"
 	"github.com/lockcheck/lockcheck/internal/run"
@@ -148,6 +152,36 @@ func TestAProbeThatIsGrantedLateReleasesTheLock(t *testing.T) {
 	}
 	if grants < 3 || len(r.Skipped) > 0 || r.Status != reports.Pass {
 		t.Errorf("%d grants to C, want those of its warm-up, a probe and its turn: %s", grants, r.Headline())
+	}
+}
+
+func TestAClientMayFailToStartOnlyWhileServersRecover(t *testing.T) {
+	for _, c := range []struct {
+		fault    string
+		failures int32
+		want     reports.Status
+	}{
+		{"{move: restart}, ", 2, reports.Pass},
+		{"{move: restart}, ", 1000, reports.Error},
+		{"", 1, reports.Error},
+	} {
+		sc, err := scenarios.Parse("start.yaml", []byte("name: start\nclients: [A, B, C]\nmoves: ["+c.fault+"{client: A, move: shut-down}, {client: A, move: start}]"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var starts atomic.Int32
+		b := testBackend("plain", false)
+		open := b.Open
+		b.Open = func(ctx context.Context, config backends.Config) (backends.Client, error) {
+			if again := starts.Add(1) - 3; again > 0 && again <= c.failures {
+				return nil, errors.New("no leader")
+			}
+			return open(ctx, config)
+		}
+		r, err := run.PlayVirtual(sc, run.Options{Spec: virtualStories(t, "", false).Spec, Serve: serve(b)})
+		if err != nil || r.Status != c.want || c.want == reports.Pass && len(r.Skipped) > 0 {
+			t.Errorf("%+v: %v, %s, not tested: %v", c, err, r.Headline(), r.Skipped)
+		}
 	}
 }
 
