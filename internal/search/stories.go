@@ -35,7 +35,8 @@ var leaseFactors = []time.Duration{1, 1, 4, 4, 12}
 type Stories struct {
 	Spec run.Spec // with run.VirtualRuntime, the stories run in virtual time
 	// Plan says how to make runs. Parallel limits the lanes, and 0 leaves that to the
-	// search. A Budget ends the search early, or extends the plan. FailFast ends it at the first finding.
+	// search. A Budget ends the search early, or extends the plan. FailFast ends it at the first
+	// finding that is not inconclusive.
 	Plan batch.Plan
 	// Within ends the search early, and never extends the plan; 0 means no limit.
 	Within time.Duration
@@ -303,8 +304,15 @@ func (t *telling) count(ctx context.Context, j *job, found func(*Finding)) error
 		t.total.note(r, symptom)
 	}
 	t.plan.Learn(j.Story, trace)
-	t.Cut = len(t.Findings) > 0 && t.Plan.FailFast || !t.Exhaustive && t.total.Failed >= mostFailures
+	t.Cut = t.seenEnough()
 	return nil
+}
+
+// seenEnough reports whether failures end the search. An inconclusive story does not end it at
+// once, because the next one often shows what is wrong with the lock.
+func (t *telling) seenEnough() bool {
+	decided := slices.ContainsFunc(t.Findings, func(f *Finding) bool { return f.symptom != inconclusive })
+	return decided && t.Plan.FailFast || !t.Exhaustive && t.total.Failed >= mostFailures
 }
 
 // suspect handles a story with a symptom that no finding has, and reports whether it has really failed.

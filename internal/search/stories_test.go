@@ -185,6 +185,20 @@ func TestAClientMayFailToStartOnlyWhileServersRecover(t *testing.T) {
 	}
 }
 
+func TestFailFastGoesOnAfterAnInconclusiveStory(t *testing.T) {
+	for _, c := range []struct {
+		symptom string
+		failed  int
+		want    bool
+	}{{inconclusive, 1, false}, {inconclusive, mostFailures, true}, {crash, 1, true}, {"lease: granted twice", 1, true}} {
+		var search telling
+		search.Plan.FailFast, search.Findings, search.total.Failed = true, []*Finding{{symptom: c.symptom}}, c.failed
+		if got := search.seenEnough(); got != c.want {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}
+
 func TestAShortBudgetSaysWhatIsMissing(t *testing.T) {
 	s := virtualStories(t, "plain", false)
 	s.Plan.Budget = time.Nanosecond

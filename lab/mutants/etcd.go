@@ -115,7 +115,7 @@ func (l *etcdLock) Acquire(ctx context.Context, name string, wait time.Duration)
 	}
 	// The time of a renewal after the wait shows how much of the lease is left.
 	asked := time.Now()
-	if stood, err := renew(ctx); err != nil || !stood {
+	if stood, err := renew(ctx); err != nil || !stood || time.Since(asked) >= ttl {
 		delete(l.held, name)
 		return backends.Grant{}, l.abandon(ctx, h, errors.Join(errors.New("its lease ended while it waited"), err))
 	}

@@ -3,6 +3,7 @@ package mutants
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
@@ -41,7 +42,7 @@ func Tell(ctx context.Context, m Mutant, seeds int, out string, bin map[string]s
 		if told.Coverage != nil {
 			res.Stories += told.Coverage.Stories
 		}
-		if len(told.Findings) > 0 && told.Findings[0].Property != "" {
+		if slices.ContainsFunc(told.Findings, func(f *search.Finding) bool { return f.Property != "" }) {
 			caught++
 		}
 	}
