@@ -82,9 +82,10 @@ func (p *player) await(i int, expected time.Duration) bool {
 	return p.cast[i].open == nil
 }
 
-// awaitOrReturn is await for an acquire that the state does not follow. If its grant comes late,
-// the actor releases the lock at once. Otherwise it might be told to acquire a lock that it holds.
-func (p *player) awaitOrReturn(i int, key string) bool {
+// awaitOrRelease awaits the acquire of a probe or a warm-up. If the grant comes after the wait, the
+// actor releases the lock at once. The state does not record such a grant, so the story could
+// otherwise tell the actor to acquire a lock that it holds.
+func (p *player) awaitOrRelease(i int, key string) bool {
 	if p.await(i, 0) {
 		return true
 	}

@@ -19,7 +19,7 @@ func (p *player) warmUp() {
 		}
 		key, granted := p.key+"-"+fmt.Sprint(i), false
 		p.begin(i, p.repeat(acquire(key, false, 0), 0), func(answer history.Event) { granted = answer.Type == history.OK })
-		if !p.awaitOrReturn(i, key) || !granted {
+		if !p.awaitOrRelease(i, key) || !granted {
 			continue
 		}
 		for _, f := range []string{history.Renew, history.Check, history.Release} {
@@ -79,7 +79,7 @@ func (p *player) fill(key string, shared bool) {
 				p.supersede(i, shared)
 			}
 		})
-		if !p.awaitOrReturn(i, key) || inside == before {
+		if !p.awaitOrRelease(i, key) || inside == before {
 			break
 		}
 	}
@@ -186,7 +186,8 @@ func (p *player) vacate() {
 }
 
 // useTurn lets a holder renew and check its lock, because an earlier fault may have broken only one
-// of these calls. With slowly, it also holds for half a lease, so that background renewals run.
+// of these calls. If slowly is set, the holder also keeps the lock for half a lease, so that its
+// background renewals run.
 func (p *player) useTurn(i int, slowly bool) {
 	if p.seats[i].grants == 0 {
 		return

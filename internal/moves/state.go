@@ -76,7 +76,7 @@ const (
 	shaken        // its connections were reset, and it has not acted since
 	ahead         // its clock has jumped forward
 	behind        // its clock has jumped back
-	apart         // it reaches at most a minority of the servers, and the others refuse it
+	apart         // all servers, or a majority of them, refuse its connections
 	cut           // its traffic is held
 	frozen
 	down

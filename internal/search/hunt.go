@@ -46,11 +46,15 @@ type Found struct {
 // hunt's time.
 const phaseShare = 4
 
-// Run searches with generated stories if h.Generate is set, and then in virtual time if the lock
-// can run there. If neither finds a violation that real servers show too, it runs random schedules
-// until one violates a property reproducibly. It shrinks that schedule by running parts of it, and
-// saves the result as a scenario. If time runs out first, it saves the last schedule that showed a
-// violation, with its hit rate. It returns an error only if runs cannot be made at all.
+// Run tries up to three searches, and stops at the first violation that real servers show:
+//
+//  1. generated stories, if h.Generate is set;
+//  2. faults in virtual time, if the lock supports virtual time;
+//  3. random schedules of faults in real time.
+//
+// Run shrinks a schedule that fails reproducibly, and saves it as a scenario. If time runs out
+// first, Run saves the last schedule that failed, with its hit rate. It returns an error only if
+// runs cannot be made at all.
 func (h Hunt) Run(ctx context.Context) (*Found, error) {
 	h.Plan.Cache, h.Plan.Command, h.Plan.Keep = servers.NewCache(), nil, []reports.Status{reports.Violation}
 	defer h.Plan.Cache.Close()
@@ -64,8 +68,8 @@ func (h Hunt) Run(ctx context.Context) (*Found, error) {
 	return h.drawSchedules(ctx)
 }
 
-// tellStories plays generated stories with the hunt's kinds of faults. They run in virtual time
-// if the lock can. It returns nil unless real servers showed a violation.
+// tellStories plays generated stories with the hunt's kinds of faults. It uses virtual time if
+// the lock supports that. It returns nil unless real servers showed a violation.
 func (h Hunt) tellStories(ctx context.Context) (*Found, error) {
 	if !h.Generate {
 		return nil, nil

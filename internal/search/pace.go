@@ -7,7 +7,8 @@ import (
 	"github.com/lockcheck/lockcheck/history"
 )
 
-// pace says how many stories the machine can keep in time. It grows slowly and falls quickly.
+// pace limits the number of stories in progress, so that they do not overload the machine. The
+// limit rises slowly while stories run on time, and drops by a quarter when one lags.
 type pace struct {
 	lease   time.Duration
 	alone   time.Duration // the typical operation, while no other story is in progress
@@ -18,8 +19,8 @@ type pace struct {
 // tolerance returns by how much other stories may delay the typical operation.
 func tolerance(lease time.Duration) time.Duration { return lease / 8 }
 
-// newPace begins with as many stories as are tolerable if an operation is all processor time, as
-// it is in a shell script.
+// newPace chooses the first limit for the worst case: a client that needs a processor for the whole
+// of each operation, as a shell script does.
 func newPace(lease, alone time.Duration, processors int) *pace {
 	perProcessor := 1 + float64(tolerance(lease))/float64(max(alone, 1))
 	return &pace{lease: lease, alone: alone, stories: min(float64(processors)*perProcessor, mostLanes)}
@@ -28,13 +29,14 @@ func newPace(lease, alone time.Duration, processors int) *pace {
 // limit returns how many stories may be in progress now.
 func (p *pace) limit(most int) int { return min(most, int(p.stories)) }
 
-// lags reports whether a story with this lease was kept waiting. Busy clients may be slow while
-// lockcheck, which mostly sleeps, has no stall. It may be called concurrently with other methods.
+// lags reports whether the machine delayed a story. A stall of lockcheck is one sign. Slow
+// operations are another, because an overloaded machine may delay only the clients.
+// lags is safe to call concurrently with other methods.
 func (p *pace) lags(lease, stall, typical time.Duration) bool {
 	return stall > lease/4 || typical > p.alone+tolerance(lease)
 }
 
-// adapt follows a story that has ended.
+// adapt changes the limit after a story has ended.
 func (p *pace) adapt(lagged bool, most int, now time.Time) {
 	switch p.stories = min(p.stories, float64(most)); {
 	case !lagged:

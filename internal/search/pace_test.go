@@ -17,7 +17,7 @@ func TestThePaceFitsClientsThatKeepTheProcessorsBusy(t *testing.T) {
 		for story := range 200 {
 			stories := p.limit(most)
 			if stories < want[0] || stories > want[1] {
-				t.Fatalf("operations of %v: %d stories at a time after %d stories, want %d to %d", alone, stories, story, want[0], want[1])
+				t.Fatalf("an operation takes %v: after %d stories the limit is %d, want %d to %d", alone, story, stories, want[0], want[1])
 			}
 			now = now.Add(6 * lease)
 			p.adapt(p.lags(lease, 0, alone*time.Duration(stories)/processors), most, now)

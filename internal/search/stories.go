@@ -308,8 +308,8 @@ func (t *telling) count(ctx context.Context, j *job, found func(*Finding)) error
 	return nil
 }
 
-// seenEnough reports whether failures end the search. An inconclusive story does not end it at
-// once, because the next one often shows what is wrong with the lock.
+// seenEnough reports whether failures end the search. FailFast ignores an inconclusive
+// finding, because a later story often shows the violation behind it.
 func (t *telling) seenEnough() bool {
 	decided := slices.ContainsFunc(t.Findings, func(f *Finding) bool { return f.symptom != inconclusive })
 	return decided && t.Plan.FailFast || !t.Exhaustive && t.total.Failed >= mostFailures

@@ -25,7 +25,8 @@ const (
 // Actor is what holds locks, whether it runs as a process or as a goroutine.
 type Actor struct {
 	*client.Conversation
-	// Warm says that the actor has used its servers since it or they last started. The story sets it.
+	// Warm is set by the story once the actor has used a lock. A restart of the actor or of the
+	// servers clears it.
 	Warm bool
 
 	hello    client.Hello

@@ -57,10 +57,8 @@ func (f *facts) movesMayBeTooSlow(r *reports.Run) bool {
 // slownessExplains reports whether a correct lock can show a violation if the machine delays it.
 func (f *facts) slownessExplains(p *checker.Property, delay int64) bool {
 	switch p.Cause {
-	case checker.NotRenewed:
-		return delay >= f.lease/20
-	case checker.EndlessErrors:
-		// A client's timeout is often a small part of the lease.
+	case checker.NotRenewed, checker.EndlessErrors:
+		// Even a short delay can make requests time out.
 		return delay >= f.lease/20
 	case checker.TwoHolders, checker.TooMany, checker.WriterShared:
 		// A session may end when its heartbeats come late, but not right after the grant.
