@@ -36,7 +36,7 @@ type Backend struct {
 	Command func() ([]string, error)
 
 	// Observe connects an observer for the clients that Open creates. The caller
-	// must close it. Nil means that there is none.
+	// must close it. Nil means that there is none, and so does [errors.ErrUnsupported].
 	Observe func(context.Context, Config) (Observer, error)
 
 	// MinTTL returns the smallest lease that the service grants with the options
@@ -94,6 +94,9 @@ type Endpoint struct {
 	Name     string `json:"name"`
 	Software string `json:"software"`
 	URL      string `json:"url"` // "redis://127.0.0.1:6379", "http://…" for etcd, "postgres://…"
+	// Origin has the hosts of the user's own URL, as HOST:PORT with commas between them. Those in
+	// URL may be proxies. It is "" for a server that lockcheck has started.
+	Origin string `json:"origin,omitempty"`
 }
 
 // Config is what a client needs to open a lock.

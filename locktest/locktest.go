@@ -50,17 +50,17 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/backends/resource"
 	"github.com/lockcheck/lockcheck/internal/batch"
 	"github.com/lockcheck/lockcheck/internal/guard"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/servers/custom"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
-// Config says what to test and how. Lock and Servers are required.
+// Config says what to test and how. Lock is required, and so is Servers or Server.
 type Config struct {
 	// Lock connects one client. It is called once in each client's process, and should give
 	// up when ctx ends, after five seconds. The servers are new and empty. All clients
@@ -69,6 +69,10 @@ type Config struct {
 	Lock func(ctx context.Context, env Env) (Lock, error)
 	// Servers names the servers that the lock needs.
 	Servers Servers
+	// Server describes a server of your own, in place of Servers, as the flag --server does: a command
+	// such as "my-server --port {port} --data {dir}", a file with the field server, or the name of a
+	// description that comes with lockcheck. It cannot run in [Simulate].
+	Server string
 	// Scenarios lists files, or names of built-in scenarios and suites (`lockcheck
 	// list scenarios`). Each scenario is a subtest. Default: the suite "ci", which
 	// generates stories for locks of any kind, in the subtest "stories".
@@ -266,8 +270,10 @@ func newSuite(c Config) (*suite, error) {
 	switch {
 	case c.Lock == nil:
 		return nil, errors.New("Config.Lock is nil: it must connect a client of your lock")
-	case c.Servers == "":
-		return nil, errors.New("Config.Servers is empty: use locktest.Redis, Etcd, Postgres, … or NoServers")
+	case c.Servers == "" && c.Server == "":
+		return nil, errors.New("Config.Servers is empty: use locktest.Redis, Etcd, Postgres, … or NoServers, or describe your own in Config.Server")
+	case c.Servers != "" && c.Server != "":
+		return nil, errors.New("Config.Servers and Config.Server are both set: leave out one of them")
 	case c.TTL < 0:
 		return nil, fmt.Errorf("Config.TTL is %v: it cannot be negative", c.TTL)
 	case c.Permits < 0:
@@ -281,7 +287,18 @@ func newSuite(c Config) (*suite, error) {
 	if _, err := resource.Find(c.Resource); err != nil && c.Resource != "" {
 		return nil, fmt.Errorf("Config.Resource: %w", err)
 	}
-	backend, err := backends.Find(string(c.Servers))
+	var own *custom.Config
+	if c.Server != "" {
+		var err error
+		if own, err = custom.Load(c.Server); err == nil {
+			err = own.Complete(0)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("Config.Server: %w", err)
+		}
+		s.Servers = custom.Name
+	}
+	backend, err := custom.FindBackend(string(s.Servers), own)
 	if err != nil {
 		return nil, fmt.Errorf("Config.Servers: %w", err)
 	}
@@ -295,7 +312,7 @@ func newSuite(c Config) (*suite, error) {
 		s.Seed = int64(rand.Uint32())
 	}
 	s.Out = cmp.Or(os.Getenv("LOCKCHECK_OUT"), s.Out)
-	s.spec = run.Spec{Backend: backend, TTL: s.TTL, Seed: s.Seed, Gate: s.Gate, Bin: map[string]string{}}
+	s.spec = run.Spec{Backend: backend, Server: own, TTL: s.TTL, Seed: s.Seed, Gate: s.Gate, Bin: map[string]string{}}
 	if process == nil { // a client writes no report
 		s.spec.Libraries = libraries(backend)
 	}

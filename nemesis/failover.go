@@ -64,8 +64,11 @@ const (
 	handover = "handover"
 )
 
-// primary is the role of a server that accepts writes or leads.
-const primary = "primary"
+// Roles of servers.
+const (
+	primary = "primary" // accepts writes or leads
+	voter   = "voter"   // elects a primary, but cannot become it
+)
 
 // Replicated is a server that shares its data with others.
 type Replicated interface {
@@ -115,7 +118,9 @@ func (f *failover) Inject(ctx context.Context, targets []Target) (Proof, error) 
 			}
 			f.old = r
 		}
-		f.all = append(f.all, r)
+		if role != voter {
+			f.all = append(f.all, r)
+		}
 	}
 	if f.old == nil {
 		return "", errors.New("failover: none of the servers is the primary now")

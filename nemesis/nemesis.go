@@ -87,6 +87,7 @@ const (
 	Links = "links" // the targets' connections pass through proxies, see package network
 	Clock = "clock" // the targets have their own clock, see package clock
 	Disk  = "disk"  // the targets have their own disk, see package disk
+	Power = "power" // these disks keep track of what is not synced, and servers sync as in production
 	// The targets have their own network namespaces, see package netns.
 	Namespaces = "namespaces"
 )

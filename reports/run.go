@@ -82,7 +82,7 @@ type Run struct {
 	History *history.History `json:"-"`
 	// Page is the absolute path of the page that shows the run, "" if there is none.
 	Page string `json:"-"`
-	// Unusable means that the user's client program could not start, so that further runs
+	// Unusable means that the user's client or server could not start, so that further runs
 	// with it are useless.
 	Unusable bool `json:"-"`
 	// Events are drawn as the sequence diagram. For a long history, they are the events

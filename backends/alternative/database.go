@@ -16,6 +16,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/pgconfig"
 	_ "github.com/lockcheck/lockcheck/internal/servers/postgres" // registers the software
 )
 
@@ -31,15 +32,10 @@ type database struct {
 
 // connect connects and creates the objects in schema, unless they exist.
 func connect(ctx context.Context, c backends.Config, schema string) (*database, error) {
-	urls := c.URLs("postgres")
-	if len(urls) != 1 {
-		return nil, fmt.Errorf("one postgres server is needed, got %d", len(urls))
-	}
-	config, err := pgconn.ParseConfig(urls[0])
+	config, err := pgconfig.For(c, "postgres")
 	if err != nil {
-		return nil, fmt.Errorf("postgres: %w", err)
+		return nil, err
 	}
-	config.RuntimeParams["application_name"] = c.Process
 	d := &database{config: config}
 	if err := d.dial(ctx); err != nil {
 		return nil, err

@@ -25,6 +25,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/address"
 	"github.com/lockcheck/lockcheck/internal/catalog"
 	_ "github.com/lockcheck/lockcheck/internal/servers/etcd/embedded" // for machines where etcd is not installed
 )
@@ -73,9 +74,13 @@ type hold struct {
 
 // dial returns a client of the cluster. It connects on first use.
 func dial(c backends.Config) (*clientv3.Client, error) {
+	c = c.WithOrigins()
 	urls := c.URLs("etcd")
 	if len(urls) == 0 {
 		return nil, errors.New("the etcd lock needs an etcd server, got none")
+	}
+	if u, err := address.Parse(urls[0]); err == nil && u.AsksForTLS() && u.Scheme != "https" {
+		return nil, errors.New("etcd's client encrypts only for URLs that begin with https://")
 	}
 	cli, err := clientv3.New(ClientConfig(urls, c.Dial))
 	if err != nil {
@@ -98,8 +103,8 @@ func ClientConfig(urls []string, dial func(ctx context.Context, network, addr st
 			return dial(ctx, "tcp", addr)
 		})},
 	}
-	for i, address := range urls {
-		if u, err := url.Parse(address); err == nil && u.User != nil {
+	for i, text := range urls {
+		if u, err := url.Parse(text); err == nil && u.User != nil {
 			config.Username = u.User.Username()
 			config.Password, _ = u.User.Password()
 			config.DialTimeout = loginTimeout

@@ -8,10 +8,12 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"strings"
 
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/address"
 	_ "github.com/lockcheck/lockcheck/internal/servers/mariadb" // registers the software
 )
 
@@ -21,16 +23,23 @@ func servers(backends.Options) []backends.Server {
 
 // connect returns a pool of connections on which the given system variables are set.
 func connect(ctx context.Context, c backends.Config, variables map[string]string) (*sql.DB, error) {
+	c = c.WithOrigins()
 	urls := c.URLs("mariadb")
 	if len(urls) == 0 {
 		return nil, errors.New("the MariaDB lock needs a MariaDB server, got none")
 	}
-	u, err := url.Parse(urls[0])
+	u, err := address.Parse(urls[0])
 	if err != nil {
 		return nil, err
 	}
 	m := mysql.NewConfig()
-	m.Net, m.Addr, m.DBName, m.Params = "tcp", u.Host, u.Path[min(1, len(u.Path)):], variables
+	m.Net, m.Addr, m.Params = "tcp", u.Hosts[0].String(), variables
+	if m.DBName, err = url.PathUnescape(strings.TrimPrefix(u.Path(), "/")); err != nil {
+		return nil, err
+	}
+	if err := setTLS(m, u); err != nil {
+		return nil, err
+	}
 	m.User = u.User.Username()
 	m.Passwd, _ = u.User.Password()
 	m.DialFunc = c.Dial
@@ -42,7 +51,7 @@ func connect(ctx context.Context, c backends.Config, variables map[string]string
 	}
 	db := sql.OpenDB(connector)
 	if err := db.PingContext(ctx); err != nil {
-		return nil, errors.Join(fmt.Errorf("MariaDB at %s: %w", u.Host, err), db.Close())
+		return nil, errors.Join(fmt.Errorf("MariaDB at %s: %w", m.Addr, err), db.Close())
 	}
 	return db, nil
 }

@@ -35,6 +35,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/address"
 	_ "github.com/lockcheck/lockcheck/internal/servers/nats/embedded" // for machines where NATS is not installed
 )
 
@@ -45,24 +46,29 @@ const (
 )
 
 func init() {
-	backends.Register(backends.Backend{
+	b := backends.Backend{
 		Name:    "nats",
 		Summary: "a key in a NATS key-value bucket with a TTL: Create, then Update and Delete of the last revision",
-		Servers: servers,
+		Servers: servers(map[string]string{"sync_interval": "always"}),
 		Nodes:   []int{defaultNodes, 1, 5},
 		Open:    open,
 		Observe: observe,
 		MinTTL:  func(backends.Options) time.Duration { return minTTL },
 		Traits:  []string{backends.Lease, backends.Token},
-	})
+	}
+	backends.Register(b)
+	b.Name, b.Summary, b.Servers = "nats-default", "like nats, but the servers sync their files only every two minutes, as they do by default", servers(nil)
+	backends.Register(b)
 }
 
-func servers(o backends.Options) []backends.Server {
-	options := map[string]string{"sync_interval": "always"}
-	if o.Nodes == 1 {
-		return []backends.Server{{Name: "nats", Software: "nats", Options: options}}
+// servers returns a function for Backend.Servers.
+func servers(options map[string]string) func(backends.Options) []backends.Server {
+	return func(o backends.Options) []backends.Server {
+		if o.Nodes == 1 {
+			return []backends.Server{{Name: "nats", Software: "nats", Options: options}}
+		}
+		return backends.Cluster("nats", cmp.Or(o.Nodes, defaultNodes), options)
 	}
-	return backends.Cluster("nats", cmp.Or(o.Nodes, defaultNodes), options)
 }
 
 // leases implements [backends.LeaseService] on a bucket. It is not safe for concurrent use.
@@ -81,6 +87,7 @@ type bucket struct {
 }
 
 func dial(ctx context.Context, c backends.Config) (*bucket, error) {
+	c = c.WithOrigins()
 	urls := c.URLs("nats")
 	if len(urls) == 0 {
 		return nil, errors.New("the NATS lock needs a NATS server, got none")
@@ -88,7 +95,15 @@ func dial(ctx context.Context, c backends.Config) (*bucket, error) {
 	if c.TTL < minTTL {
 		return nil, fmt.Errorf("the NATS lock needs a TTL of at least %v, got %v", minTTL, c.TTL)
 	}
+	first, err := address.Parse(urls[0])
+	if err != nil {
+		return nil, err
+	}
 	conn, err := nats.Connect(strings.Join(urls, ","),
+		func(o *nats.Options) error {
+			o.Secure, o.SkipHostLookup = first.AsksForTLS(), true // c.Dial needs the names
+			return nil
+		},
 		nats.SetCustomDialer(dialer(c.Dial)),
 		nats.Timeout(connectTimeout),
 		nats.IgnoreDiscoveredServers(), // they would be reached past the faults of a run
@@ -146,13 +161,13 @@ func hasCode(err error, code jetstream.ErrorCode) bool {
 // dialer makes a connection as the library wants it. Nil means over the machine's network.
 type dialer backends.Dialer
 
-func (d dialer) Dial(network, address string) (net.Conn, error) {
+func (d dialer) Dial(network, addr string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), connectTimeout)
 	defer cancel()
 	if d == nil {
-		return new(net.Dialer).DialContext(ctx, network, address)
+		return new(net.Dialer).DialContext(ctx, network, addr)
 	}
-	return d(ctx, network, address)
+	return d(ctx, network, addr)
 }
 
 func (b *bucket) Close() error {

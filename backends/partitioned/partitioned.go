@@ -48,6 +48,7 @@ func open(ctx context.Context, c backends.Config) (backends.Client, error) {
 }
 
 func connect(ctx context.Context, c backends.Config) (*client, error) {
+	c = c.WithOrigins()
 	urls := c.URLs("redis")
 	if len(urls) != 1 {
 		return nil, fmt.Errorf("the consumer group needs one redis server, got %d", len(urls))
@@ -55,16 +56,10 @@ func connect(ctx context.Context, c backends.Config) (*client, error) {
 	if c.TTL < time.Millisecond {
 		return nil, fmt.Errorf("the consumer group needs a TTL of at least 1ms, got %v", c.TTL)
 	}
-	o, err := redis.ParseURL(urls[0])
+	o, err := lock.Options(urls[0], c.Dial)
 	if err != nil {
-		return nil, fmt.Errorf("redis: %w", err)
+		return nil, err
 	}
-	o.MaxRetries = -1 // an unseen retry could claim the entry, which would then be blocked
-	o.ContextTimeoutEnabled = true
-	o.PoolSize = lock.PoolSize
-	o.DialerRetries = 1
-	o.DisableIdentity = true
-	o.MaintNotificationsConfig = lock.NoNotifications()
 	p := &client{
 		rdb:      redis.NewClient(o),
 		consumer: c.Process + "-" + rand.Text(),

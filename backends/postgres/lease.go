@@ -15,18 +15,23 @@ import (
 )
 
 func init() {
-	register("lease", backends.Backend{
+	b := backends.Backend{
 		Summary: "a row in PostgreSQL with its owner, a lease by the server's clock, and a fencing token",
 		Open:    openLease,
 		MinTTL:  func(backends.Options) time.Duration { return time.Millisecond },
 		Traits:  []string{backends.Lease, backends.Token, backends.Durable},
-	})
+	}
+	register("lease", b)
+	registerAt("postgres-synchronous-lease", ", with a synchronous standby", synchronous, b)
+	b.Traits = []string{backends.Lease, backends.Token} // even a killed server may lose the last commits
+	registerAt("postgres-async-commit-lease", ", with synchronous_commit off", asyncCommit, b)
 }
 
 // leaseTable keeps the rows of released locks, so that tokens keep rising. The advisory
 // lock protects the creation of the table, which would fail if two clients tried at the
-// same time.
+// same time. The table must survive a crash even if grants need not.
 const leaseTable = `
+SET LOCAL synchronous_commit = on;
 SELECT pg_advisory_xact_lock(7165016, 1);
 CREATE TABLE IF NOT EXISTS lockcheck_lease (
 	key text PRIMARY KEY, owner text NOT NULL, token bigint NOT NULL, expires timestamptz NOT NULL)`

@@ -17,7 +17,7 @@ type observer struct{ db *pgx.Conn }
 func observe(ctx context.Context, c backends.Config) (backends.Observer, error) {
 	urls := c.URLs(primarySoftware)
 	if len(urls) == 0 {
-		return nil, errors.New("the postgres observer needs a postgres server, got none")
+		return nil, fmt.Errorf("the postgres observer needs a postgres server, not only a pooler: %w", errors.ErrUnsupported)
 	}
 	db, err := pgx.Connect(ctx, urls[0])
 	if err != nil {

@@ -2,15 +2,13 @@ package postgres
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"net/url"
 	"slices"
-	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/pgconfig"
 	_ "github.com/lockcheck/lockcheck/internal/servers/pgbouncer" // registers the software
 	_ "github.com/lockcheck/lockcheck/internal/servers/postgres"  // registers the software
 )
@@ -31,6 +29,15 @@ var replicated = []backends.Server{
 	{Name: "postgres-1", Software: primarySoftware},
 	{Name: "postgres-2", Software: standbySoftware, Options: map[string]string{"primary": "postgres-1"}},
 }
+
+// synchronous is a primary that confirms a commit only when its standby has it too.
+var synchronous = []backends.Server{
+	{Name: "postgres-1", Software: primarySoftware, Options: map[string]string{"synchronous_standby_names": "*"}},
+	replicated[1],
+}
+
+// asyncCommit is a server that confirms a commit before it has synced it.
+var asyncCommit = []backends.Server{{Name: "postgres", Software: primarySoftware, Options: map[string]string{"synchronous_commit": "off"}}}
 
 // pooled is a server behind a pooler with a limited number of connections; 0
 // means the pooler's default.
@@ -78,38 +85,10 @@ func registerAt(name, suffix string, servers []backends.Server, b backends.Backe
 }
 
 // configure returns how to connect: through the pooler if there is one, else to
-// the server that is the primary at that moment. Sessions have the client's
-// name, which identifies them on the server.
+// the server that is the primary at that moment.
 func configure(c backends.Config) (*pgconn.Config, error) {
-	urls := append(c.URLs(primarySoftware), c.URLs(standbySoftware)...)
-	if through := c.URLs(poolerSoftware); len(through) > 0 {
-		urls = through[:1]
+	if len(c.URLs(poolerSoftware)) > 0 {
+		return pgconfig.For(c, poolerSoftware)
 	}
-	if len(urls) == 0 {
-		return nil, errors.New("the postgres lock needs a postgres server, got none")
-	}
-	all, err := url.Parse(urls[0])
-	if err != nil {
-		return nil, fmt.Errorf("postgres: %w", err)
-	}
-	if len(urls) > 1 {
-		var hosts []string
-		for _, u := range urls {
-			one, err := url.Parse(u)
-			if err != nil {
-				return nil, fmt.Errorf("postgres: %w", err)
-			}
-			hosts = append(hosts, one.Host)
-		}
-		all.Host = strings.Join(hosts, ",")
-		q := all.Query()
-		q.Set("target_session_attrs", "primary")
-		all.RawQuery = q.Encode()
-	}
-	config, err := pgconn.ParseConfig(all.String())
-	if err != nil {
-		return nil, fmt.Errorf("postgres: %w", err)
-	}
-	config.RuntimeParams["application_name"] = c.Process
-	return config, nil
+	return pgconfig.For(c, primarySoftware, standbySoftware)
 }

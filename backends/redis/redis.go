@@ -6,15 +6,17 @@
 // for one instance. Its grants carry no fencing token: the value is not ordered.
 //
 // The same client also runs on other servers: one that writes an append-only file,
-// one with an asynchronous replica that the harness or Sentinel promotes, and one
-// that waits for its replica.
+// one with an asynchronous replica that the harness or Sentinel promotes, one
+// that waits for its replica, and a Redis Cluster.
 package redis
 
 import (
 	"context"
 	"crypto/rand"
+	"crypto/tls"
 	"errors"
 	"fmt"
+	"net"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -34,7 +36,7 @@ type leases struct {
 	server  server
 	process string
 	ttl     time.Duration
-	own     *Server // deletes only the client's own values, whatever server does
+	own     server // deletes only the client's own values, whatever server does
 	// stray lists, by key, the values that acquires of unknown outcome may have left on the
 	// server.
 	stray map[string][]string
@@ -78,6 +80,7 @@ func openAround(ctx context.Context, c backends.Config, around func(*Server) ser
 }
 
 func dialOnly(c backends.Config) (*Server, error) {
+	c = c.WithOrigins()
 	urls := c.URLs("redis")
 	if len(urls) != 1 {
 		return nil, fmt.Errorf("the redis lock needs one redis server, got %d", len(urls))
@@ -102,12 +105,12 @@ func prepare(ctx context.Context, s *Server, c backends.Config) error {
 	}
 	if err := s.Ping(ctx); err != nil {
 		s.Close()
-		return fmt.Errorf("redis at %s: %w", s.rdb.Options().Addr, err)
+		return fmt.Errorf("redis at %s: %w", s.addr, err)
 	}
 	return nil
 }
 
-func leaseClient(s *Server, around server, name string, ttl time.Duration) *backends.LeaseClient {
+func leaseClient(s, around server, name string, ttl time.Duration) *backends.LeaseClient {
 	ttl = ttl.Truncate(time.Millisecond)
 	return backends.NewLeaseClient(&leases{around, name, ttl, s, map[string][]string{}}, ttl)
 }
@@ -158,7 +161,10 @@ func checkHeld(had bool, err error) error {
 // Server provides the lock's operations, each atomic on the server. It is safe for
 // concurrent use. If [backends.IsFailed] returns true for an error, the operation had
 // no effect. After any other error, the outcome is unknown.
-type Server struct{ rdb *redis.Client }
+type Server struct {
+	rdb  redis.UniversalClient
+	addr string // for messages
+}
 
 // PoolSize is an option for the client library. A client needs only one connection
 // at a time. But after PoolSize failed dials, the library dials only once a
@@ -168,6 +174,15 @@ const PoolSize = 10000
 // Dial returns the server at a URL. It connects on first use, with dial. If dial is nil, it
 // connects over the machine's network.
 func Dial(url string, dial backends.Dialer) (*Server, error) {
+	o, err := Options(url, dial)
+	if err != nil {
+		return nil, err
+	}
+	return &Server{redis.NewClient(o), o.Addr}, nil
+}
+
+// Options returns the settings with which [Dial] uses the client library.
+func Options(url string, dial backends.Dialer) (*redis.Options, error) {
 	o, err := redis.ParseURL(url)
 	if err != nil {
 		return nil, fmt.Errorf("redis: %w", err)
@@ -180,9 +195,34 @@ func Dial(url string, dial backends.Dialer) (*Server, error) {
 	o.PoolSize = PoolSize
 	o.DialerRetries = 1
 	o.DisableIdentity = true
-	o.Dialer = dial
+	o.Dialer = encrypted(dial, o.TLSConfig)
 	o.MaintNotificationsConfig = NoNotifications()
-	return &Server{redis.NewClient(o)}, nil
+	return o, nil
+}
+
+// encrypted adds TLS to a dialer, unless config is nil. The client library does that only for its
+// own dialer. If dial is nil, the result connects over the machine's network.
+func encrypted(dial backends.Dialer, config *tls.Config) backends.Dialer {
+	if dial == nil {
+		dial = new(net.Dialer).DialContext
+	}
+	if config == nil {
+		return dial
+	}
+	return func(ctx context.Context, network, addr string) (net.Conn, error) {
+		plain, err := dial(ctx, network, addr)
+		if err != nil {
+			return nil, err
+		}
+		config := config.Clone()
+		config.ServerName, _, _ = net.SplitHostPort(addr) // dial has accepted it
+		conn := tls.Client(plain, config)
+		if err := conn.HandshakeContext(ctx); err != nil {
+			plain.Close()
+			return nil, &net.OpError{Op: "dial", Net: network, Err: err} // no command was sent
+		}
+		return conn, nil
+	}
 }
 
 // Set sets key to value for ttl, in whole milliseconds, unless the key exists. It

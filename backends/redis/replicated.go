@@ -2,6 +2,7 @@ package redis
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,50 +30,41 @@ func openReplicated(ctx context.Context, c backends.Config) (backends.Client, er
 // dialPrimary returns a server that always connects to the current primary. If the
 // primary is demoted, its connection is closed at the first error that reveals this.
 func dialPrimary(c backends.Config) (*Server, error) {
-	urls, dial := c.URLs("redis"), c.Dial
-	if dial == nil {
-		dial = new(net.Dialer).DialContext
-	}
+	c = c.WithOrigins()
+	urls := c.URLs("redis")
 	if len(urls) < 2 {
 		return nil, fmt.Errorf("the replicated redis lock needs two redis servers, got %d", len(urls))
 	}
-	var addresses []string
+	var all []*redis.Options
 	for _, u := range urls {
-		o, err := redis.ParseURL(u)
+		o, err := Options(u, c.Dial)
 		if err != nil {
-			return nil, fmt.Errorf("redis: %w", err)
+			return nil, err
 		}
-		addresses = append(addresses, o.Addr)
+		all = append(all, o)
 	}
-	s, err := Dial(urls[0], dial)
-	if err != nil {
-		return nil, err
-	}
-	o := *s.rdb.Options()
-	if err := s.Close(); err != nil {
-		return nil, err
-	}
-	o.Dialer = func(ctx context.Context, _, _ string) (net.Conn, error) { return connectPrimary(ctx, dial, addresses) }
-	return &Server{redis.NewClient(&o)}, nil
+	o := *all[0]
+	o.Dialer = func(ctx context.Context, _, _ string) (net.Conn, error) { return connectPrimary(ctx, all) }
+	return &Server{redis.NewClient(&o), o.Addr}, nil
 }
 
 // connectPrimary connects to the first server that says it is a primary. If
 // there is none, it returns a dial error, since no server was sent a command.
-func connectPrimary(ctx context.Context, dial backends.Dialer, addresses []string) (net.Conn, error) {
+func connectPrimary(ctx context.Context, servers []*redis.Options) (net.Conn, error) {
 	var errs []error
-	for _, a := range addresses {
-		c, err := dial(ctx, "tcp", a)
+	for _, o := range servers {
+		c, err := o.Dialer(ctx, "tcp", o.Addr)
 		if err != nil {
 			errs = append(errs, err)
 			continue
 		}
-		role, err := roleOf(c)
+		role, err := roleOf(c, o)
 		if err == nil && role == "master" {
 			return c, nil
 		}
 		c.Close()
 		if err == nil {
-			err = fmt.Errorf("%s is not the primary: it reports the role %q", a, role)
+			err = fmt.Errorf("%s is not the primary: it reports the role %q", o.Addr, role)
 		}
 		errs = append(errs, err)
 	}
@@ -85,15 +77,23 @@ const roleLimit = 500 * time.Millisecond
 
 // roleOf asks a server for its role, "master" or "slave". The connection can be used as
 // before.
-func roleOf(c net.Conn) (string, error) {
+func roleOf(c net.Conn, login *redis.Options) (string, error) {
 	if err := c.SetDeadline(time.Now().Add(roleLimit)); err != nil {
 		return "", err
 	}
-	if _, err := io.WriteString(c, "*2\r\n$4\r\nINFO\r\n$11\r\nreplication\r\n"); err != nil {
+	r := bufio.NewReader(c)
+	if login.Password != "" {
+		if err := send(c, "AUTH", cmp.Or(login.Username, "default"), login.Password); err != nil {
+			return "", err
+		}
+		if answer, err := r.ReadString('\n'); err != nil || answer[0] != '+' {
+			return "", errors.Join(fmt.Errorf("the answer to AUTH is %q", strings.TrimSpace(answer)), err)
+		}
+	}
+	if err := send(c, "INFO", "replication"); err != nil {
 		return "", err
 	}
 	// The answer is a bulk string, and nothing follows it.
-	r := bufio.NewReader(c)
 	var length int
 	if _, err := fmt.Fscanf(r, "$%d\r\n", &length); err != nil {
 		return "", fmt.Errorf("answer to INFO: %w", err)
@@ -112,4 +112,14 @@ func roleOf(c net.Conn) (string, error) {
 		}
 	}
 	return "", errors.New("the answer to INFO contains no role")
+}
+
+// send writes a command.
+func send(w io.Writer, command ...string) error {
+	text := fmt.Appendf(nil, "*%d\r\n", len(command))
+	for _, word := range command {
+		text = fmt.Appendf(text, "$%d\r\n%s\r\n", len(word), word)
+	}
+	_, err := w.Write(text)
+	return err
 }

@@ -1,10 +1,12 @@
 package redis
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
-	"strings"
+	"net/url"
+	"slices"
 
 	"github.com/redis/go-redis/v9"
 
@@ -17,35 +19,43 @@ func init() { catalog.Register("redis-sentinel", openSentinel, nil) }
 
 // openSentinel returns a client that follows the Sentinels through its library.
 func openSentinel(ctx context.Context, c backends.Config) (backends.Client, error) {
-	addresses := func(name string) (all []string) {
-		for _, u := range c.URLs(name) {
-			all = append(all, strings.TrimPrefix(u, "redis://"))
-		}
-		return all
+	given := slices.ContainsFunc(c.Servers, func(e backends.Endpoint) bool { return e.Origin != "" })
+	c = c.WithOrigins()
+	urls, watchers := c.URLs("redis"), c.URLs(software.SentinelSoftware)
+	if len(urls) == 0 || len(watchers) == 0 {
+		return nil, fmt.Errorf("the lock behind Sentinel needs redis and %s servers", software.SentinelSoftware)
 	}
-	watchers := addresses(software.SentinelSoftware)
-	if len(watchers) == 0 {
-		return nil, fmt.Errorf("the lock behind Sentinel needs %s servers, got none", software.SentinelSoftware)
-	}
-	paths, err := announced(ctx, c.URLs("redis"))
+	data, err := Options(urls[0], c.Dial)
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{redis.NewFailoverClient(&redis.FailoverOptions{
-		MasterName:            software.SentinelMaster,
-		SentinelAddrs:         watchers,
+	o := &redis.FailoverOptions{
+		Username: data.Username, Password: data.Password, DB: data.DB,
 		MaxRetries:            -1,
 		ContextTimeoutEnabled: true,
 		PoolSize:              PoolSize,
 		DialerRetries:         1,
 		DisableIdentity:       true,
-		Dialer: func(ctx context.Context, network, address string) (net.Conn, error) {
-			if path, ok := paths[address]; ok {
-				address = path
-			}
-			return new(net.Dialer).DialContext(ctx, network, address)
-		},
-	})}
+	}
+	for _, watcher := range watchers {
+		u, err := url.Parse(watcher)
+		if err != nil {
+			return nil, err
+		}
+		o.MasterName = cmp.Or(u.Query().Get(software.MasterParameter), software.SentinelMaster)
+		o.SentinelAddrs, o.SentinelUsername = append(o.SentinelAddrs, u.Host), u.User.Username()
+		o.SentinelPassword, _ = u.User.Password()
+	}
+	var paths map[string]string
+	if !given { // otherwise the URLs have the announced addresses already
+		if paths, err = announced(ctx, urls); err != nil {
+			return nil, err
+		}
+	}
+	o.Dialer = func(ctx context.Context, network, address string) (net.Conn, error) {
+		return data.Dialer(ctx, network, cmp.Or(paths[address], address))
+	}
+	s := &Server{redis.NewFailoverClient(o), data.Addr}
 	return newClient(ctx, s, s, c)
 }
 
@@ -59,17 +69,16 @@ func announced(ctx context.Context, urls []string) (map[string]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		o := s.rdb.Options()
 		port, err := s.rdb.ConfigGet(ctx, "port").Result()
 		s.Close()
 		if err != nil {
-			return nil, fmt.Errorf("redis at %s: %w", o.Addr, err)
+			return nil, fmt.Errorf("redis at %s: %w", s.addr, err)
 		}
-		host, _, err := net.SplitHostPort(o.Addr)
+		host, _, err := net.SplitHostPort(s.addr)
 		if err != nil {
 			return nil, err
 		}
-		paths[net.JoinHostPort(host, port["port"])] = o.Addr
+		paths[net.JoinHostPort(host, port["port"])] = s.addr
 	}
 	return paths, nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/catalog"
+	"github.com/redis/go-redis/v9"
 )
 
 func init() { catalog.Register("redis-wait", openWait, nil) }
@@ -54,7 +55,7 @@ func (s *confirmed) Set(ctx context.Context, key, value string, ttl time.Duratio
 // setAndWait uses one connection, since WAIT covers only the writes of the same
 // connection.
 func (s *confirmed) setAndWait(ctx context.Context, key, value string, ttl time.Duration) (set bool, acknowledged int64, err error) {
-	c := s.rdb.Conn()
+	c := s.rdb.(*redis.Client).Conn()
 	defer c.Close()
 	if set, err = c.SetNX(ctx, key, value, ttl).Result(); err != nil || !set {
 		return set, 0, Outcome(err)

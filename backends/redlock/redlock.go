@@ -78,6 +78,7 @@ type hold struct {
 // open does not connect. A server that is down must still count when the
 // majority is determined (SPSCommerce/redlock-py#6).
 func open(_ context.Context, c backends.Config) (backends.Client, error) {
+	c = c.WithOrigins()
 	urls := c.URLs("redis")
 	if len(urls) == 0 {
 		return nil, errors.New("redlock needs redis servers, got none")

@@ -23,13 +23,13 @@ import (
 	"net/url"
 	"path"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/go-zookeeper/zk"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/address"
 	_ "github.com/lockcheck/lockcheck/internal/servers/zookeeper" // registers the software
 )
 
@@ -119,8 +119,15 @@ func connect(c backends.Config) (*session, error) {
 // new state. changed must not block.
 func dial(c backends.Config, agreed *agreedTimeout, changed func(zk.State)) (*zk.Conn, error) {
 	var addresses []string
-	for _, u := range c.URLs("zookeeper") {
-		addresses = append(addresses, strings.TrimPrefix(u, "zookeeper://"))
+	for _, text := range c.URLs("zookeeper") {
+		u, err := address.Parse(text)
+		if err != nil {
+			return nil, err
+		}
+		if u.AsksForTLS() || u.User != nil || len(u.Path()) > 1 {
+			return nil, errors.New("lockcheck's client of ZooKeeper has no TLS, login or root path: use your own with --client")
+		}
+		addresses = append(addresses, u.Addresses()...)
 	}
 	if len(addresses) == 0 {
 		return nil, errors.New("the ZooKeeper lock needs a ZooKeeper server, got none")
@@ -133,10 +140,10 @@ func dial(c backends.Config, agreed *agreedTimeout, changed func(zk.State)) (*zk
 		connect = new(net.Dialer).DialContext
 	}
 	conn, _, err := zk.Connect(addresses, c.TTL,
-		zk.WithDialer(func(network, address string, timeout time.Duration) (net.Conn, error) {
+		zk.WithDialer(func(network, addr string, timeout time.Duration) (net.Conn, error) {
 			ctx, cancel := context.WithTimeout(context.Background(), timeout)
 			defer cancel()
-			conn, err := connect(ctx, network, address)
+			conn, err := connect(ctx, network, addr)
 			if err != nil {
 				return nil, err
 			}

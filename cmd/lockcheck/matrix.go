@@ -59,7 +59,7 @@ worse.`,
 		_ = fs.MarkHidden(name) // these flags only make sense for single runs
 	}
 	fs.BoolVar(&f.quick, "quick", false, "run each trial once (the default)")
-	fs.BoolVar(&f.full, "full", false, "run all trials five times")
+	fs.BoolVar(&f.full, "full", false, "run all trials five times, on more locks")
 	fs.StringVar(&f.format, "format", "text", "output format: "+strings.Join(forms(), ", "))
 	fs.StringVar(&f.against, "against", "", "compare with this earlier matrix.json")
 	fs.StringVar(&f.from, "from", "", "only print this matrix.json")
@@ -116,20 +116,20 @@ func (a *app) matrixTable(c *cobra.Command, f matrixFlags) (*matrix.Table, error
 		}
 		return t, nil
 	}
-	mode := matrix.Quick
+	mode, rows := matrix.Quick, matrix.DefaultRows
 	if f.full {
-		mode = matrix.Full
+		mode, rows = matrix.Full, matrix.FullRows
 	}
 	if !c.Flags().Changed("repeat") {
 		f.repeat = matrix.Repeat(mode)
 	}
 	if slices.Contains(f.Backends, batch.All) {
-		return nil, usagef("--backend all: name the locks of the table; without --backend they are %s", strings.Join(matrix.DefaultRows, ", "))
+		return nil, usagef("--backend all: name the locks of the table; without --backend they are %s", strings.Join(rows, ", "))
 	}
 	var missing []batch.Missing
 	if len(f.Backends) == 0 && f.client == "" {
 		var installed []backends.Backend
-		if installed, missing = f.Installed(matrix.DefaultRows...); len(installed) == 0 {
+		if installed, missing = f.Installed(rows...); len(installed) == 0 {
 			return nil, environment(missing[0].Why)
 		}
 		for _, lock := range installed {

@@ -15,6 +15,7 @@ import (
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/batch"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/servers/custom"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/nemesis/network/netns"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -31,7 +32,8 @@ type runFlags struct {
 	json      bool
 	client    string             // command line
 	version   map[string]*string // versions of images, by software
-	endpoints endpoints
+	server    serverFlags
+	endpoints endpointFlags
 	ci        ciFlags
 }
 
@@ -43,6 +45,7 @@ func (f *runFlags) add(c *cobra.Command) {
 	fs.DurationVar(&f.TTL, "ttl", 0, "lease to request (default: as the scenario says)")
 	fs.IntVar(&f.repeat, "repeat", 1, "number of runs of each scenario")
 	fs.StringVar(&f.client, "client", "", `your client program: 'COMMAND ARGS', or a JSON array (default: the backend's own client)`)
+	f.server.add(c)
 	f.addResults(c)
 	f.addBin(c)
 	f.addNetwork(c)
@@ -116,6 +119,9 @@ func (f *runFlags) complete() error {
 			return err
 		}
 	}
+	if err := f.resolveServer(); err != nil {
+		return err
+	}
 	if err := f.checkNetwork(); err != nil {
 		return err
 	}
@@ -144,6 +150,9 @@ func newPlan(command string, f runFlags, names []string) (*plan, error) {
 	f.Scenarios = names
 	if err := f.complete(); err != nil {
 		return nil, err
+	}
+	if slices.Contains(f.Backends, custom.Name) && !f.ExternalClient() {
+		return nil, usage(custom.ErrNoClient)
 	}
 	cases, missing, err := batch.Choose(f.Selection)
 	if err != nil {

@@ -13,12 +13,15 @@ import (
 	"github.com/lockcheck/lockcheck/internal/batch"
 	"github.com/lockcheck/lockcheck/internal/program"
 	"github.com/lockcheck/lockcheck/internal/search"
+	"github.com/lockcheck/lockcheck/internal/servers/custom"
+	"github.com/lockcheck/lockcheck/internal/settings"
 )
 
 func (a *app) programCommand() *cobra.Command {
 	f, config := runFlags{repeat: 1}, &program.Config{Timeout: program.DefaultTimeout}
 	var gated gateFlags
 	var chosen []string
+	var server serverFlags
 	c := &cobra.Command{
 		Use:   "program [FILE] [-- COMMAND...]",
 		Short: "Test a whole program: what happens if two copies run?",
@@ -36,7 +39,7 @@ The command, --env and the shell commands may contain placeholders:
 Shell commands also get the server's address in LOCKCHECK_URL.
 
 FILE has the same settings as the flags (see "lockcheck schema program"). Without a
-command and a file, lockcheck reads ` + program.FileName + `. The exit statuses are those of run.`,
+command and a file, lockcheck reads ` + settings.FileName + `. The exit statuses are those of run.`,
 		Example: `  lockcheck program --backend etcd --ttl 5s -- etcdctl --endpoints {address} lock --ttl 5 job -- {payload}
   lockcheck program --backend postgres --once --env DB={url} --setup ./setup --invariant ./check -- knex migrate:latest
   lockcheck program examples/programs/nightly`,
@@ -46,13 +49,14 @@ command and a file, lockcheck reads ` + program.FileName + `. The exit statuses 
 			} else if len(chosen) == 1 {
 				config.Backend = chosen[0]
 			}
-			if err := describeProgram(c, config, args); err != nil {
+			if err := describeProgram(c, config, args, server); err != nil {
 				return usage(err)
 			}
 			g, err := newGate(gated)
 			if err != nil {
 				return err
 			}
+			f.Server = config.Server
 			if err := f.complete(); err != nil {
 				return err
 			}
@@ -86,14 +90,15 @@ command and a file, lockcheck reads ` + program.FileName + `. The exit statuses 
 			fs.IntVar(v, field.Name, *v, field.Doc)
 		case *time.Duration:
 			fs.DurationVar(v, field.Name, *v, field.Doc)
-		case *[]string:
-			if field.Name == program.EnvField {
-				fs.StringArrayVar(v, field.Name, nil, field.Doc)
-			} else if field.Name != program.CommandField {
-				fs.StringSliceVar(v, field.Name, nil, field.Doc)
+		case settings.Variables:
+			fs.StringArrayVar(v.To, field.Name, nil, field.Doc)
+		case settings.List:
+			if field.Name != program.CommandField {
+				fs.StringSliceVar(v.To, field.Name, nil, field.Doc)
 			}
 		}
 	}
+	server.add(c)
 	_ = c.RegisterFlagCompletionFunc("backend", cobra.FixedCompletions(backends.Names(), cobra.ShellCompDirectiveNoFileComp))
 	f.addResults(c)
 	f.addBin(c)
@@ -105,13 +110,13 @@ command and a file, lockcheck reads ` + program.FileName + `. The exit statuses 
 }
 
 // describeProgram completes the description with the arguments and the file, and checks it.
-func describeProgram(c *cobra.Command, config *program.Config, args []string) (err error) {
+func describeProgram(c *cobra.Command, config *program.Config, args []string, server serverFlags) (err error) {
 	files := args
 	if dash := c.ArgsLenAtDash(); dash >= 0 {
 		files, config.Command = args[:dash], args[dash:]
 	}
-	if _, err := os.Stat(program.FileName); len(args) == 0 && err == nil {
-		files = []string{program.FileName}
+	if _, err := os.Stat(settings.FileName); len(args) == 0 && err == nil {
+		files = []string{settings.FileName}
 	}
 	const putDashes = "put -- before the program's command"
 	switch len(files) {
@@ -121,11 +126,14 @@ func describeProgram(c *cobra.Command, config *program.Config, args []string) (e
 		err = config.Read(files[0], func(field string) bool {
 			return c.Flags().Changed(field) || field == program.CommandField && len(config.Command) > 0
 		})
-		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, program.ErrNoDescription) {
+		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, settings.ErrNoDescription) {
 			err = fmt.Errorf("%w; if you meant the program itself, %s", err, putDashes)
 		}
 	default:
 		err = errors.New(putDashes)
+	}
+	if err == nil {
+		config.Server, err = server.describe(func() (*custom.Config, error) { return config.Server, nil })
 	}
 	if err != nil {
 		return err

@@ -11,10 +11,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/client/protocolcheck"
 	"github.com/lockcheck/lockcheck/internal/guard"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/servers/custom"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -22,7 +24,8 @@ import (
 type protocolFlags struct {
 	client    string
 	backend   string
-	endpoints endpoints
+	server    serverFlags
+	endpoints endpointFlags
 	nodes     int
 	ttl       time.Duration
 	patience  time.Duration
@@ -50,7 +53,9 @@ command line is wrong, and 4 if the environment failed.`,
 	fs := c.Flags()
 	fs.StringVar(&f.client, "client", "", `client program: 'COMMAND ARGS', or a JSON array`)
 	fs.StringVar(&f.backend, "backend", "redis", "lock system whose servers to start")
-	f.endpoints.add(c, "running servers to use, as redis://, postgres:// or http:// (etcd) URLs")
+	f.server.add(c)
+	f.endpoints.add(c, "running servers to use, as URLs")
+	c.MarkFlagsMutuallyExclusive("endpoints", custom.Field)
 	fs.IntVar(&f.nodes, "nodes", 0, "number of servers (default: as many as the backend needs)")
 	fs.DurationVar(&f.ttl, "ttl", time.Second, "lease to request")
 	fs.DurationVar(&f.patience, "patience", 10*time.Second, "how long to wait for an answer")
@@ -81,9 +86,10 @@ func (a *app) protocolCheck(c *cobra.Command, f protocolFlags) (err error) {
 
 	o := protocolcheck.Options{Command: command, TTL: f.ttl, Patience: f.patience, Dir: dir}
 	if len(f.endpoints.urls) > 0 {
-		if o.Servers, err = f.endpoints.parse(); err != nil {
+		if o.Servers, err = f.endpoints.find(); err != nil {
 			return err
 		}
+		o.Secrets = run.Spec{Client: command, Servers: o.Servers}.Secrets()
 	} else {
 		stop, err := startServers(c, f, &o)
 		if err != nil {
@@ -92,7 +98,6 @@ func (a *app) protocolCheck(c *cobra.Command, f protocolFlags) (err error) {
 		defer func() { err = errors.Join(err, stop()) }()
 	}
 
-	o.Secrets = run.Spec{Client: command, Servers: o.Servers}.Secrets()
 	counts := map[protocolcheck.Result]int{}
 	o.Report = func(l protocolcheck.Line) {
 		counts[l.Result]++
@@ -128,7 +133,16 @@ func (a *app) protocolCheck(c *cobra.Command, f protocolFlags) (err error) {
 // startServers starts the servers of the backend and completes o. The caller
 // must call stop.
 func startServers(c *cobra.Command, f protocolFlags, o *protocolcheck.Options) (stop func() error, err error) {
-	b, err := backends.Find(f.backend)
+	var own *custom.Config
+	if !c.Flags().Changed("backend") {
+		if own, err = f.server.load(f.nodes); err != nil {
+			return nil, err
+		} else if own != nil {
+			f.backend = custom.Name
+		}
+	}
+	o.Secrets = run.Spec{Client: o.Command, Server: own}.Secrets()
+	b, err := custom.FindBackend(f.backend, own)
 	if err != nil {
 		return nil, usage(err)
 	}
@@ -139,7 +153,9 @@ func startServers(c *cobra.Command, f protocolFlags, o *protocolcheck.Options) (
 	if b.Servers == nil {
 		return func() error { return nil }, nil
 	}
-	local, err := servers.NewLocal(servers.Options{Dir: o.Dir, Bin: f.bin})
+	local, err := servers.NewLocal(servers.Options{
+		Dir: o.Dir, Bin: f.bin, OpenLog: func(path string) (*os.File, func(), error) { return client.OpenLog(path, o.Secrets) },
+	})
 	if err != nil {
 		return nil, environment(err)
 	}

@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"net/url"
 	"os"
 	"os/exec"
 	"slices"
@@ -20,6 +19,7 @@ import (
 
 	"github.com/hashicorp/yamux"
 
+	"github.com/lockcheck/lockcheck/internal/address"
 	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/guard"
 	"github.com/lockcheck/lockcheck/internal/selfexec"
@@ -212,16 +212,22 @@ func (a *agent) PIDs() ([]int, error) { return guard.PIDs(a.cmd) }
 
 // localURL returns the URL at which the client reaches a service, through the harness if
 // necessary.
-func (a *agent) localURL(address string) string {
-	u, err := url.Parse(address)
-	if err != nil || !slices.Contains(a.via, u.Host) {
-		return address
+func (a *agent) localURL(text string) string {
+	u, err := address.Parse(text)
+	if err != nil || !slices.Contains(a.via, u.Hosts[0].String()) {
+		return text
 	}
-	if u.Host, err = a.listen(u.Host); err != nil {
-		fmt.Fprintf(os.Stderr, "lockcheck agent: the client cannot reach %s: %v\n", u.Redacted(), err)
-		return address
+	hosts := u.Addresses()
+	for i, h := range u.Hosts {
+		if hosts[i], err = a.listen(h.String()); err != nil {
+			fmt.Fprintf(os.Stderr, "lockcheck agent: the client cannot reach %s: %v\n", h, err)
+			return text
+		}
+		if _, port, _ := net.SplitHostPort(hosts[i]); strings.EqualFold(h.Name, "localhost") {
+			hosts[i] = net.JoinHostPort(h.Name, port) // a certificate may be for this name
+		}
 	}
-	return u.String()
+	return u.With(hosts...)
 }
 
 // listen returns the local address that leads to an address of the harness. It is the

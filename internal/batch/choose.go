@@ -256,7 +256,7 @@ func (s Selection) ChooseBackends(all ...*scenarios.Scenario) (locks []backends.
 			locks, missing = append(locks, installed...), append(missing, absent...)
 			continue
 		}
-		lock, err := backends.Find(name)
+		lock, err := s.FindBackend(name)
 		if err != nil {
 			return nil, nil, err
 		}

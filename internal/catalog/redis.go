@@ -3,6 +3,7 @@ package catalog
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
@@ -31,6 +32,7 @@ func Redis() []backends.Backend {
 		onRedis("redis-replicated", "a Redis primary with an asynchronous replica that is promoted by hand", pair()),
 		onRedis("redis-wait", "like redis-replicated, but the lock is granted only once the replica has the key (WAIT)", pair()),
 		onRedis("redis-sentinel", "like redis-replicated, but three Sentinels promote the replica", watchedPair()),
+		onRedis("redis-cluster", "a Redis Cluster: a primary with the lock, its replica, and two primaries that vote", cluster()),
 		onRedis("partitioned", "no lock, but one consumer for each key: a consumer group of Redis Streams", single(nil)),
 		{
 			Name:    "redlock",
@@ -101,5 +103,24 @@ func watchedPair() []backends.Server {
 			},
 		})
 	}
+	return servers
+}
+
+// nodeTimeout is how long a member of a cluster may be silent before the others replace it.
+const nodeTimeout = time.Second
+
+// cluster returns a Redis Cluster. The first server does not have the lock, so that a client
+// that knows nothing of clusters fails at once.
+func cluster() []backends.Server {
+	options := map[string]string{
+		"repl-diskless-sync": "no", "hz": "100",
+		"cluster-node-timeout": fmt.Sprint(nodeTimeout.Milliseconds()),
+	}
+	servers := backends.Cluster("redis", 4, options)
+	for i := range servers {
+		servers[i].Software = redis.ClusterSoftware
+	}
+	servers[3].Options = maps.Clone(options)
+	servers[3].Options["replicaof"] = servers[2].Name
 	return servers
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/guard"
 	"github.com/lockcheck/lockcheck/internal/program"
+	"github.com/lockcheck/lockcheck/internal/shell"
 	"github.com/lockcheck/lockcheck/internal/sleep"
 )
 
@@ -37,7 +38,7 @@ func (c *command) start(ctx context.Context) (failure string, end func() error, 
 	if err != nil {
 		return "", nil, err
 	}
-	family, err := guard.StartFamily(program.Shell(c.script), c.config.Dir, c.environment(c.values), sink)
+	family, err := guard.StartFamily(shell.Script(c.script), c.config.Dir, c.environment(c.values), sink)
 	sink.Close()
 	if err != nil {
 		return "", nil, errors.Join(err, output.Close())

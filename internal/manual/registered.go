@@ -21,6 +21,7 @@ import (
 var needs = map[string]string{
 	nemesis.Links:      "connections through lockcheck's proxies, which a run with such a fault sets up",
 	nemesis.Clock:      "targets that lockcheck starts with their own clock: Linux on amd64",
+	nemesis.Power:      "servers that run as processes, not in containers",
 	nemesis.Disk:       "servers that lockcheck starts with their own disk: Linux on amd64",
 	nemesis.Namespaces: "network namespaces: `--network netns`, as root or where user namespaces are allowed",
 }

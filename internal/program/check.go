@@ -11,13 +11,15 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/registry"
+	"github.com/lockcheck/lockcheck/internal/servers/custom"
+	"github.com/lockcheck/lockcheck/internal/settings"
 	"github.com/lockcheck/lockcheck/internal/worklog"
 )
 
 // noServer is the backend for a lock that needs no server, such as a file lock.
 const noServer = "memory"
 
-// Check returns all mistakes in the description. Each names its flag, or its file and line.
+// Check completes the description, and returns all mistakes in it. Each names its flag, or its file and line.
 func (c *Config) Check() error {
 	var errs []error
 	wrong := func(field string, err error) {
@@ -26,12 +28,22 @@ func (c *Config) Check() error {
 		}
 	}
 	if len(c.Command) == 0 || c.Command[0] == "" {
-		return errors.New("which program? Put its command after --, or describe it in " + FileName)
+		return errors.New("which program? Put its command after --, or describe it in " + settings.FileName)
+	}
+	if c.Server != nil && c.Backend != "" && c.Backend != custom.Name {
+		return fmt.Errorf("%s: it cannot be combined with %s, which describes the lock's server too", c.place(BackendField), custom.Field)
+	}
+	if c.Server != nil {
+		c.Backend = custom.Name
 	}
 	if c.Backend == "" {
-		return errors.New("which server does the program lock on? Name it with --backend, for example redis, etcd or postgres. If the lock needs no server, use --backend " + noServer)
+		return errors.New("which server does the program lock on? Name it with --backend, for example redis, etcd or postgres, or give its command with --server. If the lock needs no server, use --backend " + noServer)
 	}
-	wrong("backend", c.checkBackend())
+	if c.Server != nil {
+		errs = append(errs, c.Server.Complete(c.Nodes))
+	} else {
+		wrong(BackendField, c.checkBackend())
+	}
 	wrong("data", c.checkData())
 	for _, f := range c.Fields() {
 		wrong(f.Name, c.checkField(f))
@@ -55,7 +67,7 @@ func (c *Config) Check() error {
 		wrong("idle", errors.New("it needs --work, because it marks the end of the work that --work shows"))
 	case sources > 1:
 		errs = append(errs, errors.New("choose one of {payload}, --probe and --work to show that a copy works"))
-	case sources == 0 && !c.Once && len(errs) == 0:
+	case sources == 0 && !c.Once && errors.Join(errs...) == nil:
 		errs = append(errs, errors.New("nothing would show that a copy works: let the program run {payload} under its lock, or add --probe or --work. If it does its job and ends, add --once"))
 	}
 	return errors.Join(errs...)
@@ -70,7 +82,7 @@ func (c *Config) place(field string) string {
 }
 
 func (c *Config) checkBackend() error {
-	b, err := backends.Find(c.Backend)
+	b, err := custom.FindBackend(c.Backend, nil)
 	if err == nil && c.Nodes != 0 && !slices.Contains(b.Nodes, c.Nodes) && c.Nodes != len(b.Servers(backends.Options{})) {
 		return fmt.Errorf("%s cannot have %d servers: leave out nodes", c.Backend, c.Nodes)
 	}
@@ -87,7 +99,7 @@ func (c *Config) checkData() error {
 
 // DataServer returns the second server, which must have been asked for.
 func (c *Config) DataServer() (backends.Server, error) {
-	b, err := backends.Find(c.Data)
+	b, err := custom.FindBackend(c.Data, nil)
 	if err != nil {
 		return backends.Server{}, err
 	}
@@ -101,7 +113,7 @@ func (c *Config) DataServer() (backends.Server, error) {
 // Lock returns the backend with the lock's servers, under the name that the user chose, and the
 // value for backends.Options.Nodes.
 func (c *Config) Lock() (_ backends.Backend, nodes int, err error) {
-	b, err := backends.Find(c.Backend)
+	b, err := custom.FindBackend(c.Backend, c.Server)
 	b.Name = c.Backend
 	return b, cmp.Or(c.Nodes, fewest(b)), err
 }
@@ -115,15 +127,13 @@ func fewest(b backends.Backend) int {
 }
 
 // checkField checks the entries of a list, and the placeholders of a command.
-func (c *Config) checkField(f Field) error {
+func (c *Config) checkField(f settings.Field) error {
 	switch f.Name {
 	case CommandField:
 		return c.checkPlaceholders(f.Name, c.Command...)
 	case EnvField:
-		for _, variable := range c.Env {
-			if name, _, ok := strings.Cut(variable, "="); !ok || name == "" {
-				return errors.New("write each variable as NAME=VALUE")
-			}
+		if err := (settings.Variables{To: &c.Env}).Check(); err != nil {
+			return err
 		}
 		return c.checkPlaceholders(f.Name, c.Env...)
 	case FaultsField:
@@ -147,7 +157,7 @@ func (c *Config) checkPlaceholders(field string, texts ...string) error {
 		ofCopy = append(ofCopy, FreePort(n))
 	}
 	ofProgram := field == CommandField || field == EnvField
-	for _, name := range placeholders(strings.Join(texts, " ")) {
+	for _, name := range settings.Placeholders(texts...) {
 		switch {
 		case slices.Contains(ofLock, name) && c.Backend == noServer:
 			return fmt.Errorf("{%s} needs a server: choose another backend than %s", name, noServer)
@@ -162,7 +172,7 @@ func (c *Config) checkPlaceholders(field string, texts ...string) error {
 			if strings.Contains(name, ".") {
 				known = ofData
 			}
-			return fmt.Errorf(`unknown placeholder {%s}%s (if the braces are not meant for lockcheck, write \{%[1]s})`, name, registry.Hint(name, known))
+			return settings.UnknownPlaceholder(name, known)
 		}
 	}
 	return nil

@@ -12,6 +12,9 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/secret"
+	"github.com/lockcheck/lockcheck/internal/servers/custom"
+	"github.com/lockcheck/lockcheck/internal/settings"
+	"github.com/lockcheck/lockcheck/internal/shell"
 	"github.com/lockcheck/lockcheck/internal/worklog"
 )
 
@@ -22,11 +25,12 @@ type Config struct {
 	Dir     string   `json:"dir"`           // in which all commands run
 	Name    string   `json:"name,omitempty"`
 
-	Backend string        `json:"backend"`
-	Data    string        `json:"data,omitempty"`
-	Nodes   int           `json:"nodes,omitempty"`
-	TTL     time.Duration `json:"ttl_ns,omitempty"` // 0 for a lock without a lease
-	Once    bool          `json:"once,omitempty"`
+	Backend string         `json:"backend"`
+	Server  *custom.Config `json:"-"` // instead of a backend; run.Spec stores it
+	Data    string         `json:"data,omitempty"`
+	Nodes   int            `json:"nodes,omitempty"`
+	TTL     time.Duration  `json:"ttl_ns,omitempty"` // 0 for a lock without a lease
+	Once    bool           `json:"once,omitempty"`
 
 	Setup     string `json:"setup,omitempty"`
 	Invariant string `json:"invariant,omitempty"`
@@ -56,41 +60,38 @@ type Learnt struct {
 // DefaultTimeout is the usual value of Config.Timeout.
 const DefaultTimeout = time.Minute
 
-// Field is a setting with the same name as a flag and in a file.
-type Field struct {
-	Name, Doc string
-	// Value points into the Config: at a string, a bool, an int, a time.Duration or a []string.
-	Value any
-}
-
-// Names of the fields that are lists.
+// Names of fields.
 const (
 	CommandField = "program"
 	EnvField     = "env"
+	BackendField = "backend"
 	FaultsField  = "faults"
 )
 
 // Fields lists what users can set.
-func (c *Config) Fields() []Field {
-	return []Field{
-		{CommandField, "the program: a list of arguments, or a shell script", &c.Command},
-		{EnvField, "set a variable in the program's environment, as NAME=VALUE; may be given several times", &c.Env},
-		{"name", "name of the program in reports and baselines (default: its first word)", &c.Name},
-		{"backend", "server of the lock, such as redis, etcd or postgres; memory for a lock without a server", &c.Backend},
-		{"data", "second server, for the program's data, such as postgres", &c.Data},
-		{"nodes", "number of the lock's servers (default: as few as the backend allows)", &c.Nodes},
-		{"ttl", "lease that the program uses (default: its lock has none)", &c.TTL},
-		{"once", "the program does its job and ends, unlike a daemon", &c.Once},
-		{"setup", "shell command that prepares the data before each story", &c.Setup},
-		{"invariant", "shell command that checks the data after each story, and fails if it is wrong", &c.Invariant},
-		{"load", "shell command that gives a daemon something to do; it is repeated", &c.Load},
-		{"probe", "shell command that uses one copy, and succeeds only if that copy works", &c.Probe},
-		{"work", "regular expression for the log lines that a copy prints again and again while it works", &c.Work},
-		{"idle", "regular expression for the log line after which a copy may free its lock", &c.Idle},
-		{"ready", "regular expression for the log line of a daemon that waits for the lock", &c.Ready},
-		{FaultsField, "faults to try: " + strings.Join(worklog.FaultWords(), ", ") + " (default: all)", &c.Faults},
-		{"timeout", "time limit of each command, and for a daemon to begin its work", &c.Timeout},
-		{"parallel", "number of stories at the same time (default: three per processor)", &c.Parallel},
+func (c *Config) Fields() []settings.Field {
+	script := func(text string) ([]string, error) { return shell.Script(text), nil }
+	words := func(text string) ([]string, error) { return strings.Fields(strings.ReplaceAll(text, ",", " ")), nil }
+	return []settings.Field{
+		{Name: CommandField, Doc: "the program: a list of arguments, or a shell script", Value: settings.List{To: &c.Command, Split: script}},
+		{Name: EnvField, Doc: "set a variable in the program's environment, as NAME=VALUE; may be given several times", Value: settings.Variables{To: &c.Env}},
+		{Name: "name", Doc: "name of the program in reports and baselines (default: its first word)", Value: &c.Name},
+		{Name: BackendField, Doc: "server of the lock, such as redis, etcd or postgres; memory for a lock without a server", Value: &c.Backend},
+		custom.FieldFor(&c.Server),
+		{Name: "data", Doc: "second server, for the program's data, such as postgres", Value: &c.Data},
+		{Name: "nodes", Doc: "number of the lock's servers (default: as few as the backend allows)", Value: &c.Nodes},
+		{Name: "ttl", Doc: "lease that the program uses (default: its lock has none)", Value: &c.TTL},
+		{Name: "once", Doc: "the program does its job and ends, unlike a daemon", Value: &c.Once},
+		{Name: "setup", Doc: "shell command that prepares the data before each story", Value: &c.Setup},
+		{Name: "invariant", Doc: "shell command that checks the data after each story, and fails if it is wrong", Value: &c.Invariant},
+		{Name: "load", Doc: "shell command that gives a daemon something to do; it is repeated", Value: &c.Load},
+		{Name: "probe", Doc: "shell command that uses one copy, and succeeds only if that copy works", Value: &c.Probe},
+		{Name: "work", Doc: "regular expression for the log lines that a copy prints again and again while it works", Value: &c.Work},
+		{Name: "idle", Doc: "regular expression for the log line after which a copy may free its lock", Value: &c.Idle},
+		{Name: "ready", Doc: "regular expression for the log line of a daemon that waits for the lock", Value: &c.Ready},
+		{Name: FaultsField, Doc: "faults to try: " + strings.Join(worklog.FaultWords(), ", ") + " (default: all)", Value: settings.List{To: &c.Faults, Split: words}},
+		{Name: "timeout", Doc: "time limit of each command, and for a daemon to begin its work", Value: &c.Timeout},
+		{Name: "parallel", Doc: "number of stories at the same time (default: three per processor)", Value: &c.Parallel},
 	}
 }
 
@@ -115,15 +116,12 @@ func (c *Config) Tries(kind string) bool {
 	return c.Faults == nil || slices.ContainsFunc(c.Faults, func(word string) bool { return word == kind || word == worklog.FaultWord(kind) })
 }
 
-// Shell returns the command that runs a shell script. The first command that fails ends the script.
-func Shell(script string) []string { return []string{"/bin/sh", "-ec", script} }
-
 var notInNames = regexp.MustCompile(`[^a-z0-9]+`)
 
 // Title returns the program's name, in the form of a scenario's.
 func (c *Config) Title() string {
 	first := filepath.Base(c.Command[0])
-	if c.Command[0] == Shell("")[0] {
+	if c.Command[0] == shell.Script("")[0] {
 		first = ""
 	}
 	const longest = 60
@@ -148,10 +146,7 @@ func (c *Config) Texts() []string {
 // Masked returns a copy without secrets.
 func (c *Config) Masked() *Config {
 	masked, known := *c, secret.Find(slices.Concat(c.Texts(), c.Env), nil)
-	masked.Command, masked.Env = secret.Args(c.Command), secret.Args(c.Env)
-	for i, arg := range masked.Command {
-		masked.Command[i] = known.Hide(arg)
-	}
+	masked.Command, masked.Env = known.HideArgs(c.Command), secret.Args(c.Env)
 	for _, script := range masked.scripts() {
 		*script = known.Hide(*script)
 	}

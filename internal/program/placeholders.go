@@ -3,11 +3,11 @@ package program
 import (
 	"fmt"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/settings"
 )
 
 // Placeholders that do not describe a server.
@@ -69,33 +69,8 @@ func (v Values) Variables() (all []string) {
 	return all
 }
 
-// braces matches a name in braces, with the character before it if that gives the braces another
-// meaning: ${x} in the shell, %{x} in curl, #{x} in Ruby, {{x}} in templates, and our own escape, \{x}.
-var braces = regexp.MustCompile(`([$%#{\\]?)\{([A-Za-z][\w.-]*)\}`)
-
-// placeholders returns the names of the placeholders in a text.
-func placeholders(text string) (names []string) {
-	for _, m := range braces.FindAllStringSubmatch(text, -1) {
-		if m[1] == "" {
-			names = append(names, m[2])
-		}
-	}
-	return names
-}
-
 // Expand replaces the placeholders in a text. ok is false if one of them has no value.
-func (v Values) Expand(text string) (_ string, ok bool) {
-	ok = true
-	return braces.ReplaceAllStringFunc(text, func(match string) string {
-		m := braces.FindStringSubmatch(match)
-		if m[1] != "" {
-			return strings.TrimPrefix(match, `\`)
-		}
-		value, known := v[m[2]]
-		ok = ok && known
-		return value
-	}), ok
-}
+func (v Values) Expand(text string) (_ string, ok bool) { return settings.Expand(text, v) }
 
 // ExpandAll expands several texts, and leaves out those with a placeholder that has no value.
 func (v Values) ExpandAll(texts []string) (all []string) {
@@ -109,5 +84,5 @@ func (v Values) ExpandAll(texts []string) (all []string) {
 
 // Uses reports whether a placeholder occurs anywhere.
 func (c *Config) Uses(name string) bool {
-	return slices.ContainsFunc(slices.Concat(c.Texts(), c.Env), func(text string) bool { return slices.Contains(placeholders(text), name) })
+	return slices.Contains(settings.Placeholders(slices.Concat(c.Texts(), c.Env)...), name)
 }

@@ -11,12 +11,13 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	_ "github.com/lockcheck/lockcheck/backends/all"
+	"github.com/lockcheck/lockcheck/internal/settings"
 )
 
 func read(t *testing.T, text string) (*Config, error) {
 	t.Helper()
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, FileName), []byte(text), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, settings.FileName), []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	c := &Config{Timeout: DefaultTimeout}
@@ -83,7 +84,7 @@ func TestExpandLeavesOtherBracesAlone(t *testing.T) {
 
 func TestExamplesAreValidAndMatchTheSchema(t *testing.T) {
 	schema, err := Schema().Resolve(nil)
-	files, _ := filepath.Glob("../../examples/programs/*/" + FileName)
+	files, _ := filepath.Glob("../../examples/programs/*/" + settings.FileName)
 	if err != nil || len(files) == 0 {
 		t.Fatal(files, err)
 	}

@@ -5,36 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/backends/resource"
 	"github.com/lockcheck/lockcheck/nemesis"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
-
-// NameServers gives the endpoints the names of the backend's servers, in order, so
-// that scenarios can refer to them. It returns an error if the endpoints do not
-// match the servers that the backend needs.
-func NameServers(b backends.Backend, o backends.Options, given []backends.Endpoint) ([]backends.Endpoint, error) {
-	if b.Servers == nil {
-		return nil, fmt.Errorf("backend %s has no servers", b.Name)
-	}
-	wanted := slices.DeleteFunc(slices.Clone(b.Servers(o)), func(s backends.Server) bool { return s.Hidden })
-	var needs, has []string
-	for _, w := range wanted {
-		needs = append(needs, w.Software)
-	}
-	for _, s := range given {
-		has = append(has, s.Software)
-	}
-	if !slices.Equal(needs, has) {
-		return nil, fmt.Errorf("backend %s needs the servers %s, in this order; got %s", b.Name, strings.Join(needs, ", "), strings.Join(has, ", "))
-	}
-	named := slices.Clone(given)
-	for i := range named {
-		named[i].Name = wanted[i].Name
-	}
-	return named, nil
-}
 
 // onServersOfOthers returns why a scenario cannot run on servers that the run did not
 // start, or "".

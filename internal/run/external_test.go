@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/endpoints"
 	"github.com/lockcheck/lockcheck/internal/execstop/stoptest"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/reports"
@@ -41,7 +42,7 @@ func TestServersThatRunAlready(t *testing.T) {
 		o := options(t, "redis")
 		given := []backends.Endpoint{{Name: "redis-1", Software: "redis", URL: "redis://" + db.Options().Addr}}
 		var err error
-		if o.Servers, err = run.NameServers(o.Backend, backends.Options{}, given); err != nil {
+		if o.Servers, err = endpoints.Name(o.Backend, given); err != nil {
 			t.Fatal(err)
 		}
 		sc := embedded(t, tt.scenario)

@@ -13,7 +13,7 @@ import (
 
 // ForProgram returns the spec with a whole program in place of clients. c must be valid.
 func (s Spec) ForProgram(c *program.Config) (_ Spec, err error) {
-	s.Program, s.Resource, s.TTL = c, worklog.Resource, c.TTL
+	s.Program, s.Server, s.Resource, s.TTL = c, c.Server, worklog.Resource, c.TTL
 	s.Backend, s.Nodes, err = c.Lock()
 	return s, err
 }

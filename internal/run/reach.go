@@ -16,6 +16,9 @@ func OutOfReach(sc *scenarios.Scenario, spec Spec) string {
 	if why := onServersOfOthers(sc, spec); why != "" {
 		return why
 	}
+	if len(sc.Settings) > 0 && spec.Server != nil {
+		return "it changes server settings, but your own server has only those in its command"
+	}
 	for _, f := range sc.Faults() {
 		if kind, _ := nemesis.Find(f.Fault); f.AtMessage && kind.AtMessage != nil && !kind.AtMessage.OnServer {
 			f.On = f.On[:1] // the client; the server is only the other end of the message

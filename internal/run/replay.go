@@ -13,6 +13,7 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/program"
 	"github.com/lockcheck/lockcheck/internal/secret"
+	"github.com/lockcheck/lockcheck/internal/servers/custom"
 	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -38,6 +39,7 @@ type access struct {
 	Client  []string            `json:"client"`
 	Servers []backends.Endpoint `json:"servers"`
 	Program *program.Config     `json:"program,omitempty"`
+	Server  *custom.Config      `json:"server,omitempty"`
 }
 
 // store masks the secrets of a spec, and keeps them outside the run's folder. The result can be
@@ -51,8 +53,11 @@ func store(spec Spec) (s storedSpec, err error) {
 	if spec.Program != nil {
 		s.Program = spec.Program.Masked()
 	}
-	whole := verdict.Encode(access{spec.Client, spec.Servers, spec.Program})
-	if s.Masked = !bytes.Equal(whole, verdict.Encode(access{s.Client, s.Servers, s.Program})); s.Masked {
+	if spec.Server != nil {
+		s.Server = spec.Server.Masked()
+	}
+	whole := verdict.Encode(access{spec.Client, spec.Servers, spec.Program, spec.Server})
+	if s.Masked = !bytes.Equal(whole, verdict.Encode(access{s.Client, s.Servers, s.Program, s.Server})); s.Masked {
 		s.KeptAs, err = secret.Keep(whole)
 	}
 	return s, err
@@ -71,7 +76,7 @@ func (s *storedSpec) unmask() error {
 	if err := json.Unmarshal(data, &a); err != nil {
 		return err
 	}
-	s.Client, s.Servers, s.Program = a.Client, a.Servers, a.Program
+	s.Client, s.Servers, s.Program, s.Server = a.Client, a.Servers, a.Program, a.Server
 	return nil
 }
 
@@ -122,6 +127,12 @@ func Reload(dir string) (*Recorded, error) {
 		return nil, fmt.Errorf("%w (%v): test the program again with lockcheck program", ErrNoSecrets, err)
 	} else if err != nil {
 		return nil, fmt.Errorf("%w (%v). Put them in place of %s, and run: %s", ErrNoSecrets, err, secret.Mask, spec.Command("run", sc))
+	}
+	if spec.Backend, err = spec.FindBackend(spec.Backend.Name); err != nil {
+		return nil, fmt.Errorf("%s: %w", dir, err)
+	}
+	if spec.Program != nil {
+		spec.Program.Server = spec.Server
 	}
 	return &Recorded{sc, spec.Spec, meta}, nil
 }

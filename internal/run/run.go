@@ -15,6 +15,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/copies"
 	"github.com/lockcheck/lockcheck/internal/moves"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/servers/custom"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/internal/story"
 	"github.com/lockcheck/lockcheck/reports"
@@ -92,7 +93,10 @@ func (r *record) play(ctx context.Context, on stage.Platform) error {
 	maps.Copy(r.summary.Versions, o.Libraries)
 	r.summary.AtMessage = cmp.Or(strings.Join(report.AtMessages, " and "), r.summary.AtMessage)
 	// If others disturb clients, one that could start may do so again.
-	r.summary.Unusable = report.NoActors && o.ExternalClient() && !(o.Outsiders && o.Repeat > 1)
+	r.summary.Unusable = report.NoActors && o.ExternalClient() && !(o.Outsiders && o.Repeat > 1) || report.NoServers && o.Server != nil
+	if report.NoActors && o.Server != nil && o.Server.URL == "" {
+		failure = fmt.Errorf("%w (its URL had the form %s: choose another with --%s 'http://{address}', or with the field url)", failure, custom.DefaultURL, custom.URLFlag)
+	}
 	r.finish(ctx, failure)
 	return r.close()
 }

@@ -14,11 +14,12 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/address"
 	"github.com/lockcheck/lockcheck/internal/program"
 	"github.com/lockcheck/lockcheck/internal/secret"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/servers/custom"
 	"github.com/lockcheck/lockcheck/internal/shell"
-	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -59,6 +60,8 @@ type Spec struct {
 	// The URLs may contain passwords: use backends.RedactURL before you show them.
 	Servers []backends.Endpoint `json:"servers,omitempty"`
 
+	// Server describes the user's own server, or is nil. Backend then has its servers.
+	Server *custom.Config `json:"server,omitempty"`
 	// Program is a whole program whose copies take the place of clients, or nil.
 	Program *program.Config `json:"program,omitempty"`
 
@@ -71,6 +74,14 @@ type Spec struct {
 
 	Gate  []string `json:"gate,omitempty"`  // properties whose violation counts; nil means all
 	Known []string `json:"known,omitempty"` // properties with a known violation, which does not count
+}
+
+// FindBackend returns the backend of a name, with the servers that the spec describes for it.
+func (s Spec) FindBackend(name string) (backends.Backend, error) {
+	if len(s.Servers) > 0 {
+		return backends.Find(name)
+	}
+	return custom.FindBackend(name, s.Server)
 }
 
 // ExternalClient reports whether the clients are the user's, and not those of the backend.
@@ -93,6 +104,9 @@ func (s Spec) Secrets() secret.Set {
 	var urls []string
 	for _, server := range s.Servers {
 		urls = append(urls, server.URL)
+	}
+	if s.Server != nil {
+		urls = append(urls, s.Server.Texts()...)
 	}
 	if s.Program != nil {
 		urls = slices.Concat(urls, s.Program.Texts(), s.Program.Env)
@@ -122,7 +136,12 @@ func (s Spec) Command(verb string, sc *scenarios.Scenario) string {
 			args = append(args, "--"+flag, value)
 		}
 	}
-	add("backend", s.Backend.Name)
+	if s.Server != nil {
+		add(custom.Field, s.Server.Masked().Source)
+		add(custom.URLFlag, s.Server.Masked().URL)
+	} else if s.Backend.Name != custom.Name {
+		add("backend", s.Backend.Name)
+	}
 	add("resource", s.Resource)
 	if s.Nodes > 0 {
 		add("nodes", strconv.Itoa(s.Nodes))
@@ -140,7 +159,7 @@ func (s Spec) Command(verb string, sc *scenarios.Scenario) string {
 	for _, server := range s.Servers {
 		add("endpoints", backends.RedactURL(server.URL))
 	}
-	if slices.ContainsFunc(s.Servers, stage.IsRemote) {
+	if slices.ContainsFunc(s.Servers, func(e backends.Endpoint) bool { return address.IsRemote(e.URL) }) {
 		args = append(args, "--allow-remote")
 	}
 	if s.Runtime != LocalRuntime {
@@ -178,6 +197,11 @@ func (s Spec) Available() error {
 	}
 	if s.Backend.Servers == nil || len(s.Servers) > 0 {
 		return nil
+	}
+	if s.Server != nil {
+		if err := s.Server.Installed(); err != nil {
+			return err
+		}
 	}
 	needed := s.Backend.Servers(backends.Options{Nodes: s.Nodes, TTL: s.TTL})
 	if s.Program != nil {

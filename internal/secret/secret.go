@@ -176,3 +176,12 @@ func (s Set) Hide(text string) string {
 	}
 	return replaceInText(text, mask)
 }
+
+// HideArgs masks the known secrets in the arguments of a command, and those that [Args] finds.
+func (s Set) HideArgs(args []string) []string {
+	hidden := Args(args)
+	for i, arg := range hidden {
+		hidden[i] = s.Hide(arg)
+	}
+	return hidden
+}

@@ -19,6 +19,7 @@ import (
 type Binary struct {
 	Path    string // "embedded" if it is part of this program
 	Version string // version that the program reports: "7.0.15"
+	Fork    string // name of the [Fork] that the program belongs to, or ""
 }
 
 // Find looks for the program of server software: at path or, if that is empty, on PATH
@@ -32,6 +33,9 @@ func Find(ctx context.Context, name, path string) (Binary, error) {
 	if s.Serve != nil {
 		return Binary{Path: Embedded}, nil
 	}
+	if s.Described {
+		return Binary{}, nil
+	}
 	return s.Installed().Find(ctx, path)
 }
 
@@ -43,6 +47,11 @@ func (s Software) Find(ctx context.Context, path string) (Binary, error) {
 		return inside, nil
 	}
 	found, err := Locate(path, s.Program, s.Places...)
+	for _, f := range s.Forks {
+		if other, missing := Locate("", f.Program); path == "" && err != nil && missing == nil {
+			found, err = other, nil
+		}
+	}
 	if path == "" && built && errors.Is(err, exec.ErrNotFound) {
 		return inside, nil
 	}
@@ -52,8 +61,7 @@ func (s Software) Find(ctx context.Context, path string) (Binary, error) {
 	if err != nil {
 		return Binary{}, err
 	}
-	v, err := s.versionOf(ctx, found)
-	return Binary{Path: found, Version: v}, err
+	return s.identify(ctx, found)
 }
 
 // Locate returns the program at path. If path is empty, it returns the program called
@@ -115,28 +123,36 @@ type programFile struct {
 	size, modified int64
 }
 
-// knownVersions caches the results of versionOf, by programFile.
-var knownVersions sync.Map
+// knownPrograms caches the results of identify, by programFile.
+var knownPrograms sync.Map
 
-// versionOf asks a program for its version, unless it has answered before.
-func (s Software) versionOf(ctx context.Context, path string) (string, error) {
+// identify asks a program for its version, unless it has answered before.
+func (s Software) identify(ctx context.Context, path string) (Binary, error) {
 	info, err := os.Stat(path)
 	if err != nil {
-		return "", err
+		return Binary{}, err
 	}
 	file := programFile{s.Name, path, info.Size(), info.ModTime().UnixNano()}
-	if version, ok := knownVersions.Load(file); ok {
-		return version.(string), nil
+	if b, ok := knownPrograms.Load(file); ok {
+		return b.(Binary), nil
 	}
 	out, err := Output(ctx, exec.Command(path, s.versionArgument()))
 	if err != nil {
-		return "", fmt.Errorf("ask %s for its version: %w", path, err)
+		return Binary{}, fmt.Errorf("ask %s for its version: %w", path, err)
 	}
-	version, err := s.versionIn(out, path)
-	if err == nil {
-		knownVersions.Store(file, version)
+	b := Binary{Path: path}
+	if b.Version, err = s.versionIn(out, path); err != nil {
+		return Binary{}, err
 	}
-	return version, err
+	// A fork may be installed under the name of the original, and its first versions print no name.
+	resolved, _ := filepath.EvalSymlinks(path) // "" names no fork
+	for _, f := range s.Forks {
+		if strings.Contains(strings.ToLower(out), f.Name) || filepath.Base(resolved) == f.Program {
+			b.Fork = f.Name
+		}
+	}
+	knownPrograms.Store(file, b)
+	return b, nil
 }
 
 func (s Software) versionArgument() string { return cmp.Or(s.VersionArg, "--version") }

@@ -80,16 +80,20 @@ func (s *lives) serve(ctx context.Context, l *life, ready func(context.Context) 
 		case <-living.Done():
 		}
 	}()
+	var last error
 	for began := time.Now(); ; {
 		err := ready(living)
 		if err == nil && s.served(l) {
 			return nil
 		}
+		if last == nil || living.Err() == nil { // an attempt that was cut short says nothing
+			last = err
+		}
 		select {
 		case <-l.done:
 			return fmt.Errorf("%s %w: %w%s", s.node.Name(), errDied, l.err, tail(s.node.log))
 		case <-ctx.Done():
-			return fmt.Errorf("start %s: not ready: %w (last: %v)%s", s.node.Name(), context.Cause(ctx), err, tail(s.node.log))
+			return fmt.Errorf("start %s: not ready: %w (last: %v)%s", s.node.Name(), context.Cause(ctx), last, tail(s.node.log))
 		case <-time.After(max(Poll, time.Since(began)/20)): // back off, because polling slows the server down
 		}
 	}

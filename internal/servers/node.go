@@ -3,6 +3,7 @@ package servers
 import (
 	"context"
 	"fmt"
+	"strings"
 	"sync"
 
 	"github.com/lockcheck/lockcheck/backends"
@@ -15,7 +16,7 @@ type Node struct {
 	server   backends.Server
 	software Software
 	log      string
-	version  string
+	bin      Binary
 
 	ops       sync.Mutex // serializes Kill and Restart
 	instance  instance
@@ -49,9 +50,22 @@ func (n *Node) Elects() bool { return n.software.Leads || n.software.Promotes }
 // StandbyOf returns the software whose servers this one copies and can replace, or "".
 func (n *Node) StandbyOf() string { return n.software.StandbyOf }
 
+// Product returns the name of the software for people: that of a fork, if the server runs one.
+func (n *Node) Product() string {
+	if n.bin.Fork == "" {
+		return n.Software()
+	}
+	return strings.Replace(n.Software(), n.software.Installed().Name, n.bin.Fork, 1)
+}
+
 // Version returns the version that the software reports, or "" if it is part
-// of the harness.
-func (n *Node) Version() string { return n.version }
+// of the harness. For a server of the user's, it is the description.
+func (n *Node) Version() string {
+	if d, ok := n.program.(Described); ok {
+		return d.Description()
+	}
+	return n.bin.Version
+}
 
 // Endpoint returns the address for clients. Restarts do not change it.
 func (n *Node) Endpoint() backends.Endpoint {

@@ -2,6 +2,7 @@ package servers
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -45,6 +46,12 @@ func (p *process) start(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("start %s: %w", name, err)
 	}
+	d, described := p.program.(Described)
+	if described {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeoutCause(ctx, d.StartLimit(), fmt.Errorf("it took longer than its timeout, %v", d.StartLimit()))
+		defer cancel()
+	}
 	err = p.serve(ctx, l, func(ctx context.Context) error { return p.program.Ready(ctx, l.cmd.Process.Pid) })
 	switch {
 	case errors.Is(err, errDied):
@@ -52,6 +59,9 @@ func (p *process) start(ctx context.Context) error {
 			if portTaken(port) {
 				return &portTakenError{server: name, port: port, cause: err}
 			}
+		}
+		if described && errors.Is(err, errExited) {
+			err = fmt.Errorf("%w\nthe server must stay in the foreground", err)
 		}
 	case err != nil:
 		err = errors.Join(err, p.kill(context.WithoutCancel(ctx)))
@@ -61,16 +71,16 @@ func (p *process) start(ctx context.Context) error {
 
 // launch starts the process.
 func (p *process) launch() (*life, error) {
-	log, err := os.OpenFile(p.node.log, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
-	if err != nil {
-		return nil, err
-	}
-	defer log.Close()
 	cmd, err := p.program.Command()
 	if err != nil {
 		return nil, err
 	}
-	cmd.Dir, cmd.Stdout, cmd.Stderr = p.dir, log, log
+	log, finishLog, err := p.openLog()
+	if err != nil {
+		return nil, err
+	}
+	defer log.Close()
+	cmd.Dir, cmd.Stdout, cmd.Stderr = cmp.Or(cmd.Dir, p.dir), log, log
 	start := cmd.Start
 	if by := p.node.local.options.Start; by != nil {
 		start = func() error { return by(p.node.Name(), cmd) }
@@ -79,15 +89,30 @@ func (p *process) launch() (*life, error) {
 		return nil, err
 	}
 	l := p.begin(cmd)
-	go func() { p.end(l, p.reap(cmd)) }()
+	go func() {
+		err := p.reap(cmd)
+		finishLog()
+		p.end(l, err)
+	}()
 	return l, nil
 }
+
+func (p *process) openLog() (output *os.File, finish func(), err error) {
+	if open := p.node.local.options.OpenLog; open != nil && p.node.software.Described {
+		return open(p.node.log)
+	}
+	output, err = os.OpenFile(p.node.log, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	return output, func() {}, err
+}
+
+// errExited is how a server ends that reports no failure.
+var errExited = errors.New("exit status 0")
 
 // reap waits for a process to end, and returns how it ended.
 func (p *process) reap(cmd *exec.Cmd) error {
 	err := cmd.Wait()
 	if err == nil {
-		err = errors.New("exit status 0")
+		err = errExited
 	}
 	// Kill surviving children, which could still hold the server's port.
 	ctx, cancel := context.WithTimeout(context.Background(), startLimit)

@@ -11,18 +11,19 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
 )
 
 // Program is one server process. Its methods are not called concurrently. It shows further
-// abilities by implementing [Replicated], [Clock], [Evicter] or [SessionEnder].
+// abilities by implementing [Replicated], [Clock], [Evicter], [SessionEnder] or [Described].
 type Program interface {
 	// Prepare creates and fills the data folder, which does not exist yet. again is set
 	// if the server has run before and lost its data.
 	Prepare(ctx context.Context, again bool) error
 	// Command returns the command that starts the server. Its working folder is
-	// the data folder.
+	// the data folder, unless it names another.
 	Command() (*exec.Cmd, error)
 	// Ready returns nil once the server accepts requests. It checks that the answer
 	// comes from the process pid, not from another program on the same port. It is
@@ -37,6 +38,14 @@ type Program interface {
 	Listens() []int
 }
 
+// Described is a Program from the user's description.
+type Described interface {
+	// Description returns what reports show in place of a version.
+	Description() string
+	// StartLimit returns how long the server may take to get ready.
+	StartLimit() time.Duration
+}
+
 // Site is the environment in which servers are set up.
 type Site struct {
 	Bin     Binary
@@ -48,6 +57,10 @@ type Site struct {
 	Peer    func(server, addr string, peers []string) (string, error)         // see Options.Peer; nil for none
 	Dial    func(ctx context.Context, network, addr string) (net.Conn, error) // see Options.Dial; nil for none
 	Cache   *Cache
+	// Announce returns the address that a server gives to everybody for its service at addr.
+	Announce func(server, addr string) (string, error)
+	// LosesPower means that servers must sync their data as they do in production.
+	LosesPower bool
 	// Image is set if the servers run in containers; nil means processes.
 	Image SiteImage
 }

@@ -11,6 +11,7 @@ const (
 	Primary  = "primary"  // accepts writes; also the leader of a cluster
 	Replica  = "replica"  // follows a primary
 	Electing = "electing" // knows no primary
+	Voter    = "voter"    // takes part in elections, but does not have the data
 )
 
 // Replicated is a Program that shares its data with other servers.
@@ -26,7 +27,7 @@ type Replicated interface {
 
 func (n *Node) replicated() (Replicated, error) { return able[Replicated](n, "has no replicas") }
 
-// Role returns the role that the server reports: [Primary], [Replica] or
+// Role returns the role that the server reports: [Primary], [Replica], [Voter] or
 // [Electing]. It returns an error if the server is down.
 func (n *Node) Role(ctx context.Context) (string, error) {
 	r, err := n.replicated()

@@ -55,6 +55,14 @@ type Options struct {
 	// listens on addr, for example a proxy's address. peers are the names of those
 	// other servers. Nil means that they use addr itself.
 	Peer func(server, addr string, peers []string) (string, error)
+	// Announce returns the address at which clients and servers reach a server's service at addr,
+	// if they learn it from the servers. Nil means addr itself.
+	Announce func(server, addr string) (string, error)
+	// LosesPower means that servers may lose what they have not synced. Otherwise they need not sync.
+	LosesPower bool
+	// OpenLog returns the output for a [Described] server, whose log is at path. It calls finish when
+	// the server has ended. Nil means that the server writes to the file itself.
+	OpenLog func(path string) (output *os.File, finish func(), err error)
 	// Host returns the address on which a server listens, for example the address of
 	// the network namespace in which Start runs the server. Nil means 127.0.0.1. If
 	// Host is set, servers that can listen only on 127.0.0.1 do not start.
@@ -273,7 +281,10 @@ func (l *Local) setUp(ctx context.Context, group []*Node) error {
 		}
 		return nil
 	}
-	s := Site{Port: l.port, Peer: l.options.Peer, Cache: l.cache, Reach: l.reach}
+	s := Site{Port: l.port, Peer: l.options.Peer, Cache: l.cache, Reach: l.reach, Announce: l.options.Announce, LosesPower: l.options.LosesPower}
+	if s.Announce == nil {
+		s.Announce = func(_, addr string) (string, error) { return addr, nil }
+	}
 	for _, n := range group {
 		s.Servers = append(s.Servers, n.server)
 		s.Dirs = append(s.Dirs, filepath.Join(l.root, n.Name()))
@@ -290,7 +301,7 @@ func (l *Local) setUp(ctx context.Context, group []*Node) error {
 		return fmt.Errorf("set up %s: %w", group[0].Name(), err)
 	}
 	for i, n := range group {
-		n.program, n.version = programs[i], s.Bin.Version
+		n.program, n.bin = programs[i], s.Bin
 		if s.Image == nil {
 			n.instance = &process{lives: lives{node: n}, program: n.program, dir: s.Dirs[i]}
 			continue
@@ -303,8 +314,7 @@ func (l *Local) setUp(ctx context.Context, group []*Node) error {
 
 // placeHere completes a site whose servers are processes of this machine.
 func (l *Local) placeHere(ctx context.Context, sw Software, s *Site) (err error) {
-	found := sw.Installed()
-	if s.Bin, err = found.Find(ctx, l.options.Bin[found.Name]); err != nil {
+	if s.Bin, err = Find(ctx, sw.Name, l.options.Bin[sw.Installed().Name]); err != nil {
 		return err
 	}
 	s.Host, s.Dial = l.options.Host, l.options.Dial

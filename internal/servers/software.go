@@ -1,12 +1,10 @@
 package servers
 
 import (
-	"fmt"
+	"context"
 	"net"
-	"net/url"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/registry"
@@ -21,12 +19,17 @@ type Software struct {
 	// started again, on the same address and without data.
 	Serve func(l net.Listener, options map[string]string) (url string, stop func() error, err error)
 
+	// Described means that the user's description says what to run, so there is no program to
+	// look for. Its programs implement [Described].
+	Described bool
+
 	// Binary is set if this software uses the program and the image of other software.
 	// It is the name of that other software, and the fields from Program to Image stay
 	// empty. Options.Bin and ContainerOptions.Versions also list the program under that
 	// name.
 	Binary     string
 	Program    string                  // name on PATH and in the image: "redis-server"
+	Forks      []Fork                  // other products whose programs can take its place
 	Places     []string                // patterns of paths where it may be, besides the usual ones
 	Complete   func(path string) error // returns an error if other required files are missing; may be nil
 	Version    *regexp.Regexp          // finds the version in what the program prints
@@ -35,15 +38,22 @@ type Software struct {
 
 	Ports    []int         // where it listens in a container
 	Schemes  []string      // URL schemes for clients; the first is the usual one
-	Example  string        // URL of a server that a user may run
 	Requires []Requirement // what Doctor looks for; by default it looks for the program
 
+	// Inspect asks running servers, given by URLs with its Schemes, what they are. It returns the
+	// servers that clients will really use, or an error if lockcheck cannot test them. It may be nil.
+	Inspect func(context.Context, []backends.Endpoint) ([]backends.Endpoint, error)
+
+	// Fronts is the software to which this one forwards its clients, whose protocol it speaks.
+	Fronts string
 	// StandbyOf is the software whose servers this one copies and can replace.
 	StandbyOf string
 	// Leads means that servers of a cluster elect a leader, which hands over on request.
 	Leads bool
 	// Promotes means that servers choose a new primary by themselves if the old one is gone.
 	Promotes bool
+	// Local is the reason why it cannot run in a container even if there is an image; "" for none.
+	Local string
 	// Anywhere means that a server can listen on any address, not only on 127.0.0.1.
 	Anywhere bool
 	// Cluster means that servers that start together form one system.
@@ -54,6 +64,12 @@ type Software struct {
 	// Programs returns the programs that run the servers of a site, without starting
 	// them. If a port turns out to be taken, it is called again with other ports.
 	Programs func(Site) ([]Program, error)
+}
+
+// Fork is a product that began as a copy of some software.
+type Fork struct {
+	Name    string // in lower case, as the program prints it with its version: "valkey"
+	Program string
 }
 
 // Image is the official image of a server program. The environment variables
@@ -95,20 +111,14 @@ func BuiltIn(software string) bool {
 	return err == nil && s.Serve != nil
 }
 
-// ParseURL parses the URL of a server, and returns the software that is reached at such URLs.
-func ParseURL(address string) (u *url.URL, software string, err error) {
-	u, err = url.Parse(address)
-	var examples []string
+// ForScheme returns the software that is reached at URLs with a scheme.
+func ForScheme(scheme string) (_ Software, ok bool) {
 	for _, name := range Names() {
-		s, _ := programs.Find(name)
-		if err == nil && u.Host != "" && slices.Contains(s.Schemes, u.Scheme) {
-			return u, name, nil
-		}
-		if s.Example != "" {
-			examples = append(examples, fmt.Sprintf("%s (%s)", s.Example, name))
+		if s, _ := programs.Find(name); slices.Contains(s.Schemes, scheme) {
+			return s, true
 		}
 	}
-	return nil, "", fmt.Errorf("want a URL such as %s", strings.Join(examples, ", "))
+	return Software{}, false
 }
 
 // Installed returns the software that the program belongs to: the one named in Binary,

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"slices"
 	"sync"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/backends/resource"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/address"
 	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/verdict"
 )
@@ -61,7 +61,7 @@ func (a *Actor) Ended(err error) bool {
 func (s *Stage) Actors() []*Actor { return s.actors }
 
 // NodeOf returns the name of an actor's node. It returns any other name as it is.
-func (s *Stage) NodeOf(name string) string { return cmp.Or(s.Nodes[name], name) }
+func (c Config) NodeOf(name string) string { return cmp.Or(c.Nodes[name], name) }
 
 // actorsOf returns the names of the actors in a node.
 func (s *Stage) actorsOf(node string) []string {
@@ -130,13 +130,13 @@ func (s *Stage) startActor(ctx context.Context, in clientNode, name string) (_ *
 	if o.ResourceDSN, err = s.net.route(in.Name(), resourceNode, s.resource.DSN()); err != nil {
 		return nil, err
 	}
-	address, err := s.net.route(in.Name(), resourceNode, string(s.resource.At))
+	at, err := s.net.route(in.Name(), resourceNode, string(s.resource.At))
 	if err != nil {
 		return nil, err
 	}
-	a := &Actor{faults: &s.faults, resource: resource.At(address)}
+	a := &Actor{faults: &s.faults, resource: resource.At(at)}
 	a.Conversation, err = in.startActor(ctx, client.Options{
-		Name: name, Recorder: s.Events, Secrets: s.Secrets, Space: s.lockPrefix(), Via: s.throughHarness(o, address),
+		Name: name, Recorder: s.Events, Secrets: s.Secrets, Space: s.lockPrefix(), Via: s.throughHarness(o, at),
 	})
 	if err != nil {
 		return nil, err
@@ -160,10 +160,10 @@ func (s *Stage) throughHarness(o client.OpenOptions, resource string) []string {
 		all = append(all, e.URL)
 	}
 	var hosts []string
-	for _, address := range all {
-		direct := slices.ContainsFunc(s.Given, func(g backends.Endpoint) bool { return g.URL == address && IsRemote(g) })
-		if u, err := url.Parse(address); err == nil && u.Host != "" && !direct {
-			hosts = append(hosts, u.Host)
+	for _, text := range all {
+		direct := slices.ContainsFunc(s.Given, func(g backends.Endpoint) bool { return g.URL == text && address.IsRemote(text) })
+		if u, err := address.Parse(text); err == nil && !direct {
+			hosts = append(hosts, u.Addresses()...)
 		}
 	}
 	return hosts

@@ -26,6 +26,9 @@ type copyNode struct {
 // needs Config.Program. No other method of the stage may be called meanwhile.
 func (s *Stage) Join(name string, c Copy) ([]backends.Endpoint, error) {
 	s.nodes[name] = copyNode{s.member(name), c}
+	if r, ok := s.platform.(*Real); ok {
+		r.powers.owners.adopt(name, c.PIDs)
+	}
 	return s.net.routeAll(name, s.endpoints)
 }
 

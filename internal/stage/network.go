@@ -3,11 +3,12 @@ package stage
 import (
 	"errors"
 	"fmt"
-	"net/netip"
-	"net/url"
+	"net"
 	"slices"
+	"strings"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/address"
 	"github.com/lockcheck/lockcheck/nemesis/network/netns"
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
 )
@@ -36,25 +37,40 @@ func (n *network) Namespaces() *netns.Net {
 	return n.namespaces.net
 }
 
-// route returns the URL at which source reaches a service of target. address is the
+// route returns the URL at which source reaches a service of target. direct is the
 // service's URL for this process, or "" if there is none.
-func (n *network) route(source, target, address string) (string, error) {
-	if n.mesh == nil && n.namespaces == nil || address == "" || n.onlyWatches && target == resourceNode {
-		return address, nil
+func (n *network) route(source, target, direct string) (string, error) {
+	if n.mesh == nil && n.namespaces == nil || direct == "" || n.onlyWatches && target == resourceNode {
+		return direct, nil
 	}
-	u, err := url.Parse(address)
-	if err == nil && u.Host == "" {
-		err = errors.New("it names no host")
-	}
+	u, err := address.Parse(direct)
 	if err != nil {
-		return "", fmt.Errorf("the address %q of %s cannot be reached through a proxy: %w", address, target, err)
+		return "", fmt.Errorf("the address %q of %s cannot be reached through a proxy: %w", backends.RedactURL(direct), target, err)
 	}
+	hosts := make([]string, len(u.Hosts))
+	for i, h := range u.Hosts {
+		if hosts[i], err = n.reach(source, target, h); err != nil {
+			return "", err
+		}
+	}
+	return u.With(hosts...), nil
+}
+
+// reach returns the address at which source reaches a host of target. It keeps the host's name if
+// that leads to the proxy too, because the client may check the server's certificate against it.
+func (n *network) reach(source, target string, h address.Host) (string, error) {
 	if n.namespaces != nil {
-		u.Host, err = n.namespaces.addressInside(u.Host)
-	} else {
-		u.Host, err = n.mesh.Listen(source, target, u.Host)
+		return n.namespaces.addressInside(h.Target())
 	}
-	return u.String(), err
+	ip, ok := h.Loopback()
+	if !ok {
+		return n.mesh.Listen(source, target, h.Target())
+	}
+	at, err := n.mesh.ListenAt(ip, source, target, h.Target())
+	if port, kept := strings.CutPrefix(at, ip.String()+":"); kept {
+		at = net.JoinHostPort(h.Name, port)
+	}
+	return at, err
 }
 
 // routeAll applies route to all endpoints.
@@ -78,17 +94,4 @@ func (n *network) close() error {
 		errs = append(errs, n.namespaces.close())
 	}
 	return errors.Join(errs...)
-}
-
-// IsLoopback reports whether a host is this machine: localhost or a loopback address. It does
-// not resolve other host names, because that can take many seconds.
-func IsLoopback(host string) bool {
-	ip, err := netip.ParseAddr(host)
-	return host == "localhost" || err == nil && ip.IsLoopback()
-}
-
-// IsRemote reports whether a server may be on another machine.
-func IsRemote(s backends.Endpoint) bool {
-	u, err := url.Parse(s.URL)
-	return err == nil && !IsLoopback(u.Hostname())
 }

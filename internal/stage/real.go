@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"net"
+	"os"
 
+	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/guard"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/nemesis"
@@ -45,16 +47,18 @@ func (r *Real) startServers(ctx context.Context) (started []server, err error) {
 	}
 	r.local, err = servers.NewLocal(r.powers.serverOptions(servers.Options{
 		Dir: r.Dir, Bin: r.Bin, Cache: r.Cache, Containers: r.powers.containers, Died: r.stage.serverDied,
+		OpenLog: func(path string) (*os.File, func(), error) { return client.OpenLog(path, r.stage.Secrets) },
 	}))
 	if err != nil {
 		return nil, err
 	}
+	r.powers.dataDir = r.local.DataDir()
 	if r.servers, err = r.local.Start(ctx, r.stage.Needed); err != nil {
 		return nil, err
 	}
 	versions := r.stage.report.Versions
 	for _, n := range r.servers {
-		versions[n.Software()] = n.Version()
+		versions[n.Product()] = n.Version()
 		if n.Container() != nil {
 			if versions["image "+n.Software()], err = n.Image(ctx); err != nil {
 				return nil, err
@@ -77,6 +81,7 @@ func (r *Real) watch(ctx context.Context) error {
 	if err := r.startObserver(ctx); err != nil {
 		return err
 	}
+	r.powers.writeBack()
 	r.watchdog = startWatchdog(r.stage.Lease)
 	return nil
 }

@@ -145,6 +145,9 @@ func (s serverNode) admits(kind nemesis.Kind) error {
 	if kind.RestartsServers && servers.BuiltIn(s.Software()) {
 		return nemesis.Unsuitable(s.name + " runs inside lockcheck: it has no separate process")
 	}
+	if s.Container() != nil && slices.Contains(kind.Needs, nemesis.Power) {
+		return nemesis.Unsuitable(s.name + " runs in a container, where lockcheck cannot follow its files: use --runtime local")
+	}
 	if s.Container() == nil || !needsPatches(kind) {
 		return nil
 	}

@@ -2,6 +2,7 @@ package stage
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -40,7 +41,9 @@ func (r *Real) startObserver(ctx context.Context) error {
 		return nil
 	}
 	source, err := backend.Observe(ctx, backends.Config{Process: history.Observer, Servers: r.stage.endpoints, TTL: r.stage.Lease})
-	if err != nil {
+	if errors.Is(err, errors.ErrUnsupported) {
+		return nil
+	} else if err != nil {
 		return fmt.Errorf("observer: %w", err)
 	}
 	o := &observer{

@@ -3,10 +3,10 @@ package stage
 import (
 	"context"
 	"errors"
-	"maps"
 	"net/netip"
 	"net/url"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"sync"
 
@@ -30,17 +30,21 @@ type powers struct {
 	ownClocks        bool               // processes have their own clocks
 	ownDisks         bool               // servers have their own disks
 	interceptWrites  bool               // the disks intercept writes too, for faults that fill them
+	losesPower       bool               // the disks keep track of what is not synced
+	nodes            []string           // names of all client nodes and servers
+	owners           owners
+	dataDir          string // has the data folder of each server, under its name
 
 	mu     sync.Mutex
 	clocks map[string]*clock.Control // by name of the node, as are the disks
 	disks  map[string]*disk.Control
-	pids   map[string][]int // all processes that each server ever had
 }
 
 // newPowers sets up the powers that the scenario's faults need.
 func newPowers(ctx context.Context, c Config, o *Real) (_ *powers, err error) {
 	p := &powers{
-		clocks: map[string]*clock.Control{}, disks: map[string]*disk.Control{}, pids: map[string][]int{},
+		clocks: map[string]*clock.Control{}, disks: map[string]*disk.Control{}, nodes: c.nodeNames(),
+		owners: owners{first: map[string][]int{}, families: map[string][]func() ([]int, error){}},
 	}
 	defer func() {
 		if err != nil {
@@ -67,7 +71,8 @@ func newPowers(ctx context.Context, c Config, o *Real) (_ *powers, err error) {
 	}
 	p.ownClocks = slices.Contains(needs, nemesis.Clock)
 	p.ownDisks = slices.Contains(needs, nemesis.Disk)
-	p.interceptWrites = fills
+	p.losesPower = slices.Contains(needs, nemesis.Power)
+	p.interceptWrites = fills || p.losesPower
 	if p.namespaces != nil && (p.mesh != nil || p.ownClocks || p.ownDisks) {
 		return nil, verdict.Inconclusive(errors.New("clients and servers in network namespaces have no proxies, clocks or disks of their own, which some of these faults need: use --network proxy, or only faults on packets and processes"))
 	}
@@ -98,17 +103,6 @@ func neededPowers(c Config) (needs []string, fills bool) {
 	return needs, fills
 }
 
-// startServer starts the process of a server. It is used as servers.Options.Start.
-func (p *powers) startServer(name string, cmd *exec.Cmd) error {
-	if err := p.start(name, cmd, true); err != nil {
-		return err
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.pids[name] = append(p.pids[name], cmd.Process.Pid)
-	return nil
-}
-
 // start starts a process with its node's clock and disk.
 func (p *powers) start(name string, cmd *exec.Cmd, server bool) error {
 	if p.namespaces != nil {
@@ -124,7 +118,7 @@ func (p *powers) start(name string, cmd *exec.Cmd, server bool) error {
 	for i, patch := range portable {
 		patches[i] = patch
 	}
-	return execstop.Start(cmd, execstop.Options{}, patches...)
+	return p.owners.start(name, cmd, func() error { return execstop.Start(cmd, execstop.Options{}, patches...) })
 }
 
 // patches returns the patches for the clock and the disk of a node, as needed. A restarted
@@ -145,7 +139,11 @@ func (p *powers) patches(name string, server bool) (patches []execstop.Portable,
 	if p.ownDisks && server {
 		d := p.disks[name]
 		if d == nil {
-			if d, err = disk.New(disk.Options{Writes: p.interceptWrites}); err != nil {
+			o := disk.Options{Writes: p.interceptWrites}
+			if p.losesPower && p.containers == nil {
+				o.Data = filepath.Join(p.dataDir, name)
+			}
+			if d, err = disk.New(o); err != nil {
 				return nil, err
 			}
 			p.disks[name] = d
@@ -155,21 +153,14 @@ func (p *powers) patches(name string, server bool) (patches []execstop.Portable,
 	return patches, nil
 }
 
-// peer returns the address at which other members of a cluster reach a
-// server. It is used as servers.Options.Peer.
-func (p *powers) peer(server, addr string, peers []string) (string, error) {
-	if len(peers) == 1 {
-		return p.mesh.Listen(peers[0], server, addr)
+// writeBack makes durable what the servers have written so far. Real servers have run for so long
+// that the kernel has written their setup to the disk.
+func (p *powers) writeBack() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, d := range p.disks {
+		d.WriteBack()
 	}
-	if p.containers != nil {
-		return p.mesh.ListenPeers(server, addr, peers, p.containerOf)
-	}
-	owners := proxy.Owners{PIDs: func() map[string][]int {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		return maps.Clone(p.pids)
-	}}
-	return p.mesh.ListenPeers(server, addr, peers, owners.Identify)
 }
 
 // serverOptions adds the hooks that the powers need.
@@ -177,11 +168,15 @@ func (p *powers) serverOptions(o servers.Options) servers.Options {
 	if p.mesh != nil && !p.onlyWatches {
 		o.Peer = p.peer
 	}
+	if p.mesh != nil {
+		o.Announce = p.announce
+	}
+	o.LosesPower = p.losesPower
 	if p.namespaces != nil {
 		o.Host, o.Dial = p.namespaces.host, p.namespaces.dial
 	}
-	if o.Peer != nil || p.namespaces != nil || p.ownClocks || p.ownDisks {
-		o.Start = p.startServer
+	if p.mesh != nil || p.namespaces != nil || p.ownClocks || p.ownDisks {
+		o.Start = func(name string, cmd *exec.Cmd) error { return p.start(name, cmd, true) }
 	}
 	if p.ownClocks || p.ownDisks {
 		o.Patches = func(name string) ([]execstop.Portable, error) { return p.patches(name, true) }

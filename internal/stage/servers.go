@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/backends/resource"
+	"github.com/lockcheck/lockcheck/internal/address"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/nemesis"
@@ -17,6 +19,7 @@ import (
 // startServers starts the needed servers, and adds the given ones.
 func (s *Stage) startServers(ctx context.Context) (err error) {
 	if s.started, err = s.platform.startServers(ctx); err != nil {
+		s.report.NoServers = true
 		return err
 	}
 	for _, n := range s.started {
@@ -28,6 +31,9 @@ func (s *Stage) startServers(ctx context.Context) (err error) {
 	for _, e := range s.Given {
 		s.nodes[e.Name] = s.member(e.Name)
 		s.report.Versions[e.Name] = "not started by this run, at " + backends.RedactURL(e.URL)
+		if u, err := address.Parse(e.URL); err == nil && !slices.ContainsFunc(u.Hosts, address.Host.IsSocket) {
+			e.Origin = strings.Join(u.Addresses(), ",")
+		}
 		s.endpoints = append(s.endpoints, e)
 	}
 	if prefix := s.lockPrefix(); prefix != "" {

@@ -58,6 +58,7 @@ type Config struct {
 type Report struct {
 	Versions   map[string]string // as in reports.Run
 	NoActors   bool              // all actors failed to start
+	NoServers  bool              // the servers failed to start
 	AtMessages []string          // the scenario's faults at messages, with the names of the messages that they hit
 }
 

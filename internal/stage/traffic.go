@@ -2,26 +2,25 @@ package stage
 
 import (
 	"errors"
-	"net/url"
 	"slices"
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/address"
 	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
 )
 
 // watchesTraffic reports whether the user's clients reach the servers through proxies even if
-// no fault needs that. Their traffic is the proof that they use these servers. A proxy changes
-// the host in a URL, so it is left out where that can matter, as for a certificate.
+// no fault needs that. Their traffic is the proof that they use these servers. A proxy is left out
+// if it would change the host in a URL where that can matter, as for a certificate.
 func (c Config) watchesTraffic() bool {
 	return c.ExternalClient && !c.Serverless && !slices.ContainsFunc(c.Given, func(s backends.Endpoint) bool {
-		u, err := url.Parse(s.URL)
-		if err != nil || u.Port() == "" || IsRemote(s) {
-			return true
-		}
-		encrypted := slices.Contains([]string{"rediss", "https", "tls"}, u.Scheme) || u.Query().Has("tls") || u.Query().Get("sslmode") == "verify-full"
-		return encrypted && u.Hostname() != "127.0.0.1"
+		u, err := address.Parse(s.URL)
+		return err != nil || !u.IsLocal() || u.AsksForTLS() && slices.ContainsFunc(u.Hosts, func(h address.Host) bool {
+			_, keepsName := h.Loopback()
+			return !keepsName
+		})
 	})
 }
 

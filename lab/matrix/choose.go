@@ -17,7 +17,8 @@ var advice = []struct {
 }{
 	{fencing, []Question{LateWrite}},
 	{failover, []Question{LateWrite, GrantedEarly}},
-	{timing, []Question{GrantedEarly}}, // only questions about clocks, because the first column covers pauses
+	{power, []Question{LateWrite, GrantedEarly}},
+	{timing, []Question{LateWrite, GrantedEarly}}, // only questions about clocks, because the first column covers pauses
 }
 
 // adviceLine matches a line of docs/choose.md whose first cell links to a lock's section in

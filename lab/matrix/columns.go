@@ -41,10 +41,12 @@ const (
 	crash     = "crash"
 	partition = "partition"
 	failover  = "failover"
+	power     = "power"
 )
 
 // Columns returns the columns of a table, in order.
 func Columns() []Column {
+	withoutLease := &scenarios.Selector{Without: []string{backends.Lease}}
 	return []Column{
 		{control, "without a fault", []trialPlan{
 			{scenario: "no-fault", asks: []Question{AnyViolation}},
@@ -66,6 +68,8 @@ func Columns() []Column {
 			{scenario: "redis-clock-jumps", asks: []Question{GrantedEarly}, variants: true},
 			{scenario: "redlock-clocks-jump", asks: []Question{GrantedEarly}},
 			{scenario: "etcd-clocks-jump", asks: []Question{GrantedEarly}, variants: true},
+			{scenario: "server-clocks-jump", asks: []Question{GrantedEarly}, locks: &scenarios.Selector{Backends: []string{"nats", "nats-default", "kubernetes"}}},
+			{scenario: "server-clocks-jump", asks: []Question{LateWrite}, locks: withoutLease},
 		}},
 		{crash, "holder dies", []trialPlan{
 			{scenario: "redis-holder-dies", asks: []Question{FreedAfter}, locks: &scenarios.Selector{Without: []string{backends.KeepAlive}}},
@@ -89,10 +93,12 @@ func Columns() []Column {
 			{scenario: "partitioned-consumer-cut-off", asks: []Question{LateWrite, FreedAfter}},
 		}},
 		{failover, "server fails over or restarts", []trialPlan{
-			{scenario: "leader-dies", asks: []Question{GrantedEarly}},
+			{scenario: "leader-dies", asks: []Question{GrantedEarly}, variants: true},
 			{scenario: "redis-restarts", asks: []Question{GrantedEarly, RegrantedAfter}},
 			{scenario: "redis-failover", asks: []Question{GrantedEarly, RegrantedAfter}},
 			{scenario: "redis-sentinel-failover", asks: []Question{GrantedEarly, RegrantedAfter}},
+			{scenario: "redis-cluster-failover", asks: []Question{GrantedEarly, RegrantedAfter}},
+			{scenario: "postgres-synchronous-failover", asks: []Question{GrantedEarly, Tokens}},
 			{scenario: "redlock-server-restarts", asks: []Question{GrantedEarly, RegrantedAfter}},
 			{scenario: "etcd-leader-dies", asks: []Question{GrantedEarly}},
 			{scenario: "etcd-leader-changes", asks: []Question{Tokens}},
@@ -100,6 +106,11 @@ func Columns() []Column {
 			{scenario: "postgres-failover", asks: []Question{LateWrite, RegrantedAfter}, variants: true, standIn: true},
 			{scenario: "postgres-restarts", asks: []Question{LateWrite, RegrantedAfter}},
 			{scenario: "unique-claim-database-restarts", asks: []Question{LateWrite}},
+		}},
+		{power, "power fails", []trialPlan{
+			{scenario: "power-failure", asks: []Question{GrantedEarly, Tokens}, locks: &scenarios.Selector{Traits: []string{backends.Lease}}},
+			{scenario: "database-power-failure", asks: []Question{LateWrite}},
+			{scenario: "unique-claim-power-failure", asks: []Question{LateWrite}},
 		}},
 	}
 }

@@ -18,6 +18,13 @@ var DefaultRows = []string{
 	"idempotency-key", "conditional-write", "unique-constraint", "partitioned",
 }
 
+// FullRows names the backends of a full table if the user chooses none. They are the rows of
+// docs/matrix.md.
+var FullRows = slices.Concat(DefaultRows, []string{
+	"redis-aof-everysec", "redis-aof-always", "redis-cluster", "nats", "nats-default", "zookeeper", "kubernetes",
+	"postgres-async-commit-lease", "postgres-synchronous-lease", "mariadb-session", "mariadb-lease",
+})
+
 // Repeat returns the number of runs per trial in a mode.
 func Repeat(mode string) int {
 	if mode == Full {
@@ -50,7 +57,7 @@ func (t *Table) Plan(locks []batch.Case, client string) ([]batch.Case, error) {
 		for _, trials := range row.Units() {
 			c := batch.Case{Scenario: all[trials[0].Scenario], Spec: lock.Spec}
 			c.Spec.Resource = trials[0].Resource
-			if c.Spec.Backend, err = backends.Find(trials[0].Backend); err != nil {
+			if c.Spec.Backend, err = c.Spec.FindBackend(trials[0].Backend); err != nil {
 				return nil, err
 			}
 			cases = append(cases, c)

@@ -51,7 +51,7 @@ func (v Verdict) rank() int {
 // other columns show whether two clients believe that they hold the lock, and when a dead
 // holder's lock is free. They do not decide, because protected data survives both.
 var (
-	breaking = []string{fencing, timing, partition, failover}
+	breaking = []string{fencing, timing, partition, failover, power}
 	needed   = []string{fencing, partition, failover}
 )
 

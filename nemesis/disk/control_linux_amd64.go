@@ -20,7 +20,7 @@ import (
 
 // The system calls that are intercepted, by number.
 var (
-	syncCalls  = []uint32{unix.SYS_FSYNC, unix.SYS_FDATASYNC, unix.SYS_SYNC_FILE_RANGE, unix.SYS_SYNCFS, unix.SYS_MSYNC}
+	syncCalls  = []uint32{unix.SYS_FSYNC, unix.SYS_FDATASYNC, unix.SYS_SYNC_FILE_RANGE, unix.SYS_SYNCFS, unix.SYS_MSYNC, unix.SYS_SYNC}
 	writeCalls = []uint32{unix.SYS_WRITE, unix.SYS_PWRITE64, unix.SYS_WRITEV, unix.SYS_PWRITEV, unix.SYS_PWRITEV2, unix.SYS_FALLOCATE}
 )
 
@@ -341,12 +341,13 @@ func (c *Control) handle(f *os.File, n notification) {
 			answer(f, n.id, unix.ENOSPC)
 			return
 		}
+		c.follow(n)
 		answer(f, n.id, 0)
 		return
 	}
 	c.syncs.Add(1)
 	if b.Delay == 0 {
-		c.finish(f, n.id, b)
+		c.finish(f, n, b)
 		return
 	}
 	c.delayed.Add(1)
@@ -356,18 +357,20 @@ func (c *Control) handle(f *os.File, n notification) {
 		defer timer.Stop()
 		select {
 		case <-timer.C:
-			c.finish(f, n.id, b)
+			c.finish(f, n, b)
 		case <-changed: // healed: the call continues normally
-			answer(f, n.id, 0)
+			c.finish(f, n, Behaviour{})
 		}
 	}()
 }
 
-func (c *Control) finish(f *os.File, id uint64, b Behaviour) {
+func (c *Control) finish(f *os.File, n notification, b Behaviour) {
 	if b.Fail != 0 {
 		c.failed.Add(1)
+	} else {
+		c.follow(n)
 	}
-	answer(f, id, unix.Errno(b.Fail))
+	answer(f, n.id, unix.Errno(b.Fail))
 }
 
 // answer lets the call continue, or fail with e if e is not 0. It ignores the
@@ -386,7 +389,7 @@ func answer(f *os.File, id uint64, e unix.Errno) {
 
 // toRegularFile reports whether the call's first argument is a regular file.
 func toRegularFile(n notification) bool {
-	fi, err := os.Stat(fmt.Sprintf("/proc/%d/fd/%d", n.pid, int32(n.args[0])))
+	fi, err := os.Stat(n.descriptor())
 	return err == nil && fi.Mode().IsRegular()
 }
 

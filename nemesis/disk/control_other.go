@@ -33,3 +33,5 @@ func (c *Control) Applied() error { return Available() }
 func intercepted(int) (bool, error) { return false, Available() }
 
 func memoryFile() (*os.File, error) { return nil, Available() }
+
+func (c *Control) mapped(int) []string { return nil }

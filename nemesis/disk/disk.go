@@ -1,6 +1,6 @@
 // Package disk makes the disk slow, failing or full for individual processes while
-// they run. It needs no privilege and affects neither the file system nor other
-// processes.
+// they run, and makes it lose what they have not synced. It needs no privilege and
+// affects no other processes.
 //
 // A process that is started with a [Control] as a patch (see
 // [github.com/lockcheck/lockcheck/internal/execstop]) has a seccomp filter,
@@ -35,11 +35,14 @@ type Options struct {
 	// write to a file or a socket then costs a round trip to this program,
 	// even while the disk is healthy.
 	Writes bool
+	// Data is a folder whose files can lose power, see [Control.LosePower]; "" for none. It
+	// needs Writes.
+	Data string
 }
 
 // Behaviour is how a disk behaves. The zero value is a healthy disk.
 type Behaviour struct {
-	// Delay delays each sync (fsync, fdatasync, sync_file_range, syncfs, msync)
+	// Delay delays each sync (fsync, fdatasync, sync_file_range, syncfs, msync, sync)
 	// by this time.
 	Delay time.Duration
 	// Fail is the error that each sync returns after Delay. The kernel does not execute
@@ -64,6 +67,7 @@ type Counts struct {
 // used concurrently.
 type Control struct {
 	options Options
+	cache   cache
 
 	mu        sync.Mutex
 	behaviour Behaviour
@@ -132,5 +136,6 @@ func (c *Control) Close() error {
 		}
 	}
 	c.serving.Wait()
+	c.WriteBack()
 	return errors.Join(errs...)
 }

@@ -11,7 +11,7 @@ why: |
   The lease is only as durable as the server that keeps it.
 claims: [R4]
 clients: [A, B]
-backends: [redis, redis-aof-always, nats, kubernetes, zookeeper, mariadb-lease]
+backends: [redis, redis-aof-everysec, redis-aof-always, nats, kubernetes, zookeeper, mariadb-lease]
 ttl: 10s
 violates: lease
 
@@ -32,6 +32,6 @@ expect:
     properties: {mutex: violated, lease: violated, fence: violated, token: not applicable}
     status: violation
     why: the restarted server knows of no lock
-  - backends: [redis-aof-always, nats, kubernetes, zookeeper, mariadb-lease]
+  - backends: [redis-aof-everysec, redis-aof-always, nats, kubernetes, zookeeper, mariadb-lease]
     properties: {mutex: held, lease: held, fence: held}
     why: the server had written the lock to a file before it answered the acquire

@@ -27,6 +27,9 @@ func ImageName(software string, versions map[string]string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if s.Local != "" {
+		return "", fmt.Errorf("%s cannot run in a container: %s", software, s.Local)
+	}
 	s = s.Installed()
 	i := s.Image
 	if i.Name == "" {

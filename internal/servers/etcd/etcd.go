@@ -39,7 +39,6 @@ func init() {
 		Image:   servers.Image{Name: "quay.io/coreos/etcd", Version: "3.5.21", Prefix: "v", Prefixed: true, User: "0:0"},
 		Ports:   []int{2379, 2380},
 		Schemes: []string{"http", "https"},
-		Example: "http://127.0.0.1:2379",
 		Requires: []servers.Requirement{{
 			Name: "etcd", Disables: "nothing: the embedded etcd is used",
 			Packages: map[string]string{"apt-get": "etcd-server", "dnf": "etcd", "apk": "etcd", "brew": "etcd"},

@@ -41,7 +41,6 @@ func init() {
 		Places:  kubernetesPlaces(),
 		Version: regexp.MustCompile(`Kubernetes v(\S+)`),
 		Schemes: []string{"kubernetes"},
-		Example: "kubernetes://127.0.0.1:8001 for kubectl proxy",
 		Requires: []servers.Requirement{{
 			Name: "kube-apiserver", Disables: "nothing: lockcheck serves Leases itself",
 			Find: func(ctx context.Context) (servers.Binary, error) {

@@ -31,7 +31,6 @@ func init() {
 			return err
 		},
 		Schemes: []string{"mysql", "mariadb"},
-		Example: "mysql://user:password@127.0.0.1/db",
 		Requires: []servers.Requirement{{
 			Name: "mariadb", Disables: "all backends on MariaDB",
 			Packages: map[string]string{"apt-get": "mariadb-server", "dnf": "mariadb-server", "apk": "mariadb", "brew": "mariadb"},
@@ -47,7 +46,7 @@ func init() {
 				if err != nil {
 					return nil, err
 				}
-				all = append(all, &mariadb{bin: s.Bin, dir: s.Dirs[i], port: port, password: rand.Text()})
+				all = append(all, &mariadb{bin: s.Bin, dir: s.Dirs[i], port: port, password: rand.Text(), syncs: s.LosesPower})
 			}
 			return all, nil
 		},
@@ -73,6 +72,7 @@ type mariadb struct {
 	dir      string
 	port     int
 	password string // of the only user; random for each server
+	syncs    bool
 }
 
 // arguments returns the arguments that the server and mariadbInstall share.
@@ -98,13 +98,17 @@ func (m *mariadb) Prepare(ctx context.Context, _ bool) error {
 }
 
 func (m *mariadb) Command() (*exec.Cmd, error) {
+	flush := "2" // write the log at each commit, without fsync: a killed process loses nothing
+	if m.syncs {
+		flush = "1"
+	}
 	return exec.Command(m.bin.Path, append(m.arguments(),
 		"--init-file="+m.users(),
 		"--port="+strconv.Itoa(m.port),
 		"--bind-address=127.0.0.1",
 		"--socket=", // no Unix socket: its path could be too long
 		"--pid-file="+m.pidFile(),
-		"--innodb-flush-log-at-trx-commit=2", // write the log at each commit, without fsync: a killed process loses nothing
+		"--innodb-flush-log-at-trx-commit="+flush,
 	)...), nil
 }
 

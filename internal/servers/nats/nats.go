@@ -34,8 +34,7 @@ func init() {
 		Name:    "nats",
 		Program: "nats-server",
 		Version: regexp.MustCompile(`nats-server: v(\S+)`),
-		Schemes: []string{"nats"},
-		Example: "nats://127.0.0.1:4222",
+		Schemes: []string{"nats", "tls"},
 		Requires: []servers.Requirement{{
 			Name: "nats-server", Disables: "nothing: the embedded nats-server is used",
 			Packages: map[string]string{"brew": "nats-server"},

@@ -39,7 +39,8 @@ func init() {
 			Packages: map[string]string{"apt-get": "pgbouncer", "dnf": "pgbouncer", "apk": "pgbouncer", "brew": "pgbouncer"},
 			Hint:     "install PgBouncer",
 		}},
-		Needs: servers.ServersIn(poolOf),
+		Fronts: "postgres",
+		Needs:  servers.ServersIn(poolOf),
 		Programs: func(s servers.Site) ([]servers.Program, error) {
 			// Like Postgres, PgBouncer refuses to run as root.
 			account, err := postgres.AccountAt(s)

@@ -24,8 +24,8 @@ import (
 	"github.com/lockcheck/lockcheck/internal/servers"
 )
 
-// A postgres server gets its settings from its options. By default it does not call
-// fsync, since a killed process loses no data without it.
+// A postgres server gets its settings from its options. It calls fsync only if it may
+// lose power, since a killed process loses no data without it.
 func init() {
 	servers.Register(servers.Software{
 		Name:    "postgres",
@@ -49,7 +49,6 @@ func init() {
 		Image:   servers.Image{Name: "postgres", Version: "17", User: "postgres"},
 		Ports:   []int{5432},
 		Schemes: []string{"postgres", "postgresql"},
-		Example: "postgres://user@127.0.0.1/db",
 		Requires: []servers.Requirement{{
 			Name: "postgres", Disables: disabledPostgres,
 			Packages: map[string]string{"apt-get": "postgresql", "dnf": "postgresql-server", "apk": "postgresql", "brew": "postgresql"},
@@ -88,7 +87,7 @@ func postgresPrograms(s servers.Site) ([]servers.Program, error) {
 		}
 		p := &postgres{
 			bin: s.Bin, dir: s.Dirs[i], options: server.Options, port: port, account: account, cache: s.Cache, name: server.Name,
-			dial: s.Dial, image: s.Image,
+			dial: s.Dial, image: s.Image, syncs: s.LosesPower,
 		}
 		if p.host, err = s.Host(server.Name); err != nil {
 			return nil, err
@@ -129,6 +128,7 @@ type postgres struct {
 	port    int
 	account Account
 	cache   *servers.Cache
+	syncs   bool
 
 	name     string
 	primary  *servers.Peer // set if this is a standby
@@ -150,9 +150,8 @@ func (p *postgres) Prepare(ctx context.Context, _ bool) error {
 		return fmt.Errorf("copy an initialised cluster: %w", err)
 	}
 	var conf strings.Builder
-	conf.WriteString("fsync = off\n" +
-		// Files in the data folder are removed with it, unlike those in /dev/shm.
-		"dynamic_shared_memory_type = mmap\n")
+	// Files in the data folder are removed with it, unlike those in /dev/shm.
+	fmt.Fprintf(&conf, "fsync = %t\ndynamic_shared_memory_type = mmap\n", p.syncs)
 	for _, k := range slices.Sorted(maps.Keys(p.options)) {
 		if k == standbyOf {
 			continue

@@ -74,8 +74,8 @@ func (p *postgres) clone(ctx context.Context) error {
 		}
 	}
 	// A standby notices at once that its primary was killed. With this setting, it also
-	// notices soon that the primary is back.
-	return servers.AppendTo(filepath.Join(p.dir, "postgresql.auto.conf"), "wal_retrieve_retry_interval = '100ms'\n")
+	// notices soon that the primary is back. Once promoted, it must not wait for a standby of its own.
+	return servers.AppendTo(filepath.Join(p.dir, "postgresql.auto.conf"), "wal_retrieve_retry_interval = '100ms'\nsynchronous_standby_names = ''\n")
 }
 
 // companion returns another program of the server's installation. It looks next to the

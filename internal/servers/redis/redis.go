@@ -24,30 +24,23 @@ func init() {
 	servers.Register(servers.Software{
 		Name:    "redis",
 		Program: "redis-server",
+		Forks:   []servers.Fork{{Name: "valkey", Program: "valkey-server"}},
 		Version: regexp.MustCompile(`\bv=(\S+)`),
 		Image:   servers.Image{Name: "redis", Version: "7.4", User: "0:0"},
 		Ports:   []int{6379},
-		Schemes: []string{"redis", "rediss"},
-		Example: "redis://127.0.0.1:6379",
+		Schemes: []string{"redis", "rediss", "valkey", "valkeys", "redis-sentinel", "redis+sentinel"},
+		Inspect: inspect,
 		Requires: []servers.Requirement{{
 			Name: "redis-server", Disables: "all backends on Redis",
 			Packages: map[string]string{"apt-get": "redis-server", "dnf": "redis", "apk": "redis", "brew": "redis"},
-			Hint:     "install Redis 6.2 or later",
+			Hint:     "install Redis 6.2 or later, or Valkey",
 		}},
 		Needs: servers.ServersIn(replicaOf),
 		Programs: func(s servers.Site) ([]servers.Program, error) {
 			var all []servers.Program
 			for i, server := range s.Servers {
-				err := servers.CheckOptions(server, regexp.MustCompile(`^[a-z-]+$`), "bind", "port", "dir", "daemonize", "logfile", "requirepass")
+				r, err := newRedis(s, i)
 				if err != nil {
-					return nil, err
-				}
-				port, err := s.Port()
-				if err != nil {
-					return nil, err
-				}
-				r := &redis{bin: s.Bin, dir: s.Dirs[i], options: server.Options, port: port, inContainer: s.Image != nil}
-				if r.host, err = s.Host(server.Name); err != nil {
 					return nil, err
 				}
 				if name := server.Options[replicaOf]; name != "" {
@@ -79,6 +72,21 @@ type redis struct {
 	primary     string // address of the server that this one replicates, or ""
 	synced      bool   // it has received all of the primary's data
 	inContainer bool   // it runs in a container
+}
+
+// newRedis lays out the ith server of a site.
+func newRedis(s servers.Site, i int) (r *redis, err error) {
+	server := s.Servers[i]
+	err = servers.CheckOptions(server, regexp.MustCompile(`^[a-z-]+$`), "bind", "port", "dir", "daemonize", "logfile", "requirepass")
+	if err != nil {
+		return nil, err
+	}
+	r = &redis{bin: s.Bin, dir: s.Dirs[i], options: server.Options, inContainer: s.Image != nil}
+	if r.port, err = s.Port(); err != nil {
+		return nil, err
+	}
+	r.host, err = s.Host(server.Name)
+	return r, err
 }
 
 func (r *redis) Prepare(context.Context, bool) error {
@@ -157,16 +165,19 @@ func (r *redis) linked(c conn) error {
 	if r.primary == "" || r.synced {
 		return nil
 	}
+	err := c.replicates()
+	r.synced = err == nil
+	return err
+}
+
+// replicates returns an error unless the server is a replica that has all of its primary's data.
+func (c conn) replicates() error {
 	// The answer is "slave", host, port, state, offset.
 	role, err := ask[[]any](c, "ROLE")
-	if err != nil {
-		return err
+	if err == nil && (len(role) < 4 || role[0] != "slave" || role[3] != "connected") {
+		err = fmt.Errorf("its role is %v, not that of a connected replica", role)
 	}
-	if len(role) < 4 || role[0] != "slave" || role[3] != "connected" {
-		return fmt.Errorf("its role is %v, not that of a connected replica", role)
-	}
-	r.synced = true
-	return nil
+	return err
 }
 
 func (r *redis) Time(ctx context.Context) (now time.Time, err error) {

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/alicebob/miniredis/v2/proto"
+
+	"github.com/lockcheck/lockcheck/backends"
 )
 
 // answerLimit is how long a server may take to answer a command.
@@ -23,7 +25,12 @@ type conn struct {
 
 // withConn calls f with a connection to the server at an address. The connection ends with ctx.
 func withConn(ctx context.Context, address string, f func(conn) error) error {
-	socket, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	return withDialer(ctx, new(net.Dialer).DialContext, address, f)
+}
+
+// withDialer is withConn with another way to connect.
+func withDialer(ctx context.Context, dial backends.Dialer, address string, f func(conn) error) error {
+	socket, err := dial(ctx, "tcp", address)
 	if err != nil {
 		return err
 	}
@@ -61,16 +68,35 @@ func (c conn) do(command ...string) error {
 
 // info returns a number from a section of INFO.
 func (c conn) info(section, name string) (int64, error) {
-	text, err := ask[string](c, "INFO", section)
+	fields, err := c.fields("INFO", section)
 	if err != nil {
 		return 0, err
 	}
-	for line := range strings.Lines(text) {
-		if v, ok := strings.CutPrefix(line, name+":"); ok {
-			return strconv.ParseInt(strings.TrimSpace(v), 10, 64)
-		}
+	if v, ok := fields[name]; ok {
+		return strconv.ParseInt(v, 10, 64)
 	}
 	return 0, fmt.Errorf("INFO %s has no %s", section, name)
+}
+
+// fields sends a command that is answered with lines of the form NAME:VALUE.
+func (c conn) fields(command ...string) (map[string]string, error) {
+	text, err := ask[string](c, command...)
+	fields := map[string]string{}
+	for line := range strings.Lines(text) {
+		name, value, _ := strings.Cut(strings.TrimSpace(line), ":")
+		fields[name] = value
+	}
+	return fields, err
+}
+
+// byName returns the values in an answer that is a list of names and values.
+func byName(answer any) map[string]string {
+	pairs, _ := answer.([]any)
+	values := map[string]string{}
+	for i := 1; i < len(pairs); i += 2 {
+		values[fmt.Sprint(pairs[i-1])] = fmt.Sprint(pairs[i])
+	}
+	return values
 }
 
 // checkProcess returns an error unless the server is the process pid, or pid is 0.

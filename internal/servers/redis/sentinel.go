@@ -162,10 +162,7 @@ func (x *sentinel) Ready(ctx context.Context, pid int) error {
 		if err != nil {
 			return err
 		}
-		state := map[string]any{}
-		for i := 1; i < len(pairs); i += 2 {
-			state[fmt.Sprint(pairs[i-1])] = pairs[i]
-		}
+		state := byName(pairs)
 		replicas, others := state["num-slaves"], state["num-other-sentinels"]
 		if replicas != strconv.Itoa(x.replicas) || others != strconv.Itoa(len(x.group)-1) {
 			return fmt.Errorf("it sees %v replicas and %v other Sentinels, not %d and %d", replicas, others, x.replicas, len(x.group)-1)

@@ -33,7 +33,6 @@ func init() {
 		},
 		VersionArg: "version",
 		Schemes:    []string{"zookeeper"},
-		Example:    "zookeeper://127.0.0.1:2181",
 		Requires: []servers.Requirement{{
 			Name: "zookeeper", Disables: "the backend zookeeper",
 			Packages: map[string]string{"apt-get": "zookeeper", "brew": "zookeeper"},

@@ -201,7 +201,9 @@ func (m *Mesh) linkOf(ln *listener, client socket, probe *Probe) *link {
 		return nil
 	}
 	source, err := ln.identify(client)
-	if err != nil {
+	if errors.Is(err, errNoOwner) || err == nil && ln.links[source] == nil {
+		return ln.links[Outsider]
+	} else if err != nil {
 		return nil
 	}
 	return ln.links[source]
@@ -342,7 +344,7 @@ func (m *Mesh) join(l *link, client, target socket, early []byte, probe *Probe) 
 		return nil, err
 	}
 	c.up.delayStops, c.down.delayStops = !c.within(nil), !c.within(nil)
-	if probe == nil && m.tap != nil {
+	if probe == nil && m.tap != nil && l.Source != Outsider {
 		if tap := m.tap(l.Link); tap != nil {
 			c.up.split, c.down.split = m.splitterOf(c, tap, true), m.splitterOf(c, tap, false)
 		}

@@ -113,10 +113,16 @@ func (m *Mesh) SetHost(host func(source string) netip.Addr) {
 // Listen returns a loopback address that forwards to targetAddr, a service of target.
 // Only source may use it. Repeated calls return the same address.
 func (m *Mesh) Listen(source, target, targetAddr string) (addr string, err error) {
+	return m.ListenAt(loopback, source, target, targetAddr)
+}
+
+// ListenAt is like Listen, but listens on another IPv4 address than 127.0.0.1. SetHost takes
+// precedence.
+func (m *Mesh) ListenAt(host netip.Addr, source, target, targetAddr string) (addr string, err error) {
 	if source == "" {
 		return "", errors.New("a link needs the name of its source")
 	}
-	return m.listen(source, target, targetAddr, []string{source}, nil)
+	return m.listen(host, source, target, targetAddr, []string{source}, nil)
 }
 
 // Identify returns the node that opened a connection to the proxy, or an
@@ -126,13 +132,18 @@ type Identify func(accepted net.Conn) (source string, err error)
 // ListenPeers returns one loopback address at which all sources reach the
 // service of target at targetAddr. Use it for servers that advertise a single address to
 // all their peers. identify, for example Owners.Identify, finds out which source opened a
-// connection. Connections from any other program are reset. Repeated calls return the same
+// connection. Connections from any other program are reset, unless [Outsider] is among the
+// sources. Repeated calls return the same
 // address and ignore the sources.
 func (m *Mesh) ListenPeers(target, targetAddr string, sources []string, identify Identify) (addr string, err error) {
-	return m.listen("", target, targetAddr, sources, identify)
+	return m.listen(loopback, "", target, targetAddr, sources, identify)
 }
 
-func (m *Mesh) listen(source, target, targetAddr string, sources []string, identify Identify) (string, error) {
+// Outsider is a source for ListenPeers that stands for all programs without a link of their own.
+// No fault affects their connections.
+const Outsider = "(outsider)"
+
+func (m *Mesh) listen(host netip.Addr, source, target, targetAddr string, sources []string, identify Identify) (string, error) {
 	if target == "" || targetAddr == "" {
 		return "", fmt.Errorf("a link needs its target's name and address, not %q and %q", target, targetAddr)
 	}
@@ -149,7 +160,6 @@ func (m *Mesh) listen(source, target, targetAddr string, sources []string, ident
 	if !ok {
 		up = &upstream{addr: targetAddr}
 	}
-	host := loopback
 	if m.host != nil {
 		host = m.host(source)
 	}
@@ -180,13 +190,14 @@ func (m *Mesh) listen(source, target, targetAddr string, sources []string, ident
 	return ln.addr, nil
 }
 
-// Links returns all links, sorted.
+// Links returns all links, sorted, except those of [Outsider].
 func (m *Mesh) Links() []Link {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return slices.SortedFunc(maps.Keys(m.links), func(a, b Link) int {
+	all := slices.SortedFunc(maps.Keys(m.links), func(a, b Link) int {
 		return strings.Compare(a.String(), b.String())
 	})
+	return slices.DeleteFunc(all, func(l Link) bool { return l.Source == Outsider })
 }
 
 // Stats returns the traffic on a link so far.

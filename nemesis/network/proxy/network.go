@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"path/filepath"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -85,11 +86,23 @@ func (tcp) Listen(addr string) (net.Listener, error) {
 	return share.Listen(context.Background(), "tcp4", addr)
 }
 
-// DialFrom implements Network.
+// DialFrom implements Network. remote may also be the path of a Unix socket.
 func (tcp) DialFrom(ctx context.Context, local netip.Addr, remote string) (net.Conn, error) {
 	var dialer net.Dialer
+	if filepath.IsAbs(remote) {
+		c, err := dialer.DialContext(ctx, "unix", remote)
+		if err != nil {
+			return nil, err
+		}
+		return unixSocket{c.(*net.UnixConn)}, nil
+	}
 	if local.IsValid() {
 		dialer.LocalAddr = net.TCPAddrFromAddrPort(netip.AddrPortFrom(local, 0))
 	}
 	return dialer.DialContext(ctx, "tcp", remote)
 }
+
+// unixSocket is a socket that can only be closed, not reset.
+type unixSocket struct{ *net.UnixConn }
+
+func (unixSocket) SetLinger(int) error { return nil }

@@ -7,7 +7,7 @@ import (
 	"net"
 )
 
-var errNoDiag = errors.New("unavailable: finding the process that owns a socket needs Linux")
+var errNoDiag = errors.New("only Linux tells the inode of a socket")
 
 func socketInode(_, _ *net.TCPAddr) (uint32, error) { return 0, errNoDiag }
 

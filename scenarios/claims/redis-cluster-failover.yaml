@@ -1,0 +1,32 @@
+# yaml-language-server: $schema=../scenario.schema.json
+#
+# Claim R3 in a Redis Cluster: the primary dies with A's SET on its way to the replica, and
+# the other primaries elect that. B is granted the lock while A's lease stands. The control
+# is redis-cluster-failover-replicated.
+name: redis-cluster-failover
+summary: A's SET does not reach the replica before the primary dies; the cluster elects the replica, and B is granted the lock
+why: |
+  A cluster keeps each key on one primary, and replicates it asynchronously.
+claims: [R3]
+clients: [A, B]
+backends: [redis-cluster]
+ttl: 20s
+violates: lease
+steps:
+  - {fault: partition, on: redis-3, with: {peers: redis-4, mode: drop}}
+  - {client: A, do: acquire, within: 0s}
+  - {client: A, do: write, value: first-of-A}
+  - {fault: failover, on: servers, with: {how: elect}}
+  # A lock of its own shows that B has found the new primary.
+  - {client: B, do: acquire, key: first-try, within: 0s, may_fail: true}
+  - {client: B, do: acquire, key: other, within: 5s}
+  - {client: B, do: acquire, within: 0s, may_fail: true}
+  - {client: B, do: write, value: first-of-B}
+  - {client: A, do: check}
+  - {client: A, do: write, value: second-of-A}
+  - {client: B, do: release, may_fail: true}
+  - {client: A, do: release, may_fail: true}
+expect:
+  - properties: {lease: violated, mutex: violated, fence: violated, token: not applicable}
+    status: violation
+    why: the new primary knows of no lock
