@@ -101,6 +101,18 @@ func TestPollsAreRepetitionsAndOtherCommandsAreNot(t *testing.T) {
 	}
 }
 
+func TestRequestsOfEqualSizeAreNoRepetitions(t *testing.T) {
+	c := connect(wire.Options{})
+	c.do("release", resp("GET x1"), "$-1\r\n", resp("GET x2"), "$-1\r\n", resp("GET x3"), "$-1\r\n", resp("DEL x1"), ":0\r\n")
+	want := []string{
+		"A's release 1 to s [GET x1]", "A's release 1 to s (message 2) [GET x2]", "A's release 1 to s (message 3) [GET x3]",
+		"A's release 1 to s [DEL x1]",
+	}
+	if got := requests(c.recorded(t)); !slices.Equal(got, want) {
+		t.Errorf("%q\nwant %q", got, want)
+	}
+}
+
 func TestAChunkWithWorkIsNoHandshake(t *testing.T) {
 	for chunk, want := range map[string]bool{resp("HELLO 3", "SELECT 1"): true, resp("HELLO 3", "GET k"): false, resp("PING"): false} {
 		if _, got := connect(wire.Options{}).tap(true, []byte(chunk)); got != want {
