@@ -392,6 +392,8 @@ func TestFormats(t *testing.T) {
 		{"Jepsen log", "WARN  jepsen.core - not :ok at all\n" + render("INFO  jepsen.util - PROCESS\t:TYPE\t:FUNC\tVALUE", "\n") + "\nINFO  jepsen.core - Everything looks good!\n", FormatJepsenLog},
 		{"Jepsen log with blanks", render("INFO  jepsen.util - PROCESS  :TYPE   :FUNC  VALUE", "\n") + "\n", FormatJepsenLog},
 		{"Jepsen log, newer", render("2024-03-01 10:11:12,123{GMT}\tINFO\t[jepsen worker 0] jepsen.util: PROCESS\t:TYPE\t:FUNC\tVALUE", "\r\n") + "\r\n", FormatJepsenLog},
+		{"Jepsen log of jepsen.print", render("2026-03-01 10:11:12,123{GMT}\tINFO\t[jepsen worker 0] jepsen.print: PROCESS\t:TYPE\t:FUNC\tVALUE", "\n") + "\n", FormatJepsenLog},
+		{"Jepsen console of jepsen.print", render("INFO [2026-03-01 10:11:12,123] jepsen worker 0 - jepsen.print PROCESS\t:TYPE\t:FUNC\tVALUE", "\n") + "\n", FormatJepsenLog},
 		{"log lines alone", render("PROCESS :TYPE :FUNC VALUE", "\n") + "\n", FormatJepsenLog},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -413,6 +415,15 @@ func TestFormats(t *testing.T) {
 				t.Errorf("read byte by byte it is different: %v", err)
 			}
 		})
+	}
+}
+
+func TestALoggerInAnErrorIsPartOfIt(t *testing.T) {
+	for _, pair := range [][2]string{{"jepsen.print", "jepsen.util"}, {"jepsen.util", "jepsen.print"}} {
+		h := mustDecode(t, fmt.Sprintf("INFO %s: 0\t:invoke\t:read\tnil\nINFO %[1]s: 0\t:fail\t:read\tnil\tthrown in %s\n", pair[0], pair[1]))
+		if len(h.Ops) != 1 || h.Ops[0].Outcome != Failed {
+			t.Errorf("logged by %s: %+v, want a failed read", pair[0], h.Ops)
+		}
 	}
 }
 

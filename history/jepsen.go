@@ -266,7 +266,8 @@ type logDecoder struct {
 	cut   bool
 }
 
-const logMark = "jepsen.util"
+// loggers are the namespaces that log operations: the first from Jepsen 0.3.12 on, the second before.
+var loggers = [][]byte{[]byte("jepsen.print"), []byte("jepsen.util")}
 
 func (d *logDecoder) truncated() bool { return d.cut }
 func (d *logDecoder) offset() int64   { return d.lines.offset() }
@@ -297,11 +298,7 @@ func (d *logDecoder) next(r *record) error {
 // parseLogEvent returns the process in a line that logs an event, and the rest of the
 // line. It returns false for other lines of a log.
 func parseLogEvent(line []byte) (process, rest []byte, ok bool) {
-	i := bytes.Index(line, []byte(logMark))
-	if i >= 0 {
-		// Drop the colon of a keyword, as ednReader does.
-		line = bytes.TrimLeft(line[i+len(logMark):], " \t:-")
-	}
+	line, logged := cutLogger(line)
 	process, rest = cutWord(line)
 	typ, _ := cutWord(rest)
 	if len(process) == 0 || len(typ) == 0 || typ[0] != ':' {
@@ -312,9 +309,22 @@ func parseLogEvent(line []byte) (process, rest []byte, ok bool) {
 	}
 	switch Type(typ[1:]) {
 	case Invoke, OK, Fail, Info:
-		return process, rest, i >= 0
+		return process, rest, logged
 	}
 	return nil, nil, false
+}
+
+// cutLogger returns what follows the first of the loggers in a line, or the line and false if it
+// has none. A later one is part of the message, such as an error's stack.
+func cutLogger(line []byte) (message []byte, found bool) {
+	message, head := line, line
+	for _, logger := range loggers {
+		if i := bytes.Index(head, logger); i >= 0 {
+			// Drop the colon of a keyword, as ednReader does.
+			message, head, found = bytes.TrimLeft(line[i+len(logger):], " \t:-"), line[:i], true
+		}
+	}
+	return message, found
 }
 
 func allDigits(b []byte) bool {
