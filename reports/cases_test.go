@@ -6,6 +6,7 @@ import (
 	"encoding/xml"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -107,6 +108,26 @@ func TestGitHubLimits(t *testing.T) {
 	}
 	if !strings.Contains(b.String(), "\n````text\n") {
 		t.Error("the fence occurs in the text")
+	}
+}
+
+func TestGitHubSummaryOfManyRunsKeepsTheFailure(t *testing.T) {
+	failed := cases(t)[0]
+	passed := failed
+	passed.Outcome = reports.Passed
+	const runs = 50_000
+	var b bytes.Buffer
+	if err := reports.GitHubSummary(&b, "many", append(slices.Repeat([]reports.Case{passed}, runs), failed)); err != nil {
+		t.Fatal(err)
+	}
+	if b.Len() > 1<<20 {
+		t.Errorf("the summary has %d bytes", b.Len())
+	}
+	shown := strings.Count(b.String(), "\n| "+string(reports.Passed)+" |")
+	for _, want := range []string{"| **" + string(reports.Failed) + "** |", "<details open>", "no room for " + reports.Counted(runs-shown, "more run")} {
+		if !strings.Contains(b.String(), want) {
+			t.Errorf("the summary lacks %q", want)
+		}
 	}
 }
 

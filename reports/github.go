@@ -12,6 +12,8 @@ import (
 const (
 	maxAnnotations = 10      // per kind
 	maxSummary     = 900_000 // bytes; GitHub refuses summaries of more than 1 MiB
+
+	maxSummaryTable = maxSummary / 2 // leaves room for reports
 )
 
 // GitHubAnnotations writes workflow commands, which GitHub Actions shows beside
@@ -58,19 +60,11 @@ func escapeProperty(s string) string {
 }
 
 // GitHubSummary writes the summary of a step in Markdown: a table of the cases,
-// then reports with diagrams of cases that did not pass, as many as fit.
+// then reports with diagrams of cases that did not pass. Of both it writes as many as fit.
 func GitHubSummary(w io.Writer, name string, cases []Case) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "## %s\n\n%s.\n\n", MarkdownText(name), summarizeOutcomes(cases))
-	b.WriteString("| | scenario | backend | resource | what happened | ms |\n|---|---|---|---|---|--:|\n")
-	for _, c := range cases {
-		if c.Run == nil {
-			fmt.Fprintf(&b, "| %s | %s | | | %s | |\n", c.Outcome, MarkdownText(c.Title), MarkdownText(c.Message))
-			continue
-		}
-		fmt.Fprintf(&b, "| %s | %s | %s | %s | %s | %s |\n", outcomeCell(c.Outcome), MarkdownText(c.Run.Scenario), MarkdownText(c.Run.Backend),
-			MarkdownText(c.Run.Resource), MarkdownText(c.Message), milliseconds(int64(c.Run.Duration)))
-	}
+	writeSummaryTable(&b, cases)
 	left, open := 0, " open"
 	for _, c := range cases {
 		if c.Outcome != Failed && c.Outcome != Errored {
@@ -91,6 +85,35 @@ func GitHubSummary(w io.Writer, name string, cases []Case) error {
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
+}
+
+// writeSummaryTable writes a row for each case, in their order. If there are too many, it leaves
+// out those that passed first, and those that failed last.
+func writeSummaryTable(b *strings.Builder, cases []Case) {
+	rows, room, left := make([]string, len(cases)), maxSummaryTable, len(cases)
+	for _, o := range []Outcome{Failed, Errored, Skipped, Passed} {
+		for i, c := range cases {
+			if c.Outcome != o {
+				continue
+			}
+			if row := summaryRow(c); len(row) <= room {
+				rows[i], room, left = row, room-len(row), left-1
+			}
+		}
+	}
+	b.WriteString("| | scenario | backend | resource | what happened | ms |\n|---|---|---|---|---|--:|\n")
+	b.WriteString(strings.Join(rows, ""))
+	if left > 0 {
+		fmt.Fprintf(b, "\nThe table has no room for %s.\n", Counted(left, "more run"))
+	}
+}
+
+func summaryRow(c Case) string {
+	if c.Run == nil {
+		return fmt.Sprintf("| %s | %s | | | %s | |\n", c.Outcome, MarkdownText(c.Title), MarkdownText(c.Message))
+	}
+	return fmt.Sprintf("| %s | %s | %s | %s | %s | %s |\n", outcomeCell(c.Outcome), MarkdownText(c.Run.Scenario), MarkdownText(c.Run.Backend),
+		MarkdownText(c.Run.Resource), MarkdownText(c.Message), milliseconds(int64(c.Run.Duration)))
 }
 
 func outcomeCell(o Outcome) string {
