@@ -3,9 +3,11 @@ package servers
 import (
 	"context"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"runtime"
+	"strings"
 	"sync"
 	"time"
 
@@ -77,7 +79,7 @@ func requirements() []Requirement {
 	return append(all, []Requirement{
 		{
 			Name: "network namespaces", Find: namespaces, Disables: "network faults at packet level; network faults through proxies still work",
-			Hint: "run as root, or allow unprivileged user namespaces (sysctl kernel.unprivileged_userns_clone=1)",
+			Hint: namespacesHint(os.DirFS("/proc/sys")),
 		}, {
 			Name: "clock injection", Find: clocks, Disables: "clock faults",
 			Hint: "run on Linux on amd64",
@@ -130,6 +132,25 @@ func namespaces(ctx context.Context) (Binary, error) {
 	}
 	_, err = Output(ctx, exec.Command(path, flags, "true"))
 	return Binary{}, err
+}
+
+// namespacesHint names the settings in sysctl, the folder /proc/sys, that forbid user namespaces.
+func namespacesHint(sysctl fs.FS) string {
+	var changes []string
+	for _, s := range []struct{ name, forbids, allows string }{
+		{"kernel.apparmor_restrict_unprivileged_userns", "1", "0"}, // Ubuntu 24.04, also on GitHub's runners
+		{"kernel.unprivileged_userns_clone", "0", "1"},             // Debian
+		{"user.max_user_namespaces", "0", "10000"},
+	} {
+		value, err := fs.ReadFile(sysctl, strings.ReplaceAll(s.name, ".", "/"))
+		if err == nil && strings.TrimSpace(string(value)) == s.forbids {
+			changes = append(changes, s.name+"="+s.allows)
+		}
+	}
+	if len(changes) == 0 {
+		return "run as root on Linux, with unshare installed; a container needs the capabilities SYS_ADMIN and NET_ADMIN"
+	}
+	return "run as root, or allow unprivileged user namespaces: sudo sysctl -w " + strings.Join(changes, " ")
 }
 
 // clocks checks that the clock of a single process can be changed.
