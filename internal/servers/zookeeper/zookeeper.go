@@ -25,10 +25,13 @@ func init() {
 	servers.Register(servers.Software{
 		Name:    "zookeeper",
 		Program: "zkServer.sh",
-		Places:  []string{"/usr/share/zookeeper/bin/zkServer.sh", "/opt/zookeeper/bin/zkServer.sh", "/opt/homebrew/bin/zkServer", "/usr/local/bin/zkServer"},
+		Places: []string{
+			"/usr/share/zookeeper/bin/zkServer.sh", "/opt/zookeeper/bin/zkServer.sh",
+			"/opt/homebrew/bin/zkServer", "/usr/local/bin/zkServer", "/home/linuxbrew/.linuxbrew/bin/zkServer",
+		},
 		Version: regexp.MustCompile(`ZooKeeper, version ([\d.]+)`),
-		Complete: func(string) error {
-			_, err := exec.LookPath(java())
+		Complete: func(script string) error {
+			_, err := exec.LookPath(java(script))
 			return err
 		},
 		VersionArg: "version",
@@ -145,7 +148,7 @@ func (z *zookeeper) Command() (*exec.Cmd, error) {
 		filepath.Join(installed, "lib", "*"),         // Apache's archive
 		filepath.Join(installed, "libexec/lib", "*"), // Homebrew
 	}, ":")
-	return exec.Command(java(),
+	return exec.Command(java(script),
 		"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", // it starts faster, and needs less memory
 		// Members that start at the same time miss each other's first messages. By default, a
 		// member doubles its pause before each retry, up to a minute.
@@ -155,9 +158,17 @@ func (z *zookeeper) Command() (*exec.Cmd, error) {
 		"-cp", classPath, "org.apache.zookeeper.server.quorum.QuorumPeerMain", z.conf()), nil
 }
 
-func java() string {
+// defaultJavaHome finds the Java that Homebrew's script selects, which is not on PATH.
+var defaultJavaHome = regexp.MustCompile(`\$\{JAVA_HOME:-(/[^}$]+)\}`)
+
+// java returns the Java that ZooKeeper's script would run.
+func java(script string) string {
 	if home := os.Getenv("JAVA_HOME"); home != "" {
 		return filepath.Join(home, "bin", "java")
+	}
+	text, _ := os.ReadFile(script) // a script that cannot be read selects none
+	if home := defaultJavaHome.FindSubmatch(text); home != nil {
+		return filepath.Join(string(home[1]), "bin", "java")
 	}
 	return "java"
 }

@@ -1,11 +1,15 @@
 package zookeeper
 
 import (
+	"errors"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 )
 
@@ -35,4 +39,29 @@ func TestZooKeeper(t *testing.T) {
 		has, _, err := zookeeperClient(t, url).Exists("/k")
 		return has, err
 	}, true)
+}
+
+func TestHomebrewBringsItsOwnJava(t *testing.T) {
+	prefix := t.TempDir()
+	home, script := filepath.Join(prefix, "opt/openjdk"), filepath.Join(prefix, "bin/zkServer")
+	for path, text := range map[string]string{
+		filepath.Join(home, "bin/java"): "echo 'Apache ZooKeeper, version 3.9.2'",
+		script:                          `export JAVA_HOME="${JAVA_HOME:-` + home + `}"; exec "$JAVA_HOME/bin/java"`,
+	} {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte("#!/bin/sh\n"+text+"\n"), 0o700)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("PATH", t.TempDir())
+	t.Setenv("JAVA_HOME", "")
+	bin, err := servers.Find(t.Context(), "zookeeper", script)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for chosen, want := range map[string]string{"": home + "/bin/java", "/chosen": "/chosen/bin/java"} {
+		t.Setenv("JAVA_HOME", chosen)
+		if cmd, err := (&zookeeper{bin: bin}).Command(); err != nil || cmd.Path != want {
+			t.Errorf("with JAVA_HOME=%s it runs %v (%v), want %s", chosen, cmd, err, want)
+		}
+	}
 }
