@@ -67,7 +67,7 @@ func run(f func(), begun chan<- string) (err error) {
 	}()
 	// synctest needs a testing.T, but lockcheck also simulates locks outside of tests.
 	synctest.Test(new(testing.T), func(*testing.T) {
-		bubble = regexp.MustCompile(`synctest bubble \d+`).FindString(stacks(false))
+		_, bubble = header(stacks(false))
 		begun <- bubble
 		f()
 		time.Sleep(grace)
@@ -79,9 +79,9 @@ func run(f func(), begun chan<- string) (err error) {
 // bubble wait too. Otherwise it returns "".
 func waitsForMutex(bubble string) (stack string) {
 	for _, g := range goroutines(bubble) {
-		state, _, _ := strings.Cut(g, "\n")
+		state, _ := header(g)
 		switch {
-		case strings.Contains(state, "[sync.Mutex.") || strings.Contains(state, "[sync.RWMutex."):
+		case strings.HasPrefix(state, "sync.Mutex.") || strings.HasPrefix(state, "sync.RWMutex."):
 			stack = g
 		case !strings.Contains(state, "(durable)"):
 			return "" // it runs, or will run without the help of others
@@ -93,11 +93,24 @@ func waitsForMutex(bubble string) (stack string) {
 // goroutines returns the stacks of the goroutines in a bubble.
 func goroutines(bubble string) (all []string) {
 	for stack := range strings.SplitSeq(stacks(true), "\n\n") {
-		if head, _, _ := strings.Cut(stack, "\n"); strings.HasSuffix(head, bubble+"]:") {
+		if _, in := header(stack); in == bubble {
 			all = append(all, stack)
 		}
 	}
 	return all
+}
+
+// headerStart matches the first line of a stack up to the bubble. Labels of pprof may follow,
+// with any text in them.
+var headerStart = regexp.MustCompile(`^goroutine [^[]*\[([^]{]*), synctest bubble (\d+)`)
+
+// header returns the state of a goroutine and the name of its bubble, or "" twice if it is in none.
+func header(stack string) (state, bubble string) {
+	m := headerStart.FindStringSubmatch(stack)
+	if m == nil {
+		return "", ""
+	}
+	return m[1], m[2]
 }
 
 // stacks returns the stack of this goroutine or, if all is set, of all goroutines.

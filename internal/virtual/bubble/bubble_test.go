@@ -1,7 +1,9 @@
 package bubble_test
 
 import (
+	"context"
 	"errors"
+	"runtime/pprof"
 	"strings"
 	"sync"
 	"testing"
@@ -11,6 +13,7 @@ import (
 )
 
 func TestRun(t *testing.T) {
+	t.Setenv("GODEBUG", "tracebacklabels=1") // the default from Go 1.27 on
 	for _, test := range []struct {
 		name string
 		f    func()
@@ -24,6 +27,15 @@ func TestRun(t *testing.T) {
 			time.AfterFunc(time.Second, mu.Unlock)
 			mu.Lock()
 		}, "waits for a mutex"},
+		{"waits for a mutex, with labels", func() {
+			var mu sync.Mutex
+			mu.Lock()
+			time.AfterFunc(time.Second, mu.Unlock)
+			pprof.Do(context.Background(), pprof.Labels("job", "[a], synctest bubble 0]:"), func(context.Context) { mu.Lock() })
+		}, "waits for a mutex"},
+		{"leaves a goroutine with labels", func() {
+			go pprof.Do(context.Background(), pprof.Labels("job", "a"), func(context.Context) { select {} })
+		}, "ends all goroutines"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
