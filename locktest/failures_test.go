@@ -48,6 +48,10 @@ var simulated = map[string]locktest.Config{
 	"late-delete": {Lock: with(func(l *redisLock) locktest.Lock { return noOwnerCheck{l} }), Scenarios: []string{"turns"}},
 	"import":      {Lock: newRedisLock, Servers: locktest.Etcd}, // also shows that this program contains no etcd
 	"real-only":   {Lock: newRedisLock, Scenarios: []string{"clock-jump"}},
+	"postgres":    {Lock: newRedisLock, Servers: locktest.Postgres},
+	"lacks":       {Lock: with(func(l *redisLock) locktest.Lock { return setsIfEqual{l} })},
+	"lacks-named": {Lock: with(func(l *redisLock) locktest.Lock { return setsIfEqual{l} }), Scenarios: []string{"turns"}, AllowInconclusive: true},
+	"lacks-later": {Lock: with(func(l *redisLock) locktest.Lock { return callsFunction{l} })},
 	"ticks":       {Lock: with(func(l *redisLock) locktest.Lock { return ticks{l} }), Scenarios: []string{"no-fault"}},
 }
 
@@ -80,6 +84,28 @@ type everybody struct{}
 
 func (everybody) Acquire(context.Context, string, time.Duration) error { return nil }
 func (everybody) Release(context.Context, string) error                { return nil }
+
+// setsIfEqual uses an option that the simulated Redis lacks, and takes the error for a refusal.
+type setsIfEqual struct{ *redisLock }
+
+func (l setsIfEqual) Acquire(ctx context.Context, key string, _ time.Duration) error {
+	if l.rdb.Do(ctx, "set", key, "held", "ifeq", "free").Err() != nil {
+		return locktest.ErrBusy
+	}
+	return nil
+}
+
+// callsFunction uses a command that the simulated Redis lacks, only after it has lost a lock. It
+// ignores the error.
+type callsFunction struct{ *redisLock }
+
+func (l callsFunction) Release(ctx context.Context, key string) error {
+	err := l.redisLock.Release(ctx, key)
+	if errors.Is(err, locktest.ErrNotHeld) {
+		l.rdb.FCall(ctx, "count_loss", []string{key})
+	}
+	return err
+}
 
 // ticks never ends the goroutine that it starts.
 type ticks struct{ *redisLock }
@@ -223,6 +249,9 @@ func TestALockThatCannotBeTestedFailsTheTest(t *testing.T) {
 		"no-lock":       {"The run failed: ", "Config.Lock: it returned neither a lock nor an error"},
 		"misspelt":      {`Config.Scenarios: `, `"no-fualt"`, `no-fault`},
 		"ticks":         {"it needs a method Close() error that ends all goroutines that it has started"},
+		"lacks":         {`the simulated Redis lacks an option in "SET `, `ifeq free": test this lock with locktest.Run`},
+		"lacks-named":   {`the simulated Redis lacks an option in "SET `, "locktest.Run"},
+		"lacks-later":   {"the simulated Redis lacks the command FCALL: test this lock with locktest.Run"},
 		"gate":          {`Config.Gate: unknown property "mutexx": did you mean "mutex"?`},
 		"import":        {"to simulate locks on etcd, import github.com/lockcheck/lockcheck/locktest/etcdtest"},
 	} {
@@ -270,6 +299,13 @@ func TestAnInconclusiveRunIsSkippedIfThatIsAllowed(t *testing.T) {
 func TestASimulationThatCannotRunFailsIfItIsRequired(t *testing.T) {
 	if out, passed := runInner(t, "real-only", "LOCKCHECK_REQUIRE=1"); passed || !strings.Contains(out, "nothing may be skipped") {
 		t.Errorf("passed %v:\n%s", passed, out)
+	}
+}
+
+func TestServersThatAreNotSimulatedPointToRun(t *testing.T) {
+	t.Parallel()
+	if out, _ := runInner(t, "postgres"); !strings.Contains(out, "postgres runs only in real time; test this with locktest.Run") {
+		t.Errorf("want a skip that says what to do:\n%s", out)
 	}
 }
 

@@ -29,6 +29,9 @@ const defaultBudget = 5 * time.Second
 // started. Virtual time stands still while a goroutine waits for a [sync.Mutex]. So a
 // goroutine must not hold a mutex while it waits for a server or a timer, if another one
 // may wait for that mutex.
+//
+// The test fails if the lock uses a command, an option or a Lua library that the simulated
+// Redis lacks. The failure names it.
 func Simulate(t *testing.T, c Config) {
 	t.Helper()
 	if len(c.Scenarios) == 0 {
@@ -51,7 +54,7 @@ func Simulate(t *testing.T, c Config) {
 	s.each(t, func(t *testing.T, u unit) {
 		t.Helper()
 		if err := run.CheckVirtual(u.Scenario, u.Spec); err != nil {
-			s.skip(t, err.Error())
+			s.skip(t, err.Error()+"; test this with locktest.Run")
 		}
 		if u.Generated() {
 			s.tell(t, u.Spec.Virtual())

@@ -25,7 +25,7 @@ func CheckVirtual(sc *scenarios.Scenario, spec Spec) error {
 	}
 	for _, s := range neededServers(sc, Options{Spec: spec}) {
 		if _, err := virtual.Find(s.Software); err != nil {
-			return fmt.Errorf("%s runs only in real time: %w", s.Software, err)
+			return fmt.Errorf("%s runs only in real time", s.Software)
 		}
 	}
 	for _, f := range sc.Faults() {
@@ -72,7 +72,8 @@ func runVirtual(sc *scenarios.Scenario, o Options) (*reports.Run, error) {
 	return played.Run, nil
 }
 
-// PlayVirtual makes a run in virtual time, without a folder.
+// PlayVirtual makes a run in virtual time, without a folder. It returns a [virtual.Lack] in place of a
+// verdict, even if the clients have ignored the server's error.
 func PlayVirtual(sc *scenarios.Scenario, o Options) (*Played, error) {
 	o.Spec = o.Virtual()
 	o.TTL = cmp.Or(o.TTL, max(sc.TTL.Of(0), VirtualLease))
@@ -83,7 +84,7 @@ func PlayVirtual(sc *scenarios.Scenario, o Options) (*Played, error) {
 		r.begin(history.NewRecorder(text))
 		err = r.play(context.Background(), platform) // a context from outside the bubble would stop its time
 	})
-	if errors.Is(left, bubble.ErrStopped) {
+	if errors.Is(left, bubble.ErrStopped) || errors.As(left, new(virtual.Lack)) {
 		return nil, left
 	}
 	if platform.Killed() && errors.Is(left, bubble.ErrLeft) {

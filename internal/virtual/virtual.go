@@ -10,6 +10,17 @@ import (
 	"github.com/lockcheck/lockcheck/internal/registry"
 )
 
+// Lack is something that a client has asked for, and that a server in virtual time does not
+// have. A run with a Lack has no verdict.
+type Lack struct {
+	Server string // such as "Redis"
+	What   string // such as "the command FCALL"
+}
+
+func (l Lack) Error() string {
+	return "the simulated " + l.Server + " lacks " + l.What + ": test this lock with locktest.Run, on real servers"
+}
+
 // Software is a kind of server.
 type Software struct {
 	Name    string // as in backends.Server, such as "redis"

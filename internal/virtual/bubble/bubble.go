@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"runtime"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -29,8 +30,9 @@ const patience = 200 * time.Millisecond
 // Run calls f in a new bubble of package testing/synctest, where time jumps ahead whenever
 // all goroutines wait. It returns when all goroutines that f has started have ended. If they
 // never will, it abandons them and returns [ErrLeft], or [ErrStopped] if f has not returned.
-// Run also returns an error if the race detector finds a data race.
-func Run(f func()) error {
+// Run also returns an error if the race detector finds a data race. An error from [Fail] replaces
+// all of these.
+func Run(f func()) (err error) {
 	begun, ended := make(chan string, 1), make(chan error, 1)
 	go func() {
 		err := errors.New("the race detector found a data race") // a race ends this goroutine before run returns
@@ -38,6 +40,11 @@ func Run(f func()) error {
 		err = run(f, begun)
 	}()
 	bubble := <-begun
+	defer func() {
+		if failure, ok := failures.LoadAndDelete(bubble); ok {
+			err = failure.(error)
+		}
+	}()
 	checks := time.NewTicker(patience)
 	defer checks.Stop()
 	for before := ""; ; {
@@ -51,6 +58,17 @@ func Run(f func()) error {
 			}
 			before = waits
 		}
+	}
+}
+
+// failures has the first error from Fail, by the name of the bubble.
+var failures sync.Map
+
+// Fail makes the [Run] that has started the calling goroutine return err, unless it has failed
+// before. The goroutines go on. Outside of a bubble, Fail does nothing.
+func Fail(err error) {
+	if _, bubble := header(stacks(false)); bubble != "" {
+		failures.LoadOrStore(bubble, err)
 	}
 }
 

@@ -20,6 +20,12 @@ func TestRun(t *testing.T) {
 		want string // part of the error
 	}{
 		{"ends", func() { time.Sleep(24 * time.Hour) }, ""},
+		{"fails", func() {
+			go bubble.Fail(errors.New("first in bubble_test.go"))
+			time.Sleep(time.Second)
+			bubble.Fail(errors.New("second"))
+			select {}
+		}, "first"},
 		{"leaves a goroutine", func() { go func() { select {} }() }, "ends all goroutines"},
 		{"waits for a mutex", func() {
 			var mu sync.Mutex

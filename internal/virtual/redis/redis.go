@@ -7,7 +7,7 @@
 //
 // It has no memory limit, no snapshots on disk, no scripts in transactions, no Sentinel and no
 // clusters. If there are replicas, it has neither transactions nor commands that wait, such as
-// BLPOP.
+// BLPOP. If a client asks for something that it lacks, the run fails with a [virtual.Lack].
 package redis
 
 import (
@@ -95,7 +95,7 @@ func (s *server) before(c *redis.Peer, command string, args ...string) bool {
 	defer s.mu.Unlock()
 	s.setTime(s.site.Now())
 	waits := slices.Contains(blocking, command)
-	if waits && len(s.replicas) == 0 {
+	if waits && len(s.replicas) == 0 && s.redis.Server().IsRegisteredCommand(command) {
 		return false
 	}
 	s.served.Store(c)
@@ -112,16 +112,16 @@ func (s *server) before(c *redis.Peer, command string, args ...string) bool {
 	case s.replica && (s.writes(command) || command == "EVAL" || command == "EVALSHA"):
 		c.WriteError("READONLY You can't write against a read only replica.")
 	case (command == "MULTI" || waits) && len(s.replicas) > 0:
-		c.WriteError("ERR the simulated Redis has no " + command + " if there are replicas")
+		c.WriteError(lack("the command " + command + " if there are replicas").Error())
 	case strings.HasPrefix(command, "EVAL") && s.queues[c]:
-		c.WriteError("ERR the simulated Redis runs no scripts in transactions")
+		c.WriteError(lack("scripts in transactions").Error())
 	case strings.HasPrefix(command, "EVAL"):
 		s.evaluate(c, command, args)
 	case command == "SCRIPT":
 		s.manage(c, args)
 	default:
 		all := append([]string{command}, args...)
-		s.redis.Server().Dispatch(c, all)
+		s.forward(c, all)
 		if s.writes(command) {
 			s.changed(all)
 		}
@@ -159,12 +159,35 @@ func (s *server) run(command []string) (any, error) {
 
 // do executes a command that no client has sent. The caller must hold mu.
 func (s *server) do(command ...string) (any, error) {
-	var answer bytes.Buffer
-	peer := redis.NewPeer(bufio.NewWriterSize(&answer, 128))
+	return redis.ParseReply(bufio.NewReaderSize(s.answer(new(redis.Peer), command), 128))
+}
+
+// connectionCommands are the commands for which miniredis needs the client's own connection.
+var connectionCommands = strings.Fields("HELLO PSUBSCRIBE PUNSUBSCRIBE QUIT SUBSCRIBE UNSUBSCRIBE")
+
+// forward lets miniredis execute a client's command. The caller must hold mu.
+func (s *server) forward(c *redis.Peer, command []string) {
+	if slices.Contains(connectionCommands, command[0]) {
+		s.redis.Server().Dispatch(c, command)
+		return
+	}
+	c.WriteRaw(s.answer(c, command).String())
+}
+
+// answer lets miniredis execute a command in the session of c, and returns the reply without
+// sending it. The caller must hold mu.
+func (s *server) answer(c *redis.Peer, command []string) *bytes.Buffer {
+	var reply bytes.Buffer
+	peer := redis.NewPeer(bufio.NewWriterSize(&reply, 128))
+	peer.Ctx, peer.Resp3, peer.ClientName = c.Ctx, c.Resp3, c.ClientName
 	defer s.served.Store(s.served.Swap(peer))
 	s.redis.Server().Dispatch(peer, command)
 	peer.Flush()
-	return redis.ParseReply(bufio.NewReaderSize(&answer, 128))
+	c.Ctx, c.ClientName = peer.Ctx, peer.ClientName
+	if what := lackIn(command, reply.Bytes()); what != "" {
+		return bytes.NewBufferString("-" + lack(what).Error() + "\r\n")
+	}
+	return &reply
 }
 
 // Time implements virtual.Clocked.

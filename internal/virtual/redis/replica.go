@@ -29,10 +29,11 @@ type change struct {
 // readOnly are the commands that change no data, in addition to those that miniredis marks as
 // read-only.
 var readOnly = strings.Fields(`AUTH CLIENT CLUSTER COMMAND DISCARD ECHO EVAL EVALSHA EVAL_RO EVALSHA_RO EXEC HELLO INFO MEMORY MULTI OBJECT
-	PING PSUBSCRIBE PUBLISH PUBSUB PUNSUBSCRIBE QUIT SCRIPT SELECT SUBSCRIBE TIME UNSUBSCRIBE UNWATCH WATCH`)
+	PING PSUBSCRIBE PUBLISH PUBSUB PUNSUBSCRIBE QUIT SCRIPT SELECT SUBSCRIBE TIME UNSUBSCRIBE UNWATCH WATCH XINFO`)
 
+// writes reports whether miniredis has a command, and that may change data.
 func (s *server) writes(command string) bool {
-	return !s.redis.IsReadOnlyCommand(command) && !slices.Contains(readOnly, command)
+	return s.redis.Server().IsRegisteredCommand(command) && !s.redis.IsReadOnlyCommand(command) && !slices.Contains(readOnly, command)
 }
 
 // changed records a command that changed data, and sends it to the replicas. The caller must

@@ -5,6 +5,8 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -19,8 +21,9 @@ import (
 // script. That takes longer than everything else in a run.
 type interpreter struct {
 	*lua.LState
-	server  *server     // server that runs the current script
-	globals *lua.LTable // metatable of the environments of scripts
+	server   *server     // server that runs the current script
+	readOnly bool        // the current script may not write
+	globals  *lua.LTable // metatable of the environments of scripts
 }
 
 // interpreters contains the idle interpreters.
@@ -37,32 +40,49 @@ func newInterpreter() *interpreter {
 	}
 	i.Push(i.NewFunction(json.Loader))
 	i.Call(0, 1)
-	i.SetGlobal("cjson", i.Get(-1))
+	cjson := i.CheckTable(-1)
 	i.Pop(1)
+	i.SetGlobal("cjson", cjson)
 	ignore := func(*lua.LState) int { return 0 }
-	i.SetGlobal("redis", i.SetFuncs(i.NewTable(), map[string]lua.LGFunction{
+	api := i.SetFuncs(i.NewTable(), map[string]lua.LGFunction{
 		"call":         func(*lua.LState) int { return i.command(true) },
 		"pcall":        func(*lua.LState) int { return i.command(false) },
 		"error_reply":  func(l *lua.LState) int { return i.give(errors.New(l.CheckString(1))) },
 		"status_reply": func(l *lua.LState) int { return i.give(redis.Simple(l.CheckString(1))) },
-		"sha1hex":      func(l *lua.LState) int { return i.give(digest(l.CheckString(1))) },
+		"sha1hex":      func(l *lua.LState) int { return i.give(digest(lua.LVAsString(asText(l.CheckAny(1))))) },
 		"log":          ignore, "replicate_commands": ignore,
-	}))
-	missing := i.NewTable()
-	missing.RawSetString("__index", i.refuse("access nonexistent"))
-	i.G.Global.Metatable = missing
+	})
+	for level, name := range []string{"LOG_DEBUG", "LOG_VERBOSE", "LOG_NOTICE", "LOG_WARNING"} {
+		api.RawSetString(name, lua.LNumber(level))
+	}
+	i.SetGlobal("redis", api)
+	i.formatNumbersAsRedis()
+	i.onMissing(api, "redis.", ignore)
+	i.onMissing(cjson, "cjson.", ignore)
+	i.onMissing(i.G.Global, "", refuse("access nonexistent"))
 	i.globals = i.NewTable()
 	i.globals.RawSetString("__index", i.G.Global)
-	i.globals.RawSetString("__newindex", i.refuse("create"))
+	i.globals.RawSetString("__newindex", i.NewFunction(refuse("create")))
 	return i
 }
 
 // refuse returns a function that ends a script because of a global variable.
-func (i *interpreter) refuse(attempt string) *lua.LFunction {
-	return i.NewFunction(func(l *lua.LState) int {
+func refuse(attempt string) lua.LGFunction {
+	return func(l *lua.LState) int {
 		l.RaiseError("Script attempted to %s global variable '%s'", attempt, l.CheckString(2))
 		return 0
-	})
+	}
+}
+
+// onMissing calls f when a script reads a field that the table does not have, unless the real
+// Redis has it. Scripts write prefix before the names of the fields.
+func (i *interpreter) onMissing(table *lua.LTable, prefix string, f lua.LGFunction) {
+	table.Metatable = i.SetFuncs(i.NewTable(), map[string]lua.LGFunction{"__index": func(l *lua.LState) int {
+		if name := prefix + l.Get(2).String(); slices.Contains(lackingInLua, name) {
+			l.Error(i.value(lack("Lua's "+name)), 0)
+		}
+		return f(l)
+	}})
 }
 
 func digest(script string) string {
@@ -79,7 +99,7 @@ func (i *interpreter) command(raise bool) int {
 	if len(command) == 0 {
 		i.RaiseError("redis.call needs a command")
 	}
-	answer, err := i.server.run(command)
+	answer, err := i.run(command)
 	if err != nil {
 		if raise {
 			i.Error(i.value(err), 0)
@@ -88,6 +108,17 @@ func (i *interpreter) command(raise bool) int {
 	}
 	return i.give(answer)
 }
+
+// run executes a command of the current script.
+func (i *interpreter) run(command []string) (any, error) {
+	// Redis counts the last two as writes here, because replicas may get them.
+	if name := strings.ToUpper(command[0]); i.readOnly && (i.server.writes(name) || name == "PUBLISH" || name == "PFCOUNT") {
+		return nil, errReadOnly
+	}
+	return i.server.run(command)
+}
+
+var errReadOnly = errors.New("ERR Write commands are not allowed from read-only scripts")
 
 // give returns an answer of the server to the script.
 func (i *interpreter) give(answer any) int {
@@ -152,19 +183,25 @@ func reply(c *redis.Peer, result lua.LValue) {
 // compiled contains the compiled scripts, by their source text.
 var compiled sync.Map
 
+// compile returns the compiled script, or the error for the client.
 func compile(script string) (*lua.FunctionProto, error) {
 	if p, ok := compiled.Load(script); ok {
 		return p.(*lua.FunctionProto), nil
 	}
+	if strings.HasPrefix(script, "#!") {
+		return nil, lack("scripts that begin with #!")
+	}
+	var p *lua.FunctionProto
 	chunk, err := parse.Parse(strings.NewReader(script), "user_script")
-	if err != nil {
-		return nil, err
-	}
-	p, err := lua.Compile(chunk, "user_script")
 	if err == nil {
-		compiled.Store(script, p)
+		convertConcatenated(reflect.ValueOf(chunk))
+		p, err = lua.Compile(chunk, "user_script")
 	}
-	return p, err
+	if err != nil {
+		return nil, fmt.Errorf("ERR Error compiling script (new function): %w", err)
+	}
+	compiled.Store(script, p)
+	return p, nil
 }
 
 // manage executes SCRIPT. The caller must hold mu.
@@ -172,7 +209,7 @@ func (s *server) manage(c *redis.Peer, args []string) {
 	switch what := strings.ToUpper(strings.Join(args[:min(1, len(args))], "")); {
 	case what == "LOAD" && len(args) == 2:
 		if _, err := compile(args[1]); err != nil {
-			c.WriteError("ERR Error compiling script (new function): " + err.Error())
+			c.WriteError(err.Error())
 			return
 		}
 		s.scripts[digest(args[1])] = args[1]
@@ -189,12 +226,14 @@ func (s *server) manage(c *redis.Peer, args []string) {
 	case what == "FLUSH":
 		clear(s.scripts)
 		c.WriteOK()
+	case what == "DEBUG" || what == "KILL":
+		c.WriteError(lack("the command SCRIPT " + what).Error())
 	default:
 		c.WriteError("ERR unknown subcommand or wrong number of arguments. Try SCRIPT HELP.")
 	}
 }
 
-// evaluate executes EVAL and EVALSHA. The caller must hold mu.
+// evaluate executes EVAL, EVALSHA and their read-only forms. The caller must hold mu.
 func (s *server) evaluate(c *redis.Peer, command string, args []string) {
 	if len(args) < 2 {
 		c.WriteError(fmt.Sprintf("ERR wrong number of arguments for '%s' command", strings.ToLower(command)))
@@ -216,13 +255,13 @@ func (s *server) evaluate(c *redis.Peer, command string, args []string) {
 	}
 	p, err := compile(script)
 	if err != nil {
-		c.WriteError("ERR Error compiling script (new function): " + err.Error())
+		c.WriteError(err.Error())
 		return
 	}
 	s.scripts[digest(script)] = script
 	i := interpreters.Get().(*interpreter)
 	defer interpreters.Put(i)
-	i.server = s
+	i.server, i.readOnly = s, strings.HasSuffix(command, "_RO")
 	f := i.NewFunctionFromProto(p)
 	f.Env = i.environment(args[:keys], args[keys:])
 	if err := i.CallByParam(lua.P{Fn: f, NRet: 1, Protect: true}); err != nil {
