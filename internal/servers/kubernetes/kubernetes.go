@@ -42,7 +42,7 @@ func init() {
 		Version: regexp.MustCompile(`Kubernetes v(\S+)`),
 		Schemes: []string{"kubernetes"},
 		Requires: []servers.Requirement{{
-			Name: "kube-apiserver", Disables: "nothing: lockcheck serves Leases itself",
+			Name: "kube-apiserver", Disables: "clients that do more than get, create and update Leases in JSON",
 			Find: func(ctx context.Context) (servers.Binary, error) {
 				path, err := servers.Locate("", "kube-apiserver", kubernetesPlaces()...)
 				return servers.Binary{Path: path}, err

@@ -1,12 +1,14 @@
 // Package leases serves the Leases of Kubernetes, for machines without its API server. It
 // keeps them in etcd, as that server does, and refuses an update by a client that has not
-// seen the newest version. It serves no other part of the API.
+// seen the newest version. Clients can get, create and update a Lease in JSON. It refuses
+// everything else with a Status that names what it lacks.
 package leases
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
-	"fmt"
+	"errors"
 	"net/http"
 	"os"
 	"strconv"
@@ -41,104 +43,119 @@ func serve(conf string) error {
 
 func handler(c kubernetes.LeasesConfig, store *clientv3.Client) http.Handler {
 	mux := http.NewServeMux()
-	handle := func(pattern string, answer func(context.Context, *http.Request) (lease, error)) {
+	handle := func(pattern string, answer func(*http.Request) (code int, body any, err error)) {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
-			if r.Header.Get("Authorization") != "Bearer "+c.Token {
-				http.Error(w, "wrong token", http.StatusUnauthorized)
-				return
-			}
 			ctx, cancel := context.WithTimeout(r.Context(), time.Minute) // as the API server
 			defer cancel()
-			l, err := answer(ctx, r)
-			status := http.StatusOK
-			switch refused, ok := err.(refusal); {
-			case ok:
-				http.Error(w, http.StatusText(int(refused)), int(refused))
-				return
-			case err != nil:
-				http.Error(w, err.Error(), http.StatusInternalServerError)
-				return
-			case r.Method == http.MethodPost:
-				status = http.StatusCreated
+			var code int
+			var body any
+			var err error = refusal{http.StatusUnauthorized, "Unauthorized", "wrong token"}
+			if r.Header.Get("Authorization") == "Bearer "+c.Token {
+				code, body, err = answer(r.WithContext(ctx))
+			}
+			if err != nil {
+				refused := refusal{http.StatusInternalServerError, "", err.Error()}
+				errors.As(err, &refused)
+				code, body = refused.code, refused.status()
 			}
 			w.Header().Set("Content-Type", "application/json")
-			w.WriteHeader(status)
-			_ = json.NewEncoder(w).Encode(l) // fails only if the client has gone
+			w.WriteHeader(code)
+			_ = json.NewEncoder(w).Encode(body) // fails only if the client has gone
 		})
 	}
-	const path = "/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases"
-	key := func(r *http.Request, name string) string {
-		return c.Prefix + "/leases/" + r.PathValue("namespace") + "/" + name
-	}
-	handle("GET /readyz", func(ctx context.Context, _ *http.Request) (lease, error) {
-		_, err := store.Get(ctx, c.Prefix)
-		return lease{}, err
+	const path = "/apis/" + apiVersion + "/namespaces/{namespace}/leases"
+	s := storage{store, c.Prefix}
+	handle("GET /readyz", func(r *http.Request) (int, any, error) {
+		_, err := store.Get(r.Context(), c.Prefix)
+		return http.StatusOK, "ok", err
 	})
-	handle("GET "+path+"/{name}", func(ctx context.Context, r *http.Request) (lease, error) {
-		found, err := store.Get(ctx, key(r, r.PathValue("name")))
-		if err != nil {
-			return lease{}, err
-		}
-		if len(found.Kvs) == 0 {
-			return lease{}, refusal(http.StatusNotFound)
-		}
-		var l lease
-		err = json.Unmarshal(found.Kvs[0].Value, &l)
-		return l.at(found.Kvs[0].ModRevision), err
-	})
-	// put stores the Lease in the request unless another version than seen is there.
-	put := func(ctx context.Context, r *http.Request, seen func(lease) (int64, error)) (lease, error) {
-		var l lease
-		if err := json.NewDecoder(r.Body).Decode(&l); err != nil {
-			return l, refusal(http.StatusBadRequest)
-		}
-		version, err := seen(l)
-		name, ok := l.Metadata["name"].(string)
-		if err != nil || !ok {
-			return l, refusal(http.StatusUnprocessableEntity)
-		}
-		b, err := json.Marshal(l)
-		if err != nil {
-			return l, err
-		}
-		k := key(r, name)
-		done, err := store.Txn(ctx).If(clientv3.Compare(clientv3.ModRevision(k), "=", version)).Then(clientv3.OpPut(k, string(b))).Commit()
-		if err == nil && !done.Succeeded {
-			err = refusal(http.StatusConflict)
-		}
-		if err != nil {
-			return l, err
-		}
-		return l.at(done.Header.Revision), nil
-	}
-	handle("POST "+path, func(ctx context.Context, r *http.Request) (lease, error) {
-		return put(ctx, r, func(lease) (int64, error) { return 0, nil })
-	})
-	handle("PUT "+path+"/{name}", func(ctx context.Context, r *http.Request) (lease, error) {
-		return put(ctx, r, func(l lease) (int64, error) {
-			return strconv.ParseInt(fmt.Sprint(l.Metadata["resourceVersion"]), 10, 64)
+	handle("GET "+path+"/{name}", s.get)
+	handle("POST "+path, s.create)
+	handle("PUT "+path+"/{name}", s.update)
+	for _, pattern := range []string{path, path + "/{name}"} {
+		handle(pattern, func(r *http.Request) (int, any, error) {
+			verb := r.Method
+			if verb == http.MethodGet {
+				verb = "list and watch"
+			}
+			return 0, nil, lacks(http.StatusMethodNotAllowed, "MethodNotAllowed", verb)
 		})
+	}
+	handle("/", func(r *http.Request) (int, any, error) {
+		return 0, nil, lacks(http.StatusNotFound, "NotFound", r.URL.EscapedPath())
 	})
 	return mux
 }
 
-// lease is a Lease as the API encodes it.
-type lease struct {
-	Kind       string          `json:"kind"`
-	APIVersion string          `json:"apiVersion"`
-	Metadata   map[string]any  `json:"metadata"`
-	Spec       json.RawMessage `json:"spec,omitempty"`
+// storage answers requests from the Leases in etcd.
+type storage struct {
+	etcd   *clientv3.Client
+	prefix string
 }
 
-// at returns the Lease with the version that etcd gave it.
-func (l lease) at(revision int64) lease {
-	if l.Metadata != nil {
-		l.Metadata["resourceVersion"] = strconv.FormatInt(revision, 10)
+func (s storage) key(namespace, name string) string {
+	return s.prefix + "/leases/" + namespace + "/" + name
+}
+
+func (s storage) get(r *http.Request) (int, any, error) {
+	name := r.PathValue("name")
+	found, err := s.etcd.Get(r.Context(), s.key(r.PathValue("namespace"), name))
+	if err != nil {
+		return 0, nil, err
 	}
-	return l
+	if len(found.Kvs) == 0 {
+		return 0, nil, about(name, http.StatusNotFound, "NotFound", "not found")
+	}
+	var l lease
+	err = json.Unmarshal(found.Kvs[0].Value, &l)
+	return http.StatusOK, l.at(found.Kvs[0].ModRevision), err
 }
 
-// refusal is the status of a request that certainly had no effect.
-type refusal int
+func (s storage) create(r *http.Request) (int, any, error) {
+	l, err := readLease(r)
+	if err != nil {
+		return 0, nil, err
+	}
+	if version, _ := strconv.ParseInt(l.Metadata.ResourceVersion, 10, 64); version != 0 {
+		return 0, nil, errors.New("resourceVersion should not be set on objects to be created") // the API server answers 500 too
+	}
+	l, err = s.put(r.Context(), l, 0, about(l.Metadata.Name, http.StatusConflict, "AlreadyExists", "already exists"))
+	return http.StatusCreated, l, err
+}
 
-func (r refusal) Error() string { return http.StatusText(int(r)) }
+// update also creates a Lease, if the request has no version.
+func (s storage) update(r *http.Request) (int, any, error) {
+	l, err := readLease(r)
+	if err != nil {
+		return 0, nil, err
+	}
+	name := l.Metadata.Name
+	seen, err := strconv.ParseInt(cmp.Or(l.Metadata.ResourceVersion, "0"), 10, 64)
+	switch {
+	case err != nil:
+		return 0, nil, invalid(name, "metadata.resourceVersion: must be a number")
+	case seen == 0:
+		l, err = s.put(r.Context(), l, 0, invalid(name, "metadata.resourceVersion: must be specified for an update"))
+		return http.StatusCreated, l, err
+	}
+	l, err = s.put(r.Context(), l, seen, about(name, http.StatusConflict, "Conflict", "has been modified: apply your changes to the latest version"))
+	return http.StatusOK, l, err
+}
+
+// put stores a Lease, and returns it with its new version. It returns conflict if the stored
+// version is not the one seen; 0 stands for no Lease.
+func (s storage) put(ctx context.Context, l lease, seen int64, conflict refusal) (lease, error) {
+	b, err := json.Marshal(l)
+	if err != nil {
+		return l, err
+	}
+	k := s.key(l.Metadata.Namespace, l.Metadata.Name)
+	done, err := s.etcd.Txn(ctx).If(clientv3.Compare(clientv3.ModRevision(k), "=", seen)).Then(clientv3.OpPut(k, string(b))).Commit()
+	switch {
+	case err != nil:
+		return l, err
+	case !done.Succeeded:
+		return l, conflict
+	}
+	return l.at(done.Header.Revision), nil
+}
