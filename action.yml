@@ -24,7 +24,7 @@ inputs:
     description: Further arguments of `lockcheck run` or `lockcheck program`, separated by spaces or lines
     default: ""
   install-servers:
-    description: Install the servers that are missing
+    description: Install the servers that are missing; MariaDB and ZooKeeper only if the other inputs or their files name them
     default: "true"
   artifact:
     description: Name of the artefact with the folders of the runs, another for each job of a matrix; empty for none
@@ -33,21 +33,42 @@ inputs:
 runs:
   using: composite
   steps:
+    - name: Look for Go
+      id: go
+      shell: bash
+      working-directory: ${{ runner.temp }} # outside of any module, which could ask for another Go
+      run: | # only a Go that can fetch toolchains knows this variable
+        [ -z "$(go env GOTOOLCHAIN 2>/dev/null)" ] || echo found=true >>"$GITHUB_OUTPUT"
     - uses: actions/setup-go@v5
+      if: steps.go.outputs.found != 'true' # it changes the PATH of the job's later steps
       with:
         go-version-file: ${{ github.action_path }}/go.mod
         cache: false # it only looks into the workspace, where this go.sum is not
     - name: Build lockcheck
       shell: bash
       working-directory: ${{ github.action_path }}
+      env:
+        GOTOOLCHAIN: auto # an older Go fetches the one that go.mod names, for this step only
       run: make build
     - name: Install servers
       if: inputs.install-servers == 'true'
       shell: bash
-      working-directory: ${{ github.action_path }}
       env:
         CI: "" # else what only our own tests need is installed too
-      run: make servers
+        INPUTS: ${{ inputs.backend }} ${{ inputs.scenarios }} ${{ inputs.args }}
+        PROGRAM: ${{ inputs.program }}
+        INSTALL: ${{ github.action_path }}/scripts/install-servers
+      run: | # only if the inputs or their files name them: MariaDB replaces the runner's MySQL
+        read -rd '' -a words <<<"$INPUTS" || true
+        text=$INPUTS
+        for file in "${words[@]}" "$PROGRAM" "${PROGRAM:+$PROGRAM/lockcheck.yaml}"; do
+          [ ! -f "$file" ] || text+=$(cat -- "$file")
+        done
+        servers=()
+        for server in mariadb zookeeper; do
+          if [[ $text == *$server* || " ${words[*]} " =~ [\ =,]all[\ ,] ]]; then servers+=("$server"); fi
+        done
+        "$INSTALL" "${servers[@]}"
     - name: Run
       shell: bash
       env: # as variables, so that no input is ever part of the script
