@@ -1,22 +1,11 @@
-# Chaos Mesh injects faults one after another while lockcheck judges the lock.
+# Chaos Mesh injects faults one after another. Apply it while the Job of watch.yaml runs, which
+# has the verdict: a Workflow counts as accomplished even if one of its Tasks has failed.
 apiVersion: chaos-mesh.org/v1alpha1
 kind: Workflow
 metadata: {name: lock-under-chaos}
 spec:
-  entry: both
+  entry: faults
   templates:
-    - name: both
-      templateType: Parallel
-      deadline: 6m
-      children: [watch, faults]
-    - name: watch
-      templateType: Task
-      deadline: 6m
-      task:
-        container:
-          name: watch
-          image: my-lock:1
-          command: [lockcheck, watch, --for, 5m, --backend, redis, --client, ./my-lock, --endpoints, "redis://redis:6379", --allow-remote]
     - name: faults
       templateType: Serial
       deadline: 5m
