@@ -34,7 +34,38 @@ homebrew_casks:
   - repository: {owner: lockcheck, name: homebrew-tap}
     description: Tests distributed locks under faults
     homepage: https://github.com/lockcheck/lockcheck
-    manpages: [man/*]
+    # By name, because GoReleaser expands patterns only from 2.14 on, and Homebrew rejects them.
+    manpages:
+      - man/lockcheck-bench.1
+      - man/lockcheck-check.1
+      - man/lockcheck-cleanup.1
+      - man/lockcheck-completion-bash.1
+      - man/lockcheck-completion-fish.1
+      - man/lockcheck-completion-powershell.1
+      - man/lockcheck-completion-zsh.1
+      - man/lockcheck-completion.1
+      - man/lockcheck-doctor.1
+      - man/lockcheck-explain.1
+      - man/lockcheck-faults.1
+      - man/lockcheck-hunt.1
+      - man/lockcheck-list.1
+      - man/lockcheck-matrix.1
+      - man/lockcheck-mutants.1
+      - man/lockcheck-open.1
+      - man/lockcheck-plot.1
+      - man/lockcheck-program.1
+      - man/lockcheck-protocol-check.1
+      - man/lockcheck-replay.1
+      - man/lockcheck-reproduce.1
+      - man/lockcheck-run.1
+      - man/lockcheck-schema.1
+      - man/lockcheck-serve.1
+      - man/lockcheck-shrink.1
+      - man/lockcheck-sweep.1
+      - man/lockcheck-verify.1
+      - man/lockcheck-version.1
+      - man/lockcheck-watch.1
+      - man/lockcheck.1
     completions:
       bash: completions/lockcheck.bash
       zsh: completions/_lockcheck

@@ -2,12 +2,16 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+
+	"go.yaml.in/yaml/v3"
 
 	"github.com/lockcheck/lockcheck/internal/manual"
 )
@@ -63,5 +67,23 @@ func TestManPages(t *testing.T) {
 		if !strings.Contains(string(out), want) {
 			t.Errorf("the man pages do not have %q", want)
 		}
+	}
+}
+
+func TestTheCaskListsEachManPage(t *testing.T) {
+	var release struct {
+		Casks []struct{ Manpages []string } `yaml:"homebrew_casks"`
+	}
+	text, err := os.ReadFile("../../.goreleaser.yaml")
+	if err := errors.Join(err, yaml.Unmarshal(text, &release)); err != nil || len(release.Casks) != 1 {
+		t.Fatalf("%d casks: %v", len(release.Casks), err)
+	}
+	a := &app{stdout: io.Discard, stderr: io.Discard}
+	var want []string
+	for _, p := range manual.Man(a.root(), statuses) {
+		want = append(want, "man/"+p.Name)
+	}
+	if slices.Sort(want); !slices.Equal(release.Casks[0].Manpages, want) {
+		t.Errorf("the manpages in .goreleaser.yaml must be %v", want)
 	}
 }
