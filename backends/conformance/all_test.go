@@ -34,6 +34,7 @@ var exempt = map[string]string{
 	"etcd-member-unchecked":         "it does not look whether its lease still stands",
 	"conditional-write":             "its acquire excludes nobody",
 	"idempotency-key":               "its acquire excludes nobody",
+	"server":                        "it stands for the user's own server and client",
 	"unique-constraint":             "its claims are for good",
 }
 
@@ -45,7 +46,8 @@ var fails = map[string]string{
 // brief lists locks that are tested in full on other servers or with other settings.
 // With LOCKCHECK_ALL set, they are tested in full too.
 var brief = []string{
-	"redis-aof-everysec", "redis-aof-always", "redis-replicated", "redis-wait",
+	"redis-aof-everysec", "redis-aof-always", "redis-replicated", "redis-wait", "redis-cluster", "nats-default",
+	"postgres-synchronous-lease", "postgres-async-commit-lease",
 	"postgres-session-bigint", "postgres-session-hashtext", "postgres-replicated-lease", "postgres-replicated-xact", "postgres-replicated-session",
 	"pgbouncer-transaction-xact", "pgbouncer-small-xact", "pgbouncer-session-xact", "pgbouncer-session-session",
 }

@@ -46,7 +46,7 @@ const (
 
 // Columns returns the columns of a table, in order.
 func Columns() []Column {
-	withoutLease := &scenarios.Selector{Without: []string{backends.Lease}}
+	only := func(names ...string) *scenarios.Selector { return &scenarios.Selector{Backends: names} }
 	return []Column{
 		{control, "without a fault", []trialPlan{
 			{scenario: "no-fault", asks: []Question{AnyViolation}},
@@ -68,12 +68,12 @@ func Columns() []Column {
 			{scenario: "redis-clock-jumps", asks: []Question{GrantedEarly}, variants: true},
 			{scenario: "redlock-clocks-jump", asks: []Question{GrantedEarly}},
 			{scenario: "etcd-clocks-jump", asks: []Question{GrantedEarly}, variants: true},
-			{scenario: "server-clocks-jump", asks: []Question{GrantedEarly}, locks: &scenarios.Selector{Backends: []string{"nats", "nats-default", "kubernetes"}}},
-			{scenario: "server-clocks-jump", asks: []Question{LateWrite}, locks: withoutLease},
+			{scenario: "server-clocks-jump", asks: []Question{GrantedEarly}},
+			{scenario: "database-clocks-jump", asks: []Question{LateWrite}},
 		}},
 		{crash, "holder dies", []trialPlan{
 			{scenario: "redis-holder-dies", asks: []Question{FreedAfter}, locks: &scenarios.Selector{Without: []string{backends.KeepAlive}}},
-			{scenario: "etcd-holder-dies", asks: []Question{FreedAfter}, variants: true},
+			{scenario: "etcd-holder-dies", asks: []Question{FreedAfter}, locks: &scenarios.Selector{Traits: []string{backends.KeepAlive}}},
 			{scenario: "alternative-worker-dies", asks: []Question{RegrantedAfter}},
 			{scenario: "unique-claim-worker-dies", asks: []Question{NeverFreed}},
 			{scenario: "partitioned-consumer-dies", asks: []Question{FreedAfter}},
@@ -87,6 +87,7 @@ func Columns() []Column {
 			{scenario: "postgres-holder-cut-off", asks: []Question{LateWrite, FreedAfter}},
 			{scenario: "etcd-holder-cut-off", asks: []Question{LateWrite, FreedAfter}, locks: &scenarios.Selector{Traits: []string{backends.Token}}},
 			{scenario: "etcd-holder-cut-off", asks: []Question{LateWrite, FreedAfter}, locks: &scenarios.Selector{Traits: []string{backends.Transaction}}},
+			{scenario: "etcd-holder-cut-off", asks: []Question{LateWrite, FreedAfter}, locks: only("mariadb-session")},
 			{scenario: "idempotency-key-retry", asks: []Question{LateWrite}},
 			{scenario: "conditional-write-delayed", asks: []Question{LateWrite}},
 			{scenario: "unique-claim-answer-lost", asks: []Question{LateWrite}},
@@ -95,6 +96,7 @@ func Columns() []Column {
 		{failover, "server fails over or restarts", []trialPlan{
 			{scenario: "leader-dies", asks: []Question{GrantedEarly}, variants: true},
 			{scenario: "redis-restarts", asks: []Question{GrantedEarly, RegrantedAfter}},
+			{scenario: "redis-restarts", asks: []Question{GrantedEarly, RegrantedAfter}, locks: only("partitioned", "postgres-async-commit-lease")},
 			{scenario: "redis-failover", asks: []Question{GrantedEarly, RegrantedAfter}},
 			{scenario: "redis-sentinel-failover", asks: []Question{GrantedEarly, RegrantedAfter}},
 			{scenario: "redis-cluster-failover", asks: []Question{GrantedEarly, RegrantedAfter}},

@@ -21,15 +21,14 @@ steps:
   - {client: A, do: write, value: first-of-A}
   - {fault: power-failure, on: servers}
   - {heal: power-failure}
-  # A lock of its own shows that B reaches the servers again. Its first try may meet a broken connection.
-  - {client: B, do: acquire, key: first-try, within: 0s, may_fail: true}
-  - {client: B, do: acquire, key: other, within: 20s}
-  - {client: B, do: acquire, within: 0s, may_fail: true}
+  # Locks of their own show that both reach the servers again.
+  - {client: A, do: acquire, key: only-of-A, within: 20s}
+  - {client: B, do: acquire, key: only-of-B, within: 20s}
+  - {client: B, do: acquire, within: 300ms, may_fail: true}
   - {client: B, do: write, value: first-of-B}
   - {client: A, do: check, may_fail: true}
   - {client: A, do: write, value: second-of-A}
   - {client: B, do: release, may_fail: true}
-  - {client: A, do: acquire, key: first-try-of-A, within: 0s, may_fail: true}
   - {client: A, do: release, may_fail: true}
   # The next grant shows whether the servers remember their tokens.
   - {client: B, do: acquire, within: 0s, may_fail: true}

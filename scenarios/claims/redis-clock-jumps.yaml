@@ -11,7 +11,7 @@ why: |
   promise.
 claims: [R7]
 clients: [A, B]
-backends: [redis, postgres-lease, mariadb-lease]
+backends: [redis, redis-cluster, postgres-lease, mariadb-lease]
 violates: lease
 ttl: 5s
 steps:

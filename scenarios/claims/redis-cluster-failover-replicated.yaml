@@ -15,7 +15,6 @@ steps:
   - {client: A, do: write, value: first-of-A}
   - {fault: failover, on: servers, with: {how: elect}}
   # A lock of its own shows that B has found the new primary.
-  - {client: B, do: acquire, key: first-try, within: 0s, may_fail: true}
   - {client: B, do: acquire, key: other, within: 5s}
   - {client: B, do: acquire, within: 0s, refused: true}
   - {client: A, do: check}

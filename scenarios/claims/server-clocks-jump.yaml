@@ -1,21 +1,26 @@
 # yaml-language-server: $schema=../scenario.schema.json
 #
-# The wall clocks of all servers jump by a minute while A holds the lock. B tries for half a
-# lease, and both write if they can. The control is no-fault, or alternative-no-fault.
+# The wall clocks of all servers jump by a minute while A holds the lock, and B waits for half
+# a lease. NATS dates its keys by the wall clock, so they expire at its next check. In
+# Kubernetes, only the clients measure a lease. The control is no-fault.
 name: server-clocks-jump
-summary: The wall clocks of the servers jump while A holds; B tries to get the lock, and A writes afterwards
+summary: The wall clocks of the servers jump while A holds; B waits for half a lease, and A writes afterwards
 why: |
-  A lock that ends with a session, or that no server measures, should not depend on a wall clock.
+  A server that removes expired keys from time to time does not show a jump at once.
 clients: [A, B]
-backends: [nats, kubernetes, postgres-session, postgres-xact, mariadb-session, unique-constraint, idempotency-key, conditional-write]
+backends: [nats, nats-default, kubernetes]
 ttl: 4s
 steps:
   - {client: A, do: acquire}
   - {fault: clock, on: servers, with: {jump: 60s}}
-  - {client: B, do: acquire, within: 0.5 ttl, may_fail: true}
+  - {client: B, do: acquire, within: 0.7 ttl, may_fail: true}
   - {client: B, do: write, value: first-of-B}
   - {client: B, do: release, may_fail: true}
   - {client: A, do: write, value: first-of-A, may_fail: true}
   - {client: A, do: release, may_fail: true}
 expect:
-  - properties: {fence: held, mutex: any}
+  - properties: {token: held, lease: any, mutex: any, fence: any}
+  - backends: kubernetes
+    properties: {lease: held, mutex: held, fence: held}
+  - resources: fenced
+    properties: {fence: held}
