@@ -63,7 +63,7 @@ test: ## run the tests of the main module; first installs missing servers, if th
 
 QUICK := ./checker/... ./history ./scenarios ./reports ./reports/plot ./backends ./backends/memory ./nemesis/network/proxy \
 	./internal/agent ./internal/client ./internal/guard ./internal/memnet ./internal/registry ./internal/secret ./internal/verdict ./internal/virtual/... \
-	./internal ./internal/copies ./internal/moves ./internal/program ./internal/search ./internal/stage ./internal/story ./internal/tracker ./internal/wire/...
+	./internal ./internal/address ./internal/endpoints ./internal/servers/custom ./internal/shell ./internal/copies ./internal/moves ./internal/program ./internal/search ./internal/stage ./internal/story ./internal/tracker ./internal/wire/...
 quick: ## run the tests of packages that need no server
 	$(GO) test $(TESTFLAGS) -short $(QUICK)
 
@@ -135,7 +135,8 @@ bench-locks: build ## measure what locks cost, for the table in docs/performance
 	$(BIN) bench --format markdown
 
 MATRIX ?= $${TMPDIR:-/tmp}/lockcheck-matrix
-matrix: build ## test each lock under faults, for docs/matrix.md and docs/choose.md
+matrix: build kube-apiserver kubernetes ## test each lock under faults, for docs/matrix.md and docs/choose.md
+	@scripts/install-servers tests
 	rm -rf $(MATRIX)
 	$(BIN) matrix --full --seed 1 --out $(MATRIX)/locks
 	PATH="$$PWD/bin:$$PATH" lockcheck matrix --full --seed 1 --out $(MATRIX)/token --backend redis --client 'lockcheck mutant correct-redis'

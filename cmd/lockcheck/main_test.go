@@ -33,6 +33,7 @@ func TestMain(m *testing.M) {
 //	action FILE               write the script with which the GitHub Action runs lockcheck
 //	[redis] [etcd] [postgres]  the server is installed
 //	[npm-tools]                the packages of $EXAMPLES are installed
+//	[npm-clients]              the packages of $NODE_CLIENTS are installed
 //	[root]                     these tests run as root
 func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
@@ -48,6 +49,7 @@ func TestScripts(t *testing.T) {
 			e.Setenv("XDG_STATE_HOME", filepath.Join(e.WorkDir, ".state"))
 			examples, err := filepath.Abs("../../examples/programs")
 			e.Setenv("EXAMPLES", examples)
+			e.Setenv("NODE_CLIENTS", filepath.Join(examples, "../../clients/node"))
 			return err
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": exits, "conforms": conforms, "build": build, "action": action},
@@ -58,6 +60,9 @@ func TestScripts(t *testing.T) {
 				return err == nil && b.Path != "embedded", nil
 			case "npm-tools":
 				_, err := os.Stat("../../examples/programs/node_modules")
+				return err == nil, nil
+			case "npm-clients":
+				_, err := os.Stat("../../clients/node/node_modules/mongodb-lock")
 				return err == nil, nil
 			case "root":
 				return os.Geteuid() == 0, nil

@@ -35,7 +35,7 @@ func (s serverFlags) describe(inFile func() (*custom.Config, error)) (c *custom.
 	case c == nil && s.url != "":
 		return nil, usagef("--%s needs --%s", custom.URLFlag, custom.Field)
 	case s.url != "":
-		c.SetURL(s.url)
+		c.URL, c.FlagURL = s.url, true
 	}
 	return c, nil
 }

@@ -27,6 +27,9 @@ func TestScenariosOfClaims(t *testing.T) {
 		{"postgres-failover", "postgres-replicated-xact"},
 		{"redlock-frozen-during-acquire", "redlock"},
 		{"etcd-leader-unheard", "etcd"},
+		{"redis-cluster-failover", "redis-cluster"},
+		{"redis-cluster-failover-replicated", "redis-cluster"},
+		{"postgres-synchronous-failover", "postgres-synchronous-lease"},
 	} {
 		t.Run(c.scenario, func(t *testing.T) {
 			sc, err := scenarios.Load(c.scenario)

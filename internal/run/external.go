@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/lockcheck/lockcheck/backends/resource"
+	"github.com/lockcheck/lockcheck/internal/address"
+	"github.com/lockcheck/lockcheck/internal/servers/custom"
 	"github.com/lockcheck/lockcheck/nemesis"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -43,6 +45,19 @@ func outOfReachOfOthers(kind nemesis.Kind, with map[string]string, on, clients [
 	for _, target := range on {
 		if !onClients(target, clients) {
 			return fmt.Sprintf("fault %s cannot hit %s: this run did not start the servers, so only faults on clients and their links are available", kind.Name, target)
+		}
+	}
+	return ""
+}
+
+// adviceOnURLs returns why the user's client may have been unable to use the URLs that it got, or "".
+func (s Spec) adviceOnURLs() string {
+	if s.Server != nil && s.Server.URL == "" {
+		return fmt.Sprintf("its URL had the form %s: choose another with --%s 'http://{address}', or with the field url", custom.DefaultURL, custom.URLFlag)
+	}
+	for _, e := range s.Servers {
+		if u, err := address.Parse(e.URL); err == nil && s.ExternalClient() && u.AsksForTLS() && !u.IsLocal() {
+			return `its URL may name a proxy: check the server's certificate against the host in the field "origin"`
 		}
 	}
 	return ""

@@ -123,14 +123,14 @@ func TestNameServers(t *testing.T) {
 	for range 5 {
 		five = append(five, backends.Endpoint{Software: "redis"})
 	}
-	named, err := run.NameServers(b, backends.Options{}, five)
+	named, err := endpoints.Name(b, five)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if named[0].Name != "redis-1" || named[4].Name != "redis-5" || five[0].Name != "" {
 		t.Errorf("the names are %v, those that were given %v", named, five)
 	}
-	if _, err := run.NameServers(b, backends.Options{}, five[:2]); err == nil || !strings.Contains(err.Error(), "needs the servers redis, redis, redis, redis, redis") {
+	if _, err := endpoints.Name(b, five[:2]); err == nil || !strings.Contains(err.Error(), "needs the servers redis, redis, redis, redis, redis") {
 		t.Errorf("two of five: %v", err)
 	}
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/lockcheck/lockcheck/internal/copies"
 	"github.com/lockcheck/lockcheck/internal/moves"
 	"github.com/lockcheck/lockcheck/internal/servers"
-	"github.com/lockcheck/lockcheck/internal/servers/custom"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/internal/story"
 	"github.com/lockcheck/lockcheck/reports"
@@ -94,8 +93,8 @@ func (r *record) play(ctx context.Context, on stage.Platform) error {
 	r.summary.AtMessage = cmp.Or(strings.Join(report.AtMessages, " and "), r.summary.AtMessage)
 	// If others disturb clients, one that could start may do so again.
 	r.summary.Unusable = report.NoActors && o.ExternalClient() && !(o.Outsiders && o.Repeat > 1) || report.NoServers && o.Server != nil
-	if report.NoActors && o.Server != nil && o.Server.URL == "" {
-		failure = fmt.Errorf("%w (its URL had the form %s: choose another with --%s 'http://{address}', or with the field url)", failure, custom.DefaultURL, custom.URLFlag)
+	if advice := o.adviceOnURLs(); report.NoActors && advice != "" {
+		failure = fmt.Errorf("%w (%s)", failure, advice)
 	}
 	r.finish(ctx, failure)
 	return r.close()

@@ -138,7 +138,9 @@ func (s Spec) Command(verb string, sc *scenarios.Scenario) string {
 	}
 	if s.Server != nil {
 		add(custom.Field, s.Server.Masked().Source)
-		add(custom.URLFlag, s.Server.Masked().URL)
+		if s.Server.FlagURL {
+			add(custom.URLFlag, s.Server.Masked().URL)
+		}
 	} else if s.Backend.Name != custom.Name {
 		add("backend", s.Backend.Name)
 	}
@@ -194,6 +196,9 @@ func (s Spec) Available() error {
 		if _, err := s.Backend.Command(); err != nil {
 			return err
 		}
+	}
+	if s.Backend.Name == custom.Name && s.Server == nil && len(s.Servers) == 0 {
+		return custom.ErrNoServer
 	}
 	if s.Backend.Servers == nil || len(s.Servers) > 0 {
 		return nil

@@ -58,6 +58,11 @@ const phaseShare = 4
 func (h Hunt) Run(ctx context.Context) (*Found, error) {
 	h.Plan.Cache, h.Plan.Command, h.Plan.Keep = servers.NewCache(), nil, []reports.Status{reports.Violation}
 	defer h.Plan.Cache.Close()
+	if r, err := h.Plan.CheckAdapter(ctx); err != nil {
+		return nil, err
+	} else if r != nil && r.Unusable {
+		return nil, fmt.Errorf("%s; see %s", strings.Join(r.Reasons, "; "), r.Dir)
+	}
 	begin := time.Now()
 	for _, search := range []func(context.Context) (*Found, error){h.tellStories, h.simulate} {
 		if f, err := search(ctx); err != nil || f != nil {

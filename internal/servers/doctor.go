@@ -92,6 +92,9 @@ func (r Requirement) check(ctx context.Context) Check {
 	bin, err := r.Find(ctx)
 	if err == nil {
 		c.Found, c.Path, c.Version = true, bin.Path, bin.Version
+		if bin.Fork != "" {
+			c.Version = bin.Fork + " " + bin.Version
+		}
 		return c
 	}
 	c.Problem, c.Disables, c.Install = err.Error(), r.Disables, r.install()

@@ -18,6 +18,9 @@ const Name = "server"
 // ErrNoClient means that the user gave a server, but no client for it.
 var ErrNoClient = errors.New("lockcheck has no client for your own server: give yours with --client")
 
+// ErrNoServer means that the user chose the backend [Name], but gave no server.
+var ErrNoServer = errors.New("the backend " + Name + " needs the command of your server: give it with --server")
+
 func init() {
 	backends.Register(backends.Backend{
 		Name:    Name,
@@ -37,7 +40,7 @@ func FindBackend(name string, c *Config) (backends.Backend, error) {
 		return b, err
 	}
 	if c == nil {
-		return b, errors.New("the backend " + Name + " needs the command of your server: give it with --server")
+		return b, ErrNoServer
 	}
 	description, err := json.Marshal(c)
 	nodes := Nodes(max(c.Nodes, 1), map[string]string{descriptionOption: string(description)})

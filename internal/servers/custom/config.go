@@ -24,6 +24,7 @@ type Config struct {
 	Env     []string      `json:"env,omitempty"`
 	Ready   string        `json:"ready,omitempty"`
 	URL     string        `json:"url,omitempty"`
+	FlagURL bool          `json:"flag_url,omitempty"` // URL is the value of URLFlag
 	Nodes   int           `json:"nodes,omitempty"`
 	Timeout time.Duration `json:"timeout_ns,omitempty"`
 
@@ -71,8 +72,12 @@ func (c *Config) Complete(nodes int) error {
 	}
 	var errs []error
 	wrong := func(field string, err error) {
+		place := cmp.Or(c.places[field], c.place, "--"+Field)
+		if field == "url" && c.FlagURL {
+			place = "--" + URLFlag
+		}
 		if err != nil {
-			errs = append(errs, fmt.Errorf("%s: %w", cmp.Or(c.places[field], c.place, "--"+Field), err))
+			errs = append(errs, fmt.Errorf("%s: %w", place, err))
 		}
 	}
 	switch used := settings.Placeholders(slices.Concat(c.Command, c.Env)...); {
@@ -107,14 +112,6 @@ func (c *Config) checkURL() error {
 		return errors.New("write it as SCHEME://{address}, with any login, path and parameters; with several nodes, clients get one URL for each")
 	}
 	return nil
-}
-
-// SetURL replaces the form of the URL with the value of [URLFlag].
-func (c *Config) SetURL(form string) {
-	if c.places == nil {
-		c.places = map[string]string{}
-	}
-	c.URL, c.places["url"] = form, "--"+URLFlag
 }
 
 // Texts returns everything that may contain secrets.

@@ -2,6 +2,7 @@ package redis
 
 import (
 	"fmt"
+	"os/exec"
 	"strings"
 	"testing"
 	"time"
@@ -117,5 +118,22 @@ func TestMemoryIsLimited(t *testing.T) {
 	c := serverstest.RedisClient(t, n.Endpoint().URL)
 	if got, err := c.ConfigGet(t.Context(), "maxmemory*").Result(); err != nil || got["maxmemory"] != "0" || got["maxmemory-policy"] != "noeviction" {
 		t.Errorf("settings %v, %v", got, err)
+	}
+}
+
+func TestValkeyIsFoundAndNamed(t *testing.T) {
+	path, err := exec.LookPath("valkey-server")
+	if err != nil {
+		t.Skip(err)
+	}
+	onlyValkey := servers.Software{Name: "redis", Program: "no-such-redis-server"}
+	redis, _ := servers.Lookup("redis")
+	onlyValkey.Forks, onlyValkey.Version = redis.Forks, redis.Version
+	if b, err := onlyValkey.Find(t.Context(), ""); err != nil || b.Path != path {
+		t.Errorf("found %+v, %v", b, err)
+	}
+	n := serverstest.Start(t, serverstest.NewLocal(t, map[string]string{"redis": path}), serverstest.One("redis"))[0]
+	if n.Product() != "valkey" || n.Software() != "redis" {
+		t.Errorf("it is %s, as %s", n.Product(), n.Software())
 	}
 }

@@ -1,6 +1,6 @@
 // Command cmd writes the results of `lockcheck matrix` into the documentation, given the
 // folders with these results. NAME=FOLDER gives the only row of a folder another name.
-// `make matrix` runs it. To add locks to the rows that are there, the first folder is docs.
+// `make matrix` runs it.
 package main
 
 import (
@@ -72,12 +72,7 @@ func document(docs string, folders []string) error {
 	}
 	files := map[string][]byte{"matrix.json": data.Bytes(), "matrix.md": results.Bytes(), "choose.md": []byte(choose)}
 	for name, r := range pictures {
-		if _, gone := os.Stat(dirs[r.Dir]); gone != nil {
-			files[name], err = os.ReadFile(filepath.Join(docs, name)) // drawn when that row was measured
-		} else {
-			files[name], err = draw(dirs[r.Dir])
-		}
-		if err != nil {
+		if files[name], err = draw(dirs[r.Dir]); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 	}

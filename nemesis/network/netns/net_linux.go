@@ -118,7 +118,7 @@ func NewNet() (*Net, error) {
 
 func who(unprivileged bool) string {
 	if unprivileged {
-		return "an ordinary user, with a user namespace; the kernel may forbid user namespaces: see user.max_user_namespaces and kernel.unprivileged_userns_clone"
+		return "an ordinary user, with a user namespace; the kernel may forbid user namespaces: see user.max_user_namespaces, kernel.unprivileged_userns_clone and kernel.apparmor_restrict_unprivileged_userns"
 	}
 	return "root"
 }
