@@ -113,12 +113,16 @@ func splitHost(text string) Host {
 	return Host{Name: name, Port: port}
 }
 
+var hostName = regexp.MustCompile(`^(?:[\pL\d_.-]+|[[:xdigit:].]*:[[:xdigit:]:.]+(?:%[\w.-]+)?)$`)
+
 // complete adds the default port, and checks the host.
 func (h *Host) complete(scheme string) error {
 	h.Port = cmp.Or(h.Port, defaultPorts[scheme])
 	switch port, err := strconv.ParseUint(h.Port, 10, 16); {
 	case h.Name == "":
 		return errors.New("it names no host: add one, such as 127.0.0.1")
+	case !h.IsSocket() && !hostName.MatchString(h.Name):
+		return errors.New("want a URL whose hosts are names or IP addresses")
 	case h.Port == "":
 		return fmt.Errorf("lockcheck knows no default port of %s://: write each host as HOST:PORT", scheme)
 	case err != nil:

@@ -60,6 +60,7 @@ func TestErrorsSayWhatToDoAndKeepSecrets(t *testing.T) {
 		"redis://u:s3cret/x@host":     "%2F",
 		"redis://u:s3cret?x@host":     "%3F",
 		"redis://u:s3cret%@host":      "%25",
+		"redis://u:s3cret@a b:1":      "names or IP addresses",
 		"redis://":                    "names no host",
 		"postgres://a,b?port=1,2,3":   "different numbers",
 	} {

@@ -114,11 +114,10 @@ func Name(b backends.Backend, given []backends.Endpoint) ([]backends.Endpoint, e
 	case len(b.Nodes) == 0 && software(needs[len(needs)-1]).Promotes && slices.Equal(slices.Compact(slices.Clone(needs)), slices.Compact(slices.Clone(has))):
 		return given, nil // the servers that promote know how many there are
 	}
-	err := fmt.Errorf("backend %s needs the servers %s, in this order; got %s", b.Name, strings.Join(needs, ", "), strings.Join(has, ", "))
 	if slices.Contains(has, custom.Name) {
-		err = fmt.Errorf("%w, which stands for an unknown scheme: leave out --backend to test your own server", err)
+		return nil, fmt.Errorf("want a URL of a %s server for the backend %s; to test another kind of server, leave out --backend and give your own --client", needs[0], b.Name)
 	}
-	return nil, err
+	return nil, fmt.Errorf("backend %s needs the servers %s, in this order; got %s", b.Name, strings.Join(needs, ", "), strings.Join(has, ", "))
 }
 
 // visible returns the servers of a backend that clients use.

@@ -13,7 +13,7 @@ const legend = `A result such as "late write accepted 5 of 5" counts the runs th
 median. The verdict follows from the results:
 
 - **protects data in any store that checks the token**, or **in the same database**: no run accepted a late write, whether the holder was
-  frozen, the network was cut or a server failed;
+  frozen, the network was cut, or servers failed or lost power;
 - **only avoids duplicate work**: at least one run accepted a late write, or a token was repeated;
 - **breaks without a fault**: a run without any fault broke a promise;
 - **not shown**: the runs do not decide.
