@@ -15,8 +15,8 @@ violates: lease
 
 steps:
   # A server that syncs once a second syncs its first write after a pause at once.
-  - {client: B, do: acquire}
-  - {client: B, do: release}
+  - {client: B, do: acquire, key: first}
+  - {client: B, do: release, key: first}
   - {client: A, do: acquire}
   - {client: A, do: write, value: first-of-A}
   - {fault: power-failure, on: servers}
