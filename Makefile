@@ -136,7 +136,7 @@ bench-locks: build ## measure what locks cost, for the table in docs/performance
 
 MATRIX ?= $${TMPDIR:-/tmp}/lockcheck-matrix
 matrix: build kube-apiserver kubernetes ## test each lock under faults, for docs/matrix.md and docs/choose.md
-	@scripts/install-servers tests
+	@scripts/install-servers mariadb zookeeper
 	rm -rf $(MATRIX)
 	$(BIN) matrix --full --seed 1 --out $(MATRIX)/locks
 	PATH="$$PWD/bin:$$PATH" lockcheck matrix --full --seed 1 --out $(MATRIX)/token --backend redis --client 'lockcheck mutant correct-redis'

@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/pgconfig"
 )
 
 // observer reads pg_locks on the server itself, where sessions have the names of
@@ -15,11 +16,19 @@ import (
 type observer struct{ db *pgx.Conn }
 
 func observe(ctx context.Context, c backends.Config) (backends.Observer, error) {
-	urls := c.URLs(primarySoftware)
-	if len(urls) == 0 {
+	if len(c.URLs(primarySoftware)) == 0 {
 		return nil, fmt.Errorf("the postgres observer needs a postgres server, not only a pooler: %w", errors.ErrUnsupported)
 	}
-	db, err := pgx.Connect(ctx, urls[0])
+	connection, err := pgconfig.For(c, primarySoftware)
+	if err != nil {
+		return nil, err
+	}
+	config, err := pgx.ParseConfig("")
+	if err != nil {
+		return nil, err
+	}
+	config.Config = *connection
+	db, err := pgx.ConnectConfig(ctx, config)
 	if err != nil {
 		return nil, fmt.Errorf("postgres observer: %w", err)
 	}

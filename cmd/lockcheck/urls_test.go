@@ -133,6 +133,7 @@ func TestPostgresURLs(t *testing.T) {
 		"localhost" + verify,
 		"localhost:" + stoptest.FreePort(t) + ",localhost:" + port + verify,
 		remoteName + ":1" + verify + "&host=localhost&port=" + port,
+		"localhost" + verify + "&hostaddr=127.0.0.1",
 		"/postgres?host=" + url.QueryEscape(filepath.Join(dir, "postgres")),
 	} {
 		runCutHolder(t, "postgres-lease", login+address, exitOK, passed)

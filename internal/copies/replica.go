@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
@@ -32,6 +33,11 @@ type replica struct {
 	log    *logFile
 
 	*execution // the latest; nil before the first
+
+	// starting is held while the copy starts, so that a proxy that asks who has opened its first
+	// connection waits for the answer. It guards started.
+	starting sync.Mutex
+	started  *guard.Family // of the latest execution
 
 	worked      time.Duration  // the latest time at which it certainly worked, or 0
 	stretches   int            // that have ended
@@ -84,10 +90,13 @@ var errNotStarted = errors.New("it has not started")
 
 // PIDs implements stage.Copy.
 func (r *replica) PIDs() ([]int, error) {
-	if r.execution == nil {
+	r.starting.Lock()
+	family := r.started
+	r.starting.Unlock()
+	if family == nil {
 		return nil, errNotStarted
 	}
-	return r.family.PIDs()
+	return family.PIDs()
 }
 
 // MainPID implements stage.Copy.
@@ -113,7 +122,10 @@ func (p *player) launch(r *replica) error {
 	x := &execution{began: p.now()}
 	verdict.Note(p.stage.Events, history.Event{F: worklog.LaunchEvent, Client: r.name})
 	p.update(func() { r.execution = x })
+	r.starting.Lock()
 	family, err := guard.StartFamily(r.values.ExpandAll(p.config.Command), p.config.Dir, p.environment(r.values), sink)
+	r.started = family
+	r.starting.Unlock()
 	if err != nil {
 		output.Close()
 		return fmt.Errorf("the program cannot start: %w", err)

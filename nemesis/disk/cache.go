@@ -16,8 +16,10 @@ import (
 type cache struct {
 	mu     sync.Mutex
 	dirty  map[fileID]*dirtyFile
-	synced int64 // files that were synced after a write
-	err    error // why a write could not be followed
+	synced int64  // files that were synced after a write
+	used   bool   // a file in the data folder was written to
+	stray  string // a file elsewhere that was written to, or ""
+	err    error  // why a write could not be followed
 }
 
 // fileID identifies a file whatever its name is.
@@ -48,6 +50,7 @@ const atEnd = -1
 func (c *cache) write(info os.FileInfo, name string, open func() (*os.File, error), offset, length int64) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.used = true
 	d := c.dirty[idOf(info)]
 	if d == nil {
 		file, err := open()
@@ -78,6 +81,13 @@ func (c *cache) write(info os.FileInfo, name string, open func() (*os.File, erro
 		d.blocks[at] = block[:n]
 	}
 	return nil
+}
+
+// bypass records that a file is changed in a way that the cache cannot undo.
+func (c *cache) bypass(path string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.stray = cmp.Or(c.stray, path)
 }
 
 // fail records that the cache has missed a write, so that it can no longer lose power correctly.
@@ -112,8 +122,11 @@ func always(*dirtyFile) bool { return true }
 
 func (d *dirtyFile) removed() bool {
 	info, err := d.file.Stat()
-	return err == nil && info.Sys().(*syscall.Stat_t).Nlink == 0
+	return err == nil && unnamed(info)
 }
+
+// unnamed reports whether a file is in no folder, so that it ends with its last descriptor.
+func unnamed(info os.FileInfo) bool { return info.Sys().(*syscall.Stat_t).Nlink == 0 }
 
 // undo gives the file the contents that are on the disk.
 func (d *dirtyFile) undo() error {
@@ -149,7 +162,8 @@ type LostWrites struct {
 }
 
 // LosePower undoes all writes to the files in Options.Data since each file's last sync. Changes
-// of folders stay, and so do truncations. No process of the control may be running.
+// of folders stay, and so do truncations. No process of the control may be running. It returns an
+// error if the processes seem to keep their data where it cannot undo anything.
 func (c *Control) LosePower() (Loss, error) {
 	if c.options.Data == "" {
 		return Loss{}, errors.New("it was started without a record of its writes")
@@ -159,6 +173,9 @@ func (c *Control) LosePower() (Loss, error) {
 	defer c.cache.forget(always)
 	if c.cache.err != nil {
 		return Loss{}, fmt.Errorf("a write could not be followed: %w", c.cache.err)
+	}
+	if !c.cache.used && c.cache.stray != "" {
+		return Loss{}, fmt.Errorf("it cannot lose anything, because it writes %s outside its data folder or through mapped memory: let it keep its data in {dir}", c.cache.stray)
 	}
 	c.cache.forget((*dirtyFile).removed)
 	loss := Loss{Synced: c.cache.synced}

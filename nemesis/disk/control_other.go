@@ -34,4 +34,4 @@ func intercepted(int) (bool, error) { return false, Available() }
 
 func memoryFile() (*os.File, error) { return nil, Available() }
 
-func (c *Control) mapped(int) []string { return nil }
+func (c *Control) noteMapped(int) []string { return nil }

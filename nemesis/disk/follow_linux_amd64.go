@@ -70,13 +70,17 @@ func (c *Control) followMsync(n notification) error {
 
 func (c *Control) followWrite(n notification) error {
 	path, err := os.Readlink(n.descriptor())
-	name, inside := c.within(path)
-	if err != nil || !inside {
+	if err != nil || !filepath.IsAbs(path) { // a socket or a pipe
 		return err
 	}
 	info, err := os.Stat(n.descriptor())
-	if err != nil || !info.Mode().IsRegular() {
+	if err != nil || !info.Mode().IsRegular() || unnamed(info) || strings.HasPrefix(path, "/proc/") {
 		return err
+	}
+	name, inside := c.within(path)
+	if !inside {
+		c.cache.bypass(path)
+		return nil
 	}
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/fdinfo/%d", n.pid, int32(n.args[0])))
 	if err != nil {
@@ -109,9 +113,6 @@ func (c *Control) followWrite(n notification) error {
 
 // within returns the name of a file within the data folder. The kernel's paths have no links.
 func (c *Control) within(path string) (name string, ok bool) {
-	if !filepath.IsAbs(path) {
-		return "", false // a socket or a pipe
-	}
 	data, err := filepath.EvalSymlinks(c.options.Data)
 	name, ok = strings.CutPrefix(path, data+"/")
 	return name, ok && err == nil
@@ -157,11 +158,12 @@ func mappings(pid int) (all []mapping, err error) {
 	return all, err
 }
 
-// mapped returns the names of the data files that a process can change through its memory.
-func (c *Control) mapped(pid int) (names []string) {
+// noteMapped records and returns the data files that a process can change through its memory.
+func (c *Control) noteMapped(pid int) (names []string) {
 	all, _ := mappings(pid) // it may have ended
 	for _, m := range all {
 		if name, ok := c.within(m.path); ok {
+			c.cache.bypass(name)
 			names = append(names, name)
 		}
 	}

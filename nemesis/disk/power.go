@@ -50,7 +50,7 @@ func (f powerFailure) Inject(ctx context.Context, targets []nemesis.Target) (nem
 		}
 		all[i].powered, wrapped[i] = s, &all[i]
 		_, err := nemesis.EachProcess(s, func(pid int) error {
-			all[i].mapped = append(all[i].mapped, s.Disk().mapped(pid)...)
+			all[i].mapped = append(all[i].mapped, s.Disk().noteMapped(pid)...)
 			return follow(pid, Behaviour{})
 		})
 		if err != nil {

@@ -54,8 +54,8 @@ var writers = []struct {
 		return errors.Join(err, g.Sync(), os.Rename("data/g", "data/f"))
 	}, "new", 0},
 	{"truncate", 0, func(f *os.File) error { return errors.Join(put(f, "abc"), f.Truncate(2)) }, "oo", 3},
-	{"outside the folder", 0, func(*os.File) error {
-		return errors.Join(os.WriteFile("data-not", []byte("new"), 0o600), os.Rename("data-not", "data/f"))
+	{"outside the folder", 0, func(f *os.File) error {
+		return errors.Join(put(f, "n"), os.WriteFile("data-not", []byte("new"), 0o600), os.Rename("data-not", "data/f"))
 	}, "new", 0},
 }
 

@@ -73,7 +73,7 @@ func withAny(ctx context.Context, urls []*address.URL, f func(conn) error) error
 	for _, u := range urls {
 		dial := new(net.Dialer).DialContext
 		if u.AsksForTLS() {
-			dial = new(tls.Dialer).DialContext
+			dial = (&tls.Dialer{Config: &tls.Config{InsecureSkipVerify: u.Query.Get("skip_verify") == "true"}}).DialContext
 		}
 		for _, h := range u.Hosts {
 			ctx, cancel := context.WithTimeout(ctx, inspectLimit)
