@@ -4,9 +4,9 @@ import { createRequire } from 'node:module'
 import { promisify } from 'node:util'
 import { busy, notHeld, serve } from './adapter.js'
 
-const require = createRequire(import.meta.url)
-const { MongoClient } = require('mongodb')
-const mongoLock = require('mongodb-lock')
+const load = createRequire(import.meta.url) // the two packages have no types
+const { MongoClient } = load('mongodb')
+const mongoLock = load('mongodb-lock')
 
 /** @type {Map<string, string>} */
 const codes = new Map()
@@ -41,4 +41,4 @@ serve({
     codes.delete(key)
     if (!code || !await call(key, 'release', code)) throw notHeld()
   },
-}, { name: 'mongodb-lock', version: require('mongodb-lock/package.json').version, capabilities: ['lease'] })
+}, { name: 'mongodb-lock', version: load('mongodb-lock/package.json').version, capabilities: ['lease'] })
