@@ -16,6 +16,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/registry"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/servers/custom"
 	"github.com/lockcheck/lockcheck/internal/story"
 	"github.com/lockcheck/lockcheck/nemesis"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -252,7 +253,7 @@ func StoriesResource(lock backends.Backend) string {
 func (s Selection) ChooseBackends(all ...*scenarios.Scenario) (locks []backends.Backend, missing []Missing, err error) {
 	for _, name := range s.Backends {
 		if name == All {
-			installed, absent := s.Installed(s.offered(all...)...)
+			installed, absent := s.Installed(slices.DeleteFunc(s.offered(all...), func(name string) bool { return name == custom.Name })...)
 			locks, missing = append(locks, installed...), append(missing, absent...)
 			continue
 		}

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/servers/custom"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -70,7 +69,6 @@ func Columns() []Column {
 			{scenario: "redlock-clocks-jump", asks: []Question{GrantedEarly}},
 			{scenario: "etcd-clocks-jump", asks: []Question{GrantedEarly}, variants: true},
 			{scenario: "server-clocks-jump", asks: []Question{GrantedEarly}},
-			{scenario: "server-clocks-jump", asks: []Question{GrantedEarly}, locks: only(custom.Name)},
 			{scenario: "database-clocks-jump", asks: []Question{LateWrite}},
 		}},
 		{crash, "holder dies", []trialPlan{
@@ -98,7 +96,7 @@ func Columns() []Column {
 		{failover, "server fails over or restarts", []trialPlan{
 			{scenario: "leader-dies", asks: []Question{GrantedEarly}, variants: true},
 			{scenario: "redis-restarts", asks: []Question{GrantedEarly, RegrantedAfter}},
-			{scenario: "redis-restarts", asks: []Question{GrantedEarly, RegrantedAfter}, locks: only("partitioned", "postgres-async-commit-lease", custom.Name)},
+			{scenario: "redis-restarts", asks: []Question{GrantedEarly, RegrantedAfter}, locks: only("partitioned", "postgres-async-commit-lease")},
 			{scenario: "redis-failover", asks: []Question{GrantedEarly, RegrantedAfter}},
 			{scenario: "redis-sentinel-failover", asks: []Question{GrantedEarly, RegrantedAfter}},
 			{scenario: "redis-cluster-failover", asks: []Question{GrantedEarly, RegrantedAfter}},

@@ -9,7 +9,7 @@ why: |
   A grant is only as durable as the last sync before its answer.
 claims: [R4]
 clients: [A, B]
-backends: [redis-aof-everysec, redis-aof-always, nats, nats-default, postgres-lease, postgres-async-commit-lease, etcd]
+backends: [redis-aof-everysec, redis-aof-always, nats, nats-default, postgres-lease, postgres-async-commit-lease, postgres-synchronous-lease, etcd, zookeeper, kubernetes, mariadb-lease, server]
 ttl: 30s
 violates: lease
 
@@ -34,7 +34,7 @@ steps:
   - {client: B, do: acquire, within: 0s, may_fail: true}
 
 expect:
-  - backends: [redis-aof-always, nats, postgres-lease, etcd]
+  - backends: [redis-aof-always, nats, postgres-lease, postgres-synchronous-lease, etcd, zookeeper, kubernetes, mariadb-lease]
     properties: {mutex: held, lease: held, fence: held}
     why: the servers had synced the grant before they answered
   - backends: [nats, postgres-lease, etcd]

@@ -11,7 +11,7 @@ why: |
   The lease is only as durable as the server that keeps it.
 claims: [R4]
 clients: [A, B]
-backends: [redis, redis-aof-everysec, redis-aof-always, nats, kubernetes, zookeeper, mariadb-lease]
+backends: [redis, redis-aof-everysec, redis-aof-always, nats, kubernetes, zookeeper, mariadb-lease, server]
 ttl: 10s
 violates: lease
 

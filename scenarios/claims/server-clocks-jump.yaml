@@ -8,7 +8,7 @@ summary: The wall clocks of the servers jump while A holds; B waits for half a l
 why: |
   A server that removes expired keys from time to time does not show a jump at once.
 clients: [A, B]
-backends: [nats, nats-default, kubernetes]
+backends: [nats, nats-default, kubernetes, server]
 ttl: 4s
 steps:
   - {client: A, do: acquire}
@@ -19,8 +19,10 @@ steps:
   - {client: A, do: write, value: first-of-A, may_fail: true}
   - {client: A, do: release, may_fail: true}
 expect:
-  - properties: {token: held, lease: any, mutex: any, fence: any}
+  - traits: token
+    properties: {token: held, lease: any, mutex: any, fence: any}
   - backends: kubernetes
     properties: {lease: held, mutex: held, fence: held}
-  - resources: fenced
+  - traits: token
+    resources: fenced
     properties: {fence: held}

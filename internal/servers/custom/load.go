@@ -113,7 +113,7 @@ func fromFile(m settings.Mapping) (c *Config, err error) {
 func FieldFor(to **Config) settings.Field {
 	return settings.Field{
 		Name: Field,
-		Doc:  "your own server: a command with {port} and {dir}, a file that describes it, or one of " + strings.Join(ReadyNames(), ", "),
+		Doc:  "your own server: a command with {port} and {dir}, or one of " + strings.Join(ReadyNames(), ", "),
 		Value: settings.Section{
 			Fields: new(Config).fields(),
 			Read: func(v settings.SectionValue) (err error) {
