@@ -216,7 +216,12 @@ const (
 
 // Close implements [servers.Containers].
 func (c *Containers) Close(ctx context.Context) error {
-	return errors.Join(c.remove(ctx), c.engine.Close())
+	errs := []error{c.remove(ctx), c.engine.Close()}
+	for _, claim := range c.claims {
+		errs = append(errs, claim.Close())
+	}
+	c.claims = nil
+	return errors.Join(errs...)
 }
 
 // remove removes everything that the run has created in the engine. ctx limits the normal

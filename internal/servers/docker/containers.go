@@ -5,9 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/netip"
+	"runtime"
 	"sync"
+	"syscall"
 
 	"github.com/moby/moby/client"
 
@@ -26,6 +29,7 @@ type Containers struct {
 	project  string
 	owner    string
 	nets     [2]netip.Prefix // for clients and for peers
+	claims   []io.Closer     // keep other runs from choosing nets before they exist
 	keepers  *keeperSetup    // nil if the containers have no keepers
 	noKeeper error           // why the containers have none
 
@@ -154,13 +158,28 @@ func (c *Containers) choosePrefixes(ctx context.Context) error {
 			}
 		}
 	}
-	for i := range c.nets {
+	for i := 0; i < len(c.nets); {
 		p, ok := freePrefix(used)
 		if !ok {
 			return errors.New("all networks of 198.18.0.0/15 are taken: run lockcheck cleanup to remove the networks of killed runs")
 		}
-		c.nets[i] = p
-		used = append(used, p)
+		if used = append(used, p); c.claim(p) {
+			c.nets[i] = p
+			i++
+		}
 	}
 	return nil
+}
+
+// claim reserves a network until Close, and reports whether no other run on this machine has it.
+// The engine lists a network only once compose has created it, seconds after it was chosen.
+func (c *Containers) claim(p netip.Prefix) bool {
+	if runtime.GOOS != "linux" {
+		return true // only Linux has abstract sockets, which end with their process
+	}
+	l, err := net.Listen("unix", "@lockcheck/network/"+p.String())
+	if err == nil {
+		c.claims = append(c.claims, l)
+	}
+	return !errors.Is(err, syscall.EADDRINUSE)
 }

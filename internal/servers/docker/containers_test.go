@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -363,4 +364,19 @@ func TestFreePrefix(t *testing.T) {
 	if p, ok := freePrefix([]netip.Prefix{all}); ok {
 		t.Errorf("freePrefix = %v, where all are used", p)
 	}
+}
+
+func TestTwoRunsCannotClaimOneNetwork(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("needs abstract sockets")
+	}
+	p := netip.MustParsePrefix("192.0.2.0/26") // no run chooses it
+	var first, second Containers
+	if !first.claim(p) || second.claim(p) {
+		t.Fatal("want only the first claim to succeed")
+	}
+	if first.claims[0].Close(); !second.claim(p) {
+		t.Fatal("the network is not free again")
+	}
+	second.claims[0].Close()
 }
