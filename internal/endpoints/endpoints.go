@@ -66,10 +66,10 @@ func Find(ctx context.Context, urls []string, admit func(host string) error) ([]
 	return all, err
 }
 
-// inspect asks the servers what they are, if they all have the same software and that knows how.
+// inspect calls Software.Inspect, if all servers have the same software and it has that function.
 func inspect(ctx context.Context, all []backends.Endpoint) ([]backends.Endpoint, error) {
 	s, err := servers.Lookup(all[0].Software)
-	if err != nil || s.Inspect == nil || len(slices.Compact(softwareOf(all))) > 1 {
+	if err != nil || s.Inspect == nil || len(kinds(softwareOf(all))) > 1 {
 		return all, err
 	}
 	return s.Inspect(ctx, all)
@@ -81,6 +81,9 @@ func softwareOf(all []backends.Endpoint) (names []string) {
 	}
 	return names
 }
+
+// kinds returns the names of software without their consecutive repeats.
+func kinds(names []string) []string { return slices.Compact(slices.Clone(names)) }
 
 // Name gives the endpoints the names of the backend's servers, in order, so that scenarios can
 // refer to them. It returns an error if they do not match the servers that the backend needs.
@@ -106,13 +109,13 @@ func Name(b backends.Backend, given []backends.Endpoint) ([]backends.Endpoint, e
 		needs = append(needs, w.Software)
 	}
 	has := softwareOf(given)
+	onlyPooler := len(has) == 1 && software(needs[0]).Fronts == has[0] // clients do not need the server behind it
+	withSentinels := len(b.Nodes) == 0 && software(needs[len(needs)-1]).Promotes
 	switch {
-	case slices.EqualFunc(needs, has, speaks):
+	case slices.EqualFunc(needs, has, speaks), onlyPooler:
 		return rename(given, wanted), nil
-	case len(has) == 1 && software(needs[0]).Fronts == has[0]: // clients need only the server in front
-		return rename(given, wanted), nil
-	case len(b.Nodes) == 0 && software(needs[len(needs)-1]).Promotes && slices.Equal(slices.Compact(slices.Clone(needs)), slices.Compact(slices.Clone(has))):
-		return given, nil // the servers that promote know how many there are
+	case withSentinels && slices.Equal(kinds(needs), kinds(has)): // there may be any number of each kind
+		return given, nil
 	}
 	if slices.Contains(has, custom.Name) {
 		return nil, fmt.Errorf("want a URL of a %s server for the backend %s; to test another kind of server, leave out --backend and give your own --client", needs[0], b.Name)
@@ -130,7 +133,7 @@ func software(name string) servers.Software {
 	return s
 }
 
-// speaks reports whether clients reach a needed software with the URLs of another.
+// speaks reports whether the needed software uses the same URLs as the other.
 func speaks(needed, other string) bool {
 	s := software(needed)
 	return slices.Contains([]string{needed, s.Fronts, s.StandbyOf}, other)

@@ -595,10 +595,9 @@ func TestPeersAreToldApart(t *testing.T) {
 	}
 }
 
-func TestIdentifyBySocket(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("finding the process that owns a socket needs Linux")
-	}
+// acceptOwn returns the accepting end of a connection that this process has opened.
+func acceptOwn(t *testing.T) net.Conn {
+	t.Helper()
 	ln, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -609,7 +608,15 @@ func TestIdentifyBySocket(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer c.Close()
+	t.Cleanup(func() { c.Close() })
+	return c
+}
+
+func TestIdentifyBySocket(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("finding the process that owns a socket needs Linux")
+	}
+	c := acceptOwn(t)
 	here := Owners{func() map[string][]int { return map[string][]int{"here": {os.Getpid()}, "init": {1}} }}
 	if os.Getpid() == 1 {
 		t.Skip("this is process 1")

@@ -2,7 +2,6 @@ package proxy
 
 import (
 	"errors"
-	"net"
 	"os"
 	"testing"
 )
@@ -15,17 +14,7 @@ func TestOwnersAreFoundWithLsof(t *testing.T) {
 	defer func(before func() bool) { kernelTellsOwners = before }(kernelTellsOwners)
 	kernelTellsOwners = func() bool { return false }
 
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer ln.Close()
-	dial(t, ln.Addr().String())
-	c, err := ln.Accept()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
+	c := acceptOwn(t)
 	const ended = 1<<22 - 1 // as a server that was killed
 	nodes := map[string][]int{"here": {ended, os.Getpid()}, "parent": {os.Getppid()}}
 	owners := Owners{func() map[string][]int { return nodes }}
