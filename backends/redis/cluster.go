@@ -59,10 +59,10 @@ func (s retried) Extend(ctx context.Context, key, value string, ttl time.Duratio
 	return doubtNo(ctx, func(ctx context.Context) (bool, error) { return s.Server.Extend(ctx, key, value, ttl) })
 }
 
-// unanswered is the key of a context's *error, which holds that of an attempt without an answer.
+// unanswered is a context key. Its value is an *error, which the hook sets if an attempt gets no answer.
 type unanswered struct{}
 
-// doubtNo runs a command. Unless it succeeds, its outcome is unknown if that of any attempt is.
+// doubtNo runs a command. If it fails after an attempt without an answer, its outcome is unknown.
 func doubtNo(ctx context.Context, command func(context.Context) (bool, error)) (bool, error) {
 	var lost error
 	done, err := command(context.WithValue(ctx, unanswered{}, &lost))

@@ -200,8 +200,8 @@ func Options(url string, dial backends.Dialer) (*redis.Options, error) {
 	return o, nil
 }
 
-// encrypted adds TLS to a dialer, unless config is nil. The client library does that only for its
-// own dialer. If dial is nil, the result connects over the machine's network.
+// encrypted returns a dialer that connects with dial, and then starts TLS unless config is nil.
+// go-redis ignores its TLS settings when it is given a dialer. A nil dial means the machine's network.
 func encrypted(dial backends.Dialer, config *tls.Config) backends.Dialer {
 	if dial == nil {
 		dial = new(net.Dialer).DialContext

@@ -27,7 +27,7 @@ func (e *endpointFlags) add(c *cobra.Command, usage string) {
 }
 
 func (f *runFlags) addEndpoints(c *cobra.Command) {
-	f.endpoints.add(c, "use these running servers, as URLs; with --client and without --backend, of any scheme. lockcheck may freeze clients and cut their connections, but never stops or changes these servers")
+	f.endpoints.add(c, "URLs of running servers to use. Any scheme works if you give --client and no --backend. lockcheck may freeze clients and cut their connections, but never stops or changes these servers")
 	for _, other := range []string{"bin", "nodes", "runtime", "versions", custom.Field, custom.URLFlag} {
 		c.MarkFlagsMutuallyExclusive("endpoints", other)
 	}
@@ -42,7 +42,7 @@ func (f *runFlags) resolveEndpoints() error {
 		f.Backends = []string{custom.Name}
 	}
 	if len(f.Backends) != 1 || f.Backends[0] == batch.All {
-		return usagef("--endpoints needs exactly one --backend: the lock system that these servers belong to. For other servers, give your own --client instead")
+		return usagef("--endpoints needs exactly one --backend: the lock system that these servers belong to. If lockcheck has no backend for them, leave out --backend and give --client")
 	}
 	b, err := backends.Find(f.Backends[0])
 	if err != nil {

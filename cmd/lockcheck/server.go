@@ -21,8 +21,8 @@ func (s *serverFlags) add(c *cobra.Command) {
 	_ = c.RegisterFlagCompletionFunc(custom.Field, cobra.FixedCompletions(custom.ReadyNames(), cobra.ShellCompDirectiveDefault))
 }
 
-// describe returns the server that --server describes, or else the one that inFile returns, with
-// the changes of other flags. It returns nil if there is none.
+// describe returns the server of --server or, without that flag, the one that inFile returns. It
+// applies --server-url to either. It returns nil if there is no server.
 func (s serverFlags) describe(inFile func() (*custom.Config, error)) (c *custom.Config, err error) {
 	if s.source == "" {
 		c, err = inFile()
@@ -40,8 +40,8 @@ func (s serverFlags) describe(inFile func() (*custom.Config, error)) (c *custom.
 	return c, nil
 }
 
-// load is describe for commands that test a client. It also checks the description. nodes is the
-// value of --nodes.
+// load returns the checked description from --server or from lockcheck.yaml, or nil if there is
+// none. nodes is the value of --nodes.
 func (s serverFlags) load(nodes int) (*custom.Config, error) {
 	c, err := s.describe(custom.LoadHere)
 	if c == nil {

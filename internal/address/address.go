@@ -29,7 +29,7 @@ type URL struct {
 
 // Host is one server of a URL.
 type Host struct {
-	Name string // as in the server's certificate; the folder of a Unix socket
+	Name string // host name or IP address, as the URL has it; for a Unix socket, its folder
 	Port string
 	IP   string // to connect to instead of the name, or ""
 }
@@ -133,7 +133,7 @@ func (h *Host) complete(scheme string) error {
 	return nil
 }
 
-// take removes a parameter from those that are written again, and returns its values.
+// take returns the values of a parameter, and leaves it out of the URLs that With returns.
 func (u *URL) take(name string) []string {
 	u.parameters = slices.DeleteFunc(u.parameters, func(p string) bool {
 		key, _, _ := strings.Cut(p, "=")

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// hostsFile resolves only the names in the file hosts. Asking DNS can take many seconds, and its
+// hostsFile resolves only the names in /etc/hosts. Asking DNS can take many seconds, and its
 // next answer may differ.
 var hostsFile = net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
 	return nil, errors.ErrUnsupported

@@ -13,7 +13,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/address"
 )
 
-// For returns how a client connects to those of its servers that run some software. If there are
+// For returns the settings for connecting to the servers with the named software. If there are
 // several, it connects to the one that is the primary at that moment. Its sessions have the
 // client's name, which identifies them on the server.
 func For(c backends.Config, software ...string) (*pgconn.Config, error) {

@@ -61,7 +61,7 @@ func (p *process) start(ctx context.Context) error {
 			}
 		}
 		if described && errors.Is(err, errExited) {
-			err = fmt.Errorf("%w\nthe server must stay in the foreground", err)
+			err = fmt.Errorf("%w\nif the command starts a daemon, turn that off: the server must stay in the foreground", err)
 		}
 	case err != nil:
 		err = errors.Join(err, p.kill(context.WithoutCancel(ctx)))

@@ -44,7 +44,7 @@ type Software struct {
 	// servers that clients will really use, or an error if lockcheck cannot test them. It may be nil.
 	Inspect func(context.Context, []backends.Endpoint) ([]backends.Endpoint, error)
 
-	// Fronts is the software to which this one forwards its clients, whose protocol it speaks.
+	// Fronts is set for a pooler. It names the software behind it, whose URLs it uses.
 	Fronts string
 	// StandbyOf is the software whose servers this one copies and can replace.
 	StandbyOf string

@@ -12,7 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Field is a setting in a file. A flag may have the same name.
+// Field is one setting in lockcheck.yaml.
 type Field struct {
 	Name, Doc string
 	// Value is where the setting goes: a pointer to a string, a bool, an int or a time.Duration,

@@ -26,7 +26,7 @@ func (p *powers) peer(server, addr string, peers []string) (string, error) {
 	return p.mesh.ListenPeers(server, addr, peers, p.owners.identify)
 }
 
-// announce returns one address of a server, at which each node gets its own link. It is used as
+// announce returns a proxy address that all nodes share, each with its own link. It is used as
 // servers.Options.Announce.
 func (p *powers) announce(server, addr string) (string, error) {
 	others := slices.DeleteFunc(slices.Clone(p.nodes), func(name string) bool { return name == server })
@@ -49,12 +49,12 @@ func (c Config) nodeNames() (names []string) {
 // owners knows the processes of each node, to find out which node opened a connection.
 type owners struct {
 	mu       sync.Mutex
-	first    map[string][]int                   // the processes that this run has started
-	families map[string][]func() ([]int, error) // return these and their descendants
+	first    map[string][]int                   // ids of the processes that this run has started, by node
+	families map[string][]func() ([]int, error) // each lists one such process and its descendants
 }
 
-// start calls start, which starts cmd, and adds the process to a node. Connections wait meanwhile, so
-// that the process is known before its first one.
+// start starts cmd with the given function, and adds the process to a node. It blocks identify
+// meanwhile, so that even the first connection of the process is recognised.
 func (o *owners) start(node string, cmd *exec.Cmd, start func() error) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -66,14 +66,15 @@ func (o *owners) start(node string, cmd *exec.Cmd, start func() error) error {
 	return nil
 }
 
-// adopt makes pids the source of a node's processes.
+// adopt adds a node whose processes somebody else starts. pids lists them.
 func (o *owners) adopt(node string, pids func() ([]int, error)) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.families[node] = []func() ([]int, error){pids}
 }
 
-// identify is a proxy.Identify. It lists descendants only if it must, because that is slow.
+// identify returns the node that opened a connection. It looks at the started processes first, because
+// listing their descendants is slow.
 func (o *owners) identify(accepted net.Conn) (string, error) {
 	o.mu.Lock()
 	pids, families := maps.Clone(o.first), maps.Clone(o.families)

@@ -30,7 +30,7 @@ type powers struct {
 	ownClocks        bool               // processes have their own clocks
 	ownDisks         bool               // servers have their own disks
 	interceptWrites  bool               // the disks intercept writes too, for faults that fill them
-	losesPower       bool               // the disks keep track of what is not synced
+	losesPower       bool               // servers may lose power, so their disks record unsynced writes
 	nodes            []string           // names of all client nodes and servers
 	owners           owners
 	dataDir          string // has the data folder of each server, under its name

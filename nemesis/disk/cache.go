@@ -163,7 +163,7 @@ type LostWrites struct {
 
 // LosePower undoes all writes to the files in Options.Data since each file's last sync. Changes
 // of folders stay, and so do truncations. No process of the control may be running. It returns an
-// error if the processes seem to keep their data where it cannot undo anything.
+// error if the processes have written only outside that folder, or only through mapped memory.
 func (c *Control) LosePower() (Loss, error) {
 	if c.options.Data == "" {
 		return Loss{}, errors.New("it was started without a record of its writes")

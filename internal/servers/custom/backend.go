@@ -33,7 +33,7 @@ func init() {
 }
 
 // FindBackend is like [backends.Find], but gives the backend [Name] the servers that c describes.
-// c may be nil for other backends.
+// Other backends ignore c, which may then be nil.
 func FindBackend(name string, c *Config) (backends.Backend, error) {
 	b, err := backends.Find(name)
 	if name != Name || err != nil {

@@ -96,7 +96,7 @@ func fromCommand(command []string, path string) (c *Config, err error) {
 	return c, err
 }
 
-// fromFile returns the description in a file. It leaves the fields of a program to its own command.
+// fromFile returns the description in a file. It ignores the fields that describe a program.
 func fromFile(m settings.Mapping) (c *Config, err error) {
 	if !m.Has(Field) {
 		return nil, fmt.Errorf("%s has no field %s: put the command and the other settings below it", m.Path, Field)

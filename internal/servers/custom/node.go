@@ -145,7 +145,7 @@ func (n *node) Listens() []int                      { return []int{n.ports[portN
 func (n *node) Description() string                 { return n.config.String() }
 func (n *node) StartLimit() time.Duration           { return cmp.Or(n.config.Timeout, defaultTimeout) }
 
-// attemptLimit ends an attempt of the command ready that hangs, so that there can be another.
+// attemptLimit ends a readiness command that hangs, so that it can be tried again.
 const attemptLimit = 10 * time.Second
 
 // Ready connects to the main port, and then runs the user's command.

@@ -98,7 +98,7 @@ func (m *mariadb) Prepare(ctx context.Context, _ bool) error {
 }
 
 func (m *mariadb) Command() (*exec.Cmd, error) {
-	flush := "2" // write the log at each commit, without fsync: a killed process loses nothing
+	flush := "2" // commits write the log but do not sync it, which is enough if the server is only killed
 	if m.syncs {
 		flush = "1"
 	}

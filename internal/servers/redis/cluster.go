@@ -23,8 +23,8 @@ const ClusterSoftware = "redis-cluster"
 const lastSlot = 16383
 
 // Servers that start together form a cluster. The option replicaof makes one of them a replica.
-// Its primary gets all slots but one for each other primary. So a failover hits the lock whatever
-// its key is, and the other primaries can vote.
+// Each other primary gets one slot, and the replica's primary gets the rest. So a failover hits
+// the lock whatever its key is, and the other primaries can vote.
 func init() {
 	servers.Register(servers.Software{
 		Name: ClusterSoftware, Binary: "redis", Cluster: true, Promotes: true, Programs: clusterPrograms,

@@ -22,8 +22,8 @@ const MasterParameter = "master_name"
 // inspectLimit is how long a server of the user's may take to say what it is.
 const inspectLimit = 3 * time.Second
 
-// inspect refuses a Redis Cluster, and adds the servers that Sentinels watch. It leaves a server
-// alone that does not answer or refuses the login: the clients report that.
+// inspect refuses a Redis Cluster, and adds the servers that Sentinels watch. If a server does not
+// answer or refuses the login, inspect returns it unchanged, and the clients report the error.
 func inspect(ctx context.Context, given []backends.Endpoint) ([]backends.Endpoint, error) {
 	var data []backends.Endpoint
 	var sentinels []*address.URL
@@ -67,7 +67,7 @@ func modeOf(ctx context.Context, u *address.URL) (mode string) {
 	return mode
 }
 
-// withAny calls f with a connection to one host of the URLs after another, until it succeeds.
+// withAny tries the hosts of the URLs in order. It connects to each and calls f, until f succeeds.
 func withAny(ctx context.Context, urls []*address.URL, f func(conn) error) error {
 	var errs []error
 	for _, u := range urls {
@@ -93,8 +93,8 @@ func withAny(ctx context.Context, urls []*address.URL, f func(conn) error) error
 	return errors.Join(errs...)
 }
 
-// watchedBy returns the primary, its replicas and the Sentinels. The first two have the addresses
-// that the Sentinels tell clients, and the login of the first URL in data if there is one.
+// watchedBy returns the primary, its replicas and the Sentinels. The primary and the replicas get
+// the addresses that the Sentinels report. If data has a URL, they get its login.
 func watchedBy(ctx context.Context, sentinels []*address.URL, data []backends.Endpoint) (all []backends.Endpoint, err error) {
 	first := sentinels[0]
 	var name string
