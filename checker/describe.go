@@ -22,6 +22,7 @@ func Verdicts() []Info {
 type definition struct {
 	Info
 	risk      string                           // what can happen if it is violated
+	limit     string                           // why even a correct lock may violate it
 	byService bool                             // only the service can break it, however slow its clients and the machine are
 	verdict   func(*claims, []judged) Property // nil for State, which is about the data
 }
@@ -29,13 +30,20 @@ type definition struct {
 // definitions returns the properties in report order.
 func definitions() []definition {
 	return []definition{
-		{Info{Mutex, "at most one client believes that it holds the lock"}, "a client can go on working after it lost the lock", false, (*claims).mutexVerdict},
-		{Info{Lease, "the service grants the lock to nobody else until the lease expires or the holder releases it"}, "two clients can be granted the lock at once", true, (*claims).leaseVerdict},
-		{Info{Token, "grants carry tokens that rise in the order of the grants and never repeat"}, "fencing tokens cannot tell old grants from new ones", true, (*claims).tokenVerdict},
-		{Info{Fence, "the resource accepts no write of an older grant after a write of a newer one"}, "a late write can still get through", false, (*claims).fenceVerdict},
-		{Info{State, "the protected data behaves as if operations came one at a time"}, "updates can be lost", false, nil},
-		{Info{Release, "only the holder's release frees the lock"}, "a release can free the lock of another client", true, (*claims).releaseVerdict},
-		{Info{Liveness, "a lock that nobody holds is granted again within a time limit"}, "the lock can stay taken although nobody holds it", false, (*claims).livenessVerdict},
+		{Info{Mutex, "at most one client believes that it holds the lock"}, "a client can go on working after it lost the lock",
+			"a holder that is frozen, cut off or late cannot know in time that its lock is gone", false, (*claims).mutexVerdict},
+		{Info{Lease, "the service grants the lock to nobody else until the lease expires or the holder releases it"}, "two clients can be granted the lock at once",
+			"a server that loses its data or its clock forgets who holds the lock", true, (*claims).leaseVerdict},
+		{Info{Token, "grants carry tokens that rise in the order of the grants and never repeat"}, "fencing tokens cannot tell old grants from new ones",
+			"a server that loses its data counts its tokens again", true, (*claims).tokenVerdict},
+		{Info{Fence, "the resource accepts no write of an older grant after a write of a newer one"}, "a late write can still get through",
+			"without a fencing token, the data accepts a write that was delayed", false, (*claims).fenceVerdict},
+		{Info{State, "the protected data behaves as if operations came one at a time"}, "updates can be lost",
+			"without a fencing token on reads and writes, one holder can undo the update of another", false, nil},
+		{Info{Release, "only the holder's release frees the lock"}, "a release can free the lock of another client",
+			"a release that arrives late may find the lock taken again", true, (*claims).releaseVerdict},
+		{Info{Liveness, "a lock that nobody holds is granted again within a time limit"}, "the lock can stay taken although nobody holds it",
+			"nobody gets the lock until the servers have noticed that its holder is gone", false, (*claims).livenessVerdict},
 	}
 }
 
@@ -55,13 +63,19 @@ func ServiceBreaks(property string) bool {
 }
 
 // Risk says what can happen to the users of a lock that violates a property.
-func Risk(property string) string {
+func Risk(property string) string { return definitionOf(property).risk }
+
+// Limit says why even a correct lock may violate a property, in a run that excuses it. It never has
+// the words of Risk, so that nobody takes a pass for a failure.
+func Limit(property string) string { return definitionOf(property).limit }
+
+func definitionOf(property string) definition {
 	for _, d := range definitions() {
 		if d.Name == property {
-			return d.risk
+			return d
 		}
 	}
-	return ""
+	return definition{}
 }
 
 // PropertyNames returns the names of Properties, in the same order.

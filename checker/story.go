@@ -13,8 +13,8 @@ type Story struct {
 	// Reason says who is to blame, in a sentence. It is empty if the history does not
 	// show it.
 	Reason string
-	// Advice says what helps against this kind of violation. It is empty if there is no
-	// advice.
+	// Advice says what helps against this kind of violation. It is empty unless the verdicts
+	// alone tell that.
 	Advice string
 	// DataSafe means that the lock failed, but the resource rejected the late write.
 	DataSafe bool
@@ -53,30 +53,15 @@ var reasonFor = map[string]string{
 	LateDeadline:  "%s's own deadline came after the end of its lease. The lock service kept its promise.",
 }
 
-const fencing = "Have the lock service give each grant a higher number, a fencing token. Send it with every read and write, and have the data reject any number lower than the highest it has seen. A longer lease only makes the problem rarer."
-
-// advice says what helps against each cause.
+// advice has a repair only for the causes that tell it by themselves. For the others, the commands of the
+// clients must show what went wrong.
 var advice = map[string]string{
-	OutlivedLease:  fencing,
-	LateAnswer:     "Measure the lease from the time of the request, and ignore a grant whose answer comes after the lease has ended.",
-	StaleWrite:     fencing,
-	GrantedTwice:   "Taking the lock and freeing it must each be one atomic step on the server. If they are, the server forgot the lock under this fault: use one that survives it. Fencing tokens protect the data in both cases.",
-	ForeignRelease: "Store a random value with each lock, and delete the lock only if it still has your value, in one atomic step.",
-	TokenRepeated:  "Take the token from a counter that no restart, failover or deletion can reset.",
-	TokenFell:      "Take the token from a counter that no restart, failover or deletion can reset.",
-	NeverFreed:     "Give each lock a lease, or a session that ends with its client.",
-	NotRenewed:     "Renew several times within each lease, from the grant until the release, and try again after an error.",
-	LateDeadline:   "Count the deadline from the time of the request, and subtract an allowance for clock drift.",
-	UnnoticedLoss:  "End the hold when a renewal is refused, when the session ends, or when a lease has passed without a confirmed renewal. Never take a lost lock again in the background.",
-	ExpiredGrant:   "Read the clock when the answer comes. If the deadline has passed, release the lock and report that the acquire failed.",
-	InnerRelease:   "Count the acquires of the holder, and free the lock only at the last release.",
-	LostRenewed:    "Extend the lease only if the lock still has your value, in one atomic step, and report a refusal to the caller.",
-	TooMany:        "Give each holder its own expiry. Count the holders and add the new one in one atomic step.",
-	WriterShared:   "Give each reader its own expiry. Look for other holders and add the new one in one atomic step.",
-	StillTaken:     "Make a release undo all that the client has set up: renewals, nested locks and places in a queue. A waiter that gives up must do the same.",
-	EndlessErrors:  "After an error, connect again, and set up again what a server may have forgotten: scripts, sessions and prepared statements.",
-	KeptAtExit:     "Release all locks before the client ends, and wait for the answers.",
-	ReaderRefused:  "Let readers join each other, and remove the mark of a writer that has given up.",
+	LateAnswer:    "Measure the lease from the time of the request, and ignore a grant whose answer comes after the lease has ended.",
+	LateDeadline:  "Count the deadline from the time of the request, and subtract an allowance for clock drift.",
+	UnnoticedLoss: "End the hold when a renewal is refused, when the session ends, or when a lease has passed without a confirmed renewal. Never take a lost lock again in the background.",
+	ExpiredGrant:  "Read the clock when the answer comes. If the deadline has passed, release the lock and report that the acquire failed.",
+	InnerRelease:  "Count the acquires of the holder, and free the lock only at the last release.",
+	KeptAtExit:    "Release all locks before the client ends, and wait for the answers.",
 }
 
 // Story describes the violation of a property and what it did to the data. counts reports
@@ -102,9 +87,6 @@ func (r *Report) Story(p *Property, counts func(property string) bool) Story {
 			s.Title, s.Text = s.Title+", data corrupted", s.Text+", and "+harm
 		} else if refused := data(Fence, Held); refused != "" {
 			s.Title, s.Text, s.DataSafe = s.Title+", data safe", s.Text+"; "+refused, true
-			if s.Advice == fencing { // the data already has what it advises
-				s.Advice = "Keep sending the fencing token with each write, and keep rejecting old tokens: that saved the data here."
-			}
 		}
 	}
 	s.Text += "."

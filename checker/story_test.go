@@ -5,19 +5,15 @@ import (
 	"testing"
 )
 
-// Advice to add a fencing token is useless if the data already rejects late writes. Other
-// advice stays, since the lock is still broken.
-func TestAdviceIfTheDataWasSafe(t *testing.T) {
+// A symptom with many possible reasons gets no advice, whatever happened to the data.
+func TestAdviceOnlyIfTheCauseTellsIt(t *testing.T) {
 	safe := Property{Name: Fence, Verdict: Held, Story: "A's late write was rejected"}
-	for _, c := range []struct{ cause, want string }{
-		{OutlivedLease, "Keep sending the fencing token with each write, and keep rejecting old tokens: that saved the data here."},
-		{ForeignRelease, advice[ForeignRelease]},
-	} {
-		broken := Property{Name: Mutex, Verdict: Violated, Story: "A and B both believed that they held the lock", Cause: c.cause, Culprit: "A"}
+	for cause, advised := range map[string]bool{OutlivedLease: false, GrantedTwice: false, ForeignRelease: false, InnerRelease: true} {
+		broken := Property{Name: Mutex, Verdict: Violated, Story: "A and B both believed that they held the lock", Cause: cause, Culprit: "A"}
 		r := &Report{Properties: []Property{broken, safe}}
 		s := r.Story(&r.Properties[0], func(string) bool { return true })
-		if !s.DataSafe || s.Advice != c.want {
-			t.Errorf("%s: data safe %v, advice %q, want %q", c.cause, s.DataSafe, s.Advice, c.want)
+		if !s.DataSafe || (s.Advice != "") != advised {
+			t.Errorf("%s: data safe %v, advice %q", cause, s.DataSafe, s.Advice)
 		}
 	}
 }

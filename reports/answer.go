@@ -12,6 +12,8 @@ import (
 // duplicate work". runs holds the runs of one lock, with every scenario that the answer
 // depends on. untested names other tests that were not made. The answer also mentions
 // violations that a correct lock may show, but they do not make the lock unsafe.
+//
+// Deprecated: Use Run.Story for each run that did not pass.
 func Answer(purpose string, runs []*Run, untested ...string) string {
 	var counted, excused risks
 	var failed, skipped []string
@@ -39,7 +41,7 @@ func Answer(purpose string, runs []*Run, untested ...string) string {
 	answer := "Safe to " + purpose
 	switch {
 	case len(counted) > 0:
-		answer = fmt.Sprintf("Not safe to %s: %s", purpose, counted)
+		answer = fmt.Sprintf("Not safe to %s: %s", purpose, counted.describe(checker.Risk))
 	case len(failed) > 0:
 		answer = fmt.Sprintf("Not shown to be safe to %s: a client or a server failed (%s)", purpose, strings.Join(failed, ", "))
 	case !proved:
@@ -48,7 +50,7 @@ func Answer(purpose string, runs []*Run, untested ...string) string {
 		answer = "No problem found with using it to " + purpose
 	}
 	if len(counted) == 0 && len(excused) > 0 {
-		answer += ". As with any lock of its kind, " + excused.String()
+		answer += ". As with any lock of its kind, " + excused.describe(checker.Limit)
 	}
 	if untested = append(untested, skipped...); len(untested) > 0 {
 		answer += ". Not tested: " + strings.Join(untested, ", ")
@@ -73,10 +75,10 @@ func (rs *risks) add(property, scenario string) {
 	(*rs)[i].scenarios = addNew((*rs)[i].scenarios, scenario)
 }
 
-func (rs risks) String() string {
+func (rs risks) describe(meaning func(property string) string) string {
 	var all []string
 	for _, r := range rs {
-		all = append(all, fmt.Sprintf("%s (%s)", checker.Risk(r.property), strings.Join(r.scenarios, ", ")))
+		all = append(all, fmt.Sprintf("%s (%s)", meaning(r.property), strings.Join(r.scenarios, ", ")))
 	}
 	return strings.Join(all, "; ")
 }

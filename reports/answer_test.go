@@ -23,7 +23,7 @@ func TestAnswer(t *testing.T) {
 		runs []*Run
 	}{
 		{"Safe to work.", []*Run{clean, clean}},
-		{"Safe to work. As with any lock of its kind, a late write can still get through (frozen).", []*Run{clean, late, late}},
+		{"Safe to work. As with any lock of its kind, without a fencing token, the data accepts a write that was delayed (frozen).", []*Run{clean, late, late}},
 		{"Not shown to be safe to work. Not tested: idle.", []*Run{clean, idle}},
 		{"Not safe to work: the lock can stay taken although nobody holds it (dead). Not tested: idle.", []*Run{late, stuck, idle}},
 	} {

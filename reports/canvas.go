@@ -20,6 +20,8 @@ type Options struct {
 	// Timeless means that the history has no times. The numbers of events
 	// replace them.
 	Timeless bool
+	// Diagnosis has the requests that a diagram shows. It may be nil.
+	Diagnosis *Diagnosis
 }
 
 // formatTime formats a time of the history for use in a sentence.

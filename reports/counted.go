@@ -1,6 +1,11 @@
 package reports
 
-import "fmt"
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
 
 // Counted returns a number with its noun: "no run", "1 run", "2 runs".
 func Counted(n int, noun string) string {
@@ -24,4 +29,17 @@ func (r *Run) Title() string {
 		title += ", with " + r.AtMessage
 	}
 	return title
+}
+
+// clientVersion is the prefix of the names of client programs in Run.Versions.
+const clientVersion = "client "
+
+// Client returns the name and version that the client program stated, or "".
+func (r *Run) Client() string {
+	for _, name := range slices.Sorted(maps.Keys(r.Versions)) {
+		if client, ok := strings.CutPrefix(name, clientVersion); ok {
+			return strings.TrimSpace(client + " " + r.Versions[name])
+		}
+	}
+	return ""
 }

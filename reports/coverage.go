@@ -21,10 +21,30 @@ type Coverage struct {
 	Missing     map[string]int `json:"missing,omitempty" jsonschema:"planned pairs that were not tested, by move"`
 	Unreachable int            `json:"unreachable,omitempty" jsonschema:"further pairs of an ideal lock, which did not come about with this one"`
 	Beyond      int            `json:"beyond,omitempty" jsonschema:"pairs in more unusual situations, for which the budget left time"`
+	Grid        Grid           `json:"-"` // Planned and Covered, by move
 
 	Assumed    []string `json:"assumed,omitempty" jsonschema:"capabilities that the lock showed, although the client does not declare them"`
 	Violations []string `json:"violations,omitempty" jsonschema:"violations that count, known ones included, as property: cause"`
 	Doubt      string   `json:"doubt,omitempty" jsonschema:"the first violation that was not confirmed"`
+}
+
+// Grid counts the planned pairs by kind.
+type Grid map[Cell]Share
+
+// Cell is a move, with what disturbs one of its messages; With is "" for an undisturbed move.
+type Cell struct{ Move, With string }
+
+// Share says how many of the planned pairs were tested.
+type Share struct{ Covered, Planned int }
+
+// Add counts a planned pair.
+func (g Grid) Add(c Cell, covered bool) {
+	s := g[c]
+	s.Planned++
+	if covered {
+		s.Covered++
+	}
+	g[c] = s
 }
 
 // Passed returns the number of stories that passed.

@@ -22,13 +22,16 @@ import (
 // has a violation, it shows the clients of the witness. For a long history, it shows only
 // the witness and its surroundings. Events must be in order; rep may be nil.
 //
-// The picture shows what the history says, in its order, and adds three things:
+// The picture shows what the history says, in its order, and adds four things:
 //   - the end of a lease during which somebody else was granted the lock, at the
 //     earliest possible time (invocation of the acquire or renewal, plus TTL);
 //   - the departure of a request that was queued while its client was frozen,
 //     directly before its effect, without a time;
 //   - the end of that client's freeze, directly before that departure and without a
-//     time, if the history records it only later.
+//     time, if the history records it only later;
+//   - the requests in o.Diagnosis, each with its answer.
+//
+// Repeated attempts and renewals fold into one line.
 func Diagram(w io.Writer, events []history.Event, rep *checker.Report, o Options) error {
 	out := bufio.NewWriter(w)
 	buildDiagram(events, rep, o).draw(out)
@@ -48,6 +51,7 @@ func buildDiagram(events []history.Event, rep *checker.Report, o Options) *diagr
 	for _, e := range events {
 		d.addEvent(e)
 	}
+	d.fold()
 	return d
 }
 
@@ -56,6 +60,7 @@ const (
 	maxRows         = 64 // up to this many rows, all are shown
 	edgeRows        = 24 // rows shown at each end of a longer history if there is no witness
 	contextRows     = 2  // rows shown around each row of a witness
+	screenRows      = 24 // more rows than this begin and end near the witness
 	maxBufferedRows = 4096
 )
 
@@ -110,6 +115,7 @@ type operation struct {
 	queued  bool // invoked while the client was frozen
 	applied bool // the resource has recorded it
 	ok      bool // the client was told that it succeeded
+	repeats repetition
 }
 
 // row is one line of the picture.
@@ -121,7 +127,10 @@ type row struct {
 	lives      []life
 	twoHolders bool // several clients believe that they hold the lock
 	essential  bool // part of the witness, or needed to understand it
+	decisive   bool // it shows a request of the diagnosis
 	marks      []mark
+	op         *operation // that the row begins or ends, or nil
+	until      int64      // time of the last event that is folded into the row, or 0
 }
 
 // mark is an arrow or a note in a row. If the lanes from and to differ, it is an arrow
@@ -135,6 +144,7 @@ type mark struct {
 	lost     bool // the message was lost: the arrow ends on the way, with the label behind it
 	sign     rune // drawn on the lifeline, 0 for none
 	wide     bool // the note may cover other lifelines
+	wire     bool // a request on the wire; the labels are the request and its answer
 }
 
 type diagram struct {
@@ -155,6 +165,8 @@ type diagram struct {
 	rows         []row
 	ops          int
 	grants       int
+	dropped      bool                 // rows were dropped
+	exchanges    []Exchange           // not drawn yet, in order
 	expiries     []expiry             // not drawn yet, in order
 	newestWriter int                  // newest grant with a write that the resource accepted
 	writes       map[int64]*operation // shown writes not yet applied, by index
@@ -170,7 +182,10 @@ func newDiagram(events []history.Event, rep *checker.Report, o Options) *diagram
 	if o.ASCII {
 		d.glyphs = asciiGlyphs
 	}
-	names := d.addReleasers(events, d.fromWitnesses())
+	if o.Diagnosis != nil {
+		d.exchanges = o.Diagnosis.Wire
+	}
+	names := d.addReleasers(events, d.addSenders(d.fromWitnesses(), events))
 	hasLock, hasResource := false, false
 	seen := map[string]bool{}
 	var inOrder, proving []string
@@ -296,6 +311,7 @@ func isClient(process string) bool {
 const service = 1 // lane of the lock service
 
 func (d *diagram) addEvent(e history.Event) {
+	d.addExchanges(e.Time)
 	d.addExpiries(e.Time)
 	d.last = max(d.last, e.Time)
 	switch {
@@ -358,7 +374,7 @@ func (d *diagram) dropHiddenRows() {
 		}
 	}
 	clear(d.rows[len(kept):])
-	d.rows = kept
+	d.rows, d.dropped = kept, true
 }
 
 func (d *diagram) addClientEvent(c *client, e history.Event) {
@@ -427,6 +443,7 @@ func (d *diagram) addRequest(op *operation, e history.Event, time int64) {
 		m.labels = []string{f + " " + v, f}
 	}
 	d.addRow(e, time, m)
+	d.rows[len(d.rows)-1].op = op
 }
 
 // formatValue formats a written or read value.
@@ -491,6 +508,7 @@ func (d *diagram) addCompletion(op *operation, e history.Event) {
 		reply.labels = []string{"ok"}
 	}
 	d.addRow(e, e.Time, reply)
+	d.rows[len(d.rows)-1].op, op.repeats = op, repetitionOf(c, e)
 }
 
 // frozen reports whether a fault keeps a client from running.
@@ -752,58 +770,6 @@ func (d *diagram) meanings() (one, two string) {
 		return "believes it holds", "too many believe they hold"
 	}
 	return "believes it holds", "two believe they hold"
-}
-
-// visibleRows reports for each row whether it is drawn.
-func (d *diagram) visibleRows() []bool {
-	keep := make([]bool, len(d.rows))
-	n := len(d.rows)
-	if d.ofProgram || n <= maxRows && (n == 0 || d.rows[0].before+d.ops-d.rows[n-1].after <= maxRows) {
-		for i := range keep {
-			keep[i] = true
-		}
-		return keep
-	}
-	first, last := -1, -1
-	for i, r := range d.rows {
-		if d.witness[r.index] {
-			if first < 0 {
-				first = i
-			}
-			last = i
-		}
-	}
-	if first < 0 {
-		for i := range keep {
-			keep[i] = i < edgeRows || i >= n-edgeRows
-		}
-		return keep
-	}
-	for i, r := range d.rows {
-		if r.essential && i >= first-4*contextRows && i <= last+4*contextRows {
-			for j := max(0, i-contextRows); j <= min(i+contextRows, n-1); j++ {
-				keep[j] = true
-			}
-		}
-	}
-	// There are too many faults and lease ends around a long witness. Draw only the
-	// witness itself.
-	if count(keep) > maxRows {
-		for i, r := range d.rows {
-			keep[i] = d.witness[r.index]
-		}
-	}
-	return keep
-}
-
-func count(keep []bool) int {
-	n := 0
-	for _, k := range keep {
-		if k {
-			n++
-		}
-	}
-	return n
 }
 
 func milliseconds(ns int64) string { return fmt.Sprintf("%.1f", float64(ns)/float64(time.Millisecond)) }

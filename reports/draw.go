@@ -137,6 +137,8 @@ func (d *diagram) renderRow(r row) canvas {
 	}
 	for _, m := range r.marks {
 		switch {
+		case m.wire:
+			d.drawWire(c, m)
 		case m.lost:
 			d.drawLostArrow(c, r, m)
 		case m.from == m.to:

@@ -63,6 +63,7 @@ type Run struct {
 	Known            []string                     `json:"known,omitempty" jsonschema:"properties whose violation is in the baseline and does not count"`
 	Gate             []string                     `json:"gate,omitempty"` // the properties whose violation counts, as the user chose; empty means all that are not excused
 	Properties       map[string]*checker.Property `json:"properties" jsonschema:"verdicts, by property"`
+	Diagnosis        *Diagnosis                   `json:"diagnosis,omitempty" jsonschema:"the cause of the violation and its repair"`
 	Figures          []Figure                     `json:"figures,omitempty" jsonschema:"measurements"`
 	Findings         []checker.Finding            `json:"findings,omitempty" jsonschema:"noteworthy facts that violate no property"`
 	Assumptions      []checker.Finding            `json:"assumptions,omitempty" jsonschema:"assumptions of the checkers that the history breaks"`

@@ -38,8 +38,10 @@ func (d *diagram) steps() (all []step, rest int) {
 		if s.omitted <= 0 && prev < i-1 {
 			s.omitted = -1
 		}
-		if prev >= 0 && s.omitted == 0 && r.time >= 0 && d.rows[prev].time >= 0 && r.time-d.rows[prev].time > span/10 && span > 0 {
-			s.idle = r.time - d.rows[prev].time
+		if prev >= 0 && s.omitted == 0 && r.time >= 0 && d.rows[prev].time >= 0 && span > 0 {
+			if idle := r.time - max(d.rows[prev].time, d.rows[prev].until); idle > span/10 {
+				s.idle = idle
+			}
 		}
 		all = append(all, s)
 		prev = i
@@ -60,6 +62,9 @@ func (d *diagram) later(s step) string {
 
 // label returns the full text of a mark, for formats without a width limit.
 func (m mark) label() string {
+	if m.wire {
+		return m.labels[0] + m.labels[1]
+	}
 	if m.lost {
 		return m.labels[0] + ": " + m.labels[1]
 	}
@@ -101,7 +106,7 @@ func Mermaid(w io.Writer, events []history.Event, rep *checker.Report, o Options
 				text = milliseconds(s.time) + " ms: " + text
 			}
 			switch {
-			case m.lost, m.from == m.to:
+			case m.lost, m.wire, m.from == m.to:
 				fmt.Fprintf(out, "    Note over L%d: %s\n", m.from, mermaidText(text))
 			case m.unknown:
 				fmt.Fprintf(out, "    L%d-->>L%d: %s\n", m.from, m.to, mermaidText(text))

@@ -19,7 +19,7 @@ func (r *Run) Story() checker.Story {
 		return r.passed()
 	case Violation:
 		if p := r.Primary(); p != nil {
-			return r.Report().Story(p, r.counts)
+			return r.Diagnosis.explain(r.Report().Story(p, r.counts))
 		}
 		return checker.Story{Title: "Violation", Text: "the run names no violated property."}
 	case Error:

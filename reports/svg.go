@@ -13,18 +13,22 @@ import (
 
 // Dimensions of the SVG form, in pixels.
 const (
-	svgTime   = 74  // right edge of the times
-	svgFirst  = 110 // first lifeline
-	svgLane   = 250 // between lifelines
-	svgHead   = 50  // above the first row
-	svgRow    = 27
-	svgGlyph  = 6.9 // approximate width of a character
-	svgMargin = 230 // space for notes, right of the last lifeline
+	svgTime      = 74  // right edge of the times
+	svgFirst     = 110 // first lifeline
+	svgLane      = 250 // between lifelines
+	svgHead      = 50  // above the first row
+	svgRow       = 27
+	svgGlyph     = 6.9  // approximate width of a character
+	svgMonospace = 7.25 // width that no character of a long text exceeds
+	svgMargin    = 230  // space for notes, right of the last lifeline
 )
 
 var svgStyles = [...]string{plain: "currentColor", bad: "#d1242f", good: "#1a7f37", cold: "#8250df", faint: "#7d8590"}
 
 const svgStyle = `<style>svg{color:#1f2328;background:#fff}@media (prefers-color-scheme:dark){svg{color:#e6edf3;background:#0d1117}}</style>`
+
+// svgPlates is the style of the plates behind requests.
+const svgPlates = `<style>.plate{fill:#fff}@media (prefers-color-scheme:dark){.plate{fill:#0d1117}}</style>`
 
 // SVG writes the diagram as a picture that shows the same as Diagram. With
 // o.Embedded, it has no style of its own and inherits its colour.
@@ -40,6 +44,8 @@ type picture struct {
 }
 
 func (p *picture) x(lane int) int { return svgFirst + lane*svgLane }
+
+func (p *picture) width() int { return p.x(len(p.lanes)-1) + svgMargin }
 
 func (p *picture) printf(format string, args ...any) { fmt.Fprintf(p.w, format, args...) }
 
@@ -70,7 +76,7 @@ func (p *picture) draw() {
 	if rest > 0 {
 		lines++
 	}
-	width := p.x(len(p.lanes)-1) + svgMargin
+	width := p.width()
 	height := svgHead + lines*svgRow + 40
 	var what []string
 	for lane := range p.lanes {
@@ -80,6 +86,9 @@ func (p *picture) draw() {
 	p.printf("<title>Sequence of events between %s</title>\n", escape(strings.Join(what, ", ")))
 	if !p.o.Embedded {
 		p.printf("%s\n", svgStyle)
+		if p.o.Diagnosis != nil {
+			p.printf("%s\n", svgPlates)
+		}
 	}
 	p.printf(`<defs><pattern id="frozen" width="6" height="6" patternUnits="userSpaceOnUse" patternTransform="rotate(45)"><rect width="3" height="6" fill="%s"/></pattern></defs>`+"\n", svgStyles[cold])
 	if len(steps) == 0 {
@@ -161,6 +170,8 @@ func (p *picture) drawMarks(y float64, r row) {
 		x1, x2 := float64(p.x(m.from)), float64(p.x(m.to))
 		bold := m.style == bad || m.style == good
 		switch {
+		case m.wire:
+			p.drawWire(mid, m)
 		case m.lost:
 			p.text(x1+12, mid, "start", m.style, false, p.o.truncate(m.label()+" (lost on the way)", 60))
 		case m.from == m.to:

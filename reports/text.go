@@ -18,12 +18,7 @@ import (
 // o.Verbose, it also has the versions, the properties, measurements and findings.
 func Text(w io.Writer, r *Run, o Options) error {
 	o.Timeless = r.Timeless
-	if o.Service == "" {
-		o.Service = r.Backend
-	}
-	if o.Resource == "" {
-		o.Resource = r.Resource
-	}
+	o = r.Drawing(o)
 	out := bufio.NewWriter(w)
 	t := &textReport{w: out, r: r, o: o}
 	t.writeRun()
@@ -84,6 +79,11 @@ func (t *textReport) writeVerdict() {
 	}
 	for _, line := range lines {
 		fmt.Fprintln(t.w, line)
+	}
+	if story.Advice != "" && story.DataSafe {
+		t.writeParagraph("Advice", story.Advice)
+	} else if story.Advice != "" {
+		t.writeParagraph("Repair", story.Advice)
 	}
 	if t.r.Status == Inconclusive || t.r.Status == Error {
 		for _, reason := range t.r.Reasons[min(1, len(t.r.Reasons)):] {

@@ -29,6 +29,9 @@ func (m Message) String() string { return m.Describe(m.Command) }
 // Describe describes the message by the name that it had in a run, such as "SET k NX PX 600".
 func (m Message) Describe(name string) string {
 	text := fmt.Sprintf("%s's %s %d", m.Client, m.Do, m.Nth)
+	if m.Do == "" { // a move follows a client's traffic, whatever operation that belongs to
+		text = m.Client + "'s request"
+	}
 	if m.From != "" {
 		text = fmt.Sprintf("the answer of %s to %s", m.From, text)
 	} else {

@@ -53,7 +53,7 @@ func (a *app) explain(dir, format string) error {
 	if err != nil {
 		return inputError(err)
 	}
-	o.Service, o.Resource = r.Backend, r.Resource
+	o = r.Drawing(o)
 	switch format {
 	case "mermaid":
 		err = reports.Mermaid(a.stdout, r.Events, r.Report(), o)

@@ -85,7 +85,7 @@ every available fault took effect, 3 if one did not, and 4 if the environment fa
 			if err != nil {
 				return environment(err)
 			}
-			reportMissing(a.stderr, missing)
+			printLines(a.stderr, skippedLines(missing))
 			if err := errors.Join(failed...); err != nil {
 				return environment(err)
 			}

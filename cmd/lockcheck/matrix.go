@@ -172,7 +172,7 @@ func (a *app) makeMatrix(ctx context.Context, p *plan, mode string) (*matrix.Tab
 	if err := t.Save(base); err != nil {
 		return t, environment(err)
 	}
-	reportMissing(a.stderr, p.missing)
+	printLines(a.stderr, skippedLines(p.missing))
 	fmt.Fprintf(a.stderr, "table with links to the runs: %s\n", filepath.Join(p.Out, "matrix.html"))
 	if ctx.Err() != nil {
 		return t, exitError{exitInterrupted, fmt.Errorf("interrupted: %d of %d runs made; the table covers only these", made, total)}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/internal/summary"
 )
 
 // runsDir is the default folder for the folders of runs.
@@ -38,21 +39,16 @@ func linkLatest(dir string) error {
 func (a *app) openCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "open [RUNDIR]",
-		Short: "Open the page of a run in a browser",
-		Long: `Open the page of a run in a browser. The page is one file that needs no network, so
-you can send it to anybody. ` + newestByDefault,
+		Short: "Open the page of a suite or a run in a browser",
+		Long: `Open the page of a suite or a run in a browser. The page is one file that needs no
+network, so you can send it to anybody. RUNDIR is the folder of one run, or a folder given
+to --out; the default is ` + runsDir + `. In the latter, the command opens the page of the
+last command: that of its suite, or else that of its run.`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			dir, err := runDir(args)
+			page, err := pageToOpen(args)
 			if err != nil {
 				return err
-			}
-			page, err := filepath.Abs(filepath.Join(dir, run.PageFile))
-			if err == nil {
-				_, err = os.Stat(page)
-			}
-			if err != nil {
-				return usagef("%s has no page: %w", dir, err)
 			}
 			address := (&url.URL{Scheme: "file", Path: page}).String()
 			fmt.Fprintln(a.stdout, address)
@@ -68,6 +64,28 @@ you can send it to anybody. ` + newestByDefault,
 	}
 }
 
+// pageToOpen returns the absolute path of the page that open shows.
+func pageToOpen(args []string) (string, error) {
+	dir := append(args, runsDir)[0]
+	page := filepath.Join(dir, run.PageFile)
+	link, noLink := os.Lstat(filepath.Join(dir, latest))
+	index, _ := os.Stat(filepath.Join(dir, summary.PageFile))
+	switch {
+	case index != nil && summary.IsPage(filepath.Join(dir, summary.PageFile)) && (noLink != nil || !link.ModTime().After(index.ModTime())):
+		page = filepath.Join(dir, summary.PageFile)
+	case noLink == nil || len(args) == 0:
+		newest, err := newestRun(dir)
+		if err != nil {
+			return "", err
+		}
+		page = filepath.Join(newest, run.PageFile)
+	}
+	if _, err := os.Stat(page); err != nil {
+		return "", usagef("%s has no page: %w", dir, err)
+	}
+	return filepath.Abs(page)
+}
+
 const newestByDefault = `Without RUNDIR, the command uses the newest run in ` + runsDir + `.`
 
 // runDir returns the folder of the run that a command uses: its argument, or the newest
@@ -76,11 +94,16 @@ func runDir(args []string) (string, error) {
 	if len(args) > 0 {
 		return args[0], nil
 	}
-	name, err := os.Readlink(filepath.Join(runsDir, latest))
+	return newestRun(runsDir)
+}
+
+// newestRun returns the folder of the run that the last command reported.
+func newestRun(out string) (string, error) {
+	name, err := os.Readlink(filepath.Join(out, latest))
 	if err != nil {
-		return "", usagef("which run? There is none in %s yet: lockcheck reproduce gc-pause makes one", runsDir)
+		return "", usagef("which run? There is none in %s yet: lockcheck reproduce gc-pause makes one", out)
 	}
-	return filepath.Join(runsDir, name), nil
+	return filepath.Join(out, name), nil
 }
 
 // scenarioNames checks the arguments of commands that take names of scenarios.

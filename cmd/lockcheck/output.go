@@ -7,17 +7,14 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/batch"
-	"github.com/lockcheck/lockcheck/internal/moves"
-	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/search"
-	"github.com/lockcheck/lockcheck/internal/verdict"
+	"github.com/lockcheck/lockcheck/internal/summary"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -47,8 +44,9 @@ type output struct {
 	runs   []*reports.Run
 	shown  *reports.Run // run whose full report is printed: the first that was not as expected, or else the first
 	ci     *ci
-	cases  []reports.Case // the runs as cases for continuous integration, if enabled
-	failed []failure      // runs that were not as expected
+	cases  []reports.Case  // the runs as cases for continuous integration, if enabled
+	failed []failure       // runs that were not as expected
+	sum    summary.Summary // of all runs, unless the command asserts a result
 	batch.Outcome
 	err error // error from writing the output
 
@@ -104,9 +102,7 @@ func (o *output) make(ctx context.Context) error {
 		return exitError{exitInterrupted, errors.New("interrupted before anything was recorded")}
 	}
 	unwritten := o.gate.finish(o.runs, err == nil && ctx.Err() == nil && !o.Cut)
-	if ctx.Err() != nil || err != nil || unwritten != nil {
-		o.safeTo = "" // the answer must agree with the exit status
-	}
+	o.sum.Stopped = ctx.Err() != nil || err != nil || unwritten != nil // the verdict must agree with the exit status
 	if len(o.runs) > 0 {
 		err = errors.Join(err, o.end())
 	}
@@ -195,13 +191,10 @@ func (o *output) done(r *reports.Run, judgement batch.Judgement) {
 		o.note = cmp.Or(o.note, r.Scenario+": "+r.Findings[i].Why)
 	}
 	if !judgement.OK {
-		what := r.Headline()
-		if o.asserts {
-			what = judgement.Word
-		} else if r.Status == reports.Violation {
-			what = strings.Join(append([]string{what}, verdict.Crashes(r)...), " Also, ")
-		}
-		o.failed = append(o.failed, failure{r, reports.Printable(what)})
+		o.failed = append(o.failed, failure{r, reports.Printable(judgement.Word)})
+	}
+	if !o.asserts {
+		o.sum.Add(r)
 	}
 	if o.ci.used() {
 		o.cases = append(o.cases, o.caseOf(r, judgement))
@@ -235,7 +228,9 @@ func (o *output) tell(r *reports.Run, word string) error {
 		return nil // end prints the full report
 	}
 	place := fmt.Sprint(len(o.runs))
-	if n := o.total(); n > 0 {
+	if n := o.total(); n > 0 && len(o.runs) > n { // a finding of the single faults
+		place = fmt.Sprintf("%*s", 2*len(fmt.Sprint(n))+1, "+")
+	} else if n > 0 {
 		place = fmt.Sprintf("%*d/%d", len(fmt.Sprint(n)), len(o.runs), n)
 	}
 	measured := ""
@@ -255,11 +250,12 @@ func (o *output) end() error {
 	if err := linkLatest(o.shown.Dir); err != nil {
 		fmt.Fprintf(o.stderr, "lockcheck open needs the run's folder as its argument, because the link to the last run was not created: %v\n", err)
 	}
+	page := o.summarize()
 	if o.plan.flags.json {
-		o.remarks(o.stderr) // stderr, because stdout must contain only JSON objects
+		printLines(o.stderr, o.remarks()) // stderr, because stdout must contain only JSON objects
 		return nil
 	}
-	if len(reports.Groups(o.runs)) < len(o.runs) && !o.generates() { // otherwise the lines above already show everything
+	if len(reports.Groups(o.runs)) < len(o.runs) && !o.generates() && (!o.hasSingleFaults() || o.plan.Repeat > 1) { // otherwise the lines above already show everything
 		fmt.Fprintln(o.stdout)
 		if err := reports.Table(o.stdout, o.runs, o.reportOptions()); err != nil {
 			return err
@@ -272,86 +268,73 @@ func (o *output) end() error {
 		fmt.Fprintln(o.stdout)
 	}
 	if o.testsProgram() {
-		return o.endProgram()
+		return o.endProgram(page)
 	}
 	if !o.many() || o.whole || o.asserts && len(o.failed) > 0 {
 		if err := reports.Text(o.stdout, o.shown, o.reportOptions()); err != nil {
 			return environment(err)
 		}
 	}
-	if o.many() || o.asserts {
-		fmt.Fprintln(o.stdout, o.summary())
+	switch {
+	case o.summarizes():
+		fmt.Fprint(o.stdout, o.sum.Text(page))
+		return nil
+	case o.asserts:
+		fmt.Fprintln(o.stdout, o.asserted())
+	case len(o.untested()) > 0:
+		fmt.Fprintf(o.stdout, "Not tested: %s.\n", strings.Join(o.untested(), ", "))
 	}
-	if o.hasSingleFaults() && !o.Cut {
-		fmt.Fprintln(o.stdout, o.suite.Covered())
-	}
-	if o.suite != nil {
-		for _, c := range o.suite.Coverage {
-			fmt.Fprintln(o.stdout, c)
-		}
-	}
-	if untested := o.untested(); o.safeTo != "" {
-		fmt.Fprintln(o.stdout, reports.Answer(o.safeTo, o.runs, untested...))
-	} else if len(untested) > 0 && !o.asserts {
-		fmt.Fprintf(o.stdout, "Not tested: %s.\n", strings.Join(untested, ", "))
-	}
-	o.remarks(o.stdout)
+	printLines(o.stdout, o.remarks())
 	return nil
 }
 
-// remarks prints notes on the runs.
-func (o *output) remarks(w io.Writer) {
-	for _, line := range o.gate.remarks(o.runs) {
+func printLines(w io.Writer, lines []string) {
+	for _, line := range lines {
 		fmt.Fprintln(w, line)
 	}
+}
+
+// remarks returns notes on the runs, a line each.
+func (o *output) remarks() []string {
+	lines := o.gate.remarks(o.runs)
 	if o.note != "" {
-		fmt.Fprintln(w, "note:", reports.Printable(o.note))
+		lines = append(lines, "note: "+reports.Printable(o.note))
 	}
 	if o.testsProgram() {
 		for _, note := range o.suite.Program.Notes {
-			fmt.Fprintln(w, "note:", reports.Printable(note))
+			lines = append(lines, "note: "+reports.Printable(note))
 		}
 	} else if o.Cut && o.many() && (o.suite == nil || len(o.suite.Coverage) == 0) { // the coverage of stories shows it
-		fmt.Fprintf(w, "stopped after the first failure: %s made\n", o.made())
+		lines = append(lines, fmt.Sprintf("stopped after the first failure: %s made", o.made()))
 	}
 	for _, r := range o.Repeated {
-		fmt.Fprintf(w, "repeated alone, because other runs may have disturbed it: %s (%s); see %s\n", r.Title(), r.Outline(), r.Dir)
+		lines = append(lines, fmt.Sprintf("repeated alone, because other runs may have disturbed it: %s (%s); see %s", r.Title(), r.Outline(), r.Dir))
 	}
 	for _, r := range o.TooSlow {
-		fmt.Fprintf(w, "repeated with a longer lease, because the machine was too slow for %v: %s; see %s\n", r.TTL, r.Title(), r.Dir)
+		lines = append(lines, fmt.Sprintf("repeated with a longer lease, because the machine was too slow for %v: %s; see %s", r.TTL, r.Title(), r.Dir))
 	}
-	reportMissing(w, o.plan.missing)
+	return append(lines, skippedLines(o.plan.missing)...)
 }
 
-// reportMissing prints what the user asked for but cannot run here.
-func reportMissing(w io.Writer, missing []batch.Missing) {
+// skippedLines says what the user asked for but cannot run here.
+func skippedLines(missing []batch.Missing) (lines []string) {
 	for _, m := range missing {
-		fmt.Fprintf(w, "skipped: %s: %v\n", m.What, m.Why)
+		lines = append(lines, fmt.Sprintf("skipped: %s: %v", m.What, m.Why))
 	}
+	return lines
 }
 
-// summary counts the runs that showed the asserted result, and lists the others.
-func (o *output) summary() string {
+// asserted counts the runs that showed the asserted result, and lists the others.
+func (o *output) asserted() string {
 	var b strings.Builder
-	made, failed := len(o.runs), len(o.failed)
-	if o.suite != nil {
-		made, failed = made+o.suite.Passed+o.suite.Alike, failed+o.suite.Alike
-	}
-	fmt.Fprintf(&b, "%d of %d %s", made-failed, made, o.success)
+	fmt.Fprintf(&b, "%d of %d %s", len(o.runs)-len(o.failed), len(o.runs), o.success)
 	const most = 20
 	for i, f := range o.failed {
 		if i == most {
 			fmt.Fprintf(&b, "\n  and %d more", len(o.failed)-most)
 			break
 		}
-		if f.OfProgram() && f.Status == reports.Violation { // the headline names the fault
-			fmt.Fprintf(&b, "\n  %s", f.what)
-		} else {
-			fmt.Fprintf(&b, "\n  %s: %s", f.Title(), f.what)
-		}
-		if f.Scenario == moves.Name && f.Summary != "" {
-			fmt.Fprintf(&b, "\n    moves: %s\n    saved as %s", reports.Printable(f.Summary), filepath.Join(f.Dir, run.SourceFile))
-		}
+		fmt.Fprintf(&b, "\n  %s: %s", f.Title(), f.what)
 		if f.Dir != "" {
 			fmt.Fprintf(&b, "\n    see %s", cmp.Or(f.Page, f.Dir))
 		}

@@ -2,14 +2,13 @@ package main
 
 import (
 	"fmt"
-	"strings"
 	"text/tabwriter"
 
 	"github.com/lockcheck/lockcheck/reports"
 )
 
-// endProgram prints the report of the first finding, all findings, and the answers to the four questions.
-func (o *output) endProgram() error {
+// endProgram prints the report of the first finding, the answers to the four questions, and the summary.
+func (o *output) endProgram(page string) error {
 	result := o.suite.Program
 	if o.shown.Dir != "" {
 		if err := reports.Text(o.stdout, o.shown, o.reportOptions()); err != nil {
@@ -22,7 +21,6 @@ func (o *output) endProgram() error {
 	if o.shown.Dir != "" {
 		fmt.Fprintln(o.stdout)
 	}
-	fmt.Fprintf(o.stdout, "%s\n%s\n\n", o.summary(), result.Coverage)
 	table := tabwriter.NewWriter(o.stdout, 0, 0, 2, ' ', 0)
 	for _, a := range result.Answers {
 		fmt.Fprintf(table, "%s\t%s\n", a.Question, a.Answer)
@@ -30,9 +28,6 @@ func (o *output) endProgram() error {
 	if err := table.Flush(); err != nil {
 		return environment(err)
 	}
-	if untested := o.untested(); len(untested) > 0 {
-		fmt.Fprintf(o.stdout, "Not tested: %s.\n", strings.Join(untested, ", "))
-	}
-	o.remarks(o.stdout)
+	fmt.Fprint(o.stdout, "\n", o.sum.Text(page))
 	return nil
 }

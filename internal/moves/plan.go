@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -54,6 +55,7 @@ type edge struct {
 type pair struct {
 	name string
 	move string // what reports call it
+	of   string // the move whose message is disturbed, or ""
 
 	covered, claimed bool // claimed means that a story in progress is meant to cover it
 	again            bool // it is to be covered once more
@@ -344,11 +346,12 @@ type Coverage struct {
 	Planned, Covered int            // pairs of situation and move
 	Missing          map[string]int // the difference, by move
 	Unreachable      int            // further pairs of an ideal lock, which did not come about with this one
+	Grid             reports.Grid
 }
 
 // Coverage counts the pairs.
 func (p *Plan) Coverage() Coverage {
-	c, planned := Coverage{Missing: map[string]int{}}, map[*pair]bool{}
+	c, planned := Coverage{Missing: map[string]int{}, Grid: reports.Grid{}}, map[*pair]bool{}
 	for _, n := range p.reach() {
 		for _, e := range n.edges {
 			planned[e.pair] = e.pair.possible()
@@ -364,7 +367,13 @@ func (p *Plan) Coverage() Coverage {
 			c.Planned++
 		default:
 			c.Unreachable++
+			continue
 		}
+		cell := reports.Cell{Move: one.move}
+		if one.of != "" {
+			cell = reports.Cell{Move: one.of, With: one.move}
+		}
+		c.Grid.Add(cell, one.covered)
 	}
 	return c
 }

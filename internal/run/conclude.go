@@ -17,6 +17,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/cause"
 	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/internal/worklog"
 	"github.com/lockcheck/lockcheck/reports"
@@ -191,6 +192,8 @@ func check(summary *reports.Run, path string, o CheckOptions) (*reports.Run, err
 	}
 	summary.Gate = o.Gate
 	rep := verdict.Judge(summary, h, o.Checker)
+	summary.Diagnosis = nil // that of a stored run may not fit the gate
+	summary.Diagnosis = cause.Find(summary)
 	summary.Events, err = eventsToShow(rep, h, path, o.Read)
 	return summary, err
 }

@@ -36,6 +36,7 @@ func (t *programTally) plan(stories []copies.Story) {
 	t.Planned += len(stories)
 	for _, s := range stories {
 		t.Missing[wordOf(s)]++
+		t.Grid.Add(reports.Cell{Move: wordOf(s)}, false)
 	}
 }
 
@@ -88,9 +89,12 @@ func (t *programTally) countUnconfirmed(o outcome) {
 func (t *programTally) cover(o outcome) {
 	if t.tried == nil {
 		t.tried, t.held, t.causes, t.Missing = map[string]bool{}, map[string]int{}, map[string][]string{}, map[string]int{}
-		t.takeovers = map[string][]float64{}
+		t.takeovers, t.Grid = map[string][]float64{}, reports.Grid{}
 	}
 	word := wordOf(o.Story)
+	cell := reports.Cell{Move: word}
+	share := t.Grid[cell]
+	t.Grid[cell] = reports.Share{Covered: share.Covered + 1, Planned: max(share.Planned, share.Covered+1)} // a control is not planned ahead
 	t.Stories, t.Covered, t.tried[word] = t.Stories+1, t.Covered+1, true
 	if t.Missing[word]--; t.Missing[word] <= 0 {
 		delete(t.Missing, word)

@@ -35,7 +35,7 @@ type Suite struct {
 	Program ProgramResult // if the only case has a whole program
 
 	// Runs with single faults, and stories, that are not passed to done.
-	Passed int // those that passed
+	Passed int // those that passed, except stories: one run stands for these
 	Alike  int // those that failed like an earlier one
 
 	singles    []batch.Case
@@ -172,7 +172,6 @@ func (s *Suite) addStories(c batch.Case, result Result, done func(*reports.Run, 
 		if s.Command != nil {
 			r.Replay = s.Command(c)
 		}
-		s.Passed += r.Coverage.Passed() - 1
 		judgement := s.Expect.Judge(c, r)
 		judgement.Word = reports.Stories(r.Coverage.Passed()) + " " + judgement.Word
 		done(r, judgement)
@@ -234,7 +233,7 @@ func (s *Suite) Covered() string {
 	return text
 }
 
-// Untested returns the single faults and the pairs that [reports.Answer] must list as missing.
+// Untested returns the single faults and the pairs that were not tested.
 func (s *Suite) Untested() []string {
 	all := append(s.untestedFaults(), s.Program.Untested...)
 	for _, c := range s.Coverage {

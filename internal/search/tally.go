@@ -85,6 +85,7 @@ func (t *tally) coverage(lock moves.Lock, plan moves.Coverage) *reports.Coverage
 		c.Beyond, plan = plan.Covered-t.gate.Covered, *t.gate
 	}
 	c.Planned, c.Covered, c.Unreachable, c.Missing, c.Assumed = plan.Planned, plan.Covered, plan.Unreachable, plan.Missing, lock.Assumed
+	c.Grid = plan.Grid
 	return &c
 }
 

@@ -35,7 +35,7 @@ func (s *Stage) watchMessages(ctx context.Context) *messageFaults {
 	m := &messageFaults{stage: s, over: make(chan struct{})}
 	o := wire.Options{
 		Events: s.Events, Secrets: s.Secrets, Servers: s.Servers(), Nodes: map[string]string{}, Faults: s.Scenario.Messages, Limit: s.MessageLimit,
-		Followed: len(s.Scenario.Moves) > 0, Every: s.Program,
+		Followed: len(s.Scenario.Moves) > 0, Every: s.Program, Transcribed: !s.Program && (s.MessageLimit > 0 || s.Kept),
 		Hit: func(h wire.Hit) { m.carryOut(context.WithoutCancel(ctx), h) },
 	}
 	for _, actor := range s.Scenario.Clients {
@@ -81,6 +81,13 @@ func (s *Stage) Follow(actor string, awaited scenarios.Message) *wire.Following 
 		return nil
 	}
 	return s.messages.wire.Follow(actor, awaited)
+}
+
+// Transcribe records the requests since origin; see [wire.Wire.Transcribe].
+func (s *Stage) Transcribe(origin int64) {
+	if s.messages != nil {
+		s.messages.wire.Transcribe(origin)
+	}
 }
 
 // Overtake records that a message is held back, as a fault on its actor. Healing the fault lets the

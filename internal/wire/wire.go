@@ -23,10 +23,12 @@ type Options struct {
 	Secrets  secret.Set        // to hide in names
 	Servers  []string          // the lock's servers
 	Nodes    map[string]string // the node of each actor
-	Limit    int               // how many messages to record; after them, it reads only while a fault waits
+	Limit    int               // how many messages to record
 	Followed bool              // Follow will be called, so it reads all traffic
 	Every    bool              // repeated requests and replies get numbers too
-	Faults   []scenarios.MessageFault
+	// Transcribed makes the wire record a Transcript too.
+	Transcribed bool
+	Faults      []scenarios.MessageFault
 	// Hit is called in its own goroutine when the message of a fault comes.
 	Hit func(Hit)
 }
@@ -52,12 +54,14 @@ type Wire struct {
 	following  []*Following
 	listener   func(Message) // nil for none
 	messages   []Message
+	transcript *transcriber
 	names      map[int]string // of the messages that faults have hit, by index in Faults
 }
 
 // New returns a wire that follows the operations in o.Events. Pass its method Tap to the mesh.
 func New(o Options) *Wire {
 	w := &Wire{Options: o, operations: newOperations(), exchanges: map[proxy.Link]*exchange{}, names: map[int]string{}}
+	w.transcript = newTranscriber(o.Transcribed)
 	o.Events.Watch(func(e history.Event) {
 		if node, ok := w.Nodes[e.Process]; ok {
 			w.mu.Lock()
@@ -74,14 +78,18 @@ func (w *Wire) Tap(l proxy.Link) proxy.Tap {
 		return nil
 	}
 	decoder := protocol.NewDecoder()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	connection := w.transcript.connect(decoder)
 	return func(up bool, data []byte) ([]proxy.Stop, bool) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		if w.over || !w.Followed && w.full() && len(w.names) == len(w.Faults) {
+		if w.over || !w.Followed && w.full() && w.transcript.ended() && len(w.names) == len(w.Faults) {
 			return nil, false
 		}
-		decoded := decoder.Feed(up, data)
-		return w.number(proxy.Message{Link: l, Up: up, Data: data}, decoded, decoder.Unreadable()), chief(decoded).Kind == protocol.Handshake
+		chunk, decoded := proxy.Message{Link: l, Up: up, Data: data}, decoder.Feed(up, data)
+		w.transcript.add(connection, chunk, decoded, w.operations.of(l.Source).actor, w.Events.Now())
+		return w.number(chunk, decoded, decoder.Unreadable()), chief(decoded).Kind == protocol.Handshake
 	}
 }
 
@@ -199,22 +207,18 @@ func (w *Wire) hold(i int, name string, scope *proxy.Scope) {
 	<-released
 }
 
-// End stops reading, waits for the calls of Hit, and records the messages in the history. It
-// returns the names of the messages that faults have hit, by index in Faults.
+// End stops reading, waits for the calls of Hit, and records the messages and the transcript in the
+// history. It returns the names of the messages that faults have hit, by index in Faults.
 func (w *Wire) End() map[int]string {
 	w.mu.Lock()
 	w.over = true
 	w.mu.Unlock()
 	w.hits.Wait()
-	hidden := map[string]string{} // hiding is slow, and there are few different names
-	for i := range w.messages {
-		for _, name := range []*string{&w.messages[i].Name, &w.messages[i].Answers} {
-			if _, ok := hidden[*name]; !ok {
-				hidden[*name] = w.Secrets.Hide(*name)
-			}
-			*name = hidden[*name]
-		}
+	hide := hider(w.Secrets)
+	for i, m := range w.messages {
+		w.messages[i].Name, w.messages[i].Answers = hide(m.Name), hide(m.Answers)
 	}
+	w.Transcribe(0)
 	for some := range slices.Chunk(w.messages, messagesPerEvent) {
 		verdict.Note(w.Events, history.Event{F: messagesEvent, Value: verdict.Encode(some)})
 	}

@@ -13,9 +13,7 @@ package page
 import (
 	"bufio"
 	"cmp"
-	"crypto/sha256"
 	_ "embed"
-	"encoding/base64"
 	"fmt"
 	"html/template"
 	"io"
@@ -29,6 +27,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/theme"
 	"github.com/lockcheck/lockcheck/internal/worklog"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/reports/plot"
@@ -38,7 +37,9 @@ import (
 var source string
 
 //go:embed page.css
-var style string
+var ownStyle string
+
+var style = theme.Style + ownStyle
 
 //go:embed page.js
 var script string
@@ -47,20 +48,14 @@ var script string
 var head, tail = func() (head, tail *template.Template) {
 	before, after, _ := strings.Cut(source, "@@history@@")
 	parse := func(name, text string) *template.Template {
-		return template.Must(template.New(name).Funcs(template.FuncMap{"upper": strings.ToUpper}).Parse(text))
+		return template.Must(template.New(name).Funcs(template.FuncMap{"upper": strings.ToUpper, "prose": theme.Prose}).Parse(text))
 	}
 	return parse("head", before), parse("tail", after)
 }()
 
 // Policy returns the content security policy of every page. A server must send it
 // too.
-func Policy() string {
-	hash := func(s string) string {
-		sum := sha256.Sum256([]byte(s))
-		return "'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
-	}
-	return "default-src 'none'; script-src " + hash(script) + "; style-src " + hash(style) + "; base-uri 'none'; form-action 'none'"
-}
+func Policy() string { return theme.Policy(script, style) }
 
 // Write writes the page of a run, which must have its history.
 func Write(w io.Writer, r *reports.Run) error {
@@ -96,6 +91,8 @@ type view struct {
 	Story    checker.Story
 	Injected string // kinds of faults and whom they hit
 	Brief    bool   // so few operations that the sequence diagram tells the story best
+	Short    bool   // the sequence diagram comes first
+	Client   string // name and version of the user's lock, or ""
 	Answers  []answer
 	Props    []*checker.Property
 	Sequence template.HTML
@@ -130,6 +127,7 @@ func newView(r *reports.Run) (*view, error) {
 		Policy: Policy(), Style: template.CSS(style), Script: template.JS(script), //nolint:gosec // our own files
 		Run: r, Story: r.Story(), Brief: r.Operations <= mostBrief, Props: r.Ordered(), h: h, faults: faultsOf(h),
 	}
+	v.Short, v.Client = v.Brief || r.Diagnosis != nil, r.Client()
 	v.held = checker.Holds(h, checker.Options{})
 	if r.Verdict(checker.Mutex) != checker.Violated {
 		v.held.Overlaps = nil
@@ -155,7 +153,7 @@ func newView(r *reports.Run) (*view, error) {
 	v.addTables()
 	if len(r.Events) > 0 {
 		var b strings.Builder
-		if err := reports.SVG(&b, r.Events, r.Report(), reports.Options{Service: r.Backend, Resource: r.Resource, Embedded: true}); err != nil {
+		if err := reports.SVG(&b, r.Events, r.Report(), r.Drawing(reports.Options{Embedded: true})); err != nil {
 			return nil, err
 		}
 		v.Sequence = template.HTML(b.String()) //nolint:gosec // made by our own writer, which escapes

@@ -65,6 +65,10 @@ type Decoder struct {
 // NewDecoder returns a decoder for a connection on which nothing has been sent yet.
 func NewDecoder() *Decoder { return new(Decoder) }
 
+// Remember makes the decoder keep the scripts that it sees in a map, and describe the requests that
+// run one. Decoders that are not used concurrently may share the map. MaxBuffered does not count it.
+func (d *Decoder) Remember(scripts map[string]string) { d.in.Scripts = scripts }
+
 // Protocol returns "RESP", "PostgreSQL", "MySQL", "gRPC" or "HTTP". It returns "" after a
 // fallback and while undecided, which HTTP/2 is until its first request.
 func (d *Decoder) Protocol() string {

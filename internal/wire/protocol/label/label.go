@@ -2,6 +2,8 @@
 // its repetitions share.
 package label
 
+import "cmp"
+
 // Kind says what a message is for.
 type Kind int
 
@@ -16,14 +18,15 @@ const (
 type Label struct {
 	Kind        Kind
 	Name, Shape string
+	Text        string // a longer form of Name, or ""
 }
 
 // Plain returns the label of a request whose name has no varying parts.
-func Plain(kind Kind, name string) Label { return Label{kind, name, name} }
+func Plain(kind Kind, name string) Label { return Label{Kind: kind, Name: name, Shape: name} }
 
 // After returns the label of a request that does something to l, such as "prepare".
 func (l Label) After(verb string) Label {
-	return Label{l.Kind, NameOf([]byte(verb + " " + l.Name)), ShapeOf([]byte(verb + " " + l.Shape))}
+	return Label{Kind: l.Kind, Name: NameOf([]byte(verb + " " + l.Name)), Shape: ShapeOf([]byte(verb + " " + l.Shape))}
 }
 
 // Then returns the label of a request that consists of l and next.
@@ -34,5 +37,9 @@ func (l Label) Then(next Label) Label {
 	if l.Kind != next.Kind {
 		l.Kind = Work
 	}
-	return Label{l.Kind, NameOf([]byte(l.Name + "; " + next.Name)), ShapeOf([]byte(l.Shape + "; " + next.Shape))}
+	both := Label{Kind: l.Kind, Name: NameOf([]byte(l.Name + "; " + next.Name)), Shape: ShapeOf([]byte(l.Shape + "; " + next.Shape))}
+	if l.Text != "" || next.Text != "" {
+		both.Text = TextOf(cmp.Or(l.Text, l.Name) + "; " + cmp.Or(next.Text, next.Name))
+	}
+	return both
 }

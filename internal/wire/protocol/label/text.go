@@ -6,7 +6,10 @@ import (
 	"unicode/utf8"
 )
 
-const maxName = 60 // runes
+const (
+	maxName = 60   // runes
+	maxText = 1000 // bytes
+)
 
 // Ellipsis stands for what a name leaves out.
 const Ellipsis = "…"
@@ -36,6 +39,15 @@ func AppendPrintable(dst, b []byte, limit int) []byte {
 
 // NameOf makes text fit for a name.
 func NameOf(text []byte) string { return string(AppendPrintable(make([]byte, 0, 64), text, maxName)) }
+
+// TextOf makes text fit for the longer form of a name. It returns "" if the text is too long,
+// because a part of a statement could hide a condition.
+func TextOf(text string) string {
+	if len(text) > maxText {
+		return ""
+	}
+	return string(AppendPrintable(nil, []byte(text), maxText))
+}
 
 // ShapeOf makes text fit for a shape. A hash stands for the end of a long text.
 func ShapeOf(text []byte) string {

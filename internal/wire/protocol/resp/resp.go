@@ -62,6 +62,9 @@ func (r *parser) Step(in *stream.Input) {
 func (r *parser) command(in *stream.Input, v *value) {
 	c := findCommand(v)
 	call := request{c.label(v), c.verb, v.length - 1}
+	if in.Scripts != nil && strings.ContainsAny(c.roles, "sh") {
+		call.Text = c.scriptText(v, in.Scripts)
+	}
 	in.Ask(call.Label)
 	skip := r.skipNext
 	r.skipNext = call.Name == "CLIENT REPLY SKIP"

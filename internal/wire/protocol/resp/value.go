@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/label"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/scan"
@@ -170,8 +171,16 @@ func (v *value) begin(typ byte) {
 func (v *value) extendItem(p []byte) {
 	v.current.sum = v.current.sum.Add(p)
 	if v.attributes == 0 && len(v.items) < maxItems {
-		v.text.Add(p, v.current.from+maxItemText)
+		v.text.Add(p, v.current.from+v.room())
 	}
+}
+
+// room returns how many bytes to keep of the current item. A script follows EVAL or SCRIPT LOAD.
+func (v *value) room() int {
+	if n := len(v.items); (n == 1 || n == 2) && strings.IndexByte(scan.LookUp(commands, v.item(0)).roles, 's') == n-1 {
+		return maxScriptText
+	}
+	return maxItemText
 }
 
 // endItem, endElement and endAggregate report whether the whole value ends too.

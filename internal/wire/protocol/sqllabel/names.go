@@ -58,11 +58,12 @@ func (d Dialect) statement(t []token) label.Label {
 	default:
 		name = commandName(t)
 	}
+	text := statementText(t)
 	if t[0].is("DO") && len(t) > 1 && t[1].text[0] == '$' { // the literal is code
 		_, code, _ := bytes.Cut(t[1].text[1:], []byte("$"))
 		t = append(t[:1:1], d.tokens(code)...)
 	}
-	return label.Label{Kind: label.Work, Name: label.NameOf(name), Shape: label.ShapeOf(label.AppendHash(label.AppendMasked(nil, name), structure(t)))}
+	return label.Label{Kind: label.Work, Name: label.NameOf(name), Text: text, Shape: label.ShapeOf(label.AppendHash(label.AppendMasked(nil, name), structure(t)))}
 }
 
 // structure hashes a statement without its literals. It stops where a password may follow,

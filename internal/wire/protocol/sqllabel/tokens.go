@@ -27,6 +27,7 @@ const (
 type token struct {
 	kind tokenKind
 	text []byte
+	gap  bool // a blank precedes it
 }
 
 func (t token) is(text string) bool { return bytes.EqualFold(t.text, []byte(text)) }
@@ -38,7 +39,7 @@ func (d Dialect) tokens(sql []byte) []token {
 	for previous := blank; len(sql) > 0; {
 		kind, n := d.scan(sql)
 		if kind != blank && (kind != literal || previous != literal) {
-			tokens = append(tokens, token{kind, sql[:n]})
+			tokens = append(tokens, token{kind, sql[:n], previous == blank})
 		}
 		previous, sql = kind, sql[n:]
 	}

@@ -13,6 +13,9 @@ type Input struct {
 	read     int // bytes of data that were consumed
 	reported int // bytes of data up to the end of the last message
 
+	// Scripts has the scripts that clients have sent, by their hash. It may be nil.
+	Scripts map[string]string
+
 	Messages   []Message   // that were reported
 	Unreadable string      // why the parser gave up, or ""
 	latest     label.Label // of the latest request
@@ -63,7 +66,7 @@ func (in *Input) Line() (part []byte, ended bool) {
 // Ask reports a request that ends here.
 func (in *Input) Ask(l label.Label) {
 	in.latest = l
-	in.report(Message{Kind: l.Kind, Name: l.Name, Shape: l.Shape})
+	in.report(Message{Kind: l.Kind, Name: l.Name, Text: l.Text, Shape: l.Shape})
 }
 
 // Answer reports a reply that ends here.

@@ -10,6 +10,9 @@ type Message struct {
 	Kind label.Kind
 	// Name has at most 60 printable runes of valid UTF-8.
 	Name string
+	// Text is a request in full, without its values: a statement with its conditions, or a script
+	// with its commands. It is "" if Name says as much.
+	Text string
 	// Shape identifies the request without the values that vary between attempts. A reply
 	// has the Shape of its request, or "" if it answers none.
 	Shape string

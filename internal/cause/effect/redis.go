@@ -1,0 +1,87 @@
+package effect
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+var redisCommands = words(map[string]Does{
+	`GET MGET EXISTS TTL PTTL TYPE HGET HMGET HGETALL HEXISTS HLEN SCARD SISMEMBER SMEMBERS
+	 ZCARD ZCOUNT ZRANK ZSCORE ZRANGE ZRANGEBYSCORE LLEN LINDEX LRANGE LPOS`: Reads,
+	"SET SETEX PSETEX ZADD HSET":    Takes,
+	"SETNX MSETNX HSETNX":           Takes | Guarded,
+	"GETSET":                        Takes | Reads,
+	"SADD":                          Takes | Member,
+	"EXPIRE PEXPIRE":                Extends,
+	"DEL UNLINK":                    Deletes,
+	"SREM HDEL ZREM LREM DELEX":     Deletes | Guarded,
+	"RPUSH LPUSH":                   Queues,
+	"PING TIME PUBLISH SCRIPT LPOP": 0,
+})
+
+// redisUnits has the unit of the number that follows a word.
+var redisUnits = map[string]time.Duration{
+	"EX": time.Second, "SETEX": time.Second, "EXPIRE": time.Second,
+	"PX": time.Millisecond, "PSETEX": time.Millisecond, "PEXPIRE": time.Millisecond,
+}
+
+func redis(request, answer string) (e Effect) {
+	steps := []string{request}
+	if _, calls, isScript := strings.Cut(request, " {"); isScript && strings.HasPrefix(request, "EVAL") {
+		steps, e.Does = strings.Split(strings.TrimSuffix(calls, "}"), "; "), Script
+	}
+	expires := false
+	for _, step := range steps {
+		expires = e.addCommand(strings.Fields(step)) || expires
+	}
+	if e.Any(Script) && e.Any(Reads|Opaque) {
+		e.Does |= Guarded
+	}
+	if e.Any(Takes) && !expires && !e.Any(Opaque) {
+		e.Does |= Forever
+	}
+	e.Outcome = redisOutcome(answer)
+	return e
+}
+
+// addCommand adds a command, and reports whether it sets an expiry.
+func (e *Effect) addCommand(words []string) (expires bool) {
+	if len(words) == 0 {
+		return false
+	}
+	does := lookUp(redisCommands, words[0])
+	if does != 0 && len(words) > 1 && !strings.HasPrefix(words[0], "EVAL") {
+		e.Keys = append(e.Keys, words[1])
+	}
+	if slices.Contains(words, "NX") || slices.Contains(words, "IFEQ") {
+		does |= Guarded
+	}
+	if words[0] == "SET" && slices.Contains(words, "XX") {
+		does = Extends
+	}
+	e.Does |= does
+	for i, word := range words {
+		unit, timed := redisUnits[word]
+		expires = expires || timed || word == "PXAT" || word == "EXAT" || word == "KEEPTTL"
+		if at := max(i+1, 2); timed && at < len(words) {
+			n, err := strconv.ParseInt(words[at], 10, 32)
+			e.Lease, e.HasLease = max(e.Lease, time.Duration(n)*unit), e.HasLease || err == nil
+		}
+	}
+	return expires
+}
+
+func redisOutcome(answer string) Outcome {
+	n, err := strconv.Atoi(answer)
+	switch {
+	case answer == "OK", answer == "true", err == nil && n > 0:
+		return Yes
+	case answer == "nil", answer == "false", answer == "0":
+		return No
+	case answer != "QUEUED" && answer != "PONG" && answer != strings.ToLower(answer):
+		return Error // codes of errors are in capitals
+	}
+	return Unknown
+}

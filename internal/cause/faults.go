@@ -1,0 +1,100 @@
+package cause
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/cause/effect"
+	"github.com/lockcheck/lockcheck/internal/verdict"
+)
+
+// This file has the flaws that show in which fault the violation needed, or in that it needed none.
+
+const (
+	serverClock  = "Let the server's clock decide when a lease ends. Do not store or compare times from the clocks of clients."
+	durableLock  = "Use servers that keep a grant through this fault, or protect the data with fencing tokens from such servers."
+	countOnGrant = "Take the token from one counter on the server, in the same atomic step as the grant. Never delete that counter, or let it expire."
+)
+
+// amnesia says what a fault on servers can do to a grant.
+var amnesia = map[string]string{
+	"restart": "restarted", "kill": "was killed", "power-failure": "lost its power", "failover": "failed over",
+	"evict": "evicted keys", "clock": "had its clock changed",
+}
+
+// excludes reports whether the lock has kept anybody out, so that it is not simply open.
+func (e *evidence) excludes() bool {
+	return slices.ContainsFunc(e.h.Ops, func(op history.Op) bool { return is(history.KindAcquire, history.Failed)(&op) })
+}
+
+// clientClock: the only fault was a client's clock, and a lease ended too early or too late.
+func clientClock(e *evidence) *finding {
+	if !e.stuck() && !e.causeIs(checker.GrantedTwice, checker.TooMany, checker.WriterShared) || !e.excludes() {
+		return nil
+	}
+	skews := func(f verdict.Fault) bool { return f.Kind == "clock" && !e.onServers(f) }
+	skew := e.fault(0, e.First, skews)
+	other := func(f verdict.Fault) bool { return !skews(f) && anyFault(f) && !(e.stuck() && f.Kind == "kill") }
+	if skew == nil || len(skew.On) == 0 || e.fault(0, e.First, other) != nil || !verdict.HeaderOf(e.h).Moves && e.stuck() {
+		return nil
+	}
+	last := e.calls.of(e.node(skew.On[0])).between(skew.From, e.until()).last(did(effect.Takes))
+	if last == nil || last.Any(effect.Session) || e.stuck() && last.Any(effect.Forever) && !e.calls.some(does(effect.Reads)) {
+		return nil
+	}
+	return &finding{cause: fmt.Sprintf("%s sent %v while its clock was wrong.", last.Client, last), repair: serverClock, harmful: calls{last}}
+}
+
+// serverForgot: between two grants, a server suffered a fault that can erase the first.
+func serverForgot(e *evidence) *finding {
+	a, b, ok := e.pair()
+	if !ok || !e.causeIs(checker.GrantedTwice, checker.TooMany, checker.WriterShared, checker.TokenFell, checker.TokenRepeated) {
+		return nil
+	}
+	f := e.fault(a.op.Call, b.From, func(f verdict.Fault) bool {
+		return e.onServers(f) && amnesia[f.Kind] != "" && len(f.On) > 0 && f.From > a.op.Call && (f.Kind != "clock" || e.Name != checker.Token)
+	})
+	// A token that is wrong without the fault too has another reason.
+	if f == nil || e.Name == checker.Token && e.ownToken() != nil || b.took != nil && !b.took.Any(effect.Guarded) {
+		return nil
+	}
+	return &finding{
+		cause:  fmt.Sprintf("The server %s %s between the grants to %s and to %s.", f.On[0], amnesia[f.Kind], a.Process, b.Process),
+		repair: durableLock, context: calls{a.took, b.took},
+	}
+}
+
+// ownToken returns a hold whose token is not the number that the server answered, or nil.
+func (e *evidence) ownToken() *hold {
+	for _, h := range slices.Backward(e.holds) {
+		if h.took == nil || h.Token == nil || !h.took.Any(effect.Script) || h.took != h.sent[len(h.sent)-1] {
+			continue
+		}
+		if n, err := strconv.ParseInt(h.took.Answer, 10, 64); err == nil && n != *h.Token {
+			return h
+		}
+	}
+	return nil
+}
+
+// badToken: tokens repeated or fell although no fault hit a server or an acquire.
+func badToken(e *evidence) *finding {
+	a, b, ok := e.pair()
+	if !ok || !e.causeIs(checker.TokenFell, checker.TokenRepeated) {
+		return nil
+	}
+	if h := e.ownToken(); h != nil {
+		return &finding{
+			cause:  fmt.Sprintf("The server answered %s's %v with %s, but %[1]s reported the token %[4]d.", h.Process, h.took, h.took.Answer, *h.Token),
+			repair: countOnGrant, harmful: calls{h.took},
+		}
+	}
+	broken := func(h *hold) bool { return e.fault(h.op.Call, h.op.Ret, e.on(h.Process, "reset", "partition")) != nil }
+	if broken(a) || broken(b) || e.fault(0, b.From, e.onServers) != nil || len(e.all) == 0 {
+		return nil
+	}
+	return &finding{repair: countOnGrant, context: e.unexplained().context}
+}

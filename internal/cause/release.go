@@ -1,0 +1,122 @@
+package cause
+
+import (
+	"fmt"
+
+	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/cause/effect"
+)
+
+// This file has the flaws in how a lock is removed.
+
+const (
+	deleteOwn    = "Store a random value with each grant, and delete the lock only if it still has your value, in one atomic step."
+	deleteAtOnce = "Check and delete in one atomic step: make the deletion depend on the value that you have read, in a script or in the WHERE clause."
+	leaveAlone   = "Do not remove the lock of another client before its lease has ended. Leave the expiry to the server."
+	commitFirst  = "Commit the protected transaction before you release the lock."
+)
+
+// removedByOther: a client deleted the lock of a holder.
+func removedByOther(e *evidence) *finding {
+	if e.shared || e.Name == checker.Token || e.Name == checker.Liveness {
+		return nil
+	}
+	until := e.until()
+	if _, later, ok := e.pair(); ok && e.Name != checker.Release {
+		until = later.From
+	}
+	for _, victim := range e.holds {
+		if victim.took == nil {
+			continue
+		}
+		// Only the first deletion can have hit this grant.
+		gone := e.calls.between(victim.took.at(), until).first(func(c *call) bool { return did(effect.Deletes)(c) && c.touches(victim.took) })
+		if gone == nil || gone.Client == victim.Process || gone.op == nil || victim.Expiry > 0 && victim.Expiry < gone.Sent {
+			continue
+		}
+		// A client that has written something since may have deleted that.
+		if e.calls.of(gone.Node).between(victim.took.at(), gone.at()).some(did(effect.Takes | effect.Queues)) {
+			continue
+		}
+		if repair, look := e.whyRemoved(gone, victim); repair != "" {
+			return &finding{
+				cause:  fmt.Sprintf("%s's %v removed %s's lock.", gone.Client, gone, victim.Process),
+				repair: repair, harmful: calls{gone}, context: calls{look, victim.took},
+			}
+		}
+	}
+	return nil
+}
+
+// whyRemoved returns the repair for a call that removed a lock, and the earlier call that shows why; "" if
+// nothing does.
+func (e *evidence) whyRemoved(gone *call, victim *hold) (repair string, earlier *call) {
+	own := e.calls.of(gone.Node).between(0, gone.at()).last(does(effect.Takes))
+	look := e.during(gone.op).between(0, gone.Sent).last(does(effect.Reads))
+	clock := e.fault(0, gone.at(), e.on(gone.Client, "clock")) != nil || e.fault(0, gone.at(), e.on(victim.Process, "clock")) != nil
+	switch unguarded := !gone.Any(effect.Guarded); {
+	case !unguarded && look == nil && victim.sameValue(own):
+		return randomValue, own
+	case unguarded && look == nil:
+		return deleteOwn, nil
+	case unguarded && look.Sent < victim.took.at():
+		return deleteAtOnce, look
+	case look == nil || !gone.in(history.KindAcquire):
+		return "", nil
+	case clock:
+		return serverClock, look
+	}
+	return leaveAlone, look
+}
+
+// removedByOldRelease: a holder repeated the request of an earlier release, which matched its new grant.
+func removedByOldRelease(e *evidence) *finding {
+	a, b, ok := e.overlap()
+	if !ok || a.took == nil {
+		return nil
+	}
+	own := e.calls.of(e.node(a.Process))
+	gone := own.between(a.took.at(), b.From).first(func(c *call) bool {
+		return did(effect.Deletes)(c) && c.touches(a.took) && !c.Any(effect.Takes|effect.Extends)
+	})
+	old := own.between(0, a.took.Sent).last(func(c *call) bool { return c.in(history.KindRelease) && c.sameBytes(gone) })
+	if old == nil || old.op.Outcome == history.Done || gone.in(history.KindRelease) {
+		return nil
+	}
+	return &finding{
+		cause:  fmt.Sprintf("%s repeated the %v of an earlier release, which removed its new lock.", a.Process, gone),
+		repair: randomValue, harmful: calls{gone}, context: calls{old, a.took},
+	}
+}
+
+// freedByInnerRelease shows the request behind what the checker has found.
+func freedByInnerRelease(e *evidence) *finding {
+	a, b, ok := e.pair()
+	if !ok || e.Cause != checker.InnerRelease {
+		return nil
+	}
+	gone := e.calls.of(e.node(a.Process)).between(a.From, b.From).last(did(effect.Deletes))
+	if gone == nil {
+		return nil
+	}
+	return &finding{cause: fmt.Sprintf("%s's %v removed its lock at the inner release.", a.Process, gone), harmful: calls{gone}}
+}
+
+// committedAfterRelease: without any fault, a write took effect after its client had released the lock.
+func committedAfterRelease(e *evidence) *finding {
+	if e.Name != checker.State && e.Name != checker.Fence || e.fault(0, history.Never, anyFault) != nil {
+		return nil
+	}
+	for _, write := range e.ops(is(history.KindWrite, history.Done)) {
+		for _, applied := range e.h.Applied {
+			releases := func(op *history.Op) bool {
+				return op.Kind == history.KindRelease && op.Process == write.Process && write.Ret < op.Call && op.Ret < applied.Time
+			}
+			if applied.Op == write.Index && applied.Accepted && write.Ret < applied.Time && len(e.ops(releases)) > 0 {
+				return &finding{cause: e.name(write) + "'s write took effect only after its release.", repair: commitFirst}
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,44 @@
+package reports
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/lockcheck/lockcheck/checker"
+)
+
+// Diagnosis explains the primary violation of a run by the clients' own commands.
+type Diagnosis struct {
+	Cause  string     `json:"cause,omitempty" jsonschema:"the command that did the harm, in a sentence"`
+	Repair string     `json:"repair,omitempty" jsonschema:"what to change; missing if the evidence does not tell it"`
+	Wire   []Exchange `json:"wire,omitempty" jsonschema:"the requests that mattered, ordered by time"`
+}
+
+// Exchange is a request of a client to the lock's servers, with its answer.
+type Exchange struct {
+	Time    int64  `json:"time_ns" jsonschema:"when the answer came, or else when the request did"`
+	Client  string `json:"client"`
+	Server  string `json:"server,omitempty" jsonschema:"only if the clients used several"`
+	Request string `json:"request" jsonschema:"the command, without its values"`
+	Answer  string `json:"answer,omitempty" jsonschema:"missing if none came"`
+	Harmful bool   `json:"harmful,omitempty" jsonschema:"whether this request did the harm"`
+}
+
+// explain puts the cause before the symptom, and replaces the general advice. d may be nil.
+func (d *Diagnosis) explain(s checker.Story) checker.Story {
+	if d == nil {
+		return s
+	}
+	if d.Cause != "" {
+		s.Text, s.Reason = d.Cause+" "+strings.ToUpper(s.Text[:1])+s.Text[1:], ""
+	}
+	s.Advice = cmp.Or(d.Repair, s.Advice)
+	return s
+}
+
+// Drawing returns the options with what a diagram needs to know about the run.
+func (r *Run) Drawing(o Options) Options {
+	o.Service, o.Resource = cmp.Or(o.Service, r.Backend), cmp.Or(o.Resource, r.Resource)
+	o.Diagnosis = r.Diagnosis
+	return o
+}
