@@ -21,11 +21,11 @@ var advice = []struct {
 	{timing, []Question{LateWrite, GrantedEarly}}, // only questions about clocks, because the first column covers pauses
 }
 
-// adviceLine matches a line of docs/choose.md whose first cell links to a lock's section in
+// adviceLine matches a line of docs/choose.md whose first cell links to a lock's line in
 // docs/matrix.md.
 var adviceLine = regexp.MustCompile(`(?m)^(\| [^|]*\(matrix\.md#([^)]*)\)[^|]*\|).*$`)
 
-// Advise fills in the tables of docs/choose.md. People write the first cell of each line,
+// Advise fills in the tables of docs/choose.md. The page has the first cell of each line,
 // which links to a row of the matrix. Advise writes the other cells. It also returns the
 // run for each picture on the page, by the picture's address.
 func (t *Table) Advise(page string) (filled string, pictures map[string]Run, err error) {
@@ -91,7 +91,7 @@ func (r *Row) onlyRestarted(all map[string]*scenarios.Scenario) bool {
 	})
 }
 
-// anchor returns the address that a heading gets on GitHub.
-func anchor(heading string) string {
-	return strings.ReplaceAll(regexp.MustCompile(`[^a-z0-9 _-]`).ReplaceAllString(strings.ToLower(heading), ""), " ", "-")
+// anchor returns the address of a lock's line in docs/matrix.md.
+func anchor(name string) string {
+	return strings.ReplaceAll(regexp.MustCompile(`[^a-z0-9 _-]`).ReplaceAllString(strings.ToLower(name), ""), " ", "-")
 }

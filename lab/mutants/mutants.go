@@ -20,10 +20,20 @@ import (
 	"github.com/lockcheck/lockcheck/internal/selfexec"
 )
 
-// Mutant is a lock client with one flaw, or with none.
+// Mutant is a lock client with one flaw, or with none. The kinds of failure are:
+//
+//	K1  pause                                 K10 arithmetic of validity and quorum
+//	K2  holder cut off                        K11 values, tokens and names used again
+//	K3  lost reply on acquire                 K12 pools of connections
+//	K4  lost reply on release, and a retry    K13 session ended by the server
+//	K5  failover without the state            K14 re-entry, and scope of the lock
+//	K6  partial quorum                        K15 waits, and leases of waiters
+//	K7  clocks                                K16 waiters that give up
+//	K8  life of a renewal                     K17 time to live, and forced release
+//	K9  check and act in two steps, or no check
 type Mutant struct {
 	Name    string
-	Kind    string   // kind of failure, such as "K9", see README.md; "" for a correct client
+	Kind    string   // kind of failure, such as "K9"; "" for a correct client
 	Flaw    string   // description in one line
 	Reports []string // public reports of locks with this failure
 	Twin    string   // name of the correct client that it derives from; "" for a correct client

@@ -1,5 +1,5 @@
 // Package reported holds locks that are broken as in public bug reports, and correct twins.
-// They were written by somebody who did not know the scenarios, to see whether
+// A model wrote them without seeing the scenarios, to show whether
 // locktest.Simulate finds flaws that nobody has prepared it for. Each lock has its own file.
 package reported_test
 

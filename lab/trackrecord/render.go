@@ -1,12 +1,13 @@
 package trackrecord
 
 import (
+	_ "embed"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
+	"path"
 	"slices"
 	"strings"
 )
@@ -63,87 +64,73 @@ func JSON(results []Result) ([]byte, error) {
 	return append(b, '\n'), err
 }
 
-const preface = `<!-- Written by ` + "`make track-record`" + ` from runs: change the scenarios or lab/trackrecord instead. -->
+// page is docs/track-record.md without the public reports, which replace {{reports}}.
+//
+//go:embed page.tmpl
+var page string
 
-# Track record
+// The titles of the page's tables say how close a reproduction is to its report.
+const (
+	sameSoftware  = "The software that the report is about"
+	otherSoftware = "Other real software that fails in the same way"
+	imitation     = "Our imitation of the flaw"
+)
 
-Each row is a public report of a lock that failed, reproduced by a scenario on real servers. Where possible, the scenario runs the
-library or the server that the report is about. Otherwise, it runs a client with the same flaw, a *mutant* (see [broken locks](../lab/mutants/README.md)).
-The control is the same scenario with a fix, or with a lock that does not have the flaw.
-
-*k of n* counts the runs that came out as the scenario's file expects, which is checked property by property. Some flaws break no
-promise, since the lock ends after its lease in any case; then a figure or a finding shows them. [track-record.json](track-record.json)
-also has the versions of the software, and says how the other runs differed.
-
-    make track-record                            # run all reports again, ten times each
-    make track-record REPORTS=bug-redsync-126    # run one report again
-    lockcheck run bug-redsync-126 --backend redis --client 'bin/clients/redsync -constant-value'
-
-The last command shows one of them in detail. To run them all with a lock of yours, use
-` + "`lockcheck verify bugs --client 'your lock' --backend redis`" + `.
-
-`
+// closeness returns the title of the table that lists the result. The subject is the software
+// of the report if its description names the report's repository.
+func (r Result) closeness() string {
+	repository, _, _ := strings.Cut(path.Base(r.Report), "#")
+	switch {
+	case strings.HasPrefix(r.Subject.Client, "lockcheck mutant "):
+		return imitation
+	case strings.Contains(r.Subject.What, repository):
+		return sameSoftware
+	}
+	return otherSoftware
+}
 
 // Markdown returns the page for people.
 func Markdown(results []Result) []byte {
 	var b strings.Builder
-	b.WriteString(preface)
-	b.WriteString("| public report | what goes wrong | kind | scenario | what was run | reproduced | control | clean | last run |\n|---|---|---|---|---|---|---|---|---|\n")
-	reproduced, clean := 0, 0
-	for _, r := range results {
+	b.WriteString(summary(results))
+	for _, title := range []string{sameSoftware, otherSoftware, imitation} {
+		rows := slices.DeleteFunc(slices.Clone(results), func(r Result) bool { return r.closeness() != title })
+		if len(rows) == 0 {
+			continue
+		}
+		fmt.Fprintf(&b, "\n### %s: %d\n\n| report | what goes wrong | scenario | what runs | control |\n|---|---|---|---|---|\n", title, len(rows))
+		for _, r := range rows {
+			fmt.Fprintf(&b, "| [%s](%s) | %s | [`%s`](../scenarios/bugs/%s.yaml) | %s | %s |\n",
+				r.Report, r.URL, r.Wrong, r.Scenario, r.Scenario, r.Subject.brief(), r.Control.brief())
+		}
+	}
+	if all := differences(results); all != "" {
+		b.WriteString("\n### Runs with another result\n\n" + all)
+	}
+	return []byte(strings.Replace(page, "{{reports}}", b.String(), 1))
+}
+
+// summary counts the subjects and controls whose runs all came out as expected.
+func summary(results []Result) string {
+	reproduced, clean, fewest := 0, 0, 0
+	for i, r := range results {
 		if r.Subject.AsExpected == r.Subject.Runs {
 			reproduced++
 		}
 		if r.Control.AsExpected == r.Control.Runs {
 			clean++
 		}
-		fmt.Fprintf(&b, "| [%s](%s) | %s | %s | [`%s`](../scenarios/bugs/%s.yaml) | %s | %s: %s | %s | %s: %s | %s |\n",
-			r.Report, r.URL, r.Wrong, r.Kind, r.Scenario, r.Scenario,
-			r.Subject.run(), r.Subject.count(), r.Subject.shown(),
-			r.Control.run(), r.Control.count(), r.Control.shown(), r.Date)
-	}
-	fmt.Fprintf(&b, "\n%d reports: reproduced in every run %d, control clean in every run %d.\n", len(results), reproduced, clean)
-	if all := differences(results); all != "" {
-		b.WriteString("\n## Runs with another result\n\n" + all)
-	}
-	return []byte(b.String())
-}
-
-// count returns "k of n", in bold if k is less than n.
-func (o Outcome) count() string {
-	s := fmt.Sprintf("%d of %d", o.AsExpected, o.Runs)
-	if o.AsExpected < o.Runs {
-		return "**" + s + "**"
-	}
-	return s
-}
-
-// run describes what was run, with the versions of the software.
-func (o Outcome) run() string {
-	var of []string
-	for _, name := range slices.Sorted(maps.Keys(o.Versions)) {
-		if client, ok := strings.CutPrefix(name, "client "); ok {
-			if strings.HasPrefix(o.Versions[name], "v") || strings.Contains(o.Versions[name], ".") {
-				library, _, _ := strings.Cut(client, " ") // drop its flags
-				of = append(of, library+" "+o.Versions[name])
-			}
-			continue
-		}
-		of = append(of, name+" "+o.Versions[name])
-	}
-	return o.What + " (" + strings.Join(of, ", ") + ")"
-}
-
-// shown returns the expected result of each run, with medians of the figures.
-func (o Outcome) shown() string {
-	all := slices.Clone(o.Expected)
-	for i, what := range all {
-		name, between, _ := strings.Cut(what, " ")
-		if measured := slices.Sorted(slices.Values(o.Figures[name])); len(measured) > 0 {
-			all[i] = fmt.Sprintf("%s %.0f ms (median; expected %s with a ttl of %d ms)", name, measured[len(measured)/2], between, o.TTL)
+		if runs := min(r.Subject.Runs, r.Control.Runs); i == 0 || runs < fewest {
+			fewest = runs
 		}
 	}
-	return strings.Join(all, "; ")
+	return fmt.Sprintf("Of %d reports, %d were reproduced in every run, and %d controls were clean in every run. Each ran at least %d times.\n",
+		len(results), reproduced, clean, fewest)
+}
+
+// brief describes what was run. A mutant or its correct twin needs only its name.
+func (o Outcome) brief() string {
+	return strings.TrimPrefix(strings.TrimPrefix(o.What, "mutant "), "correct twin ")
 }
 
 func differences(results []Result) string {
@@ -151,7 +138,7 @@ func differences(results []Result) string {
 	for _, r := range results {
 		for _, o := range []Outcome{r.Subject, r.Control} {
 			for _, u := range o.Differences {
-				fmt.Fprintf(&b, "- `%s`, %s: %s\n", o.Scenario, o.What, u)
+				fmt.Fprintf(&b, "- `%s`, %s (%d of %d as expected): %s\n", o.Scenario, o.What, o.AsExpected, o.Runs, u)
 			}
 		}
 	}

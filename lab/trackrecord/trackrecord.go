@@ -1,7 +1,7 @@
 // Package trackrecord reproduces public reports of locks that failed. Each is a scenario
 // that runs with the affected software, or with a client that has the same flaw, and
-// with a control. The results are in docs/track-record.md. Only the descriptions of the
-// reports are written by hand.
+// with a control. The results are in docs/track-record.md. All but the descriptions of the
+// reports comes from runs.
 package trackrecord
 
 import (
@@ -28,7 +28,7 @@ import (
 type Report struct {
 	Public   string // name of the report, such as "go-redsync/redsync#126"
 	URL      string
-	Kind     string // kind of failure, such as "K11", see lab/mutants/README.md
+	Kind     string // kind of failure, such as "K11", see [mutants.Mutant]
 	Wrong    string // short description of the failure
 	Scenario string
 	Subject  Trial // fails as the report says

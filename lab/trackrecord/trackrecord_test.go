@@ -2,9 +2,11 @@ package trackrecord_test
 
 import (
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -20,6 +22,8 @@ func TestMain(m *testing.M) {
 	selfexec.Main()
 	os.Exit(m.Run())
 }
+
+var update = flag.Bool("update", false, "write docs/track-record.md from docs/track-record.json")
 
 // public is the number of public reports.
 const public = 28
@@ -148,12 +152,37 @@ func TestThePageIsCurrent(t *testing.T) {
 			}
 		}
 	}
+	if *update {
+		if err := os.WriteFile("../../docs/track-record.md", trackrecord.Markdown(results), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
 	page, err := os.ReadFile("../../docs/track-record.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if string(page) != string(trackrecord.Markdown(results)) {
-		t.Error("docs/track-record.md is not what docs/track-record.json says: run make track-record")
+		t.Error("docs/track-record.md is not what docs/track-record.json says: run with -update")
+	}
+}
+
+// The README repeats how many reports run real software, and how many our imitation.
+func TestTheReadmeCountsAsThePageDoes(t *testing.T) {
+	results, err := trackrecord.Read("../../docs/track-record.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var counts []any
+	for _, m := range regexp.MustCompile(`(?m)^### .*: (\d+)$`).FindAllSubmatch(trackrecord.Markdown(results), -1) {
+		counts = append(counts, m[1])
+	}
+	want := fmt.Sprintf("%s run the software that the report is about, %s run other real software, and %s run our imitation", counts...)
+	readme, err := os.ReadFile("../../README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(strings.Join(strings.Fields(string(readme)), " "), want) {
+		t.Errorf("README.md does not say %q", want)
 	}
 }
 
