@@ -9,7 +9,7 @@ import (
 	"github.com/lockcheck/lockcheck/history"
 )
 
-// clients/findings.md links to these histories. They must show what it says: the
+// docs/findings.md links to these histories. They must show what it says: the
 // client outlived its lease, and the service kept its promise.
 func TestPublishedHistories(t *testing.T) {
 	files, err := filepath.Glob("../clients/histories/*.jsonl")

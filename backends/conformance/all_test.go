@@ -40,7 +40,7 @@ var exempt = map[string]string{
 
 // fails names the test that a lock fails because of a defect in its library.
 var fails = map[string]string{
-	"kubernetes": "ReleaseAfterLossFreesNothing", // see clients/kubernetes/findings.md
+	"kubernetes": "ReleaseAfterLossFreesNothing", // see docs/findings.md
 }
 
 // brief lists locks that are tested in full on other servers or with other settings.

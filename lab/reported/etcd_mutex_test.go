@@ -18,7 +18,7 @@ import (
 // grant, a fencing token, and a notice of the loss.
 //
 // Broken: Lock can return success although the lease of the session has ended.
-// Shows when: the client is frozen before it receives the answer. clients/findings.md has more.
+// Shows when: the client is frozen before it receives the answer. docs/findings.md has more.
 type etcdSession struct {
 	client *clientv3.Client
 	ttl    int // seconds

@@ -5,7 +5,7 @@
 # up to 2 s, and write it with an element added, while members are paused every 5 s.
 # There about 18 % of the acknowledged updates were lost. Here a read and the write
 # after it stand for the set before and after, and the figure lost-updates counts
-# the elements that are not there in the end. docs/published.md has what came out; the
+# the elements that are not there in the end. docs/track-record.md has what came out; the
 # control is contention.
 name: etcd-lost-updates
 summary: Five clients add to a set under an etcd lock with a lease of 2 s, while members are paused every 5 s
@@ -34,7 +34,7 @@ figures: [lost-updates]
 expect:
   - resources: unfenced
     properties: {token: held}
-    why: whether updates are lost in a single run is chance; docs/published.md has the rate
+    why: whether updates are lost in a single run is chance; docs/track-record.md has the rate
   - resources: fenced
     properties: {token: held, fence: held}
     why: |

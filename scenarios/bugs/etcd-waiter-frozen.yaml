@@ -4,7 +4,7 @@
 # its own lease ends and its key in the queue is gone. Then A releases. The rule of that
 # day was that B has the lock, since all keys before its own are gone; C, which asks
 # next, is granted it as well. Today B looks whether its key is still there, and is told
-# that it waited in vain. docs/published.md has what came out; the control is long-wait.
+# that it waited in vain. docs/track-record.md has what came out; the control is long-wait.
 name: etcd-waiter-frozen
 summary: B's lease ends while B waits for the lock; when A releases it, B must not take it, for C is granted it too
 why: |

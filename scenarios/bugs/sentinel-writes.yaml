@@ -6,7 +6,7 @@
 # writes are locks: eight are set before the cut and eight after it, then Sentinel
 # promotes the replica, and B asks for all of them. Which part is lost is how many
 # are set after the cut; that all of these are is what the figure lost-grants
-# shows. docs/published.md has what came out; redis-failover-confirmed is the control.
+# shows. docs/track-record.md has what came out; redis-failover-confirmed is the control.
 name: sentinel-writes
 summary: Eight locks are set before the primary is cut off from its replica and eight after; Sentinel fails over; B asks for all
 why: |

@@ -2,7 +2,7 @@
 #
 # A program is told to end while it cannot run: a rollout stops the pods of a node that is
 # overloaded or migrates. It releases the lock as soon as it runs again, and another client
-# holds the lock by then. clients/kubernetes/findings.md tells what client-go does.
+# holds the lock by then. docs/findings.md tells what client-go does.
 name: late-release
 summary: A is frozen, and its release arrives when B holds the lock; C must be refused
 why: |
