@@ -30,7 +30,7 @@ var needs = map[string]string{
 func faults() []byte {
 	d := newDocument("Faults",
 		"Every kind of fault, with its parameters. `lockcheck list faults` says which are available on your machine. "+
-			"[Faults](../faults.md) explains how lockcheck proves that a fault is in effect, and what we measured.")
+			"[Another page](../faults.md) explains how lockcheck proves that a fault is in effect.")
 	for _, name := range nemesis.Names() {
 		k, err := nemesis.Find(name)
 		if err != nil {
@@ -148,7 +148,7 @@ func minTTL(b backends.Backend) string {
 
 // verdicts returns the page that explains the words used in reports.
 func verdicts() []byte {
-	d := newDocument("Verdicts", "The words used in reports, `--json` and `run.json`. [Verdicts](../verdicts.md) defines them and says how lockcheck decides.")
+	d := newDocument("Verdicts", "The words used in reports, `--json` and `run.json`. [Verdicts](../verdicts.md) says how lockcheck decides.")
 	for _, part := range []struct {
 		title string
 		all   []checker.Info
