@@ -59,7 +59,7 @@ func TestPackagesAreSmallAndNameTheirJob(t *testing.T) {
 }
 
 func TestImportsRunOneWay(t *testing.T) {
-	order := []string{"search", "batch", "run", "story", "moves", "copies", "stage", "wire", "verdict"}
+	order := []string{"search", "batch", "run", "story", "moves", "copies", "stage", "cause", "wire", "verdict"}
 	all := packages(t)
 	for i, name := range order {
 		if all[name] == nil {

@@ -22,7 +22,7 @@ func (d *diagram) visibleRows() []bool {
 	case d.ofProgram, short && (first < 0 || n <= screenRows):
 		show(0, n-1)
 	case short: // earlier faults may be the reason; nothing later is
-		show(slices.IndexFunc(d.rows, func(r row) bool { return r.essential })-contextRows, last+contextRows)
+		show(slices.IndexFunc(d.rows, func(r row) bool { return r.essential })-4*contextRows, last+contextRows)
 	case first < 0:
 		show(0, edgeRows-1)
 		show(n-edgeRows, n-1)

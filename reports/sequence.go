@@ -35,6 +35,9 @@ func (d *diagram) steps() (all []step, rest int) {
 		if prev >= 0 {
 			s.omitted -= d.rows[prev].after
 		}
+		if prev >= 0 && prev == i-1 && !d.dropped && s.omitted < leastFolded {
+			s.omitted = 0 // a line for every probe of a hidden client would bury the story
+		}
 		if s.omitted <= 0 && prev < i-1 {
 			s.omitted = -1
 		}

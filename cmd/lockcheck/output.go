@@ -162,7 +162,9 @@ func (o *output) untested() (all []string) {
 	for _, m := range o.plan.missing {
 		all = append(all, cmp.Or(m.Scenario, m.What))
 	}
-	all = slices.Compact(all)
+	if len(all) > 0 {
+		all = []string{strings.Join(slices.Compact(all), ", ")} // the scenarios are one item
+	}
 	if o.suite != nil {
 		all = append(all, o.suite.Untested()...)
 	}

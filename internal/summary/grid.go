@@ -49,7 +49,7 @@ func (s *Summary) grids() (all []grid) {
 func (s *Summary) promiseGrid() grid {
 	g := grid{
 		Title: "Promises", Columns: append([]string{"scenario"}, checker.PropertyNames()...),
-		Legend: "An empty cell means that the scenario does not test that promise.",
+		Legend: "A scenario does not test the promise of an empty cell. A violation is not counted if it is excused, or left out by --gate.",
 	}
 	for _, r := range s.rows {
 		shown := gridRow{Name: r.Title}

@@ -67,6 +67,12 @@ func (c *connection) do(operation string, chunks ...string) {
 // recorded ends the wire, and reads its messages from the history.
 func (c *connection) recorded(t *testing.T) []wire.Message {
 	t.Helper()
+	return wire.Recorded(c.history(t))
+}
+
+// history ends the wire.
+func (c *connection) history(t *testing.T) *history.History {
+	t.Helper()
 	c.End()
 	if err := c.Events.Close(); err != nil {
 		t.Fatal(err)
@@ -75,7 +81,7 @@ func (c *connection) recorded(t *testing.T) []wire.Message {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return wire.Recorded(h)
+	return h
 }
 
 func requests(all []wire.Message) (names []string) {

@@ -11,7 +11,7 @@ import (
 
 func mentions(messages []Message, text string) bool {
 	return slices.ContainsFunc(messages, func(m Message) bool {
-		return strings.Contains(strings.ToLower(m.Name+m.Shape+m.Answers), text)
+		return strings.Contains(strings.ToLower(m.Name+m.Text+m.Shape+m.Answers), text)
 	})
 }
 

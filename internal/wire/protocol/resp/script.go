@@ -91,7 +91,7 @@ func (s script) evaluate(expression string) string {
 		if m[1] == "KEYS" && 0 < n && n <= s.keys {
 			return string(s.request.item(2 + n))
 		}
-		if argument := s.request.item(2 + s.keys + n); m[1] == "ARGV" && len(argument) > 0 && isNumber(argument) {
+		if argument := s.request.item(2 + s.keys + n); m[1] == "ARGV" && n > 0 && len(argument) > 0 && isNumber(argument) {
 			return string(argument)
 		}
 	}

@@ -1,0 +1,8 @@
+name: stories
+clients: [A, B, C]
+ttl: 400ms
+backends: [redis]
+resources: [fenced]
+violates: liveness
+moves:
+  - {move: restart}
