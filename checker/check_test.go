@@ -145,6 +145,14 @@ func TestVerdicts(t *testing.T) {
 			B release 1300-1301 ok`,
 		want: map[string]Verdict{Mutex: Held, Lease: Held, Liveness: Held},
 	}, {
+		name: "also if its grant is read while it dies",
+		history: `
+			A acquire 0-120 ok ttl=1000
+			kill 100 A
+			B acquire 200-1010 ok ttl=1000
+			B release 1300-1301 ok`,
+		want: map[string]Verdict{Mutex: Held, Lease: Held},
+	}, {
 		name: "so does one that another fault ended",
 		history: `
 			A acquire 0-2 ok ttl=1000

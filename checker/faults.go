@@ -237,7 +237,12 @@ func (cs *claims) endHoldsWithClients() {
 	for i := range cs.locks {
 		for j := range cs.locks[i].holds {
 			x := &cs.locks[i].holds[j]
-			switch end := cs.endOfClient(x.process, x.confirmed); {
+			end := cs.endOfClient(x.process, x.confirmed)
+			// An answer may be read after the process that gave it has begun to die.
+			if i := slices.IndexFunc(cs.ends[x.process], func(e clientEnd) bool { return !e.asked && e.time < x.confirmed && x.asked <= max(e.time, e.seen) }); i >= 0 {
+				end = clientEnd{time: x.confirmed}
+			}
+			switch {
 			case end.asked && (end.closed > 0 || end.time < cs.h.Ops[len(cs.h.Ops)-1].Call):
 				x.close(end.time, end.event, byClose)
 			case end.time < x.believed:

@@ -128,6 +128,9 @@ func (cs *claims) tokenVerdict(js []judged) Property {
 		switch t.rule {
 		case "repeats":
 			p.Cause, p.Story = TokenRepeated, fmt.Sprintf("%s and %s both got token %d", A, B, b.token)
+			if A == B {
+				p.Story = fmt.Sprintf("%s got token %d twice", A, b.token)
+			}
 			p.Why = fmt.Sprintf("%s was granted %s at %s with token %d, which %s had got at %s", B, name, formatMillis(b.confirmed), b.token, A, formatMillis(a.confirmed))
 		case "contradicts":
 			p.Cause = TokenFell

@@ -20,6 +20,7 @@ const (
 	takeAtOnce    = "Check and write in one atomic step on the server, because another client can come between two requests: SET with NX, a script, or a condition in the statement."
 	randomValue   = "Give each grant a new random value, so that no client can take the lock of another grant for its own."
 	ownerPerGrant = "Let the lock name the thread or the grant as its owner, and not only the process."
+	exclusive     = "Take the lock in its exclusive mode."
 	keepOpen      = "Keep the transaction open until the work is done, or use a lock that belongs to the session."
 	fullLease     = "Ask the server for the whole lease that you report: check the unit, and round up."
 	ownExpiry     = "Give each holder its own expiry, for example as the score in a sorted set."
@@ -109,7 +110,7 @@ func differentNames(e *evidence) *finding {
 // locks. Behind a pooler the two may be one session, but then their requests are equal.
 func differentNumbers(e *evidence) *finding {
 	a, b, ok := e.overlap()
-	if !ok || a.took == nil || b.took == nil || !a.took.Any(effect.Session) || a.took.Any(effect.UntilCommit) || a.took.Server != b.took.Server {
+	if !ok || a.took == nil || b.took == nil || !a.took.Any(effect.Session) || a.took.Any(effect.UntilCommit|effect.Shared) || a.took.Server != b.took.Server {
 		return nil
 	}
 	session := e.all.where(func(c *call) bool { return c.Connection == a.took.Connection })
@@ -122,6 +123,15 @@ func differentNumbers(e *evidence) *finding {
 		cause:  fmt.Sprintf("%s and %s sent %v with different arguments, so the server saw two locks.", a.Process, b.Process, b.took),
 		repair: sameName, harmful: calls{a.took, b.took},
 	}
+}
+
+// lockedAsReader: both clients took the lock for readers.
+func lockedAsReader(e *evidence) *finding {
+	a, b, ok := e.overlap()
+	if !ok || a.took == nil || b.took == nil || !a.took.Any(effect.Shared) || !b.took.Any(effect.Shared) {
+		return nil
+	}
+	return &finding{cause: fmt.Sprintf("%s's %v takes a lock that readers share.", b.Process, b.took), repair: exclusive, harmful: calls{a.took, b.took}}
 }
 
 // endedWithTransaction: a lock of a transaction was taken outside one, or the transaction ended early.

@@ -17,6 +17,25 @@ type call struct {
 	key int32       // the lock that it concerns, or -1 if that is not known
 }
 
+// interpret adds what a call means in its operation.
+func (c *call) interpret() {
+	switch {
+	case c.in(history.KindAcquire):
+		if c.Any(effect.Updates) {
+			c.Does |= effect.Takes
+		}
+		return
+	case !c.Any(effect.Updates):
+	case c.in(history.KindRelease):
+		c.Does |= effect.Deletes
+	default:
+		c.Does |= effect.Extends
+	}
+	if c.Any(effect.Anonymous) { // only the owner may renew or release
+		c.Does &^= effect.Guarded
+	}
+}
+
 // at returns the last time at which the call may have taken effect, or else when it was sent.
 func (c *call) at() int64 { return cmp.Or(c.Answered, c.Sent) }
 

@@ -26,12 +26,12 @@ type finding struct {
 
 // rules are tried in order. Those that point at one command come before those that argue from a fault.
 var rules = []func(*evidence) *finding{
-	grantedWithoutAnswer, grantedByMinority, differentNames, differentNumbers, endedWithTransaction,
+	grantedWithoutAnswer, grantedByMinority, differentNames, differentNumbers, lockedAsReader, endedWithTransaction,
 	renewsAfterRelease, renewsAfterFailedAcquire, removedByOther, removedByOldRelease, freedByInnerRelease,
 	renewedBlindly, overwritten, mistookForOwn, grantedDespiteRefusal, shortLease, renewalRefused,
 	threadsShareOwner, sharedExpiry,
 	unlockedElsewhere, lockedTwice, waitWentOn, deadWaiter, namesCollide, scriptForgotten, neverReconnects,
-	clientClock, serverForgot, noExpiry, badToken, committedAfterRelease,
+	clientClock, serverForgot, longLease, extendedByLoser, noExpiry, ownToken, counterDeleted, countedApart, committedAfterRelease,
 	waitOutlivedLease, neverRenewed, lateGrant, noLocalDeadline, needsFencing,
 }
 

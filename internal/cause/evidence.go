@@ -75,6 +75,7 @@ func (e *evidence) read(transcript []wire.Call) {
 			ops[name] = append(ops[name], &e.h.Ops[i])
 		}
 	}
+	connections := map[int][]*effect.Effect{}
 	for _, recorded := range transcript {
 		c := &call{Call: recorded, Effect: effect.Of(recorded.Protocol, recorded.Text, recorded.Answer)}
 		c.key = e.keyIn(c)
@@ -85,25 +86,30 @@ func (e *evidence) read(transcript []wire.Call) {
 		if c.op != nil && c.key < 0 {
 			c.key = c.op.Key
 		}
-		if c.Any(effect.Updates) && c.op != nil {
-			c.Does |= map[history.Kind]effect.Does{history.KindAcquire: effect.Takes, history.KindRenew: effect.Extends, history.KindRelease: effect.Deletes}[c.op.Kind]
-		}
-		e.all = append(e.all, c)
+		e.all, connections[c.Connection] = append(e.all, c), append(connections[c.Connection], &c.Effect)
 	}
-	e.distrustScripts()
+	for _, effects := range connections {
+		effect.Relate(effects)
+	}
+	for _, c := range e.all {
+		c.interpret()
+	}
+	e.readInvertedScripts()
 	e.calls = e.all.where(func(c *call) bool { return c.key == e.key || c.key < 0 })
 }
 
-// distrustScripts forgets the outcomes of scripts that take locks, if the first grant came with a no.
+// readInvertedScripts corrects the outcomes of scripts that take locks, if the first grant came with a no.
 // Some scripts return nothing on success, and the remaining lease otherwise.
-func (e *evidence) distrustScripts() {
+func (e *evidence) readInvertedScripts() {
 	takes := e.all.where(func(c *call) bool { return c.Any(effect.Script) && c.Any(effect.Takes) && c.Outcome != effect.Error })
-	first := takes.first(func(c *call) bool { return c.op != nil && c.op.Outcome == history.Done })
+	first := takes.first(func(c *call) bool { return c.in(history.KindAcquire) && c.op.Outcome == history.Done })
 	if first == nil || takes.some(func(c *call) bool { return c.op == first.op && c.Outcome != effect.No }) {
 		return
 	}
 	for _, c := range takes {
-		c.Outcome = effect.Unknown
+		if c.Outcome = effect.Unknown; c.Answer == first.Answer {
+			c.Outcome = effect.Yes
+		}
 	}
 }
 

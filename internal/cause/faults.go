@@ -3,7 +3,6 @@ package cause
 import (
 	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
@@ -11,12 +10,11 @@ import (
 	"github.com/lockcheck/lockcheck/internal/verdict"
 )
 
-// This file has the flaws that show in which fault the violation needed, or in that it needed none.
+// This file has the flaws that show in which fault the violation needed.
 
 const (
-	serverClock  = "Let the server's clock decide when a lease ends. Do not store or compare times from the clocks of clients."
-	durableLock  = "Use servers that keep a grant through this fault, or protect the data with fencing tokens from such servers."
-	countOnGrant = "Take the token from one counter on the server, in the same atomic step as the grant. Never delete that counter, or let it expire."
+	serverClock = "Let the server's clock decide when a lease ends. Do not store or compare times from the clocks of clients."
+	durableLock = "Use servers that keep a grant through this fault, or protect the data with fencing tokens from such servers."
 )
 
 // amnesia says what a fault on servers can do to a grant.
@@ -41,7 +39,7 @@ func clientClock(e *evidence) *finding {
 	if skew == nil || len(skew.On) == 0 || e.fault(0, e.First, other) != nil || !verdict.HeaderOf(e.h).Moves && e.stuck() {
 		return nil
 	}
-	last := e.calls.of(e.node(skew.On[0])).between(skew.From, e.until()).last(did(effect.Takes))
+	last := e.calls.of(e.node(skew.On[0])).between(skew.From, e.until()).last(func(c *call) bool { return c.Any(effect.Takes) && c.Outcome != effect.No && c.Outcome != effect.Error })
 	if last == nil || last.Any(effect.Session) || e.stuck() && last.Any(effect.Forever) && !e.calls.some(does(effect.Reads)) {
 		return nil
 	}
@@ -58,43 +56,11 @@ func serverForgot(e *evidence) *finding {
 		return e.onServers(f) && amnesia[f.Kind] != "" && len(f.On) > 0 && f.From > a.op.Call && (f.Kind != "clock" || e.Name != checker.Token)
 	})
 	// A token that is wrong without the fault too has another reason.
-	if f == nil || e.Name == checker.Token && e.ownToken() != nil || b.took != nil && !b.took.Any(effect.Guarded) {
+	if f == nil || e.Name == checker.Token && ownToken(e) != nil || b.took != nil && !b.took.Any(effect.Guarded) {
 		return nil
 	}
 	return &finding{
 		cause:  fmt.Sprintf("The server %s %s between the grants to %s and to %s.", f.On[0], amnesia[f.Kind], a.Process, b.Process),
 		repair: durableLock, context: calls{a.took, b.took},
 	}
-}
-
-// ownToken returns a hold whose token is not the number that the server answered, or nil.
-func (e *evidence) ownToken() *hold {
-	for _, h := range slices.Backward(e.holds) {
-		if h.took == nil || h.Token == nil || !h.took.Any(effect.Script) || h.took != h.sent[len(h.sent)-1] {
-			continue
-		}
-		if n, err := strconv.ParseInt(h.took.Answer, 10, 64); err == nil && n != *h.Token {
-			return h
-		}
-	}
-	return nil
-}
-
-// badToken: tokens repeated or fell although no fault hit a server or an acquire.
-func badToken(e *evidence) *finding {
-	a, b, ok := e.pair()
-	if !ok || !e.causeIs(checker.TokenFell, checker.TokenRepeated) {
-		return nil
-	}
-	if h := e.ownToken(); h != nil {
-		return &finding{
-			cause:  fmt.Sprintf("The server answered %s's %v with %s, but %[1]s reported the token %[4]d.", h.Process, h.took, h.took.Answer, *h.Token),
-			repair: countOnGrant, harmful: calls{h.took},
-		}
-	}
-	broken := func(h *hold) bool { return e.fault(h.op.Call, h.op.Ret, e.on(h.Process, "reset", "partition")) != nil }
-	if broken(a) || broken(b) || e.fault(0, b.From, e.onServers) != nil || len(e.all) == 0 {
-		return nil
-	}
-	return &finding{repair: countOnGrant, context: e.unexplained().context}
 }

@@ -11,7 +11,8 @@ import (
 // This file has the flaws in how a lock is removed.
 
 const (
-	deleteOwn    = "Store a random value with each grant, and delete the lock only if it still has your value, in one atomic step."
+	deleteOwn    = "Delete the lock only if it still has the random value of your own grant, in one atomic step."
+	compareOwn   = "The condition of the release also fits the grants of others. Compare the stored value with the one that your own grant wrote."
 	deleteAtOnce = "Check and delete in one atomic step: make the deletion depend on the value that you have read, in a script or in the WHERE clause."
 	leaveAlone   = "Do not remove the lock of another client before its lease has ended. Leave the expiry to the server."
 	commitFirst  = "Commit the protected transaction before you release the lock."
@@ -62,6 +63,8 @@ func (e *evidence) whyRemoved(gone *call, victim *hold) (repair string, earlier 
 		return deleteOwn, nil
 	case unguarded && look.Sent < victim.took.at():
 		return deleteAtOnce, look
+	case e.Name == checker.Release && gone.in(history.KindRelease) && !gone.Any(effect.Session):
+		return compareOwn, look
 	case look == nil || !gone.in(history.KindAcquire):
 		return "", nil
 	case clock:

@@ -1,6 +1,7 @@
 package cause
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -13,6 +14,7 @@ import (
 
 const (
 	expireAtOnce   = "Set the expiry in the same command that creates the lock, as in SET with NX and PX."
+	rightUnit      = "Give the lease in the unit that the command expects."
 	sameConnection = "Lock and unlock on one connection, and keep it out of the pool in between."
 	unlockEach     = "Do not lock again to renew or to check: the server counts, and needs one unlock for each lock."
 	cancelWait     = "When a wait times out, cancel it on the server or close its connection."
@@ -32,6 +34,33 @@ func noExpiry(e *evidence) *finding {
 	return &finding{
 		cause:  fmt.Sprintf("%s's %v created the lock without an expiry.", took.Client, took),
 		repair: expireAtOnce, harmful: calls{took}, context: calls{e.refusal()},
+	}
+}
+
+// longLease: the last grant asked for far more time than the client was told to.
+func longLease(e *evidence) *finding {
+	took := e.calls.between(0, e.First).last(did(effect.Takes | effect.Extends))
+	if !e.stuck() || took == nil || !took.HasLease || e.lease() == 0 || int64(took.Lease) < 50*e.lease() {
+		return nil
+	}
+	return &finding{
+		cause:  fmt.Sprintf("%s's %v set a lease of %v instead of %s.", took.Client, took, took.Lease, millis(e.lease())),
+		repair: rightUnit, harmful: calls{took},
+	}
+}
+
+// extendedByLoser: each refused acquire sets the expiry again.
+func extendedByLoser(e *evidence) *finding {
+	if !e.stuck() || len(e.witnessed) == 0 {
+		return nil
+	}
+	extended := e.during(e.witnessed[len(e.witnessed)-1]).last(func(c *call) bool { return c.Does == effect.Extends && c.Outcome == effect.Yes })
+	if extended == nil || extended.key != e.key || !extended.touches(cmp.Or(e.refusal(), extended)) {
+		return nil
+	}
+	return &finding{
+		cause:  fmt.Sprintf("%s's %v extended the lock although its acquire was refused.", extended.Client, extended),
+		repair: expireAtOnce, harmful: calls{extended},
 	}
 }
 

@@ -26,7 +26,7 @@ func TestTranscriptListsTheCommandsOfScripts(t *testing.T) {
 	for script, want := range map[string]string{
 		`return redis.call("set", KEYS[1], ARGV[1], "nx", "px", ARGV[2])`:                                   "EVALSHA {SET k NX PX 400}",
 		long + `if redis.call('get', KEYS[1]) == ARGV[1] then redis.pcall('incr', KEYS[1] .. ':fence') end`: "EVALSHA {GET k; INCR k:fence}",
-		"local key = KEYS[1]\nlocal ms = tonumber(ARGV[2])\nserver.call('pexpire', key, ms)":                "EVALSHA {PEXPIRE k 400}",
+		"local key, ms = KEYS[1], tonumber(ARGV[2])\nserver.call('pexpire', key, ms)":                       "EVALSHA {PEXPIRE k 400}",
 		`redis.call('set', ARGV[1], 'hunter2'); redis.call('auth', 'hunter2')`:                              "EVALSHA {SET …; AUTH}",
 		`redis.call('del', KEYS[9], KEYS[99999999999999999999], ARGV[0])`:                                   "EVALSHA {DEL … … …}",
 		`return redis.call('get', redis.call('get', KEYS[1]))`:                                              "EVALSHA %.8s k", // a list would lack the inner one

@@ -24,7 +24,7 @@ var storiesSeed = flag.Int64("stories", 0, "TestAdvice: judge the findings of ge
 
 // Words of repairs.
 const (
-	deleteOwn   = "delete the lock only if it still has your value"
+	deleteOwn   = "only if it still has the random value of your own grant"
 	randomValue = "new random value"
 	withExpiry  = "expiry in the same command"
 	wholeLease  = "the whole lease that you report"
@@ -32,7 +32,7 @@ const (
 	endHold     = "End the hold"
 	renewOwn    = "Extend the lease only if"
 	ifFree      = "only if nobody has it"
-	oneCounter  = "from one counter on the server"
+	serverToken = "the number that the server returned"
 	fromRequest = "from the time of the request"
 	sameName    = "from its key alone"
 	wideNames   = "different keys different locks"
@@ -70,10 +70,10 @@ var remedies = map[string]remedy{
 	"acquire-success-taken-as-error":    right(cleanUp),
 	"set-without-nx":                    right(ifFree),
 	"acquire-get-then-set":              right("Check and write in one atomic step"),
-	"token-from-local-counter":          right(oneCounter),
-	"token-from-wall-clock":             right(oneCounter),
-	"token-per-client":                  right(oneCounter),
-	"constant-token":                    right(oneCounter),
+	"token-from-local-counter":          right(serverToken),
+	"token-from-wall-clock":             right(serverToken),
+	"token-per-client":                  right(serverToken),
+	"constant-token":                    right(serverToken),
 	"elapsed-time-not-counted":          right(fromRequest),
 	"lock-name-per-client":              right(sameName),
 	"expiry-by-client-clock":            right("Let the server's clock decide"),

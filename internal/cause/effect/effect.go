@@ -26,6 +26,11 @@ const (
 	UntilCommit // takes a lock that ends with the transaction
 	Begins      // a transaction
 	Ends        // a transaction
+	Watches     // makes the next transaction depend on a key
+	LocksRows   // until the transaction ends
+	Shared      // takes a lock for readers
+	Counts      // raises a counter
+	Anonymous   // its conditions do not ask who holds the lock
 	Script
 	Opaque
 )
@@ -39,6 +44,7 @@ const (
 	Yes
 	No
 	Error
+	queued // until Relate has seen the end of its transaction
 )
 
 // Effect is what a request did.
@@ -46,6 +52,8 @@ type Effect struct {
 	Does
 	Outcome Outcome
 	Keys    []string      // that the request names
+	Deleted []string      // the keys that it deletes whole
+	Counter string        // the key that it counts in, or ""
 	Lease   time.Duration // that it asks for, if HasLease
 	// HasLease means that the request shows the length of its lease.
 	HasLease bool

@@ -1,6 +1,7 @@
 package effect
 
 import (
+	"strings"
 	"testing"
 	"time"
 )
@@ -17,15 +18,15 @@ func TestEffects(t *testing.T) {
 		{"RESP", "SET k XX PX 5", "nil", Extends, No, 5 * time.Millisecond},
 		{"RESP", "SETNX k", "1", Takes | Guarded | Forever, Yes, 0},
 		{"RESP", "SETEX k 3", "OK", Takes, Yes, 3 * time.Second},
-		{"RESP", "DEL k", "QUEUED", Deletes, Unknown, 0},
+		{"RESP", "DEL k", "QUEUED", Deletes, queued, 0},
 		{"RESP", "EVAL {GET k; DEL k}", "0", Script | Reads | Deletes | Guarded, No, 0},
 		{"RESP", "EVALSHA {DEL k}", "", Script | Deletes, Unknown, 0},
 		{"RESP", "EVALSHA {SETNX k; PEXPIRE k}", "value", Script | Takes | Guarded | Extends, Unknown, 0},
 		{"RESP", "EVALSHA 5e347261 k", "NOSCRIPT", Opaque, Error, 0},
 		{"RESP", "FCALL lock k", "1", Opaque, Yes, 0},
 
-		{"MySQL", "DELETE FROM locks WHERE name = …", "OK, 1 row", Deletes, Yes, 0},
-		{"MySQL", "delete from locks where name=?", "OK", Deletes, No, 0},
+		{"MySQL", "DELETE FROM locks WHERE name = …", "OK, 1 row", Deletes | Anonymous, Yes, 0},
+		{"MySQL", "delete from locks where name=?", "OK", Deletes | Anonymous, No, 0},
 		{"MySQL", "DELETE FROM locks WHERE name = … AND mark = …", "OK, 10 rows", Deletes | Guarded, Yes, 0},
 		{"MySQL", "DELETE FROM locks WHERE owner_id = …", "", Deletes | Guarded, Unknown, 0},
 		{"MySQL", "DELETE FROM locks …", "", Deletes | Guarded, Unknown, 0}, // too long to show its conditions
@@ -33,10 +34,11 @@ func TestEffects(t *testing.T) {
 		{"MySQL", "INSERT INTO l VALUES (…) ON DUPLICATE KEY UPDATE o = IF(e < NOW(), …, o)", "OK", Takes | Guarded, No, 0},
 		{"MySQL", "SELECT GET_LOCK(…, …)", "1 row: 0", Takes | Guarded | Session, No, 0},
 		{"PostgreSQL", "INSERT INTO l VALUES ($1) ON CONFLICT DO NOTHING", "INSERT 0 0", Takes | Guarded, No, 0},
-		{"PostgreSQL", "UPDATE l SET ends = $2 WHERE name = $1", "UPDATE 1", Updates, Yes, 0},
+		{"PostgreSQL", "UPDATE l SET ends = $2 WHERE name = $1", "UPDATE 1", Updates | Anonymous, Yes, 0},
+		{"PostgreSQL", "UPDATE l SET ends = $2 WHERE name = $1 AND ends > now()", "UPDATE 0", Updates | Guarded | Anonymous, No, 0},
 		{"PostgreSQL", "SELECT pg_advisory_xact_lock($1)", "1 row", Takes | Guarded | Session | UntilCommit, Yes, 0},
 		{"PostgreSQL", "SELECT pg_advisory_unlock($1)", "1 row: false", Deletes | Guarded | Session, No, 0},
-		{"PostgreSQL", "SELECT o FROM l WHERE name = $1 FOR UPDATE", "1 row", Opaque, Unknown, 0},
+		{"PostgreSQL", "SELECT o FROM l WHERE name = $1 FOR UPDATE", "1 row", LocksRows | Opaque, Unknown, 0},
 		{"PostgreSQL", "SELECT take_lock($1)", "ERROR 23505", Opaque, Error, 0},
 		{"PostgreSQL", "prepare DELETE FROM l …", "OK", 0, No, 0},
 
@@ -46,6 +48,31 @@ func TestEffects(t *testing.T) {
 	} {
 		if e := Of(c.protocol, c.request, c.answer); e.Does != c.does || e.Outcome != c.outcome || e.Lease != c.lease {
 			t.Errorf("%s → %s: does %b with outcome %d and lease %v, want %b, %d and %v", c.request, c.answer, e.Does, e.Outcome, e.Lease, c.does, c.outcome, c.lease)
+		}
+	}
+}
+
+func TestTransactions(t *testing.T) {
+	for _, c := range []struct {
+		protocol, requests string // the last request but one is compared
+		does               Does
+		outcome            Outcome
+	}{
+		{"RESP", "WATCH k→OK,GET k→value,MULTI→OK,DEL k→QUEUED,EXEC→1 item", Deletes | Guarded, Yes},
+		{"RESP", "GET k→value,WATCH k→OK,MULTI→OK,DEL k→QUEUED,EXEC→1 item", Deletes, Yes},
+		{"RESP", "MULTI→OK,DEL k→QUEUED,EXEC→nil", Deletes, No},
+		{"RESP", "MULTI→OK,SET k NX PX 1→QUEUED,EXEC→1 item", Takes | Guarded, Unknown},
+		{"PostgreSQL", "BEGIN→BEGIN,SELECT a FROM l FOR UPDATE→1 row,COMMIT→COMMIT", LocksRows | Opaque, Unknown},
+		{"PostgreSQL", "SELECT a FROM l FOR UPDATE→1 row,SELECT 1→1 row", Reads, Unknown},
+	} {
+		var all []*Effect
+		for exchange := range strings.SplitSeq(c.requests, ",") {
+			request, answer, _ := strings.Cut(exchange, "→")
+			all = append(all, new(Of(c.protocol, request, answer)))
+		}
+		Relate(all)
+		if e := all[len(all)-2]; e.Does != c.does || e.Outcome != c.outcome {
+			t.Errorf("%s: does %b with outcome %d, want %b and %d", c.requests, e.Does, e.Outcome, c.does, c.outcome)
 		}
 	}
 }

@@ -10,15 +10,19 @@ import (
 var redisCommands = words(map[string]Does{
 	`GET MGET EXISTS TTL PTTL TYPE HGET HMGET HGETALL HEXISTS HLEN SCARD SISMEMBER SMEMBERS
 	 ZCARD ZCOUNT ZRANK ZSCORE ZRANGE ZRANGEBYSCORE LLEN LINDEX LRANGE LPOS`: Reads,
-	"SET SETEX PSETEX ZADD HSET":    Takes,
-	"SETNX MSETNX HSETNX":           Takes | Guarded,
-	"GETSET":                        Takes | Reads,
-	"SADD":                          Takes | Member,
-	"EXPIRE PEXPIRE":                Extends,
-	"DEL UNLINK":                    Deletes,
-	"SREM HDEL ZREM LREM DELEX":     Deletes | Guarded,
-	"RPUSH LPUSH":                   Queues,
-	"PING TIME PUBLISH SCRIPT LPOP": 0,
+	"SET SETEX PSETEX ZADD HSET":            Takes,
+	"SETNX MSETNX HSETNX":                   Takes | Guarded,
+	"GETSET":                                Takes | Reads,
+	"SADD":                                  Takes | Member,
+	"EXPIRE PEXPIRE":                        Extends,
+	"DEL UNLINK":                            Deletes,
+	"SREM HDEL ZREM LREM DELEX":             Deletes | Guarded,
+	"INCR INCRBY HINCRBY":                   Counts | Opaque, // some locks are counters
+	"MULTI":                                 Begins,
+	"EXEC DISCARD":                          Ends,
+	"WATCH":                                 Watches,
+	"RPUSH LPUSH":                           Queues,
+	"PING TIME PUBLISH SCRIPT LPOP UNWATCH": 0,
 })
 
 // redisUnits has the unit of the number that follows a word.
@@ -42,7 +46,9 @@ func redis(request, answer string) (e Effect) {
 	if e.Any(Takes) && !expires && !e.Any(Opaque) {
 		e.Does |= Forever
 	}
-	e.Outcome = redisOutcome(answer)
+	if e.Outcome = redisOutcome(answer); request == "EXEC" && strings.Contains(answer, " item") {
+		e.Outcome = Yes
+	}
 	return e
 }
 
@@ -54,6 +60,12 @@ func (e *Effect) addCommand(words []string) (expires bool) {
 	does := lookUp(redisCommands, words[0])
 	if does != 0 && len(words) > 1 && !strings.HasPrefix(words[0], "EVAL") {
 		e.Keys = append(e.Keys, words[1])
+		if does == Deletes {
+			e.Deleted = append(e.Deleted, words[1:]...)
+		}
+		if does.Any(Counts) {
+			e.Counter = words[1]
+		}
 	}
 	if slices.Contains(words, "NX") || slices.Contains(words, "IFEQ") {
 		does |= Guarded
@@ -78,9 +90,11 @@ func redisOutcome(answer string) Outcome {
 	switch {
 	case answer == "OK", answer == "true", err == nil && n > 0:
 		return Yes
-	case answer == "nil", answer == "false", answer == "0":
+	case answer == "nil", answer == "false", err == nil:
 		return No
-	case answer != "QUEUED" && answer != "PONG" && answer != strings.ToLower(answer):
+	case answer == "QUEUED":
+		return queued
+	case answer != "PONG" && answer != strings.ToLower(answer):
 		return Error // codes of errors are in capitals
 	}
 	return Unknown

@@ -10,10 +10,11 @@ var (
 		"SELECT": Reads, "INSERT": Takes | Guarded, "REPLACE": Takes, "UPDATE": Updates | Guarded, "DELETE": Deletes | Guarded,
 		"BEGIN START": Begins, "COMMIT ROLLBACK END": Ends, "SET CREATE PREPARE DEALLOCATE CLOSE SYNC PING DESCRIBE CANCEL": 0,
 	})
-	sqlLocks   = regexp.MustCompile(`\b(PG_(TRY_)?ADVISORY_(XACT_)?LOCK|GET_LOCK)\(`)
-	sqlUnlocks = regexp.MustCompile(`\b(PG_ADVISORY_UNLOCK|RELEASE_LOCK)\(`)
+	sqlLocks   = regexp.MustCompile(`\b(PG_(TRY_)?ADVISORY_(XACT_)?LOCK(_SHARED)?|GET_LOCK)\(`)
+	sqlUnlocks = regexp.MustCompile(`\b(PG_ADVISORY_UNLOCK(_SHARED)?|RELEASE_LOCK)\(`)
 	// byOneColumn matches the end of a statement whose only condition compares a column with a value.
 	byOneColumn = regexp.MustCompile(` WHERE \(?([\w.]+) ?= ?(…|\?|\$\d+)\)?$`)
+	byValue     = regexp.MustCompile(`([\w.]+) ?(?:=| IN ?\(| LIKE ) ?(?:…|\?|\$\d+)`)
 	// ownerColumn matches the names of columns that tell the holders apart.
 	ownerColumn = regexp.MustCompile(`TOKEN|OWNER|HOLDER|UUID|VALUE|SESSION|CLIENT|WORKER|_BY$`)
 	upsert      = regexp.MustCompile(`(DO UPDATE|DUPLICATE KEY UPDATE) (.*)`)
@@ -44,19 +45,27 @@ func sql(request, answer string) (e Effect) {
 func statement(s string) Does {
 	verb, _, _ := strings.Cut(s, " ")
 	does := lookUp(sqlVerbs, verb)
-	column, update := byOneColumn.FindStringSubmatch(s), upsert.FindStringSubmatch(s)
+	_, conditions, _ := strings.Cut(s, " WHERE ")
+	if compared := byValue.FindAllStringSubmatch(conditions, -1); does.Any(Updates|Deletes) && len(compared) == 1 && !ownerColumn.MatchString(compared[0][1]) && !strings.Contains(s, "CASE ") && !strings.Contains(s, "IF(") {
+		does |= Anonymous
+	}
+	alone, update := byOneColumn.MatchString(s), upsert.FindStringSubmatch(s)
 	switch {
 	case does == 0, s == "SELECT 1":
 		return 0
+	case sqlLocks.MatchString(s) && strings.Contains(s, "_SHARED("):
+		return Takes | Guarded | Session | Shared
 	case sqlLocks.MatchString(s) && strings.Contains(s, "_XACT_"):
 		return Takes | Guarded | Session | UntilCommit
 	case sqlLocks.MatchString(s):
 		return Takes | Guarded | Session
 	case sqlUnlocks.MatchString(s):
 		return Deletes | Guarded | Session
-	case does == Reads && (strings.Contains(s, " FOR ") || !strings.Contains(s, " FROM ")): // it locks rows, or calls a function
+	case does == Reads && strings.Contains(s, " FOR "):
+		return LocksRows | Opaque
+	case does == Reads && !strings.Contains(s, " FROM "): // it calls a function
 		return Opaque
-	case does.Any(Updates|Deletes) && column != nil && strings.Count(s, " WHERE ") == 1 && !ownerColumn.MatchString(column[1]) && !strings.Contains(s, "CASE ") && !strings.Contains(s, "IF("):
+	case does.Any(Anonymous) && alone && strings.Count(s, " WHERE ") == 1:
 		return does &^ Guarded
 	case does.Any(Takes) && update != nil && !condition.MatchString(update[2]):
 		return Takes

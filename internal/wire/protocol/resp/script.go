@@ -20,7 +20,7 @@ var (
 	// luaCall matches a call of a command, with up to two levels of parentheses in its arguments.
 	luaCall     = regexp.MustCompile(`\b(?:redis|server)\.p?call\s*\(((?:[^()]|\((?:[^()]|\([^()]*\))*\))*)\)`)
 	luaArgument = regexp.MustCompile(`(?:[^,()'"]|'[^']*'|"[^"]*"|\((?:[^()]|\([^()]*\))*\))+`)
-	luaAlias    = regexp.MustCompile(`(?m)\blocal\s+(\w+)\s*=\s*((?:KEYS|ARGV)\[\d+\]|tonumber\(ARGV\[\d+\]\))\s*(?:;|$)`)
+	luaLocal    = regexp.MustCompile(`\blocal\s+([\w\s,]+?)\s*=\s*([^\n;]+)`)
 	luaInput    = regexp.MustCompile(`^(?:tonumber\()?(KEYS|ARGV)\[(\d+)\]\)?$`)
 	luaLiteral  = regexp.MustCompile(`^(?:'([^']*)'|"([^"]*)"|(\d+))$`)
 )
@@ -44,8 +44,11 @@ func (c command) scriptText(v *value, scripts map[string]string) string {
 	}
 	source = luaComment.ReplaceAllString(source, "")
 	s := script{request: v, keys: keys, aliases: map[string]string{}}
-	for _, m := range luaAlias.FindAllStringSubmatch(source, -1) {
-		s.aliases[m[1]] = m[2]
+	for _, m := range luaLocal.FindAllStringSubmatch(source, -1) {
+		names, values := strings.Split(m[1], ","), luaArgument.FindAllString(m[2], -1)
+		for i := range min(len(names), len(values)) {
+			s.aliases[strings.TrimSpace(names[i])] = strings.TrimSpace(values[i])
+		}
 	}
 	var steps []string
 	for _, m := range luaCall.FindAllStringSubmatch(source, -1) {
@@ -61,7 +64,7 @@ func (c command) scriptText(v *value, scripts map[string]string) string {
 type script struct {
 	request *value
 	keys    int
-	aliases map[string]string // local variables that stand for a key or an argument
+	aliases map[string]string // the first values of local variables
 }
 
 // name names a call in the script like a request, so that it hides the same arguments.
@@ -79,7 +82,7 @@ func (s script) name(arguments string) string {
 
 // evaluate returns the value of a literal, of a key, or of an argument that is a number.
 func (s script) evaluate(expression string) string {
-	if meant, ok := s.aliases[expression]; ok {
+	if meant := s.aliases[expression]; luaInput.MatchString(meant) {
 		expression = meant
 	}
 	if m := luaLiteral.FindStringSubmatch(expression); m != nil {
