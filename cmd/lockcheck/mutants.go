@@ -11,9 +11,18 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/selfexec"
 	"github.com/lockcheck/lockcheck/lab/mutants"
 	"github.com/lockcheck/lockcheck/reports"
 )
+
+func init() {
+	selfexec.Describe("mutant", `usage: lockcheck mutant NAME
+
+Run the client of a lock that is broken on purpose, or of its correct twin:
+  lockcheck run ci --backend redis --client 'lockcheck mutant correct-redis'
+lockcheck mutants tries all of them.`)
+}
 
 func (a *app) mutantsCommand() *cobra.Command {
 	var f mutantFlags

@@ -30,9 +30,10 @@ const usage = `usage: lockcheck agent COMMAND [ARGUMENT...]
 
 Run a client of a lock on this machine for a lockcheck on another machine:
   lockcheck run ci --client 'ssh host-{client} lockcheck agent ./my-lock'
-docs/cluster.md explains it.`
+https://github.com/lockcheck/lockcheck/blob/main/docs/cluster.md explains it.`
 
 func init() {
+	selfexec.Describe("agent", usage)
 	selfexec.Register("agent", func(args []string) int {
 		if len(args) == 0 || strings.HasPrefix(args[0], "-") {
 			fmt.Fprintln(os.Stderr, usage)

@@ -19,12 +19,20 @@ func Command(b backends.Backend) ([]string, error) {
 	return selfexec.Command("worker", b.Name)
 }
 
-func init() { selfexec.Register("worker", worker) }
+const workerUsage = `usage: lockcheck worker BACKEND
+
+Run lockcheck's own client of a backend, which speaks the client protocol:
+  lockcheck run ci --backend redis --client 'lockcheck worker redis'`
+
+func init() {
+	selfexec.Register("worker", worker)
+	selfexec.Describe("worker", workerUsage)
+}
 
 // worker runs the client process of a built-in backend.
 func worker(args []string) int {
 	if len(args) != 1 {
-		fmt.Fprintln(os.Stderr, "usage: lockcheck worker BACKEND")
+		fmt.Fprintln(os.Stderr, workerUsage)
 		return 2
 	}
 	b, err := backends.Find(args[0])

@@ -3,11 +3,17 @@
 package selfexec
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"os"
+	"slices"
 )
 
-var roles = map[string]func(args []string) int{}
+var (
+	roles = map[string]func(args []string) int{}
+	help  = map[string]string{}
+)
 
 // Register adds a role under a name, which is also the name of a command. main
 // returns the exit status. Call Register from init functions. It panics if the
@@ -19,15 +25,37 @@ func Register(name string, main func(args []string) int) {
 	roles[name] = main
 }
 
+// Describe sets the help of a role that people start themselves. Call it from init functions.
+func Describe(name, text string) { help[name] = text }
+
+// Names returns the names of all roles, sorted.
+func Names() []string { return slices.Sorted(maps.Keys(roles)) }
+
+// Help returns the help of a role.
+func Help(name string) string {
+	return cmp.Or(help[name], "lockcheck "+name+" is a part of lockcheck that it starts by itself during a run.\nlockcheck --help lists the commands for you.")
+}
+
 // Main runs the role that the command line names, and exits. It returns if
-// there is no such role. main and TestMain must call it first.
+// there is no such role. "ROLE --help", "ROLE -h" and "help ROLE" print the
+// role's help instead. main and TestMain must call it first.
 func Main() {
 	if len(os.Args) < 2 {
 		return
 	}
-	if main, ok := roles[os.Args[1]]; ok {
-		os.Exit(main(os.Args[2:]))
+	name, args := os.Args[1], os.Args[2:]
+	if name == "help" && len(args) == 1 {
+		name, args = args[0], []string{"--help"}
 	}
+	main, ok := roles[name]
+	if !ok {
+		return
+	}
+	if len(args) > 0 && (args[0] == "--help" || args[0] == "-h") {
+		fmt.Println(Help(name))
+		os.Exit(0)
+	}
+	os.Exit(main(args))
 }
 
 // Command returns the command line that runs a role in a new process of this
