@@ -50,7 +50,7 @@ func Tree(properties []string) *jsonschema.Schema {
 	return &jsonschema.Schema{
 		Schema:      "https://json-schema.org/draft/2020-12/schema",
 		Title:       "lockcheck scenario or suite",
-		Description: "A file with the field scenarios is a suite, any other a scenario. See docs/writing-a-scenario.md.",
+		Description: "A file with the field scenarios is a suite, any other a scenario. See https://github.com/lockcheck/lockcheck/blob/main/docs/writing-a-scenario.md.",
 		Type:        "object",
 		If:          &jsonschema.Schema{Required: []string{"scenarios"}},
 		Then:        suite,

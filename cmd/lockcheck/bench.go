@@ -45,7 +45,7 @@ rounds.`,
 		RunE: func(c *cobra.Command, _ []string) error { return a.bench(c.Context(), f) },
 	}
 	fs := c.Flags()
-	fs.StringSliceVar(&f.backends, "backend", nil, "lock to measure, repeatable (default: those of the table in docs/performance.md)")
+	fs.StringSliceVar(&f.backends, "backend", nil, "lock to measure, repeatable (default: a choice of common locks)")
 	fs.StringVar(&f.Baseline, "baseline", "redis", "lock to compare the others with")
 	fs.IntVar(&f.Clients, "clients", 8, "number of clients per lock")
 	fs.IntVar(&f.Rounds, "rounds", 5, "rounds for each lock")

@@ -37,9 +37,9 @@ func (a *app) matrixCommand() *cobra.Command {
 		Use:   "matrix",
 		Short: "Measure and compare what each lock is good for",
 		Long: `Run each lock under each kind of fault and compare the results in one table. The
-last column says what a lock is safe for; docs/matrix.md has the rule. The table is
-also written to --out as matrix.html, matrix.md and matrix.json, with links to the
-runs.
+last column says what a lock is safe for. The table is also written to --out as
+matrix.html, matrix.md and matrix.json, with links to the runs. The rule is in
+https://github.com/lockcheck/lockcheck/blob/main/docs/matrix.md.
 
 By default, each trial runs once, which takes about two minutes. The exit status is 0
 if every lock has a verdict, and 3 if not. With --against it is 1 if a verdict got
@@ -47,7 +47,7 @@ worse.`,
 		Example: `  lockcheck matrix
   lockcheck matrix --full --format markdown
   lockcheck matrix --backend redis --client './my-lock'
-  lockcheck matrix --against docs/matrix.json
+  lockcheck matrix --against old.json
   lockcheck matrix --from new.json --against old.json`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error { return a.matrix(c, f) },

@@ -77,7 +77,7 @@ func (c *Conversation) greet(ctx context.Context, o OpenOptions) (Hello, error) 
 		return Hello{}, errors.New(cmp.Or(r.Error, "it answered "+string(r.Type)))
 	}
 	if r.Protocol != Version {
-		return Hello{}, fmt.Errorf("it speaks protocol %d, wanted %d (see docs/client-protocol.md)", r.Protocol, Version)
+		return Hello{}, fmt.Errorf("it speaks protocol %d, wanted %d (see https://github.com/lockcheck/lockcheck/blob/main/docs/client-protocol.md)", r.Protocol, Version)
 	}
 	h := Hello{Protocol: r.Protocol, Name: c.secrets.Hide(r.Name), Version: c.secrets.Hide(r.Version), Capabilities: r.Capabilities, Permits: r.Permits}
 	return h, h.CheckKind()

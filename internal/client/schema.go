@@ -148,7 +148,7 @@ func protocolSchema() *jsonschema.Schema {
 	root := &jsonschema.Schema{
 		Schema:      "https://json-schema.org/draft/2020-12/schema",
 		Title:       "lockcheck client protocol, version 1",
-		Description: "One message: a line that the harness writes to a client, or a client to the harness. See docs/client-protocol.md.",
+		Description: "One message: a line that the harness writes to a client, or a client to the harness. See https://github.com/lockcheck/lockcheck/blob/main/docs/client-protocol.md.",
 		Defs:        map[string]*jsonschema.Schema{},
 	}
 	for _, m := range messages {

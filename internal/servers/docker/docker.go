@@ -95,7 +95,7 @@ func composeVersion(ctx context.Context) (string, error) {
 	said, err := servers.Output(ctx, cmd)
 	if err != nil {
 		said, _, _ := strings.Cut(err.Error(), "\n") // without the usage text that follows
-		return "", fmt.Errorf("the docker command has no compose (install its plugin, such as docker-compose-v2, or run scripts/docker-engine): %s", said)
+		return "", fmt.Errorf("the docker command has no compose (install its plugin, such as docker-compose-v2): %s", said)
 	}
 	return strings.TrimSpace(said), nil
 }

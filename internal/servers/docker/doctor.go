@@ -16,10 +16,10 @@ func (runner) Requirements() []servers.Requirement {
 		}, {
 			Name: "docker compose", Find: composePlugin, Disables: "the docker runtime",
 			// No package name: it differs between releases.
-			Hint: "install Docker's compose plugin (such as docker-compose-v2), or run scripts/docker-engine",
+			Hint: "install Docker's compose plugin (such as docker-compose-v2)",
 		}, {
 			Name: "container engine", Find: containerEngine, Disables: "the docker runtime",
-			Hint: "start Docker, run scripts/docker-engine, or set DOCKER_HOST to the address of an engine",
+			Hint: "start Docker, or set DOCKER_HOST to the address of an engine",
 		},
 	}
 }

@@ -219,7 +219,7 @@ func (e *Engine) Obtain(ctx context.Context, name string) error {
 		err = answer.Wait(ctx)
 	}
 	if err != nil {
-		return fmt.Errorf("the engine does not have the image %s and cannot pull it (load it, choose another, or build one from installed programs with scripts/docker-images): %w", name, err)
+		return fmt.Errorf("the engine does not have the image %s and cannot pull it (load it with docker load, choose another, or use --runtime local): %w", name, err)
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ func (r refusal) status() map[string]any {
 // because a client may retry in silence.
 func lacks(code int, reason, what string) refusal {
 	message := "lockcheck's built-in server of Leases lacks " + what +
-		": put a kube-apiserver on PATH or in KUBEBUILDER_ASSETS, or run `make kube-apiserver`, and lockcheck uses that"
+		": put a kube-apiserver on PATH or in KUBEBUILDER_ASSETS, and lockcheck uses that"
 	log.Print(message)
 	return refusal{code, reason, message}
 }
