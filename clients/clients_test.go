@@ -223,7 +223,7 @@ func once(dir, program string, args ...string) func() error {
 
 var (
 	buildGo     = once("go", "go", "build", "-ldflags=-s -w", "-o", "../"+programs+"/", "./...")
-	buildJava   = once(".", "javac", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-d", programs, "java/RedisLock.java")
+	buildJava   = once(".", "javac", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-d", programs, "java/Adapter.java", "java/RedisLock.java")
 	installNode = once("..", "make", "-s", "clients/node/node_modules")
 )
 
