@@ -1,5 +1,6 @@
 // lockcheck's client protocol for lock libraries in Node. Copy this file next to
-// your adapter; it needs nothing but Node 18. See docs/client-protocol.md.
+// your adapter; it needs nothing but Node 18.
+// See https://github.com/lockcheck/lockcheck/blob/main/docs/client-protocol.md.
 import { AsyncLocalStorage } from 'node:async_hooks'
 import http from 'node:http'
 import readline from 'node:readline'

@@ -1,7 +1,7 @@
 """lockcheck's client protocol for lock libraries in Python.
 
 Copy this file next to your adapter. It needs nothing but the standard library.
-See docs/client-protocol.md.
+See https://github.com/lockcheck/lockcheck/blob/main/docs/client-protocol.md.
 """
 
 from __future__ import annotations

@@ -1,6 +1,7 @@
 // Package adapter speaks lockcheck's client protocol for lock libraries in Go. An
 // adapter only has to open, acquire and release the lock. The package needs nothing but
-// the standard library, so that you can copy its one file. See docs/client-protocol.md.
+// the standard library, so that you can copy its one file.
+// See https://github.com/lockcheck/lockcheck/blob/main/docs/client-protocol.md.
 package adapter
 
 import (
@@ -125,7 +126,7 @@ func Main(a Adapter) {
 	}
 }
 
-// request is a request of the harness; see docs/client-protocol.md.
+// request is a request of the harness.
 type request struct {
 	ID      int64  `json:"id"`
 	F       string `json:"f"`

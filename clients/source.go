@@ -1,0 +1,26 @@
+// Package clients embeds the files of this folder that lockcheck writes or builds: the
+// adapters, the starter locks and the client of the backend kubernetes.
+package clients
+
+import (
+	"embed"
+	"errors"
+	"io/fs"
+)
+
+// Embedding cannot reach into the modules go and kubernetes, so the folder copies has their
+// files once more. TestCopiesAreUpToDate compares them.
+//
+//go:generate go test -run TestCopiesAreUpToDate -update
+//go:embed python/adapter.py python/my_lock.py node/adapter.js node/my-lock.js
+//go:embed java/Adapter.java java/MyLock.java shell/adapter.sh shell/my-lock.sh copies
+var files embed.FS
+
+// Source returns an embedded file, given its path in this folder, such as "python/adapter.py".
+func Source(path string) ([]byte, error) {
+	text, err := files.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return files.ReadFile("copies/" + path + ".txt")
+	}
+	return text, err
+}
