@@ -34,6 +34,9 @@ type Backend struct {
 	// error. The error wraps [exec.ErrNotFound] if the program is missing. Nil means that
 	// lockcheck runs a client with Open.
 	Command func() ([]string, error)
+	// Obtainable is for a Command that may have to build its program. It builds nothing, and
+	// returns an error if the program is missing and cannot be built. It may be nil.
+	Obtainable func() error
 
 	// Observe connects an observer for the clients that Open creates. The caller
 	// must close it. Nil means that there is none, and so does [errors.ErrUnsupported].

@@ -2,16 +2,20 @@
 // operators and controllers do. The leader holds the lock.
 //
 // The client is the leader election of k8s.io/client-go. It is a program of its own, in
-// clients/kubernetes, since lockcheck does not depend on that library.
+// clients/kubernetes, since lockcheck does not depend on that library. Archives of lockcheck
+// contain it. Otherwise it is built with Go on first use.
 package kubernetes
 
 import (
 	"context"
 	"errors"
+	"os"
+	"sync"
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/servers/kubernetes"
+	"github.com/lockcheck/lockcheck/internal/kubeclient"
+	_ "github.com/lockcheck/lockcheck/internal/servers/kubernetes"        // registers the software
 	_ "github.com/lockcheck/lockcheck/internal/servers/kubernetes/leases" // for machines without an API server
 )
 
@@ -28,13 +32,19 @@ func init() {
 		Open: func(context.Context, backends.Config) (backends.Client, error) {
 			return nil, errors.New("clients of the backend kubernetes run as a program of their own")
 		},
-		Command: command,
-		MinTTL:  func(backends.Options) time.Duration { return time.Second }, // a Lease states whole seconds
-		Traits:  []string{backends.Lease, backends.Token, backends.KeepAlive},
+		Command:    command,
+		Obtainable: obtainable,
+		MinTTL:     func(backends.Options) time.Duration { return time.Second }, // a Lease states whole seconds
+		Traits:     []string{backends.Lease, backends.Token, backends.KeepAlive},
 	})
 }
 
-func command() ([]string, error) {
-	path, err := kubernetes.Client()
+var command = sync.OnceValues(func() ([]string, error) {
+	path, err := kubeclient.Get(os.Stderr)
 	return []string{path}, err
+})
+
+func obtainable() error {
+	_, err := kubeclient.Find()
+	return err
 }

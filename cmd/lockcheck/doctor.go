@@ -1,13 +1,16 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"os/exec"
 
 	"github.com/spf13/cobra"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
 )
 
@@ -24,8 +27,13 @@ func (a *app) doctorCommand() *cobra.Command {
 				enc.SetIndent("", "  ")
 				return enc.Encode(checks)
 			}
-			locks, missing := batch.Selection{}.Installed(backends.Names()...)
-			fmt.Fprintf(a.stdout, "%d of %d locks can be tested on this machine (lockcheck list backends).\n\n", len(locks), len(locks)+len(missing))
+			names, locks := backends.Names(), 0
+			for _, name := range names {
+				if b, err := backends.Find(name); err == nil && testable(b) == nil {
+					locks++
+				}
+			}
+			fmt.Fprintf(a.stdout, "%d of %d locks can be tested on this machine (lockcheck list backends).\n\n", locks, len(names))
 			for _, check := range checks {
 				a.diagnosis(check)
 			}
@@ -34,6 +42,38 @@ func (a *app) doctorCommand() *cobra.Command {
 	}
 	c.Flags().BoolVar(&asJSON, "json", false, "print JSON")
 	return c
+}
+
+// testable returns an error if the lock cannot be tested on this machine. It builds no client.
+func testable(b backends.Backend) error {
+	if b.Obtainable != nil {
+		if err := b.Obtainable(); err != nil {
+			return err
+		}
+		b.Command = nil
+	}
+	return run.Spec{Backend: b}.Available()
+}
+
+// withInstallation adds how to install the missing server of one of these backends, if err says
+// that a program is missing.
+func withInstallation(err error, names ...string) error {
+	if !errors.Is(err, exec.ErrNotFound) {
+		return err
+	}
+	for _, name := range names {
+		b, unknown := backends.Find(name)
+		if unknown != nil || b.Servers == nil {
+			continue
+		}
+		for _, s := range b.Servers(backends.Options{}) {
+			_, missing := servers.Find(context.Background(), s.Software, "")
+			if how := servers.HowToInstall(s.Software); missing != nil && how != "" {
+				return fmt.Errorf("%w\ninstall it: %s", err, how)
+			}
+		}
+	}
+	return err
 }
 
 // diagnosis prints the result of one check.

@@ -12,7 +12,6 @@ import (
 	"github.com/lockcheck/lockcheck/backends/resource"
 	"github.com/lockcheck/lockcheck/internal/moves"
 	"github.com/lockcheck/lockcheck/internal/registry"
-	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/nemesis"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -41,7 +40,7 @@ var lists = map[string]func() ([][2]string, error){
 			if len(b.Traits) > 0 {
 				summary += " [" + strings.Join(b.Traits, ", ") + "]"
 			}
-			if err := (run.Spec{Backend: b}).Available(); err != nil {
+			if err := testable(b); err != nil {
 				summary += " (unavailable: " + err.Error() + ")"
 			}
 			rows = append(rows, [2]string{name, summary})

@@ -97,12 +97,21 @@ func (r Requirement) check(ctx context.Context) Check {
 		}
 		return c
 	}
-	c.Problem, c.Disables, c.Install = err.Error(), r.Disables, r.install()
+	c.Problem, c.Disables, c.Install = err.Error(), r.Disables, r.Install()
 	return c
 }
 
-// install returns the command for the package manager of this machine.
-func (r Requirement) install() string {
+// HowToInstall returns what installs the program of server software, or "" if nothing is known.
+func HowToInstall(software string) string {
+	s, err := programs.Find(software)
+	if err != nil || len(s.Requires) == 0 {
+		return ""
+	}
+	return s.Requires[0].Install()
+}
+
+// Install returns the command for the package manager of this machine, or else the hint.
+func (r Requirement) Install() string {
 	for _, m := range managers {
 		if _, err := exec.LookPath(m.program); err != nil {
 			continue

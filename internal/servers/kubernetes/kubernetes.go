@@ -2,7 +2,6 @@
 package kubernetes
 
 import (
-	"cmp"
 	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -24,6 +23,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/lockcheck/lockcheck/internal/kubeclient"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	_ "github.com/lockcheck/lockcheck/internal/servers/etcd" // its store
 )
@@ -47,14 +47,17 @@ func init() {
 				path, err := servers.Locate("", "kube-apiserver", kubernetesPlaces()...)
 				return servers.Binary{Path: path}, err
 			},
-			Hint: "set KUBEBUILDER_ASSETS to the folder where setup-envtest has put it, or run `make kube-apiserver`, which installs one",
+			Hint: "put one on PATH (conda-forge has it in kubernetes-server), or set KUBEBUILDER_ASSETS to the folder where setup-envtest has put it",
 		}, {
 			Name: "client-go", Disables: "the backend kubernetes",
 			Find: func(context.Context) (servers.Binary, error) {
-				path, err := Client()
+				path, err := kubeclient.Find()
+				if path == "" && err == nil {
+					return servers.Binary{Version: "built with Go on first use"}, nil
+				}
 				return servers.Binary{Path: path}, err
 			},
-			Hint: "run `make kubernetes`, which builds a client with it",
+			Hint: kubeclient.Advice,
 		}},
 		Needs: servers.ServersIn(storeOf),
 		Programs: func(s servers.Site) ([]servers.Program, error) {
@@ -89,23 +92,7 @@ func kubernetesPlaces() []string {
 	if assets := os.Getenv("KUBEBUILDER_ASSETS"); assets != "" {
 		places = append([]string{filepath.Join(assets, program)}, places...)
 	}
-	return append(places, filepath.Join(builtDir(), program+"-*"))
-}
-
-// Client returns the path of the client that `make kubernetes` builds. The error
-// wraps [exec.ErrNotFound] if it has not been built.
-func Client() (string, error) {
-	path := filepath.Join(builtDir(), "kubernetes-client")
-	if _, err := os.Stat(path); err != nil {
-		return "", fmt.Errorf("no client for Kubernetes, which `make kubernetes` builds: %w", exec.ErrNotFound)
-	}
-	return path, nil
-}
-
-// builtDir returns the folder in the user's cache where programs are that were built from
-// source because they are not installed.
-func builtDir() string {
-	return filepath.Join(cmp.Or(os.Getenv("XDG_CACHE_HOME"), filepath.Join(os.Getenv("HOME"), ".cache")), "lockcheck")
+	return append(places, filepath.Join(kubeclient.CacheDir(), program+"-*"))
 }
 
 type kubernetes struct {
