@@ -7,12 +7,23 @@ before:
     - make man
 
 builds:
-  - main: ./cmd/lockcheck
+  - id: lockcheck
+    main: ./cmd/lockcheck
     binary: lockcheck
     env: [CGO_ENABLED=0]
     flags: [-trimpath]
     ldflags: ["-s -w -X main.version={{ .Version }}"]
     mod_timestamp: "{{ .CommitTimestamp }}" # the same bytes each time
+    goos: [linux, darwin]
+    goarch: [amd64, arm64]
+  # The client of the backend kubernetes. lockcheck looks for it beside itself.
+  - id: kubernetes
+    dir: clients/kubernetes
+    binary: lockcheck-kubernetes
+    env: [CGO_ENABLED=0]
+    flags: [-trimpath]
+    ldflags: ["-s -w"]
+    mod_timestamp: "{{ .CommitTimestamp }}"
     goos: [linux, darwin]
     goarch: [amd64, arm64]
 
@@ -48,6 +59,7 @@ homebrew_casks:
       - man/lockcheck-explain.1
       - man/lockcheck-faults.1
       - man/lockcheck-hunt.1
+      - man/lockcheck-init.1
       - man/lockcheck-list.1
       - man/lockcheck-matrix.1
       - man/lockcheck-mutants.1

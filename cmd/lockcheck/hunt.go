@@ -37,6 +37,7 @@ Without a scenario, the hunt begins with generated stories that have these fault
 Locks that come with lockcheck are first simulated in virtual time, with faults at
 each message. If that finds a violation, it is repeated on real servers. Otherwise,
 and for all other locks, the hunt injects random faults in real time.
+Without --backend, the lock is the one in lockcheck.yaml, if there is one.
 The exit status is 1 if a violation was found, 0 if none was, and 3 if all runs
 were inconclusive.`,
 		Example: `  lockcheck hunt --backend redis --faults pause,clock,partition --time 1m
@@ -46,7 +47,10 @@ were inconclusive.`,
 		ValidArgsFunction: completeScenarios,
 		RunE: func(c *cobra.Command, args []string) error {
 			h := search.Hunt{Time: within, Save: save, Generate: len(args) == 0}
-			var err error
+			err := a.useLockHere(c, true)
+			if err != nil {
+				return err
+			}
 			if len(args) == 0 {
 				args = []string{"contention"}
 				if h.Short, err = scenarios.Load("turns"); err != nil {

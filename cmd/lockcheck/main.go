@@ -40,12 +40,14 @@ func runApp() int {
 // app holds the output streams that all commands share.
 type app struct {
 	stdout, stderr io.Writer
-	quiet          bool // show no progress
-	verbose        bool // show the details of reports
+	args           []string // of the command line
+	quiet          bool     // show no progress
+	verbose        bool     // show the details of reports
 }
 
 // execute runs the command in args and returns the exit status.
 func (a *app) execute(ctx context.Context, args []string) int {
+	a.args = args
 	root := a.root()
 	root.SetArgs(args)
 	err := root.ExecuteContext(ctx)
@@ -72,7 +74,7 @@ func (a *app) root() *cobra.Command {
 		Long: `Find out whether a distributed lock is safe for what you use it for. lockcheck starts
 the real lock system, disturbs it at the moments that matter, and judges what happened.`,
 		Example: `  lockcheck reproduce gc-pause               two clients hold one lock: see it happen
-  lockcheck run ci --client './my-lock'      test your own lock
+  lockcheck init python && lockcheck run     start the test of your own lock
   lockcheck program --help                   test a job that locks, unchanged
   lockcheck matrix                           choose a lock by measured facts`,
 		Version:       programVersion(),
@@ -113,7 +115,7 @@ the real lock system, disturbs it at the moments that matter, and judges what ha
 		title    string
 		commands []*cobra.Command
 	}{
-		{"Start here:", []*cobra.Command{a.reproduceCommand(), a.openCommand(), a.listCommand(), a.doctorCommand()}},
+		{"Start here:", []*cobra.Command{a.initCommand(), a.reproduceCommand(), a.openCommand(), a.listCommand(), a.doctorCommand()}},
 		{"Test a lock:", []*cobra.Command{a.runCommand(), a.programCommand(), a.verifyCommand(), a.huntCommand(), a.watchCommand(), a.protocolCheckCommand(), a.faultsCommand(), a.mutantsCommand()}},
 		{"Choose a lock:", []*cobra.Command{a.matrixCommand(), a.benchCommand(), a.sweepCommand()}},
 		{"Look at runs:", []*cobra.Command{a.explainCommand(), a.replayCommand(), a.checkCommand(), a.shrinkCommand(), a.plotCommand(), a.serveCommand()}},

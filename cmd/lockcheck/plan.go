@@ -156,7 +156,7 @@ func newPlan(command string, f runFlags, names []string) (*plan, error) {
 	}
 	cases, missing, err := batch.Choose(f.Selection)
 	if err != nil {
-		return nil, err
+		return nil, withInstallation(err, f.Backends...)
 	}
 	return &plan{command: command, flags: f, missing: missing, Plan: batch.Plan{
 		Cases: cases, Repeat: f.repeat, Parallel: f.parallel, FailFast: f.failFast, Out: f.out,

@@ -42,7 +42,7 @@ FILE has the same settings as the flags (see "lockcheck schema program"). Withou
 command and a file, lockcheck reads ` + settings.FileName + `. The exit statuses are those of run.`,
 		Example: `  lockcheck program --backend etcd --ttl 5s -- etcdctl --endpoints {address} lock --ttl 5 job -- {payload}
   lockcheck program --backend postgres --once --env DB={url} --setup ./setup --invariant ./check -- knex migrate:latest
-  lockcheck program examples/programs/nightly`,
+  lockcheck program jobs/nightly/lockcheck.yaml`,
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(chosen) > 1 {
 				return usagef("a program has one --backend, for its lock: choose the server for its data with --data")
@@ -62,7 +62,7 @@ command and a file, lockcheck reads ` + settings.FileName + `. The exit statuses
 			}
 			only, err := batch.ChooseProgram(f.Spec, config)
 			if err != nil {
-				return err
+				return withInstallation(err, config.Backend, config.Data)
 			}
 			only.Spec.Known = g.known.Known(only)
 			p := &plan{command: "program", flags: f, Plan: batch.Plan{

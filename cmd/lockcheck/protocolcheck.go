@@ -36,11 +36,13 @@ type protocolFlags struct {
 func (a *app) protocolCheckCommand() *cobra.Command {
 	var f protocolFlags
 	c := &cobra.Command{
-		Use:   "protocol-check --client 'CMD'",
+		Use:   "protocol-check [--client 'CMD']",
 		Short: "Check whether a client program follows the client protocol",
 		Long: `Start the servers of a backend, talk to two clients of the program as a run does,
-and check step by step whether they follow the protocol in docs/client-protocol.md.
-Each mistake is printed with the messages that show it. The lock is not judged.
+and check step by step whether they follow the protocol. Each mistake is printed with
+the messages that show it. The lock is not judged. Without --client, the client and
+its servers come from lockcheck.yaml. The protocol is described in
+https://github.com/lockcheck/lockcheck/blob/main/docs/client-protocol.md.
 
 The exit status is 0 if the client made no mistake, 1 if it made one, 2 if the
 command line is wrong, and 4 if the environment failed.`,
@@ -48,7 +50,12 @@ command line is wrong, and 4 if the environment failed.`,
   lockcheck protocol-check --client ./my-lock --endpoints redis://127.0.0.1:6379
   lockcheck protocol-check --client '["./my lock","--verbose"]' --backend etcd --stderr`,
 		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error { return a.protocolCheck(c, f) },
+		RunE: func(c *cobra.Command, _ []string) error {
+			if err := a.useLockHere(c, false); err != nil {
+				return err
+			}
+			return a.protocolCheck(c, f)
+		},
 	}
 	fs := c.Flags()
 	fs.StringVar(&f.client, "client", "", `client program: 'COMMAND ARGS', or a JSON array`)
@@ -72,7 +79,7 @@ func (a *app) protocolCheck(c *cobra.Command, f protocolFlags) (err error) {
 	}
 	switch {
 	case len(command) == 0:
-		return usagef("which client? Give --client 'CMD ARGS'")
+		return usagef("which client? Give --client 'CMD ARGS', or begin with lockcheck init")
 	case f.ttl < time.Millisecond || f.patience <= 0 || f.nodes < 0:
 		return usagef("--ttl and --patience must be positive, --nodes not negative")
 	case len(f.endpoints.urls) > 0 && c.Flags().Changed("backend"):

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/project"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/reports"
 )
@@ -50,6 +51,10 @@ func (a *app) replay(ctx context.Context, dir string, p batch.Plan, asJSON bool)
 	}
 	if err := rec.Spec.Available(); err != nil {
 		return environment(fmt.Errorf("backend %s: %w", rec.Spec.Backend.Name, err))
+	}
+	here, _ := project.Here() // a run has all that it needs, so a mistake in the file does not matter
+	if err := a.buildIfOf(ctx, here.Lock, rec.Spec.Client); err != nil {
+		return err
 	}
 	p = p.Replaying(dir, rec)
 	var runs, returns, failed int

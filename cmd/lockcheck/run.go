@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/project"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/search"
 	"github.com/lockcheck/lockcheck/internal/stage"
@@ -21,20 +22,50 @@ func (a *app) runCommand() *cobra.Command {
 	var faults []string
 	var named bool
 	c := &cobra.Command{
-		Use:   "run NAME|FILE...",
+		Use:   "run [NAME|FILE...]",
 		Short: "Test a lock: exit with 1 if it breaks a promise",
 		Long: `Run scenarios and fail if the lock breaks a promise. The exit status is 1 after a
 violation, 3 if a run proved nothing, 4 if a server, client or file failed, and
 otherwise 0. The suite ci generates stories until they have covered its plan; --budget
 ends them early, or goes on to more unusual ones. Scenarios are repeated for as long as
---budget says, and lockcheck reports an upper limit for the rate of violations.`,
-		Example: `  lockcheck run ci --backend redis --client './my-lock'
+--budget says, and lockcheck reports an upper limit for the rate of violations.
+
+Without a scenario, run tests the lock or program in lockcheck.yaml, which lockcheck
+init writes. The argument may also name that file or its folder. A lock has the fields
+client, backend or server, build, scenarios, ttl and nodes; flags override them. A
+scenario uses that lock too, unless you add --backend: without --client, that means
+lockcheck's own lock.`,
+		Example: `  lockcheck run
+  lockcheck run frozen-holder
+  lockcheck run ci --backend redis --client './my-lock'
   lockcheck run ci --backend redis --client './my-lock' --baseline known.json
   lockcheck run gc-pause --backend redis --gate lease
   lockcheck run contention --backend etcd --faults pause,partition --budget 5m`,
-		Args:              scenarioNames(math.MaxInt),
+		Args: func(c *cobra.Command, args []string) error {
+			if !namesScenarios(args) {
+				return nil
+			}
+			return scenarioNames(math.MaxInt)(c, args)
+		},
 		ValidArgsFunction: completeScenarios,
 		RunE: func(c *cobra.Command, args []string) error {
+			if namesScenarios(args) {
+				if err := a.useLockHere(c, true); err != nil {
+					return err
+				}
+			} else {
+				file, err := describedTest(args)
+				if err != nil {
+					return err
+				}
+				if file.Program {
+					return a.runAsProgram(c, file)
+				}
+				if err := a.useLock(c, file.Lock); err != nil {
+					return err
+				}
+				args = file.Lock.Scenarios
+			}
 			g, err := newGate(gated)
 			if err != nil {
 				return err
@@ -76,6 +107,16 @@ ends them early, or goes on to more unusual ones. Scenarios are repeated for as 
 	c.Flags().StringSliceVar(&faults, "faults", nil, "inject random faults of these kinds, with optional weights: pause,clock:0.2")
 	c.Flags().BoolVar(&named, "named", false, "run the named scenarios of a suite such as ci, instead of generated stories")
 	return c
+}
+
+// namesScenarios reports whether the arguments of run are scenarios, and not a lockcheck.yaml or
+// nothing. A built-in scenario goes before a folder of the same name.
+func namesScenarios(args []string) bool {
+	if len(args) != 1 || !project.Names(args[0]) {
+		return len(args) > 0
+	}
+	_, err := scenarios.LoadAll(args[0])
+	return err == nil
 }
 
 // purpose returns what a lock can be used for if it passes the scenarios, or "". Only a whole

@@ -7,7 +7,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/client"
-	"github.com/lockcheck/lockcheck/internal/program"
+	"github.com/lockcheck/lockcheck/internal/project"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -15,7 +15,7 @@ import (
 // schemas are the JSON Schemas that the command can print.
 var schemas = map[string]func() []byte{
 	"scenario": func() []byte { return scenarios.Schema(checker.PropertyNames()) },
-	"program":  func() []byte { return printed(program.Schema()) },
+	"program":  func() []byte { return printed(project.Schema()) },
 	"protocol": client.Schema,
 	"run":      reports.RunSchema,
 	"baseline": baselineFormat,
@@ -29,7 +29,7 @@ func (a *app) schemaCommand() *cobra.Command {
 		Short: "Print the JSON Schema of scenario files or of an output format",
 		Long: `Print a JSON Schema:
   scenario   scenario files (the default)
-  program    lockcheck.yaml, for lockcheck program
+  program    lockcheck.yaml, for a lock or a whole program
   protocol   messages of the client protocol
   run        output of run, verify, reproduce, replay and check with --json
   baseline   files of known violations

@@ -62,7 +62,7 @@ const DefaultTimeout = time.Minute
 
 // Names of fields.
 const (
-	CommandField = "program"
+	CommandField = settings.ProgramField
 	EnvField     = "env"
 	BackendField = "backend"
 	FaultsField  = "faults"

@@ -1,13 +1,11 @@
 package program
 
 import (
+	"fmt"
 	"path/filepath"
-
-	"github.com/google/jsonschema-go/jsonschema"
 
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
 	"github.com/lockcheck/lockcheck/internal/settings"
-	"github.com/lockcheck/lockcheck/internal/worklog"
 )
 
 // Read sets fields from a file, or from the file [settings.FileName] in a folder. It leaves alone the
@@ -17,6 +15,9 @@ func (c *Config) Read(path string, given func(field string) bool) error {
 	m, err := settings.Read(path)
 	if err != nil {
 		return err
+	}
+	if m.Has(settings.ClientField) {
+		return fmt.Errorf("%s: a file with this field describes a lock, which lockcheck run tests; a whole program has the field %s instead", m.Place(settings.ClientField), CommandField)
 	}
 	if c.Dir, err = filepath.Abs(filepath.Dir(m.Path)); err != nil {
 		return err
@@ -31,16 +32,4 @@ func (c *Config) Read(path string, given func(field string) bool) error {
 		delete(c.places, EnvField)
 	}
 	return err
-}
-
-// Schema returns the JSON Schema of the file.
-func Schema() *jsonschema.Schema {
-	s := settings.Schema(new(Config).Fields())
-	s.Title = "the test of a program"
-	s.Description = "What `lockcheck program` reads from " + settings.FileName + ". Flags of the same names take precedence. Other commands read only the field server."
-	for _, word := range worklog.FaultWords() {
-		faults := s.Properties[FaultsField].Items
-		faults.Enum = append(faults.Enum, word)
-	}
-	return s
 }

@@ -20,6 +20,12 @@ import (
 // FileName is the usual name of the file that describes a test.
 const FileName = "lockcheck.yaml"
 
+// A file has one of these fields, which says what it tests. With neither, it describes only a server.
+const (
+	ProgramField = "program" // a whole program
+	ClientField  = "client"  // a lock, through its client
+)
+
 // ErrNoDescription means that a file is something else than the description of a test.
 var ErrNoDescription = errors.New("it does not describe a test")
 
@@ -38,6 +44,11 @@ func (m Mapping) Has(name string) bool {
 	return ok
 }
 
+// Place returns the place of a field, as "file:line: name".
+func (m Mapping) Place(name string) string {
+	return fmt.Sprintf("%s:%d: %s", m.Path, m.entries[name].Line, name)
+}
+
 // Only returns the mapping without its other fields.
 func (m Mapping) Only(name string) Mapping {
 	return Mapping{m.Path, map[string]yaml.Node{name: m.entries[name]}}
@@ -54,17 +65,16 @@ func (m Mapping) Set(fields []Field, skip func(name string) bool) (places map[st
 	var errs []error
 	for _, name := range slices.SortedFunc(maps.Keys(m.entries), func(a, b string) int { return m.entries[a].Line - m.entries[b].Line }) {
 		n := m.entries[name]
-		place := fmt.Sprintf("%s:%d", m.Path, n.Line)
 		if n.Kind == yaml.AliasNode {
 			n = *n.Alias
 		}
 		switch i := slices.Index(names, name); {
 		case strings.HasPrefix(name, "x-"): // a place for anchors
 		case i < 0:
-			errs = append(errs, fmt.Errorf("%s: %w", place, registry.OneOf("field", name, names)))
+			errs = append(errs, fmt.Errorf("%s:%d: %w", m.Path, m.entries[name].Line, registry.OneOf("field", name, names)))
 		case skip != nil && skip(name):
 		default:
-			places[name] = place + ": " + name
+			places[name] = m.Place(name)
 			errs = append(errs, fields[i].set(&n, m.Path, places[name]))
 		}
 	}
@@ -102,11 +112,11 @@ func parse(path string, text []byte) (entries map[string]yaml.Node, err error) {
 	d := yaml.NewDecoder(bytes.NewReader(text))
 	switch err = d.Decode(&document); {
 	case errors.Is(err, io.EOF):
-		return nil, fmt.Errorf("%s is empty: it needs at least the fields program and backend, or the field server", path)
+		return nil, fmt.Errorf("%s is empty: it needs at least the fields backend and client, the fields program and backend, or the field server", path)
 	case err == nil && document.Content[0].Kind != yaml.MappingNode:
 		return nil, fmt.Errorf(`%s:%d: expected fields, such as "backend: redis"`, path, document.Content[0].Line)
 	case err == nil && d.Decode(&more) == nil && more.Content[0].Tag != "!!null":
-		return nil, fmt.Errorf("%s:%d: a second YAML document begins here: a file describes one program", path, more.Line)
+		return nil, fmt.Errorf("%s:%d: a second YAML document begins here: a file describes one test", path, more.Line)
 	case err == nil:
 		err = document.Decode(&entries)
 	}

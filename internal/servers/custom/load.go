@@ -96,12 +96,12 @@ func fromCommand(command []string, path string) (c *Config, err error) {
 	return c, err
 }
 
-// fromFile returns the description in a file. It ignores the fields that describe a program.
+// fromFile returns the description in a file. It ignores the fields that describe a program or a lock.
 func fromFile(m settings.Mapping) (c *Config, err error) {
 	if !m.Has(Field) {
 		return nil, fmt.Errorf("%s has no field %s: put the command and the other settings below it", m.Path, Field)
 	}
-	if m.Has("program") {
+	if m.Has(settings.ProgramField) || m.Has(settings.ClientField) {
 		m = m.Only(Field)
 	}
 	_, err = m.Set([]settings.Field{FieldFor(&c)}, nil)

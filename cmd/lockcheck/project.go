@@ -1,0 +1,193 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/lockcheck/lockcheck/internal/project"
+	"github.com/lockcheck/lockcheck/internal/secret"
+	"github.com/lockcheck/lockcheck/internal/servers/custom"
+	"github.com/lockcheck/lockcheck/internal/settings"
+	"github.com/lockcheck/lockcheck/internal/shell"
+)
+
+func namesServers(c *cobra.Command) bool {
+	return slices.ContainsFunc([]string{"backend", custom.Field, "endpoints"}, c.Flags().Changed)
+}
+
+func namesClient(c *cobra.Command) bool {
+	return c.Flags().Changed("client") || c.Flags().Changed("client-image")
+}
+
+// useLockHere completes the flags of a command that also works without a lockcheck.yaml. Flags
+// that name a whole lock mean the same in every folder: servers with a client, or, if builtIn is
+// true, a backend alone.
+func (a *app) useLockHere(c *cobra.Command, builtIn bool) error {
+	file, err := project.Here()
+	switch {
+	case namesServers(c) && namesClient(c):
+		client, _ := splitCommand(c.Flag("client").Value.String()) // the command reports a mistake
+		return a.buildIfOf(c.Context(), file.Lock, client)
+	case builtIn && c.Flags().Changed("backend"):
+		if file.Lock != nil {
+			fmt.Fprintf(a.stderr, "This tests lockcheck's own lock. To test the one in %s, leave out --backend.\n", file.Path)
+		}
+		return nil
+	case err != nil:
+		return usage(err)
+	case file.Lock != nil:
+		return a.useLock(c, file.Lock)
+	case file.Program && builtIn && !namesClient(c):
+		fmt.Fprintf(a.stderr, "This tests lockcheck's own lock. To test the program in %s, use lockcheck run without arguments.\n", file.Path)
+	}
+	return nil
+}
+
+// useLock builds the client of a lock, and sets the flags that were not given from its file.
+func (a *app) useLock(c *cobra.Command, l *project.Lock) error {
+	values := map[string]string{}
+	if l.TTL > 0 {
+		values["ttl"] = l.TTL.String()
+	}
+	same := sameServers(c, l)
+	if same && l.Nodes > 0 && !c.Flags().Changed("endpoints") {
+		values["nodes"] = strconv.Itoa(l.Nodes)
+	}
+	switch {
+	case !same, c.Flags().Changed("endpoints") && (l.Server != nil || c.Name() == "protocol-check"):
+		// The flags say all that is needed about the servers.
+	case l.Server != nil:
+		values[custom.Field] = l.Path()
+	default:
+		values["backend"] = l.Backend
+	}
+	client, err := a.clientOf(c, l, same)
+	if err != nil {
+		return err
+	}
+	if client != nil {
+		values["client"] = asArray(client)
+	}
+	for name, value := range values {
+		if !c.Flags().Changed(name) {
+			err = errors.Join(err, c.Flags().Set(name, value))
+		}
+	}
+	return err
+}
+
+// sameServers reports whether the flags choose no other kind of servers than the file does.
+func sameServers(c *cobra.Command, l *project.Lock) bool {
+	if c.Flags().Changed(custom.Field) {
+		return l.Server != nil
+	}
+	backend := c.Flag("backend")
+	chosen := []string{backend.Value.String()}
+	if list, ok := backend.Value.(pflag.SliceValue); ok {
+		chosen = list.GetSlice()
+	}
+	return !backend.Changed || slices.Equal(chosen, []string{l.Backend})
+}
+
+// clientOf builds the file's client and returns its command, or nil if a flag names a client.
+func (a *app) clientOf(c *cobra.Command, l *project.Lock, sameServers bool) ([]string, error) {
+	if namesClient(c) {
+		client, _ := splitCommand(c.Flag("client").Value.String()) // the command reports a mistake
+		return nil, a.buildIfOf(c.Context(), l, client)
+	}
+	if !sameServers {
+		client := strings.Join(secret.Args(l.Written()), " ")
+		if len(strings.Fields(client)) != len(l.Written()) {
+			client = asArray(secret.Args(l.Written()))
+		}
+		return nil, usagef("the client in %s is meant for other servers than the flags name: change the file, or add --client %s", l.Path(), shell.Quote(client))
+	}
+	if err := a.build(c.Context(), l); err != nil {
+		return nil, err
+	}
+	client, err := l.Client(c.Context())
+	if err != nil {
+		return nil, environment(err)
+	}
+	return client, nil
+}
+
+// buildIfOf builds the client of a lock, which may be nil, if that is the given client. So a
+// command that repeats a run tests the present source.
+func (a *app) buildIfOf(ctx context.Context, l *project.Lock, client []string) error {
+	if l == nil || !l.Runs(ctx, client) {
+		return nil
+	}
+	return a.build(ctx, l)
+}
+
+func (a *app) build(ctx context.Context, l *project.Lock) error {
+	progress := a.stderr
+	if a.quiet {
+		progress = io.Discard
+	}
+	switch err := l.Build(ctx, progress, a.stderr); {
+	case ctx.Err() != nil:
+		return exitError{exitInterrupted, errors.New("interrupted")}
+	case err != nil:
+		return environment(err)
+	}
+	return nil
+}
+
+// asArray returns a command as a value of --client.
+func asArray(command []string) string {
+	text, _ := json.Marshal(command) // strings can always be encoded
+	return string(text)
+}
+
+// describedTest returns the file that run uses if it has no scenario: the one in args, or that
+// of the working folder. It describes a lock or a program.
+func describedTest(args []string) (file project.File, err error) {
+	if len(args) == 0 {
+		file, err = project.Here()
+	} else {
+		file, err = project.Read(args[0])
+	}
+	switch {
+	case err != nil:
+		return file, usage(err)
+	case file.Path == "":
+		return file, usagef("which scenario? Try: lockcheck run gc-pause --backend redis (lockcheck list scenarios shows all). To test your own lock, begin with lockcheck init, which writes %s", settings.FileName)
+	case file.Lock == nil && !file.Program:
+		return file, usagef("%s does not say what to test: add the field %s or %s, or name a scenario, as in lockcheck run ci", file.Path, settings.ClientField, settings.ProgramField)
+	}
+	return file, nil
+}
+
+// runAsProgram hands the arguments and flags of the command run to the command program.
+func (a *app) runAsProgram(c *cobra.Command, file project.File) error {
+	_, args, err := c.Root().Find(a.args)
+	if err != nil {
+		return err
+	}
+	root := a.root()
+	program, _, err := root.Find([]string{"program"})
+	if err != nil {
+		return err
+	}
+	c.Flags().Visit(func(f *pflag.Flag) {
+		if program.Flag(f.Name) == nil {
+			err = usagef("--%s does not apply to a whole program, which %s describes: lockcheck program --help lists the flags", f.Name, file.Path)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	root.SetArgs(append([]string{program.Name()}, args...))
+	return root.ExecuteContext(c.Context())
+}

@@ -1,0 +1,64 @@
+package project
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/lockcheck/lockcheck/internal/settings"
+	"github.com/lockcheck/lockcheck/internal/shell"
+)
+
+// Build runs the field build, if there is one, in the file's folder. It writes the command to
+// progress, and the command's output to output.
+func (l *Lock) Build(ctx context.Context, progress, output io.Writer) error {
+	if l.build == "" {
+		return nil
+	}
+	if words, ok := shell.Split(l.build); ok && len(words) > 0 && isRuntime(words[0]) {
+		if err := Installed(words[0]); err != nil {
+			return l.wrong(buildField, err)
+		}
+	}
+	fmt.Fprintln(progress, "building:", strings.TrimSpace(l.build))
+	script := shell.Script(l.build)
+	cmd := exec.CommandContext(ctx, script[0], script[1:]...)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = l.dir(), output, output
+	if err := cmd.Run(); err != nil {
+		return l.wrong(buildField, fmt.Errorf("the command failed: %w", err))
+	}
+	return nil
+}
+
+// Client returns the client's command for the working folder: a word that names a file in the
+// file's folder becomes the path of that file. Call it after [Lock.Build].
+func (l *Lock) Client(ctx context.Context) ([]string, error) {
+	command := slices.Clone(l.client)
+	for i, word := range command {
+		isPath := strings.ContainsRune(word, filepath.Separator) && !filepath.IsAbs(word)
+		if i == 0 && isPath || i > 0 && l.exists(word) {
+			command[i] = l.path(word)
+		}
+	}
+	if err := Installed(command[0]); err != nil {
+		return nil, l.wrong(settings.ClientField, err)
+	}
+	command[0] = behindShim(ctx, command[0], l.dir())
+	return command, nil
+}
+
+// Written returns the client's command as the file has it.
+func (l *Lock) Written() []string { return slices.Clone(l.client) }
+
+// Runs reports whether a command is this lock's client, as written or as [Lock.Client] returns it.
+func (l *Lock) Runs(ctx context.Context, command []string) bool {
+	if slices.Equal(command, l.client) {
+		return true
+	}
+	client, err := l.Client(ctx)
+	return err == nil && slices.Equal(command, client)
+}
