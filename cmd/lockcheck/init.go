@@ -62,7 +62,7 @@ func (a *app) started(s starter.Starter, kept []string) error {
 			fmt.Fprintf(w, "%v\n\n", err)
 		}
 	}
-	fmt.Fprintf(w, "Test it as it is, which takes a minute or two. Then put your own in %s.\n\n  lockcheck run\n", s.Edit)
+	fmt.Fprintf(w, "Test it as it is, which takes a few minutes. Then put your own in %s.\n\n  lockcheck run\n", s.Edit)
 	if err := w.Flush(); err != nil {
 		return environment(err)
 	}

@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
@@ -36,6 +37,10 @@ func TestMain(m *testing.M) {
 //	[npm-clients]              the packages of $NODE_CLIENTS are installed
 //	[root]                     these tests run as root
 func TestScripts(t *testing.T) {
+	goCache, err := exec.Command("go", "env", "GOCACHE").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
 	testscript.Run(t, testscript.Params{
 		Dir:                 "testdata/script",
 		UpdateScripts:       *update,
@@ -46,6 +51,7 @@ func TestScripts(t *testing.T) {
 			for _, name := range []string{"GOGC", postgres.TemplatesVariable} { // set by make test
 				e.Setenv(name, os.Getenv(name))
 			}
+			e.Setenv("GOCACHE", strings.TrimSpace(string(goCache))) // scripts have no home, and init-go builds
 			e.Setenv("XDG_STATE_HOME", filepath.Join(e.WorkDir, ".state"))
 			examples, err := filepath.Abs("../../examples/programs")
 			e.Setenv("EXAMPLES", examples)

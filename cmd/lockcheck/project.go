@@ -124,7 +124,7 @@ func (a *app) clientOf(c *cobra.Command, l *project.Lock, sameServers bool) ([]s
 // buildIfOf builds the client of a lock, which may be nil, if that is the given client. So a
 // command that repeats a run tests the present source.
 func (a *app) buildIfOf(ctx context.Context, l *project.Lock, client []string) error {
-	if l == nil || !l.Runs(ctx, client) {
+	if l == nil || !l.Builds(ctx, client) {
 		return nil
 	}
 	return a.build(ctx, l)

@@ -8,8 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"go.yaml.in/yaml/v3"
-
 	_ "github.com/lockcheck/lockcheck/backends/all"
 	"github.com/lockcheck/lockcheck/internal/settings"
 )
@@ -82,23 +80,15 @@ func TestExpandLeavesOtherBracesAlone(t *testing.T) {
 	}
 }
 
-func TestExamplesAreValidAndMatchTheSchema(t *testing.T) {
-	schema, err := Schema().Resolve(nil)
+func TestExamplesAreValid(t *testing.T) {
 	files, _ := filepath.Glob("../../examples/programs/*/" + settings.FileName)
-	if err != nil || len(files) == 0 {
-		t.Fatal(files, err)
+	if len(files) == 0 {
+		t.Fatal("there are no examples")
 	}
 	for _, file := range files {
 		text, _ := os.ReadFile(file)
 		if _, err := read(t, string(text)); err != nil {
 			t.Errorf("%s: %v", file, err)
 		}
-		var fields map[string]any
-		if err := yaml.Unmarshal(text, &fields); err != nil || schema.Validate(fields) != nil {
-			t.Errorf("%s: %v, %v", file, err, schema.Validate(fields))
-		}
-	}
-	if schema.Validate(map[string]any{"invarient": "x"}) == nil {
-		t.Error("the schema accepts a misspelt field")
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lockcheck/lockcheck/internal/secret"
 	"github.com/lockcheck/lockcheck/internal/settings"
 	"github.com/lockcheck/lockcheck/internal/shell"
 )
@@ -24,7 +25,7 @@ func (l *Lock) Build(ctx context.Context, progress, output io.Writer) error {
 			return l.wrong(buildField, err)
 		}
 	}
-	fmt.Fprintln(progress, "building:", strings.TrimSpace(l.build))
+	fmt.Fprintln(progress, "building:", secret.Find([]string{l.build}, nil).Hide(strings.TrimSpace(l.build)))
 	script := shell.Script(l.build)
 	cmd := exec.CommandContext(ctx, script[0], script[1:]...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = l.dir(), output, output
@@ -54,8 +55,12 @@ func (l *Lock) Client(ctx context.Context) ([]string, error) {
 // Written returns the client's command as the file has it.
 func (l *Lock) Written() []string { return slices.Clone(l.client) }
 
-// Runs reports whether a command is this lock's client, as written or as [Lock.Client] returns it.
-func (l *Lock) Runs(ctx context.Context, command []string) bool {
+// Builds reports whether [Lock.Build] builds the client with this command, which may be as written
+// or as [Lock.Client] returns it.
+func (l *Lock) Builds(ctx context.Context, command []string) bool {
+	if l.build == "" {
+		return false
+	}
 	if slices.Equal(command, l.client) {
 		return true
 	}
