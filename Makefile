@@ -8,7 +8,7 @@ PLATFORMS   := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 TTL         ?= 1s
 
 .DEFAULT_GOAL := help
-.PHONY: help build image run program verify servers kubernetes kubernetes-test kube-apiserver test quick modules compat race docker-test lint lint-clients cross fuzz soak vuln bench bench-locks matrix mutants track-record try-docs screenshots docs man fmt clean
+.PHONY: help build image run program verify servers kubernetes kubernetes-test kube-apiserver test quick modules compat race docker-test lint lint-clients cross fuzz soak vuln bench bench-locks matrix mutants track-record try-docs try-install screenshots docs man fmt clean
 
 help: ## list all targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -38,9 +38,8 @@ verify: servers build ## run the same scenario on every lock, and compare the re
 servers: ## install missing servers, if this user may install packages
 	@scripts/install-servers
 
-KUBERNETES_CLIENT := $${XDG_CACHE_HOME:-$$HOME/.cache}/lockcheck/kubernetes-client
-kubernetes: ## build the client of the backend kubernetes, which uses client-go
-	cd clients/kubernetes && $(GO) build -o "$(KUBERNETES_CLIENT)" .
+kubernetes: ## build the client of the backend kubernetes now, and not on its first use
+	$(GO) test -count=1 -timeout 30m -run TestTheEmbeddedSourceBuilds ./internal/kubeclient
 
 kubernetes-test: kubernetes ## test the leader election of client-go
 	$(GO) test -ldflags=-w -vet=off -timeout 15m -run 'TestBackends/kubernetes' ./backends/conformance
@@ -63,7 +62,7 @@ test: ## run the tests of the main module; first installs missing servers, if th
 
 QUICK := ./checker/... ./history ./scenarios ./reports ./reports/plot ./backends ./backends/memory ./nemesis/network/proxy \
 	./internal/agent ./internal/client ./internal/guard ./internal/memnet ./internal/registry ./internal/secret ./internal/verdict ./internal/virtual/... \
-	./internal ./internal/address ./internal/endpoints ./internal/servers/custom ./internal/shell ./internal/copies ./internal/moves ./internal/program ./internal/search ./internal/stage ./internal/story ./internal/tracker ./internal/wire/...
+	./internal ./internal/address ./internal/endpoints ./internal/servers/custom ./internal/shell ./internal/copies ./internal/moves ./internal/program ./internal/project ./internal/starter ./internal/search ./internal/stage ./internal/story ./internal/tracker ./internal/wire/...
 quick: ## run the tests of packages that need no server
 	$(GO) test $(TESTFLAGS) -short $(QUICK)
 
@@ -135,7 +134,7 @@ bench-locks: build ## measure what locks cost, for the table in docs/performance
 	$(BIN) bench --format markdown
 
 MATRIX ?= $${TMPDIR:-/tmp}/lockcheck-matrix
-matrix: build kube-apiserver kubernetes ## test each lock under faults, for docs/matrix.md and docs/choose.md
+matrix: build kube-apiserver ## test each lock under faults, for docs/matrix.md and docs/choose.md
 	@scripts/install-servers mariadb zookeeper
 	rm -rf $(MATRIX)
 	$(BIN) matrix --full --seed 1 --out $(MATRIX)/locks
@@ -153,6 +152,9 @@ track-record: ## repeat public reports of lock failures, RUNS times each, for do
 
 try-docs: build ## run the commands of the documentation as they are printed
 	scripts/try-docs $(BIN)
+
+try-install: build ## install from an archive and from git, and try init and run with Python and Node
+	scripts/try-install $(BIN)
 
 screenshots: build ## write pictures of what people see in terminals and on pages into dist/screenshots
 	scripts/screenshots $(BIN) dist/screenshots
