@@ -24,7 +24,7 @@ import (
 const Program = "lockcheck-kubernetes"
 
 // Advice tells users how to get the client.
-const Advice = "put " + Program + " from lockcheck's archive beside lockcheck, or install Go (https://go.dev/dl), and lockcheck builds it"
+const Advice = "copy " + Program + " from lockcheck's archive, or install Go from https://go.dev/dl"
 
 // CacheDir returns the folder in the user's cache for programs that are not installed.
 func CacheDir() string {
@@ -57,13 +57,17 @@ func Find() (string, error) {
 
 type missingError struct{}
 
-func (missingError) Error() string { return "no client for Kubernetes: " + Advice }
+func (missingError) Error() string {
+	return "no " + Program + " beside lockcheck, and no Go to build it"
+}
 func (missingError) Unwrap() error { return exec.ErrNotFound }
 
 // Get is like [Find], but builds the client if necessary, and says so on progress. Several
 // processes may call it at once: one builds, and the others wait.
 func Get(progress io.Writer) (string, error) {
-	if path, err := Find(); path != "" || err != nil {
+	if path, err := Find(); errors.Is(err, exec.ErrNotFound) {
+		return "", fmt.Errorf("%w\ninstall it: %s", err, Advice)
+	} else if path != "" || err != nil {
 		return path, err
 	}
 	files, err := sources()
