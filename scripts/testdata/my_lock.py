@@ -1,4 +1,4 @@
-"""The lock of docs/tutorial.md, after both repairs."""
+"""A correct lock on Redis, for scripts/bench-gate."""
 
 import secrets
 import time
