@@ -62,7 +62,7 @@ test: ## run the tests of the main module; first installs missing servers, if th
 
 QUICK := ./checker/... ./history ./scenarios ./reports ./reports/plot ./backends ./backends/memory ./nemesis/network/proxy \
 	./internal/agent ./internal/client ./internal/guard ./internal/memnet ./internal/registry ./internal/secret ./internal/verdict ./internal/virtual/... \
-	./internal ./internal/address ./internal/endpoints ./internal/servers/custom ./internal/shell ./internal/copies ./internal/moves ./internal/program ./internal/project ./internal/starter ./internal/search ./internal/stage ./internal/story ./internal/tracker ./internal/wire/...
+	./internal ./internal/address ./internal/endpoints ./internal/servers/custom ./internal/shell ./internal/copies ./internal/moves ./internal/program ./internal/project ./internal/starter ./internal/search ./internal/stage ./internal/story ./internal/summary ./internal/cause/... ./internal/tracker ./internal/wire/...
 quick: ## run the tests of packages that need no server
 	$(GO) test $(TESTFLAGS) -short $(QUICK)
 

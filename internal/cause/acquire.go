@@ -41,7 +41,7 @@ func grantedWithoutAnswer(e *evidence) *finding {
 			return c.Answered != 0 && c.Answered < h.op.Ret && c.Outcome != effect.Error && !held
 		}
 		asked := h.sent.where(func(c *call) bool { return c.Does != 0 })
-		if asked.some(arrived) || e.heldBefore(h) {
+		if asked.some(arrived) || e.holdsAt(h.Process, h.op.Call) {
 			continue
 		}
 		if len(asked) == 0 {
@@ -51,19 +51,6 @@ func grantedWithoutAnswer(e *evidence) *finding {
 		return &finding{cause: fmt.Sprintf("%s got no answer to %v, and reported a grant.", h.Process, last), repair: onlyOnYes, harmful: calls{last}}
 	}
 	return nil
-}
-
-// heldBefore reports whether a hold may be nested in another of the same process, which needs no request.
-func (e *evidence) heldBefore(h *hold) bool {
-	open := 0
-	for _, op := range e.ops(func(op *history.Op) bool { return op.Call < h.op.Call && e.node(e.name(op)) == e.node(h.Process) }) {
-		if is(history.KindAcquire, history.Done)(op) {
-			open++
-		} else if op.Kind == history.KindRelease {
-			open = max(0, open-1)
-		}
-	}
-	return open > 0
 }
 
 // grantedByMinority: a client that asks several servers was content with half of them, or fewer.
@@ -204,7 +191,7 @@ func mistookForOwn(e *evidence) *finding {
 // grantedDespiteRefusal: the last request of a successful acquire was refused.
 func grantedDespiteRefusal(e *evidence) *finding {
 	for _, h := range e.holds {
-		if len(h.sent) == 0 || h.took != nil || h.op.Kind != history.KindAcquire || e.heldBefore(h) {
+		if len(h.sent) == 0 || h.took != nil || h.op.Kind != history.KindAcquire || e.holdsAt(h.Process, h.op.Call) {
 			continue
 		}
 		if last := h.sent[len(h.sent)-1]; last.Any(effect.Takes) && (last.Outcome == effect.No || last.Outcome == effect.Error) {
@@ -234,17 +221,20 @@ func shortLease(e *evidence) *finding {
 	}
 }
 
-// threadsShareOwner: the lock admitted two threads of one process, and kept another process out.
+// threadsShareOwner: the lock admitted two threads of one process, although it keeps processes apart.
 func threadsShareOwner(e *evidence) *finding {
 	a, b, ok := e.overlap()
 	if !ok || e.node(a.Process) != e.node(b.Process) || e.Culprit != checker.Service || e.fault(a.op.Call, b.From, anyFault) != nil {
 		return nil
 	}
 	keptOut := slices.ContainsFunc(e.h.Ops, func(op history.Op) bool {
-		return op.Key == e.key && is(history.KindAcquire, history.Failed)(&op) && e.node(e.name(&op)) != e.node(a.Process) && op.Ret > a.op.Call && op.Call < b.To
+		inside := e.node(e.name(&op)) == e.node(a.Process)
+		return op.Key == e.key && is(history.KindAcquire, history.Failed)(&op) && inside != e.holdsAt(a.Process, op.Ret)
 	})
 	took := e.calls.of(e.node(a.Process)).between(min(a.op.Call, b.op.Call), b.From).where(did(effect.Takes))
-	if !keptOut || took.some(func(c *call) bool { return !c.Any(effect.Guarded) }) {
+	// Two requests at the same time could race in different processes too.
+	inTurn := a.From < b.op.Call || len(took) == 2 && took[0].Connection == took[1].Connection
+	if !keptOut || !inTurn || took.some(func(c *call) bool { return !c.Any(effect.Guarded) }) {
 		return nil
 	}
 	f := &finding{cause: fmt.Sprintf("%s and %s are threads of one process, and the lock keeps out only other processes.", a.Process, b.Process), repair: ownerPerGrant}

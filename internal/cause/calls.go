@@ -50,7 +50,7 @@ func (c *call) sameBytes(other *call) bool {
 // touches reports whether two calls may concern the same data.
 func (c *call) touches(other *call) bool {
 	shares := slices.ContainsFunc(c.Keys, func(key string) bool { return slices.Contains(other.Keys, key) })
-	return c.Server == other.Server && (shares || len(c.Keys) == 0 || len(other.Keys) == 0)
+	return (c.Server == other.Server || c.AnyServer) && (shares || len(c.Keys) == 0 || len(other.Keys) == 0)
 }
 
 // calls are ordered by the time at which they were sent.

@@ -29,7 +29,7 @@ var rules = []func(*evidence) *finding{
 	grantedWithoutAnswer, grantedByMinority, differentNames, differentNumbers, lockedAsReader, endedWithTransaction,
 	renewsAfterRelease, renewsAfterFailedAcquire, removedByOther, removedByOldRelease, freedByInnerRelease,
 	renewedBlindly, overwritten, mistookForOwn, grantedDespiteRefusal, shortLease, renewalRefused,
-	threadsShareOwner, sharedExpiry,
+	threadsShareOwner, sharedExpiry, releasedLate,
 	unlockedElsewhere, lockedTwice, waitWentOn, deadWaiter, namesCollide, scriptForgotten, neverReconnects,
 	clientClock, serverForgot, longLease, extendedByLoser, noExpiry, ownToken, counterDeleted, countedApart, committedAfterRelease,
 	waitOutlivedLease, neverRenewed, lateGrant, noLocalDeadline, needsFencing,

@@ -158,6 +158,21 @@ func (e *evidence) ops(condition func(*history.Op) bool) (some []*history.Op) {
 	return some
 }
 
+// holdsAt reports whether a client's process has a grant that it has not begun to release.
+func (e *evidence) holdsAt(client string, t int64) bool {
+	open := 0
+	for i := range e.h.Ops {
+		switch op := &e.h.Ops[i]; {
+		case op.Key != e.key || op.Call >= t || e.node(e.name(op)) != e.node(client):
+		case is(history.KindAcquire, history.Done)(op):
+			open++
+		case op.Kind == history.KindRelease:
+			open = max(0, open-1)
+		}
+	}
+	return open > 0
+}
+
 func is(kind history.Kind, outcome history.Outcome) func(*history.Op) bool {
 	return func(op *history.Op) bool { return op.Kind == kind && op.Outcome == outcome }
 }

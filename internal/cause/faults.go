@@ -28,12 +28,14 @@ func (e *evidence) excludes() bool {
 	return slices.ContainsFunc(e.h.Ops, func(op history.Op) bool { return is(history.KindAcquire, history.Failed)(&op) })
 }
 
+func isClock(f verdict.Fault) bool { return f.Kind == "clock" }
+
 // clientClock: the only fault was a client's clock, and a lease ended too early or too late.
 func clientClock(e *evidence) *finding {
 	if !e.stuck() && !e.causeIs(checker.GrantedTwice, checker.TooMany, checker.WriterShared) || !e.excludes() {
 		return nil
 	}
-	skews := func(f verdict.Fault) bool { return f.Kind == "clock" && !e.onServers(f) }
+	skews := func(f verdict.Fault) bool { return isClock(f) && !e.onServers(f) }
 	skew := e.fault(0, e.First, skews)
 	other := func(f verdict.Fault) bool { return !skews(f) && anyFault(f) && !(e.stuck() && f.Kind == "kill") }
 	if skew == nil || len(skew.On) == 0 || e.fault(0, e.First, other) != nil || !verdict.HeaderOf(e.h).Moves && e.stuck() {
@@ -53,7 +55,7 @@ func serverForgot(e *evidence) *finding {
 		return nil
 	}
 	f := e.fault(a.op.Call, b.From, func(f verdict.Fault) bool {
-		return e.onServers(f) && amnesia[f.Kind] != "" && len(f.On) > 0 && f.From > a.op.Call && (f.Kind != "clock" || e.Name != checker.Token)
+		return e.onServers(f) && amnesia[f.Kind] != "" && len(f.On) > 0 && f.From > a.op.Call && (!isClock(f) || e.Name != checker.Token)
 	})
 	// A token that is wrong without the fault too has another reason.
 	if f == nil || e.Name == checker.Token && ownToken(e) != nil || b.took != nil && !b.took.Any(effect.Guarded) {

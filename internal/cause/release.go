@@ -1,6 +1,7 @@
 package cause
 
 import (
+	"slices"
 	"fmt"
 
 	"github.com/lockcheck/lockcheck/checker"
@@ -12,6 +13,7 @@ import (
 
 const (
 	deleteOwn    = "Delete the lock only if it still has the random value of your own grant, in one atomic step."
+	releaseOwn   = "Let the server check, in the same step that removes the lock, that it still belongs to the grant that is released."
 	compareOwn   = "The condition of the release also fits the grants of others. Compare the stored value with the one that your own grant wrote."
 	deleteAtOnce = "Check and delete in one atomic step: make the deletion depend on the value that you have read, in a script or in the WHERE clause."
 	leaveAlone   = "Do not remove the lock of another client before its lease has ended. Leave the expiry to the server."
@@ -71,6 +73,45 @@ func (e *evidence) whyRemoved(gone *call, victim *hold) (repair string, earlier 
 		return serverClock, look
 	}
 	return leaveAlone, look
+}
+
+// releasedLate: the release of a former holder succeeded during another client's lease, and then the lock
+// was free. This needs no knowledge of what the requests mean.
+func releasedLate(e *evidence) *finding {
+	proved := e.Cause == checker.ForeignRelease
+	if e.shared || !proved && (e.Cause != checker.GrantedTwice || !e.excludes() || e.fault(0, e.First, e.onServers) != nil || e.fault(0, e.First, isClock) != nil) {
+		return nil
+	}
+	until := e.until()
+	if _, later, ok := e.pair(); ok && !proved {
+		until = later.From
+	}
+	for _, victim := range e.holds {
+		for i := range e.h.Ops {
+			op := &e.h.Ops[i]
+			if op.Key != e.key || !is(history.KindRelease, history.Done)(op) || e.name(op) == victim.Process || op.Ret < victim.From || op.Call > min(until, victim.To) {
+				continue
+			}
+			// It must come from a client that had got the lock before the victim.
+			if len(e.ops(func(x *history.Op) bool {
+				return x.Process == op.Process && is(history.KindAcquire, history.Done)(x) && x.Ret > victim.op.Call && x.Call < op.Call
+			})) > 0 {
+				continue
+			}
+			sent := e.during(op).between(victim.op.Call, until).where(func(c *call) bool {
+				return c.Any(effect.Deletes|effect.Opaque) && c.Outcome != effect.No && c.Outcome != effect.Error
+			})
+			if proved && !slices.Contains(e.witnessed, op) || !proved && (len(sent) == 0 || sent[0].at() < victim.From) { // an orderly handover
+				continue
+			}
+			f := &finding{repair: releaseOwn, harmful: sent}
+			if len(sent) == 1 {
+				f.cause = fmt.Sprintf("%s's %v removed %s's lock.", e.name(op), sent[0], victim.Process)
+			}
+			return f
+		}
+	}
+	return nil
 }
 
 // removedByOldRelease: a holder repeated the request of an earlier release, which matched its new grant.

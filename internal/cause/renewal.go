@@ -36,7 +36,7 @@ func (e *evidence) idleRenewal(after func(*history.Op) bool) (*history.Op, *call
 		renewals := e.calls.of(node).where(func(c *call) bool {
 			return c.op == nil && c.Sent > op.Ret && c.Sent < until && c.Any(effect.Takes|effect.Extends) && c.Answered != 0 && c.Outcome != effect.No && c.Outcome != effect.Error
 		})
-		if len(renewals) > 0 && !e.heldBefore(&hold{Hold: checker.Hold{Process: e.name(op)}, op: &history.Op{Call: op.Ret}}) {
+		if len(renewals) > 0 && !e.holdsAt(e.name(op), op.Ret) {
 			return op, renewals[0]
 		}
 	}

@@ -25,6 +25,7 @@ var storiesSeed = flag.Int64("stories", 0, "TestAdvice: judge the findings of ge
 // Words of repairs.
 const (
 	deleteOwn   = "only if it still has the random value of your own grant"
+	releaseOwn  = "in the same step that removes the lock"
 	randomValue = "new random value"
 	withExpiry  = "expiry in the same command"
 	wholeLease  = "the whole lease that you report"
@@ -51,8 +52,8 @@ func unwatched(words ...string) remedy { return remedy{words, []string{deadline,
 
 // remedies is model-labelled, from the source of each lock.
 var remedies = map[string]remedy{
-	"release-without-owner-check":       right(deleteOwn),
-	"release-get-then-delete":           right(checkDelete),
+	"release-without-owner-check":       right(deleteOwn, releaseOwn),
+	"release-get-then-delete":           right(checkDelete, releaseOwn),
 	"release-retried-after-new-acquire": right(randomValue),
 	"setnx-then-expire":                 right(withExpiry),
 	"acquire-without-ttl":               right(withExpiry),

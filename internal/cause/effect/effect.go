@@ -57,6 +57,8 @@ type Effect struct {
 	Lease   time.Duration // that it asks for, if HasLease
 	// HasLease means that the request shows the length of its lease.
 	HasLease bool
+	// AnyServer means that all servers have the same data.
+	AnyServer bool
 }
 
 // Any reports whether d has one of the things in some.

@@ -12,7 +12,7 @@ var etcdMethods = words(map[string]Does{
 })
 
 func etcd(request, answer string) Effect {
-	e := Effect{Does: lookUp(etcdMethods, request)}
+	e := Effect{Does: lookUp(etcdMethods, request), AnyServer: true}
 	if strings.HasPrefix(request, "cancel ") || strings.HasPrefix(request, "PING") {
 		e.Does = 0
 	}
