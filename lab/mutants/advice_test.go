@@ -1,6 +1,7 @@
 package mutants_test
 
 import (
+	"time"
 	"flag"
 	"os/exec"
 	"path/filepath"
@@ -20,7 +21,7 @@ import (
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
-var storiesSeed = flag.Int64("stories", 0, "TestAdvice: judge the findings of generated stories with this seed, instead of one scenario for each lock")
+var storiesSeed = flag.Int64("stories", 0, "TestAdvice: judge the findings of 20 seconds of generated stories with this seed, instead of one scenario for each lock")
 
 // Words of repairs.
 const (
@@ -171,7 +172,7 @@ func (l brokenLock) violations(t *testing.T, cache *servers.Cache) (found []*rep
 	// The suite ci does not look for the flaws of single reports.
 	if *storiesSeed != 0 && !strings.HasPrefix(l.scenario.Name, "bug-") {
 		spec.Resource = batch.StoriesResource(b)
-		_, err = search.Stories{Spec: spec, Plan: batch.Plan{Out: plan.Out, Cache: cache}}.Run(t.Context(), func(f *search.Finding) { note(f.Run) })
+		_, err = search.Stories{Spec: spec, Within: 20 * time.Second, Plan: batch.Plan{Out: plan.Out, Cache: cache}}.Run(t.Context(), func(f *search.Finding) { note(f.Run) })
 	} else {
 		plan.Cases = []batch.Case{{Scenario: l.scenario, Spec: spec}}
 		_, err = plan.Run(t.Context(), func(_ batch.Case, r *reports.Run, _ batch.Judgement) { note(r) })
