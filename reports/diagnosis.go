@@ -30,7 +30,10 @@ func (d *Diagnosis) explain(s checker.Story) checker.Story {
 		return s
 	}
 	if d.Cause != "" {
-		s.Text, s.Reason = d.Cause+" "+strings.ToUpper(s.Text[:1])+s.Text[1:], ""
+		if rest, ok := strings.CutPrefix(s.Text, "the "); ok { // any other first word may be a client's name
+			s.Text = "The " + rest
+		}
+		s.Text, s.Reason = d.Cause+" "+s.Text, ""
 	}
 	s.Advice = cmp.Or(d.Repair, s.Advice)
 	return s

@@ -37,8 +37,8 @@ func grantedWithoutAnswer(e *evidence) *finding {
 		}
 		// Only a fault at a message is certain to come between an answer and the client.
 		arrived := func(c *call) bool {
-			held := (header.Moves || header.Messages) && c == h.sent[len(h.sent)-1] && c.Answered < lost.From
-			return c.Answered != 0 && c.Answered < h.op.Ret && c.Outcome != effect.Error && !held
+			held := (header.Moves || header.Messages) && c == h.sent[len(h.sent)-1] && c.Answered <= lost.From
+			return c.Answered != 0 && c.Answered <= h.op.Ret && c.Outcome != effect.Error && !held
 		}
 		asked := h.sent.where(func(c *call) bool { return c.Does != 0 })
 		if asked.some(arrived) || e.holdsAt(h.Process, h.op.Call) {

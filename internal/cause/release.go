@@ -1,8 +1,8 @@
 package cause
 
 import (
-	"slices"
 	"fmt"
+	"slices"
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"

@@ -105,7 +105,7 @@ func lockedTwice(e *evidence) *finding {
 // waitWentOn: the server granted a request after its client had given up.
 func waitWentOn(e *evidence) *finding {
 	took, unlocks := e.sessionCalls()
-	if took == nil || len(unlocks) > 0 || !took.in(history.KindAcquire) || took.op.Outcome != history.Failed || took.Answered < took.op.Ret {
+	if took == nil || len(unlocks) > 0 || !took.in(history.KindAcquire) || took.op.Outcome != history.Failed || took.Answered <= took.op.Ret {
 		return nil
 	}
 	return &finding{

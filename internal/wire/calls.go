@@ -136,7 +136,7 @@ func (t *transcriber) take(origin, now int64) Transcript {
 // records those that are left.
 func (w *Wire) Transcribe(origin int64) {
 	w.mu.Lock()
-	t := w.transcript.take(origin, w.Events.Now())
+	t := w.transcript.take(origin, max(w.Events.Now(), w.latest+1))
 	w.mu.Unlock()
 	hide := hider(w.Secrets)
 	for i, c := range t.Calls {

@@ -50,6 +50,7 @@ type Wire struct {
 	mu         sync.Mutex
 	over       bool
 	operations operations
+	latest     int64 // time of the last event of an actor, which in virtual time may be ahead of the clock
 	exchanges  map[proxy.Link]*exchange
 	following  []*Following
 	listener   func(Message) // nil for none
@@ -67,6 +68,7 @@ func New(o Options) *Wire {
 			w.mu.Lock()
 			defer w.mu.Unlock()
 			w.operations.observe(node, e)
+			w.latest = e.Time
 		}
 	})
 	return w
@@ -88,7 +90,7 @@ func (w *Wire) Tap(l proxy.Link) proxy.Tap {
 			return nil, false
 		}
 		chunk, decoded := proxy.Message{Link: l, Up: up, Data: data}, decoder.Feed(up, data)
-		w.transcript.add(connection, chunk, decoded, w.operations.of(l.Source).actor, w.Events.Now())
+		w.transcript.add(connection, chunk, decoded, w.operations.of(l.Source).actor, max(w.Events.Now(), w.latest))
 		return w.number(chunk, decoded, decoder.Unreadable()), chief(decoded).Kind == protocol.Handshake
 	}
 }

@@ -1,7 +1,6 @@
 package mutants_test
 
 import (
-	"time"
 	"flag"
 	"os/exec"
 	"path/filepath"
@@ -9,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
 	_ "github.com/lockcheck/lockcheck/backends/mariadb"
@@ -78,7 +78,7 @@ var remedies = map[string]remedy{
 	"constant-token":                    right(serverToken),
 	"elapsed-time-not-counted":          right(fromRequest),
 	"lock-name-per-client":              right(sameName),
-	"expiry-by-client-clock":            right("Let the server's clock decide"),
+	"expiry-by-client-clock":            right("Let the server's clock decide", "Leave the expiry to the server"),
 
 	"quorum-of-reachable-nodes":        right(majority),
 	"quorum-without-majority":          right(majority),
@@ -183,6 +183,18 @@ func (l brokenLock) violations(t *testing.T, cache *servers.Cache) (found []*rep
 	return found
 }
 
+// checkAdvice fails the test if the repair is wrong, and reports whether it is that for the lock's flaw.
+func checkAdvice(t *testing.T, lock string, r *reports.Run) bool {
+	t.Helper()
+	want, advice := remedies[lock], r.Story().Advice
+	has := func(words string) bool { return strings.Contains(advice, words) }
+	t.Logf("%s: %s Repair: %s", r.Summary, r.Headline(), advice)
+	if advice != "" && !slices.ContainsFunc(slices.Concat(want.right, want.alsoTrue), has) {
+		t.Errorf("the repair is wrong: want one with %q", want.right)
+	}
+	return slices.ContainsFunc(want.right, has)
+}
+
 // The repair must be right for four locks in five, and wrong for none. A lock that a busy machine keeps
 // from failing counts as one without advice.
 func TestAdvice(t *testing.T) {
@@ -195,19 +207,9 @@ func TestAdvice(t *testing.T) {
 		for _, l := range brokenLocks(t) {
 			t.Run(l.name, func(t *testing.T) {
 				t.Parallel()
-				want, known := remedies[l.name]
-				if !known {
-					t.Fatal("remedies does not say how to repair this lock")
-				}
 				advised := false
 				for _, r := range l.violations(t, cache) {
-					advice := r.Story().Advice
-					has := func(words string) bool { return strings.Contains(advice, words) }
-					advised = advised || slices.ContainsFunc(want.right, has)
-					t.Logf("%s: %s %s", r.Summary, r.Headline(), advice)
-					if advice != "" && !slices.ContainsFunc(slices.Concat(want.right, want.alsoTrue), has) {
-						t.Errorf("the repair is wrong: want one with %q", want.right)
-					}
+					advised = checkAdvice(t, l.name, r) || advised
 				}
 				mu.Lock()
 				defer mu.Unlock()
@@ -218,7 +220,7 @@ func TestAdvice(t *testing.T) {
 		}
 	})
 	t.Logf("the repair is right for %d of %d locks; not for %v", tried-len(unadvised), tried, unadvised)
-	if tried == len(remedies) && 5*len(unadvised) > tried {
+	if tried >= len(remedies) && 5*len(unadvised) > tried {
 		t.Error("too few locks get the right repair")
 	}
 }

@@ -44,6 +44,7 @@ func TestSimulationsFindMutants(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			checkAdvice(t, m.Name, e.Run)
 			want := m.Property
 			if slices.Contains(e.Run.Excused, want) {
 				want = checker.Lease // a fault may excuse two holders, but not two leases

@@ -9,9 +9,8 @@ import secrets
 import sys
 import time
 
-import redis
-
 import adapter
+import redis
 
 OK = "ok" in sys.argv[1:]
 TAKE = """local now = redis.call('get', KEYS[1])

@@ -9,9 +9,8 @@ import secrets
 import sys
 import time
 
-import redis
-
 import adapter
+import redis
 
 OK = "ok" in sys.argv[1:]
 TAKE = "return redis.call('set', KEYS[1], ARGV[1], 'nx', 'px', ARGV[2])"

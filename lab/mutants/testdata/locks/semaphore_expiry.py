@@ -10,9 +10,8 @@ import secrets
 import sys
 import time
 
-import redis
-
 import adapter
+import redis
 
 OK = "ok" in sys.argv[1:]
 PERMITS = 2

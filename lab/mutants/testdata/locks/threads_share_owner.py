@@ -10,9 +10,8 @@ import sys
 import threading
 import time
 
-import psycopg2
-
 import adapter
+import psycopg2
 
 OK = "ok" in sys.argv[1:]
 TAKE = """INSERT INTO n03 AS old VALUES (%s, %s, %s, clock_timestamp() + %s * interval '1 ms')
