@@ -194,7 +194,7 @@ func grantedDespiteRefusal(e *evidence) *finding {
 		if len(h.sent) == 0 || h.took != nil || h.op.Kind != history.KindAcquire || e.holdsAt(h.Process, h.op.Call) {
 			continue
 		}
-		if last := h.sent[len(h.sent)-1]; last.Any(effect.Takes) && (last.Outcome == effect.No || last.Outcome == effect.Error) {
+		if last := h.sent[len(h.sent)-1]; last.Any(effect.Takes) && last.refused() {
 			return &finding{
 				cause:  fmt.Sprintf("The server answered %s's %v with %s, and %[1]s reported a grant.", h.Process, last, last.Answer),
 				repair: onlyOnYes, harmful: calls{last}, context: calls{e.holds[0].took},

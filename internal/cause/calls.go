@@ -39,6 +39,9 @@ func (c *call) interpret() {
 // at returns the last time at which the call may have taken effect, or else when it was sent.
 func (c *call) at() int64 { return cmp.Or(c.Answered, c.Sent) }
 
+// refused reports whether the server answered with a no or an error.
+func (c *call) refused() bool { return c.Outcome == effect.No || c.Outcome == effect.Error }
+
 // in reports whether the call belongs to an operation of this kind.
 func (c *call) in(kind history.Kind) bool { return c.op != nil && c.op.Kind == kind }
 

@@ -41,7 +41,7 @@ func clientClock(e *evidence) *finding {
 	if skew == nil || len(skew.On) == 0 || e.fault(0, e.First, other) != nil || !verdict.HeaderOf(e.h).Moves && e.stuck() {
 		return nil
 	}
-	last := e.calls.of(e.node(skew.On[0])).between(skew.From, e.until()).last(func(c *call) bool { return c.Any(effect.Takes) && c.Outcome != effect.No && c.Outcome != effect.Error })
+	last := e.calls.of(e.node(skew.On[0])).between(skew.From, e.until()).last(func(c *call) bool { return c.Any(effect.Takes) && !c.refused() })
 	if last == nil || last.Any(effect.Session) || e.stuck() && last.Any(effect.Forever) && !e.calls.some(does(effect.Reads)) {
 		return nil
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/cause/effect"
+	"github.com/lockcheck/lockcheck/internal/verdict"
 )
 
 // This file has the flaws in how a lock is removed.
@@ -25,16 +26,12 @@ func removedByOther(e *evidence) *finding {
 	if e.shared || e.Name == checker.Token || e.Name == checker.Liveness {
 		return nil
 	}
-	until := e.until()
-	if _, later, ok := e.pair(); ok && e.Name != checker.Release {
-		until = later.From
-	}
 	for _, victim := range e.holds {
 		if victim.took == nil {
 			continue
 		}
 		// Only the first deletion can have hit this grant.
-		gone := e.calls.between(victim.took.at(), until).first(func(c *call) bool { return did(effect.Deletes)(c) && c.touches(victim.took) })
+		gone := e.calls.between(victim.took.at(), e.freedBy()).first(func(c *call) bool { return did(effect.Deletes)(c) && c.touches(victim.took) })
 		if gone == nil || gone.Client == victim.Process || gone.op == nil || victim.Expiry > 0 && victim.Expiry < gone.Sent {
 			continue
 		}
@@ -43,10 +40,7 @@ func removedByOther(e *evidence) *finding {
 			continue
 		}
 		if repair, look := e.whyRemoved(gone, victim); repair != "" {
-			return &finding{
-				cause:  fmt.Sprintf("%s's %v removed %s's lock.", gone.Client, gone, victim.Process),
-				repair: repair, harmful: calls{gone}, context: calls{look, victim.took},
-			}
+			return &finding{cause: removed(gone, victim), repair: repair, harmful: calls{gone}, context: calls{look, victim.took}}
 		}
 	}
 	return nil
@@ -78,40 +72,56 @@ func (e *evidence) whyRemoved(gone *call, victim *hold) (repair string, earlier 
 // releasedLate: the release of a former holder succeeded during another client's lease, and then the lock
 // was free. This needs no knowledge of what the requests mean.
 func releasedLate(e *evidence) *finding {
-	proved := e.Cause == checker.ForeignRelease
-	if e.shared || !proved && (e.Cause != checker.GrantedTwice || !e.excludes() || e.fault(0, e.First, e.onServers) != nil || e.fault(0, e.First, isClock) != nil) {
+	proved, until := e.Cause == checker.ForeignRelease, e.freedBy()
+	otherReason := func(f verdict.Fault) bool { return e.onServers(f) || isClock(f) }
+	if e.shared || !proved && (e.Cause != checker.GrantedTwice || !e.excludes() || e.fault(0, e.First, otherReason) != nil) {
 		return nil
 	}
-	until := e.until()
-	if _, later, ok := e.pair(); ok && !proved {
-		until = later.From
-	}
 	for _, victim := range e.holds {
-		for i := range e.h.Ops {
-			op := &e.h.Ops[i]
-			if op.Key != e.key || !is(history.KindRelease, history.Done)(op) || e.name(op) == victim.Process || op.Ret < victim.From || op.Call > min(until, victim.To) {
-				continue
-			}
-			// It must come from a client that had got the lock before the victim.
-			if len(e.ops(func(x *history.Op) bool {
-				return x.Process == op.Process && is(history.KindAcquire, history.Done)(x) && x.Ret > victim.op.Call && x.Call < op.Call
-			})) > 0 {
-				continue
-			}
-			sent := e.during(op).between(victim.op.Call, until).where(func(c *call) bool {
-				return c.Any(effect.Deletes|effect.Opaque) && c.Outcome != effect.No && c.Outcome != effect.Error
-			})
-			if proved && !slices.Contains(e.witnessed, op) || !proved && (len(sent) == 0 || sent[0].at() < victim.From) { // an orderly handover
+		for _, op := range e.releasesDuring(victim, until) {
+			sent := e.during(op).between(victim.op.Call, until).where(func(c *call) bool { return c.Any(effect.Deletes|effect.Opaque) && !c.refused() })
+			// In an orderly handover, the answer to the release may come a moment after the next grant.
+			late := len(sent) > 0 && sent[0].at() > victim.From && (sent[0].Sent > victim.From || sent[0].at()-sent[0].Sent > e.lease()/2)
+			if proved && !slices.Contains(e.witnessed, op) || !proved && !late {
 				continue
 			}
 			f := &finding{repair: releaseOwn, harmful: sent}
 			if len(sent) == 1 {
-				f.cause = fmt.Sprintf("%s's %v removed %s's lock.", e.name(op), sent[0], victim.Process)
+				f.cause = removed(sent[0], victim)
 			}
 			return f
 		}
 	}
 	return nil
+}
+
+// releasesDuring returns the successful releases that overlap a hold, by clients that had got the lock before it.
+func (e *evidence) releasesDuring(h *hold, until int64) (all []*history.Op) {
+	for i := range e.h.Ops {
+		op := &e.h.Ops[i]
+		if op.Key != e.key || !is(history.KindRelease, history.Done)(op) || e.name(op) == h.Process || op.Ret < h.From || op.Call > min(until, h.To) {
+			continue
+		}
+		grantedSince := func(x *history.Op) bool {
+			return x.Process == op.Process && is(history.KindAcquire, history.Done)(x) && x.Ret > h.op.Call && x.Call < op.Call
+		}
+		if len(e.ops(grantedSince)) == 0 {
+			all = append(all, op)
+		}
+	}
+	return all
+}
+
+// freedBy returns the time by which a lock must have been removed to explain the violation.
+func (e *evidence) freedBy() int64 {
+	if _, later, ok := e.pair(); ok && e.Name != checker.Release {
+		return later.From
+	}
+	return e.until()
+}
+
+func removed(by *call, victim *hold) string {
+	return fmt.Sprintf("%s's %v removed %s's lock.", by.Client, by, victim.Process)
 }
 
 // removedByOldRelease: a holder repeated the request of an earlier release, which matched its new grant.

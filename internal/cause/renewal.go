@@ -34,7 +34,7 @@ func (e *evidence) idleRenewal(after func(*history.Op) bool) (*history.Op, *call
 			until = min(until, next.Call)
 		}
 		renewals := e.calls.of(node).where(func(c *call) bool {
-			return c.op == nil && c.Sent > op.Ret && c.Sent < until && c.Any(effect.Takes|effect.Extends) && c.Answered != 0 && c.Outcome != effect.No && c.Outcome != effect.Error
+			return c.op == nil && c.Sent > op.Ret && c.Sent < until && c.Any(effect.Takes|effect.Extends) && c.Answered != 0 && !c.refused()
 		})
 		if len(renewals) > 0 && !e.holdsAt(e.name(op), op.Ret) {
 			return op, renewals[0]

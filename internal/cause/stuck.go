@@ -135,7 +135,7 @@ func namesCollide(e *evidence) *finding {
 	if !e.stuck() || refused == nil || refused.Outcome != effect.No || e.fault(0, e.First, anyFault) != nil {
 		return nil
 	}
-	if e.calls.between(0, e.First).some(func(c *call) bool { return c.Any(effect.Takes) && c.Outcome != effect.No && c.Outcome != effect.Error }) {
+	if e.calls.between(0, e.First).some(func(c *call) bool { return c.Any(effect.Takes) && !c.refused() }) {
 		return nil
 	}
 	other := e.all.between(0, refused.at()).last(func(c *call) bool {
