@@ -1,4 +1,4 @@
-// Tests a handwritten lock with ioredis: SET NX PX, and scripts that compare the value
+// Tests our own lock with ioredis: SET NX PX, and scripts that compare the value
 // before they renew or delete it.
 import { randomUUID } from 'node:crypto'
 import { createRequire } from 'node:module'

@@ -1,4 +1,4 @@
-// Command goredis tests a handwritten lock with github.com/redis/go-redis: SetNX, and a
+// Command goredis tests our own lock with github.com/redis/go-redis: SetNX, and a
 // script that compares and deletes. It keeps the library's default options, which retry
 // a command without an answer up to three times.
 package main
