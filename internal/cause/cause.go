@@ -16,6 +16,11 @@ import (
 	"github.com/lockcheck/lockcheck/reports"
 )
 
+// mostSuspects limits how many of the latest operations a rule examines one by one. A history may have millions.
+const mostSuspects = 100
+
+func latest[T any](all []T) []T { return all[max(0, len(all)-mostSuspects):] }
+
 // finding is what a rule has found.
 type finding struct {
 	cause   string // a sentence, or "" if the checker's story says it all

@@ -21,6 +21,7 @@ type evidence struct {
 	run       *reports.Run
 	h         *history.History
 	key       int32
+	last      int64         // time of the last event
 	shared    bool          // several clients may hold the lock
 	holds     []*hold       // of the witness, in the order of their grants
 	witnessed []*history.Op // operations of the witness
@@ -44,7 +45,7 @@ func gather(r *reports.Run, p *checker.Property) *evidence {
 	h := r.History
 	e := &evidence{
 		Property: p, run: r, h: h, key: int32(slices.Index(h.Keys, p.Witness.Key)), shared: checker.ModelOf(h).Shared(),
-		faults: verdict.Faults(h), nodes: map[string]string{},
+		last: h.End(), faults: verdict.Faults(h), nodes: map[string]string{},
 	}
 	for i := range h.Ops {
 		if _, found := slices.BinarySearch(p.Witness.Events, int64(h.Ops[i].Index)); found {
@@ -150,8 +151,8 @@ func (e *evidence) during(op *history.Op) calls {
 
 // ops returns the operations on this lock that began before the violation, and that meet a condition.
 func (e *evidence) ops(condition func(*history.Op) bool) (some []*history.Op) {
-	for i := range e.h.Ops {
-		if op := &e.h.Ops[i]; op.Key == e.key && op.Call <= e.First && condition(op) {
+	for i := 0; i < len(e.h.Ops) && e.h.Ops[i].Call <= e.First; i++ {
+		if op := &e.h.Ops[i]; op.Key == e.key && condition(op) {
 			some = append(some, op)
 		}
 	}
@@ -161,9 +162,9 @@ func (e *evidence) ops(condition func(*history.Op) bool) (some []*history.Op) {
 // holdsAt reports whether a client's process has a grant that it has not begun to release.
 func (e *evidence) holdsAt(client string, t int64) bool {
 	open := 0
-	for i := range e.h.Ops {
+	for i := 0; i < len(e.h.Ops) && e.h.Ops[i].Call < t; i++ {
 		switch op := &e.h.Ops[i]; {
-		case op.Key != e.key || op.Call >= t || e.node(e.name(op)) != e.node(client):
+		case op.Key != e.key || e.node(e.name(op)) != e.node(client):
 		case is(history.KindAcquire, history.Done)(op):
 			open++
 		case op.Kind == history.KindRelease:
@@ -219,7 +220,7 @@ func (e *evidence) until() int64 {
 		}
 	}
 	if h := e.culprit(); h != nil {
-		last = max(last, min(h.To, e.h.End()))
+		last = max(last, min(h.To, e.last))
 	}
 	return last
 }

@@ -97,7 +97,7 @@ func releasedLate(e *evidence) *finding {
 
 // releasesDuring returns the successful releases that overlap a hold, by clients that had got the lock before it.
 func (e *evidence) releasesDuring(h *hold, until int64) (all []*history.Op) {
-	for i := range e.h.Ops {
+	for i := 0; i < len(e.h.Ops) && len(all) < mostSuspects; i++ {
 		op := &e.h.Ops[i]
 		if op.Key != e.key || !is(history.KindRelease, history.Done)(op) || e.name(op) == h.Process || op.Ret < h.From || op.Call > min(until, h.To) {
 			continue
@@ -162,7 +162,7 @@ func committedAfterRelease(e *evidence) *finding {
 	if e.Name != checker.State && e.Name != checker.Fence || e.fault(0, history.Never, anyFault) != nil {
 		return nil
 	}
-	for _, write := range e.ops(is(history.KindWrite, history.Done)) {
+	for _, write := range latest(e.ops(is(history.KindWrite, history.Done))) {
 		for _, applied := range e.h.Applied {
 			releases := func(op *history.Op) bool {
 				return op.Kind == history.KindRelease && op.Process == write.Process && write.Ret < op.Call && op.Ret < applied.Time

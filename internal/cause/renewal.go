@@ -26,7 +26,10 @@ const (
 // idleRenewal returns the operation after which a client that neither held nor wanted the lock went on
 // renewing it, and that renewal.
 func (e *evidence) idleRenewal(after func(*history.Op) bool) (*history.Op, *call) {
-	for _, op := range slices.Backward(e.ops(after)) {
+	if len(e.calls) == 0 {
+		return nil, nil
+	}
+	for _, op := range slices.Backward(latest(e.ops(after))) {
 		node, until := e.node(e.name(op)), e.First
 		for _, next := range e.ops(func(next *history.Op) bool {
 			return next.Kind == history.KindAcquire && next.Call > op.Call && e.node(e.name(next)) == node
@@ -81,7 +84,7 @@ func renewedBlindly(e *evidence) *finding {
 	if e.shared || e.Name == checker.Token {
 		return nil
 	}
-	for _, took := range e.calls.between(0, e.First).where(func(c *call) bool { return did(effect.Takes)(c) && c.in(history.KindAcquire) }) {
+	for _, took := range latest(e.calls.between(0, e.First).where(func(c *call) bool { return did(effect.Takes)(c) && c.in(history.KindAcquire) })) {
 		renewal := e.calls.between(took.at(), e.until()).first(func(c *call) bool {
 			if !did(effect.Takes|effect.Extends)(c) || c.Any(effect.Guarded) || c.in(history.KindAcquire) || c.Node == took.Node || c.key != e.key || !c.touches(took) {
 				return false
@@ -111,8 +114,9 @@ func renewalRefused(e *evidence) *finding {
 		})
 		refused := renewals.first(func(c *call) bool {
 			confirmed := c.in(history.KindRenew) && c.op.Outcome == history.Done && !e.during(c.op).some(did(effect.Extends|effect.Takes))
-			wentOn := h == e.culprit() && (e.Cause == checker.UnnoticedLoss || min(h.To, e.h.End())-c.at() > e.lease())
-			return c.Outcome == effect.No && (confirmed || wentOn)
+			wentOn := h == e.culprit() && (e.Cause == checker.UnnoticedLoss || min(h.To, e.last)-c.at() > e.lease())
+			silent := c.Any(effect.Script) && c.Answer == "nil" && !renewals.some(did(effect.Extends)) // it may never return anything
+			return c.Outcome == effect.No && !silent && (confirmed || wentOn)
 		})
 		if refused != nil && len(renewals.lastByServer()) == 1 {
 			return &finding{
@@ -184,7 +188,7 @@ func needsFencing(e *evidence) *finding {
 	h := e.holds[0]
 	freeze := e.fault(h.From, e.First, e.on(h.Process, "pause", "cpu"))
 	switch {
-	case freeze == nil, e.Cause != checker.StaleWrite && e.lease() > 0 && min(h.To, e.h.End())-freeze.To > e.lease()/2:
+	case freeze == nil, e.Cause != checker.StaleWrite && e.lease() > 0 && min(h.To, e.last)-freeze.To > e.lease()/2:
 		return nil
 	case e.run.Story().DataSafe:
 		return &finding{repair: keepFencing}
