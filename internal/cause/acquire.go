@@ -27,7 +27,7 @@ const (
 	renewWaiting  = "Renew the lease while the client waits, and confirm that it still exists before you report the grant."
 )
 
-// grantedWithoutAnswer: a client reported a grant although a fault kept the answer from it.
+// grantedWithoutAnswer applies if a client reported a grant although a fault kept the answer from it.
 func grantedWithoutAnswer(e *evidence) *finding {
 	header := verdict.HeaderOf(e.h)
 	for _, h := range e.holds {
@@ -53,7 +53,7 @@ func grantedWithoutAnswer(e *evidence) *finding {
 	return nil
 }
 
-// grantedByMinority: a client that asks several servers was content with half of them, or fewer.
+// grantedByMinority applies if a client that asks several servers was content with half of them, or fewer.
 func grantedByMinority(e *evidence) *finding {
 	writes := e.all.where(func(c *call) bool { return c.Any(effect.Takes) && c.Outcome != effect.Error })
 	spread := e.ops(func(op *history.Op) bool {
@@ -76,7 +76,7 @@ func grantedByMinority(e *evidence) *finding {
 	return nil
 }
 
-// differentNames: two clients took the same lock under keys that have nothing in common.
+// differentNames applies if two clients took the same lock under keys that have nothing in common.
 func differentNames(e *evidence) *finding {
 	a, b, ok := e.pair()
 	if !ok || a.took == nil || b.took == nil || a.Process == b.Process || a.took.Server != b.took.Server || e.shared {
@@ -93,7 +93,7 @@ func differentNames(e *evidence) *finding {
 	}
 }
 
-// differentNumbers: a database granted its lock to two living sessions, which it does only for different
+// differentNumbers applies if a database granted its lock to two living sessions, which it does only for different
 // locks. Behind a pooler the two may be one session, but then their requests are equal.
 func differentNumbers(e *evidence) *finding {
 	a, b, ok := e.overlap()
@@ -112,7 +112,7 @@ func differentNumbers(e *evidence) *finding {
 	}
 }
 
-// lockedAsReader: both clients took the lock for readers.
+// lockedAsReader applies if both clients took the lock for readers.
 func lockedAsReader(e *evidence) *finding {
 	a, b, ok := e.overlap()
 	if !ok || a.took == nil || b.took == nil || !a.took.Any(effect.Shared) || !b.took.Any(effect.Shared) {
@@ -121,7 +121,7 @@ func lockedAsReader(e *evidence) *finding {
 	return &finding{cause: fmt.Sprintf("%s's %v takes a lock that readers share.", b.Process, b.took), repair: exclusive, harmful: calls{a.took, b.took}}
 }
 
-// endedWithTransaction: a lock of a transaction was taken outside one, or the transaction ended early.
+// endedWithTransaction applies if a lock of a transaction was taken outside one, or the transaction ended early.
 func endedWithTransaction(e *evidence) *finding {
 	a, b, ok := e.overlap()
 	if !ok || a.took == nil || !a.took.Any(effect.UntilCommit) {
@@ -140,7 +140,7 @@ func endedWithTransaction(e *evidence) *finding {
 	}
 }
 
-// overwritten: an acquire wrote without a condition. It had not looked, or had looked too early.
+// overwritten applies if an acquire wrote without a condition. It had not looked, or had looked too early.
 func overwritten(e *evidence) *finding {
 	first, second, ok := e.pair()
 	if !ok || e.Name == checker.Token || first.took == nil || second.took == nil || second.op.Kind != history.KindAcquire {
@@ -168,7 +168,7 @@ func overwritten(e *evidence) *finding {
 	return f
 }
 
-// mistookForOwn: a refused client read the lock, and found the value that all clients use.
+// mistookForOwn applies if a refused client read the lock, and found the value that all clients use.
 func mistookForOwn(e *evidence) *finding {
 	a, b, ok := e.overlap()
 	if !ok {
@@ -188,7 +188,7 @@ func mistookForOwn(e *evidence) *finding {
 	}
 }
 
-// grantedDespiteRefusal: the last request of a successful acquire was refused.
+// grantedDespiteRefusal applies if the last request of a successful acquire was refused.
 func grantedDespiteRefusal(e *evidence) *finding {
 	for _, h := range e.holds {
 		if len(h.sent) == 0 || h.took != nil || h.op.Kind != history.KindAcquire || e.holdsAt(h.Process, h.op.Call) {
@@ -204,7 +204,7 @@ func grantedDespiteRefusal(e *evidence) *finding {
 	return nil
 }
 
-// shortLease: the holder asked for less time than it reported, and that time was over.
+// shortLease applies if the holder asked for less time than it reported, and that time was over.
 func shortLease(e *evidence) *finding {
 	a, b, ok := e.pair()
 	if !ok || e.Name == checker.Token {
@@ -221,7 +221,7 @@ func shortLease(e *evidence) *finding {
 	}
 }
 
-// threadsShareOwner: the lock admitted two threads of one process, although it keeps processes apart.
+// threadsShareOwner applies if the lock admitted two threads of one process, although it keeps processes apart.
 func threadsShareOwner(e *evidence) *finding {
 	a, b, ok := e.overlap()
 	if !ok || e.node(a.Process) != e.node(b.Process) || e.Culprit != checker.Service || e.fault(a.op.Call, b.From, anyFault) != nil {
@@ -244,7 +244,7 @@ func threadsShareOwner(e *evidence) *finding {
 	return f
 }
 
-// sharedExpiry: the holders are members of one key, which expired with the lease of an earlier holder.
+// sharedExpiry applies if the holders are members of one key, which expired with the lease of an earlier holder.
 func sharedExpiry(e *evidence) *finding {
 	a, b, ok := e.pair()
 	if !ok || !e.causeIs(checker.TooMany, checker.WriterShared) || a.took == nil || !a.took.Any(effect.Member) || e.fault(0, b.From, e.onServers) != nil {
@@ -263,7 +263,7 @@ func sharedExpiry(e *evidence) *finding {
 	}
 }
 
-// waitOutlivedLease: a client took its place in a queue, and let more than a lease pass without a renewal.
+// waitOutlivedLease applies if a client took its place in a queue, and let more than a lease pass without a renewal.
 func waitOutlivedLease(e *evidence) *finding {
 	lease := e.lease()
 	for _, h := range e.holds {

@@ -29,7 +29,8 @@ type finding struct {
 	context calls // that the diagram shows too
 }
 
-// rules are tried in order. Those that point at one command come before those that argue from a fault.
+// rules are tried in order, and each returns nil unless it applies. Those that point at one command
+// come before those that argue from a fault.
 var rules = []func(*evidence) *finding{
 	grantedWithoutAnswer, grantedByMinority, differentNames, differentNumbers, lockedAsReader, endedWithTransaction,
 	renewsAfterRelease, renewsAfterFailedAcquire, removedByOther, removedByOldRelease, freedByInnerRelease,

@@ -30,7 +30,7 @@ func (e *evidence) excludes() bool {
 
 func isClock(f verdict.Fault) bool { return f.Kind == "clock" }
 
-// clientClock: the only fault was a client's clock, and a lease ended too early or too late.
+// clientClock applies if the only fault was a client's clock, and a lease ended too early or too late.
 func clientClock(e *evidence) *finding {
 	if !e.stuck() && !e.causeIs(checker.GrantedTwice, checker.TooMany, checker.WriterShared) || !e.excludes() {
 		return nil
@@ -48,7 +48,7 @@ func clientClock(e *evidence) *finding {
 	return &finding{cause: fmt.Sprintf("%s sent %v while its clock was wrong.", last.Client, last), repair: serverClock, harmful: calls{last}}
 }
 
-// serverForgot: between two grants, a server suffered a fault that can erase the first.
+// serverForgot applies if, between two grants, a server suffered a fault that can erase the first.
 func serverForgot(e *evidence) *finding {
 	a, b, ok := e.pair()
 	if !ok || !e.causeIs(checker.GrantedTwice, checker.TooMany, checker.WriterShared, checker.TokenFell, checker.TokenRepeated) {

@@ -21,7 +21,7 @@ const (
 	commitFirst  = "Commit the protected transaction before you release the lock."
 )
 
-// removedByOther: a client deleted the lock of a holder.
+// removedByOther applies if a client deleted the lock of a holder.
 func removedByOther(e *evidence) *finding {
 	if e.shared || e.Name == checker.Token || e.Name == checker.Liveness {
 		return nil
@@ -69,7 +69,7 @@ func (e *evidence) whyRemoved(gone *call, victim *hold) (repair string, earlier 
 	return leaveAlone, look
 }
 
-// releasedLate: the release of a former holder succeeded during another client's lease, and then the lock
+// releasedLate applies if the release of a former holder succeeded during another client's lease, and then the lock
 // was free. This needs no knowledge of what the requests mean.
 func releasedLate(e *evidence) *finding {
 	proved, until := e.Cause == checker.ForeignRelease, e.freedBy()
@@ -124,7 +124,7 @@ func removed(by *call, victim *hold) string {
 	return fmt.Sprintf("%s's %v removed %s's lock.", by.Client, by, victim.Process)
 }
 
-// removedByOldRelease: a holder repeated the request of an earlier release, which matched its new grant.
+// removedByOldRelease applies if a holder repeated the request of an earlier release, which matched its new grant.
 func removedByOldRelease(e *evidence) *finding {
 	a, b, ok := e.overlap()
 	if !ok || a.took == nil {
@@ -157,7 +157,7 @@ func freedByInnerRelease(e *evidence) *finding {
 	return &finding{cause: fmt.Sprintf("%s's %v removed its lock at the inner release.", a.Process, gone), harmful: calls{gone}}
 }
 
-// committedAfterRelease: without any fault, a write took effect after its client had released the lock.
+// committedAfterRelease applies if, without any fault, a write took effect after its client had released the lock.
 func committedAfterRelease(e *evidence) *finding {
 	if e.Name != checker.State && e.Name != checker.Fence || e.fault(0, history.Never, anyFault) != nil {
 		return nil

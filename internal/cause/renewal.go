@@ -46,7 +46,7 @@ func (e *evidence) idleRenewal(after func(*history.Op) bool) (*history.Op, *call
 	return nil, nil
 }
 
-// renewsAfterRelease: a client wrote the lock again after it had released it.
+// renewsAfterRelease applies if a client wrote the lock again after it had released it.
 func renewsAfterRelease(e *evidence) *finding {
 	op, renewal := e.idleRenewal(func(op *history.Op) bool { return op.Kind == history.KindRelease && op.Outcome != history.Unknown })
 	if op == nil || renewal.key != e.key || renewal.Outcome != effect.Yes || !e.stuck() && !renewal.Any(effect.Takes) {
@@ -58,7 +58,7 @@ func renewsAfterRelease(e *evidence) *finding {
 	}
 }
 
-// renewsAfterFailedAcquire: an acquire that failed had written to the server, and its client renews that.
+// renewsAfterFailedAcquire applies if an acquire that failed had written to the server, and its client renews that.
 func renewsAfterFailedAcquire(e *evidence) *finding {
 	if !e.stuck() {
 		return nil
@@ -79,7 +79,7 @@ func renewsAfterFailedAcquire(e *evidence) *finding {
 	}
 }
 
-// renewedBlindly: a former holder renewed without a condition, after another client had got the lock.
+// renewedBlindly applies if a former holder renewed without a condition, after another client had got the lock.
 func renewedBlindly(e *evidence) *finding {
 	if e.shared || e.Name == checker.Token {
 		return nil
@@ -106,7 +106,7 @@ func renewedBlindly(e *evidence) *finding {
 	return nil
 }
 
-// renewalRefused: the only server refused a renewal, and the client went on as the holder.
+// renewalRefused applies if the only server refused a renewal, and the client went on as the holder.
 func renewalRefused(e *evidence) *finding {
 	for _, h := range e.holds {
 		renewals := e.calls.of(e.node(h.Process)).between(h.op.Call, min(h.To, e.until())).where(func(c *call) bool {
@@ -128,7 +128,7 @@ func renewalRefused(e *evidence) *finding {
 	return nil
 }
 
-// noLocalDeadline: a client that was awake went on as the holder after its lease.
+// noLocalDeadline applies if a client that was awake went on as the holder after its lease.
 func noLocalDeadline(e *evidence) *finding {
 	h := e.culprit()
 	if h == nil || !e.causeIs(checker.UnnoticedLoss, checker.OutlivedLease, checker.LostSession) {
@@ -149,7 +149,7 @@ func noLocalDeadline(e *evidence) *finding {
 	return f
 }
 
-// neverRenewed: a client that promises to renew sent nothing for a whole lease.
+// neverRenewed applies if a client that promises to renew sent nothing for a whole lease.
 func neverRenewed(e *evidence) *finding {
 	h := e.culprit()
 	if h == nil || e.Cause != checker.NotRenewed || len(e.all) == 0 {
@@ -162,7 +162,7 @@ func neverRenewed(e *evidence) *finding {
 	return &finding{repair: renewOften, context: calls{h.took}}
 }
 
-// lateGrant: a client accepted a grant whose lease had ended on the way.
+// lateGrant applies if a client accepted a grant whose lease had ended on the way.
 func lateGrant(e *evidence) *finding {
 	h := e.culprit()
 	if h == nil || h.took == nil {
@@ -179,7 +179,7 @@ func lateGrant(e *evidence) *finding {
 	return f
 }
 
-// needsFencing: a holder was frozen beyond its lease, and stopped soon after it woke up. No code in the
+// needsFencing applies if a holder was frozen beyond its lease, and stopped soon after it woke up. No code in the
 // client can prevent that.
 func needsFencing(e *evidence) *finding {
 	if len(e.holds) == 0 || !e.causeIs(checker.OutlivedLease, checker.LeaseOver, checker.LostSession, checker.StaleWrite) {

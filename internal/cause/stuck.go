@@ -24,7 +24,7 @@ const (
 	reconnect      = "After an error, open a new connection."
 )
 
-// noExpiry: the last grant had no expiry, and nothing gave it one or removed it.
+// noExpiry applies if the last grant had no expiry, and nothing gave it one or removed it.
 func noExpiry(e *evidence) *finding {
 	before := e.calls.between(0, e.First)
 	took := before.last(did(effect.Takes))
@@ -37,7 +37,7 @@ func noExpiry(e *evidence) *finding {
 	}
 }
 
-// longLease: the last grant asked for far more time than the client was told to.
+// longLease applies if the last grant asked for far more time than the client was told to.
 func longLease(e *evidence) *finding {
 	took := e.calls.between(0, e.First).last(did(effect.Takes | effect.Extends))
 	if !e.stuck() || took == nil || !took.HasLease || e.lease() == 0 || int64(took.Lease) < 50*e.lease() {
@@ -49,7 +49,7 @@ func longLease(e *evidence) *finding {
 	}
 }
 
-// extendedByLoser: each refused acquire sets the expiry again.
+// extendedByLoser applies if each refused acquire sets the expiry again.
 func extendedByLoser(e *evidence) *finding {
 	if !e.stuck() || len(e.witnessed) == 0 {
 		return nil
@@ -73,7 +73,7 @@ func (e *evidence) sessionCalls() (took *call, unlocks calls) {
 	return took, before.of(took.Node).between(took.at(), e.First).where(does(effect.Deletes))
 }
 
-// unlockedElsewhere: the unlock went to another session than the lock.
+// unlockedElsewhere applies if the unlock went to another session than the lock.
 func unlockedElsewhere(e *evidence) *finding {
 	took, unlocks := e.sessionCalls()
 	if len(unlocks) == 0 || unlocks.some(func(c *call) bool { return c.Connection == took.Connection || c.Outcome != effect.No }) {
@@ -85,7 +85,7 @@ func unlockedElsewhere(e *evidence) *finding {
 	}
 }
 
-// lockedTwice: a session locked more often than it unlocked.
+// lockedTwice applies if a session locked more often than it unlocked.
 func lockedTwice(e *evidence) *finding {
 	took, unlocks := e.sessionCalls()
 	if !unlocks.some(did(effect.Deletes)) || took.in(history.KindAcquire) {
@@ -102,7 +102,7 @@ func lockedTwice(e *evidence) *finding {
 	}
 }
 
-// waitWentOn: the server granted a request after its client had given up.
+// waitWentOn applies if the server granted a request after its client had given up.
 func waitWentOn(e *evidence) *finding {
 	took, unlocks := e.sessionCalls()
 	if took == nil || len(unlocks) > 0 || !took.in(history.KindAcquire) || took.op.Outcome != history.Failed || took.Answered <= took.op.Ret {
@@ -114,7 +114,7 @@ func waitWentOn(e *evidence) *finding {
 	}
 }
 
-// deadWaiter: a client died in the queue, and the queue has no times.
+// deadWaiter applies if a client died in the queue, and the queue has no times.
 func deadWaiter(e *evidence) *finding {
 	if !e.stuck() {
 		return nil
@@ -129,7 +129,7 @@ func deadWaiter(e *evidence) *finding {
 	return nil
 }
 
-// namesCollide: without any fault, the servers refused a key that nobody had taken, while another was held.
+// namesCollide applies if, without any fault, the servers refused a key that nobody had taken, while another was held.
 func namesCollide(e *evidence) *finding {
 	refused := e.refusal()
 	if !e.stuck() || refused == nil || refused.Outcome != effect.No || e.fault(0, e.First, anyFault) != nil {
@@ -151,7 +151,7 @@ func namesCollide(e *evidence) *finding {
 	}
 }
 
-// scriptForgotten: the acquires end with the server's answer that it does not know a script.
+// scriptForgotten applies if the acquires end with the server's answer that it does not know a script.
 func scriptForgotten(e *evidence) *finding {
 	if e.Cause != checker.EndlessErrors || len(e.witnessed) == 0 {
 		return nil
@@ -167,7 +167,7 @@ func scriptForgotten(e *evidence) *finding {
 	}
 }
 
-// neverReconnects: after a fault, the acquires end in errors without any request.
+// neverReconnects applies if, after a fault, the acquires end in errors without any request.
 func neverReconnects(e *evidence) *finding {
 	if e.Cause != checker.EndlessErrors || len(e.witnessed) == 0 || len(e.all) == 0 {
 		return nil

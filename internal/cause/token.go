@@ -17,7 +17,7 @@ const (
 	countOnGrant = "Raise the counter of tokens in the same atomic step that grants the lock."
 )
 
-// ownToken: the server's numbers rose, and a client reported another one.
+// ownToken applies if the server's numbers rose, and a client reported another one.
 func ownToken(e *evidence) *finding {
 	a, b, ok := e.pair()
 	if !ok || e.Name != checker.Token {
@@ -42,7 +42,7 @@ func ownToken(e *evidence) *finding {
 	}
 }
 
-// counterDeleted: between two grants, a client deleted the key that has the counter.
+// counterDeleted applies if, between two grants, a client deleted the key that has the counter.
 func counterDeleted(e *evidence) *finding {
 	a, b, ok := e.pair()
 	if !ok || e.Name != checker.Token || b.took == nil {
@@ -59,7 +59,7 @@ func counterDeleted(e *evidence) *finding {
 	return &finding{cause: fmt.Sprintf("%s's %v deleted the counter of tokens.", gone.Client, gone), repair: keepCounter, harmful: calls{gone}, context: calls{counted}}
 }
 
-// countedApart: the requests that counted came in another order than those that took the lock.
+// countedApart applies if the requests that counted came in another order than those that took the lock.
 func countedApart(e *evidence) *finding {
 	a, b, ok := e.pair()
 	if !ok || e.Name != checker.Token || a.took == nil || b.took == nil {

@@ -91,7 +91,6 @@ type view struct {
 	Story    checker.Story
 	Injected string // kinds of faults and whom they hit
 	Brief    bool   // so few operations that the sequence diagram tells the story best
-	Short    bool   // the sequence diagram comes first
 	Client   string // name and version of the user's lock, or ""
 	Answers  []answer
 	Props    []*checker.Property
@@ -105,6 +104,8 @@ type view struct {
 	Span     string
 	More     string // what the tables omit
 	Versions []string
+
+	DiagramFirst bool // the sequence diagram stands above the timeline
 
 	h      *history.History
 	held   *checker.Timeline
@@ -127,7 +128,7 @@ func newView(r *reports.Run) (*view, error) {
 		Policy: Policy(), Style: template.CSS(style), Script: template.JS(script), //nolint:gosec // our own files
 		Run: r, Story: r.Story(), Brief: r.Operations <= mostBrief, Props: r.Ordered(), h: h, faults: faultsOf(h),
 	}
-	v.Short, v.Client = v.Brief || r.Diagnosis != nil, r.Client()
+	v.DiagramFirst, v.Client = v.Brief || r.Diagnosis != nil, r.Client()
 	v.held = checker.Holds(h, checker.Options{})
 	if r.Verdict(checker.Mutex) != checker.Violated {
 		v.held.Overlaps = nil
