@@ -58,7 +58,7 @@ func (e *Effect) addCommand(words []string) (expires bool) {
 		return false
 	}
 	does := lookUp(redisCommands, words[0])
-	if does != 0 && len(words) > 1 && !strings.HasPrefix(words[0], "EVAL") {
+	if does != 0 && does != Opaque && len(words) > 1 { // an unknown command may touch any key
 		e.Keys = append(e.Keys, words[1])
 		if does == Deletes {
 			e.Deleted = append(e.Deleted, words[1:]...)
