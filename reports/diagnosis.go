@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"slices"
 	"cmp"
 	"strings"
 
@@ -30,8 +31,8 @@ func (d *Diagnosis) explain(s checker.Story) checker.Story {
 		return s
 	}
 	if d.Cause != "" {
-		if rest, ok := strings.CutPrefix(s.Text, "the "); ok { // any other first word may be a client's name
-			s.Text = "The " + rest
+		if first, _, _ := strings.Cut(s.Text, " "); slices.Contains([]string{"a", "at", "it", "one", "the"}, first) { // any other may be a client's name
+			s.Text = strings.ToUpper(s.Text[:1]) + s.Text[1:]
 		}
 		s.Text, s.Reason = d.Cause+" "+s.Text, ""
 	}
