@@ -1,8 +1,8 @@
 package reports
 
 import (
-	"slices"
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/lockcheck/lockcheck/checker"
