@@ -7,7 +7,6 @@ import (
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/cause/effect"
-	"github.com/lockcheck/lockcheck/internal/verdict"
 )
 
 // This file has the flaws in how a lock is taken.
@@ -29,7 +28,6 @@ const (
 
 // grantedWithoutAnswer applies if a client reported a grant although a fault kept the answer from it.
 func grantedWithoutAnswer(e *evidence) *finding {
-	header := verdict.HeaderOf(e.h)
 	for _, h := range e.holds {
 		lost := e.fault(h.op.Call, h.op.Ret, e.on(h.Process, "reset", "partition"))
 		if lost == nil || h.op.Kind != history.KindAcquire || len(e.all) == 0 || lost.Kind == "partition" && lost.To < h.op.Ret {
@@ -37,7 +35,7 @@ func grantedWithoutAnswer(e *evidence) *finding {
 		}
 		// Only a fault at a message is certain to come between an answer and the client.
 		arrived := func(c *call) bool {
-			held := (header.Moves || header.Messages) && c == h.sent[len(h.sent)-1] && c.Answered <= lost.From
+			held := (e.header.Moves || e.header.Messages) && c == h.sent[len(h.sent)-1] && c.Answered <= lost.From
 			return c.Answered != 0 && c.Answered <= h.op.Ret && c.Outcome != effect.Error && !held
 		}
 		asked := h.sent.where(func(c *call) bool { return c.Does != 0 })

@@ -20,6 +20,7 @@ type evidence struct {
 	*checker.Property
 	run       *reports.Run
 	h         *history.History
+	header    verdict.Header
 	key       int32
 	last      int64         // time of the last event
 	shared    bool          // several clients may hold the lock
@@ -45,7 +46,7 @@ func gather(r *reports.Run, p *checker.Property) *evidence {
 	h := r.History
 	e := &evidence{
 		Property: p, run: r, h: h, key: int32(slices.Index(h.Keys, p.Witness.Key)), shared: checker.ModelOf(h).Shared(),
-		last: h.End(), faults: verdict.Faults(h), nodes: map[string]string{},
+		header: verdict.HeaderOf(h), last: h.End(), faults: verdict.Faults(h), nodes: map[string]string{},
 	}
 	for i := range h.Ops {
 		if _, found := slices.BinarySearch(p.Witness.Events, int64(h.Ops[i].Index)); found {
@@ -226,7 +227,7 @@ func (e *evidence) until() int64 {
 }
 
 // lease returns the lease that the clients were told to ask for, or 0.
-func (e *evidence) lease() int64 { return verdict.HeaderOf(e.h).TTL * int64(time.Millisecond) }
+func (e *evidence) lease() int64 { return e.header.TTL * int64(time.Millisecond) }
 
 // sameValue reports whether a call had the same bytes as one by which a client has taken the lock.
 func (h *hold) sameValue(c *call) bool {

@@ -38,7 +38,7 @@ func clientClock(e *evidence) *finding {
 	skews := func(f verdict.Fault) bool { return isClock(f) && !e.onServers(f) }
 	skew := e.fault(0, e.First, skews)
 	other := func(f verdict.Fault) bool { return !skews(f) && anyFault(f) && !(e.stuck() && f.Kind == "kill") }
-	if skew == nil || len(skew.On) == 0 || e.fault(0, e.First, other) != nil || !verdict.HeaderOf(e.h).Moves && e.stuck() {
+	if skew == nil || len(skew.On) == 0 || e.fault(0, e.First, other) != nil || !e.header.Moves && e.stuck() {
 		return nil
 	}
 	last := e.calls.of(e.node(skew.On[0])).between(skew.From, e.until()).last(func(c *call) bool { return c.Any(effect.Takes) && !c.refused() })

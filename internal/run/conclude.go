@@ -192,7 +192,6 @@ func check(summary *reports.Run, path string, o CheckOptions) (*reports.Run, err
 	}
 	summary.Gate = o.Gate
 	rep := verdict.Judge(summary, h, o.Checker)
-	summary.Diagnosis = nil // that of a stored run may not fit the gate
 	summary.Diagnosis = cause.Find(summary)
 	summary.Events, err = eventsToShow(rep, h, path, o.Read)
 	return summary, err
