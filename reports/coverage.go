@@ -28,13 +28,13 @@ type Coverage struct {
 	Doubt      string   `json:"doubt,omitempty" jsonschema:"the first violation that was not confirmed"`
 }
 
-// Grid counts the planned pairs by kind.
+// Grid splits the coverage by move, and by the fault at one of the move's messages.
 type Grid map[Cell]Share
 
-// Cell is a move, with what disturbs one of its messages; With is "" for an undisturbed move.
+// Cell names a move, and in With the fault at one of its messages. With is "" if there is no such fault.
 type Cell struct{ Move, With string }
 
-// Share says how many of the planned pairs were tested.
+// Share counts the pairs of situation and move in one cell: how many were tested, and how many were planned.
 type Share struct{ Covered, Planned int }
 
 // Add counts a planned pair.

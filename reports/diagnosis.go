@@ -8,7 +8,7 @@ import (
 	"github.com/lockcheck/lockcheck/checker"
 )
 
-// Diagnosis explains the primary violation of a run by the clients' own commands.
+// Diagnosis names the client command that caused a run's violation, and says how to repair the lock.
 type Diagnosis struct {
 	Cause  string     `json:"cause,omitempty" jsonschema:"the command that did the harm, in a sentence"`
 	Repair string     `json:"repair,omitempty" jsonschema:"what to change; missing if the evidence does not tell it"`

@@ -7,7 +7,7 @@ import (
 	"github.com/lockcheck/lockcheck/history"
 )
 
-// leastFolded is the number of equal operations from which they are drawn as one line.
+// leastFolded is the smallest number of equal operations that fold into one line.
 const leastFolded = 3
 
 // repetition is what the operations have in common that fold into one line.
@@ -29,8 +29,8 @@ func repetitionOf(c *client, end history.Event) repetition {
 	return repetition{}
 }
 
-// fold replaces repeated attempts by one row for each client and outcome. Nothing folds across another
-// event, and neither does a witness.
+// fold replaces repeated attempts by one row for each client and outcome. Any other event ends a
+// fold, and the operations of a witness never fold.
 func (d *diagram) fold() {
 	if d.dropped {
 		return // the counts would be wrong

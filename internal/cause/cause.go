@@ -117,7 +117,7 @@ func millis(ns int64) string {
 	return fmt.Sprintf("%d ms", time.Duration(ns).Round(time.Millisecond).Milliseconds())
 }
 
-// does returns a condition for calls that do one of some things.
+// does returns a condition for calls that have at least one of the flags.
 func does(some effect.Does) func(*call) bool { return func(c *call) bool { return c.Any(some) } }
 
 // did is like does, for the calls that the server has carried out.

@@ -31,7 +31,7 @@ type evidence struct {
 
 	// all and calls are empty unless the transcript reaches the violation.
 	all   calls // of all locks
-	calls calls // of this lock, or of none that is known
+	calls calls // of this lock, and those whose lock is not known
 }
 
 // hold is a client's claim to the lock.
@@ -187,7 +187,7 @@ func (e *evidence) pair() (earlier, later *hold, ok bool) {
 	return e.holds[0], e.holds[len(e.holds)-1], true
 }
 
-// overlap is pair, for a lock with one holder that the service has granted to two clients.
+// overlap is like pair, but ok is true only if two different clients held an exclusive lock.
 func (e *evidence) overlap() (earlier, later *hold, ok bool) {
 	earlier, later, ok = e.pair()
 	return earlier, later, ok && !e.shared && e.Name != checker.Token && earlier.Process != later.Process

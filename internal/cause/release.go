@@ -157,7 +157,7 @@ func freedByInnerRelease(e *evidence) *finding {
 	return &finding{cause: fmt.Sprintf("%s's %v removed its lock at the inner release.", a.Process, gone), harmful: calls{gone}}
 }
 
-// committedAfterRelease applies if, without any fault, a write took effect after its client had released the lock.
+// committedAfterRelease applies if a client's write took effect after its release, in a run without faults.
 func committedAfterRelease(e *evidence) *finding {
 	if e.Name != checker.State && e.Name != checker.Fence || e.fault(0, history.Never, anyFault) != nil {
 		return nil

@@ -179,8 +179,8 @@ func lateGrant(e *evidence) *finding {
 	return f
 }
 
-// needsFencing applies if a holder was frozen beyond its lease, and stopped soon after it woke up. No code in the
-// client can prevent that.
+// needsFencing applies if a holder was frozen until its lease had ended, and gave the lock up soon after it woke.
+// The client did all it could, so only a fencing token helps.
 func needsFencing(e *evidence) *finding {
 	if len(e.holds) == 0 || !e.causeIs(checker.OutlivedLease, checker.LeaseOver, checker.LostSession, checker.StaleWrite) {
 		return nil

@@ -85,7 +85,7 @@ func unlockedElsewhere(e *evidence) *finding {
 	}
 }
 
-// lockedTwice applies if a session locked more often than it unlocked.
+// lockedTwice applies if a database session took its advisory lock twice, and released it only once.
 func lockedTwice(e *evidence) *finding {
 	took, unlocks := e.sessionCalls()
 	if !unlocks.some(did(effect.Deletes)) || took.in(history.KindAcquire) {

@@ -30,7 +30,7 @@ var needs = map[string]string{
 func faults() []byte {
 	d := newDocument("Faults",
 		"Every kind of fault, with its parameters. `lockcheck list faults` says which are available on your machine. "+
-			"[Another page](../faults.md) explains how lockcheck proves that a fault is in effect.")
+			"The [guide to faults](../faults.md) explains how lockcheck proves that a fault is in effect.")
 	for _, name := range nemesis.Names() {
 		k, err := nemesis.Find(name)
 		if err != nil {

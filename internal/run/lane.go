@@ -85,7 +85,7 @@ func (l *Lane) Play(sc *scenarios.Scenario) (*Played, error) {
 	l.setScene(part)
 	r.begin(l.events)
 	failure := l.stage.Scene(l.running, func(ctx context.Context, s *stage.Stage) error { return moves.Play(ctx, s, sc) })
-	l.stage.Transcribe(part.start) // a rare finding may never come again
+	l.stage.Transcribe(part.start) // a rare finding may not repeat, so this story must record its requests
 	r.finish(l.running, failure)
 	l.setScene(nil)
 	l.spoilt = failure != nil

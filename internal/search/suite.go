@@ -35,7 +35,7 @@ type Suite struct {
 	Program ProgramResult // if the only case has a whole program
 
 	// Runs with single faults, and stories, that are not passed to done.
-	Passed int // those that passed, except stories: one run stands for these
+	Passed int // single faults that passed; the stories that passed reach done as one run
 	Alike  int // those that failed like an earlier one
 
 	singles    []batch.Case

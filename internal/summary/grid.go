@@ -36,7 +36,7 @@ func (r gridRow) Open() bool {
 }
 
 func (s *Summary) grids() (all []grid) {
-	if s.Program == "" { // the answers say the same
+	if s.Program == "" { // the page of a program has the answers to its questions instead
 		all = append(all, s.promiseGrid())
 	}
 	if g := s.moveGrid(); len(g.Rows) > 0 {

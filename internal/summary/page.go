@@ -23,7 +23,7 @@ import (
 // PageFile is the name of a suite's page in the folder of its runs.
 const PageFile = "index.html"
 
-// generator tells our page from a user's file with the same name.
+// generator marks our page, so that Save never replaces a user's file with the same name.
 const generator = `<meta name="generator" content="lockcheck">`
 
 var (
@@ -146,7 +146,7 @@ func (s *Summary) viewOf(f *finding, withDiagram bool) (findingView, error) {
 	var b strings.Builder
 	o := r.Drawing(reports.Options{Embedded: true})
 	err := reports.SVG(&b, r.Events, r.Report(), o)
-	// A pattern is not drawn while the first picture with its id is folded away.
+	// Each diagram needs its own id for the hatching. Browsers do not draw a pattern from a folded finding.
 	own := strings.NewReplacer(`id="frozen"`, `id="`+v.ID+`-frozen"`, `"url(#frozen)"`, `"url(#`+v.ID+`-frozen)"`)
 	v.Diagram = template.HTML(own.Replace(b.String())) // made by our own writer, which escapes
 	return v, err

@@ -18,11 +18,11 @@ import (
 type Summary struct {
 	Status   reports.Status
 	Purpose  string // what a lock that passes can be used for; "" if these runs do not say
-	Program  string // command of the whole program that was tested, or ""
+	Program  string // name of the whole program that was tested, or ""
 	Stopped  bool   // the suite was interrupted, or failed
 	Coverage []reports.Coverage
 	Answers  []Answer // about a whole program
-	Untested []string // besides what the runs say
+	Untested []string // scenarios, faults and moves that were left out
 	Notes    []string
 
 	counts   counts
@@ -76,7 +76,7 @@ func (s *Summary) Add(r *reports.Run) {
 			s.known = s.known || slices.Contains(r.Known, p.Name)
 		case len(r.Gate) > 0:
 			s.ungated = withNew(s.ungated, p.Name)
-		case r.Status == reports.Pass: // in a failure, the lock's flaw may be the reason
+		case r.Status == reports.Pass: // in a failed run, the lock's own flaw may have caused this violation
 			s.limits = withNew(s.limits, p.Name)
 		}
 	}
@@ -173,7 +173,7 @@ func (s *Summary) tally() string {
 	return text
 }
 
-// untested returns all that was not tested.
+// untested returns the caller's list in Untested, followed by what the runs themselves skipped.
 func (s *Summary) untested() []string { return withNew(slices.Clone(s.Untested), s.skipped...) }
 
 // verdict returns the result in a word, and what it means for the purpose; the meaning may be "".

@@ -20,7 +20,7 @@ const (
 )
 
 const (
-	mostFindings = 20 // in a terminal, and with a diagram on the page
+	mostFindings = 20 // the terminal lists this many findings, and the page draws this many diagrams
 	mostAlso     = 5
 )
 
@@ -98,12 +98,12 @@ func (f *finding) others() string {
 	return text
 }
 
-// isStory reports whether a run played one generated story.
+// isStory reports whether a run is a single generated story, and not the sum of all stories that passed.
 func isStory(r *reports.Run) bool {
 	return r.Scenario == moves.Name && r.Summary != "" && r.Coverage == nil
 }
 
-// nameOf tells a run from the others on the same lock.
+// nameOf returns a short name for a run: its moves, or else its scenario.
 func nameOf(r *reports.Run) string {
 	switch {
 	case isStory(r):

@@ -92,12 +92,12 @@ func (t *transcriber) add(c *connection, chunk proxy.Message, decoded []protocol
 		t.until = now
 	}
 	if t.ended() {
-		clear(c.open) // a later reply must not be taken for theirs
+		clear(c.open) // a later reply must not be paired with these requests
 		return
 	}
 	for _, m := range decoded {
 		switch open := c.open[m.Shape]; {
-		case m.Kind == protocol.Handshake, m.Kind == protocol.Ping && c.decoder.Protocol() == "gRPC": // it pings at every request
+		case m.Kind == protocol.Handshake, m.Kind == protocol.Ping && c.decoder.Protocol() == "gRPC": // gRPC pings after every request
 		case m.Request:
 			call := &Call{Node: chunk.Source, Client: actor, Server: chunk.Target, Connection: c.number, Protocol: c.decoder.Protocol(), Text: cmp.Or(m.Text, m.Name), Sent: now}
 			if len(decoded) == 1 && !c.partial {

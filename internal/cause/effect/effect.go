@@ -1,5 +1,5 @@
-// Package effect says what a request does to a lock, and whether the server did it. It reads the texts
-// of package wire. What it does not know is Opaque, so that nobody concludes anything from its absence.
+// Package effect says what a request does to a lock, and whether the server did it. Its input is
+// the text of a wire.Call. An unknown request is marked Opaque, because it may have done anything.
 package effect
 
 import (
@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// Does is a set of things that a request does.
+// Does is a set of flags that say what a request does.
 type Does uint
 
-// What requests do. A script or a list of statements does all that its parts do.
+// The flags of Does. A script or a list of statements has the flags of all its parts.
 const (
 	Reads   Does = 1 << iota
 	Takes        // writes the lock
@@ -24,10 +24,10 @@ const (
 	Queues      // joins a queue
 	Session     // takes or deletes a lock that belongs to the connection
 	UntilCommit // takes a lock that ends with the transaction
-	Begins      // a transaction
-	Ends        // a transaction
+	Begins      // begins a transaction
+	Ends        // ends a transaction
 	Watches     // makes the next transaction depend on a key
-	LocksRows   // until the transaction ends
+	LocksRows   // locks rows until the transaction ends
 	Shared      // takes a lock for readers
 	Counts      // raises a counter
 	Anonymous   // its conditions do not ask who holds the lock
@@ -61,7 +61,7 @@ type Effect struct {
 	AnyServer bool
 }
 
-// Any reports whether d has one of the things in some.
+// Any reports whether d has at least one of the flags in some.
 func (d Does) Any(some Does) bool { return d&some != 0 }
 
 var readers = map[string]func(request, answer string) Effect{
@@ -76,7 +76,7 @@ func Of(protocol, request, answer string) Effect {
 	return Effect{Does: Opaque}
 }
 
-// words returns a table that gives each of the words in a key its value.
+// words expands a table whose keys are lists of words into one entry per word.
 func words(groups map[string]Does) map[string]Does {
 	table := map[string]Does{}
 	for group, does := range groups {

@@ -1,6 +1,7 @@
 package effect
 
-// Relate completes the effects of one connection's requests, in order, by the transactions that they are in.
+// Relate corrects the effects of requests that depend on a transaction. effects has the requests of one
+// connection, in order.
 func Relate(effects []*Effect) {
 	var inside []*Effect // nil outside a transaction
 	watching, checked := false, false
@@ -17,7 +18,7 @@ func Relate(effects []*Effect) {
 			inside, watching, checked = nil, false, false
 		case inside != nil:
 			inside = append(inside, e)
-		case e.Any(LocksRows): // only until the end of its statement
+		case e.Any(LocksRows): // outside a transaction, the row lock ends with the statement
 			e.Does = Reads
 		case e.Any(Reads):
 			checked = checked || watching
@@ -32,7 +33,7 @@ func (e *Effect) commit(outcome Outcome, checked bool) {
 		return
 	}
 	if e.Outcome = outcome; outcome == Yes && e.Any(Guarded) {
-		e.Outcome = Unknown // it ran, but its own answer is not known
+		e.Outcome = Unknown // the command ran, but the reply to EXEC does not show whether its condition held
 	}
 	if checked {
 		e.Does |= Guarded
