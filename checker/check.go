@@ -41,7 +41,7 @@ func Check(h *history.History, o Options) *Report {
 	js := cs.judgeAll(quick)
 	r.Grants = cs.grants
 	r.Properties = cs.verdicts(js)
-	r.Findings = append(cs.findings(js), observed(h)...)
+	r.Findings = append(cs.findings.list(), observed(h)...)
 	if !o.NoSecondOpinion {
 		opinions, js := cs.forOpinion(js)
 		parallel(len(r.Properties), func(i int) { opinions.second(&r.Properties[i], js) })
@@ -60,17 +60,13 @@ func (r *Report) insertState(state Property) {
 // the results of that check.
 func (cs *claims) judgeAll(quick []quickResult) []judged {
 	for i := range quick {
-		cs.suspect[i] = quick[i].suspect
-	}
-	cs.read()
-	js := cs.judge()
-	for i := range quick {
-		if !cs.suspect[i] {
-			js[i] = cs.locks[i].adoptQuickResult(&quick[i], len(cs.h.Applied) > 0)
-			cs.grants += quick[i].grants
+		l := &quick[i]
+		if cs.suspect[i] = l.suspect; !l.suspect {
+			cs.grants += int(l.grants)
+			cs.tally.addCleared(l)
 		}
 	}
-	return js
+	return cs.judge()
 }
 
 // verdicts returns the verdicts on the lock, in report order.
@@ -110,32 +106,61 @@ type judged struct {
 	observedPair             [2]int32
 }
 
-// judge judges every suspect lock, several at a time.
-func (cs *claims) judge() []judged {
-	js := make([]judged, len(cs.locks))
-	if !slices.Contains(cs.suspect, true) {
-		return js
-	}
-	applied := make([][]int32, len(cs.locks))
-	writes := make([][]int32, len(cs.locks))
-	for i := range cs.h.Applied {
-		if k := cs.h.Applied[i].Key; cs.suspect[k] {
-			applied[k] = append(applied[k], int32(i))
+// violates reports whether a verdict may have to describe the lock.
+func (j *judged) violates() bool {
+	return j.beliefs.count+j.lease.count+j.tokens.count+j.fence.count+j.observed > 0 ||
+		len(j.claims)+len(j.release.faults)+len(j.liveness.stuck) > 0 ||
+		j.lease.undecided || j.fence.late || j.writers != nil && j.writers.violates()
+}
+
+// judge judges every suspect lock, and adds it to the tally and the findings. It keeps in cs.locks
+// the locks that the verdicts or porcupine need, and returns their results.
+func (cs *claims) judge() (kept []judged) {
+	suspects := 0
+	for _, suspect := range cs.suspect {
+		if suspect {
+			suspects++
 		}
 	}
+	for b := range cs.batches() {
+		js := cs.judgeBatch(b)
+		cs.findWorkload(&cs.findings, b)
+		for i := range js {
+			k, j := &b.locks[i], &js[i]
+			cs.find(&cs.findings, k, j)
+			cs.tally.add(k, j)
+			if w := j.writers; w != nil {
+				cs.writersTally.add(&w.lock, &w.judged)
+			}
+			if j.violates() || !cs.o.NoSecondOpinion && (suspects <= cs.o.budget() || cs.takes(k, j)) {
+				k.finder = nil // it points into the batch
+				cs.locks, kept = append(cs.locks, *k), append(kept, *j)
+			}
+		}
+	}
+	return kept
+}
+
+// judgeBatch returns the results of the locks of a batch. It judges several at a time.
+func (cs *claims) judgeBatch(b *batch) []judged {
+	js := make([]judged, len(b.locks))
+	applied := make([][]int32, len(b.locks))
+	writes := make([][]int32, len(b.locks))
+	for _, i := range b.applied {
+		k := b.index(cs.h.Applied[i].Key)
+		applied[k] = append(applied[k], i)
+	}
 	if len(cs.h.Applied) == 0 {
-		for i := range cs.h.Ops {
-			if op := &cs.h.Ops[i]; cs.suspect[op.Key] && op.Kind == history.KindWrite && op.Outcome == history.Done && op.HasToken {
-				writes[op.Key] = append(writes[op.Key], int32(i))
+		for _, i := range b.writes {
+			if op := &cs.h.Ops[i]; op.Outcome == history.Done && op.HasToken {
+				k := b.index(op.Key)
+				writes[k] = append(writes[k], i)
 			}
 		}
 	}
 	bound, bounded := cs.bound()
 	parallel(len(js), func(i int) {
-		if !cs.suspect[i] {
-			return
-		}
-		k, j := &cs.locks[i], &js[i]
+		k, j := &b.locks[i], &js[i]
 		if cs.shares() {
 			cs.judgeShared(k, j, applied[i])
 		} else {

@@ -80,6 +80,9 @@ type faultReading struct {
 func (cs *claims) readOthers() {
 	h := cs.h
 	cs.disturbances = disturbances{clientFaults: map[int32][]fault{}, ends: map[int32][]clientEnd{}, closed: never, keepers: make([]bool, len(h.Processes))}
+	if len(h.Other) == 0 {
+		return
+	}
 	r := faultReading{claims: cs, names: make(map[string]int32, len(h.Processes))}
 	for i, name := range h.Processes {
 		r.names[name] = int32(i)
@@ -230,13 +233,13 @@ func (d *disturbances) endOfClient(process int32, t int64) clientEnd {
 
 // endHoldsWithClients ends each client's beliefs when its process ended. The lease of a dead client
 // remains valid. A client that is closed in the middle of a story may release its locks.
-func (cs *claims) endHoldsWithClients() {
+func (cs *claims) endHoldsWithClients(locks []lock) {
 	if len(cs.ends) == 0 {
 		return
 	}
-	for i := range cs.locks {
-		for j := range cs.locks[i].holds {
-			x := &cs.locks[i].holds[j]
+	for i := range locks {
+		for j := range locks[i].holds {
+			x := &locks[i].holds[j]
 			end := cs.endOfClient(x.process, x.confirmed)
 			// An answer may be read after the process that gave it has begun to die.
 			if i := slices.IndexFunc(cs.ends[x.process], func(e clientEnd) bool { return !e.asked && e.time < x.confirmed && x.asked <= max(e.time, e.seen) }); i >= 0 {

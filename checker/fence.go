@@ -132,11 +132,9 @@ func (cs *claims) fencing(k *lock, low *bounds, applied []int32, soundTokens, le
 // fenceVerdict returns the verdict on the property Fence.
 func (cs *claims) fenceVerdict(js []judged) Property {
 	p := Property{Name: Fence, Convention: cs.o.convention(Fence, "3")}
-	accepted, judgedWrites, best := 0, 0, -1
+	accepted, judgedWrites, best := cs.tally.accepted, cs.tally.traced, -1
 	for i := range js {
 		f := &js[i].fence
-		accepted += f.accepted
-		judgedWrites += f.judged
 		if f.count > 0 {
 			p.Count += f.count
 			if best < 0 || f.first < js[best].fence.first {
@@ -204,9 +202,8 @@ func (cs *claims) writer(a *history.Applied) string {
 // observedFence returns the verdict for a history without the resource's own record. It
 // relies on the answers that the clients got.
 func (cs *claims) observedFence(p Property, js []judged) Property {
-	judgedWrites, best := 0, -1
+	judgedWrites, best := cs.tally.writes, -1
 	for i := range js {
-		judgedWrites += js[i].observedJudged
 		p.Count += js[i].observed
 		if js[i].observed > 0 && best < 0 {
 			best = i

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sort"
 
 	"github.com/lockcheck/lockcheck/history"
 )
@@ -15,6 +16,7 @@ const maxListed = 5
 // findingSet collects findings and keeps the first ones of each code.
 type findingSet struct {
 	findings []Finding
+	workload []Finding // those of the code Workload
 	count    map[string]int
 }
 
@@ -26,50 +28,59 @@ func (f *findingSet) add(code string, events []int64, why func() string) {
 	}
 }
 
-// findings returns facts worth knowing that violate no property, ordered by code and
-// time.
-func (cs *claims) findings(js []judged) []Finding {
-	f := &findingSet{count: map[string]int{}}
-	for i := range cs.locks {
-		k, j := &cs.locks[i], &js[i]
-		cs.findLost(f, k)
-		cs.findLate(f, k)
-		cs.findFalse(f, k, j.low)
-		cs.findGhosts(f, k)
-		cs.findAgain(f, k, j.low)
-		for _, b := range j.release.harmless {
-			op := &cs.h.Ops[b.op]
-			f.add(LateRelease, operationEvents(op), func() string {
-				return fmt.Sprintf("a release of %s by %s at %s was answered ok although %[2]s did not hold the lock; nothing shows that it freed another client's lock", cs.lockName(k), cs.processName(op.Process), formatMillis(op.Call))
-			})
-		}
-		for _, w := range j.liveness.stuck {
-			f.add(Stuck, operationEvents(&cs.h.Ops[w.attempt]), func() string {
-				if w.cause == EndlessErrors {
-					return fmt.Sprintf("acquires of %s ended in errors from %s to %s, although nobody held it", cs.lockName(k), formatMillis(w.from), formatMillis(w.to))
-				}
-				return fmt.Sprintf("clients were refused %s until %s, although it must have been free for %s", cs.lockName(k), formatMillis(w.to), formatMillis(w.to-w.from))
-			})
-		}
-		for _, n := range j.fence.rejected {
-			a := &cs.h.Applied[n]
-			f.add(Rejected, []int64{int64(a.Index)}, func() string {
-				return fmt.Sprintf("the resource rejected a write by %s to %s at %s, although it had accepted no write of a newer grant", cs.writer(a), cs.lockName(k), formatMillis(a.Time))
-			})
-		}
+// addWorkload is like add, for the code Workload. Its findings may come in any order, and those
+// with the earliest events are listed.
+func (f *findingSet) addWorkload(events []int64, why func() string) {
+	f.count[Workload]++
+	if i := sort.Search(len(f.workload), func(i int) bool { return f.workload[i].Events[0] > events[0] }); i < maxListed {
+		f.workload = slices.Insert(f.workload, i, Finding{Code: Workload, Why: why(), Events: events})
+		f.workload = f.workload[:min(len(f.workload), maxListed)]
 	}
-	cs.findWorkload(f)
-	slices.SortStableFunc(f.findings, func(x, y Finding) int { return cmp.Compare(x.Code, y.Code) })
+}
+
+// find adds the facts about a lock that are worth knowing but violate no property.
+func (cs *claims) find(f *findingSet, k *lock, j *judged) {
+	cs.findLost(f, k)
+	cs.findLate(f, k)
+	cs.findFalse(f, k, j.low)
+	cs.findGhosts(f, k)
+	cs.findAgain(f, k, j.low)
+	for _, b := range j.release.harmless {
+		op := &cs.h.Ops[b.op]
+		f.add(LateRelease, operationEvents(op), func() string {
+			return fmt.Sprintf("a release of %s by %s at %s was answered ok although %[2]s did not hold the lock; nothing shows that it freed another client's lock", cs.lockName(k), cs.processName(op.Process), formatMillis(op.Call))
+		})
+	}
+	for _, w := range j.liveness.stuck {
+		f.add(Stuck, operationEvents(&cs.h.Ops[w.attempt]), func() string {
+			if w.cause == EndlessErrors {
+				return fmt.Sprintf("acquires of %s ended in errors from %s to %s, although nobody held it", cs.lockName(k), formatMillis(w.from), formatMillis(w.to))
+			}
+			return fmt.Sprintf("clients were refused %s until %s, although it must have been free for %s", cs.lockName(k), formatMillis(w.to), formatMillis(w.to-w.from))
+		})
+	}
+	for _, n := range j.fence.rejected {
+		a := &cs.h.Applied[n]
+		f.add(Rejected, []int64{int64(a.Index)}, func() string {
+			return fmt.Sprintf("the resource rejected a write by %s to %s at %s, although it had accepted no write of a newer grant", cs.writer(a), cs.lockName(k), formatMillis(a.Time))
+		})
+	}
+}
+
+// list returns the findings, ordered by code.
+func (f *findingSet) list() []Finding {
+	all := slices.Concat(f.findings, f.workload)
+	slices.SortStableFunc(all, func(x, y Finding) int { return cmp.Compare(x.Code, y.Code) })
 	last := ""
-	for i := range f.findings {
-		if x := &f.findings[i]; x.Code != last {
+	for i := range all {
+		if x := &all[i]; x.Code != last {
 			last = x.Code
 			if n := f.count[x.Code]; n > 1 {
 				x.Count = n
 			}
 		}
 	}
-	return f.findings
+	return all
 }
 
 // findLost finds clients that lost a lock before releasing it.
@@ -214,16 +225,10 @@ func (cs *claims) findAgain(f *findingSet, k *lock, low *bounds) {
 
 // findWorkload finds writes by clients that did not believe at that time that they held
 // the lock.
-func (cs *claims) findWorkload(f *findingSet) {
-	if !slices.Contains(cs.suspect, true) {
-		return
-	}
-	for i := range cs.h.Ops {
+func (cs *claims) findWorkload(f *findingSet, b *batch) {
+	for _, i := range b.writes {
 		op := &cs.h.Ops[i]
-		if op.Kind != history.KindWrite {
-			continue
-		}
-		k := &cs.locks[op.Key]
+		k := &b.locks[b.index(op.Key)]
 		if len(k.holds)+len(k.misses) == 0 {
 			continue // no lock guards it
 		}
@@ -231,7 +236,7 @@ func (cs *claims) findWorkload(f *findingSet) {
 		if n >= 0 && op.Call < k.holds[n].believed {
 			continue
 		}
-		f.add(Workload, operationEvents(op), func() string {
+		f.addWorkload(operationEvents(op), func() string {
 			s := fmt.Sprintf("%s wrote to %s at %s ", cs.processName(op.Process), cs.lockName(k), formatMillis(op.Call))
 			if n < 0 {
 				return s + "although it had never been granted the lock"

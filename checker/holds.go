@@ -175,19 +175,31 @@ type claims struct {
 	setting
 	disturbances
 	suspect []bool // by lock: whether its holds must be read
-	locks   []lock
+	locks   []lock // those that judge has kept, ordered by id
 	grants  int
 	held    bool    // somebody held a lock, through a grant or since before the record began
 	end     int64   // time of the last event
 	longest int64   // upper limit of all leases, since a grant may report only what was left of its lease when it was answered
+	stated  int64   // the longest lease that the options or a grant state
 	unsent  []bool  // by index in Errors: whether the request was never sent
 	census  *census // what the history contains
 	partial bool    // for some locks, only the first holds were read
+
+	tally        tally
+	writersTally tally // of read-write locks without their readers
+	findings     findingSet
+	sample       sample
 }
 
-// newClaims prepares claims; read fills in the holds.
+// newClaims prepares claims; judge fills in the holds.
 func newClaims(h *history.History, o Options) *claims {
 	cs := &claims{h: h, o: o, setting: settingOf(h, o), suspect: make([]bool, len(h.Keys)), unsent: make([]bool, max(1, len(h.Errors)))}
+	cs.longest, cs.stated = o.TTL, o.TTL
+	for i := range h.Terms {
+		cs.stated = max(cs.stated, h.Terms[i].TTL)
+	}
+	cs.findings.count = map[string]int{}
+	cs.sample = sample{kept: map[string]int{}, omitted: map[string]int{}}
 	for i, text := range h.Errors {
 		cs.unsent[i] = neverSent(text)
 	}
@@ -223,65 +235,38 @@ func (cs *claims) termOf(op *history.Op) (lease, until int64) {
 	return cs.o.lease(cmp.Or(term.TTL, cs.o.TTL)), until
 }
 
-// allHolds returns the claims of a history with the holds of all locks.
+// allHolds returns the claims of a history in which all locks are suspect.
 func allHolds(h *history.History, o Options) *claims {
 	cs := newClaims(h, o)
-	cs.readAll()
+	cs.suspectAll()
 	return cs
 }
 
-// readAll finds the holds of all locks.
-func (cs *claims) readAll() {
+// suspectAll marks all locks as suspect.
+func (cs *claims) suspectAll() {
 	for i := range cs.suspect {
 		cs.suspect[i] = true
 	}
-	cs.read()
 }
 
-// read finds the holds of all suspect locks in one pass over the history.
-func (cs *claims) read() {
+// read finds the holds of the locks of a batch in one pass over their events.
+func (cs *claims) read(b *batch) {
 	h := cs.h
-	cs.locks, cs.grants, cs.longest = make([]lock, len(h.Keys)), 0, cs.o.TTL
-	for i := range cs.locks {
-		cs.locks[i].id = int32(i)
-	}
-	if !slices.Contains(cs.suspect, true) {
-		return
-	}
-	grants := make([]int, len(h.Keys))
-	for i := range h.Ops {
-		if op := &h.Ops[i]; op.Kind == history.KindAcquire && op.Outcome == history.Done {
-			grants[op.Key]++
-		}
-	}
-	for i := range cs.locks {
-		if cs.suspect[i] {
-			cs.locks[i].holds = make([]hold, 0, grants[i])
-		}
-	}
-	cs.readOthers()
-	r := reading{claims: cs, slots: newSlots(len(h.Processes), len(h.Keys)), falseValue: int32(slices.Index(h.Values, "false"))}
-	notices := h.Notices
-	for i := range h.Ops {
+	r := reading{claims: cs, batch: b, slots: newSlots(len(h.Processes), len(b.locks), len(b.ops))}
+	notices := b.notices
+	for _, i := range b.ops {
 		op := &h.Ops[i]
-		for ; len(notices) > 0 && notices[0].Time <= op.Call; notices = notices[1:] {
-			r.readNotice(&notices[0])
+		for ; len(notices) > 0 && h.Notices[notices[0]].Time <= op.Call; notices = notices[1:] {
+			r.readNotice(&h.Notices[notices[0]])
 		}
-		if cs.suspect[op.Key] {
-			r.readOperation(int32(i), op)
-		}
+		r.readOperation(i, op)
 	}
-	for i := range notices {
-		r.readNotice(&notices[i])
+	for _, i := range notices {
+		r.readNotice(&h.Notices[i])
 	}
-	cs.end = h.End()
-	cs.endHoldsWithClients()
-	if cs.moves {
-		// Stories wait for many leases, so the time that a grant took says little about its lease.
-		cs.longest = max(cs.requested, cs.longestStated())
-	}
-	for i := range cs.locks {
-		k := &cs.locks[i]
+	cs.endHoldsWithClients(b.locks)
+	for i := range b.locks {
+		k := &b.locks[i]
 		if !cs.shares() {
 			k.joinHolds(h.Ops)
 		}
@@ -330,12 +315,12 @@ type slots struct {
 	rest  map[uint64]*slot
 }
 
-// maxDense limits the size of a dense table of slots.
-const maxDense = 1 << 22
+// slotsPerOperation limits the size of a dense table of slots.
+const slotsPerOperation = 8
 
-func newSlots(processes, keys int) *slots {
+func newSlots(processes, keys, operations int) *slots {
 	s := &slots{keys: keys}
-	if n := processes * keys; n <= maxDense {
+	if n := processes * keys; n <= slotsPerOperation*operations {
 		s.dense = make([]slot, n)
 		for i := range s.dense {
 			s.dense[i] = slot{open: -1, last: -1, miss: -1}
@@ -346,9 +331,9 @@ func newSlots(processes, keys int) *slots {
 	return s
 }
 
-func (s *slots) find(process, key int32) *slot {
+func (s *slots) find(process int32, key int) *slot {
 	if s.dense != nil {
-		return &s.dense[int(process)*s.keys+int(key)]
+		return &s.dense[int(process)*s.keys+key]
 	}
 	k := uint64(uint32(process))<<32 | uint64(uint32(key))
 	t := s.rest[k]
@@ -359,12 +344,18 @@ func (s *slots) find(process, key int32) *slot {
 	return t
 }
 
-// reading is one pass over a history. Operations come in the order of their calls,
+// reading is one pass over a batch. Operations come in the order of their calls,
 // and one process runs one operation at a time.
 type reading struct {
 	*claims
-	slots      *slots
-	falseValue int32 // index in Values of "false", -1 for none
+	batch *batch
+	slots *slots
+}
+
+// stateOf returns a lock, and the slot of a process on it.
+func (r *reading) stateOf(process, key int32) (*lock, *slot) {
+	i := r.batch.index(key)
+	return &r.batch.locks[i], r.slots.find(process, i)
 }
 
 func (r *reading) readOperation(i int32, op *history.Op) {
@@ -375,15 +366,17 @@ func (r *reading) readOperation(i int32, op *history.Op) {
 		r.readRenewal(i, op)
 	case history.KindRelease:
 		r.readRelease(i, op)
+	case history.KindWrite:
+		r.batch.writes = append(r.batch.writes, i)
 	case history.KindCheck:
-		if r.refused(op) || op.Outcome == history.Done && op.Value >= 0 && op.Value == r.falseValue {
+		if r.refused(op) || op.Outcome == history.Done && op.Value >= 0 && r.h.Values[op.Value] == "false" {
 			r.endByLoss(op.Process, op.Key, r.toldAt(op), op.RetIndex, byCheck)
 		}
 	}
 }
 
 func (r *reading) readAcquire(i int32, op *history.Op) {
-	k, s := &r.locks[op.Key], r.slots.find(op.Process, op.Key)
+	k, s := r.stateOf(op.Process, op.Key)
 	s.asked = true
 	if op.Outcome != history.Done {
 		k.misses = append(k.misses, i)
@@ -393,7 +386,7 @@ func (r *reading) readAcquire(i int32, op *history.Op) {
 		}
 		return
 	}
-	lease, until := r.recordTerm(op)
+	lease, until := r.termOf(op)
 	if r.reentrant && s.last >= 0 && r.endOfClient(op.Process, k.holds[s.last].asked).time > op.Call && r.readNested(k, s, i, op, lease, until) {
 		return
 	}
@@ -442,16 +435,6 @@ func (r *reading) readNested(k *lock, s *slot, i int32, op *history.Op, lease, u
 	return true
 }
 
-// recordTerm returns what a confirmed acquire or renewal promises, and updates the
-// longest lease.
-func (r *reading) recordTerm(op *history.Op) (lease, until int64) {
-	lease, until = r.termOf(op)
-	if lease > 0 {
-		r.longest = max(r.longest, lease+op.Ret-op.Call)
-	}
-	return lease, until
-}
-
 // beginHold adds a hold.
 func (r *reading) beginHold(k *lock, s *slot, i int32, op *history.Op, lease, until int64) *hold {
 	k.holds = append(k.holds, hold{answer: i, acquire: i, release: -1, event: -1, process: op.Process, previous: -1, shared: r.reads(op)})
@@ -479,7 +462,7 @@ func (k *lock) endHold(i int32, t int64, event int32, why reason) {
 }
 
 func (r *reading) readRenewal(i int32, op *history.Op) {
-	k, s := &r.locks[op.Key], r.slots.find(op.Process, op.Key)
+	k, s := r.stateOf(op.Process, op.Key)
 	switch {
 	case op.Outcome == history.Unknown:
 		s.addPending(k, i)
@@ -490,7 +473,7 @@ func (r *reading) readRenewal(i int32, op *history.Op) {
 	case op.Outcome == history.Failed:
 		return
 	}
-	lease, until := r.recordTerm(op)
+	lease, until := r.termOf(op)
 	if s.open >= 0 && k.holds[s.open].renewedBy(op, lease, until) {
 		return
 	}
@@ -538,7 +521,7 @@ func (r *reading) resumeHold(k *lock, s *slot, i int32, op *history.Op, lease, u
 }
 
 func (r *reading) readRelease(i int32, op *history.Op) {
-	k, s := &r.locks[op.Key], r.slots.find(op.Process, op.Key)
+	k, s := r.stateOf(op.Process, op.Key)
 	again := s.sentRelease
 	if s.depth > 1 && s.last >= 0 && r.endOfClient(op.Process, k.holds[s.last].asked).time < op.Call {
 		s.depth = 1 // a new process knows nothing of the old one's count
@@ -615,7 +598,7 @@ func (r *reading) leaveInner(k *lock, s *slot, op *history.Op) {
 // Operations are read in the order of their calls, so t may precede an answer already
 // read. The earliest report of the loss counts.
 func (r *reading) endByLoss(process, key int32, t int64, event int32, why reason) {
-	k, s := &r.locks[key], r.slots.find(process, key)
+	k, s := r.stateOf(process, key)
 	if s.last >= 0 {
 		k.endHold(s.last, t, event, why)
 		s.open, s.depth = -1, 1
@@ -635,9 +618,7 @@ func earliest(received, known int64) int64 {
 }
 
 func (r *reading) readNotice(n *history.Notice) {
-	if r.suspect[n.Key] {
-		r.endByLoss(n.Process, n.Key, earliest(n.Time, n.Until), n.Index, byNotice)
-	}
+	r.endByLoss(n.Process, n.Key, earliest(n.Time, n.Until), n.Index, byNotice)
 }
 
 // joinHolds merges a hold with the one that continues it, if no other client can have

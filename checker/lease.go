@@ -195,10 +195,9 @@ func (cs *claims) leaseVerdict(js []judged) Property {
 		return p
 	}
 	all := make([]*overlaps, len(js))
-	leased, undecided := false, -1
+	undecided := -1
 	for i := range js {
 		all[i] = &js[i].lease.overlaps
-		leased = leased || cs.locks[i].leases
 		if js[i].lease.undecided {
 			undecided = i
 		}
@@ -207,7 +206,7 @@ func (cs *claims) leaseVerdict(js []judged) Property {
 	switch {
 	case cs.h.Timeless:
 		p.Verdict, p.Why = NotApplicable, "the history has no timestamps, so leases cannot be checked"
-	case !leased:
+	case !cs.tally.leases:
 		p.Verdict, p.Why = NotApplicable, "no grant has a lease, and --ttl was not given"
 	case i >= 0 && cs.shares():
 		p.Count = sum.count

@@ -196,15 +196,6 @@ func (cs *claims) entitledUntil(h *hold) int64 {
 	return h.seen + cs.longest
 }
 
-// longestStated returns the longest lease that the options or a grant state.
-func (cs *claims) longestStated() int64 {
-	longest := cs.o.TTL
-	for i := range cs.h.Terms {
-		longest = max(longest, cs.h.Terms[i].TTL)
-	}
-	return longest
-}
-
 // bound returns how long clients may be refused a free lock, and whether there is such a
 // bound.
 func (cs *claims) bound() (int64, bool) {
@@ -214,7 +205,7 @@ func (cs *claims) bound() (int64, bool) {
 	if cs.o.Bound > 0 {
 		return int64(cs.o.Bound), true
 	}
-	longest := max(cs.longest, cs.longestStated())
+	longest := max(cs.longest, cs.stated)
 	return longest + cs.o.grace(), longest > 0
 }
 
@@ -226,11 +217,9 @@ func (cs *claims) livenessVerdict(js []judged) Property {
 	}
 	p, none := cs.noGrants(Liveness, version)
 	bound, bounded := cs.bound()
-	tested := 0
 	var all []violation
 	for i := range js {
 		l := &js[i].liveness
-		tested += l.tested
 		p.Count += len(l.stuck)
 		for n, w := range l.stuck {
 			if !slices.ContainsFunc(l.stuck[:n], func(x window) bool { return x.cause == w.cause }) {
@@ -246,7 +235,7 @@ func (cs *claims) livenessVerdict(js []judged) Property {
 		p.Verdict, p.Why = NotApplicable, "no bound was given and no grant has a lease, so there is no limit to how long a free lock may be refused"
 	case len(all) > 0:
 		cs.firstOf(Liveness, all).describe(&p)
-	case tested == 0:
+	case !cs.tally.waited:
 		p.Verdict, p.Why = NotApplicable, "nobody had to wait for a lock"
 	default:
 		p.Verdict = Held

@@ -123,6 +123,7 @@ const minToken = -1 << 63
 type question struct {
 	spec
 	grants  []grantInput // ordered by confirmation
+	total   int          // number of grants, including those beyond the budget
 	partial bool         // the lock has more grants than the budget allows
 	first   int          // the witness begins at grants[first] and ends at grants[last]; both are -1 if there is none
 	last    int
@@ -190,6 +191,9 @@ func (cs *claims) newQuestion(name string, k *lock, j *judged) (question, bool) 
 		}
 		index[i] = len(q.grants)
 		q.grants = append(q.grants, t)
+	}
+	if q.total = len(q.grants); q.partial {
+		q.total = len(k.holds)
 	}
 	if violated {
 		x, y := index[pair[0]-from], index[pair[1]-from]
@@ -309,9 +313,7 @@ func (cs *claims) second(p *Property, js []judged) {
 	if p.Verdict != Held && p.Verdict != Violated {
 		return
 	}
-	switch p.Name {
-	case Mutex, Lease, Token:
-	default:
+	if !slices.Contains(searched, p.Name) {
 		return // decided without a search, by the resource's own order or by durations
 	}
 	if p.Name == Mutex && slices.ContainsFunc(js, func(j judged) bool { return describes(p, j.claims) }) {
@@ -322,7 +324,8 @@ func (cs *claims) second(p *Property, js []judged) {
 		return
 	}
 	deadline := time.Now().Add(cs.o.opinion())
-	budget, total, saw, whole := cs.o.budget(), 0, 0, true
+	omitted := cs.sample.omitted[p.Name]
+	budget, total, saw, whole := cs.o.budget(), omitted, 0, omitted == 0
 	if cs.grants > budget {
 		budget = sampleOf(budget)
 	}
@@ -333,10 +336,7 @@ func (cs *claims) second(p *Property, js []judged) {
 		if !ok || len(q.grants) == 0 {
 			continue
 		}
-		total += len(q.grants)
-		if q.partial {
-			total += len(k.holds) - len(q.grants)
-		}
+		total += q.total
 		if budget <= 0 && q.first < 0 {
 			whole = false
 			continue
@@ -414,7 +414,7 @@ var ErrNothingToShow = errors.New("no violation to show")
 // returns ErrNothingToShow if there is no violation, or if porcupine has no model of the
 // property.
 func Visualize(h *history.History, o Options, property string, w io.Writer) error {
-	if property != Mutex && property != Lease && property != Token {
+	if !slices.Contains(searched, property) {
 		return fmt.Errorf("%s: %w", property, ErrNothingToShow)
 	}
 	cs := allHolds(h, o)

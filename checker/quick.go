@@ -14,10 +14,10 @@ type quickResult struct {
 	end       int64 // latest end of a hold so far
 	last      int64 // latest confirmation of a grant so far
 	token     int64 // of the last hold, or minToken
-	grants    int
-	tokens    int // grants with a token
-	writes    int // confirmed writes with a token
-	accepted  int // writes that the resource accepted
+	grants    int32
+	tokens    int32 // grants with a token
+	writes    int32 // confirmed writes with a token
+	accepted  int32 // writes that the resource accepted
 }
 
 // current is the hold of one process during the quick check.
@@ -185,55 +185,4 @@ func (cs *claims) quickResources(locks []quickResult) {
 			highest[a.Key] = a.Token
 		}
 	}
-}
-
-// adoptQuickResult records the results of the quick check for a lock that breaks no
-// property.
-func (k *lock) adoptQuickResult(l *quickResult, resource bool) judged {
-	var j judged
-	k.tokens, k.leases = l.tokens, l.leases
-	if resource {
-		j.fence.accepted, j.fence.judged = l.accepted, l.accepted
-	} else {
-		j.observedJudged = l.writes
-	}
-	if l.contended {
-		j.liveness.tested = 1
-	}
-	return j
-}
-
-// forOpinion returns the claims that porcupine checks. These are all claims on suspect
-// locks, and the first claims on the other locks, about as many as the budget allows.
-func (cs *claims) forOpinion(js []judged) (*claims, []judged) {
-	if !slices.Contains(cs.suspect, false) {
-		return cs, js
-	}
-	part := *cs.h
-	const perGrant = 3 // operations per grant
-	if budget := cs.o.budget(); cs.grants > budget {
-		part.Ops = part.Ops[:min(len(part.Ops), perGrant*sampleOf(budget))]
-	}
-	s := newClaims(&part, cs.o)
-	for i := range s.suspect {
-		s.suspect[i] = !cs.suspect[i]
-	}
-	s.read()
-	all, some := *cs, make([]judged, len(js))
-	all.locks, all.partial = slices.Clone(cs.locks), len(part.Ops) < len(cs.h.Ops)
-	for i := range s.locks {
-		if cs.suspect[i] {
-			some[i] = js[i]
-			continue
-		}
-		k := &s.locks[i]
-		if all.partial {
-			// A hold that is still open at the cut may seem to overlap later ones.
-			cut := part.Ops[len(part.Ops)-1].Call
-			k.holds = slices.DeleteFunc(k.holds, func(h hold) bool { return h.confirmed > cut })
-		}
-		all.locks[i] = *k
-		some[i].leasesKept = k.leases
-	}
-	return &all, some
 }

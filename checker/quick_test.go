@@ -31,7 +31,7 @@ func TestQuickCheck(t *testing.T) {
 		if got, want := quick.verdicts(qjs), full.verdicts(fjs); !reflect.DeepEqual(got, want) {
 			t.Fatalf("the quick check says\n%s\njudging every hold says\n%s\n%s", reasonsOf(&Report{Properties: got}), reasonsOf(&Report{Properties: want}), dump(h))
 		}
-		if got, want := quick.findings(qjs), full.findings(fjs); !reflect.DeepEqual(got, want) {
+		if got, want := quick.findings.list(), full.findings.list(); !reflect.DeepEqual(got, want) {
 			t.Fatalf("the quick check finds\n%v\njudging every hold\n%v\n%s", got, want, dump(h))
 		}
 	}

@@ -284,10 +284,9 @@ func (cs *claims) findForeignRelease(k *lock, strays []stray, victim int, t int6
 // releaseVerdict returns the verdict on the property Release.
 func (cs *claims) releaseVerdict(js []judged) Property {
 	p, none := cs.noGrants(Release, "3")
-	tested, best := 0, -1
+	tested, best := cs.tally.strays, -1
 	for i := range js {
 		r := &js[i].release
-		tested += r.tested
 		p.Count += len(r.faults)
 		if len(r.faults) > 0 && (best < 0 || r.faults[0].time < js[best].release.faults[0].time) {
 			best = i

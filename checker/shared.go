@@ -22,12 +22,12 @@ type writers struct {
 
 // checkShared fills in the report on a lock that several clients may hold.
 func (cs *claims) checkShared(r *Report) {
-	if cs.capabilities == nil && cs.longestStated() == 0 {
+	if cs.capabilities == nil && cs.stated == 0 {
 		r.Properties, r.Grants = verdictsByModel(cs.h, cs.o, cs.model), countGrants(cs.h)
 		r.insertState(checkState(cs.h, cs.o))
 		return
 	}
-	cs.readAll()
+	cs.suspectAll()
 	js := cs.judge()
 	token, fence := needsOneHolder(Token, cs.o, cs.model), needsOneHolder(Fence, cs.o, cs.model)
 	mutex, lease := cs.mutexVerdict(js), cs.leaseVerdict(js)
@@ -43,7 +43,7 @@ func (cs *claims) checkShared(r *Report) {
 		}
 	}
 	r.Properties = []Property{mutex, lease, token, fence, checkState(cs.h, cs.o), needsOneHolder(Release, cs.o, cs.model), cs.livenessVerdict(js)}
-	r.Grants, r.Findings = cs.grants, cs.findings(js)
+	r.Grants, r.Findings = cs.grants, cs.findings.list()
 }
 
 // judgeShared judges the safety of one lock. applied has the positions of its requests in
@@ -78,7 +78,7 @@ func (cs *claims) judgeShared(k *lock, j *judged, applied []int32) {
 // onlyWriters returns the claims on read-write locks and their results without the readers.
 func (cs *claims) onlyWriters(js []judged) (*claims, []judged) {
 	ws, results := *cs, make([]judged, len(js))
-	ws.model, ws.locks = Model{Name: modelMutex, Permits: 1}, make([]lock, len(js))
+	ws.model, ws.locks, ws.tally = Model{Name: modelMutex, Permits: 1}, make([]lock, len(js)), cs.writersTally
 	for i := range js {
 		if w := js[i].writers; w != nil {
 			ws.locks[i], results[i] = w.lock, w.judged

@@ -111,7 +111,7 @@ func (cs *claims) secondOnShared(p *Property, js []judged) {
 		case r == porcupine.Ok && found.count > 0:
 			p.Second = &Opinion{Disagrees, fmt.Sprintf("the exact checker says of %s: %s; porcupine finds an order for its grants that a correct lock could have made", cs.lockName(k), p.Why)}
 			return
-		case r == porcupine.Unknown || !whole:
+		case r == porcupine.Unknown || !whole || cs.sample.omitted[p.Name] > 0:
 			p.Second = &Opinion{NotDecided, fmt.Sprintf("porcupine did not contradict the verdict, but used up its budget of %d grants and %s", min(maxPiece, cs.o.budget()), cs.o.opinion())}
 		}
 	}

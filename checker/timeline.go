@@ -41,10 +41,17 @@ type Overlap struct {
 // Holds returns who held which lock.
 func Holds(h *history.History, o Options) *Timeline {
 	cs := allHolds(nameLocks(h), o)
-	js := cs.judge()
 	t := &Timeline{}
-	for n := range cs.locks {
-		k, j := &cs.locks[n], &js[n]
+	for b := range cs.batches() {
+		cs.extend(t, b.locks, cs.judgeBatch(b))
+	}
+	return t
+}
+
+// extend adds judged locks to a timeline.
+func (cs *claims) extend(t *Timeline, locks []lock, js []judged) {
+	for n := range locks {
+		k, j := &locks[n], &js[n]
 		first := int32(len(t.Periods))
 		for i := range k.holds {
 			h := &k.holds[i]
@@ -77,5 +84,4 @@ func Holds(h *history.History, o Options) *Timeline {
 			t.Stale = append(t.Stale, j.writers.fence.stale...)
 		}
 	}
-	return t
 }

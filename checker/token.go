@@ -104,9 +104,8 @@ func (cs *claims) tokenVerdict(js []judged) Property {
 	if none {
 		return p
 	}
-	withToken, best := 0, -1
+	withToken, best := cs.tally.tokens, -1
 	for i := range js {
-		withToken += cs.locks[i].tokens
 		if t := &js[i].tokens; t.count > 0 {
 			p.Count += t.count
 			if best < 0 || t.first < js[best].tokens.first {
