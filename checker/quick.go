@@ -23,9 +23,31 @@ type quickResult struct {
 // current is the hold of one process during the quick check.
 type current struct {
 	hold
-	key  int32
-	held bool
-	dies bool // a fault kills the client
+	key int32
+}
+
+// holders has the current hold of each process. It reuses holds, since a history may have a new
+// process for each grant.
+type holders struct {
+	of    []*current // by process; nil if it holds no lock
+	spare []*current
+}
+
+// begin returns the hold of a process, which the caller fills in.
+func (hs *holders) begin(process int32) *current {
+	switch n := len(hs.spare); {
+	case hs.of[process] != nil:
+	case n > 0:
+		hs.of[process], hs.spare = hs.spare[n-1], hs.spare[:n-1]
+	default:
+		hs.of[process] = new(current)
+	}
+	return hs.of[process]
+}
+
+// end ends the hold of a process.
+func (hs *holders) end(process int32) {
+	hs.spare, hs.of[process] = append(hs.spare, hs.of[process]), nil
 }
 
 // quickCheck reads a history once and reports for each lock whether all its holds were
@@ -55,12 +77,13 @@ func (cs *claims) quickCheck() []quickResult {
 	for i := range h.Notices {
 		locks[h.Notices[i].Key].suspect = true
 	}
-	clients := make([]current, len(h.Processes))
+	clients := holders{of: make([]*current, len(h.Processes))}
+	dies := make([]bool, len(h.Processes)) // a fault kills the client
 	for i := range h.Other {
 		if e := &h.Other[i]; e.Process == history.Nemesis && e.EndsClients() {
 			for _, name := range e.Targets() {
 				if p := slices.Index(h.Processes, name); p >= 0 {
-					clients[p].dies = true
+					dies[p] = true
 				}
 			}
 		}
@@ -83,7 +106,7 @@ func (cs *claims) quickCheck() []quickResult {
 		if l.suspect {
 			continue
 		}
-		c := &clients[op.Process]
+		c := clients.of[op.Process]
 		switch op.Kind {
 		case history.KindAcquire:
 			if op.Outcome != history.Done {
@@ -95,19 +118,20 @@ func (cs *claims) quickCheck() []quickResult {
 				}
 				continue
 			}
-			if c.held && !locks[c.key].suspect {
+			if c != nil && !locks[c.key].suspect {
 				// The process holds two locks at once, or was granted one lock twice.
 				locks[c.key].suspect, l.suspect = true, true
 			}
 			lease, until := cs.termOf(op)
+			c = clients.begin(op.Process)
 			c.grant(op, lease, until)
-			c.key, c.held = op.Key, true
+			c.key = op.Key
 			l.grants++
 			l.leases = l.leases || lease > 0
 			l.last = max(l.last, op.Ret)
-			l.suspect = l.suspect || c.dies || lease == 0 && !c.everBelieved()
+			l.suspect = l.suspect || dies[op.Process] || lease == 0 && !c.everBelieved()
 		case history.KindRelease:
-			if !c.held || c.key != op.Key || op.Outcome == history.Failed || l.end > c.confirmed || c.lease > 0 && op.Call > c.seen+c.lease+grace {
+			if c == nil || c.key != op.Key || op.Outcome == history.Failed || l.end > c.confirmed || c.lease > 0 && op.Call > c.seen+c.lease+grace {
 				l.suspect = true
 				continue
 			}
@@ -118,11 +142,11 @@ func (cs *claims) quickCheck() []quickResult {
 			}
 			l.contended = l.contended || c.asked < l.end
 			l.end = op.Call
-			c.held = false
+			clients.end(op.Process)
 		case history.KindRenew:
 			switch {
 			case op.Outcome == history.Unknown: // nobody knows whether it extended the lease
-			case !c.held || c.key != op.Key || op.Outcome == history.Failed:
+			case c == nil || c.key != op.Key || op.Outcome == history.Failed:
 				l.suspect = true
 			default:
 				lease, until := cs.termOf(op)
@@ -132,7 +156,7 @@ func (cs *claims) quickCheck() []quickResult {
 		case history.KindCheck:
 			l.suspect = op.Outcome == history.Failed || op.Value == falseValue
 		case history.KindWrite:
-			if !c.held || c.key != op.Key || op.Call <= c.confirmed || op.Call >= c.believed || unrecorded && op.HasToken && (!c.hasToken || op.Token != c.token) {
+			if c == nil || c.key != op.Key || op.Call <= c.confirmed || op.Call >= c.believed || unrecorded && op.HasToken && (!c.hasToken || op.Token != c.token) {
 				l.suspect = true
 			} else if op.HasToken && op.Outcome == history.Done {
 				l.writes++
@@ -140,9 +164,8 @@ func (cs *claims) quickCheck() []quickResult {
 		}
 	}
 	end := int64(-1)
-	for i := range clients {
-		c := &clients[i]
-		if !c.held || locks[c.key].suspect {
+	for _, c := range clients.of {
+		if c == nil || locks[c.key].suspect {
 			continue
 		}
 		if end < 0 {
