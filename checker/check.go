@@ -230,31 +230,41 @@ func nameLocks(h *history.History) *history.History {
 		return h
 	}
 	out := *h
-	out.Ops, out.Notices = slices.Clone(h.Ops), nil
-	mine := make([][]int32, len(h.Processes)) // locks of each process, the most recently used one last
+	out.Notices = nil
+	// mine has the locks that each process has used since its last notice without a key, the most
+	// recent one last. That notice has ended its holds of all other locks.
+	mine := make([][]int32, len(h.Processes))
 	notices := h.Notices
 	notify := func(until int64) {
 		for ; len(notices) > 0 && notices[0].Time <= until; notices = notices[1:] {
 			n := notices[0]
-			if n.Key != blank || len(mine[n.Process]) == 0 {
+			all := mine[n.Process]
+			if n.Key != blank || len(all) == 0 {
 				out.Notices = append(out.Notices, n)
 				continue
 			}
-			for _, n.Key = range mine[n.Process] {
+			last := all[len(all)-1]
+			slices.Sort(all)
+			for _, n.Key = range slices.Compact(all) {
 				out.Notices = append(out.Notices, n)
 			}
+			mine[n.Process] = append(all[:0], last)
 		}
 	}
-	for i := range out.Ops {
-		op := &out.Ops[i]
+	copied := false
+	for i, op := range h.Ops {
 		notify(op.Call)
 		all := mine[op.Process]
 		switch op.Kind {
 		case history.KindAcquire, history.KindRelease, history.KindRenew, history.KindCheck:
 			if op.Key == blank && op.Kind != history.KindAcquire && len(all) > 0 {
-				op.Key = all[len(all)-1]
+				if !copied {
+					out.Ops, copied = slices.Clone(h.Ops), true
+				}
+				out.Ops[i].Key = all[len(all)-1]
+			} else if len(all) == 0 || all[len(all)-1] != op.Key {
+				mine[op.Process] = append(all, op.Key)
 			}
-			mine[op.Process] = append(slices.DeleteFunc(all, func(k int32) bool { return k == op.Key }), op.Key)
 		}
 	}
 	notify(never)
