@@ -189,6 +189,8 @@ type claims struct {
 	writersTally tally // of read-write locks without their readers
 	findings     findingSet
 	sample       sample
+
+	confirmations map[[2]int32][]int32 // by process and key: positions in Ops; confirms builds it on first use
 }
 
 // newClaims prepares claims; judge fills in the holds.

@@ -82,10 +82,19 @@ func (cs *claims) confirms(process, key int32, lost, end int64) bool {
 		lost += cs.longest
 	}
 	ops := cs.h.Ops
-	first, _ := slices.BinarySearchFunc(ops, lost, func(op history.Op, t int64) int { return cmp.Compare(op.Call, t) })
-	for i := first; i < len(ops) && ops[i].Call < end; i++ {
-		op := &ops[i]
-		if op.Process == process && op.Key == key && op.Outcome == history.Done && op.Ret < end && (op.Kind == history.KindRenew || op.Kind == history.KindCheck && !cs.moves) {
+	if cs.confirmations == nil {
+		cs.confirmations = map[[2]int32][]int32{}
+		for i := range ops {
+			if op := &ops[i]; op.Outcome == history.Done && (op.Kind == history.KindRenew || op.Kind == history.KindCheck && !cs.moves) {
+				id := [2]int32{op.Process, op.Key}
+				cs.confirmations[id] = append(cs.confirmations[id], int32(i))
+			}
+		}
+	}
+	all := cs.confirmations[[2]int32{process, key}]
+	first, _ := slices.BinarySearchFunc(all, lost, func(i int32, t int64) int { return cmp.Compare(ops[i].Call, t) })
+	for i := first; i < len(all) && ops[all[i]].Call < end; i++ {
+		if ops[all[i]].Ret < end {
 			return true
 		}
 	}
