@@ -47,8 +47,8 @@ func (cs *claims) batches() iter.Seq[*batch] {
 		ops := group.By(len(h.Ops), n, func(i int) int32 { return batchOf(h.Ops[i].Key) })
 		notices := group.By(len(h.Notices), n, func(i int) int32 { return batchOf(h.Notices[i].Key) })
 		applied := group.By(len(h.Applied), n, func(i int) int32 { return batchOf(h.Applied[i].Key) })
-		for i := range n {
-			first := i * batchSize
+		for i := range int32(n) {
+			first := int(i) * batchSize
 			b := &batch{locks: make([]lock, min(batchSize, len(keys)-first)), ops: ops.Of(i), notices: notices.Of(i), applied: applied.Of(i), rank: rank}
 			for j := range b.locks {
 				b.locks[j] = lock{id: keys[first+j], holds: make([]hold, 0, grants[first+j])}

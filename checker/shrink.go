@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockcheck/lockcheck/checker/internal/group"
 	"github.com/lockcheck/lockcheck/history"
 )
 
@@ -80,12 +81,10 @@ func judge(h *history.History, o Options, property string) (Property, string, er
 	return *p, "", nil
 }
 
-// section has the events that are kept or removed together, as positions in the history's
-// slices.
+// section is a set of events that are kept or removed together.
 type section struct {
-	ops, applied, notices []int32
-	key                   int32
-	released              bool
+	key      int32
+	released bool
 }
 
 type shrinking struct {
@@ -95,8 +94,11 @@ type shrinking struct {
 	class    string
 	deadline time.Time
 	sections []section
-	checks   int
-	// writers lists, by key and value, the sections that wrote the value.
+	// ops, applied and notices have the events of each section, as positions in the history's slices.
+	ops, applied, notices group.Groups
+	checks                int
+	// writers lists, by key and value, the sections that wrote the value. It is nil if the
+	// property is not about data.
 	writers map[[2]int32][]int32
 }
 
@@ -107,9 +109,13 @@ func (s *shrinking) expired() bool { return time.Now().After(s.deadline) }
 func (s *shrinking) divide() {
 	h := s.h
 	type place struct{ process, key int32 }
-	open := map[place][]int32{} // indexes of sections, the innermost last
-	byIndex := make(map[int32]int32, len(h.Ops))
-	s.writers = map[[2]int32][]int32{}
+	open := map[place][]int32{}  // indexes of sections, the innermost last
+	byIndex := map[int32]int32{} // section of each invocation, for applied requests
+	// These have the section of each event.
+	ofOp, ofApplied, ofNotice := make([]int32, len(h.Ops)), make([]int32, len(h.Applied)), make([]int32, len(h.Notices))
+	if m, err := ParseModel(s.o.Model); s.property == State || s.property == Linearizable && err == nil && !m.Lock() {
+		s.writers = map[[2]int32][]int32{}
+	}
 	add := func(key int32) int32 {
 		s.sections = append(s.sections, section{key: key})
 		return int32(len(s.sections) - 1)
@@ -129,13 +135,11 @@ func (s *shrinking) divide() {
 	}
 	until := func(t int64) {
 		for ; len(notices) > 0 && notices[0].Time <= t; notices = notices[1:] {
-			n := current(notices[0].Process, notices[0].Key)
-			s.sections[n].notices = append(s.sections[n].notices, int32(len(h.Notices)-len(notices)))
+			ofNotice[len(h.Notices)-len(notices)] = current(notices[0].Process, notices[0].Key)
 		}
 		for ; len(applied) > 0 && h.Applied[applied[0]].Time <= t; applied = applied[1:] {
 			a := &h.Applied[applied[0]]
-			n := current(a.Client, a.Key)
-			s.sections[n].applied = append(s.sections[n].applied, applied[0])
+			ofApplied[applied[0]] = current(a.Client, a.Key)
 		}
 	}
 	for i := range h.Ops {
@@ -157,17 +161,21 @@ func (s *shrinking) divide() {
 			n = current(o.Process, o.Key)
 			if o.Kind == history.KindRelease {
 				s.sections[n].released = true
-				if st := open[owner]; o.Outcome == history.Done && len(st) > 0 {
+				if st := open[owner]; o.Outcome == history.Done && len(st) > 1 {
 					open[owner] = st[:len(st)-1]
+				} else if o.Outcome == history.Done {
+					delete(open, owner)
 				}
 			}
 		}
-		s.sections[n].ops = append(s.sections[n].ops, int32(i))
-		if o.Kind == history.KindWrite && o.Outcome != history.Failed {
+		ofOp[i] = n
+		if len(h.Applied) > 0 {
+			byIndex[o.Index] = n
+		}
+		if s.writers != nil && o.Kind == history.KindWrite && o.Outcome != history.Failed {
 			v := [2]int32{o.Key, o.Value}
 			s.writers[v] = append(s.writers[v], n)
 		}
-		byIndex[o.Index] = n
 	}
 	until(history.Never)
 	for i := range h.Applied {
@@ -179,8 +187,12 @@ func (s *shrinking) divide() {
 		if !ok {
 			n = add(a.Key)
 		}
-		s.sections[n].applied = append(s.sections[n].applied, int32(i))
+		ofApplied[i] = n
 	}
+	bySection := func(of []int32) group.Groups {
+		return group.By(len(of), len(s.sections), func(i int) int32 { return of[i] })
+	}
+	s.ops, s.applied, s.notices = bySection(ofOp), bySection(ofApplied), bySection(ofNotice)
 }
 
 // startingPart returns the first of these parts that violates the property: the sections
@@ -196,22 +208,21 @@ func (s *shrinking) startingPart(p Property) []int32 {
 	}
 	events := p.Witness.Events
 	named := func(i int32) bool {
-		x := &s.sections[i]
 		in := func(index int32) bool {
 			_, ok := slices.BinarySearch(events, int64(index))
 			return index >= 0 && ok
 		}
-		for _, k := range x.ops {
+		for _, k := range s.ops.Of(i) {
 			if in(s.h.Ops[k].Index) || in(s.h.Ops[k].RetIndex) {
 				return true
 			}
 		}
-		for _, k := range x.applied {
+		for _, k := range s.applied.Of(i) {
 			if in(s.h.Applied[k].Index) {
 				return true
 			}
 		}
-		for _, k := range x.notices {
+		for _, k := range s.notices.Of(i) {
 			if in(s.h.Notices[k].Index) {
 				return true
 			}
@@ -223,7 +234,7 @@ func (s *shrinking) startingPart(p Property) []int32 {
 		if !sameKey(i) {
 			return false
 		}
-		for _, k := range s.sections[i].ops {
+		for _, k := range s.ops.Of(i) {
 			o := &s.h.Ops[k]
 			if int64(o.Index) <= events[len(events)-1] && (o.RetIndex < 0 || int64(o.RetIndex) >= events[0]) {
 				return true
@@ -271,7 +282,7 @@ func (s *shrinking) pin(part []int32) (pinned, free []int32) {
 		return false
 	}
 	for _, i := range part {
-		if slices.ContainsFunc(s.sections[i].ops, func(k int32) bool { return changes(&s.h.Ops[k]) }) {
+		if slices.ContainsFunc(s.ops.Of(i), func(k int32) bool { return changes(&s.h.Ops[k]) }) {
 			pinned = append(pinned, i)
 		} else {
 			free = append(free, i)
@@ -284,13 +295,12 @@ func (s *shrinking) pin(part []int32) (pinned, free []int32) {
 // Otherwise a value could be taken for the initial one. For a lost update, that
 // is harmless if the value was written only once.
 func (s *shrinking) closed(kept []int32) bool {
-	m, err := ParseModel(s.o.Model)
-	if s.property != State && (s.property != Linearizable || err != nil || m.Lock()) {
+	if s.writers == nil {
 		return true
 	}
 	var isKept map[int32]bool
 	for _, i := range kept {
-		for _, k := range s.sections[i].ops {
+		for _, k := range s.ops.Of(i) {
 			o := &s.h.Ops[k]
 			if o.Kind != history.KindRead || o.Outcome != history.Done {
 				continue
@@ -346,10 +356,9 @@ func (s *shrinking) reduce(pinned, free []int32) []int32 {
 func (s *shrinking) part(kept []int32) *history.History {
 	var ops, applied, notices []int32
 	for _, i := range kept {
-		x := &s.sections[i]
-		ops = append(ops, x.ops...)
-		applied = append(applied, x.applied...)
-		notices = append(notices, x.notices...)
+		ops = append(ops, s.ops.Of(i)...)
+		applied = append(applied, s.applied.Of(i)...)
+		notices = append(notices, s.notices.Of(i)...)
 	}
 	slices.Sort(ops)
 	slices.Sort(applied)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/lockcheck/lockcheck/checker/internal/group"
 	"github.com/lockcheck/lockcheck/checker/models"
 	"github.com/lockcheck/lockcheck/history"
 )
@@ -83,8 +84,11 @@ func stateOf(h *history.History, o Options, seen *census) (Property, string) {
 	c := &stateCase{h: h}
 	var open []history.Op // operations on keys that need a search
 	reads, n := 0, 0
-	for key, all := range byKey(h) {
-		ops := make([]int32, 0, len(all))
+	groups := byKey(h)
+	var ops []int32
+	for key := range h.Keys {
+		all := groups.Of(int32(key))
+		ops = slices.Grow(ops[:0], len(all))
 		for _, i := range all {
 			if k := h.Ops[i].Kind; k == history.KindRead || k == history.KindWrite {
 				ops = append(ops, i)
@@ -370,27 +374,14 @@ func (n *census) hasNoReads() bool { return n.counts[history.KindRead] == 0 }
 
 // byKey returns the positions of the operations that State needs, grouped by key and in
 // the order of their calls.
-func byKey(h *history.History) [][]int32 {
-	wanted := func(k history.Kind) bool {
-		return k == history.KindAcquire || k == history.KindRelease || k == history.KindRead || k == history.KindWrite
-	}
-	counts := make([]int32, len(h.Keys))
-	for i := range h.Ops {
-		if wanted(h.Ops[i].Kind) {
-			counts[h.Ops[i].Key]++
+func byKey(h *history.History) group.Groups {
+	return group.By(len(h.Ops), len(h.Keys), func(i int) int32 {
+		switch op := &h.Ops[i]; op.Kind {
+		case history.KindAcquire, history.KindRelease, history.KindRead, history.KindWrite:
+			return op.Key
 		}
-	}
-	groups := make([][]int32, len(h.Keys))
-	for k, n := range counts {
-		groups[k] = make([]int32, 0, n)
-	}
-	for i := range h.Ops {
-		if wanted(h.Ops[i].Kind) {
-			k := h.Ops[i].Key
-			groups[k] = append(groups[k], int32(i))
-		}
-	}
-	return groups
+		return group.None
+	})
 }
 
 // operationsEvents returns the indexes of the events of some operations, ascending.

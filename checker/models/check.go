@@ -8,6 +8,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
+	"github.com/lockcheck/lockcheck/checker/internal/group"
 	"github.com/lockcheck/lockcheck/history"
 )
 
@@ -49,31 +50,15 @@ func Check(h *history.History, m Model, o Options) Result {
 			return Result{Outcome: porcupine.Unknown, Why: fmt.Sprintf("operation at index %d returns before its call", op.Index)}
 		}
 	}
-	parts, operations := divide(h, m, o)
-	r.Operations = operations
-	for i := range parts {
-		for k := range parts[i].ops {
-			if op := &parts[i].ops[k]; op.Outcome == history.Done && isInformative(op.Kind) && !parts[i].notKnown(op) {
-				r.Informative++
-			}
-		}
-	}
-	illegal := -1
-	for i, a := range decideAll(parts, o.Timeout) {
-		switch a.result {
-		case porcupine.Illegal:
-			if r.Keys++; illegal < 0 {
-				illegal = i
-			}
-		case porcupine.Unknown:
-			if r.Why == "" {
-				r.Outcome, r.Why = porcupine.Unknown, a.why
-			}
-		}
-	}
-	if illegal >= 0 {
-		r.Outcome, r.Why = porcupine.Illegal, ""
-		r.prove(parts[illegal], min(o.Timeout, 2*time.Second))
+	d := divide(h, m, o)
+	all := d.decideAll()
+	r.Operations, r.Informative, r.Keys = d.ops.Len(), all.informative, all.illegal
+	switch {
+	case all.illegal > 0:
+		r.Outcome = porcupine.Illegal
+		r.prove(d.part(all.firstIllegal), min(o.Timeout, 2*time.Second))
+	case all.why != "":
+		r.Outcome, r.Why = porcupine.Unknown, all.why
 	}
 	return r
 }
@@ -91,8 +76,15 @@ type part struct {
 	inside bool         // the part is a piece from the middle, so the state before it is unknown
 }
 
-// divide selects the operations of a model by key, and counts them.
-func divide(h *history.History, m Model, o Options) (parts []part, operations int) {
+// division has the positions of a model's operations and notices, by key. The parts are copies, so
+// each exists only while it is judged.
+type division struct {
+	whole        part // without operations
+	ops, notices group.Groups
+}
+
+// divide selects the operations of a model by key.
+func divide(h *history.History, m Model, o Options) *division {
 	kinds := map[string][]history.Kind{
 		Register: {history.KindWrite}, CAS: {history.KindWrite, history.KindCAS}, Multi: {history.KindTxn},
 		KV: {history.KindWrite, history.KindAppend}, Counter: {history.KindAdd}, Set: {history.KindAdd}, List: {history.KindAppend},
@@ -102,22 +94,39 @@ func divide(h *history.History, m Model, o Options) (parts []part, operations in
 	} else {
 		kinds = append(kinds, history.KindRead)
 	}
-	byKey := make([][]history.Op, len(h.Keys))
-	for i := range h.Ops {
-		if op := &h.Ops[i]; slices.Contains(kinds, op.Kind) {
-			byKey[op.Key] = append(byKey[op.Key], *op)
-			operations++
+	return &division{
+		whole: part{h: h, m: m, o: o},
+		ops: group.By(len(h.Ops), len(h.Keys), func(i int) int32 {
+			if op := &h.Ops[i]; slices.Contains(kinds, op.Kind) {
+				return op.Key
+			}
+			return group.None
+		}),
+		notices: group.By(len(h.Notices), len(h.Keys), func(i int) int32 { return h.Notices[i].Key }),
+	}
+}
+
+// part returns the part of a key. It may have no operations.
+func (d *division) part(key int32) part {
+	p, ops, notices := d.whole, d.ops.Of(key), d.notices.Of(key)
+	p.ops = make([]history.Op, len(ops), len(ops)+len(notices))
+	for n, i := range ops {
+		p.ops[n] = p.h.Ops[i]
+	}
+	if p.m.Lock() {
+		p.ops = lossesAsChecks(p.h, p.ops, notices, p.o.Strict)
+	}
+	return p
+}
+
+// informative counts the operations whose answer reveals something.
+func (p part) informative() (n int) {
+	for i := range p.ops {
+		if op := &p.ops[i]; op.Outcome == history.Done && isInformative(op.Kind) && !p.notKnown(op) {
+			n++
 		}
 	}
-	if m.Lock() {
-		lossesAsChecks(h, byKey, o.Strict)
-	}
-	for _, ops := range byKey {
-		if len(ops) > 0 {
-			parts = append(parts, part{h: h, m: m, o: o, ops: ops})
-		}
-	}
-	return parts, operations
+	return n
 }
 
 // text returns the value of an operation as JSON.

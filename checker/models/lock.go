@@ -16,57 +16,53 @@ import (
 // the holds of its process. Loss notices, failed renewals, failed releases and checks
 // answered false are such reports. Only releases keep the outcome Failed. After a
 // reported loss, an extra release by the process proves nothing. lossesAsChecks drops all
-// operations that lock models do not need.
-func lossesAsChecks(h *history.History, byKey [][]history.Op, strict bool) {
+// operations that lock models do not need. ops are those on one key, and notices has the
+// positions of its notices in History.Notices.
+func lossesAsChecks(h *history.History, ops []history.Op, notices []int32, strict bool) []history.Op {
 	type client struct {
 		holds     int   // grants that the client can still release
 		knowsLoss bool  // the client was told that it lost the lock
 		answered  int64 // when its last grant was answered
 	}
-	notices := make([][]history.Notice, len(h.Keys))
-	for _, n := range h.Notices {
-		notices[n.Key] = append(notices[n.Key], n)
+	clients := map[int32]client{}
+	for _, i := range notices {
+		n := &h.Notices[i]
+		ops = append(ops, history.Op{Kind: history.KindOther, Process: n.Process, Key: n.Key, Call: n.Time, Ret: n.Time, Index: n.Index, RetIndex: -1, Value: -1})
 	}
-	for key, ops := range byKey {
-		clients := map[int32]client{}
-		for _, n := range notices[key] {
-			ops = append(ops, history.Op{Kind: history.KindOther, Process: n.Process, Key: n.Key, Call: n.Time, Ret: n.Time, Index: n.Index, RetIndex: -1, Value: -1})
+	slices.SortStableFunc(ops, func(a, b history.Op) int { return cmp.Compare(a.Call, b.Call) })
+	kept := ops[:0]
+	for _, op := range ops {
+		c, failed, news := clients[op.Process], op.Outcome == history.Failed, false
+		switch op.Kind {
+		case history.KindOther: // a notice
+			news, op.Outcome = true, history.Done
+			if c.answered > op.Call { // the notice overtook the answer, or belongs to an earlier grant
+				op.Outcome, op.Ret = history.Unknown, history.Never
+			}
+		case history.KindAcquire:
+			if c.holds = max(c.holds, 0) + 1; op.Outcome == history.Done {
+				c.answered = op.Ret
+			}
+		case history.KindRelease:
+			if op.Outcome == history.Done {
+				if c.holds--; c.holds < 0 && c.knowsLoss {
+					op.Outcome = history.Failed
+				}
+			}
+			news = op.Outcome == history.Failed && (!failed || !strict)
+		case history.KindRenew:
+			news, op.Outcome = failed, history.Done
+		case history.KindCheck:
+			news = op.Outcome == history.Done && op.Value >= 0 && h.Values[op.Value] == "false"
 		}
-		slices.SortStableFunc(ops, func(a, b history.Op) int { return cmp.Compare(a.Call, b.Call) })
-		kept := ops[:0]
-		for _, op := range ops {
-			c, failed, news := clients[op.Process], op.Outcome == history.Failed, false
-			switch op.Kind {
-			case history.KindOther: // a notice
-				news, op.Outcome = true, history.Done
-				if c.answered > op.Call { // the notice overtook the answer, or belongs to an earlier grant
-					op.Outcome, op.Ret = history.Unknown, history.Never
-				}
-			case history.KindAcquire:
-				if c.holds = max(c.holds, 0) + 1; op.Outcome == history.Done {
-					c.answered = op.Ret
-				}
-			case history.KindRelease:
-				if op.Outcome == history.Done {
-					if c.holds--; c.holds < 0 && c.knowsLoss {
-						op.Outcome = history.Failed
-					}
-				}
-				news = op.Outcome == history.Failed && (!failed || !strict)
-			case history.KindRenew:
-				news, op.Outcome = failed, history.Done
-			case history.KindCheck:
-				news = op.Outcome == history.Done && op.Value >= 0 && h.Values[op.Value] == "false"
-			}
-			if news {
-				op.Kind, c.knowsLoss, c.holds = history.KindCheck, true, 0
-			}
-			if news || !failed && (op.Kind == history.KindAcquire || op.Kind == history.KindRelease) {
-				kept, clients[op.Process] = append(kept, op), c
-			}
+		if news {
+			op.Kind, c.knowsLoss, c.holds = history.KindCheck, true, 0
 		}
-		byKey[key] = kept
+		if news || !failed && (op.Kind == history.KindAcquire || op.Kind == history.KindRelease) {
+			kept, clients[op.Process] = append(kept, op), c
+		}
 	}
+	return kept
 }
 
 // lockInput is an operation on a lock.

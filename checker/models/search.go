@@ -92,31 +92,55 @@ func (s *searches) run(p problem) (porcupine.CheckResult, string) {
 	return result, ""
 }
 
-// answer is the result for one key.
-type answer struct {
-	result porcupine.CheckResult
-	why    string // reason for porcupine.Unknown
+// answers sums up the results for all keys.
+type answers struct {
+	informative  int
+	illegal      int    // number of illegal keys
+	firstIllegal int32  // valid if illegal is not 0
+	firstUnknown int32  // valid if why is not ""
+	why          string // reason why that key was not decided
 }
 
-// decideAll decides the parts side by side within a time limit. Once one part is illegal,
+// add adds the result for a key. Keys may come in any order.
+func (a *answers) add(key int32, result porcupine.CheckResult, why string) {
+	switch {
+	case result == porcupine.Illegal:
+		if a.illegal++; a.illegal == 1 || key < a.firstIllegal {
+			a.firstIllegal = key
+		}
+	case result == porcupine.Unknown && (a.why == "" || key < a.firstUnknown):
+		a.firstUnknown, a.why = key, why
+	}
+}
+
+// decideAll decides the parts side by side within the time limit. Once one part is illegal,
 // the others get at most as much time as has passed by then.
-func decideAll(parts []part, limit time.Duration) []answer {
-	start := time.Now()
-	s := &searches{until: start.Add(limit)}
-	answers := make([]answer, len(parts))
-	var next atomic.Int64
+func (d *division) decideAll() (all answers) {
+	start, keys := time.Now(), int32(len(d.whole.h.Keys))
+	s := &searches{until: start.Add(d.whole.o.Timeout)}
+	var next atomic.Int32
 	var workers sync.WaitGroup
 	var hurry sync.Once
-	for range min(len(parts), sideBySide) {
+	var mu sync.Mutex // guards all
+	for range min(keys, sideBySide) {
 		workers.Go(func() {
-			for i := int(next.Add(1)) - 1; i < len(parts); i = int(next.Add(1)) - 1 {
-				answers[i].result, answers[i].why = parts[i].decide(s)
-				if answers[i].result == porcupine.Illegal {
+			for key := next.Add(1) - 1; key < keys; key = next.Add(1) - 1 {
+				p := d.part(key)
+				if len(p.ops) == 0 {
+					continue
+				}
+				informative := p.informative()
+				result, why := p.decide(s)
+				if result == porcupine.Illegal {
 					hurry.Do(func() { time.AfterFunc(time.Since(start)+100*time.Millisecond, func() { s.stopped.Store(true) }) })
 				}
+				mu.Lock()
+				all.informative += informative
+				all.add(key, result, why)
+				mu.Unlock()
 			}
 		})
 	}
 	workers.Wait()
-	return answers
+	return all
 }

@@ -35,4 +35,7 @@ func By(n, groups int, of func(position int) int32) Groups {
 }
 
 // Of returns the positions in a group, ascending. The caller must not change them.
-func (gs Groups) Of(group int) []int32 { return gs.positions[gs.starts[group]:gs.starts[group+1]] }
+func (gs Groups) Of(group int32) []int32 { return gs.positions[gs.starts[group]:gs.starts[group+1]] }
+
+// Len returns the number of positions in all groups together.
+func (gs Groups) Len() int { return len(gs.positions) }
