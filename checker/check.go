@@ -113,6 +113,10 @@ func (j *judged) violates() bool {
 		j.lease.undecided || j.fence.late || j.writers != nil && j.writers.violates()
 }
 
+// manyKept is the number of kept locks from which judge makes room for all remaining ones. The
+// copies from growing step by step would take more memory.
+const manyKept = 1 << 16
+
 // judge judges every suspect lock, and adds it to the tally and the findings. It keeps in cs.locks
 // the locks that the verdicts or porcupine need, and returns their results.
 func (cs *claims) judge() (kept []judged) {
@@ -122,7 +126,12 @@ func (cs *claims) judge() (kept []judged) {
 			suspects++
 		}
 	}
+	left := suspects
 	for b := range cs.batches() {
+		if len(kept) > manyKept {
+			cs.locks, kept = slices.Grow(cs.locks, left), slices.Grow(kept, left)
+		}
+		left -= len(b.locks)
 		js := cs.judgeBatch(b)
 		cs.findWorkload(&cs.findings, b)
 		for i := range js {
