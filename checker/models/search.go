@@ -3,6 +3,7 @@ package models
 import (
 	"fmt"
 	"hash/maphash"
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -32,6 +33,19 @@ func (p *problem) add(n int, op *history.Op, input any) {
 	p.ops = append(p.ops, porcupine.Operation{ClientId: int(op.Process), Input: input, Output: n, Call: op.Call, Return: op.Ret})
 }
 
+// fitsInOrder reports whether the operations are possible in the order in which they were added.
+func (p *problem) fitsInOrder() bool {
+	state, called := p.begin, int64(math.MinInt64)
+	for _, op := range p.ops {
+		possible, next := p.step(state, op.Input)
+		if !possible || op.Return < called {
+			return false
+		}
+		state, called = next, max(called, op.Call)
+	}
+	return true
+}
+
 // afterEnd is the state after the end of the history. Everything is possible there, and
 // an operation placed there never took effect.
 type afterEnd struct{}
@@ -52,6 +66,9 @@ type searches struct {
 func (s *searches) run(p problem) (porcupine.CheckResult, string) {
 	if len(p.ops) > maxOperations {
 		return porcupine.Unknown, fmt.Sprintf("%d operations are too many for a search: the limit is %d", len(p.ops), maxOperations)
+	}
+	if p.fitsInOrder() {
+		return porcupine.Ok, "" // starting a search for each of a million short keys would use up the time
 	}
 	ops := append(p.ops, porcupine.Operation{Call: history.Never - 2, Return: history.Never - 1}) // the end
 	each, used := int64(len(ops)/8+200), atomic.Int64{}
