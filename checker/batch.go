@@ -36,20 +36,18 @@ func (cs *claims) batches() iter.Seq[*batch] {
 		if len(keys) == 0 {
 			return
 		}
-		grants := cs.survey(rank, len(keys))
-		n := (len(keys) + batchSize - 1) / batchSize
+		ops, grants := cs.survey(rank, len(keys))
 		batchOf := func(key int32) int32 {
 			if rank[key] == group.None {
 				return group.None
 			}
 			return rank[key] / batchSize
 		}
-		ops := group.By(len(h.Ops), n, func(i int) int32 { return batchOf(h.Ops[i].Key) })
-		notices := group.By(len(h.Notices), n, func(i int) int32 { return batchOf(h.Notices[i].Key) })
-		applied := group.By(len(h.Applied), n, func(i int) int32 { return batchOf(h.Applied[i].Key) })
-		for i := range int32(n) {
+		notices := group.By(len(h.Notices), len(ops), func(i int) int32 { return batchOf(h.Notices[i].Key) })
+		applied := group.By(len(h.Applied), len(ops), func(i int) int32 { return batchOf(h.Applied[i].Key) })
+		for i := range int32(len(ops)) {
 			first := int(i) * batchSize
-			b := &batch{locks: make([]lock, min(batchSize, len(keys)-first)), ops: ops.Of(i), notices: notices.Of(i), applied: applied.Of(i), rank: rank}
+			b := &batch{locks: make([]lock, min(batchSize, len(keys)-first)), ops: ops[i], notices: notices.Of(i), applied: applied.Of(i), rank: rank}
 			for j := range b.locks {
 				b.locks[j] = lock{id: keys[first+j], holds: make([]hold, 0, grants[first+j])}
 			}
@@ -62,18 +60,27 @@ func (cs *claims) batches() iter.Seq[*batch] {
 }
 
 // survey finds what all batches share: the faults, the end of the history and the longest lease.
-// It returns the number of granted acquires of each suspect lock, by its rank.
-func (cs *claims) survey(rank []int32, suspects int) (grants []int32) {
+// In the same pass, it finds the positions of the operations of each batch, and the number of
+// granted acquires of each suspect lock, by its rank.
+func (cs *claims) survey(rank []int32, suspects int) (ops [][]int32, grants []int32) {
 	cs.readOthers()
 	cs.end = cs.h.End()
-	grants = make([]int32, suspects)
+	ops, grants = make([][]int32, (suspects+batchSize-1)/batchSize), make([]int32, suspects)
+	for i := range ops {
+		ops[i] = make([]int32, 0, len(cs.h.Ops)/len(ops))
+	}
 	for i := range cs.h.Ops {
 		op := &cs.h.Ops[i]
-		if op.Outcome != history.Done || op.Kind != history.KindAcquire && op.Kind != history.KindRenew || rank[op.Key] == group.None {
+		n := rank[op.Key]
+		if n == group.None {
+			continue
+		}
+		ops[n/batchSize] = append(ops[n/batchSize], int32(i))
+		if op.Outcome != history.Done || op.Kind != history.KindAcquire && op.Kind != history.KindRenew {
 			continue
 		}
 		if op.Kind == history.KindAcquire {
-			grants[rank[op.Key]]++
+			grants[n]++
 		}
 		if lease, _ := cs.termOf(op); lease > 0 {
 			cs.longest = max(cs.longest, lease+op.Ret-op.Call)
@@ -83,5 +90,5 @@ func (cs *claims) survey(rank []int32, suspects int) (grants []int32) {
 		// Stories wait for many leases, so the time that a grant took says little about its lease.
 		cs.longest = max(cs.requested, cs.stated)
 	}
-	return grants
+	return ops, grants
 }
