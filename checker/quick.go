@@ -23,31 +23,42 @@ type quickResult struct {
 // current is the hold of one process during the quick check.
 type current struct {
 	hold
-	key int32
+	key  int32
+	held bool
 }
 
-// holders has the current hold of each process. It reuses holds, since a history may have a new
-// process for each grant.
+// holders has the current hold of each process. A history may have a new process for each grant,
+// so many processes share the memory for their holds.
 type holders struct {
-	of    []*current // by process; nil if it holds no lock
+	of    []*current // by process; &none if it has no hold of its own
+	none  current
 	spare []*current
 }
 
-// begin returns the hold of a process, which the caller fills in.
-func (hs *holders) begin(process int32) *current {
-	switch n := len(hs.spare); {
-	case hs.of[process] != nil:
-	case n > 0:
+// manyProcesses is the number of processes from which sharing is worth its time.
+const manyProcesses = 1024
+
+func newHolders(processes int) *holders {
+	hs := &holders{of: make([]*current, processes)}
+	for i := range hs.of {
+		hs.of[i] = &hs.none
+	}
+	return hs
+}
+
+// lend gives a process a hold of its own.
+func (hs *holders) lend(process int32) *current {
+	if n := len(hs.spare); n > 0 {
 		hs.of[process], hs.spare = hs.spare[n-1], hs.spare[:n-1]
-	default:
+	} else {
 		hs.of[process] = new(current)
 	}
 	return hs.of[process]
 }
 
-// end ends the hold of a process.
-func (hs *holders) end(process int32) {
-	hs.spare, hs.of[process] = append(hs.spare, hs.of[process]), nil
+// takeBack takes back the hold of a process, which must have ended.
+func (hs *holders) takeBack(process int32) {
+	hs.spare, hs.of[process] = append(hs.spare, hs.of[process]), &hs.none
 }
 
 // quickCheck reads a history once and reports for each lock whether all its holds were
@@ -77,7 +88,7 @@ func (cs *claims) quickCheck() []quickResult {
 	for i := range h.Notices {
 		locks[h.Notices[i].Key].suspect = true
 	}
-	clients := holders{of: make([]*current, len(h.Processes))}
+	clients := newHolders(len(h.Processes))
 	dies := make([]bool, len(h.Processes)) // a fault kills the client
 	for i := range h.Other {
 		if e := &h.Other[i]; e.Process == history.Nemesis && e.EndsClients() {
@@ -118,20 +129,22 @@ func (cs *claims) quickCheck() []quickResult {
 				}
 				continue
 			}
-			if c != nil && !locks[c.key].suspect {
+			if c.held && !locks[c.key].suspect {
 				// The process holds two locks at once, or was granted one lock twice.
 				locks[c.key].suspect, l.suspect = true, true
 			}
 			lease, until := cs.termOf(op)
-			c = clients.begin(op.Process)
+			if c == &clients.none {
+				c = clients.lend(op.Process)
+			}
 			c.grant(op, lease, until)
-			c.key = op.Key
+			c.key, c.held = op.Key, true
 			l.grants++
 			l.leases = l.leases || lease > 0
 			l.last = max(l.last, op.Ret)
 			l.suspect = l.suspect || dies[op.Process] || lease == 0 && !c.everBelieved()
 		case history.KindRelease:
-			if c == nil || c.key != op.Key || op.Outcome == history.Failed || l.end > c.confirmed || c.lease > 0 && op.Call > c.seen+c.lease+grace {
+			if !c.held || c.key != op.Key || op.Outcome == history.Failed || l.end > c.confirmed || c.lease > 0 && op.Call > c.seen+c.lease+grace {
 				l.suspect = true
 				continue
 			}
@@ -142,11 +155,13 @@ func (cs *claims) quickCheck() []quickResult {
 			}
 			l.contended = l.contended || c.asked < l.end
 			l.end = op.Call
-			clients.end(op.Process)
+			if c.held = false; len(clients.of) > manyProcesses {
+				clients.takeBack(op.Process)
+			}
 		case history.KindRenew:
 			switch {
 			case op.Outcome == history.Unknown: // nobody knows whether it extended the lease
-			case c == nil || c.key != op.Key || op.Outcome == history.Failed:
+			case !c.held || c.key != op.Key || op.Outcome == history.Failed:
 				l.suspect = true
 			default:
 				lease, until := cs.termOf(op)
@@ -156,7 +171,7 @@ func (cs *claims) quickCheck() []quickResult {
 		case history.KindCheck:
 			l.suspect = op.Outcome == history.Failed || op.Value == falseValue
 		case history.KindWrite:
-			if c == nil || c.key != op.Key || op.Call <= c.confirmed || op.Call >= c.believed || unrecorded && op.HasToken && (!c.hasToken || op.Token != c.token) {
+			if !c.held || c.key != op.Key || op.Call <= c.confirmed || op.Call >= c.believed || unrecorded && op.HasToken && (!c.hasToken || op.Token != c.token) {
 				l.suspect = true
 			} else if op.HasToken && op.Outcome == history.Done {
 				l.writes++
@@ -165,7 +180,7 @@ func (cs *claims) quickCheck() []quickResult {
 	}
 	end := int64(-1)
 	for _, c := range clients.of {
-		if c == nil || locks[c.key].suspect {
+		if !c.held || locks[c.key].suspect {
 			continue
 		}
 		if end < 0 {
