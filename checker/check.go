@@ -126,6 +126,10 @@ func (cs *claims) judge() (kept []judged) {
 			suspects++
 		}
 	}
+	sampled := suspects > cs.o.budget()
+	if sampled {
+		cs.sample = cs.newSample()
+	}
 	left := suspects
 	for b := range cs.batches() {
 		if len(kept) > manyKept {
@@ -141,7 +145,7 @@ func (cs *claims) judge() (kept []judged) {
 			if w := j.writers; w != nil {
 				cs.writersTally.add(&w.lock, &w.judged)
 			}
-			if j.violates() || !cs.o.NoSecondOpinion && (suspects <= cs.o.budget() || cs.takes(k, j)) {
+			if j.violates() || !cs.o.NoSecondOpinion && (!sampled || cs.takes(k, j)) {
 				k.finder = nil // it points into the batch
 				cs.locks, kept = append(cs.locks, *k), append(kept, *j)
 			}

@@ -201,7 +201,6 @@ func newClaims(h *history.History, o Options) *claims {
 		cs.stated = max(cs.stated, h.Terms[i].TTL)
 	}
 	cs.findings.count = map[string]int{}
-	cs.sample = sample{kept: map[string]int{}, omitted: map[string]int{}}
 	for i, text := range h.Errors {
 		cs.unsent[i] = neverSent(text)
 	}

@@ -16,8 +16,7 @@ type quickResult struct {
 	token     int64 // of the last hold, or minToken
 	grants    int32
 	tokens    int32 // grants with a token
-	writes    int32 // confirmed writes with a token
-	accepted  int32 // writes that the resource accepted
+	writes    int32 // that the resource accepted or, if it has no record, confirmed writes with a token
 }
 
 // current is the hold of one process during the quick check.
@@ -173,7 +172,7 @@ func (cs *claims) quickCheck() []quickResult {
 		case history.KindWrite:
 			if !c.held || c.key != op.Key || op.Call <= c.confirmed || op.Call >= c.believed || unrecorded && op.HasToken && (!c.hasToken || op.Token != c.token) {
 				l.suspect = true
-			} else if op.HasToken && op.Outcome == history.Done {
+			} else if unrecorded && op.HasToken && op.Outcome == history.Done {
 				l.writes++
 			}
 		}
@@ -219,7 +218,7 @@ func (cs *claims) quickResources(locks []quickResult) {
 			l.suspect = true
 		}
 		if a.Accepted {
-			l.accepted++
+			l.writes++
 			highest[a.Key] = a.Token
 		}
 	}

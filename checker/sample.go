@@ -15,6 +15,17 @@ var searched = []string{Mutex, Lease, Token}
 // porcupine, and how many grants the others have.
 type sample struct {
 	kept, omitted map[string]int
+	limit         int // largest number of locks that porcupine can reach for one property
+}
+
+// newSample returns an empty sample.
+func (cs *claims) newSample() sample {
+	s := sample{kept: map[string]int{}, omitted: map[string]int{}, limit: cs.o.budget()}
+	// A nested acquire is no grant. Porcupine's budget for shared locks is only one of time.
+	if !cs.reentrant && !cs.shares() && countGrants(cs.h) > s.limit {
+		s.limit = sampleOf(s.limit)
+	}
+	return s
 }
 
 // takes reports whether porcupine's budget may reach a lock, and counts the lock. It must get the
@@ -28,7 +39,7 @@ func (cs *claims) takes(k *lock, j *judged) (taken bool) {
 		}
 		if q, ok := cs.newQuestion(name, k, j); ok && len(q.grants) > 0 {
 			grants[i] = q.total
-			taken = taken || cs.sample.kept[name] < cs.o.budget()
+			taken = taken || cs.sample.kept[name] < cs.sample.limit
 		}
 	}
 	for i, name := range searched {

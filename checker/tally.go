@@ -26,8 +26,8 @@ func (t *tally) add(k *lock, j *judged) {
 func (t *tally) addCleared(l *quickResult) {
 	t.leases = t.leases || l.leases
 	t.tokens += int(l.tokens)
-	t.accepted += int(l.accepted)
-	t.traced += int(l.accepted)
+	t.accepted += int(l.writes)
+	t.traced += int(l.writes)
 	t.writes += int(l.writes)
 	t.waited = t.waited || l.contended
 }
