@@ -14,6 +14,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/client/protocolcheck"
 	"github.com/lockcheck/lockcheck/internal/guard"
+	"github.com/lockcheck/lockcheck/internal/logfile"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
@@ -176,12 +177,16 @@ func startServers(c *cobra.Command, f protocolFlags, o *protocolcheck.Options) (
 	return local.Close, nil
 }
 
-// showLogs prints what the clients wrote to their standard error.
+// showLogs prints the end of what the clients wrote to their standard error.
 func (a *app) showLogs(dir string) {
+	const most = 16 << 10 // bytes
 	for _, name := range []string{"A", "B"} {
-		b, err := os.ReadFile(filepath.Join(dir, "client-"+name+".log"))
-		if err == nil && len(b) > 0 {
-			fmt.Fprintf(a.stdout, "\nstandard error of %s:\n%s\n", name, printableLines(strings.TrimSpace(string(b))))
+		title, text := "standard error", logfile.End(filepath.Join(dir, "client-"+name+".log"), most+1)
+		if len(text) > most {
+			title = "end of the standard error"
+		}
+		if text != "" {
+			fmt.Fprintf(a.stdout, "\n%s of %s:\n%s\n", title, name, printableLines(strings.TrimSpace(text)))
 		}
 	}
 }

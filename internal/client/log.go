@@ -8,17 +8,26 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockcheck/lockcheck/internal/logfile"
 	"github.com/lockcheck/lockcheck/internal/secret"
 )
 
+// lastWordsWithin is how many bytes at the end of a log are searched for its last words.
+const lastWordsWithin = 1 << 20
+
 // OpenLog returns a standard error for a client. What the client writes there is appended to
-// the file at path, without secrets. The caller must close stderr once the client has started,
-// and call finish once it has ended. The file is complete when finish returns.
+// the [logfile.File] at path, without secrets. The caller must close stderr once the client has
+// started, and call finish once it has ended. The file is complete when finish returns.
 func OpenLog(path string, secrets secret.Set) (stderr *os.File, finish func(), err error) {
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+	file, err := logfile.Open(path)
 	if err != nil {
 		return nil, nil, err
 	}
+	return pipeTo(file, secrets)
+}
+
+// pipeTo is OpenLog for a file that is open. It closes the file.
+func pipeTo(file *logfile.File, secrets secret.Set) (stderr *os.File, finish func(), err error) {
 	written, stderr, err := os.Pipe()
 	if err != nil {
 		file.Close()
@@ -49,10 +58,7 @@ var (
 
 // LastWords returns the line of a client's log that names the error with which the client
 // ended, or "". If something else follows that line, the last line is added.
-func LastWords(log string) string { return lastWords(log, 0) }
-
-// lastWords is LastWords for the part of the log that begins at the offset from.
-func lastWords(log string, from int64) string { return LastWordsIn(tail(log, from)) }
+func LastWords(log string) string { return LastWordsIn(logfile.End(log, lastWordsWithin)) }
 
 // LastWordsIn is LastWords for the text of a log.
 func LastWordsIn(text string) string {
@@ -75,25 +81,4 @@ func LastWordsIn(text string) string {
 		return lines[i] + " ... " + lines[0]
 	}
 	return lines[0]
-}
-
-// tail returns the last megabyte of a file after the offset from, or as much as can be read.
-func tail(path string, from int64) string {
-	f, err := os.Open(path)
-	if err != nil {
-		return ""
-	}
-	defer f.Close()
-	_, _ = f.Seek(max(from, fileSize(path)-1<<20), io.SeekStart) // if that fails, all of it is read
-	text, _ := io.ReadAll(f)
-	return string(text)
-}
-
-// fileSize returns the size of a file, or 0 if there is none.
-func fileSize(path string) int64 {
-	info, err := os.Stat(path)
-	if err != nil {
-		return 0
-	}
-	return info.Size()
 }

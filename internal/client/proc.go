@@ -12,6 +12,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/guard"
+	"github.com/lockcheck/lockcheck/internal/logfile"
 	"github.com/lockcheck/lockcheck/internal/secret"
 )
 
@@ -48,9 +49,8 @@ type Proc struct {
 
 // process is the program of a Proc. It leads a process group.
 type process struct {
-	log       string // file with its standard error, "" for none
-	logStart  int64  // what comes before this offset is from earlier processes
-	finishLog func() // see OpenLog
+	log       *logfile.File // its standard error, nil for none
+	finishLog func()        // see OpenLog
 	cmd       *exec.Cmd
 	stdin     *os.File
 	stdout    *os.File
@@ -88,16 +88,20 @@ func Start(o Options) (*Proc, error) {
 	}
 	childFiles = append(childFiles, stdoutW)
 	cmd.Stdin, cmd.Stdout = stdinR, stdoutW
-	finishLog, logStart := func() {}, fileSize(o.Stderr)
+	var log *logfile.File
+	finishLog := func() {}
 	if o.Stderr != "" {
-		var log *os.File
-		if log, finishLog, err = OpenLog(o.Stderr, o.Secrets); err != nil {
+		var stderr *os.File
+		if log, err = logfile.Open(o.Stderr); err == nil {
+			stderr, finishLog, err = pipeTo(log, o.Secrets)
+		}
+		if err != nil {
 			stdinW.Close()
 			stdoutR.Close()
 			return nil, fmt.Errorf("start client %s: %w", o.Name, err)
 		}
-		childFiles = append(childFiles, log)
-		cmd.Stderr = log
+		childFiles = append(childFiles, stderr)
+		cmd.Stderr = stderr
 	}
 	start := cmd.Start
 	if o.Start != nil {
@@ -108,7 +112,7 @@ func Start(o Options) (*Proc, error) {
 		stdoutR.Close()
 		return nil, fmt.Errorf("start client %s: %w", o.Name, err)
 	}
-	p := &process{log: o.Stderr, logStart: logStart, finishLog: finishLog, cmd: cmd, stdin: stdinW, stdout: stdoutR, via: o.Via, output: bufio.NewReader(stdoutR)}
+	p := &process{log: log, finishLog: finishLog, cmd: cmd, stdin: stdinW, stdout: stdoutR, via: o.Via, output: bufio.NewReader(stdoutR)}
 	c, read := converse(o, p)
 	go p.reap(c, read)
 	return &Proc{c, p}, nil
@@ -227,8 +231,10 @@ func (p *process) reap(c *Conversation, read <-chan struct{}) {
 		why = ended.Error()
 	}
 	p.finishLog()
-	if words := lastWords(p.log, p.logStart); words != "" {
-		why += ": " + words
+	if p.log != nil {
+		if words := LastWordsIn(p.log.End(lastWordsWithin)); words != "" {
+			why += ": " + words
+		}
 	}
 	c.end(why)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/guard"
+	"github.com/lockcheck/lockcheck/internal/logfile"
 	"github.com/lockcheck/lockcheck/internal/program"
 	"github.com/lockcheck/lockcheck/internal/shell"
 	"github.com/lockcheck/lockcheck/internal/sleep"
@@ -22,7 +23,7 @@ type command struct {
 	*player
 	script string
 	values program.Values
-	log    *logFile
+	log    *logfile.File
 }
 
 func (p *player) newCommand(name, script string, v program.Values) (*command, error) {

@@ -12,13 +12,13 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/logfile"
 )
 
 // Limits for the output of commands, in bytes.
 const (
 	longestLine = 64 << 10 // the rest of a line is dropped
 	longestTail = 8 << 10
-	largestLog  = 16 << 20 // a log then begins anew
 )
 
 // newOutput returns both ends of a command's output. Most programs write each line to a terminal at
@@ -97,32 +97,20 @@ func (p *player) describe(err error, t *tail) string {
 	return err.Error()
 }
 
-// logFile is a file of bounded size in the run's folder. Its methods may be called concurrently.
-type logFile struct {
-	mu   sync.Mutex
-	file *os.File
-	size int
-}
-
-func (p *player) openLog(name string) (*logFile, error) {
-	f, err := os.OpenFile(filepath.Join(p.logs, name+".log"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+// openLog opens a log in the run's folder until the run ends.
+func (p *player) openLog(name string) (*logfile.File, error) {
+	f, err := logfile.Open(filepath.Join(p.logs, name+".log"))
 	if err != nil {
 		return nil, err
 	}
 	p.cleanups = append(p.cleanups, f.Close)
-	return &logFile{file: f}, nil
+	return f, nil
 }
 
 // keep hides the secrets in a line, and adds it to a log and a tail. The log has the time of its
 // arrival, as the diagram shows it.
-func (p *player) keep(line string, l *logFile, t *tail) {
+func (p *player) keep(line string, l *logfile.File, t *tail) {
 	line = p.secrets.Hide(line)
 	t.add(line)
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.size > largestLog && l.file.Truncate(0) == nil {
-		l.size, _ = fmt.Fprintf(l.file, "lockcheck dropped the first lines of this log, because it was larger than %d MB\n", largestLog>>20)
-	}
-	n, _ := fmt.Fprintf(l.file, "%9.1f  %s\n", p.now().Seconds()*1e3, line) // a full disk must not block the program
-	l.size += n
+	fmt.Fprintf(l, "%9.1f  %s\n", p.now().Seconds()*1e3, line) // a full disk must not block the program
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/guard"
+	"github.com/lockcheck/lockcheck/internal/logfile"
 	"github.com/lockcheck/lockcheck/internal/program"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/verdict"
@@ -30,7 +31,7 @@ type replica struct {
 	name   string
 	values program.Values // with its proxies
 	direct program.Values // with the servers themselves, for its probe
-	log    *logFile
+	log    *logfile.File
 
 	*execution // the latest; nil before the first
 

@@ -6,12 +6,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/guard"
+	"github.com/lockcheck/lockcheck/internal/logfile"
 )
 
 // process is a server that runs as a process.
@@ -135,20 +135,11 @@ const (
 
 // tail returns the last lines of a log, for use at the end of a message.
 func tail(path string) string {
-	f, err := os.Open(path)
-	if err != nil {
+	if _, err := os.Stat(path); err != nil {
 		return ""
 	}
-	defer f.Close()
-	if size, err := f.Seek(0, io.SeekEnd); err == nil {
-		_, err = f.Seek(max(0, size-tailBytes), io.SeekStart)
-		if err != nil {
-			return ""
-		}
-	}
-	b, err := io.ReadAll(io.LimitReader(f, tailBytes))
-	text := strings.TrimSpace(strings.ToValidUTF8(string(b), "?"))
-	if err != nil || text == "" {
+	text := strings.TrimSpace(strings.ToValidUTF8(logfile.End(path, tailBytes), "?"))
+	if text == "" {
 		return fmt.Sprintf("; %s is empty", path)
 	}
 	lines := strings.Split(text, "\n")
