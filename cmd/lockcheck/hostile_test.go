@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/logfile"
 )
 
 // hostile is a client program that misbehaves in the way that its argument names.
@@ -68,6 +69,16 @@ func hostile() {
 				for {
 					_, _ = out.WriteString(strings.Repeat("x", 1<<16))
 				}
+			case "logs":
+				fmt.Fprintln(os.Stderr, "first words")
+				for range 3 * logfile.Largest >> 20 {
+					_, _ = os.Stderr.WriteString(strings.Repeat("DEBUG retrying the connection...\n", 1<<15))
+				}
+				crash("cannot log in to redis://:sesame@127.0.0.1:1")
+			case "notices":
+				for {
+					say(`{"f":"lost","key":"k"}`)
+				}
 			case "many-lines":
 				for {
 					say(`{"id":%d,"type":"fail","error":"busy"}`, r.ID)
@@ -107,6 +118,7 @@ func TestHostileClients(t *testing.T) {
 		{"half", exitEnvironment, `line 2 of client A's output is wrong: it is not JSON`},
 		{"floods", exitEnvironment, "client A wrote a line of more than 1048576 bytes"},
 		{"many-lines", exitEnvironment, "line 3 of client A's output is wrong: it answers request 2, which is not open"},
+		{"notices", exitEnvironment, "line 3 of client A's output is wrong: it is a loss notice, but the client has already sent one for each acquire"},
 		{"forks", exitEnvironment, "ended by itself (exit status 0)"},
 		{"hangs", exitInconclusive, "A did not answer the acquire in time"},
 		{"deaf", exitEnvironment, `did not answer "open" within 15s`},

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -36,6 +37,9 @@ import (
 //	trusting     relies on a grant however late it comes
 //	sleepy=D     takes this long for its first request to the resource
 //	error=TEXT   logs TEXT, and gives it as the reason for refusals
+//	number=FORM  prints each number in this form, in which N stands for its digits
+//	bom          begins its output with a byte order mark
+//	blank        ends its lines with CRLF, and adds empty ones
 func spoilt() {
 	l := &spoiltLock{words: map[string]string{"can": "lease,renew", "error": "busy"}, held: map[string]string{}}
 	for _, arg := range os.Args[1:] {
@@ -43,6 +47,9 @@ func spoilt() {
 		l.words[name] = value
 	}
 	fmt.Fprintln(os.Stderr, l.words["error"])
+	if l.has("bom") {
+		fmt.Print("\uFEFF")
+	}
 	for in := json.NewDecoder(os.Stdin); ; {
 		var q client.Request
 		if in.Decode(&q) != nil || q.F == "close" {
@@ -58,8 +65,19 @@ func spoilt() {
 		case err != nil:
 			r.Type, r.Error = history.Info, err.Error()
 		}
-		_ = json.NewEncoder(os.Stdout).Encode(r)
+		l.print(r)
 	}
+}
+
+func (l *spoiltLock) print(r client.Response) {
+	line, _ := json.Marshal(r)
+	if l.has("number") {
+		line = regexp.MustCompile(`":(\d+)`).ReplaceAll(line, []byte(`":`+strings.ReplaceAll(l.words["number"], "N", "${1}")))
+	}
+	if l.has("blank") {
+		line = append(line, "\r\n\r\n "...)
+	}
+	fmt.Printf("%s\n", line)
 }
 
 // crash ends the program as Node does.

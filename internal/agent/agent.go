@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -147,10 +148,11 @@ func (a *agent) passRequests(harness io.Reader, requests io.WriteCloser) {
 // passAnswers passes answers and loss notices on to the harness until the client ends. It adds
 // the time since the last request.
 func (a *agent) passAnswers(answers io.Reader, harness io.Writer) {
-	for lines := bufio.NewReader(answers); ; {
-		line, err := lines.ReadBytes('\n')
-		var r client.Response
-		if json.Unmarshal(line, &r) == nil {
+	for lines := bufio.NewReaderSize(answers, client.MaxLine+len("\n")); ; {
+		line, err := lines.ReadSlice('\n')
+		if errors.Is(err, bufio.ErrBufferFull) {
+			err = nil // the harness refuses the line when it has read this much
+		} else if r, wrong := client.Parse(client.Trim(line)); wrong == nil {
 			a.mu.Lock()
 			r.After, r.Elapsed = a.last, max(1, time.Since(a.readAt).Nanoseconds())
 			a.mu.Unlock()

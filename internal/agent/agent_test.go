@@ -142,6 +142,16 @@ func TestFrozenClientEndsWithItsAgent(t *testing.T) {
 	}
 }
 
+// Without the agent's time, a delay on the way would count against the lock.
+func TestAnswersGetTheirTimeInAnyNotation(t *testing.T) {
+	var passed strings.Builder
+	a := &agent{last: 2, readAt: time.Now()}
+	a.passAnswers(strings.NewReader("\uFEFF"+`{"id":2.0,"token":"9007199254740993"}`+"\r\n\nhello\n"), &passed)
+	if !regexp.MustCompile(`^\{"id":2,"token":9007199254740993,"after":2,"elapsed":\d+\}\n\nhello\n$`).MatchString(passed.String()) {
+		t.Errorf("the harness got %q", passed.String())
+	}
+}
+
 func TestAddressesOfOthersStay(t *testing.T) {
 	a := &agent{via: []string{"127.0.0.1:7"}}
 	for _, address := range []string{"redis://10.0.0.1:7", "redis://127.0.0.1:8", ""} {

@@ -110,7 +110,7 @@ func TestPermits(t *testing.T) {
 	for fields, want := range map[string]string{
 		`"capabilities":["semaphore"]`:                      `needs "permits"`,
 		`"capabilities":["semaphore"],"permits":-1`:         `needs "permits"`,
-		`"capabilities":["semaphore"],"permits":"2"`:        "permits of type int",
+		`"capabilities":["semaphore"],"permits":"two"`:      `"permits" must be a number`,
 		`"capabilities":["semaphore","shared"],"permits":2`: "not both",
 		`"permits":2`: `does not declare "semaphore"`,
 	} {

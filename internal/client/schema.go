@@ -2,6 +2,7 @@ package client
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 
@@ -56,7 +57,7 @@ func Schema() []byte {
 }
 
 // Validate checks a line against the definition of a message. A null field
-// counts as missing.
+// counts as missing, and numbers count as [Parse] reads them.
 func Validate(message string, line []byte) error {
 	root := protocolSchema()
 	if root.Defs[message] == nil {
@@ -67,9 +68,12 @@ func Validate(message string, line []byte) error {
 	if err != nil {
 		return err
 	}
-	var v map[string]any
-	if err := json.Unmarshal(line, &v); err != nil {
+	if line, err = plainNumbers(line); err != nil {
 		return err
+	}
+	var v map[string]any
+	if json.Unmarshal(line, &v) != nil {
+		return errors.New("it has a number that is too large")
 	}
 	maps.DeleteFunc(v, func(_ string, field any) bool { return field == nil })
 	return resolved.Validate(v)

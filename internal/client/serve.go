@@ -77,7 +77,7 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, b backends.Backend,
 
 func readRequests(ctx context.Context, in io.Reader, requests chan<- Request) error {
 	lines := bufio.NewScanner(in)
-	lines.Buffer(make([]byte, 0, 4096), maxLine)
+	lines.Buffer(make([]byte, 0, 4096), MaxLine)
 	for n := 1; lines.Scan(); n++ {
 		var r Request
 		if err := json.Unmarshal(lines.Bytes(), &r); err != nil {

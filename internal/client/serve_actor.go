@@ -203,7 +203,7 @@ func AskResource(ctx context.Context, web *http.Client, method, url string) (str
 		return "", err
 	}
 	defer resp.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(resp.Body, maxLine/2))
+	body, err := io.ReadAll(io.LimitReader(resp.Body, MaxLine/2))
 	if err != nil {
 		return "", fmt.Errorf("read the resource's answer: %w", err)
 	}

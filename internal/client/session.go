@@ -14,9 +14,6 @@ import (
 	"github.com/lockcheck/lockcheck/internal/secret"
 )
 
-// maxLine is the longest line that a client may write.
-const maxLine = 1 << 20
-
 // session is what the conversations with the actors of one process share. It writes their
 // requests, and passes each message of the client on to its actor.
 type session struct {
@@ -171,7 +168,7 @@ func (s *session) writeQueued() {
 // readOutput records the output of the client until it ends.
 func (s *session) readOutput() {
 	lines := bufio.NewScanner(s.program)
-	lines.Buffer(make([]byte, 0, 4096), maxLine)
+	lines.Buffer(make([]byte, 0, 4096), MaxLine+len("\n"))
 	for n := 1; lines.Scan(); n++ {
 		if err := s.handleLine(lines.Bytes()); err != nil {
 			s.fail(fmt.Errorf("line %d of client %s's output is wrong: %w: %s", n, s.process, err, excerpt([]byte(s.secrets.Hide(lines.Text())))))
@@ -179,7 +176,7 @@ func (s *session) readOutput() {
 		}
 	}
 	if errors.Is(lines.Err(), bufio.ErrTooLong) {
-		s.fail(fmt.Errorf("client %s wrote a line of more than %d bytes", s.process, maxLine))
+		s.fail(fmt.Errorf("client %s %w", s.process, ErrLongLine))
 	}
 }
 
@@ -194,13 +191,12 @@ func excerpt(l []byte) string {
 
 // handleLine records one line of the client's output.
 func (s *session) handleLine(l []byte) error {
-	var r Response
-	if err := json.Unmarshal(l, &r); err != nil {
-		var syntax *json.SyntaxError
-		if errors.As(err, &syntax) {
-			return errors.New("it is not JSON (only answers may go to standard output; write logs to standard error)")
-		}
-		return fmt.Errorf("it is not an answer: %w", err)
+	if l = Trim(l); len(l) == 0 {
+		return nil
+	}
+	r, err := Parse(l)
+	if err != nil {
+		return err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -102,7 +102,7 @@ func TestBadAdapters(t *testing.T) {
 		{"hangs", wrong, "acquire of a free lock is granted", "it gave no answer for 3s: does it flush", `→ {"id":2,"f":"acquire"`},
 		{"floods", wrong, "acquire of a free lock is granted", "more than 100 lines that nobody asked for", ""},
 		{"long-line", wrong, "acquire of a free lock is granted", "a line of more than 1048576 bytes", ""},
-		{"text-token", wrong, "acquire of a free lock is granted", "a field of a wrong kind: token", `"token":"`},
+		{"text-token", wrong, "acquire of a free lock is granted", `a field of a wrong kind: "token" must be a number`, `"token":"`},
 		{"old-protocol", wrong, "open connects", "a field of a wrong kind: protocol", `"protocol":0`},
 		{"odd-capability", wrong, "open connects", "a field of a wrong kind: capabilities", `"waits"`},
 		{"odd-type", wrong, "acquire of a free lock is granted", `its answer has the type "granted"`, `"granted"`},
@@ -264,7 +264,7 @@ func (a *fileLock) twist(q client.Request, r fields) fields {
 		r["type"] = "info"
 	case q.F != "acquire" || r["type"] != "ok":
 	case a.kind == "text-token":
-		r["token"] = fmt.Sprint(r["token"])
+		r["token"] = fmt.Sprint("t", r["token"])
 	case a.kind == "no-token":
 		delete(r, "token")
 	case a.kind == "same-token":

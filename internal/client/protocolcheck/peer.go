@@ -22,11 +22,8 @@ import (
 	"github.com/lockcheck/lockcheck/internal/secret"
 )
 
-// Limits on a client's output.
-const (
-	maxLine  = 1 << 20
-	maxStray = 100 // unsolicited lines
-)
+// maxStray is how many unsolicited lines a client may write.
+const maxStray = 100
 
 // killTimeout is how long killed processes may take to end.
 const killTimeout = 10 * time.Second
@@ -141,14 +138,17 @@ func (p *peer) read() {
 			p.mu.Lock()
 			p.rest = line
 			p.mu.Unlock()
-			if len(line) > maxLine {
-				p.stopReading(fmt.Errorf("it wrote a line of more than %d bytes", maxLine))
+			if len(line) > client.MaxLine {
+				p.stopReading(fmt.Errorf("it %w", client.ErrLongLine))
 				return
 			}
 		}
 		p.mu.Lock()
 		p.rest = nil
 		p.mu.Unlock()
+		if line = client.Trim(line); len(line) == 0 {
+			continue
+		}
 		select {
 		case p.lines <- line:
 		default:
@@ -193,7 +193,7 @@ func (p *peer) send(r client.Request, more map[string]any) (string, error) {
 func (p *peer) noAnswer(request, why string) *faulty {
 	f := &faulty{fatal: true, messages: []string{"→ " + request}}
 	p.mu.Lock()
-	rest, broken := p.rest, p.broken
+	rest, broken := client.Trim(p.rest), p.broken
 	p.mu.Unlock()
 	exited := false
 	select {
@@ -295,12 +295,14 @@ func (p *peer) parse(e *exchange, line []byte, r client.Request) (answer bool, e
 		return false, errors.New("it wrote a line that is not JSON: only answers may go to standard output, logs go to standard error")
 	}
 	var head struct {
-		ID   *json.Number `json:"id"`
-		Type history.Type `json:"type"`
-		F    string       `json:"f"`
+		ID json.RawMessage `json:"id"`
+		F  any             `json:"f"`
 	}
-	if err := json.Unmarshal(line, &head); err != nil {
-		return false, fmt.Errorf("it wrote a line that is not an answer: %w", err)
+	if json.Unmarshal(line, &head) != nil {
+		return false, errors.New("it wrote a line that is not an answer, which is a JSON object")
+	}
+	if string(head.ID) == "null" {
+		head.ID = nil
 	}
 	if head.F == history.Lost && head.ID == nil {
 		return false, p.checkNotice(line)
@@ -308,26 +310,30 @@ func (p *peer) parse(e *exchange, line []byte, r client.Request) (answer bool, e
 	if head.ID == nil {
 		return false, errors.New("its line has no id: an answer repeats the id of its request")
 	}
-	id, err := head.ID.Int64()
+	// The id is read alone, because an answer with another wrong field still ends the exchange.
+	answered, err := client.Parse(fmt.Appendf(nil, `{"id":%s}`, head.ID))
+	id := answered.ID
 	switch {
 	case err != nil:
-		return false, fmt.Errorf("its id is %s, not the number of a request", *head.ID)
+		return false, fmt.Errorf("its id is %s, not the number of a request", p.excerpt(head.ID))
 	case id < p.awaited && id > 0:
 		return false, fmt.Errorf("it answered request %d a second time", id)
 	case id != p.awaited:
 		return false, fmt.Errorf("it answered request %d, but request %d was open: an answer repeats the id of its request", id, p.awaited)
 	}
-	switch head.Type {
+	response, err := client.Parse(line)
+	if err != nil {
+		return true, fmt.Errorf("its answer has a field of a wrong kind: %w", err)
+	}
+	switch response.Type {
 	case history.OK, history.Fail, history.Info:
 	default:
-		return true, fmt.Errorf(`its answer has the type %q, not "ok", "fail" or "info"`, head.Type)
+		return true, fmt.Errorf(`its answer has the type %q, not "ok", "fail" or "info"`, response.Type)
 	}
-	if err := client.Validate(client.AnswerTo(r.F, head.Type), line); err != nil {
+	if err := client.Validate(client.AnswerTo(r.F, response.Type), line); err != nil {
 		return true, fmt.Errorf("its answer has a field of a wrong kind: %s", reason(err))
 	}
-	if err := json.Unmarshal(line, &e.Response); err != nil {
-		return true, fmt.Errorf("its answer cannot be read: %w", err)
-	}
+	e.Response = response
 	return true, nil
 }
 
@@ -337,8 +343,11 @@ func (p *peer) checkNotice(line []byte) error {
 	if err := client.Validate(client.LostNote, line); err != nil {
 		return err
 	}
-	var notice client.Response
-	if p.hello.Can(client.CanActors) && (json.Unmarshal(line, &notice) != nil || notice.Actor != p.name) {
+	notice, err := client.Parse(line)
+	if err != nil {
+		return err
+	}
+	if p.hello.Can(client.CanActors) && notice.Actor != p.name {
 		return fmt.Errorf(`it declares "actors", so its loss notice needs "actor":%q`, p.name)
 	}
 	return nil
