@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"os"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -12,9 +13,13 @@ import (
 	"github.com/lockcheck/lockcheck/reports"
 )
 
+// keptPasses is the default of --keep.
+const keptPasses = 20
+
 func (a *app) watchCommand() *cobra.Command {
 	var f runFlags
 	var within time.Duration
+	var keep int
 	c := &cobra.Command{
 		Use:   "watch [NAME|FILE]",
 		Short: "Judge a lock while something else disturbs it, such as a chaos engine",
@@ -34,6 +39,9 @@ a violation, 3 if nothing was proved, and 4 if all runs failed.`,
 			if within <= 0 {
 				return usagef("--for %v: must be positive", within)
 			}
+			if keep < 0 {
+				return usagef("--keep %d: cannot be negative", keep)
+			}
 			f.Outsiders, f.parallel = true, 1
 			p, err := newPlan("run", f, args)
 			if err != nil {
@@ -43,7 +51,7 @@ a violation, 3 if nothing was proved, and 4 if all runs failed.`,
 				return err
 			}
 			p.Budget, p.FailFast, p.Expect = within, true, batch.Unviolated{}
-			w := watch{app: a, count: map[reports.Status]int{}}
+			w := watch{app: a, keep: keep, count: map[reports.Status]int{}}
 			_, err = a.runPlan(c.Context(), p.Plan, liveOptions{counts: "violation", deadline: time.Now().Add(within), reported: true}, w.done)
 			w.summarize()
 			if err == nil && c.Context().Err() != nil {
@@ -58,12 +66,15 @@ a violation, 3 if nothing was proved, and 4 if all runs failed.`,
 		_ = c.Flags().MarkHidden(name) // these flags only make sense for single runs
 	}
 	c.Flags().DurationVar(&within, "for", 10*time.Minute, "how long to watch")
+	c.Flags().IntVar(&keep, "keep", keptPasses, "how many of its latest passing runs keep their folders; all other runs keep theirs")
 	return c
 }
 
 // watch adds up what happened in the runs of the command watch.
 type watch struct {
 	*app
+	keep       int      // how many passing runs keep their folders
+	passed     []string // those folders, the oldest first
 	count      map[reports.Status]int
 	unanswered int           // operations
 	longest    time.Duration // that a client took for an operation that does not wait for the lock
@@ -82,8 +93,12 @@ func (w *watch) done(_ batch.Case, r *reports.Run, _ batch.Judgement) {
 	}
 	switch r.Status {
 	case reports.Pass:
+		if w.passed = append(w.passed, r.Dir); len(w.passed) > w.keep {
+			w.err = errors.Join(w.err, os.RemoveAll(w.passed[0]))
+			w.passed = w.passed[1:]
+		}
 	case reports.Violation:
-		w.err = errors.Join(linkLatest(r.Dir), reports.Text(w.stdout, r, w.reportOptions()))
+		w.err = errors.Join(w.err, linkLatest(r.Dir), reports.Text(w.stdout, r, w.reportOptions()))
 		fmt.Fprintln(w.stdout)
 	default:
 		fmt.Fprintf(w.stdout, "%s: %s\n", r.Status, r.Outline())
