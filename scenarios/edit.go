@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/lockcheck/lockcheck/internal/document"
 )
 
 // Edit says how a scenario differs from another one.
@@ -19,13 +21,12 @@ type Edit struct {
 }
 
 // Edit returns a changed copy of the scenario, with a new Source. Fields that do not
-// change keep their comments.
+// change keep their comments. Aliases and merges are written out.
 func (s *Scenario) Edit(e Edit) (*Scenario, error) {
-	var doc yaml.Node
-	if err := yaml.Unmarshal(s.Source, &doc); err != nil {
+	root, err := document.YAML(s.Source)
+	if err != nil {
 		return nil, err
 	}
-	root := resolve(doc.Content[0])
 	root.Style = 0 // a JSON file becomes YAML
 	changes := maps.Clone(e.Fields)
 	if changes == nil {
@@ -59,12 +60,11 @@ func (s *Scenario) Edit(e Edit) (*Scenario, error) {
 		}
 		root.Content = append(root.Content, field...)
 	}
-	doc.HeadComment = ""
 	root.HeadComment = strings.TrimRight(e.Comment, "\n")
 	var b bytes.Buffer
 	enc := yaml.NewEncoder(&b)
 	enc.SetIndent(2)
-	if err := enc.Encode(&doc); err != nil {
+	if err := enc.Encode(root); err != nil {
 		return nil, err
 	}
 	return Parse(s.File, b.Bytes())
@@ -81,9 +81,8 @@ func parsed(text string) *yaml.Node {
 
 // omit returns a list of steps or of entries of the nemesis, without those of omitted faults.
 func (e Edit) omit(list *yaml.Node) *yaml.Node {
-	kept := *resolve(list)
+	kept := *list
 	kept.Content = slices.DeleteFunc(slices.Clone(kept.Content), func(item *yaml.Node) bool {
-		item = resolve(item)
 		for i := 0; i+1 < len(item.Content); i += 2 {
 			if slices.Contains([]string{"fault", "heal", "await"}, item.Content[i].Value) && slices.Contains(e.Omit, item.Content[i+1].Value) {
 				return true

@@ -4,7 +4,7 @@ import "strings"
 
 func scenarioFields(s *Scenario) []field {
 	return []field{
-		{"name", "the scenario's name: small letters, digits and dashes", true, text(&s.Name)},
+		{"name", "the scenario's name, in one line", true, text(&s.Name)},
 		{"summary", "what happens, in one line", false, text(&s.Summary)},
 		{"why", "why the scenario exists", false, text(&s.Why)},
 		{"claims", "ids of the claims and public bug reports that the scenario tests", false, names(&s.Claims, nil)},
@@ -95,7 +95,7 @@ func expectationFields(e *Expectation) []field {
 
 func suiteFields(s *Suite) []field {
 	return []field{
-		{"name", "the suite's name: small letters, digits and dashes", true, text(&s.Name)},
+		{"name", "the suite's name, in one line", true, text(&s.Name)},
 		{"summary", "what it is for, in one line", false, text(&s.Summary)},
 		{"safe_to", "what a lock that passes can be used for, such as: avoid duplicate work", false, text(&s.SafeTo)},
 		{"generate", "true if `lockcheck run` and locktest play generated stories in place of the scenarios", false, boolean(&s.Generate)},

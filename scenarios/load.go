@@ -1,20 +1,18 @@
 package scenarios
 
 import (
-	"bytes"
 	"embed"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"maps"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 
+	"github.com/lockcheck/lockcheck/internal/document"
 	"github.com/lockcheck/lockcheck/internal/registry"
 )
 
@@ -44,7 +42,7 @@ func Load(nameOrFile string) (*Scenario, error) {
 }
 
 func (s source) scenario() (*Scenario, error) {
-	if isSuite(s.file, s.text) {
+	if isSuite(s.text) {
 		return nil, Error{File: s.file, Msg: "is a suite (a list of scenarios), not a scenario: name one scenario"}
 	}
 	sc, err := Parse(s.file, s.text)
@@ -56,7 +54,7 @@ func (s source) scenario() (*Scenario, error) {
 }
 
 func (s source) suite() (*Suite, error) {
-	if !isSuite(s.file, s.text) {
+	if !isSuite(s.text) {
 		return nil, Error{File: s.file, Msg: "is not a suite: it has no field \"scenarios\""}
 	}
 	return ParseSuite(s.file, s.text)
@@ -88,7 +86,7 @@ func LoadAll(namesOrFiles ...string) ([]*Scenario, error) {
 			errs = append(errs, err)
 			continue
 		}
-		if !isSuite(src.file, src.text) {
+		if !isSuite(src.text) {
 			add(src)
 			continue
 		}
@@ -142,13 +140,12 @@ func (s source) members() ([]source, error) {
 
 // List returns the scenarios that come with lockcheck, by name.
 func List() ([]*Scenario, error) {
-	return each(func(s source) bool { return !isSuite(s.file, s.text) }, source.scenario)
+	return each(func(s source) bool { return !isSuite(s.text) }, source.scenario)
 }
 
 // ListSuites returns the suites that come with lockcheck, by name.
 func ListSuites() ([]*Suite, error) {
-	// Parsing is slow, so skip the files that lack the field "scenarios".
-	return each(func(s source) bool { return bytes.Contains(s.text, []byte("scenarios:")) && isSuite(s.file, s.text) }, source.suite)
+	return each(func(s source) bool { return isSuite(s.text) }, source.suite)
 }
 
 // each parses the embedded files for which want returns true, sorted by name.
@@ -172,7 +169,7 @@ func each[T any](want func(source) bool, parse func(source) (T, error)) ([]T, er
 }
 
 func isFile(name string) bool {
-	ext := filepath.Ext(name)
+	ext := strings.ToLower(filepath.Ext(name))
 	return strings.ContainsAny(name, `/\`) || ext == ".yaml" || ext == ".yml" || ext == ".json"
 }
 
@@ -191,15 +188,10 @@ func read(nameOrFile string) (source, error) {
 }
 
 func readFile(name string) (source, error) {
-	f, err := os.Open(name)
+	text, err := document.ReadFile(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return source{}, fmt.Errorf("scenario file %s %w", name, ErrNotFound)
 	}
-	if err != nil {
-		return source{}, fmt.Errorf("scenario file: %w", err)
-	}
-	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, maxSize+1))
 	if err != nil {
 		return source{}, fmt.Errorf("scenario file: %w", err)
 	}

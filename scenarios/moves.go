@@ -84,7 +84,7 @@ func (m Move) YAML() string {
 // MovesFile returns the text of a scenario with moves. It has the fields that such a story needs,
 // and no others.
 func MovesFile(s *Scenario) []byte {
-	text := fmt.Appendf(nil, "name: %s\n", s.Name)
+	text := fmt.Appendf(nil, "name: %s\n", plain(s.Name))
 	for _, f := range [][2]string{
 		{"summary", plain(s.Summary)}, {"clients", list(s.Clients)}, {"nodes", flow(s.Nodes)}, {"key", plain(s.Key)}, {"ttl", s.TTL.String()},
 		{"backends", list(s.For.Backends)}, {"resources", list(s.Resources)}, {"assume", list(s.Assume)}, {"violates", s.Violates},
@@ -156,7 +156,7 @@ func (v *validator) nodes() {
 // knownClients reports the names that are neither "" nor a client.
 func (v *validator) knownClients(line int, names ...string) {
 	for _, name := range names {
-		if name != "" && !slices.Contains(v.scenario.Clients, name) {
+		if name != "" && !v.errs.full() && !slices.Contains(v.scenario.Clients, name) {
 			v.errorf(line, "unknown client %s%s", quote(name), registry.Hint(name, v.scenario.Clients))
 		}
 	}

@@ -4,29 +4,25 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
-	"regexp"
 	"slices"
-	"sort"
 	"strconv"
 	"strings"
 
 	"github.com/google/jsonschema-go/jsonschema"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/lockcheck/lockcheck/internal/document"
 	"github.com/lockcheck/lockcheck/internal/registry"
 )
-
-// maxSize limits a file, so that a wrong path does not fill the memory.
-const maxSize = 1 << 20
 
 // Parse reads a scenario from text. file is only the name that errors show; Parse does
 // not open it. The error, if any, is of type Errors and lists everything that is wrong
 // with the file.
 func Parse(file string, text []byte) (*Scenario, error) {
 	p := &parser{file: file}
-	s := &Scenario{File: file, Source: text}
+	s := &Scenario{File: file}
 	if root := p.document(text); root != nil {
+		s.Source = p.text
 		fields := scenarioFields(s)
 		s.lines = p.object(root, "a scenario", fields)
 		p.story(root, s.lines, fields)
@@ -38,8 +34,8 @@ func Parse(file string, text []byte) (*Scenario, error) {
 		v.header()
 		return nil, p.with(v.errs)
 	}
-	if err := s.Validate(); err != nil {
-		return nil, err
+	if errs, wrong := errors.AsType[Errors](s.Validate()); wrong {
+		return nil, p.explain(errs)
 	}
 	return s, nil
 }
@@ -76,9 +72,12 @@ func ParseSuite(file string, text []byte) (*Suite, error) {
 
 // isSuite reports whether the text is a suite: a mapping with the field
 // "scenarios". It returns false for text that is not YAML.
-func isSuite(file string, text []byte) bool {
-	root := (&parser{file: file}).document(text)
-	if root == nil || root.Kind != yaml.MappingNode {
+func isSuite(text []byte) bool {
+	if plain, _ := document.Text(text); !bytes.Contains(plain, []byte("scenarios")) {
+		return false // parsing a large file is slow
+	}
+	root, err := document.YAML(text)
+	if err != nil || root.Kind != yaml.MappingNode {
 		return false
 	}
 	for i := 0; i+1 < len(root.Content); i += 2 {
@@ -89,15 +88,17 @@ func isSuite(file string, text []byte) bool {
 	return false
 }
 
-// parser walks the nodes of a file and collects the errors. It descends only into known
-// fields, so aliases cannot make it recurse forever.
+// parser walks the nodes of a file and collects the errors.
 type parser struct {
 	file string
+	text []byte // in UTF-8; nil unless it is YAML
 	errs Errors
 }
 
 func (p *parser) errorf(n *yaml.Node, format string, args ...any) {
-	p.errs = append(p.errs, Error{File: p.file, Line: n.Line, Msg: fmt.Sprintf(format, args...)})
+	if !p.errs.full() {
+		p.errs = append(p.errs, Error{File: p.file, Line: n.Line, Msg: fmt.Sprintf(format, args...)})
+	}
 }
 
 // with adds the errors in more, except those on lines that already have an error. It
@@ -105,62 +106,40 @@ func (p *parser) errorf(n *yaml.Node, format string, args ...any) {
 func (p *parser) with(more Errors) Errors {
 	all := p.errs
 	for _, e := range more {
-		if e.Line > 0 && !slices.ContainsFunc(p.errs, func(o Error) bool { return o.Line == e.Line }) {
+		if e.Line > 0 && !p.errs.full() && !slices.ContainsFunc(p.errs, func(o Error) bool { return o.Line == e.Line }) {
 			all = append(all, e)
 		}
 	}
-	sort.SliceStable(all, func(i, j int) bool { return all[i].Line < all[j].Line })
-	return all
+	return p.explain(all.tidy())
 }
 
-var yamlLine = regexp.MustCompile(`^yaml: (?:unmarshal errors:\s+)?(?:line (\d+): )?`)
-
-// document returns the root of the only document in text, or nil after an error.
-func (p *parser) document(text []byte) *yaml.Node {
-	fail := func(line int, msg string) *yaml.Node {
-		p.errs = append(p.errs, Error{File: p.file, Line: line, Msg: msg})
-		return nil
+// explain adds the likely cause to errors in lines with a slip that is hard to see.
+func (p *parser) explain(errs Errors) Errors {
+	slips := document.SlipsOf(p.text)
+	for i, e := range errs {
+		if advice := slips.In(e.Line); advice != "" {
+			errs[i].Msg += " (" + advice + ")"
+		}
 	}
-	if len(text) > maxSize {
-		return fail(0, fmt.Sprintf("file is larger than %d bytes: is it a scenario?", maxSize))
-	}
-	dec := yaml.NewDecoder(bytes.NewReader(text))
-	var doc, more yaml.Node
-	if err := dec.Decode(&doc); errors.Is(err, io.EOF) {
-		return fail(0, "file is empty: a scenario needs at least name, clients and steps")
-	} else if err != nil {
-		return fail(syntaxError(err))
-	}
-	if err := dec.Decode(&more); err == nil {
-		return fail(more.Line, "a second YAML document begins here: a file holds only one scenario")
-	} else if !errors.Is(err, io.EOF) {
-		return fail(syntaxError(err))
-	}
-	if len(doc.Content) != 1 {
-		return fail(0, "file is empty: a scenario needs at least name, clients and steps")
-	}
-	return resolve(doc.Content[0])
+	return errs
 }
 
-// syntaxError splits an error of the yaml package into line and message.
-func syntaxError(err error) (line int, msg string) {
-	msg = err.Error()
-	m := yamlLine.FindStringSubmatch(msg)
-	if m == nil {
-		return 0, "not YAML: " + msg
+// document returns the root of the only document in a file, or nil after an error.
+func (p *parser) document(file []byte) *yaml.Node {
+	root, err := document.YAML(file)
+	if err == nil {
+		p.text, _ = document.Text(file) // YAML has checked it
+		return root
 	}
-	if m[1] != "" {
-		line, _ = strconv.Atoi(m[1])
+	msg := err.Error()
+	switch {
+	case errors.Is(err, document.ErrEmpty):
+		msg += ": a scenario needs at least name, clients and steps"
+	case errors.Is(err, document.ErrTooLarge), errors.Is(err, document.ErrNoText):
+		msg += ": is it a scenario?"
 	}
-	return line, "not YAML: " + msg[len(m[0]):]
-}
-
-// resolve follows aliases. The yaml package rejects aliases of aliases.
-func resolve(n *yaml.Node) *yaml.Node {
-	if n.Kind == yaml.AliasNode && n.Alias != nil {
-		return n.Alias
-	}
-	return n
+	p.errs = append(p.errs, Error{File: p.file, Line: document.Line(err), Msg: msg})
+	return nil
 }
 
 // field is one field of an object in a file. The parser and the JSON Schema
@@ -178,16 +157,21 @@ type value struct {
 	set    func(p *parser, n *yaml.Node, what string)
 }
 
+// anchorPrefix begins the names of fields that are ignored, as a place for anchors.
+const anchorPrefix = "x-"
+
 // object reads a mapping into its fields. It returns the line of each field.
 func (p *parser) object(n *yaml.Node, what string, fields []field) (seen map[string]int) {
-	n = resolve(n)
 	if n.Kind != yaml.MappingNode {
 		p.errorf(n, "%s must be a mapping of fields, not %s", what, describe(n))
 		return nil
 	}
 	seen = map[string]int{}
 	for i := 0; i+1 < len(n.Content); i += 2 {
-		key, val := resolve(n.Content[i]), n.Content[i+1]
+		if p.errs.full() {
+			return nil
+		}
+		key, val := n.Content[i], n.Content[i+1]
 		name := key.Value
 		if line, dup := seen[name]; dup {
 			p.errorf(key, "field %s is given twice, first at line %d", quote(name), line)
@@ -195,6 +179,9 @@ func (p *parser) object(n *yaml.Node, what string, fields []field) (seen map[str
 		}
 		seen[name] = key.Line
 		index := slices.IndexFunc(fields, func(f field) bool { return f.name == name })
+		if strings.HasPrefix(name, anchorPrefix) {
+			continue
+		}
 		if index < 0 {
 			names := make([]string, len(fields))
 			for i, f := range fields {
@@ -203,7 +190,7 @@ func (p *parser) object(n *yaml.Node, what string, fields []field) (seen map[str
 			p.errorf(key, "unknown field %s of %s%s", quote(name), what, registry.Hint(name, names))
 			continue
 		}
-		if v := resolve(val); v.Kind == yaml.ScalarNode && v.Tag == "!!null" {
+		if val.Kind == yaml.ScalarNode && val.Tag == "!!null" {
 			p.errorf(key, "field %s has no value: give one or leave the field out", quote(name))
 			continue
 		}
@@ -219,7 +206,6 @@ func (p *parser) object(n *yaml.Node, what string, fields []field) (seen map[str
 
 // scalar returns the text of a scalar. Numbers and booleans count as text.
 func (p *parser) scalar(n *yaml.Node, what string) (string, bool) {
-	n = resolve(n)
 	if n.Kind != yaml.ScalarNode {
 		p.errorf(n, "%s must be text, not %s", what, describe(n))
 		return "", false
@@ -273,22 +259,22 @@ func names(dst *[]string, lines *[]int) value {
 			}
 		},
 		set: func(p *parser, n *yaml.Node, what string) {
-			n = resolve(n)
 			items := []*yaml.Node{n}
 			if n.Kind == yaml.SequenceNode {
 				items = n.Content
 			}
 			*dst = make([]string, 0, len(items))
+			seen := map[string]bool{}
 			for _, item := range items {
 				s, ok := p.scalar(item, "each of "+what)
 				switch {
 				case !ok:
 				case s == "":
 					p.errorf(item, "%s has an empty name in it", what)
-				case slices.Contains(*dst, s):
+				case seen[s]:
 					p.errorf(item, "%s names %s twice", what, quote(s))
 				default:
-					*dst = append(*dst, s)
+					*dst, seen[s] = append(*dst, s), true
 					if lines != nil {
 						*lines = append(*lines, item.Line)
 					}
@@ -316,9 +302,8 @@ func boolean(dst *bool) value {
 	return value{
 		schema: func() *jsonschema.Schema { return &jsonschema.Schema{Type: "boolean"} },
 		set: func(p *parser, n *yaml.Node, what string) {
-			n = resolve(n)
 			if n.Kind != yaml.ScalarNode || n.Decode(dst) != nil {
-				p.errorf(n, "%s must be true or false, not %s", what, describe(n))
+				p.errorf(n, "%s must be true or false, not %s%s", what, describe(n), document.Unquote(n, "!!bool"))
 			}
 		},
 	}
@@ -362,14 +347,13 @@ func table(dst *map[string]string, known, words []string) value {
 			return s
 		},
 		set: func(p *parser, n *yaml.Node, what string) {
-			n = resolve(n)
 			if n.Kind != yaml.MappingNode {
 				p.errorf(n, "%s must be a mapping of names to values, not %s", what, describe(n))
 				return
 			}
 			*dst = make(map[string]string, len(n.Content)/2)
 			for i := 0; i+1 < len(n.Content); i += 2 {
-				key := resolve(n.Content[i])
+				key := n.Content[i]
 				v, ok := p.scalar(n.Content[i+1], what+" of "+quote(key.Value))
 				if !ok {
 					continue
@@ -394,10 +378,9 @@ func number(dst *int) value {
 	return value{
 		schema: func() *jsonschema.Schema { return &jsonschema.Schema{Type: "integer", Minimum: new(float64)} },
 		set: func(p *parser, n *yaml.Node, what string) {
-			n = resolve(n)
 			if n.Kind != yaml.ScalarNode || n.Tag != "!!int" || n.Decode(dst) != nil || *dst < 0 {
 				*dst = 0
-				p.errorf(n, "%s must be a whole number that is not negative, not %s", what, describe(n))
+				p.errorf(n, "%s must be a whole number that is not negative, not %s%s", what, describe(n), document.Unquote(n, "!!int"))
 			}
 		},
 	}
@@ -409,7 +392,7 @@ func mapping[T any](dst **T, what string, fields func(*T) []field, line func(*T,
 		schema: func() *jsonschema.Schema { return objectSchema(fields(new(T))) },
 		set: func(p *parser, n *yaml.Node, name string) {
 			*dst = new(T)
-			line(*dst, resolve(n).Line)
+			line(*dst, n.Line)
 			p.object(n, what, fields(*dst))
 		},
 	}
@@ -422,13 +405,15 @@ func objects[T any](dst *[]T, what string, fields func(*T) []field, line func(*T
 			return &jsonschema.Schema{Type: "array", Items: objectSchema(fields(new(T)))}
 		},
 		set: func(p *parser, n *yaml.Node, name string) {
-			n = resolve(n)
 			if n.Kind != yaml.SequenceNode {
 				p.errorf(n, "%s must be a list, not %s", name, describe(n))
 				return
 			}
-			*dst = make([]T, len(n.Content))
-			for i, item := range n.Content {
+			if len(n.Content) > MaxSteps {
+				p.errorf(n.Content[MaxSteps], "%s has %d entries, and the limit is %d: split the scenario, or use a workload", name, len(n.Content), MaxSteps)
+			}
+			*dst = make([]T, min(len(n.Content), MaxSteps))
+			for i, item := range n.Content[:len(*dst)] {
 				line(&(*dst)[i], item.Line)
 				p.object(item, what, fields(&(*dst)[i]))
 			}

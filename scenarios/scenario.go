@@ -74,7 +74,7 @@ type Scenario struct {
 
 	File     string         // where the scenario came from, for messages
 	Embedded bool           // the scenario comes with lockcheck, and File is not a file on disk
-	Source   []byte         // the file's text
+	Source   []byte         // the file's text, in UTF-8
 	lines    map[string]int // lines of the fields in the file
 }
 
@@ -435,8 +435,26 @@ func (e Error) Error() string {
 	return e.File + ":" + strconv.Itoa(e.Line) + ": " + e.Msg
 }
 
-// Errors lists all the mistakes in a file, sorted by line. It is never empty.
+// Errors lists the mistakes in a file, sorted by line. It is never empty. If a file has very many,
+// the last entry says that there may be more.
 type Errors []Error
+
+func (e Errors) full() bool { return len(e) >= maxErrors }
+
+// tidy sorts the errors, and lists a mistake once however many aliases repeat it.
+func (e Errors) tidy() (all Errors) {
+	for _, one := range e {
+		if !slices.Contains(all, one) {
+			all = append(all, one)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b Error) int { return a.Line - b.Line })
+	if e.full() {
+		last := all[len(all)-1]
+		all = append(all, Error{File: last.File, Line: last.Line, Msg: "there may be more mistakes: correct these first"})
+	}
+	return all
+}
 
 func (e Errors) Error() string {
 	lines := make([]string, len(e))

@@ -243,7 +243,7 @@ func TestLoad(t *testing.T) {
 	mine := write("mine.yaml", "name: mine\nclients: A\nsteps: [{client: A, do: acquire}]\n")
 	suite := write("suite.yaml", "name: mine\nscenarios: [gc-pause, mine.yaml, gc-pauze, none.yaml]\n")
 	good := write("good.yaml", "name: good\nscenarios: [gc-pause, mine.yaml]\n")
-	huge := write("huge.yaml", strings.Repeat("# nothing\n", 1<<17))
+	huge := write("huge.yaml", strings.Repeat("# nothing\n", 1<<19))
 
 	if s, err := scenarios.Load(mine); err != nil || s.Name != "mine" || s.File != mine || s.Embedded {
 		t.Errorf("Load(%s) = %+v, %v", mine, s, err)
@@ -256,7 +256,7 @@ func TestLoad(t *testing.T) {
 		"x":                         `scenario or suite "x" not found: lockcheck list shows all ` + strconv.Itoa(len(files(t))),
 		filepath.Join(dir, "x.yml"): "scenario file " + filepath.Join(dir, "x.yml") + " not found",
 		"claims":                    "claims.yaml: is a suite (a list of scenarios), not a scenario: name one scenario",
-		huge:                        huge + ": file is larger than 1048576 bytes: is it a scenario?",
+		huge:                        huge + ": file is larger than 4 MiB: is it a scenario?",
 	} {
 		if _, err := scenarios.Load(name); err == nil || err.Error() != want {
 			t.Errorf("Load(%q): %v\nwant %s", name, err, want)
@@ -411,7 +411,7 @@ func TestSchemaAgreesWithTheParser(t *testing.T) {
 		head + "steps: [{client: A, do: acquire}]\nexpect: [{properties: {mutex: hold}}]\n",
 		head + "steps: []\n",
 		head,
-		"name: GC\nclients: A\nsteps: [{client: A, do: acquire}]\n",
+		"name: \"G\\tC\"\nclients: A\nsteps: [{client: A, do: acquire}]\n",
 		"name: x\nscenarios: []\n",
 	} {
 		if validate(text) == nil {
@@ -459,6 +459,7 @@ func FuzzParse(f *testing.F) {
 	}
 	f.Add([]byte("name: &a [*a]\nclients: *a\nsteps: [{<<: *a}]\n"))
 	f.Add([]byte("name: x\nclients: [A]\nsteps: [&s {client: A, do: acquire}, *s]\n"))
+	f.Add([]byte("x-a: &a {client: A}\nname: eu/x\nclients: [A]\nsteps: [&s {<<: *a, do: acquire}, {<<: [*s, *a], do: release}]\n"))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		if suite, err := scenarios.ParseSuite("f.yaml", text); err == nil {
 			if err := suite.Validate(); err != nil {

@@ -62,6 +62,7 @@ func objectSchema(fields []field) *jsonschema.Schema {
 	s := &jsonschema.Schema{
 		Type:                 "object",
 		Properties:           make(map[string]*jsonschema.Schema, len(fields)),
+		PatternProperties:    map[string]*jsonschema.Schema{"^" + anchorPrefix: {}},
 		AdditionalProperties: &jsonschema.Schema{Not: &jsonschema.Schema{}}, // no other fields
 	}
 	for _, f := range fields {

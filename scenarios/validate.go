@@ -11,12 +11,13 @@ import (
 	"github.com/lockcheck/lockcheck/internal/registry"
 )
 
-const namePattern = `^[a-z0-9]+(-[a-z0-9]+)*$`
+// namePattern matches one line of text without control characters.
+const namePattern = `^[^\x00-\x1f\x7f-\x9f]+$`
 
 var validName = regexp.MustCompile(namePattern)
 
 // reserved are the processes in a history that are not clients.
-var reserved = []string{"harness", "nemesis", "resource"}
+var reserved = []string{"harness", "nemesis", "observer", "resource"}
 
 // Validate checks the rules that the syntax cannot express, and fills in the
 // defaults of key and TTL. The error, if any, is of type Errors.
@@ -31,6 +32,8 @@ func (s *Scenario) Validate() error {
 	v := &validator{scenario: s}
 	v.header()
 	switch {
+	case len(s.Clients) > MaxClients:
+		return v.err() // the other checks search the clients again and again
 	case len(s.Moves) > 0:
 		v.moves()
 	case s.Workload != nil:
@@ -82,22 +85,23 @@ type validator struct {
 }
 
 func (v *validator) errorf(line int, format string, args ...any) {
-	v.errs = append(v.errs, Error{File: v.scenario.File, Line: line, Msg: fmt.Sprintf(format, args...)})
+	if !v.errs.full() {
+		v.errs = append(v.errs, Error{File: v.scenario.File, Line: line, Msg: fmt.Sprintf(format, args...)})
+	}
 }
 
 func (v *validator) err() error {
 	if len(v.errs) == 0 {
 		return nil
 	}
-	sort.SliceStable(v.errs, func(i, j int) bool { return v.errs[i].Line < v.errs[j].Line })
-	return v.errs
+	return v.errs.tidy()
 }
 
 // header checks the fields that do not depend on others.
 func (v *validator) header() {
 	s := v.scenario
 	if !validName.MatchString(s.Name) {
-		v.errorf(s.lines["name"], "name %s must be made of small letters, digits and dashes, as in \"gc-pause\"", quote(s.Name))
+		v.errorf(s.lines["name"], "name %s must be one line of printable text, as in \"gc-pause\"", quote(s.Name))
 	}
 	if s.TTL.TTLs != 0 {
 		v.errorf(s.lines["ttl"], "\"ttl\" cannot be a multiple of itself: write it with a unit, as in \"1s\"")
@@ -110,6 +114,10 @@ func (v *validator) header() {
 				v.errorf(line, "%q cannot be used with \"workload\": a scenario has only one of them", name)
 			}
 		}
+	}
+	if len(s.Clients) > MaxClients {
+		v.errorf(s.lines["clients"], "\"clients\" has %d names, and the limit is %d: use fewer", len(s.Clients), MaxClients)
+		return
 	}
 	for i, c := range s.Clients {
 		if slices.Contains(reserved, c) {
@@ -142,7 +150,7 @@ func (v *validator) steps() {
 	v.faults = map[string]*Step{}
 	for i := range v.scenario.Steps {
 		step := &v.scenario.Steps[i]
-		if !v.form(step) {
+		if v.errs.full() || !v.form(step) {
 			continue
 		}
 		switch {
@@ -375,7 +383,7 @@ func (s *Scenario) Check(known Known) error {
 func (s *Suite) Validate() error {
 	v := &validator{scenario: &Scenario{File: s.File}}
 	if !validName.MatchString(s.Name) {
-		v.errorf(1, "name %s must be made of small letters, digits and dashes, as in \"claims\"", quote(s.Name))
+		v.errorf(1, "name %s must be one line of printable text, as in \"claims\"", quote(s.Name))
 	}
 	if len(s.Scenarios) == 0 {
 		v.errorf(1, "\"scenarios\" is empty: the suite would run nothing")

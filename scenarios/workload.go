@@ -91,14 +91,7 @@ func Moments() []string {
 // a write or a release succeeded, or the leader changed.
 func Ends() []string { return []string{"grant", "renew", "write", "release", "leader"} }
 
-// Limits of a workload.
-const (
-	maxClients    = 500
-	maxKeys       = 10_000
-	maxOperations = 10_000_000
-	maxVary       = 100
-	defaultVary   = 20
-)
+const defaultVary = 20
 
 // clientName returns the name of the i-th client of a workload, from 1.
 func clientName(i int) string { return "c" + strconv.Itoa(i) }
@@ -149,7 +142,7 @@ func (v *validator) workload() {
 		name  string
 		value int
 		most  int
-	}{{"clients", w.Clients, maxClients}, {"keys", w.Keys, maxKeys}, {"operations", w.Operations, maxOperations}, {"vary", w.Vary, maxVary}} {
+	}{{"clients", w.Clients, maxWorkloadClients}, {"keys", w.Keys, maxKeys}, {"operations", w.Operations, maxOperations}, {"vary", w.Vary, maxVary}} {
 		if n.value > n.most {
 			v.errorf(w.Line, "%q is %d: at most %d", n.name, n.value, n.most)
 		}
@@ -161,7 +154,7 @@ func (v *validator) workload() {
 		v.errorf(w.Line, "a workload needs an end: add \"for\" or \"operations\"")
 	}
 	s.Clients = nil
-	for i := range min(w.Clients, maxClients) {
+	for i := range min(w.Clients, maxWorkloadClients) {
 		s.Clients = append(s.Clients, clientName(i+1))
 	}
 }

@@ -1,4 +1,4 @@
-name: GC Pause
+name: "GC\tPause"
 clients: [A, nemesis]
 ttl: 1 ttl
 steps: []
