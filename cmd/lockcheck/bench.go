@@ -14,6 +14,7 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/lab/bench"
+	"github.com/lockcheck/lockcheck/scenarios"
 )
 
 // benchForms are the output formats of the measurements, by name.
@@ -65,6 +66,8 @@ func (a *app) bench(ctx context.Context, f benchFlags) error {
 		return oneOf("format", "form", f.format, slices.Sorted(maps.Keys(benchForms)))
 	case f.Clients < 2:
 		return usagef("--clients %d: contention takes at least 2", f.Clients)
+	case f.Clients > scenarios.MaxClients:
+		return usagef("--clients %d: the limit is %d", f.Clients, scenarios.MaxClients)
 	case f.Rounds < 1 || f.For <= 0 || f.Work < 0:
 		return usagef("--rounds must be at least 1, --time above 0, and --work not negative")
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/lockcheck/lockcheck/backends/resource"
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/program"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
 	"github.com/lockcheck/lockcheck/internal/stage"
@@ -111,6 +112,8 @@ func (f *runFlags) complete() error {
 		return usagef("--repeat %d: must be at least 1", f.repeat)
 	case f.parallel < 0:
 		return usagef("--parallel %d: cannot be negative", f.parallel)
+	case f.parallel > program.MaxParallel:
+		return usagef("--parallel %d: the limit is %d", f.parallel, program.MaxParallel)
 	case f.TTL < 0 || f.Nodes < 0:
 		return usagef("--ttl and --nodes cannot be negative")
 	}

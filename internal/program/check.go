@@ -63,6 +63,8 @@ func (c *Config) Check() error {
 		wrong("timeout", errors.New("must be longer than 0s"))
 	case c.Parallel < 0:
 		wrong("parallel", errors.New("cannot be negative"))
+	case c.Parallel > MaxParallel:
+		wrong("parallel", fmt.Errorf("%d is above the limit of %d", c.Parallel, MaxParallel))
 	case c.Idle != "" && c.Work == "":
 		wrong("idle", errors.New("it needs --work, because it marks the end of the work that --work shows"))
 	case sources > 1:

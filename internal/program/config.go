@@ -60,6 +60,9 @@ type Learnt struct {
 // DefaultTimeout is the usual value of Config.Timeout.
 const DefaultTimeout = time.Minute
 
+// MaxParallel limits the stories, or the runs of scenarios, that take place at the same time.
+const MaxParallel = 10_000
+
 // Names of fields.
 const (
 	CommandField = settings.ProgramField
@@ -73,7 +76,7 @@ func (c *Config) Fields() []settings.Field {
 	script := func(text string) ([]string, error) { return shell.Script(text), nil }
 	words := func(text string) ([]string, error) { return strings.Fields(strings.ReplaceAll(text, ",", " ")), nil }
 	return []settings.Field{
-		{Name: CommandField, Doc: "the program: a list of arguments, or a shell script", Value: settings.List{To: &c.Command, Split: script}},
+		{Name: CommandField, Doc: "the program: a list of arguments, or a shell script", Value: settings.List{To: &c.Command, Split: script}, Command: true},
 		{Name: EnvField, Doc: "set a variable in the program's environment, as NAME=VALUE; may be given several times", Value: settings.Variables{To: &c.Env}},
 		{Name: "name", Doc: "name of the program in reports and baselines (default: its first word)", Value: &c.Name},
 		{Name: BackendField, Doc: "server of the lock, such as redis, etcd or postgres; memory for a lock without a server", Value: &c.Backend},
@@ -82,10 +85,10 @@ func (c *Config) Fields() []settings.Field {
 		{Name: "nodes", Doc: "number of the lock's servers (default: as few as the backend allows)", Value: &c.Nodes},
 		{Name: "ttl", Doc: "lease that the program uses (default: its lock has none)", Value: &c.TTL},
 		{Name: "once", Doc: "the program does its job and ends, unlike a daemon", Value: &c.Once},
-		{Name: "setup", Doc: "shell command that prepares the data before each story", Value: &c.Setup},
-		{Name: "invariant", Doc: "shell command that checks the data after each story, and fails if it is wrong", Value: &c.Invariant},
-		{Name: "load", Doc: "shell command that gives a daemon something to do; it is repeated", Value: &c.Load},
-		{Name: "probe", Doc: "shell command that uses one copy, and succeeds only if that copy works", Value: &c.Probe},
+		{Name: "setup", Doc: "shell command that prepares the data before each story", Value: &c.Setup, Command: true},
+		{Name: "invariant", Doc: "shell command that checks the data after each story, and fails if it is wrong", Value: &c.Invariant, Command: true},
+		{Name: "load", Doc: "shell command that gives a daemon something to do; it is repeated", Value: &c.Load, Command: true},
+		{Name: "probe", Doc: "shell command that uses one copy, and succeeds only if that copy works", Value: &c.Probe, Command: true},
 		{Name: "work", Doc: "regular expression for the log lines that a copy prints again and again while it works", Value: &c.Work},
 		{Name: "idle", Doc: "regular expression for the log line after which a copy may free its lock", Value: &c.Idle},
 		{Name: "ready", Doc: "regular expression for the log line of a daemon that waits for the lock", Value: &c.Ready},

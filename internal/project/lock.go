@@ -41,8 +41,8 @@ var onlyOfLocks = []string{buildField, scenariosField}
 func (l *Lock) fields() []settings.Field {
 	words := func(text string) ([]string, error) { return strings.Fields(strings.ReplaceAll(text, ",", " ")), nil }
 	return []settings.Field{
-		{Name: settings.ClientField, Doc: "client of your lock: a command line without a shell, or a list of arguments", Value: settings.List{To: &l.client, Split: splitClient}},
-		{Name: buildField, Doc: "shell command that builds the client before each test", Value: &l.build},
+		{Name: settings.ClientField, Doc: "client of your lock: a command line without a shell, or a list of arguments", Value: settings.List{To: &l.client, Split: splitClient}, Command: true},
+		{Name: buildField, Doc: "shell command that builds the client before each test", Value: &l.build, Command: true},
 		{Name: program.BackendField, Doc: "servers of the lock, such as redis, etcd or postgres-session; memory for a lock without a server", Value: &l.Backend},
 		custom.FieldFor(&l.Server),
 		{Name: "nodes", Doc: "number of servers (default: as many as the backend needs)", Value: &l.Nodes},

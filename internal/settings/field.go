@@ -10,6 +10,8 @@ import (
 
 	"github.com/google/jsonschema-go/jsonschema"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/lockcheck/lockcheck/internal/document"
 )
 
 // Field is one setting in lockcheck.yaml.
@@ -18,6 +20,8 @@ type Field struct {
 	// Value is where the setting goes: a pointer to a string, a bool, an int or a time.Duration,
 	// or a [List], [Variables] or a [Section].
 	Value any
+	// Command means that a single text is a command line.
+	Command bool
 }
 
 // List is a field with several entries.
@@ -46,19 +50,20 @@ type SectionValue struct {
 	List        []string
 }
 
-// set sets the field from its value in the file path. Errors begin with their place.
-func (f Field) set(n *yaml.Node, path, place string) (err error) {
-	v := SectionValue{Path: path, Place: place}
+// set sets the field from its value in a mapping. Errors begin with their place.
+func (f Field) set(n *yaml.Node, in Mapping, place string) (err error) {
+	v := SectionValue{Path: in.Path, Place: place}
 	section, isSection := f.Value.(Section)
 	switch {
 	case n.Tag == "!!null":
 		err = errors.New("it is empty: give it a value, or leave it out")
+	case f.Command && pasted(n.Value) != nil:
+		err = pasted(n.Value)
 	case !isSection:
 		err = f.setValue(n)
 	case n.Kind == yaml.MappingNode:
-		if v.Mapping = (&Mapping{Path: path}); n.Decode(&v.Mapping.entries) != nil {
-			err = errors.New("expected each field once")
-		}
+		v.Mapping = &Mapping{Path: in.Path, slips: in.slips}
+		v.Mapping.entries, err = entries(n)
 	case n.Kind == yaml.SequenceNode:
 		v.List, err = list(n, nil)
 	default:
@@ -79,11 +84,12 @@ func (f Field) setValue(n *yaml.Node) (err error) {
 		*to, err = scalar(n)
 	case *bool:
 		if n.Decode(to) != nil {
-			err = errors.New("expected true or false")
+			err = errors.New("expected true or false" + document.Unquote(n, "!!bool"))
 		}
 	case *int:
-		if n.Decode(to) != nil {
-			err = errors.New("expected a whole number")
+		var exact float64 // decoding into an int drops a fraction
+		if n.Decode(to) != nil || n.Decode(&exact) != nil || exact != float64(*to) {
+			err = errors.New("expected a whole number" + document.Unquote(n, "!!int"))
 		}
 	case *time.Duration:
 		if *to, err = time.ParseDuration(strings.ReplaceAll(n.Value, " ", "")); err != nil {
@@ -105,8 +111,8 @@ func (f Field) setValue(n *yaml.Node) (err error) {
 // as {url}, which YAML parses as a mapping.
 func scalar(n *yaml.Node) (string, error) {
 	switch {
-	case n.Kind == yaml.AliasNode:
-		return scalar(n.Alias)
+	case n.Kind == yaml.ScalarNode && n.Style == 0 && inCurlyQuotes.MatchString(n.Value):
+		return "", fmt.Errorf("the text in line %d is in curly quotes: type straight ones", n.Line)
 	case n.Kind == yaml.ScalarNode:
 		return n.Value, nil
 	case n.Kind == yaml.MappingNode && n.Style == yaml.FlowStyle && len(n.Content) == 2 && n.Content[1].Tag == "!!null":
@@ -139,9 +145,9 @@ func variables(n *yaml.Node) (all []string, err error) {
 	if n.Kind != yaml.MappingNode {
 		return list(n, func(text string) ([]string, error) { return []string{text}, nil })
 	}
-	var byName map[string]yaml.Node
-	if err := n.Decode(&byName); err != nil {
-		return nil, errors.New("expected a value for each name, and each name once")
+	byName, err := entries(n)
+	if err != nil {
+		return nil, err
 	}
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		value, err := scalar(new(byName[name]))

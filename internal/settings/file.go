@@ -5,8 +5,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,6 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/lockcheck/lockcheck/internal/document"
 	"github.com/lockcheck/lockcheck/internal/registry"
 )
 
@@ -29,13 +28,14 @@ const (
 // ErrNoDescription means that a file is something else than the description of a test.
 var ErrNoDescription = errors.New("it does not describe a test")
 
-// largestFile keeps a wrong path from filling the memory.
-const largestFile = 1 << 20
+// maxErrors keeps the message short if a file is of another kind.
+const maxErrors = 100
 
 // Mapping holds the fields of a file, or of one field in it.
 type Mapping struct {
 	Path    string // of the file
 	entries map[string]yaml.Node
+	slips   document.Slips // of the file
 }
 
 // Has reports whether the mapping has a field.
@@ -51,7 +51,7 @@ func (m Mapping) Place(name string) string {
 
 // Only returns the mapping without its other fields.
 func (m Mapping) Only(name string) Mapping {
-	return Mapping{m.Path, map[string]yaml.Node{name: m.entries[name]}}
+	return Mapping{m.Path, map[string]yaml.Node{name: m.entries[name]}, m.slips}
 }
 
 // Set sets fields from the mapping, except those for which skip returns true. It returns the
@@ -63,22 +63,37 @@ func (m Mapping) Set(fields []Field, skip func(name string) bool) (places map[st
 		names = append(names, f.Name)
 	}
 	var errs []error
-	for _, name := range slices.SortedFunc(maps.Keys(m.entries), func(a, b string) int { return m.entries[a].Line - m.entries[b].Line }) {
-		n := m.entries[name]
-		if n.Kind == yaml.AliasNode {
-			n = *n.Alias
-		}
+	type entry struct {
+		name string
+		line int
+	}
+	var given []entry
+	for name, n := range m.entries {
+		given = append(given, entry{name, n.Line})
+	}
+	slices.SortFunc(given, func(a, b entry) int { return a.line - b.line })
+	for _, e := range given {
+		name, n := e.name, m.entries[e.name]
 		switch i := slices.Index(names, name); {
 		case strings.HasPrefix(name, "x-"): // a place for anchors
+		case i < 0 && len(errs) >= maxErrors:
 		case i < 0:
-			errs = append(errs, fmt.Errorf("%s:%d: %w", m.Path, m.entries[name].Line, registry.OneOf("field", name, names)))
+			errs = append(errs, m.explain(n.Line, fmt.Errorf("%s:%d: %w", m.Path, n.Line, registry.OneOf("field", name, names))))
 		case skip != nil && skip(name):
 		default:
 			places[name] = m.Place(name)
-			errs = append(errs, fields[i].set(&n, m.Path, places[name]))
+			errs = append(errs, fields[i].set(&n, m, places[name]))
 		}
 	}
 	return places, errors.Join(errs...)
+}
+
+// explain adds the likely cause to an error in a line with a slip that is hard to see.
+func (m Mapping) explain(line int, err error) error {
+	if advice := m.slips.In(line); advice != "" {
+		return fmt.Errorf("%w (%s)", err, advice)
+	}
+	return err
 }
 
 // Read reads a file, or the file FileName in a folder.
@@ -86,12 +101,7 @@ func Read(path string) (Mapping, error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		path = filepath.Join(path, FileName)
 	}
-	f, err := os.Open(path)
-	if err != nil {
-		return Mapping{}, err
-	}
-	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, largestFile+1))
+	text, err := document.ReadFile(path)
 	if err != nil {
 		return Mapping{}, err
 	}
@@ -99,36 +109,43 @@ func Read(path string) (Mapping, error) {
 }
 
 // Parse is Read for the text of a file. Messages call the file path.
-func Parse(path string, text []byte) (Mapping, error) {
-	entries, err := parse(path, text)
-	return Mapping{path, entries}, err
-}
-
-func parse(path string, text []byte) (entries map[string]yaml.Node, err error) {
-	if len(text) > largestFile || bytes.HasPrefix(text, []byte("#!")) {
-		return nil, fmt.Errorf("%s: %w, but is a script or larger than 1 MB", path, ErrNoDescription)
-	}
-	var document, more yaml.Node
-	d := yaml.NewDecoder(bytes.NewReader(text))
-	switch err = d.Decode(&document); {
-	case errors.Is(err, io.EOF):
-		return nil, fmt.Errorf("%s is empty: it needs at least the fields backend and client, the fields program and backend, or the field server", path)
-	case err == nil && document.Content[0].Kind != yaml.MappingNode:
-		return nil, fmt.Errorf(`%s:%d: expected fields, such as "backend: redis"`, path, document.Content[0].Line)
-	case err == nil && d.Decode(&more) == nil && more.Content[0].Tag != "!!null":
-		return nil, fmt.Errorf("%s:%d: a second YAML document begins here: a file describes one test", path, more.Line)
-	case err == nil:
-		err = document.Decode(&entries)
+func Parse(path string, file []byte) (Mapping, error) {
+	m := Mapping{Path: path}
+	text, err := document.Text(file)
+	if err == nil && bytes.HasPrefix(text, []byte("#!")) {
+		err = errors.New("file is a script")
 	}
 	if err != nil {
-		text := strings.TrimSpace(strings.TrimPrefix(strings.TrimPrefix(err.Error(), "yaml: "), "unmarshal errors:"))
-		if strings.Contains(text, "did not find expected") {
-			text += ", in this line or a later one: put text with placeholders, colons or commas in quotes"
-		}
-		if rest, ok := strings.CutPrefix(text, "line "); ok {
-			return nil, fmt.Errorf("%s:%s", path, rest)
-		}
-		return nil, fmt.Errorf("%s: %s", path, text)
+		return m, fmt.Errorf("%s: %w: the %w", path, ErrNoDescription, err)
 	}
-	return entries, nil
+	m.slips = document.SlipsOf(text)
+	root, err := document.YAML(text)
+	switch {
+	case errors.Is(err, document.ErrEmpty):
+		return m, fmt.Errorf("%s is empty: it needs at least the fields backend and client, the fields program and backend, or the field server", path)
+	case err != nil:
+		return m, fmt.Errorf("%s: %w", document.Place(path, err), err)
+	case root.Kind != yaml.MappingNode:
+		return m, m.explain(root.Line, fmt.Errorf(`%s:%d: expected fields, such as "backend: redis"`, path, root.Line))
+	}
+	if m.entries, err = entries(root); err != nil {
+		return m, fmt.Errorf("%s: %w", document.Place(path, err), err)
+	}
+	return m, nil
+}
+
+// entries returns the values of a mapping by their names. The error is a [document.Error].
+func entries(mapping *yaml.Node) (map[string]yaml.Node, error) {
+	all, lines := map[string]yaml.Node{}, map[string]int{}
+	for entry := range slices.Chunk(mapping.Content, 2) {
+		key := entry[0]
+		if key.Kind != yaml.ScalarNode {
+			return nil, &document.Error{Line: key.Line, Err: errors.New("expected a name before the colon: put it in quotes")}
+		}
+		if first, twice := lines[key.Value]; twice {
+			return nil, &document.Error{Line: key.Line, Err: fmt.Errorf("mapping key %q already defined at line %d", key.Value, first)}
+		}
+		all[key.Value], lines[key.Value] = *entry[1], key.Line
+	}
+	return all, nil
 }

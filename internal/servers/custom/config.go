@@ -43,9 +43,9 @@ const (
 
 func (c *Config) fields() []settings.Field {
 	return []settings.Field{
-		{Name: "command", Doc: "command that runs the server in the foreground, on {port} and with its data in {dir}", Value: settings.List{To: &c.Command, Split: split}},
+		{Name: "command", Doc: "command that runs the server in the foreground, on {port} and with its data in {dir}", Value: settings.List{To: &c.Command, Split: split}, Command: true},
 		{Name: "env", Doc: "variables for the server and for the command ready", Value: settings.Variables{To: &c.Env}},
-		{Name: "ready", Doc: "shell command that succeeds once the server is ready (default: {port} accepts connections)", Value: &c.Ready},
+		{Name: "ready", Doc: "shell command that succeeds once the server is ready (default: {port} accepts connections)", Value: &c.Ready, Command: true},
 		{Name: "url", Doc: "URL that clients get (default: " + DefaultURL + ")", Value: &c.URL},
 		{Name: "nodes", Doc: "number of servers (default: 1)", Value: &c.Nodes},
 		{Name: "timeout", Doc: fmt.Sprintf("how long the server may take to get ready (default: %v)", defaultTimeout), Value: &c.Timeout},

@@ -112,8 +112,8 @@ func fromFile(m settings.Mapping) (c *Config, err error) {
 // which must then be completed.
 func FieldFor(to **Config) settings.Field {
 	return settings.Field{
-		Name: Field,
-		Doc:  "your own server: a command with {port} and {dir}, or one of " + strings.Join(ReadyNames(), ", "),
+		Name: Field, Command: true,
+		Doc: "your own server: a command with {port} and {dir}, or one of " + strings.Join(ReadyNames(), ", "),
 		Value: settings.Section{
 			Fields: new(Config).fields(),
 			Read: func(v settings.SectionValue) (err error) {
