@@ -1,12 +1,10 @@
 package batch
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -37,39 +35,6 @@ type KnownViolation struct {
 	Property string `json:"property" jsonschema:"name of the violated property"`
 	Cause    string `json:"cause,omitempty" jsonschema:"cause of the violation, for generated stories; any cause if left out"`
 	Note     string `json:"note,omitempty" jsonschema:"why the violation is accepted; kept when the file is written again"`
-}
-
-// ReadBaseline reads a baseline file and rejects any other format.
-func ReadBaseline(path string) (*Baseline, error) {
-	b, err := os.ReadFile(path)
-	if err != nil {
-		return nil, fmt.Errorf("--baseline: %w", err)
-	}
-	d := json.NewDecoder(bytes.NewReader(b))
-	d.DisallowUnknownFields() // otherwise a misspelt field would be ignored, and could let a violation pass
-	var k Baseline
-	err = d.Decode(&k)
-	if _, more := d.Token(); err == nil && !errors.Is(more, io.EOF) {
-		err = errors.New("unexpected data after the JSON object")
-	}
-	if err == nil && k.Schema != BaselineSchema {
-		err = fmt.Errorf("the schema is %q: this version reads %q", k.Schema, BaselineSchema)
-	}
-	for i, v := range k.Violations {
-		if err != nil {
-			break
-		}
-		switch {
-		case v.Scenario == "" || v.Backend == "" || v.Resource == "":
-			err = fmt.Errorf("violation %d: scenario, backend and resource are required", i+1)
-		case !slices.Contains(checker.PropertyNames(), v.Property):
-			err = fmt.Errorf("violation %d: unknown property %q: there are %s", i+1, v.Property, strings.Join(checker.PropertyNames(), ", "))
-		}
-	}
-	if err != nil {
-		return nil, fmt.Errorf("--baseline %s: not a baseline written by --write-baseline: %w", path, err)
-	}
-	return &k, nil
 }
 
 // Known returns the violations that are known of a case, as in reports.Run.Known. It returns none

@@ -7,7 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	_ "github.com/lockcheck/lockcheck/backends/redis"
 	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/document"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -118,9 +120,9 @@ func TestABaselineIsReadAsItWasWritten(t *testing.T) {
 
 func TestAFileThatIsNoBaselineIsRefused(t *testing.T) {
 	for text, want := range map[string]string{
-		``:                                     "EOF",
+		``:                                     "file is empty",
 		`{}`:                                   `the schema is ""`,
-		`[]`:                                   "cannot unmarshal array",
+		`[]`:                                   "the file must be an object in braces, not a JSON array",
 		`{"schema":"lockcheck-baseline/v2"}`:   `the schema is "lockcheck-baseline/v2": this version reads "lockcheck-baseline/v1"`,
 		`{"schema":"lockcheck-baseline/v1"}{}`: "unexpected data after the JSON object",
 		`{"schema":"lockcheck-baseline/v1","known":[]}`:                                                                                  `unknown field "known"`,
@@ -139,10 +141,44 @@ func TestAFileThatIsNoBaselineIsRefused(t *testing.T) {
 	}
 }
 
+func TestABaselineThatAPersonSaved(t *testing.T) {
+	const text = `{
+	"schema": "lockcheck-baseline/v1",
+	"violations": [
+		{"scenario": "a", "backend": "redis", "resource": "fenced", "property": "mutex", "note": "Zoë"},
+		{"scenario": "a", "backend": "Mine", "resource": "fenced", "property": "lease"}
+	]
+}`
+	want := []KnownViolation{
+		{Scenario: "a", Backend: "redis", Resource: "fenced", Property: "mutex", Note: "Zoë"},
+		{Scenario: "a", Backend: "Mine", Resource: "fenced", Property: "lease"},
+	}
+	for _, file := range []string{"\ufeff" + strings.ReplaceAll(text, "\n", "\r\n"), strings.NewReplacer("redis", " REDIS", "fenced", "ｆｅｎｃｅｄ.").Replace(text)} {
+		if k, err := parseBaseline([]byte(file)); err != nil || !slices.Equal(k.Violations, want) {
+			t.Errorf("%q: %v, %v", file, k, err)
+		}
+	}
+	path := filepath.Join(t.TempDir(), "known.json")
+	for file, want := range map[string]string{
+		strings.Replace(text, "lease", "leese", 1):       ":5: not a baseline written by --write-baseline: violation 2: unknown property",
+		strings.Replace(text, `"a"`, "\"Z\xfcrich\"", 1): ":4: not a baseline written by --write-baseline: violation 1: the name of the scenario is not UTF-8",
+		text + strings.Repeat(" ", document.MaxSize):     ": not a baseline written by --write-baseline: file is larger than",
+	} {
+		if err := os.WriteFile(path, []byte(file), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := ReadBaseline(path); err == nil || !strings.Contains(err.Error(), path+want) {
+			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+}
+
 // FuzzBaseline checks that any file is either read or rejected.
 func FuzzBaseline(f *testing.F) {
 	f.Add(`{"schema":"lockcheck-baseline/v1","violations":[{"scenario":"a","backend":"b","resource":"c","property":"mutex"}]}`)
 	f.Add(`{"schema":"lockcheck-baseline/v1","violations":null}`)
+	f.Add("\xff\xfe{\x00}\x00")
+	f.Add("\ufeff{\"violations\": [{\"backend\": \"Redis \"},\r\n]}")
 	f.Fuzz(func(t *testing.T, text string) {
 		path := filepath.Join(t.TempDir(), "known.json")
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
