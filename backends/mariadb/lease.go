@@ -2,14 +2,14 @@ package mariadb
 
 import (
 	"context"
-	"crypto/rand"
 	"database/sql"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/owner"
+	"github.com/lockcheck/lockcheck/internal/safename"
 )
 
 func init() {
@@ -84,14 +84,24 @@ func (l *leases) change(ctx context.Context, statement string, args ...any) (cha
 	return rows > 0, token, err
 }
 
-func (l *leases) Take(ctx context.Context, key string) (owner string, token *int64, err error) {
-	owner = l.process + ":" + rand.Text() // observers read the name
+// The columns of leaseTable limit the names.
+const (
+	longestKey     = 255
+	longestProcess = 228 // the rest of the owner is random
+)
+
+func fit(name string, longest int) string {
+	return safename.Fit(name, longest, func(rune) bool { return true })
+}
+
+func (l *leases) Take(ctx context.Context, key string) (value string, token *int64, err error) {
+	value = owner.New(fit(l.process, longestProcess))
 	for {
-		got, t, err := l.change(ctx, acquireLease, owner, l.ttl.Microseconds(), key)
+		got, t, err := l.change(ctx, acquireLease, value, l.ttl.Microseconds(), fit(key, longestKey))
 		if err != nil || got {
-			return owner, &t, err
+			return value, &t, err
 		}
-		made, _, err := l.change(ctx, newRow, key)
+		made, _, err := l.change(ctx, newRow, fit(key, longestKey))
 		if err != nil {
 			return "", nil, backends.Failed(err) // an empty row locks nothing
 		}
@@ -101,12 +111,12 @@ func (l *leases) Take(ctx context.Context, key string) (owner string, token *int
 	}
 }
 
-func (l *leases) Extend(ctx context.Context, key, owner string) error {
-	return l.changeOwn(ctx, renewLease, l.ttl.Microseconds(), key, owner)
+func (l *leases) Extend(ctx context.Context, key, value string) error {
+	return l.changeOwn(ctx, renewLease, l.ttl.Microseconds(), fit(key, longestKey), value)
 }
 
-func (l *leases) Free(ctx context.Context, key, owner string) error {
-	return l.changeOwn(ctx, releaseLease, key, owner)
+func (l *leases) Free(ctx context.Context, key, value string) error {
+	return l.changeOwn(ctx, releaseLease, fit(key, longestKey), value)
 }
 
 // changeOwn runs a statement that changes the row only if the owner still has the lease.
@@ -129,15 +139,14 @@ func observe(ctx context.Context, c backends.Config) (backends.Observer, error) 
 }
 
 func (o observer) Holder(ctx context.Context, key string) (backends.Holder, error) {
-	var owner string
+	var value string
 	var token int64
-	err := o.QueryRowContext(ctx, "SELECT owner, token FROM lockcheck_lease WHERE name = ? AND expires > SYSDATE(6)", key).Scan(&owner, &token)
+	err := o.QueryRowContext(ctx, "SELECT owner, token FROM lockcheck_lease WHERE name = ? AND expires > SYSDATE(6)", fit(key, longestKey)).Scan(&value, &token)
 	if errors.Is(err, sql.ErrNoRows) {
 		return backends.Holder{}, nil
 	}
 	if err != nil {
 		return backends.Holder{}, fmt.Errorf("observe %s: %w", key, err)
 	}
-	process, _, _ := strings.Cut(owner, ":")
-	return backends.Holder{Process: process, Token: &token}, nil
+	return backends.Holder{Process: owner.Client(value), Token: &token}, nil
 }

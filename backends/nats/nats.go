@@ -24,10 +24,10 @@ package nats
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"net"
+	"regexp"
 	"strings"
 	"time"
 
@@ -36,6 +36,8 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/address"
+	"github.com/lockcheck/lockcheck/internal/owner"
+	"github.com/lockcheck/lockcheck/internal/safename"
 	_ "github.com/lockcheck/lockcheck/internal/servers/nats/embedded" // for machines where NATS is not installed
 )
 
@@ -183,9 +185,23 @@ func open(ctx context.Context, c backends.Config) (backends.Client, error) {
 	return backends.NewLeaseClient(&leases{b, c.Process, map[string]uint64{}}, c.TTL.Truncate(time.Millisecond)), nil
 }
 
+// validKey matches the keys that NATS allows.
+var validKey = regexp.MustCompile(`^[-/=\w]+(\.[-/=\w]+)*$`)
+
+// longestKey leaves room for the rest of a request's first line, which NATS limits to 4,096 bytes.
+const longestKey = 3900
+
+// nameOf returns the key of a lock in the bucket.
+func nameOf(key string) string {
+	if len(key) <= longestKey && validKey.MatchString(key) {
+		return key
+	}
+	return safename.Hashed(key)
+}
+
 func (l *leases) Take(ctx context.Context, key string) (value string, token *int64, err error) {
-	value = l.process + ":" + rand.Text() // observers read the name
-	revision, err := l.Create(ctx, key, []byte(value))
+	value = owner.New(l.process)
+	revision, err := l.Create(ctx, nameOf(key), []byte(value))
 	// If another client creates a deleted key first, and the bucket has replicas, the library does
 	// not return ErrKeyExists.
 	if errors.Is(err, jetstream.ErrKeyExists) || hasCode(err, jetstream.JSErrCodeStreamWrongLastSequenceConstant) {
@@ -205,7 +221,7 @@ func (l *leases) revision(ctx context.Context, key, value string) (uint64, error
 	if r := l.revisions[value]; r > 0 {
 		return r, nil
 	}
-	e, err := l.Get(ctx, key)
+	e, err := l.Get(ctx, nameOf(key))
 	if errors.Is(err, jetstream.ErrKeyNotFound) || err == nil && string(e.Value()) != value {
 		return 0, backends.ErrNotHeld
 	}
@@ -220,7 +236,7 @@ func (l *leases) Extend(ctx context.Context, key, value string) error {
 	if err != nil {
 		return err
 	}
-	r, err = l.Update(ctx, key, []byte(value), r)
+	r, err = l.Update(ctx, nameOf(key), []byte(value), r)
 	l.revisions[value] = r // 0 after an error
 	return outcome(err)
 }
@@ -228,7 +244,7 @@ func (l *leases) Extend(ctx context.Context, key, value string) error {
 func (l *leases) Free(ctx context.Context, key, value string) error {
 	r, err := l.revision(ctx, key, value)
 	if err == nil {
-		err = outcome(l.Delete(ctx, key, jetstream.LastRevision(r)))
+		err = outcome(l.Delete(ctx, nameOf(key), jetstream.LastRevision(r)))
 	}
 	delete(l.revisions, value)
 	return err
@@ -242,9 +258,6 @@ func outcome(err error) error {
 	}
 	if errors.Is(err, nats.ErrReconnectBufExceeded) || errors.Is(err, jetstream.ErrNoStreamResponse) {
 		return backends.Failed(fmt.Errorf("no connection: %w", err))
-	}
-	if errors.Is(err, jetstream.ErrInvalidKey) {
-		return backends.Failed(err)
 	}
 	return err
 }
@@ -261,13 +274,12 @@ func observe(ctx context.Context, c backends.Config) (backends.Observer, error) 
 }
 
 func (o observer) Holder(ctx context.Context, key string) (backends.Holder, error) {
-	e, err := o.Get(ctx, key)
+	e, err := o.Get(ctx, nameOf(key))
 	if errors.Is(err, jetstream.ErrKeyNotFound) {
 		return backends.Holder{}, nil
 	}
 	if err != nil {
 		return backends.Holder{}, fmt.Errorf("observe %s: %w", key, err)
 	}
-	process, _, _ := strings.Cut(string(e.Value()), ":")
-	return backends.Holder{Process: process}, nil
+	return backends.Holder{Process: owner.Client(string(e.Value()))}, nil
 }

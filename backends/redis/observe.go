@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/owner"
 )
 
 // observer reads the value of the key, which begins with the holder's name.
@@ -34,6 +34,5 @@ func (o observer) Holder(ctx context.Context, key string) (backends.Holder, erro
 	if err != nil {
 		return backends.Holder{}, fmt.Errorf("observe %s: %w", key, err)
 	}
-	process, _, _ := strings.Cut(value, ":")
-	return backends.Holder{Process: process}, nil
+	return backends.Holder{Process: owner.Client(value)}, nil
 }

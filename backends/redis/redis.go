@@ -12,7 +12,6 @@ package redis
 
 import (
 	"context"
-	"crypto/rand"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -23,6 +22,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/catalog"
+	"github.com/lockcheck/lockcheck/internal/owner"
 )
 
 func init() {
@@ -117,7 +117,7 @@ func leaseClient(s, around server, name string, ttl time.Duration) *backends.Lea
 
 func (l *leases) Take(ctx context.Context, key string) (value string, token *int64, err error) {
 	l.clean(ctx, key)
-	value = l.process + ":" + rand.Text() // observers read the name
+	value = owner.New(l.process)
 	set, err := l.server.Set(ctx, key, value, l.ttl)
 	switch {
 	case err != nil && !backends.IsFailed(err):

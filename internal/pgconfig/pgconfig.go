@@ -11,6 +11,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/address"
+	"github.com/lockcheck/lockcheck/internal/safename"
 )
 
 // For returns the settings for connecting to the servers with the named software. If there are
@@ -37,8 +38,15 @@ func For(c backends.Config, software ...string) (*pgconn.Config, error) {
 		config.DialFunc = c.Dial
 		config.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil }
 	}
-	config.RuntimeParams["application_name"] = c.Process
+	config.RuntimeParams["application_name"] = Application(c.Process)
 	return config, nil
+}
+
+// Application returns the application_name of a client's sessions. PostgreSQL would cut a long name,
+// and change all characters that are not printable ASCII.
+func Application(client string) string {
+	const longest = 63
+	return safename.Fit(client, longest, func(r rune) bool { return ' ' <= r && r <= '~' })
 }
 
 // join returns the first URL, with the hosts of all.

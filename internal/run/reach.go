@@ -26,6 +26,22 @@ func OutOfReach(sc *scenarios.Scenario, spec Spec) string {
 		if why := outOfReach(f.Fault, f.With, f.On, sc.Clients, spec); why != "" {
 			return why
 		}
+		if name := namesake(f, sc, spec); name != "" {
+			return fmt.Sprintf("fault %s in line %d cannot tell the client %s from the server of that name: rename the client", f.Fault, f.Line, name)
+		}
+	}
+	return ""
+}
+
+// namesake returns the target of a fault on links that names both a client and a server, or "".
+func namesake(f scenarios.FaultUse, sc *scenarios.Scenario, spec Spec) string {
+	if kind, _ := nemesis.Find(f.Fault); !slices.Contains(kind.Needs, nemesis.Links) {
+		return ""
+	}
+	for _, server := range topologyOf(spec).Servers {
+		if slices.Contains(f.On, server) && slices.Contains(sc.Clients, server) {
+			return server
+		}
 	}
 	return ""
 }

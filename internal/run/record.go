@@ -14,6 +14,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/safename"
 	"github.com/lockcheck/lockcheck/internal/secret"
 	"github.com/lockcheck/lockcheck/internal/shell"
 	"github.com/lockcheck/lockcheck/internal/verdict"
@@ -96,7 +97,8 @@ func describe(sc *scenarios.Scenario, o Options) *record {
 
 // makeFolder creates the run's folder, and writes the scenario and the options into it.
 func (r *record) makeFolder() (err error) {
-	name := fmt.Sprintf("%s-%s-%s", r.scenario.Name, r.options.Backend.Name, r.options.Resource)
+	lock := fmt.Sprintf("-%s-%s", r.options.Backend.Name, r.options.Resource)
+	name := safename.Fit(r.scenario.Name, longestRunName-len(lock), safename.Portable) + lock
 	if r.summary.Dir, err = makeRunDir(r.options.Out, name); err != nil {
 		return err
 	}
@@ -178,12 +180,17 @@ func ResourceOf(b backends.Backend, asked string) string {
 	return cmp.Or(asked, b.Resource, "unfenced")
 }
 
+const stampLayout = "20060102T150405.000"
+
+// longestRunName leaves room for what makeRunDir adds to a name.
+const longestRunName = safename.LongestFile - len(stampLayout+"-"+"-999")
+
 // makeRunDir creates a new private folder for a run. Its parent is the folder out.
 func makeRunDir(out, name string) (string, error) {
 	if err := os.MkdirAll(out, 0o700); err != nil {
 		return "", fmt.Errorf("make the folder for runs: %w (choose another with --out)", err)
 	}
-	stamp := time.Now().Format("20060102T150405.000")
+	stamp := time.Now().Format(stampLayout)
 	for n := range 1000 {
 		dir := filepath.Join(out, fmt.Sprintf("%s-%s", stamp, name))
 		if n > 0 {

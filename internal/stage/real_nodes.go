@@ -12,6 +12,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/safename"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/nemesis"
 	"github.com/lockcheck/lockcheck/nemesis/clock"
@@ -38,7 +39,7 @@ func (n *processes) startActor(ctx context.Context, o client.Options) (_ *client
 	if o.Command, n.container, err = r.clientCommand(ctx, o.Name); err != nil {
 		return nil, err
 	}
-	o.Stderr = filepath.Join(r.Dir, "client-"+o.Name+".log")
+	o.Stderr = filepath.Join(r.Dir, safename.File("client-", o.Name, ".log", r.stage.Scenario.Clients))
 	o.Env = []string{clientVariable + "=" + n.run}
 	o.Start = func(cmd *exec.Cmd) error { return r.powers.start(n.name, cmd, false) }
 	p, err := client.Start(o)

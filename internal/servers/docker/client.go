@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lockcheck/lockcheck/internal/safename"
 	"github.com/lockcheck/lockcheck/internal/servers"
 )
 
@@ -26,6 +27,8 @@ func (c *Containers) Client(ctx context.Context, name, image, backend string, ar
 	if len(args) == 0 && described.Config != nil && described.Config.Labels[workerLabel] != "" {
 		args = []string{backend}
 	}
+	const longestHostname = 64
+	name = safename.Fit(name, longestHostname, safename.Portable)
 	x := &Container{run: c, name: c.project + "-client-" + name, alias: name}
 	command := []string{"docker", "run", "--rm", "--interactive", "--name", x.name, "--hostname", name, "--network", c.Network(servers.ClientsNetwork), "--network-alias", name}
 	for label, value := range c.Labels() {

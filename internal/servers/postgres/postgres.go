@@ -21,6 +21,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lockcheck/lockcheck/internal/guard"
+	"github.com/lockcheck/lockcheck/internal/pgconfig"
 	"github.com/lockcheck/lockcheck/internal/servers"
 )
 
@@ -355,7 +356,7 @@ func (p *postgres) Promote(ctx context.Context) error {
 func (p *postgres) EndSessions(ctx context.Context, application string) ([]int, error) {
 	var pids []int
 	err := p.withConnection(ctx, func(c *pgx.Conn) error {
-		rows, err := c.Query(ctx, `SELECT pid FROM pg_stat_activity WHERE application_name = $1`, application)
+		rows, err := c.Query(ctx, `SELECT pid FROM pg_stat_activity WHERE application_name = $1`, pgconfig.Application(application))
 		if err != nil {
 			return err
 		}
