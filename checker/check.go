@@ -22,6 +22,17 @@ func Check(h *history.History, o Options) *Report {
 	if l := worklog.Read(h.Other); l != nil {
 		return checkProgram(l, o)
 	}
+	exact := o
+	exact.Skew = 0
+	r := check(h, exact)
+	if o.Skew > 0 {
+		r.allowSkew(h, o)
+	}
+	return r
+}
+
+// check judges the history of a lock. Of its verdicts, only that on Mutex allows for o.Skew.
+func check(h *history.History, o Options) *Report {
 	h = nameLocks(h)
 	r := NewReport(h)
 	cs := newClaims(h, o)
@@ -296,7 +307,7 @@ func assumptions(h *history.History) []Finding {
 	var fs []Finding
 	counted := map[history.Code]bool{}
 	for _, a := range h.Assumptions {
-		f := Finding{Code: string(a.Code), Why: fmt.Sprintf("line %d: %s; %s", a.Line, a.Why, a.Code.Recovery()), Events: []int64{a.Index}}
+		f := Finding{Code: string(a.Code), Why: fmt.Sprintf("%s: %s; %s", a.Place(), a.Why, a.Code.Recovery()), Events: []int64{a.Index}}
 		if !counted[a.Code] {
 			counted[a.Code], f.Count = true, int(h.Broken[a.Code])
 		}

@@ -46,11 +46,11 @@ func ParseModel(s string) (Model, error) { return models.Parse(s) }
 // always Linearizable. If the model does not parse, or the history breaks an
 // assumption of the checker, the verdict is Unknown with the reason.
 func CheckModel(h *history.History, o Options) Property {
-	p, _ := checkModel(h, o)
+	p, _, _ := judge(h, o, Linearizable)
 	return p
 }
 
-// checkModel does the same as CheckModel, and also returns the violation's class, which
+// checkModel does the same as CheckModel without o.Skew, and also returns the violation's class, which
 // shrinking preserves.
 func checkModel(h *history.History, o Options) (Property, string) {
 	m, err := ParseModel(o.Model)

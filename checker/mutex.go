@@ -53,7 +53,7 @@ func (cs *claims) beliefs(k *lock, low *bounds) overlaps {
 		}
 		if last >= 0 {
 			l := &k.holds[last]
-			if h.confirmed < l.believed {
+			if h.confirmed < l.believed && overlapDespite(cs.o.Skew, l, h) {
 				o.add(cs.worstBeliever(k, low, last, i), i, h.confirmed)
 				end := min(h.believed, l.believed, max(cs.end, h.confirmed))
 				if from := max(h.confirmed, covered); end > from {

@@ -31,6 +31,9 @@ type Options struct {
 	TTL int64
 	// Drift is the fraction, in [0, 1), by which clock drift may shorten a lease.
 	Drift float64
+	// Skew is how far the clocks may differ from which two clients took their times. A property is
+	// Unknown if that explains all its violations.
+	Skew time.Duration
 	// Grace is how much time must pass after the end of a lease before a claim counts as
 	// late, or a lock as stuck. 0 means 1 s.
 	Grace time.Duration

@@ -77,6 +77,9 @@ type Property struct {
 	First   int64         `json:"first_ns,omitempty"`   // time of the first violation
 	Witness *Witness      `json:"witness,omitempty"`
 	Second  *Opinion      `json:"second_opinion,omitempty"`
+	// Skew is the result of SkewToExplain for the violation that Why describes. It is set for logs
+	// whose times may come from several clocks.
+	Skew time.Duration `json:"skew_ns,omitempty"`
 }
 
 // Causes of violations.

@@ -68,11 +68,13 @@ func Shrink(h *history.History, o Options, property string) (*Shrunk, error) {
 func judge(h *history.History, o Options, property string) (Property, string, error) {
 	switch property {
 	case Linearizable:
-		p, class := checkModel(h, o)
-		return p, class, nil
+		exact := o
+		exact.Skew = 0
+		p, class := checkModel(h, exact)
+		return despiteSkew(h, o, p), class, nil
 	case State:
 		p, class := stateOf(h, o, countKinds(h))
-		return p, class, nil
+		return despiteSkew(h, o, p), class, nil
 	}
 	p := Check(h, o).Property(property)
 	if p == nil {

@@ -100,8 +100,18 @@ type Assumption struct {
 	// TimingOnly means that the order of events is certain, but not their
 	// durations. That matters only for properties that measure time, like lease.
 	TimingOnly bool
+	// File names the input of Line if the history was merged from logs, and is "" otherwise.
+	File string
+}
+
+// Place returns the line, with its file if that is known.
+func (a Assumption) Place() string {
+	if a.File != "" {
+		return fmt.Sprintf("%s:%d", a.File, a.Line)
+	}
+	return fmt.Sprintf("line %d", a.Line)
 }
 
 func (a Assumption) String() string {
-	return fmt.Sprintf("line %d (event %d): %s: %s", a.Line, a.Index, a.Code, a.Why)
+	return fmt.Sprintf("%s (event %d): %s: %s", a.Place(), a.Index, a.Code, a.Why)
 }

@@ -45,7 +45,8 @@ type ReadOptions struct {
 	Progress func(bytes int64)
 }
 
-const defaultMaxLine = 16 << 20
+// MaxLine is the value of ReadOptions.MaxLine that 0 stands for.
+const MaxLine = 16 << 20
 
 // SyntaxError says where and why an input is not a history.
 type SyntaxError struct {
@@ -225,6 +226,9 @@ func (s *Scanner) Event() Event {
 // Index returns the index of the current event.
 func (s *Scanner) Index() int64 { return s.index }
 
+// StatedTime returns the time that the input gives for the current event, and whether it gives one.
+func (s *Scanner) StatedTime() (int64, bool) { return s.rec.time + s.order.zero, s.rec.hasTime }
+
 // Line returns the line of the current event, from 1.
 func (s *Scanner) Line() int { return s.rec.line }
 
@@ -273,7 +277,7 @@ func newSource(r io.Reader, o ReadOptions, parallel bool) (*source, error) {
 		s.name = "history"
 	}
 	if o.MaxLine == 0 {
-		o.MaxLine = defaultMaxLine
+		o.MaxLine = MaxLine
 	}
 	if o.Progress != nil {
 		r = &progressReader{r: r, report: o.Progress}

@@ -93,6 +93,10 @@ func (e Event) String() string {
 	return string(line[:len(line)-1])
 }
 
+// AppendLine appends the event as a line of a history. If the value is not JSON, the line lacks it,
+// and the error says so.
+func (e *Event) AppendLine(dst []byte) ([]byte, error) { return appendEvent(dst, e) }
+
 // EndsClients reports whether a fault ends the clients among its targets, so that they
 // hold no lock from then on. It does if its name is "kill", or if the field "ends" of the
 // event's value is "clients".

@@ -363,7 +363,7 @@ func extend[T any](p *pairing, s []T, v T) []T {
 	}
 	n := len(s)
 	more := max(1<<10, n)
-	if done := p.offset(); n > 0 && p.size > done && done > 0 {
+	if done := p.offset(); n >= 1<<10 && p.size > done && done > 0 {
 		rest := float64(n) * float64(p.size-done) / float64(done)
 		more = max(1<<10, int(rest*1.02))
 	}

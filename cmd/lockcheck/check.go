@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"strings"
 	"time"
 
@@ -15,17 +14,19 @@ import (
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/logs"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
 // checkFlags say how to read a recorded history and what to check it against.
 type checkFlags struct {
-	format     string
+	logFlags
 	model      string
 	initial    string
 	ttl        time.Duration
 	drift      float64
+	skew       time.Duration
 	timeout    time.Duration
 	convention string
 }
@@ -39,11 +40,12 @@ func (f *checkFlags) add(c *cobra.Command) {
 	}
 	c.Long += "\n\nModels for --model:" + models.String()
 	fs := c.Flags()
-	fs.StringVar(&f.format, "format", "", "format of the history: jsonl, edn, jepsen-log, kv (default: detected from the content)")
+	f.logFlags.add(c)
 	fs.StringVar(&f.model, "model", "", "also check linearizability for this kind of lock or object")
 	fs.StringVar(&f.initial, "initial", "", "initial value of a register, as JSON: 0, null, '\"a\"' (default: derived from the first reads)")
 	fs.DurationVar(&f.ttl, "ttl", 0, "lease of grants that do not have one")
 	fs.Float64Var(&f.drift, "drift", 0, "fraction of a lease that clock drift may take, at least 0 and below 1")
+	fs.DurationVar(&f.skew, "skew", 0, "how far the clocks of two hosts may differ; a shorter overlap proves nothing")
 	fs.DurationVar(&f.timeout, "timeout", 0, "time limit of each search, by lockcheck and by porcupine (default 10s)")
 	fs.StringVar(&f.convention, "convention", "", "what a failed release means: ended (the client no longer held the lock) or strict (the release had no effect)")
 	_ = c.RegisterFlagCompletionFunc("model", cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp))
@@ -74,17 +76,13 @@ func (f *checkFlags) options() (run.CheckOptions, error) {
 	switch {
 	case f.ttl < 0 || f.timeout < 0:
 		return o, usagef("--ttl and --timeout cannot be negative")
+	case f.skew < 0 || f.skew > 24*time.Hour:
+		return o, usagef("--skew %v: must be from 0 to 24h", f.skew)
 	case f.drift < 0 || f.drift >= 1:
 		return o, usagef("--drift %v: must be from 0 to below 1", f.drift)
 	}
-	switch format := history.Format(f.format); format {
-	case "", history.FormatJSONL, history.FormatEDN, history.FormatJepsenLog, history.FormatKV:
-		o.Read.Format = format
-	default:
-		return o, oneOf("format", "format", f.format, []string{"jsonl", "edn", "jepsen-log", "kv"})
-	}
 	o.Checker = checker.Options{
-		Model: f.model, Initial: initial.String(), TTL: int64(f.ttl), Drift: f.drift, Timeout: f.timeout, Convention: f.convention,
+		Model: f.model, Initial: initial.String(), TTL: int64(f.ttl), Drift: f.drift, Skew: f.skew, Timeout: f.timeout, Convention: f.convention,
 	}
 	return o, nil
 }
@@ -94,44 +92,26 @@ func (a *app) checkCommand() *cobra.Command {
 	var gate []string
 	var asJSON bool
 	c := &cobra.Command{
-		Use:   "check [HISTORY|RUNDIR]",
-		Short: "Judge a recorded history",
-		Long: `Judge the history of a run, or any history file; "-" is standard input. lockcheck reads
-its own JSON Lines, Jepsen's history.edn and logs, and porcupine's kv format, also
-compressed with gzip.
+		Use:   "check [FILE...|RUNDIR]",
+		Short: "Judge a recorded history, or the logs of several hosts",
+		Long: `Judge the history of a run, or log files, which are merged by time; "-" is standard input.
+lockcheck reads JSON Lines, JSON arrays, CSV and TSV, Jepsen's history.edn and logs, and
+porcupine's kv format, also compressed with gzip.
 ` + newestByDefault,
 		Example: `  lockcheck check lockcheck-runs/20261201T101500.000-gc-pause-redis-unfenced
+  lockcheck check web-1.jsonl web-2.jsonl.gz --field key=lock --skew 50ms
+  lockcheck check export.csv --field f=message --value 'acquired=got lock*'
   lockcheck check history.edn --model mutex
   lockcheck check --model cas-register etcd.log
   gzip -dc history.jsonl.gz | lockcheck check - --ttl 2s --json`,
-		Args: cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			defer endWhenInterrupted(c.Context())()
 			if err := batch.CheckProperties(gate); err != nil {
 				return usage(err)
 			}
-			o, err := f.options()
+			r, err := a.check(args, &f, gate)
 			if err != nil {
 				return err
-			}
-			o.Gate = gate
-			check := run.CheckFile
-			path, err := runDir(args)
-			if err != nil {
-				return err
-			}
-			info, err := os.Stat(path)
-			switch {
-			case err == nil && info.IsDir():
-				check = run.CheckRun
-			case err == nil && info.Mode().IsRegular():
-				o.Read.Size = info.Size()
-				done := a.progress(&o.Read, info.Size())
-				defer done()
-			}
-			r, err := check(path, o)
-			if err != nil {
-				return inputError(err)
 			}
 			if asJSON {
 				err = reports.JSON(a.stdout, r)
@@ -147,16 +127,42 @@ compressed with gzip.
 		},
 	}
 	f.add(c)
+	f.addFormat(c)
 	c.Flags().StringSliceVar(&gate, "gate", nil, "count only violations of these properties (default: all)")
 	c.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
 	return c
+}
+
+// check judges the run's folder or the files that a command names.
+func (a *app) check(args []string, f *checkFlags, gate []string) (*reports.Run, error) {
+	o, err := f.options()
+	if err != nil {
+		return nil, err
+	}
+	o.Gate = gate
+	in, err := a.openInput(args, &f.logFlags, o.Checker)
+	if err != nil {
+		return nil, err
+	}
+	var r *reports.Run
+	if in.dir != "" {
+		r, err = run.CheckRun(in.dir, o)
+	} else {
+		defer in.log.Close()
+		o.Read = in.log.Read
+		r, err = run.CheckLog(in.log.History, in.log.Text(), &in.log.Reading, o)
+	}
+	if err != nil {
+		return nil, inputError(err)
+	}
+	return r, nil
 }
 
 // inputError classifies an error about a file that the user named. Bad contents and missing
 // files count as wrong usage. All other errors belong to the environment.
 func inputError(err error) error {
 	var syntax *history.SyntaxError
-	if errors.As(err, &syntax) || errors.Is(err, run.ErrNoRun) || errors.Is(err, run.ErrNoSecrets) || errors.Is(err, fs.ErrNotExist) {
+	if errors.As(err, &syntax) || errors.Is(err, logs.ErrOption) || errors.Is(err, run.ErrNoRun) || errors.Is(err, run.ErrNoSecrets) || errors.Is(err, fs.ErrNotExist) {
 		return usage(err)
 	}
 	return environment(err)

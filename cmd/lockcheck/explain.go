@@ -5,7 +5,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/reports/page"
 )
@@ -14,17 +13,18 @@ import (
 var explainFormats = []string{"text", "ascii", "mermaid", "svg", "json", "html"}
 
 func (a *app) explainCommand() *cobra.Command {
+	var f checkFlags
 	format, ascii := "text", false
 	c := &cobra.Command{
-		Use:   "explain [RUNDIR]",
-		Short: "Explain a run with a sequence diagram",
-		Long: `Show what happened in a run. The formats text and ascii contain a report and a
-sequence diagram, mermaid and svg only the diagram, and json both as data. The format
-html is a page in one file.
+		Use:   "explain [RUNDIR|FILE...]",
+		Short: "Explain a run or logs with a sequence diagram",
+		Long: `Show what happened in a run, or in the files that check reads. The formats text and ascii
+contain a report and a sequence diagram, mermaid and svg only the diagram, and json both
+as data. The format html is a page in one file.
 ` + newestByDefault,
 		Example: `  lockcheck explain lockcheck-runs/20261201T101500.000-gc-pause-redis-unfenced
-  lockcheck explain --format html RUNDIR >page.html`,
-		Args: cobra.MaximumNArgs(1),
+  lockcheck explain --format html RUNDIR >page.html
+  lockcheck explain web-1.csv web-2.csv --skew 50ms`,
 		RunE: func(c *cobra.Command, args []string) error {
 			defer endWhenInterrupted(c.Context())()
 			if err := oneOf("format", "format", format, explainFormats); err != nil {
@@ -33,26 +33,23 @@ html is a page in one file.
 			if ascii {
 				format = "ascii"
 			}
-			dir, err := runDir(args)
+			r, err := a.check(args, &f, nil)
 			if err != nil {
 				return err
 			}
-			return a.explain(dir, format)
+			return a.explain(r, format)
 		},
 	}
+	f.add(c)
 	c.Flags().StringVar(&format, "format", format, "output format: "+strings.Join(explainFormats, ", "))
 	c.Flags().BoolVar(&ascii, "ascii", false, "the same as --format ascii")
 	_ = c.RegisterFlagCompletionFunc("format", cobra.FixedCompletions(explainFormats, cobra.ShellCompDirectiveNoFileComp))
 	return c
 }
 
-func (a *app) explain(dir, format string) error {
+func (a *app) explain(r *reports.Run, format string) (err error) {
 	o := a.reportOptions()
 	o.ASCII = format == "ascii"
-	r, err := run.CheckRun(dir, run.CheckOptions{})
-	if err != nil {
-		return inputError(err)
-	}
 	o = r.Drawing(o)
 	switch format {
 	case "mermaid":

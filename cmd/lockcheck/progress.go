@@ -5,7 +5,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/logs"
 )
 
 const (
@@ -15,7 +15,7 @@ const (
 
 // progress shows on the terminal how much of a large file has been read, with an
 // estimate of the time left. The caller must call done after reading.
-func (a *app) progress(o *history.ReadOptions, size int64) (done func()) {
+func (a *app) progress(o *logs.Options, size int64) (done func()) {
 	width, tty := terminal(a.stderr)
 	if !tty || a.quiet || os.Getenv("TERM") == "dumb" || size == 0 {
 		return func() {}

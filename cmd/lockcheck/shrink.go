@@ -1,49 +1,53 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/logs"
+	"github.com/lockcheck/lockcheck/internal/verdict"
+	"github.com/lockcheck/lockcheck/reports"
 )
 
 func (a *app) shrinkCommand() *cobra.Command {
 	var f checkFlags
 	var property, out string
 	c := &cobra.Command{
-		Use:   "shrink HISTORY",
+		Use:   "shrink FILE...|RUNDIR",
 		Short: "Reduce a history to the few operations that prove the violation",
 		Long: `Reduce a history that violates a property to a minimal one. A section is a grant with
 its renewals, writes and release. If you removed one more section, the history would
-no longer violate the property in the same way. Nothing is run again.`,
+no longer violate the property in the same way. Nothing is run again. The command reads
+what check reads.`,
 		Example: `  lockcheck shrink history.jsonl --property mutex --out small.jsonl
   lockcheck shrink history.edn --model mutex`,
-		Args: cobra.ExactArgs(1),
+		Args: cobra.MinimumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			defer endWhenInterrupted(c.Context())()
 			o, err := f.options()
 			if err != nil {
 				return err
 			}
-			h, err := history.Open(args[0], o.Read)
+			log, err := a.openHistory(args, &f.logFlags, o.Checker)
 			if err != nil {
-				return inputError(err)
+				return err
 			}
-			if property == "" {
-				property = violated(h, o.Checker)
+			defer log.Close()
+			if property, err = violated(log, o.Checker, property); err != nil {
+				return usagef("nothing to shrink in %s: %w", strings.Join(args, ", "), err)
 			}
-			if property == "" {
-				return usagef("nothing to shrink: %s violates no property", args[0])
-			}
-			s, err := checker.Shrink(h, o.Checker, property)
+			s, err := checker.Shrink(log.History, log.Reading.Options(o.Checker), property)
 			if err != nil {
 				return usage(err)
 			}
-			if err := a.writeShrunk(args[0], out, o.Read, s); err != nil {
+			if err := a.writeShrunk(log, out, s); err != nil {
 				return err
 			}
 			fmt.Fprintf(a.stderr, "%s: %s\n%d of %d sections are left after %d checks", s.Property, s.Verdict.Why, s.Sections, s.Before, s.Checks)
@@ -55,32 +59,35 @@ no longer violate the property in the same way. Nothing is run again.`,
 		},
 	}
 	f.add(c)
+	f.addFormat(c)
 	c.Flags().StringVar(&property, "property", "", "violated property to keep (default: the first one)")
 	c.Flags().StringVar(&out, "out", "", "write the small history to this file (default: standard output)")
 	return c
 }
 
-// violated returns the first property that a history violates, or "".
-func violated(h *history.History, o checker.Options) string {
+// violated returns the property to keep: the wanted one, or else the first one that is violated.
+func violated(log *logs.Log, o checker.Options, wanted string) (string, error) {
 	o.NoSecondOpinion = true
-	if o.Model != "" && checker.CheckModel(h, o).Verdict == checker.Violated {
-		return checker.Linearizable
-	}
-	for _, p := range checker.Check(h, o).Properties {
-		if p.Verdict == checker.Violated {
-			return p.Name
+	var r reports.Run
+	for _, p := range verdict.JudgeLog(&r, log.History, o, &log.Reading).Properties {
+		switch {
+		case p.Verdict == checker.Violated && (wanted == "" || wanted == p.Name):
+			return p.Name, nil
+		case wanted == p.Name && len(log.Reading.Unread) == 0:
+			return "", fmt.Errorf("the property %s is %s: %s", p.Name, p.Verdict, p.Why)
 		}
 	}
-	return ""
+	switch {
+	case r.Status == reports.Inconclusive:
+		return "", errors.New(r.Reasons[0])
+	case wanted == "":
+		return "", errors.New("it violates no property")
+	}
+	return wanted, nil // checker.Shrink says what is wrong with it
 }
 
 // writeShrunk writes the remaining events.
-func (a *app) writeShrunk(in, out string, o history.ReadOptions, s *checker.Shrunk) error {
-	src, err := os.Open(in)
-	if err != nil {
-		return inputError(err)
-	}
-	defer src.Close()
+func (a *app) writeShrunk(log *logs.Log, out string, s *checker.Shrunk) error {
 	dst := a.stdout
 	if out != "" {
 		file, err := os.Create(out)
@@ -90,8 +97,7 @@ func (a *app) writeShrunk(in, out string, o history.ReadOptions, s *checker.Shru
 		defer file.Close()
 		dst = file
 	}
-	o.Name = in
-	_, err = history.Select(src, dst, o, func(e history.Event) bool {
+	_, err := history.Select(log.Text(), dst, log.Read, func(e history.Event) bool {
 		_, keep := slices.BinarySearch(s.Events, e.Index)
 		return keep
 	})

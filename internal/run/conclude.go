@@ -44,6 +44,12 @@ func CheckRun(dir string, o CheckOptions) (*reports.Run, error) {
 	return check(summary, filepath.Join(dir, historyFile), o)
 }
 
+// HistoryOf returns the path of the history in a run's folder.
+func HistoryOf(dir string) (string, error) {
+	_, err := readRun(dir)
+	return filepath.Join(dir, historyFile), err
+}
+
 // readRun reads the description of a run from its folder.
 func readRun(dir string) (*reports.Run, error) {
 	path := filepath.Join(dir, runFile)
@@ -74,10 +80,9 @@ func pageOf(dir string) string {
 	return path
 }
 
-// CheckFile judges a history outside a run's folder. "-" is standard
-// input.
-func CheckFile(path string, o CheckOptions) (*reports.Run, error) {
-	return check(&reports.Run{}, path, o)
+// CheckLog judges a history outside a run's folder. h was decoded from text, which is at its start.
+func CheckLog(h *history.History, text io.ReadSeeker, reading *verdict.Reading, o CheckOptions) (*reports.Run, error) {
+	return judge(&reports.Run{}, h, text, reading, o)
 }
 
 // finish records the last events. failure says why the run did not reach its end; nil means that it did.
@@ -190,10 +195,21 @@ func check(summary *reports.Run, path string, o CheckOptions) (*reports.Run, err
 	if err != nil {
 		return nil, err
 	}
+	text, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer text.Close()
+	o.Read.Name = path
+	return judge(summary, h, text, &verdict.Reading{}, o)
+}
+
+// judge completes the summary from the history h, which was decoded from text.
+func judge(summary *reports.Run, h *history.History, text io.ReadSeeker, reading *verdict.Reading, o CheckOptions) (_ *reports.Run, err error) {
 	summary.Gate = o.Gate
-	rep := verdict.Judge(summary, h, o.Checker)
+	rep := verdict.JudgeLog(summary, h, o.Checker, reading)
 	summary.Diagnosis = cause.Find(summary)
-	summary.Events, err = eventsToShow(rep, h, path, o.Read)
+	summary.Events, err = eventsToShow(rep, h, text, o.Read)
 	return summary, err
 }
 
@@ -207,10 +223,7 @@ const (
 )
 
 // eventsToShow returns the events that a report shows.
-func eventsToShow(rep *checker.Report, h *history.History, path string, o history.ReadOptions) ([]history.Event, error) {
-	if path == "-" {
-		return nil, nil // standard input cannot be read twice
-	}
+func eventsToShow(rep *checker.Report, h *history.History, text io.ReadSeeker, o history.ReadOptions) ([]history.Event, error) {
 	first, last := int64(0), int64(math.MaxInt64)
 	switch witness := slices.ContainsFunc(rep.Properties, func(p checker.Property) bool { return p.Witness != nil }); {
 	case worklog.Read(h.Other) != nil: // the diagram needs all of its few events
@@ -219,13 +232,7 @@ func eventsToShow(rep *checker.Report, h *history.History, path string, o histor
 	case h.Events > wholeHistory:
 		first, last = aroundWitness(rep)
 	}
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	o.Name = path
-	s, err := h.NewScannerNear(f, o, first)
+	s, err := h.NewScannerNear(text, o, first)
 	if err != nil {
 		return nil, err
 	}

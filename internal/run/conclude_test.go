@@ -56,7 +56,7 @@ func TestAGainingClockShortensLeases(t *testing.T) {
 		if err := os.WriteFile(path, []byte(strings.Join(lines, "\n")+"\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		r, err := CheckFile(path, CheckOptions{})
+		r, err := check(&reports.Run{}, path, CheckOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}

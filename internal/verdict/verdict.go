@@ -22,14 +22,21 @@ import (
 //
 // Unless o names a model, the capabilities of the clients choose it.
 func Judge(r *reports.Run, h *history.History, o checker.Options) *checker.Report {
+	return JudgeLog(r, h, o, &Reading{})
+}
+
+// JudgeLog is Judge for a history that was read from logs.
+func JudgeLog(r *reports.Run, h *history.History, o checker.Options, reading *Reading) *checker.Report {
 	f := read(h)
 	if o.Bound == 0 && !f.statesLease {
 		o.Bound = time.Duration(f.Bound) * time.Millisecond
 	}
 	o.Drift = max(o.Drift, f.drift)
 	o.Known = strings.Join(r.Known, "\n")
+	o = reading.Options(o)
 	rep := checkModels(h, o)
-	var doubts []string
+	notes := reading.qualify(rep, h, o)
+	doubts := slices.Concat(reading.Unread, reading.Gaps)
 	for _, m := range f.mistakes() {
 		m.withdraw(rep, len(f.faults) > 0)
 		doubts = append(doubts, m.why)
@@ -54,19 +61,19 @@ func Judge(r *reports.Run, h *history.History, o checker.Options) *checker.Repor
 	r.Reasons = failures
 	switch {
 	case len(failures) > 0:
-	case f.program != nil && len(doubts) > 0: // the checker's doubts only follow from these
+	case f.program != nil && len(doubts) > 0, len(reading.Unread) > 0: // the checker's doubts only follow from these
 		r.Reasons = doubts
 	default:
 		r.Reasons = slices.Concat(doubts, doubtsAbout(h, rep, counted))
 	}
-	r.Remarks = slices.Concat(f.remarks, exits, f.caveats(rep))
+	r.Remarks = slices.Concat(f.remarks, exits, f.caveats(rep), notes)
 	if i := slices.IndexFunc(rep.Findings, func(x checker.Finding) bool { return x.Code == checker.LateRelease }); i >= 0 {
 		r.Remarks = append(r.Remarks, rep.Findings[i].Why)
 	}
 	switch {
 	case len(newViolations(r)) > 0:
 		r.Status = reports.Violation
-		r.Remarks = slices.Concat(r.Remarks, failures, f.doubts) // the violation stands, but readers should know
+		r.Remarks = slices.Concat(r.Remarks, failures, f.doubts, reading.Gaps) // the violation stands, but readers should know
 	case len(failures) > 0, slices.ContainsFunc(rep.Properties, disputed):
 		r.Status = reports.Error
 	case len(r.Reasons) > 0:

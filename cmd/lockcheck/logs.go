@@ -1,0 +1,150 @@
+package main
+
+import (
+	"maps"
+	"os"
+	"runtime/debug"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/logs"
+	"github.com/lockcheck/lockcheck/internal/run"
+)
+
+// logFlags say how to read logs.
+type logFlags struct {
+	format                                       string
+	fields, values, ignored                      []string
+	timeUnit, ttlUnit, zone, dateOrder, nameCase string
+}
+
+var (
+	logFormats = []string{string(history.FormatJSONL), string(logs.FormatCSV), string(history.FormatEDN), string(history.FormatJepsenLog), string(history.FormatKV)}
+	timeUnits  = slices.Sorted(maps.Keys(logs.Units))
+)
+
+// choice is a flag with a few possible values.
+type choice struct {
+	name, what string
+	value      *string
+	values     []string
+	help       string
+}
+
+func (f *logFlags) choices() []choice {
+	return []choice{
+		{"time-unit", "unit", &f.timeUnit, timeUnits, "unit of times that are numbers: s, ms, us, ns (default: by their size if they count from 1970, else ns)"},
+		{"ttl-unit", "unit", &f.ttlUnit, timeUnits, "unit of the field ttl: s, ms, us, ns"},
+		{"date-order", "order", &f.dateOrder, []string{logs.DayFirst, logs.MonthFirst}, "order of a date such as 01/02/2026: dmy or mdy"},
+		{"name-case", "choice", &f.nameCase, []string{logs.SameName, logs.DistinctNames}, "whether names that differ only in case are the same or distinct"},
+	}
+}
+
+func (f *logFlags) add(c *cobra.Command) {
+	fs := c.Flags()
+	fs.StringArrayVar(&f.fields, "field", nil, "what your logs call a field: key=lock, process=host+pid, process=@file; may be repeated")
+	fs.StringArrayVar(&f.values, "value", nil, "what your logs call an event: 'acquired=got lock*', ok=200, 'ignore=*'; may be repeated")
+	fs.StringSliceVar(&f.ignored, "ignore", nil, "fields of your logs that do not matter; '*' stands for all unknown ones")
+	fs.StringVar(&f.zone, "zone", "", "zone of dates without one: UTC, +02:00, Europe/Berlin")
+	for _, x := range f.choices() {
+		fs.StringVar(x.value, x.name, "", x.help)
+		_ = c.RegisterFlagCompletionFunc(x.name, cobra.FixedCompletions(x.values, cobra.ShellCompDirectiveNoFileComp))
+	}
+}
+
+// addFormat adds --format, which explain has for its output.
+func (f *logFlags) addFormat(c *cobra.Command) {
+	c.Flags().StringVar(&f.format, "format", "", "format of the files: "+strings.Join(logFormats, ", ")+" (default: detected from the content)")
+}
+
+// logOptions validates the flags and converts them.
+func (f *logFlags) logOptions() (o logs.Options, err error) {
+	for _, x := range append(f.choices(), choice{name: "format", what: "format", value: &f.format, values: logFormats}) {
+		if err := oneOf(x.name, x.what, *x.value, x.values); err != nil && *x.value != "" {
+			return o, err
+		}
+	}
+	o = logs.Options{Format: history.Format(f.format), TimeUnit: logs.Units[f.timeUnit], TTLUnit: logs.Units[f.ttlUnit], DateOrder: f.dateOrder, NameCase: f.nameCase}
+	for _, rules := range f.fields {
+		for rule := range strings.SplitSeq(rules, ",") {
+			if err := o.Fields.Map(rule); err != nil {
+				return o, usagef("--field %s: %w", rule, err)
+			}
+		}
+	}
+	for _, rule := range f.values {
+		if err := o.Words.Map(rule); err != nil {
+			return o, usagef("--value %s: %w", rule, err)
+		}
+	}
+	for _, name := range f.ignored {
+		o.Fields.Ignore(name)
+	}
+	if f.zone != "" {
+		if o.Zone, err = logs.ParseZone(f.zone); err != nil {
+			return o, usagef("--zone %s: want an offset such as +02:00, or a name such as Europe/Berlin", f.zone)
+		}
+	}
+	return o, nil
+}
+
+// input is what a command is to judge: the folder of a run, or else logs, which the command must close.
+type input struct {
+	dir string
+	log *logs.Log
+}
+
+// openInput opens the arguments of a command. Without any, it takes the newest run.
+func (a *app) openInput(args []string, f *logFlags, judged checker.Options) (in input, err error) {
+	o, err := f.logOptions()
+	if err != nil {
+		return in, err
+	}
+	if len(args) == 0 {
+		dir, err := newestRun(runsDir)
+		if err != nil {
+			return in, err
+		}
+		args = []string{dir}
+	}
+	var size int64
+	for _, path := range args {
+		switch info, err := os.Stat(path); {
+		case err != nil: // logs.Open reports it
+		case !info.IsDir():
+			size += info.Size()
+		case len(args) > 1 || o.Interprets():
+			return in, usagef("%s is a folder: name the files in it, or name only a run's folder, without flags for logs", path)
+		default:
+			return input{dir: path}, nil
+		}
+	}
+	if os.Getenv("GOGC") == "" {
+		// Nearly all memory is in a few slices without pointers, so collecting often costs little.
+		debug.SetGCPercent(25)
+	}
+	o.Checker = judged
+	defer a.progress(&o, size)()
+	if in.log, err = logs.Open(args, o); err != nil {
+		return in, inputError(err)
+	}
+	return in, nil
+}
+
+// openHistory is openInput for a command that needs only the history of a run.
+func (a *app) openHistory(args []string, f *logFlags, judged checker.Options) (*logs.Log, error) {
+	in, err := a.openInput(args, f, judged)
+	if err != nil || in.dir == "" {
+		return in.log, err
+	}
+	path, err := run.HistoryOf(in.dir)
+	if err != nil {
+		return nil, inputError(err)
+	}
+	in, err = a.openInput([]string{path}, f, judged)
+	return in.log, err
+}

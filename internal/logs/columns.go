@@ -1,0 +1,248 @@
+package logs
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/lockcheck/lockcheck/internal/shell"
+)
+
+// column is what is known about one name of a field, in all logs.
+type column struct {
+	name string
+	read bool // a field of events is read from it
+	seen bool
+	// cell is its value in the row with the number row.
+	cell cell
+	row  int
+
+	// The rest is about columns that are not read.
+	first   string
+	varies  bool
+	lacking [fieldCount]place // the first event that has this column, but not that field
+	failure place             // the first event without a type in which it looks like a failure
+	reader  place             // the first acquire without a value in which it looks like a read mode
+}
+
+// columns finds the fields of an event in a row.
+type columns struct {
+	fields    *Fields
+	byName    map[string]*column // by normal name
+	bySpelled map[string]*column
+	sources   [fieldCount][][]*column
+	row       int
+	unread    []*column // those that have a value in the current row
+	joined    [fieldCount][]byte
+}
+
+func newColumns(fields *Fields) *columns {
+	c := &columns{fields: fields, byName: map[string]*column{}, bySpelled: map[string]*column{}}
+	for f := range fieldCount {
+		for _, names := range fields.alternatives(f) {
+			var parts []*column
+			for _, name := range names {
+				part := c.named(name)
+				part.read, parts = true, append(parts, part)
+			}
+			c.sources[f] = append(c.sources[f], parts)
+		}
+	}
+	return c
+}
+
+func (c *columns) named(name string) *column {
+	if c.byName[name] == nil {
+		c.byName[name] = &column{name: name}
+	}
+	return c.byName[name]
+}
+
+// load makes a row the current one.
+func (c *columns) load(r *row) error {
+	c.row++
+	c.unread = c.unread[:0]
+	for _, cell := range r.cells {
+		col := c.bySpelled[string(cell.name)]
+		if col == nil {
+			if len(c.bySpelled) == MaxFields {
+				return fmt.Errorf("the logs have more than %d different fields: keep only those about locks", MaxFields)
+			}
+			col = c.named(normalName(string(cell.name)))
+			c.bySpelled[string(cell.name)], col.seen = col, true
+		}
+		if col.row == c.row && col.read && !bytes.Equal(col.cell.text, cell.text) {
+			return fmt.Errorf("%s occurs twice, as %s and %s: rename one", quote(cell.name), quote(col.cell.text), quote(cell.text))
+		}
+		col.cell, col.row = cell, c.row
+		if !col.read && len(cell.text) > 0 {
+			c.unread = append(c.unread, col)
+		}
+	}
+	return nil
+}
+
+// get returns a field of the current row, or an empty cell.
+func (c *columns) get(f field) cell {
+	for _, parts := range c.sources[f] {
+		if len(parts) == 1 {
+			if col := parts[0]; col.row == c.row && (len(col.cell.text) > 0 || f == fieldValue) {
+				return col.cell
+			}
+			continue
+		}
+		separator := byte('/')
+		if f == fieldTime || f == fieldF { // a date and a time of day, or the words of a message
+			separator = ' '
+		}
+		text := c.joined[f][:0]
+		for _, col := range parts {
+			if col.row == c.row && len(col.cell.text) > 0 {
+				text = append(append(text, separator), col.cell.text...)
+			}
+		}
+		if c.joined[f] = text; len(text) > 0 {
+			return cell{name: parts[0].cell.name, text: text[1:]}
+		}
+	}
+	return cell{}
+}
+
+// skip says that a field of the current row is not read, because only events of the resource have it.
+func (c *columns) skip(f field) {
+	if c.fields.mapped[f] != nil || len(c.sources[f]) == 0 {
+		return
+	}
+	if col := c.sources[f][0][0]; col.row == c.row && len(col.cell.text) > 0 {
+		c.unread = append(c.unread, col)
+	}
+}
+
+// Values that would change the meaning of an event if their field were read.
+var (
+	failures  = []string{"false", "no", "fail", "failed", "failure", "error", "timeout", "denied", "refused", "busy"}
+	readModes = []string{"read", "shared"}
+)
+
+func isOneOf(text []byte, words []string) bool {
+	return slices.ContainsFunc(words, func(word string) bool { return len(word) == len(text) && strings.EqualFold(word, string(text)) })
+}
+
+// observe records the columns that an event at a place leaves unread, and the fields that it lacks.
+func (c *columns) observe(at place, lacks []field) {
+	for _, col := range c.unread {
+		text := col.cell.text
+		if col.first == "" {
+			col.first = string(text)
+		}
+		col.varies = col.varies || col.first != string(text)
+		for _, f := range lacks {
+			col.lacking[f] = cmp.Or(col.lacking[f], at)
+			switch {
+			case f == fieldType && isOneOf(text, failures):
+				col.failure = cmp.Or(col.failure, at)
+			case f == fieldValue && isOneOf(text, readModes):
+				col.reader = cmp.Or(col.reader, at)
+			}
+		}
+	}
+}
+
+// ofLoggers are fields that loggers add. They name neither a lock, nor a time, nor an outcome.
+var ofLoggers = []string{"level", "levelname", "severity", "logger", "caller", "host", "hostname", "node", "pid", "thread"}
+
+// ignored returns the columns that events had, but that were not read, by name.
+func (c *columns) ignored() []*column {
+	all := slices.SortedFunc(maps.Values(c.byName), func(a, b *column) int { return cmp.Compare(a.name, b.name) })
+	return slices.DeleteFunc(all, func(col *column) bool { return col.first == "" || c.fields.ignores(col.name) })
+}
+
+// standIn returns an ignored column that may hold a field which some event lacks, with that field
+// and the place of that event. It returns nil if there is none.
+func (c *columns) standIn() (*column, field, place) {
+	ignored := slices.DeleteFunc(c.ignored(), func(col *column) bool { return slices.Contains(ofLoggers, col.name) })
+	for _, f := range []field{fieldTime, fieldKey, fieldToken, fieldTTL} {
+		if col := likeliest(ignored, f); col != nil && col.lacking[f] != 0 && (f != fieldToken || isNumber(col.first)) {
+			return col, f, col.lacking[f]
+		}
+	}
+	for _, col := range ignored {
+		switch {
+		case col.failure != 0:
+			return col, fieldType, col.failure
+		case col.reader != 0:
+			return col, fieldValue, col.reader
+		case col.varies && col.lacking[fieldTime] != 0:
+			return col, fieldTime, col.lacking[fieldTime]
+		case col.varies && col.lacking[fieldKey] != 0:
+			return col, fieldKey, col.lacking[fieldKey]
+		}
+	}
+	return nil, 0, 0
+}
+
+// likeliest returns the column whose name is most usual for a field, or nil.
+func likeliest(all []*column, f field) (best *column) {
+	rank := len(usualNames[f])
+	for _, col := range all {
+		if i := resemblance(col.name, usualNames[f]); i >= 0 && i < rank {
+			best, rank = col, i
+		}
+	}
+	return best
+}
+
+// suggestion returns flags for the fields that the current row lacks, or "".
+func (c *columns) suggestion() string {
+	var flags []string
+	left := slices.Clone(c.unread)
+	for _, f := range []field{fieldTime, fieldProcess, fieldF, fieldType, fieldKey} {
+		if col := likeliest(left, f); col != nil && len(c.get(f).text) == 0 {
+			flags = append(flags, fieldFlag(f, col.name))
+			left = slices.DeleteFunc(left, func(x *column) bool { return x == col })
+		}
+	}
+	return strings.Join(flags, " ")
+}
+
+func fieldFlag(f field, name string) string { return "--field " + shell.Quote(f.String()+"="+name) }
+
+// lacks says that the current row lacks a field, and which flags may help.
+func (c *columns) lacks(f field) string {
+	text := fmt.Sprintf("there is no %q", f)
+	if len(c.unread) > 0 {
+		text += ", and lockcheck does not know " + listNames(c.unread)
+	}
+	flags := c.suggestion()
+	if !strings.Contains(flags, f.String()+"=") {
+		flags = strings.TrimSpace(fieldFlag(f, "NAME") + " " + flags)
+	}
+	return text + ": try " + flags
+}
+
+func listNames(all []*column) string {
+	const most = 10
+	var names []string
+	for _, col := range all[:min(len(all), most)] {
+		names = append(names, quote(col.name))
+	}
+	if len(all) > most {
+		names = append(names, fmt.Sprintf("and %d more", len(all)-most))
+	}
+	return strings.Join(names, ", ")
+}
+
+// checkRules returns an error if a rule names a field that no log has.
+func (c *columns) checkRules() error {
+	for f, alternatives := range c.fields.mapped {
+		for _, name := range slices.Concat(alternatives...) {
+			if !c.byName[name].seen {
+				return fmt.Errorf("%w: %s: no log has a field %s", ErrOption, fieldFlag(field(f), name), quote(name))
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,100 @@
+package logs
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// date matches the usual forms of a date with a time of day. Its groups are the three parts of the
+// date, the hour, the minutes and seconds, the fraction, AM or PM, and the zone.
+var date = regexp.MustCompile(`(?i)^(\d{1,4})[-/.](\d{1,2})[-/.](\d{1,4})(?:T|,? +)(\d{1,2})(:\d\d(?::\d\d)?)(?:[.,](\d+))? ?([AP]M)? ?(Z|UTC|GMT|[+-]\d\d(?::?\d\d)?)?(?: [A-Z]{3,5}|\[[\w/+-]+\])?$`)
+
+var errNoDate = errors.New(`want a date such as 2026-09-21T14:13:21.5Z, or a number such as the seconds or milliseconds since 1970`)
+
+// parseDate returns the time of a date, and whether the text says its zone. A date without a zone
+// counts in o.Zone, or else in UTC.
+func (o *Options) parseDate(text []byte) (t time.Time, zoned bool, err error) {
+	if t.UnmarshalText(text) == nil {
+		return t, true, nil
+	}
+	m := date.FindStringSubmatch(string(text))
+	if m == nil {
+		return t, false, errNoDate
+	}
+	if last := text[len(text)-1]; m[8] == "" && last > '9' && !strings.HasSuffix(m[0], cmp.Or(m[7], "-")) {
+		return t, false, errors.New("the name of a zone may stand for several: write its offset, as in +02:00")
+	}
+	year, month, day, err := o.orderDate(m[1], m[2], m[3])
+	if err != nil {
+		return t, false, err
+	}
+	hour, _ := strconv.Atoi(m[4])
+	if m[7] != "" {
+		if hour %= 12; strings.EqualFold(m[7], "PM") {
+			hour += 12
+		}
+	}
+	zone := cmp.Or(o.Zone, time.UTC)
+	if m[8] != "" {
+		if zone, err = ParseZone(m[8]); err != nil {
+			return t, false, errNoDate
+		}
+	}
+	const layout = "2006-1-2 15:04:05"
+	local := fmt.Sprintf("%s-%s-%s %02d%s.%s0", year, month, day, hour, (m[5] + ":00")[:6], m[6])
+	if t, err = time.ParseInLocation(layout, local, zone); err != nil {
+		return t, false, errNoDate
+	}
+	if m[8] == "" && occursTwice(t) {
+		return t, false, fmt.Errorf("this time occurs twice in %s, because the clocks went back: give --zone an offset, as in +02:00", zone)
+	}
+	return t, m[8] != "", nil
+}
+
+// orderDate tells the year, the month and the day among the parts of a date.
+func (o *Options) orderDate(a, b, c string) (year, month, day string, err error) {
+	if len(a) == 4 {
+		return a, b, c, nil
+	}
+	if len(c) == 2 {
+		c = "20" + c
+	}
+	first, _ := strconv.Atoi(a)
+	second, _ := strconv.Atoi(b)
+	switch {
+	case o.DateOrder == DayFirst, o.DateOrder == "" && (first > 12 || first == second):
+		return c, b, a, nil
+	case o.DateOrder == MonthFirst, second > 12:
+		return c, a, b, nil
+	}
+	return "", "", "", fmt.Errorf("either the day or the month comes first: say which with --date-order %s or %s", DayFirst, MonthFirst)
+}
+
+// occursTwice reports whether the clocks of t's zone show its time at another instant, too.
+func occursTwice(t time.Time) bool {
+	_, before := t.Add(-2 * time.Hour).Zone()
+	_, after := t.Add(2 * time.Hour).Zone()
+	shift := time.Duration(before-after) * time.Second
+	same := func(u time.Time) bool { return u.Format(time.DateTime) == t.Format(time.DateTime) }
+	return shift > 0 && (same(t.Add(shift)) || same(t.Add(-shift)))
+}
+
+// ParseZone reads an offset such as +02:00, or a name such as Europe/Berlin.
+func ParseZone(text string) (*time.Location, error) {
+	switch strings.ToUpper(text) {
+	case "Z", "UTC", "GMT":
+		return time.UTC, nil
+	}
+	for _, layout := range []string{"-07:00", "-0700", "-07"} {
+		if t, err := time.Parse(layout, text); err == nil {
+			_, offset := t.Zone()
+			return time.FixedZone(text, offset), nil
+		}
+	}
+	return time.LoadLocation(text)
+}

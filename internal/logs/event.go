@@ -1,0 +1,323 @@
+package logs
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/shell"
+)
+
+// event is a line of a log. It takes 32 bytes, because all events are in memory to be sorted.
+type event struct {
+	time         int64
+	at           place
+	process, key int32
+	index        int32     // -1 for none
+	detail       int32     // index in reader.details
+	op           operation // noOperation for an event that is not a client's
+	phase        phase
+	stamp        stamp
+	flags        flags
+}
+
+type flags uint8
+
+const (
+	pastTense  flags = 1 << iota // one word, such as "acquired", gave both the operation and its outcome
+	backward                     // its file has the newest line first
+	standalone                   // its process does not log when it invokes such an operation
+	lastSign                     // nothing shows that its client held the lock after it
+)
+
+// detail has the fields that most events lack.
+type detail struct {
+	token, ttl, until, op int64
+	text                  *texts
+	untilStamp            stamp
+	hasToken, hasOp       bool
+}
+
+type texts struct{ f, client, error, value string }
+
+// completes reports whether the event ends an operation.
+func (e *event) completes() bool {
+	return e.op != noOperation && e.op != lost && e.op != skip && e.phase != invoked
+}
+
+func (e *event) grants() bool { return e.op == acquire && e.phase == done }
+
+// endsHold reports whether a client that held the lock no longer believes that it does.
+func (e *event) endsHold() bool {
+	return e.op == lost || e.op == renew && e.phase == failed || e.op == release && (e.phase == invoked || e.flags&standalone != 0)
+}
+
+// notClients are the processes whose events are not operations on a lock.
+var notClients = []string{history.Harness, history.Nemesis, history.Observer, history.Resource}
+
+// add adds the event of a row.
+func (r *reader) add(f *file, row *row) error {
+	c, e := r.columns, event{at: r.lines, index: -1}
+	if row.text {
+		if r.Words.ignoresRest() {
+			return nil
+		}
+		return fmt.Errorf("not JSON: %s; remove such lines, or leave them out with --value 'ignore=*'", quote(row.cells[0].text))
+	}
+	if c.byName[fileField] != nil {
+		row.cells = append(row.cells, cell{name: []byte(fileField), text: []byte(f.name)})
+	}
+	if err := c.load(row); err != nil {
+		return err
+	}
+	process := c.get(fieldProcess).text
+	isClient := !isOneOf(process, notClients)
+	if isClient {
+		c.skip(fieldClient)
+		c.skip(fieldOp)
+		if understood, err := r.readWords(&e); !understood {
+			return err
+		}
+	} else {
+		process, e.phase = bytes.ToLower(process), r.glossary.lookup(c.get(fieldType).text).phase
+		if e.phase == noPhase {
+			return errors.New(c.lacks(fieldType))
+		}
+	}
+	if len(process) == 0 {
+		if len(r.files) == 1 || r.hasProcesses(f) || likeliest(c.unread, fieldProcess) != nil {
+			return errors.New(c.lacks(fieldProcess))
+		}
+		process, r.fileClients = []byte(f.name), true
+	}
+	if err := r.readFields(&e, process); err != nil {
+		return err
+	}
+	if isClient {
+		r.observe(&e)
+	} else if string(process) == history.Harness && r.details[e.detail].text.f == history.Run {
+		if r.recorded {
+			return errors.New("a second run begins here, and two runs share no clock: check them one by one")
+		}
+		r.recorded = true
+	}
+	return r.keep(e)
+}
+
+// hasProcesses reports whether the last event of the current file names its process.
+func (r *reader) hasProcesses(f *file) bool {
+	n := len(r.events)
+	return n > 0 && r.events[n-1].at > place(f.offset) && r.processes.all[r.events[n-1].process] != f.name
+}
+
+// readWords sets the operation and the phase of a client's event. It reports false for a row that is
+// no event, or whose words are unknown.
+func (r *reader) readWords(e *event) (understood bool, err error) {
+	c := r.columns
+	f, typ := c.get(fieldF).text, c.get(fieldType).text
+	what, how := r.glossary.lookup(f), r.glossary.lookup(typ)
+	if len(f) == 0 && how.op != noOperation { // the "type" is the event
+		f, typ, what, how = typ, nil, how, meaning{}
+	}
+	e.op, e.phase = what.op, cmp.Or(how.phase, what.phase)
+	switch {
+	case what.ignore, how.ignore, what.op == noOperation && r.Words.ignoresRest():
+	case len(f) == 0:
+		r.leaveUnread(nil, func() string { return c.lacks(fieldF) + ", or leave out such lines with --value 'ignore=*'" })
+	case what.op == noOperation:
+		r.leaveUnread(f, func() string { return unknownWord("operation", "acquired", f) })
+	case len(typ) > 0 && (how.phase == noPhase || how.op != noOperation && how.op != what.op):
+		r.leaveUnread(typ, func() string { return unknownWord("type", "ok", typ) })
+	case e.phase == noPhase && what.op == acquire || e.phase == noPhase && what.op == release:
+		return false, fmt.Errorf("%s; if %s is logged when it has happened, add --value %s", c.lacks(fieldType), quote(f), shell.Quote(operations[e.op]+"d="+string(f)))
+	case e.phase == noPhase:
+		return false, errors.New(c.lacks(fieldType))
+	case len(typ) == 0 && e.grants() && len(c.get(fieldError).text) > 0:
+		return false, fmt.Errorf(`the event is %s, but has an "error": give it a "type", or add --ignore error`, quote(f))
+	default:
+		if e.op == lost {
+			e.phase = unknown
+		}
+		if what.phase != noPhase {
+			e.flags |= pastTense
+		}
+		return true, nil
+	}
+	return false, nil
+}
+
+func unknownWord(what, example string, value []byte) string {
+	pattern := strings.Trim(strings.Replace(quote(value), `"...`, "*", 1), `"`)
+	return fmt.Sprintf("the %s %s is unknown: say what it means, as in --value %s, or leave it out with --value %s",
+		what, quote(value), shell.Quote(example+"="+pattern), shell.Quote(ignoreWord+"="+pattern))
+}
+
+// unknownValue is a value that kept lines from being read.
+type unknownValue struct {
+	value, why string
+	at         place
+	count      int
+	lacksField bool
+}
+
+// leaveUnread records that the current line was not understood because of a value, or because a
+// field is missing if value is nil.
+func (r *reader) leaveUnread(value []byte, why func() string) {
+	const listed = 5
+	i := slices.IndexFunc(r.unknown, func(u unknownValue) bool { return u.value == string(value) })
+	switch {
+	case i >= 0:
+	case len(r.unknown) < listed:
+		i, r.unknown = len(r.unknown), append(r.unknown, unknownValue{value: string(value), why: why(), at: r.lines, lacksField: value == nil})
+	case len(r.unknown) == listed:
+		r.unknown = append(r.unknown, unknownValue{value: "\n", why: "more lines are not understood: --value 'ignore=*' leaves out all that have no known meaning", at: r.lines})
+		fallthrough
+	default:
+		i = listed
+	}
+	r.unknown[i].count++
+}
+
+// readFields sets the names, the time and the details of an event.
+func (r *reader) readFields(e *event, process []byte) (err error) {
+	c := r.columns
+	if e.process, err = r.processes.id(process); err != nil {
+		return err
+	}
+	if e.key, err = r.keys.id(c.get(fieldKey).text); err != nil {
+		return err
+	}
+	if e.time, e.stamp, err = r.parseTime(c.get(fieldTime)); err != nil {
+		return wrongCell(c.get(fieldTime), err)
+	}
+	if index, found, err := wholeNumber(c.get(fieldIndex)); err != nil {
+		return err
+	} else if found && index >= 0 && index < math.MaxInt32 {
+		r.setIndex(e, int32(index))
+	}
+	var d detail
+	if d.token, d.hasToken, err = wholeNumber(c.get(fieldToken)); err != nil {
+		return err
+	}
+	if d.ttl, err = r.parseTTL(c.get(fieldTTL)); err != nil {
+		return wrongCell(c.get(fieldTTL), err)
+	}
+	if d.until, d.untilStamp, err = r.parseTime(c.get(fieldUntil)); err != nil {
+		return wrongCell(c.get(fieldUntil), err)
+	}
+	if dated := func(s stamp) bool { return s >= epochMicros }; d.until != 0 && dated(e.stamp) && d.untilStamp == relative {
+		return wrongCell(c.get(fieldUntil), errors.New("want the date at which the client stops believing that it holds the lock"))
+	}
+	t := texts{error: string(c.get(fieldError).text), value: jsonValue(c.get(fieldValue), e.op)}
+	if e.op == noOperation {
+		t.f, t.client = strings.ToLower(string(c.get(fieldF).text)), string(toUTF8(c.get(fieldClient).text))
+		if d.op, d.hasOp, err = wholeNumber(c.get(fieldOp)); err != nil {
+			return err
+		}
+	}
+	if t != (texts{}) || e.op == noOperation {
+		d.text = new(t)
+	}
+	if d != (detail{}) {
+		e.detail, r.details = int32(len(r.details)), append(r.details, d)
+	}
+	return nil
+}
+
+func (r *reader) setIndex(e *event, index int32) {
+	e.index = index
+	if r.indexed++; index != 0 {
+		return
+	}
+	if r.first = cmp.Or(r.first, e.at); fileAt(r.files, r.first) != fileAt(r.files, e.at) {
+		r.restarted = cmp.Or(r.restarted, e.at)
+	}
+}
+
+// observe records the columns that a client's event leaves unread.
+func (r *reader) observe(e *event) {
+	c := r.columns
+	if len(c.unread) == 0 {
+		return
+	}
+	expected := []field{fieldTime, fieldType, fieldKey, fieldValue, fieldToken, fieldTTL}
+	switch {
+	case e.op != acquire:
+		expected = expected[:2]
+	case !e.grants():
+		expected = expected[:4]
+	}
+	c.observe(e.at, slices.DeleteFunc(expected, func(f field) bool { return len(c.get(f).text) > 0 }))
+}
+
+func wrongCell(c cell, err error) error {
+	return fmt.Errorf("%s is %s: %w", quote(c.name), quote(c.text), err)
+}
+
+func wholeNumber(c cell) (n int64, found bool, err error) {
+	if len(c.text) == 0 {
+		return 0, false, nil
+	}
+	d, ok := parseDecimal(c.text)
+	if !ok || d.billionths != 0 || d.whole > 1<<53 && bytes.ContainsAny(c.text, "eE") { // the last digits of the latter are lost
+		return 0, false, wrongCell(c, fmt.Errorf("want a whole number with all its digits; if the field means something else, add --ignore %s", shell.Quote(normalName(string(c.name)))))
+	}
+	return d.whole, true, nil
+}
+
+// shortestTTL is the shortest lease that a log with dates can be assumed to give in nanoseconds.
+const shortestTTL = 10 * time.Millisecond
+
+// parseTTL returns a lease in nanoseconds, or 0 for none.
+func (r *reader) parseTTL(c cell) (int64, error) {
+	if len(c.text) == 0 {
+		return 0, nil
+	}
+	unit := cmp.Or(r.TTLUnit, r.unitOf(c.name))
+	d, isNumber := parseDecimal(c.text)
+	ttl, ok := d.times(cmp.Or(unit, time.Nanosecond))
+	if !isNumber {
+		lease, err := time.ParseDuration(strings.ToLower(strings.ReplaceAll(string(c.text), " ", "")))
+		ttl, ok, unit = int64(lease), err == nil, time.Nanosecond
+	}
+	switch {
+	case !ok || ttl < 0 || ttl > longestLog:
+		return 0, errors.New(`want a lease such as "30s"`)
+	case unit != 0:
+		r.longestTTL = max(r.longestTTL, time.Duration(ttl))
+	case d != decimal{} && ttl < int64(shortestTTL):
+		r.smallTTL = cmp.Or(r.smallTTL, r.lines)
+	}
+	return ttl, nil
+}
+
+// jsonValue returns the value of an event as compact JSON, or "" if it has none.
+func jsonValue(c cell, op operation) string {
+	text := c.json
+	switch {
+	case op == acquire && isOneOf(c.text, readModes):
+		return readMode
+	case text != nil:
+	case len(c.text) == 0:
+		return ""
+	case isOneOf(c.text, []string{"true", "false"}): // spreadsheets write them in capitals
+		text = bytes.ToLower(c.text)
+	case json.Valid(c.text):
+		text = c.text
+	default:
+		text, _ = json.Marshal(string(toUTF8(c.text)))
+	}
+	var compact bytes.Buffer
+	_ = json.Compact(&compact, text) // it is valid
+	return compact.String()
+}
+
+// readMode is the value of a reader's acquire.
+const readMode = `"read"`

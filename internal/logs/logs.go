@@ -1,0 +1,127 @@
+// Package logs reads the logs that people have, and merges them into one history.
+//
+// A history that lockcheck or Jepsen wrote goes straight to package history. Everything else is read
+// as rows (json.go, table.go, jepsen.go), which become events (fields.go, words.go, reader.go). The
+// events get one clock (clock.go) and one order (order.go). calls.go and holds.go add what their
+// lines leave out, and write.go writes them as a history. docs/logs.md has the rules.
+package logs
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/verdict"
+)
+
+// Limits of what Open reads, besides history.MaxLine.
+const (
+	MaxSize   = 8 << 30    // bytes of a file, after decompression
+	MaxEvents = 50_000_000 // of all merged files
+	MaxDepth  = 256        // of nested JSON values
+	MaxFields = 10_000     // different names of fields
+)
+
+// FormatCSV is a table with a header, whose cells are separated by commas, semicolons, tabs or bars.
+const FormatCSV history.Format = "csv"
+
+// Values of Options.DateOrder.
+const (
+	DayFirst   = "dmy"
+	MonthFirst = "mdy"
+)
+
+// Values of Options.NameCase.
+const (
+	SameName      = "same"
+	DistinctNames = "distinct"
+)
+
+// Options say how to read logs. Each of them settles a question that Open would otherwise ask in an
+// error or in Log.Reading, where it has the name of its flag.
+type Options struct {
+	Format    history.Format // detected if empty
+	Fields    Fields
+	Words     Words
+	TimeUnit  time.Duration  // of times that are numbers
+	TTLUnit   time.Duration  // of leases that are numbers
+	Zone      *time.Location // of dates without one
+	DateOrder string         // of dates such as 01/02/2026
+	NameCase  string         // whether names that differ only in case are one name
+	// Checker says how the history will be judged.
+	Checker checker.Options
+	// Progress, if not nil, is called now and then with the bytes read so far.
+	Progress func(bytes int64)
+}
+
+// Interprets reports whether the options change how events are read. A history of lockcheck needs
+// no such options.
+func (o *Options) Interprets() bool {
+	return !o.Fields.empty() || len(o.Words) > 0 || o.TimeUnit != 0 || o.TTLUnit != 0 || o.Zone != nil || o.DateOrder != "" || o.NameCase != ""
+}
+
+// Log is a history and how it was read.
+type Log struct {
+	History *history.History
+	Reading verdict.Reading
+	// Read are the options with which package history reads Text.
+	Read history.ReadOptions
+
+	text source
+}
+
+// Text returns a new reader of the history. It is valid until Close.
+func (l *Log) Text() io.ReadSeeker { return start(l.text) }
+
+// Close frees the text of the history.
+func (l *Log) Close() error { return l.text.Close() }
+
+// ErrOption means that an option fits nothing in the logs.
+var ErrOption = errors.New("wrong option")
+
+// Open reads the files at paths and merges them by time. "-" is standard input. If a file cannot be
+// read without a guess, the error is a *history.SyntaxError that names the flag to use.
+func Open(paths []string, o Options) (*Log, error) {
+	files, err := find(paths)
+	if err != nil {
+		return nil, err
+	}
+	r := newReader(&o, files)
+	for _, f := range files {
+		src, err := f.open()
+		if err != nil {
+			return nil, err
+		}
+		if len(files) == 1 && !o.Interprets() {
+			if l := readHistory(f, src, &o); l != nil {
+				return l, nil
+			}
+		}
+		if err := errors.Join(r.readFile(f, src), src.Close()); err != nil {
+			return nil, err
+		}
+	}
+	return r.merge()
+}
+
+// merge makes a history of all events that were read.
+func (r *reader) merge() (*Log, error) {
+	if err := r.settle(); err != nil {
+		return nil, err
+	}
+	if err := r.setClock(); err != nil {
+		return nil, err
+	}
+	r.findStandalone()
+	r.order()
+	missing := r.missingCalls()
+	r.followHolds()
+	return r.write(missing)
+}
+
+func (r *reader) note(format string, args ...any) {
+	r.reading.Notes = append(r.reading.Notes, fmt.Sprintf(format, args...))
+}

@@ -1,0 +1,220 @@
+package logs
+
+import (
+	"bufio"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"sort"
+	"time"
+
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/shell"
+	"github.com/lockcheck/lockcheck/internal/verdict"
+	"github.com/lockcheck/lockcheck/reports"
+)
+
+// reader collects the events of all files, and merges them.
+type reader struct {
+	*Options
+	files       []*file
+	size, done  int64 // bytes of all files, and those read so far
+	lines       place // the last place of the files read so far
+	columns     *columns
+	glossary    glossary
+	units       map[string]time.Duration // by name of a field
+	events      []event
+	details     []detail // details[0] is empty
+	processes   *names
+	keys        *names
+	format      history.Format // of Jepsen's files; "" for others
+	reading     verdict.Reading
+	unknown     []unknownValue
+	fileClients bool           // clients are named by their files
+	invokes     []operationSet // by process: the operations whose requests it logs
+
+	// What the events say about their clock.
+	stamps     [stampCount]span
+	unitStated bool
+	indexed    int64 // number of events with an index
+	first      place // of the first event with the index 0
+	restarted  place // of such an event in a later file
+	recorded   bool  // a file has the header of a run
+	smallTTL   place // of a lease that is too short to be in nanoseconds
+	longestTTL time.Duration
+
+	// The clock.
+	timeless, wall bool
+	zero           int64
+}
+
+func newReader(o *Options, files []*file) *reader {
+	r := &reader{
+		Options: o, files: files, columns: newColumns(&o.Fields), glossary: glossary{o.Words, map[string]meaning{}},
+		units: map[string]time.Duration{}, details: []detail{{}}, processes: newNames(o.NameCase), keys: newNames(o.NameCase),
+	}
+	for _, f := range files {
+		r.size, f.offset = r.size+f.size, math.MaxUint32
+	}
+	return r
+}
+
+// readFile adds the events of a file.
+func (r *reader) readFile(f *file, src source) error {
+	f.offset = uint32(r.lines)
+	in, _, err := unpack(counted{start(src), func(n int) {
+		if r.done += int64(n); r.Progress != nil {
+			r.Progress(r.done)
+		}
+	}})
+	if err == nil {
+		in, err = decode(in)
+	}
+	if err != nil {
+		return f.errorf(1, "%v", err)
+	}
+	rows, err := r.rowsOf(f, in)
+	if err != nil {
+		return err
+	}
+	from := len(r.events)
+	for row := (row{line: 1}); err == nil; {
+		if err = rows.next(&row); int64(f.offset)+int64(row.line) >= math.MaxUint32 {
+			err = errTooLarge
+		}
+		r.lines = place(f.offset) + place(row.line)
+		if err == nil {
+			err = r.add(f, &row)
+		}
+		if _, placed := errors.AsType[*history.SyntaxError](err); placed {
+			return err
+		}
+		switch {
+		case err == nil, err == io.EOF:
+		case errors.Is(err, io.ErrUnexpectedEOF) && len(r.events) == from:
+			return f.errorf(row.line, "not a history: it ends in the middle of its first event")
+		case errors.Is(err, io.ErrUnexpectedEOF):
+			f.cut = row.line
+			r.reading.Gaps = append(r.reading.Gaps, r.where(r.lines)+": the file is cut off here, so events are missing: get all of it, or remove the last line")
+		default:
+			return f.errorf(row.line, "%v", err)
+		}
+	}
+	if len(r.events) == from && len(r.files) > 1 {
+		r.note("%s has no events", f.name)
+	}
+	markBackward(r.events[from:])
+	return nil
+}
+
+func (r *reader) rowsOf(f *file, in *bufio.Reader) (rows, error) {
+	begin, _ := in.Peek(peek)
+	switch r.formatOf(begin) {
+	case history.FormatJSONL:
+		return &jsonRows{in: in, fields: &r.Fields, line: 1}, nil
+	case FormatCSV:
+		t, line, err := newTableRows(in, &r.Fields)
+		if err != nil {
+			return nil, f.errorf(line, "%v", err)
+		}
+		return t, nil
+	}
+	s, err := history.NewScanner(in, history.ReadOptions{Name: f.name, Format: r.Format})
+	if syntax, ok := errors.AsType[*history.SyntaxError](err); ok {
+		return nil, f.errorf(syntax.Line, "not a history, or in an unknown format: it begins with %s; want JSON, a table with a header such as time,process,type,f,key, or a history of Jepsen", quote(firstLine(begin)))
+	} else if err != nil {
+		return nil, err
+	}
+	r.format = s.Format()
+	return &jepsenRows{scanner: s}, nil
+}
+
+// keep adds an event. When the slice is full, the size of the files tells how much room all events
+// need, so that they are not held twice.
+func (r *reader) keep(e event) error {
+	n := len(r.events)
+	if n == MaxEvents {
+		return fmt.Errorf("the logs have more than %d events: split them by lock or by time", MaxEvents)
+	}
+	if n == cap(r.events) && n >= 1<<16 && r.size > r.done {
+		r.events = slices.Grow(r.events, min(int(1.05*float64(n)*float64(r.size-r.done)/float64(r.done)), MaxEvents-n)+1)
+	}
+	r.events = append(r.events, e)
+	s := &r.stamps[e.stamp]
+	s.add(e.time)
+	s.at = cmp.Or(s.at, e.at)
+	return nil
+}
+
+// settle reports what the files as a whole leave open.
+func (r *reader) settle() error {
+	if err := r.columns.checkRules(); err != nil {
+		return err
+	}
+	if col, f, at := r.columns.standIn(); col != nil {
+		flags := fieldFlag(f, col.name)
+		if f == fieldValue {
+			flags += " --model rwlock"
+		}
+		return r.errorAt(at, "there is no %q, and lockcheck does not know the field %s: read it with %s, or leave it out with --ignore %s", f, quote(col.name), flags, shell.Quote(col.name))
+	}
+	for _, u := range r.unknown {
+		if u.lacksField && len(r.events) == 0 {
+			return r.errorAt(u.at, "%s", u.why)
+		}
+		text := r.where(u.at) + ": " + u.why
+		if u.count > 1 {
+			text += fmt.Sprintf(" (%s)", reports.Counted(u.count, "line"))
+		}
+		r.reading.Unread = append(r.reading.Unread, text)
+	}
+	if ignored := r.columns.ignored(); len(ignored) > 0 {
+		r.note("these fields were not read (--field): %s", listNames(ignored))
+	}
+	if r.fileClients {
+		r.note(`each file without a "process" counts as one client`)
+	}
+	return nil
+}
+
+// fileAt returns the file of a place. The files must have been read up to it.
+func fileAt(files []*file, at place) *file {
+	return files[max(sort.Search(len(files), func(i int) bool { return place(files[i].offset) >= at })-1, 0)]
+}
+
+func where(files []*file, at place) string {
+	f := fileAt(files, at)
+	return fmt.Sprintf("%s:%d", f.name, uint32(at)-f.offset)
+}
+
+func (r *reader) where(at place) string { return where(r.files, at) }
+
+func (r *reader) errorAt(at place, format string, args ...any) error {
+	f := fileAt(r.files, at)
+	return f.errorf(int(uint32(at)-f.offset), format, args...)
+}
+
+// problem is the first place of a doubt that may occur often.
+type problem struct {
+	text  string
+	count int
+}
+
+// add counts an occurrence. It calls describe only for the first one.
+func (p *problem) add(describe func() string) {
+	if p.count++; p.count == 1 {
+		p.text = describe()
+	}
+}
+
+func (p *problem) appendTo(all *[]string) {
+	switch {
+	case p.count == 1:
+		*all = append(*all, p.text)
+	case p.count > 1:
+		*all = append(*all, fmt.Sprintf("%s (%d such cases)", p.text, p.count))
+	}
+}
