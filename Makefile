@@ -126,6 +126,7 @@ vuln: ## look for known vulnerabilities, if the database at GOVULNDB can be reac
 bench: build ## measure checkers, readers, simulations, proxies and the gate: see docs/performance.md (LARGE=1: also check 10^7 operations)
 	$(GO) test ./checker -run '^$$' -bench 'Check|Porcupine' -benchtime 1x -timeout 0 $(if $(LARGE),-args -large)
 	$(GO) test ./history -run '^$$' -bench Decode
+	$(GO) test ./internal/logs -run '^$$' -bench . -benchtime 3x
 	$(GO) test ./internal/search -run '^$$' -bench 'Simulate|Stories' -benchtime 5s
 	$(GO) test ./internal/wire -run '^$$' -bench RoundTrip
 	scripts/bench-gate $(BIN)

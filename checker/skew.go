@@ -72,7 +72,7 @@ func comparesHolds(h *history.History, o Options, property string) bool {
 // from its ends it lies. It counts if not even twice the skew would move it out.
 func overlapDespite(skew time.Duration, a, b *hold) bool {
 	overlap := min(a.believed, b.believed) - b.confirmed
-	return overlap >= int64(skew) || separation(a.confirmed, a.believed, b.confirmed, b.believed)/2 >= int64(skew)
+	return overlap > int64(skew) || separation(a.confirmed, a.believed, b.confirmed, b.believed)/2 > int64(skew)
 }
 
 // separation returns how far one of two intervals must move to lie outside the other.

@@ -47,7 +47,7 @@ func (f *logFlags) choices() []choice {
 func (f *logFlags) add(c *cobra.Command) {
 	fs := c.Flags()
 	fs.StringArrayVar(&f.fields, "field", nil, "what your logs call a field: key=lock, process=host+pid, process=@file; may be repeated")
-	fs.StringArrayVar(&f.values, "value", nil, "what your logs call an event: 'acquired=got lock*', ok=200, 'ignore=*'; may be repeated")
+	fs.StringArrayVar(&f.values, "value", nil, "what your logs call an event: 'acquired=got lock {key}*', ok=200, 'ignore=*'; may be repeated")
 	fs.StringSliceVar(&f.ignored, "ignore", nil, "fields of your logs that do not matter; '*' stands for all unknown ones")
 	fs.StringVar(&f.zone, "zone", "", "zone of dates without one: UTC, +02:00, Europe/Berlin")
 	for _, x := range f.choices() {

@@ -1,6 +1,11 @@
 package logs
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+)
 
 // operationSet is a set of operations.
 type operationSet uint16
@@ -25,8 +30,12 @@ func (r *reader) findStandalone() {
 			r.reading.OnlyMutex = r.reading.OnlyMutex || e.op == acquire || e.op == release
 		}
 	}
-	if r.reading.OnlyMutex {
-		r.note(`the log does not say when requests were sent, so only mutex is judged. This assumes that a client logs "acquired" after it gets the lock, and "released" before it lets go; --skew allows for a delay`)
+	if !r.reading.OnlyMutex {
+		return
+	}
+	r.note(`the log does not say when requests were sent, so only mutex is judged. This assumes that a client logs "acquired" after it gets the lock, and "released" before it lets go; --skew allows for a delay`)
+	if r.Checker.Model == "" && slices.ContainsFunc(r.details, func(d detail) bool { return d.hasToken }) {
+		r.note("--model fenced-mutex would also judge the tokens")
 	}
 }
 
@@ -57,11 +66,14 @@ func (r *reader) missingCalls() map[int][]int {
 			missing[c.last-1], c.open = append(missing[c.last-1], i), 0
 		case e.flags&standalone != 0:
 			c.open = 0
-		case c.open > 0 && r.answers(e, &r.events[c.open-1]):
-			c.open = 0
+		case c.open > 0 && request{r.events[c.open-1].op, r.events[c.open-1].key}.answeredBy(e):
+			e.key = max(e.key, r.events[c.open-1].key) // only one of them may name the lock
+			r.events[c.open-1].key, c.open = e.key, 0
 		case c.open > 0 || c.overlaps > 0:
 			shared.add(func() string {
-				return fmt.Sprintf("%s: this answer does not fit the request of %s in %s. %s", r.where(e.at), r.nameOf(e), r.where(r.events[max(c.open, c.overlaps)-1].at), r.shareAdvice())
+				open := &r.events[cmp.Or(c.open, c.overlaps)-1]
+				return fmt.Sprintf("%s: %s gets an answer to %s, which does not fit its request to %s in %s. %s",
+					r.where(e.at), r.nameOf(e), r.describe(e), r.describe(open), r.where(open.at), r.shareAdvice())
 			})
 		default:
 			if missing[c.last-1] = append(missing[c.last-1], i); c.last > 0 {
@@ -77,23 +89,15 @@ func (r *reader) missingCalls() map[int][]int {
 	return missing
 }
 
-// answers reports whether e completes a request. If only one of them names the lock, both get its name.
-func (r *reader) answers(e, request *event) bool {
-	if e.op != request.op || e.key != request.key && e.key != 0 && request.key != 0 {
-		return false
-	}
-	e.key = max(e.key, request.key)
-	request.key = e.key
-	return true
-}
-
 func (r *reader) nameOf(e *event) string { return quote(r.processes.all[e.process]) }
+
+func (r *reader) describe(e *event) string { return operations[e.op] + " " + quote(r.keys.all[e.key]) }
 
 // shareAdvice says how to tell apart clients that share a name.
 func (r *reader) shareAdvice() string {
-	example := "process+thread or process+key"
-	if len(r.files) > 1 {
-		example = fileField + "+process, " + example
+	name := strings.Join(append(r.Fields.alternatives(fieldProcess), []string{fileField})[0], "+")
+	if len(r.files) > 1 && name != fileField {
+		return fmt.Sprintf("If the files overlap, remove the repeated lines. If several clients share this name, join it with a field that tells them apart, as in %s", fieldFlag(fieldProcess, fileField+"+"+name))
 	}
-	return "If several clients share this name, tell them apart with --field process=" + example
+	return fmt.Sprintf("If several clients share this name, join it with a field that tells them apart, such as the thread or the key: %s", fieldFlag(fieldProcess, name+"+FIELD"))
 }

@@ -1,6 +1,7 @@
 package logs
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -110,6 +111,30 @@ func (r *reader) parseTime(c cell) (int64, stamp, error) {
 	return t, kind, nil
 }
 
+// recordResolution records the last digit of a time that a client wrote. Many programs drop zeros at
+// the end, so the client's finest one counts.
+func (r *reader) recordResolution(e *event, text []byte) {
+	resolution := time.Second
+	if e.stamp != zonedDate && e.stamp != localDate {
+		whole, _ := parseDecimal(text)
+		if resolution = epochUnits[epochUnit(whole.whole)]; bytes.ContainsAny(text, "eE") {
+			resolution = 0
+		}
+	}
+	if point := bytes.LastIndexAny(text, ".,"); point > bytes.IndexByte(text, ':') {
+		for _, c := range text[point+1:] {
+			if c < '0' || c > '9' {
+				break
+			}
+			resolution /= 10
+		}
+	}
+	if int(e.process) == len(r.resolutions) {
+		r.resolutions = append(r.resolutions, resolution)
+	}
+	r.resolutions[e.process] = min(r.resolutions[e.process], resolution)
+}
+
 // unitOf returns the unit in the name of a field, or 0.
 func (r *reader) unitOf(name []byte) time.Duration {
 	unit, found := r.units[string(name)]
@@ -124,9 +149,11 @@ func (r *reader) unitOf(name []byte) time.Duration {
 func (r *reader) setClock() error {
 	total, s := int64(len(r.events)), &r.stamps
 	switch {
-	case s[noStamp].n == total && len(r.files) == 1:
+	case s[noStamp].n == total && (len(r.files) == 1 || total == 0):
 		r.timeless = true
-		r.note(`no event has a "time", so the lines count in their order; joined logs would hide an overlap`)
+		if total > 0 && r.format == "" {
+			r.note(`no event has a "time", so the lines count in their order; joined logs would hide an overlap`)
+		}
 		return nil
 	case s[noStamp].n > 0:
 		return r.errorAt(s[noStamp].at, `there is no "time", so the event has no place among the others: give each event a time, or name its field with --field time=NAME`)
@@ -180,6 +207,7 @@ func (r *reader) setWallClock() error {
 		return r.errorAt(r.smallTTL, `the unit of "ttl" is not known: give --ttl-unit s, ms, us or ns`)
 	}
 	r.zero, r.reading.Clocks, r.reading.Tick = all.first, true, tick
+	r.reading.Resolution = max(slices.Max(r.resolutions), min(tick, time.Millisecond))
 	text := "0 ms is " + time.Unix(0, r.zero).UTC().Format(time.RFC3339Nano)
 	var units []string
 	for s, name := range []string{epochSeconds: "seconds", epochMillis: "milliseconds", epochMicros: "microseconds", epochNanos: "nanoseconds"} {
@@ -193,8 +221,8 @@ func (r *reader) setWallClock() error {
 	if r.stamps[localDate].n > 0 {
 		text += ", if all times are in UTC (--zone)"
 	}
-	if tick >= time.Second {
-		text += fmt.Sprintf("; all times are multiples of %v, so a shorter overlap cannot show", tick)
+	if step := max(tick, r.reading.Resolution); step >= time.Second {
+		text += fmt.Sprintf("; times come in steps of %v, so a shorter overlap cannot show", step)
 	}
 	r.note("%s", text)
 	return nil

@@ -78,7 +78,7 @@ func (c *columns) load(r *row) error {
 			return fmt.Errorf("%s occurs twice, as %s and %s: rename one", quote(cell.name), quote(col.cell.text), quote(cell.text))
 		}
 		col.cell, col.row = cell, c.row
-		if !col.read && len(cell.text) > 0 {
+		if !col.read && len(cell.text) > 0 && col.name != "" { // a column without a name numbers the rows
 			c.unread = append(c.unread, col)
 		}
 	}
@@ -151,8 +151,13 @@ func (c *columns) observe(at place, lacks []field) {
 	}
 }
 
-// ofLoggers are fields that loggers add. They name neither a lock, nor a time, nor an outcome.
-var ofLoggers = []string{"level", "levelname", "severity", "logger", "caller", "host", "hostname", "node", "pid", "thread"}
+// loggerWords are part of the names of fields that loggers add.
+var loggerWords = []string{"level", "levelname", "severity", "logger", "caller", "host", "hostname", "node", "pid", "thread"}
+
+// ofLogger reports whether the column names neither a lock, nor a time, nor an outcome.
+func (col *column) ofLogger() bool {
+	return resemblance(col.name, loggerWords) >= 0 && resemblance(col.name, slices.Concat(usualNames[fieldKey], usualNames[fieldTime])) < 0
+}
 
 // ignored returns the columns that events had, but that were not read, by name.
 func (c *columns) ignored() []*column {
@@ -163,7 +168,7 @@ func (c *columns) ignored() []*column {
 // standIn returns an ignored column that may hold a field which some event lacks, with that field
 // and the place of that event. It returns nil if there is none.
 func (c *columns) standIn() (*column, field, place) {
-	ignored := slices.DeleteFunc(c.ignored(), func(col *column) bool { return slices.Contains(ofLoggers, col.name) })
+	ignored := slices.DeleteFunc(c.ignored(), (*column).ofLogger)
 	for _, f := range []field{fieldTime, fieldKey, fieldToken, fieldTTL} {
 		if col := likeliest(ignored, f); col != nil && col.lacking[f] != 0 && (f != fieldToken || isNumber(col.first)) {
 			return col, f, col.lacking[f]
@@ -215,6 +220,11 @@ func (c *columns) lacks(f field) string {
 	text := fmt.Sprintf("there is no %q", f)
 	if len(c.unread) > 0 {
 		text += ", and lockcheck does not know " + listNames(c.unread)
+	}
+	if i := slices.IndexFunc(c.unread, func(col *column) bool {
+		return bytes.HasPrefix(bytes.Join(bytes.Fields(col.cell.json), nil), []byte("[{"))
+	}); i >= 0 {
+		return text + ": if the events are in that list, take them out with jq -c " + shell.Quote("."+string(c.unread[i].cell.name)+"[]")
 	}
 	flags := c.suggestion()
 	if !strings.Contains(flags, f.String()+"=") {

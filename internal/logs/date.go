@@ -11,10 +11,10 @@ import (
 )
 
 // date matches the usual forms of a date with a time of day. Its groups are the three parts of the
-// date, the hour, the minutes and seconds, the fraction, AM or PM, and the zone.
-var date = regexp.MustCompile(`(?i)^(\d{1,4})[-/.](\d{1,2})[-/.](\d{1,4})(?:T|,? +)(\d{1,2})(:\d\d(?::\d\d)?)(?:[.,](\d+))? ?([AP]M)? ?(Z|UTC|GMT|[+-]\d\d(?::?\d\d)?)?(?: [A-Z]{3,5}|\[[\w/+-]+\])?$`)
+// date, the hour, the minutes and seconds, the fraction, AM or PM, the offset, and the name of the zone.
+var date = regexp.MustCompile(`(?i)^(\d{1,4})[-/.](\d{1,2})[-/.](\d{1,4})(?:T|,? +)(\d{1,2})(:\d\d(?::\d\d)?)(?:[.,](\d+))?[ \x{202f}]?([AP]M)? ?(Z|UTC|GMT|[+-]\d\d(?::?\d\d)?)?( ?[A-Z]{3,5}|\[[\w/+-]+\])?(?: m=\S+)?$`)
 
-var errNoDate = errors.New(`want a date such as 2026-09-21T14:13:21.5Z, or a number such as the seconds or milliseconds since 1970`)
+var errNoDate = errors.New(`want a date such as 2026-09-21T14:13:21.5Z, or a number such as the seconds or milliseconds since 1970; --field time=DATE+TIME joins two fields`)
 
 // parseDate returns the time of a date, and whether the text says its zone. A date without a zone
 // counts in o.Zone, or else in UTC.
@@ -24,9 +24,12 @@ func (o *Options) parseDate(text []byte) (t time.Time, zoned bool, err error) {
 	}
 	m := date.FindStringSubmatch(string(text))
 	if m == nil {
+		m = date.FindStringSubmatch(inNumbers(string(text)))
+	}
+	if m == nil {
 		return t, false, errNoDate
 	}
-	if last := text[len(text)-1]; m[8] == "" && last > '9' && !strings.HasSuffix(m[0], cmp.Or(m[7], "-")) {
+	if m[8] == "" && m[9] != "" {
 		return t, false, errors.New("the name of a zone may stand for several: write its offset, as in +02:00")
 	}
 	year, month, day, err := o.orderDate(m[1], m[2], m[3])
@@ -54,6 +57,23 @@ func (o *Options) parseDate(text []byte) (t time.Time, zoned bool, err error) {
 		return t, false, fmt.Errorf("this time occurs twice in %s, because the clocks went back: give --zone an offset, as in +02:00", zone)
 	}
 	return t, m[8] != "", nil
+}
+
+// otherDates are the layouts of Kibana, Apache, HTTP, the command date and ISO 8601 without separators.
+// zone is the layout of what they say about their zone.
+var otherDates = []struct{ layout, zone string }{
+	{"Jan 2, 2006 @ 15:04:05", ""}, {"02/Jan/2006:15:04:05 -0700", "-0700"}, {time.RFC1123Z, "-0700"}, {"Mon, 02 Jan 2006 15:04:05 GMT", "Z"},
+	{"Mon Jan _2 15:04:05 UTC 2006", "Z"}, {"20060102T150405Z0700", "-0700"},
+}
+
+// inNumbers rewrites one of otherDates so that date matches it. It returns "" for other texts.
+func inNumbers(text string) string {
+	for _, d := range otherDates {
+		if t, err := time.Parse(d.layout, text); err == nil {
+			return t.Format("2006-01-02 15:04:05.999999999" + d.zone)
+		}
+	}
+	return ""
 }
 
 // orderDate tells the year, the month and the day among the parts of a date.

@@ -66,24 +66,25 @@ var notClients = []string{history.Harness, history.Nemesis, history.Observer, hi
 func (r *reader) add(f *file, row *row) error {
 	c, e := r.columns, event{at: r.lines, index: -1}
 	if row.text {
-		if r.Words.ignoresRest() {
-			return nil
-		}
-		return fmt.Errorf("not JSON: %s; remove such lines, or leave them out with --value 'ignore=*'", quote(row.cells[0].text))
+		return r.skipText(row.cells[0].text)
 	}
 	if c.byName[fileField] != nil {
-		row.cells = append(row.cells, cell{name: []byte(fileField), text: []byte(f.name)})
+		row.cells = append(row.cells, cell{name: []byte(fileField), text: []byte(f.client)})
 	}
 	if err := c.load(row); err != nil {
 		return err
 	}
 	process := c.get(fieldProcess).text
+	key := c.get(fieldKey).text
 	isClient := !isOneOf(process, notClients)
 	if isClient {
 		c.skip(fieldClient)
 		c.skip(fieldOp)
 		if understood, err := r.readWords(&e); !understood {
 			return err
+		}
+		if len(key) == 0 {
+			key = r.keyInWords(&e)
 		}
 	} else {
 		process, e.phase = bytes.ToLower(process), r.glossary.lookup(c.get(fieldType).text).phase
@@ -95,9 +96,9 @@ func (r *reader) add(f *file, row *row) error {
 		if len(r.files) == 1 || r.hasProcesses(f) || likeliest(c.unread, fieldProcess) != nil {
 			return errors.New(c.lacks(fieldProcess))
 		}
-		process, r.fileClients = []byte(f.name), true
+		process, r.fileClients = []byte(f.client), true
 	}
-	if err := r.readFields(&e, process); err != nil {
+	if err := r.readFields(&e, process, key); err != nil {
 		return err
 	}
 	if isClient {
@@ -114,89 +115,22 @@ func (r *reader) add(f *file, row *row) error {
 // hasProcesses reports whether the last event of the current file names its process.
 func (r *reader) hasProcesses(f *file) bool {
 	n := len(r.events)
-	return n > 0 && r.events[n-1].at > place(f.offset) && r.processes.all[r.events[n-1].process] != f.name
-}
-
-// readWords sets the operation and the phase of a client's event. It reports false for a row that is
-// no event, or whose words are unknown.
-func (r *reader) readWords(e *event) (understood bool, err error) {
-	c := r.columns
-	f, typ := c.get(fieldF).text, c.get(fieldType).text
-	what, how := r.glossary.lookup(f), r.glossary.lookup(typ)
-	if len(f) == 0 && how.op != noOperation { // the "type" is the event
-		f, typ, what, how = typ, nil, how, meaning{}
-	}
-	e.op, e.phase = what.op, cmp.Or(how.phase, what.phase)
-	switch {
-	case what.ignore, how.ignore, what.op == noOperation && r.Words.ignoresRest():
-	case len(f) == 0:
-		r.leaveUnread(nil, func() string { return c.lacks(fieldF) + ", or leave out such lines with --value 'ignore=*'" })
-	case what.op == noOperation:
-		r.leaveUnread(f, func() string { return unknownWord("operation", "acquired", f) })
-	case len(typ) > 0 && (how.phase == noPhase || how.op != noOperation && how.op != what.op):
-		r.leaveUnread(typ, func() string { return unknownWord("type", "ok", typ) })
-	case e.phase == noPhase && what.op == acquire || e.phase == noPhase && what.op == release:
-		return false, fmt.Errorf("%s; if %s is logged when it has happened, add --value %s", c.lacks(fieldType), quote(f), shell.Quote(operations[e.op]+"d="+string(f)))
-	case e.phase == noPhase:
-		return false, errors.New(c.lacks(fieldType))
-	case len(typ) == 0 && e.grants() && len(c.get(fieldError).text) > 0:
-		return false, fmt.Errorf(`the event is %s, but has an "error": give it a "type", or add --ignore error`, quote(f))
-	default:
-		if e.op == lost {
-			e.phase = unknown
-		}
-		if what.phase != noPhase {
-			e.flags |= pastTense
-		}
-		return true, nil
-	}
-	return false, nil
-}
-
-func unknownWord(what, example string, value []byte) string {
-	pattern := strings.Trim(strings.Replace(quote(value), `"...`, "*", 1), `"`)
-	return fmt.Sprintf("the %s %s is unknown: say what it means, as in --value %s, or leave it out with --value %s",
-		what, quote(value), shell.Quote(example+"="+pattern), shell.Quote(ignoreWord+"="+pattern))
-}
-
-// unknownValue is a value that kept lines from being read.
-type unknownValue struct {
-	value, why string
-	at         place
-	count      int
-	lacksField bool
-}
-
-// leaveUnread records that the current line was not understood because of a value, or because a
-// field is missing if value is nil.
-func (r *reader) leaveUnread(value []byte, why func() string) {
-	const listed = 5
-	i := slices.IndexFunc(r.unknown, func(u unknownValue) bool { return u.value == string(value) })
-	switch {
-	case i >= 0:
-	case len(r.unknown) < listed:
-		i, r.unknown = len(r.unknown), append(r.unknown, unknownValue{value: string(value), why: why(), at: r.lines, lacksField: value == nil})
-	case len(r.unknown) == listed:
-		r.unknown = append(r.unknown, unknownValue{value: "\n", why: "more lines are not understood: --value 'ignore=*' leaves out all that have no known meaning", at: r.lines})
-		fallthrough
-	default:
-		i = listed
-	}
-	r.unknown[i].count++
+	return n > 0 && r.events[n-1].at > place(f.offset) && r.processes.all[r.events[n-1].process] != f.client
 }
 
 // readFields sets the names, the time and the details of an event.
-func (r *reader) readFields(e *event, process []byte) (err error) {
+func (r *reader) readFields(e *event, process, key []byte) (err error) {
 	c := r.columns
 	if e.process, err = r.processes.id(process); err != nil {
 		return err
 	}
-	if e.key, err = r.keys.id(c.get(fieldKey).text); err != nil {
+	if e.key, err = r.keys.id(key); err != nil {
 		return err
 	}
 	if e.time, e.stamp, err = r.parseTime(c.get(fieldTime)); err != nil {
 		return wrongCell(c.get(fieldTime), err)
 	}
+	r.recordResolution(e, c.get(fieldTime).text)
 	if index, found, err := wholeNumber(c.get(fieldIndex)); err != nil {
 		return err
 	} else if found && index >= 0 && index < math.MaxInt32 {
@@ -254,7 +188,7 @@ func (r *reader) observe(e *event) {
 	case !e.grants():
 		expected = expected[:4]
 	}
-	c.observe(e.at, slices.DeleteFunc(expected, func(f field) bool { return len(c.get(f).text) > 0 }))
+	c.observe(e.at, slices.DeleteFunc(expected, func(f field) bool { return len(c.get(f).text) > 0 || f == fieldKey && e.key != 0 }))
 }
 
 func wrongCell(c cell, err error) error {

@@ -36,9 +36,9 @@ func (f field) String() string { return fieldNames[f] }
 var usualNames = [fieldCount][]string{
 	fieldTime:    {"timestamp", "time", "ts", "datetime", "asctime", "date", "when"},
 	fieldProcess: {"process", "client", "owner", "holder", "worker", "pod", "instance", "host", "hostname", "node", "pid", "thread"},
-	fieldType:    {"status", "result", "outcome", "success", "phase"},
+	fieldType:    {"status", "result", "outcome", "success"},
 	fieldF:       {"event", "action", "operation", "op", "msg", "message"},
-	fieldKey:     {"lock", "lockname", "key", "resource", "mutex", "name"},
+	fieldKey:     {"lock", "lockname", "key", "resource", "mutex"},
 	fieldToken:   {"fence", "fencing", "token"},
 	fieldTTL:     {"ttl", "lease"},
 }

@@ -9,6 +9,7 @@ import (
 	"io"
 	"math"
 	"os"
+	"regexp"
 	"slices"
 
 	"golang.org/x/text/encoding/unicode"
@@ -20,6 +21,7 @@ import (
 // file is one log.
 type file struct {
 	path, name string
+	client     string // the name of its host if it has no other
 	size       int64  // 0 if unknown
 	offset     uint32 // the place of a line is offset plus its number
 	first      int64  // time of its earliest event
@@ -29,13 +31,16 @@ type file struct {
 // place is a line of one of the files. Places ascend from file to file.
 type place uint32
 
+// rotated matches the end of the name of a rotated log, as in web.log.1.gz or web.log-20260921.
+var rotated = regexp.MustCompile(`(\.(?:log|jsonl?|ndjson|[ct]sv))(?:[.-]\d[\d-]*)?(?:\.gz)?$`)
+
 // find returns the files at paths. A file that is named twice counts once.
 func find(paths []string) ([]*file, error) {
 	var files []*file
 	bySize := map[int64][]os.FileInfo{}
 	for _, path := range paths {
 		if path == "-" {
-			files = append(files, &file{path: path, name: "stdin"})
+			files = append(files, &file{path: path, name: "stdin", client: "stdin"})
 			continue
 		}
 		info, err := os.Stat(path)
@@ -46,7 +51,7 @@ func find(paths []string) ([]*file, error) {
 			continue
 		}
 		bySize[info.Size()] = append(bySize[info.Size()], info)
-		f := &file{path: path, name: path}
+		f := &file{path: path, name: path, client: rotated.ReplaceAllString(path, "$1")}
 		if info.Mode().IsRegular() {
 			f.size = info.Size()
 		}

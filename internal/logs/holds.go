@@ -20,12 +20,13 @@ type hold struct {
 // holds looks for holds that the checker would take for more, or for less, than the lines show.
 type holds struct {
 	*reader
-	model   checker.Model
-	open    map[claim]hold
-	nested  map[claim]int32 // the grant of a lock that its client already held
-	lost    map[claim]bool  // the client has lost the lock, and may still release it
-	latest  []int32         // by key: the last grant or renewal
-	lastKey []int32         // by process
+	model     checker.Model
+	open      map[claim]hold
+	nested    map[claim]int32 // the grant of a lock that its client already held
+	lost      map[claim]bool  // the client has lost the lock, and may still release it
+	overtaken map[int32]int32 // by key: the process whose hold was overtaken last
+	latest    []int32         // by key: the last grant or renewal
+	lastKey   []int32         // by process
 
 	unreleased, assumed, ungranted, shared, coarse, keyless, readers problem
 }
@@ -33,7 +34,7 @@ type holds struct {
 // followHolds marks the holds whose end is unknown, and records the doubts about all holds.
 func (r *reader) followHolds() {
 	h := &holds{
-		reader: r, open: map[claim]hold{}, nested: map[claim]int32{}, lost: map[claim]bool{},
+		reader: r, open: map[claim]hold{}, nested: map[claim]int32{}, lost: map[claim]bool{}, overtaken: map[int32]int32{},
 		latest: make([]int32, len(r.keys.all)), lastKey: make([]int32, len(r.processes.all)),
 	}
 	if h.model, _ = checker.ParseModel(r.Checker.Model); !h.model.Lock() || r.recorded {
@@ -117,7 +118,7 @@ func (h *holds) confirm(c claim, x hold, n int32) {
 	other := claim{previous.process, c.key}
 	if y, held := h.open[other]; held && other != c && y.overtaken == 0 {
 		y.overtaken = n
-		h.open[other] = y
+		h.open[other], h.overtaken[c.key] = y, previous.process
 	}
 	sameClient := other == c && fileAt(h.files, e.at) == fileAt(h.files, previous.at)
 	if tick := h.reading.Tick; !sameClient && (tick >= time.Second && e.time == previous.time || tick >= time.Minute && e.time-previous.time <= int64(tick)) {
@@ -152,9 +153,10 @@ func (h *holds) releasedUnheld(c claim, e *event) {
 	}
 	other := h.event(latest)
 	_, stillHeld := h.open[claim{other.process, c.key}]
-	if other.process != e.process && !h.lost[c] && (stillHeld || other.time >= fileAt(h.files, e.at).first) {
+	_, renamed := h.open[claim{h.overtaken[c.key], c.key}] // this may be the release that that hold lacks
+	if other.process != e.process && !h.lost[c] && (stillHeld || renamed || other.time >= fileAt(h.files, e.at).first) {
 		h.ungranted.add(func() string {
-			return fmt.Sprintf("%s: %s releases a lock that no line grants it, so it may have held it at the grant in %s: add the earlier part of its log", h.where(e.at), h.nameOf(e), h.where(other.at))
+			return fmt.Sprintf("%s: %s releases a lock that no line grants it, so it may have held it at the grant in %s: add the earlier part of its log, under the same name", h.where(e.at), h.nameOf(e), h.where(other.at))
 		})
 	}
 }
@@ -187,11 +189,16 @@ func (h *holds) abandon(x hold) {
 	}
 	last.flags |= lastSign
 	lease := cmp.Or(h.details[last.detail].ttl, h.details[h.event(x.grant).detail].ttl, h.Checker.TTL)
-	if lease == 0 || next.time < last.time+lease {
+	switch {
+	case lease == 0:
 		h.unreleased.add(func() string {
 			return describe() + `. It may have crashed: give the lease with --ttl, or add a "lost" line for the crash`
 		})
-	} else {
+	case next.time < last.time+lease:
+		h.unreleased.add(func() string {
+			return describe() + `, before the end of the lease. Either both held it, or a release or a "lost" line is missing`
+		})
+	default:
 		h.assumed.add(func() string { return describe() + "; its lease was over by then, so it counts as crashed" })
 	}
 }

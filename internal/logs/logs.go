@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/checker/models"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/verdict"
 )
@@ -116,6 +117,9 @@ func (r *reader) merge() (*Log, error) {
 		return nil, err
 	}
 	r.findStandalone()
+	if r.reading.OnlyMutex && r.Checker.Model == models.Lease {
+		return nil, fmt.Errorf("%w: --model %s needs the times of requests, which the logs lack", ErrOption, models.Lease)
+	}
 	r.order()
 	missing := r.missingCalls()
 	r.followHolds()

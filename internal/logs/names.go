@@ -29,6 +29,9 @@ func (n *names) id(text []byte) (int32, error) {
 		return id, nil
 	}
 	name := string(toUTF8(text))
+	if whole, found := strings.CutSuffix(name, ".0"); found && whole != "" && strings.Trim(whole, "0123456789") == "" {
+		name = whole // a column of numbers with an empty cell is often saved as floats
+	}
 	if id, found := n.ids[name]; found {
 		return id, nil
 	}

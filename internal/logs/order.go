@@ -40,10 +40,10 @@ func (r *reader) order() {
 	r.events = slices.CompactFunc(r.events, func(a, b event) bool { // only an index shows that a line is a copy
 		return a.index >= 0 && a.index == b.index && a.time == b.time && a.process == b.process && a.key == b.key && a.op == b.op && a.phase == b.phase
 	})
-	if r.format != "" { // Jepsen's lines are in the order of the events
+	if r.format != "" && len(r.files) == 1 { // Jepsen's lines are in the order of the events
 		return
 	}
-	t := &ties{reader: r, open: make([]operation, len(r.processes.all)), holding: map[claim]bool{}}
+	t := &ties{reader: r, open: make([]request, len(r.processes.all)), holding: map[claim]bool{}}
 	for rest := r.events; len(rest) > 0; {
 		n := 1
 		for n < len(rest) && rest[n].time == rest[0].time {
@@ -61,10 +61,20 @@ func (r *reader) order() {
 // claim is a client and a lock.
 type claim struct{ process, key int32 }
 
+// request is an operation that a client has invoked.
+type request struct {
+	op  operation
+	key int32
+}
+
+func (q request) answeredBy(e *event) bool {
+	return e.completes() && e.op == q.op && (e.key == q.key || e.key == 0 || q.key == 0)
+}
+
 // ties orders events of equal time. It follows all events to know what each client can do next.
 type ties struct {
 	*reader
-	open    []operation // by process: the operation that it has invoked
+	open    []request // by process
 	holding map[claim]bool
 	tied    []event // a copy of the events being arranged
 	out     []event // those that have their place
@@ -75,9 +85,9 @@ func (t *ties) follow(e *event) {
 	switch {
 	case e.op == noOperation:
 	case e.phase == invoked:
-		t.open[e.process] = e.op
+		t.open[e.process] = request{e.op, e.key}
 	case e.completes() && e.flags&standalone == 0:
-		t.open[e.process] = noOperation
+		t.open[e.process] = request{}
 	}
 	if c := (claim{e.process, e.key}); e.grants() {
 		t.holding[c] = true
@@ -128,16 +138,13 @@ func (t *ties) arrange(events []event) {
 }
 
 // lookAhead limits the search for a client's next event among those of equal time.
-const lookAhead = 64
+const lookAhead = 32
 
 // advance takes events from a lane while they satisfy a condition.
 func (t *ties) advance(l *lane, while func(*event) bool) {
 	for len(l.events) > 0 {
 		near := l.events[:min(len(l.events), lookAhead)]
-		i := slices.IndexFunc(near, func(e event) bool { return t.fitsCall(&e) && t.fitsHold(&e) })
-		if i < 0 {
-			i = max(slices.IndexFunc(near, func(e event) bool { return t.fitsCall(&e) }), 0)
-		}
+		i := t.likeliest(near)
 		next := near[i]
 		copy(near[1:], near[:i])
 		if near[0] = next; !while(&near[0]) {
@@ -162,23 +169,52 @@ func (t *ties) take(l *lane) {
 	t.out, l.events = append(t.out, l.events[0]), l.events[1:]
 }
 
-// fitsCall reports whether a client can have an event next, given the operation that it has open.
-func (t *ties) fitsCall(e *event) bool {
-	switch {
-	case e.op == noOperation, e.op == lost, e.op == skip:
-		return true
-	case e.phase == invoked, e.flags&standalone != 0:
-		return t.open[e.process] == noOperation
+// likeliest returns the position of the event that fits best as a client's next one. Among equals, the
+// order of the lines counts.
+func (t *ties) likeliest(events []event) (best int) {
+	most := 0
+	for i := 0; i < len(events) && len(events) > 1 && most < certain; i++ {
+		if fit := t.fit(&events[i], events); fit > most {
+			best, most = i, fit
+		}
 	}
-	return t.open[e.process] == e.op
+	return best
 }
 
-// fitsHold reports whether an event is usual for a client, given whether it holds the lock.
-func (t *ties) fitsHold(e *event) bool {
-	if e.op == noOperation || e.completes() && e.flags&standalone == 0 {
-		return true
+// Degrees to which an event fits as a client's next one.
+const (
+	impossible = iota
+	unanswered // a request whose answer comes at a later time, so it is the last event of this one
+	unusual    // an acquire by a holder, or something else by another client
+	beforeUse  // a release, although the client also uses the lock at this time
+	beginsHold // after the ends of other holds, so that other clients can get those locks
+	certain
+)
+
+func (t *ties) fit(e *event, others []event) int {
+	open := t.open[e.process]
+	has := func(match func(*event) bool) bool {
+		return slices.ContainsFunc(others, func(x event) bool { return x.key == e.key && match(&x) })
 	}
-	return t.holding[claim{e.process, e.key}] == (e.op != acquire)
+	switch {
+	case e.op == noOperation, e.op == lost, e.op == skip, open.answeredBy(e):
+		return certain
+	case open.op != noOperation, e.phase != invoked && e.flags&standalone == 0:
+		return impossible
+	case e.phase == invoked && !isAnswered(e, others):
+		return unanswered
+	case t.holding[claim{e.process, e.key}] == (e.op == acquire):
+		return unusual
+	case e.op == acquire:
+		return beginsHold
+	case e.op == release && has(func(x *event) bool { return x.op != release && x.op != acquire }) && !has((*event).grants):
+		return beforeUse
+	}
+	return certain
+}
+
+func isAnswered(e *event, others []event) bool {
+	return slices.ContainsFunc(others, func(x event) bool { return request{e.op, e.key}.answeredBy(&x) })
 }
 
 // lane is events of equal time that must stay in an order. Its other fields describe its next grant.

@@ -20,31 +20,34 @@ import (
 // reader collects the events of all files, and merges them.
 type reader struct {
 	*Options
-	files       []*file
-	size, done  int64 // bytes of all files, and those read so far
-	lines       place // the last place of the files read so far
-	columns     *columns
-	glossary    glossary
-	units       map[string]time.Duration // by name of a field
-	events      []event
-	details     []detail // details[0] is empty
-	processes   *names
-	keys        *names
-	format      history.Format // of Jepsen's files; "" for others
-	reading     verdict.Reading
-	unknown     []unknownValue
-	fileClients bool           // clients are named by their files
-	invokes     []operationSet // by process: the operations whose requests it logs
+	files        []*file
+	size, done   int64 // bytes of all files, and those read so far
+	lines        place // the last place of the files read so far
+	columns      *columns
+	glossary     glossary
+	units        map[string]time.Duration // by name of a field
+	events       []event
+	details      []detail // details[0] is empty
+	processes    *names
+	keys         *names
+	format       history.Format // of Jepsen's files; "" for others
+	reading      verdict.Reading
+	unknown      []unknownValue
+	dropped      problem        // the lines that "ignore=*" left out
+	keylessGrant string         // the words of a grant without a key, if a wildcard matched them
+	fileClients  bool           // clients are named by their files
+	invokes      []operationSet // by process: the operations whose requests it logs
 
 	// What the events say about their clock.
-	stamps     [stampCount]span
-	unitStated bool
-	indexed    int64 // number of events with an index
-	first      place // of the first event with the index 0
-	restarted  place // of such an event in a later file
-	recorded   bool  // a file has the header of a run
-	smallTTL   place // of a lease that is too short to be in nanoseconds
-	longestTTL time.Duration
+	stamps      [stampCount]span
+	resolutions []time.Duration // by process
+	unitStated  bool
+	indexed     int64 // number of events with an index
+	first       place // of the first event with the index 0
+	restarted   place // of such an event in a later file
+	recorded    bool  // a file has the header of a run
+	smallTTL    place // of a lease that is too short to be in nanoseconds
+	longestTTL  time.Duration
 
 	// The clock.
 	timeless, wall bool
@@ -54,7 +57,8 @@ type reader struct {
 func newReader(o *Options, files []*file) *reader {
 	r := &reader{
 		Options: o, files: files, columns: newColumns(&o.Fields), glossary: glossary{o.Words, map[string]meaning{}},
-		units: map[string]time.Duration{}, details: []detail{{}}, processes: newNames(o.NameCase), keys: newNames(o.NameCase),
+		units: map[string]time.Duration{}, details: []detail{{}}, resolutions: []time.Duration{0},
+		processes: newNames(o.NameCase), keys: newNames(o.NameCase),
 	}
 	for _, f := range files {
 		r.size, f.offset = r.size+f.size, math.MaxUint32
@@ -174,6 +178,7 @@ func (r *reader) settle() error {
 	if ignored := r.columns.ignored(); len(ignored) > 0 {
 		r.note("these fields were not read (--field): %s", listNames(ignored))
 	}
+	r.dropped.appendTo(&r.reading.Notes)
 	if r.fileClients {
 		r.note(`each file without a "process" counts as one client`)
 	}

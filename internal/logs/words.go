@@ -45,6 +45,8 @@ type meaning struct {
 	op     operation
 	phase  phase
 	ignore bool
+	// wildcard is the pattern of the rule if it matches several values. Its group, if any, is the key.
+	wildcard *regexp.Regexp
 }
 
 const ignoreWord = "ignore"
@@ -94,15 +96,25 @@ func known(value string) meaning {
 
 func isOperation(value string) bool { return known(value).op != noOperation }
 
+// aboutLocks matches a text that may report an event of a lock. aboutHolds is narrower, because stack
+// traces name the functions of locks.
+var (
+	aboutLocks = regexp.MustCompile(`(?i)(?:\b|_)(?:acquir|releas|renew|(?:un)?lock(?:\b|ed|_)|lease|granted)`)
+	aboutHolds = regexp.MustCompile(`(?i)\b(?:acquired|released|renewed)\b|"(?:acquire|release|renew)"`)
+)
+
 // Words says what the values of "f" and "type" in the logs mean. The first rule that matches counts.
 type Words []rule
+
+var wildcards = strings.NewReplacer(`\*`, ".*", `\{key\}`, `(\S+)`)
 
 type rule struct {
 	pattern *regexp.Regexp // nil for "ignore=*", which applies only to values without another meaning
 	meaning
 }
 
-// Map adds a rule such as "acquired=got lock*". Case does not matter, and * stands for any text.
+// Map adds a rule such as "acquired=got lock {key}*". Case does not matter, * stands for any text, and
+// {key} for a word that is the name of the lock.
 func (w *Words) Map(text string) error {
 	word, pattern, found := strings.Cut(text, "=")
 	m, ok := vocabulary[normalName(word)]
@@ -113,9 +125,12 @@ func (w *Words) Map(text string) error {
 		*w = append(*w, rule{meaning: m})
 		return nil
 	}
-	expr, err := regexp.Compile(`(?is)^` + strings.ReplaceAll(regexp.QuoteMeta(strings.TrimSpace(pattern)), `\*`, ".*") + `$`)
+	expr, err := regexp.Compile(`(?is)^` + wildcards.Replace(regexp.QuoteMeta(strings.TrimSpace(pattern))) + `$`)
 	if err != nil {
 		return err
+	}
+	if strings.Contains(pattern, "*") || expr.NumSubexp() > 0 {
+		m.wildcard = expr
 	}
 	*w = append(*w, rule{expr, m})
 	return nil

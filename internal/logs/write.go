@@ -11,7 +11,7 @@ import (
 )
 
 // longestLog is the longest time from the first event to the last, in nanoseconds: 36 years.
-const longestLog = 1<<60 - MaxEvents*2
+const longestLog = 1<<60 - MaxEvents*3
 
 // writer writes events as the lines of a history.
 type writer struct {
@@ -80,9 +80,6 @@ func (w *writer) writeEvent(e *event) {
 	if d.until != 0 {
 		out.Until = min(max(d.until-w.zero, 1), longestLog)
 	}
-	if e.flags&lastSign != 0 {
-		out.Until = w.timeOf(e.time) + 1
-	}
 	if d.hasOp {
 		if op, found := w.indexes[int32(d.op)]; found {
 			out.Op = new(op)
@@ -92,6 +89,9 @@ func (w *writer) writeEvent(e *event) {
 		w.indexes[e.index] = int64(len(w.origins))
 	}
 	w.writeLine(&out, e.time, e.at)
+	if e.flags&lastSign != 0 {
+		w.writeLine(&history.Event{Process: out.Process, Type: history.Info, F: history.Lost, Key: out.Key}, e.time, e.at)
+	}
 }
 
 // writeRequest writes the invocation that an answer lacks.
@@ -114,11 +114,9 @@ func (w *writer) convert(e *event) history.Event {
 	return out
 }
 
-// timeOf returns the time of the next line. The times of a history rise strictly.
-func (w *writer) timeOf(time int64) int64 { return max(time-w.zero, w.last+1) }
-
+// writeLine gives an event its index and its time. The times of a history rise strictly.
 func (w *writer) writeLine(e *history.Event, time int64, at place) {
-	e.Index, e.Time = int64(len(w.origins)), w.timeOf(time)
+	e.Index, e.Time = int64(len(w.origins)), max(time-w.zero, w.last+1)
 	w.last, w.origins = e.Time, append(w.origins, at)
 	w.line, _ = e.AppendLine(w.line[:0]) // the value is valid
 	_, _ = w.out.Write(w.line)           // Flush returns the error

@@ -20,8 +20,9 @@ type Reading struct {
 	OnlyMutex bool
 	// Clocks means that the times may come from several clocks.
 	Clocks bool
-	// Tick is the resolution of the times, 0 if they are exact.
-	Tick time.Duration
+	// Resolution is the last digit of the times of the client that writes the fewest, 0 if times are exact.
+	// Tick divides all times. A clock may have no finer resolution than that, whatever it writes.
+	Resolution, Tick time.Duration
 	// Origin returns the file and line of the event with an index. It is nil if events were not moved.
 	Origin func(index int64) string
 }
@@ -33,7 +34,7 @@ func (r *Reading) Options(o checker.Options) checker.Options {
 	}
 	// The order within a tick is unknown. A whole tick counts, although events of equal times were
 	// moved apart by some nanoseconds.
-	o.Skew = max(o.Skew, r.Tick-r.Tick/100)
+	o.Skew = max(o.Skew+r.Resolution-r.Resolution/100, r.Tick-r.Tick/100)
 	return o
 }
 
