@@ -160,7 +160,7 @@ func (r *reader) readFields(e *event, process, key []byte) (err error) {
 		d.text = new(t)
 	}
 	if d != (detail{}) {
-		e.detail, r.details = int32(len(r.details)), append(r.details, d)
+		e.detail, r.details = int32(len(r.details)), extend(r, r.details, d)
 	}
 	return nil
 }

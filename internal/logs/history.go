@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"io"
 	"regexp"
 
 	"github.com/lockcheck/lockcheck/history"
@@ -39,14 +38,7 @@ func readHistory(f *file, src source, o *Options) *Log {
 			return nil
 		}
 	}
-	l := &Log{History: h, Read: read, text: src}
-	if packed { // the places in h count the decompressed bytes
-		again, _, _ := unpack(start(src))
-		l.text = &replay{pipe: struct {
-			io.Reader
-			io.Closer
-		}{again, src}}
-	}
+	l := &Log{History: h, Read: read, text: src, packed: packed}
 	l.Reading.Clocks = o.Checker.Skew > 0
 	l.Reading.Unread = discarded(h)
 	return l

@@ -1,7 +1,7 @@
 // Package logs reads the logs that people have, and merges them into one history.
 //
 // A history that lockcheck or Jepsen wrote goes straight to package history. Everything else is read
-// as rows (json.go, table.go, jepsen.go), which become events (fields.go, words.go, reader.go). The
+// as rows (json.go, table.go, jepsen.go), which become events (columns.go, meaning.go, event.go). The
 // events get one clock (clock.go) and one order (order.go). calls.go and holds.go add what their
 // lines leave out, and write.go writes them as a history. docs/logs.md has the rules.
 package logs
@@ -71,11 +71,31 @@ type Log struct {
 	// Read are the options with which package history reads Text.
 	Read history.ReadOptions
 
-	text source
+	text   source
+	packed bool // text is in gzip
 }
 
-// Text returns a new reader of the history. It is valid until Close.
-func (l *Log) Text() io.ReadSeeker { return start(l.text) }
+// Text returns a new reader of the history. It is valid until Close, and may seek only forward.
+func (l *Log) Text() io.ReadSeeker {
+	if !l.packed {
+		return start(l.text)
+	}
+	in, _, err := unpack(start(l.text))
+	if err != nil { // the file has changed, and its reader will say so
+		return start(l.text)
+	}
+	return skipper{in}
+}
+
+// skipper seeks by reading.
+type skipper struct{ io.Reader }
+
+func (s skipper) Seek(offset int64, whence int) (int64, error) {
+	if whence != io.SeekCurrent {
+		return 0, errors.ErrUnsupported
+	}
+	return io.CopyN(io.Discard, s.Reader, offset)
+}
 
 // Close frees the text of the history.
 func (l *Log) Close() error { return l.text.Close() }

@@ -449,3 +449,19 @@ func TestRotatedLogsAreOneClient(t *testing.T) {
 		}
 	}
 }
+
+func TestACompressedHistoryIsReadFromTheMiddle(t *testing.T) {
+	var text strings.Builder
+	for i := range int64(20_000) {
+		text.WriteString(history.Event{Index: i, Time: i, Process: "A", Type: []history.Type{history.Invoke, history.OK}[i%2], F: history.Read}.String() + "\n")
+	}
+	l, err := Open(writeFiles(t, zipped(text.String())), Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	s, err := l.History.NewScannerNear(l.Text(), l.Read, 19_000)
+	if err != nil || !s.Scan() || s.Index() == 0 || s.Index() > 19_000 || s.Event().Time != s.Index() {
+		t.Errorf("the scanner begins at event %d: %v", s.Index(), err)
+	}
+}

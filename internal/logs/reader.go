@@ -85,7 +85,8 @@ func (r *reader) readFile(f *file, src source) error {
 		return err
 	}
 	from := len(r.events)
-	for row := (row{line: 1}); err == nil; {
+	row := row{line: 1}
+	for err == nil {
 		if err = rows.next(&row); int64(f.offset)+int64(row.line) >= math.MaxUint32 {
 			err = errTooLarge
 		}
@@ -136,17 +137,21 @@ func (r *reader) rowsOf(f *file, in *bufio.Reader) (rows, error) {
 	return &jepsenRows{scanner: s}, nil
 }
 
-// keep adds an event. When the slice is full, the size of the files tells how much room all events
-// need, so that they are not held twice.
+// extend appends to a slice that grows with the logs. When it is full, the size of the files tells how
+// much room it will need, so that it is not held twice.
+func extend[T any](r *reader, s []T, v T) []T {
+	if n := len(s); n == cap(s) && n >= 1<<16 && r.size > r.done {
+		s = slices.Grow(s, min(int(1.05*float64(n)*float64(r.size-r.done)/float64(r.done)), MaxEvents-n)+1)
+	}
+	return append(s, v)
+}
+
+// keep adds an event.
 func (r *reader) keep(e event) error {
-	n := len(r.events)
-	if n == MaxEvents {
+	if len(r.events) == MaxEvents {
 		return fmt.Errorf("the logs have more than %d events: split them by lock or by time", MaxEvents)
 	}
-	if n == cap(r.events) && n >= 1<<16 && r.size > r.done {
-		r.events = slices.Grow(r.events, min(int(1.05*float64(n)*float64(r.size-r.done)/float64(r.done)), MaxEvents-n)+1)
-	}
-	r.events = append(r.events, e)
+	r.events = extend(r, r.events, e)
 	s := &r.stamps[e.stamp]
 	s.add(e.time)
 	s.at = cmp.Or(s.at, e.at)
