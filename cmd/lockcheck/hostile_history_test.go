@@ -43,7 +43,7 @@ func TestHostileHistories(t *testing.T) {
 		name:   "times that no run can reach",
 		write:  text(held + line(2, 1<<62, "A", "invoke", "release")),
 		status: 2,
-		says:   []string{":3: time 4611686018427387904 is too large"},
+		says:   []string{":3: \"time\" is \"4611686018427387904\": it is too large"},
 		memory: 100 * megabytes,
 	}, {
 		name:   "an answer without a question, and one of something else",

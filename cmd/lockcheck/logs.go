@@ -12,6 +12,7 @@ import (
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/logs"
+	"github.com/lockcheck/lockcheck/internal/logs/notation"
 	"github.com/lockcheck/lockcheck/internal/run"
 )
 
@@ -24,7 +25,7 @@ type logFlags struct {
 
 var (
 	logFormats = []string{string(history.FormatJSONL), string(logs.FormatCSV), string(history.FormatEDN), string(history.FormatJepsenLog), string(history.FormatKV)}
-	timeUnits  = slices.Sorted(maps.Keys(logs.Units))
+	timeUnits  = slices.Sorted(maps.Keys(notation.Units))
 )
 
 // choice is a flag with a few possible values.
@@ -39,7 +40,7 @@ func (f *logFlags) choices() []choice {
 	return []choice{
 		{"time-unit", "unit", &f.timeUnit, timeUnits, "unit of times that are numbers: s, ms, us, ns (default: by their size if they count from 1970, else ns)"},
 		{"ttl-unit", "unit", &f.ttlUnit, timeUnits, "unit of the field ttl: s, ms, us, ns"},
-		{"date-order", "order", &f.dateOrder, []string{logs.DayFirst, logs.MonthFirst}, "order of a date such as 01/02/2026: dmy or mdy"},
+		{"date-order", "order", &f.dateOrder, []string{notation.DayFirst, notation.MonthFirst}, "order of a date such as 01/02/2026: dmy or mdy"},
 		{"name-case", "choice", &f.nameCase, []string{logs.SameName, logs.DistinctNames}, "whether names that differ only in case are the same or distinct"},
 	}
 }
@@ -68,7 +69,7 @@ func (f *logFlags) logOptions() (o logs.Options, err error) {
 			return o, err
 		}
 	}
-	o = logs.Options{Format: history.Format(f.format), TimeUnit: logs.Units[f.timeUnit], TTLUnit: logs.Units[f.ttlUnit], DateOrder: f.dateOrder, NameCase: f.nameCase}
+	o = logs.Options{Format: history.Format(f.format), TimeUnit: notation.Units[f.timeUnit], TTLUnit: notation.Units[f.ttlUnit], Dates: notation.Dates{Order: f.dateOrder}, NameCase: f.nameCase}
 	for _, rules := range f.fields {
 		for rule := range strings.SplitSeq(rules, ",") {
 			if err := o.Fields.Map(rule); err != nil {
@@ -85,7 +86,7 @@ func (f *logFlags) logOptions() (o logs.Options, err error) {
 		o.Fields.Ignore(name)
 	}
 	if f.zone != "" {
-		if o.Zone, err = logs.ParseZone(f.zone); err != nil {
+		if o.Dates.Zone, err = notation.ParseZone(f.zone); err != nil {
 			return o, usagef("--zone %s: want an offset such as +02:00, or a name such as Europe/Berlin", f.zone)
 		}
 	}

@@ -8,6 +8,9 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/lockcheck/lockcheck/internal/logs/notation"
+	"github.com/lockcheck/lockcheck/internal/logs/rows"
 )
 
 // stamp is the kind of a time in a log.
@@ -71,40 +74,40 @@ func (s span) dense() bool { return s.n > 1 && (s.last-s.first)/(s.n-1) < int64(
 func (s span) couldBeRun() bool { return s.first < int64(24*time.Hour) && !s.dense() }
 
 // parseTime returns a time in nanoseconds. For a number that may count from 1970, it assumes that it does.
-func (r *reader) parseTime(c cell) (int64, stamp, error) {
-	if len(c.text) == 0 {
+func (r *reader) parseTime(c rows.Cell) (int64, stamp, error) {
+	if len(c.Text) == 0 {
 		return 0, noStamp, nil
 	}
-	d, isNumber := decimal{}, false
-	if !slices.Contains(c.text, ':') {
-		d, isNumber = parseDecimal(c.text)
+	d, isNumber := notation.Decimal{}, false
+	if !slices.Contains(c.Text, ':') {
+		d, isNumber = notation.ParseDecimal(c.Text)
 	}
 	if !isNumber {
-		t, zoned, err := r.parseDate(c.text)
+		t, zoned, err := r.Dates.Parse(c.Text)
 		switch {
 		case err != nil:
 			return 0, 0, err
 		case t.Unix() < firstEpoch || t.Unix() >= lastEpoch:
 			return 0, 0, errors.New("the date is not between 2001 and 2096")
-		case zoned || r.Zone != nil:
+		case zoned || r.Dates.Zone != nil:
 			return t.UnixNano(), zonedDate, nil
 		}
 		return t.UnixNano(), localDate, nil
 	}
-	unit, kind := cmp.Or(r.TimeUnit, r.unitOf(c.name)), epochUnit(d.whole)
+	unit, kind := cmp.Or(r.TimeUnit, r.unitOf(c.Name)), epochUnit(d.Whole)
 	switch {
-	case unit != 0 && unit == epochUnits[kind], unit == 0 && kind != noStamp && d.billionths != 0:
+	case unit != 0 && unit == epochUnits[kind], unit == 0 && kind != noStamp && d.Billionths != 0:
 		unit, kind = epochUnits[kind], epoch
 	case unit != 0:
 		r.unitStated, kind = true, relative
 	case kind != noStamp:
 		unit = epochUnits[kind]
-	case d.billionths != 0:
+	case d.Billionths != 0:
 		return 0, 0, errors.New("its unit is not known: give --time-unit s, ms, us or ns")
 	default:
 		unit, kind = time.Nanosecond, relative
 	}
-	t, ok := d.times(unit)
+	t, ok := d.Times(unit)
 	if !ok {
 		return 0, 0, errors.New("it is too large: check --time-unit")
 	}
@@ -116,8 +119,8 @@ func (r *reader) parseTime(c cell) (int64, stamp, error) {
 func (r *reader) recordResolution(e *event, text []byte) {
 	resolution := time.Second
 	if e.stamp != zonedDate && e.stamp != localDate {
-		whole, _ := parseDecimal(text)
-		if resolution = epochUnits[epochUnit(whole.whole)]; bytes.ContainsAny(text, "eE") {
+		whole, _ := notation.ParseDecimal(text)
+		if resolution = epochUnits[epochUnit(whole.Whole)]; bytes.ContainsAny(text, "eE") {
 			resolution = 0
 		}
 	}
@@ -139,7 +142,7 @@ func (r *reader) recordResolution(e *event, text []byte) {
 func (r *reader) unitOf(name []byte) time.Duration {
 	unit, found := r.units[string(name)]
 	if !found {
-		unit = unitOfName(name)
+		unit = notation.UnitOfName(name)
 		r.units[string(name)] = unit
 	}
 	return unit
@@ -220,12 +223,31 @@ func (r *reader) setWallClock() error {
 	}
 	if r.stamps[localDate].n > 0 {
 		text += ", if all times are in UTC (--zone)"
+		r.doubtZones()
 	}
 	if step := max(tick, r.reading.Resolution); step >= time.Second {
 		text += fmt.Sprintf("; times come in steps of %v, so a shorter overlap cannot show", step)
 	}
 	r.note("%s", text)
 	return nil
+}
+
+// doubtZones looks for files without zones that lie so far apart that their hosts may be in different ones.
+func (r *reader) doubtZones() {
+	const apart = int64(25 * time.Minute) // zones differ by at least half an hour
+	files := slices.DeleteFunc(slices.Clone(r.files), func(f *file) bool { return f.dates.n == 0 })
+	slices.SortFunc(files, func(a, b *file) int { return cmp.Compare(a.dates.first, b.dates.first) })
+	latest := files[0]
+	for _, f := range files {
+		if gap := f.dates.first - latest.dates.last; gap > apart {
+			r.reading.Gaps = append(r.reading.Gaps, fmt.Sprintf("%s begins %v after the end of %s, and the times have no zone: confirm with --zone that the hosts share one, or add the zones to the times",
+				f.name, time.Duration(gap).Round(time.Minute), latest.name))
+			return
+		}
+		if f.dates.last > latest.dates.last {
+			latest = f
+		}
+	}
 }
 
 func (r *reader) setRelativeClock() error {

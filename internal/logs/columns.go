@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lockcheck/lockcheck/internal/logs/notation"
+	"github.com/lockcheck/lockcheck/internal/logs/rows"
 	"github.com/lockcheck/lockcheck/internal/shell"
 )
 
@@ -17,7 +19,7 @@ type column struct {
 	read bool // a field of events is read from it
 	seen bool
 	// cell is its value in the row with the number row.
-	cell cell
+	cell rows.Cell
 	row  int
 
 	// The rest is about columns that are not read.
@@ -62,23 +64,23 @@ func (c *columns) named(name string) *column {
 }
 
 // load makes a row the current one.
-func (c *columns) load(r *row) error {
+func (c *columns) load(r *rows.Row) error {
 	c.row++
 	c.unread = c.unread[:0]
-	for _, cell := range r.cells {
-		col := c.bySpelled[string(cell.name)]
+	for _, cell := range r.Cells {
+		col := c.bySpelled[string(cell.Name)]
 		if col == nil {
 			if len(c.bySpelled) == MaxFields {
 				return fmt.Errorf("the logs have more than %d different fields: keep only those about locks", MaxFields)
 			}
-			col = c.named(normalName(string(cell.name)))
-			c.bySpelled[string(cell.name)], col.seen = col, true
+			col = c.named(normalName(string(cell.Name)))
+			c.bySpelled[string(cell.Name)], col.seen = col, true
 		}
-		if col.row == c.row && col.read && !bytes.Equal(col.cell.text, cell.text) {
-			return fmt.Errorf("%s occurs twice, as %s and %s: rename one", quote(cell.name), quote(col.cell.text), quote(cell.text))
+		if col.row == c.row && col.read && !bytes.Equal(col.cell.Text, cell.Text) {
+			return fmt.Errorf("%s occurs twice, as %s and %s: rename one", quote(cell.Name), quote(col.cell.Text), quote(cell.Text))
 		}
 		col.cell, col.row = cell, c.row
-		if !col.read && len(cell.text) > 0 && col.name != "" { // a column without a name numbers the rows
+		if !col.read && len(cell.Text) > 0 && col.name != "" { // a column without a name numbers the rows
 			c.unread = append(c.unread, col)
 		}
 	}
@@ -86,10 +88,10 @@ func (c *columns) load(r *row) error {
 }
 
 // get returns a field of the current row, or an empty cell.
-func (c *columns) get(f field) cell {
+func (c *columns) get(f field) rows.Cell {
 	for _, parts := range c.sources[f] {
 		if len(parts) == 1 {
-			if col := parts[0]; col.row == c.row && (len(col.cell.text) > 0 || f == fieldValue) {
+			if col := parts[0]; col.row == c.row && (len(col.cell.Text) > 0 || f == fieldValue) {
 				return col.cell
 			}
 			continue
@@ -100,15 +102,15 @@ func (c *columns) get(f field) cell {
 		}
 		text := c.joined[f][:0]
 		for _, col := range parts {
-			if col.row == c.row && len(col.cell.text) > 0 {
-				text = append(append(text, separator), col.cell.text...)
+			if col.row == c.row && len(col.cell.Text) > 0 {
+				text = append(append(text, separator), col.cell.Text...)
 			}
 		}
 		if c.joined[f] = text; len(text) > 0 {
-			return cell{name: parts[0].cell.name, text: text[1:]}
+			return rows.Cell{Name: parts[0].cell.Name, Text: text[1:]}
 		}
 	}
-	return cell{}
+	return rows.Cell{}
 }
 
 // skip says that a field of the current row is not read, because only events of the resource have it.
@@ -116,7 +118,7 @@ func (c *columns) skip(f field) {
 	if c.fields.mapped[f] != nil || len(c.sources[f]) == 0 {
 		return
 	}
-	if col := c.sources[f][0][0]; col.row == c.row && len(col.cell.text) > 0 {
+	if col := c.sources[f][0][0]; col.row == c.row && len(col.cell.Text) > 0 {
 		c.unread = append(c.unread, col)
 	}
 }
@@ -127,6 +129,11 @@ var (
 	readModes = []string{"read", "shared"}
 )
 
+func isNumber(text string) bool {
+	_, ok := notation.ParseDecimal([]byte(text))
+	return ok
+}
+
 func isOneOf(text []byte, words []string) bool {
 	return slices.ContainsFunc(words, func(word string) bool { return len(word) == len(text) && strings.EqualFold(word, string(text)) })
 }
@@ -134,7 +141,7 @@ func isOneOf(text []byte, words []string) bool {
 // observe records the columns that an event at a place leaves unread, and the fields that it lacks.
 func (c *columns) observe(at place, lacks []field) {
 	for _, col := range c.unread {
-		text := col.cell.text
+		text := col.cell.Text
 		if col.first == "" {
 			col.first = string(text)
 		}
@@ -205,7 +212,7 @@ func (c *columns) suggestion() string {
 	var flags []string
 	left := slices.Clone(c.unread)
 	for _, f := range []field{fieldTime, fieldProcess, fieldF, fieldType, fieldKey} {
-		if col := likeliest(left, f); col != nil && len(c.get(f).text) == 0 {
+		if col := likeliest(left, f); col != nil && len(c.get(f).Text) == 0 {
 			flags = append(flags, fieldFlag(f, col.name))
 			left = slices.DeleteFunc(left, func(x *column) bool { return x == col })
 		}
@@ -222,9 +229,9 @@ func (c *columns) lacks(f field) string {
 		text += ", and lockcheck does not know " + listNames(c.unread)
 	}
 	if i := slices.IndexFunc(c.unread, func(col *column) bool {
-		return bytes.HasPrefix(bytes.Join(bytes.Fields(col.cell.json), nil), []byte("[{"))
+		return bytes.HasPrefix(bytes.Join(bytes.Fields(col.cell.JSON), nil), []byte("[{"))
 	}); i >= 0 {
-		return text + ": if the events are in that list, take them out with jq -c " + shell.Quote("."+string(c.unread[i].cell.name)+"[]")
+		return text + ": if the events are in that list, take them out with jq -c " + shell.Quote("."+string(c.unread[i].cell.Name)+"[]")
 	}
 	flags := c.suggestion()
 	if !strings.Contains(flags, f.String()+"=") {

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/logs/notation"
+	"github.com/lockcheck/lockcheck/internal/logs/rows"
 	"github.com/lockcheck/lockcheck/internal/shell"
 )
 
@@ -63,19 +65,19 @@ func (e *event) endsHold() bool {
 var notClients = []string{history.Harness, history.Nemesis, history.Observer, history.Resource}
 
 // add adds the event of a row.
-func (r *reader) add(f *file, row *row) error {
+func (r *reader) add(f *file, row *rows.Row) error {
 	c, e := r.columns, event{at: r.lines, index: -1}
-	if row.text {
-		return r.skipText(row.cells[0].text)
+	if row.Text {
+		return r.skipText(row.Cells[0].Text)
 	}
 	if c.byName[fileField] != nil {
-		row.cells = append(row.cells, cell{name: []byte(fileField), text: []byte(f.client)})
+		row.Cells = append(row.Cells, rows.Cell{Name: []byte(fileField), Text: []byte(f.client)})
 	}
 	if err := c.load(row); err != nil {
 		return err
 	}
-	process := c.get(fieldProcess).text
-	key := c.get(fieldKey).text
+	process := c.get(fieldProcess).Text
+	key := c.get(fieldKey).Text
 	isClient := !isOneOf(process, notClients)
 	if isClient {
 		c.skip(fieldClient)
@@ -87,7 +89,7 @@ func (r *reader) add(f *file, row *row) error {
 			key = r.keyInWords(&e)
 		}
 	} else {
-		process, e.phase = bytes.ToLower(process), r.glossary.lookup(c.get(fieldType).text).phase
+		process, e.phase = bytes.ToLower(process), r.glossary.lookup(c.get(fieldType).Text).phase
 		if e.phase == noPhase {
 			return errors.New(c.lacks(fieldType))
 		}
@@ -100,6 +102,9 @@ func (r *reader) add(f *file, row *row) error {
 	}
 	if err := r.readFields(&e, process, key); err != nil {
 		return err
+	}
+	if e.stamp == localDate {
+		f.dates.add(e.time)
 	}
 	if isClient {
 		r.observe(&e)
@@ -130,7 +135,7 @@ func (r *reader) readFields(e *event, process, key []byte) (err error) {
 	if e.time, e.stamp, err = r.parseTime(c.get(fieldTime)); err != nil {
 		return wrongCell(c.get(fieldTime), err)
 	}
-	r.recordResolution(e, c.get(fieldTime).text)
+	r.recordResolution(e, c.get(fieldTime).Text)
 	if index, found, err := wholeNumber(c.get(fieldIndex)); err != nil {
 		return err
 	} else if found && index >= 0 && index < math.MaxInt32 {
@@ -149,9 +154,9 @@ func (r *reader) readFields(e *event, process, key []byte) (err error) {
 	if dated := func(s stamp) bool { return s >= epochMicros }; d.until != 0 && dated(e.stamp) && d.untilStamp == relative {
 		return wrongCell(c.get(fieldUntil), errors.New("want the date at which the client stops believing that it holds the lock"))
 	}
-	t := texts{error: string(c.get(fieldError).text), value: jsonValue(c.get(fieldValue), e.op)}
+	t := texts{error: string(c.get(fieldError).Text), value: jsonValue(c.get(fieldValue), e.op)}
 	if e.op == noOperation {
-		t.f, t.client = strings.ToLower(string(c.get(fieldF).text)), string(toUTF8(c.get(fieldClient).text))
+		t.f, t.client = strings.ToLower(string(c.get(fieldF).Text)), string(toUTF8(c.get(fieldClient).Text))
 		if d.op, d.hasOp, err = wholeNumber(c.get(fieldOp)); err != nil {
 			return err
 		}
@@ -188,37 +193,37 @@ func (r *reader) observe(e *event) {
 	case !e.grants():
 		expected = expected[:4]
 	}
-	c.observe(e.at, slices.DeleteFunc(expected, func(f field) bool { return len(c.get(f).text) > 0 || f == fieldKey && e.key != 0 }))
+	c.observe(e.at, slices.DeleteFunc(expected, func(f field) bool { return len(c.get(f).Text) > 0 || f == fieldKey && e.key != 0 }))
 }
 
-func wrongCell(c cell, err error) error {
-	return fmt.Errorf("%s is %s: %w", quote(c.name), quote(c.text), err)
+func wrongCell(c rows.Cell, err error) error {
+	return fmt.Errorf("%s is %s: %w", quote(c.Name), quote(c.Text), err)
 }
 
-func wholeNumber(c cell) (n int64, found bool, err error) {
-	if len(c.text) == 0 {
+func wholeNumber(c rows.Cell) (n int64, found bool, err error) {
+	if len(c.Text) == 0 {
 		return 0, false, nil
 	}
-	d, ok := parseDecimal(c.text)
-	if !ok || d.billionths != 0 || d.whole > 1<<53 && bytes.ContainsAny(c.text, "eE") { // the last digits of the latter are lost
-		return 0, false, wrongCell(c, fmt.Errorf("want a whole number with all its digits; if the field means something else, add --ignore %s", shell.Quote(normalName(string(c.name)))))
+	d, ok := notation.ParseDecimal(c.Text)
+	if !ok || d.Billionths != 0 || d.Whole > 1<<53 && bytes.ContainsAny(c.Text, "eE") { // the last digits of the latter are lost
+		return 0, false, wrongCell(c, fmt.Errorf("want a whole number with all its digits; if the field means something else, add --ignore %s", shell.Quote(normalName(string(c.Name)))))
 	}
-	return d.whole, true, nil
+	return d.Whole, true, nil
 }
 
 // shortestTTL is the shortest lease that a log with dates can be assumed to give in nanoseconds.
 const shortestTTL = 10 * time.Millisecond
 
 // parseTTL returns a lease in nanoseconds, or 0 for none.
-func (r *reader) parseTTL(c cell) (int64, error) {
-	if len(c.text) == 0 {
+func (r *reader) parseTTL(c rows.Cell) (int64, error) {
+	if len(c.Text) == 0 {
 		return 0, nil
 	}
-	unit := cmp.Or(r.TTLUnit, r.unitOf(c.name))
-	d, isNumber := parseDecimal(c.text)
-	ttl, ok := d.times(cmp.Or(unit, time.Nanosecond))
+	unit := cmp.Or(r.TTLUnit, r.unitOf(c.Name))
+	d, isNumber := notation.ParseDecimal(c.Text)
+	ttl, ok := d.Times(cmp.Or(unit, time.Nanosecond))
 	if !isNumber {
-		lease, err := time.ParseDuration(strings.ToLower(strings.ReplaceAll(string(c.text), " ", "")))
+		lease, err := time.ParseDuration(strings.ToLower(strings.ReplaceAll(string(c.Text), " ", "")))
 		ttl, ok, unit = int64(lease), err == nil, time.Nanosecond
 	}
 	switch {
@@ -226,27 +231,27 @@ func (r *reader) parseTTL(c cell) (int64, error) {
 		return 0, errors.New(`want a lease such as "30s"`)
 	case unit != 0:
 		r.longestTTL = max(r.longestTTL, time.Duration(ttl))
-	case d != decimal{} && ttl < int64(shortestTTL):
+	case d != notation.Decimal{} && ttl < int64(shortestTTL):
 		r.smallTTL = cmp.Or(r.smallTTL, r.lines)
 	}
 	return ttl, nil
 }
 
 // jsonValue returns the value of an event as compact JSON, or "" if it has none.
-func jsonValue(c cell, op operation) string {
-	text := c.json
+func jsonValue(c rows.Cell, op operation) string {
+	text := c.JSON
 	switch {
-	case op == acquire && isOneOf(c.text, readModes):
+	case op == acquire && isOneOf(c.Text, readModes):
 		return readMode
 	case text != nil:
-	case len(c.text) == 0:
+	case len(c.Text) == 0:
 		return ""
-	case isOneOf(c.text, []string{"true", "false"}): // spreadsheets write them in capitals
-		text = bytes.ToLower(c.text)
-	case json.Valid(c.text):
-		text = c.text
+	case isOneOf(c.Text, []string{"true", "false"}): // spreadsheets write them in capitals
+		text = bytes.ToLower(c.Text)
+	case json.Valid(c.Text):
+		text = c.Text
 	default:
-		text, _ = json.Marshal(string(toUTF8(c.text)))
+		text, _ = json.Marshal(string(toUTF8(c.Text)))
 	}
 	var compact bytes.Buffer
 	_ = json.Compact(&compact, text) // it is valid

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"unicode"
+
+	"github.com/lockcheck/lockcheck/internal/logs/notation"
+	"github.com/lockcheck/lockcheck/internal/logs/stream"
 )
 
 // field is a field of history.Event.
@@ -102,12 +104,17 @@ func (f *Fields) isRead(name []byte) bool {
 	})
 }
 
-// isHeader reports whether at least two cells are names of fields.
-func (f *Fields) isHeader(cells []string) bool {
+// IsEvent reports whether the cells of a line look like an event, and not like a title.
+func (*Fields) IsEvent(cells []string) bool {
+	return len(cells) > 2 && slices.ContainsFunc(cells, isOperation)
+}
+
+// IsHeader reports whether enough cells are names of fields: two, and three in a wide table.
+func (f *Fields) IsHeader(cells []string) bool {
 	n := 0
 	for _, name := range cells {
 		usual := slices.ContainsFunc(usualNames[:], func(words []string) bool { return resemblance(normalName(name), words) >= 0 })
-		if f.isRead([]byte(name)) || usual && len(nameWords(name)) <= 2 {
+		if f.isRead([]byte(name)) || usual && len(notation.Words(name)) <= 2 {
 			n++
 		}
 	}
@@ -116,15 +123,11 @@ func (f *Fields) isHeader(cells []string) bool {
 
 // normalName returns a name of a field without case and surrounding space.
 func normalName(name string) string {
-	return strings.ToLower(strings.TrimSpace(strings.Trim(strings.TrimPrefix(name, byteOrderMark), `"`)))
-}
-
-func nameWords(name string) []string {
-	return strings.FieldsFunc(name, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+	return strings.ToLower(strings.TrimSpace(strings.Trim(strings.TrimPrefix(name, stream.ByteOrderMark), `"`)))
 }
 
 // resemblance returns the position of the first of the words that is part of a name, or -1.
 func resemblance(name string, words []string) int {
-	parts := nameWords(name)
+	parts := notation.Words(name)
 	return slices.IndexFunc(words, func(word string) bool { return slices.Contains(parts, word) })
 }

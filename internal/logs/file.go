@@ -1,21 +1,14 @@
 package logs
 
 import (
-	"bufio"
-	"bytes"
-	"compress/gzip"
-	"errors"
 	"fmt"
 	"io"
-	"math"
 	"os"
 	"regexp"
 	"slices"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
-
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/logs/stream"
 )
 
 // file is one log.
@@ -25,6 +18,7 @@ type file struct {
 	size       int64  // 0 if unknown
 	offset     uint32 // the place of a line is offset plus its number
 	first      int64  // time of its earliest event
+	dates      span   // its times that have no zone
 	cut        int    // the line within which it ends, 0 if it is whole
 }
 
@@ -55,8 +49,8 @@ func find(paths []string) ([]*file, error) {
 		if info.Mode().IsRegular() {
 			f.size = info.Size()
 		}
-		if f.size > MaxSize {
-			return nil, f.errorf(1, "%v", errTooLarge)
+		if f.size > stream.MaxSize {
+			return nil, f.errorf(1, "%v", stream.ErrTooLarge)
 		}
 		files = append(files, f)
 	}
@@ -67,109 +61,16 @@ func (f *file) errorf(line int, format string, args ...any) error {
 	return &history.SyntaxError{File: f.name, Line: line, Msg: fmt.Sprintf(format, args...)}
 }
 
-// source is bytes that can be read more than once.
-type source interface {
-	io.ReaderAt
-	io.Closer
-}
-
-func start(s source) io.ReadSeeker { return io.NewSectionReader(s, 0, math.MaxInt64) }
-
-func (f *file) open() (source, error) {
+func (f *file) open() (stream.Source, error) {
 	if f.path == "-" {
-		return &replay{pipe: io.NopCloser(os.Stdin)}, nil
+		return stream.Replay(io.NopCloser(os.Stdin)), nil
 	}
 	opened, err := os.Open(f.path)
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("open history: %w", err)
 	case f.size == 0: // it may be a pipe
-		return &replay{pipe: opened}, nil
+		return stream.Replay(opened), nil
 	}
 	return opened, nil
-}
-
-// peek is how much of a file's beginning shows its format.
-const peek = 64 << 10
-
-var (
-	errTooLarge = fmt.Errorf("the file is larger than %d GiB: split it, or keep only the lines about locks", MaxSize>>30)
-	errLongLine = fmt.Errorf("line is longer than %d bytes", history.MaxLine)
-)
-
-// unpack returns the contents of a file, decompressed if it is in gzip. Reading fails past MaxSize.
-func unpack(raw io.Reader) (in *bufio.Reader, packed bool, err error) {
-	in = bufio.NewReaderSize(raw, peek)
-	var contents io.Reader = in
-	if packed = hasPrefix(in, "\x1f\x8b"); packed {
-		if contents, err = gzip.NewReader(in); err != nil {
-			return nil, true, fmt.Errorf("not a gzip file: %w", err)
-		}
-	}
-	return bufio.NewReaderSize(&limited{r: contents, left: MaxSize, err: errTooLarge}, peek), packed, nil
-}
-
-// decode returns the text of a file in UTF-8, without a byte order mark and with line feeds.
-func decode(in *bufio.Reader) (*bufio.Reader, error) {
-	switch {
-	case hasPrefix(in, "PK\x03\x04"), hasPrefix(in, "\xd0\xcf\x11\xe0"):
-		return nil, errors.New("this is a workbook or a ZIP archive: save it as CSV, or unpack it")
-	case hasPrefix(in, "\xff\xfe"), hasPrefix(in, "\xfe\xff"):
-		utf16 := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder()
-		in = bufio.NewReaderSize(transform.NewReader(in, utf16), peek)
-	case hasPrefix(in, byteOrderMark):
-		_, _ = in.Discard(len(byteOrderMark))
-	}
-	if begin, _ := in.Peek(peek); bytes.Count(begin, []byte("\r")) > 2*bytes.Count(begin, []byte("\n")) {
-		in = bufio.NewReaderSize(lineFeeds{in}, peek)
-	}
-	return in, nil
-}
-
-const byteOrderMark = "\ufeff"
-
-func hasPrefix(in *bufio.Reader, prefix string) bool {
-	begin, _ := in.Peek(len(prefix))
-	return string(begin) == prefix
-}
-
-// lineFeeds reads a text whose lines end with carriage returns.
-type lineFeeds struct{ r io.Reader }
-
-func (l lineFeeds) Read(p []byte) (int, error) {
-	n, err := l.r.Read(p)
-	for i := range p[:n] {
-		if p[i] == '\r' {
-			p[i] = '\n'
-		}
-	}
-	return n, err
-}
-
-// limited fails with err once more than left bytes were read.
-type limited struct {
-	r    io.Reader
-	left int64
-	err  error
-}
-
-func (l *limited) Read(p []byte) (int, error) {
-	if l.left < 0 {
-		return 0, l.err
-	}
-	n, err := l.r.Read(p)
-	l.left -= int64(n)
-	return n, err
-}
-
-// counted reports the size of each read.
-type counted struct {
-	r   io.Reader
-	add func(int)
-}
-
-func (c counted) Read(p []byte) (int, error) {
-	n, err := c.r.Read(p)
-	c.add(n)
-	return n, err
 }

@@ -5,6 +5,8 @@ import (
 	"regexp"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/logs/rows"
+	"github.com/lockcheck/lockcheck/internal/logs/stream"
 )
 
 var (
@@ -17,15 +19,19 @@ var (
 // formatOf returns the format of a text that starts with begin. It returns "" for Jepsen's formats,
 // which package history tells apart, and for unknown ones.
 func (o *Options) formatOf(begin []byte) history.Format {
-	begin = bytes.TrimPrefix(begin, []byte(byteOrderMark))
+	begin = bytes.TrimPrefix(begin, []byte(stream.ByteOrderMark))
 	if o.Format != "" || ednStart.Match(begin) {
 		return o.Format
+	}
+	// The maps in Jepsen's files would pass for a header: {:time 1, :process 2}.
+	if s, err := history.NewScanner(bytes.NewReader(begin), history.ReadOptions{}); err == nil && s.Format() != history.FormatJSONL && s.Scan() {
+		return ""
 	}
 	object := jsonStart.FindIndex(begin)
 	if object != nil {
 		begin = begin[:object[0]] // a cell of a table may have JSON, too
 	}
-	if _, found := o.Fields.findHeader(begin); found {
+	if rows.HasHeader(begin, &o.Fields) {
 		return FormatCSV
 	}
 	if object != nil {

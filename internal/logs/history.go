@@ -3,55 +3,55 @@ package logs
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
+	"errors"
 	"regexp"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/logs/rows"
+	"github.com/lockcheck/lockcheck/internal/logs/stream"
+	"github.com/lockcheck/lockcheck/internal/verdict"
 )
 
 // readHistory reads a file that lockcheck or Jepsen wrote, in the order of its lines. It returns nil
 // for any other file, and for one whose events need more care.
-func readHistory(f *file, src source, o *Options) *Log {
+func readHistory(f *file, src stream.Source, o *Options) (*Log, error) {
 	read := history.ReadOptions{Name: f.name, Format: o.Format, Size: f.size}
 	var done int64
-	in, packed, err := unpack(counted{start(src), func(n int) {
+	in, packed, err := stream.Unpack(stream.Counted(stream.Start(src), func(n int) {
 		if done += int64(n); o.Progress != nil {
 			o.Progress(done)
 		}
-	}})
+	}))
 	if err != nil {
-		return nil
+		return nil, nil
 	}
-	begin, _ := in.Peek(peek)
+	begin, _ := in.Peek(stream.Peek)
 	if format := o.formatOf(begin); format == FormatCSV || format == history.FormatJSONL && !isRecorded(begin) {
-		return nil
+		return nil, nil
 	}
 	if packed {
 		read.Size = 0
 	}
 	h, err := history.Decode(in, read)
-	if err != nil || h.Misordered != "" || h.Broken[history.UnknownF]+h.Broken[history.UnknownType] > 0 {
-		return nil
+	if syntax, ok := errors.AsType[*history.SyntaxError](err); ok && syntax.Msg == rows.ErrLongLine.Error() {
+		return nil, err // no other reader would take it
 	}
-	for code := range h.Broken {
-		if h.Format == history.FormatJSONL && code != history.IndexGap && code != history.DuplicateEvent && code != history.StillOpen {
-			return nil
-		}
+	if err != nil || needsMerging(h) {
+		return nil, nil
 	}
 	l := &Log{History: h, Read: read, text: src, packed: packed}
 	l.Reading.Clocks = o.Checker.Skew > 0
-	l.Reading.Unread = discarded(h)
-	return l
+	l.Reading.Unread = verdict.Discarded(h)
+	return l, nil
 }
 
-// discarded says which events package history could not use.
-func discarded(h *history.History) []string {
-	for _, a := range h.Assumptions {
-		if a.Code.Discards() {
-			return []string{fmt.Sprintf("%s: %s, so a grant or a release may be missing", a.Place(), a.Why)}
-		}
+// needsMerging reports whether package history had to ignore the times or the words of events.
+func needsMerging(h *history.History) bool {
+	broken := h.Broken[history.UnknownF] + h.Broken[history.UnknownType]
+	if h.Format == history.FormatJSONL {
+		broken += h.Broken[history.IndexOrder] + h.Broken[history.ReusedIndex]
 	}
-	return nil
+	return broken > 0 || h.Misordered != "" || len(h.Ops) == 0 && h.Broken[history.NoInvocation] > 0
 }
 
 // header matches the beginning of the history of a run.
@@ -64,7 +64,7 @@ func isRecorded(begin []byte) bool {
 	}
 	var times span
 	for line := range bytes.Lines(begin) {
-		if len(begin) == peek && !bytes.HasSuffix(line, []byte("\n")) {
+		if len(begin) == stream.Peek && !bytes.HasSuffix(line, []byte("\n")) {
 			break
 		}
 		var e history.Event

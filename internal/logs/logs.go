@@ -1,7 +1,7 @@
 // Package logs reads the logs that people have, and merges them into one history.
 //
 // A history that lockcheck or Jepsen wrote goes straight to package history. Everything else is read
-// as rows (json.go, table.go, jepsen.go), which become events (columns.go, meaning.go, event.go). The
+// by package rows, whose rows become events (columns.go, meaning.go, event.go). The
 // events get one clock (clock.go) and one order (order.go). calls.go and holds.go add what their
 // lines leave out, and write.go writes them as a history. docs/logs.md has the rules.
 package logs
@@ -15,25 +15,19 @@ import (
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/checker/models"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/logs/notation"
+	"github.com/lockcheck/lockcheck/internal/logs/stream"
 	"github.com/lockcheck/lockcheck/internal/verdict"
 )
 
-// Limits of what Open reads, besides history.MaxLine.
+// Limits of what Open reads, besides history.MaxLine, stream.MaxSize and rows.MaxDepth.
 const (
-	MaxSize   = 8 << 30    // bytes of a file, after decompression
 	MaxEvents = 50_000_000 // of all merged files
-	MaxDepth  = 256        // of nested JSON values
 	MaxFields = 10_000     // different names of fields
 )
 
 // FormatCSV is a table with a header, whose cells are separated by commas, semicolons, tabs or bars.
 const FormatCSV history.Format = "csv"
-
-// Values of Options.DateOrder.
-const (
-	DayFirst   = "dmy"
-	MonthFirst = "mdy"
-)
 
 // Values of Options.NameCase.
 const (
@@ -44,14 +38,13 @@ const (
 // Options say how to read logs. Each of them settles a question that Open would otherwise ask in an
 // error or in Log.Reading, where it has the name of its flag.
 type Options struct {
-	Format    history.Format // detected if empty
-	Fields    Fields
-	Words     Words
-	TimeUnit  time.Duration  // of times that are numbers
-	TTLUnit   time.Duration  // of leases that are numbers
-	Zone      *time.Location // of dates without one
-	DateOrder string         // of dates such as 01/02/2026
-	NameCase  string         // whether names that differ only in case are one name
+	Format   history.Format // detected if empty
+	Fields   Fields
+	Words    Words
+	TimeUnit time.Duration // of times that are numbers
+	TTLUnit  time.Duration // of leases that are numbers
+	Dates    notation.Dates
+	NameCase string // whether names that differ only in case are one name
 	// Checker says how the history will be judged.
 	Checker checker.Options
 	// Progress, if not nil, is called now and then with the bytes read so far.
@@ -61,7 +54,7 @@ type Options struct {
 // Interprets reports whether the options change how events are read. A history of lockcheck needs
 // no such options.
 func (o *Options) Interprets() bool {
-	return !o.Fields.empty() || len(o.Words) > 0 || o.TimeUnit != 0 || o.TTLUnit != 0 || o.Zone != nil || o.DateOrder != "" || o.NameCase != ""
+	return !o.Fields.empty() || len(o.Words) > 0 || o.TimeUnit != 0 || o.TTLUnit != 0 || o.Dates != notation.Dates{} || o.NameCase != ""
 }
 
 // Log is a history and how it was read.
@@ -71,30 +64,20 @@ type Log struct {
 	// Read are the options with which package history reads Text.
 	Read history.ReadOptions
 
-	text   source
+	text   stream.Source
 	packed bool // text is in gzip
 }
 
 // Text returns a new reader of the history. It is valid until Close, and may seek only forward.
 func (l *Log) Text() io.ReadSeeker {
 	if !l.packed {
-		return start(l.text)
+		return stream.Start(l.text)
 	}
-	in, _, err := unpack(start(l.text))
+	in, _, err := stream.Unpack(stream.Start(l.text))
 	if err != nil { // the file has changed, and its reader will say so
-		return start(l.text)
+		return stream.Start(l.text)
 	}
-	return skipper{in}
-}
-
-// skipper seeks by reading.
-type skipper struct{ io.Reader }
-
-func (s skipper) Seek(offset int64, whence int) (int64, error) {
-	if whence != io.SeekCurrent {
-		return 0, errors.ErrUnsupported
-	}
-	return io.CopyN(io.Discard, s.Reader, offset)
+	return stream.Forward(in)
 }
 
 // Close frees the text of the history.
@@ -117,7 +100,9 @@ func Open(paths []string, o Options) (*Log, error) {
 			return nil, err
 		}
 		if len(files) == 1 && !o.Interprets() {
-			if l := readHistory(f, src, &o); l != nil {
+			if l, err := readHistory(f, src, &o); err != nil {
+				return nil, errors.Join(err, src.Close())
+			} else if l != nil {
 				return l, nil
 			}
 		}

@@ -5,7 +5,6 @@ import (
 	"compress/gzip"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,6 +16,8 @@ import (
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/logs/notation"
+	"github.com/lockcheck/lockcheck/internal/logs/stream"
 	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/reports"
 )
@@ -67,13 +68,13 @@ func with(flags ...string) (o Options) {
 		case "ignore":
 			o.Fields.Ignore(value)
 		case "zone":
-			o.Zone, err = ParseZone(value)
+			o.Dates.Zone, err = notation.ParseZone(value)
 		case "time-unit":
-			o.TimeUnit = Units[value]
+			o.TimeUnit = notation.Units[value]
 		case "ttl-unit":
-			o.TTLUnit = Units[value]
+			o.TTLUnit = notation.Units[value]
 		case "date-order":
-			o.DateOrder = value
+			o.Dates.Order = value
 		case "name-case":
 			o.NameCase = value
 		case "model":
@@ -174,7 +175,7 @@ func TestSpellingsGiveTheSameVerdict(t *testing.T) {
 	}
 	for name, change := range map[string]func(string) string{
 		"plain": strings.Clone, "gzip": zipped, "capitals": replace("time", "Time", "type", "TYPE", "ok", "OK", "acquire", "Acquire", "release", "RELEASE"),
-		"BOM": func(s string) string { return byteOrderMark + s }, "CRLF": replace("\n", "\r\n"), "CR": replace("\n", "\r"), "empty lines": replace("\n", "\n \n\n"),
+		"BOM": func(s string) string { return stream.ByteOrderMark + s }, "CRLF": replace("\n", "\r\n"), "CR": replace("\n", "\r"), "empty lines": replace("\n", "\n \n\n"),
 		"no last line break": strings.TrimSpace, "accents": replace("job", "caf\u00e9"), "Windows-1252": replace("job", "caf\xe9"),
 		"UTF-16": func(s string) string {
 			s, _ = unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(s)
@@ -257,9 +258,9 @@ func TestWhatIsAmbiguousIsAsked(t *testing.T) {
 		{"a grant without a key", []string{strings.Replace(double, "B,acquired,job", "B,acquired,", 1)}, inconclusive, `a:3: this grant has no "key"`, nil, ""},
 		{"a token that is text", []string{marks(",token", "1.1 A acquired job f00-b4")}, refused, "--ignore token", []string{"ignore token"}, pass},
 		{"an unknown release", []string{strings.Replace(orderly, "A,released", "A,freed", 1)}, inconclusive, `a:3: the operation "freed" is unknown`, []string{"value released=FREE*"}, pass},
-		{"an unknown grant", []string{strings.Replace(double, "B,acquired", "B,took", 1)}, inconclusive, "--value acquired=took", []string{"value acquired=took"}, violation},
+		{"an unknown grant", []string{strings.Replace(double, "B,acquired", "B,took", 1)}, inconclusive, "--value WORD=took", []string{"value acquired=took"}, violation},
 		{"a negated word", []string{strings.Replace(double, "B,acquired", "B,lock not acquired", 1)}, inconclusive, "is unknown", nil, ""},
-		{"an unknown type", []string{strings.ReplaceAll(table(slices.Concat(a, b), millis), ",ok,", ",200,")}, inconclusive, "--value ok=200", []string{"value ok=200"}, violation},
+		{"an unknown type", []string{strings.ReplaceAll(table(slices.Concat(a, b), millis), ",ok,", ",200,")}, inconclusive, "--value WORD=200", []string{"value ok=200"}, violation},
 		{"an unknown operation of Jepsen", []string{"{:process 0 :type :invoke :f :acquire}\n{:process 0 :type :ok :f :acquire}\n{:process 0 :type :invoke :f :drop}\n{:process 0 :type :ok :f :drop}\n{:process 1 :type :invoke :f :acquire}\n{:process 1 :type :ok :f :acquire}\n"}, inconclusive, `a:3: the operation "drop"`, []string{"value release=drop"}, pass},
 		{"no type", []string{strings.NewReplacer("acquired", "acquire", "released", "release").Replace(double)}, refused, "--value acquired=acquire", []string{"value acquired=acquire", "value released=release"}, violation},
 		{"a stack trace", []string{jsonLines(a, millis) + "  at main.go:12\n" + jsonLines(b, millis)}, refused, "a:5: not JSON", []string{"value ignore=*"}, violation},
@@ -279,6 +280,7 @@ func TestWhatIsAmbiguousIsAsked(t *testing.T) {
 		{"a file that ends in the release", []string{jsonLines(calls("A", 1100, 2000)[:2], millis) + `{"time":17900`, jsonLines(b, millis)}, inconclusive, "a:3: the file is cut off", nil, ""},
 		{"two locks at once", []string{"time,process,type,f,key\n1,A,invoke,acquire,x\n2,A,invoke,acquire,y\n3,A,ok,acquire,x\n4,A,ok,acquire,y\n"}, inconclusive, "process=process+FIELD", []string{"field process=process+key"}, pass},
 		{"one file without zones", []string{marks("", "1.1 A acquired job", "4.1 A released job"), "time,process,f,key\n2026-09-21 16:13:22.1,B,acquired,job\n"}, refused, "b:2: this time has no zone", []string{"zone +02:00"}, violation},
+		{"hosts that may be in two zones", []string{"time,f\n2026-09-21 14:13:21,acquired\n2026-09-21 14:13:29,released\n", "time,f\n2026-09-21 16:13:22,acquired\n"}, inconclusive, "b begins 2h0m0s after the end of a", []string{"zone UTC"}, pass},
 		{"the name of a zone", []string{"time,process,f\n2026-09-21 16:13:22 CST,B,acquired\n"}, refused, "write its offset", nil, ""},
 		{"day or month", []string{"time,process,f\n01/02/2026 16:13:22,B,acquired\n"}, refused, "--date-order", []string{"date-order dmy"}, pass},
 		{"fractions of an unknown unit", []string{strings.ReplaceAll(small, "00,", ".5,")}, refused, "--time-unit", []string{"time-unit s"}, violation},
@@ -367,7 +369,7 @@ func TestLimitsAreRefused(t *testing.T) {
 	for i := range MaxFields + 1 {
 		fmt.Fprintf(&fields, `"x%d":1,`, i)
 	}
-	long := strings.Repeat("x", history.MaxLine+peek)
+	long := strings.Repeat("x", history.MaxLine+stream.Peek)
 	for says, text := range map[string]string{
 		"a:1: line is longer":             `{"f":"` + long + `"}`,
 		"a:2: line is longer":             `{"process":"A","f":"acquired"}` + "\n" + long,
@@ -380,7 +382,7 @@ func TestLimitsAreRefused(t *testing.T) {
 		}
 	}
 	paths := writeFiles(t, "")
-	if err := os.Truncate(paths[0], MaxSize+1); err != nil {
+	if err := os.Truncate(paths[0], stream.MaxSize+1); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := Open(paths, Options{}); err == nil || !strings.Contains(err.Error(), "larger than 8 GiB") {
@@ -392,17 +394,6 @@ func TestMessagesMaskSecrets(t *testing.T) {
 	_, text := judge(t, Options{}, marks("", "1 A acquired job", "2 A redis://u:hunter2@db job"))
 	if !strings.Contains(text, "is unknown") || strings.Contains(text, "hunter2") {
 		t.Errorf("the message is %s", text)
-	}
-}
-
-func TestASpoolReturnsWhatItGot(t *testing.T) {
-	text := bytes.Repeat([]byte("0123456789"), spoolMemory/10+1000)
-	r := &replay{pipe: io.NopCloser(bytes.NewReader(text))}
-	defer r.Close()
-	for range 2 {
-		if got, err := io.ReadAll(start(r)); err != nil || !bytes.Equal(got, text) || r.seen.file == nil {
-			t.Fatalf("read %d of %d bytes: %v", len(got), len(text), err)
-		}
 	}
 }
 
@@ -463,5 +454,25 @@ func TestACompressedHistoryIsReadFromTheMiddle(t *testing.T) {
 	s, err := l.History.NewScannerNear(l.Text(), l.Read, 19_000)
 	if err != nil || !s.Scan() || s.Index() == 0 || s.Index() > 19_000 || s.Event().Time != s.Index() {
 		t.Errorf("the scanner begins at event %d: %v", s.Index(), err)
+	}
+}
+
+func TestJepsensFilesAreNoTables(t *testing.T) {
+	logged := func(logger string) string {
+		text := "2026-09-21 14:13:20,000{GMT}\tINFO\t[main] jepsen.core: Running test {:name \"locks\", :client c, :time 3, :node n1}\n{}\n"
+		for _, op := range []string{"0\t:invoke", "0\t:ok", "1\t:invoke", "1\t:ok"} {
+			text += "2026-09-21 14:13:21,000{GMT}\tINFO\t[jepsen worker 0] " + logger + ": " + op + "\t:acquire\tnil\n"
+		}
+		return text
+	}
+	edn := "; a comment\n" + each(slices.Concat(calls("A", 1100, 5000)[:2], calls("B", 3100, 4000)), func(l line) string {
+		return fmt.Sprintf("{:type :%s, :f :%s, :process %s, :time %d, :key 1}", l.typ, l.f, l.process, l.at)
+	})
+	for _, text := range []string{logged("jepsen.print"), logged("jepsen.util"), edn} {
+		for _, text := range []string{text, stream.ByteOrderMark + strings.ReplaceAll(text, "\n", "\r\n"), zipped(text), strings.ReplaceAll(text, ":acquire", ":Acquire")} {
+			if r, said := judge(t, Options{}, text); r.Status != reports.Violation {
+				t.Errorf("%s: %s\n%q", r.Status, said, text)
+			}
+		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 // no event, or whose words are unknown.
 func (r *reader) readWords(e *event) (understood bool, err error) {
 	c := r.columns
-	f, typ := c.get(fieldF).text, c.get(fieldType).text
+	f, typ := c.get(fieldF).Text, c.get(fieldType).Text
 	what, how := r.glossary.lookup(f), r.glossary.lookup(typ)
 	if len(f) == 0 && how.op != noOperation { // the "type" is the event
 		f, typ, what, how = typ, nil, how, meaning{}
@@ -26,10 +26,10 @@ func (r *reader) readWords(e *event) (understood bool, err error) {
 	case len(f) == 0:
 		r.leaveUnread(nil, func() string { return c.lacks(fieldF) + ", or leave out such lines with --value 'ignore=*'" })
 	case what.op == noOperation:
-		r.leaveUnread(f, func() string { return unknownWord("operation", "acquired", f) })
+		r.leaveUnread(f, func() string { return unknownWord("operation", operationWords, f) })
 	case len(typ) > 0 && (how.phase == noPhase || how.op != noOperation && how.op != what.op):
 		r.leaveUnread(typ, func() string {
-			return unknownWord("type", "ok", typ) + ", or --ignore type if the field means something else"
+			return unknownWord("type", typeWords, typ) + "; or add --ignore type if the field means something else"
 		})
 	case what.phase == done && how.phase == unknown:
 		return false, fmt.Errorf(`%s contradicts the "type" %s, which is an unknown outcome: add --ignore type if that is the level of the line`, quote(f), quote(typ))
@@ -37,7 +37,7 @@ func (r *reader) readWords(e *event) (understood bool, err error) {
 		return false, fmt.Errorf("%s; if %s is logged when it has happened, add --value %s", c.lacks(fieldType), quote(f), shell.Quote(operations[e.op]+"d="+string(f)))
 	case e.phase == noPhase:
 		return false, fmt.Errorf("%s, or leave out such lines with --value %s", c.lacks(fieldType), shell.Quote(ignoreWord+"="+string(f)))
-	case len(typ) == 0 && e.grants() && len(c.get(fieldError).text) > 0:
+	case len(typ) == 0 && e.grants() && len(c.get(fieldError).Text) > 0:
 		return false, fmt.Errorf(`the event is %s, but has an "error": give it a "type", or add --ignore error`, quote(f))
 	default:
 		if e.op == lost {
@@ -51,10 +51,15 @@ func (r *reader) readWords(e *event) (understood bool, err error) {
 	return false, nil
 }
 
-func unknownWord(what, example string, value []byte) string {
+// Words that a message offers for an unknown value. It does not pick one, since users paste what it says.
+const (
+	operationWords = "acquired, renewed, released, refused, lost"
+	typeWords      = "invoke, ok, fail, info"
+)
+
+func unknownWord(what, words string, value []byte) string {
 	pattern := strings.Trim(strings.Replace(quote(value), `"...`, "*", 1), `"`)
-	return fmt.Sprintf("the %s %s is unknown: say what it means, as in --value %s, or leave it out with --value %s",
-		what, quote(value), shell.Quote(example+"="+pattern), shell.Quote(ignoreWord+"="+pattern))
+	return fmt.Sprintf("the %s %s is unknown: add --value %s, where WORD is %s or %s", what, quote(value), shell.Quote("WORD="+pattern), words, ignoreWord)
 }
 
 // unknownValue is a value that kept lines from being read.
@@ -88,8 +93,10 @@ func (r *reader) dropRest(f []byte) {
 	c := r.columns
 	switch {
 	case aboutLocks.Match(f):
-		r.leaveUnread(f, func() string { return unknownWord("operation", "acquired", f) + "; 'ignore=*' keeps lines about locks" })
-	case len(f) == 0 && slices.ContainsFunc(c.unread, func(col *column) bool { return r.reportsHold(col.cell.text) }):
+		r.leaveUnread(f, func() string {
+			return unknownWord("operation", operationWords, f) + "; 'ignore=*' keeps lines about locks"
+		})
+	case len(f) == 0 && slices.ContainsFunc(c.unread, func(col *column) bool { return r.reportsHold(col.cell.Text) }):
 		r.leaveUnread(nil, func() string { return c.lacks(fieldF) })
 	default:
 		r.countDropped()
@@ -110,7 +117,7 @@ func (r *reader) skipText(text []byte) error {
 	switch {
 	case r.glossary.lookup(text).ignore:
 	case r.reportsHold(text):
-		return fmt.Errorf("not JSON, but about a lock: %s; remove what stands before the JSON, or leave the line out with a --value such as 'ignore=*released*'", quote(text))
+		return fmt.Errorf("not JSON, but about a lock: %s; remove what stands before the JSON, or leave out a line that is no event with --value 'ignore=PATTERN'", quote(text))
 	case !r.Words.ignoresRest():
 		return fmt.Errorf("not JSON: %s; remove such lines, or leave them out with --value 'ignore=*'", quote(text))
 	default:
@@ -121,7 +128,7 @@ func (r *reader) skipText(text []byte) error {
 
 // keyInWords returns the name of the lock in the operation of the current row, or nil.
 func (r *reader) keyInWords(e *event) []byte {
-	f := r.columns.get(fieldF).text
+	f := r.columns.get(fieldF).Text
 	pattern := r.glossary.lookup(f).wildcard
 	switch {
 	case pattern == nil:

@@ -9,9 +9,14 @@ import (
 	"math"
 	"slices"
 	"sort"
+	"strconv"
 	"time"
+	"unicode/utf8"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/logs/rows"
+	"github.com/lockcheck/lockcheck/internal/logs/stream"
+	"github.com/lockcheck/lockcheck/internal/secret"
 	"github.com/lockcheck/lockcheck/internal/shell"
 	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/reports"
@@ -67,30 +72,30 @@ func newReader(o *Options, files []*file) *reader {
 }
 
 // readFile adds the events of a file.
-func (r *reader) readFile(f *file, src source) error {
+func (r *reader) readFile(f *file, src stream.Source) error {
 	f.offset = uint32(r.lines)
-	in, _, err := unpack(counted{start(src), func(n int) {
+	in, _, err := stream.Unpack(stream.Counted(stream.Start(src), func(n int) {
 		if r.done += int64(n); r.Progress != nil {
 			r.Progress(r.done)
 		}
-	}})
+	}))
 	if err == nil {
-		in, err = decode(in)
+		in, err = stream.Decode(in)
 	}
 	if err != nil {
 		return f.errorf(1, "%v", err)
 	}
-	rows, err := r.rowsOf(f, in)
+	lines, err := r.rowsOf(f, in)
 	if err != nil {
 		return err
 	}
 	from := len(r.events)
-	row := row{line: 1}
+	row := rows.Row{Line: 1}
 	for err == nil {
-		if err = rows.next(&row); int64(f.offset)+int64(row.line) >= math.MaxUint32 {
-			err = errTooLarge
+		if err = lines.Next(&row); int64(f.offset)+int64(row.Line) >= math.MaxUint32 {
+			err = stream.ErrTooLarge
 		}
-		r.lines = place(f.offset) + place(row.line)
+		r.lines = place(f.offset) + place(row.Line)
 		if err == nil {
 			err = r.add(f, &row)
 		}
@@ -100,12 +105,12 @@ func (r *reader) readFile(f *file, src source) error {
 		switch {
 		case err == nil, err == io.EOF:
 		case errors.Is(err, io.ErrUnexpectedEOF) && len(r.events) == from:
-			return f.errorf(row.line, "not a history: it ends in the middle of its first event")
+			return f.errorf(row.Line, "not a history: it ends in the middle of its first event")
 		case errors.Is(err, io.ErrUnexpectedEOF):
-			f.cut = row.line
+			f.cut = row.Line
 			r.reading.Gaps = append(r.reading.Gaps, r.where(r.lines)+": the file is cut off here, so events are missing: get all of it, or remove the last line")
 		default:
-			return f.errorf(row.line, "%v", err)
+			return f.errorf(row.Line, "%v", err)
 		}
 	}
 	if len(r.events) == from && len(r.files) > 1 {
@@ -115,13 +120,13 @@ func (r *reader) readFile(f *file, src source) error {
 	return nil
 }
 
-func (r *reader) rowsOf(f *file, in *bufio.Reader) (rows, error) {
-	begin, _ := in.Peek(peek)
+func (r *reader) rowsOf(f *file, in *bufio.Reader) (rows.Reader, error) {
+	begin, _ := in.Peek(stream.Peek)
 	switch r.formatOf(begin) {
 	case history.FormatJSONL:
-		return &jsonRows{in: in, fields: &r.Fields, line: 1}, nil
+		return rows.JSON(in, r.Fields.isRead), nil
 	case FormatCSV:
-		t, line, err := newTableRows(in, &r.Fields)
+		t, line, err := rows.Table(in, &r.Fields)
 		if err != nil {
 			return nil, f.errorf(line, "%v", err)
 		}
@@ -134,7 +139,7 @@ func (r *reader) rowsOf(f *file, in *bufio.Reader) (rows, error) {
 		return nil, err
 	}
 	r.format = s.Format()
-	return &jepsenRows{scanner: s}, nil
+	return rows.Jepsen(s), nil
 }
 
 // extend appends to a slice that grows with the logs. When it is full, the size of the files tells how
@@ -227,4 +232,14 @@ func (p *problem) appendTo(all *[]string) {
 	case p.count > 1:
 		*all = append(*all, fmt.Sprintf("%s (%d such cases)", p.text, p.count))
 	}
+}
+
+// quote returns the beginning of a value for a message.
+func quote[T string | []byte](value T) string {
+	const most = 40
+	text := secret.Args([]string{string(value[:min(len(value), 1<<10)])})[0]
+	if utf8.RuneCountInString(text) > most {
+		return fmt.Sprintf("%.*q...", most, text)
+	}
+	return strconv.Quote(text)
 }

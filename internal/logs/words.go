@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/logs/notation"
 )
 
 // operation is the F of a client's event, as an index into operations.
@@ -78,7 +79,7 @@ var synonyms = map[string]string{
 
 // known returns the meaning of a value without a rule. "Lock acquired." means "acquired".
 func known(value string) meaning {
-	words := nameWords(strings.ToLower(value))
+	words := notation.Words(strings.ToLower(value))
 	if len(words) > 1 {
 		words = slices.DeleteFunc(words, func(w string) bool { return w == "lock" || w == "the" })
 	}

@@ -8,6 +8,8 @@ import (
 	"runtime/debug"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/logs/stream"
+	"github.com/lockcheck/lockcheck/internal/verdict"
 )
 
 // longestLog is the longest time from the first event to the last, in nanoseconds: 36 years.
@@ -28,8 +30,8 @@ func (r *reader) write(missing map[int][]int) (*Log, error) {
 	if n := len(r.events); n > 0 && r.events[n-1].time-r.zero > longestLog {
 		return nil, r.errorAt(r.events[n-1].at, "this time is more than 36 years after the first: mend the line, or check --time-unit")
 	}
-	text := &spool{}
-	w := &writer{reader: r, out: bufio.NewWriterSize(text, peek), last: -1, origins: make([]place, 0, len(r.events)), indexes: map[int32]int64{}}
+	text := &stream.Spool{}
+	w := &writer{reader: r, out: bufio.NewWriterSize(text, stream.Peek), last: -1, origins: make([]place, 0, len(r.events)), indexes: map[int32]int64{}}
 	for i := -1; i < len(r.events); i++ {
 		if i >= 0 {
 			w.writeEvent(&r.events[i])
@@ -41,12 +43,12 @@ func (r *reader) write(missing map[int][]int) (*Log, error) {
 	if err := w.out.Flush(); err != nil {
 		return nil, errors.Join(err, text.Close())
 	}
-	l := &Log{Reading: r.reading, Read: history.ReadOptions{Name: r.files[0].name, Format: history.FormatJSONL, MaxLine: 8 * history.MaxLine, Size: text.size}, text: text}
+	l := &Log{Reading: r.reading, Read: history.ReadOptions{Name: r.files[0].name, Format: history.FormatJSONL, MaxLine: 8 * history.MaxLine, Size: text.Size()}, text: text}
 	files, origins, timeless, format := r.files, w.origins, r.timeless, r.format
 	l.Reading.Origin = func(index int64) string { return where(files, origins[index]) }
 
 	// The history takes the memory of the events.
-	if *r = (reader{}); text.file != nil {
+	if *r = (reader{}); len(origins) > 1<<17 {
 		debug.FreeOSMemory()
 	}
 	h, err := history.Decode(l.Text(), l.Read)
@@ -60,7 +62,7 @@ func (r *reader) write(missing map[int][]int) (*Log, error) {
 		a.File, a.Line = f.name, int(uint32(origins[a.Index])-f.offset)
 	}
 	if l.History = h; len(l.Reading.Unread) == 0 {
-		l.Reading.Unread = discarded(h)
+		l.Reading.Unread = verdict.Discarded(h)
 	}
 	return l, nil
 }

@@ -157,17 +157,23 @@ func doubtsAbout(h *history.History, rep *checker.Report, counted []checker.Prop
 			doubts = append(doubts, fmt.Sprintf("%s is unknown: %s", p.Name, p.Why))
 		}
 	}
-	for _, a := range rep.Assumptions {
-		if history.Code(a.Code).Discards() && a.Count > 0 {
-			doubts = append(doubts, fmt.Sprintf("%s could not be used, so a grant or a release may be missing: %s", reports.Counted(a.Count, "event"), a.Why))
-		}
-	}
+	doubts = append(doubts, Discarded(h)...)
 	if h.Misordered != "" {
 		doubts = append(doubts, h.Misordered+`, so an overlap may be hidden: give each event its "time" in nanoseconds, and sort joined logs by it`)
 	}
 	judged := func(p checker.Property) bool { return p.Verdict != checker.NotApplicable }
 	if len(doubts) == 0 && len(rep.Findings) == 0 && !slices.ContainsFunc(rep.Properties, judged) {
 		doubts = append(doubts, "nothing was tested: the recorded events are not enough to judge any property")
+	}
+	return doubts
+}
+
+// Discarded says which events of a history could not be used.
+func Discarded(h *history.History) (doubts []string) {
+	for _, a := range checker.NewReport(h).Assumptions {
+		if history.Code(a.Code).Discards() && a.Count > 0 {
+			doubts = append(doubts, fmt.Sprintf("%s could not be used, so a grant or a release may be missing: %s", reports.Counted(a.Count, "event"), a.Why))
+		}
 	}
 	return doubts
 }

@@ -1,4 +1,4 @@
-package logs
+package notation
 
 import (
 	"cmp"
@@ -10,15 +10,27 @@ import (
 	"time"
 )
 
+// Dates says how to read what a date leaves open.
+type Dates struct {
+	Zone  *time.Location // of dates without one
+	Order string         // of dates such as 01/02/2026: DayFirst, MonthFirst, or "" if it is not known
+}
+
+// Values of Dates.Order.
+const (
+	DayFirst   = "dmy"
+	MonthFirst = "mdy"
+)
+
 // date matches the usual forms of a date with a time of day. Its groups are the three parts of the
 // date, the hour, the minutes and seconds, the fraction, AM or PM, the offset, and the name of the zone.
 var date = regexp.MustCompile(`(?i)^(\d{1,4})[-/.](\d{1,2})[-/.](\d{1,4})(?:T|,? +)(\d{1,2})(:\d\d(?::\d\d)?)(?:[.,](\d+))?[ \x{202f}]?([AP]M)? ?(Z|UTC|GMT|[+-]\d\d(?::?\d\d)?)?( ?[A-Z]{3,5}|\[[\w/+-]+\])?(?: m=\S+)?$`)
 
 var errNoDate = errors.New(`want a date such as 2026-09-21T14:13:21.5Z, or a number such as the seconds or milliseconds since 1970; --field time=DATE+TIME joins two fields`)
 
-// parseDate returns the time of a date, and whether the text says its zone. A date without a zone
+// Parse returns the time of a date, and whether the text says its zone. A date without a zone
 // counts in o.Zone, or else in UTC.
-func (o *Options) parseDate(text []byte) (t time.Time, zoned bool, err error) {
+func (o Dates) Parse(text []byte) (t time.Time, zoned bool, err error) {
 	if t.UnmarshalText(text) == nil {
 		return t, true, nil
 	}
@@ -77,7 +89,7 @@ func inNumbers(text string) string {
 }
 
 // orderDate tells the year, the month and the day among the parts of a date.
-func (o *Options) orderDate(a, b, c string) (year, month, day string, err error) {
+func (o Dates) orderDate(a, b, c string) (year, month, day string, err error) {
 	if len(a) == 4 {
 		return a, b, c, nil
 	}
@@ -87,9 +99,9 @@ func (o *Options) orderDate(a, b, c string) (year, month, day string, err error)
 	first, _ := strconv.Atoi(a)
 	second, _ := strconv.Atoi(b)
 	switch {
-	case o.DateOrder == DayFirst, o.DateOrder == "" && (first > 12 || first == second):
+	case o.Order == DayFirst, o.Order == "" && (first > 12 || first == second):
 		return c, b, a, nil
-	case o.DateOrder == MonthFirst, second > 12:
+	case o.Order == MonthFirst, second > 12:
 		return c, a, b, nil
 	}
 	return "", "", "", fmt.Errorf("either the day or the month comes first: say which with --date-order %s or %s", DayFirst, MonthFirst)

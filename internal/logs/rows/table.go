@@ -1,4 +1,4 @@
-package logs
+package rows
 
 import (
 	"bufio"
@@ -11,7 +11,20 @@ import (
 	"strings"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/logs/stream"
 )
+
+// Vocabulary tells the header of a table from its title and from its data.
+type Vocabulary interface {
+	IsHeader(cells []string) bool
+	IsEvent(cells []string) bool
+}
+
+// HasHeader reports whether a text has a line that is the header of a table.
+func HasHeader(text []byte, v Vocabulary) bool {
+	_, found := findHeader(text, v)
+	return found
+}
 
 // tableHeader is where a table begins.
 type tableHeader struct {
@@ -20,12 +33,11 @@ type tableHeader struct {
 	separator rune
 }
 
-// findHeader returns the first line that names at least two fields.
-func (f *Fields) findHeader(begin []byte) (h tableHeader, found bool) {
+func findHeader(begin []byte, v Vocabulary) (h tableHeader, found bool) {
 	for line := range bytes.Lines(begin) {
 		h.line++
 		for _, h.separator = range ",;\t|" {
-			if bytes.ContainsRune(line, h.separator) && f.isHeader(split(line, h.separator)) {
+			if bytes.ContainsRune(line, h.separator) && v.IsHeader(split(line, h.separator)) {
 				return h, true
 			}
 		}
@@ -49,48 +61,48 @@ func newCSVReader(in io.Reader, separator rune) *csv.Reader {
 // tableRows reads the rows of a table.
 type tableRows struct {
 	csv    *csv.Reader
-	record *limited // bounds the size of a row
-	fields *Fields
+	record *stream.Limited // bounds the size of a row
+	words  Vocabulary
 	above  int // number of lines above the header
 	names  [][]byte
 	text   []byte
 }
 
-// newTableRows skips the lines above the header. The int is the line of an error.
-func newTableRows(in *bufio.Reader, fields *Fields) (*tableRows, int, error) {
-	begin, _ := in.Peek(peek)
-	h, found := fields.findHeader(begin)
+// Table returns a reader of the rows below the header. If it fails, it also returns the line.
+func Table(in *bufio.Reader, v Vocabulary) (_ Reader, line int, err error) {
+	begin, _ := in.Peek(stream.Peek)
+	h, found := findHeader(begin, v)
 	if !found {
 		return nil, 1, errors.New("the table has no header: add a line such as time,process,type,f,key")
 	}
 	for i, line := range slices.Collect(bytes.Lines(begin[:h.offset])) {
-		if cells := split(line, h.separator); len(cells) > 2 && slices.ContainsFunc(cells, isOperation) {
+		if v.IsEvent(split(line, h.separator)) {
 			return nil, i + 1, fmt.Errorf("this row is above the header in line %d: move the header to the top", h.line)
 		}
 	}
 	_, _ = in.Discard(h.offset)
-	t := &tableRows{record: &limited{r: in, err: errLongLine}, fields: fields, above: h.line - 1}
+	t := &tableRows{record: &stream.Limited{R: in, Err: ErrLongLine}, words: v, above: h.line - 1}
 	t.csv = newCSVReader(t.record, h.separator)
 	return t, 0, nil
 }
 
-func (t *tableRows) next(r *row) error {
+func (t *tableRows) Next(r *Row) error {
 	for {
-		t.record.left = history.MaxLine
+		t.record.Left = history.MaxLine
 		record, err := t.csv.Read()
-		if t.record.left < 0 {
-			r.line++
-			return errLongLine
+		if t.record.Left < 0 {
+			r.Line++
+			return ErrLongLine
 		}
 		if parse, ok := errors.AsType[*csv.ParseError](err); ok {
-			r.line = t.above + parse.StartLine
+			r.Line = t.above + parse.StartLine
 			return fmt.Errorf("not CSV: %w; put the cell in quotes, and double the quotes in it", parse.Err)
 		}
 		if err != nil {
 			return err
 		}
 		line, _ := t.csv.FieldPos(0)
-		r.line = t.above + line
+		r.Line = t.above + line
 		for len(record) > 0 && strings.TrimSpace(record[len(record)-1]) == "" {
 			record = record[:len(record)-1]
 		}
@@ -112,16 +124,16 @@ func (t *tableRows) next(r *row) error {
 
 // repeatsHeader reports whether a row is the header of another table that was joined to this one.
 func (t *tableRows) repeatsHeader(record []string) bool {
-	first := strings.TrimPrefix(record[0], byteOrderMark)
+	first := strings.TrimPrefix(record[0], stream.ByteOrderMark)
 	isFirst := func(name []byte) bool { return strings.EqualFold(string(name), first) }
-	return slices.ContainsFunc(t.names, isFirst) && t.fields.isHeader(record)
+	return slices.ContainsFunc(t.names, isFirst) && t.words.IsHeader(record)
 }
 
-func (t *tableRows) fill(r *row, record []string) {
-	r.cells, t.text = r.cells[:0], t.text[:0]
+func (t *tableRows) fill(r *Row, record []string) {
+	r.Cells, t.text = r.Cells[:0], t.text[:0]
 	for i, text := range record {
 		from := len(t.text)
 		t.text = append(t.text, strings.TrimSpace(text)...)
-		r.cells = append(r.cells, cell{name: t.names[i], text: t.text[from:]})
+		r.Cells = append(r.Cells, Cell{Name: t.names[i], Text: t.text[from:]})
 	}
 }

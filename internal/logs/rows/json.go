@@ -1,4 +1,4 @@
-package logs
+package rows
 
 import (
 	"bufio"
@@ -9,25 +9,34 @@ import (
 	"io"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/logs/stream"
 )
 
 // jsonRows reads JSON objects, on lines of their own or in arrays. encoding/json validates them. It
 // does not split them, because it knows no lines and would allocate for each field.
 type jsonRows struct {
 	in      *bufio.Reader
-	fields  *Fields
+	keeps   func(name []byte) bool
 	line    int  // of the next byte
 	inArray bool // an array is open
 	begun   bool // an object was read
 	object  []byte
 }
 
+// JSON returns a reader of JSON. A nested object is one cell if keeps returns true for its name.
+func JSON(in *bufio.Reader, keeps func(name []byte) bool) Reader {
+	return &jsonRows{in: in, keeps: keeps, line: 1}
+}
+
+// MaxDepth is how deep JSON values may be nested.
+const MaxDepth = 256
+
 var errTooDeep = fmt.Errorf("values are nested deeper than %d", MaxDepth)
 
-func (j *jsonRows) next(r *row) error {
-	r.cells, r.text = r.cells[:0], false
+func (j *jsonRows) Next(r *Row) error {
+	r.Cells, r.Text = r.Cells[:0], false
 	for {
-		r.line = j.line
+		r.Line = j.line
 		c, err := j.in.ReadByte()
 		switch {
 		case err == io.EOF && j.inArray:
@@ -41,8 +50,8 @@ func (j *jsonRows) next(r *row) error {
 		case c == '[' || c == ']':
 			j.inArray = c == '['
 		case c <= ' ' || c == ',':
-		case c == byteOrderMark[0] && hasPrefix(j.in, byteOrderMark[1:]): // files were joined
-			_, _ = j.in.Discard(len(byteOrderMark) - 1)
+		case c == stream.ByteOrderMark[0] && stream.HasPrefix(j.in, stream.ByteOrderMark[1:]): // files were joined
+			_, _ = j.in.Discard(len(stream.ByteOrderMark) - 1)
 		default:
 			j.inArray = j.inArray && !isText(c)
 			text, err := j.readText(c)
@@ -50,7 +59,7 @@ func (j *jsonRows) next(r *row) error {
 				return err
 			}
 			if title := !j.begun && !bytes.Contains(text, []byte("{")); !title && !isComment(text) {
-				r.text, r.cells = true, append(r.cells, cell{text: bytes.TrimSpace(text)})
+				r.Text, r.Cells = true, append(r.Cells, Cell{Text: bytes.TrimSpace(text)})
 				return nil
 			}
 		}
@@ -76,11 +85,11 @@ func (j *jsonRows) readText(first byte) ([]byte, error) {
 			return nil, err
 		}
 	}
-	return nil, errLongLine
+	return nil, ErrLongLine
 }
 
 // readObject reads an object after its opening brace.
-func (j *jsonRows) readObject(r *row) error {
+func (j *jsonRows) readObject(r *Row) error {
 	j.begun, j.object = true, append(j.object[:0], '{')
 	n := nesting{depth: 1}
 	for n.depth > 0 {
@@ -100,7 +109,7 @@ func (j *jsonRows) readObject(r *row) error {
 		case n.depth > MaxDepth:
 			return errTooDeep
 		case len(j.object) > history.MaxLine:
-			return errLongLine
+			return ErrLongLine
 		}
 	}
 	if !json.Valid(j.object) {
@@ -121,7 +130,7 @@ func (j *jsonRows) invalid() error {
 
 // addMembers adds the members of a valid object to a row. Those of nested objects get names such as
 // "ctx.lock".
-func (j *jsonRows) addMembers(r *row, prefix, object []byte) {
+func (j *jsonRows) addMembers(r *Row, prefix, object []byte) {
 	for rest := object[1:]; ; {
 		if rest = skipSeparators(rest); rest[0] == '}' {
 			return
@@ -133,12 +142,12 @@ func (j *jsonRows) addMembers(r *row, prefix, object []byte) {
 			name = bytes.Join([][]byte{prefix, name}, []byte("."))
 		}
 		switch {
-		case value[0] == '{' && !j.fields.isRead(name):
+		case value[0] == '{' && !j.keeps(name):
 			j.addMembers(r, name, value)
 		case value[0] == 'n':
-			r.cells = append(r.cells, cell{name: name, json: value})
+			r.Cells = append(r.Cells, Cell{Name: name, JSON: value})
 		default:
-			r.cells = append(r.cells, cell{name: name, text: bytes.TrimSpace(unquote(value)), json: value})
+			r.Cells = append(r.Cells, Cell{Name: name, Text: bytes.TrimSpace(unquote(value)), JSON: value})
 		}
 	}
 }
