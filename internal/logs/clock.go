@@ -167,8 +167,11 @@ func (r *reader) setClock() error {
 		return r.errorAt(s[relative].at, "this time is no date, unlike the others: mend the line, or give --time-unit if all times count from one moment")
 	case s[localDate].n > 0 && s[localDate].n < total:
 		return r.errorAt(s[localDate].at, "this time has no zone, unlike the others: give it with --zone, as in --zone UTC or --zone Europe/Berlin")
+	case r.smallTTL != 0 && (r.wall || r.unitStated && r.TimeUnit != time.Nanosecond):
+		return r.errorAt(r.smallTTL, `the unit of "ttl" is not known: give --ttl-unit s, ms, us or ns`)
 	case r.wall:
-		return r.setWallClock()
+		r.setWallClock()
+		return nil
 	}
 	return r.setRelativeClock()
 }
@@ -198,16 +201,13 @@ func (r *reader) countsFrom1970() bool {
 	return true
 }
 
-func (r *reader) setWallClock() error {
+func (r *reader) setWallClock() {
 	tick, all := time.Minute, span{}
 	for i := range r.events {
 		t := r.events[i].time
 		for all.add(t); t%int64(tick) != 0; {
 			tick = min(tick/10, time.Second)
 		}
-	}
-	if r.smallTTL != 0 {
-		return r.errorAt(r.smallTTL, `the unit of "ttl" is not known: give --ttl-unit s, ms, us or ns`)
 	}
 	r.zero, r.reading.Clocks, r.reading.Tick = all.first, true, tick
 	r.reading.Resolution = max(slices.Max(r.resolutions), min(tick, time.Millisecond))
@@ -229,7 +229,6 @@ func (r *reader) setWallClock() error {
 		text += fmt.Sprintf("; times come in steps of %v, so a shorter overlap cannot show", step)
 	}
 	r.note("%s", text)
-	return nil
 }
 
 // doubtZones looks for files without zones that lie so far apart that their hosts may be in different ones.
@@ -263,9 +262,6 @@ func (r *reader) setRelativeClock() error {
 	}
 	r.zero, r.reading.Clocks = min(all.first, 0), len(r.files) > 1 || r.Checker.Skew > 0
 	if r.unitStated {
-		if r.smallTTL != 0 && r.TimeUnit != time.Nanosecond {
-			return r.errorAt(r.smallTTL, `the unit of "ttl" is not known: give --ttl-unit s, ms, us or ns`)
-		}
 		return nil
 	}
 	if all.dense() && max(time.Duration(r.Checker.TTL), r.Checker.Skew, r.longestTTL) >= time.Millisecond {

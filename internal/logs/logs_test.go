@@ -415,6 +415,7 @@ func TestNothingThatMattersIsLeftOut(t *testing.T) {
 		{"a prefix", []string{"value ignore=*"}, []string{a + strings.ReplaceAll(b, "{", "stdout F {")}, refused, "a:5: not JSON, but about a lock"},
 		{"names in messages", []string{"value acquired=got lock*"}, []string{messages}, inconclusive, "may name different locks"},
 		{"marked names in messages", []string{"value acquired=got lock {key}"}, []string{messages}, pass, ""},
+		{"names in quotes", []string{"value acquired=got {key}*", "value released=freed {key}"}, []string{"time,process,f\n1790000001100,A,got 'job'; ttl 30s\n1790000002100,B,got job\n1790000003100,A,freed job\n"}, violation, ""},
 		{"a key as a float", nil, []string{strings.ReplaceAll(a, `"job"`, "42"), strings.ReplaceAll(b, `"job"`, "42.0")}, violation, ""},
 		{"a column of row numbers", nil, []string{",time,process,f\n0,1790000001100,A,acquired\n1,1790000002100,A,released\n"}, pass, ""},
 		{"a list of events", nil, []string{`{"events": [ {"f":"acquired"}]}`}, refused, "jq -c '.events[]'"},

@@ -107,7 +107,7 @@ var (
 // Words says what the values of "f" and "type" in the logs mean. The first rule that matches counts.
 type Words []rule
 
-var wildcards = strings.NewReplacer(`\*`, ".*", `\{key\}`, `(\S+)`)
+var wildcards = strings.NewReplacer(`\*`, ".*", `\{key\}`, `["']?([^\s"',;]+)["']?`)
 
 type rule struct {
 	pattern *regexp.Regexp // nil for "ignore=*", which applies only to values without another meaning
@@ -115,7 +115,7 @@ type rule struct {
 }
 
 // Map adds a rule such as "acquired=got lock {key}*". Case does not matter, * stands for any text, and
-// {key} for a word that is the name of the lock.
+// {key} for the name of the lock: a word, which may be in quotes.
 func (w *Words) Map(text string) error {
 	word, pattern, found := strings.Cut(text, "=")
 	m, ok := vocabulary[normalName(word)]
