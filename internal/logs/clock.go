@@ -201,6 +201,10 @@ func (r *reader) countsFrom1970() bool {
 	return true
 }
 
+// roundByChance is the number of events from which round times show that the clocks are coarse,
+// however many digits they write.
+const roundByChance = 10
+
 func (r *reader) setWallClock() {
 	tick, all := time.Minute, span{}
 	for i := range r.events {
@@ -210,7 +214,10 @@ func (r *reader) setWallClock() {
 		}
 	}
 	r.zero, r.reading.Clocks, r.reading.Tick = all.first, true, tick
-	r.reading.Resolution = max(slices.Max(r.resolutions), min(tick, time.Millisecond))
+	r.reading.Resolution = max(slices.Max(r.resolutions), tick)
+	if all.n < roundByChance {
+		r.reading.Resolution = max(slices.Max(r.resolutions), min(tick, time.Millisecond))
+	}
 	text := "0 ms is " + time.Unix(0, r.zero).UTC().Format(time.RFC3339Nano)
 	var units []string
 	for s, name := range []string{epochSeconds: "seconds", epochMillis: "milliseconds", epochMicros: "microseconds", epochNanos: "nanoseconds"} {
