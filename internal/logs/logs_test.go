@@ -422,7 +422,7 @@ func TestNothingThatMattersIsLeftOut(t *testing.T) {
 		{"a level as the type", nil, []string{marks(",type", "1.1 A acquired job INFO")}, refused, "--ignore type"},
 		{"a release under another name", []string{"ttl 1s"}, []string{marks("", "0.1 A acquired job"), marks("", "5.1 a2 released job"), marks("", "2.1 B acquired job", "3.1 B released job")}, inconclusive, "no line grants it"},
 		{"a crash and a model", []string{"ttl 1s", "model mutex"}, []string{marks("", "0.1 A acquired job", "2.1 B acquired job")}, pass, "counts as crashed"},
-		{"whole seconds and a skew", []string{"skew 50ms"}, []string{marks("", "1 A acquired job", "4 B acquired job", "5 A released job", "9 B released job")}, inconclusive, "proves nothing"},
+		{"whole seconds and a skew", []string{"skew 1ms"}, []string{marks("", "1 A acquired job", "4 B acquired job", "5 A released job", "9 B released job")}, inconclusive, "proves nothing"},
 		{"whole seconds written as milliseconds", []string{"skew 50ms"}, []string{"time,process,f\n" + each([]line{
 			{1, "A", "", "acquired", ""}, {2, "A", "", "released", ""}, {3, "B", "", "acquired", ""}, {4, "B", "", "released", ""}, {5, "A", "", "acquired", ""},
 			{6, "B", "", "acquired", ""}, {7, "A", "", "released", ""}, {8, "B", "", "released", ""}, {9, "A", "", "acquired", ""}, {10, "A", "", "released", ""},

@@ -32,9 +32,13 @@ func (r *Reading) Options(o checker.Options) checker.Options {
 	if r.OnlyMutex {
 		o.TTL = 0 // a lease counts from the request
 	}
-	// The order within a tick is unknown. A whole tick counts, although events of equal times were
+	if o.Skew > 0 {
+		o.Skew += r.Resolution
+	}
+	// The order within a step is unknown. A whole step counts, although events of equal times were
 	// moved apart by some nanoseconds.
-	o.Skew = max(o.Skew+r.Resolution-r.Resolution/100, r.Tick-r.Tick/100)
+	step := max(r.Resolution, r.Tick)
+	o.Skew = max(o.Skew, step-step/100)
 	return o
 }
 
