@@ -22,7 +22,8 @@ type batch struct {
 // index returns the index in locks of a key, which must belong to the batch.
 func (b *batch) index(key int32) int { return int(uint32(b.rank[key]) % batchSize) }
 
-// batches yields all suspect locks with their holds, in the order of their keys.
+// batches reads the holds of the locks that the quick check suspects of a violation. It yields these
+// locks in groups of batchSize, ordered by key.
 func (cs *claims) batches() iter.Seq[*batch] {
 	return func(yield func(*batch) bool) {
 		h := cs.h

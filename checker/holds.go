@@ -193,7 +193,7 @@ type claims struct {
 	confirmations map[[2]int32][]int32 // by process and key: positions in Ops; confirms builds it on first use
 }
 
-// newClaims prepares claims; judge fills in the holds.
+// newClaims returns claims that have no holds yet. claims.judge reads them from the history.
 func newClaims(h *history.History, o Options) *claims {
 	cs := &claims{h: h, o: o, setting: settingOf(h, o), suspect: make([]bool, len(h.Keys)), unsent: make([]bool, max(1, len(h.Errors)))}
 	cs.longest, cs.stated = o.TTL, o.TTL

@@ -30,8 +30,8 @@ func (r *Report) allowSkew(h *history.History, o Options) {
 	}
 }
 
-// despiteSkew returns the verdict p with a violation that o.Skew does not explain. If there is
-// only the other kind, the verdict is Unknown: the times prove neither a violation nor its absence.
+// despiteSkew judges a violated property again, allowing for o.Skew. If the skew explains all its
+// violations, the verdict is Unknown: the times prove neither a violation nor its absence.
 func despiteSkew(h *history.History, o Options, p Property) Property {
 	if o.Skew == 0 || p.Verdict != Violated || h.Timeless {
 		return p

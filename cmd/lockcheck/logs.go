@@ -93,13 +93,14 @@ func (f *logFlags) logOptions() (o logs.Options, err error) {
 	return o, nil
 }
 
-// input is what a command is to judge: the folder of a run, or else logs, which the command must close.
+// input is either a run's folder or logs that were read. The caller must close log.
 type input struct {
 	dir string
 	log *logs.Log
 }
 
-// openInput opens the arguments of a command. Without any, it takes the newest run.
+// openInput reads the logs that args name, or returns the run's folder that they name. If args is
+// empty, it returns the folder of the newest run.
 func (a *app) openInput(args []string, f *logFlags, judged checker.Options) (in input, err error) {
 	o, err := f.logOptions()
 	if err != nil {
@@ -136,7 +137,7 @@ func (a *app) openInput(args []string, f *logFlags, judged checker.Options) (in 
 	return in, nil
 }
 
-// openHistory is openInput for a command that needs only the history of a run.
+// openHistory works like openInput, but also reads the history in a run's folder.
 func (a *app) openHistory(args []string, f *logFlags, judged checker.Options) (*logs.Log, error) {
 	in, err := a.openInput(args, f, judged)
 	if err != nil || in.dir == "" {

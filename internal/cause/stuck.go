@@ -73,7 +73,7 @@ func (e *evidence) sessionCalls() (took *call, unlocks calls) {
 	return took, before.of(took.Node).between(took.at(), e.First).where(does(effect.Deletes))
 }
 
-// unlockedElsewhere applies if the unlock went to another session than the lock.
+// unlockedElsewhere applies if a client locked in one database session and unlocked in another.
 func unlockedElsewhere(e *evidence) *finding {
 	took, unlocks := e.sessionCalls()
 	if len(unlocks) == 0 || unlocks.some(func(c *call) bool { return c.Connection == took.Connection || c.Outcome != effect.No }) {

@@ -97,7 +97,7 @@ func (p *player) describe(err error, t *tail) string {
 	return err.Error()
 }
 
-// openLog opens a log in the run's folder until the run ends.
+// openLog opens a log file in the run's folder. The file stays open until the run ends.
 func (p *player) openLog(name string) (*logfile.File, error) {
 	f, err := logfile.Open(filepath.Join(p.logs, name+".log"))
 	if err != nil {

@@ -23,7 +23,7 @@ var (
 	ErrNoText   = errors.New("file is not text in UTF-8 or UTF-16")
 )
 
-// Error is a mistake in a document.
+// Error says why a file cannot be read, and in which line.
 type Error struct {
 	Line int // 0 if the mistake has no line
 	Err  error

@@ -35,8 +35,8 @@ type flags uint8
 const (
 	pastTense  flags = 1 << iota // one word, such as "acquired", gave both the operation and its outcome
 	backward                     // its file has the newest line first
-	standalone                   // its process does not log when it invokes such an operation
-	lastSign                     // nothing shows that its client held the lock after it
+	standalone                   // it is an answer, and its client never logs the requests of this operation
+	lastSign                     // it is the last evidence of a hold that was never released
 )
 
 // detail has the fields that most events lack.

@@ -14,7 +14,7 @@ import (
 // file is one log.
 type file struct {
 	path, name string
-	client     string // the name of its host if it has no other
+	client     string // the client's name for events without a "process"
 	size       int64  // 0 if unknown
 	offset     uint32 // the place of a line is offset plus its number
 	first      int64  // time of its earliest event

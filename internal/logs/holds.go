@@ -11,13 +11,14 @@ import (
 	"github.com/lockcheck/lockcheck/checker/models"
 )
 
-// hold is a lock that a client has got and not given up. Events are given by their positions plus one.
+// hold is a lock that a client has got and not given up. Its fields are positions in reader.events
+// plus one, so that 0 means none.
 type hold struct {
 	grant, confirmed int32 // confirmed is the grant or the last renewal
 	overtaken        int32 // the first grant to another client after that
 }
 
-// holds looks for holds that the checker would take for more, or for less, than the lines show.
+// holds tracks who holds which lock, to find where missing lines or shared names would mislead the checker.
 type holds struct {
 	*reader
 	model     checker.Model
@@ -92,7 +93,7 @@ func (h *holds) follow(n int32) {
 	}
 }
 
-// checkAcquire looks for an acquire that the checker would read as that of another lock or mode.
+// checkAcquire records a doubt about a grant without a key, and about a reader's acquire without a model.
 func (h *holds) checkAcquire(e *event) {
 	if e.grants() && e.key == 0 && len(h.keys.all) > 1 {
 		h.keyless.add(func() string {
@@ -153,7 +154,7 @@ func (h *holds) releasedUnheld(c claim, e *event) {
 	}
 	other := h.event(latest)
 	_, stillHeld := h.open[claim{other.process, c.key}]
-	_, renamed := h.open[claim{h.overtaken[c.key], c.key}] // this may be the release that that hold lacks
+	_, renamed := h.open[claim{h.overtaken[c.key], c.key}] // the release may belong to an overtaken hold under another name
 	if other.process != e.process && !h.lost[c] && (stillHeld || renamed || other.time >= fileAt(h.files, e.at).first) {
 		h.ungranted.add(func() string {
 			return fmt.Sprintf("%s: %s releases a lock that no line grants it, so it may have held it at the grant in %s: add the earlier part of its log, under the same name", h.where(e.at), h.nameOf(e), h.where(other.at))

@@ -35,8 +35,8 @@ const (
 	DistinctNames = "distinct"
 )
 
-// Options say how to read logs. Each of them settles a question that Open would otherwise ask in an
-// error or in Log.Reading, where it has the name of its flag.
+// Options say how to read logs. If the logs are ambiguous without one of them, the error or
+// Log.Reading names its flag.
 type Options struct {
 	Format   history.Format // detected if empty
 	Fields   Fields

@@ -163,7 +163,7 @@ func (r *reader) keep(e event) error {
 	return nil
 }
 
-// settle reports what the files as a whole leave open.
+// settle runs after the last file. It reports the fields and values that were not read.
 func (r *reader) settle() error {
 	if err := r.columns.checkRules(); err != nil {
 		return err
@@ -212,7 +212,7 @@ func (r *reader) errorAt(at place, format string, args ...any) error {
 	return f.errorf(int(uint32(at)-f.offset), format, args...)
 }
 
-// problem is the first place of a doubt that may occur often.
+// problem counts how often one kind of doubt occurs, and describes the first occurrence.
 type problem struct {
 	text  string
 	count int

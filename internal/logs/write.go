@@ -47,7 +47,7 @@ func (r *reader) write(missing map[int][]int) (*Log, error) {
 	files, origins, timeless, format := r.files, w.origins, r.timeless, r.format
 	l.Reading.Origin = func(index int64) string { return where(files, origins[index]) }
 
-	// The history takes the memory of the events.
+	// Free the events before decoding, so that they and the history are not in memory together.
 	if *r = (reader{}); len(origins) > 1<<17 {
 		debug.FreeOSMemory()
 	}
@@ -96,7 +96,7 @@ func (w *writer) writeEvent(e *event) {
 	}
 }
 
-// writeRequest writes the invocation that an answer lacks.
+// writeRequest writes an invoke event for an answer whose request is not in the log.
 func (w *writer) writeRequest(answer *event, time int64) {
 	out := w.convert(answer)
 	out.Type = history.Invoke

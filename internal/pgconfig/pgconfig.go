@@ -42,8 +42,8 @@ func For(c backends.Config, software ...string) (*pgconn.Config, error) {
 	return config, nil
 }
 
-// Application returns the application_name of a client's sessions. PostgreSQL would cut a long name,
-// and change all characters that are not printable ASCII.
+// Application returns the application_name of a client's sessions. The result is short and in
+// printable ASCII, because PostgreSQL would alter any other name.
 func Application(client string) string {
 	const longest = 63
 	return safename.Fit(client, longest, func(r rune) bool { return ' ' <= r && r <= '~' })

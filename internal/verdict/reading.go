@@ -20,14 +20,16 @@ type Reading struct {
 	OnlyMutex bool
 	// Clocks means that the times may come from several clocks.
 	Clocks bool
-	// Resolution is the last digit of the times of the client that writes the fewest, 0 if times are exact.
-	// Tick divides all times. A clock may have no finer resolution than that, whatever it writes.
-	Resolution, Tick time.Duration
+	// Resolution is the precision of the client whose times are coarsest, such as 1 ms. It is 0 for
+	// exact times.
+	Resolution time.Duration
+	// Tick is the largest round duration of which all times are multiples.
+	Tick time.Duration
 	// Origin returns the file and line of the event with an index. It is nil if events were not moved.
 	Origin func(index int64) string
 }
 
-// Options returns o with the limits of the logs.
+// Options returns o with the logs' resolution added to the skew, and without a lease if none can be judged.
 func (r *Reading) Options(o checker.Options) checker.Options {
 	if r.OnlyMutex {
 		o.TTL = 0 // a lease counts from the request
