@@ -22,9 +22,7 @@ func Check(h *history.History, o Options) *Report {
 	if l := worklog.Read(h.Other); l != nil {
 		return checkProgram(l, o)
 	}
-	exact := o
-	exact.Skew = 0
-	r := check(h, exact)
+	r := check(h, o.withSkew(0))
 	if o.Skew > 0 {
 		r.allowSkew(h, o)
 	}

@@ -62,6 +62,11 @@ const DefaultGrace = time.Second
 
 func (o Options) grace() int64 { return int64(cmp.Or(o.Grace, DefaultGrace)) }
 
+func (o Options) withSkew(skew time.Duration) Options {
+	o.Skew = skew
+	return o
+}
+
 func (o Options) strict() bool { return o.Convention == FailedIgnored }
 
 func (o Options) timeout() time.Duration { return cmp.Or(o.Timeout, 10*time.Second) }

@@ -68,9 +68,7 @@ func Shrink(h *history.History, o Options, property string) (*Shrunk, error) {
 func judge(h *history.History, o Options, property string) (Property, string, error) {
 	switch property {
 	case Linearizable:
-		exact := o
-		exact.Skew = 0
-		p, class := checkModel(h, exact)
+		p, class := checkModel(h, o.withSkew(0))
 		return despiteSkew(h, o, p), class, nil
 	case State:
 		p, class := stateOf(h, o, countKinds(h))

@@ -40,9 +40,7 @@ func despiteSkew(h *history.History, o Options, p Property) Property {
 	o.Skew, o.NoSecondOpinion = 0, true
 	var proven Property
 	if comparesHolds(h, o, p.Name) {
-		skewed := o
-		skewed.Skew = skew
-		proven = *check(h, skewed).Property(Mutex)
+		proven = *check(h, o.withSkew(skew)).Property(Mutex)
 	} else if proven, _, _ = judge(delayAnswers(h, skew), o, p.Name); proven.Verdict == Violated {
 		// Describe the violation with the times of the input.
 		described, _, _ := judge(witnessed(h, o, skew, proven), o, p.Name)

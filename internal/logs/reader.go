@@ -200,16 +200,22 @@ func fileAt(files []*file, at place) *file {
 	return files[max(sort.Search(len(files), func(i int) bool { return place(files[i].offset) >= at })-1, 0)]
 }
 
-func where(files []*file, at place) string {
+// locate returns the file and the line of a place.
+func locate(files []*file, at place) (*file, int) {
 	f := fileAt(files, at)
-	return fmt.Sprintf("%s:%d", f.name, uint32(at)-f.offset)
+	return f, int(uint32(at) - f.offset)
+}
+
+func where(files []*file, at place) string {
+	f, line := locate(files, at)
+	return fmt.Sprintf("%s:%d", f.name, line)
 }
 
 func (r *reader) where(at place) string { return where(r.files, at) }
 
 func (r *reader) errorAt(at place, format string, args ...any) error {
-	f := fileAt(r.files, at)
-	return f.errorf(int(uint32(at)-f.offset), format, args...)
+	f, line := locate(r.files, at)
+	return f.errorf(line, format, args...)
 }
 
 // problem counts how often one kind of doubt occurs, and describes the first occurrence.

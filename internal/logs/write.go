@@ -58,8 +58,8 @@ func (r *reader) write(missing map[int][]int) (*Log, error) {
 	h.Timeless, h.Format = timeless, cmp.Or(format, h.Format)
 	for i := range h.Assumptions {
 		a := &h.Assumptions[i]
-		f := fileAt(files, origins[a.Index])
-		a.File, a.Line = f.name, int(uint32(origins[a.Index])-f.offset)
+		f, line := locate(files, origins[a.Index])
+		a.File, a.Line = f.name, line
 	}
 	if l.History = h; len(l.Reading.Unread) == 0 {
 		l.Reading.Unread = verdict.Discarded(h)
