@@ -33,6 +33,7 @@ type fault struct {
 	breaks   bool // it may break connections
 	freezes  bool // its clients do not run
 	fatal    bool // its clients die
+	servers  bool // it hits servers, or the links between them
 }
 
 // during reports whether the fault was in effect at some time between from and to.
@@ -163,7 +164,7 @@ func (r *faultReading) readNemesis(e *history.Event) {
 			return !active && !(r.moves && declared)
 		}
 		clients := len(on) > 0 && !slices.ContainsFunc(on, other)
-		f := fault{from: e.Time, breaks: !clients || !e.SparesLinks(), freezes: e.FreezesClients(), fatal: e.EndsClients()}
+		f := fault{from: e.Time, breaks: !clients || !e.SparesLinks(), freezes: e.FreezesClients(), fatal: e.EndsClients(), servers: !clients || e.DividesServers()}
 		r.open = append(r.open, openFault{f, e.F, on, clients, e.HitsMinority(), never})
 		return
 	}

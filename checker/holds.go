@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/lockcheck/lockcheck/history"
 )
@@ -190,7 +191,7 @@ type claims struct {
 	findings     findingSet
 	sample       sample
 
-	confirmations map[[2]int32][]int32 // by process and key: positions in Ops; confirms builds it on first use
+	confirmations func() map[[2]int32][]int32 // see indexConfirmations; parallel judges share the result
 }
 
 // newClaims returns claims that have no holds yet. claims.judge reads them from the history.
@@ -200,7 +201,7 @@ func newClaims(h *history.History, o Options) *claims {
 	for i := range h.Terms {
 		cs.stated = max(cs.stated, h.Terms[i].TTL)
 	}
-	cs.findings.count = map[string]int{}
+	cs.findings.count, cs.confirmations = map[string]int{}, sync.OnceValue(cs.indexConfirmations)
 	for i, text := range h.Errors {
 		cs.unsent[i] = neverSent(text)
 	}

@@ -37,8 +37,8 @@ func (cs *claims) liveness(k *lock, bound int64) livenessResult {
 		r.stuck = cs.refusedReaders(k, held, bound)
 	}
 	if cs.watched {
-		for _, w := range slices.Concat(cs.keptAtShutdown(k, held), cs.starved(k, held, bound)) {
-			// Both rules see a lock that is refused for long.
+		for _, w := range slices.Concat(cs.starved(k, held, bound), cs.keptAfterHandback(k, held)) {
+			// All rules see a lock that is refused for long.
 			if !slices.ContainsFunc(r.stuck, func(x window) bool { return x.from <= w.to && w.from <= x.to && w.cause != KeptAtExit }) {
 				r.stuck = append(r.stuck, w)
 			}
@@ -68,6 +68,7 @@ func (cs *claims) entitlements(k *lock) []entitlement {
 //   - a client that a fault hit during an acquire, until that acquire failed
 //   - a client that held it before the record began, for one lease
 //   - any client during a fault on servers or the network
+//   - in a story, any client until the servers have recovered: a new leader may restart all leases
 func (cs *claims) refusals(k *lock, misses []int32, held []entitlement, bound int64) livenessResult {
 	var r livenessResult
 	ops := cs.h.Ops
@@ -85,6 +86,11 @@ func (cs *claims) refusals(k *lock, misses []int32, held []entitlement, bound in
 	held = slices.Clone(held)
 	for _, f := range cs.outages {
 		held = append(held, entitlement{f.from, f.to, -1})
+	}
+	for _, f := range cs.upsets {
+		if cs.moves && f.servers {
+			held = append(held, entitlement{f.from, f.recovered(), -1})
+		}
 	}
 	for _, i := range k.pending {
 		// Without a lease, the service keeps such a grant until it hears from the client again.
@@ -260,6 +266,11 @@ func (cs *claims) describeWindow(k *lock, low *bounds, w window, bound int64) vi
 		v.time, v.culprit = w.to, cs.processName(k.holds[w.last].process)
 		v.why = fmt.Sprintf("%s was refused %s at %s, although its holder %s promises to release at shutdown and had shut down at %s", who, name, to, v.culprit, from)
 		v.story = fmt.Sprintf("%s could not get the lock %s after its holder %s had shut down", who, long, v.culprit)
+	case NotReleased:
+		holder := cs.processName(k.holds[w.last].process)
+		v.time = w.to
+		v.why = fmt.Sprintf("%s was refused %s at %s, although the release of its holder %s had been answered ok at %s, and no fault had disturbed them", who, name, to, holder, from)
+		v.story = fmt.Sprintf("%s was still refused the lock %s after %s had released it", who, long, holder)
 	case ReaderRefused:
 		v.why = fmt.Sprintf("%s was refused %s as a reader at %s, although no writer can have held it or waited for it since %s: %s", who, name, to, from, limit)
 		v.story = fmt.Sprintf("%s could not join the readers, although no writer had come for %s", who, long)

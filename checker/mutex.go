@@ -190,11 +190,10 @@ func (cs *claims) doubleHolder(k *lock, j *judged, pair [2]int) (cause, culprit,
 	case a.inner && (a.lease == 0 || cs.keepers[a.process]) && !cs.exposed(a.process, a.asked, b.confirmed) && cs.releasedBetween(a, a.asked, b.confirmed):
 		return InnerRelease, Service, last + "; in between, " + A + " had released only a nested acquire"
 	case a.lease == 0:
-		cause = TwoHolders
-		if cs.mayHaveLostSession(a, b.confirmed) {
-			cause = LostSession
+		if cause = cs.sessionCause(k, a, b); cause == HeldWhileCut {
+			culprit = A
 		}
-		return cause, "", last + "; the grant had no lease, so the service either granted the lock twice, or had ended " + A + "'s session"
+		return cause, culprit, last + "; the grant had no lease, so the service either granted the lock twice, or had ended " + A + "'s session"
 	case j.lease.contains(pair[1]):
 		return cs.brokenLeaseCause(a, b), Service, fmt.Sprintf("%s; %s's lease was valid until at least %s: the service broke its promise", last, A, formatMillis(leaseEnd))
 	case leaseEnd > b.confirmed:
@@ -203,22 +202,9 @@ func (cs *claims) doubleHolder(k *lock, j *judged, pair [2]int) (cause, culprit,
 			B, formatMillis(b.confirmed), cs.lockName(k), A, formatMillis(a.confirmed), B)
 	}
 	if a.confirmed < b.asked || j.low.heldUntil(k, int32(pair[1])) > a.confirmed {
-		return cs.outlivedCause(a, b), A, fmt.Sprintf("%s; %s's lease had ended by then: the client outlived its lease, the service kept its promise", last, A)
+		return cs.outlivedCause(k, a, b), A, fmt.Sprintf("%s; %s's lease had ended by then: the client outlived its lease, the service kept its promise", last, A)
 	}
 	return LeaseOver, "", fmt.Sprintf("%s. Either %s outlived its lease, or the answer to %s came after the lease in it had ended: the service kept its promise", last, A, B)
-}
-
-// outlivedCause says why the client of hold a still relied on its lease when b was confirmed.
-// Only a story of moves shows more than the fact, since it knows all that the client could do.
-func (cs *claims) outlivedCause(a, b *hold) string {
-	switch {
-	case !cs.moves:
-	case cs.keepers[a.process] && !cs.exposed(a.process, a.asked, b.confirmed):
-		return NotRenewed
-	case cs.h.Terms[cs.h.Ops[a.answer].Term].Until > 0:
-		return LateDeadline
-	}
-	return OutlivedLease
 }
 
 // mutexFollows returns the property whose violations explain all overlapping beliefs, or

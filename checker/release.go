@@ -262,8 +262,12 @@ func (cs *claims) latestEnd(k *lock, low *bounds, i int) int64 {
 // victim's lock before t. The release was not refused. It was invoked after the victim's
 // grant was confirmed, or it was still under way at that time and the lease of its
 // process had ended. If the victim released a nested acquire afterwards, that is blamed instead.
+// No release is blamed if a fault may have ended the victim's session, and its lock with it.
 func (cs *claims) findForeignRelease(k *lock, strays []stray, victim int, t int64) (stray, bool) {
 	v := &k.holds[victim]
+	if v.lease == 0 && cs.exposed(v.process, v.confirmed, t) {
+		return stray{}, false
+	}
 	n, _ := slices.BinarySearchFunc(strays, t, func(s stray, t int64) int { return cmp.Compare(cs.h.Ops[s.op].Call, t) })
 	// Look at the last 64 releases only: older ones came long before the victim's grant.
 	for tries := 0; n > 0 && tries < 64; tries++ {

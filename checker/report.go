@@ -108,12 +108,21 @@ const (
 	EndlessErrors = "endless errors"           // acquires of a free lock kept ending in errors
 	KeptAtExit    = "not released at shutdown" // a lock stayed taken after a holder that declares "shutdown" had shut down
 	ReaderRefused = "reader refused"           // a reader was refused although only readers held the lock
+	HeldWhileCut  = "held on while cut off"    // a client that reports losses was cut off, and did not stop before another got the lock
+	UsedUp        = "lease used up by waiting" // a waiter's grant had less than half a lease left
+	NotReleased   = "not freed by release"     // a lock stayed taken after an undisturbed release that was answered ok
 )
 
 // Identity names a violation in a way that is the same in other runs: "property: cause".
 func (p *Property) Identity() string { return identify(p.Name, p.Cause) }
 
 func identify(property, cause string) string { return property + ": " + cause }
+
+// LateGrant reports whether the violation is that a client accepted a grant whose lease was over when
+// it arrived. Most locks without a deadline of their own do that, and it takes a rare delay.
+func (p *Property) LateGrant() bool {
+	return p.Name == Mutex && (p.Cause == LateAnswer || p.Cause == ExpiredGrant)
+}
 
 // Culprits other than clients.
 const (
@@ -122,8 +131,8 @@ const (
 )
 
 // Root returns the violated property that explains the others: the first one that does
-// not follow from another. It returns nil if none is violated. Root ignores the
-// properties for which counts returns false.
+// not follow from another. A late grant explains only damage to the data. Root returns nil if
+// none is violated, and ignores the properties for which counts returns false.
 func (r *Report) Root(counts func(property string) bool) *Property {
 	var root *Property
 	for i := range r.Properties {
@@ -131,6 +140,8 @@ func (r *Report) Root(counts func(property string) bool) *Property {
 		switch {
 		case p.Verdict != Violated || !counts(p.Name):
 		case root == nil, root.FollowsFrom != "" && (p.FollowsFrom == "" || p.Name == root.FollowsFrom):
+			root = p
+		case root.LateGrant() && p.FollowsFrom == "" && (ServiceBreaks(p.Name) || p.Name == Liveness):
 			root = p
 		}
 	}

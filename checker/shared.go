@@ -201,6 +201,8 @@ func (cs *claims) crowdedBeliefs(k *lock, j *judged, i int, others []int) *viola
 	v := cs.crowd(k, i, others, "still believed that they held it", "still believed that it held it")
 	switch {
 	case j.lease.contains(i):
+	case a.lease == 0 && cs.heldOnWhileCut(k, a, b):
+		v.cause, v.culprit = HeldWhileCut, cs.processName(a.process)
 	case a.lease == 0 && cs.mayHaveLostSession(a, b.confirmed):
 		v.cause, v.culprit = LostSession, ""
 	case a.lease == 0:
@@ -208,7 +210,7 @@ func (cs *claims) crowdedBeliefs(k *lock, j *judged, i int, others []int) *viola
 	case cs.standsUntil(a) > b.confirmed:
 		v.cause, v.culprit = LateAnswer, cs.processName(b.process)
 	default:
-		v.cause, v.culprit = cs.outlivedCause(a, b), cs.processName(a.process)
+		v.cause, v.culprit = cs.outlivedCause(k, a, b), cs.processName(a.process)
 	}
 	return v
 }

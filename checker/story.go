@@ -43,6 +43,9 @@ var causeTitles = map[string]string{
 	EndlessErrors: "Endless errors",
 	KeptAtExit:    "Lock not released at shutdown",
 	ReaderRefused: "Reader kept out",
+	HeldWhileCut:  "Cut-off holder did not stop",
+	UsedUp:        "Lease used up by waiting",
+	NotReleased:   "Lock not freed by its release",
 }
 
 // reasonFor says, by cause, who is to blame for a violation. %s stands for the culprit's name.
@@ -51,6 +54,8 @@ var reasonFor = map[string]string{
 	LateAnswer:    "The grant reached %s only after its lease had ended. The lock service kept its promise.",
 	NotRenewed:    "%s renews its lease in the background, and no fault kept it from that. The lease ended all the same.",
 	LateDeadline:  "%s's own deadline came after the end of its lease. The lock service kept its promise.",
+	HeldWhileCut:  "%s promises to report a loss, and its own clock could have told it. The lock service kept its promise.",
+	UsedUp:        "%s had waited for the lock, and less than half a lease was left when it got it.",
 }
 
 // advice has a repair only for the causes that tell it by themselves. For the others, the commands of the
@@ -60,6 +65,8 @@ var advice = map[string]string{
 	LateDeadline:  "Count the deadline from the time of the request, and subtract an allowance for clock drift.",
 	UnnoticedLoss: "End the hold when a renewal is refused, when the session ends, or when a lease has passed without a confirmed renewal. Never take a lost lock again in the background.",
 	ExpiredGrant:  "Read the clock when the answer comes. If the deadline has passed, release the lock and report that the acquire failed.",
+	HeldWhileCut:  "Keep a deadline on the client: one lease after the last confirmed renewal was sent, less a margin. Report the loss then, even if a request still hangs.",
+	UsedUp:        "Give a waiter a whole lease when it gets the lock, or renew the lease before the acquire returns.",
 	InnerRelease:  "Count the acquires of the holder, and free the lock only at the last release.",
 	KeptAtExit:    "Release all locks before the client ends, and wait for the answers.",
 }

@@ -34,13 +34,15 @@ func (cs *claims) noticeable(js []judged) (pair [2]int, lock int) {
 // could not know that it had lost it. A client cannot know that while it works, or while it
 // is frozen or cut off, unless it keeps a deadline by its own clock. It must know as soon as
 // the service answers it again. A client that renews in the background must not lose the lock
-// at all unless a fault disturbs it.
+// at all unless a fault disturbs it. Stories have two more exceptions, in heldOnWhileCut and usedUp.
 func (cs *claims) couldNotNotice(k *lock, low *bounds, pair [2]int) bool {
 	a, b := &k.holds[pair[0]], &k.holds[pair[1]]
 	loser := a
 	switch {
 	case cs.moves && b.asked < a.confirmed && cs.frozen(b.process, b.asked, b.confirmed):
 		loser = b // it may have been frozen after its last look at the clock
+	case cs.heldOnWhileCut(k, a, b), cs.usedUp(k, a, b):
+		return false
 	case a.lease == 0:
 		// Only a fault can end a session without the client's knowledge.
 		if !cs.mayHaveLostSession(a, b.confirmed) {
@@ -82,16 +84,7 @@ func (cs *claims) confirms(process, key int32, lost, end int64) bool {
 		lost += cs.longest
 	}
 	ops := cs.h.Ops
-	if cs.confirmations == nil {
-		cs.confirmations = map[[2]int32][]int32{}
-		for i := range ops {
-			if op := &ops[i]; op.Outcome == history.Done && (op.Kind == history.KindRenew || op.Kind == history.KindCheck && !cs.moves) {
-				id := [2]int32{op.Process, op.Key}
-				cs.confirmations[id] = append(cs.confirmations[id], int32(i))
-			}
-		}
-	}
-	all := cs.confirmations[[2]int32{process, key}]
+	all := cs.confirmations()[[2]int32{process, key}]
 	first, _ := slices.BinarySearchFunc(all, lost, func(i int32, t int64) int { return cmp.Compare(ops[i].Call, t) })
 	for i := first; i < len(all) && ops[all[i]].Call < end; i++ {
 		if ops[all[i]].Ret < end {
@@ -99,4 +92,16 @@ func (cs *claims) confirms(process, key int32, lost, end int64) bool {
 		}
 	}
 	return false
+}
+
+// indexConfirmations returns the positions in Ops of the answers that confirm a hold, by process and key.
+func (cs *claims) indexConfirmations() map[[2]int32][]int32 {
+	index := map[[2]int32][]int32{}
+	for i := range cs.h.Ops {
+		if op := &cs.h.Ops[i]; op.Outcome == history.Done && (op.Kind == history.KindRenew || op.Kind == history.KindCheck && !cs.moves) {
+			id := [2]int32{op.Process, op.Key}
+			index[id] = append(index[id], int32(i))
+		}
+	}
+	return index
 }

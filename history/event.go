@@ -130,6 +130,15 @@ func (e *Event) HitsMinority() bool {
 	return json.Unmarshal(e.Value, &v) == nil && v.Minority
 }
 
+// DividesServers reports whether a fault on clients also cuts links between servers. It does if the
+// field "divides" of the event's value is true.
+func (e *Event) DividesServers() bool {
+	var v struct {
+		Divides bool `json:"divides"`
+	}
+	return json.Unmarshal(e.Value, &v) == nil && v.Divides
+}
+
 // Targets returns the names of a fault's targets: the field "on" of the event's
 // value, which is a name or a list of names. It returns nil for other values, such
 // as those in other kinds of histories.

@@ -13,7 +13,7 @@ type Coverage struct {
 	Stories     int `json:"stories" jsonschema:"number of stories that were played"`
 	Failed      int `json:"failed,omitempty" jsonschema:"stories that failed in the way of a finding"`
 	Unproved    int `json:"unproved,omitempty" jsonschema:"stories that proved nothing, and were played again"`
-	Unconfirmed int `json:"unconfirmed,omitempty" jsonschema:"stories with a violation that a slow machine can explain, and that new processes did not show"`
+	Unconfirmed int `json:"unconfirmed,omitempty" jsonschema:"stories with a violation that a measured delay explains, and that new processes did not show"`
 	Stopped     int `json:"stopped,omitempty" jsonschema:"further stories that could not end, because virtual time stood still"`
 
 	Planned     int            `json:"planned" jsonschema:"pairs of situation and move in the plan"`
@@ -50,6 +50,9 @@ func (g Grid) Add(c Cell, covered bool) {
 // Passed returns the number of stories that passed.
 func (c Coverage) Passed() int { return c.Stories - c.Failed - c.Unproved - c.Unconfirmed }
 
+// Partial reports whether more than a tenth of the plan was left out.
+func (c Coverage) Partial() bool { return 10*c.Covered < 9*c.Planned }
+
 // String says how many stories covered how much, with a further line for each reservation.
 func (c Coverage) String() string {
 	share := fmt.Sprintf("%d of %d", c.Covered, c.Planned)
@@ -70,7 +73,7 @@ func (c Coverage) String() string {
 		text += fmt.Sprintf("\nnote: %s could not end in virtual time, because a goroutine waited for a mutex", Stories(c.Stopped))
 	}
 	if c.Unconfirmed > 0 {
-		text += fmt.Sprintf("\nnote: %s showed a violation that a slow machine can explain, and that did not return on new processes: %s", Stories(c.Unconfirmed), Printable(c.Doubt))
+		text += fmt.Sprintf("\nnote: %s showed a violation that a measured delay explains, and that did not return on new processes: %s", Stories(c.Unconfirmed), Printable(c.Doubt))
 	}
 	return text
 }

@@ -64,6 +64,8 @@ type Run struct {
 	Gate             []string                     `json:"gate,omitempty"` // the properties whose violation counts, as the user chose; empty means all that are not excused
 	Properties       map[string]*checker.Property `json:"properties" jsonschema:"verdicts, by property"`
 	Diagnosis        *Diagnosis                   `json:"diagnosis,omitempty" jsonschema:"the cause of the violation and its repair"`
+	Takes            string                       `json:"takes,omitempty" jsonschema:"what the failure of a story takes: no fault, an ordinary fault, or a delay longer than the lease"`
+	Seen             *Rate                        `json:"seen,omitempty" jsonschema:"how often the story failed, if it did not fail reliably"`
 	Figures          []Figure                     `json:"figures,omitempty" jsonschema:"measurements"`
 	Findings         []checker.Finding            `json:"findings,omitempty" jsonschema:"noteworthy facts that violate no property"`
 	Assumptions      []checker.Finding            `json:"assumptions,omitempty" jsonschema:"assumptions of the checkers that the history breaks"`

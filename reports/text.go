@@ -85,6 +85,12 @@ func (t *textReport) writeVerdict() {
 	} else if story.Advice != "" {
 		t.writeParagraph("Repair", story.Advice)
 	}
+	if t.r.Takes != "" {
+		t.writeParagraph("Takes", t.r.Takes)
+	}
+	if t.r.Seen != nil {
+		t.writeParagraph("Seen in", t.r.Seen.String())
+	}
 	if t.r.Status == Inconclusive || t.r.Status == Error {
 		for _, reason := range t.r.Reasons[min(1, len(t.r.Reasons)):] {
 			t.writeParagraph("  also", reason)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/reports"
 )
 
 // Times of a story, as parts of a lease.
@@ -90,7 +91,7 @@ func (p *player) noteTakeover(by int) {
 // noteLease notes the lease of a grant or a renewal.
 func (p *player) noteLease(i int, answer history.Event) {
 	p.lease = max(p.lease, min(time.Duration(answer.TTL), 10*p.stage.Lease)) // some locks round leases up
-	p.cast[i].until = time.Now().Add(p.leases(0.95))
+	p.cast[i].since = *p.cast[i].asked.Load()
 }
 
 func (p *player) visit(i int) {
@@ -177,6 +178,9 @@ func (p *player) release(i int) {
 
 // pass lets halves of a lease pass.
 func (p *player) pass(halves int) {
+	if p.outlasts(halves) {
+		p.escalate(reports.LongDelay)
+	}
 	p.ideal.pass(halves)
 	for range halves {
 		if !p.rehearsing() && !p.can(client.CanLease) {

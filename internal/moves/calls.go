@@ -33,7 +33,8 @@ func (c *call) apply() {
 type asker func(client.Request) history.Event
 
 // begin lets an actor work in the background, after the work that it has not finished yet. collect
-// calls then with the result.
+// calls then with the result. The actor's field asked has the time from which a lease in its last answer
+// counts: that of the request or, after a wait, that of the answer.
 func (p *player) begin(i int, work func(asker) history.Event, then func(history.Event)) {
 	m := p.cast[i]
 	if p.stopped() {
@@ -50,6 +51,7 @@ func (p *player) begin(i int, work func(asker) history.Event, then func(history.
 			if r.F == history.Write {
 				r.Value = fmt.Sprintf("%s-%d", m.name, p.written.Add(1))
 			}
+			m.asked.Store(new(time.Now()))
 			pending, err := a.Invoke(p.ctx, r)
 			if err != nil {
 				return history.Event{} // collect finds out why
@@ -57,6 +59,9 @@ func (p *player) begin(i int, work func(asker) history.Event, then func(history.
 			answer, err := pending.Wait(p.ctx)
 			if err != nil {
 				return history.Event{}
+			}
+			if r.Wait > 0 {
+				m.asked.Store(new(time.Now()))
 			}
 			return answer
 		})
@@ -119,7 +124,7 @@ func (p *player) idle(d time.Duration, done <-chan struct{}) {
 	if p.rehearsing() {
 		return
 	}
-	timer := time.NewTimer(d)
+	began, timer := time.Now(), time.NewTimer(d)
 	defer timer.Stop()
 	for waiting := p.err == nil; waiting; {
 		select {
@@ -127,11 +132,16 @@ func (p *player) idle(d time.Duration, done <-chan struct{}) {
 			p.hits = nil
 			p.atHit(hit)
 			waiting = done != nil // a pause is over by now, but an answer may still come
+			began = time.Now()
 			timer.Reset(d)
 		case <-done:
 			waiting = false
+			if p.disturbed() {
+				p.paused(began, d) // the fault has decided when the answer came
+			}
 		case <-timer.C:
 			waiting = false
+			p.paused(began, d)
 		case <-p.ctx.Done():
 			waiting = false
 		}
@@ -142,8 +152,9 @@ func (p *player) idle(d time.Duration, done <-chan struct{}) {
 // sleep pauses the work of an actor. It reports whether the story goes on.
 func (p *player) sleep(d time.Duration) bool { return sleep.For(p.ctx, d) }
 
-// collect applies the answers that have come, and notices clients that have ended.
+// collect applies the answers that have come, and notices leases and clients that have ended.
 func (p *player) collect() {
+	p.noteLapses()
 	for i, m := range p.cast {
 		if c := m.open; c != nil {
 			select {

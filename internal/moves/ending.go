@@ -7,6 +7,7 @@ import (
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/verdict"
+	"github.com/lockcheck/lockcheck/reports"
 )
 
 // warmUp lets actors that are new to their servers use another lock first. They connect and load
@@ -91,10 +92,27 @@ func (p *player) fill(key string, shared bool) {
 	}
 }
 
+// strand keeps a holder that reports its losses cut off, until another actor has had the lock for half a
+// lease. A plan cannot know when the servers end a silent session, so another actor asks here.
+func (p *player) strand() {
+	for i, a := range p.seats {
+		if a.health != cut || a.grants == 0 || !p.can(client.CanNotify) {
+			continue
+		}
+		if rivals := p.askers(); a.grip != superseded && !p.can(client.CanLease) && len(rivals) > 0 {
+			p.escalate(reports.LongDelay)
+			p.take(rivals[0], false, p.lease+p.grace())
+		}
+		if p.seats[i].grip == superseded {
+			p.idle(p.leases(halfLease), nil)
+		}
+	}
+}
+
 // finish ends each story the same way: it heals the faults, asks who still believes that it holds
 // the lock, lets everybody release, and gives everybody a turn.
 func (p *player) finish() {
-	for _, part := range []func(){p.recover, p.question, p.vacate, p.takeTurns} {
+	for _, part := range []func(){p.strand, p.recover, p.question, p.vacate, p.takeTurns} {
 		if !p.stopped() {
 			part()
 		}

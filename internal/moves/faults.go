@@ -10,11 +10,11 @@ import (
 )
 
 // inject injects a fault, unless this is a rehearsal.
-func (p *player) inject(f fault, with map[string]string, on ...string) *stage.Fault {
+func (p *player) inject(f fault, with map[string]string, on []string, marks ...stage.Mark) *stage.Fault {
 	if p.rehearsing() || p.stopped() {
 		return nil
 	}
-	injected, err := p.stage.Inject(p.ctx, f.kind, with, on)
+	injected, err := p.stage.Inject(p.ctx, f.kind, with, on, marks...)
 	p.fail(err)
 	p.broken = p.broken || f != pause && f != clock
 	return injected
@@ -28,7 +28,7 @@ func (p *player) heal(f *stage.Fault) {
 }
 
 // harm injects a fault on an actor's node, which lasts until mend.
-func (p *player) harm(i int, h health, f fault, with map[string]string) {
+func (p *player) harm(i int, h health, f fault, with map[string]string, marks ...stage.Mark) {
 	a := &p.seats[i]
 	a.health = h
 	if !h.connected() && h != frozen && a.grip.stands() && !p.can(client.CanLease) {
@@ -36,7 +36,7 @@ func (p *player) harm(i int, h health, f fault, with map[string]string) {
 	}
 	if !p.rehearsing() {
 		m := p.cast[i]
-		m.fault, m.mayLose = p.inject(f, with, m.name), a.grants > 0
+		m.fault, m.mayLose = p.inject(f, with, []string{m.name}, marks...), a.grants > 0
 	}
 }
 
@@ -59,20 +59,23 @@ func (p *player) cut(i int) {
 }
 
 func (p *player) split(i int) {
-	with := map[string]string{"mode": "refuse"}
-	if p.Quorum && !p.rehearsing() {
-		minority := p.minorityOfServers()
-		own := append([]string{p.cast[i].name}, minority...)
-		rest := slices.Clone(p.Servers)
-		for _, m := range p.cast {
-			rest = append(rest, p.stage.NodeOf(m.name))
-		}
-		rest = slices.DeleteFunc(rest, func(name string) bool { return slices.Contains(own, name) })
-		with["shape"], with["groups"] = "split", strings.Join(own, ",")+"|"+strings.Join(rest, ",")
-	} else {
-		with["peers"] = strings.Join(p.Servers, ",")
+	if !p.Quorum || p.rehearsing() {
+		p.refuse(i)
+		return
 	}
-	p.harm(i, apart, partition, with)
+	own := append([]string{p.cast[i].name}, p.minorityOfServers()...)
+	rest := slices.Clone(p.Servers)
+	for _, m := range p.cast {
+		rest = append(rest, p.stage.NodeOf(m.name))
+	}
+	rest = slices.DeleteFunc(rest, func(name string) bool { return slices.Contains(own, name) })
+	groups := strings.Join(own, ",") + "|" + strings.Join(rest, ",")
+	p.harm(i, apart, partition, map[string]string{"mode": "refuse", "shape": "split", "groups": groups}, stage.Divides)
+}
+
+// refuse makes all servers refuse the connections of an actor.
+func (p *player) refuse(i int) {
+	p.harm(i, apart, partition, map[string]string{"mode": "refuse", "peers": strings.Join(p.Servers, ",")})
 }
 
 // minorityOfServers returns the largest minority without the leader. It is the same in a whole
@@ -95,80 +98,13 @@ func (p *player) skew(i int, h health, leases float64) {
 	p.harm(i, h, clock, map[string]string{"jump": p.leases(leases).String()})
 }
 
-func (p *player) die(i int) {
-	if !p.rehearsing() {
-		p.mend(i)
-		p.heal(p.inject(kill, nil, p.cast[i].name))
-	}
-	p.bury(i)
-	p.await(i, 0)
-}
-
-// bury notes that the process of an actor has ended.
-func (p *player) bury(i int) {
-	for other := range p.seats {
-		if !p.shareProcess(i, other) {
-			continue
-		}
-		p.end(other)
-		if !p.rehearsing() {
-			p.cast[other].others = nil
-		}
-	}
-}
-
-func (p *player) shutDown(i int) {
-	held := p.seats[i].grants > 0
-	p.bury(i)
-	if !p.rehearsing() {
-		p.fail(p.stage.ShutDown(p.ctx, p.cast[i].name))
-		p.await(i, 0)
-	}
-	if !held || !p.can(client.CanLease) {
-		return
-	}
-	if !p.can(client.CanShutDown) {
-		p.unknown = true // it may release without having promised to
-		return
-	}
-	// The lock must be free long before the lease would have ended.
-	p.left = seat{}
-	if others := p.askers(); len(others) > 0 && p.admits(false) && !p.some(isWaiting) {
-		p.visit(others[0])
-	}
-}
-
-// start starts the process of an actor again. Holders keep the lock meanwhile, if they can.
-func (p *player) start(i int) {
-	if !p.rehearsing() {
-		p.await(i, answerTimeout)
-		p.renewAll()
-		p.mend(i)
-		p.fail(p.startAgain(p.cast[i].name))
-	}
-	for other := range p.seats {
-		if p.shareProcess(i, other) {
-			p.seats[other] = seat{}
-		}
-	}
-	if p.left.grip.stands() { // nobody knows how much of its lease the start has taken
-		p.probe()
-		p.pass(2)
-	}
-}
-
-// startAgain starts a process as a supervisor does. Its client may fail to connect while the
-// servers recover from a fault.
-func (p *player) startAgain(actor string) error {
-	for end := time.Now().Add(p.patience()); ; {
-		last := !p.broken || !time.Now().Before(end)
-		if err := p.stage.StartAgain(p.ctx, actor); err == nil || last || !p.sleep(p.leases(halfLease)) {
-			return err
-		}
-	}
-}
-
 func (p *player) restart(int) {
+	p.prepareRestart()
+	p.heal(p.inject(restart, nil, p.Servers))
+}
+
+// prepareRestart changes the state as a restart of all servers does.
+func (p *player) prepareRestart() {
 	held := p.taken()
 	p.restarted, p.unknown = true, p.unknown || held
 	p.forgetRelease()
@@ -181,25 +117,20 @@ func (p *player) restart(int) {
 		}
 	}
 	p.renewAll()
-	p.heal(p.inject(restart, nil, p.Servers...))
 	for i, m := range p.cast {
 		p.stage.Actor(m.name).Warm = false
 		m.mayLose = m.mayLose || i < players && p.seats[i].grants > 0
 	}
 	if !p.can(client.CanSurvive) {
-		p.newKey() // the servers may have forgotten the tokens of the old one
+		p.newKey() // the servers may forget the tokens of the old one
 	}
 }
 
 func (p *player) loseMinority(int) {
 	p.minority = true
-	if p.rehearsing() {
-		return
+	if !p.rehearsing() {
+		p.minorityFault = p.inject(isolate, map[string]string{"mode": "refuse"}, p.minorityOfServers(), stage.Minority)
 	}
-	var err error
-	p.minorityFault, err = p.stage.LoseMinority(p.ctx, isolate.kind, map[string]string{"mode": "refuse"}, p.minorityOfServers())
-	p.fail(err)
-	p.broken = true
 }
 
 func (p *player) regainMinority(int) {

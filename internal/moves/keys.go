@@ -61,7 +61,16 @@ func (p *player) takeHundreds(i int) {
 		keys = append(keys, fmt.Sprintf("%s-no%d", p.key, n))
 	}
 	p.takeMore(i, keys)
-	p.pass(2)
+	lapses := p.lapses(p.seats[i])
+	if !lapses {
+		p.pass(2)
+	}
+	for n := 0; !p.rehearsing() && n < len(p.cast[i].others) && p.seats[i].grip.stands(); n++ {
+		p.fill(p.cast[i].others[n], false) // a flaw may hit any one of them
+	}
+	if lapses {
+		p.pass(2)
+	}
 	p.unknown = true
 }
 

@@ -1,14 +1,12 @@
 package moves
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
-	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
-	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/internal/wire"
+	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -30,7 +28,7 @@ func (p *player) follow(m scenarios.Move, move func()) (_ []scenarios.Message, m
 	}
 	missed = m.At != (scenarios.At{}) && !hit
 	if missed {
-		verdict.Note(p.stage.Events, history.Event{F: verdict.UntestedEvent, Error: fmt.Sprintf("move %s (that message was never sent)", m)})
+		p.leaveOut(m, "that message was never sent")
 	}
 	if !warm || hit || p.retried {
 		return nil, missed
@@ -67,11 +65,14 @@ func (p *player) disturb(i int, at scenarios.At, h wire.Hit) {
 		p.hurry = p.leases(renewPause)
 		if rival, m := p.index(at.By), find(at.Doing); p.allows(m, rival) {
 			m.do(p, rival)
+		} else if p.byHand {
+			p.leaveOut(scenarios.Move{Client: at.By, Name: at.Doing}, p.obstacle(m, rival))
 		}
 		p.hurry = 0
 		p.heal(f)
 		return
 	}
+	p.escalate(reports.OrdinaryFault)
 	h.Fault, p.broken, p.cast[i].mayLose = at.Fault, true, true
 	f, err := p.stage.InjectAt(p.ctx, h)
 	p.fail(err)

@@ -36,8 +36,18 @@ type node struct {
 	state
 	edges []*edge
 
-	distance int   // cost of the cheapest path from a start
-	via      *edge // the end of that path
+	path       // the best one from a start
+	via  *edge // its end
+}
+
+// path is what it costs to reach a state. One that takes less is better, and else a shorter one.
+type path struct {
+	takes    reports.Gravity
+	distance int
+}
+
+func (a path) better(b path) bool {
+	return cmp.Or(cmp.Compare(a.takes, b.takes), cmp.Compare(a.distance, b.distance)) < 0
 }
 
 // edge is a move in a state.
@@ -49,7 +59,11 @@ type edge struct {
 	pair     *pair // the same, unless a message is disturbed
 	at       scenarios.At
 	rival    int // who overtakes, if at says so
+	takes    reports.Gravity
 }
+
+// path returns the best path that ends with the edge.
+func (e *edge) path() path { return path{max(e.from.takes, e.takes), e.from.distance + e.duration()} }
 
 // pair is what the plan covers.
 type pair struct {
@@ -133,7 +147,7 @@ func (p *Plan) build() {
 	}
 	for ; len(fresh) > 0; fresh = fresh[1:] {
 		n := fresh[0]
-		from := ideal{&p.lock, n.state}
+		from := ideal{Lock: &p.lock, state: n.state}
 		for i := range table {
 			m := &table[i]
 			if n.weight()+m.cost > p.weight {
@@ -143,9 +157,10 @@ func (p *Plan) build() {
 				if !from.allows(m, actor) {
 					continue
 				}
-				e := &edge{from: n, move: m, actor: actor, plain: p.pairOf(pairName(n.state, m, actor), m.name)}
+				next, takes := rehearse(from, m, actor)
+				e := &edge{from: n, move: m, actor: actor, takes: takes, plain: p.pairOf(pairName(n.state, m, actor), m.name)}
 				e.pair = e.plain
-				if next := rehearse(from, m, actor); !next.unknown && next.weight() <= p.weight {
+				if !next.unknown && next.weight() <= p.weight {
 					e.to = nodeOf(next)
 				}
 				n.edges = append(n.edges, e)
@@ -186,7 +201,7 @@ func (p *Plan) reach() []*node {
 		return p.reachable
 	}
 	for _, n := range p.nodes {
-		n.distance, n.via = -1, nil
+		n.path, n.via = path{distance: -1}, nil
 	}
 	for _, n := range p.starts {
 		n.distance = 0
@@ -194,14 +209,13 @@ func (p *Plan) reach() []*node {
 	p.reachable = slices.Clone(p.starts)
 	for changed := slices.Clone(p.starts); len(changed) > 0; changed = changed[1:] {
 		for _, e := range changed[0].edges {
-			distance := e.from.distance + e.duration()
-			if !e.leads() || e.to.distance >= 0 && e.to.distance <= distance {
+			if !e.leads() || e.to.distance >= 0 && !e.path().better(e.to.path) {
 				continue
 			}
 			if e.to.distance < 0 {
 				p.reachable = append(p.reachable, e.to)
 			}
-			e.to.distance, e.to.via, changed = distance, e, append(changed, e.to)
+			e.to.path, e.to.via, changed = e.path(), e, append(changed, e.to)
 		}
 	}
 	p.rng.Shuffle(len(p.reachable), func(i, j int) { p.reachable[i], p.reachable[j] = p.reachable[j], p.reachable[i] })
@@ -211,37 +225,42 @@ func (p *Plan) reach() []*node {
 
 // Story is a sequence of moves that a plan wants played.
 type Story struct {
+	Takes reports.Gravity // at most
+
 	edges  []*edge
 	claims []*pair
 }
 
-// Next returns a story with pairs that no other story has covered or is meant to cover. It returns
-// nil if there is none now; a story in progress may yet add some.
-func (p *Plan) Next() *Story {
+// Next returns a story with pairs that no other story has covered or is meant to cover. Those that
+// take least come first, and none takes as much as limit. Next returns nil if there is no story now;
+// one in progress may yet add some.
+func (p *Plan) Next(limit reports.Gravity) *Story {
 	all := p.reach()
-	for _, n := range all {
-		wanted := p.choose(n)
-		if wanted == nil {
-			continue
+	for takes := range limit {
+		for _, n := range all {
+			wanted := p.choose(n, takes)
+			if wanted == nil {
+				continue
+			}
+			s := &Story{Takes: takes}
+			for e := cheapest(all, wanted); e != nil; e = e.from.via {
+				s.edges = slices.Insert(s.edges, 0, e)
+			}
+			for _, e := range s.edges {
+				s.claim(e.pair)
+			}
+			p.extend(s)
+			return s
 		}
-		s := &Story{}
-		for e := cheapest(all, wanted); e != nil; e = e.from.via {
-			s.edges = slices.Insert(s.edges, 0, e)
-		}
-		for _, e := range s.edges {
-			s.claim(e.pair)
-		}
-		p.extend(s)
-		return s
 	}
 	return nil
 }
 
-// cheapest returns the edge with the same pair that is reached soonest.
+// cheapest returns the edge with the same pair that has the best path.
 func cheapest(nodes []*node, best *edge) *edge {
 	for _, n := range nodes {
 		for _, e := range n.edges {
-			if e.pair == best.pair && n.distance < best.from.distance {
+			if e.pair == best.pair && e.path().better(best.path()) {
 				best = e
 			}
 		}
@@ -256,10 +275,11 @@ func (p *Plan) extend(s *Story) {
 		if n.calm() && slices.ContainsFunc(s.edges, (*edge).injects) {
 			return // the checker forgives much after a fault, so this would test the situation less well
 		}
-		e := p.choose(n)
+		e := p.choose(n, s.Takes)
 		if e == nil && len(s.edges) < mostMoves-1 {
 			e = pick(p.rng, n.edges, func(e *edge) bool {
-				return e.leads() && e.move.cost == 0 && !e.move.general && !e.injects() && e.to.calm() == n.calm() && p.choose(e.to) != nil
+				quick := e.move.cost == 0 && !e.move.general && !e.injects() && e.takes <= s.Takes
+				return quick && e.leads() && e.to.calm() == n.calm() && p.choose(e.to, s.Takes) != nil
 			})
 		}
 		if e == nil {
@@ -282,11 +302,15 @@ func (s *Story) unclaim() {
 	}
 }
 
-// choose returns an untried move of a state, or nil. It prefers those after which a story goes on.
-func (p *Plan) choose(n *node) *edge {
+// choose returns an untried move of a state that takes at most so much, or nil. It prefers those after
+// which a story goes on.
+func (p *Plan) choose(n *node, most reports.Gravity) *edge {
+	if n.takes > most {
+		return nil
+	}
 	return cmp.Or(
-		pick(p.rng, n.edges, func(e *edge) bool { return e.pair.open() && e.leads() }),
-		pick(p.rng, n.edges, func(e *edge) bool { return e.pair.open() }),
+		pick(p.rng, n.edges, func(e *edge) bool { return e.takes <= most && e.pair.open() && e.leads() }),
+		pick(p.rng, n.edges, func(e *edge) bool { return e.takes <= most && e.pair.open() }),
 	)
 }
 
@@ -307,13 +331,14 @@ func pick(rng *rand.Rand, edges []*edge, condition func(*edge) bool) (picked *ed
 
 // followed returns how many moves happened as planned.
 func (s *Story) followed(t *Trace) (n int) {
-	for n < min(len(s.edges), len(t.Moves)) && t.Moves[n].Pair == s.edges[n].plain.name && !t.Moves[n].Missed {
+	for n < min(len(s.edges), len(t.Moves)) && t.Moves[n].Pair == s.edges[n].plain.name && !t.Moves[n].Missed && !t.Moves[n].Late {
 		n++
 	}
 	return n
 }
 
-// Learn ends a story, and covers the pairs that happened as planned.
+// Learn ends a story, and covers the pairs that happened as planned. If a move was late, the first pair
+// that is left stays missing for good: the caller has tried longer leases.
 func (p *Plan) Learn(s *Story, t *Trace) {
 	s.unclaim()
 	n := s.followed(t)
@@ -325,6 +350,12 @@ func (p *Plan) Learn(s *Story, t *Trace) {
 		}
 	}
 	if n == len(s.edges) {
+		return
+	}
+	if n < len(t.Moves) && t.Moves[n].Late {
+		if i := slices.IndexFunc(s.claims, (*pair).open); i >= 0 {
+			s.claims[i].unproved = attempts
+		}
 		return
 	}
 	if n == 0 || n < len(t.Moves) && t.Moves[n].Pair == s.edges[n].plain.name {

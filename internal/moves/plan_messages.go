@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/lockcheck/lockcheck/nemesis"
+	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -45,7 +46,7 @@ func (p *Plan) teaches(e *edge) bool {
 			return false
 		}
 	}
-	return !e.move.background || !(&ideal{&p.lock, s}).mustRenew(s.seats[e.actor]) && s.weight()+1 < p.weight
+	return !e.move.background || !(&ideal{Lock: &p.lock, state: s}).mustRenew(s.seats[e.actor]) && s.weight()+1 < p.weight
 }
 
 // disturb adds an edge for each way to disturb each known message of an edge.
@@ -100,7 +101,7 @@ func toAnyServer(messages []scenarios.Message) (all []scenarios.Message) {
 // addFaults adds each single fault at a message. These take a lease, so a message counts once for
 // a free lock and once for a held one. path names the message by all that came before it.
 func (p *Plan) addFaults(plain *edge, at scenarios.At, path string) {
-	m := ideal{&p.lock, plain.from.state}
+	m := ideal{Lock: &p.lock, state: plain.from.state}
 	own := m.seats[plain.actor]
 	if own.grip.lost() || m.together || m.some(isWaiting) {
 		return
@@ -110,7 +111,10 @@ func (p *Plan) addFaults(plain *edge, at scenarios.At, path string) {
 			continue
 		}
 		e := *plain
-		e.to, e.at, e.at.Fault = nil, at, k.Name
+		e.to, e.at, e.at.Fault, e.takes = nil, at, k.Name, max(e.takes, reports.OrdinaryFault)
+		if k.AtMessage.Holds {
+			e.takes = reports.LongDelay
+		}
 		e.pair = p.pairOf(fmt.Sprintf("%s at%s of %s when %s, taken %v", k.Name, path, e.move.name, own, m.taken()), k.Name+" at a message")
 		e.pair.of = e.move.name
 		e.from.edges = append(e.from.edges, &e)
@@ -125,7 +129,7 @@ func redundant(k nemesis.Kind, at scenarios.At) bool {
 // addOvertaking adds each whole move that another actor can make while a message waits. An actor
 // can overtake what its own client does in the background, too.
 func (p *Plan) addOvertaking(plain *edge, at scenarios.At, path string) {
-	m := ideal{&p.lock, plain.from.state}
+	m := ideal{Lock: &p.lock, state: plain.from.state}
 	for rival, a := range m.seats {
 		if a.grip == done {
 			a.grip = idle // as in the name of the plain pair

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/client"
 	_ "github.com/lockcheck/lockcheck/nemesis/network"
+	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -35,7 +36,7 @@ func perfect(s *Story) *Trace {
 // playAll plays a plan to its end, and returns the stories.
 func playAll(t *testing.T, p *Plan, play func(*Story) *Trace) (all []*scenarios.Scenario) {
 	t.Helper()
-	for s := p.Next(); s != nil; s = p.Next() {
+	for s := p.Next(reports.Narrow); s != nil; s = p.Next(reports.Narrow) {
 		if all = append(all, p.Scenario(s)); len(all) > 20000 {
 			t.Fatal("the plan does not end")
 		}
@@ -121,7 +122,7 @@ func TestAPlanDoesWithoutWhatNeverHappens(t *testing.T) {
 
 func TestStoriesThatProveNothingLeaveTheirPairsMissing(t *testing.T) {
 	p := NewPlan(lockWith("lease"), 1)
-	for s := p.Next(); s != nil; s = p.Next() {
+	for s := p.Next(reports.Narrow); s != nil; s = p.Next(reports.Narrow) {
 		if s.edges[len(s.edges)-1].move.name == "race" {
 			p.Drop(s)
 		} else {
@@ -141,7 +142,7 @@ func TestALongerSearchNeverRunsOutOfStories(t *testing.T) {
 		p.Extend()
 		playAll(t, p, perfect)
 	}
-	if p.Extend(); p.Next() == nil || p.Coverage().Covered <= gate {
+	if p.Extend(); p.Next(reports.Narrow) == nil || p.Coverage().Covered <= gate {
 		t.Errorf("the gate covers %d pairs, and a longer search %+v", gate, p.Coverage())
 	}
 }

@@ -178,6 +178,7 @@ func (s state) situation(actor int) string {
 type ideal struct {
 	*Lock
 	state
+	byHand bool // the story comes from a file, and not from a plan
 }
 
 // some reports whether any actor meets a condition.
@@ -275,10 +276,13 @@ func (m *ideal) pass(halves int) {
 	}
 }
 
-// end removes an actor's process. Its grant stays until the lease is over.
-func (m *ideal) end(i int) {
-	if a := m.seats[i]; a.grants > 0 && a.grip != superseded && m.can(client.CanLease) {
+// end removes an actor's process. It reports whether that leaves a grant, which stays until its lease is over.
+func (m *ideal) end(i int) (left bool) {
+	a := m.seats[i]
+	left = a.grants > 0 && a.grip != superseded && m.can(client.CanLease)
+	if left {
 		m.left = seat{grip: a.grip, shared: a.shared}
 	}
 	m.seats[i] = seat{health: down}
+	return left
 }

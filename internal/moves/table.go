@@ -24,6 +24,7 @@ type move struct {
 	inProcess        bool // the plan also has it for actors that share a process
 
 	when func(m *ideal, a seat) bool // a is the zero value for general moves
+	also func(m *ideal, a seat) bool // when it adds nothing to a plan, but a written story may have it; may be nil
 	do   func(p *player, actor int)
 }
 
@@ -48,6 +49,7 @@ var (
 	partition = fault{kind: "partition"}
 	clock     = fault{kind: "clock"}
 	restart   = fault{kind: "restart", onServers: true}
+	outage    = fault{kind: "kill", onServers: true} // available wherever restart is
 	isolate   = fault{kind: "partition", onServers: true}
 )
 
@@ -68,10 +70,12 @@ func init() {
 		}, {
 			name: "wait", summary: "waits for the lock, for as many leases as it takes", cost: 1, talks: true, inProcess: true,
 			when: func(m *ideal, a seat) bool { return asks(m, a) && !m.admits(false) },
+			also: asks,
 			do:   func(p *player, i int) { p.wait(i, false) },
 		}, {
 			name: "wait-shared", summary: "waits for the lock as a reader", needs: client.CanShare, cost: 1, talks: true, inProcess: true,
 			when: func(m *ideal, a seat) bool { return asks(m, a) && !m.admits(true) },
+			also: asks,
 			do:   func(p *player, i int) { p.wait(i, true) },
 		}, {
 			name: "give-up", summary: "waits for a fifth of a lease, and gives up", needs: client.CanWait, cost: 1, inProcess: true,
@@ -104,6 +108,7 @@ func init() {
 		}, {
 			name: "release-again", summary: "releases the lock a second time", inProcess: true,
 			when: func(_ *ideal, a seat) bool { return a.grip == done && a.health.connected() },
+			also: asks,
 			do:   (*player).release,
 		}, {
 			name: "forget", summary: "has finished without releasing, and asks for the lock again after its lease", needs: client.CanLease, inProcess: true,
@@ -141,6 +146,7 @@ func init() {
 		{
 			name: "linger", summary: "a little more than half a lease passes", general: true, inProcess: true,
 			when: func(m *ideal, _ seat) bool { return m.some(m.lapses) },
+			also: always,
 			do:   func(p *player, _ int) { p.pass(1) },
 		}, {
 			name: "outlast", summary: "more than a lease passes, and nobody renews on request", general: true, inProcess: true,
@@ -149,39 +155,56 @@ func init() {
 					return a.grip == holds && m.lapses(a) || !a.health.connected() && a.grip == waits || a.grip == done && m.can(client.CanKeep)
 				})
 			},
-			do: func(p *player, _ int) { p.pass(2) },
+			also: always,
+			do:   func(p *player, _ int) { p.pass(2) },
 		},
 
 		// Nodes.
 		{
 			name: "shut-down", summary: "is asked to close, and ends", cost: 2,
 			when: func(_ *ideal, a seat) bool { return a.health == up && a.grip != done },
+			also: unharmed,
 			do:   (*player).shutDown,
 		}, {
 			name: "die", summary: "is killed", fault: kill, cost: 1,
-			when: engaged,
+			when: func(m *ideal, a seat) bool { return engaged(m, a) || a == seat{} && m.weight() <= 1 },
+			also: func(_ *ideal, a seat) bool { return a.health != down },
 			do:   (*player).die,
 		}, {
 			name: "start", summary: "starts again, whoever holds the lock",
 			when: func(_ *ideal, a seat) bool { return a.health == down },
 			do:   (*player).start,
 		}, {
+			name: "start-cut-off", summary: "starts again and asks for the lock, while the servers refuse its connections", fault: partition, cost: 1,
+			when: func(_ *ideal, a seat) bool { return a.health == down },
+			do:   (*player).startCutOff,
+		}, {
+			name: "start-first", summary: "starts again and asks for the lock, while all servers are down", fault: restart, cost: 1,
+			when: func(m *ideal, a seat) bool {
+				return a.health == down && len(m.askers()) == players-1 && m.left.grip == idle && !m.minority
+			},
+			do: (*player).startFirst,
+		}, {
 			name: "freeze", summary: "is frozen", fault: pause, cost: 1,
 			when: engaged,
+			also: unharmed,
 			do:   func(p *player, i int) { p.harm(i, frozen, pause, nil) },
 		}, {
 			name: "cut", summary: "is cut off from the servers: its traffic is held", fault: partition, cost: 1,
 			when: engaged,
+			also: unharmed,
 			do:   (*player).cut,
 		}, {
 			name: "split", summary: "reaches only a minority of the servers, if any, and the others only the majority", fault: partition, divides: true, cost: 2,
 			when: func(m *ideal, a seat) bool {
 				return a.health == up && a.grip != done && !m.minority && !m.some(isApart)
 			},
-			do: (*player).split,
+			also: func(m *ideal, a seat) bool { return unharmed(m, a) && !m.minority && !m.some(isApart) },
+			do:   (*player).split,
 		}, {
 			name: "reset", summary: "loses its connections, and may open new ones", fault: reset, cost: 2,
 			when: func(_ *ideal, a seat) bool { return a.health == up && a.grip != done },
+			also: unharmed,
 			do:   (*player).reset,
 		}, {
 			name: "clock-ahead", summary: "has its clock set two leases ahead", fault: clock, cost: 2,
@@ -219,7 +242,7 @@ func init() {
 
 		{
 			name: BeginAgain, summary: "ends the story, and begins another one with a new lock and the same processes", general: true, cost: never, inProcess: true,
-			when: func(*ideal, seat) bool { return true },
+			when: always,
 			do:   (*player).beginAgain,
 		},
 	}
@@ -231,6 +254,8 @@ const BeginAgain = "begin-again"
 // never is the cost of a move that no plan has.
 const never = 1000
 
+func always(*ideal, seat) bool       { return true }
+func unharmed(_ *ideal, a seat) bool { return a.health == up || a.health == shaken }
 func asks(_ *ideal, a seat) bool     { return a.grip.free() && a.health.connected() }
 func believes(_ *ideal, a seat) bool { return a.grants > 0 && a.health <= apart }
 func engaged(_ *ideal, a seat) bool  { return a.health == up && (a.grip.stands() || a.grip == waits) }
@@ -274,5 +299,5 @@ func (m *ideal) allows(mv *move, actor int) bool {
 	if actor >= 0 {
 		a = m.seats[actor]
 	}
-	return m.offers(mv) && (mv.inProcess || !m.together) && mv.when(m, a)
+	return m.offers(mv) && (mv.inProcess || !m.together) && (mv.when(m, a) || m.byHand && mv.also != nil && mv.also(m, a))
 }

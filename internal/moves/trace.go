@@ -20,8 +20,7 @@ const (
 // Trace is what a plan learns from a story.
 type Trace struct {
 	Lock  Lock   `json:"lock"`
-	Moves []Made `json:"moves"`          // fewer than the scenario has, if the story was cut short
-	Late  bool   `json:"late,omitempty"` // a lease ended when the story did not mean it to
+	Moves []Made `json:"moves"` // fewer than the scenario has, if the story was cut short
 	// Outlived means that the lock was still refused long after an undisturbed holder's lease.
 	Outlived bool `json:"outlived,omitempty"`
 }
@@ -31,7 +30,13 @@ type Made struct {
 	Pair     string              `json:"pair,omitempty"`   // the situation and the move; "" if the move was not possible
 	Messages []scenarios.Message `json:"messages"`         // nil if they are not known, or may differ next time
 	Missed   bool                `json:"missed,omitempty"` // the message to disturb never came
+	// Late means that the machine took so long that a lease ended during the move, or just before it.
+	// The move was then not tested in its situation.
+	Late bool `json:"late,omitempty"`
 }
+
+// Late reports whether a move was late.
+func (t *Trace) Late() bool { return slices.ContainsFunc(t.Moves, func(m Made) bool { return m.Late }) }
 
 // TraceOf returns the trace in the history of a story, or nil if the story never began.
 func TraceOf(h *history.History) (t *Trace) {

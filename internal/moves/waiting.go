@@ -75,5 +75,6 @@ func (p *player) giveUp(i int) {
 	}
 	wait := p.leases(shortWait)
 	p.begin(i, p.repeat(acquire(p.key, false, wait), 0), func(answer history.Event) { p.accept(i, answer, false, waited) })
-	p.await(i, wait)
+	p.idle(wait, nil)
+	p.await(i, 0)
 }

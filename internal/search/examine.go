@@ -9,9 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/batch"
-	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/moves"
 	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/internal/virtual/bubble"
@@ -50,25 +48,25 @@ const repeats = 3
 const shrinkTime = time.Minute
 
 // examine shrinks a story that has failed, and confirms it on new processes. It returns nil unless
-// the failure returns reliably; returned says whether it did at all.
-func (t *telling) examine(ctx context.Context, j *job, symptom string) (_ *Finding, returned bool, err error) {
+// the failure returns reliably. again counts the runs of the whole story.
+func (t *telling) examine(ctx context.Context, j *job, symptom string) (_ *Finding, again Rate, err error) {
 	// Kept processes keep what earlier stories did to them.
 	for _, whole := range slices.Compact([]*scenarios.Scenario{j.scenario, joined(j.earlier, j.scenario)}) {
 		runs, err := t.show(ctx, symptom, false, slices.Repeat([]*scenarios.Scenario{whole}, repeats))
 		if err != nil || ctx.Err() != nil {
-			return nil, false, err
+			return nil, again, err
 		}
 		hits := len(slices.DeleteFunc(runs, isMiss))
-		returned = hits > 0
+		again.Hits, again.Runs = again.Hits+hits, again.Runs+repeats
 		if 2*hits > repeats {
 			f, err := t.reduce(ctx, whole, j.played.Run, symptom)
-			return f, f != nil, err
+			return f, again, err
 		}
-		if returned || slices.ContainsFunc(t.rare, func(r *rarity) bool { return r.symptom == symptom }) {
+		if hits > 0 || slices.ContainsFunc(t.rare, func(r *rarity) bool { return r.symptom == symptom }) {
 			break // it is a matter of luck, not of earlier stories
 		}
 	}
-	return nil, returned, nil
+	return nil, again, nil
 }
 
 // reduce returns the finding for the smallest part of a story that is confirmed, or nil.
@@ -88,39 +86,6 @@ func (t *telling) reduce(ctx context.Context, whole *scenarios.Scenario, like *r
 		})
 	}
 	return f, err
-}
-
-// certain reports whether a story has failed in a way that no slow machine can explain.
-func (t *telling) certain(j *job) bool {
-	r := j.played.Run
-	if t.virtual || r.Status != reports.Violation {
-		// A client that exits on purpose may do so because of the story before.
-		return t.virtual || len(verdict.Crashes(r)) > 0 && !slices.Contains(t.lock.Can, client.CanExit)
-	}
-	p := r.Primary()
-	return checker.ServiceBreaks(p.Name) || p.Name == checker.Mutex && p.Culprit == checker.Service
-}
-
-// rarity is a real failure that does not return reliably on new processes. It becomes a finding at the
-// end of the search, unless a later story shows the same more reliably.
-type rarity struct {
-	*job
-	symptom  string
-	examined int
-}
-
-// mostExaminations limits the stories that are examined for one rarity.
-const mostExaminations = 8
-
-// finding returns the rarity as it happened.
-func (t *telling) finding(rare *rarity) (*Finding, error) {
-	r, err := rare.played.Keep()
-	if err != nil {
-		return nil, err
-	}
-	f := newFinding(batch.Case{Scenario: rare.scenario, Spec: t.specOf(rare.scenario)}, r)
-	f.symptom = rare.symptom
-	return f, nil
 }
 
 func isHit(r *reports.Run) bool  { return r != nil }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/verdict"
+	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -97,7 +98,7 @@ func (l *lanes) play(ctx context.Context, sc *scenarios.Scenario, nodes int) (_ 
 	l.adapt(err != nil || l.pace.lags(sc.TTL.Time, verdict.Stall(played.History), typicalOperation(played.History)))
 	earlier = one.earlier
 	one.earlier = append(slices.Clone(earlier[max(0, len(earlier)-remembered+1):]), sc)
-	if one.Spoilt() {
+	if one.Spoilt() || err == nil && played.Status == reports.Violation { // later stories must not be blamed for what it has broken
 		l.discard(one)
 		return played, earlier, err
 	}

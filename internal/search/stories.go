@@ -26,6 +26,8 @@ const (
 	// mostFailures ends a search for a lock that fails all the time. Such stories are slow.
 	mostFailures = 25
 	virtualRoom  = 8 // stories in progress in virtual time
+	// overtime is how long stories and their examination may go on in real time when the budget is used up.
+	overtime = 3 * time.Second
 )
 
 // leaseFactors has an entry for each time that a story is played, if it was too slow for its lease.
@@ -35,8 +37,8 @@ var leaseFactors = []time.Duration{1, 1, 4, 4, 12}
 type Stories struct {
 	Spec run.Spec // with run.VirtualRuntime, the stories run in virtual time
 	// Plan says how to make runs. Parallel limits the lanes, and 0 leaves that to the
-	// search. A Budget ends the search early, or extends the plan. FailFast ends it at the first
-	// finding that is not inconclusive.
+	// search. A Budget ends the search early, or extends the plan. With FailFast, only stories
+	// that may show something graver follow a finding that is not inconclusive.
 	Plan batch.Plan
 	// Within ends the search early, and never extends the plan; 0 means no limit.
 	Within time.Duration
@@ -51,10 +53,10 @@ type Stories struct {
 
 // Result is the result of generated stories.
 type Result struct {
-	Findings []*Finding        // one for each cause that the baseline does not know
+	Findings []*Finding        // one for each cause that the baseline does not know, the gravest first
 	Coverage *reports.Coverage // nil if no story could be played
 	// Summary stands for all stories that passed, and has the coverage. It has no folder, and is nil
-	// if no story passed.
+	// if no story was played, or if none passed and there are findings.
 	Summary *reports.Run
 	Cut     bool // the search ended because of its findings
 }
@@ -72,7 +74,9 @@ type telling struct {
 	keys    *rand.Rand
 	again   []*job // stories to play once more
 	rare    []*rarity
+	opening *Finding // the failure of the first story, or nil
 	total   tally
+	narrow  int // failed stories that show only a late grant
 }
 
 // job is a story to play.
@@ -87,8 +91,8 @@ type job struct {
 	ended    bool // only in virtual time
 }
 
-// Run plays the stories. It calls found with each finding, as soon as that is shrunk and confirmed.
-// The result is valid even after an error.
+// Run plays the stories. It calls found with each finding, as soon as that is shrunk and confirmed. A
+// narrow finding and those that could not be confirmed come at the end. The result is valid even after an error.
 func (s Stories) Run(ctx context.Context, found func(*Finding)) (_ Result, err error) {
 	began := time.Now()
 	t := &telling{Stories: s, virtual: s.Spec.Runtime == run.VirtualRuntime, keys: rand.New(rand.NewPCG(uint64(s.Spec.Seed), 1))}
@@ -111,15 +115,12 @@ func (s Stories) Run(ctx context.Context, found func(*Finding)) (_ Result, err e
 		defer func() { err = errors.Join(err, t.lanes.close()) }()
 	}
 	err = t.explore(ctx, began, found)
-	for _, rare := range t.rare {
-		f, unkept := t.finding(rare)
-		err = errors.Join(err, unkept)
-		if f != nil {
-			t.report(f, found)
-		}
-	}
+	err = errors.Join(err, t.reportRest(found))
+	t.Cut = t.Cut || t.limit() < reports.Narrow
 	t.Coverage = t.total.coverage(t.lock, t.plan.Coverage())
-	t.Summary = t.total.summary(t.lock, t.Coverage, time.Since(began))
+	if t.Coverage.Passed() > 0 || len(t.Findings) == 0 {
+		t.Summary = t.total.summary(t.lock, t.Coverage, time.Since(began))
+	}
 	return t.Result, err
 }
 
@@ -165,7 +166,15 @@ func (t *telling) open(ctx context.Context) error {
 		}
 		t.lock, t.alone = trace.Learnt().WithFaults(t.Faults), typicalOperation(r.History)
 		t.lock.OneService = t.Spec.OneService()
-		t.plan, removed = moves.NewPlan(t.lock, t.Spec.Seed), os.RemoveAll(r.Dir)
+		t.plan = moves.NewPlan(t.lock, t.Spec.Seed)
+		if r.Status == reports.Violation && len(t.lock.Assumed) == 0 && !verdict.MayBeTooSlow(r) {
+			kept := *r // with its history
+			kept.Summary, kept.Seen = describe(c.Scenario), &reports.Rate{Hits: 1, Runs: 1}
+			t.opening = newFinding(c, &kept)
+			t.opening.symptom, _ = symptomOf(r)
+			return
+		}
+		removed = os.RemoveAll(r.Dir)
 	})
 	if t.lock.Permits > moves.MostPermits {
 		t.plan, err = nil, fmt.Errorf("the semaphore has %d permits, and stories can fill at most %d: test it with fewer", t.lock.Permits, moves.MostPermits)
@@ -174,12 +183,15 @@ func (t *telling) open(ctx context.Context) error {
 }
 
 // explore keeps as many stories in progress as there is room for.
-func (t *telling) explore(ctx context.Context, began time.Time, found func(*Finding)) (err error) {
-	var playing []*job // in the order in which they began
+func (t *telling) explore(outer context.Context, began time.Time, found func(*Finding)) (err error) {
+	ctx, stop := context.WithCancel(outer)
+	defer stop()
+	budget := cmp.Or(t.Plan.Budget, t.Within)
+	var deadline *time.Timer // set when the first story has ended, so that each search has a result
+	var playing []*job       // in the order in which they began
 	ended := make(chan *job, max(mostLanes, t.room()))
 	for {
-		limit := cmp.Or(t.Plan.Budget, t.Within)
-		hasTime := limit == 0 || time.Since(began) < limit || t.total.Stories+len(playing) < fewestTrials
+		hasTime := budget == 0 || time.Since(began) < budget || t.total.Stories+len(playing) < fewestTrials
 		goOn := err == nil && ctx.Err() == nil && !t.Cut && hasTime
 		if goOn && len(playing) < t.room() {
 			if j := t.next(); j != nil {
@@ -187,15 +199,26 @@ func (t *telling) explore(ctx context.Context, began time.Time, found func(*Find
 				go func() { t.play(ctx, j); ended <- j }()
 				continue
 			}
+			if t.limit() < reports.Narrow && !slices.ContainsFunc(playing, t.matters) {
+				t.Cut = true
+			}
+		}
+		if t.Cut {
+			stop()
 		}
 		switch {
 		case len(playing) > 0:
 			j := t.await(playing, ended)
 			playing = slices.DeleteFunc(playing, func(other *job) bool { return other == j })
-			if err == nil && ctx.Err() == nil && !t.Cut {
+			if budget > 0 && !t.virtual && deadline == nil {
+				deadline = time.AfterFunc(max(0, budget-time.Since(began))+overtime, stop)
+				defer deadline.Stop()
+			}
+			stopped := ctx.Err() != nil && (j.err != nil || !j.played.Status.Conclusive())
+			if err == nil && outer.Err() == nil && !t.Cut && !stopped && t.matters(j) {
 				err = t.count(ctx, j, found)
 			}
-		case goOn && t.Plan.Budget > 0 && t.total.Stories > 0:
+		case goOn && t.Plan.Budget > 0 && t.total.Stories > 0 && !(t.Plan.FailFast && t.decided()):
 			t.total.gate = cmp.Or(t.total.gate, new(t.plan.Coverage()))
 			t.plan.Extend()
 		default:
@@ -225,14 +248,15 @@ func (t *telling) room() int {
 
 // next returns the story to play next, or nil.
 func (t *telling) next() (j *job) {
+	t.again = slices.DeleteFunc(t.again, func(j *job) bool { return !t.matters(j) })
 	if len(t.again) > 0 {
 		j, t.again = t.again[0], t.again[1:]
-	} else if story := t.plan.Next(); story != nil {
+	} else if story := t.plan.Next(t.limit()); story != nil {
 		j = &job{Story: story}
 	} else {
 		return nil
 	}
-	j.scenario = t.complete(t.plan.Scenario(j.Story), min(t.lease*leaseFactors[j.attempt], max(t.lease, batch.LongestLease)))
+	j.scenario = t.complete(t.plan.Scenario(j.Story), t.leaseOf(leaseFactors[j.attempt]))
 	j.scenario.Summary = describe(j.scenario)
 	return j
 }
@@ -255,6 +279,19 @@ func (t *telling) retry(j *job) bool {
 	return true
 }
 
+// lengthen plays a story once more with the next longer lease, and reports whether there is one.
+func (t *telling) lengthen(j *job) bool {
+	attempt := slices.IndexFunc(leaseFactors, func(factor time.Duration) bool { return t.leaseOf(factor) > j.scenario.TTL.Time })
+	if attempt >= 0 {
+		t.again = append(t.again, &job{Story: j.Story, attempt: attempt})
+	}
+	return attempt >= 0
+}
+
+func (t *telling) leaseOf(factor time.Duration) time.Duration {
+	return min(t.lease*factor, max(t.lease, batch.LongestLease))
+}
+
 // count handles a story that has ended.
 func (t *telling) count(ctx context.Context, j *job, found func(*Finding)) error {
 	switch {
@@ -273,6 +310,7 @@ func (t *telling) count(ctx context.Context, j *job, found func(*Finding)) error
 	r := j.played.Run
 	trace := cmp.Or(moves.TraceOf(r.History), &moves.Trace{})
 	symptom, known := symptomOf(r)
+	t.total.begin(r)
 	t.total.Stories++
 	if t.Plan.Follow != nil { // stories are too short to watch, so they only count
 		t.Plan.Follow(batch.Case{Scenario: j.scenario, Spec: t.Spec}, 0).End("", r.Status == reports.Violation && !known, !r.Status.Conclusive())
@@ -280,10 +318,10 @@ func (t *telling) count(ctx context.Context, j *job, found func(*Finding)) error
 	switch {
 	case symptom == "" || known:
 		t.total.add(r, symptom)
-		if trace.Late && t.retry(j) {
+		if trace.Late() && t.lengthen(j) {
 			return nil
 		}
-	case slices.ContainsFunc(t.Findings, func(f *Finding) bool { return f.symptom == symptom }):
+	case slices.ContainsFunc(t.Findings, func(f *Finding) bool { return f.symptom == symptom && f.Run.Gravity() <= r.Gravity() }):
 		t.total.Failed++
 	case symptom == inconclusive && j.attempt == 0 && t.retry(j):
 		t.total.Unproved++
@@ -295,6 +333,7 @@ func (t *telling) count(ctx context.Context, j *job, found func(*Finding)) error
 		}
 		if !failed {
 			t.total.addUnconfirmed(r)
+			t.total.unexamined = t.total.unexamined || ctx.Err() != nil && r.Status == reports.Violation
 			if !t.retry(j) {
 				t.plan.Drop(j.Story)
 			}
@@ -303,47 +342,29 @@ func (t *telling) count(ctx context.Context, j *job, found func(*Finding)) error
 		t.total.Failed++
 		t.total.note(r, symptom)
 	}
+	if r.Gravity() == reports.Narrow {
+		t.narrow++
+	}
 	t.plan.Learn(j.Story, trace)
-	t.Cut = t.seenEnough()
+	t.Cut = !t.Exhaustive && t.total.Failed-t.narrow >= mostFailures
 	return nil
 }
 
-// seenEnough reports whether failures end the search. FailFast ignores an inconclusive
-// finding, because a later story often shows the violation behind it.
-func (t *telling) seenEnough() bool {
-	decided := slices.ContainsFunc(t.Findings, func(f *Finding) bool { return f.symptom != inconclusive })
-	return decided && t.Plan.FailFast || !t.Exhaustive && t.total.Failed >= mostFailures
+// decided reports whether a finding is conclusive. FailFast ignores the others, because a later story
+// often shows the violation behind them.
+func (t *telling) decided() bool {
+	return slices.ContainsFunc(t.Findings, func(f *Finding) bool { return f.symptom != inconclusive })
 }
 
-// suspect handles a story with a symptom that no finding has, and reports whether it has really failed.
-func (t *telling) suspect(ctx context.Context, j *job, symptom string, found func(*Finding)) (failed bool, err error) {
-	same := func(r *rarity) bool { return r.symptom == symptom }
-	i := slices.IndexFunc(t.rare, same)
-	if i >= 0 {
-		rare := t.rare[i]
-		if t.certain(j) && len(j.scenario.Moves) < len(rare.scenario.Moves) {
-			rare.job = j
-		}
-		rare.examined++
-		if rare.examined >= mostExaminations {
-			return true, nil
+// limit returns what a story must take less than, to be worth playing.
+func (t *telling) limit() reports.Gravity {
+	limit := reports.Narrow
+	for _, f := range t.Findings {
+		if t.Plan.FailFast && f.symptom != inconclusive {
+			limit = min(limit, f.Run.Gravity())
 		}
 	}
-	f, returned, err := t.examine(ctx, j, symptom)
-	switch {
-	case f != nil:
-		t.rare = slices.DeleteFunc(t.rare, same)
-		t.report(f, found)
-	case i >= 0:
-	case t.certain(j) || returned && symptom != failure && symptom != inconclusive && !verdict.MayBeTooSlow(j.played.Run):
-		t.rare = append(t.rare, &rarity{job: j, symptom: symptom})
-	default:
-		return false, err
-	}
-	return true, err
+	return limit
 }
 
-func (t *telling) report(f *Finding, found func(*Finding)) {
-	t.Findings = append(t.Findings, f)
-	found(f)
-}
+func (t *telling) matters(j *job) bool { return j.Takes < t.limit() }

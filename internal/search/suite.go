@@ -95,7 +95,7 @@ func (s *Suite) Run(ctx context.Context, show Display, done func(*reports.Run, b
 	p.Follow = show.Follow
 	outcome, err := s.runScenarios(ctx, p, until, show, done)
 	if err == nil && !outcome.Cut {
-		outcome.Cut, err = s.tellStories(ctx, p, show, done)
+		outcome.Cut, err = s.tellStories(ctx, p, until, show, done)
 	}
 	return outcome, err
 }
@@ -131,15 +131,15 @@ func (s *Suite) runScenarios(ctx context.Context, p batch.Plan, until time.Time,
 }
 
 // tellStories plays the generated stories of each case, and reports whether findings cut them short.
-// The cases share the budget evenly.
-func (s *Suite) tellStories(ctx context.Context, p batch.Plan, show Display, done func(*reports.Run, batch.Judgement)) (cut bool, err error) {
+// If there is a budget, they share the time that is left of it evenly.
+func (s *Suite) tellStories(ctx context.Context, p batch.Plan, until time.Time, show Display, done func(*reports.Run, batch.Judgement)) (cut bool, err error) {
 	cases := slices.DeleteFunc(slices.Clone(p.Cases), func(c batch.Case) bool { return !c.Generated() })
 	p.Parallel, p.Command = s.SinglesParallel, nil
 	for i := range len(cases) * p.Repeat {
 		c, deadline := cases[i/p.Repeat], time.Time{}
 		c.Spec.Seed += int64(i % p.Repeat)
-		p.Budget = s.Budget / time.Duration(len(cases))
-		if p.Budget > 0 {
+		if s.Budget > 0 {
+			p.Budget = max(1, time.Until(until)/time.Duration(len(cases)*p.Repeat-i))
 			deadline = time.Now().Add(p.Budget)
 		}
 		show.Expect(0, deadline)

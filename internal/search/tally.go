@@ -19,16 +19,23 @@ type tally struct {
 	sum     *reports.Run    // of the stories that passed
 	crowded bool            // see verdict.Crowded
 	gate    *moves.Coverage // of the plan before it was extended; nil until then
+
+	unexamined bool // the time was over before an unconfirmed violation had been played again
 }
 
-// add counts a story that passed, or that has only a known symptom.
-func (t *tally) add(r *reports.Run, known string) {
+// begin describes the sum of all stories like the first of them.
+func (t *tally) begin(r *reports.Run) {
 	if t.sum == nil {
 		t.sum = &reports.Run{
 			Schema: r.Schema, Scenario: r.Scenario, Backend: r.Backend, Resource: r.Resource, Runtime: r.Runtime, TTL: r.TTL, Seed: r.Seed, Repeat: r.Repeat,
 			Status: reports.Pass, Gate: r.Gate, Versions: r.Versions, Properties: map[string]*checker.Property{},
 		}
 	}
+}
+
+// add counts a story that passed, or that has only a known symptom.
+func (t *tally) add(r *reports.Run, known string) {
+	t.begin(r)
 	sum := t.sum
 	t.crowded = t.crowded || verdict.Crowded(r.History)
 	sum.Operations, sum.Grants = sum.Operations+r.Operations, sum.Grants+r.Grants
@@ -89,22 +96,27 @@ func (t *tally) coverage(lock moves.Lock, plan moves.Coverage) *reports.Coverage
 	return &c
 }
 
-// summary returns the run that stands for all stories that passed, or nil if none did.
+// summary returns the run that stands for all stories that passed, or nil if none was played.
 func (t *tally) summary(lock moves.Lock, c *reports.Coverage, took time.Duration) *reports.Run {
 	if t.sum == nil {
 		return nil
 	}
 	r := t.sum
-	if !t.crowded && (lock.Permits > 1 || slices.Contains(lock.Can, client.CanShare)) {
-		r.Status, r.Reasons = reports.Inconclusive, []string{"the lock never had as many holders at once as it declares that it allows"}
+	switch {
+	case t.unexamined:
+		r.Reasons = []string{"a story showed a violation that a slow machine may explain, and the budget left no time to find out: use a longer --budget"}
+	case c.Passed() == 0:
+		r.Reasons = []string{"no story proved anything"}
+	case !t.crowded && (lock.Permits > 1 || slices.Contains(lock.Can, client.CanShare)):
+		r.Reasons = []string{"the lock never had as many holders at once as it declares that it allows"}
+	}
+	if len(r.Reasons) > 0 {
+		r.Status = reports.Inconclusive
 	}
 	r.Coverage, r.Duration, r.Summary = c, took, "Generated stories"
 	r.Excused = slices.DeleteFunc(r.Excused, func(name string) bool { return slices.Contains(r.Known, name) })
 	if names := lock.Undeclared(); len(names) > 0 {
 		r.Skipped = append(r.Skipped, "the capabilities "+strings.Join(names, ", ")+" (the client does not declare them)")
-	}
-	if slices.Contains(lock.Can, client.CanNotify) && !slices.Contains(lock.Can, client.CanDeadline) {
-		r.Skipped = append(r.Skipped, "whether a holder learns of its loss while it is still cut off (scenario cut-holder)")
 	}
 	if names := lock.Unavailable(); len(names) > 0 {
 		r.Skipped = append(r.Skipped, "the moves "+strings.Join(names, ", ")+" (not available here)")

@@ -20,8 +20,17 @@ type Fault struct {
 	Proof   nemesis.Proof // proof that the fault took effect
 	Healed  nemesis.Proof // proof that the fault is over
 
-	minority bool // it takes away only a minority of the servers
+	marks []Mark
 }
+
+// Mark tells the checker something about a fault that its kind and its targets do not show.
+type Mark string
+
+// Marks, which are fields in the events of a fault.
+const (
+	Minority Mark = "minority" // it takes away only a minority of the servers, so the lock must go on working
+	Divides  Mark = "divides"  // it also cuts links between servers, so they may elect a leader
+)
 
 // faults knows which faults are in effect, and whom faults have hit.
 type faults struct {
@@ -114,17 +123,8 @@ func (s *Stage) Target(kind nemesis.Kind, name string) (nemesis.Target, error) {
 // Inject injects a fault on the nodes of actors and servers. If the fault cannot prove that it took
 // effect, the error is inconclusive. Inject may return both a fault and an error. The stage heals
 // the fault when it ends, unless the caller has done so.
-func (s *Stage) Inject(ctx context.Context, name string, params map[string]string, on []string) (*Fault, error) {
-	return s.injectNamed(ctx, &Fault{}, name, params, on)
-}
-
-// LoseMinority is like Inject, for a fault that takes away only a minority of the servers. The
-// history says so, because the lock must go on working.
-func (s *Stage) LoseMinority(ctx context.Context, name string, params map[string]string, on []string) (*Fault, error) {
-	return s.injectNamed(ctx, &Fault{minority: true}, name, params, on)
-}
-
-func (s *Stage) injectNamed(ctx context.Context, f *Fault, name string, params map[string]string, on []string) (_ *Fault, err error) {
+func (s *Stage) Inject(ctx context.Context, name string, params map[string]string, on []string, marks ...Mark) (_ *Fault, err error) {
+	f := &Fault{marks: marks}
 	if f.Kind, err = nemesis.Find(name); err != nil {
 		return nil, err
 	}
@@ -207,8 +207,8 @@ func (s *Stage) noteFault(f *Fault, t history.Type, proof nemesis.Proof, failure
 	if f.Kind.MayEndClients {
 		value["may_end"] = true
 	}
-	if f.minority {
-		value["minority"] = true
+	for _, mark := range f.marks {
+		value[string(mark)] = true
 	}
 	if proof != "" {
 		value["proof"] = proof

@@ -26,7 +26,7 @@ type Stage interface {
 	Servers() []string
 	NodeOf(name string) string
 	Leader(ctx context.Context, except ...string) (string, error)
-	Inject(ctx context.Context, kind string, params map[string]string, on []string) (*stage.Fault, error)
+	Inject(ctx context.Context, kind string, params map[string]string, on []string, marks ...stage.Mark) (*stage.Fault, error)
 	Heal(context.Context, *stage.Fault) error
 	CountAnswers(actor string, wanted int) (*proxy.Tally, error)
 	CountServers(context.Context)

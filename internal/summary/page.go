@@ -92,6 +92,8 @@ type findingView struct {
 	checker.Story
 	ID, Class   string
 	Where, Also string
+	Takes       string
+	Seen        *reports.Rate
 	Further     []string // reasons and crashes besides the story
 	Diagram     template.HTML
 	Again, Link string
@@ -108,7 +110,7 @@ func (s *Summary) Page() (string, error) {
 	if s.Program != "" {
 		v.Lock = s.Program + " on " + v.Lock
 	}
-	if v.Verdict, v.Meaning = s.verdict(); s.Status == reports.Pass && (s.Stopped || s.known) {
+	if v.Verdict, v.Meaning = s.verdict(); s.Status == reports.Pass && (s.Stopped || s.known || s.partTested() != "") {
 		v.Class = string(reports.Inconclusive)
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.versions)) {
@@ -134,6 +136,7 @@ func (s *Summary) anchor(f *finding) string {
 func (s *Summary) viewOf(f *finding, withDiagram bool) (findingView, error) {
 	r := f.run
 	v := findingView{Story: r.Story(), ID: s.anchor(f), Class: string(r.Status), Where: nameOf(r), Also: strings.Join(f.also, "; "), Again: r.Replay, Further: f.more}
+	v.Takes, v.Seen = r.Takes, r.Seen
 	if len(s.locks) > 1 {
 		v.Where += ", on " + r.Backend
 	}

@@ -45,7 +45,7 @@ type counts struct{ Passed, Failed, Inconclusive, Errors, Repeated int }
 // finding stands for the runs that did not pass for one reason.
 type finding struct {
 	id   string
-	run  *reports.Run // the first one, with its events
+	run  *reports.Run // the first of the gravest, with its events
 	more []string     // what else went wrong in it
 	also []string     // titles of the others
 }
@@ -122,20 +122,30 @@ func (s *Summary) addFinding(r *reports.Run) *finding {
 	}
 	id = lockOf(r) + " " + r.Resource + " " + id
 	if i := slices.IndexFunc(s.findings, func(f *finding) bool { return f.id == id }); i >= 0 {
-		f := s.findings[i]
-		if r.Title() != f.run.Title() || isStory(r) {
-			f.also = withNew(f.also, nameOf(r))
+		f, other := s.findings[i], r
+		if r.Gravity() < f.run.Gravity() {
+			other = f.run
+			f.show(r)
+		}
+		if other.Title() != f.run.Title() || isStory(other) {
+			f.also = withNew(f.also, nameOf(other))
 		}
 		return f
 	}
+	f := &finding{id: id}
+	f.show(r)
+	s.findings = append(s.findings, f)
+	return f
+}
+
+// show makes a run the one that stands for the finding.
+func (f *finding) show(r *reports.Run) {
 	whole := *r
 	whole.Properties, whole.History = maps.Clone(r.Properties), nil
-	f := &finding{id: id, run: &whole, more: r.Reasons[min(1, len(r.Reasons)):]}
+	f.run, f.more = &whole, r.Reasons[min(1, len(r.Reasons)):]
 	if r.Status == reports.Violation {
 		f.more = verdict.Crashes(r)
 	}
-	s.findings = append(s.findings, f)
-	return f
 }
 
 // lockOf names the lock of a run: the client with its version, and the backend.
@@ -176,29 +186,6 @@ func (s *Summary) tally() string {
 // untested returns the caller's list in Untested, followed by what the runs themselves skipped.
 func (s *Summary) untested() []string { return withNew(slices.Clone(s.Untested), s.skipped...) }
 
-// verdict returns the result in a word, and what it means for the purpose; the meaning may be "".
-func (s *Summary) verdict() (word, meaning string) {
-	word, meaning = "Passed", "safe to "
-	switch {
-	case s.Status == reports.Violation:
-		word, meaning = "Failed", "not safe to "
-	case s.Stopped:
-		word, meaning = "Not finished", "not shown to be safe to "
-	case s.Status == reports.Error:
-		word, meaning = "Error", "not shown to be safe to "
-	case s.Status == reports.Inconclusive:
-		word, meaning = "Inconclusive", "not shown to be safe to "
-	case s.known:
-		word, meaning = "Passed, with known violations", "not safe to "
-	case len(s.Untested)+len(s.ungated)+len(s.findings) > 0:
-		meaning = "no problem found with using it to "
-	}
-	if s.Purpose == "" {
-		return word, ""
-	}
-	return word, meaning + s.Purpose
-}
-
 // notes returns the caller's notes, and what --gate has hidden.
 func (s *Summary) notes() []string {
 	if len(s.ungated) == 0 {
@@ -217,10 +204,7 @@ func (s *Summary) limitSentences() (all []string) {
 	return all
 }
 
-// worstFirst returns the findings: violations, then errors, then runs that proved nothing.
+// worstFirst returns the findings in the order of reports.WorstFirst.
 func (s *Summary) worstFirst() []*finding {
-	order := []reports.Status{reports.Violation, reports.Error, reports.Inconclusive}
-	return slices.SortedStableFunc(slices.Values(s.findings), func(a, b *finding) int {
-		return slices.Index(order, a.run.Status) - slices.Index(order, b.run.Status)
-	})
+	return slices.SortedStableFunc(slices.Values(s.findings), func(a, b *finding) int { return reports.WorstFirst(a.run, b.run) })
 }

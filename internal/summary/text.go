@@ -80,6 +80,10 @@ func (f *finding) lines() []string {
 		}
 	}
 	add("repair:", r.Story().Advice)
+	add("takes:", r.Takes)
+	if r.Seen != nil {
+		add("seen in", r.Seen.String())
+	}
 	if isStory(r) {
 		add("moves:", r.Summary)
 		add("saved as", filepath.Join(r.Dir, run.SourceFile))

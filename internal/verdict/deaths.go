@@ -37,7 +37,7 @@ func (f *facts) deaths() (crashes, exits []string) {
 			return x.mayKill && x.from < e.Time && x.from > f.startOf(name, e.Time) && slices.Contains(x.on, name)
 		}
 		switch declared := f.can(name, client.CanExit); {
-		case slices.ContainsFunc(f.faults, killed):
+		case slices.ContainsFunc(f.faults, killed), f.failedToStart(name, e.Time):
 		case f.Outsiders:
 			exits = append(exits, e.Error)
 		case declared && lost:
@@ -51,6 +51,14 @@ func (f *facts) deaths() (crashes, exits []string) {
 		}
 	}
 	return crashes, exits
+}
+
+// failedToStart reports whether a process that ended at t was the successor of one that a story had shut
+// down, and had not answered "open" yet. The story decides whether it may fail so.
+func (f *facts) failedToStart(name string, t int64) bool {
+	return f.Moves && slices.ContainsFunc(f.closings, func(e history.Event) bool {
+		return e.F == history.Close && e.Until == 0 && e.Error == "" && e.Time > f.startOf(name, t) && e.Time < t && slices.Contains(e.Targets(), name)
+	})
 }
 
 // startOf returns when the process that a client was at t had started again, or -1 for its first one.

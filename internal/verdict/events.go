@@ -18,11 +18,13 @@ const (
 	ExcusedEvent      = "excused"       // a property (in key) that does not count, and why; the value is an Excuse
 	InconclusiveEvent = "inconclusive"  // why the story could not go on
 	InterruptEvent    = "interrupted"   // the user ended the run
-	MissedEvent       = "missed"        // a fault that did not happen, and why
+	LateEvent         = "late"          // a lease ended earlier in the story than its author meant; a longer one may help
+	MissedEvent       = "missed"        // a fault or a written move that did not happen, and why
 	PermitsEvent      = history.Permits // the lock is a semaphore; the value is its number of permits
 	RemarkEvent       = "remark"        // something that a reader should know
 	StallEvent        = "stall"         // the longest time for which the machine kept lockcheck waiting, in nanoseconds
 	StartedEvent      = history.Started // the clients in the value had ended, and run again as new processes
+	TakesEvent        = "takes"         // what a failure of the story takes from here on; the value is as in reports.Run.Takes
 	TrafficEvent      = "traffic"       // how many bytes each client sent to the lock's servers
 	UntestedEvent     = "untested"      // something that the run left out
 )

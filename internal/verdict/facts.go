@@ -33,6 +33,7 @@ type facts struct {
 	drift       float64
 	stall       int64
 	interrupted bool // the story was cut off
+	late        bool // see LateEvent
 
 	excuses map[string][]Excuse // by property
 
@@ -120,6 +121,8 @@ func (f *facts) readNote(e history.Event) {
 		f.remarks = append(f.remarks, e.Error)
 	case UntestedEvent:
 		f.skipped = append(f.skipped, e.Error)
+	case LateEvent:
+		f.missed, f.late = append(f.missed, e.Error), true
 	case MissedEvent:
 		f.missed = append(f.missed, e.Error)
 		if f.Random {

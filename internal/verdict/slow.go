@@ -12,9 +12,10 @@ import (
 
 // MayBeTooSlow reports whether a slow machine can explain all violations of a run: the service
 // kept its promises, and a client outlived its lease although no fault disturbed it. Only a run
-// with a longer lease can tell. The run must still have its history.
+// with a longer lease can tell. The same goes for a written story that lost a lease too early. The run
+// must still have its history.
 func MayBeTooSlow(r *reports.Run) bool {
-	if r.Status == reports.Violation && HeaderOf(r.History).Moves {
+	if (r.Status == reports.Violation || r.Status == reports.Inconclusive) && HeaderOf(r.History).Moves {
 		return read(r.History).movesMayBeTooSlow(r)
 	}
 	if r.Status != reports.Violation || slices.ContainsFunc(newViolations(r), func(p string) bool { return !slices.Contains(ofLateHolders, p) }) {
@@ -42,8 +43,11 @@ func MayBeTooSlow(r *reports.Run) bool {
 }
 
 // movesMayBeTooSlow is MayBeTooSlow for a story of moves. Its holders outlive their leases on
-// purpose, so only the cause of each violation can tell.
+// purpose, so only the cause of each violation and a measured delay can tell.
 func (f *facts) movesMayBeTooSlow(r *reports.Run) bool {
+	if r.Status == reports.Inconclusive {
+		return f.late
+	}
 	if crashes, _ := f.deaths(); len(crashes) > 0 {
 		return false
 	}
@@ -64,14 +68,30 @@ func (f *facts) slownessExplains(p *checker.Property, delay int64) bool {
 		// A session may end when its heartbeats come late, but not right after the grant.
 		return p.Name == checker.Mutex && delay >= f.lease/20 && p.First-p.Witness.Holds[0].From >= f.lease/2
 	case checker.LateAnswer, checker.LeaseOver:
-		late := p.Witness.Holds[len(p.Witness.Holds)-1]
-		return !f.disturbed(cmp.Or(p.Culprit, late.Process), p.First-f.lease, p.First) || delay >= f.lease/4
+		return delay >= f.lease/4 || slices.ContainsFunc(p.Witness.Holds, f.grantedSlowly)
+	case checker.HeldWhileCut:
+		// The client's timer may have waited longer than anything that lockcheck measures.
+		return 4*delay >= min(f.lease, p.Witness.Holds[0].To-p.Witness.Holds[len(p.Witness.Holds)-1].From)
+	case checker.NotReleased:
+		return delay >= f.lease/8 // a library may release in the background
+	case checker.NeverFreed, checker.StillTaken:
+		// Servers that stall may elect a leader, which restarts all leases. They still free the lock in the end.
+		return delay >= f.lease/4 && slices.ContainsFunc(f.sections, func(s *section) bool {
+			return s.grant.Ret > p.First && f.h.Keys[s.grant.Key] == p.Witness.Key
+		})
 	case checker.UnnoticedLoss:
 		return delay >= f.lease/4 && (f.can(p.Culprit, client.CanKeep) || f.can(p.Culprit, client.CanNotify))
 	case checker.OutlivedLease, checker.ExpiredGrant, checker.KeptAtExit:
 		return delay >= f.lease/4
 	}
 	return false
+}
+
+// grantedSlowly reports whether the acquire of a hold took half a lease, although no fault disturbed it.
+func (f *facts) grantedSlowly(h checker.Hold) bool {
+	return slices.ContainsFunc(f.h.Ops, func(op history.Op) bool {
+		return int64(op.Index) == h.Acquire && took(&op) >= f.lease/2 && !f.disturbed(h.Process, op.Call, op.Ret)
+	})
 }
 
 // cause says why a client was still in its section when another one had the lock.

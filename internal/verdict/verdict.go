@@ -81,6 +81,7 @@ func JudgeLog(r *reports.Run, h *history.History, o checker.Options, reading *Re
 	default:
 		r.Status = reports.Pass
 	}
+	r.Takes = takes(r)
 	return rep
 }
 

@@ -1,0 +1,80 @@
+package checker
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lockcheck/lockcheck/history"
+)
+
+// ShutdownGrace returns how long a lock may still be refused after a holder that promises to release
+// it at shutdown has ended. lease is the requested one.
+func ShutdownGrace(lease time.Duration) time.Duration { return lease / 4 }
+
+// handback is the end of a hold after which the lock must be free at once, and not only when the lease ends.
+type handback struct {
+	began, done int64
+	grace       int64 // for which the lock may still be refused
+	calm        int64 // a fault since this time explains a refusal
+	cause       string
+}
+
+// handbackOf returns how a client gave a lock back, and whether it did.
+func (cs *claims) handbackOf(h *hold) (handback, bool) {
+	if end := cs.endOfClient(h.process, h.confirmed); h.end == byClose && end.closed > 0 && cs.can(h.process, canShutDown) {
+		return handback{end.time, end.closed, int64(ShutdownGrace(time.Duration(cs.requested))), h.confirmed, KeptAtExit}, true
+	}
+	if !cs.moves || h.end != byRelease || h.release < 0 || h.pending || h.early != notEarly {
+		return handback{}, false
+	}
+	// A library may answer a late release without asking the service.
+	op := &cs.h.Ops[h.release]
+	inTime := cs.keepers[h.process] || op.Ret < h.expiry(h.asked)
+	return handback{op.Call, op.Ret, cs.requested / 2, h.asked - cs.longest, NotReleased}, inTime && op.Outcome == history.Done
+}
+
+// keptAfterHandback finds the holds that still kept others out after their client had given the lock
+// back. held has the entitlements of the holds.
+func (cs *claims) keptAfterHandback(k *lock, held []entitlement) (found []window) {
+	for n := range k.holds {
+		h := &k.holds[n]
+		back, ok := cs.handbackOf(h)
+		if !ok {
+			continue
+		}
+		for _, i := range k.misses {
+			op := &cs.h.Ops[i]
+			asked := min(max(op.Call, cs.h.Terms[op.Term].Until), op.Ret)
+			if !cs.refused(op) || asked <= back.done+back.grace {
+				continue
+			}
+			taken := func(e entitlement) bool {
+				x := &k.holds[e.hold]
+				lingers := x.freed == 0 && (x.confirmed > h.asked || cs.shares()) // a service may end a lease late
+				return (x.process != h.process || x.asked > back.began) && e.from <= op.Ret && (e.to >= back.done || lingers)
+			}
+			rival := func(m int32) bool {
+				x := &cs.h.Ops[m]
+				return x.Process != op.Process && x.Call <= op.Ret && x.Ret >= asked-back.grace && x.Outcome == history.Failed
+			}
+			unanswered := func(m int32) bool { return cs.h.Ops[m].Call >= min(h.asked, back.calm) && cs.h.Ops[m].Call <= op.Ret }
+			upset := func(f fault) bool { return f.during(back.calm, op.Ret) }
+			if !slices.ContainsFunc(held, taken) && !slices.ContainsFunc(k.misses, rival) && !slices.ContainsFunc(k.pending, unanswered) &&
+				!slices.ContainsFunc(cs.upsets, upset) && !cs.recovering(i) && (back.cause == KeptAtExit || !cs.mayBeQueued(k, op)) {
+				found = append(found, window{back.done, asked, i, n, back.cause})
+				break
+			}
+		}
+	}
+	return found
+}
+
+// mayBeQueued reports whether an acquire may have been refused because another client's place in the
+// queue had not expired yet. A client that waited may leave one behind, and so may a writer among readers.
+func (cs *claims) mayBeQueued(k *lock, op *history.Op) bool {
+	return slices.ContainsFunc(k.misses, func(i int32) bool {
+		x := &cs.h.Ops[i]
+		queued := x.Outcome == history.Unknown || cs.h.Terms[x.Term].Until > x.Call || cs.reads(op) && !cs.reads(x)
+		return queued && x.Process != op.Process && x.Call <= op.Ret && x.Ret >= op.Call-cs.longest
+	})
+}

@@ -1,0 +1,123 @@
+package moves
+
+import (
+	"context"
+	"time"
+
+	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/client"
+)
+
+// This file has the moves that end and start the processes of actors.
+
+func (p *player) die(i int) {
+	if !p.rehearsing() {
+		p.mend(i)
+		p.heal(p.inject(kill, nil, []string{p.cast[i].name}))
+	}
+	p.bury(i)
+	p.await(i, 0)
+}
+
+// bury notes that the process of an actor has ended.
+func (p *player) bury(i int) {
+	for other := range p.seats {
+		if !p.shareProcess(i, other) {
+			continue
+		}
+		left := p.end(other)
+		if p.rehearsing() {
+			continue
+		}
+		p.cast[other].others = nil
+		if left {
+			p.leftSince = p.cast[other].since
+		}
+	}
+}
+
+func (p *player) shutDown(i int) {
+	held := p.seats[i].grants > 0
+	p.bury(i)
+	if !p.rehearsing() {
+		p.fail(p.stage.ShutDown(p.ctx, p.cast[i].name))
+		p.await(i, 0)
+	}
+	if !held || !p.can(client.CanLease) {
+		return
+	}
+	if !p.can(client.CanShutDown) {
+		p.unknown = true // it may release without having promised to
+		return
+	}
+	// The lock must be free long before the lease would have ended.
+	p.left = seat{}
+	if others := p.askers(); len(others) > 0 && p.admits(false) && !p.some(isWaiting) {
+		p.visit(others[0])
+	}
+}
+
+// start starts the process of an actor again. Holders keep the lock meanwhile, if they can.
+func (p *player) start(i int) {
+	if !p.rehearsing() {
+		p.await(i, answerTimeout)
+		p.renewAll()
+		p.mend(i)
+		p.fail(p.startAgain(p.cast[i].name))
+	}
+	for other := range p.seats {
+		if p.shareProcess(i, other) {
+			p.seats[other] = seat{}
+		}
+	}
+	if p.left.grip.stands() { // nobody knows how much of its lease the start has taken
+		p.probe()
+		p.pass(2)
+	}
+}
+
+// startAgain starts a process as a supervisor does. Its client may fail to connect while the
+// servers recover from a fault.
+func (p *player) startAgain(actor string) error {
+	for end := time.Now().Add(p.patience()); ; {
+		last := !p.broken || !time.Now().Before(end)
+		if err := p.stage.StartAgain(p.ctx, actor); err == nil || last || !p.sleep(p.leases(halfLease)) {
+			return err
+		}
+	}
+}
+
+func (p *player) startCutOff(i int) {
+	p.startWithoutServers(i, func() { p.refuse(i) })
+}
+
+func (p *player) startFirst(i int) {
+	p.prepareRestart()
+	p.startWithoutServers(i, func() { p.cast[i].fault = p.inject(outage, nil, p.Servers) })
+}
+
+// startWithoutServers starts the process of an actor under a fault that keeps it from all servers, and
+// lets it ask for the lock. A correct client may refuse to start, or wait for its servers. It is then
+// started again after the fault.
+func (p *player) startWithoutServers(i int, harm func()) {
+	p.unknown = true
+	if p.rehearsing() {
+		return
+	}
+	p.await(i, answerTimeout)
+	p.renewAll()
+	p.mend(i)
+	harm()
+	p.seats[i].health = down
+	began := time.Now()
+	starting, cancel := context.WithTimeout(p.ctx, checker.Recovery)
+	defer cancel()
+	if p.stopped() || p.stage.StartAgain(starting, p.cast[i].name) != nil {
+		p.paused(began, checker.Recovery)
+		p.start(i)
+		return
+	}
+	p.seats[i] = seat{health: apart}
+	p.take(i, false, 0)
+	p.mend(i)
+}

@@ -1,0 +1,55 @@
+package summary
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/lockcheck/lockcheck/reports"
+)
+
+// verdict returns the result in a few words, and what it means for the purpose; the meaning may be "".
+func (s *Summary) verdict() (word, meaning string) {
+	word, meaning = "Passed", "safe to "+s.Purpose
+	switch part := s.partTested(); {
+	case s.Status == reports.Violation && s.onlyNarrow() && part == "":
+		word, meaning = "Failed in one narrow case", "not "+meaning+" if the answer to an acquire takes longer than the lease"
+	case s.Status == reports.Violation:
+		word, meaning = "Failed", "not "+meaning
+	case s.Stopped:
+		word, meaning = "Not finished", "not shown to be "+meaning
+	case s.Status == reports.Error:
+		word, meaning = "Error", "not shown to be "+meaning
+	case s.Status == reports.Inconclusive:
+		word, meaning = "Inconclusive", "not shown to be "+meaning
+	case s.known && part != "":
+		return "Passed in part, with known violations", part
+	case s.known:
+		word, meaning = "Passed, with known violations", "not "+meaning
+	case part != "":
+		return "Passed in part", part
+	case len(s.Untested)+len(s.ungated)+len(s.findings) > 0:
+		meaning = "no problem found with using it to " + s.Purpose
+	}
+	if s.Purpose == "" {
+		return word, ""
+	}
+	return word, meaning
+}
+
+// onlyNarrow reports whether the suite has ended, and a late grant is all that it found.
+func (s *Summary) onlyNarrow() bool {
+	other := func(f *finding) bool { return f.run.Gravity() != reports.Narrow }
+	return !s.Stopped && !s.known && len(s.findings) > 0 && !slices.ContainsFunc(s.findings, other)
+}
+
+// partTested says how little the stories have covered, or returns "" if they left out little.
+func (s *Summary) partTested() string {
+	var sum reports.Coverage
+	for _, c := range s.Coverage {
+		sum.Covered, sum.Planned = sum.Covered+c.Covered, sum.Planned+c.Planned
+	}
+	if !slices.ContainsFunc(s.Coverage, reports.Coverage.Partial) {
+		return ""
+	}
+	return fmt.Sprintf("only %d of %d planned pairs of situation and move were tested", sum.Covered, sum.Planned)
+}

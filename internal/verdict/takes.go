@@ -1,0 +1,35 @@
+package verdict
+
+import (
+	"encoding/json"
+
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/reports"
+)
+
+// takes returns what a story had done to the lock when it failed. It returns "" for a run that did not
+// fail, or is no story.
+func takes(r *reports.Run) (words string) {
+	if !HeaderOf(r.History).Moves {
+		return ""
+	}
+	failed := int64(history.Never)
+	switch p := r.Primary(); {
+	case r.Status == reports.Violation && p.Witness != nil:
+		failed = p.First
+		for _, h := range p.Witness.Holds { // an earlier overlap may have been excused
+			failed = max(failed, h.From)
+		}
+	case r.Status != reports.Violation && len(Crashes(r)) == 0:
+		return ""
+	}
+	for _, e := range r.History.Other {
+		if e.Process == history.Harness && e.F == TakesEvent && e.Time <= failed {
+			_ = json.Unmarshal(e.Value, &words) // this program wrote the event
+		}
+	}
+	if words != "" && r.Gravity() == reports.Narrow {
+		return reports.Narrow.Takes()
+	}
+	return words
+}
