@@ -8,7 +8,7 @@ PLATFORMS   := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 TTL         ?= 1s
 
 .DEFAULT_GOAL := help
-.PHONY: help build image run program verify servers kubernetes kubernetes-test kube-apiserver test quick modules compat race docker-test lint lint-clients cross fuzz soak vuln bench bench-locks matrix mutants track-record try-docs try-install screenshots docs man fmt clean
+.PHONY: help build image run program verify servers kubernetes kubernetes-test kube-apiserver test quick modules compat gate race docker-test lint lint-clients cross fuzz soak vuln bench bench-locks matrix mutants track-record try-docs try-install screenshots docs man fmt clean
 
 help: ## list all targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -75,10 +75,16 @@ compat: clients/node/node_modules ## check that programs and files of the releas
 	scripts/api-diff
 	$(GOTEST) $(TESTFLAGS) -count=1 -tags compat -run '^TestCompat' ./cmd/lockcheck ./locktest
 
-RACE := ./history ./checker ./internal/client ./internal/guard ./nemesis/... ./backends/resource ./backends/memory
+# GATEFLAGS='-all -seeds 5' also plays the other correct locks, and compares all broken ones with --named.
+gate: build clients/node/node_modules ## check that the suite ci fails each broken lock that we keep, and passes a correct one
+	@scripts/install-servers tests
+	$(GOTEST) -vet=off -timeout 0 -parallel 2 -count=1 -tags gate ./lab/gate $(GATEFLAGS)
+	$(GOTEST) $(TESTFLAGS) -count=1 -tags gate -run TestStories ./lab/reported
+
+RACE := ./history ./checker ./internal/verdict ./internal/client ./internal/guard ./nemesis/... ./backends/resource ./backends/memory
 race: ## run the tests of code whose goroutines share memory, with the race detector; needs a C compiler
 	$(GO) test -race -short -timeout 15m $(RACE)
-	$(GOTEST) -race -vet=off -run 'TestADataRace|TestALockOn' ./locktest # whole runs, through batch, run and servers
+	$(GOTEST) -race -vet=off -tags gate -run 'TestADataRace|TestALockOn' ./locktest # whole runs and stories, through search, run and servers
 
 docker-test: ## run all tests with containers; starts a container engine if none is running, and stops it afterwards
 	@ours=; docker version >/dev/null 2>&1 || ours=1; \
@@ -88,8 +94,8 @@ docker-test: ## run all tests with containers; starts a container engine if none
 	status=$$?; [ -z "$$ours" ] || scripts/docker-engine stop; exit $$status
 
 lint: vuln ## vet, staticcheck, govulncheck and gofmt
-	$(GO) vet -tags compat ./...
-	$(GO) run $(STATICCHECK) -tags compat ./...
+	$(GO) vet -tags compat,gate ./...
+	$(GO) run $(STATICCHECK) -tags compat,gate ./...
 	@test -z "$$(gofmt -l .)" || { gofmt -l . ; echo "these files are not formatted: run make fmt"; exit 1; }
 
 lint-clients: clients/node/node_modules ## lint and type-check Python, JavaScript, shell and the nested Go modules

@@ -39,7 +39,8 @@ func (cs *claims) liveness(k *lock, bound int64) livenessResult {
 	if cs.watched {
 		for _, w := range slices.Concat(cs.starved(k, held, bound), cs.keptAfterHandback(k, held)) {
 			// All rules see a lock that is refused for long.
-			if !slices.ContainsFunc(r.stuck, func(x window) bool { return x.from <= w.to && w.from <= x.to && w.cause != KeptAtExit }) {
+			same := func(x window) bool { return w.from <= x.to && (x.from <= w.to || w.cause == NotReleased) }
+			if w.cause == KeptAtExit || !slices.ContainsFunc(r.stuck, same) {
 				r.stuck = append(r.stuck, w)
 			}
 		}

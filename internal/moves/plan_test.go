@@ -171,3 +171,49 @@ func TestMistakesInMoves(t *testing.T) {
 		}
 	}
 }
+
+func TestStoriesThatTakeLessComeFirst(t *testing.T) {
+	p, last := NewPlan(lockWith("lease renew wait"), 1), reports.NoFault
+	seen := map[string]reports.Gravity{}
+	playAll(t, p, func(s *Story) *Trace {
+		if s.Takes < last && s.edges[len(s.edges)-1].at == (scenarios.At{}) { // the plan learns messages as it goes
+			t.Errorf("%v takes %v, and comes after a story that takes %v", p.Scenario(s).Moves, s.Takes, last)
+		}
+		last = max(last, s.Takes)
+		for _, e := range s.edges {
+			if name := e.move.name + " " + e.at.Fault; e.takes > s.Takes {
+				t.Errorf("%v takes more than %v", p.Scenario(s).Moves, s.Takes)
+			} else if _, ok := seen[name]; !ok {
+				seen[name] = s.Takes
+			}
+		}
+		return perfect(s)
+	})
+	for name, want := range map[string]reports.Gravity{
+		"release-again ": reports.NoFault, "keep ": reports.NoFault, "die ": reports.OrdinaryFault, "start-cut-off ": reports.OrdinaryFault,
+		"try reset": reports.OrdinaryFault, "forget ": reports.LongDelay, "try pause": reports.LongDelay,
+	} {
+		if got, ok := seen[name]; !ok || got != want {
+			t.Errorf("%s first comes in a story that takes %v, want %v", name, got, want)
+		}
+	}
+}
+
+func TestALateMoveCoversNothing(t *testing.T) {
+	p := NewPlan(lockWith("lease"), 1)
+	playAll(t, p, func(s *Story) *Trace {
+		trace := perfect(s)
+		for i, e := range s.edges {
+			trace.Moves[i].Late = e.move.name == "start"
+		}
+		return trace
+	})
+	for name, pair := range p.pairs {
+		if pair.covered && pair.move == "start" {
+			t.Errorf("%s is covered", name)
+		}
+	}
+	if c := p.Coverage(); c.Missing["start"] == 0 || c.Unreachable > 0 {
+		t.Errorf("%+v", c)
+	}
+}

@@ -3,6 +3,7 @@ package search
 import (
 	"context"
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"runtime/debug"
@@ -13,9 +14,12 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -185,16 +189,106 @@ func TestAClientMayFailToStartOnlyWhileServersRecover(t *testing.T) {
 	}
 }
 
-func TestFailFastGoesOnAfterAnInconclusiveStory(t *testing.T) {
+func TestFailFastGoesOnOnlyWithGraverStories(t *testing.T) {
+	lateGrant := &reports.Run{Status: reports.Violation, Faults: 1, Properties: map[string]*checker.Property{
+		checker.Mutex: {Name: checker.Mutex, Verdict: checker.Violated, Cause: checker.LateAnswer},
+	}}
 	for _, c := range []struct {
 		symptom string
-		failed  int
-		want    bool
-	}{{inconclusive, 1, false}, {inconclusive, mostFailures, true}, {crash, 1, true}, {"lease: granted twice", 1, true}} {
+		run     *reports.Run
+		want    reports.Gravity
+	}{
+		{inconclusive, &reports.Run{}, reports.Narrow},
+		{"mutex: late answer", lateGrant, reports.Narrow},
+		{crash, &reports.Run{Takes: reports.LongDelay.Takes()}, reports.LongDelay},
+		{"lease: granted twice", &reports.Run{Takes: reports.NoFault.Takes()}, reports.NoFault},
+	} {
 		var search telling
-		search.Plan.FailFast, search.Findings, search.total.Failed = true, []*Finding{{symptom: c.symptom}}, c.failed
-		if got := search.seenEnough(); got != c.want {
-			t.Errorf("%+v: got %v", c, got)
+		search.Plan.FailFast, search.Findings = true, []*Finding{{symptom: c.symptom, Run: c.run}}
+		if got := search.limit(); got != c.want {
+			t.Errorf("after %s, stories must take less than %v, want %v", c.symptom, got, c.want)
+		}
+	}
+}
+
+// once is a lock that grants one acquire, which it should refuse, among all its clients and stories.
+type once struct {
+	backends.Client
+	done *atomic.Bool
+}
+
+func (l once) Acquire(ctx context.Context, key string, wait time.Duration) (backends.Grant, error) {
+	g, err := l.Client.Acquire(ctx, key, wait)
+	if errors.Is(err, backends.ErrBusy) && !l.done.Swap(true) {
+		return backends.Grant{TTL: run.VirtualLease}, nil
+	}
+	return g, err
+}
+
+func TestAFailureThatNeverReturnsIsAFindingWithItsRate(t *testing.T) {
+	for spared, runs := range map[int32]int{0: 1, 3: 1 + repeats} { // the opening has three clients, and is not repeated
+		b := testBackend("plain", false)
+		open, opened, done := b.Open, new(atomic.Int32), new(atomic.Bool)
+		b.Open = func(ctx context.Context, config backends.Config) (backends.Client, error) {
+			c, err := open(ctx, config)
+			if opened.Add(1) <= spared {
+				return c, err
+			}
+			return once{c, done}, err
+		}
+		s := virtualStories(t, "", false)
+		s.Plan.Serve, s.Within = serve(b), time.Nanosecond
+		result := tell(t, s)
+		if len(result.Findings) != 1 {
+			t.Fatalf("%d findings in %+v", len(result.Findings), *result.Coverage)
+		}
+		if r := result.Findings[0].Run; r.Status != reports.Violation || r.Seen == nil || *r.Seen != (reports.Rate{Hits: 1, Runs: runs}) {
+			t.Errorf("%s, seen in %v", r.Headline(), r.Seen)
+		}
+	}
+}
+
+// slowStart returns a client that needs two of the usual leases to start.
+func slowStart() func(context.Context, io.Reader, io.Writer, client.Dialer) error {
+	b := testBackend("plain", false)
+	open := b.Open
+	b.Open = func(ctx context.Context, config backends.Config) (backends.Client, error) {
+		time.Sleep(2 * run.VirtualLease)
+		return open(ctx, config)
+	}
+	return serve(b)
+}
+
+func TestAWrittenStoryMustHappenAsWritten(t *testing.T) {
+	const restarted = "{client: B, move: die}, {client: A, move: try}, {client: B, move: start}"
+	for _, c := range []struct {
+		moves string
+		slow  bool
+		why   string
+	}{
+		{restarted, false, ""},
+		{"{client: B, move: freeze}, {move: outlast}, {client: C, move: cut}, {client: A, move: wait}", false, ""},
+		{"{client: A, move: die}, {client: A, move: start-cut-off}", false, ""},
+		{"{client: A, move: shut-down}, {client: A, move: start-first}", false, ""},
+		{restarted, true, "move B start (the machine took so long that a lease ended"},
+		{"{client: A, move: mend}", false, "move A mend (not possible when idle"},
+		{"{client: A, move: try}, {client: A, move: renew}", false, `move A renew (the client does not declare "renew")`},
+		{"{client: A, move: try, fault: reset, to: redis, command: DEL}", false, "(that message was never sent)"},
+	} {
+		sc, err := scenarios.Parse("story.yaml", []byte("name: x\nclients: [A, B, C]\nmoves: ["+c.moves+"]"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		s := virtualStories(t, "plain", false)
+		if c.slow {
+			s.Plan.Serve = slowStart()
+		}
+		r, err := run.PlayVirtual(sc, run.Options{Spec: s.Spec, Serve: s.Plan.Serve})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if (r.Status == reports.Pass) != (c.why == "") || !strings.Contains(r.Headline(), c.why) || len(r.Skipped) > 0 || verdict.MayBeTooSlow(r.Run) != c.slow {
+			t.Errorf("%s: %s; not tested: %v", c.moves, r.Headline(), r.Skipped)
 		}
 	}
 }

@@ -95,3 +95,43 @@ func TestSaveReplacesOnlyOurOwnPage(t *testing.T) {
 		t.Errorf("the user's file has %q after: %v", kept, err)
 	}
 }
+
+func TestAHeadlineSaysHowLittleWasTested(t *testing.T) {
+	for covered, want := range map[int]string{
+		82:  "Passed in part: only 82 of 572 planned pairs of situation and move were tested.",
+		560: "Passed: no problem found with using it to work.",
+	} {
+		c := reports.Coverage{Planned: 572, Covered: covered}
+		s := &Summary{Status: reports.Pass, Purpose: "work", Coverage: []reports.Coverage{c}, Untested: []string{c.Untested()}}
+		if got := s.Text(""); !strings.HasPrefix(got, want) || strings.Contains(got, "safe") {
+			t.Errorf("got\n%s\nwant %s", got, want)
+		}
+	}
+}
+
+func TestTheGravestFindingComesFirst(t *testing.T) {
+	s := &Summary{Status: reports.Violation, Purpose: "work"}
+	add := func(name, property string, takes reports.Gravity) {
+		r := runOf(name, reports.Violation, property)
+		r.Takes, r.Faults = takes.Takes(), 1
+		if takes == reports.Narrow {
+			r.Properties[property].Cause = checker.LateAnswer
+		}
+		s.Add(r)
+	}
+	add("late", checker.Mutex, reports.Narrow)
+	if got := s.Text(""); !strings.HasPrefix(got, "Failed in one narrow case: not safe to work if the answer to an acquire takes longer than the lease.") {
+		t.Error(got)
+	}
+	add("paused", checker.Lease, reports.LongDelay)
+	add("paused too", checker.Release, reports.LongDelay)
+	add("killed", checker.Liveness, reports.OrdinaryFault)
+	add("calm", checker.Release, reports.NoFault)
+	var order []string
+	for _, f := range s.worstFirst() {
+		order = append(order, f.run.Scenario)
+	}
+	if got := s.Text(""); strings.Join(order, " ") != "calm killed paused late" || !strings.HasPrefix(got, "Failed: ") || !strings.Contains(got, "    takes: no fault\n    also in: paused too\n") {
+		t.Errorf("the order is %v:\n%s", order, got)
+	}
+}

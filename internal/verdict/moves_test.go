@@ -24,7 +24,7 @@ import (
 //	10 A acquire ok                 answered within a millisecond
 //	10-460 A acquire ok valid=300   also: read, token=N, lease=MS, key=K, false, error=TEXT
 //	10..900 B acquire fail          every 20 ms
-//	10-460 pause A                  a fault; also: minority
+//	10-460 pause A                  a fault; also: minority, divides
 //	10 close A                      also: closed, started, lost, crash, crash with heard=MS
 //
 // The capability "semaphore" means two permits. Grants state what the capabilities promise.
@@ -106,10 +106,12 @@ func moves(t *testing.T, capabilities, story string) []history.Event {
 			}
 		case f[1] == history.Close, f[1] == ClosedEvent, f[1] == StartedEvent:
 			note(from, f[1], on)
+		case f[1] == TakesEvent:
+			note(from, f[1], reports.Gravity(number(f[2])).Takes())
 		case f[1] == StallEvent:
 			note(from, f[1], number(f[2])*ms)
 		default:
-			on["minority"] = slices.Contains(f, "minority")
+			on["minority"], on["divides"] = slices.Contains(f, "minority"), slices.Contains(f, "divides")
 			for at, phase := range map[int64]history.Type{from: history.Invoke, from + 1000: history.OK, to: history.Info} {
 				events = append(events, history.Event{Time: at, Process: history.Nemesis, Type: phase, F: f[1], Value: Encode(on)})
 			}
@@ -228,6 +230,36 @@ func TestMoves(t *testing.T) {
 		{"killed and started again", keeper, held + "20-30 kill A; 25 crash A; 40 started A; 400 B acquire ok; 402 A acquire fail", "pass"},
 		{"the new process crashes", keeper, held + "20-30 kill A; 25 crash A; 40 started A; 50 crash A", "error"},
 
+		{"the successor of a client that was shut down fails to start", "lease", used + "20 close A; 22 closed A; 30-90 partition A; 50 crash A; 100 started A", "pass"},
+
+		{"a release frees nothing", "lease", used + "20..300 B acquire fail; 320 B acquire ok", "liveness: not freed by release"},
+		{"a release frees no permit", "lease semaphore", "10 A acquire ok; 12 B acquire ok; 13 C acquire fail; 14 A release ok; 16 B release ok; 20..300 C acquire fail", "liveness: not freed by release"},
+		{"a release in the background", "lease", used + "20..140 B acquire fail; 160 B acquire ok", "pass"},
+		{"a release without an answer", "lease", held + "14 A release info; 20..300 B acquire fail; 320 A acquire ok; 322 A release ok", "pass"},
+		{"a release under a fault", "lease", held + "13-16 partition A; 14 A release ok; 20..300 B acquire fail", "pass"},
+		{"a release before an unanswered acquire", "lease", used + "16 C acquire info; 20..300 B acquire fail", "pass"},
+		{"a release after the lease", "lease", held + "400 A release ok; 410..700 B acquire fail", "pass"},
+
+		{"cut off, and never told", keeper, held + "20-600 partition A; 400 B acquire ok; 610 lost A", "mutex: held on while cut off"},
+		{"cut off, and stopped in time", keeper, held + "20-600 partition A; 290 lost A; 400 B acquire ok", "pass"},
+		{"cut off without a promise", "lease keepalive", held + "20-600 partition A; 400 B acquire ok", "pass"},
+		{"cut off and frozen", keeper, held + "20-600 partition A; 100-500 pause A; 400 B acquire ok; 510 lost A", "pass"},
+		{"a reader is cut off", keeper + " shared", "10 A acquire ok read; 20-600 partition A; 400 B acquire ok; 610 lost A", "mutex: held on while cut off"},
+		{"a silent session times out", "lost", held + "20-600 partition A; 30..380 B acquire fail; 400 B acquire ok; 610 lost A", "mutex: held on while cut off"},
+		{"a session ends with its connection", "lost", held + "20-600 partition A; 22 B acquire fail; 24 B acquire ok; 30 lost A", "pass"},
+
+		{"a waiter gets what is left of a lease", "lease", held + "20-260 B acquire ok; 250 A release ok; 330 C acquire ok", "mutex: lease used up by waiting"},
+		{"a waiting writer gets what is left", "lease shared", "10 A acquire ok read; 20-260 B acquire ok; 250 A release ok; 330 C acquire ok", "mutex: lease used up by waiting"},
+		{"a waiter outlives a whole lease", "lease", held + "20-260 B acquire ok; 250 A release ok; 560 C acquire ok", "pass"},
+		{"a waiter knows what is left", "lease deadline", held + "20-260 B acquire ok; 250 A release ok; 330 C acquire ok", "pass"},
+
+		{"a second release after a lost session", "", held + "20-30 partition A; 40 B acquire ok; 42 B release ok; 44 B release ok; 46 C acquire ok", "pass"},
+		{"a second release without a lost session", "", used + "20 B acquire ok; 22 A release ok; 24 C acquire ok", "release: foreign release"},
+		{"a new leader restarts the leases", keeper, held + "20-400 partition A divides; 30 A release info; 410..2300 B acquire fail; 2320 B acquire ok; 2322 B release ok", "pass"},
+		{"no leader keeps a lock for ever", keeper, held + "20-400 partition A divides; 30 A release info; 410..7100 B acquire fail", "liveness: never freed"},
+		{"no election without a split of the servers", keeper, held + "20-400 partition A; 30 A release info; 410..2300 B acquire fail", "liveness: never freed"},
+		{"a late grant hides no other flaw", "lease", used + "20-470 latency A; 19-471 A acquire ok; 400 B acquire ok; 480 A release ok; 482 C acquire ok", "lease: granted twice"},
+
 		{"a check from memory", "lease", held + replaced + "410 A check ok", "mutex: unnoticed loss"},
 		{"a check from memory, then a renewal", "", held + "20-21 reset A;" + replaced + "410 A check ok; 412 A renew ok", "mutex: unnoticed loss"},
 		{"a check after the deadline", "lease deadline", held + replaced + "410 A check ok", "mutex: unnoticed loss"},
@@ -335,6 +367,12 @@ func TestMovesMayBeTooSlow(t *testing.T) {
 		{"lease", held + replaced + "410 B acquire ok; 412 C acquire ok; 500 stall 100", false},
 		{"lease", used + "20-100 restart n1; 110..6500 A acquire info error=timeout", false},
 		{"lease", used + "20-100 restart n1; 110..6500 A acquire info error=timeout; 6600 stall 40", true},
+		{"lease", used + "16 A acquire ok; 18 A release info; 20..2000 B acquire fail; 2100 stall 100", false},
+		{"lease", used + "16 A acquire ok; 18 A release info; 20..2000 B acquire fail; 2020 B acquire ok", false},
+		{"lease", used + "16 A acquire ok; 18 A release info; 20..2000 B acquire fail; 2020 B acquire ok; 2100 stall 100", true},
+		{keeper, held + "20-600 partition A; 400 B acquire ok; 610 lost A; 700 stall 20", false},
+		{keeper, held + "20-600 partition A; 400 B acquire ok; 410 lost A; 700 stall 20", true},
+		{"lease", held + "20-260 B acquire ok; 250 A release ok; 330 C acquire ok; 400 stall 200", false},
 	} {
 		if r := judgeMoves(t, c.can, c.story); r.Status != reports.Violation || MayBeTooSlow(r) != c.want {
 			t.Errorf("%s: %s, and too slow is not %v", c.story, r.Headline(), c.want)
@@ -366,6 +404,41 @@ func TestFaultsAtMessagesNeedNoExcuses(t *testing.T) {
 		r.History.Other[0].Value = Encode(header)
 		if Judge(r, r.History, checker.Options{}); (r.Status == reports.Pass) != header.Messages {
 			t.Errorf("%+v: %s", header, r.Headline())
+		}
+	}
+}
+
+func TestAFailureTakesWhatCameBeforeIt(t *testing.T) {
+	for story, want := range map[string]reports.Gravity{
+		"1 takes 0; 10 A acquire ok; 12 B acquire ok; 20 takes 2":                       reports.NoFault,
+		"1 takes 0; 10 A acquire ok; 15 takes 1; 16-18 reset A; 20 B acquire ok":        reports.OrdinaryFault,
+		"1 takes 0; 15 takes 2;" + held + "400 B acquire ok; 410 A renew ok":            reports.LongDelay,
+		"1 takes 1;" + used + "20-470 latency A; 19-471 A acquire ok; 400 B acquire ok": reports.Narrow,
+	} {
+		if r := judgeMoves(t, "lease", story); r.Gravity() != want || r.Takes != want.Takes() {
+			t.Errorf("%s: %s takes %q", story, r.Headline(), r.Takes)
+		}
+	}
+	if r := judgeMoves(t, "lease", "1 takes 1;"+used); r.Takes != "" {
+		t.Errorf("a pass takes %q", r.Takes)
+	}
+}
+
+// The checker judges locks in parallel. `make race` finds what the judges share by mistake.
+func TestStoriesOnManyKeys(t *testing.T) {
+	const keys = 200
+	for _, can := range []string{"lease", "lease token lost keepalive reentrant", "lease shared", "lease semaphore"} {
+		var story strings.Builder
+		for n := range keys {
+			for _, op := range []struct {
+				at   int
+				text string
+			}{{10, "A acquire ok token=1"}, {400, "B acquire ok token=2"}, {402, "C acquire ok token=3"}, {404, "A write ok token=1"}, {406, "A check ok"}, {408, "A renew ok"}, {410, "A release ok"}} {
+				fmt.Fprintf(&story, "%d %s key=k%d;", 500*n+op.at, op.text, n)
+			}
+		}
+		if r := judgeMoves(t, can, story.String()); r.Properties[checker.Lease].Count < keys {
+			t.Errorf("%s: %s", can, r.Properties[checker.Lease].Why)
 		}
 	}
 }

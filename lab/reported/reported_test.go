@@ -49,6 +49,9 @@ var locks = map[string]struct {
 // tested is the environment variable that names the lock for TestLock.
 const tested = "LOCKCHECK_REPORTED_LOCK"
 
+// withStories is the environment variable that makes TestLock play generated stories instead of the scenario.
+const withStories = "LOCKCHECK_REPORTED_STORIES"
+
 // TestLock tests one lock.
 func TestLock(t *testing.T) {
 	lock, ok := locks[os.Getenv(tested)]
@@ -58,8 +61,10 @@ func TestLock(t *testing.T) {
 	if lock.Servers == "" {
 		lock.Servers = locktest.Redis
 	}
-	lock.Scenarios, lock.Seed = []string{lock.scenario}, 1
-	if lock.headline != "" {
+	if lock.Seed = 1; os.Getenv(withStories) == "" {
+		lock.Scenarios = []string{lock.scenario}
+	}
+	if lock.headline != "" && lock.Scenarios != nil {
 		lock.Budget = 5 * time.Minute // for busy machines; the simulation ends when it finds the flaw
 	}
 	logging.Disable() // broken connections are the point

@@ -1,0 +1,157 @@
+//go:build gate
+
+// Package gate_test guards the suite ci: it must fail each broken lock that this project keeps, and pass a
+// correct one. The tests run bin/lockcheck in real time, and take long: `make gate` runs them.
+package gate_test
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lockcheck/lockcheck/reports"
+)
+
+var (
+	firstSeed = flag.Int("seed", 1, "the first seed")
+	seeds     = flag.Int("seeds", 1, "how many seeds each lock gets")
+	all       = flag.Bool("all", false, "play all correct locks, and run --named on all broken ones")
+)
+
+const program = "../../bin/lockcheck"
+
+// command returns lockcheck with arguments, for the lock.
+func (l lock) command(t *testing.T, args ...string) *exec.Cmd {
+	args = slices.Concat(args, []string{"--quiet", "--backend", l.backend, "--out", t.TempDir()}, l.flags)
+	if l.client != "" {
+		args = append(args, "--client", l.client)
+	}
+	cmd := exec.Command(program, args...)
+	cmd.Env = append(os.Environ(), "PYTHONPATH=../../clients/python")
+	return cmd
+}
+
+// run returns what lockcheck prints, and its exit status.
+func (l lock) run(t *testing.T, args ...string) (string, int) {
+	t.Helper()
+	cmd := l.command(t, args...)
+	out, err := cmd.CombinedOutput()
+	if cmd.ProcessState == nil {
+		t.Fatal(err)
+	}
+	return string(out), cmd.ProcessState.ExitCode()
+}
+
+// search runs the suite ci until it reports the lock's flaw. It returns that run or nil, and what else
+// lockcheck has reported.
+func (l lock) search(t *testing.T, seed int) (found *reports.Run, others string) {
+	t.Helper()
+	cmd := l.command(t, "run", "ci", "--json", "--seed", fmt.Sprint(seed))
+	var log bytes.Buffer
+	cmd.Stderr = &log
+	out, err := cmd.StdoutPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	for runs := json.NewDecoder(bufio.NewReader(out)); runs.More(); {
+		r := new(reports.Run)
+		switch err := runs.Decode(r); {
+		case err != nil:
+			t.Fatal(err)
+		case found != nil:
+		case r.Status == reports.Violation && l.flaw(r):
+			found = r
+			_ = cmd.Process.Signal(os.Interrupt) // it may have ended
+		default:
+			others += fmt.Sprintf("\n%s (%s; takes %q)", r.Headline(), r.Summary, r.Takes)
+		}
+	}
+	if _ = cmd.Wait(); !slices.Contains([]int{0, 1, 130}, cmd.ProcessState.ExitCode()) { // the status says all
+		t.Errorf("%v:%s\n%s", cmd.ProcessState, others, &log)
+	}
+	return found, others
+}
+
+// eachSeed runs a parallel subtest for each seed of a lock.
+func eachSeed(t *testing.T, l lock, test func(t *testing.T, seed int)) {
+	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
+		t.Run(fmt.Sprint(l.name, "/", seed), func(t *testing.T) {
+			t.Parallel()
+			test(t, seed)
+		})
+	}
+}
+
+func TestBrokenLocksFail(t *testing.T) {
+	for _, l := range broken(t) {
+		eachSeed(t, l, func(t *testing.T, seed int) {
+			found, others := l.search(t, seed)
+			if found != nil {
+				t.Logf("ci: %s; takes %s; moves: %s%s", found.Primary().Identity(), found.Takes, found.Summary, others)
+			} else if !slices.Contains(outOfReach, l.name) {
+				t.Errorf("ci does not show the flaw:%s", others)
+			}
+			if found != nil && !*all {
+				return
+			}
+			out, status := l.run(t, "run", "ci", "--named", "--fail-fast", "--seed", fmt.Sprint(seed))
+			if t.Logf("--named: exit status %d", status); found == nil && status == 1 {
+				t.Errorf("--named finds what ci does not:\n%s", out)
+			}
+		})
+	}
+}
+
+func TestCorrectLocksPassTheWholePlan(t *testing.T) {
+	for i, l := range correct {
+		if i > 0 && !*all {
+			break
+		}
+		eachSeed(t, l, func(t *testing.T, seed int) {
+			out, status := l.run(t, "run", "ci", "--seed", fmt.Sprint(seed))
+			if t.Log(out); status != 0 || !strings.Contains(out, "\nPassed: ") {
+				t.Errorf("exit status %d", status)
+			}
+		})
+	}
+}
+
+// A late grant is the defect of most locks on Redis, and must not hide a graver one.
+func TestFailFastEndsWithTheGravestFinding(t *testing.T) {
+	t.Parallel()
+	l := lock{backend: "redis", client: python + "testdata/dellock.py"}
+	out, status := l.run(t, "run", "ci", "--fail-fast", "--seed", "2932643641")
+	if status != 1 || !strings.Contains(out, "\nFailed: ") || !strings.Contains(out, "takes: no fault") || strings.Count(out, "takes: ") != 1 {
+		t.Errorf("exit status %d:\n%s", status, out)
+	}
+}
+
+func TestALostSessionIsNotBlamedOnARelease(t *testing.T) {
+	t.Parallel()
+	l := lock{backend: "postgres-session", client: python + "testdata/xact.py"}
+	if out, status := l.run(t, "run", "testdata/second-release.yaml"); status != 0 {
+		t.Errorf("exit status %d:\n%s", status, out)
+	}
+}
+
+// Each lane of ZooKeeper starts a Java process, so its stories are the slowest to begin and to end.
+func TestABudgetEndsTheSearchAndTheHeadlineSaysSo(t *testing.T) {
+	const budget = 20 * time.Second
+	began := time.Now()
+	out, status := lock{backend: "zookeeper"}.run(t, "run", "ci", "--seed", "1", "--budget", budget.String())
+	t.Logf("a budget of %v took %v", budget, time.Since(began).Round(time.Second))
+	if status != 0 || !strings.Contains(out, "\nPassed in part: only ") || strings.Contains(out, "safe") {
+		t.Errorf("exit status %d:\n%s", status, out)
+	}
+}

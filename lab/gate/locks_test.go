@@ -1,0 +1,91 @@
+//go:build gate
+
+package gate_test
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/lab/mutants"
+	"github.com/lockcheck/lockcheck/reports"
+	"github.com/lockcheck/lockcheck/scenarios"
+)
+
+// lock is a client with its servers. Paths are relative to this folder.
+type lock struct {
+	name, backend, client string
+	flags                 []string
+	flaw                  func(*reports.Run) bool // whether a violation shows the lock's own flaw
+}
+
+const python = "/usr/bin/python3 -B "
+
+// cause accepts a violation with a cause that takes exactly so much.
+func cause(name string, takes reports.Gravity) func(*reports.Run) bool {
+	return func(r *reports.Run) bool { return r.Primary().Cause == name && r.Gravity() == takes }
+}
+
+// anyFlaw is for a lock that differs from a correct one only in its flaw.
+func anyFlaw(*reports.Run) bool { return true }
+
+// cases are locks that a gate can easily pass by mistake.
+var cases = []lock{
+	{name: "short-lease", backend: "redis", client: python + "testdata/short_lease.py", flaw: cause(checker.UsedUp, reports.NoFault)},
+	{name: "release-frees-nothing", backend: "redis", client: python + "testdata/release_frees_nothing.py", flaw: cause(checker.NotReleased, reports.NoFault)},
+	{name: "starts-without-server", backend: "redis", client: python + "testdata/starts_without_server.py", flaw: cause(checker.GrantedTwice, reports.OrdinaryFault)},
+	{name: "untold", backend: "etcd", client: python + "testdata/etcd_lock.py untold", flaw: cause(checker.HeldWhileCut, reports.LongDelay)},
+	{name: "forgets", backend: "etcd", client: python + "testdata/etcd_lock.py forgets", flaw: cause(checker.NeverFreed, reports.OrdinaryFault)},
+	{name: "dellock", backend: "redis", client: python + "testdata/dellock.py", flaw: cause(checker.ForeignRelease, reports.NoFault)},
+	{name: "wipes-at-start", backend: "redis", client: python + "testdata/wipes_at_start.py", flaw: cause(checker.GrantedTwice, reports.NoFault)},
+	{name: "miscounts", backend: "redis", client: python + "testdata/miscounts.py", flaw: cause(checker.NotRenewed, reports.NoFault)},
+}
+
+// correct has the locks that must pass. CI plays the first.
+var correct = []lock{
+	{name: "starts-without-server", backend: "redis", client: python + "testdata/starts_without_server.py ok"},
+	{name: "short-lease", backend: "redis", client: python + "testdata/short_lease.py ok"},
+	{name: "release-frees-nothing", backend: "redis", client: python + "testdata/release_frees_nothing.py ok"},
+	{name: "etcd-lock", backend: "etcd", client: python + "testdata/etcd_lock.py ok"},
+	{name: "xact", backend: "postgres-session", client: python + "testdata/xact.py"},
+	{name: "python-starter", backend: "etcd", client: python + "../../clients/python/my_lock.py"},
+	{name: "redis", backend: "redis"},
+	{name: "postgres-session", backend: "postgres-session"},
+	{name: "postgres-lease", backend: "postgres-lease"},
+	{name: "correct-etcd", backend: "etcd", client: program + " mutant correct-etcd"},
+}
+
+// libraries are published locks with a defect that docs/findings.md describes.
+var libraries = []lock{
+	{name: "redis-py", backend: "redis", client: python + "../../clients/python/redis_lock.py", flaw: cause(checker.LateAnswer, reports.Narrow)},
+	{name: "redis-semaphore", backend: "redis", client: "node ../../clients/node/redis-semaphore.js", flaw: cause(checker.HeldWhileCut, reports.LongDelay)},
+	{name: "sesame-redlock", backend: "redis", client: "node ../../clients/node/sesame-redlock.js", flaw: cause(checker.HeldWhileCut, reports.LongDelay)},
+	{name: "etcd", backend: "etcd", flaw: cause(checker.HeldWhileCut, reports.LongDelay)},
+}
+
+// broken returns all broken locks that are programs. Package reported has the others.
+func broken(t *testing.T) []lock {
+	all := slices.Concat(cases, libraries)
+	for _, m := range slices.Concat(mutants.All(), mutants.Published()) {
+		all = append(all, lock{name: m.Name, backend: m.Backend(), client: program + " mutant " + m.Name, flaw: anyFlaw})
+	}
+	stories, _ := filepath.Glob("../mutants/testdata/locks/*.yaml")
+	if len(stories) == 0 {
+		t.Fatal("the locks of package mutants have moved")
+	}
+	for _, file := range stories {
+		sc, err := scenarios.Load(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		stem := strings.TrimSuffix(file, ".yaml")
+		violates := func(r *reports.Run) bool { return r.Primary().Name == sc.Violates }
+		all = append(all, lock{name: filepath.Base(stem), backend: sc.For.Backends[0], client: python + stem + ".py", flaw: violates})
+	}
+	return all
+}
+
+// outOfReach has the flaws that only the scenario of their public report is sure to show.
+var outOfReach = []string{}
