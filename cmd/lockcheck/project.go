@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/lockcheck/lockcheck/internal/project"
-	"github.com/lockcheck/lockcheck/internal/secret"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
 	"github.com/lockcheck/lockcheck/internal/settings"
 	"github.com/lockcheck/lockcheck/internal/shell"
@@ -105,9 +104,10 @@ func (a *app) clientOf(c *cobra.Command, l *project.Lock, sameServers bool) ([]s
 		return nil, a.buildIfOf(c.Context(), l, client)
 	}
 	if !sameServers {
-		client := strings.Join(secret.Args(l.Written()), " ")
-		if len(strings.Fields(client)) != len(l.Written()) {
-			client = asArray(secret.Args(l.Written()))
+		words := l.Secrets().HideArgs(l.Written())
+		client := strings.Join(words, " ")
+		if len(strings.Fields(client)) != len(words) {
+			client = asArray(words)
 		}
 		return nil, usagef("the client in %s is meant for other servers than the flags name: change the file, or add --client %s", l.Path(), shell.Quote(client))
 	}

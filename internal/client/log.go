@@ -1,12 +1,10 @@
 package client
 
 import (
-	"io"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/lockcheck/lockcheck/internal/logfile"
 	"github.com/lockcheck/lockcheck/internal/secret"
@@ -28,24 +26,12 @@ func OpenLog(path string, secrets secret.Set) (stderr *os.File, finish func(), e
 
 // pipeTo is OpenLog for a file that is open. It closes the file.
 func pipeTo(file *logfile.File, secrets secret.Set) (stderr *os.File, finish func(), err error) {
-	written, stderr, err := os.Pipe()
+	stderr, drain, err := secrets.Pipe(file)
 	if err != nil {
 		file.Close()
 		return nil, nil, err
 	}
-	copied := make(chan struct{})
-	go func() {
-		defer close(copied)
-		defer file.Close()
-		defer written.Close()
-		if secrets.Copy(file, written) != nil {
-			_, _ = io.Copy(io.Discard, written) // a full disk must not block the client
-		}
-	}()
-	return stderr, func() {
-		written.SetReadDeadline(time.Now().Add(drainTimeout))
-		<-copied
-	}, nil
+	return stderr, func() { drain(); file.Close() }, nil
 }
 
 var (

@@ -137,21 +137,21 @@ func (c *Config) scripts() map[string]*string {
 	return map[string]*string{"setup": &c.Setup, "invariant": &c.Invariant, "load": &c.Load, "probe": &c.Probe}
 }
 
-// Texts returns everything that may contain secrets, except for the environment.
+// Texts returns the arguments of all commands, which may contain placeholders and secrets.
 func (c *Config) Texts() []string {
 	all := slices.Clone(c.Command)
 	for _, name := range slices.Sorted(maps.Keys(c.scripts())) {
-		all = append(all, *c.scripts()[name])
+		all = append(all, shell.Script(*c.scripts()[name])...)
 	}
 	return all
 }
 
-// Masked returns a copy without secrets.
-func (c *Config) Masked() *Config {
-	masked, known := *c, secret.Find(slices.Concat(c.Texts(), c.Env), nil)
-	masked.Command, masked.Env = known.HideArgs(c.Command), secret.Args(c.Env)
+// Masked returns a copy without secrets. known must have those of Texts and Env.
+func (c *Config) Masked(known secret.Set) *Config {
+	masked := *c
+	masked.Command, masked.Env = known.HideArgs(c.Command), known.HideArgs(c.Env)
 	for _, script := range masked.scripts() {
-		*script = known.Hide(*script)
+		*script = known.HideScript(*script)
 	}
 	return &masked
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -15,7 +16,7 @@ import (
 )
 
 // Build runs the field build, if there is one, in the file's folder. It writes the command to
-// progress, and the command's output to output.
+// progress, and the command's output to output, both without secrets.
 func (l *Lock) Build(ctx context.Context, progress, output io.Writer) error {
 	if l.build == "" {
 		return nil
@@ -25,14 +26,29 @@ func (l *Lock) Build(ctx context.Context, progress, output io.Writer) error {
 			return l.wrong(buildField, err)
 		}
 	}
-	fmt.Fprintln(progress, "building:", secret.Find([]string{l.build}, nil).Hide(strings.TrimSpace(l.build)))
-	script := shell.Script(l.build)
+	script, known := shell.Script(l.build), l.Secrets()
+	fmt.Fprintln(progress, "building:", known.HideScript(strings.TrimSpace(l.build)))
+	hidden, finish, err := known.Pipe(output)
+	if err != nil {
+		return err
+	}
+	defer finish()
+	defer hidden.Close()
 	cmd := exec.CommandContext(ctx, script[0], script[1:]...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = l.dir(), output, output
+	cmd.Dir, cmd.Stdout, cmd.Stderr = l.dir(), hidden, hidden
 	if err := cmd.Run(); err != nil {
 		return l.wrong(buildField, fmt.Errorf("the command failed: %w", err))
 	}
 	return nil
+}
+
+// Secrets returns those in the file's commands and in the environment.
+func (l *Lock) Secrets() secret.Set {
+	texts := slices.Concat(shell.Script(l.build), l.client)
+	if l.Server != nil {
+		texts = append(texts, l.Server.Texts()...)
+	}
+	return secret.Find(texts, os.Environ())
 }
 
 // Client returns the client's command for the working folder: a word that names a file in the

@@ -116,7 +116,7 @@ func (r *record) makeFolder() (err error) {
 		return fmt.Errorf("write: %w", err)
 	}
 	var stored storedSpec
-	stored, r.unkept = store(r.options.Spec)
+	stored, r.unkept = store(r.options.Spec, r.options.Secrets())
 	return writeJSON(filepath.Join(r.summary.Dir, specFile), stored)
 }
 

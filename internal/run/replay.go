@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/program"
@@ -44,17 +45,17 @@ type access struct {
 
 // store masks the secrets of a spec, and keeps them outside the run's folder. The result can be
 // written even after an error.
-func store(spec Spec) (s storedSpec, err error) {
+func store(spec Spec, known secret.Set) (s storedSpec, err error) {
 	s.Spec = spec
-	s.Client, s.Servers = secret.Args(spec.Client), slices.Clone(spec.Servers)
+	s.Client, s.Servers = known.HideArgs(spec.Client), slices.Clone(spec.Servers)
 	for i := range s.Servers {
 		s.Servers[i].URL = secret.URL(s.Servers[i].URL)
 	}
 	if spec.Program != nil {
-		s.Program = spec.Program.Masked()
+		s.Program = spec.Program.Masked(known)
 	}
 	if spec.Server != nil {
-		s.Server = spec.Server.Masked()
+		s.Server = spec.Server.Masked(known)
 	}
 	whole := verdict.Encode(access{spec.Client, spec.Servers, spec.Program, spec.Server})
 	if s.Masked = !bytes.Equal(whole, verdict.Encode(access{s.Client, s.Servers, s.Program, s.Server})); s.Masked {
@@ -126,7 +127,11 @@ func Reload(dir string) (*Recorded, error) {
 	if err := spec.unmask(); err != nil && spec.Program != nil {
 		return nil, fmt.Errorf("%w (%v): test the program again with lockcheck program", ErrNoSecrets, err)
 	} else if err != nil {
-		return nil, fmt.Errorf("%w (%v). Put them in place of %s, and run: %s", ErrNoSecrets, err, secret.Mask, spec.Command("run", sc))
+		again, advice := spec.Command("run", sc), "Put them in place of "+secret.Mask+", and run"
+		if !strings.Contains(again, secret.Mask) {
+			advice = "They are in the file that describes the server, so run"
+		}
+		return nil, fmt.Errorf("%w (%v). %s: %s", ErrNoSecrets, err, advice, again)
 	}
 	if spec.Backend, err = spec.FindBackend(spec.Backend.Name); err != nil {
 		return nil, fmt.Errorf("%s: %w", dir, err)

@@ -136,10 +136,12 @@ func (s Spec) Command(verb string, sc *scenarios.Scenario) string {
 			args = append(args, "--"+flag, value)
 		}
 	}
+	known := s.Secrets()
 	if s.Server != nil {
-		add(custom.Field, s.Server.Masked().Source)
-		if s.Server.FlagURL {
-			add(custom.URLFlag, s.Server.Masked().URL)
+		server := s.Server.Masked(known)
+		add(custom.Field, server.Source)
+		if server.FlagURL {
+			add(custom.URLFlag, server.URL)
 		}
 	} else if s.Backend.Name != custom.Name {
 		add("backend", s.Backend.Name)
@@ -172,7 +174,7 @@ func (s Spec) Command(verb string, sc *scenarios.Scenario) string {
 	}
 	add("client-image", s.ClientImage)
 	add("seed", strconv.FormatInt(s.Seed, 10))
-	add("client", joinCommand(secret.Args(s.Client)))
+	add("client", joinCommand(known.HideArgs(s.Client)))
 	for _, software := range slices.Sorted(maps.Keys(s.Bin)) {
 		add("bin", software+"="+s.Bin[software])
 	}

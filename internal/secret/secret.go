@@ -13,122 +13,29 @@ import (
 // Mask stands in for a secret.
 const Mask = "xxxxx"
 
-// words are the endings of the names of flags, parameters and variables that hold secrets.
-var words = []string{"password", "passwd", "passphrase", "pass", "pwd", "secret", "token", "auth", "credentials", "apikey", "api-key", "api_key", "access-key", "access_key", "secret-key", "secret_key"}
-
 var (
+	keyWords = []string{
+		"apikey", "api-key", "api_key", "accesskey", "access-key", "access_key",
+		"secretkey", "secret-key", "secret_key", "accountkey", "account-key", "account_key",
+	}
+	// words are the endings of the names of flags, parameters, headers and variables that hold secrets.
+	words   = append([]string{"password", "passwd", "passphrase", "pass", "pwd", "secret", "token", "auth", "credentials", "accesssignature"}, keyWords...)
 	anyWord = `(?:` + strings.Join(words, "|") + `)`
-	// flag matches a flag that takes a secret. -a is that of redis-cli.
-	flag = regexp.MustCompile(`(?i)^(?:-[\w.-]*` + anyWord + `|-a)$`)
-	// mysqlTool matches a program that takes its password as -pPASSWORD.
-	mysqlTool = regexp.MustCompile(`(?:^|/)(?:mysql|mariadb)[\w-]*$`)
-	// loginFlag matches a flag that takes USER:PASSWORD.
-	loginFlag = regexp.MustCompile(`^(?:-u|--user|--login)$`)
-	variable  = regexp.MustCompile(`(?i)^[\w.-]*` + anyWord + `$`)
-	// keyVariable matches names such as STRIPE_KEY. Their values count as secrets if they are long,
-	// unless the name contains LOCK.
-	keyVariable = regexp.MustCompile(`^[A-Z\d_]+_(?:KEY|KEY_BASE|SALT|WEBHOOK|WEBHOOK_URL)$`)
-	// parameter matches a secret in the query of a URL.
-	parameter = regexp.MustCompile(`(?i)[?&][^=&]*(?:(?:password|secret|token)[^=&]*|` + anyWord + `)=[^&#]*`)
-	// login matches an address in a text, up to the end of its user and password.
-	login = regexp.MustCompile(`(?i)[a-z][a-z0-9+.-]*://[^\s/"]*@|[\w.-]*:[^\s"]+@(?:tcp|unix)\(`)
-	// labelled matches a secret in a text by what stands before it. One of its groups is the secret.
-	labelled = regexp.MustCompile(`(?i)(?:` + anyWord + `(?:=|\\?["']: ?)|password: |--[\w-]*(?:password|secret|token) |\bbearer |authorization: basic )` +
-		`(?:\\?"([^"\\]+)|'([^']+)|([^\s"'\\&,;)}]+))`)
-	// placeholder matches {password} and {data.password}, which are no secrets. The closing brace is
-	// optional, because the pattern labelled ends a value before it.
-	placeholder = regexp.MustCompile(`^\{(?:data\.)?password\}?$`)
-	// fencingToken matches what labelled would mistake for a secret.
-	fencingToken = regexp.MustCompile(`(?i)^token\W+(?:-?\d+|null|none)\W*$`)
+
+	// public matches what stands in the place of a secret and is none: a placeholder, a switch, or what
+	// a shell or SQL fills in.
+	public = regexp.MustCompile(`^(?:\{(?:data\.)?password\}|(?i:true|false|yes|no|on|off|none|null|trust)|\?|` +
+		`\$(?:\{\w+\}|[A-Z\d]*(?:_|PASS|PW|TOKEN|SECRET|KEY|AUTH)[A-Z\d_]*|\d|\(.*)?|)$`)
 )
 
-// namesUsers lists the schemes in which a name without a password is a user. Elsewhere it is a
-// token, as in nats://TOKEN@host.
-var namesUsers = []string{"postgres", "postgresql", "mysql", "mariadb", "ssh"}
-
-// URL masks the secrets in an address, which need not be valid.
-func URL(address string) string { return replaceInURL(address, mask) }
+// replacer returns what takes the place of a secret.
+type replacer func(secret string) string
 
 func mask(value string) string {
-	if placeholder.MatchString(value) {
+	if public.MatchString(value) {
 		return value
 	}
 	return Mask
-}
-
-// replaceInURL replaces each secret in an address with what replace returns for it.
-func replaceInURL(address string, replace func(secret string) string) string {
-	address = parameter.ReplaceAllStringFunc(address, func(p string) string {
-		name, value, _ := strings.Cut(p, "=")
-		return name + "=" + replace(value)
-	})
-	scheme, rest, hasScheme := strings.Cut(address, "://")
-	if !hasScheme {
-		rest = address
-	}
-	at := strings.LastIndex(rest, "@")
-	if at <= 0 {
-		return address
-	}
-	head := strings.TrimSuffix(address, rest)
-	if user, password, ok := strings.Cut(rest[:at], ":"); ok {
-		return head + user + ":" + replace(password) + rest[at:]
-	}
-	if hasScheme && !slices.ContainsFunc(namesUsers, func(s string) bool { return strings.HasSuffix(scheme, s) }) {
-		return head + replace(rest[:at]) + rest[at:]
-	}
-	return address
-}
-
-// replaceInText does the same for the secrets that a text gives away by their form.
-func replaceInText(text string, replace func(secret string) string) string {
-	// Logs can be huge, and most of their lines need no regular expression.
-	if strings.Contains(text, "@") {
-		text = login.ReplaceAllStringFunc(text, func(address string) string { return replaceInURL(address, replace) })
-	}
-	lower := strings.ToLower(text)
-	if !strings.Contains(lower, "bearer") && !slices.ContainsFunc(words, func(w string) bool { return strings.Contains(lower, w) }) {
-		return text
-	}
-	return labelled.ReplaceAllStringFunc(text, func(match string) string {
-		if fencingToken.MatchString(match) {
-			return match
-		}
-		value := cmp.Or(labelled.FindStringSubmatch(match)[1:]...)
-		return strings.TrimSuffix(match, value) + replace(value)
-	})
-}
-
-// Args masks the secrets in the arguments of a command.
-func Args(args []string) []string { return replaceInArgs(args, mask) }
-
-func replaceInArgs(args []string, replace func(secret string) string) []string {
-	replaced := slices.Clone(args)
-	for i, arg := range args {
-		name, value := "", arg
-		if i > 0 && (flag.MatchString(args[i-1]) || loginFlag.MatchString(args[i-1])) && !strings.HasPrefix(arg, "--") {
-			name = args[i-1]
-		} else if n, v, ok := strings.Cut(arg, "="); ok {
-			name, value = n, v
-		}
-		head := strings.TrimSuffix(arg, value)
-		user, password, isLogin := strings.Cut(value, ":")
-		switch {
-		case i > 0 && len(arg) > 2 && strings.HasPrefix(arg, "-p") && mysqlTool.MatchString(args[0]):
-			replaced[i] = "-p" + replace(arg[2:])
-		case value != "" && (flag.MatchString(name) || variable.MatchString(name)),
-			len(value) >= distinctive && keyVariable.MatchString(name) && !strings.Contains(name, "LOCK"):
-			replaceInText(arg, replace) // the value may go on with other settings, as in "password=a host=b"
-			replaced[i] = head + replace(value)
-		case isLogin && loginFlag.MatchString(name):
-			replaced[i] = head + user + ":" + replace(password)
-		case strings.Count(arg, "://") <= 1 && !strings.Contains(arg, " "):
-			replaced[i] = replaceInText(replaceInURL(arg, replace), replace)
-		default:
-			replaced[i] = replaceInText(arg, replace)
-		}
-	}
-	return replaced
 }
 
 // distinctive is the length from which a secret is unlikely to be part of another word.
@@ -138,24 +45,39 @@ const distinctive = 8
 // away by their form.
 type Set struct{ values []string } // the longest first, because one may contain another
 
-// Find returns the secrets in arguments or URLs, and in environment variables (NAME=VALUE).
+// Find returns the secrets in arguments or URLs, and in environment variables (NAME=VALUE). An
+// argument may be a shell script. If it has $NAME in the place of a secret, that variable is one.
 func Find(args, environ []string) Set {
 	var s Set
-	add := func(value string) string {
+	add := func(value string) {
 		decoded, _ := url.PathUnescape(value) // "" if the value is not encoded
-		for _, v := range []string{value, decoded} {
-			if quoted := strconv.Quote(v); v != "" && v != Mask && !placeholder.MatchString(v) {
+		// What seems to be a part of the value may be further settings, as in "password=a;user=b".
+		first := ""
+		if i := strings.IndexAny(value, "&;,"); i >= distinctive || i > 0 && strings.Contains(value[i:], "=") {
+			first = value[:i]
+		}
+		for _, v := range []string{value, decoded, first} {
+			if quoted := strconv.Quote(v); v != Mask && !public.MatchString(v) {
 				s.values = append(s.values, v, url.QueryEscape(v), quoted[1:len(quoted)-1])
 			}
 		}
-		return Mask
 	}
-	replaceInArgs(args, add)
-	replaceInArgs(environ, func(value string) string {
-		if len(value) < distinctive || strings.HasPrefix(value, "/") {
-			return Mask // a switch or a path, as in NO_AUTH=1 or PWD=/home
+	replaceInArgs(args, func(value string) string {
+		add(value)
+		if name, ok := strings.CutPrefix(value, "$"); ok {
+			for _, variable := range slices.Concat(args, environ) {
+				if v, ok := strings.CutPrefix(variable, strings.Trim(name, "{}")+"="); ok {
+					add(v)
+				}
+			}
 		}
-		return add(value)
+		return value
+	})
+	replaceInArgs(environ, func(value string) string {
+		if len(value) >= distinctive && !strings.HasPrefix(value, "/") { // not a switch or a path, as in NO_AUTH=1 or PWD=/home
+			add(value)
+		}
+		return value
 	})
 	slices.SortFunc(s.values, func(a, b string) int { return cmp.Or(len(b)-len(a), cmp.Compare(a, b)) })
 	s.values = slices.Compact(s.values)
@@ -165,23 +87,47 @@ func Find(args, environ []string) Set {
 // Hide masks the secrets in a text. It masks a short known secret only as a whole word.
 func (s Set) Hide(text string) string {
 	for _, v := range s.values {
-		if len(v) >= distinctive {
-			text = strings.ReplaceAll(text, v, Mask)
-		} else if strings.Contains(text, v) {
-			word := regexp.MustCompile(`(^|[^\pL\d]|\\[nrt])` + regexp.QuoteMeta(strings.ToValidUTF8(v, "\uFFFD")) + `($|[^\pL\d])`)
-			for range 2 { // two neighbours share the character between them
-				text = word.ReplaceAllString(text, "${1}"+Mask+"${2}")
-			}
-		}
+		text = hide(text, v)
 	}
 	return replaceInText(text, mask)
 }
 
-// HideArgs masks the known secrets in the arguments of a command, and those that [Args] finds.
+func hide(text, value string) string {
+	if len(value) >= distinctive {
+		return strings.ReplaceAll(text, value, Mask)
+	}
+	return hideBetween(text, `[^\pL\d]|\\[nrt]`, value, `[^\pL\d]`)
+}
+
+// hideBetween masks a value wherever its neighbours match two patterns, or the text ends.
+func hideBetween(text, before, value, after string) string {
+	if !strings.Contains(text, value) {
+		return text
+	}
+	word := regexp.MustCompile(`(^|` + before + `)` + regexp.QuoteMeta(strings.ToValidUTF8(value, "\uFFFD")) + `($|` + after + `)`)
+	for range 2 { // two neighbours share the character between them
+		text = word.ReplaceAllString(text, "${1}"+Mask+"${2}")
+	}
+	return text
+}
+
+var plainWord = regexp.MustCompile(`^[a-z]+$`)
+
+// HideArgs masks the known secrets in the arguments of a command, and those that [Args] finds. A
+// known secret such as "postgres" stays where it is part of a path, a scheme or another name.
 func (s Set) HideArgs(args []string) []string {
 	hidden := Args(args)
-	for i, arg := range hidden {
-		hidden[i] = s.Hide(arg)
+	for i := range hidden {
+		for _, v := range s.values {
+			if plainWord.MatchString(v) {
+				hidden[i] = hideBetween(hidden[i], `[\s"'=:>]`, v, `[\s"'@,;&|)\\]`)
+			} else {
+				hidden[i] = hide(hidden[i], v)
+			}
+		}
 	}
 	return hidden
 }
+
+// HideScript is [Set.HideArgs] for a shell script or a command line.
+func (s Set) HideScript(script string) string { return s.HideArgs([]string{"-c", script})[1] }

@@ -86,6 +86,8 @@ func (p *process) launch() (*life, error) {
 		start = func() error { return by(p.node.Name(), cmd) }
 	}
 	if err := guard.StartBy(cmd, start); err != nil {
+		log.Close()
+		finishLog()
 		return nil, err
 	}
 	l := p.begin(cmd)
@@ -98,7 +100,7 @@ func (p *process) launch() (*life, error) {
 }
 
 func (p *process) openLog() (output *os.File, finish func(), err error) {
-	if open := p.node.local.options.OpenLog; open != nil && p.node.software.Described {
+	if open := p.node.local.options.OpenLog; open != nil {
 		return open(p.node.log)
 	}
 	output, err = os.OpenFile(p.node.log, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)

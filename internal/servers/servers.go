@@ -60,8 +60,8 @@ type Options struct {
 	Announce func(server, addr string) (string, error)
 	// LosesPower means that servers may lose what they have not synced. Otherwise they need not sync.
 	LosesPower bool
-	// OpenLog returns the output for a [Described] server, whose log is at path. It calls finish when
-	// the server has ended. Nil means that the server writes to the file itself.
+	// OpenLog returns the output for a server that runs as a process, whose log is at path. It calls
+	// finish when the server has ended. Nil means that the server writes to the file itself.
 	OpenLog func(path string) (output *os.File, finish func(), err error)
 	// Host returns the address on which a server listens, for example the address of
 	// the network namespace in which Start runs the server. Nil means 127.0.0.1. If

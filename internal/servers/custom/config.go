@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -115,17 +116,20 @@ func (c *Config) checkURL() error {
 }
 
 // Texts returns everything that may contain secrets.
-func (c *Config) Texts() []string { return slices.Concat(c.Command, c.Env, []string{c.Ready, c.URL}) }
+func (c *Config) Texts() []string {
+	return slices.Concat(c.Command, c.Env, shell.Script(c.Ready), []string{c.URL})
+}
 
-// Masked returns a copy without secrets.
-func (c *Config) Masked() *Config {
-	masked, known := *c, secret.Find(c.Texts(), nil)
+// Masked returns a copy without secrets. known must have those of Texts.
+func (c *Config) Masked(known secret.Set) *Config {
+	masked := *c
 	masked.Command, masked.Env = known.HideArgs(c.Command), known.HideArgs(c.Env)
-	masked.Source, masked.Ready, masked.URL = known.Hide(c.Source), known.Hide(c.Ready), secret.URL(c.URL)
+	masked.Source, masked.Ready, masked.URL = known.HideScript(c.Source), known.HideScript(c.Ready), secret.URL(c.URL)
 	return &masked
 }
 
 // String returns the command in one line, without secrets.
 func (c *Config) String() string {
-	return strings.Join(strings.Fields(strings.Join(c.Masked().Command, " ")), " ")
+	command := secret.Find(c.Texts(), os.Environ()).HideArgs(c.Command)
+	return strings.Join(strings.Fields(strings.Join(command, " ")), " ")
 }

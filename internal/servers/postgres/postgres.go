@@ -153,6 +153,8 @@ func (p *postgres) Prepare(ctx context.Context, _ bool) error {
 	var conf strings.Builder
 	// Files in the data folder are removed with it, unlike those in /dev/shm.
 	fmt.Fprintf(&conf, "fsync = %t\ndynamic_shared_memory_type = mmap\n", p.syncs)
+	// Statements and their errors quote a client's values, which may be secret. The client gets these errors itself.
+	conf.WriteString("log_min_messages = log\nlog_min_error_statement = panic\n")
 	for _, k := range slices.Sorted(maps.Keys(p.options)) {
 		if k == standbyOf {
 			continue
