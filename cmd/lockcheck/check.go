@@ -128,7 +128,7 @@ porcupine's kv format, also compressed with gzip.
 	}
 	f.add(c)
 	f.addFormat(c)
-	c.Flags().StringSliceVar(&gate, "gate", nil, "count only violations of these properties (default: all)")
+	c.Flags().StringSliceVar(&gate, "gate", nil, "count only violations of these properties (default: the run's --gate, or all)")
 	c.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
 	return c
 }

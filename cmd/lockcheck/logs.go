@@ -137,16 +137,16 @@ func (a *app) openInput(args []string, f *logFlags, judged checker.Options) (in 
 	return in, nil
 }
 
-// openHistory works like openInput, but also reads the history in a run's folder.
-func (a *app) openHistory(args []string, f *logFlags, judged checker.Options) (*logs.Log, error) {
+// openHistory works like openInput, but also reads the history in a run's folder. gate is the run's.
+func (a *app) openHistory(args []string, f *logFlags, judged checker.Options) (_ *logs.Log, gate []string, err error) {
 	in, err := a.openInput(args, f, judged)
 	if err != nil || in.dir == "" {
-		return in.log, err
+		return in.log, nil, err
 	}
-	path, err := run.HistoryOf(in.dir)
+	path, gate, err := run.HistoryOf(in.dir)
 	if err != nil {
-		return nil, inputError(err)
+		return nil, nil, inputError(err)
 	}
 	in, err = a.openInput([]string{path}, f, judged)
-	return in.log, err
+	return in.log, gate, err
 }

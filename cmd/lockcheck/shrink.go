@@ -35,12 +35,12 @@ what check reads.`,
 			if err != nil {
 				return err
 			}
-			log, err := a.openHistory(args, &f.logFlags, o.Checker)
+			log, gate, err := a.openHistory(args, &f.logFlags, o.Checker)
 			if err != nil {
 				return err
 			}
 			defer log.Close()
-			if property, err = violated(log, o.Checker, property); err != nil {
+			if property, err = violated(log, o.Checker, property, gate); err != nil {
 				return usagef("nothing to shrink in %s: %w", strings.Join(args, ", "), err)
 			}
 			s, err := checker.Shrink(log.History, log.Reading.Options(o.Checker), property)
@@ -60,16 +60,21 @@ what check reads.`,
 	}
 	f.add(c)
 	f.addFormat(c)
-	c.Flags().StringVar(&property, "property", "", "violated property to keep (default: the first one)")
+	c.Flags().StringVar(&property, "property", "", "violated property to keep (default: the first one, of the run's --gate if possible)")
 	c.Flags().StringVar(&out, "out", "", "write the small history to this file (default: standard output)")
 	return c
 }
 
 // violated returns the property to keep: the wanted one, or else the first one that is violated.
-func violated(log *logs.Log, o checker.Options, wanted string) (string, error) {
+// Those in gate come first.
+func violated(log *logs.Log, o checker.Options, wanted string, gate []string) (string, error) {
 	o.NoSecondOpinion = true
-	var r reports.Run
-	for _, p := range verdict.JudgeLog(&r, log.History, o, &log.Reading).Properties {
+	r := reports.Run{Gate: gate}
+	rep := verdict.JudgeLog(&r, log.History, o, &log.Reading)
+	if counted := r.Violated(); wanted == "" && len(gate) > 0 && len(counted) > 0 {
+		return counted[0], nil
+	}
+	for _, p := range rep.Properties {
 		switch {
 		case p.Verdict == checker.Violated && (wanted == "" || wanted == p.Name):
 			return p.Name, nil

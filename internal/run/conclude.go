@@ -29,7 +29,7 @@ var ErrNoRun = errors.New("not a run's folder")
 
 // CheckOptions say how recorded histories are read and checked.
 type CheckOptions struct {
-	Gate    []string // properties whose violation counts; nil means all
+	Gate    []string // properties whose violation counts; nil means those that the run has stored, or all
 	Checker checker.Options
 	Read    history.ReadOptions
 }
@@ -44,10 +44,13 @@ func CheckRun(dir string, o CheckOptions) (*reports.Run, error) {
 	return check(summary, filepath.Join(dir, historyFile), o)
 }
 
-// HistoryOf returns the path of the history in a run's folder.
-func HistoryOf(dir string) (string, error) {
-	_, err := readRun(dir)
-	return filepath.Join(dir, historyFile), err
+// HistoryOf returns the path of the history in a run's folder, and the run's gate.
+func HistoryOf(dir string) (path string, gate []string, err error) {
+	summary, err := readRun(dir)
+	if err != nil {
+		return "", nil, err
+	}
+	return filepath.Join(dir, historyFile), summary.Gate, nil
 }
 
 // readRun reads the description of a run from its folder.
@@ -124,7 +127,7 @@ func (r *record) close() error {
 // conclude judges a run that has just ended, and writes the result, the report and the
 // pictures into the run's folder. It removes the folder of a run that is not kept.
 func conclude(summary *reports.Run, o Options) (*reports.Run, error) {
-	if _, err := check(summary, filepath.Join(summary.Dir, historyFile), CheckOptions{Gate: o.Gate}); err != nil {
+	if _, err := check(summary, filepath.Join(summary.Dir, historyFile), CheckOptions{}); err != nil {
 		return nil, err
 	}
 	if dir := summary.Dir; !o.keeps(summary) {
@@ -206,7 +209,9 @@ func check(summary *reports.Run, path string, o CheckOptions) (*reports.Run, err
 
 // judge completes the summary from the history h, which was decoded from text.
 func judge(summary *reports.Run, h *history.History, text io.ReadSeeker, reading *verdict.Reading, o CheckOptions) (_ *reports.Run, err error) {
-	summary.Gate = o.Gate
+	if len(o.Gate) > 0 {
+		summary.Gate = o.Gate
+	}
 	rep := verdict.JudgeLog(summary, h, o.Checker, reading)
 	summary.Diagnosis = cause.Find(summary)
 	summary.Events, err = eventsToShow(rep, h, text, o.Read)

@@ -25,7 +25,6 @@ func (r *record) judge(text []byte) (*Played, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.summary.Gate = r.options.Gate
 	verdict.Judge(&r.summary, h, checker.Options{})
 	return &Played{&r.summary, r, text}, nil
 }

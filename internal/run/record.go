@@ -92,6 +92,7 @@ func describe(sc *scenarios.Scenario, o Options) *record {
 		AtMessage: strings.Join(faults, " and "),
 		Violates:  sc.Violates,
 		Known:     o.Known,
+		Gate:      o.Gate,
 	}}
 }
 
