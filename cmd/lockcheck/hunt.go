@@ -37,7 +37,8 @@ Without a scenario, the hunt begins with generated stories that have these fault
 Locks that come with lockcheck are first simulated in virtual time, with faults at
 each message. If that finds a violation, it is repeated on real servers. Otherwise,
 and for all other locks, the hunt injects random faults in real time.
-Without --backend, the lock is the one in lockcheck.yaml, if there is one.
+Without --backend, the lock is the one in lockcheck.yaml, if there is one. FILE may
+be such a file instead of a scenario.
 The exit status is 1 if a violation was found, 0 if none was, and 3 if all runs
 were inconclusive.`,
 		Example: `  lockcheck hunt --backend redis --faults pause,clock,partition --time 1m
@@ -46,11 +47,11 @@ were inconclusive.`,
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: completeScenarios,
 		RunE: func(c *cobra.Command, args []string) error {
-			h := search.Hunt{Time: within, Save: save, Generate: len(args) == 0}
-			err := a.useLockHere(c, true)
+			args, err := a.useLockIn(c, args, true)
 			if err != nil {
 				return err
 			}
+			h := search.Hunt{Time: within, Save: save, Generate: len(args) == 0}
 			if len(args) == 0 {
 				args = []string{"contention"}
 				if h.Short, err = scenarios.Load("turns"); err != nil {

@@ -115,8 +115,8 @@ func describeProgram(c *cobra.Command, config *program.Config, args []string, se
 	if dash := c.ArgsLenAtDash(); dash >= 0 {
 		files, config.Command = args[:dash], args[dash:]
 	}
-	if _, err := os.Stat(settings.FileName); len(args) == 0 && err == nil {
-		files = []string{settings.FileName}
+	if here, found := settings.In("."); len(args) == 0 && found {
+		files = []string{here}
 	}
 	const putDashes = "put -- before the program's command"
 	switch len(files) {

@@ -17,6 +17,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
 	"github.com/lockcheck/lockcheck/internal/settings"
 	"github.com/lockcheck/lockcheck/internal/shell"
+	"github.com/lockcheck/lockcheck/scenarios"
 )
 
 func namesServers(c *cobra.Command) bool {
@@ -25,6 +26,31 @@ func namesServers(c *cobra.Command) bool {
 
 func namesClient(c *cobra.Command) bool {
 	return c.Flags().Changed("client") || c.Flags().Changed("client-image")
+}
+
+// useLockIn is useLockHere, unless one of the arguments names a lockcheck.yaml. It returns the others.
+func (a *app) useLockIn(c *cobra.Command, args []string, builtIn bool) ([]string, error) {
+	i := slices.IndexFunc(args, namesTest)
+	if i < 0 {
+		return args, a.useLockHere(c, builtIn)
+	}
+	file, err := describedTest(args[i:])
+	if err != nil {
+		return nil, err
+	} else if file.Program {
+		return nil, usagef("%s describes a whole program: test it with lockcheck run %s", file.Path, shell.Quote(file.Path))
+	}
+	return slices.Concat(args[:i], args[i+1:]), a.useLock(c, file.Lock)
+}
+
+// namesTest reports whether an argument names a lockcheck.yaml. A built-in scenario goes before a
+// folder of the same name.
+func namesTest(arg string) bool {
+	if !project.Names(arg) {
+		return false
+	}
+	_, err := scenarios.LoadAll(arg)
+	return err != nil
 }
 
 // useLockHere completes the flags of a command that also works without a lockcheck.yaml. Flags

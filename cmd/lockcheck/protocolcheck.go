@@ -37,12 +37,12 @@ type protocolFlags struct {
 func (a *app) protocolCheckCommand() *cobra.Command {
 	var f protocolFlags
 	c := &cobra.Command{
-		Use:   "protocol-check [--client 'CMD']",
+		Use:   "protocol-check [FILE] [--client 'CMD']",
 		Short: "Check whether a client program follows the client protocol",
 		Long: `Start the servers of a backend, talk to two clients of the program as a run does,
 and check step by step whether they follow the protocol. Each mistake is printed with
 the messages that show it. The lock is not judged. Without --client, the client and
-its servers come from lockcheck.yaml. The protocol is described in
+its servers come from FILE or lockcheck.yaml. The protocol is described in
 https://github.com/lockcheck/lockcheck/blob/main/docs/client-protocol.md.
 
 The exit status is 0 if the client made no mistake, 1 if it made one, 2 if the
@@ -50,9 +50,14 @@ command line is wrong, and 4 if the environment failed.`,
 		Example: `  lockcheck protocol-check --client 'python3 my_lock.py' --backend redis
   lockcheck protocol-check --client ./my-lock --endpoints redis://127.0.0.1:6379
   lockcheck protocol-check --client '["./my lock","--verbose"]' --backend etcd --stderr`,
-		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			if err := a.useLockHere(c, false); err != nil {
+		Args: func(c *cobra.Command, args []string) error {
+			if len(args) == 1 && namesTest(args[0]) {
+				return nil
+			}
+			return cobra.NoArgs(c, args)
+		},
+		RunE: func(c *cobra.Command, args []string) error {
+			if _, err := a.useLockIn(c, args, false); err != nil {
 				return err
 			}
 			return a.protocolCheck(c, f)

@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lockcheck/lockcheck/internal/batch"
-	"github.com/lockcheck/lockcheck/internal/project"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/search"
 	"github.com/lockcheck/lockcheck/internal/stage"
@@ -31,10 +30,10 @@ ends them early, or goes on to more unusual ones. Scenarios are repeated for as 
 --budget says, and lockcheck reports an upper limit for the rate of violations.
 
 Without a scenario, run tests the lock or program in lockcheck.yaml, which lockcheck
-init writes. The argument may also name that file or its folder. A lock has the fields
-client, backend or server, build, scenarios, ttl and nodes; flags override them. A
-scenario uses that lock too, unless you add --backend: without --client, that means
-lockcheck's own lock.`,
+init writes, or in lockcheck.yml. An argument may name such a file, under any name, or
+its folder. A lock has the fields client, backend or server, build, scenarios, ttl and
+nodes; flags override them. A scenario uses that lock too, unless you add --backend:
+without --client, that means lockcheck's own lock.`,
 		Example: `  lockcheck run
   lockcheck run frozen-holder
   lockcheck run ci --backend redis --client './my-lock'
@@ -48,9 +47,9 @@ lockcheck's own lock.`,
 			return scenarioNames(math.MaxInt)(c, args)
 		},
 		ValidArgsFunction: completeScenarios,
-		RunE: func(c *cobra.Command, args []string) error {
+		RunE: func(c *cobra.Command, args []string) (err error) {
 			if namesScenarios(args) {
-				if err := a.useLockHere(c, true); err != nil {
+				if args, err = a.useLockIn(c, args, true); err != nil {
 					return err
 				}
 			} else {
@@ -109,15 +108,8 @@ lockcheck's own lock.`,
 	return c
 }
 
-// namesScenarios reports whether the arguments of run are scenarios, and not a lockcheck.yaml or
-// nothing. A built-in scenario goes before a folder of the same name.
-func namesScenarios(args []string) bool {
-	if len(args) != 1 || !project.Names(args[0]) {
-		return len(args) > 0
-	}
-	_, err := scenarios.LoadAll(args[0])
-	return err == nil
-}
+// namesScenarios reports whether run has scenarios as arguments, and not only a lockcheck.yaml or nothing.
+func namesScenarios(args []string) bool { return len(args) > 1 || len(args) == 1 && !namesTest(args[0]) }
 
 // purpose returns what a lock can be used for if it passes the scenarios, or "". Only a whole
 // suite can tell.

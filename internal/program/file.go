@@ -8,7 +8,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/settings"
 )
 
-// Read sets fields from a file, or from the file [settings.FileName] in a folder. It leaves alone the
+// Read sets fields from a file, or from the one that [settings.In] finds in a folder. It leaves alone the
 // fields for which given returns true, except that it adds variables before those that are there.
 // The commands then run in the file's folder.
 func (c *Config) Read(path string, given func(field string) bool) error {

@@ -9,10 +9,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/google/jsonschema-go/jsonschema"
 
 	"github.com/lockcheck/lockcheck/internal/program"
+	"github.com/lockcheck/lockcheck/internal/servers/custom"
 	"github.com/lockcheck/lockcheck/internal/settings"
 	"github.com/lockcheck/lockcheck/internal/worklog"
 )
@@ -26,17 +28,26 @@ type File struct {
 
 // Here reads the file of the working folder, if there is one.
 func Here() (File, error) {
-	f, err := Read(settings.FileName)
+	f, err := Read(".")
 	if errors.Is(err, fs.ErrNotExist) && f.Path == "" {
 		return File{}, nil
 	}
 	return f, err
 }
 
-// Names reports whether an argument names a lockcheck.yaml, or a folder that has one.
+// Names reports whether an argument names a lockcheck.yaml, or a folder that has one. Under another
+// name, its fields tell it from a scenario or a suite.
 func Names(arg string) bool {
-	_, err := os.Stat(filepath.Join(arg, settings.FileName))
-	return err == nil || filepath.Base(arg) == settings.FileName
+	name := strings.Replace(filepath.Base(arg), ".yml", ".yaml", 1)
+	if _, found := settings.In(arg); found || name == settings.FileName {
+		return true
+	}
+	if info, err := os.Stat(arg); err != nil || !info.Mode().IsRegular() {
+		return false // a pipe can be read only once
+	}
+	m, err := settings.Read(arg)
+	own := []string{settings.ClientField, settings.ProgramField, program.BackendField, custom.Field, buildField}
+	return err == nil && slices.ContainsFunc(own, m.Has) && !slices.ContainsFunc([]string{"summary", "steps", "moves", "workload"}, m.Has)
 }
 
 // Read reads a file, or the lockcheck.yaml of a folder. Each mistake names its file and line.

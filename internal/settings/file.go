@@ -96,10 +96,22 @@ func (m Mapping) explain(line int, err error) error {
 	return err
 }
 
-// Read reads a file, or the file FileName in a folder.
+// In returns the path of the file that describes the test of a folder: FileName, or else that name
+// with the ending .yml. If the folder has neither, it returns the first and false.
+func In(dir string) (path string, found bool) {
+	path = filepath.Join(dir, FileName)
+	for _, p := range []string{path, strings.TrimSuffix(path, ".yaml") + ".yml"} {
+		if _, err := os.Lstat(p); err == nil {
+			return p, true
+		}
+	}
+	return path, false
+}
+
+// Read reads a file, or the one that [In] finds in a folder.
 func Read(path string) (Mapping, error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
-		path = filepath.Join(path, FileName)
+		path, _ = In(path)
 	}
 	text, err := document.ReadFile(path)
 	if err != nil {

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/lockcheck/lockcheck/internal/settings"
 )
 
 // InTheWayError means that a starter cannot be written without replacing something.
@@ -24,6 +26,9 @@ func (e InTheWayError) Error() string {
 // same content. It overwrites nothing. After an error, such as [InTheWayError], dir is as it was.
 func (s Starter) Write(dir string) (kept []string, err error) {
 	var obstacles []string
+	if path, _ := settings.In(dir); filepath.Base(path) != settings.FileName {
+		obstacles = []string{filepath.Base(path) + " exists already"} // the new file would hide it
+	}
 	for _, f := range s.Files {
 		same, obstacle := inspect(dir, f)
 		if same {

@@ -55,7 +55,7 @@ func Load(source string) (*Config, error) {
 // LoadHere is like Load for the lockcheck.yaml of the working folder. It returns nil if there is no
 // such file, or no server in it.
 func LoadHere() (*Config, error) {
-	m, err := settings.Read(settings.FileName)
+	m, err := settings.Read(".")
 	if errors.Is(err, fs.ErrNotExist) || err == nil && !m.Has(Field) {
 		return nil, nil
 	} else if err != nil {
