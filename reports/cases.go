@@ -19,8 +19,8 @@ const (
 
 // Case is a run in a report for continuous integration.
 type Case struct {
-	Run     *Run    // nil if it was skipped
-	Title   string  // title of a skipped case; others use the title of Run
+	Run     *Run    // nil for what was skipped, or not finished
+	Title   string  // title of a case without a run; others use the title of Run
 	Outcome Outcome //
 	Message string  // one line: what is violated, unexpected or missing
 	Text    string  // report with diagram, for a run that did not pass

@@ -110,7 +110,11 @@ func writeSummaryTable(b *strings.Builder, cases []Case) {
 
 func summaryRow(c Case) string {
 	if c.Run == nil {
-		return fmt.Sprintf("| %s | %s | | | %s | |\n", c.Outcome, MarkdownText(c.Title), MarkdownText(c.Message))
+		cell := string(c.Outcome)
+		if c.Outcome != Skipped {
+			cell = outcomeCell(c.Outcome)
+		}
+		return fmt.Sprintf("| %s | %s | | | %s | |\n", cell, MarkdownText(c.Title), MarkdownText(c.Message))
 	}
 	return fmt.Sprintf("| %s | %s | %s | %s | %s | %s |\n", outcomeCell(c.Outcome), MarkdownText(c.Run.Scenario), MarkdownText(c.Run.Backend),
 		MarkdownText(c.Run.Resource), MarkdownText(c.Message), milliseconds(int64(c.Run.Duration)))

@@ -11,8 +11,9 @@ import (
 
 // JUnit writes cases in the XML that continuous integration reads as tests,
 // with one suite per scenario. A violation is a failure, with the report and
-// its diagram as text. A run that proved nothing is an error, and a case that
-// did not run is skipped. The format has no standard; this is the part of
+// its diagram as text. A run that proved nothing is an error, and so is a command
+// that did not finish. A case that did not run is skipped.
+// The format has no standard; this is the part of
 // https://github.com/testmoapp/junitxml that GitLab, Jenkins and GitHub's
 // actions agree on.
 func JUnit(w io.Writer, name string, cases []Case) error {
@@ -125,12 +126,15 @@ func junitCaseOf(scenario string, c Case) junitCase {
 	switch c.Outcome {
 	case Failed:
 		problem.Type = "violation"
-		if c.Run.Status != Violation {
+		if c.Run != nil && c.Run.Status != Violation {
 			problem.Type = "not as expected"
 		}
 		j.Failure = problem
 	case Errored:
-		problem.Type = string(c.Run.Status)
+		problem.Type = "not finished"
+		if c.Run != nil {
+			problem.Type = string(c.Run.Status)
+		}
 		j.Error = problem
 	case Skipped:
 		j.Skipped = problem

@@ -85,6 +85,8 @@ type Run struct {
 	History *history.History `json:"-"`
 	// Page is the absolute path of the page that shows the run, "" if there is none.
 	Page string `json:"-"`
+	// Unsaved says why the run's folder is incomplete or missing. The verdict is valid anyway.
+	Unsaved error `json:"-"`
 	// Unusable means that the user's client or server could not start, so that further runs
 	// with it are useless.
 	Unusable bool `json:"-"`

@@ -25,10 +25,10 @@ func TAP(w io.Writer, cases []Case) error {
 			continue
 		}
 		fmt.Fprintf(out, "  ---\n  outcome: %s\n  message: %q\n", c.Outcome, c.Message)
-		if c.Run.Dir != "" {
+		if c.Run != nil && c.Run.Dir != "" {
 			fmt.Fprintf(out, "  folder: %q\n", c.Run.Dir)
 		}
-		if c.Run.Replay != "" {
+		if c.Run != nil && c.Run.Replay != "" {
 			fmt.Fprintf(out, "  again: %q\n", c.Run.Replay)
 		}
 		fmt.Fprintln(out, "  ...")

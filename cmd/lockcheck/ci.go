@@ -86,7 +86,7 @@ func (c *ci) write(cases []reports.Case) error {
 		return nil
 	}
 	for i, result := range cases {
-		if result.Run != nil && result.Outcome != reports.Passed {
+		if result.Run != nil && result.Run.Dir != "" && result.Outcome != reports.Passed {
 			// Without a readable report, the case has only its message.
 			b, _ := os.ReadFile(filepath.Join(result.Run.Dir, "report.txt"))
 			cases[i].Text = string(b)
@@ -140,6 +140,15 @@ func (o *output) caseOf(r *reports.Run, judgement batch.Judgement) reports.Case 
 		c.Outcome, c.Message = reports.Skipped, "known to be violated: "+strings.Join(known, ", ")
 	}
 	return c
+}
+
+// unfinished returns a case that says why the command did not finish, or none if why is nil.
+// Without it, the cases of an interrupted command could all pass.
+func (a *app) unfinished(why error) []reports.Case {
+	if why == nil {
+		return nil
+	}
+	return []reports.Case{{Title: "the rest of the test", Outcome: reports.Errored, Message: reports.Printable(a.hide(why))}}
 }
 
 // leftOut returns a skipped case for everything that was requested but cannot run here.

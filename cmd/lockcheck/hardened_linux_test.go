@@ -115,7 +115,7 @@ func TestScarceMachine(t *testing.T) {
 }
 
 // TestFullDisk runs on a separate file system that fills up: at once, or after the
-// clients have contended for a while.
+// clients have contended for a while. The verdict must be printed beside the error.
 func TestFullDisk(t *testing.T) {
 	if out, err := exec.Command("unshare", "--mount", "mount", "-t", "tmpfs", "none", t.TempDir()).CombinedOutput(); err != nil {
 		t.Skipf("needs a file system of its own, which only root can mount: %v: %s", err, out)
@@ -125,24 +125,25 @@ func TestFullDisk(t *testing.T) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, tt := range []struct{ name, size, full string }{
-		{"history", "64k", "history.jsonl"},
-		{"at once", "4k", "scenario.yaml"},
+	for _, tt := range []struct{ name, size, scenario, full, verdict, status string }{
+		{"history", "64k", file, "history.jsonl", "No violation", "4"},
+		{"at once", "4k", "gc-pause", "scenario.yaml", "Double holder", "1"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
+			t.Parallel()
 			tmp := t.TempDir()
 			mark := fmt.Sprintf("LOCKCHECK_TEST_RUN=%s-%d", t.Name(), time.Now().UnixNano())
 			// The file system disappears with the last process in its namespace,
 			// even if this process dies.
 			script := `mount -t tmpfs -o size="$2" none "$3" || exit 99
-"$0" run "$1" --backend memory --out "$3"/runs; echo "run: status $?"
-"$0" check "$3"/runs/*; echo "check: status $?"`
+"$0" run "$1" --backend memory --resource unfenced --out "$3"/runs; echo "run: status $?"
+"$0" check "$3"/runs/2*; echo "check: status $?"`
 			cmd := lockcheck(t)
-			cmd = exec.Command("unshare", "--mount", "sh", "-c", script, cmd.Path, file, tt.size, t.TempDir())
+			cmd = exec.Command("unshare", "--mount", "sh", "-c", script, cmd.Path, tt.scenario, tt.size, t.TempDir())
 			cmd.Env = append(os.Environ(), mark, "TMPDIR="+tmp)
 			out, err := cmd.CombinedOutput()
 			text := string(out)
-			for _, want := range []string{"run: status 4", tt.full + ": no space left on device", "choose another place with --out"} {
+			for _, want := range []string{"run: status " + tt.status, tt.verdict, tt.full + ": no space left on device", "choose another place with --out"} {
 				if err != nil || !strings.Contains(text, want) {
 					t.Errorf("%v, want %q:\n%s", err, want, text)
 				}

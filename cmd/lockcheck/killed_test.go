@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 	"syscall"
@@ -108,6 +109,61 @@ func TestCheckEndsAtTheFirstSignal(t *testing.T) {
 			_ = cmd.Wait() // ProcessState has the status
 			if got := cmd.ProcessState.ExitCode(); got != exitInterrupted {
 				t.Errorf("exit status %d, want %d", got, exitInterrupted)
+			}
+		})
+	}
+}
+
+// TestAnInterruptionIsInAllResults interrupts tests in which nothing has failed so far.
+func TestAnInterruptionIsInAllResults(t *testing.T) {
+	// Each client and each copy leaves a line when it starts.
+	const note = `echo >>"$0"; exec "$@"`
+	for name, tt := range map[string]struct {
+		args   []string
+		starts int // after which a run has passed
+	}{
+		"scenarios": {[]string{"run", "no-fault", "--ttl", "10s", "--repeat", "1000"}, 6},
+		"stories":   {[]string{"run", "ci", "--parallel", "1"}, 6},
+		"program":   {[]string{"program", "--once"}, 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			cmd := lockcheck(t, append(tt.args, "--backend", "memory", "--json", "--github", "--junit", "junit.xml", "--tap", "tap.txt")...)
+			if name == "program" {
+				cmd.Args = append(cmd.Args, "--", "sh", "-c", "echo >>starts; flock {dir} {payload}")
+			} else {
+				cmd.Args = append(cmd.Args, "--client", asArray([]string{"sh", "-c", note, "starts", cmd.Path, "worker", "memory"}))
+			}
+			var stdout, stderr bytes.Buffer
+			cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = t.TempDir(), append(os.Environ(), "GITHUB_STEP_SUMMARY=summary.md"), &stdout, &stderr
+			if err := cmd.Start(); err != nil {
+				t.Fatal(err)
+			}
+			defer cmd.Process.Kill()
+			read := func(name string) string {
+				text, _ := os.ReadFile(filepath.Join(cmd.Dir, name))
+				return string(text)
+			}
+			await(t, "the test is under way", func() (bool, string) { return len(read("starts")) >= tt.starts, "too few starts" })
+			if err := cmd.Process.Signal(os.Interrupt); err != nil {
+				t.Fatal(err)
+			}
+			_ = cmd.Wait() // ProcessState has the status
+			if got := cmd.ProcessState.ExitCode(); got != exitInterrupted {
+				t.Errorf("exit status %d, want %d:\n%s", got, exitInterrupted, &stderr)
+			}
+			for want, text := range map[string]string{
+				`<error message="interrupted: `:           read("junit.xml"),
+				`not ok \d+ - the rest of the test`:       read("tap.txt"),
+				`\*\*errored\*\* \| the rest of the test`: read("summary.md"),
+				`::error title=.*::interrupted: `:         stderr.String(),
+			} {
+				if !regexp.MustCompile(want).MatchString(text) {
+					t.Errorf("want %s in:\n%s", want, text)
+				}
+			}
+			if regexp.MustCompile(`"status":"pass".*"coverage":`).Match(stdout.Bytes()) {
+				t.Errorf("the stories pass:\n%s", &stdout)
 			}
 		})
 	}

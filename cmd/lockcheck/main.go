@@ -53,10 +53,13 @@ func (a *app) execute(ctx context.Context, args []string) int {
 	err := root.ExecuteContext(ctx)
 	var s silent
 	if err != nil && !errors.As(err, &s) {
-		fmt.Fprintln(a.stderr, "lockcheck:", printableLines(secret.Find(args, nil).Hide(err.Error())))
+		fmt.Fprintln(a.stderr, "lockcheck:", printableLines(a.hide(err)))
 	}
 	return exitStatus(err)
 }
+
+// hide returns the message of an error without the secrets of the command line.
+func (a *app) hide(err error) string { return secret.Find(a.args, nil).Hide(err.Error()) }
 
 // printableLines applies reports.Printable to each line of a text.
 func printableLines(text string) string {

@@ -48,7 +48,8 @@ type output struct {
 	failed []failure       // runs that were not as expected
 	sum    summary.Summary // of all runs, unless the command asserts a result
 	batch.Outcome
-	err error // error from writing the output
+	err     error // error from writing the output
+	unsaved error // why the folder of a run is incomplete, for the first such run
 
 	verdicts map[checker.Property]*checker.Property // shared by runs with equal verdicts
 }
@@ -96,8 +97,12 @@ func (o *output) make(ctx context.Context) error {
 		return err
 	}
 	err = o.runAll(ctx)
+	var interrupted error
+	if ctx.Err() != nil {
+		interrupted = exitError{exitInterrupted, fmt.Errorf("interrupted: %s made; the records are in %s", o.made(), o.plan.flags.out)}
+	}
 	// Write the cases even if the runs were cut short: readers must see what was made.
-	err = errors.Join(err, o.ci.write(append(o.cases, leftOut(o.plan.missing)...)))
+	err = errors.Join(err, o.ci.write(slices.Concat(o.cases, leftOut(o.plan.missing), o.unfinished(cmp.Or(interrupted, err, o.unsaved)))))
 	if len(o.runs) == 0 && err == nil {
 		return exitError{exitInterrupted, errors.New("interrupted before anything was recorded")}
 	}
@@ -106,22 +111,24 @@ func (o *output) make(ctx context.Context) error {
 	if len(o.runs) > 0 {
 		err = errors.Join(err, o.end())
 	}
-	if err == nil && ctx.Err() != nil {
-		err = exitError{exitInterrupted, fmt.Errorf("interrupted: %s made; the records are in %s", o.made(), o.plan.flags.out)}
-	}
-	return errors.Join(err, unwritten)
+	return errors.Join(cmp.Or(err, interrupted), unwritten, o.unsaved)
 }
 
 // runAll makes the runs, and shows their progress.
 func (o *output) runAll(ctx context.Context) (err error) {
 	shows := liveOptions{total: o.total(), counts: o.manner.failure, reported: !o.many() || !o.plan.flags.json}
 	if o.suite == nil {
+		o.plan.GoOnUnsaved = true
 		o.Outcome, err = o.runPlan(ctx, o.plan.Plan, shows, func(_ batch.Case, r *reports.Run, judgement batch.Judgement) { o.done(r, judgement) })
 		return err
 	}
 	d := &phases{open: func(shows liveOptions) *live { return o.live(ctx, shows) }, shows: shows}
 	defer func() { d.current.close() }()
+	o.suite.GoOnUnsaved = true
 	o.Outcome, err = o.suite.Run(ctx, d, func(r *reports.Run, judgement batch.Judgement) {
+		if o.plan.flags.json && ctx.Err() != nil && r.Coverage != nil && r.Status == reports.Pass { // it stands for all stories
+			r.Status, r.Reasons = reports.Inconclusive, append(r.Reasons, "the stories were interrupted")
+		}
 		d.current.print(func() { o.done(r, judgement) })
 	})
 	if _, unclear := errors.AsType[search.UnclearError](err); unclear {
@@ -189,6 +196,9 @@ func (a *app) runPlan(ctx context.Context, p batch.Plan, o liveOptions, done fun
 // done handles a run that has ended.
 func (o *output) done(r *reports.Run, judgement batch.Judgement) {
 	o.runs = append(o.runs, r)
+	if o.unsaved == nil && r.Unsaved != nil {
+		o.unsaved = environment(r.Unsaved)
+	}
 	if i := slices.IndexFunc(r.Findings, func(f checker.Finding) bool { return f.Code == checker.LateRelease }); i >= 0 && o.many() {
 		o.note = cmp.Or(o.note, r.Scenario+": "+r.Findings[i].Why)
 	}

@@ -9,8 +9,8 @@ import (
 
 // endProgram prints the report of the first finding, the answers to the four questions, and the summary.
 func (o *output) endProgram(page string) error {
-	result := o.suite.Program
-	if o.shown.Dir != "" {
+	result, hasReport := o.suite.Program, o.shown.Dir != "" || o.shown.Unsaved != nil
+	if hasReport {
 		if err := reports.Text(o.stdout, o.shown, o.reportOptions()); err != nil {
 			return environment(err)
 		}
@@ -18,7 +18,7 @@ func (o *output) endProgram(page string) error {
 	if result.Coverage == nil {
 		return nil // the first control has failed
 	}
-	if o.shown.Dir != "" {
+	if hasReport {
 		fmt.Fprintln(o.stdout)
 	}
 	table := tabwriter.NewWriter(o.stdout, 0, 0, 2, ' ', 0)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -58,10 +59,11 @@ func (a *app) replay(ctx context.Context, dir string, p batch.Plan, asJSON bool)
 	}
 	p = p.Replaying(dir, rec)
 	var runs, returns, failed int
-	var printing error
+	var printing, unsaved error
+	p.GoOnUnsaved = true
 	shows := liveOptions{total: p.Repeat, counts: "failure", reported: !asJSON || p.Repeat == 1}
 	_, err = a.runPlan(ctx, p, shows, func(_ batch.Case, r *reports.Run, judgement batch.Judgement) {
-		runs++
+		runs, unsaved = runs+1, cmp.Or(unsaved, r.Unsaved)
 		if judgement.OK {
 			returns++
 		}
@@ -89,6 +91,8 @@ func (a *app) replay(ctx context.Context, dir string, p batch.Plan, asJSON bool)
 	switch {
 	case ctx.Err() != nil:
 		return exitError{exitInterrupted, fmt.Errorf("interrupted: %d of %d runs made, the last cut short", runs, p.Repeat)}
+	case unsaved != nil:
+		return environment(unsaved)
 	case returns == p.Repeat:
 		return nil
 	case failed == runs:

@@ -109,7 +109,9 @@ without --client, that means lockcheck's own lock.`,
 }
 
 // namesScenarios reports whether run has scenarios as arguments, and not only a lockcheck.yaml or nothing.
-func namesScenarios(args []string) bool { return len(args) > 1 || len(args) == 1 && !namesTest(args[0]) }
+func namesScenarios(args []string) bool {
+	return len(args) > 1 || len(args) == 1 && !namesTest(args[0])
+}
 
 // purpose returns what a lock can be used for if it passes the scenarios, or "". Only a whole
 // suite can tell.

@@ -31,7 +31,7 @@ func (p Plan) CheckAdapter(ctx context.Context) (wrong *reports.Run, err error) 
 		checks = append(checks, c)
 	}
 	var removed error
-	quick := Plan{Cases: checks, Repeat: 1, Parallel: 1, Out: p.Out, Cache: p.Cache, Expect: Gate{}}
+	quick := Plan{Cases: checks, Repeat: 1, Parallel: 1, Out: p.Out, Cache: p.Cache, Expect: Gate{}, GoOnUnsaved: p.GoOnUnsaved}
 	_, err = quick.Run(ctx, func(_ Case, r *reports.Run, _ Judgement) {
 		if wrong == nil && ctx.Err() == nil && (r.Unusable || verdict.WrongSetUp(r)) {
 			wrong = r

@@ -37,6 +37,8 @@ type Plan struct {
 	Expect     Expectation              // required
 	Command    func(c Case) string      // returns the command that repeats a run; c has the seed of that run; may be nil
 	Follow     func(Case, int) Follower // called when a run begins, with the run's number in the plan, from 1; may be nil
+
+	GoOnUnsaved bool // see run.Options
 }
 
 // DefaultParallel returns how many runs keep this machine busy. A run mostly waits for leases to end.
@@ -185,7 +187,7 @@ func (w *work) make(ctx context.Context, j job, watch func(history.Event)) (*rep
 	if !w.SameSeed {
 		c.Spec.Seed += int64(j.repeat)
 	}
-	o := run.Options{Spec: c.Spec, Repeat: j.repeat + 1, Cache: w.Cache, Out: w.Out, Watch: watch, Keep: w.Keep, Serve: w.Serve, NoMessages: w.NoMessages}
+	o := run.Options{Spec: c.Spec, Repeat: j.repeat + 1, Cache: w.Cache, Out: w.Out, Watch: watch, Keep: w.Keep, Serve: w.Serve, NoMessages: w.NoMessages, GoOnUnsaved: w.GoOnUnsaved}
 	if w.Command != nil {
 		o.Replay = w.Command(c)
 	}

@@ -2,6 +2,7 @@ package run
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -119,13 +120,19 @@ func withoutRepeats(message string) string {
 // close ends the history.
 func (r *record) close() error {
 	if err := r.events.Close(); err != nil {
-		return fmt.Errorf("%s: %w; lockcheck check can judge the events recorded before", r.summary.Dir, err)
+		return r.withFolder(err)
 	}
 	return nil
 }
 
+// withFolder adds to an error of the history where the rest of it is.
+func (r *record) withFolder(err error) error {
+	return fmt.Errorf("%s: %w; lockcheck check can judge the events recorded before", r.summary.Dir, err)
+}
+
 // conclude judges a run that has just ended, and writes the result, the report and the
-// pictures into the run's folder. It removes the folder of a run that is not kept.
+// pictures into the run's folder. It removes the folder of a run that is not kept. A file that
+// cannot be written is no error: see [reports.Run.Unsaved].
 func conclude(summary *reports.Run, o Options) (*reports.Run, error) {
 	if _, err := check(summary, filepath.Join(summary.Dir, historyFile), CheckOptions{}); err != nil {
 		return nil, err
@@ -145,9 +152,8 @@ func conclude(summary *reports.Run, o Options) (*reports.Run, error) {
 	report := func(w io.Writer) error {
 		return reports.Text(w, summary, reports.Options{Width: 100, Verbose: true})
 	}
-	if err := writeFile(filepath.Join(summary.Dir, reportFile), report); err != nil {
-		return nil, err
-	}
+	unsaved := writeFile(filepath.Join(summary.Dir, reportFile), report)
+	unsaved = cmp.Or(writeJSON(filepath.Join(summary.Dir, runFile), summary), unsaved)
 	// The names in the report refer to the history's memory. Return a copy, so that
 	// callers with thousands of runs can drop their histories.
 	text, err := json.Marshal(summary)
@@ -155,14 +161,18 @@ func conclude(summary *reports.Run, o Options) (*reports.Run, error) {
 		return nil, err
 	}
 	kept := &reports.Run{History: summary.History, Page: summary.Page, Unusable: summary.Unusable, Events: summary.Events, Timeless: summary.Timeless}
-	return kept, errors.Join(json.Unmarshal(text, kept), writeJSON(filepath.Join(summary.Dir, runFile), summary))
+	err = json.Unmarshal(text, kept)
+	kept.Unsaved = suggestSpace(unsaved)
+	return kept, err
 }
 
-// writeFile writes a file of a run's folder.
+// writeFile writes a file of a run's folder, wholly or not at all.
 func writeFile(path string, write func(io.Writer) error) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err == nil {
-		err = errors.Join(write(f), f.Close())
+		if err = errors.Join(write(f), f.Close()); err != nil {
+			err = errors.Join(err, os.Remove(path))
+		}
 	}
 	if err != nil {
 		return fmt.Errorf("write %s: %w", filepath.Base(path), err)
@@ -185,8 +195,8 @@ func visualize(r *reports.Run) error {
 			return err
 		}
 		path := filepath.Join(r.Dir, "porcupine-"+property+".html")
-		if err := os.WriteFile(path, picture.Bytes(), 0o600); err != nil {
-			return fmt.Errorf("write: %w", err)
+		if err := writeFile(path, func(w io.Writer) error { _, err := picture.WriteTo(w); return err }); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -1,6 +1,8 @@
 package run
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,15 +12,16 @@ import (
 	"github.com/lockcheck/lockcheck/reports"
 )
 
-// A run gets its verdict even if its page cannot be written.
-func TestTheVerdictStandsWithoutAPage(t *testing.T) {
-	dir := t.TempDir()
-	const events = `{"index":0,"time":1,"process":"A","type":"invoke","f":"acquire","key":"k"}
+const twoHolders = `{"index":0,"time":1,"process":"A","type":"invoke","f":"acquire","key":"k"}
 {"index":1,"time":2,"process":"A","type":"ok","f":"acquire","key":"k"}
 {"index":2,"time":3,"process":"B","type":"invoke","f":"acquire","key":"k"}
 {"index":3,"time":4,"process":"B","type":"ok","f":"acquire","key":"k"}
 `
-	if err := os.WriteFile(filepath.Join(dir, historyFile), []byte(events), 0o600); err != nil {
+
+// A run gets its verdict even if its page cannot be written.
+func TestTheVerdictStandsWithoutAPage(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, historyFile), []byte(twoHolders), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.Mkdir(filepath.Join(dir, PageFile), 0o700); err != nil {
@@ -36,6 +39,17 @@ func TestTheVerdictStandsWithoutAPage(t *testing.T) {
 	}
 	if _, err := os.Stat(filepath.Join(dir, runFile)); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestAReportThatCannotBeWrittenKeepsTheVerdict(t *testing.T) {
+	dir := t.TempDir()
+	if err := errors.Join(os.WriteFile(filepath.Join(dir, historyFile), []byte(twoHolders), 0o600), os.Mkdir(filepath.Join(dir, reportFile), 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	r, err := conclude(&reports.Run{Dir: dir}, Options{})
+	if err != nil || r.Status != reports.Violation || !strings.Contains(fmt.Sprint(r.Unsaved), reportFile) {
+		t.Errorf("got %+v, %v; want a violation that names %s as unsaved", r, err, reportFile)
 	}
 }
 

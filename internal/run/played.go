@@ -2,7 +2,7 @@ package run
 
 import (
 	"bytes"
-	"fmt"
+	"errors"
 	"os"
 	"path/filepath"
 
@@ -29,15 +29,18 @@ func (r *record) judge(text []byte) (*Played, error) {
 	return &Played{&r.summary, r, text}, nil
 }
 
-// Keep writes the run's folder.
+// Keep writes the run's folder. If the disk is full, it says so in the run's field Unsaved.
 func (p *Played) Keep() (*reports.Run, error) {
 	r, o := p.record, p.record.options
 	r.summary.Known, o.Keep = o.Known, nil
-	if err := r.makeFolder(); err != nil {
-		return nil, err
+	err := r.makeFolder()
+	if err == nil {
+		err = os.WriteFile(filepath.Join(r.summary.Dir, historyFile), p.text, 0o600)
 	}
-	if err := os.WriteFile(filepath.Join(r.summary.Dir, historyFile), p.text, 0o600); err != nil {
-		return nil, fmt.Errorf("write: %w", err)
+	if isFull(err) {
+		return r.concludeUnsaved(p.text, errors.Join(err, r.removeFolder()), o)
+	} else if err != nil {
+		return nil, err
 	}
 	return conclude(&r.summary, o)
 }

@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
@@ -39,21 +38,27 @@ type record struct {
 	asked    time.Duration // requested lease; options.TTL is longer if the backend cannot grant one that short
 	summary  reports.Run
 	events   *history.Recorder
-	secrets  secret.Set // to hide in everything that the run writes
-	unkept   error      // why the secrets could not be stored for a replay
+	secrets  secret.Set     // to hide in everything that the run writes
+	unkept   error          // why the secrets could not be stored for a replay
+	file     *historyWriter // of events, for a run with a folder
+	spare    error          // why the run has a temporary folder instead of its own, or nil
 }
 
 // newRecord creates the run's folder and starts its history.
 func newRecord(sc *scenarios.Scenario, o Options) (*record, error) {
 	r := describe(sc, o)
 	r.secrets = o.Secrets()
-	if err := r.makeFolder(); err != nil {
-		return nil, err
+	err := r.makeFolder()
+	if err == nil {
+		r.file, err = createHistory(r.summary.Dir, o.GoOnUnsaved)
 	}
-	events, err := history.Create(filepath.Join(r.summary.Dir, historyFile))
+	if o.GoOnUnsaved && isFull(err) {
+		err = r.useSpare(err)
+	}
 	if err != nil {
 		return nil, err
 	}
+	events := history.NewRecorder(r.file)
 	r.begin(events)
 	if r.unkept != nil {
 		verdict.Remark(events, "lockcheck replay cannot repeat this run, because its passwords could not be stored: "+r.unkept.Error())
@@ -224,12 +229,4 @@ func writeJSON(path string, v any) error {
 		return fmt.Errorf("write: %w", err)
 	}
 	return nil
-}
-
-// suggestSpace adds advice to an error that a full disk caused.
-func suggestSpace(err error) error {
-	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
-		return fmt.Errorf("%w (free some space, or choose another place with --out)", err)
-	}
-	return err
 }

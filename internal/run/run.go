@@ -5,6 +5,7 @@ package run
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -35,6 +36,9 @@ type Options struct {
 	Keep []reports.Status
 	// NoMessages leaves the list of messages out of the history, which makes a run faster.
 	NoMessages bool
+	// GoOnUnsaved returns a run even if the disk is full or its files cannot be written. The caller
+	// must then report the run's field Unsaved.
+	GoOnUnsaved bool
 	// Serve is the client in virtual time; nil means the backend's own.
 	Serve stage.Serve
 }
@@ -47,15 +51,21 @@ func (o Options) keeps(r *reports.Run) bool {
 // run at all, for example because a folder cannot be written. A run that fails later is
 // returned with status error. If ctx ends, Run ends the run cleanly, and keeps and checks
 // everything recorded. A run in virtual time ignores ctx.
-func Run(ctx context.Context, sc *scenarios.Scenario, o Options) (_ *reports.Run, err error) {
-	defer func() { err = suggestSpace(err) }()
+func Run(ctx context.Context, sc *scenarios.Scenario, o Options) (r *reports.Run, err error) {
+	defer func() {
+		if err == nil && r.Unsaved != nil && !o.GoOnUnsaved {
+			r, err = nil, r.Unsaved
+		} else {
+			err = suggestSpace(err)
+		}
+	}()
 	if len(o.Faults) > 0 {
 		if sc, err = Compose(sc, o.Spec); err != nil {
 			return nil, err
 		}
 	}
 	if o.Runtime == VirtualRuntime {
-		r, err := runVirtual(sc, o)
+		r, err = runVirtual(sc, o)
 		if err != nil && len(sc.Messages) > 0 {
 			err = fmt.Errorf("with the faults %v: %w", sc.Messages, err)
 		}
@@ -66,7 +76,10 @@ func Run(ctx context.Context, sc *scenarios.Scenario, o Options) (_ *reports.Run
 		return nil, err
 	}
 	if err := record.play(ctx, record.realPlatform()); err != nil {
-		return nil, err
+		return nil, errors.Join(err, record.removeSpare())
+	}
+	if record.spare != nil || record.file.err != nil {
+		return record.rescue(o)
 	}
 	return conclude(&record.summary, o)
 }

@@ -58,7 +58,11 @@ func (r *Real) startServers(ctx context.Context) (started []server, err error) {
 	}
 	versions := r.stage.report.Versions
 	for _, n := range r.servers {
-		versions[n.Product()] = n.Version()
+		version := n.Version()
+		if _, own := n.Program().(servers.Described); own { // its version is its command
+			version = r.stage.Secrets.HideScript(version)
+		}
+		versions[n.Product()] = version
 		if n.Container() != nil {
 			if versions["image "+n.Software()], err = n.Image(ctx); err != nil {
 				return nil, err
