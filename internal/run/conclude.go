@@ -152,8 +152,7 @@ func conclude(summary *reports.Run, o Options) (*reports.Run, error) {
 	report := func(w io.Writer) error {
 		return reports.Text(w, summary, reports.Options{Width: 100, Verbose: true})
 	}
-	unsaved := writeFile(filepath.Join(summary.Dir, reportFile), report)
-	unsaved = cmp.Or(writeJSON(filepath.Join(summary.Dir, runFile), summary), unsaved)
+	unsaved := cmp.Or(writeJSON(filepath.Join(summary.Dir, runFile), summary), writeFile(filepath.Join(summary.Dir, reportFile), report))
 	// The names in the report refer to the history's memory. Return a copy, so that
 	// callers with thousands of runs can drop their histories.
 	text, err := json.Marshal(summary)

@@ -136,7 +136,10 @@ func (s Spec) Command(verb string, sc *scenarios.Scenario) string {
 			args = append(args, "--"+flag, value)
 		}
 	}
-	known := s.Secrets()
+	var known secret.Set
+	if s.Server != nil || len(s.Client) > 0 { // finding them would slow down runs in virtual time
+		known = s.Secrets()
+	}
 	if s.Server != nil {
 		server := s.Server.Masked(known)
 		add(custom.Field, server.Source)

@@ -55,21 +55,20 @@ func replaceInCommand(args []string, inScript bool, replace replacer) []string {
 	var ofMySQL, ofRedis, ofUser, ofAuth bool // what earlier words have shown
 	for i, arg := range args {
 		name, value, isAssignment := strings.Cut(arg, "=")
-		isFlag := strings.HasPrefix(arg, "--") || len(arg) == 2 && arg[0] == '-'
-		if !isFlag && (takesSecret(previous) || takesLogin.MatchString(previous) && previous[0] == '-' || headerFlag.MatchString(previous)) || !isAssignment {
+		if !isFlag(arg) && (takesSecret(previous) || takesLogin.MatchString(previous) && previous[0] == '-' || headerFlag.MatchString(previous)) || !isAssignment {
 			name, value = previous, arg
 		}
 		head := strings.TrimSuffix(arg, value)
 		user, password, isLogin := strings.Cut(value, ":")
 		switch {
-		case isFlag && !isAssignment:
+		case isFlag(arg) && !isAssignment:
 		case scriptFlag.MatchString(previous) && strings.ContainsAny(arg, " \t\n"):
 			replaced[i] = replaceInScript(arg, replace)
 		case ofMySQL && strings.HasPrefix(arg, "-p"):
 			replaced[i] = "-p" + replace(arg[2:])
 		case ofUser && strings.HasPrefix(arg, ">"):
 			replaced[i] = ">" + replace(arg[1:])
-		case previous == "-a" && !isFlag && (ofRedis || !inScript), ofAuth && i == len(args)-1:
+		case previous == "-a" && !isFlag(arg) && (ofRedis || !inScript), ofAuth && i == len(args)-1:
 			replaced[i] = replace(arg)
 		case takesSecret(name), head != "" && variable.MatchString(name) && !notFlag.MatchString(name),
 			head != "" && len(value) >= distinctive && keyVariable.MatchString(name) && !strings.Contains(name, "LOCK"):
@@ -79,6 +78,9 @@ func replaceInCommand(args []string, inScript bool, replace replacer) []string {
 			replaced[i] = head + replace(value)
 		case isLogin && takesLogin.MatchString(name) && !userID.MatchString(value) && !strings.HasPrefix(password, "//"):
 			replaced[i] = head + user + ":" + replace(password)
+		case !isFlag(arg) && followsLabel(args[:i]):
+			value = strings.Trim(arg, `"'`)
+			replaced[i] = strings.Replace(arg, value, replace(value), 1)
 		case headerFlag.MatchString(name) && header.MatchString(value):
 			before := header.FindString(value)
 			replaced[i] = head + before + replace(value[len(before):])
@@ -95,6 +97,8 @@ func replaceInCommand(args []string, inScript bool, replace replacer) []string {
 	}
 	return replaced
 }
+
+func isFlag(arg string) bool { return strings.HasPrefix(arg, "--") || len(arg) == 2 && arg[0] == '-' }
 
 // replaceInScript replaces the secrets in a text, and in the commands that a shell would see in it.
 // The text need not be a valid script. What has no secret stays as it is written.

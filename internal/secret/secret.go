@@ -32,7 +32,7 @@ var (
 type replacer func(secret string) string
 
 func mask(value string) string {
-	if public.MatchString(value) {
+	if public.MatchString(value) || strings.TrimRight(value, ",)]}") == Mask {
 		return value
 	}
 	return Mask
@@ -62,12 +62,13 @@ func Find(args, environ []string) Set {
 			}
 		}
 	}
+	var found []string
 	replaceInArgs(args, func(value string) string {
-		add(value)
+		found = append(found, value)
 		if name, ok := strings.CutPrefix(value, "$"); ok {
 			for _, variable := range slices.Concat(args, environ) {
 				if v, ok := strings.CutPrefix(variable, strings.Trim(name, "{}")+"="); ok {
-					add(v)
+					found = append(found, v)
 				}
 			}
 		}
@@ -75,13 +76,25 @@ func Find(args, environ []string) Set {
 	})
 	replaceInArgs(environ, func(value string) string {
 		if len(value) >= distinctive && !strings.HasPrefix(value, "/") { // not a switch or a path, as in NO_AUTH=1 or PWD=/home
-			add(value)
+			found = append(found, value)
 		}
 		return value
 	})
+	for _, value := range found {
+		if !slices.ContainsFunc(found, func(whole string) bool { return isFirstWord(value, whole) }) {
+			add(value)
+		}
+	}
 	slices.SortFunc(s.values, func(a, b string) int { return cmp.Or(len(b)-len(a), cmp.Compare(a, b)) })
 	s.values = slices.Compact(s.values)
 	return s
+}
+
+// isFirstWord reports whether a value is only the beginning of a passphrase. Quoted text is also read
+// as a script, in which the value ends too early.
+func isFirstWord(value, whole string) bool {
+	rest, ok := strings.CutPrefix(whole, value)
+	return ok && strings.IndexAny(rest, ` '`) == 0 && !strings.Contains(rest, "=")
 }
 
 // Hide masks the secrets in a text. It masks a short known secret only as a whole word.

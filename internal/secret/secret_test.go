@@ -19,6 +19,7 @@ func TestArgs(t *testing.T) {
 		"--header=Authorization: Basic SECRET", "-H|Authorization: SECRET", "-H|apikey:SECRET", "AccountName=me;AccountKey=SECRET;EndpointSuffix=net",
 		"Endpoint=sb://host/;SharedAccessKeyName=me;SharedAccessKey=SECRET", "redis-server|--user|me|on|>SECRET|~*", "redis-cli|config|set|requirepass|SECRET",
 		"redis-cli|auth|me|SECRET", "REDIS_ARGS=--requirepass SECRET", "docker|run|-u|1000:1000", "psql|--no-password|jobs", "initdb|--auth=trust",
+		"'host=db|password|=|SECRET'", "-H|X-Consul-Token:|SECRET", "-H|'Authorization:|Basic|SECRET'", "env|PGPASSWORD=|psql",
 		"env|LOCK_KEY=nightly-job", "PGPASSWORD={password}", "job|-port|1",
 		"postgres://me@host/db", "ssh|me@host", "lockcheck|mutant|constant-token", "--token|--verbose", "python3|-u|lock.py", "npx|@scope/lock@1",
 	} {
@@ -44,6 +45,8 @@ func TestScripts(t *testing.T) {
 		"cat >conf <<END\n# it's ours\nrequirepass SECRET\nEND", "echo 'user default on >SECRET ~*' >conf", `psql -c "CREATE ROLE me PASSWORD 'SECRET'"`,
 		`mysql -e "CREATE USER me IDENTIFIED BY 'SECRET'"`, `ssh host "sh -c 'lock --auth SECRET'"`, "x=$(lock --api-key SECRET)", `psql "password = SECRET host=db"`,
 		`lock --password "$DB_PASSWORD" --token ${T} --secret $(cat file)`, "ls -a dir; sort -u a >b; echo user me >file", "psql -c 'SELECT 1' # don't",
+		`printf 'port 1\nrequirepass SECRET' >conf`, `python3 -c "Redis(password='SECRET', port=1)"`, `curl -d '{"password": "SECRET"}'`,
+		"PGPASSWORD= psql --no-password jobs && psql --password -h db",
 	} {
 		for _, value := range []string{"s3", "made-up&4711"} {
 			typed, want := strings.ReplaceAll(script, "SECRET", value), strings.ReplaceAll(script, "SECRET", Mask)
@@ -82,6 +85,13 @@ func TestKnownSecretsInOtherCommands(t *testing.T) {
 	got := s.HideArgs([]string{"postgres_lock.py", "postgres://host", "postgres", "me/made-up-4711"})
 	if want := "postgres_lock.py postgres://host xxxxx me/xxxxx"; strings.Join(got, " ") != want {
 		t.Errorf("got %q, want %s", got, want)
+	}
+}
+
+func TestAWordOfAPassphraseIsNoSecret(t *testing.T) {
+	s := Find([]string{"sh", "-c", `psql "host=db password='the horse'"`}, nil)
+	if got := s.Hide("the login the horse"); got != "the login xxxxx" {
+		t.Error(got)
 	}
 }
 

@@ -14,16 +14,17 @@ var (
 
 	// label matches what stands before a secret in a text. It may include the secret's opening quote.
 	label = regexp.MustCompile(`(?i)` + strings.Join([]string{
-		`pass(?:word|wd|phrase)(?: += *|= +)`, // libpq
-		anyWord + `(?:=|\\?["']: ?)`,          // variables, parameters, JSON
+		`pass(?:word|wd|phrase) += *|(?-i:\bpassword)= +`, // libpq
+		anyWord + `(?:=|\\?["']: ?)`,                      // variables, parameters, JSON
 		`--[\w-]*(?:password|secret|token|` + strings.Join(keyWords, "|") + `) `,
 		`(?:password|private-token|` + strings.Join(keyWords, "|") + `): `,
 		`\bx-[\w-]*` + anyWord + `: ?\[?`,
 		`authorization\W{1,6}(?:basic|token|api-?key|negotiate) +|\bbearer `,
-		`\b(?:requirepass|masterauth)(?:\\?["'],?)? +`,           // Redis
+		`(?:requirepass|masterauth)(?:\\?["'],?)? +`,             // Redis
 		`\b(?:password|identified(?: with \w+)? (?:by|as)) +E?'`, // SQL
 		`_user=[\w.-]+:`,
 	}, "|"))
+	endsWithLabel = regexp.MustCompile(`(?:` + label.String() + `)$`)
 	// signs are parts of all labels, and of Redis' rules.
 	signs = append([]string{"bearer", "identified", "user"}, words...)
 
@@ -79,13 +80,24 @@ func replaceInText(text string, replace replacer) string {
 		if strings.Contains(line, "@") {
 			line = login.ReplaceAllStringFunc(line, func(address string) string { return replaceInURL(address, replace) })
 		}
-		lower := strings.ToLower(line)
-		if slices.ContainsFunc(signs, func(sign string) bool { return strings.Contains(lower, sign) }) {
+		if hasSign(line) {
 			line = replaceLabelled(replaceInRedisRules(line, replace), replace)
 		}
 		b.WriteString(line)
 	}
 	return b.String()
+}
+
+func hasSign(text string) bool {
+	lower := strings.ToLower(text)
+	return slices.ContainsFunc(signs, func(sign string) bool { return strings.Contains(lower, sign) })
+}
+
+// followsLabel reports whether some words end with a label. A command line that is split at its
+// spaces has a header or a DSN in several arguments.
+func followsLabel(words []string) bool {
+	text := strings.Join(words[max(0, len(words)-2):], " ") + " "
+	return hasSign(text) && !notFlag.MatchString(text) && endsWithLabel.MatchString(text)
 }
 
 func replaceInRedisRules(line string, replace replacer) string {
@@ -112,7 +124,7 @@ func replaceLabelled(line string, replace replacer) string {
 		from, to := valueAt(line, at[0], at[0]+len(name))
 		value := line[from:to]
 		if strings.Contains(strings.ToLower(name), "token") && !strings.HasPrefix(name, "--") && fencingToken.MatchString(value) ||
-			strings.Contains(name, " =") && code.MatchString(value) {
+			notFlag.MatchString(name) || strings.HasPrefix(name, "--") && isFlag(value) || strings.Contains(name, " =") && code.MatchString(value) {
 			continue
 		}
 		b.WriteString(line[done:from] + replace(value))
