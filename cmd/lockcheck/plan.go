@@ -86,7 +86,7 @@ func (f *runFlags) addPace(c *cobra.Command, parallel int) {
 }
 
 func (f *runFlags) addFailFast(c *cobra.Command) {
-	c.Flags().BoolVar(&f.failFast, "fail-fast", false, "stop after the first run that fails")
+	c.Flags().BoolVar(&f.failFast, "fail-fast", false, "stop after the first run that fails; stories go on only while they may show something graver")
 }
 
 var networks = []string{stage.ProxyNetwork, stage.NetnsNetwork}

@@ -86,6 +86,8 @@ func (f *finding) lines() []string {
 	}
 	if isStory(r) {
 		add("moves:", r.Summary)
+	}
+	if isStory(r) && r.Dir != "" {
 		add("saved as", filepath.Join(r.Dir, run.SourceFile))
 	}
 	add("also in:", f.others())
