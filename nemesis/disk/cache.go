@@ -4,7 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
+	"io/fs"
+	"math"
 	"os"
 	"slices"
 	"sync"
@@ -14,12 +15,13 @@ import (
 // cache stands for the kernel's page cache: it knows which changes of files are not on the disk yet.
 // Writes go to the real files. The cache keeps what they replace, so that it can undo them.
 type cache struct {
-	mu     sync.Mutex
-	dirty  map[fileID]*dirtyFile
-	synced int64  // files that were synced after a write
-	used   bool   // a file in the data folder was written to
-	stray  string // a file elsewhere that was written to, or ""
-	err    error  // why a write could not be followed
+	mu       sync.Mutex
+	dirty    map[fileID]*dirtyFile
+	bypassed map[fileID]bool // files elsewhere, or without a name, that were changed and not synced
+	synced   int64           // files that were synced after a write
+	used     bool            // a file in the data folder was written to
+	stray    string          // a file elsewhere that was written to, or ""
+	err      error           // why a write or a sync could not be followed
 }
 
 // fileID identifies a file whatever its name is.
@@ -30,67 +32,93 @@ func idOf(info os.FileInfo) fileID {
 	return fileID{uint64(s.Dev), s.Ino}
 }
 
-// dirtyFile is a file that was written to since its last sync.
-type dirtyFile struct {
-	file    *os.File // follows it through renames
-	name    string   // within the data folder
-	size    int64    // on the disk
-	blocks  map[int64][]byte
-	written int64 // bytes
+// target is a regular file that a call names.
+type target struct {
+	info     os.FileInfo
+	inside   bool   // it is in the data folder
+	name     string // within that folder, or else its path
+	opens    string // a path by which it can be opened now
+	standard bool   // the call names it as standard output or error, so it may be just a log
 }
 
-// blockSize is the unit in which a dirtyFile keeps old contents, by their offset.
-const blockSize = 4096
+// change is what a call is about to do to a file.
+type change struct {
+	offset, length int64
+	flags          uint32 // of this write alone, as in pwritev2
+	vague          bool   // length is only a limit
+	inPlace        bool   // it is no write, so the descriptor's flags do not apply
+	durable        bool   // the call syncs it
+}
 
-// atEnd is the offset of a write that appends.
-const atEnd = -1
+// wholeFile is a change of any part of a file.
+var wholeFile = change{length: math.MaxInt64, vague: true, inPlace: true}
 
-// write records that length bytes are about to be written to a file. open opens the file for
-// reading and writing.
-func (c *cache) write(info os.FileInfo, name string, open func() (*os.File, error), offset, length int64) error {
+// write records a change.
+func (c *cache) write(t *target, w change) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.used = true
-	d := c.dirty[idOf(info)]
+	d, err := c.touch(t)
+	switch {
+	case err != nil:
+		return err
+	case w.durable && d != nil && d.mapped:
+		return fmt.Errorf("it writes to %s both through memory and with O_DSYNC", t.name)
+	case w.durable:
+		return c.settle(idOf(t.info))
+	case d == nil:
+		return nil
+	case w.vague:
+		d.vague = true
+	default:
+		d.written += w.length
+	}
+	return d.keep(w.offset, w.offset+w.length)
+}
+
+// mapFile records that a file can change through memory from now on.
+func (c *cache) mapFile(t *target) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	d, err := c.touch(t)
 	if d == nil {
-		file, err := open()
-		if err != nil {
-			return err
+		return err
+	}
+	d.mapped, d.vague = true, true
+	return d.keep(0, d.size)
+}
+
+// touch returns the record of a file that is about to change, or nil if it is not in the data folder.
+// The caller must hold mu.
+func (c *cache) touch(t *target) (*dirtyFile, error) {
+	if c.dirty == nil {
+		c.dirty, c.bypassed = map[fileID]*dirtyFile{}, map[fileID]bool{}
+	}
+	id := idOf(t.info)
+	d := c.dirty[id]
+	if d == nil && !t.inside {
+		if c.bypassed[id] = true; !unnamed(t.info) {
+			c.stray = cmp.Or(c.stray, t.name)
 		}
-		if c.dirty == nil {
-			c.dirty = map[fileID]*dirtyFile{}
+		return nil, nil
+	}
+	if d == nil {
+		file, err := os.OpenFile(t.opens, os.O_RDWR, 0)
+		if err != nil {
+			return nil, err
+		}
+		if t.info.Size() == 0 { // it may have got the number of a file that was removed
+			delete(c.bypassed, id)
 		}
 		c.forget((*dirtyFile).removed)
-		d = &dirtyFile{file: file, size: info.Size(), blocks: map[int64][]byte{}}
-		c.dirty[idOf(info)] = d
+		d = &dirtyFile{file: file, size: t.info.Size(), blocks: map[int64][]byte{}}
+		c.dirty[id] = d
 	}
-	d.name, d.written = name, d.written+length
-	d.size = min(d.size, info.Size()) // a truncation counts as durable
-	if offset == atEnd {
-		return nil
-	}
-	for at := offset - offset%blockSize; at < min(offset+length, d.size); at += blockSize {
-		if d.blocks[at] != nil {
-			continue
-		}
-		block := make([]byte, blockSize)
-		n, err := d.file.ReadAt(block, at)
-		if err != nil && !errors.Is(err, io.EOF) {
-			return err
-		}
-		d.blocks[at] = block[:n]
-	}
-	return nil
+	c.used = c.used || !t.standard
+	d.name, d.size = t.name, min(d.size, t.info.Size()) // a truncation counts as durable
+	return d, nil
 }
 
-// bypass records that a file is changed in a way that the cache cannot undo.
-func (c *cache) bypass(path string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.stray = cmp.Or(c.stray, path)
-}
-
-// fail records that the cache has missed a write, so that it can no longer lose power correctly.
+// fail records that the cache has missed a write or a sync, so that it can no longer lose power correctly.
 func (c *cache) fail(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -98,14 +126,36 @@ func (c *cache) fail(err error) {
 }
 
 // sync records that a file is on the disk.
-func (c *cache) sync(id fileID) {
+func (c *cache) sync(id fileID) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if d := c.dirty[id]; d != nil {
+	return c.settle(id)
+}
+
+// syncRange records that a part of a mapped file is on the disk. Of any other file, all is.
+func (c *cache) syncRange(t *target, from, to int64) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if d := c.dirty[idOf(t.info)]; d != nil && d.mapped {
 		c.synced++
-		d.file.Close()
-		delete(c.dirty, id)
+		return d.settle(from, to)
 	}
+	return c.settle(idOf(t.info))
+}
+
+// settle is sync for a caller that holds mu.
+func (c *cache) settle(id fileID) error {
+	delete(c.bypassed, id)
+	d := c.dirty[id]
+	if d == nil {
+		return nil
+	}
+	if c.synced++; d.mapped {
+		return d.settle(0, math.MaxInt64)
+	}
+	d.file.Close()
+	delete(c.dirty, id)
+	return nil
 }
 
 // forget removes the files that meet a condition. The caller must hold mu.
@@ -118,35 +168,42 @@ func (c *cache) forget(condition func(*dirtyFile) bool) {
 	}
 }
 
-func always(*dirtyFile) bool { return true }
-
-func (d *dirtyFile) removed() bool {
-	info, err := d.file.Stat()
-	return err == nil && unnamed(info)
+// clear removes all files. The caller must hold mu.
+func (c *cache) clear() {
+	c.forget(func(*dirtyFile) bool { return true })
+	clear(c.bypassed)
 }
 
 // unnamed reports whether a file is in no folder, so that it ends with its last descriptor.
 func unnamed(info os.FileInfo) bool { return info.Sys().(*syscall.Stat_t).Nlink == 0 }
 
-// undo gives the file the contents that are on the disk.
-func (d *dirtyFile) undo() error {
-	info, err := d.file.Stat()
-	if err != nil {
-		return err
-	}
-	for at, block := range d.blocks {
-		if _, err := d.file.WriteAt(block, at); err != nil {
-			return err
-		}
-	}
-	return d.file.Truncate(min(d.size, info.Size()))
-}
-
 // WriteBack makes everything durable that was written so far.
 func (c *Control) WriteBack() {
 	c.cache.mu.Lock()
 	defer c.cache.mu.Unlock()
-	c.cache.forget(always)
+	c.cache.forget(func(d *dirtyFile) bool { return !d.mapped })
+	clear(c.cache.bypassed)
+	for _, d := range c.cache.dirty {
+		c.cache.err = cmp.Or(c.cache.err, d.settle(0, math.MaxInt64))
+	}
+}
+
+// movedIn returns an error if a file in a folder has changes from before it was there, which were not
+// synced. The caller must hold mu.
+func (c *cache) movedIn(folder string) error {
+	if len(c.bypassed) == 0 {
+		return nil
+	}
+	return fs.WalkDir(os.DirFS(folder), ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || !entry.Type().IsRegular() {
+			return err
+		}
+		info, err := entry.Info()
+		if err == nil && info.Size() > 0 && c.bypassed[idOf(info)] {
+			return fmt.Errorf("it wrote %s before that file was in its data folder, and did not sync it", name)
+		}
+		return err
+	})
 }
 
 // Loss is what a power failure did.
@@ -163,28 +220,32 @@ type LostWrites struct {
 
 // LosePower undoes all writes to the files in Options.Data since each file's last sync. Changes
 // of folders stay, and so do truncations. No process of the control may be running. It returns an
-// error if the processes have written only outside that folder, or only through mapped memory.
+// error, and undoes nothing, if a write or a sync could not be followed, or if the processes have
+// written only outside that folder.
 func (c *Control) LosePower() (Loss, error) {
 	if c.options.Data == "" {
 		return Loss{}, errors.New("it was started without a record of its writes")
 	}
 	c.cache.mu.Lock()
 	defer c.cache.mu.Unlock()
-	defer c.cache.forget(always)
-	if c.cache.err != nil {
-		return Loss{}, fmt.Errorf("a write could not be followed: %w", c.cache.err)
+	defer c.cache.clear()
+	if err := cmp.Or(c.cache.err, c.cache.movedIn(c.options.Data)); err != nil {
+		return Loss{}, fmt.Errorf("its writes and syncs cannot be followed: %w", err)
 	}
 	if !c.cache.used && c.cache.stray != "" {
-		return Loss{}, fmt.Errorf("it cannot lose anything, because it writes %s outside its data folder or through mapped memory: let it keep its data in {dir}", c.cache.stray)
+		return Loss{}, fmt.Errorf("it cannot lose anything, because it writes %s outside its data folder: let it keep its data in {dir}", c.cache.stray)
 	}
 	c.cache.forget((*dirtyFile).removed)
 	loss := Loss{Synced: c.cache.synced}
 	c.cache.synced = 0
 	for _, d := range c.cache.dirty {
-		if err := d.undo(); err != nil {
+		lost, err := d.undo()
+		if err != nil {
 			return Loss{}, fmt.Errorf("undo the writes to %s: %w", d.name, err)
 		}
-		loss.Files = append(loss.Files, LostWrites{d.name, d.written})
+		if lost > 0 {
+			loss.Files = append(loss.Files, LostWrites{d.name, lost})
+		}
 	}
 	slices.SortFunc(loss.Files, func(a, b LostWrites) int { return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), cmp.Compare(a.Name, b.Name)) })
 	return loss, nil

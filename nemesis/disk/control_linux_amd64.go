@@ -18,12 +18,6 @@ import (
 	"github.com/lockcheck/lockcheck/internal/execstop"
 )
 
-// The system calls that are intercepted, by number.
-var (
-	syncCalls  = []uint32{unix.SYS_FSYNC, unix.SYS_FDATASYNC, unix.SYS_SYNC_FILE_RANGE, unix.SYS_SYNCFS, unix.SYS_MSYNC, unix.SYS_SYNC}
-	writeCalls = []uint32{unix.SYS_WRITE, unix.SYS_PWRITE64, unix.SYS_WRITEV, unix.SYS_PWRITEV, unix.SYS_PWRITEV2, unix.SYS_FALLOCATE}
-)
-
 // New returns a control of a healthy disk. The caller must close it.
 func New(o Options) (*Control, error) {
 	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_SEQPACKET|unix.SOCK_CLOEXEC, 0)
@@ -77,7 +71,8 @@ func (c *Control) Files() []*os.File { return []*os.File{c.theirs} }
 // Apply makes the process install the filter and send back the descriptor
 // through which we answer its calls.
 func (c *Control) Apply(t *execstop.Tracee, fds []int) error {
-	if err := apply(t, fds, c.options); err != nil {
+	_, option := c.Kind()
+	if err := apply(t, fds, option); err != nil {
 		return err
 	}
 	return c.Applied()
@@ -85,7 +80,10 @@ func (c *Control) Apply(t *execstop.Tracee, fds []int) error {
 
 // Kind and Applied implement execstop.Portable, together with Files and Apply.
 func (c *Control) Kind() (name, option string) {
-	if c.options.Writes {
+	switch {
+	case c.options.Data != "":
+		option = withPower
+	case c.options.Writes:
 		option = withWrites
 	}
 	return patchKind, option
@@ -94,18 +92,19 @@ func (c *Control) Kind() (name, option string) {
 const (
 	patchKind  = "disk"
 	withWrites = "writes"
+	withPower  = "power"
 )
 
 func init() {
 	execstop.RegisterKind(patchKind, func(files []*os.File, option string) execstop.Patch {
-		return given{files, Options{Writes: option == withWrites}}
+		return given{files, option}
 	})
 }
 
 // given holds the socket of a disk whose Control belongs to another process.
 type given struct {
-	files   []*os.File
-	options Options
+	files  []*os.File
+	option string
 }
 
 // Files implements execstop.Patch.
@@ -113,17 +112,17 @@ func (g given) Files() []*os.File { return g.files }
 
 // Apply implements execstop.Patch. The process that owns the Control receives the descriptor
 // of the seccomp listener.
-func (g given) Apply(t *execstop.Tracee, fds []int) error { return apply(t, fds, g.options) }
+func (g given) Apply(t *execstop.Tracee, fds []int) error { return apply(t, fds, g.option) }
 
-func apply(t *execstop.Tracee, fds []int, o Options) error {
-	if err := install(t, uintptr(fds[0]), o); err != nil {
+func apply(t *execstop.Tracee, fds []int, option string) error {
+	if err := install(t, uintptr(fds[0]), option); err != nil {
 		return fmt.Errorf("intercept system calls of process %d: %w", t.PID(), err)
 	}
 	return nil
 }
 
-func install(t *execstop.Tracee, socket uintptr, o Options) error {
-	program := filter(o)
+func install(t *execstop.Tracee, socket uintptr, option string) error {
+	program := filter(option)
 	code, err := t.Push(memory(program))
 	if err != nil {
 		return err
@@ -224,48 +223,13 @@ func (c *Control) Applied() error {
 	return nil
 }
 
-// filter returns the BPF program. It passes the selected calls to us and
-// allows all others.
-func filter(o Options) []unix.SockFilter {
-	// Offsets in struct seccomp_data. arg0 is the low half of the first argument.
-	const nr, arch, arg0 = 0, 4, 16
-	load := func(at uint32) unix.SockFilter {
-		return unix.SockFilter{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS, K: at}
-	}
-	ret := func(what uint32) unix.SockFilter { return unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K, K: what} }
-	unlessEqual := func(k uint32, skip uint8) unix.SockFilter {
-		return unix.SockFilter{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, K: k, Jf: skip}
-	}
-	p := []unix.SockFilter{
-		load(arch),
-		unix.SockFilter{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, K: unix.AUDIT_ARCH_X86_64, Jt: 1},
-		ret(unix.SECCOMP_RET_ALLOW),
-		load(nr),
-	}
-	for _, n := range syncCalls {
-		p = append(p, unlessEqual(n, 1), ret(unix.SECCOMP_RET_USER_NOTIF))
-	}
-	if o.Writes {
-		for _, n := range writeCalls {
-			p = append(p,
-				unlessEqual(n, 4),
-				load(arg0),
-				unix.SockFilter{Code: unix.BPF_JMP | unix.BPF_JGT | unix.BPF_K, K: 2, Jf: 1},
-				ret(unix.SECCOMP_RET_USER_NOTIF),
-				ret(unix.SECCOMP_RET_ALLOW),
-			)
-		}
-	}
-	return append(p, ret(unix.SECCOMP_RET_ALLOW))
-}
-
 // notification is struct seccomp_notif.
 type notification struct {
 	id   uint64
 	pid  uint32 // id of the thread
 	_    uint32 // flags
 	nr   uint32
-	_    uint32 // architecture
+	arch uint32
 	_    uint64 // instruction pointer
 	args [6]uint64
 }
@@ -326,6 +290,11 @@ func next(fd uintptr, n *notification) (events int16, got, ended bool) {
 
 // handle decides how to answer a call.
 func (c *Control) handle(f *os.File, n notification) {
+	if !n.behaves() {
+		c.follow(n)
+		answer(f, n.id, 0)
+		return
+	}
 	c.mu.Lock()
 	b, changed, held := c.behaviour, c.changed, c.held
 	isSync := slices.Contains(syncCalls, n.nr)
@@ -389,7 +358,7 @@ func answer(f *os.File, id uint64, e unix.Errno) {
 
 // toRegularFile reports whether the call's first argument is a regular file.
 func toRegularFile(n notification) bool {
-	fi, err := os.Stat(n.descriptor())
+	fi, err := os.Stat(n.descriptor(n.args[0]))
 	return err == nil && fi.Mode().IsRegular()
 }
 

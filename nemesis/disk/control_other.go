@@ -33,5 +33,3 @@ func (c *Control) Applied() error { return Available() }
 func intercepted(int) (bool, error) { return false, Available() }
 
 func memoryFile() (*os.File, error) { return nil, Available() }
-
-func (c *Control) noteMapped(int) []string { return nil }

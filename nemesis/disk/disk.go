@@ -8,9 +8,9 @@
 // call continue at once or later, or answers it with an error. The filter also
 // applies to everything that the process forks and executes.
 //
-// Only system calls are intercepted: not O_DSYNC, io_uring, or the kernel's
-// write-back. A call that "fails" is never executed, so written data stays in
-// the page cache; a real disk may lose it.
+// A [Behaviour] applies only to the usual calls that write and sync: not to O_DSYNC,
+// asynchronous I/O, or the kernel's write-back. A call that "fails" is never
+// executed, so written data stays in the page cache; a real disk may lose it.
 //
 // If this program ends, pending calls fail with ENOSYS. That is harmless, since
 // servers do not outlive the harness.
@@ -136,6 +136,8 @@ func (c *Control) Close() error {
 		}
 	}
 	c.serving.Wait()
-	c.WriteBack()
+	c.cache.mu.Lock()
+	defer c.cache.mu.Unlock()
+	c.cache.clear()
 	return errors.Join(errs...)
 }

@@ -3,7 +3,6 @@ package disk
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/lockcheck/lockcheck/nemesis"
@@ -49,10 +48,7 @@ func (f powerFailure) Inject(ctx context.Context, targets []nemesis.Target) (nem
 			return "", fmt.Errorf("power failure: %w", nemesis.Unsuitable(t.Name()+" is not a server with a disk of its own"))
 		}
 		all[i].powered, wrapped[i] = s, &all[i]
-		_, err := nemesis.EachProcess(s, func(pid int) error {
-			all[i].mapped = append(all[i].mapped, s.Disk().noteMapped(pid)...)
-			return follow(pid, Behaviour{})
-		})
+		_, err := nemesis.EachProcess(s, func(pid int) error { return follow(pid, Behaviour{}) })
 		if err != nil {
 			return "", fmt.Errorf("power failure: %s: %w", t.Name(), err)
 		}
@@ -73,8 +69,7 @@ func (f powerFailure) Inject(ctx context.Context, targets []nemesis.Target) (nem
 // unplugged is a server that loses power when it is killed.
 type unplugged struct {
 	powered
-	mapped []string // files whose changes the disk does not see
-	loss   *Loss    // nil until it has lost power
+	loss *Loss // nil until it has lost power
 }
 
 func (u *unplugged) Kill(ctx context.Context) error {
@@ -98,11 +93,7 @@ func (u unplugged) proof() string {
 	if len(lost) > 0 {
 		text = u.Name() + " lost " + few(lost)
 	}
-	text += fmt.Sprintf(" (syncs of written files: %d)", u.loss.Synced)
-	if mapped := slices.Compact(slices.Sorted(slices.Values(u.mapped))); len(mapped) > 0 {
-		text += ", and kept what it wrote through memory to " + few(mapped)
-	}
-	return text
+	return text + fmt.Sprintf(" (syncs of written files: %d)", u.loss.Synced)
 }
 
 // few joins the first entries of a list of files.
