@@ -29,7 +29,10 @@ type Call struct {
 	Protocol   string `json:"protocol"`   // as in protocol.Decoder
 	Text       string `json:"text"`       // the request without its values
 	// Same is equal for requests that had the same bytes, values included. It is 0 if that is not known.
-	Same     int    `json:"same,omitempty"`
+	Same int `json:"same,omitempty"`
+	// Lock is equal for requests that passed the same name or number to a database's locking function.
+	// It is 0 if that is not known.
+	Lock     int    `json:"lock,omitempty"`
 	Sent     int64  `json:"sent"`               // when the request reached the proxy
 	Answered int64  `json:"answered,omitempty"` // when the reply did; 0 if none came
 	Answer   string `json:"answer,omitempty"`   // name of the reply
@@ -101,9 +104,10 @@ func (t *transcriber) add(c *connection, chunk proxy.Message, decoded []protocol
 		case m.Request:
 			call := &Call{Node: chunk.Source, Client: actor, Server: chunk.Target, Connection: c.number, Protocol: c.decoder.Protocol(), Text: cmp.Or(m.Text, m.Name), Sent: now}
 			if len(decoded) == 1 && !c.partial {
-				sum := maphash.Bytes(seed, chunk.Data)
-				t.same[sum] = cmp.Or(t.same[sum], len(t.same)+1)
-				call.Same = t.same[sum]
+				call.Same = t.number(maphash.Bytes(seed, chunk.Data))
+			}
+			if m.Lock != 0 {
+				call.Lock = t.number(m.Lock)
 			}
 			c.open[m.Shape], t.calls = append(open, call), append(t.calls, call)
 		case len(open) > 0:
@@ -116,6 +120,12 @@ func (t *transcriber) add(c *connection, chunk proxy.Message, decoded []protocol
 	if chunk.Up {
 		c.partial = len(decoded) == 0
 	}
+}
+
+// number returns the number that stands for a hash.
+func (t *transcriber) number(sum uint64) int {
+	t.same[sum] = cmp.Or(t.same[sum], len(t.same)+1)
+	return t.same[sum]
 }
 
 // take returns the calls since origin, with times that count from there, and begins a new transcript.

@@ -19,6 +19,7 @@ type Label struct {
 	Kind        Kind
 	Name, Shape string
 	Text        string // a longer form of Name, or ""
+	Lock        Lock
 }
 
 // Plain returns the label of a request whose name has no varying parts.
@@ -38,6 +39,7 @@ func (l Label) Then(next Label) Label {
 		l.Kind = Work
 	}
 	both := Label{Kind: l.Kind, Name: NameOf([]byte(l.Name + "; " + next.Name)), Shape: ShapeOf([]byte(l.Shape + "; " + next.Shape))}
+	both.Lock = l.Lock.And(next.Lock)
 	if l.Text != "" || next.Text != "" {
 		both.Text = TextOf(cmp.Or(l.Text, l.Name) + "; " + cmp.Or(next.Text, next.Name))
 	}

@@ -8,8 +8,9 @@ import (
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/stream"
 )
 
-// Capabilities that change the layout of packets.
+// Capabilities that change the layout or the meaning of packets.
 const (
+	canFoundRows       = 1 << 1       // counts include the rows that a statement left unchanged
 	canCompress        = 1<<5 | 1<<26 // zlib or zstd
 	canProtocol41      = 1 << 9
 	canSSL             = 1 << 11
@@ -147,7 +148,13 @@ func (m *parser) command(body scan.Fields) request {
 		l := sqllabel.MySQL.Label(body)
 		m.prepared.Put(lastStatement, l)
 		return request{l.After("prepare"), sendsStatement, l}
-	case comExecute, comBulk:
+	case comExecute:
+		l := m.prepared.Get(statementID(&body))
+		if l.Lock.Placeholders > 0 {
+			l.Lock = l.Lock.Bind(m.parameters(body, l.Lock.Placeholders))
+		}
+		return request{Label: l}
+	case comBulk:
 		return request{Label: m.prepared.Get(statementID(&body))}
 	case comFetch:
 		return request{Label: m.prepared.Get(statementID(&body)).After("fetch"), expects: sendsRows}
@@ -158,21 +165,39 @@ func (m *parser) command(body scan.Fields) request {
 	return request{Label: label.Plain(label.Work, "unknown command")}
 }
 
-// valueSizes has the types whose values do not begin with their length.
-var valueSizes = map[byte]int{1: 1, 2: 2, 3: 4, 4: 4, 5: 8, 6: 0, 8: 8, 9: 4, 13: 2}
+// parameters returns the values in an execution of a statement with n parameters, whose id was read.
+func (m *parser) parameters(body scan.Fields, n int) [][]byte {
+	body.Next(5) // flags, and number of executions
+	named := m.capabilities&canQueryAttributes != 0
+	if named {
+		n = lengthEncoded(&body) // attributes follow the parameters
+	}
+	return values(&body, n, named)
+}
 
 // skipQueryAttributes advances to the SQL of a query, and reports whether there is any.
 func skipQueryAttributes(body *scan.Fields) bool {
 	n := lengthEncoded(body)
 	lengthEncoded(body) // number of sets
+	return n == 0 || values(body, n, true) != nil && len(*body) > 0
+}
+
+// valueSizes has the types whose values do not begin with their length.
+var valueSizes = map[byte]int{1: 1, 2: 2, 3: 4, 4: 4, 5: 8, 6: 0, 8: 8, 9: 4, 13: 2}
+
+// values consumes a list of n parameters or attributes. It returns nil if the list lacks their types.
+func values(body *scan.Fields, n int, named bool) [][]byte {
 	if n <= 0 || n > len(*body) {
-		return n == 0
+		return nil
 	}
-	nulls, types := body.Next((n+7)/8), make([]byte, n)
-	body.Next(1) // "types follow"
+	nulls, types, all := body.Next((n+7)/8), make([]byte, n), make([][]byte, n)
+	if body.LittleEndian(1) == 0 {
+		return nil
+	}
 	for i := range types {
-		types[i] = byte(body.LittleEndian(2))
-		body.Next(lengthEncoded(body)) // name
+		if types[i] = byte(body.LittleEndian(2)); named {
+			body.Next(lengthEncoded(body))
+		}
 	}
 	for i, typ := range types {
 		if nulls[i/8]>>(i%8)&1 == 1 {
@@ -182,9 +207,9 @@ func skipQueryAttributes(body *scan.Fields) bool {
 		if !fixed {
 			size = lengthEncoded(body)
 		}
-		body.Next(size)
+		all[i] = body.Next(size)
 	}
-	return len(*body) > 0
+	return all
 }
 
 func statementID(f *scan.Fields) label.Hash { return label.Hash(uint32(f.LittleEndian(4))) }

@@ -1,7 +1,9 @@
 package mysql
 
 import (
+	"bytes"
 	"strconv"
+	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/label"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/scan"
@@ -129,7 +131,7 @@ func (m *parser) result(in *stream.Input, body scan.Fields) {
 	case okPacket:
 		name, rest := "OK", body[1:]
 		if affected := lengthEncoded(&rest); affected > 0 {
-			name += ", " + label.Count(affected, "row")
+			name += ", " + label.Count(affected, "row") + m.unchanged(affected, rest)
 		}
 		m.finish(in, name, m.status(body))
 	case eofPacket:
@@ -147,6 +149,19 @@ func (m *parser) result(in *stream.Input, body scan.Fields) {
 			r.phase = sendsRows
 		}
 	}
+}
+
+// unchanged returns the words that follow a number of rows if it may include rows that did not change.
+// rest is what follows that number in the packet.
+func (m *parser) unchanged(affected int, rest []byte) string {
+	switch {
+	case m.capabilities&canFoundRows == 0:
+	case bytes.Contains(rest, []byte(" Changed: 0 ")):
+		return " unchanged"
+	case affected == 1 && strings.Contains(strings.ToUpper(m.pending.First().Text), " DUPLICATE KEY UPDATE "): // a change counts as 2
+		return " added or unchanged"
+	}
+	return ""
 }
 
 func (m *parser) statementPrepared(in *stream.Input, body scan.Fields) {

@@ -55,7 +55,8 @@ func Opens(request bool, first []byte) scan.Match {
 	if len(first) >= 4 && scan.BigEndian(first[:4]) < 12 { // too short for the other two
 		return scan.StartsWith(first, "\x00\x00\x00\x08"+sslCode, "\x00\x00\x00\x08"+gssCode)
 	}
-	return scan.StartsWith(first, "\x00\x00??\x00\x03??@@@@", "\x00\x00??"+cancelCode)
+	// The name of any setting may follow the version. Kafka has the first byte of a small number there.
+	return scan.StartsWith(first, "\x00\x00??\x00\x03??@", "\x00\x00??"+cancelCode)
 }
 
 // New returns a parser for one connection.
@@ -142,6 +143,9 @@ func (p *parser) extend(typ byte, body scan.Fields) {
 		b.prepares = b.prepares.Then(l.After("prepare"))
 	case 'B':
 		l := p.prepared.Get(statement.Add(body.Text()))
+		if l.Lock.Parameters != 0 {
+			l.Lock = l.Lock.Bind(parameters(body))
+		}
 		p.prepared.Put(portal.Add(name), l)
 		b.other = label.Plain(l.Kind, "bind")
 	case 'E':
@@ -151,6 +155,16 @@ func (p *parser) extend(typ byte, body scan.Fields) {
 	case 'C':
 		b.other = label.Plain(label.Work, "close statement")
 	}
+}
+
+// parameters returns the values in a Bind, whose two names were read.
+func parameters(body scan.Fields) (values [][]byte) {
+	body.Next(2 * scan.BigEndian(body.Next(2))) // formats
+	for n := scan.BigEndian(body.Next(2)); n > 0 && len(body) > 0; n-- {
+		size := int32(scan.BigEndian(body.Next(4))) // -1 for NULL
+		values = append(values, body.Next(max(0, int(size))))
+	}
+	return values
 }
 
 // send ends the batch with a frame of this type. An empty batch is named by that frame.

@@ -11,7 +11,7 @@ const (
 )
 
 // StartsWith matches the beginning of b with any of the patterns, in which ? stands for
-// any byte, # for a digit and @ for a letter or an underscore.
+// any byte, # for a digit and @ for a byte of an identifier.
 func StartsWith(b []byte, patterns ...string) Match {
 	best := No
 	for _, p := range patterns {
@@ -34,7 +34,7 @@ func fits(c, pattern byte) bool {
 	case '#':
 		return IsDigit(c)
 	case '@':
-		return IsLetter(c) || c == '_'
+		return InWord(c)
 	}
 	return pattern == '?' || pattern == c
 }

@@ -21,6 +21,9 @@ var (
 		UNLOCK PREPARE EXECUTE DEALLOCATE DECLARE FETCH CLOSE DISCARD RESET ALL KILL LOAD XA NAMES
 		EXPLAIN VACUUM ANALYZE`)
 	rowLocks = scan.Words("UPDATE SHARE")
+	// endings has the words that tell whether one of endingVerbs ends its transaction, and begins another.
+	endings     = scan.Words("WORK TRANSACTION TO SAVEPOINT PREPARED AND NO CHAIN")
+	endingVerbs = scan.Words("COMMIT END ROLLBACK")
 	// generatingVerbs lists the statements whose identifiers clients make up as they go.
 	generatingVerbs = scan.Words("SAVEPOINT RELEASE ROLLBACK PREPARE DEALLOCATE DECLARE FETCH CLOSE LISTEN UNLISTEN NOTIFY")
 )
@@ -55,15 +58,17 @@ func (d Dialect) statement(t []token) label.Label {
 		name = selectName(t[1:])
 	case verb == "":
 		name = []byte("statement")
+	case endingVerbs[verb] != "":
+		name = endingName(verb, t[1:])
 	default:
 		name = commandName(t)
 	}
-	text := statementText(t)
+	text, lock := statementText(t), lockOf(t)
 	if t[0].is("DO") && len(t) > 1 && t[1].text[0] == '$' { // the literal is code
 		_, code, _ := bytes.Cut(t[1].text[1:], []byte("$"))
 		t = append(t[:1:1], d.tokens(code)...)
 	}
-	return label.Label{Kind: label.Work, Name: label.NameOf(name), Text: text, Shape: label.ShapeOf(label.AppendHash(label.AppendMasked(nil, name), structure(t)))}
+	return label.Label{Kind: label.Work, Name: label.NameOf(name), Text: text, Lock: lock, Shape: label.ShapeOf(label.AppendHash(label.AppendMasked(nil, name), structure(t)))}
 }
 
 // structure hashes a statement without its literals. It stops where a password may follow,
@@ -94,6 +99,14 @@ func commandName(t []token) (name []byte) {
 		name, t = appendIdentifier(name, t)
 	}
 	return appendOmitted(name[1:], t)
+}
+
+// endingName shows how a statement ends a transaction, or a part of it.
+func endingName(verb string, t []token) []byte {
+	for ; len(t) > 0 && endings.Find(t[0].text) != ""; t = t[1:] {
+		verb += " " + endings.Find(t[0].text)
+	}
+	return appendOmitted([]byte(verb), t)
 }
 
 // selectName shows the function that the list of a SELECT begins with, the first table,

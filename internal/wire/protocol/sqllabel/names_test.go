@@ -20,6 +20,8 @@ func TestNames(t *testing.T) {
 		{PostgreSQL, "SELECT a FROM (SELECT a FROM locks FOR UPDATE) l", "SELECT … FROM …"},
 		{PostgreSQL, "SET LOCAL lock_timeout = '1s'", "SET LOCAL lock_timeout …"},
 		{PostgreSQL, "BEGIN;; SELECT ';'; END", "BEGIN; SELECT …; END"},
+		{PostgreSQL, "rollback work to savepoint s1", "ROLLBACK WORK TO SAVEPOINT …"},
+		{PostgreSQL, "COMMIT AND CHAIN", "COMMIT AND CHAIN"},
 		{PostgreSQL, "SELECT", "SELECT"},
 		{PostgreSQL, "nonsense", "statement"},
 		{PostgreSQL, "-- " + strings.Repeat("cut off ", 2000), "statement"},

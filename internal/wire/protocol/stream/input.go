@@ -66,7 +66,7 @@ func (in *Input) Line() (part []byte, ended bool) {
 // Ask reports a request that ends here.
 func (in *Input) Ask(l label.Label) {
 	in.latest = l
-	in.report(Message{Kind: l.Kind, Name: l.Name, Text: l.Text, Shape: l.Shape})
+	in.report(Message{Kind: l.Kind, Name: l.Name, Text: l.Text, Lock: l.Lock.ID(), Shape: l.Shape})
 }
 
 // Answer reports a reply that ends here.

@@ -13,6 +13,9 @@ type Message struct {
 	// Text is a request in full, without its values: a statement with its conditions, or a script
 	// with its commands. It is "" if Name says as much.
 	Text string
+	// Lock is a hash of the name or number that a request passes to a database's locking function.
+	// It is 0 if there is no such name, or several, or if it is not known.
+	Lock uint64
 	// Shape identifies the request without the values that vary between attempts. A reply
 	// has the Shape of its request, or "" if it answers none.
 	Shape string
