@@ -3,6 +3,7 @@ package cause
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
@@ -12,7 +13,8 @@ import (
 // This file has the flaws in how a lock is taken.
 
 const (
-	onlyOnYes     = "Report a grant only if the server's answer says so. Treat an error, a timeout and a refusal as not granted."
+	onlyOnYes     = "Report a grant only if the server's answer says so. Treat an error, a timeout and a refusal as not granted, and release what an unanswered request may have taken."
+	readOwner     = "Read the owner back before you report a grant, or connect without CLIENT_FOUND_ROWS: with that flag, the count includes a row that did not change."
 	needMajority  = "Require a yes from more than half of all servers, and count a server that does not answer as a no."
 	sameName      = "Derive the name or number of the lock from its key alone, in the same way in every process."
 	takeIfFree    = "Take the lock only if nobody has it, in one atomic step on the server: SET with NX, a unique key, a WHERE clause, a transaction that compares."
@@ -91,8 +93,8 @@ func differentNames(e *evidence) *finding {
 	}
 }
 
-// differentNumbers applies if a database granted its lock to two living sessions, which it does only for different
-// locks. Behind a pooler the two may be one session, but then their requests are equal.
+// differentNumbers applies if two living connections named different locks to a database. That both got a lock
+// does not prove it: behind a pooler, they may be one session.
 func differentNumbers(e *evidence) *finding {
 	a, b, ok := e.overlap()
 	if !ok || a.took == nil || b.took == nil || !a.took.Any(effect.Session) || a.took.Any(effect.UntilCommit|effect.Shared) || a.took.Server != b.took.Server {
@@ -101,7 +103,10 @@ func differentNumbers(e *evidence) *finding {
 	session := e.all.where(func(c *call) bool { return c.Connection == a.took.Connection })
 	alive := session.some(func(c *call) bool { return c.Sent > b.took.at() && c.Answered != 0 && c.Outcome != effect.Error })
 	unlocked := session.between(a.took.at(), b.took.at()).some(does(effect.Deletes | effect.Opaque))
-	if !alive || unlocked || a.took.Same == 0 || b.took.Same == 0 || a.took.sameBytes(b.took) || a.took.Connection == b.took.Connection {
+	mayMeet := a.sent.where(does(effect.Session)).some(func(x *call) bool {
+		return b.sent.where(does(effect.Session)).some(func(y *call) bool { return x.Lock == 0 || y.Lock == 0 || x.Lock == y.Lock })
+	})
+	if !alive || unlocked || mayMeet || !b.took.Any(effect.Session) || a.took.Connection == b.took.Connection {
 		return nil
 	}
 	return &finding{
@@ -126,7 +131,11 @@ func endedWithTransaction(e *evidence) *finding {
 		return nil
 	}
 	session := e.all.where(func(c *call) bool { return c.Connection == a.took.Connection })
-	if end := session.between(a.took.at(), b.From).first(does(effect.Ends)); end != nil && !end.in(history.KindRelease) {
+	if end := session.between(a.took.at(), b.From).first(does(effect.Ends)); end != nil {
+		// Without an answer, the connection may have ended first.
+		if end.in(history.KindRelease) || end.Answered == 0 || end.Outcome == effect.Error {
+			return nil
+		}
 		return &finding{cause: fmt.Sprintf("%s's %v freed its lock.", a.Process, end), repair: keepOpen, harmful: calls{end}, context: calls{a.took, b.took}}
 	}
 	if last := session.between(0, a.took.at()).last(does(effect.Begins | effect.Ends)); last != nil && last.Any(effect.Begins) {
@@ -186,13 +195,32 @@ func mistookForOwn(e *evidence) *finding {
 	}
 }
 
-// grantedDespiteRefusal applies if the last request of a successful acquire was refused.
+// trustedCount applies if a client was let in during another's lease, by a count of rows that cannot tell a grant
+// from a refusal.
+func trustedCount(e *evidence) *finding {
+	a, b, ok := e.overlap()
+	if !ok || !e.causeIs(checker.GrantedTwice, checker.TwoHolders) || e.fault(0, b.From, e.onServers) != nil {
+		return nil
+	}
+	last := b.sent.last(does(effect.Takes | effect.Reads | effect.Opaque))
+	if last == nil || !last.Any(effect.Recounts) || strings.Contains(strings.ToUpper(last.Text), "LAST_INSERT_ID") { // the answer has that id too
+		return nil
+	}
+	return &finding{
+		cause:  fmt.Sprintf("The server answered %s's %v with \"%s\", and %[1]s reported a grant.", b.Process, last, last.Answer),
+		repair: readOwner, harmful: calls{last}, context: calls{a.took},
+	}
+}
+
+// grantedDespiteRefusal applies if the last request of a successful acquire was refused. A refusal that shows the
+// lock's value may tell a client that an earlier request of its own has taken it.
 func grantedDespiteRefusal(e *evidence) *finding {
 	for _, h := range e.holds {
 		if len(h.sent) == 0 || h.took != nil || h.op.Kind != history.KindAcquire || e.holdsAt(h.Process, h.op.Call) {
 			continue
 		}
-		if last := h.sent[len(h.sent)-1]; last.Any(effect.Takes) && last.refused() {
+		last := h.sent[len(h.sent)-1]
+		if last.Any(effect.Takes) && last.refused() && last.Answer != "value" {
 			return &finding{
 				cause:  fmt.Sprintf("The server answered %s's %v with %s, and %[1]s reported a grant.", h.Process, last, last.Answer),
 				repair: onlyOnYes, harmful: calls{last}, context: calls{e.holds[0].took},

@@ -34,7 +34,7 @@ type finding struct {
 var rules = []func(*evidence) *finding{
 	grantedWithoutAnswer, grantedByMinority, differentNames, differentNumbers, lockedAsReader, endedWithTransaction,
 	renewsAfterRelease, renewsAfterFailedAcquire, removedByOther, removedByOldRelease, freedByInnerRelease,
-	renewedBlindly, overwritten, mistookForOwn, grantedDespiteRefusal, shortLease, renewalRefused,
+	renewedBlindly, overwritten, mistookForOwn, trustedCount, grantedDespiteRefusal, shortLease, renewalRefused,
 	threadsShareOwner, sharedExpiry, releasedLate,
 	unlockedElsewhere, lockedTwice, waitWentOn, deadWaiter, namesCollide, scriptForgotten, neverReconnects,
 	clientClock, serverForgot, longLease, extendedByLoser, noExpiry, ownToken, counterDeleted, countedApart, committedAfterRelease,

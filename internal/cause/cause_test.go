@@ -32,7 +32,8 @@ func (s *script) add(e history.Event) {
 	s.events = append(s.events, e)
 }
 
-// step plays "wait MS", "fault KIND TARGET", or "CLIENT OPERATION OUTCOME [TOKEN] | REQUEST → ANSWER | ...".
+// step plays "wait MS", "fault KIND TARGET", "lasting KIND TARGET", or "CLIENT OPERATION OUTCOME [TOKEN] | REQUEST → ANSWER | ...".
+// A request may end with " #N", its Call.Lock. Grants of advisory locks have no lease.
 func (s *script) step(line string) {
 	parts := strings.Split(line, " | ")
 	words := strings.Fields(parts[0])
@@ -41,8 +42,11 @@ func (s *script) step(line string) {
 		n, _ := strconv.ParseInt(words[1], 10, 64)
 		s.now += n * ms
 		return
-	case "fault":
+	case "fault", "lasting":
 		for _, t := range []history.Type{history.Invoke, history.OK, history.Info} {
+			if t == history.Info && words[0] == "lasting" {
+				break
+			}
 			s.add(history.Event{Process: history.Nemesis, Type: t, F: words[1], Value: verdict.Encode(map[string]any{"on": words[2:]})})
 		}
 		return
@@ -51,13 +55,15 @@ func (s *script) step(line string) {
 	s.add(e)
 	for _, exchange := range parts[1:] {
 		request, answer, _ := strings.Cut(exchange, " → ")
+		request, number, _ := strings.Cut(request, " #")
+		lock, _ := strconv.Atoi(number)
 		s.now += 2 * ms
 		s.calls = append(s.calls, wire.Call{
 			Node: e.Process, Client: e.Process, Server: "s", Connection: int(e.Process[0]), Protocol: s.protocol,
-			Text: request, Sent: s.now - ms, Answered: s.now, Answer: answer,
+			Text: request, Same: len(s.calls) + 1, Lock: lock, Sent: s.now - ms, Answered: s.now, Answer: answer,
 		})
 	}
-	if e.Type = history.Type(words[2]); e.Type == history.OK && e.F == history.Acquire {
+	if e.Type = history.Type(words[2]); e.Type == history.OK && e.F == history.Acquire && !strings.Contains(line, "advisory") {
 		e.TTL = 390 * ms
 	}
 	if len(words) > 3 {
@@ -132,6 +138,59 @@ func TestRules(t *testing.T) {
 		"a release deletes the counter":      {"RESP", "A acquire ok 1 | " + count + " → 1\nA release ok | EVAL {GET k; DEL k k:n} → 1\nB acquire ok 1 | " + count + " → 1", keepCounter},
 		"the client keeps an old token":      {"RESP", "A acquire ok 1 | " + count + " → 1\nA release ok\nB acquire ok 1 | " + count + " → 2", serverToken},
 		"a script never returns its counter": {"RESP", "A acquire ok 1 | " + count + " → 1\nA release ok\nB acquire ok 1 | " + count + " → 1", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if r := judge(t, c.protocol, c.story); r.Story().Advice != c.repair {
+				t.Errorf("%s\nrepair %q, want %q", r.Headline(), r.Story().Advice, c.repair)
+			}
+		})
+	}
+}
+
+// Each story differs from another only in what the server made of a request.
+func TestRepairsFollowWhatTheServerDid(t *testing.T) {
+	const (
+		setGet  = " | SET k NX PX 400 GET → "
+		session = " | SELECT pg_try_advisory_lock(…)"
+		xact    = " | SELECT pg_try_advisory_xact_lock(…) → 1 row: true"
+		upsert  = " | INSERT INTO l VALUES (…) ON DUPLICATE KEY UPDATE "
+		either  = " → OK, 1 row added or unchanged"
+		ifOver  = "o = IF(e < NOW(), …, o)"
+	)
+	frozen := func(a string) string {
+		return "A acquire ok" + a + "\nlasting pause A\nwait 500\nB acquire ok" + setGet + "nil"
+	}
+	numbers := func(a, b string) string {
+		return "A acquire ok" + session + a + " → 1 row: true\nB acquire ok" + session + b + " → 1 row: true\nA release ok | SELECT pg_advisory_unlock(…) → 1 row: true"
+	}
+	inTransaction := func(then string) string {
+		return "A acquire ok | BEGIN → BEGIN" + xact + then + "\nfault reset s\nB acquire ok | BEGIN → BEGIN" + xact
+	}
+	cut := func(then string) string {
+		return "A acquire ok" + session + " → 1 row: true\nlasting partition A\n" + then + "\nB acquire ok" + session + " → 1 row: true"
+	}
+	both := func(requests string) string { return "A acquire ok" + requests + "\nB acquire ok" + requests }
+	const keptOut = "wait 300\nB acquire fail" + session + " → 1 row: false\nwait 200"
+	for name, c := range map[string]struct{ protocol, story, repair string }{
+		"no old value is a grant":             {"RESP", frozen(setGet + "nil"), fencing},
+		"the old value may be the client's":   {"RESP", frozen(setGet + setGet + "value"), fencing},
+		"nil without GET is a refusal":        {"RESP", frozen(" | SET k NX PX 400 → nil"), onlyOnYes},
+		"different numbers":                   {"PostgreSQL", numbers(" #1", " #2"), sameName},
+		"one number in different requests":    {"PostgreSQL", numbers(" #1", " #1"), ""},
+		"a number that is not known":          {"PostgreSQL", numbers(" #1", ""), ""},
+		"a rollback":                          {"PostgreSQL", inTransaction(" | ROLLBACK WORK → ROLLBACK"), keepOpen},
+		"a rollback to a savepoint":           {"PostgreSQL", inTransaction(" | ROLLBACK TO SAVEPOINT … → ROLLBACK"), ""},
+		"a rollback that comes too late":      {"PostgreSQL", inTransaction(" | ROLLBACK → FATAL 57P01"), ""},
+		"a chain is a transaction":            {"PostgreSQL", both(" | COMMIT AND CHAIN → COMMIT" + xact), ""},
+		"a session times out":                 {"PostgreSQL", cut(keptOut), localDeadline},
+		"a session ends with its connection":  {"PostgreSQL", cut("wait 500"), ""},
+		"a reset ends the session":            {"PostgreSQL", cut(keptOut + "\nfault reset s"), ""},
+		"a lease ends":                        {"RESP", "A acquire ok | SET k NX PX 400 → OK\nlasting partition A\nwait 500\nB acquire ok | SET k NX PX 400 → OK", localDeadline},
+		"a count of found rows":               {"MySQL", both(upsert + ifOver + either), readOwner},
+		"an upsert that never changes a row":  {"MySQL", both(upsert + "name = name" + either), readOwner},
+		"an update that changed nothing":      {"MySQL", both(" | UPDATE l SET " + ifOver + " WHERE name = … → OK, 1 row unchanged"), readOwner},
+		"the client read the owner back":      {"MySQL", both(upsert + ifOver + either + " | SELECT o FROM l WHERE name = … → 1 row"), ""},
+		"an upsert that overwrites the owner": {"MySQL", both(upsert + "o = …" + either), takeIfFree},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if r := judge(t, c.protocol, c.story); r.Story().Advice != c.repair {

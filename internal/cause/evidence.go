@@ -97,6 +97,7 @@ func (e *evidence) read(transcript []wire.Call) {
 		c.interpret()
 	}
 	e.readInvertedScripts()
+	e.readCounts()
 	e.calls = e.all.where(func(c *call) bool { return c.key == e.key || c.key < 0 })
 }
 
@@ -111,6 +112,19 @@ func (e *evidence) readInvertedScripts() {
 	for _, c := range takes {
 		if c.Outcome = effect.Unknown; c.Answer == first.Answer {
 			c.Outcome = effect.Yes
+		}
+	}
+}
+
+// readCounts settles the writes whose count of rows does not tell their outcome. If an acquire succeeded,
+// its last such write stands for the grant.
+func (e *evidence) readCounts() {
+	settled := map[*history.Op]bool{}
+	for _, c := range slices.Backward(e.all) {
+		if c.Any(effect.Takes) && c.op != nil && is(history.KindAcquire, history.Done)(c.op) && !settled[c.op] {
+			if settled[c.op] = true; c.Any(effect.Recounts) && c.Outcome == effect.Unknown {
+				c.Outcome = effect.Yes
+			}
 		}
 	}
 }

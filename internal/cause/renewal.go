@@ -7,6 +7,7 @@ import (
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/cause/effect"
+	"github.com/lockcheck/lockcheck/internal/verdict"
 )
 
 // This file has the flaws in how a holder keeps its lock, and learns that it has lost it.
@@ -128,25 +129,63 @@ func renewalRefused(e *evidence) *finding {
 	return nil
 }
 
-// noLocalDeadline applies if a client that was awake went on as the holder after its lease.
+// noLocalDeadline applies if a client that was awake went on as the holder after its lease, or after the
+// timeout of its session.
 func noLocalDeadline(e *evidence) *finding {
 	h := e.culprit()
-	if h == nil || !e.causeIs(checker.UnnoticedLoss, checker.OutlivedLease, checker.LostSession) {
+	if h == nil || !e.causeIs(checker.UnnoticedLoss, checker.OutlivedLease, checker.LostSession) ||
+		e.fault(h.op.Call, e.First, e.on(h.Process, "pause", "cpu", "clock")) != nil {
 		return nil
 	}
-	cut := e.fault(h.From, e.First, e.on(h.Process, "partition", "packets"))
-	calm := e.Cause == checker.OutlivedLease && e.fault(0, e.First, e.onServers) == nil
-	if cut == nil && !calm || e.fault(h.op.Call, e.First, e.on(h.Process, "pause", "cpu", "clock")) != nil {
+	cut := e.cutOff(h)
+	if cut == nil {
+		if e.Cause == checker.OutlivedLease && e.fault(0, e.First, e.onServers) == nil {
+			return &finding{repair: localDeadline}
+		}
+		return nil
+	}
+	last := e.calls.of(e.node(h.Process)).between(h.op.Call, min(cut.To, e.First)).last(did(effect.Takes | effect.Extends))
+	confirmed := h.op.Call
+	if last != nil {
+		confirmed = last.Sent
+	}
+	var end string
+	switch lease := e.h.Terms[h.op.Term].TTL; {
+	case e.Cause == checker.OutlivedLease, lease > 0 && confirmed+lease <= e.First:
+		end = "that lease ended"
+	case lease == 0 && e.timedOut(h, cut):
+		end = "the server gave up on it"
+	default:
 		return nil
 	}
 	f := &finding{repair: localDeadline}
-	if cut == nil {
-		return f
-	}
-	if last := e.calls.of(e.node(h.Process)).between(h.op.Call, cut.From).last(did(effect.Takes | effect.Extends)); last != nil {
-		f.cause, f.context = fmt.Sprintf("%s was cut off after its %v, and did not stop when that lease ended.", h.Process, last), calls{last}
+	if last != nil {
+		f.cause, f.context = fmt.Sprintf("%s was cut off after its %v, and did not stop when %s.", h.Process, last, end), calls{last}
 	}
 	return f
+}
+
+// cutOff returns the fault that may have kept a holder from the servers, or nil. A partition can cut other links.
+func (e *evidence) cutOff(h *hold) *verdict.Fault {
+	return e.fault(h.From, e.First, func(f verdict.Fault) bool {
+		served := func(c *call) bool { return c.Sent > f.From+e.lease()/2 && c.Answered != 0 }
+		since := e.calls.of(e.node(h.Process)).between(f.From, min(f.To, e.First)).lastByServer()
+		return e.on(h.Process, "partition", "packets")(f) && (len(since) == 0 || len(since.where(served)) < len(since))
+	})
+}
+
+// timedOut reports whether the servers ended a hold without a lease by a timer: they kept others waiting long after
+// the cut, and no other fault can have ended the holder's connection.
+func (e *evidence) timedOut(h *hold, cut *verdict.Fault) bool {
+	other := func(f verdict.Fault) bool {
+		return f.From != cut.From && anyFault(f) && (e.onServers(f) || e.on(h.Process)(f))
+	}
+	long := e.lease() / 2
+	keptOut := e.ops(func(op *history.Op) bool {
+		return is(history.KindAcquire, history.Failed)(op) && op.Ret > cut.From+long && e.name(op) != h.Process ||
+			is(history.KindAcquire, history.Done)(op) && op.Ret > max(op.Call, cut.From)+long
+	})
+	return long > 0 && len(keptOut) > 0 && e.fault(h.From, e.First, other) == nil
 }
 
 // neverRenewed applies if a client that promises to renew sent nothing for a whole lease.

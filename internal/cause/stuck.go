@@ -17,7 +17,7 @@ const (
 	rightUnit      = "Give the lease in the unit that the command expects."
 	sameConnection = "Lock and unlock on one connection, and keep it out of the pool in between."
 	unlockEach     = "Do not lock again to renew or to check: the server counts, and needs one unlock for each lock."
-	cancelWait     = "When a wait times out, cancel it on the server or close its connection."
+	cancelWait     = "When a wait times out, close its connection, or cancel it on the server and unlock afterwards: the grant may come before the cancellation."
 	expireWaiters  = "Give each place in the queue an expiry, and skip the places that have expired."
 	wideNames      = "Give different keys different locks: use the whole key, or a hash of at least 64 bits."
 	resendScript   = "After NOSCRIPT, send the text of the script again. A server forgets its scripts when it restarts or fails over."

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/lockcheck/lockcheck/internal/cause/effect"
 )
 
 // These patterns recognise common locking commands by the name of a request. They miss programs
@@ -49,10 +51,19 @@ func ShownLease(requests []Request, longest time.Duration) (lease time.Duration,
 func Refused(requests []Request) bool {
 	for _, q := range slices.Backward(requests) {
 		if !q.Data && attempt.MatchString(q.Name) {
-			return slices.Contains([]string{"nil", "0", "false"}, q.Answer)
+			return q.outcome() == effect.No
 		}
 	}
 	return false
+}
+
+// outcome says how the server answered an attempt at a lock.
+func (q Request) outcome() effect.Outcome {
+	protocol := "PostgreSQL" // MySQL's answers are read in the same way
+	if strings.HasPrefix(q.Name, "SET") {
+		protocol = "RESP"
+	}
+	return effect.Of(protocol, q.Name, q.Answer).Outcome
 }
 
 // TakesTurns reports whether a copy seems to have taken one lock several times within a stretch. Its

@@ -101,7 +101,7 @@ var remedies = map[string]remedy{
 	"lock-name-is-crc32":                 right(wideNames),
 	"commit-after-unlock":                right("Commit the protected transaction before"),
 	"hands-over-before-work-ends":        right("until the work is done"),
-	"timed-out-wait-goes-on":             right("cancel it on the server"),
+	"timed-out-wait-goes-on":             right("cancel it on the server and unlock afterwards"),
 	"dead-waiter-stays-in-queue":         right("each place in the queue an expiry"),
 
 	"takeover_race":         right(checkDelete),

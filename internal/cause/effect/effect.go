@@ -31,6 +31,7 @@ const (
 	Shared      // takes a lock for readers
 	Counts      // raises a counter
 	Anonymous   // its conditions do not ask who holds the lock
+	Recounts    // its count of rows does not tell a write from a row that it left as it was
 	Script
 	Opaque
 )

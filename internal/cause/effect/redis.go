@@ -10,9 +10,8 @@ import (
 var redisCommands = words(map[string]Does{
 	`GET MGET EXISTS TTL PTTL TYPE HGET HMGET HGETALL HEXISTS HLEN SCARD SISMEMBER SMEMBERS
 	 ZCARD ZCOUNT ZRANK ZSCORE ZRANGE ZRANGEBYSCORE LLEN LINDEX LRANGE LPOS`: Reads,
-	"SET SETEX PSETEX ZADD HSET":            Takes,
+	"SET SETEX PSETEX GETSET ZADD HSET":     Takes,
 	"SETNX MSETNX HSETNX":                   Takes | Guarded,
-	"GETSET":                                Takes | Reads,
 	"SADD":                                  Takes | Member,
 	"EXPIRE PEXPIRE":                        Extends,
 	"DEL UNLINK":                            Deletes,
@@ -46,10 +45,37 @@ func redis(request, answer string) (e Effect) {
 	if e.Any(Takes) && !expires && !e.Any(Opaque) {
 		e.Does |= Forever
 	}
-	if e.Outcome = redisOutcome(answer); request == "EXEC" && strings.Contains(answer, " item") {
+	switch e.Outcome = redisOutcome(answer); {
+	case request == "EXEC" && strings.Contains(answer, " item"):
 		e.Outcome = Yes
+	case answer == "nil" || answer == "value":
+		e.readOldValue(strings.Fields(request), answer == "value")
 	}
 	return e
+}
+
+// readOldValue sets the outcome of a write that answers with what the key had before, and not with a
+// yes or a no. It leaves other commands alone.
+func (e *Effect) readOldValue(words []string, existed bool) {
+	has := func(option string) bool { return hasOption(words, option) }
+	switch {
+	case len(words) > 2 && words[0] == "SET" && !has("GET") && strings.HasSuffix(words[len(words)-1], "…"):
+		e.Outcome = Unknown // GET may have been cut off
+	case !returnsOldValue(words):
+	case has("NX") && existed, !existed && (has("XX") || has("IFEQ")):
+		e.Outcome = No
+	case !existed, has("XX"):
+		e.Outcome = Yes
+	}
+}
+
+func returnsOldValue(words []string) bool {
+	return len(words) > 0 && (words[0] == "GETSET" || words[0] == "SET" && hasOption(words, "GET"))
+}
+
+// hasOption reports whether a word follows the key of a command.
+func hasOption(words []string, option string) bool {
+	return slices.Contains(words[min(2, len(words)):], option)
 }
 
 // addCommand adds a command, and reports whether it sets an expiry.
@@ -67,11 +93,14 @@ func (e *Effect) addCommand(words []string) (expires bool) {
 			e.Counter = words[1]
 		}
 	}
-	if slices.Contains(words, "NX") || slices.Contains(words, "IFEQ") {
+	if hasOption(words, "NX") || hasOption(words, "IFEQ") {
 		does |= Guarded
 	}
-	if words[0] == "SET" && slices.Contains(words, "XX") {
+	if words[0] == "SET" && hasOption(words, "XX") {
 		does = Extends
+	}
+	if returnsOldValue(words) {
+		does |= Reads
 	}
 	e.Does |= does
 	for i, word := range words {
