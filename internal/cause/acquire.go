@@ -138,7 +138,9 @@ func endedWithTransaction(e *evidence) *finding {
 		}
 		return &finding{cause: fmt.Sprintf("%s's %v freed its lock.", a.Process, end), repair: keepOpen, harmful: calls{end}, context: calls{a.took, b.took}}
 	}
-	if last := session.between(0, a.took.at()).last(does(effect.Begins | effect.Ends)); last != nil && last.Any(effect.Begins) {
+	// A transaction may have begun before the transcript did, and have ended by a fault.
+	last := session.between(0, a.took.at()).last(does(effect.Begins | effect.Ends))
+	if last != nil && last.Any(effect.Begins) || last == nil && e.fault(a.op.Call, b.From, anyFault) != nil {
 		return nil
 	}
 	return &finding{

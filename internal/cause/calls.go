@@ -47,7 +47,7 @@ func (c *call) in(kind history.Kind) bool { return c.op != nil && c.op.Kind == k
 
 // sameBytes reports whether two requests were equal, values included.
 func (c *call) sameBytes(other *call) bool {
-	return c != nil && other != nil && c.Same != 0 && c.Same == other.Same && c.Text == other.Text
+	return c != nil && other != nil && c.Same != 0 && c.Same == other.Same
 }
 
 // touches reports whether two calls may concern the same data.

@@ -182,6 +182,8 @@ func TestRepairsFollowWhatTheServerDid(t *testing.T) {
 		"a rollback to a savepoint":           {"PostgreSQL", inTransaction(" | ROLLBACK TO SAVEPOINT … → ROLLBACK"), ""},
 		"a rollback that comes too late":      {"PostgreSQL", inTransaction(" | ROLLBACK → FATAL 57P01"), ""},
 		"a chain is a transaction":            {"PostgreSQL", both(" | COMMIT AND CHAIN → COMMIT" + xact), ""},
+		"no transaction":                      {"PostgreSQL", both(xact), keepOpen},
+		"a transaction of an earlier story":   {"PostgreSQL", "A acquire ok" + xact + "\nfault reset s\nB acquire ok" + xact, ""},
 		"a session times out":                 {"PostgreSQL", cut(keptOut), localDeadline},
 		"a session ends with its connection":  {"PostgreSQL", cut("wait 500"), ""},
 		"a reset ends the session":            {"PostgreSQL", cut(keptOut + "\nfault reset s"), ""},

@@ -175,7 +175,7 @@ func (e *evidence) cutOff(h *hold) *verdict.Fault {
 }
 
 // timedOut reports whether the servers ended a hold without a lease by a timer: they kept others waiting long after
-// the cut, and no other fault can have ended the holder's connection.
+// the cut, and neither its end nor another fault can have ended the holder's connection.
 func (e *evidence) timedOut(h *hold, cut *verdict.Fault) bool {
 	other := func(f verdict.Fault) bool {
 		return f.From != cut.From && anyFault(f) && (e.onServers(f) || e.on(h.Process)(f))
@@ -185,7 +185,7 @@ func (e *evidence) timedOut(h *hold, cut *verdict.Fault) bool {
 		return is(history.KindAcquire, history.Failed)(op) && op.Ret > cut.From+long && e.name(op) != h.Process ||
 			is(history.KindAcquire, history.Done)(op) && op.Ret > max(op.Call, cut.From)+long
 	})
-	return long > 0 && len(keptOut) > 0 && e.fault(h.From, e.First, other) == nil
+	return long > 0 && len(keptOut) > 0 && cut.To > e.holds[len(e.holds)-1].From && e.fault(h.From, e.First, other) == nil
 }
 
 // neverRenewed applies if a client that promises to renew sent nothing for a whole lease.

@@ -48,6 +48,8 @@ func redis(request, answer string) (e Effect) {
 	switch e.Outcome = redisOutcome(answer); {
 	case request == "EXEC" && strings.Contains(answer, " item"):
 		e.Outcome = Yes
+	case answer == "0" && zeroIsNoRefusal(strings.Fields(request)):
+		e.Outcome = Unknown
 	case answer == "nil" || answer == "value":
 		e.readOldValue(strings.Fields(request), answer == "value")
 	}
@@ -67,6 +69,11 @@ func (e *Effect) readOldValue(words []string, existed bool) {
 	case !existed, has("XX"):
 		e.Outcome = Yes
 	}
+}
+
+// zeroIsNoRefusal reports whether a command also answers 0 if it has updated an entry, or had nothing to do.
+func zeroIsNoRefusal(words []string) bool {
+	return len(words) > 0 && (words[0] == "HSET" || words[0] == "ZADD" || strings.HasSuffix(words[0], "EXPIRE") && len(words) > 3)
 }
 
 func returnsOldValue(words []string) bool {
