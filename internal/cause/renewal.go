@@ -133,7 +133,7 @@ func renewalRefused(e *evidence) *finding {
 // timeout of its session.
 func noLocalDeadline(e *evidence) *finding {
 	h := e.culprit()
-	if h == nil || !e.causeIs(checker.UnnoticedLoss, checker.OutlivedLease, checker.LostSession) ||
+	if h == nil || !e.causeIs(checker.UnnoticedLoss, checker.OutlivedLease, checker.LostSession, checker.HeldWhileCut) ||
 		e.fault(h.op.Call, e.First, e.on(h.Process, "pause", "cpu", "clock")) != nil {
 		return nil
 	}
