@@ -39,28 +39,65 @@ func run(t *testing.T, dir string, env []string, command ...string) string {
 	return string(out) + string(logged)
 }
 
-// install runs the script as a user with these programs, on a machine without servers.
-func install(t *testing.T, user, programs string, args ...string) string {
+// logs is a stub that logs how it was called.
+const logs = `echo "${0##*/} $*" >>"$LOG"`
+
+// machine returns the root folder of a machine without servers. Its PATH is that folder, with the
+// stubs, the script, and the tools that the script needs.
+func machine(t *testing.T, stubs map[string]string) string {
 	t.Helper()
 	text, err := os.ReadFile("install-servers")
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The servers of this machine must not count.
-	stubs := map[string]string{"install-servers": strings.ReplaceAll(string(text), " /usr/", " /nonexistent/"), "id": "echo " + user}
+	// The servers and services of the real machine must not count.
+	stubs["install-servers"] = regexp.MustCompile(`(\s)(/(usr|etc|opt|snap|home|Applications)/)`).ReplaceAllString(string(text), "$1.$2")
+	root := folder(t, stubs)
+	for _, tool := range []string{"env", "ln", "mkdir", "mktemp", "rm"} {
+		path, err := exec.LookPath(tool)
+		if err := errors.Join(err, os.Symlink(path, filepath.Join(root, tool))); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return root
+}
+
+// put creates an empty program on a machine.
+func put(t *testing.T, root, path string) {
+	t.Helper()
+	path = filepath.Join(root, path)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, nil, 0o700)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// installOn runs a shell command on a machine, and checks that it leaves no temporary files.
+func installOn(t *testing.T, root, command string) string {
+	t.Helper()
+	temp := t.TempDir()
+	out := run(t, root, []string{"PATH=" + root, "TMPDIR=" + temp}, "/bin/sh", "-c", command)
+	if left, err := os.ReadDir(temp); len(left) > 0 || err != nil {
+		t.Errorf("%s left %v, %v", command, left, err)
+	}
+	return out
+}
+
+// install runs the script as a user with these programs, on a machine without servers.
+func install(t *testing.T, user, programs, args string) string {
+	t.Helper()
+	stubs := map[string]string{"id": "echo " + user}
 	for name := range strings.FieldsSeq(programs) {
-		stubs[name] = `echo "${0##*/} $*" >>"$LOG"`
+		stubs[name] = logs
 	}
 	if strings.Contains(programs, "password") {
 		stubs["sudo"] = "exit 1"
 	}
-	dir := folder(t, stubs)
-	return run(t, dir, []string{"PATH=" + dir}, append([]string{"/bin/sh", "install-servers"}, args...)...)
+	return installOn(t, machine(t, stubs), "install-servers "+args)
 }
 
 func TestThePackageManagerIsOneThatTheUserMayRun(t *testing.T) {
 	for _, c := range []struct{ user, programs, want string }{
-		{"1000", "apt-get brew sudo", "sudo -n apt-get install .* redis-server"},
+		{"1000", "apt-get brew sudo", "sudo -n env DEBIAN_FRONTEND=noninteractive .* apt-get install .* redis-server"},
 		{"1000", "apt-get brew password", "brew install -q redis etcd postgresql pgbouncer"},
 		{"1000", "dnf brew", "brew install -q redis etcd postgresql pgbouncer"},
 		{"1000", "brew sudo", "brew install -q redis"},
@@ -70,7 +107,7 @@ func TestThePackageManagerIsOneThatTheUserMayRun(t *testing.T) {
 		{"0", "dnf", "dnf install .* postgresql-server"},
 		{"0", "apk", "apk add -q redis"},
 	} {
-		if out := install(t, c.user, c.programs); !regexp.MustCompile("(?m)^" + c.want).MatchString(out) {
+		if out := install(t, c.user, c.programs, ""); !regexp.MustCompile("(?m)^" + c.want).MatchString(out) {
 			t.Errorf("user %s with %s: want %q in\n%s", c.user, c.programs, c.want, out)
 		}
 	}
@@ -81,8 +118,62 @@ func TestLargeServersAreInstalledIfTheyAreNamed(t *testing.T) {
 		"": "pgbouncer\n", "zookeeper": "pgbouncer zookeeper\n", "mariadb zookeeper": "pgbouncer mariadb-server zookeeper\n",
 		"tests": "pgbouncer mariadb-server zookeeper chromium ",
 	} {
-		if _, installed, _ := strings.Cut(install(t, "0", "apt-get", strings.Fields(args)...), "apt-get install"); !strings.Contains(installed, want) {
+		if _, installed, _ := strings.Cut(install(t, "0", "apt-get", args), "apt-get install"); !strings.Contains(installed, want) {
 			t.Errorf("with %q it installs %q, want %q in that", args, installed, want)
+		}
+	}
+}
+
+func TestAServerOutsideOfPathIsNotMissing(t *testing.T) {
+	for path, server := range map[string]string{
+		"/usr/lib/postgresql/15/bin/postgres": "postgres", "/usr/pgsql-17/bin/postgres": "postgres", "/usr/libexec/postgresql17/postgres": "postgres",
+		"/usr/sbin/pgbouncer": "pgbouncer", "/snap/bin/etcd": "etcd", "/opt/zookeeper/bin/zkServer.sh": "zookeeper",
+	} {
+		root := machine(t, map[string]string{"id": "echo 0"})
+		put(t, root, path)
+		got, _, _ := strings.Cut(installOn(t, root, "install-servers zookeeper"), "\n")
+		if want := strings.Replace("missing: redis etcd postgres pgbouncer zookeeper", " "+server, "", 1); got != want {
+			t.Errorf("with %s: %q, want %q", path, got, want)
+		}
+	}
+}
+
+// aptGet installs as Debian's packages do. They add services, and start them with commands from the
+// PATH that apt is told to give them. Only PostgreSQL and PgBouncer have scripts in init.d here.
+const aptGet = `[ "$1" = install ] || exit 0
+mkdir -p etc/init.d units
+: >units/redis-server.service >units/etcd.service >etc/init.d/postgresql >etc/init.d/pgbouncer
+for word; do
+	case $word in DPkg::Path=*) first=${word#*=} && PATH=${first%%:*}:$PATH ;; esac
+done
+invoke-rc.d postgresql start && deb-systemd-invoke restart etcd.service || echo "the packages failed" >>"$LOG"
+`
+
+func TestNewServersDoNotBecomeServices(t *testing.T) {
+	const systemctl = `if [ "$1" = list-unit-files ]; then [ ! -e "units/$3" ] || echo "$3 enabled"; else ` + logs + `; fi`
+	const withSystemd = "systemctl disable redis-server\nsystemctl disable postgresql\n"
+	for name, c := range map[string]struct{ aptGet, systemctl, want string }{
+		"systemd":     {aptGet, systemctl, withSystemd},
+		"interrupted": {aptGet + "kill $PPID", systemctl, withSystemd},
+		"no systemd":  {aptGet, "exit 127", "update-rc.d postgresql disable\n"},
+	} {
+		root := machine(t, map[string]string{
+			"id": "echo 1000", "sudo": `shift; exec env -i PATH="$PATH" LOG="$LOG" "$@"`, "true": "", "apt-get": c.aptGet,
+			"systemctl": c.systemctl, "update-rc.d": logs, "invoke-rc.d": logs, "deb-systemd-invoke": logs,
+		})
+		put(t, root, "units/etcd.service") // the user's own services
+		put(t, root, "etc/init.d/pgbouncer")
+		if _, got, _ := strings.Cut(installOn(t, root, "install-servers || true"), "a minute or two\n"); got != c.want {
+			t.Errorf("%s: it did\n%swant\n%s", name, got, c.want)
+		}
+	}
+}
+
+func TestPackagesAreReplacedOnlyOnAHostedRunner(t *testing.T) {
+	root := machine(t, map[string]string{"id": "echo 0", "apt-get": logs})
+	for runner, keeps := range map[string]bool{"": true, "self-hosted": true, "github-hosted": false} {
+		if out := installOn(t, root, "RUNNER_ENVIRONMENT="+runner+" install-servers mariadb"); strings.Contains(out, "--no-remove") != keeps {
+			t.Errorf("on the runner %q:\n%s", runner, out)
 		}
 	}
 }
