@@ -39,7 +39,7 @@ runs:
       working-directory: ${{ runner.temp }} # outside of any module, which could ask for another Go
       run: | # only a Go that can fetch toolchains knows this variable
         [ -z "$(go env GOTOOLCHAIN 2>/dev/null)" ] || echo found=true >>"$GITHUB_OUTPUT"
-    - uses: actions/setup-go@v5
+    - uses: actions/setup-go@v7
       if: steps.go.outputs.found != 'true' # it changes the PATH of the job's later steps
       with:
         go-version-file: ${{ github.action_path }}/go.mod
@@ -58,7 +58,7 @@ runs:
         INPUTS: ${{ inputs.backend }} ${{ inputs.scenarios }} ${{ inputs.args }}
         PROGRAM: ${{ inputs.program }}
         INSTALL: ${{ github.action_path }}/scripts/install-servers
-      run: | # only if the inputs or their files name them: MariaDB replaces the runner's MySQL
+      run: | # only if the inputs or their files name them: MariaDB replaces a hosted runner's MySQL
         read -rd '' -a words <<<"$INPUTS" || true
         text=$INPUTS
         for file in "${words[@]}" "$PROGRAM" "${PROGRAM:+$PROGRAM/lockcheck.yaml}"; do
@@ -93,7 +93,7 @@ runs:
         "$LOCKCHECK" "${command[@]}" --out lockcheck-runs --junit lockcheck-runs/junit.xml "${args[@]}"
     - name: Keep the runs
       if: always() && inputs.artifact != ''
-      uses: actions/upload-artifact@v4
+      uses: actions/upload-artifact@v7
       with:
         name: ${{ inputs.artifact }}
         path: lockcheck-runs
