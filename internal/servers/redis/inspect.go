@@ -60,8 +60,13 @@ func modeOf(ctx context.Context, u *address.URL) (mode string) {
 		return "sentinel"
 	}
 	_ = withAny(ctx, []*address.URL{u}, func(c conn) error { // after an error, mode is ""
-		info, err := c.fields("INFO", "server")
-		mode = cmp.Or(info["redis_mode"], info["server_mode"])
+		info, _ := c.fields("INFO", "server")
+		if mode = cmp.Or(info["redis_mode"], info["server_mode"]); mode != "" {
+			return nil
+		}
+		// INFO may be forbidden or renamed. Every user may send HELLO, but only Redis 6 and later have it.
+		hello, err := ask[[]any](c, "HELLO", "2")
+		mode = byName(hello)["mode"]
 		return err
 	})
 	return mode
