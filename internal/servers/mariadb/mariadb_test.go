@@ -3,10 +3,13 @@ package mariadb
 import (
 	"database/sql"
 	"net/url"
+	"regexp"
+	"slices"
 	"testing"
 
 	_ "github.com/go-sql-driver/mysql"
 
+	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 )
 
@@ -45,5 +48,23 @@ func TestMariaDBOfAnotherProcessIsNotReady(t *testing.T) {
 	}
 	if err := n.Program().Ready(t.Context(), pid+1); err == nil {
 		t.Error("it is ready as a process that it is not")
+	}
+}
+
+func TestMariaDBOffersNoTLSWhateverItsDefault(t *testing.T) {
+	serverstest.Need(t, "mariadb")
+	path, err := servers.Locate("", "mariadbd")
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd, err := (&mariadb{bin: servers.Binary{Path: path}, dir: t.TempDir()}).Command()
+	if err != nil {
+		t.Fatal(err)
+	}
+	// An early --ssl stands for the default of 11.4. The help ends with the settings that result.
+	cmd.Args = append(slices.Insert(cmd.Args, 2, "--ssl"), "--help", "--verbose")
+	out, err := cmd.Output()
+	if got := regexp.MustCompile(`(?m)^ssl +(\w+)`).FindSubmatch(out); got == nil || string(got[1]) != "FALSE" {
+		t.Errorf("the setting is %q, %v; want FALSE", got, err)
 	}
 }
