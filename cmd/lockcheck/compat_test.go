@@ -3,6 +3,7 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/batch"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/reports"
@@ -82,9 +84,50 @@ func TestCompatFaultsAtMessages(t *testing.T) {
 
 func TestCompatBaselines(t *testing.T) {
 	eachStored(t, "baseline.json", func(t *testing.T, file string) {
-		args := []string{"run", "frozen-holder", "--backend", "redis", "--ttl", "1s", "--client", "lockcheck mutant release-without-owner-check"}
-		wantStatus(t, exitViolation, args...)
-		wantStatus(t, exitOK, append(args, "--baseline", file)...)
+		wantAccepted(t, file, "frozen-holder")
+	})
+}
+
+// This plays the stored story, because a seed generates other stories in other versions.
+func TestCompatBaselinesOfStories(t *testing.T) {
+	eachStored(t, "baseline-stories.json", func(t *testing.T, file string) {
+		story := filepath.Join(file, "../runs/stories/scenario.yaml")
+		wantAccepted(t, file, story)
+
+		other := filepath.Join(t.TempDir(), "baseline.json")
+		mustWork(t, os.WriteFile(other, bytes.ReplaceAll(contents(t, file), []byte(`"cause": "`), []byte(`"cause": "not `)), 0o600))
+		wantStatus(t, exitViolation, append(runBrokenLock(story), "--baseline", other)...)
+	})
+}
+
+// runBrokenLock returns the arguments that play a scenario on the lock of the stored baselines.
+func runBrokenLock(scenario string) []string {
+	return []string{"run", scenario, "--backend", "redis", "--ttl", "1s", "--client", "lockcheck mutant release-without-owner-check"}
+}
+
+// wantAccepted checks that a scenario fails without the baseline, and passes with it.
+func wantAccepted(t *testing.T, baseline, scenario string) {
+	t.Helper()
+	wantStatus(t, exitViolation, runBrokenLock(scenario)...)
+	wantStatus(t, exitOK, append(runBrokenLock(scenario), "--baseline", baseline)...)
+}
+
+// TestCompatProjects runs the lockcheck.yaml of a lock and of a program. The flags only shorten the test.
+func TestCompatProjects(t *testing.T) {
+	eachStored(t, "projects/*", func(t *testing.T, stored string) {
+		flag, property := "--budget=3s", "mutex"
+		if filepath.Base(stored) == "program" {
+			flag, property = "--faults=kill", "state" // this is the invariant of the file
+		}
+		cmd := lockcheck(t, "run", "--json", flag)
+		cmd.Dir = copyOf(t, stored)
+		var log bytes.Buffer
+		cmd.Stderr = &log
+		out, err := cmd.Output()
+		var r reports.Run
+		if err := errors.Join(err, json.Unmarshal(out, &r)); err != nil || r.Backend != "etcd" || r.Coverage == nil || r.Verdict(property) != checker.Held {
+			t.Errorf("%v; want generated stories on etcd in which %s holds:\n%s%s", err, property, &log, out)
+		}
 	})
 }
 
@@ -127,9 +170,12 @@ func TestCompatPrograms(t *testing.T) {
 	})
 }
 
+// copyOf returns a copy of a folder. A link to the same file of an older release becomes that file.
 func copyOf(t *testing.T, stored string) string {
 	dir := t.TempDir()
-	mustWork(t, os.CopyFS(dir, os.DirFS(stored)))
+	if out, err := exec.Command("cp", "-RL", stored+"/.", dir).CombinedOutput(); err != nil {
+		t.Fatalf("%v:\n%s", err, out)
+	}
 	return dir
 }
 

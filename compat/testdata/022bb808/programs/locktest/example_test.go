@@ -1,0 +1,1 @@
+../../../902fee7/programs/locktest/example_test.go
