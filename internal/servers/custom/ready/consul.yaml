@@ -7,9 +7,12 @@ server:
     - -bootstrap-expect=1
     - -node=consul
     - -bind={host}
-    - -client={host}
+    # Only HTTP gets an address, so no other service for clients binds its default port.
+    # Consul 1.14 added one, grpc_tls, whose name older versions refuse.
+    - -hcl=client_addr = ""
+    - -hcl=addresses { http = "{host}" }
     - -data-dir={dir}
-    - -hcl=ports { http = {port}, server = {port1}, serf_lan = {port2}, serf_wan = -1, dns = -1, grpc = -1 }
+    - -hcl=ports { http = {port}, server = {port1}, serf_lan = {port2}, serf_wan = -1 }
     - -hcl=disable_update_check = true
     - -hcl=session_ttl_min = "100ms" # the default is 10s
     - -hcl=performance { raft_multiplier = 1 }
