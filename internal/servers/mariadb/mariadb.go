@@ -107,9 +107,9 @@ func (m *mariadb) Command() (*exec.Cmd, error) {
 		"--port="+strconv.Itoa(m.port),
 		"--bind-address=127.0.0.1",
 		"--socket=", // no Unix socket: its path could be too long
-		"--skip-ssl", // from 11.4 on, TLS is on by default, and would hide the messages from the proxies
 		"--pid-file="+m.pidFile(),
 		"--innodb-flush-log-at-trx-commit="+flush,
+		"--skip-ssl", // from 11.4 on, TLS is on by default, and would hide the messages from the proxies
 	)...), nil
 }
 
