@@ -61,7 +61,7 @@ runs:
       run: | # only if the inputs or their files name them: MariaDB replaces a hosted runner's MySQL
         read -rd '' -a words <<<"$INPUTS" || true
         text=$INPUTS
-        for file in "${words[@]}" "$PROGRAM" "${PROGRAM:+$PROGRAM/lockcheck.yaml}"; do
+        for file in "${words[@]}" "$PROGRAM" "${PROGRAM:+$PROGRAM/lockcheck.yaml}" "${PROGRAM:+$PROGRAM/lockcheck.yml}"; do
           [ ! -f "$file" ] || text+=$(cat -- "$file")
         done
         servers=()

@@ -109,7 +109,8 @@ func (m *mariadb) Command() (*exec.Cmd, error) {
 		"--socket=", // no Unix socket: its path could be too long
 		"--pid-file="+m.pidFile(),
 		"--innodb-flush-log-at-trx-commit="+flush,
-		"--skip-ssl", // from 11.4 on, TLS is on by default, and would hide the messages from the proxies
+		"--skip-ssl",                // from 11.4 on, TLS is on by default, and would hide the messages from the proxies
+		"--innodb-use-native-aio=0", // a power failure cannot follow io_uring
 	)...), nil
 }
 
