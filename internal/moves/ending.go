@@ -96,16 +96,20 @@ func (p *player) fill(key string, shared bool) {
 // lease. A plan cannot know when the servers end a silent session, so another actor asks here.
 func (p *player) strand() {
 	for i, a := range p.seats {
-		if a.health != cut || a.grants == 0 || !p.can(client.CanNotify) {
-			continue
-		}
-		if rivals := p.askers(); a.grip != superseded && !p.can(client.CanLease) && len(rivals) > 0 {
+		silent := a.health == cut && a.grip == expired && p.can(client.CanNotify) && !p.can(client.CanLease)
+		if rivals := p.askers(); silent && len(rivals) > 0 {
 			p.escalate(reports.LongDelay)
 			p.take(rivals[0], false, p.lease+p.grace())
 		}
-		if p.seats[i].grip == superseded {
-			p.idle(p.leases(halfLease), nil)
-		}
+		p.prolongCut(i)
+	}
+}
+
+// prolongCut waits for half a lease, if an actor that reports its losses is cut off and another has taken
+// its lock. A late report then stands out from the delays of the machine.
+func (p *player) prolongCut(i int) {
+	if a := p.seats[i]; a.health == cut && a.grip == superseded && p.can(client.CanNotify) {
+		p.idle(p.leases(halfLease), nil)
 	}
 }
 

@@ -29,6 +29,7 @@ func (p *player) heal(f *stage.Fault) {
 
 // harm injects a fault on an actor's node, which lasts until mend.
 func (p *player) harm(i int, h health, f fault, with map[string]string, marks ...stage.Mark) {
+	p.stopRenewals(i)
 	a := &p.seats[i]
 	a.health = h
 	if !h.connected() && h != frozen && a.grip.stands() && !p.can(client.CanLease) {

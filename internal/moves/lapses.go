@@ -38,22 +38,28 @@ func (p *player) pausedSince(t time.Time) (sum time.Duration) {
 
 // noteLapses ends the grants whose leases have run out.
 func (p *player) noteLapses() {
-	if !p.can(client.CanLease) || p.can(client.CanKeep) {
-		return
-	}
 	lapse := func(a *seat, since time.Time) bool {
-		if !a.grip.stands() || time.Since(since) < p.leases(safeLease) {
+		if time.Since(since) < p.leases(safeLease) {
 			return false
 		}
 		a.grip, p.late = expired, p.late || p.pausedSince(since) < p.leases(mostPause)
 		return true
 	}
-	for i := range p.seats {
-		if lapse(&p.seats[i], p.cast[i].since) {
+	for i, a := range p.seats {
+		if p.lapses(a) && lapse(&p.seats[i], p.cast[i].since) {
 			p.escalate(reports.LongDelay)
 		}
 	}
-	lapse(&p.left, p.leftSince)
+	if p.left.grip.stands() {
+		lapse(&p.left, p.leftSince)
+	}
+}
+
+// stopRenewals notes that an actor's last lease begins now at the latest, if its client renews by itself.
+func (p *player) stopRenewals(i int) {
+	if !p.rehearsing() && p.can(client.CanKeep) && p.seats[i].health.connected() {
+		p.cast[i].since = time.Now()
+	}
 }
 
 // outlasts reports whether halves of a lease are a delay that outlasts the lease of a living actor.

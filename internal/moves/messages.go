@@ -92,6 +92,7 @@ func (p *player) disturb(i int, at scenarios.At, h wire.Hit) {
 // outwait lets the leases end while a message of an actor is held. Another actor then takes the
 // lock if it can, so that the message arrives at the worst moment.
 func (p *player) outwait(i int) {
+	p.stopRenewals(i)
 	health := p.seats[i].health
 	p.seats[i].health, p.hurry = cut, p.leases(renewPause)
 	p.pass(2)
@@ -102,6 +103,7 @@ func (p *player) outwait(i int) {
 		}
 		p.take(rivals[0], false, within)
 	}
+	p.prolongCut(i)
 	p.hurry = 0
 	if p.seats[i].health == cut {
 		p.seats[i].health = health

@@ -25,6 +25,7 @@ func (p *player) bury(i int) {
 		if !p.shareProcess(i, other) {
 			continue
 		}
+		p.stopRenewals(other)
 		left := p.end(other)
 		if p.rehearsing() {
 			continue

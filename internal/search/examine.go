@@ -176,18 +176,23 @@ func (t *telling) show(ctx context.Context, symptom string, keep bool, stories [
 // shrinkMoves returns a trail of ever shorter stories that fail, from the whole one on. show tries
 // candidates, and has a run for each that fails in the same way.
 func shrinkMoves(sc *scenarios.Scenario, show func([]*scenarios.Scenario) ([]*reports.Run, error)) ([]*scenarios.Scenario, error) {
-	trail := []*scenarios.Scenario{sc}
+	trail, passed := []*scenarios.Scenario{sc}, map[string]bool{}
 	for _, simpler := range []func([]scenarios.Move) [][]scenarios.Move{withoutOne, withoutTwo, withoutOne} {
 		for {
 			var candidates []*scenarios.Scenario
 			for _, fewer := range simpler(sc.Moves) {
-				candidates = append(candidates, withMoves(sc, fewer))
+				if c := withMoves(sc, fewer); !passed[describe(c)] {
+					candidates = append(candidates, c)
+				}
 			}
 			next, err := firstShown(candidates, show)
 			if err != nil {
 				return nil, fmt.Errorf("shrink the story %q: %w", describe(sc), err)
 			}
 			if next == nil {
+				for _, c := range candidates {
+					passed[describe(c)] = true
+				}
 				break
 			}
 			sc, trail = next, append(trail, next)

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/run"
-	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -55,8 +54,8 @@ type kind struct {
 }
 
 // newLanes opens no lane yet. most limits their number; 0 means as many as this machine has room for.
-// alone is the typical time of an operation while no other story is in progress.
-func newLanes(cast *scenarios.Scenario, o run.Options, most int, alone time.Duration, inspect func(string)) *lanes {
+// alone is that of a story while no other is in progress.
+func newLanes(cast *scenarios.Scenario, o run.Options, most int, alone timing, inspect func(string)) *lanes {
 	processors := runtime.GOMAXPROCS(0)
 	l := &lanes{cast: cast, options: o, inspect: inspect, opening: make(chan struct{}, processors), most: most, sized: most > 0}
 	if most == 0 {
@@ -95,7 +94,7 @@ func (l *lanes) play(ctx context.Context, sc *scenarios.Scenario, nodes int) (_ 
 		return nil, nil, err
 	}
 	played, err := one.Play(sc)
-	l.adapt(err != nil || l.pace.lags(sc.TTL.Time, verdict.Stall(played.History), typicalOperation(played.History)))
+	l.adapt(err != nil || l.pace.lags(sc.TTL.Time, timingOf(played.History)))
 	earlier = one.earlier
 	one.earlier = append(slices.Clone(earlier[max(0, len(earlier)-remembered+1):]), sc)
 	if one.Spoilt() || err == nil && played.Status == reports.Violation { // later stories must not be blamed for what it has broken

@@ -67,7 +67,7 @@ type telling struct {
 	Result
 	virtual bool
 	lease   time.Duration
-	alone   time.Duration // the typical operation of the first story
+	alone   timing // of the first story
 	lock    moves.Lock
 	plan    *moves.Plan
 	lanes   *lanes // nil in virtual time
@@ -164,7 +164,7 @@ func (t *telling) open(ctx context.Context) error {
 			t.Findings, t.Cut = []*Finding{newFinding(c, r)}, true
 			return
 		}
-		t.lock, t.alone = trace.Learnt().WithFaults(t.Faults), typicalOperation(r.History)
+		t.lock, t.alone = trace.Learnt().WithFaults(t.Faults), timingOf(r.History)
 		t.lock.OneService = t.Spec.OneService()
 		t.plan = moves.NewPlan(t.lock, t.Spec.Seed)
 		if r.Status == reports.Violation && len(t.lock.Assumed) == 0 && !verdict.MayBeTooSlow(r) {

@@ -3,6 +3,7 @@ package verdict
 import (
 	"encoding/json"
 
+	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/reports"
 )
@@ -28,8 +29,9 @@ func takes(r *reports.Run) (words string) {
 			_ = json.Unmarshal(e.Value, &words) // this program wrote the event
 		}
 	}
-	if words != "" && r.Gravity() == reports.Narrow {
-		return reports.Narrow.Takes()
+	// These need such a delay, even if the story did not plan it.
+	if p := r.Primary(); words != "" && p != nil && (r.Gravity() == reports.Narrow || p.Cause == checker.HeldWhileCut) {
+		return reports.LongDelay.Takes()
 	}
 	return words
 }
