@@ -29,7 +29,6 @@ func (p *player) heal(f *stage.Fault) {
 
 // harm injects a fault on an actor's node, which lasts until mend.
 func (p *player) harm(i int, h health, f fault, with map[string]string, marks ...stage.Mark) {
-	p.stopRenewals(i)
 	a := &p.seats[i]
 	a.health = h
 	if !h.connected() && h != frozen && a.grip.stands() && !p.can(client.CanLease) {
@@ -38,6 +37,7 @@ func (p *player) harm(i int, h health, f fault, with map[string]string, marks ..
 	if !p.rehearsing() {
 		m := p.cast[i]
 		m.fault, m.mayLose = p.inject(f, with, []string{m.name}, marks...), a.grants > 0
+		p.stopRenewals(i)
 	}
 }
 

@@ -57,7 +57,7 @@ func (p *player) noteLapses() {
 
 // stopRenewals notes that an actor's last lease begins now at the latest, if its client renews by itself.
 func (p *player) stopRenewals(i int) {
-	if !p.rehearsing() && p.can(client.CanKeep) && p.seats[i].health.connected() {
+	if !p.rehearsing() && p.can(client.CanKeep) {
 		p.cast[i].since = time.Now()
 	}
 }

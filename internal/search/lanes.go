@@ -97,14 +97,23 @@ func (l *lanes) play(ctx context.Context, sc *scenarios.Scenario, nodes int) (_ 
 	l.adapt(err != nil || l.pace.lags(sc.TTL.Time, timingOf(played.History)))
 	earlier = one.earlier
 	one.earlier = append(slices.Clone(earlier[max(0, len(earlier)-remembered+1):]), sc)
-	if one.Spoilt() || err == nil && played.Status == reports.Violation { // later stories must not be blamed for what it has broken
+	// Later stories must not be blamed for what a violation has left behind.
+	if one.Spoilt() || err == nil && played.Status == reports.Violation || !l.keep(one) {
 		l.discard(one)
-		return played, earlier, err
 	}
+	return played, earlier, err
+}
+
+// keep makes a lane idle, unless the pace leaves too many open. Even an idle lane needs a processor for
+// its heartbeats.
+func (l *lanes) keep(one *lane) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.idle = append(l.idle, one)
-	return played, earlier, err
+	wanted := l.open <= l.pace.limit(l.most)+spareLanes
+	if wanted {
+		l.idle = append(l.idle, one)
+	}
+	return wanted
 }
 
 // take returns an idle lane of a kind, or else a new one.
@@ -145,7 +154,7 @@ func (l *lanes) reserve(k kind) (fitting, spare *lane) {
 		return fitting, nil
 	}
 	l.open++
-	if l.open > l.most+spareLanes && len(l.idle) > 0 {
+	if l.open > l.pace.limit(l.most)+spareLanes && len(l.idle) > 0 {
 		spare, l.idle = l.idle[0], l.idle[1:]
 	}
 	return nil, spare
