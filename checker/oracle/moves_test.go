@@ -65,7 +65,10 @@ func (w *play) sleep(d int64) {
 			case !w.can["keepalive"] || a.deadline == 0 || a.fault == "pause":
 			case a.fault == "" && a.expiry > w.now:
 				a.expiry, a.deadline = w.now+moveLease, w.now+moveLease
-			case w.flaw != checker.UnnoticedLoss && a.fault == "": // a client that is cut off may notice late
+			case a.fault != "" && a.deadline > w.now+25*tick: // it is cut off, and its deadline is not near
+			case a.fault != "" && w.flaw == checker.HeldWhileCut:
+				w.shown = true
+			case a.fault != "" || w.flaw != checker.UnnoticedLoss:
 				a.deadline = 0
 				w.record(history.Event{Process: a.name, Type: history.Info, F: history.Lost, Key: "k"})
 			}
@@ -151,7 +154,9 @@ func (w *play) release(a *actor) {
 	}
 	w.ask(a, history.Release, nil, func(*history.Event) bool {
 		had := a.expiry > w.now
-		if !inner || w.flaw == checker.InnerRelease {
+		if w.flaw == checker.NotReleased {
+			w.shown = true
+		} else if !inner || w.flaw == checker.InnerRelease {
 			a.expiry, w.shown = 0, w.shown || inner
 		}
 		return had || inner
@@ -318,6 +323,7 @@ func TestOracleMoves(t *testing.T) {
 	for _, c := range []struct{ flaw, needs string }{
 		{"no flaw", "lease"}, {checker.EndlessErrors, "lease"}, {checker.KeptAtExit, "shutdown"}, {checker.UnnoticedLoss, "lease"},
 		{checker.ExpiredGrant, "deadline"}, {checker.InnerRelease, "reentrant"}, {checker.TooMany, "semaphore"}, {checker.WriterShared, "shared"},
+		{checker.HeldWhileCut, "keepalive"}, {checker.NotReleased, "lease"},
 	} {
 		t.Run(c.flaw, func(t *testing.T) {
 			n, found := oracleHistories(t, 5000), 0

@@ -137,11 +137,11 @@ func (p *player) idle(d time.Duration, done <-chan struct{}) {
 		case <-done:
 			waiting = false
 			if p.disturbed() {
-				p.paused(began, d) // the fault has decided when the answer came
+				p.pauses.Add(began, d) // the fault has decided when the answer came
 			}
 		case <-timer.C:
 			waiting = false
-			p.paused(began, d)
+			p.pauses.Add(began, d)
 		case <-p.ctx.Done():
 			waiting = false
 		}

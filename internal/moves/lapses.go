@@ -16,33 +16,13 @@ const (
 	mostPause = 0.8  // a story that pauses for so long cannot expect a lease to last
 )
 
-// span is a period of time.
-type span struct{ from, to time.Time }
-
-// paused notes that the story has let time pass on purpose, for at most d.
-func (p *player) paused(from time.Time, d time.Duration) {
-	s := span{from, from.Add(min(d, time.Since(from)))}
-	for n := len(p.pauses); n > 0 && !p.pauses[n-1].from.Before(from); n-- {
-		p.pauses = p.pauses[:n-1] // it is a part of the new one
-	}
-	p.pauses = append(p.pauses, s)
-}
-
-// pausedSince returns how long the story has paused since t.
-func (p *player) pausedSince(t time.Time) (sum time.Duration) {
-	for _, s := range p.pauses {
-		sum += max(0, min(s.to.Sub(s.from), s.to.Sub(t)))
-	}
-	return sum
-}
-
 // noteLapses ends the grants whose leases have run out.
 func (p *player) noteLapses() {
 	lapse := func(a *seat, since time.Time) bool {
 		if time.Since(since) < p.leases(safeLease) {
 			return false
 		}
-		a.grip, p.late = expired, p.late || p.pausedSince(since) < p.leases(mostPause)
+		a.grip, p.late = expired, p.late || p.pauses.Since(since) < p.leases(mostPause)
 		return true
 	}
 	for i, a := range p.seats {

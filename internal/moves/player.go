@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/sleep"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/internal/wire"
@@ -41,7 +42,7 @@ type player struct {
 	outlived      bool // see Trace
 	mover         int  // the actor that moved last
 	takes         reports.Gravity
-	pauses        []span    // in which the story let time pass on purpose
+	pauses        sleep.Pauses
 	leftSince     time.Time // when the lease of state.left began
 	err           error
 

@@ -114,7 +114,7 @@ func (p *player) startWithoutServers(i int, harm func()) {
 	starting, cancel := context.WithTimeout(p.ctx, checker.Recovery)
 	defer cancel()
 	if p.stopped() || p.stage.StartAgain(starting, p.cast[i].name) != nil {
-		p.paused(began, checker.Recovery)
+		p.pauses.Add(began, checker.Recovery)
 		p.start(i)
 		return
 	}

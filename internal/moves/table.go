@@ -15,6 +15,7 @@ type move struct {
 	quorum        bool   // it needs Lock.Quorum
 	divides       bool   // it tells the servers of a cluster apart
 	strains       bool   // it may use up the connections of the servers
+	leaks         bool   // a client may fail to start, and only the end of a process cleans up after that
 	// cost keeps a slow move out of unusual situations: it adds to their weight.
 	cost int
 	// talks means that the plan disturbs each message of the move, and overtakes that others may
@@ -175,11 +176,11 @@ func init() {
 			when: func(_ *ideal, a seat) bool { return a.health == down },
 			do:   (*player).start,
 		}, {
-			name: "start-cut-off", summary: "starts again and asks for the lock, while the servers refuse its connections", fault: partition, cost: 1,
+			name: "start-cut-off", summary: "starts again and asks for the lock, while the servers refuse its connections", fault: partition, leaks: true, cost: 1,
 			when: func(_ *ideal, a seat) bool { return a.health == down },
 			do:   (*player).startCutOff,
 		}, {
-			name: "start-first", summary: "starts again and asks for the lock, while all servers are down", fault: restart, cost: 1,
+			name: "start-first", summary: "starts again and asks for the lock, while all servers are down", fault: restart, leaks: true, cost: 1,
 			when: func(m *ideal, a seat) bool {
 				return a.health == down && len(m.askers()) == players-1 && m.left.grip == idle && !m.minority
 			},
@@ -290,7 +291,7 @@ func (l *Lock) has(m *move) bool { return (m.needs == "" || l.can(m.needs)) && (
 
 // offers reports whether the lock has a move, and it can be made here.
 func (l *Lock) offers(m *move) bool {
-	return l.has(m) && !(m.strains && l.Borrowed) && (m.fault == fault{} || slices.Contains(l.Faults, m.fault.id()))
+	return l.has(m) && !(m.strains && l.Borrowed) && !(m.leaks && l.Virtual) && (m.fault == fault{} || slices.Contains(l.Faults, m.fault.id()))
 }
 
 // allows reports whether an actor can make a move now; actor is -1 for general moves.

@@ -54,7 +54,7 @@ func pairName(s state, m *move, actor int) string { return m.name + " when " + s
 // describeLock asks the stage what the lock declares, and which of its faults can hit the lock.
 func describeLock(s *stage.Stage, actor string) *Lock {
 	a, servers := s.Actor(actor), s.Endpoints()
-	l := &Lock{Can: a.Declared(), Permits: a.Permits(), Servers: s.Servers(), Borrowed: len(s.Given) > 0}
+	l := &Lock{Can: a.Declared(), Permits: a.Permits(), Servers: s.Servers(), Borrowed: len(s.Given) > 0, Virtual: !s.RealTime()}
 	l.Quorum = len(servers) >= 3 && !slices.ContainsFunc(servers, func(e backends.Endpoint) bool { return e.Software != servers[0].Software })
 	for _, use := range s.Faults {
 		kind, err := nemesis.Find(use.Fault)

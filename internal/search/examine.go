@@ -130,6 +130,7 @@ func (t *telling) confirm(ctx context.Context, sc *scenarios.Scenario, like *rep
 	}
 	runs, err := t.show(ctx, symptom, true, slices.Repeat([]*scenarios.Scenario{&saved}, repeats))
 	runs = slices.DeleteFunc(runs, isMiss)
+	slices.SortStableFunc(runs, reports.WorstFirst) // a slow run may have taken more than the story needs
 	var f *Finding
 	if 2*len(runs) > repeats {
 		f = newFinding(batch.Case{Scenario: &saved, Spec: t.specOf(sc)}, runs[0])

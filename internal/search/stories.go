@@ -91,6 +91,11 @@ type job struct {
 	ended    bool // only in virtual time
 }
 
+// hasVerdict reports whether a story that may have been cut off has passed, or has shown a flaw.
+func (j *job) hasVerdict() bool {
+	return j.err == nil && (j.played.Status.Conclusive() || len(verdict.Crashes(j.played.Run)) > 0)
+}
+
 // Run plays the stories. It calls found with each finding, as soon as that is shrunk and confirmed. A
 // narrow finding and those that could not be confirmed come at the end. The result is valid even after an error.
 func (s Stories) Run(ctx context.Context, found func(*Finding)) (_ Result, err error) {
@@ -214,8 +219,7 @@ func (t *telling) explore(outer context.Context, began time.Time, found func(*Fi
 				deadline = time.AfterFunc(max(0, budget-time.Since(began))+overtime, stop)
 				defer deadline.Stop()
 			}
-			stopped := ctx.Err() != nil && (j.err != nil || !j.played.Status.Conclusive())
-			if err == nil && outer.Err() == nil && !t.Cut && !stopped && t.matters(j) {
+			if err == nil && outer.Err() == nil && !t.Cut && t.matters(j) && (ctx.Err() == nil || j.hasVerdict()) {
 				err = t.count(ctx, j, found)
 			}
 		case goOn && t.Plan.Budget > 0 && t.total.Stories > 0 && !(t.Plan.FailFast && t.decided()):
@@ -321,7 +325,7 @@ func (t *telling) count(ctx context.Context, j *job, found func(*Finding)) error
 		if trace.Late() && t.lengthen(j) {
 			return nil
 		}
-	case slices.ContainsFunc(t.Findings, func(f *Finding) bool { return f.symptom == symptom && f.Run.Gravity() <= r.Gravity() }):
+	case slices.ContainsFunc(t.Findings, func(f *Finding) bool { return f.symptom == symptom && f.planned <= j.Takes }):
 		t.total.Failed++
 	case symptom == inconclusive && j.attempt == 0 && t.retry(j):
 		t.total.Unproved++

@@ -79,5 +79,8 @@ func (s *Stage) Scene(ctx context.Context, play func(context.Context, *Stage) er
 	return err
 }
 
+// RealTime reports whether the clients are processes, and not goroutines in virtual time.
+func (s *Stage) RealTime() bool { return s.platform.realTime() }
+
 // Versions returns the versions of the servers and clients, as in reports.Run.
 func (s *Stage) Versions() map[string]string { return s.report.Versions }

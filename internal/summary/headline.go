@@ -11,8 +11,11 @@ import (
 func (s *Summary) verdict() (word, meaning string) {
 	word, meaning = "Passed", "safe to "+s.Purpose
 	switch part := s.partTested(); {
-	case s.Status == reports.Violation && s.onlyNarrow() && part == "":
+	case s.Status == reports.Violation && s.onlyNarrow():
 		word, meaning = "Failed in one narrow case", "not "+meaning+" if the answer to an acquire takes longer than the lease"
+		if part != "" {
+			meaning += "; " + part
+		}
 	case s.Status == reports.Violation:
 		word, meaning = "Failed", "not "+meaning
 	case s.Stopped:
