@@ -87,5 +87,6 @@ func broken(t *testing.T) []lock {
 	return all
 }
 
-// outOfReach has the flaws that only the scenario of their public report is sure to show.
-var outOfReach = []string{}
+// outOfReach has the flaws that only the scenario of their public report shows. They need data in the lock's
+// database, two names with the same hash, or a measurement of time.
+var outOfReach = []string{"commit-after-unlock", "lock-name-is-crc32", "timed-out-acquire-taken-as-refused"}

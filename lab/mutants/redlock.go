@@ -139,9 +139,9 @@ func (l *redlock) Acquire(ctx context.Context, key string, wait time.Duration) (
 func (l *redlock) watch(asked time.Time, renew func(context.Context) (bool, error)) *watchdog {
 	switch l.flaw {
 	case driftAdded:
-		return watchUntil(asked.Add(l.ttl + drift(l.ttl)))
+		return watchFor(l.ttl+drift(l.ttl), asked)
 	case driftSubtracted:
-		return watchUntil(asked.Add(l.ttl - drift(l.ttl)))
+		return watchFor(l.ttl-drift(l.ttl), asked)
 	}
 	return watch(l.ttl, asked, false, renew)
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/lockcheck/lockcheck/internal/sleep"
 )
 
 // watchdog renews a grant in the background. It ends the hold when the service reports the
@@ -11,6 +13,7 @@ import (
 // that is cut off learns of its loss.
 type watchdog struct {
 	ttl   time.Duration
+	valid time.Duration                       // for how long the client relies on a grant or a renewal
 	renew func(context.Context) (bool, error) // reports whether the grant was still valid
 	blind bool                                // a flaw: losses are not reported
 
@@ -30,23 +33,25 @@ func margin(ttl time.Duration) time.Duration { return ttl / 5 }
 // caller must end the watchdog.
 func watch(ttl time.Duration, asked time.Time, blind bool, renew func(context.Context) (bool, error)) *watchdog {
 	ctx, cancel := context.WithCancel(context.Background())
-	w := &watchdog{ttl: ttl, renew: renew, blind: blind, lost: make(chan struct{}), stop: cancel, ended: make(chan struct{})}
+	w := &watchdog{ttl: ttl, valid: ttl - margin(ttl), renew: renew, blind: blind, lost: make(chan struct{}), stop: cancel, ended: make(chan struct{})}
 	w.extended(asked)
 	go w.run(ctx)
 	return w
 }
 
-// watchUntil returns a watchdog that never renews: the hold ends at the given time.
-func watchUntil(until time.Time) *watchdog {
+// watchFor returns a watchdog that never renews: the hold ends when it has not been extended for valid.
+func watchFor(valid time.Duration, asked time.Time) *watchdog {
 	ctx, cancel := context.WithCancel(context.Background())
-	w := &watchdog{until: until, lost: make(chan struct{}), stop: cancel, ended: make(chan struct{})}
+	w := &watchdog{valid: valid, lost: make(chan struct{}), stop: cancel, ended: make(chan struct{})}
+	w.extended(asked)
 	go func() {
 		defer close(w.ended)
-		select {
-		case <-time.After(time.Until(until)):
-			close(w.lost)
-		case <-ctx.Done():
+		for w.left() > 0 {
+			if !sleep.For(ctx, w.left()) {
+				return
+			}
 		}
+		close(w.lost)
 	}()
 	return w
 }
@@ -56,7 +61,7 @@ func watchUntil(until time.Time) *watchdog {
 func (w *watchdog) extended(asked time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.until = asked.Add(w.ttl - margin(w.ttl))
+	w.until = asked.Add(w.valid)
 }
 
 // left returns how long the client will still believe in its grant.
