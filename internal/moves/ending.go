@@ -64,8 +64,8 @@ func (p *player) probe() {
 }
 
 // fill lets free actors try for a lock, one by one, until one is refused or as many as the lock
-// admits have got it. Those that got it then release it.
-func (p *player) fill(key string, shared bool) {
+// admits have got it. Those that got it then release it. fill reports whether that many did.
+func (p *player) fill(key string, shared bool) (full bool) {
 	inside := 0
 	probers := p.probers()
 	for _, i := range probers[:min(len(probers), max(1, p.Permits))] {
@@ -90,6 +90,7 @@ func (p *player) fill(key string, shared bool) {
 		}
 		p.ask(i, history.Release, key, ignore)
 	}
+	return inside == max(1, p.Permits)
 }
 
 // strand keeps a holder that reports its losses cut off, until another actor has had the lock for half a

@@ -66,7 +66,9 @@ func (p *player) takeHundreds(i int) {
 		p.pass(2)
 	}
 	for n := 0; !p.rehearsing() && n < len(p.cast[i].others) && p.seats[i].grip.stands(); n++ {
-		p.fill(p.cast[i].others[n], false) // a flaw may hit any one of them
+		if p.fill(p.cast[i].others[n], false) { // a flaw may hit any one of them
+			break
+		}
 	}
 	if lapses {
 		p.pass(2)

@@ -84,9 +84,11 @@ func (w *watchdog) holds() bool {
 func (w *watchdog) run(ctx context.Context) {
 	defer close(w.ended)
 	for ctx.Err() == nil {
-		select {
-		case <-time.After(min(w.ttl/4, max(w.left(), 0))):
-		case <-ctx.Done():
+		pause := w.ttl / 4
+		if !w.blind { // a blind one would spin after its loss
+			pause = min(pause, w.left())
+		}
+		if !sleep.For(ctx, pause) {
 			return
 		}
 		within := w.left()
