@@ -14,7 +14,9 @@ const (
 	shortWait  = 0.2
 	tryPause   = 0.08 // between the tries of an actor that keeps asking
 	renewPause = 0.35
-	longWait   = 8 // an actor that waits asks again after so many leases
+	safeLease  = 0.95 // for so long, the state relies on a lease
+	mostPause  = 0.8  // a story that pauses for so long cannot expect a lease to last
+	longWait   = 8    // an actor that waits asks again after so many leases
 )
 
 func (p *player) leases(n float64) time.Duration { return time.Duration(n * float64(p.lease)) }

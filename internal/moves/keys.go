@@ -65,8 +65,8 @@ func (p *player) takeHundreds(i int) {
 	if !lapses {
 		p.pass(2)
 	}
-	for n := 0; !p.rehearsing() && n < len(p.cast[i].others) && p.seats[i].grip.stands(); n++ {
-		if p.fill(p.cast[i].others[n], false) { // a flaw may hit any one of them
+	for _, key := range keys { // a flaw may hit any one of them
+		if !p.seats[i].grip.stands() || !slices.Contains(p.cast[i].others, key) || p.fill(key, false) {
 			break
 		}
 	}

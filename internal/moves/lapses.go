@@ -10,12 +10,6 @@ import (
 // This file keeps the state in step with the real clock. It tells a lease that the story let run out
 // from one that a slow machine used up.
 
-// Parts of a lease.
-const (
-	safeLease = 0.95 // for so long, the state relies on a lease
-	mostPause = 0.8  // a story that pauses for so long cannot expect a lease to last
-)
-
 // noteLapses ends the grants whose leases have run out.
 func (p *player) noteLapses() {
 	lapse := func(a *seat, since time.Time) bool {

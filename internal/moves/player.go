@@ -106,9 +106,8 @@ func (p *player) fail(err error) { p.err = cmp.Or(p.err, err) }
 
 // make makes a move of a scenario, if the situation allows it, and probes.
 func (p *player) make(m scenarios.Move) (made Made) {
-	p.late = false
 	defer func() {
-		if made.Late = p.late; p.late && p.byHand {
+		if made.Late, p.late = p.late, false; made.Late && p.byHand {
 			verdict.Note(p.stage.Events, history.Event{F: verdict.LateEvent, Error: fmt.Sprintf("move %s (the machine took so long that a lease ended: choose a longer ttl)", m)})
 		}
 	}()

@@ -88,9 +88,7 @@ func (p *player) startAgain(actor string) error {
 	}
 }
 
-func (p *player) startCutOff(i int) {
-	p.startWithoutServers(i, func() { p.refuse(i) })
-}
+func (p *player) startCutOff(i int) { p.startWithoutServers(i, func() { p.refuse(i) }) }
 
 func (p *player) startFirst(i int) {
 	p.prepareRestart()

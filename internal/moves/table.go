@@ -173,18 +173,16 @@ func init() {
 			do:   (*player).die,
 		}, {
 			name: "start", summary: "starts again, whoever holds the lock",
-			when: func(_ *ideal, a seat) bool { return a.health == down },
+			when: hasEnded,
 			do:   (*player).start,
 		}, {
 			name: "start-cut-off", summary: "starts again and asks for the lock, while the servers refuse its connections", fault: partition, leaks: true, cost: 1,
-			when: func(_ *ideal, a seat) bool { return a.health == down },
+			when: hasEnded,
 			do:   (*player).startCutOff,
 		}, {
 			name: "start-first", summary: "starts again and asks for the lock, while all servers are down", fault: restart, leaks: true, cost: 1,
-			when: func(m *ideal, a seat) bool {
-				return a.health == down && len(m.askers()) == players-1 && m.left.grip == idle && !m.minority
-			},
-			do: (*player).startFirst,
+			when: func(m *ideal, a seat) bool { return hasEnded(m, a) && m.quiet(players-1) },
+			do:   (*player).startFirst,
 		}, {
 			name: "freeze", summary: "is frozen", fault: pause, cost: 1,
 			when: engaged,
@@ -225,7 +223,7 @@ func init() {
 		{
 			name: "restart", summary: "all servers restart while nobody holds the lock; the story goes on with a new lock, unless it is durable",
 			general: true, fault: restart, cost: 2,
-			when: func(m *ideal, _ seat) bool { return len(m.askers()) == players && m.left.grip == idle && !m.minority },
+			when: func(m *ideal, _ seat) bool { return m.quiet(players) },
 			do:   (*player).restart,
 		}, {
 			name: "restart-held", summary: "all servers restart while the lock is held", general: true, needs: client.CanSurvive, fault: restart, cost: 1,
@@ -255,6 +253,7 @@ const BeginAgain = "begin-again"
 // never is the cost of a move that no plan has.
 const never = 1000
 
+func hasEnded(_ *ideal, a seat) bool { return a.health == down }
 func always(*ideal, seat) bool       { return true }
 func unharmed(_ *ideal, a seat) bool { return a.health == up || a.health == shaken }
 func asks(_ *ideal, a seat) bool     { return a.grip.free() && a.health.connected() }
@@ -274,6 +273,9 @@ func (m *ideal) askers() (all []int) {
 	}
 	return all
 }
+
+// quiet reports whether n actors can ask for the lock, no grant is left, and all servers run.
+func (m *ideal) quiet(n int) bool { return len(m.askers()) == n && m.left.grip == idle && !m.minority }
 
 // writes reports whether a holder is the only one, so that it may write.
 func (m *ideal) writes(a seat) bool { return !a.shared && m.Permits <= 1 }

@@ -370,6 +370,7 @@ func TestMovesMayBeTooSlow(t *testing.T) {
 		{"lease", used + "16 A acquire ok; 18 A release info; 20..2000 B acquire fail; 2100 stall 100", false},
 		{"lease", used + "16 A acquire ok; 18 A release info; 20..2000 B acquire fail; 2020 B acquire ok", false},
 		{"lease", used + "16 A acquire ok; 18 A release info; 20..2000 B acquire fail; 2020 B acquire ok; 2100 stall 100", true},
+		{"lease", used + "16 A acquire ok; 18 A release info; 1700-1760 B acquire fail; 2100 stall 100", true},
 		{keeper, held + "20-600 partition A; 400 B acquire ok; 610 lost A; 700 stall 20", false},
 		{keeper, held + "20-600 partition A; 400 B acquire ok; 410 lost A; 700 stall 20", true},
 		{"lease", held + "20-260 B acquire ok; 250 A release ok; 330 C acquire ok; 400 stall 200", false},

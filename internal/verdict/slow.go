@@ -75,9 +75,12 @@ func (f *facts) slownessExplains(p *checker.Property, delay int64) bool {
 	case checker.NotReleased:
 		return delay >= f.lease/8 // a library may release in the background
 	case checker.NeverFreed, checker.StillTaken:
-		// Servers that stall may elect a leader, which restarts all leases. They still free the lock in the end.
-		return delay >= f.lease/4 && slices.ContainsFunc(f.sections, func(s *section) bool {
-			return s.grant.Ret > p.First && f.h.Keys[s.grant.Key] == p.Witness.Key
+		return delay >= f.lease/4 && slices.ContainsFunc(f.h.Ops, func(op history.Op) bool {
+			// Servers that stall may elect a leader, which restarts all leases, but they free the lock in the
+			// end. Some libraries report a request that timed out as refused.
+			freed := op.Outcome == history.Done && op.Ret > p.First && f.h.Keys[op.Key] == p.Witness.Key
+			timedOut := op.Outcome == history.Failed && took(&op) >= f.lease/8 && slices.Contains(p.Witness.Events, int64(op.Index))
+			return op.Kind == history.KindAcquire && (freed || timedOut)
 		})
 	case checker.UnnoticedLoss:
 		return delay >= f.lease/4 && (f.can(p.Culprit, client.CanKeep) || f.can(p.Culprit, client.CanNotify))
