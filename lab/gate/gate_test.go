@@ -21,9 +21,9 @@ import (
 )
 
 var (
-	firstSeed = flag.Int("seed", 1, "the first seed")
-	seeds     = flag.Int("seeds", 1, "how many seeds each lock gets")
-	all       = flag.Bool("all", false, "play all correct locks, and run --named on all broken ones")
+	firstSeed  = flag.Int("seed", 1, "the first seed")
+	seeds      = flag.Int("seeds", 1, "how many seeds each lock gets")
+	everything = flag.Bool("all", false, "play all correct locks and all libraries, and run --named on all broken ones")
 )
 
 const program = "../../bin/lockcheck"
@@ -102,7 +102,7 @@ func TestBrokenLocksFail(t *testing.T) {
 			} else if !slices.Contains(outOfReach, l.name) {
 				t.Errorf("ci does not show the flaw:%s", others)
 			}
-			if found != nil && !*all {
+			if found != nil && !*everything {
 				return
 			}
 			out, status := l.run(t, "run", "ci", "--named", "--fail-fast", "--seed", fmt.Sprint(seed))
@@ -115,7 +115,7 @@ func TestBrokenLocksFail(t *testing.T) {
 
 func TestCorrectLocksPassTheWholePlan(t *testing.T) {
 	for i, l := range correct {
-		if i > 0 && !*all {
+		if i > 0 && !*everything {
 			break
 		}
 		eachSeed(t, l, func(t *testing.T, seed int) {

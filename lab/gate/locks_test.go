@@ -60,14 +60,21 @@ var correct = []lock{
 // libraries are published locks with a defect that docs/findings.md describes.
 var libraries = []lock{
 	{name: "redis-py", backend: "redis", client: python + "../../clients/python/redis_lock.py", flaw: cause(checker.LateAnswer, reports.Narrow)},
+	{name: "etcd", backend: "etcd", flaw: cause(checker.HeldWhileCut, reports.LongDelay)},
+}
+
+// slowLibraries take minutes each, because Node is slow to start.
+var slowLibraries = []lock{
 	{name: "redis-semaphore", backend: "redis", client: "node ../../clients/node/redis-semaphore.js", flaw: cause(checker.HeldWhileCut, reports.LongDelay)},
 	{name: "sesame-redlock", backend: "redis", client: "node ../../clients/node/sesame-redlock.js", flaw: cause(checker.HeldWhileCut, reports.LongDelay)},
-	{name: "etcd", backend: "etcd", flaw: cause(checker.HeldWhileCut, reports.LongDelay)},
 }
 
 // broken returns all broken locks that are programs. Package reported has the others.
 func broken(t *testing.T) []lock {
 	all := slices.Concat(cases, libraries)
+	if *everything {
+		all = append(all, slowLibraries...)
+	}
 	for _, m := range slices.Concat(mutants.All(), mutants.Published()) {
 		all = append(all, lock{name: m.Name, backend: m.Backend(), client: program + " mutant " + m.Name, flaw: anyFlaw})
 	}
