@@ -2,6 +2,7 @@ package locktest
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"io"
 	"strings"
@@ -28,7 +29,7 @@ func (s *suite) tell(t *testing.T, spec run.Spec) {
 	for n := range max(s.Repeat, 1) {
 		spec.Seed = s.Seed + int64(n)
 		stories := search.Stories{Spec: spec, Plan: batch.Plan{
-			Budget: s.Budget, Cache: s.cache, Out: out, Serve: s.serve,
+			Budget: s.Budget, Cache: s.cache, Out: out, Serve: s.serve, FailFast: failsFast(),
 			Command: func(batch.Case) string { return repeatCommand(t.Name(), spec.Seed) },
 		}}
 		stories.Inspect = func(dir string) {
@@ -52,6 +53,12 @@ func (s *suite) tell(t *testing.T, spec run.Spec) {
 		}
 		s.reportCoverage(t, result.Summary)
 	}
+}
+
+// failsFast reports whether go test has the flag -failfast.
+func failsFast() bool {
+	f := flag.Lookup("test.failfast")
+	return f != nil && f.Value.String() == "true"
 }
 
 // serve is the client in virtual time.

@@ -19,7 +19,7 @@ func TestStoriesFindTheReportedFlaws(t *testing.T) {
 		}
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.v", "-test.run=^TestLock$")
+			cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.v", "-test.failfast", "-test.run=^TestLock$")
 			cmd.Env = append(os.Environ(), tested+"="+name, withStories+"=1")
 			out, err := cmd.CombinedOutput()
 			if t.Logf("%s", takes.FindAll(out, -1)); err == nil || !takes.Match(out) {
