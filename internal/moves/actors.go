@@ -171,6 +171,7 @@ func (p *player) release(i int) {
 	if p.rehearsing() {
 		return
 	}
+	p.cast[i].hasLost = p.cast[i].hasLost || a.grip.lost()
 	p.ask(i, history.Release, p.key, ignore)
 	if p.seats[i].grants == 0 && len(p.cast[i].others) > 0 {
 		p.probe() // the release must have left them alone

@@ -38,22 +38,6 @@ func Opening() *scenarios.Scenario {
 	}
 }
 
-// Least returns the moves for a story whose ending is all that matters. A scenario needs one.
-func Least(sc *scenarios.Scenario) []scenarios.Move {
-	return []scenarios.Move{{Name: "visit", Client: sc.Clients[0]}}
-}
-
-// Learnt returns the lock that the trace of the opening shows. A lock that outlives its lease
-// counts as one with keepalive. If it never expires instead, the death of a holder shows that.
-func (t *Trace) Learnt() Lock {
-	l := t.Lock
-	if t.Outlived && !l.can(client.CanKeep) {
-		l.Assumed = []string{client.CanKeep}
-		l.Can = slices.Concat(l.Can, l.Assumed)
-	}
-	return l
-}
-
 // Scenario returns the name, the clients and the moves of a story.
 func (p *Plan) Scenario(s *Story) *scenarios.Scenario {
 	sc := &scenarios.Scenario{Name: Name, Assume: p.lock.Assumed}
@@ -81,15 +65,6 @@ func (p *Plan) Scenario(s *Story) *scenarios.Scenario {
 // one member is as good as several.
 func NeedsCluster(sc *scenarios.Scenario) bool {
 	return slices.ContainsFunc(sc.Moves, func(m scenarios.Move) bool { return find(m.Name).divides })
-}
-
-// Undeclared returns the capabilities that would add moves or checks, and that the lock lacks.
-func (l *Lock) Undeclared() []string {
-	all := []string{client.CanRenew, client.CanCheck, client.CanActors, client.CanReentrant, client.CanShutDown, client.CanSurvive}
-	if !l.can(client.CanShare) && !l.can(client.CanCount) { // a lock has at most one of them
-		all = append(all, client.CanShare, client.CanCount)
-	}
-	return slices.DeleteFunc(all, l.can)
 }
 
 // WithFaults returns the lock with only some kinds of faults; nil means all.

@@ -210,7 +210,7 @@ func (p *player) vacate() {
 
 // useTurn lets a holder renew and check its lock, because an earlier fault may have broken only one
 // of these calls. If slowly is set, the holder also keeps the lock for half a lease, so that its
-// background renewals run.
+// background renewals run. After a loss it keeps the lock for more than a lease, to show that they work again.
 func (p *player) useTurn(i int, slowly bool) {
 	if p.seats[i].grants == 0 {
 		return
@@ -222,7 +222,10 @@ func (p *player) useTurn(i int, slowly bool) {
 		p.check(i)
 	}
 	p.probe()
-	if slowly {
+	if p.cast[i].hasLost && p.can(client.CanKeep) {
+		p.pass(2)
+		p.probe()
+	} else if slowly {
 		p.pass(1)
 		p.probe()
 	}

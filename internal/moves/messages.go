@@ -2,8 +2,10 @@ package moves
 
 import (
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/wire"
 	"github.com/lockcheck/lockcheck/reports"
@@ -108,4 +110,19 @@ func (p *player) outwait(i int) {
 	if p.seats[i].health == cut {
 		p.seats[i].health = health
 	}
+}
+
+// trySlowly holds back all answers to an acquire. A client that needs only a majority of them does not
+// miss a single one.
+func (p *player) trySlowly(i int) {
+	p.unknown = true
+	p.escalate(reports.LongDelay)
+	if p.rehearsing() {
+		return
+	}
+	f := p.inject(partition, map[string]string{"peers": strings.Join(p.Servers, ","), "direction": "replies"}, []string{p.cast[i].name})
+	p.begin(i, p.repeat(acquire(p.key, false, 0), 0), func(answer history.Event) { p.accept(i, answer, false, plain) })
+	p.outwait(i)
+	p.heal(f)
+	p.await(i, 0)
 }

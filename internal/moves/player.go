@@ -59,6 +59,7 @@ type member struct {
 	asked   atomic.Pointer[time.Time] // see begin
 	since   time.Time                 // when its lease began
 	mayLose bool                      // something has disturbed its grant
+	hasLost bool                      // it has released a lock that it had lost
 	learns  time.Time                 // since when it can have known that it has lost the lock
 	others  []string                  // further locks that it holds
 }

@@ -69,6 +69,10 @@ func init() {
 			when: asks,
 			do:   func(p *player, i int) { p.try(i, true) },
 		}, {
+			name: "try-slowly", summary: "asks for the lock once, and the answers of all servers are held until its lease has ended", fault: partition, cost: 3,
+			when: func(m *ideal, a seat) bool { return a.grip.free() && a.health == up && m.admits(false) },
+			do:   (*player).trySlowly,
+		}, {
 			name: "wait", summary: "waits for the lock, for as many leases as it takes", cost: 1, talks: true, inProcess: true,
 			when: func(m *ideal, a seat) bool { return asks(m, a) && !m.admits(false) },
 			also: asks,

@@ -226,7 +226,7 @@ func possible(sc *scenarios.Scenario, r *reports.Run) (made []scenarios.Move) {
 		}
 	}
 	if made == nil {
-		return moves.Least(sc)
+		return []scenarios.Move{{Name: "visit", Client: sc.Clients[0]}} // only the ending matters, but a scenario needs a move
 	}
 	return made
 }

@@ -169,7 +169,7 @@ func (t *telling) open(ctx context.Context) error {
 			t.Findings, t.Cut = []*Finding{newFinding(c, r)}, true
 			return
 		}
-		t.lock, t.alone = trace.Learnt().WithFaults(t.Faults), timingOf(r.History)
+		t.lock, t.alone = learnt(trace).WithFaults(t.Faults), timingOf(r.History)
 		t.lock.OneService = t.Spec.OneService()
 		t.plan = moves.NewPlan(t.lock, t.Spec.Seed)
 		if r.Status == reports.Violation && len(t.lock.Assumed) == 0 && !verdict.MayBeTooSlow(r) {
@@ -253,10 +253,14 @@ func (t *telling) room() int {
 // next returns the story to play next, or nil.
 func (t *telling) next() (j *job) {
 	t.again = slices.DeleteFunc(t.again, func(j *job) bool { return !t.matters(j) })
-	if len(t.again) > 0 {
-		j, t.again = t.again[0], t.again[1:]
+	// A last attempt waits for the end of the plan, when fewer stories compete for the machine.
+	if i := slices.IndexFunc(t.again, func(j *job) bool { return j.attempt+1 < len(leaseFactors) }); i >= 0 {
+		j = t.again[i]
+		t.again = slices.Delete(t.again, i, i+1)
 	} else if story := t.plan.Next(t.limit()); story != nil {
 		j = &job{Story: story}
+	} else if len(t.again) > 0 {
+		j, t.again = t.again[0], t.again[1:]
 	} else {
 		return nil
 	}

@@ -115,7 +115,7 @@ func (t *tally) summary(lock moves.Lock, c *reports.Coverage, took time.Duration
 	}
 	r.Coverage, r.Duration, r.Summary = c, took, "Generated stories"
 	r.Excused = slices.DeleteFunc(r.Excused, func(name string) bool { return slices.Contains(r.Known, name) })
-	if names := lock.Undeclared(); len(names) > 0 {
+	if names := undeclared(lock); len(names) > 0 {
 		r.Skipped = append(r.Skipped, "the capabilities "+strings.Join(names, ", ")+" (the client does not declare them)")
 	}
 	if names := lock.Unavailable(); len(names) > 0 {
