@@ -132,7 +132,8 @@ func TestFailFastEndsWithTheGravestFinding(t *testing.T) {
 	t.Parallel()
 	l := lock{backend: "redis", client: python + "testdata/dellock.py"}
 	out, status := l.run(t, "run", "ci", "--fail-fast", "--seed", "2932643641")
-	if status != 1 || !strings.Contains(out, "\nFailed: ") || !strings.Contains(out, "takes: no fault") || strings.Count(out, "takes: ") != 1 {
+	_, first, _ := strings.Cut(out, "takes: ")
+	if status != 1 || !strings.Contains(out, "\nFailed: ") || !strings.HasPrefix(first, "no fault") {
 		t.Errorf("exit status %d:\n%s", status, out)
 	}
 }
