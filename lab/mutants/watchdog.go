@@ -83,10 +83,10 @@ func (w *watchdog) holds() bool {
 
 func (w *watchdog) run(ctx context.Context) {
 	defer close(w.ended)
-	for ctx.Err() == nil {
-		pause := w.ttl / 4
-		if !w.blind { // a blind one would spin after its loss
-			pause = min(pause, w.left())
+	for refused := false; ctx.Err() == nil; {
+		pause := min(w.ttl/4, w.left())
+		if w.blind && pause <= 0 && refused { // it would spin
+			pause = w.ttl / 4
 		}
 		if !sleep.For(ctx, pause) {
 			return
@@ -103,6 +103,7 @@ func (w *watchdog) run(ctx context.Context) {
 		bounded, cancel := context.WithTimeout(ctx, min(within, w.ttl/2))
 		stood, err := w.renew(bounded)
 		cancel()
+		refused = err == nil && !stood
 		switch {
 		case ctx.Err() != nil:
 			return
