@@ -39,7 +39,7 @@ func (t *telling) suspect(ctx context.Context, j *job, symptom string, found fun
 	seen := Rate{Hits: 1 + again.Hits, Runs: 1 + again.Runs}
 	switch {
 	case f != nil:
-		t.rare, f.planned = slices.DeleteFunc(t.rare, same), min(j.Takes, f.Run.Gravity())
+		t.rare = slices.DeleteFunc(t.rare, same)
 		t.report(f, found)
 	case !t.stands(j, again):
 		return i >= 0, err

@@ -26,8 +26,7 @@ type Finding struct {
 	Property   string       // the violated property; "" if the run ended in an error
 	Rate                    // of the violation in repeated runs
 
-	symptom string          // of a generated story
-	planned reports.Gravity // what that story was meant to take, or less if a part of it fails too
+	symptom string // of a generated story
 }
 
 func newFinding(c batch.Case, r *reports.Run) *Finding {

@@ -329,7 +329,7 @@ func (t *telling) count(ctx context.Context, j *job, found func(*Finding)) error
 		if trace.Late() && t.lengthen(j) {
 			return nil
 		}
-	case slices.ContainsFunc(t.Findings, func(f *Finding) bool { return f.symptom == symptom && f.planned <= j.Takes }):
+	case slices.ContainsFunc(t.Findings, func(f *Finding) bool { return f.symptom == symptom && f.Run.Gravity() <= r.Gravity() }):
 		t.total.Failed++
 	case symptom == inconclusive && j.attempt == 0 && t.retry(j):
 		t.total.Unproved++
