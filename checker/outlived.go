@@ -7,7 +7,7 @@ import (
 )
 
 // This file says why a client still relied on a lock that the service had rightly given to another.
-// Only a story of moves shows more than the fact, since it knows all that the client could do.
+// The exact cause is known only in a story of moves, whose history has every fault and every request.
 
 // outlivedCause says why the client of hold a still relied on its lease when b was confirmed.
 func (cs *claims) outlivedCause(k *lock, a, b *hold) string {

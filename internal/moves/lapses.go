@@ -36,7 +36,8 @@ func (p *player) stopRenewals(i int) {
 	}
 }
 
-// outlasts reports whether halves of a lease are a delay that outlasts the lease of a living actor.
+// outlasts reports whether a pause of so many half leases ends the lease of a living actor, or keeps
+// an actor frozen or cut off for a whole lease.
 func (m *ideal) outlasts(halves int) bool {
 	return m.some(func(a seat) bool {
 		stalled := !a.health.connected() && a.health != down

@@ -146,7 +146,7 @@ func (c *Config) Texts() []string {
 	return all
 }
 
-// Masked returns a copy without secrets. known must have those of Texts and Env.
+// Masked returns a copy without secrets. known must include the secrets in c.Texts and c.Env.
 func (c *Config) Masked(known secret.Set) *Config {
 	masked := *c
 	masked.Command, masked.Env = known.HideArgs(c.Command), known.HideArgs(c.Env)

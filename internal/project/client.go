@@ -15,8 +15,8 @@ import (
 	"github.com/lockcheck/lockcheck/internal/shell"
 )
 
-// Build runs the field build, if there is one, in the file's folder. It writes the command to
-// progress, and the command's output to output, both without secrets.
+// Build runs the field build, if there is one, in the file's folder. progress gets the command, and
+// output gets what the command prints. Secrets are masked in both.
 func (l *Lock) Build(ctx context.Context, progress, output io.Writer) error {
 	if l.build == "" {
 		return nil

@@ -23,7 +23,7 @@ type tally struct {
 	unexamined bool // the time was over before an unconfirmed violation had been played again
 }
 
-// begin describes the sum of all stories like the first of them.
+// begin creates the run that sums up all stories, with the settings of r. Later calls do nothing.
 func (t *tally) begin(r *reports.Run) {
 	if t.sum == nil {
 		t.sum = &reports.Run{

@@ -29,7 +29,7 @@ func takes(r *reports.Run) (words string) {
 			_ = json.Unmarshal(e.Value, &words) // this program wrote the event
 		}
 	}
-	// These need such a delay, even if the story did not plan it.
+	// A late grant and a cut-off holder need a delay longer than the lease, even if the story planned none.
 	if p := r.Primary(); words != "" && p != nil && (r.Gravity() == reports.Narrow || p.Cause == checker.HeldWhileCut) {
 		return reports.LongDelay.Takes()
 	}

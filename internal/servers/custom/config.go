@@ -120,7 +120,7 @@ func (c *Config) Texts() []string {
 	return slices.Concat(c.Command, c.Env, shell.Script(c.Ready), []string{c.URL})
 }
 
-// Masked returns a copy without secrets. known must have those of Texts.
+// Masked returns a copy without secrets. known must include the secrets in c.Texts.
 func (c *Config) Masked(known secret.Set) *Config {
 	masked := *c
 	masked.Command, masked.Env = known.HideArgs(c.Command), known.HideArgs(c.Env)
