@@ -13,6 +13,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/moves"
+	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -132,9 +133,10 @@ func violationsOf(r *reports.Run) (all []KnownViolation) {
 		for _, property := range r.Violated() {
 			add(property, "")
 		}
-	case len(r.Violated()) > 0:
-		root := r.Report().Root(r.Counts)
-		add(root.Name, root.Cause)
+	default:
+		for _, p := range verdict.Flaws(r) {
+			add(p.Name, p.Cause)
+		}
 	}
 	return all
 }

@@ -27,12 +27,12 @@ const (
 // symptomOf says how a story failed, without names and times, or returns "". Stories with the same
 // symptom count as one finding. known means that the baseline has it.
 func symptomOf(r *reports.Run) (symptom string, known bool) {
-	root := r.Report().Root(r.Counts)
+	flaw, known := verdict.FirstFlaw(r)
 	switch {
 	case len(verdict.Crashes(r)) > 0 && r.Status != reports.Violation:
 		return crash, false
-	case root != nil && (r.Status == reports.Violation || slices.Contains(r.Known, root.Name)):
-		return root.Identity(), slices.Contains(r.Known, root.Name)
+	case flaw != nil && (r.Status == reports.Violation || known):
+		return flaw.Identity(), known
 	case r.Status == reports.Error:
 		return failure, false
 	case r.Status == reports.Inconclusive:

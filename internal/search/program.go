@@ -114,7 +114,7 @@ func (t *programTest) alone(ctx context.Context) (passed bool, err error) {
 		t.Notes = append(t.Notes, fmt.Sprintf("the stories ran one at a time, because they all write to %s; with such files in {dir}, several can run at once", file))
 	}
 	t.total.Planned++
-	t.total.count(o, "")
+	t.total.count(o)
 	return true, err
 }
 

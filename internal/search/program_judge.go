@@ -10,6 +10,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/copies"
+	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/internal/worklog"
 	"github.com/lockcheck/lockcheck/reports"
 )
@@ -23,7 +24,7 @@ func (t *programTest) judge(ctx context.Context, o outcome, alone bool) error {
 	symptom, known := symptomOf(o.run)
 	switch {
 	case symptom == "" || known:
-		t.total.count(o, symptom)
+		t.total.count(o)
 		return nil
 	case !o.run.Status.Conclusive():
 		t.total.countUnproved(o)
@@ -33,7 +34,7 @@ func (t *programTest) judge(ctx context.Context, o outcome, alone bool) error {
 		t.report(o)
 		return nil
 	case t.hasFinding(o) || t.Cut:
-		t.total.count(o, symptom)
+		t.total.count(o)
 		return discard(o)
 	}
 	if !isCertain(o, alone) {
@@ -52,14 +53,14 @@ func (t *programTest) judge(ctx context.Context, o outcome, alone bool) error {
 		}
 		o = again
 	}
-	t.total.count(o, symptom)
+	t.total.count(o)
 	t.report(o)
 	return nil
 }
 
 // isCertain reports whether neither a slow machine nor another story can explain a violation.
 func isCertain(o outcome, alone bool) bool {
-	switch p := o.run.Report().Root(o.run.Counts); p.Name {
+	switch p, _ := verdict.FirstFlaw(o.run); p.Name {
 	case checker.Mutex:
 		byFar := func(overlap worklog.Overlap) bool { return overlap.WentOn-overlap.Blamed >= int64(time.Second) }
 		return slices.ContainsFunc(o.log.Overlaps(), byFar) || !o.log.Leased && o.IsRace()
@@ -97,7 +98,7 @@ var numbers = regexp.MustCompile(`\d+`)
 // each needs its own repair. Failed checks are grouped by whether the story was a race, and failed
 // later runs also by their message.
 func likeness(o outcome) string {
-	p := o.run.Report().Root(o.run.Counts)
+	p, _ := verdict.FirstFlaw(o.run)
 	switch {
 	case o.run.Status != reports.Violation:
 		return string(o.run.Status)

@@ -40,15 +40,14 @@ func (t *programTally) plan(stories []copies.Story) {
 	}
 }
 
-// count counts a conclusive story. symptom is "" if it passed.
-func (t *programTally) count(o outcome, symptom string) {
+// count counts a conclusive story.
+func (t *programTally) count(o outcome) {
 	r := o.run
 	t.cover(o)
 	if r.Status == reports.Pass {
-		t.add(r, symptom)
+		t.add(r)
 	} else {
-		t.Failed++
-		t.note(r, symptom)
+		t.fail(r)
 	}
 	for name, p := range r.Properties {
 		switch {

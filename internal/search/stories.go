@@ -325,12 +325,12 @@ func (t *telling) count(ctx context.Context, j *job, found func(*Finding)) error
 	}
 	switch {
 	case symptom == "" || known:
-		t.total.add(r, symptom)
+		t.total.add(r)
 		if trace.Late() && t.lengthen(j) {
 			return nil
 		}
 	case slices.ContainsFunc(t.Findings, func(f *Finding) bool { return f.symptom == symptom && f.Run.Gravity() <= r.Gravity() }):
-		t.total.Failed++
+		t.total.fail(r)
 	case symptom == inconclusive && j.attempt == 0 && t.retry(j):
 		t.total.Unproved++
 		return nil
@@ -347,8 +347,7 @@ func (t *telling) count(ctx context.Context, j *job, found func(*Finding)) error
 			}
 			return nil
 		}
-		t.total.Failed++
-		t.total.note(r, symptom)
+		t.total.fail(r)
 	}
 	if r.Gravity() == reports.Narrow {
 		t.narrow++

@@ -33,8 +33,8 @@ func (t *tally) begin(r *reports.Run) {
 	}
 }
 
-// add counts a story that passed, or that has only a known symptom.
-func (t *tally) add(r *reports.Run, known string) {
+// add counts a story that passed, or that has only known flaws.
+func (t *tally) add(r *reports.Run) {
 	t.begin(r)
 	sum := t.sum
 	t.crowded = t.crowded || verdict.Crowded(r.History)
@@ -56,15 +56,19 @@ func (t *tally) add(r *reports.Run, known string) {
 	if i := slices.IndexFunc(r.Findings, func(f checker.Finding) bool { return f.Code == checker.LateRelease }); i >= 0 && sum.Findings == nil {
 		sum.Findings = []checker.Finding{{Code: checker.LateRelease, Why: r.Findings[i].Why}}
 	}
-	if known != "" {
-		t.note(r, known)
-	}
+	t.note(r)
 }
 
-// note adds a story's symptom to the list of violations, if the story violated a property.
-func (t *tally) note(r *reports.Run, symptom string) {
-	if len(r.Violated()) > 0 {
-		t.Violations = withName(t.Violations, symptom)
+// fail counts a story that failed.
+func (t *tally) fail(r *reports.Run) {
+	t.Failed++
+	t.note(r)
+}
+
+// note adds the flaws of a story to the list of violations.
+func (t *tally) note(r *reports.Run) {
+	for _, p := range verdict.Flaws(r) {
+		t.Violations = withName(t.Violations, p.Identity())
 	}
 }
 
