@@ -19,7 +19,7 @@ const (
 
 // Case is a run in a report for continuous integration.
 type Case struct {
-	Run     *Run    // nil for what was skipped, or not finished
+	Run     *Run    // nil for what was skipped or not finished, and for a search that kept no run
 	Title   string  // title of a case without a run; others use the title of Run
 	Outcome Outcome //
 	Message string  // one line: what is violated, unexpected or missing

@@ -24,6 +24,8 @@ func JUnit(w io.Writer, name string, cases []Case) error {
 		scenario := "left out"
 		if c.Run != nil {
 			scenario = cmp.Or(c.Run.Scenario, name)
+		} else if c.Outcome == Passed {
+			scenario = name
 		}
 		if _, known := byScenario[scenario]; !known {
 			order = append(order, scenario)

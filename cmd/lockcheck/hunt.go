@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -73,7 +74,12 @@ were inconclusive.`,
 				return err
 			}
 			h.Plan = p.Plan
-			return a.hunt(c.Context(), h)
+			files, err := a.openCI("lockcheck hunt", f)
+			if err != nil {
+				return err
+			}
+			result, err := a.hunt(c.Context(), h)
+			return cmp.Or(files.write([]reports.Case{result}), err)
 		},
 	}
 	fs := c.Flags()
@@ -89,7 +95,8 @@ were inconclusive.`,
 	return c
 }
 
-func (a *app) hunt(ctx context.Context, h search.Hunt) error {
+// hunt runs a hunt and prints its result. It returns that as a test case too, also with an error.
+func (a *app) hunt(ctx context.Context, h search.Hunt) (reports.Case, error) {
 	chosen := h.Plan.Cases[0]
 	if h.Save == "" {
 		h.Save = filepath.Join(h.Plan.Out, fmt.Sprintf("hunt-%s-%d.yaml", chosen.Spec.Backend.Name, chosen.Spec.Seed))
@@ -101,25 +108,29 @@ func (a *app) hunt(ctx context.Context, h search.Hunt) error {
 	f, err := h.Run(ctx)
 	l.close()
 	if err != nil {
-		return environment(err)
+		return a.unfinished(err)[0], environment(err)
 	}
 	what := fmt.Sprintf("%s in %v", reports.Counted(f.Trials, "run"), f.Elapsed.Round(time.Second))
 	if f.Finding == nil {
-		fmt.Fprintf(a.stdout, "no violation of %s in %s (%d inconclusive, %d failed)\n", strings.Join(chosen.Spec.Gate, ", "), what, f.Inconclusive, f.Failed)
+		result := reports.Case{Title: chosen.String(), Outcome: reports.Errored}
+		result.Message = fmt.Sprintf("no violation of %s in %s (%d inconclusive, %d failed)", strings.Join(chosen.Spec.Gate, ", "), what, f.Inconclusive, f.Failed)
+		fmt.Fprintln(a.stdout, result.Message)
 		switch {
 		case ctx.Err() != nil:
-			return exitError{exitInterrupted, errors.New("interrupted")}
+			result.Message = "interrupted: " + result.Message
+			return result, exitError{exitInterrupted, errors.New("interrupted")}
 		case f.Trials > 0 && f.Failed == f.Trials:
-			return ended(exitEnvironment)
+			return result, ended(exitEnvironment)
 		case f.Inconclusive+f.Failed == f.Trials:
-			return ended(exitInconclusive)
+			return result, ended(exitInconclusive)
 		}
-		return nil
+		result.Outcome = reports.Passed
+		return result, nil
 	}
 	if f.First < f.Elapsed {
 		what += fmt.Sprintf(" (an earlier violation, after %v, could not be reproduced)", f.First.Round(time.Second))
 	}
 	fmt.Fprintf(a.stdout, "%s is violated, found after %s; see %s\n%s; saved as %s:\n%s",
 		f.Property, what, f.Run.Dir, f.Rated(), h.Save, f.Scenario.Source)
-	return ended(exitViolation)
+	return reports.JudgedBy(f.Run), ended(exitViolation)
 }
