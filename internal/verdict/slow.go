@@ -75,7 +75,7 @@ func (f *facts) slownessExplains(p *checker.Property, delay int64) bool {
 	case checker.NotReleased:
 		return delay >= f.lease/8 // a library may release in the background
 	case checker.NeverFreed, checker.StillTaken:
-		return delay >= f.lease/4 && slices.ContainsFunc(f.h.Ops, func(op history.Op) bool {
+		return max(delay, f.refusalDelay()) >= f.lease/4 && slices.ContainsFunc(f.h.Ops, func(op history.Op) bool {
 			// Servers that stall may elect a leader, which restarts all leases, but they free the lock in the
 			// end. Some libraries report a request that timed out as refused.
 			freed := op.Outcome == history.Done && op.Ret > p.First && f.h.Keys[op.Key] == p.Witness.Key
@@ -143,4 +143,17 @@ func (f *facts) longestDelay() int64 {
 		}
 	}
 	return delay
+}
+
+// refusalDelay returns how much longer the slowest undisturbed refusal took than the fastest. It measures
+// the machine while nobody holds the lock. Acquires that were told to wait do not count.
+func (f *facts) refusalDelay() int64 {
+	fastest, slowest := int64(history.Never), int64(0)
+	for _, op := range f.h.Ops {
+		refused := op.Kind == history.KindAcquire && op.Outcome == history.Failed && f.h.Terms[op.Term].Until == 0
+		if refused && !f.disturbed(f.h.Processes[op.Process], op.Call, op.Ret) {
+			fastest, slowest = min(fastest, took(&op)), max(slowest, took(&op))
+		}
+	}
+	return max(0, slowest-fastest)
 }
