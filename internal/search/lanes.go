@@ -33,7 +33,7 @@ type lanes struct {
 
 	mu    sync.Mutex
 	idle  []*lane
-	open  int
+	open  int // idle or in use, but not those that are closing
 	most  int
 	sized bool // most takes the memory of a lane into account
 	pace  *pace
@@ -98,22 +98,23 @@ func (l *lanes) play(ctx context.Context, sc *scenarios.Scenario, nodes int) (_ 
 	earlier = one.earlier
 	one.earlier = append(slices.Clone(earlier[max(0, len(earlier)-remembered+1):]), sc)
 	// Later stories must not be blamed for what a violation has left behind.
-	if one.Spoilt() || err == nil && played.Status == reports.Violation || !l.keep(one) {
+	if clean := !one.Spoilt() && (err != nil || played.Status != reports.Violation); !l.keep(one, clean) {
 		l.discard(one)
 	}
 	return played, earlier, err
 }
 
-// keep makes a lane idle, unless the pace leaves too many open. Even an idle lane needs a processor for
-// its heartbeats.
-func (l *lanes) keep(one *lane) bool {
+// keep makes a clean lane idle, unless the pace leaves too many open. Even an idle lane needs a processor
+// for its heartbeats. The caller must discard a lane that is not kept.
+func (l *lanes) keep(one *lane, clean bool) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	wanted := l.open <= l.pace.limit(l.most)+spareLanes
-	if wanted {
-		l.idle = append(l.idle, one)
+	if !clean || l.open > l.pace.limit(l.most)+spareLanes {
+		l.open--
+		return false
 	}
-	return wanted
+	l.idle = append(l.idle, one)
+	return true
 }
 
 // take returns an idle lane of a kind, or else a new one.
@@ -153,9 +154,10 @@ func (l *lanes) reserve(k kind) (fitting, spare *lane) {
 		l.idle = slices.Delete(l.idle, i, i+1)
 		return fitting, nil
 	}
-	l.open++
-	if l.open > l.pace.limit(l.most)+spareLanes && len(l.idle) > 0 {
+	if l.open >= l.pace.limit(l.most)+spareLanes && len(l.idle) > 0 {
 		spare, l.idle = l.idle[0], l.idle[1:]
+	} else {
+		l.open++
 	}
 	return nil, spare
 }
@@ -164,7 +166,6 @@ func (l *lanes) discard(one *lane) {
 	err := one.Close(l.inspect)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.open--
 	l.errs = append(l.errs, err)
 }
 
