@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/Shopify/toxiproxy/v2"
@@ -134,8 +135,10 @@ func (c *conn) reset() bool {
 	return first
 }
 
-// serve handles an accepted connection until it ends.
-func (m *Mesh) serve(ln *listener, client socket) {
+// serve handles an accepted connection until it ends. It calls admitNext, maybe repeatedly, once the
+// connection is set up, is refused, or waits for a cut to heal.
+func (m *Mesh) serve(ln *listener, client socket, admitNext func()) {
+	defer admitNext()
 	refuse := func() {
 		client.SetLinger(0)
 		client.Close()
@@ -147,7 +150,7 @@ func (m *Mesh) serve(ln *listener, client socket) {
 		refuse()
 		return
 	}
-	early, ok := m.wait(l, client, probe)
+	early, ok := m.wait(l, client, probe, admitNext)
 	if !ok {
 		refuse()
 		return
@@ -162,6 +165,9 @@ func (m *Mesh) serve(ln *listener, client socket) {
 	ctx, cancel := context.WithTimeout(m.ctx, dialTimeout)
 	target, err := m.net.DialFrom(ctx, netip.Addr{}, addr)
 	cancel()
+	if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) {
+		m.fail(err)
+	}
 	if err != nil {
 		refuse() // as without a proxy, except that the client's connect succeeded
 		return
@@ -181,6 +187,7 @@ func (m *Mesh) serve(ln *listener, client socket) {
 	name := client.RemoteAddr().String()
 	c.pipes.StartLink(m.api, name+" up", c.client, c.target, stream.Upstream)
 	c.pipes.StartLink(m.api, name+" down", c.target, c.client, stream.Downstream)
+	admitNext()
 	c.ended.Wait()
 	m.mu.Lock()
 	delete(l.conns, c)
@@ -212,8 +219,9 @@ func (m *Mesh) linkOf(ln *listener, client socket, probe *Probe) *link {
 // wait returns once connections can be opened on a link. early is what the client has
 // sent meanwhile. If ok is false, the caller must reset the connection: a cut refuses it or
 // dropped its data, or the client or the mesh has closed it. A client that gave up must
-// never reach the target: on a real network, it would never have connected.
-func (m *Mesh) wait(l *link, client socket, probe *Probe) (early []byte, ok bool) {
+// never reach the target: on a real network, it would never have connected. wait calls
+// blocked before it blocks.
+func (m *Mesh) wait(l *link, client socket, probe *Probe, blocked func()) (early []byte, ok bool) {
 	if probe != nil && probe.scope != nil {
 		return nil, true
 	}
@@ -245,6 +253,7 @@ func (m *Mesh) wait(l *link, client socket, probe *Probe) (early []byte, ok bool
 			return nil, false
 		}
 		waits = true
+		blocked()
 		if probe != nil {
 			probe.waits()
 		}

@@ -1,9 +1,20 @@
 package proxy
 
 import (
+	"errors"
 	"net"
 	"net/netip"
 	"sync"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/sleep"
+)
+
+const (
+	// mostOpening limits how many connections a listener sets up at a time. Clients can reconnect
+	// faster than that. Their connections then wait in the kernel's backlog, where they need no file.
+	mostOpening = 32
+	acceptPause = 20 * time.Millisecond // after accept has failed
 )
 
 // listener is a loopback port that stays reserved even while nobody listens on
@@ -68,11 +79,20 @@ func (ln *listener) remove() error {
 }
 
 func (ln *listener) accept(l net.Listener) {
+	opening := make(chan struct{}, mostOpening)
 	for {
+		opening <- struct{}{}
+		admitNext := sync.OnceFunc(func() { <-opening })
 		c, err := l.Accept()
-		if err != nil {
-			return // shut
+		switch {
+		case err == nil:
+			ln.mesh.alive.Go(func() { ln.mesh.serve(ln, c.(socket), admitNext) })
+		case errors.Is(err, net.ErrClosed):
+			return
+		default:
+			ln.mesh.fail(err)
+			sleep.For(ln.mesh.ctx, acceptPause)
+			admitNext()
 		}
-		ln.mesh.alive.Go(func() { ln.mesh.serve(ln, c.(socket)) })
 	}
 }
