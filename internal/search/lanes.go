@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/run"
@@ -20,8 +21,9 @@ const (
 	mostScarceLanes    = 8 // an engine has few networks, and a server few connections
 	memoryPerProcessor = 800 << 20
 	mostMemory         = 4 << 30
-	spareLanes         = 3 // idle ones of another kind
-	remembered         = 3 // earlier stories of a lane that may have prepared a failure
+	filesPerLane       = 256 // with a share for spare lanes, and for replays of a failed story
+	spareLanes         = 3   // idle ones of another kind
+	remembered         = 3   // earlier stories of a lane that may have prepared a failure
 )
 
 // lanes plays stories in real time, each on a lane of its own. Its methods may be called concurrently.
@@ -63,6 +65,9 @@ func newLanes(cast *scenarios.Scenario, o run.Options, most int, alone timing, i
 		l.most = min(int(perProcessor)*processors, mostLanes)
 		if o.Runtime == run.DockerRuntime || len(o.Servers) > 0 {
 			l.most = min(l.most, mostScarceLanes)
+		}
+		if files := new(syscall.Rlimit); syscall.Getrlimit(syscall.RLIMIT_NOFILE, files) == nil {
+			l.most = max(1, int(min(uint64(l.most), files.Cur/filesPerLane)))
 		}
 	}
 	l.pace = newPace(o.TTL, alone, processors)

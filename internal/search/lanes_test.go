@@ -1,9 +1,34 @@
 package search
 
 import (
+	"syscall"
 	"testing"
 	"time"
+
+	"github.com/lockcheck/lockcheck/internal/run"
 )
+
+func TestFewOpenFilesAllowFewLanes(t *testing.T) {
+	limit := func(files syscall.Rlimit) {
+		if err := syscall.Setrlimit(syscall.RLIMIT_NOFILE, &files); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var usual syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &usual); err != nil {
+		t.Fatal(err)
+	}
+	defer limit(usual)
+	for _, tt := range []struct {
+		files        uint64
+		chosen, want int
+	}{{1024, 0, 4}, {100, 0, 1}, {1024, 12, 12}} {
+		limit(syscall.Rlimit{Cur: tt.files, Max: usual.Max})
+		if got := newLanes(nil, run.Options{}, tt.chosen, timing{}, nil).most; got != tt.want {
+			t.Errorf("%d files and --parallel %d allow %d lanes, want %d", tt.files, tt.chosen, got, tt.want)
+		}
+	}
+}
 
 // Closing takes time, so many stories can end before the first of their lanes is gone.
 func TestOnlyTheSurplusOfLanesIsClosed(t *testing.T) {
