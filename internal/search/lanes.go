@@ -35,7 +35,7 @@ type lanes struct {
 
 	mu    sync.Mutex
 	idle  []*lane
-	open  int // idle or in use, but not those that are closing
+	open  int // lanes that are idle or in use; those that are closing do not count
 	most  int
 	sized bool // most takes the memory of a lane into account
 	pace  *pace
@@ -103,18 +103,22 @@ func (l *lanes) play(ctx context.Context, sc *scenarios.Scenario, nodes int) (_ 
 	earlier = one.earlier
 	one.earlier = append(slices.Clone(earlier[max(0, len(earlier)-remembered+1):]), sc)
 	// Later stories must not be blamed for what a violation has left behind.
-	if clean := !one.Spoilt() && (err != nil || played.Status != reports.Violation); !l.keep(one, clean) {
+	reusable := !one.Spoilt() && (err != nil || played.Status != reports.Violation)
+	if !l.keep(one, reusable) {
 		l.discard(one)
 	}
 	return played, earlier, err
 }
 
-// keep makes a clean lane idle, unless the pace leaves too many open. Even an idle lane needs a processor
-// for its heartbeats. The caller must discard a lane that is not kept.
-func (l *lanes) keep(one *lane, clean bool) bool {
+// mostOpen returns how many lanes may be open now. Even an idle lane needs a processor for its
+// heartbeats. The caller must hold l.mu.
+func (l *lanes) mostOpen() int { return l.pace.limit(l.most) + spareLanes }
+
+// keep makes a reusable lane idle, unless too many are open. The caller must discard a lane that is not kept.
+func (l *lanes) keep(one *lane, reusable bool) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if !clean || l.open > l.pace.limit(l.most)+spareLanes {
+	if !reusable || l.open > l.mostOpen() {
 		l.open--
 		return false
 	}
@@ -159,7 +163,7 @@ func (l *lanes) reserve(k kind) (fitting, spare *lane) {
 		l.idle = slices.Delete(l.idle, i, i+1)
 		return fitting, nil
 	}
-	if l.open >= l.pace.limit(l.most)+spareLanes && len(l.idle) > 0 {
+	if l.open >= l.mostOpen() && len(l.idle) > 0 {
 		spare, l.idle = l.idle[0], l.idle[1:]
 	} else {
 		l.open++

@@ -30,7 +30,7 @@ func TestFewOpenFilesAllowFewLanes(t *testing.T) {
 	}
 }
 
-// Closing takes time, so many stories can end before the first of their lanes is gone.
+// A lane closes slowly. Other stories end meanwhile, and must not count it as open.
 func TestOnlyTheSurplusOfLanesIsClosed(t *testing.T) {
 	l := &lanes{open: 20, most: 20, pace: &pace{lease: time.Second, stories: 10}}
 	for range 20 {
@@ -45,7 +45,7 @@ func TestANewLaneReplacesAnIdleOneOnlyAtTheLimit(t *testing.T) {
 	l := &lanes{open: spareLanes, most: 1, idle: []*lane{{}, {}}, pace: &pace{lease: time.Second, stories: 1}}
 	for _, replaces := range []bool{false, true} {
 		if _, spare := l.reserve(kind{lease: time.Minute}); (spare != nil) != replaces || l.open != 1+spareLanes {
-			t.Errorf("replaced %v with %d open, want %t with %d", spare, l.open, replaces, 1+spareLanes)
+			t.Errorf("replaced an idle lane: %t, want %t; open lanes: %d, want %d", spare != nil, replaces, l.open, 1+spareLanes)
 		}
 	}
 }
