@@ -159,7 +159,7 @@ func (p *player) letLearn(i int) {
 }
 
 func (p *player) write(i int) {
-	if !p.rehearsing() && p.writes(p.seats[i]) {
+	if p.writes(p.seats[i]) {
 		p.ask(i, history.Write, p.key, ignore)
 	}
 }
@@ -233,9 +233,6 @@ func (p *player) renewAll() {
 
 func (p *player) race(int) {
 	p.unknown = true
-	if p.rehearsing() {
-		return
-	}
 	racers := p.askers()
 	for _, i := range racers {
 		p.begin(i, p.repeat(acquire(p.key, false, 0), 0), func(answer history.Event) { p.accept(i, answer, false, plain) })
@@ -248,9 +245,6 @@ func (p *player) race(int) {
 func (p *player) contend(int) {
 	const tries = 40
 	p.forgetRelease()
-	if p.rehearsing() {
-		return
-	}
 	key, shares := p.key, p.can(client.CanShare)
 	for i := range p.cast {
 		p.begin(i, func(ask asker) (answer history.Event) {

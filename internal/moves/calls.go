@@ -36,10 +36,10 @@ type asker func(client.Request) history.Event
 // calls then with the result. The actor's field asked has the time from which a lease in its last answer
 // counts: that of the request or, after a wait, that of the answer.
 func (p *player) begin(i int, work func(asker) history.Event, then func(history.Event)) {
-	m := p.cast[i]
-	if p.stopped() {
+	if p.rehearsing() || p.stopped() {
 		return
 	}
+	m := p.cast[i]
 	c, a := &call{before: m.open, done: make(chan struct{}), then: then}, p.stage.Actor(m.name)
 	m.open = c
 	p.calls.Go(func() {

@@ -11,9 +11,6 @@ import (
 // wait lets an actor wait for the lock while the story goes on.
 func (p *player) wait(i int, shared bool) {
 	p.seats[i].grip, p.seats[i].shared = waits, shared
-	if p.rehearsing() {
-		return
-	}
 	var wait time.Duration
 	if p.can(client.CanWait) {
 		wait = p.leases(longWait)
@@ -70,9 +67,6 @@ func (p *player) awaitAny(actors []int, within time.Duration) bool {
 }
 
 func (p *player) giveUp(i int) {
-	if p.rehearsing() {
-		return
-	}
 	wait := p.leases(shortWait)
 	p.begin(i, p.repeat(acquire(p.key, false, wait), 0), func(answer history.Event) { p.accept(i, answer, false, waited) })
 	p.idle(wait, nil)
