@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/verdict"
 )
 
 // newKey makes the story go on with a lock that nobody has used.
@@ -111,10 +112,18 @@ func (p *player) visitOthers(i int) {
 	}
 }
 
+// releaseOthers gives the story up if the releases keep timing out, because hundreds may be left.
 func (p *player) releaseOthers(i int) {
-	for m := p.cast[i]; len(m.others) > 0 && m.open == nil && !p.stopped(); {
+	for m, answered := p.cast[i], time.Now(); len(m.others) > 0 && m.open == nil && !p.stopped(); {
+		if time.Since(answered) > answerTimeout {
+			p.fail(verdict.Inconclusive(fmt.Errorf("no release by %s succeeded or failed for %v", m.name, answerTimeout)))
+		}
 		key := m.others[0]
 		m.others = m.others[1:]
-		p.ask(i, history.Release, key, ignore)
+		p.ask(i, history.Release, key, func(answer history.Event) {
+			if answer.Type != history.Info {
+				answered = time.Now()
+			}
+		})
 	}
 }

@@ -45,6 +45,26 @@ func playAll(t *testing.T, p *Plan, play func(*Story) *Trace) (all []*scenarios.
 	return all
 }
 
+func TestOnlyHundredsOfWatchdogsInRealTimeNeedALongLease(t *testing.T) {
+	virtual := lockWith("lease keepalive")
+	virtual.Virtual = true
+	for i, l := range []Lock{lockWith("lease keepalive"), lockWith("lease renew"), virtual} {
+		hundreds := 0
+		for _, sc := range playAll(t, NewPlan(l, 1), perfect) {
+			many := slices.ContainsFunc(sc.Moves, func(m scenarios.Move) bool { return m.Name == "take-hundreds" })
+			if many {
+				hundreds++
+			}
+			if (sc.TTL.Time > 0) != (many && i == 0) {
+				t.Fatalf("lock %d needs a lease of %v for %v", i, sc.TTL.Time, sc.Moves)
+			}
+		}
+		if hundreds == 0 {
+			t.Errorf("lock %d never takes hundreds", i)
+		}
+	}
+}
+
 func TestEachSeedCoversTheSamePairsWithOtherStories(t *testing.T) {
 	var pairs, stories [3][]string
 	for i, seed := range []int64{1, 1, 2} {

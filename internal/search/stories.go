@@ -264,7 +264,8 @@ func (t *telling) next() (j *job) {
 	} else {
 		return nil
 	}
-	j.scenario = t.complete(t.plan.Scenario(j.Story), t.leaseOf(leaseFactors[j.attempt]))
+	sc := t.plan.Scenario(j.Story)
+	j.scenario = t.complete(sc, max(sc.TTL.Time, t.leaseOf(leaseFactors[j.attempt])))
 	j.scenario.Summary = describe(j.scenario)
 	return j
 }

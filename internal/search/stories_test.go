@@ -159,6 +159,44 @@ func TestAProbeThatIsGrantedLateReleasesTheLock(t *testing.T) {
 	}
 }
 
+// slowRelease is a lock whose releases of further keys take a second.
+type slowRelease struct {
+	backends.Client
+	timesOut bool
+}
+
+func (l slowRelease) Release(ctx context.Context, key string) error {
+	if strings.Contains(key, "-no") {
+		if time.Sleep(time.Second); l.timesOut {
+			return errors.New("i/o timeout")
+		}
+	}
+	return l.Client.Release(ctx, key)
+}
+
+func TestAStoryEndsIfHundredsOfReleasesTimeOut(t *testing.T) {
+	sc, err := scenarios.Parse("many.yaml", []byte("name: many\nclients: [A, B, C]\nmoves: [{client: A, move: try}, {client: A, move: take-hundreds}]"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, timesOut := range []bool{false, true} {
+		b := testBackend("plain", false)
+		open := b.Open
+		b.Open = func(ctx context.Context, config backends.Config) (backends.Client, error) {
+			c, err := open(ctx, config)
+			return slowRelease{c, timesOut}, err
+		}
+		r, err := run.PlayVirtual(sc, run.Options{Spec: virtualStories(t, "", false).Spec, Serve: serve(b)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		gaveUp := r.Status == reports.Inconclusive && strings.Contains(r.Headline(), "no release by A")
+		if gaveUp != timesOut || !timesOut && r.Status != reports.Pass {
+			t.Errorf("releases time out: %t: %s", timesOut, r.Headline())
+		}
+	}
+}
+
 func TestAClientMayFailToStartOnlyWhileServersRecover(t *testing.T) {
 	for _, c := range []struct {
 		fault    string
