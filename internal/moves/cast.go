@@ -38,7 +38,7 @@ func Opening() *scenarios.Scenario {
 	}
 }
 
-// Scenario returns the name, the clients and the moves of a story. Its TTL is the shortest that it can bear, or 0.
+// Scenario returns the name, the clients and the moves of a story. A TTL other than 0 is its minimum lease.
 func (p *Plan) Scenario(s *Story) *scenarios.Scenario {
 	sc := &scenarios.Scenario{Name: Name, Assume: p.lock.Assumed}
 	sc.Clients, sc.Nodes = p.lock.Cast()
@@ -57,7 +57,7 @@ func (p *Plan) Scenario(s *Story) *scenarios.Scenario {
 			m.At.By = sc.Clients[e.rival]
 		}
 		if e.move.strains && p.lock.can(client.CanKeep) && !p.lock.Virtual {
-			sc.TTL.Time = 1600 * time.Millisecond // with less, hundreds of watchdogs overload a small machine
+			sc.TTL.Time = 1600 * time.Millisecond // a shorter lease means more renewals than a small machine can serve
 		}
 		sc.Moves = append(sc.Moves, m)
 	}

@@ -112,11 +112,12 @@ func (p *player) visitOthers(i int) {
 	}
 }
 
-// releaseOthers gives the story up if the releases keep timing out, because hundreds may be left.
+// releaseOthers releases an actor's other locks. It ends the story rather than wait for hundreds of timeouts.
 func (p *player) releaseOthers(i int) {
-	for m, answered := p.cast[i], time.Now(); len(m.others) > 0 && m.open == nil && !p.stopped(); {
+	m, answered := p.cast[i], time.Now()
+	for len(m.others) > 0 && m.open == nil && !p.stopped() {
 		if time.Since(answered) > answerTimeout {
-			p.fail(verdict.Inconclusive(fmt.Errorf("no release by %s succeeded or failed for %v", m.name, answerTimeout)))
+			p.fail(verdict.Inconclusive(fmt.Errorf("no release by %s had a known outcome in the last %v", m.name, answerTimeout)))
 		}
 		key := m.others[0]
 		m.others = m.others[1:]

@@ -56,11 +56,11 @@ func TestOnlyHundredsOfWatchdogsInRealTimeNeedALongLease(t *testing.T) {
 				hundreds++
 			}
 			if (sc.TTL.Time > 0) != (many && i == 0) {
-				t.Fatalf("lock %d needs a lease of %v for %v", i, sc.TTL.Time, sc.Moves)
+				t.Fatalf("lock %d: wrong minimum lease %v for the moves %v", i, sc.TTL.Time, sc.Moves)
 			}
 		}
 		if hundreds == 0 {
-			t.Errorf("lock %d never takes hundreds", i)
+			t.Errorf("lock %d: no story has take-hundreds", i)
 		}
 	}
 }

@@ -14,7 +14,7 @@ type move struct {
 	fault         fault  // the zero value for none
 	quorum        bool   // it needs Lock.Quorum
 	divides       bool   // it tells the servers of a cluster apart
-	strains       bool   // it may use up the connections of the servers, or the processors
+	strains       bool   // it may use up the servers' connections, or overload the machine
 	leaks         bool   // a client may fail to start, and only the end of a process cleans up after that
 	// cost keeps a slow move out of unusual situations: it adds to their weight.
 	cost int

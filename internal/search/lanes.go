@@ -21,7 +21,7 @@ const (
 	mostScarceLanes    = 8 // an engine has few networks, and a server few connections
 	memoryPerProcessor = 800 << 20
 	mostMemory         = 4 << 30
-	filesPerLane       = 256 // with a share for spare lanes, and for replays of a failed story
+	filesPerLane       = 256 // file descriptors; generous, because spare lanes and replays need some too
 	spareLanes         = 3   // idle ones of another kind
 	remembered         = 3   // earlier stories of a lane that may have prepared a failure
 )
@@ -35,7 +35,7 @@ type lanes struct {
 
 	mu    sync.Mutex
 	idle  []*lane
-	open  int // lanes that are idle or in use; those that are closing do not count
+	open  int // number of lanes that are idle or in use
 	most  int
 	sized bool // most takes the memory of a lane into account
 	pace  *pace

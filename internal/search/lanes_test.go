@@ -25,7 +25,7 @@ func TestFewOpenFilesAllowFewLanes(t *testing.T) {
 	}{{1024, 0, 4}, {100, 0, 1}, {1024, 12, 12}} {
 		limit(syscall.Rlimit{Cur: tt.files, Max: usual.Max})
 		if got := newLanes(nil, run.Options{}, tt.chosen, timing{}, nil).most; got != tt.want {
-			t.Errorf("%d files and --parallel %d allow %d lanes, want %d", tt.files, tt.chosen, got, tt.want)
+			t.Errorf("ulimit -n %d, --parallel %d: got %d lanes, want %d", tt.files, tt.chosen, got, tt.want)
 		}
 	}
 }
@@ -45,7 +45,7 @@ func TestANewLaneReplacesAnIdleOneOnlyAtTheLimit(t *testing.T) {
 	l := &lanes{open: spareLanes, most: 1, idle: []*lane{{}, {}}, pace: &pace{lease: time.Second, stories: 1}}
 	for _, replaces := range []bool{false, true} {
 		if _, spare := l.reserve(kind{lease: time.Minute}); (spare != nil) != replaces || l.open != 1+spareLanes {
-			t.Errorf("replaced an idle lane: %t, want %t; open lanes: %d, want %d", spare != nil, replaces, l.open, 1+spareLanes)
+			t.Errorf("got replaced=%t open=%d, want replaced=%t open=%d", spare != nil, l.open, replaces, 1+spareLanes)
 		}
 	}
 }

@@ -159,7 +159,7 @@ func TestAProbeThatIsGrantedLateReleasesTheLock(t *testing.T) {
 	}
 }
 
-// slowRelease is a lock whose releases of further keys take a second.
+// slowRelease needs a second to release each lock of take-hundreds, whose keys contain "-no".
 type slowRelease struct {
 	backends.Client
 	timesOut bool
@@ -192,7 +192,7 @@ func TestAStoryEndsIfHundredsOfReleasesTimeOut(t *testing.T) {
 		}
 		gaveUp := r.Status == reports.Inconclusive && strings.Contains(r.Headline(), "no release by A")
 		if gaveUp != timesOut || !timesOut && r.Status != reports.Pass {
-			t.Errorf("releases time out: %t: %s", timesOut, r.Headline())
+			t.Errorf("timesOut=%t: %s", timesOut, r.Headline())
 		}
 	}
 }

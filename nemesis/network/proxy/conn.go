@@ -135,8 +135,8 @@ func (c *conn) reset() bool {
 	return first
 }
 
-// serve handles an accepted connection until it ends. It calls admitNext, maybe repeatedly, once the
-// connection is set up, is refused, or waits for a cut to heal.
+// serve handles an accepted connection until it ends. admitNext lets the listener accept another
+// one, and must be idempotent. serve calls it when this one is set up, is refused, or waits for a cut to heal.
 func (m *Mesh) serve(ln *listener, client socket, admitNext func()) {
 	defer admitNext()
 	refuse := func() {
@@ -219,9 +219,9 @@ func (m *Mesh) linkOf(ln *listener, client socket, probe *Probe) *link {
 // wait returns once connections can be opened on a link. early is what the client has
 // sent meanwhile. If ok is false, the caller must reset the connection: a cut refuses it or
 // dropped its data, or the client or the mesh has closed it. A client that gave up must
-// never reach the target: on a real network, it would never have connected. wait calls
-// blocked before it blocks.
-func (m *Mesh) wait(l *link, client socket, probe *Probe, blocked func()) (early []byte, ok bool) {
+// never reach the target: on a real network, it would never have connected. If a cut holds
+// the connection up, wait calls admitNext first.
+func (m *Mesh) wait(l *link, client socket, probe *Probe, admitNext func()) (early []byte, ok bool) {
 	if probe != nil && probe.scope != nil {
 		return nil, true
 	}
@@ -253,7 +253,7 @@ func (m *Mesh) wait(l *link, client socket, probe *Probe, blocked func()) (early
 			return nil, false
 		}
 		waits = true
-		blocked()
+		admitNext()
 		if probe != nil {
 			probe.waits()
 		}

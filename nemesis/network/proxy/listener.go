@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// mostOpening limits how many connections a listener sets up at a time. Clients can reconnect
-	// faster than that. Their connections then wait in the kernel's backlog, where they need no file.
+	// mostOpening limits how many connections a listener sets up at a time. Further
+	// connections wait in the kernel's backlog, where they use no file descriptor.
 	mostOpening = 32
 	acceptPause = 20 * time.Millisecond // after accept has failed
 )

@@ -12,21 +12,21 @@ import (
 	"time"
 )
 
-// strained is the machine's network, with hooks that can delay or fail its calls.
-type strained struct {
+// hookedTCP calls a hook before each accept and each dial of the proxy. A hook may block, or return an error.
+type hookedTCP struct {
 	tcp
 	accept, dial func() error
 }
 
-func (n strained) Listen(addr string) (net.Listener, error) {
+func (n hookedTCP) Listen(addr string) (net.Listener, error) {
 	l, err := n.tcp.Listen(addr)
-	if n.accept == nil || netip.MustParseAddrPort(addr).Port() == 0 { // only the sink has no reserved port
+	if n.accept == nil || netip.MustParseAddrPort(addr).Port() == 0 { // port 0 is the echo server for probes
 		return l, err
 	}
-	return strainedListener{l, n.accept}, err
+	return hookedListener{l, n.accept}, err
 }
 
-func (n strained) DialFrom(ctx context.Context, local netip.Addr, remote string) (net.Conn, error) {
+func (n hookedTCP) DialFrom(ctx context.Context, local netip.Addr, remote string) (net.Conn, error) {
 	if n.dial != nil {
 		if err := n.dial(); err != nil {
 			return nil, err
@@ -35,41 +35,27 @@ func (n strained) DialFrom(ctx context.Context, local netip.Addr, remote string)
 	return n.tcp.DialFrom(ctx, local, remote)
 }
 
-type strainedListener struct {
+type hookedListener struct {
 	net.Listener
 	accept func() error
 }
 
-func (l strainedListener) Accept() (net.Conn, error) {
+func (l hookedListener) Accept() (net.Conn, error) {
 	if err := l.accept(); err != nil {
 		return nil, err
 	}
 	return l.Listener.Accept()
 }
 
-// linkOn returns a mesh with the link from A to a server of lines, and the address of that link.
-func linkOn(t *testing.T, n Network) (*Mesh, string) {
+// meshOn returns a mesh on a network, and the address at which A reaches a test server through it.
+func meshOn(t *testing.T, n Network) (*Mesh, string) {
 	t.Helper()
 	m, err := NewMeshOn(n)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = m.Close() }) // tests that care have closed it
-	addr, err := m.Listen("A", "server", newLines(t).ln.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
-	return m, addr
-}
-
-// echoes reports whether the server answers on a connection.
-func echoes(c *client) bool {
-	_ = c.SetDeadline(time.Now().Add(time.Minute)) // a broken connection fails the next calls too
-	if _, err := c.Write([]byte("hello\n")); err != nil {
-		return false
-	}
-	line, _ := c.in.ReadString('\n')
-	return line == "re hello\n"
+	t.Cleanup(func() { _ = m.Close() }) // unlike in newTestMesh, an error may be expected
+	return m, listen(t, m, "A", "server", newLines(t).ln.Addr().String())
 }
 
 func TestAStormOfConnectionsWaitsInTheBacklog(t *testing.T) {
@@ -77,7 +63,7 @@ func TestAStormOfConnectionsWaitsInTheBacklog(t *testing.T) {
 	var accepts, dials atomic.Int64
 	var tooMany atomic.Bool
 	full, reachable := make(chan struct{}), make(chan struct{})
-	_, addr := linkOn(t, strained{
+	_, addr := meshOn(t, hookedTCP{
 		accept: func() error {
 			select {
 			case <-reachable:
@@ -100,22 +86,19 @@ func TestAStormOfConnectionsWaitsInTheBacklog(t *testing.T) {
 	}
 	<-full
 	close(reachable)
-	for i, c := range clients {
-		if !echoes(c) {
-			t.Fatalf("connection %d got no answer", i)
-		}
+	for _, c := range clients {
+		c.say(t, "hello")
+		c.hear(t, "re hello")
 	}
 	if tooMany.Load() {
-		t.Errorf("the proxy tried to accept %d connections before one reached the target, want %d", accepts.Load(), mostOpening)
+		t.Errorf("%d calls of Accept while all dials were blocked, want at most %d", accepts.Load(), mostOpening)
 	}
 }
 
 func TestConnectionsThatWaitForACutLeaveRoomForAProbe(t *testing.T) {
-	m, addr := linkOn(t, tcp{})
+	m, addr := meshOn(t, tcp{})
 	link := Link{"A", "server"}
-	if _, err := m.Cut(Cut{Link: link, Up: true, Mode: Hold}); err != nil {
-		t.Fatal(err)
-	}
+	cut(t, m, Cut{Link: link, Up: true, Mode: Hold})
 	for range 2 * mostOpening {
 		dial(t, addr)
 	}
@@ -141,18 +124,19 @@ func TestTheProxyOutlivesALackOfFilesAndReportsIt(t *testing.T) {
 			return os.NewSyscallError("socket", syscall.EMFILE)
 		}
 	}
-	for name, n := range map[string]strained{"accept": {accept: failOnce()}, "dial": {dial: failOnce()}} {
+	for name, n := range map[string]hookedTCP{"accept": {accept: failOnce()}, "dial": {dial: failOnce()}} {
 		t.Run(name, func(t *testing.T) {
-			m, addr := linkOn(t, n)
-			if first, err := net.Dial("tcp4", addr); err == nil { // the proxy may reset it at once
+			m, addr := meshOn(t, n)
+			// The first connection meets the error, so it may break at any step. Read waits for its end.
+			if first, err := net.Dial("tcp4", addr); err == nil {
 				_ = first.(*net.TCPConn).CloseWrite()
 				_ = first.SetDeadline(time.Now().Add(time.Minute))
-				_, _ = first.Read(make([]byte, 1)) // until the proxy has ended it
+				_, _ = first.Read(make([]byte, 1))
 				_ = first.Close()
 			}
-			if !echoes(dial(t, addr)) {
-				t.Error("the next connection got no answer")
-			}
+			second := dial(t, addr)
+			second.say(t, "hello")
+			second.hear(t, "re hello")
 			if err := m.Close(); !errors.Is(err, syscall.EMFILE) {
 				t.Errorf("Close returned %v, want %v", err, syscall.EMFILE)
 			}

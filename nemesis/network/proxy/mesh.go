@@ -58,7 +58,7 @@ type Mesh struct {
 	lastID    int
 	examine   func(Message) Treatment // nil if nobody examines messages
 	tap       func(Link) Tap          // nil if nobody taps connections
-	failure   error                   // see fail
+	failure   error                   // the proxy's own first error, or nil
 	closed    bool
 
 	dialing sync.Mutex // held while a probe dials and until it is added to probes
@@ -220,19 +220,19 @@ func (m *Mesh) find(l Link) (*link, error) {
 	return nil, fmt.Errorf("there is no link %s", l)
 }
 
-// fail keeps the first error with which the proxy itself has disturbed a connection. That is a
-// fault that no history shows, so Close returns it.
+// fail records an error of the proxy itself, for Close to return. Such an error disturbs a
+// connection as a fault does, but does not appear in the history.
 func (m *Mesh) fail(err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.failure == nil {
-		m.failure = fmt.Errorf("the proxy could not pass a connection on: %w", err)
+		m.failure = fmt.Errorf("the proxy could not forward a connection: %w", err)
 	}
 }
 
 // Close ends all connections and listeners, and returns when they are gone.
-// Held data is lost. It returns an error if the proxy has ever run out of files,
-// or could not accept a connection. It may be called repeatedly.
+// Held data is lost. Close may be called repeatedly. It returns an error if the
+// proxy ever failed to accept a connection, or ran out of file descriptors.
 func (m *Mesh) Close() error {
 	m.change.Lock()
 	defer m.change.Unlock()
