@@ -39,7 +39,7 @@ servers: ## install missing servers, if this user may install packages
 	@scripts/install-servers
 
 kubernetes: ## build the client of the backend kubernetes now, and not on its first use
-	$(GO) test -count=1 -timeout 30m -run TestTheEmbeddedSourceBuilds ./internal/kubeclient
+	$(GO) test -count=1 -timeout 30m -run TestTheEmbeddedSourceBuilds ./internal/client/kubeclient
 
 kubernetes-test: kubernetes ## test the leader election of client-go
 	$(GO) test -ldflags=-w -vet=off -timeout 15m -run 'TestBackends/kubernetes' ./backends/conformance
@@ -61,8 +61,8 @@ test: ## run the tests of the main module; first installs missing servers, if th
 	TMPDIR=$$(scripts/test-tmpdir) LOCKCHECK_TEST_TEMPLATES=$$PWD/bin/templates $(GOTEST) $(TESTFLAGS) $(SLOWEST) ./...
 
 QUICK := ./checker/... ./history ./scenarios ./reports ./reports/plot ./backends ./backends/memory ./nemesis/network/proxy \
-	./internal/agent ./internal/client ./internal/guard ./internal/memnet ./internal/registry ./internal/secret ./internal/verdict ./internal/virtual/... \
-	./internal ./internal/address ./internal/endpoints ./internal/servers/custom ./internal/shell ./internal/copies ./internal/moves ./internal/program ./internal/project ./internal/starter ./internal/search ./internal/stage ./internal/story ./internal/summary ./internal/cause/... ./internal/tracker ./internal/wire/...
+	./internal/client/agent ./internal/client ./internal/sys/guard ./internal/virtual/memnet ./internal/sys/registry ./internal/sys/secret ./internal/judge/verdict ./internal/virtual/... \
+	./internal ./internal/servers/address ./internal/config/endpoints ./internal/servers/custom ./internal/sys/shell ./internal/kinds/programs/copies ./internal/kinds/stories/moves ./internal/config/program ./internal/config/project ./internal/config/starter ./internal/search ./internal/stage ./internal/kinds/scenario/player ./internal/present/summary ./internal/judge/cause/... ./internal/stage/tracker ./internal/wire/...
 quick: ## run the tests of packages that need no server
 	$(GO) test $(TESTFLAGS) -short $(QUICK)
 
@@ -81,7 +81,7 @@ gate: build clients/node/node_modules ## check that the suite ci fails each brok
 	$(GOTEST) -vet=off -timeout 0 -parallel 2 -count=1 -tags gate ./lab/gate $(GATEFLAGS)
 	$(GOTEST) $(TESTFLAGS) -count=1 -tags gate -run TestStories ./lab/reported
 
-RACE := ./history ./checker ./internal/verdict ./internal/client ./internal/guard ./nemesis/... ./backends/resource ./backends/memory
+RACE := ./history ./checker ./internal/judge/verdict ./internal/client ./internal/sys/guard ./nemesis/... ./backends/resource ./backends/memory
 race: ## run the tests of code whose goroutines share memory, with the race detector; needs a C compiler
 	$(GO) test -race -short -timeout 15m $(RACE)
 	$(GOTEST) -race -vet=off -tags gate -run 'TestADataRace|TestALockOn' ./locktest # whole runs and stories, through search, run and servers

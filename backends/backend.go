@@ -11,7 +11,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/registry"
+	"github.com/lockcheck/lockcheck/internal/sys/registry"
 )
 
 // Backend describes one lock system. Nil functions and zero fields have the

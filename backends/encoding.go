@@ -1,6 +1,6 @@
 package backends
 
-import "github.com/lockcheck/lockcheck/internal/secret"
+import "github.com/lockcheck/lockcheck/internal/sys/secret"
 
 // MarshalText returns the backend's name. Files store only the name.
 func (b Backend) MarshalText() ([]byte, error) { return []byte(b.Name), nil }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lockcheck/lockcheck/internal/address"
+	"github.com/lockcheck/lockcheck/internal/servers/address"
 )
 
 // WithOrigins returns a Config whose URLs name the servers as the user did, and whose Dial leads

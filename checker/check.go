@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/worklog"
+	"github.com/lockcheck/lockcheck/internal/record/worklog"
 )
 
 // Check judges a history. It never fails: any history that could be read gets a verdict,

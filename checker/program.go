@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/worklog"
+	"github.com/lockcheck/lockcheck/internal/record/worklog"
 )
 
 // programConvention marks the verdicts on a whole program. docs/programs.md defines them.

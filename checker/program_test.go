@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/worklog"
+	"github.com/lockcheck/lockcheck/internal/record/worklog"
 )
 
 func TestOverlapsOfAProgram(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/corpus"
+	"github.com/lockcheck/lockcheck/internal/record/corpus"
 )
 
 // recorded opens a history recorded by others.

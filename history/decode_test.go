@@ -17,7 +17,7 @@ import (
 	"time"
 	"unsafe"
 
-	"github.com/lockcheck/lockcheck/internal/corpus"
+	"github.com/lockcheck/lockcheck/internal/record/corpus"
 )
 
 var update = flag.Bool("update", false, "rewrite golden files")

@@ -9,8 +9,8 @@ import (
 	_ "github.com/lockcheck/lockcheck/backends/alternative" // this and the next two need no library but pgx
 	_ "github.com/lockcheck/lockcheck/backends/memory"
 	_ "github.com/lockcheck/lockcheck/backends/postgres"
-	"github.com/lockcheck/lockcheck/internal/catalog"
 	_ "github.com/lockcheck/lockcheck/internal/servers/all" // backends and scenarios of the user may name any software
+	"github.com/lockcheck/lockcheck/internal/servers/catalog"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 

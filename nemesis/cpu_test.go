@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/guard"
-	"github.com/lockcheck/lockcheck/internal/selfexec"
+	"github.com/lockcheck/lockcheck/internal/sys/guard"
+	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 	"github.com/lockcheck/lockcheck/nemesis/starve"
 )
 

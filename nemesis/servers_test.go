@@ -12,10 +12,10 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/guard/guardtest"
-	"github.com/lockcheck/lockcheck/internal/selfexec"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	_ "github.com/lockcheck/lockcheck/internal/servers/all"
+	"github.com/lockcheck/lockcheck/internal/sys/guard/guardtest"
+	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 	"github.com/lockcheck/lockcheck/nemesis"
 )
 

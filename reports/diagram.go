@@ -14,7 +14,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/worklog"
+	"github.com/lockcheck/lockcheck/internal/record/worklog"
 )
 
 // Diagram draws events as a sequence diagram in text: time on the left, then one column

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/lockcheck/lockcheck/checker"
-	"github.com/lockcheck/lockcheck/internal/worklog"
+	"github.com/lockcheck/lockcheck/internal/record/worklog"
 )
 
 // OfProgram reports whether the run tested copies of a whole program, instead of clients of a lock.

@@ -8,7 +8,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lockcheck/lockcheck/internal/document"
+	"github.com/lockcheck/lockcheck/internal/config/document"
 )
 
 // Edit says how a scenario differs from another one.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/registry"
+	"github.com/lockcheck/lockcheck/internal/sys/registry"
 )
 
 // Figure is something that a run can measure, besides its verdicts.

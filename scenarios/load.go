@@ -12,8 +12,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/lockcheck/lockcheck/internal/document"
-	"github.com/lockcheck/lockcheck/internal/registry"
+	"github.com/lockcheck/lockcheck/internal/config/document"
+	"github.com/lockcheck/lockcheck/internal/sys/registry"
 )
 
 //go:embed *.yaml ci claims bugs

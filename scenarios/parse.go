@@ -11,8 +11,8 @@ import (
 	"github.com/google/jsonschema-go/jsonschema"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lockcheck/lockcheck/internal/document"
-	"github.com/lockcheck/lockcheck/internal/registry"
+	"github.com/lockcheck/lockcheck/internal/config/document"
+	"github.com/lockcheck/lockcheck/internal/sys/registry"
 )
 
 // Parse reads a scenario from text. file is only the name that errors show; Parse does

@@ -8,7 +8,7 @@ import (
 	"sort"
 	"strings"
 
-	"github.com/lockcheck/lockcheck/internal/registry"
+	"github.com/lockcheck/lockcheck/internal/sys/registry"
 )
 
 // namePattern matches one line of text without control characters.

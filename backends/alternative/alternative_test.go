@@ -16,8 +16,8 @@ import (
 	"github.com/lockcheck/lockcheck/backends/conformance"
 	"github.com/lockcheck/lockcheck/backends/resource"
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/guard/guardtest"
-	"github.com/lockcheck/lockcheck/internal/selfexec"
+	"github.com/lockcheck/lockcheck/internal/sys/guard/guardtest"
+	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 )
 
 func TestMain(m *testing.M) {

@@ -11,8 +11,8 @@ import (
 	_ "github.com/lockcheck/lockcheck/backends/all"
 	"github.com/lockcheck/lockcheck/backends/conformance"
 	"github.com/lockcheck/lockcheck/internal/client"
-	"github.com/lockcheck/lockcheck/internal/guard/guardtest"
-	"github.com/lockcheck/lockcheck/internal/selfexec"
+	"github.com/lockcheck/lockcheck/internal/sys/guard/guardtest"
+	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 )
 
 func TestMain(m *testing.M) {

@@ -25,8 +25,8 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/address"
-	"github.com/lockcheck/lockcheck/internal/catalog"
+	"github.com/lockcheck/lockcheck/internal/servers/address"
+	"github.com/lockcheck/lockcheck/internal/servers/catalog"
 	_ "github.com/lockcheck/lockcheck/internal/servers/etcd/embedded" // for machines where etcd is not installed
 )
 

@@ -11,7 +11,7 @@ import (
 	"go.etcd.io/etcd/client/v3/concurrency"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/catalog"
+	"github.com/lockcheck/lockcheck/internal/servers/catalog"
 )
 
 // These clients repeat published test results: they work like the clients in Jepsen's

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/kubeclient"
+	"github.com/lockcheck/lockcheck/internal/client/kubeclient"
 	_ "github.com/lockcheck/lockcheck/internal/servers/kubernetes"        // registers the software
 	_ "github.com/lockcheck/lockcheck/internal/servers/kubernetes/leases" // for machines without an API server
 )

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/owner"
-	"github.com/lockcheck/lockcheck/internal/safename"
+	"github.com/lockcheck/lockcheck/internal/client/owner"
+	"github.com/lockcheck/lockcheck/internal/sys/safename"
 )
 
 func init() {

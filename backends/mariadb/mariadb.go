@@ -13,7 +13,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/address"
+	"github.com/lockcheck/lockcheck/internal/servers/address"
 	_ "github.com/lockcheck/lockcheck/internal/servers/mariadb" // registers the software
 )
 

@@ -9,8 +9,8 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/backends/conformance"
 	_ "github.com/lockcheck/lockcheck/backends/mariadb"
-	"github.com/lockcheck/lockcheck/internal/guard/guardtest"
-	"github.com/lockcheck/lockcheck/internal/selfexec"
+	"github.com/lockcheck/lockcheck/internal/sys/guard/guardtest"
+	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 )
 
 func TestMain(m *testing.M) {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
-	"github.com/lockcheck/lockcheck/internal/address"
+	"github.com/lockcheck/lockcheck/internal/servers/address"
 )
 
 // encryption is what a URL asks of TLS. A higher value is stricter.

@@ -35,10 +35,10 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/address"
-	"github.com/lockcheck/lockcheck/internal/owner"
-	"github.com/lockcheck/lockcheck/internal/safename"
+	"github.com/lockcheck/lockcheck/internal/client/owner"
+	"github.com/lockcheck/lockcheck/internal/servers/address"
 	_ "github.com/lockcheck/lockcheck/internal/servers/nats/embedded" // for machines where NATS is not installed
+	"github.com/lockcheck/lockcheck/internal/sys/safename"
 )
 
 const (

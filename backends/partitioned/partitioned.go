@@ -23,7 +23,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	lock "github.com/lockcheck/lockcheck/backends/redis"
-	"github.com/lockcheck/lockcheck/internal/catalog"
+	"github.com/lockcheck/lockcheck/internal/servers/catalog"
 )
 
 func init() { catalog.Register("partitioned", open, nil) }

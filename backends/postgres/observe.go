@@ -8,7 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/pgconfig"
+	"github.com/lockcheck/lockcheck/internal/client/pgconfig"
 )
 
 // observer reads pg_locks on the server itself, where sessions have the names of

@@ -17,8 +17,8 @@ import (
 	_ "github.com/lockcheck/lockcheck/backends/postgres"
 	"github.com/lockcheck/lockcheck/backends/resource"
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/guard/guardtest"
-	"github.com/lockcheck/lockcheck/internal/selfexec"
+	"github.com/lockcheck/lockcheck/internal/sys/guard/guardtest"
+	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 )
 
 func TestMain(m *testing.M) {

@@ -8,7 +8,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/pgconfig"
+	"github.com/lockcheck/lockcheck/internal/client/pgconfig"
 	_ "github.com/lockcheck/lockcheck/internal/servers/pgbouncer" // registers the software
 	_ "github.com/lockcheck/lockcheck/internal/servers/postgres"  // registers the software
 )

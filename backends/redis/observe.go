@@ -8,7 +8,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/owner"
+	"github.com/lockcheck/lockcheck/internal/client/owner"
 )
 
 // observer reads the value of the key, which begins with the holder's name.

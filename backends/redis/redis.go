@@ -21,8 +21,8 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/catalog"
-	"github.com/lockcheck/lockcheck/internal/owner"
+	"github.com/lockcheck/lockcheck/internal/client/owner"
+	"github.com/lockcheck/lockcheck/internal/servers/catalog"
 )
 
 func init() {

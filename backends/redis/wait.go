@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/catalog"
+	"github.com/lockcheck/lockcheck/internal/servers/catalog"
 	"github.com/redis/go-redis/v9"
 )
 

@@ -29,7 +29,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/address"
+	"github.com/lockcheck/lockcheck/internal/servers/address"
 	_ "github.com/lockcheck/lockcheck/internal/servers/zookeeper" // registers the software
 )
 

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lockcheck/lockcheck/internal/starter"
+	"github.com/lockcheck/lockcheck/internal/config/starter"
 )
 
 const ownModule = "github.com/lockcheck/lockcheck"
@@ -40,7 +40,7 @@ func TestNoMessageNeedsTheCheckout(t *testing.T) {
 	for line := range strings.Lines(string(out)) {
 		fields := strings.Split(strings.TrimSpace(line), "\t")
 		// Package manual writes pages into the checkout.
-		if !strings.HasPrefix(fields[0], ownModule) || fields[0] == ownModule+"/internal/manual" {
+		if !strings.HasPrefix(fields[0], ownModule) || fields[0] == ownModule+"/internal/present/manual" {
 			continue
 		}
 		for _, path := range fields[1:] {

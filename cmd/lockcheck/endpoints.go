@@ -9,7 +9,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/batch"
-	"github.com/lockcheck/lockcheck/internal/endpoints"
+	"github.com/lockcheck/lockcheck/internal/config/endpoints"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
 )
 

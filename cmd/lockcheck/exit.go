@@ -7,7 +7,7 @@ import (
 	"os"
 
 	"github.com/lockcheck/lockcheck/internal/batch"
-	"github.com/lockcheck/lockcheck/internal/registry"
+	"github.com/lockcheck/lockcheck/internal/sys/registry"
 	"github.com/lockcheck/lockcheck/reports"
 )
 

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/client"
-	"github.com/lockcheck/lockcheck/internal/logfile"
+	"github.com/lockcheck/lockcheck/internal/sys/logfile"
 )
 
 // hostile is a client program that misbehaves in the way that its argument names.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/lockcheck/lockcheck/internal/project"
-	"github.com/lockcheck/lockcheck/internal/starter"
+	"github.com/lockcheck/lockcheck/internal/config/project"
+	"github.com/lockcheck/lockcheck/internal/config/starter"
 )
 
 func (a *app) initCommand() *cobra.Command {

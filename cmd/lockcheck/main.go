@@ -16,11 +16,11 @@ import (
 	"github.com/spf13/pflag"
 	"golang.org/x/term"
 
-	_ "github.com/lockcheck/lockcheck/backends/all"   // registers all backends
-	_ "github.com/lockcheck/lockcheck/internal/agent" // registers the command agent
-	"github.com/lockcheck/lockcheck/internal/registry"
-	"github.com/lockcheck/lockcheck/internal/secret"
-	"github.com/lockcheck/lockcheck/internal/selfexec"
+	_ "github.com/lockcheck/lockcheck/backends/all"          // registers all backends
+	_ "github.com/lockcheck/lockcheck/internal/client/agent" // registers the command agent
+	"github.com/lockcheck/lockcheck/internal/sys/registry"
+	"github.com/lockcheck/lockcheck/internal/sys/secret"
+	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 	"github.com/lockcheck/lockcheck/reports"
 )
 

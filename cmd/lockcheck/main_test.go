@@ -13,9 +13,9 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lockcheck/lockcheck/internal/selfexec"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/servers/postgres"
+	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 )
 
 var update = flag.Bool("update", false, "rewrite the expected output in testdata/script")

@@ -13,8 +13,8 @@ import (
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/present/summary"
 	"github.com/lockcheck/lockcheck/internal/search"
-	"github.com/lockcheck/lockcheck/internal/summary"
 	"github.com/lockcheck/lockcheck/reports"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lockcheck/lockcheck/internal/execstop/stoptest"
+	"github.com/lockcheck/lockcheck/internal/sys/execstop/stoptest"
 )
 
 // TestPasswordsStayPrivate runs on a server with a password. No output and no file of a run may

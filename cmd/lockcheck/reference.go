@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/lockcheck/lockcheck/internal/manual"
+	"github.com/lockcheck/lockcheck/internal/present/manual"
 )
 
 // statuses describe the exit statuses in the man pages. docs/ci.md

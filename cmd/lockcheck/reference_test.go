@@ -13,7 +13,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lockcheck/lockcheck/internal/manual"
+	"github.com/lockcheck/lockcheck/internal/present/manual"
 )
 
 // TestReferenceIsUpToDate compares docs/reference with the program's output.

@@ -20,7 +20,7 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
-	"github.com/lockcheck/lockcheck/internal/execstop/stoptest"
+	"github.com/lockcheck/lockcheck/internal/sys/execstop/stoptest"
 )
 
 // spoilt is a user's client with a correct Redis lock. Its arguments spoil it:

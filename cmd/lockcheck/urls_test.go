@@ -23,9 +23,9 @@ import (
 	natsserver "github.com/nats-io/nats-server/v2/server"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/execstop/stoptest"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/servers/postgres"
+	"github.com/lockcheck/lockcheck/internal/sys/execstop/stoptest"
 )
 
 func must[T any](value T, err error) T {

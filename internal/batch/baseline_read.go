@@ -14,7 +14,7 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/backends/resource"
 	"github.com/lockcheck/lockcheck/checker"
-	"github.com/lockcheck/lockcheck/internal/document"
+	"github.com/lockcheck/lockcheck/internal/config/document"
 	"github.com/lockcheck/lockcheck/internal/servers"
 )
 

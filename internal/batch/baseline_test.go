@@ -9,7 +9,7 @@ import (
 
 	_ "github.com/lockcheck/lockcheck/backends/redis"
 	"github.com/lockcheck/lockcheck/checker"
-	"github.com/lockcheck/lockcheck/internal/document"
+	"github.com/lockcheck/lockcheck/internal/config/document"
 	"github.com/lockcheck/lockcheck/reports"
 )
 

@@ -12,12 +12,12 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/backends/resource"
 	"github.com/lockcheck/lockcheck/checker"
-	"github.com/lockcheck/lockcheck/internal/moves"
-	"github.com/lockcheck/lockcheck/internal/registry"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario/player"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
-	"github.com/lockcheck/lockcheck/internal/story"
+	"github.com/lockcheck/lockcheck/internal/sys/registry"
 	"github.com/lockcheck/lockcheck/nemesis"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -163,7 +163,7 @@ func Load(names []string, ttl time.Duration) ([]*scenarios.Scenario, error) {
 		if !sc.Embedded {
 			err = sc.Check(known)
 		}
-		if err := errors.Join(err, story.CheckParams(sc, cmp.Or(ttl, sc.TTL.Of(0))), moves.Check(sc)); err != nil {
+		if err := errors.Join(err, player.CheckParams(sc, cmp.Or(ttl, sc.TTL.Of(0))), moves.Check(sc)); err != nil {
 			return nil, err
 		}
 	}

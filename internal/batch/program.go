@@ -1,7 +1,7 @@
 package batch
 
 import (
-	"github.com/lockcheck/lockcheck/internal/program"
+	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/run"
 )
 

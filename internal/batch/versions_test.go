@@ -8,9 +8,9 @@ import (
 
 	_ "github.com/lockcheck/lockcheck/backends/etcd" // with the built-in etcd
 	_ "github.com/lockcheck/lockcheck/backends/redis"
-	"github.com/lockcheck/lockcheck/internal/guard/guardtest"
-	"github.com/lockcheck/lockcheck/internal/selfexec"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/sys/guard/guardtest"
+	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 )
 
 func TestMain(m *testing.M) {

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lockcheck/lockcheck/internal/logfile"
-	"github.com/lockcheck/lockcheck/internal/secret"
+	"github.com/lockcheck/lockcheck/internal/sys/logfile"
+	"github.com/lockcheck/lockcheck/internal/sys/secret"
 )
 
 // lastWordsWithin is how many bytes at the end of a log are searched for its last words.

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/guard"
-	"github.com/lockcheck/lockcheck/internal/logfile"
-	"github.com/lockcheck/lockcheck/internal/secret"
+	"github.com/lockcheck/lockcheck/internal/sys/guard"
+	"github.com/lockcheck/lockcheck/internal/sys/logfile"
+	"github.com/lockcheck/lockcheck/internal/sys/secret"
 )
 
 // drainTimeout is how long to read the output of a process that has ended,

@@ -11,7 +11,7 @@ import (
 	"sync"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/secret"
+	"github.com/lockcheck/lockcheck/internal/sys/secret"
 )
 
 // session is what the conversations with the actors of one process share. It writes their

@@ -8,7 +8,7 @@ import (
 	"syscall"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/selfexec"
+	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 )
 
 // Command returns the command that runs one client of a backend.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/logs/notation"
 	"github.com/lockcheck/lockcheck/internal/logs/rows"
-	"github.com/lockcheck/lockcheck/internal/shell"
+	"github.com/lockcheck/lockcheck/internal/sys/shell"
 )
 
 // column is what is known about one name of a field, in all logs.

@@ -14,7 +14,7 @@ import (
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/logs/notation"
 	"github.com/lockcheck/lockcheck/internal/logs/rows"
-	"github.com/lockcheck/lockcheck/internal/shell"
+	"github.com/lockcheck/lockcheck/internal/sys/shell"
 )
 
 // event is a line of a log. It takes 32 bytes, because all events are in memory to be sorted.

@@ -7,9 +7,9 @@ import (
 	"regexp"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/internal/logs/rows"
 	"github.com/lockcheck/lockcheck/internal/logs/stream"
-	"github.com/lockcheck/lockcheck/internal/verdict"
 )
 
 // readHistory reads a file that lockcheck or Jepsen wrote, in the order of its lines. It returns nil

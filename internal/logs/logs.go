@@ -15,9 +15,9 @@ import (
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/checker/models"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/internal/logs/notation"
 	"github.com/lockcheck/lockcheck/internal/logs/stream"
-	"github.com/lockcheck/lockcheck/internal/verdict"
 )
 
 // Limits of what Open reads, besides history.MaxLine, stream.MaxSize and rows.MaxDepth.

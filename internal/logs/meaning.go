@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lockcheck/lockcheck/internal/shell"
+	"github.com/lockcheck/lockcheck/internal/sys/shell"
 )
 
 // readWords sets the operation and the phase of a client's event. It reports false for a row that is

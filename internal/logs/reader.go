@@ -14,11 +14,11 @@ import (
 	"unicode/utf8"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/internal/logs/rows"
 	"github.com/lockcheck/lockcheck/internal/logs/stream"
-	"github.com/lockcheck/lockcheck/internal/secret"
-	"github.com/lockcheck/lockcheck/internal/shell"
-	"github.com/lockcheck/lockcheck/internal/verdict"
+	"github.com/lockcheck/lockcheck/internal/sys/secret"
+	"github.com/lockcheck/lockcheck/internal/sys/shell"
 	"github.com/lockcheck/lockcheck/reports"
 )
 

@@ -8,8 +8,8 @@ import (
 	"runtime/debug"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/internal/logs/stream"
-	"github.com/lockcheck/lockcheck/internal/verdict"
 )
 
 // longestLog is the longest time from the first event to the last, in nanoseconds: 36 years.

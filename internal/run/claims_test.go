@@ -3,8 +3,8 @@ package run_test
 import (
 	"testing"
 
+	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/internal/servers"
-	"github.com/lockcheck/lockcheck/internal/verdict"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/checker"
-	"github.com/lockcheck/lockcheck/internal/endpoints"
-	"github.com/lockcheck/lockcheck/internal/execstop/stoptest"
+	"github.com/lockcheck/lockcheck/internal/config/endpoints"
 	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/internal/sys/execstop/stoptest"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/story"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario/player"
 	"github.com/lockcheck/lockcheck/nemesis"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -70,7 +70,7 @@ func TestSchedulesAreScenarios(t *testing.T) {
 		if err != nil || !reflect.DeepEqual(again.Nemesis, d.Nemesis) || len(d.Nemesis) < leastEntries {
 			t.Fatalf("seed %d: %v in\n%s", seed, err, d.Source)
 		}
-		if err := story.CheckParams(d, spec.TTL); err != nil {
+		if err := player.CheckParams(d, spec.TTL); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
 		}
 		for _, i := range d.Nemesis {

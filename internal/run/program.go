@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/copies"
-	"github.com/lockcheck/lockcheck/internal/program"
+	"github.com/lockcheck/lockcheck/internal/config/program"
+	"github.com/lockcheck/lockcheck/internal/kinds/programs/copies"
+	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/stage"
-	"github.com/lockcheck/lockcheck/internal/worklog"
 )
 
 // ForProgram returns the spec with a whole program in place of clients. c must be valid.

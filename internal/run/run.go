@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/copies"
-	"github.com/lockcheck/lockcheck/internal/moves"
+	"github.com/lockcheck/lockcheck/internal/kinds/programs/copies"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario/player"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/stage"
-	"github.com/lockcheck/lockcheck/internal/story"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -95,11 +95,11 @@ func (r *record) play(ctx context.Context, on stage.Platform) error {
 		if len(r.scenario.Moves) > 0 {
 			return moves.Play(ctx, s, r.scenario)
 		}
-		in := story.Setting{Stage: s, Scenario: r.scenario, Lease: o.TTL, Bound: boundOf(r.scenario, o), Seed: o.Seed, Events: r.events}
+		in := player.Setting{Stage: s, Scenario: r.scenario, Lease: o.TTL, Bound: boundOf(r.scenario, o), Seed: o.Seed, Events: r.events}
 		for _, a := range s.Actors() {
 			in.Actors = append(in.Actors, a)
 		}
-		return story.Play(ctx, in)
+		return player.Play(ctx, in)
 	})
 	r.summary.Duration, r.summary.Versions = time.Since(began), report.Versions
 	maps.Copy(r.summary.Versions, o.Libraries)

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/lockcheck/lockcheck/internal/client"
-	"github.com/lockcheck/lockcheck/internal/moves"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
 )
 
 // learnt returns the lock that the trace of the opening shows. A lock that outlives its lease

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/verdict"
+	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 )
 
 // pace limits the number of stories in progress, so that they do not overload the machine. The

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/checker"
-	"github.com/lockcheck/lockcheck/internal/copies"
-	"github.com/lockcheck/lockcheck/internal/verdict"
-	"github.com/lockcheck/lockcheck/internal/worklog"
+	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/kinds/programs/copies"
+	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/reports"
 )
 

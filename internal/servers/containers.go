@@ -4,7 +4,7 @@ import (
 	"context"
 	"os/exec"
 
-	"github.com/lockcheck/lockcheck/internal/execstop"
+	"github.com/lockcheck/lockcheck/internal/sys/execstop"
 )
 
 // Containers runs the servers and clients of one run as containers.

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/execstop"
+	"github.com/lockcheck/lockcheck/internal/sys/execstop"
 )
 
 // Check is the result for one thing that runs may need.

@@ -6,7 +6,7 @@ import (
 	"os"
 	"os/exec"
 
-	"github.com/lockcheck/lockcheck/internal/selfexec"
+	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 )
 
 // Embedded is the path of programs that are built into this one.

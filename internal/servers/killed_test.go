@@ -13,9 +13,9 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/lockcheck/lockcheck/internal/selfexec"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
+	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 )
 
 // left is what a test's harness would leave behind.

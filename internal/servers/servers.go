@@ -21,8 +21,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/execstop"
-	"github.com/lockcheck/lockcheck/internal/guard"
+	"github.com/lockcheck/lockcheck/internal/sys/execstop"
+	"github.com/lockcheck/lockcheck/internal/sys/guard"
 )
 
 // startLimit is how long servers may take to start, even if the context allows more.

@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/selfexec"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	_ "github.com/lockcheck/lockcheck/internal/servers/all"
 	_ "github.com/lockcheck/lockcheck/internal/servers/etcd/embedded"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
+	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 )
 
 func TestMain(m *testing.M) {

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/registry"
+	"github.com/lockcheck/lockcheck/internal/sys/registry"
 )
 
 // Software is a kind of server, with everything that is particular to it. This

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/verdict"
+	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 )
 
 // Actor returns the actor with a name, or nil. It is another one after StartAgain.

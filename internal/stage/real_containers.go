@@ -5,8 +5,8 @@ import (
 	"net"
 	"net/netip"
 
+	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/internal/servers"
-	"github.com/lockcheck/lockcheck/internal/verdict"
 )
 
 // contain makes the proxies reachable from containers.

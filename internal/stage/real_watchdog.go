@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/verdict"
+	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 )
 
 // watchdog detects two kinds of disturbances of the run's timing. This process may not have

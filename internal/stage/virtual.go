@@ -16,9 +16,9 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
-	"github.com/lockcheck/lockcheck/internal/memnet"
-	"github.com/lockcheck/lockcheck/internal/verdict"
+	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/internal/virtual"
+	"github.com/lockcheck/lockcheck/internal/virtual/memnet"
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/client"
-	"github.com/lockcheck/lockcheck/internal/memnet"
+	"github.com/lockcheck/lockcheck/internal/virtual/memnet"
 	"github.com/lockcheck/lockcheck/nemesis"
 )
 

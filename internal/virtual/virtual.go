@@ -7,7 +7,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/registry"
+	"github.com/lockcheck/lockcheck/internal/sys/registry"
 )
 
 // Lack is something that a client has asked for, and that a server in virtual time does not

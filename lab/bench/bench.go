@@ -14,7 +14,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/guard"
+	"github.com/lockcheck/lockcheck/internal/sys/guard"
 )
 
 // Subject is what to measure: a lock, and optionally a write under it.

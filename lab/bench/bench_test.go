@@ -11,8 +11,8 @@ import (
 
 	_ "github.com/lockcheck/lockcheck/backends/memory"
 	_ "github.com/lockcheck/lockcheck/backends/redis"
-	"github.com/lockcheck/lockcheck/internal/guard/guardtest"
-	"github.com/lockcheck/lockcheck/internal/selfexec"
+	"github.com/lockcheck/lockcheck/internal/sys/guard/guardtest"
+	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 	"github.com/lockcheck/lockcheck/lab/bench"
 )
 

@@ -17,7 +17,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/client"
-	"github.com/lockcheck/lockcheck/internal/selfexec"
+	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 )
 
 // Mutant is a lock client with one flaw, or with none. The kinds of failure are:

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/sleep"
+	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 )
 
 // watchdog renews a grant in the background. It ends the hold when the service reports the

@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	_ "github.com/lockcheck/lockcheck/backends/all"
-	"github.com/lockcheck/lockcheck/internal/selfexec"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 	"github.com/lockcheck/lockcheck/lab/trackrecord"
 	"github.com/lockcheck/lockcheck/scenarios"
 )

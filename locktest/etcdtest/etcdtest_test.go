@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/guard/guardtest"
+	"github.com/lockcheck/lockcheck/internal/sys/guard/guardtest"
 	"github.com/lockcheck/lockcheck/locktest"
 	"github.com/lockcheck/lockcheck/locktest/etcdtest"
 )

@@ -3,7 +3,7 @@
 // affects neither the machine's clock nor other processes.
 //
 // A process that is started with a [Control] as a patch (see
-// [github.com/lockcheck/lockcheck/internal/execstop]) finds our functions where
+// [github.com/lockcheck/lockcheck/internal/sys/execstop]) finds our functions where
 // it looks up the vDSO's clock_gettime, gettimeofday and time. They call the
 // kernel's functions and convert the result according to a memory page shared
 // with the Control. Everything that the process forks shares the clock.

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/lockcheck/lockcheck/internal/execstop"
+	"github.com/lockcheck/lockcheck/internal/sys/execstop"
 )
 
 //go:generate sh -c "as -o clock.o clock_amd64.S && objcopy -O binary -j .text clock.o clock_amd64.bin; rm -f clock.o"

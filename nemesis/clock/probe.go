@@ -12,8 +12,8 @@ import (
 	"time"
 	_ "unsafe" // for go:linkname
 
-	"github.com/lockcheck/lockcheck/internal/execstop"
-	"github.com/lockcheck/lockcheck/internal/selfexec"
+	"github.com/lockcheck/lockcheck/internal/sys/execstop"
+	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 )
 
 // probeRole is the role of a process that reports its clocks and the true time.

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/lockcheck/lockcheck/internal/execstop"
+	"github.com/lockcheck/lockcheck/internal/sys/execstop"
 )
 
 // New returns a control of a healthy disk. The caller must close it.

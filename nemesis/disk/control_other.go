@@ -7,7 +7,7 @@ import (
 	"os"
 	"runtime"
 
-	"github.com/lockcheck/lockcheck/internal/execstop"
+	"github.com/lockcheck/lockcheck/internal/sys/execstop"
 )
 
 // Available returns an error, since this platform is not supported.

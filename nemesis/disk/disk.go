@@ -3,7 +3,7 @@
 // affects no other processes.
 //
 // A process that is started with a [Control] as a patch (see
-// [github.com/lockcheck/lockcheck/internal/execstop]) has a seccomp filter,
+// [github.com/lockcheck/lockcheck/internal/sys/execstop]) has a seccomp filter,
 // which passes certain system calls to this program. This program lets each
 // call continue at once or later, or answers it with an error. The filter also
 // applies to everything that the process forks and executes.

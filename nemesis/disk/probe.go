@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/execstop"
-	"github.com/lockcheck/lockcheck/internal/selfexec"
+	"github.com/lockcheck/lockcheck/internal/sys/execstop"
+	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 )
 
 // probeRole is the role of a process that writes and syncs a file and reports the results.

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/guard"
-	"github.com/lockcheck/lockcheck/internal/selfexec"
+	"github.com/lockcheck/lockcheck/internal/sys/guard"
+	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 )
 
 const burnerRole = "burner"

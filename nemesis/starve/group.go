@@ -16,7 +16,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/lockcheck/lockcheck/internal/guard"
+	"github.com/lockcheck/lockcheck/internal/sys/guard"
 )
 
 // Group is a control group for a fault, of version 1 or 2. It is removed when

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/guard"
-	"github.com/lockcheck/lockcheck/internal/selfexec"
+	"github.com/lockcheck/lockcheck/internal/sys/guard"
+	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 )
 
 func TestMain(m *testing.M) {

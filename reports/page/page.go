@@ -27,8 +27,8 @@ import (
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/theme"
-	"github.com/lockcheck/lockcheck/internal/worklog"
+	"github.com/lockcheck/lockcheck/internal/present/theme"
+	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/reports/plot"
 )

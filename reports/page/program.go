@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/lockcheck/lockcheck/checker"
-	"github.com/lockcheck/lockcheck/internal/worklog"
+	"github.com/lockcheck/lockcheck/internal/record/worklog"
 )
 
 // Values of Period.End for the two kinds of bars of a program.

@@ -11,7 +11,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/lockcheck/lockcheck/checker"
-	"github.com/lockcheck/lockcheck/internal/summary"
+	"github.com/lockcheck/lockcheck/internal/present/summary"
 	"github.com/lockcheck/lockcheck/reports"
 )
 

@@ -20,7 +20,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/client/protocolcheck"
-	"github.com/lockcheck/lockcheck/internal/selfexec"
+	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 )
 
 func init() { selfexec.Register("adapter", adapter) }

@@ -12,7 +12,7 @@ import (
 	_ "github.com/lockcheck/lockcheck/backends/redis"
 	_ "github.com/lockcheck/lockcheck/backends/redlock"
 	"github.com/lockcheck/lockcheck/internal/client/protocolcheck"
-	"github.com/lockcheck/lockcheck/internal/selfexec"
+	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 )
 
 // The built-in clients state their capabilities correctly. One serves several actors, one keeps

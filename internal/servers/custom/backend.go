@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/settings"
+	"github.com/lockcheck/lockcheck/internal/config/settings"
 )
 
 // Name is the name of the backend and of the software that stand for the user's servers.

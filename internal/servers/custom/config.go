@@ -11,10 +11,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/address"
-	"github.com/lockcheck/lockcheck/internal/secret"
-	"github.com/lockcheck/lockcheck/internal/settings"
-	"github.com/lockcheck/lockcheck/internal/shell"
+	"github.com/lockcheck/lockcheck/internal/config/settings"
+	"github.com/lockcheck/lockcheck/internal/servers/address"
+	"github.com/lockcheck/lockcheck/internal/sys/secret"
+	"github.com/lockcheck/lockcheck/internal/sys/shell"
 )
 
 // Config describes a server of the user's. [Config.fields] explains what users set.

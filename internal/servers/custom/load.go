@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/lockcheck/lockcheck/internal/settings"
+	"github.com/lockcheck/lockcheck/internal/config/settings"
 )
 
 // Field is the name of the flag, and of the field in lockcheck.yaml, that describes a server.

@@ -13,9 +13,9 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/lockcheck/lockcheck/internal/config/settings"
 	"github.com/lockcheck/lockcheck/internal/servers"
-	"github.com/lockcheck/lockcheck/internal/settings"
-	"github.com/lockcheck/lockcheck/internal/shell"
+	"github.com/lockcheck/lockcheck/internal/sys/shell"
 )
 
 // descriptionOption is the option of a server that holds its Config, as JSON.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lockcheck/lockcheck/internal/safename"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/sys/safename"
 )
 
 // workerLabel marks an image whose entry point is "lockcheck worker", which needs the name of a backend.

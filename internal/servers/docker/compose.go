@@ -21,8 +21,8 @@ import (
 	"go.yaml.in/yaml/v3"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/lockcheck/lockcheck/internal/keeper"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/servers/keeper"
 )
 
 // composeFile is the part of compose's format that a run needs.

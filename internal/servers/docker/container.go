@@ -10,8 +10,8 @@ import (
 	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
 
-	"github.com/lockcheck/lockcheck/internal/keeper"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/servers/keeper"
 )
 
 // serverContainer implements [servers.ServerContainer]. The server's data folder is a volume.

@@ -16,10 +16,10 @@ import (
 
 	"github.com/moby/moby/client"
 
-	"github.com/lockcheck/lockcheck/internal/execstop"
-	"github.com/lockcheck/lockcheck/internal/guard"
-	"github.com/lockcheck/lockcheck/internal/keeper"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/servers/keeper"
+	"github.com/lockcheck/lockcheck/internal/sys/execstop"
+	"github.com/lockcheck/lockcheck/internal/sys/guard"
 )
 
 // Paths in a container that the keeper needs. All are mounted read-only.

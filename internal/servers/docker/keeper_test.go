@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/keeper"
+	"github.com/lockcheck/lockcheck/internal/servers/keeper"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 )
 

@@ -23,7 +23,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/kubeclient"
+	"github.com/lockcheck/lockcheck/internal/client/kubeclient"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	_ "github.com/lockcheck/lockcheck/internal/servers/etcd" // its store
 )

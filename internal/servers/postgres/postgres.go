@@ -20,9 +20,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lockcheck/lockcheck/internal/guard"
-	"github.com/lockcheck/lockcheck/internal/pgconfig"
+	"github.com/lockcheck/lockcheck/internal/client/pgconfig"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/sys/guard"
 )
 
 // A postgres server gets its settings from its options. It calls fsync only if it may

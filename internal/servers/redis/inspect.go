@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/address"
+	"github.com/lockcheck/lockcheck/internal/servers/address"
 )
 
 // MasterParameter is the parameter of a Sentinel's URL that names the primary.

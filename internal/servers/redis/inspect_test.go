@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/execstop/stoptest"
+	"github.com/lockcheck/lockcheck/internal/sys/execstop/stoptest"
 )
 
 func TestAClusterIsRefusedWhateverTheUserMaySend(t *testing.T) {

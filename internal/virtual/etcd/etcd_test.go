@@ -10,9 +10,9 @@ import (
 	"go.etcd.io/etcd/client/v3/concurrency"
 
 	"github.com/lockcheck/lockcheck/backends/etcd"
-	"github.com/lockcheck/lockcheck/internal/memnet"
 	"github.com/lockcheck/lockcheck/internal/virtual"
 	_ "github.com/lockcheck/lockcheck/internal/virtual/etcd"
+	"github.com/lockcheck/lockcheck/internal/virtual/memnet"
 )
 
 func TestLeaseEnds(t *testing.T) {

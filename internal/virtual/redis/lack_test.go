@@ -8,9 +8,9 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/lockcheck/lockcheck/internal/memnet"
 	"github.com/lockcheck/lockcheck/internal/virtual"
 	"github.com/lockcheck/lockcheck/internal/virtual/bubble"
+	"github.com/lockcheck/lockcheck/internal/virtual/memnet"
 )
 
 func TestWhatTheServerLacksFailsTheRun(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/lockcheck/lockcheck/internal/memnet"
 	"github.com/lockcheck/lockcheck/internal/virtual"
+	"github.com/lockcheck/lockcheck/internal/virtual/memnet"
 	_ "github.com/lockcheck/lockcheck/internal/virtual/redis"
 )
 

@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/memnet"
 	"github.com/lockcheck/lockcheck/internal/virtual"
+	"github.com/lockcheck/lockcheck/internal/virtual/memnet"
 )
 
 // A promoted replica has what the primary had a moment before, with the same ends of leases.

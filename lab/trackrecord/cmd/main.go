@@ -13,8 +13,8 @@ import (
 	"strings"
 
 	_ "github.com/lockcheck/lockcheck/backends/all"
-	"github.com/lockcheck/lockcheck/internal/selfexec"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 	"github.com/lockcheck/lockcheck/lab/trackrecord"
 )
 

@@ -9,7 +9,7 @@ import (
 	_ "github.com/lockcheck/lockcheck/backends/redis"
 	_ "github.com/lockcheck/lockcheck/backends/redlock"
 	_ "github.com/lockcheck/lockcheck/internal/client" // registers the role worker
-	"github.com/lockcheck/lockcheck/internal/selfexec"
+	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 )
 
 func main() {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/catalog"
+	"github.com/lockcheck/lockcheck/internal/servers/catalog"
 	"github.com/lockcheck/lockcheck/locktest"
 )
 

@@ -18,7 +18,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/lockcheck/lockcheck/internal/selfexec"
+	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 )
 
 // Net is the network of one run. Its methods may be called concurrently.

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/sleep"
+	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/memnet"
+	"github.com/lockcheck/lockcheck/internal/virtual/memnet"
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
 )
 

@@ -1,0 +1,181 @@
+package program
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/config/settings"
+	"github.com/lockcheck/lockcheck/internal/record/worklog"
+	"github.com/lockcheck/lockcheck/internal/servers/custom"
+	"github.com/lockcheck/lockcheck/internal/sys/registry"
+)
+
+// noServer is the backend for a lock that needs no server, such as a file lock.
+const noServer = "memory"
+
+// Check completes the description, and returns all mistakes in it. Each names its flag, or its file and line.
+func (c *Config) Check() error {
+	var errs []error
+	wrong := func(field string, err error) {
+		if err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", c.place(field), err))
+		}
+	}
+	if len(c.Command) == 0 || c.Command[0] == "" {
+		return errors.New("which program? Put its command after --, or describe it in " + settings.FileName)
+	}
+	if c.Server != nil && c.Backend != "" && c.Backend != custom.Name {
+		return fmt.Errorf("%s: it cannot be combined with %s, which describes the lock's server too", c.place(BackendField), custom.Field)
+	}
+	if c.Server != nil {
+		c.Backend = custom.Name
+	}
+	if c.Backend == "" {
+		return errors.New("which server does the program lock on? Name it with --backend, for example redis, etcd or postgres, or give its command with --server. If the lock needs no server, use --backend " + noServer)
+	}
+	if c.Server != nil {
+		errs = append(errs, c.Server.Complete(c.Nodes))
+	} else {
+		wrong(BackendField, c.checkBackend())
+	}
+	wrong("data", c.checkData())
+	for _, f := range c.Fields() {
+		wrong(f.Name, c.checkField(f))
+	}
+	for _, pattern := range [][2]string{{"work", c.Work}, {"idle", c.Idle}, {"ready", c.Ready}} {
+		if re, err := regexp.Compile(pattern[1]); err != nil {
+			wrong(pattern[0], err)
+		} else if pattern[1] != "" && re.MatchString("") {
+			wrong(pattern[0], fmt.Errorf("%q matches every line: name the text that such lines have", pattern[1]))
+		}
+	}
+	sources := len(slices.DeleteFunc([]bool{c.Uses(Payload), c.Probe != "", c.Work != ""}, func(given bool) bool { return !given }))
+	switch {
+	case c.TTL < 0:
+		wrong("ttl", errors.New("cannot be negative"))
+	case c.Timeout <= 0:
+		wrong("timeout", errors.New("must be longer than 0s"))
+	case c.Parallel < 0:
+		wrong("parallel", errors.New("cannot be negative"))
+	case c.Parallel > MaxParallel:
+		wrong("parallel", fmt.Errorf("%d is above the limit of %d", c.Parallel, MaxParallel))
+	case c.Idle != "" && c.Work == "":
+		wrong("idle", errors.New("it needs --work, because it marks the end of the work that --work shows"))
+	case sources > 1:
+		errs = append(errs, errors.New("choose one of {payload}, --probe and --work to show that a copy works"))
+	case sources == 0 && !c.Once && errors.Join(errs...) == nil:
+		errs = append(errs, errors.New("nothing would show that a copy works: let the program run {payload} under its lock, or add --probe or --work. If it does its job and ends, add --once"))
+	}
+	return errors.Join(errs...)
+}
+
+// place names a field for messages.
+func (c *Config) place(field string) string {
+	if field == CommandField {
+		return cmp.Or(c.places[field], "the command")
+	}
+	return cmp.Or(c.places[field], "--"+field)
+}
+
+func (c *Config) checkBackend() error {
+	b, err := custom.FindBackend(c.Backend, nil)
+	if err == nil && c.Nodes != 0 && !slices.Contains(b.Nodes, c.Nodes) && c.Nodes != len(b.Servers(backends.Options{})) {
+		return fmt.Errorf("%s cannot have %d servers: leave out nodes", c.Backend, c.Nodes)
+	}
+	return err
+}
+
+func (c *Config) checkData() error {
+	if c.Data == "" {
+		return nil
+	}
+	_, err := c.DataServer()
+	return err
+}
+
+// DataServer returns the second server, which must have been asked for.
+func (c *Config) DataServer() (backends.Server, error) {
+	b, err := custom.FindBackend(c.Data, nil)
+	if err != nil {
+		return backends.Server{}, err
+	}
+	servers := b.Servers(backends.Options{Nodes: fewest(b)})
+	if len(servers) != 1 || c.Data == noServer {
+		return backends.Server{}, fmt.Errorf("%s is not a single server: choose one such as postgres or redis", c.Data)
+	}
+	return servers[0], nil
+}
+
+// Lock returns the backend with the lock's servers, under the name that the user chose, and the
+// value for backends.Options.Nodes.
+func (c *Config) Lock() (_ backends.Backend, nodes int, err error) {
+	b, err := custom.FindBackend(c.Backend, c.Server)
+	b.Name = c.Backend
+	return b, cmp.Or(c.Nodes, fewest(b)), err
+}
+
+// fewest returns 1 if a cluster can have a single member, and otherwise 0 for the default.
+func fewest(b backends.Backend) int {
+	if slices.Contains(b.Nodes, 1) {
+		return 1
+	}
+	return 0
+}
+
+// checkField checks the entries of a list, and the placeholders of a command.
+func (c *Config) checkField(f settings.Field) error {
+	switch f.Name {
+	case CommandField:
+		return c.checkPlaceholders(f.Name, c.Command...)
+	case EnvField:
+		if err := (settings.Variables{To: &c.Env}).Check(); err != nil {
+			return err
+		}
+		return c.checkPlaceholders(f.Name, c.Env...)
+	case FaultsField:
+		for _, word := range c.Faults {
+			if err := registry.OneOf("fault", worklog.FaultWord(word), worklog.FaultWords()); err != nil {
+				return err
+			}
+		}
+	}
+	if script := c.scripts()[f.Name]; script != nil {
+		return c.checkPlaceholders(f.Name, *script)
+	}
+	return nil
+}
+
+func (c *Config) checkPlaceholders(field string, texts ...string) error {
+	some := []backends.Endpoint{{}}
+	ofLock, ofData := slices.Sorted(maps.Keys(ServerValues(some, nil))), slices.Sorted(maps.Keys(ServerValues(nil, some)))
+	ofCopy := []string{Copy}
+	for n := 1; n <= FreePorts; n++ {
+		ofCopy = append(ofCopy, FreePort(n))
+	}
+	ofProgram := field == CommandField || field == EnvField
+	for _, name := range settings.Placeholders(texts...) {
+		switch {
+		case slices.Contains(ofLock, name) && c.Backend == noServer:
+			return fmt.Errorf("{%s} needs a server: choose another backend than %s", name, noServer)
+		case slices.Contains(ofData, name) && c.Data == "":
+			return fmt.Errorf("{%s} needs a second server: choose it with --data", name)
+		case name == Payload && !ofProgram:
+			return fmt.Errorf("only the program can run {%s}: pass it in an argument or in --env", name)
+		case slices.Contains(ofCopy, name) && !ofProgram && field != "probe":
+			return fmt.Errorf("{%s} belongs to one copy, but this command runs once for both: name the copies as A and B", name)
+		case !slices.Contains(slices.Concat(ofLock, ofData, ofCopy, []string{Dir, Payload}), name):
+			known := slices.Concat([]string{Payload, Dir, Copy, FreePort(1)}, ofLock)
+			if strings.Contains(name, ".") {
+				known = ofData
+			}
+			return settings.UnknownPlaceholder(name, known)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,157 @@
+// Package program describes the test of a whole program: its command, its servers, and how to
+// tell that it works. Flags and the file lockcheck.yaml fill the same description.
+package program
+
+import (
+	"cmp"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/config/settings"
+	"github.com/lockcheck/lockcheck/internal/record/worklog"
+	"github.com/lockcheck/lockcheck/internal/servers/custom"
+	"github.com/lockcheck/lockcheck/internal/sys/secret"
+	"github.com/lockcheck/lockcheck/internal/sys/shell"
+)
+
+// Config describes the test of a program. [Config.Fields] explains the fields that users set.
+type Config struct {
+	Command []string `json:"command"`
+	Env     []string `json:"env,omitempty"` // NAME=VALUE; later entries win
+	Dir     string   `json:"dir"`           // in which all commands run
+	Name    string   `json:"name,omitempty"`
+
+	Backend string         `json:"backend"`
+	Server  *custom.Config `json:"-"` // instead of a backend; run.Spec stores it
+	Data    string         `json:"data,omitempty"`
+	Nodes   int            `json:"nodes,omitempty"`
+	TTL     time.Duration  `json:"ttl_ns,omitempty"` // 0 for a lock without a lease
+	Once    bool           `json:"once,omitempty"`
+
+	Setup     string `json:"setup,omitempty"`
+	Invariant string `json:"invariant,omitempty"`
+	Load      string `json:"load,omitempty"`
+	Probe     string `json:"probe,omitempty"`
+	Work      string `json:"work,omitempty"`
+	Idle      string `json:"idle,omitempty"`
+	Ready     string `json:"ready,omitempty"`
+
+	Faults   []string      `json:"faults,omitempty"` // nil means all
+	Timeout  time.Duration `json:"timeout_ns"`
+	Parallel int           `json:"parallel,omitempty"`
+
+	Learnt Learnt `json:"learnt,omitzero"`
+
+	places map[string]string // file and line of each field that a file has set
+}
+
+// Learnt is what the program showed when it ran alone.
+type Learnt struct {
+	Takes      time.Duration `json:"takes_ns"`              // until it ends or, for a daemon, until it works
+	WorksAgain bool          `json:"works_again,omitempty"` // a second run works too, instead of finding nothing to do
+	// LocksAgain says that the requests of a second run show no refusal of the lock.
+	LocksAgain bool `json:"locks_again,omitempty"`
+}
+
+// DefaultTimeout is the usual value of Config.Timeout.
+const DefaultTimeout = time.Minute
+
+// MaxParallel limits the stories, or the runs of scenarios, that take place at the same time.
+const MaxParallel = 10_000
+
+// Names of fields.
+const (
+	CommandField = settings.ProgramField
+	EnvField     = "env"
+	BackendField = "backend"
+	FaultsField  = "faults"
+)
+
+// Fields lists what users can set.
+func (c *Config) Fields() []settings.Field {
+	script := func(text string) ([]string, error) { return shell.Script(text), nil }
+	words := func(text string) ([]string, error) { return strings.Fields(strings.ReplaceAll(text, ",", " ")), nil }
+	return []settings.Field{
+		{Name: CommandField, Doc: "the program: a list of arguments, or a shell script", Value: settings.List{To: &c.Command, Split: script}, Command: true},
+		{Name: EnvField, Doc: "set a variable in the program's environment, as NAME=VALUE; may be given several times", Value: settings.Variables{To: &c.Env}},
+		{Name: "name", Doc: "name of the program in reports and baselines (default: its first word)", Value: &c.Name},
+		{Name: BackendField, Doc: "server of the lock, such as redis, etcd or postgres; memory for a lock without a server", Value: &c.Backend},
+		custom.FieldFor(&c.Server),
+		{Name: "data", Doc: "second server, for the program's data, such as postgres", Value: &c.Data},
+		{Name: "nodes", Doc: "number of the lock's servers (default: as few as the backend allows)", Value: &c.Nodes},
+		{Name: "ttl", Doc: "lease that the program uses (default: its lock has none)", Value: &c.TTL},
+		{Name: "once", Doc: "the program does its job and ends, unlike a daemon", Value: &c.Once},
+		{Name: "setup", Doc: "shell command that prepares the data before each story", Value: &c.Setup, Command: true},
+		{Name: "invariant", Doc: "shell command that checks the data after each story, and fails if it is wrong", Value: &c.Invariant, Command: true},
+		{Name: "load", Doc: "shell command that gives a daemon something to do; it is repeated", Value: &c.Load, Command: true},
+		{Name: "probe", Doc: "shell command that uses one copy, and succeeds only if that copy works", Value: &c.Probe, Command: true},
+		{Name: "work", Doc: "regular expression for the log lines that a copy prints again and again while it works", Value: &c.Work},
+		{Name: "idle", Doc: "regular expression for the log line after which a copy may free its lock", Value: &c.Idle},
+		{Name: "ready", Doc: "regular expression for the log line of a daemon that waits for the lock", Value: &c.Ready},
+		{Name: FaultsField, Doc: "faults to try: " + strings.Join(worklog.FaultWords(), ", ") + " (default: all)", Value: settings.List{To: &c.Faults, Split: words}},
+		{Name: "timeout", Doc: "time limit of each command, and for a daemon to begin its work", Value: &c.Timeout},
+		{Name: "parallel", Doc: "number of stories at the same time (default: three per processor)", Value: &c.Parallel},
+	}
+}
+
+// Evidence returns what shows that a copy works: one of the sources of package worklog, or "".
+func (c *Config) Evidence() string {
+	switch {
+	case c.Uses(Payload):
+		return worklog.ByPayload
+	case c.Probe != "":
+		return worklog.ByProbe
+	case c.Work != "":
+		return worklog.ByLog
+	}
+	return ""
+}
+
+// Lasts reports whether a copy keeps working until the story stops it, as a daemon or a payload does.
+func (c *Config) Lasts() bool { return !c.Once || c.Evidence() == worklog.ByPayload }
+
+// Tries reports whether the user wants a fault, given by its kind.
+func (c *Config) Tries(kind string) bool {
+	return c.Faults == nil || slices.ContainsFunc(c.Faults, func(word string) bool { return word == kind || word == worklog.FaultWord(kind) })
+}
+
+var notInNames = regexp.MustCompile(`[^a-z0-9]+`)
+
+// Title returns the program's name, in the form of a scenario's.
+func (c *Config) Title() string {
+	first := filepath.Base(c.Command[0])
+	if c.Command[0] == shell.Script("")[0] {
+		first = ""
+	}
+	const longest = 60
+	name := notInNames.ReplaceAllString(strings.ToLower(cmp.Or(c.Name, first)), "-")
+	return cmp.Or(strings.Trim(name[:min(len(name), longest)], "-"), "program")
+}
+
+// scripts returns the shell commands, by field.
+func (c *Config) scripts() map[string]*string {
+	return map[string]*string{"setup": &c.Setup, "invariant": &c.Invariant, "load": &c.Load, "probe": &c.Probe}
+}
+
+// Texts returns the arguments of all commands, which may contain placeholders and secrets.
+func (c *Config) Texts() []string {
+	all := slices.Clone(c.Command)
+	for _, name := range slices.Sorted(maps.Keys(c.scripts())) {
+		all = append(all, shell.Script(*c.scripts()[name])...)
+	}
+	return all
+}
+
+// Masked returns a copy without secrets. known must include the secrets in c.Texts and c.Env.
+func (c *Config) Masked(known secret.Set) *Config {
+	masked := *c
+	masked.Command, masked.Env = known.HideArgs(c.Command), known.HideArgs(c.Env)
+	for _, script := range masked.scripts() {
+		*script = known.HideScript(*script)
+	}
+	return &masked
+}

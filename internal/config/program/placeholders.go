@@ -1,0 +1,88 @@
+package program
+
+import (
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/config/settings"
+)
+
+// Placeholders that do not describe a server.
+const (
+	Dir     = "dir"     // a new folder for each story
+	Copy    = "copy"    // A or B
+	Payload = "payload" // a command that works until the story ends it
+)
+
+// FreePorts is the number of free ports that each copy can have.
+const FreePorts = 9
+
+// FreePort returns the placeholder for a copy's nth free port, counted from 1.
+func FreePort(n int) string { return fmt.Sprint("port", n) }
+
+// dataPrefix begins the placeholders of the second server.
+const dataPrefix = "data."
+
+// Values has the text for each placeholder.
+type Values map[string]string
+
+// ServerValues returns the placeholders of the lock's servers and of the second server. Either list
+// may be empty. The placeholders in the singular describe the first server of a list.
+func ServerValues(lock, data []backends.Endpoint) Values {
+	v := Values{}
+	for prefix, servers := range map[string][]backends.Endpoint{"": lock, dataPrefix: data} {
+		var urls, addresses []string
+		for i, s := range servers {
+			u, err := url.Parse(s.URL)
+			if err != nil {
+				continue // lockcheck's own servers have valid addresses
+			}
+			urls, addresses = append(urls, s.URL), append(addresses, u.Host)
+			if i > 0 {
+				continue
+			}
+			password, _ := u.User.Password()
+			for name, value := range map[string]string{
+				"url": s.URL, "address": u.Host, "host": u.Hostname(), "port": u.Port(),
+				"user": u.User.Username(), "password": password, "database": strings.TrimPrefix(u.Path, "/"),
+			} {
+				v[prefix+name] = value
+			}
+		}
+		if len(servers) > 0 {
+			v[prefix+"urls"], v[prefix+"addresses"] = strings.Join(urls, ","), strings.Join(addresses, ",")
+		}
+	}
+	return v
+}
+
+// Variables returns the environment variables that every command gets, as NAME=VALUE.
+func (v Values) Variables() (all []string) {
+	for _, name := range []string{"url", dataPrefix + "url", Dir, Copy} {
+		if value, ok := v[name]; ok {
+			all = append(all, "LOCKCHECK_"+strings.ToUpper(strings.ReplaceAll(name, ".", "_"))+"="+value)
+		}
+	}
+	return all
+}
+
+// Expand replaces the placeholders in a text. ok is false if one of them has no value.
+func (v Values) Expand(text string) (_ string, ok bool) { return settings.Expand(text, v) }
+
+// ExpandAll expands several texts, and leaves out those with a placeholder that has no value.
+func (v Values) ExpandAll(texts []string) (all []string) {
+	for _, text := range texts {
+		if expanded, ok := v.Expand(text); ok {
+			all = append(all, expanded)
+		}
+	}
+	return all
+}
+
+// Uses reports whether a placeholder occurs anywhere.
+func (c *Config) Uses(name string) bool {
+	return slices.Contains(settings.Placeholders(slices.Concat(c.Texts(), c.Env)...), name)
+}

@@ -1,0 +1,85 @@
+package project
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/lockcheck/lockcheck/internal/config/settings"
+	"github.com/lockcheck/lockcheck/internal/sys/secret"
+	"github.com/lockcheck/lockcheck/internal/sys/shell"
+)
+
+// Build runs the field build, if there is one, in the file's folder. progress gets the command, and
+// output gets what the command prints. Secrets are masked in both.
+func (l *Lock) Build(ctx context.Context, progress, output io.Writer) error {
+	if l.build == "" {
+		return nil
+	}
+	if words, ok := shell.Split(l.build); ok && len(words) > 0 && isRuntime(words[0]) {
+		if err := Installed(words[0]); err != nil {
+			return l.wrong(buildField, err)
+		}
+	}
+	script, known := shell.Script(l.build), l.Secrets()
+	fmt.Fprintln(progress, "building:", known.HideScript(strings.TrimSpace(l.build)))
+	hidden, finish, err := known.Pipe(output)
+	if err != nil {
+		return err
+	}
+	defer finish()
+	defer hidden.Close()
+	cmd := exec.CommandContext(ctx, script[0], script[1:]...)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = l.dir(), hidden, hidden
+	if err := cmd.Run(); err != nil {
+		return l.wrong(buildField, fmt.Errorf("the command failed: %w", err))
+	}
+	return nil
+}
+
+// Secrets returns those in the file's commands and in the environment.
+func (l *Lock) Secrets() secret.Set {
+	texts := slices.Concat(shell.Script(l.build), l.client)
+	if l.Server != nil {
+		texts = append(texts, l.Server.Texts()...)
+	}
+	return secret.Find(texts, os.Environ())
+}
+
+// Client returns the client's command for the working folder: a word that names a file in the
+// file's folder becomes the path of that file. Call it after [Lock.Build].
+func (l *Lock) Client(ctx context.Context) ([]string, error) {
+	command := slices.Clone(l.client)
+	for i, word := range command {
+		isPath := strings.ContainsRune(word, filepath.Separator) && !filepath.IsAbs(word)
+		if i == 0 && isPath || i > 0 && l.exists(word) {
+			command[i] = l.path(word)
+		}
+	}
+	if err := Installed(command[0]); err != nil {
+		return nil, l.wrong(settings.ClientField, err)
+	}
+	command[0] = behindShim(ctx, command[0], l.dir())
+	return command, nil
+}
+
+// Written returns the client's command as the file has it.
+func (l *Lock) Written() []string { return slices.Clone(l.client) }
+
+// Builds reports whether [Lock.Build] builds the client with this command, which may be as written
+// or as [Lock.Client] returns it.
+func (l *Lock) Builds(ctx context.Context, command []string) bool {
+	if l.build == "" {
+		return false
+	}
+	if slices.Equal(command, l.client) {
+		return true
+	}
+	client, err := l.Client(ctx)
+	return err == nil && slices.Equal(command, client)
+}

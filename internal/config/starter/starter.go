@@ -1,0 +1,139 @@
+// Package starter writes the files with which a user begins: an adapter, a small correct lock or
+// job, and lockcheck.yaml.
+package starter
+
+import (
+	"bytes"
+	"embed"
+	"errors"
+	"fmt"
+	"path"
+
+	"github.com/lockcheck/lockcheck/clients"
+	"github.com/lockcheck/lockcheck/internal/config/settings"
+	"github.com/lockcheck/lockcheck/internal/sys/registry"
+)
+
+// Starter is the set of files for one language.
+type Starter struct {
+	Files []File
+	Edit  string   // path of the file in which users put their own lock or job
+	Needs []string // programs that must be installed
+}
+
+// File is one file of a starter.
+type File struct {
+	Path    string // from the folder of lockcheck.yaml
+	Purpose string
+	Text    []byte
+}
+
+// kinds are the starters, in the order in which help lists them. dir is the folder that gets the files.
+var kinds = []struct {
+	name string
+	make func(dir string) (Starter, error)
+}{
+	{"python", python}, {"node", node}, {"go", golang}, {"java", java}, {"shell", bash}, {"program", program},
+}
+
+// Names returns the names of all starters.
+func Names() (names []string) {
+	for _, k := range kinds {
+		names = append(names, k.name)
+	}
+	return names
+}
+
+// New returns the starter of that name, fitted to the folder dir. It writes nothing.
+func New(name, dir string) (Starter, error) {
+	for _, k := range kinds {
+		if k.name == name {
+			return k.make(dir)
+		}
+	}
+	return Starter{}, registry.OneOf("language", name, Names())
+}
+
+// lock describes the starter of a lock.
+type lock struct {
+	source, adapterSource string    // paths in package clients
+	path, adapterPath     string    // default: the names of the sources
+	imports               [2]string // how the source names the adapter, and how the written file does
+	build, client         string
+	needs                 []string
+}
+
+func python(string) (Starter, error) {
+	return lock{source: "python/my_lock.py", adapterSource: "python/adapter.py", client: "python3 my_lock.py", needs: []string{"python3"}}.starter()
+}
+
+// node writes files that end in .mjs, which are modules whatever a package.json says.
+func node(string) (Starter, error) {
+	return lock{
+		source: "node/my-lock.js", path: "my-lock.mjs", adapterSource: "node/adapter.js", adapterPath: "adapter.mjs",
+		imports: [2]string{"'./adapter.js'", "'./adapter.mjs'"}, client: "node my-lock.mjs", needs: []string{"node"},
+	}.starter()
+}
+
+// buildDir is the folder for what compilers write.
+const buildDir = "lockcheck-build"
+
+// java chooses the options with which a JVM starts fastest, because a suite starts hundreds.
+func java(string) (Starter, error) {
+	return lock{
+		source: "java/MyLock.java", adapterSource: "java/Adapter.java", needs: []string{"javac"},
+		build:  "javac -d " + buildDir + " Adapter.java MyLock.java",
+		client: "java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp " + buildDir + " MyLock",
+	}.starter()
+}
+
+func bash(string) (Starter, error) {
+	return lock{source: "shell/my-lock.sh", adapterSource: "shell/adapter.sh", client: "bash my-lock.sh", needs: []string{"bash"}}.starter()
+}
+
+func (l lock) starter() (Starter, error) {
+	if l.path == "" {
+		l.path, l.adapterPath = path.Base(l.source), path.Base(l.adapterSource)
+	}
+	text, errLock := clients.Source(l.source)
+	adapter, errAdapter := clients.Source(l.adapterSource)
+	return Starter{Edit: l.path, Needs: l.needs, Files: []File{
+		{l.path, "a small correct lock on etcd", bytes.Replace(text, []byte(l.imports[0]), []byte(l.imports[1]), 1)},
+		{l.adapterPath, "talks to lockcheck; it needs no change", adapter},
+		{settings.FileName, "says what to test, and on which servers", l.description()},
+	}}, errors.Join(errLock, errAdapter)
+}
+
+// description returns the text of lockcheck.yaml.
+func (l lock) description() []byte {
+	build := ""
+	if l.build != "" {
+		build = "# This shell command runs before each test.\nbuild: " + l.build + "\n"
+	}
+	return fmt.Appendf(nil, `# What "lockcheck run" tests. Flags override these fields. Paths are relative to this file.
+
+# The servers that lockcheck starts for your lock, such as redis, redlock or postgres-session:
+# "lockcheck list backends" shows all. etcd is built into lockcheck.
+backend: etcd
+# How many servers. Without this field, the backend decides: etcd has 3.
+nodes: 1
+%s# The program that takes and releases your lock. lockcheck starts it once for each client.
+client: %s
+# Names or files of scenarios. The suite ci generates hundreds of stories with faults.
+scenarios: [ci]
+# The lease that clients request. By default, it is short, so that the test ends soon.
+# ttl: 2s
+`, build, l.client)
+}
+
+//go:embed job
+var job embed.FS
+
+func program(string) (Starter, error) {
+	script, errScript := job.ReadFile("job/job.sh")
+	description, errDescription := job.ReadFile("job/" + settings.FileName)
+	return Starter{Edit: settings.FileName, Needs: []string{"curl"}, Files: []File{
+		{"job.sh", "a small correct job with a lock on etcd", script},
+		{settings.FileName, "says how to start the job, and how to check its data", description},
+	}}, errors.Join(errScript, errDescription)
+}

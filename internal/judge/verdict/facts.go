@@ -1,0 +1,282 @@
+package verdict
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/record/worklog"
+)
+
+// facts is what a history says about its run, besides the operations. Times are those of the
+// history.
+type facts struct {
+	Header
+	h           *history.History
+	program     *worklog.Log // nil unless the clients are copies of a whole program
+	lease       int64        // as requested
+	statesLease bool         // a grant has a lease
+
+	// clients has the capabilities by client. It is nil if the clients never started, and in
+	// histories from elsewhere. Evidence cannot be asked of those.
+	clients     map[string][]string
+	permits     int              // of a semaphore, 0 for other locks
+	traffic     map[string]int64 // nil if the run could not see it
+	faults      []fault          // ordered by from
+	firstEffect int64            // when the first fault had taken effect
+	ended       []history.Event  // of the clients that ended before they were closed
+	closings    []history.Event  // of all ends of clients, and of their new starts
+	sections    []*section       // ordered by the time of their grants
+	drift       float64
+	stall       int64
+	interrupted bool // the story was cut off
+	late        bool // see LateEvent
+
+	excuses map[string][]Excuse // by property
+
+	failures, doubts, missed, remarks, skipped []string
+}
+
+// fault is the time from the beginning of an injection until the fault was over.
+type fault struct {
+	kind     string
+	on       []string
+	from, to int64
+	mayKill  bool // it may end the clients among its targets
+}
+
+// section is what a client did with a lock, from the grant until its release.
+type section struct {
+	client string
+	grant  *history.Op
+	ops    []*history.Op // after the grant, including the release
+	end    int64         // when the release was invoked or the client ended; history.Never if neither happened
+	shared bool          // the client is a reader
+	nested int           // acquires after the grant that are not released yet
+}
+
+func read(h *history.History) *facts {
+	f := &facts{Header: HeaderOf(h), h: h, program: worklog.Read(h.Other), excuses: map[string][]Excuse{}}
+	f.lease = f.TTL * int64(time.Millisecond)
+	f.statesLease = slices.ContainsFunc(h.Terms, func(t history.Term) bool { return t.TTL > 0 })
+	complete := !slices.ContainsFunc(h.Other, isHeader)
+	for _, e := range h.Other {
+		switch e.Process {
+		case history.Harness:
+			complete = complete || e.F == EndEvent
+			f.readNote(e)
+		case history.Nemesis:
+			f.readFault(e)
+		}
+	}
+	if !complete {
+		f.interrupted = true
+		f.doubts = append(f.doubts, "the history ends before the run did: lockcheck was killed, or could not write")
+	}
+	if f.clients != nil {
+		f.readSections()
+	}
+	if (f.Moves || f.Messages) && f.program == nil {
+		f.deriveExcuses()
+	}
+	return f
+}
+
+// readNote reads an event of the harness. A value that cannot be read counts as missing.
+func (f *facts) readNote(e history.Event) {
+	switch e.F {
+	case ClientsEvent:
+		_ = json.Unmarshal(e.Value, &f.clients)
+	case TrafficEvent:
+		_ = json.Unmarshal(e.Value, &f.traffic)
+	case StallEvent:
+		_ = json.Unmarshal(e.Value, &f.stall)
+	case DriftEvent:
+		if json.Unmarshal(e.Value, &f.drift) == nil && e.Error != "" {
+			f.remarks = append(f.remarks, e.Error)
+		}
+	case ExcusedEvent:
+		excuse := Excuse{Unnoticeable: string(e.Value) == "true"} // the value may also be just this condition
+		_ = json.Unmarshal(e.Value, &excuse)
+		f.excuses[e.Key] = append(f.excuses[e.Key], excuse)
+	case history.Close:
+		f.closings = append(f.closings, e)
+		if e.Error != "" && len(e.Targets()) > 0 {
+			f.ended = append(f.ended, e)
+		}
+	case StartedEvent:
+		f.closings = append(f.closings, e)
+		on := e.Targets()
+		for i, x := range f.faults {
+			if x.mayKill && slices.ContainsFunc(x.on, func(name string) bool { return slices.Contains(on, name) }) {
+				f.faults[i].to = min(x.to, e.Time)
+			}
+		}
+	case PermitsEvent:
+		_ = json.Unmarshal(e.Value, &f.permits)
+	case RemarkEvent:
+		f.remarks = append(f.remarks, e.Error)
+	case UntestedEvent:
+		f.skipped = append(f.skipped, e.Error)
+	case LateEvent:
+		f.missed, f.late = append(f.missed, e.Error), true
+	case MissedEvent:
+		f.missed = append(f.missed, e.Error)
+		if f.Random {
+			f.remarks = append(f.remarks, "not injected: "+e.Error)
+		}
+	case ErrorEvent:
+		f.failures = append(f.failures, e.Error)
+	case InconclusiveEvent:
+		f.doubts = append(f.doubts, e.Error)
+	case InterruptEvent:
+		f.interrupted = true
+		f.doubts = append(f.doubts, "the run was interrupted")
+	}
+}
+
+func (f *facts) readFault(e history.Event) {
+	on := e.Targets()
+	switch {
+	case e.Type == history.Invoke:
+		var v struct {
+			MayEnd bool `json:"may_end"`
+		}
+		_ = json.Unmarshal(e.Value, &v) // histories from elsewhere have other values
+		f.faults = append(f.faults, fault{e.F, on, e.Time, history.Never, v.MayEnd || e.EndsClients()})
+	case e.Type == history.OK:
+		f.firstEffect = cmp.Or(f.firstEffect, e.Time)
+	case e.F != history.Heal:
+		for i, x := range slices.Backward(f.faults) {
+			if x.to == history.Never && x.kind == e.F && slices.Equal(x.on, on) {
+				f.faults[i].to = e.Time
+				return
+			}
+		}
+	}
+}
+
+func (f *facts) readSections() {
+	open := map[[2]int32]*section{}
+	closings := f.closings
+	endClients := func(until int64) {
+		for ; len(closings) > 0 && closings[0].Time <= until; closings = closings[1:] {
+			e, on := closings[0], closings[0].Targets()
+			if e.Error == "" && !f.Moves {
+				continue // the end of the story
+			}
+			for id, s := range open {
+				if slices.Contains(on, s.client) {
+					s.end = e.Time
+					delete(open, id)
+				}
+			}
+		}
+	}
+	for i := range f.h.Ops {
+		op := &f.h.Ops[i]
+		endClients(op.Call)
+		id := [2]int32{op.Process, op.Key}
+		granted := op.Kind == history.KindAcquire && op.Outcome == history.Done
+		if s := open[id]; s != nil && s.add(op, f.can(s.client, client.CanReentrant)) {
+			s.end = op.Call
+			delete(open, id)
+		}
+		if granted && open[id] == nil {
+			open[id] = &section{client: f.h.Processes[op.Process], grant: op, end: history.Never, shared: f.reads(op)}
+			f.sections = append(f.sections, open[id])
+		}
+	}
+	endClients(history.Never)
+	slices.SortFunc(f.sections, func(a, b *section) int { return cmp.Compare(a.grant.Ret, b.grant.Ret) })
+}
+
+// add adds the client's next operation on the lock, and reports whether it ends the section.
+func (s *section) add(op *history.Op, reentrant bool) (ends bool) {
+	switch {
+	case op.Kind == history.KindAcquire && (op.Outcome != history.Done || !reentrant):
+		return op.Outcome == history.Done
+	case op.Kind == history.KindAcquire:
+		s.nested++
+	case op.Kind == history.KindRelease:
+		s.nested--
+	}
+	s.ops = append(s.ops, op)
+	return s.nested < 0
+}
+
+// reads reports whether an acquire is that of a reader.
+func (f *facts) reads(op *history.Op) bool { return op.Value >= 0 && f.h.Values[op.Value] == `"read"` }
+
+// confirmation returns the section's grant, or the last successful renewal or nested acquire
+// invoked before t.
+func (s *section) confirmation(t int64) *history.Op {
+	for _, op := range slices.Backward(s.ops) {
+		if op.Call < t && (op.Kind == history.KindRenew || op.Kind == history.KindAcquire) && op.Outcome == history.Done {
+			return op
+		}
+	}
+	return s.grant
+}
+
+// can reports whether a client declared a capability.
+func (f *facts) can(client, capability string) bool {
+	return slices.Contains(f.clients[client], capability)
+}
+
+// leased reports whether the lock has a lease, by its grants or by what its clients declare.
+func (f *facts) leased() bool {
+	return f.statesLease || len(f.sections) > 0 && f.can(f.sections[0].client, client.CanLease)
+}
+
+// takeovers yields each section with each grant of its lock that another client got meanwhile,
+// and that left no room for it.
+func (f *facts) takeovers(yield func(earlier, later *section) bool) {
+	for i, a := range f.sections {
+		for _, b := range f.sections[i+1:] {
+			if b.grant.Ret >= a.end {
+				break
+			}
+			if b.client != a.client && b.grant.Key == a.grant.Key && !(a.shared && b.shared) && f.full(b.grant) && !yield(a, b) {
+				return
+			}
+		}
+	}
+}
+
+// full reports whether other clients had all permits of a semaphore at some time during an acquire.
+// For other locks it is true.
+func (f *facts) full(op *history.Op) bool {
+	if f.permits <= 1 {
+		return true
+	}
+	var others []*section
+	for _, s := range f.sections {
+		if s.grant.Ret >= op.Ret {
+			break
+		}
+		if s.grant.Key != op.Key || s.grant.Process == op.Process || s.end <= op.Call {
+			continue
+		}
+		others = append(slices.DeleteFunc(others, func(x *section) bool { return x.end <= s.grant.Ret }), s)
+		if len(others) >= f.permits {
+			return true
+		}
+	}
+	return false
+}
+
+// disturbed reports whether a fault may have affected a client between two times. Only faults
+// that hit nothing but other clients leave it alone.
+func (f *facts) disturbed(client string, from, to int64) bool {
+	affects := func(target string) bool {
+		_, isClient := f.clients[target]
+		return target == client || !isClient
+	}
+	return slices.ContainsFunc(f.faults, func(x fault) bool {
+		return x.from <= to && x.to >= from && slices.ContainsFunc(x.on, affects)
+	})
+}

@@ -1,0 +1,211 @@
+// Package copies plays stories with two copies of a whole program. It starts them behind their
+// proxies, disturbs one, collects the evidence of their work, and runs the user's checks.
+package copies
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/config/program"
+	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record/worklog"
+	"github.com/lockcheck/lockcheck/internal/stage"
+	"github.com/lockcheck/lockcheck/internal/sys/guard"
+	"github.com/lockcheck/lockcheck/internal/sys/secret"
+	"github.com/lockcheck/lockcheck/internal/sys/sleep"
+	"github.com/lockcheck/lockcheck/internal/wire"
+)
+
+// player plays one story. Its times are those of the history.
+type player struct {
+	worklog.Program
+	ctx     context.Context
+	stage   *stage.Stage
+	config  *program.Config
+	logs    string // folder
+	private string // folder for our own files
+	secrets secret.Set
+	random  *rand.Rand
+	values  program.Values      // for commands that reach the servers directly
+	lock    []backends.Endpoint // the lock's servers that clients use
+	a, b    *replica            // faults hit a
+
+	since  time.Duration // when the fault began
+	kind   string        // of the fault, or ""
+	visits bool          // B must finish its job before the fault on A is healed
+	mends  []func() error
+
+	stopHelpers func()         // ends load and probes
+	background  sync.WaitGroup // all other goroutines; they end once the cleanups have run
+	cleanups    []func() error
+
+	mu         sync.Mutex // guards the fields below, and those of replicas and executions
+	changed    chan struct{}
+	requests   []worklog.Request
+	unreadable []wire.Message // an example, if some traffic has no names
+	loadFails  string         // how the load has failed, unless it ever succeeded
+	bypass     error
+}
+
+// Play plays the moves of the stage's scenario, and ends all copies. It writes their output into
+// the folder logs. The stage needs Config.Program.
+func Play(ctx context.Context, s *stage.Stage, c *program.Config, logs string, seed int64) (err error) {
+	p := &player{ctx: ctx, stage: s, config: c, logs: logs, changed: make(chan struct{}), stopHelpers: func() {}}
+	p.random = rand.New(rand.NewPCG(uint64(seed), 0))
+	p.Program = worklog.Program{
+		Once: c.Once, Evidence: c.Evidence(), Lease: s.Lease, Leased: c.TTL > 0, Alone: isAlone(s.Scenario), Data: c.Data,
+	}
+	verdict.Note(s.Events, history.Event{F: worklog.ProgramEvent, Value: verdict.Encode(p.Program)})
+	defer func() { err = p.close(err) }()
+	if err := p.open(); err != nil {
+		return err
+	}
+	for _, m := range s.Scenario.Moves {
+		if err := p.make(m); err != nil {
+			return err
+		}
+	}
+	return p.end()
+}
+
+// open prepares the data and the copies, and starts what runs beside them.
+func (p *player) open() (err error) {
+	if p.private, err = p.tempDir(); err != nil {
+		return err
+	}
+	lock, data := p.split(p.stage.Endpoints())
+	p.lock, p.values = lock, program.ServerValues(lock, data)
+	if p.values[program.Dir], err = p.tempDir(); err != nil {
+		return err
+	}
+	texts := slices.Concat(p.config.Texts(), p.config.Env, []string{p.values["url"], p.values["data.url"]})
+	p.secrets = secret.Find(texts, p.environment(p.values))
+	p.stage.Listen(p.heard)
+	if p.a, err = p.newReplica(first); err != nil {
+		return err
+	}
+	if p.b, err = p.newReplica(second); err != nil {
+		return err
+	}
+	if err := p.setUp(); err != nil {
+		return err
+	}
+	return p.startHelpers()
+}
+
+// split returns the lock's servers without those that only other servers use, and the second server.
+func (p *player) split(all []backends.Endpoint) (lock, data []backends.Endpoint) {
+	for _, e := range all {
+		hidden := slices.ContainsFunc(p.stage.Needed, func(s backends.Server) bool { return s.Name == e.Name && s.Hidden })
+		if e.Name == stage.DataServer {
+			data = append(data, e)
+		} else if !hidden {
+			lock = append(lock, e)
+		}
+	}
+	return lock, data
+}
+
+func (p *player) tempDir() (string, error) {
+	dir, err := guard.TempDir()
+	if err == nil {
+		p.cleanups = append(p.cleanups, func() error { return guard.RemoveDir(dir) })
+	}
+	return dir, err
+}
+
+// close ends everything that the story has started, and completes the history. It returns why the
+// story did not reach its end; failure is the reason so far.
+func (p *player) close(failure error) error {
+	p.stopHelpers()
+	var errs []error
+	for _, cleanup := range slices.Backward(p.cleanups) {
+		errs = append(errs, cleanup())
+	}
+	p.background.Wait()
+	p.noteRequests()
+	switch {
+	case p.ctx.Err() != nil:
+		failure = context.Cause(p.ctx)
+	case p.bypass != nil:
+		failure = p.bypass // other failures may follow from it
+	}
+	return errors.Join(append(errs, failure)...)
+}
+
+func (p *player) now() time.Duration { return time.Duration(p.stage.Events.Now()) }
+
+// update changes what mu guards, and wakes those who wait.
+func (p *player) update(change func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	change()
+	close(p.changed)
+	p.changed = make(chan struct{})
+}
+
+// holds evaluates a condition on what mu guards.
+func (p *player) holds(condition func() bool) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return condition()
+}
+
+// await waits until a condition holds, for at most the time limit. It reports whether it does.
+func (p *player) await(limit time.Duration, condition func() bool) bool {
+	deadline := p.now() + limit
+	return p.awaitUntil(func() time.Duration { return deadline }, condition)
+}
+
+// awaitUntil is await with a deadline that may move. It calls both functions with mu held.
+func (p *player) awaitUntil(deadline func() time.Duration, condition func() bool) bool {
+	for p.ctx.Err() == nil {
+		p.mu.Lock()
+		met, left, changed := condition(), deadline()-p.now(), p.changed
+		p.mu.Unlock()
+		if met || left <= 0 {
+			return met
+		}
+		select {
+		case <-changed:
+		case <-time.After(left):
+		case <-p.ctx.Done():
+		}
+	}
+	return false
+}
+
+// sleep lets time pass, as for a lease. It reports whether the story goes on.
+func (p *player) sleep(d time.Duration) bool { return sleep.For(p.ctx, d) }
+
+// expiry returns the time after which a lock is certainly free if its holder has stopped renewing
+// it, or has lost its connection.
+func (p *player) expiry() time.Duration {
+	const margin = 500 * time.Millisecond
+	if !p.Leased {
+		return margin
+	}
+	return p.Lease*5/4 + margin
+}
+
+// Patience returns how long a story waits for B to take over from A.
+func Patience(c *program.Config) time.Duration {
+	return max(c.TTL, DefaultLease)*3/2 + time.Second + c.Learnt.Takes
+}
+
+func (p *player) patience() time.Duration { return Patience(p.config) }
+
+// bound returns the time after which an undisturbed copy counts as stuck. It is generous,
+// because a verdict depends on it.
+func (p *player) bound() time.Duration {
+	if p.config.Learnt.Takes == 0 {
+		return p.config.Timeout
+	}
+	return p.patience() + min(p.config.Timeout, max(10*time.Second, 10*p.config.Learnt.Takes))
+}

@@ -1,0 +1,257 @@
+package moves
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/reports"
+)
+
+// warmUp lets actors that are new to their servers use another lock first. They connect and load
+// their scripts, so that a move sends the same messages on new processes as on kept ones.
+func (p *player) warmUp() {
+	for i, m := range p.cast {
+		a := p.stage.Actor(m.name)
+		if a.Warm {
+			continue
+		}
+		key, granted := p.key+"-"+fmt.Sprint(i), false
+		p.begin(i, p.repeat(acquire(key, false, 0), 0), func(answer history.Event) { granted = answer.Type == history.OK })
+		if !p.awaitOrRelease(i, key) || !granted {
+			continue
+		}
+		for _, f := range []string{history.Renew, history.Check, history.Release} {
+			if f == history.Release || a.Can(f) {
+				p.ask(i, f, key, ignore)
+			}
+		}
+		a.Warm = true
+	}
+}
+
+// probers returns the actors that can probe, the least involved first.
+func (p *player) probers() (all []int) {
+	for _, g := range []grip{idle, done} {
+		for i := len(p.cast) - 1; i >= 0; i-- {
+			if p.cast[i].open == nil && (i >= players && g == idle || i < players && p.seats[i] == seat{grip: g}) {
+				all = append(all, i)
+			}
+		}
+	}
+	return all
+}
+
+// probe lets free actors ask for each lock that is held, so that a flaw shows at the move that
+// caused it. The checker judges the answers.
+func (p *player) probe() {
+	if p.rehearsing() {
+		return
+	}
+	if p.taken() {
+		p.fill(p.key, false)
+	}
+	if p.can(client.CanShare) && !p.admits(true) {
+		p.fill(p.key, true)
+	}
+	for _, m := range p.cast {
+		for _, key := range m.sample() {
+			p.fill(key, false)
+		}
+	}
+}
+
+// fill lets free actors try for a lock, one by one, until one is refused or as many as the lock
+// admits have got it. Those that got it then release it. fill reports whether that many did.
+func (p *player) fill(key string, shared bool) (full bool) {
+	inside := 0
+	probers := p.probers()
+	for _, i := range probers[:min(len(probers), max(1, p.Permits))] {
+		before := inside
+		p.begin(i, p.repeat(acquire(key, shared, 0), 0), func(answer history.Event) {
+			if answer.Type != history.OK {
+				return
+			}
+			inside++
+			if key == p.key {
+				p.noteTakeover(i)
+				p.supersede(i, shared)
+			}
+		})
+		if !p.awaitOrRelease(i, key) || inside == before {
+			break
+		}
+	}
+	for _, i := range probers[:inside] {
+		if p.writes(seat{shared: shared}) {
+			p.ask(i, history.Write, key, ignore)
+		}
+		p.ask(i, history.Release, key, ignore)
+	}
+	return inside == max(1, p.Permits)
+}
+
+// strand keeps a holder that reports its losses cut off, until another actor has had the lock for half a
+// lease. A plan cannot know when the servers end a silent session, so another actor asks here.
+func (p *player) strand() {
+	for i, a := range p.seats {
+		silent := a.health == cut && a.grip == expired && p.can(client.CanNotify) && !p.can(client.CanLease)
+		if rivals := p.askers(); silent && len(rivals) > 0 {
+			p.escalate(reports.LongDelay)
+			p.take(rivals[0], false, p.lease+p.grace())
+		}
+		p.prolongCut(i)
+	}
+}
+
+// prolongCut waits for half a lease, if an actor that reports its losses is cut off and another has taken
+// its lock. A late report then stands out from the delays of the machine.
+func (p *player) prolongCut(i int) {
+	if a := p.seats[i]; a.health == cut && a.grip == superseded && p.can(client.CanNotify) {
+		p.idle(p.leases(halfLease), nil)
+	}
+}
+
+// finish ends each story the same way: it heals the faults, asks who still believes that it holds
+// the lock, lets everybody release, and gives everybody a turn.
+func (p *player) finish() {
+	for _, part := range []func(){p.strand, p.recover, p.question, p.vacate, p.takeTurns} {
+		if !p.stopped() {
+			part()
+		}
+	}
+}
+
+func (p *player) beginAgain(int) {
+	p.finish()
+	p.state = state{together: p.together}
+	p.newKey()
+	p.warmUp()
+}
+
+// patience returns how long to ask for a free lock before the checker has seen enough.
+func (p *player) patience() time.Duration { return verdict.Patience(p.lease, p.broken) }
+
+// recover heals the faults that keep actors from their servers, and collects their answers. The
+// clocks stay wrong, because no lock can bear a jump back while it is held. A minority of the
+// servers stays down, because the lock must work without them.
+func (p *player) recover() {
+	for i, a := range p.seats {
+		if !a.health.connected() && a.health != down {
+			p.mend(i)
+		}
+	}
+	for i, m := range p.cast {
+		if (i >= players || p.seats[i].grip != waits) && !p.await(i, 0) {
+			p.fail(verdict.Inconclusive(fmt.Errorf("%s did not answer within %v, although nothing disturbed it", m.name, answerTimeout)))
+		}
+	}
+}
+
+// question lets another actor have the lock if its holder may have lost it, and then asks the
+// holder what it believes.
+func (p *player) question() {
+	for i := range p.seats {
+		if a := p.seats[i]; a.grip.stands() && p.cast[i].mayLose && p.can(client.CanKeep) {
+			p.pass(2) // it may have stopped renewing
+			break
+		}
+	}
+	p.handOver()
+	if !p.taken() && p.some(func(a seat) bool { return a.grip == expired }) {
+		p.fill(p.key, false)
+	} else {
+		p.probe()
+	}
+	for i := range p.seats {
+		if !believes(nil, p.seats[i]) {
+			continue
+		}
+		if p.can(client.CanCheck) {
+			p.check(i)
+		} else if p.can(client.CanNotify) {
+			p.letLearn(i)
+		}
+		if p.can(client.CanRenew) && p.seats[i].grip.lost() {
+			p.renew(i)
+			p.probe()
+		}
+	}
+}
+
+// vacate lets all actors release their locks, and the waiting ones when they have got theirs.
+func (p *player) vacate() {
+	for !p.stopped() {
+		var waiting []int
+		for i := range p.cast {
+			for i < players && p.seats[i].grants > 0 && p.cast[i].open == nil && !p.stopped() {
+				p.release(i)
+			}
+			if i < players && p.seats[i].grip == waits {
+				waiting = append(waiting, i)
+			} else {
+				p.releaseOthers(i)
+			}
+		}
+		switch within := p.patience() + p.leases(longWait); {
+		case p.some(func(a seat) bool { return a.grants > 0 }):
+			p.recover()
+		case len(waiting) == 0:
+			return
+		case !p.awaitAny(waiting, within):
+			p.fail(verdict.Inconclusive(fmt.Errorf("%s waited for %v for a lock that nobody held", p.cast[waiting[0]].name, within)))
+		default:
+			p.probe()
+		}
+	}
+}
+
+// useTurn lets a holder renew and check its lock, because an earlier fault may have broken only one
+// of these calls. If slowly is set, the holder also keeps the lock for half a lease, so that its
+// background renewals run. After a loss it keeps the lock for more than a lease, to show that they work again.
+func (p *player) useTurn(i int, slowly bool) {
+	if p.seats[i].grants == 0 {
+		return
+	}
+	if p.can(client.CanRenew) {
+		p.renew(i)
+	}
+	if p.can(client.CanCheck) {
+		p.check(i)
+	}
+	p.probe()
+	if p.cast[i].hasLost && p.can(client.CanKeep) {
+		p.pass(2)
+		p.probe()
+	} else if slowly {
+		p.pass(1)
+		p.probe()
+	}
+}
+
+// takeTurns lets each actor take the lock. The one that moved last comes last, because its next
+// acquire may remove what it has left behind.
+func (p *player) takeTurns() {
+	p.left = seat{}
+	for n := range players {
+		i := (p.mover + 1 + n) % players
+		if p.seats[i].health == down {
+			p.start(i)
+		}
+		within := p.patience()
+		if !p.take(i, false, within) && p.seats[i].health != down {
+			p.fail(verdict.Inconclusive(fmt.Errorf("%s did not get the free lock within %v", p.cast[i].name, within)))
+		}
+		p.useTurn(i, n == players-1 && p.broken)
+		p.vacate()
+	}
+	for i, a := range p.seats {
+		if a.health == down {
+			p.start(i)
+		}
+		p.mend(i)
+	}
+	p.regainMinority(0)
+}

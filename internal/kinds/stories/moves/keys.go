@@ -1,0 +1,130 @@
+package moves
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+)
+
+// newKey makes the story go on with a lock that nobody has used.
+func (p *player) newKey() {
+	p.keys++
+	p.key = fmt.Sprintf("%s-%da", p.stem, p.keys)
+}
+
+// similarKeys returns two names that a careless lock takes for the story's key: one of the same
+// length, and one that begins with it.
+func (p *player) similarKeys() []string {
+	if p.rehearsing() {
+		return nil
+	}
+	last := "b"
+	if strings.HasSuffix(p.key, last) {
+		last = "c"
+	}
+	return []string{KeyStem(p.key) + last, p.key + "0"}
+}
+
+// KeyStem returns what all keys of a story begin with, given the key of its scenario.
+func KeyStem(key string) string {
+	runes := []rune(key)
+	return string(runes[:len(runes)-1])
+}
+
+// takeMore lets a holder take more locks. It stops at the first that is not granted, because a
+// client may have a limit.
+func (p *player) takeMore(i int, keys []string) {
+	p.seats[i].past = several
+	for _, key := range keys {
+		m, granted := p.cast[i], false
+		if slices.ContainsFunc(p.cast, func(m *member) bool { return slices.Contains(m.others, key) }) {
+			continue
+		}
+		p.ask(i, history.Acquire, key, func(answer history.Event) {
+			granted = answer.Type == history.OK && p.seats[i].health != down
+			if granted {
+				m.others = append(m.others, key)
+			}
+		})
+		if !granted {
+			return
+		}
+	}
+}
+
+func (p *player) takeHundreds(i int) {
+	var keys []string
+	for n := 0; n < 200 && !p.rehearsing(); n++ {
+		keys = append(keys, fmt.Sprintf("%s-no%d", p.key, n))
+	}
+	p.takeMore(i, keys)
+	lapses := p.lapses(p.seats[i])
+	if !lapses {
+		p.pass(2)
+	}
+	for _, key := range keys { // a flaw may hit any one of them
+		if !p.seats[i].grip.stands() || !slices.Contains(p.cast[i].others, key) || p.fill(key, false) {
+			break
+		}
+	}
+	if lapses {
+		p.pass(2)
+	}
+	p.unknown = true
+}
+
+// sample returns the first and the last of an actor's further locks.
+func (m *member) sample() []string {
+	if n := len(m.others); n > 2 {
+		return []string{m.others[0], m.others[n-1]}
+	}
+	return m.others
+}
+
+// visitOthers shows that the lock does not stand in the way of others with similar names. Its
+// holders keep it meanwhile, if they can.
+func (p *player) visitOthers(i int) {
+	for _, key := range p.similarKeys() {
+		granted := false
+		for end := time.Now().Add(p.patience()); !granted && time.Now().Before(end) && !p.stopped(); {
+			within := p.leases(renewPause)
+			p.begin(i, p.repeat(acquire(key, false, 0), within), func(answer history.Event) {
+				granted = answer.Type == history.OK
+				if granted {
+					p.cast[i].others = append(p.cast[i].others, key)
+				}
+			})
+			if !p.await(i, within) {
+				return
+			}
+			if !granted {
+				p.renewAll()
+			}
+		}
+		if !granted {
+			return
+		}
+		p.releaseOthers(i) // before the next, because a client may hold only one lock at a time
+	}
+}
+
+// releaseOthers releases an actor's other locks. It ends the story rather than wait for hundreds of timeouts.
+func (p *player) releaseOthers(i int) {
+	m, answered := p.cast[i], time.Now()
+	for len(m.others) > 0 && m.open == nil && !p.stopped() {
+		if time.Since(answered) > answerTimeout {
+			p.fail(verdict.Inconclusive(fmt.Errorf("no release by %s had a known outcome in the last %v", m.name, answerTimeout)))
+		}
+		key := m.others[0]
+		m.others = m.others[1:]
+		p.ask(i, history.Release, key, func(answer history.Event) {
+			if answer.Type != history.Info {
+				answered = time.Now()
+			}
+		})
+	}
+}

@@ -1,0 +1,205 @@
+package moves
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/stage"
+	"github.com/lockcheck/lockcheck/internal/sys/sleep"
+	"github.com/lockcheck/lockcheck/internal/wire"
+	"github.com/lockcheck/lockcheck/reports"
+	"github.com/lockcheck/lockcheck/scenarios"
+)
+
+// player makes moves. With a stage, its state follows the answers of the real lock. Without one
+// it rehearses: nothing is sent, no time passes, and each answer is that of the ideal lock.
+//
+// Only the goroutine of the story changes a player. Requests run in others, and are collected.
+type player struct {
+	ideal
+
+	stage   *stage.Stage // nil in a rehearsal
+	ctx     context.Context
+	cast    []*member // the players, and then those who only probe
+	stem    string    // of all keys
+	key     string
+	keys    int           // number of keys so far
+	lease   time.Duration // as requested, or as the lock states it if that is longer
+	calls   sync.WaitGroup
+	written atomic.Int64
+
+	minorityFault *stage.Fault
+	broken        bool // a fault has hit links or servers
+	late          bool // see Made
+	retried       bool // an actor has needed several tries for the lock in this move
+	outlived      bool // see Trace
+	mover         int  // the actor that moved last
+	takes         reports.Gravity
+	pauses        sleep.Pauses
+	leftSince     time.Time // when the lease of state.left began
+	err           error
+
+	hits  <-chan wire.Hit // receives the message that the move awaits, if any
+	atHit func(wire.Hit)
+	hurry time.Duration // if not 0, a message is held, and an operation may take this long
+}
+
+// member is an actor on the stage.
+type member struct {
+	name    string
+	open    *call                     // nil if it has no request
+	fault   *stage.Fault              // the one that its health stands for
+	asked   atomic.Pointer[time.Time] // see begin
+	since   time.Time                 // when its lease began
+	mayLose bool                      // something has disturbed its grant
+	hasLost bool                      // it has released a lock that it had lost
+	learns  time.Time                 // since when it can have known that it has lost the lock
+	others  []string                  // further locks that it holds
+}
+
+// Play plays a scenario with moves, and records its [Trace]. It injects only the faults that the
+// stage was set up for. An inconclusive error means that the story proves nothing.
+func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario) error {
+	running, cancel := context.WithCancel(ctx)
+	p := &player{stage: s, ctx: running, stem: sc.Key, key: sc.Key, lease: s.Lease}
+	defer p.calls.Wait()
+	defer cancel()
+	for _, name := range sc.Clients {
+		p.cast = append(p.cast, &member{name: name})
+	}
+	p.Lock, p.together = describeLock(s, sc.Clients[0]), s.NodeOf(sc.Clients[0]) == s.NodeOf(sc.Clients[1])
+	p.byHand = sc.Source != nil
+	trace := Trace{Lock: *p.Lock}
+	p.noteTakes()
+	p.warmUp()
+	for _, m := range sc.Moves {
+		if p.stopped() {
+			break
+		}
+		trace.Moves = append(trace.Moves, p.make(m))
+	}
+	trace.Outlived = p.outlived
+	verdict.Note(s.Events, history.Event{F: traceEvent, Value: verdict.Encode(trace)})
+	p.finish()
+	return cmp.Or(context.Cause(ctx), p.err)
+}
+
+// rehearse returns the state after a move on the ideal lock, and what the move takes.
+func rehearse(from ideal, m *move, actor int) (state, reports.Gravity) {
+	p := player{ideal: from}
+	p.step(m, actor)
+	return p.state, p.takes
+}
+
+func (p *player) rehearsing() bool { return p.stage == nil }
+
+// stopped reports whether the story cannot go on.
+func (p *player) stopped() bool { return !p.rehearsing() && (p.err != nil || p.ctx.Err() != nil) }
+
+func (p *player) fail(err error) { p.err = cmp.Or(p.err, err) }
+
+// make makes a move of a scenario, if the situation allows it, and probes.
+func (p *player) make(m scenarios.Move) (made Made) {
+	defer func() {
+		if made.Late, p.late = p.late, false; made.Late && p.byHand {
+			verdict.Note(p.stage.Events, history.Event{F: verdict.LateEvent, Error: fmt.Sprintf("move %s (the machine took so long that a lease ended: choose a longer ttl)", m)})
+		}
+	}()
+	p.collect()
+	mv, actor := find(m.Name), p.index(m.Client)
+	if !p.ready(mv, actor) || m.At.By != "" && !p.ready(find(m.At.Doing), p.index(m.At.By)) {
+		p.leaveOut(m, p.obstacle(mv, actor))
+		return made
+	}
+	verdict.Note(p.stage.Events, history.Event{F: moveEvent, Value: verdict.Encode(m.String())})
+	made.Pair = pairName(p.state, mv, actor)
+	p.mover = max(actor, 0)
+	if mv.talks {
+		made.Messages, made.Missed = p.follow(m, func() { p.step(mv, actor) })
+	} else {
+		p.step(mv, actor)
+	}
+	p.probe()
+	p.noteLapses()
+	return made
+}
+
+// leaveOut records why a move was not made as it stands. That makes a written story inconclusive. A plan
+// reads the trace instead, and shrinking leaves many moves impossible.
+func (p *player) leaveOut(m scenarios.Move, why string) {
+	event := verdict.UntestedEvent
+	if p.byHand {
+		event = verdict.MissedEvent
+	}
+	verdict.Note(p.stage.Events, history.Event{F: event, Error: fmt.Sprintf("move %s (%s)", m, why)})
+}
+
+// obstacle says why a move cannot be made now.
+func (p *player) obstacle(m *move, actor int) string {
+	switch {
+	case m.needs != "" && !p.can(m.needs):
+		return fmt.Sprintf("the client does not declare %q", m.needs)
+	case !p.offers(m):
+		return "not available with these servers and clients"
+	case p.unanswered():
+		return "an earlier request still had no answer"
+	}
+	return "not possible when " + p.situation(actor)
+}
+
+// unanswered reports whether nobody knows the situation until an answer has come.
+func (p *player) unanswered() bool {
+	for i, a := range p.seats {
+		if p.cast[i].open != nil && !isWaiting(a) {
+			return true
+		}
+	}
+	return false
+}
+
+// ready reports whether a move can be made now.
+func (p *player) ready(m *move, actor int) bool {
+	return (m.name == BeginAgain || !p.unanswered()) && p.allows(m, actor)
+}
+
+// step makes a move, and lets waiters have the lock if it has become free.
+func (p *player) step(m *move, actor int) {
+	if actor >= 0 && p.seats[actor].health == shaken {
+		p.seats[actor].health = up
+	}
+	p.restarted = p.restarted && m.general
+	if m.fault != (fault{}) {
+		p.escalate(reports.OrdinaryFault)
+	}
+	m.do(p, actor)
+	p.handOver()
+	if p.weight() > 1 {
+		p.forgetRelease() // it matters only while little else has happened
+	}
+}
+
+// index returns the place of an actor in the cast, or -1.
+func (p *player) index(name string) int {
+	return slices.IndexFunc(p.cast, func(m *member) bool { return m.name == name })
+}
+
+// escalate notes that a failure takes at least this much from now on.
+func (p *player) escalate(g reports.Gravity) {
+	if g > p.takes {
+		p.takes = g
+		p.noteTakes()
+	}
+}
+
+func (p *player) noteTakes() {
+	if !p.rehearsing() {
+		verdict.Note(p.stage.Events, history.Event{F: verdict.TakesEvent, Value: verdict.Encode(p.takes.Takes())})
+	}
+}

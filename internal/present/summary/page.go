@@ -1,0 +1,156 @@
+package summary
+
+import (
+	"bytes"
+	_ "embed"
+	"errors"
+	"fmt"
+	"html/template"
+	"io/fs"
+	"maps"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/present/theme"
+	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/reports"
+)
+
+// PageFile is the name of a suite's page in the folder of its runs.
+const PageFile = "index.html"
+
+// generator marks our page, so that Save never replaces a user's file with the same name.
+const generator = `<meta name="generator" content="lockcheck">`
+
+var (
+	//go:embed page.html
+	source string
+	//go:embed page.css
+	ownStyle string
+	//go:embed page.js
+	script string
+
+	style  = theme.Style + ownStyle
+	layout = template.Must(template.New(PageFile).Funcs(template.FuncMap{"prose": theme.Prose}).Parse(source))
+)
+
+// IsPage reports whether a file is the page of a suite.
+func IsPage(path string) bool {
+	text, err := os.ReadFile(path)
+	return err == nil && bytes.Contains(text, []byte(generator))
+}
+
+// Save writes the page into the folder of the runs, and returns its absolute path. It replaces the page of
+// an earlier suite, but no other file.
+func (s *Summary) Save(dir string) (string, error) {
+	path, err := filepath.Abs(filepath.Join(dir, PageFile))
+	if err != nil {
+		return "", err
+	}
+	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) && !IsPage(path) {
+		return "", fmt.Errorf("%s is not a page of lockcheck, so it stays: choose another folder with --out", path)
+	}
+	text, err := s.Page()
+	if err != nil {
+		return "", err
+	}
+	f, err := os.CreateTemp(dir, "."+PageFile) // another suite may end at the same time
+	if err != nil {
+		return "", err
+	}
+	_, err = f.WriteString(text)
+	if err = errors.Join(err, f.Close()); err == nil {
+		err = os.Rename(f.Name(), path)
+	}
+	if err != nil {
+		return "", errors.Join(err, os.Remove(f.Name()))
+	}
+	return path, nil
+}
+
+// view is the data for the template.
+type view struct {
+	Policy string
+	Style  template.CSS
+	Script template.JS
+
+	Lock, Class, Verdict, Meaning, Tally string
+
+	Findings                          []findingView
+	Answers                           []Answer
+	Grids                             []grid
+	Limits, Untested, Notes, Versions []string
+
+	FixHeading, LimitsHeading, UntestedHeading string
+}
+
+type findingView struct {
+	checker.Story
+	ID, Class   string
+	Where, Also string
+	Takes       string
+	Seen        *reports.Rate
+	Further     []string // reasons and crashes besides the story
+	Diagram     template.HTML
+	Again, Link string
+}
+
+// Page returns the suite as one HTML file that needs no network.
+func (s *Summary) Page() (string, error) {
+	v := view{
+		Policy: theme.Policy(script, style), Style: template.CSS(style), Script: template.JS(script),
+		Lock: strings.Join(s.locks, ", "), Class: string(s.Status), Tally: s.tally(),
+		Answers: s.Answers, Grids: s.grids(), Limits: s.limitSentences(), Untested: s.untested(), Notes: s.notes(),
+		FixHeading: fixHeading, LimitsHeading: limitsHeading, UntestedHeading: untestedHeading,
+	}
+	if s.Program != "" {
+		v.Lock = s.Program + " on " + v.Lock
+	}
+	if v.Verdict, v.Meaning = s.verdict(); s.Status == reports.Pass && (s.Stopped || s.known || s.partTested() != "") {
+		v.Class = string(reports.Inconclusive)
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.versions)) {
+		v.Versions = append(v.Versions, strings.TrimSpace(name+" "+s.versions[name]))
+	}
+	for i, f := range s.worstFirst() {
+		shown, err := s.viewOf(f, i < mostFindings)
+		if err != nil {
+			return "", err
+		}
+		v.Findings = append(v.Findings, shown)
+	}
+	var b strings.Builder
+	err := layout.Execute(&b, v)
+	return b.String(), err
+}
+
+// anchor returns the id of a finding on the page.
+func (s *Summary) anchor(f *finding) string {
+	return fmt.Sprint("finding-", slices.Index(s.findings, f)+1)
+}
+
+func (s *Summary) viewOf(f *finding, withDiagram bool) (findingView, error) {
+	r := f.run
+	v := findingView{Story: r.Story(), ID: s.anchor(f), Class: string(r.Status), Where: nameOf(r), Also: strings.Join(f.also, "; "), Again: r.Replay, Further: f.more}
+	v.Takes, v.Seen = r.Takes, r.Seen
+	if len(s.locks) > 1 {
+		v.Where += ", on " + r.Backend
+	}
+	if r.Page != "" {
+		v.Link = "./" + url.PathEscape(filepath.Base(r.Dir)) + "/" + run.PageFile
+	}
+	if !withDiagram || len(r.Events) == 0 {
+		return v, nil
+	}
+	var b strings.Builder
+	o := r.Drawing(reports.Options{Embedded: true})
+	err := reports.SVG(&b, r.Events, r.Report(), o)
+	// Each diagram needs its own id for the hatching. Browsers do not draw a pattern from a folded finding.
+	own := strings.NewReplacer(`id="frozen"`, `id="`+v.ID+`-frozen"`, `"url(#frozen)"`, `"url(#`+v.ID+`-frozen)"`)
+	v.Diagram = template.HTML(own.Replace(b.String())) // made by our own writer, which escapes
+	return v, err
+}
