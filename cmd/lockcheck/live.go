@@ -13,6 +13,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/reports"
 )
@@ -170,7 +171,7 @@ func (act *activity) Observe(e history.Event) {
 		act.phase, act.grants, act.effects = "starting", 0, verdict.Effects{}
 	case e.F == history.Close && e.Until == 0: // not just one client that ended by itself
 		act.phase = "ending"
-	case e.F == verdict.EndEvent:
+	case e.F == record.EndEvent:
 		act.phase = "checking"
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 )
 
 // screen is a live that writes to a buffer and has its own clock and width.
@@ -69,7 +69,7 @@ func TestLiveDrawsWhatGoesOn(t *testing.T) {
 	if got := s.shown(0); strings.Contains(got, "under") {
 		t.Errorf("healed, but %q", got)
 	}
-	first.Observe(event(history.Harness, history.Info, verdict.EndEvent, nil))
+	first.Observe(event(history.Harness, history.Info, record.EndEvent, nil))
 	if got := s.shown(0); !strings.Contains(got, "checking for 1s") {
 		t.Errorf("after its end %q", got)
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/judge/cause"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/reports/page"
@@ -90,19 +91,19 @@ func CheckLog(h *history.History, text io.ReadSeeker, reading *verdict.Reading, 
 }
 
 // finish records the last events. failure says why the run did not reach its end; nil means that it did.
-func (r *record) finish(ctx context.Context, failure error) {
+func (r *journal) finish(ctx context.Context, failure error) {
 	if failure != nil {
 		// Record the failure in the history, so that later checks of the folder give the
 		// same result.
-		reason := verdict.ErrorEvent
+		reason := record.ErrorEvent
 		if ctx.Err() != nil {
-			reason = verdict.InterruptEvent
-		} else if verdict.IsInconclusive(failure) {
-			reason = verdict.InconclusiveEvent
+			reason = record.InterruptEvent
+		} else if record.IsInconclusive(failure) {
+			reason = record.InconclusiveEvent
 		}
-		verdict.Note(r.events, history.Event{F: reason, Error: withoutRepeats(failure.Error())})
+		record.Note(r.events, history.Event{F: reason, Error: withoutRepeats(failure.Error())})
 	}
-	verdict.Note(r.events, history.Event{F: verdict.EndEvent})
+	record.Note(r.events, history.Event{F: record.EndEvent})
 }
 
 // withoutRepeats drops a line of a message if an earlier line ends with the same text. A
@@ -118,7 +119,7 @@ func withoutRepeats(message string) string {
 }
 
 // close ends the history.
-func (r *record) close() error {
+func (r *journal) close() error {
 	if err := r.events.Close(); err != nil {
 		return r.withFolder(err)
 	}
@@ -126,7 +127,7 @@ func (r *record) close() error {
 }
 
 // withFolder adds to an error of the history where the rest of it is.
-func (r *record) withFolder(err error) error {
+func (r *journal) withFolder(err error) error {
 	return fmt.Errorf("%s: %w; lockcheck check can judge the events recorded before", r.summary.Dir, err)
 }
 

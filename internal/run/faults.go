@@ -57,13 +57,13 @@ func VerifyFaults(ctx context.Context, o Options) ([]FaultCheck, error) {
 			sc.Clients = append(sc.Clients, string(rune('A'+len(sc.Clients)))) // a client that this fault may end
 		}
 	}
-	record, err := newRecord(sc, o)
+	journal, err := newJournal(sc, o)
 	if err != nil {
 		return nil, err
 	}
-	platform, played := record.realPlatform(), false
+	platform, played := journal.realPlatform(), false
 	var checks []FaultCheck
-	_, err = stage.Run(ctx, platform, record.config(), func(_ context.Context, s *stage.Stage) error {
+	_, err = stage.Run(ctx, platform, journal.config(), func(_ context.Context, s *stage.Stage) error {
 		v := &verification{Stage: s, platform: platform, afar: afar}
 		checks, played = v.tryAll(ctx), true
 		return nil
@@ -71,10 +71,10 @@ func VerifyFaults(ctx context.Context, o Options) ([]FaultCheck, error) {
 	if ctx.Err() != nil && !played {
 		err = nil // the user interrupted the start
 	}
-	if err := errors.Join(err, record.close()); err != nil {
+	if err := errors.Join(err, journal.close()); err != nil {
 		return checks, err
 	}
-	return checks, writeJSON(filepath.Join(record.summary.Dir, "faults.json"), checks)
+	return checks, writeJSON(filepath.Join(journal.summary.Dir, "faults.json"), checks)
 }
 
 // tryAll tries every fault, until ctx ends.

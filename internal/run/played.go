@@ -15,12 +15,12 @@ import (
 // Played is a run whose history is in memory, until it has turned out to be worth keeping.
 type Played struct {
 	*reports.Run
-	record *record
-	text   []byte
+	journal *journal
+	text    []byte
 }
 
 // judge judges the text of the run's history.
-func (r *record) judge(text []byte) (*Played, error) {
+func (r *journal) judge(text []byte) (*Played, error) {
 	h, err := history.Decode(bytes.NewReader(text), history.ReadOptions{Name: historyFile, Size: int64(len(text))})
 	if err != nil {
 		return nil, err
@@ -31,7 +31,7 @@ func (r *record) judge(text []byte) (*Played, error) {
 
 // Keep writes the run's folder. If the disk is full, it says so in the run's field Unsaved.
 func (p *Played) Keep() (*reports.Run, error) {
-	r, o := p.record, p.record.options
+	r, o := p.journal, p.journal.options
 	r.summary.Known, o.Keep = o.Known, nil
 	err := r.makeFolder()
 	if err == nil {

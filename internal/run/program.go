@@ -36,7 +36,7 @@ func programServers(s Spec) (needed []backends.Server) {
 }
 
 // programConfig is config for a whole program.
-func (r *record) programConfig() stage.Config {
+func (r *journal) programConfig() stage.Config {
 	o := r.options
 	needed := programServers(o.Spec)
 	return stage.Config{

@@ -13,7 +13,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/config/program"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
 	"github.com/lockcheck/lockcheck/reports"
@@ -57,8 +57,8 @@ func store(spec Spec, known secret.Set) (s storedSpec, err error) {
 	if spec.Server != nil {
 		s.Server = spec.Server.Masked(known)
 	}
-	whole := verdict.Encode(access{spec.Client, spec.Servers, spec.Program, spec.Server})
-	if s.Masked = !bytes.Equal(whole, verdict.Encode(access{s.Client, s.Servers, s.Program, s.Server})); s.Masked {
+	whole := record.Encode(access{spec.Client, spec.Servers, spec.Program, spec.Server})
+	if s.Masked = !bytes.Equal(whole, record.Encode(access{s.Client, s.Servers, s.Program, s.Server})); s.Masked {
 		s.KeptAs, err = secret.Keep(whole)
 	}
 	return s, err

@@ -71,22 +71,22 @@ func Run(ctx context.Context, sc *scenarios.Scenario, o Options) (r *reports.Run
 		}
 		return r, err
 	}
-	record, err := newRecord(sc, o)
+	journal, err := newJournal(sc, o)
 	if err != nil {
 		return nil, err
 	}
-	if err := record.play(ctx, record.realPlatform()); err != nil {
-		return nil, errors.Join(err, record.removeSpare())
+	if err := journal.play(ctx, journal.realPlatform()); err != nil {
+		return nil, errors.Join(err, journal.removeSpare())
 	}
-	if record.spare != nil || record.file.err != nil {
-		return record.rescue(o)
+	if journal.spare != nil || journal.file.err != nil {
+		return journal.rescue(o)
 	}
-	return conclude(&record.summary, o)
+	return conclude(&journal.summary, o)
 }
 
 // play plays the run's story on a platform, and ends the history. It returns an error only if the
 // history is incomplete.
-func (r *record) play(ctx context.Context, on stage.Platform) error {
+func (r *journal) play(ctx context.Context, on stage.Platform) error {
 	o, began := r.options, time.Now()
 	report, failure := stage.Run(ctx, on, r.config(), func(ctx context.Context, s *stage.Stage) error {
 		if o.Program != nil {

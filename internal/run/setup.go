@@ -13,7 +13,7 @@ import (
 )
 
 // config returns what takes part in the run.
-func (r *record) config() stage.Config {
+func (r *journal) config() stage.Config {
 	if r.options.Program != nil {
 		return r.programConfig()
 	}
@@ -41,7 +41,7 @@ func faultsOf(sc *scenarios.Scenario, spec Spec) []scenarios.FaultUse {
 const mostMessages = 1000
 
 // messageLimit returns how many messages the history lists.
-func (r *record) messageLimit() int {
+func (r *journal) messageLimit() int {
 	switch {
 	case r.options.NoMessages:
 		return 0
@@ -52,7 +52,7 @@ func (r *record) messageLimit() int {
 }
 
 // realPlatform returns the platform for a run in real time. The run must have its folder.
-func (r *record) realPlatform() *stage.Real {
+func (r *journal) realPlatform() *stage.Real {
 	o := r.options
 	return &stage.Real{
 		Dir: r.summary.Dir, Client: o.Client, ClientImage: o.ClientImage, Containers: o.Runtime == DockerRuntime,

@@ -44,7 +44,7 @@ func (w *historyWriter) Write(b []byte) (n int, _ error) {
 func (w *historyWriter) Close() error { return w.file.Close() }
 
 // useSpare replaces the run's folder, which has no room, with a temporary one.
-func (r *record) useSpare(full error) (err error) {
+func (r *journal) useSpare(full error) (err error) {
 	r.spare = errors.Join(full, r.removeFolder())
 	if r.summary.Dir, err = guard.TempDir(); err != nil {
 		return r.spare
@@ -56,14 +56,14 @@ func (r *record) useSpare(full error) (err error) {
 }
 
 // removeFolder removes the run's own folder, and the command that needs it.
-func (r *record) removeFolder() error {
+func (r *journal) removeFolder() error {
 	dir := r.summary.Dir
 	r.summary.Dir, r.summary.Replay = "", r.options.Replay
 	return os.RemoveAll(dir)
 }
 
 // removeSpare removes the temporary folder, if the run has one.
-func (r *record) removeSpare() error {
+func (r *journal) removeSpare() error {
 	if r.spare == nil {
 		return nil
 	}
@@ -73,7 +73,7 @@ func (r *record) removeSpare() error {
 }
 
 // rescue is conclude for a run that has a temporary folder, or a part of its history in memory.
-func (r *record) rescue(o Options) (*reports.Run, error) {
+func (r *journal) rescue(o Options) (*reports.Run, error) {
 	text, err := os.ReadFile(r.file.file.Name())
 	if err := errors.Join(err, r.removeSpare()); err != nil {
 		return nil, err
@@ -86,7 +86,7 @@ func (r *record) rescue(o Options) (*reports.Run, error) {
 }
 
 // concludeUnsaved is conclude for a history in memory. It writes nothing.
-func (r *record) concludeUnsaved(text []byte, why error, o Options) (*reports.Run, error) {
+func (r *journal) concludeUnsaved(text []byte, why error, o Options) (*reports.Run, error) {
 	read := history.ReadOptions{Name: historyFile, Size: int64(len(text))}
 	h, err := history.Decode(bytes.NewReader(text), read)
 	if err == nil {

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/batch"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/reports"
@@ -167,7 +167,7 @@ func (h Hunt) drawSchedules(ctx context.Context) (*Found, error) {
 	drawn := 0 // number of faults in the schedule of the last finding
 	s.tried = func(t trial) {
 		f.Trials, f.Elapsed = s.counted, time.Since(begin)
-		scheduled := verdict.HeaderOf(t.run.History).Scheduled
+		scheduled := record.HeaderOf(t.run.History).Scheduled
 		if t.first {
 			f.First, drawn = cmp.Or(f.First, f.Elapsed), scheduled
 		}

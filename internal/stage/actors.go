@@ -14,6 +14,7 @@ import (
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/servers/address"
 )
 
@@ -188,18 +189,18 @@ func (s *Stage) noteCapabilities() {
 	for _, a := range s.actors {
 		can[a.Name()] = a.Declared()
 	}
-	verdict.Note(s.Events, history.Event{F: verdict.ClientsEvent, Value: verdict.Encode(can)})
+	record.Note(s.Events, history.Event{F: record.ClientsEvent, Value: record.Encode(can)})
 	if permits := s.actors[0].Permits(); permits > 0 {
-		verdict.Note(s.Events, history.Event{F: verdict.PermitsEvent, Value: verdict.Encode(permits)})
+		record.Note(s.Events, history.Event{F: record.PermitsEvent, Value: record.Encode(permits)})
 	}
 	for _, e := range s.Scenario.ExcusesFor(common) {
 		for _, property := range e.Properties {
-			verdict.Note(s.Events, history.Event{F: verdict.ExcusedEvent, Key: property, Error: e.Why, Value: verdict.Encode(verdict.Excuse{Unnoticeable: e.Unnoticeable, Leased: e.Leased})})
+			record.Note(s.Events, history.Event{F: record.ExcusedEvent, Key: property, Error: e.Why, Value: record.Encode(record.Excuse{Unnoticeable: e.Unnoticeable, Leased: e.Leased})})
 		}
 	}
 	for _, operation := range []string{client.CanRenew, client.CanCheck} {
 		if len(s.Scenario.Moves) == 0 && s.Scenario.AsksFor(operation) && !slices.Contains(common, operation) {
-			verdict.Note(s.Events, history.Event{F: verdict.UntestedEvent, Error: operation + " (the client does not declare it)"})
+			record.Note(s.Events, history.Event{F: record.UntestedEvent, Error: operation + " (the client does not declare it)"})
 		}
 	}
 	var renewing []string

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 )
 
 // Actor returns the actor with a name, or nil. It is another one after StartAgain.
@@ -29,7 +29,7 @@ func (s *Stage) ShutDown(ctx context.Context, actor string) error {
 		errs = append(errs, s.Actor(name).Close(ctx))
 	}
 	if !slices.ContainsFunc(names, func(name string) bool { return !s.Actor(name).ClosedCleanly() }) {
-		s.noteActors(verdict.ClosedEvent, names)
+		s.noteActors(record.ClosedEvent, names)
 	}
 	return errors.Join(errs...)
 }
@@ -53,13 +53,13 @@ func (s *Stage) StartAgain(ctx context.Context, actor string) error {
 		return err
 	}
 	s.faults.forget(names)
-	s.noteActors(verdict.StartedEvent, names)
+	s.noteActors(record.StartedEvent, names)
 	return nil
 }
 
 // noteActors records an event about actors.
 func (s *Stage) noteActors(event string, names []string) {
-	verdict.Note(s.Events, history.Event{F: event, Value: verdict.Encode(map[string]any{"on": names})})
+	record.Note(s.Events, history.Event{F: event, Value: record.Encode(map[string]any{"on": names})})
 }
 
 // Scene plays one of many stories on a stage with Config.Kept. The events from its call to its

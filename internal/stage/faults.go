@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/nemesis"
 )
 
@@ -115,7 +115,7 @@ func (s *Stage) Target(kind nemesis.Kind, name string) (nemesis.Target, error) {
 		err = kind.Available()
 	}
 	if err != nil {
-		return nil, verdict.Inconclusive(fmt.Errorf("fault %s is unavailable: %w", kind.Name, err))
+		return nil, record.Inconclusive(fmt.Errorf("fault %s is unavailable: %w", kind.Name, err))
 	}
 	return n, nil
 }
@@ -158,7 +158,7 @@ func (s *Stage) inject(ctx context.Context, f *Fault, targets ...nemesis.Target)
 	s.noteFault(f, history.Invoke, "", nil)
 	if f.Proof, err = f.Inject(ctx, targets); err != nil {
 		s.noteFault(f, history.Fail, f.Proof, err)
-		return f, verdict.Inconclusive(fmt.Errorf("fault %s did not take effect: %w", f.Kind.Name, err))
+		return f, record.Inconclusive(fmt.Errorf("fault %s did not take effect: %w", f.Kind.Name, err))
 	}
 	s.noteFault(f, history.OK, f.Proof, nil)
 	return f, nil
@@ -173,7 +173,7 @@ func (s *Stage) Heal(ctx context.Context, f *Fault) (err error) {
 	// Record this first: the targets may work normally as soon as healing begins.
 	s.Events.Record(history.Event{
 		Process: history.Nemesis, Type: history.Info, F: history.Heal,
-		Value: verdict.Encode(map[string]any{"fault": f.Kind.Name, "on": f.Targets}),
+		Value: record.Encode(map[string]any{"fault": f.Kind.Name, "on": f.Targets}),
 	})
 	f.Healed, err = f.Heal(ctx)
 	s.noteFault(f, history.Info, f.Healed, err)
@@ -213,7 +213,7 @@ func (s *Stage) noteFault(f *Fault, t history.Type, proof nemesis.Proof, failure
 	if proof != "" {
 		value["proof"] = proof
 	}
-	event := history.Event{Process: history.Nemesis, Type: t, F: f.Kind.Name, Value: verdict.Encode(value)}
+	event := history.Event{Process: history.Nemesis, Type: t, F: f.Kind.Name, Value: record.Encode(value)}
 	if failure != nil {
 		event.Error = failure.Error()
 	}

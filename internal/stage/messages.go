@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/wire"
 	"github.com/lockcheck/lockcheck/nemesis"
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
@@ -93,7 +93,7 @@ func (s *Stage) Transcribe(origin int64) {
 // Overtake records that a message is held back, as a fault on its actor. Healing the fault lets the
 // message go on.
 func (s *Stage) Overtake(ctx context.Context, h wire.Hit) (*Fault, error) {
-	return s.inject(ctx, &Fault{Fault: heldBack(h), Kind: nemesis.Kind{Name: verdict.Overtaking}}, s.member(s.NodeOf(h.Client)))
+	return s.inject(ctx, &Fault{Fault: heldBack(h), Kind: nemesis.Kind{Name: record.Overtaking}}, s.member(s.NodeOf(h.Client)))
 }
 
 // heldBack is a message as a fault.
@@ -128,7 +128,7 @@ func (s *Stage) InjectAt(ctx context.Context, h wire.Hit) (*Fault, error) {
 	if slices.Contains(kind.Needs, nemesis.Links) {
 		target = scoped{s.member(target.Name()), h.Scope}
 	}
-	verdict.Remark(s.Events, kind.AtMessage.Describe(at)+" at "+h.Describe(h.Name))
+	record.Remark(s.Events, kind.AtMessage.Describe(at)+" at "+h.Describe(h.Name))
 	return s.inject(ctx, &Fault{Fault: made, Kind: kind}, target)
 }
 
@@ -154,7 +154,7 @@ func (m *messageFaults) end(played bool) error {
 		name, hit := names[i]
 		s.report.AtMessages = append(s.report.AtMessages, f.Fault+" at "+f.Describe(cmp.Or(name, f.Command)))
 		if !hit && played {
-			verdict.Note(s.Events, history.Event{F: verdict.MissedEvent, Error: fmt.Sprintf("the fault did not happen, because its message was never sent: %s%s", f, m.wire.Hint(f.Message))})
+			record.Note(s.Events, history.Event{F: record.MissedEvent, Error: fmt.Sprintf("the fault did not happen, because its message was never sent: %s%s", f, m.wire.Hint(f.Message))})
 		}
 	}
 	return errors.Join(m.failed...)

@@ -5,7 +5,7 @@ import (
 	"net"
 	"net/netip"
 
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/servers"
 )
 
@@ -15,7 +15,7 @@ func (p *powers) contain() error {
 		return nil
 	}
 	if !p.containers.Here() {
-		return verdict.Inconclusive(errors.New("the container engine runs on another machine, which cannot reach proxies on this one: network faults and --client-image are not available there"))
+		return record.Inconclusive(errors.New("the container engine runs on another machine, which cannot reach proxies on this one: network faults and --client-image are not available there"))
 	}
 	p.mesh.SetHost(p.meshHost)
 	return nil

@@ -9,6 +9,7 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/stage/tracker"
 )
 
@@ -103,7 +104,7 @@ func (o *observer) ask(ctx context.Context, key string) {
 	if holder, err := o.Holder(ctx, o.prefix+key); err != nil {
 		e.Error = err.Error()
 	} else {
-		e.Value = verdict.Encode(struct {
+		e.Value = record.Encode(struct {
 			backends.Holder
 			Since int64 `json:"since"`
 		}{holder, since})
@@ -138,12 +139,12 @@ func (r *Real) countServers(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, observeTimeout)
 	defer cancel()
-	event := history.Event{F: verdict.CountsEvent}
+	event := history.Event{F: record.CountsEvent}
 	asked := r.stage.Events.Now()
 	if n, err := counter.Counts(ctx); err != nil {
 		event.Error = err.Error()
 	} else {
-		event.Value = verdict.Encode(verdict.Counts{Counts: n, Asked: asked})
+		event.Value = record.Encode(verdict.Counts{Counts: n, Asked: asked})
 	}
-	verdict.Note(r.stage.Events, event)
+	record.Note(r.stage.Events, event)
 }

@@ -11,7 +11,7 @@ import (
 	"sync"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/sys/execstop"
 	"github.com/lockcheck/lockcheck/nemesis"
@@ -74,7 +74,7 @@ func newPowers(ctx context.Context, c Config, o *Real) (_ *powers, err error) {
 	p.losesPower = slices.Contains(needs, nemesis.Power)
 	p.interceptWrites = fills || p.losesPower
 	if p.namespaces != nil && (p.mesh != nil || p.ownClocks || p.ownDisks) {
-		return nil, verdict.Inconclusive(errors.New("clients and servers in network namespaces have no proxies, clocks or disks of their own, which some of these faults need: use --network proxy, or only faults on packets and processes"))
+		return nil, record.Inconclusive(errors.New("clients and servers in network namespaces have no proxies, clocks or disks of their own, which some of these faults need: use --network proxy, or only faults on packets and processes"))
 	}
 	if !o.Containers {
 		return p, nil

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 )
 
 // watchdog detects two kinds of disturbances of the run's timing. This process may not have
@@ -118,7 +118,7 @@ func (s stalls) drift() *history.Event {
 	if s.gained < 100*time.Microsecond || s.ttl == 0 {
 		return nil
 	}
-	e := history.Event{F: verdict.DriftEvent, Value: verdict.Encode(s.gained.Seconds() / s.ttl.Seconds())}
+	e := history.Event{F: record.DriftEvent, Value: record.Encode(s.gained.Seconds() / s.ttl.Seconds())}
 	if s.gained >= time.Millisecond {
 		e.Error = fmt.Sprintf("the machine's clock gained up to %.1f ms within a lease, so a server may have ended the lease that much earlier", 1e3*s.gained.Seconds())
 	}
@@ -141,11 +141,11 @@ func (s stalls) doubt() string {
 
 // report records what readers and the checker should know.
 func (s stalls) report(events *history.Recorder) {
-	verdict.Note(events, history.Event{F: verdict.StallEvent, Value: verdict.Encode(s.late)})
+	record.Note(events, history.Event{F: record.StallEvent, Value: record.Encode(s.late)})
 	if e := s.drift(); e != nil {
-		verdict.Note(events, *e)
+		record.Note(events, *e)
 	}
 	if why := s.doubt(); why != "" {
-		verdict.Note(events, history.Event{F: verdict.InconclusiveEvent, Error: why})
+		record.Note(events, history.Event{F: record.InconclusiveEvent, Error: why})
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/backends/resource"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/servers/address"
 	"github.com/lockcheck/lockcheck/nemesis"
@@ -37,7 +38,7 @@ func (s *Stage) startServers(ctx context.Context) (err error) {
 		s.endpoints = append(s.endpoints, e)
 	}
 	if prefix := s.lockPrefix(); prefix != "" {
-		verdict.Remark(s.Events, "this run did not start the servers, so faults hit only clients and their links; on the servers, the names of locks begin with "+prefix)
+		record.Remark(s.Events, "this run did not start the servers, so faults hit only clients and their links; on the servers, the names of locks begin with "+prefix)
 	}
 	return nil
 }
@@ -65,7 +66,7 @@ func (s *Stage) CountServers(ctx context.Context) {
 // the run continues, to show what happens to the lock.
 func (s *Stage) serverDied(name string, cause error) {
 	if s.faults.mayBeHit(name) {
-		verdict.Remark(s.Events, cause.Error())
+		record.Remark(s.Events, cause.Error())
 		return
 	}
 	s.dead.Store(true)

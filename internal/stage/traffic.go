@@ -6,7 +6,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/servers/address"
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
 )
@@ -33,7 +33,7 @@ func (s *Stage) watchTraffic() (report func()) {
 	case s.net.mesh == nil && !s.ExternalClient:
 		return func() {} // the backend's own client knows no other servers
 	case s.net.mesh == nil:
-		verdict.Remark(s.Events, "the traffic passes no proxy, so nothing shows that the clients use these servers")
+		record.Remark(s.Events, "the traffic passes no proxy, so nothing shows that the clients use these servers")
 		return func() {}
 	}
 	// What clients send while they connect does not count. But one of several servers may then tell
@@ -47,7 +47,7 @@ func (s *Stage) watchTraffic() (report func()) {
 		for name, n := range before {
 			sent[name] -= n
 		}
-		verdict.Note(s.Events, history.Event{F: verdict.TrafficEvent, Value: verdict.Encode(sent)})
+		record.Note(s.Events, history.Event{F: record.TrafficEvent, Value: record.Encode(sent)})
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/virtual"
 	"github.com/lockcheck/lockcheck/internal/virtual/memnet"
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
@@ -131,7 +131,7 @@ func (v *Virtual) newClientNode(m member) clientNode {
 
 func (v *Virtual) watch(context.Context) error {
 	if !slices.ContainsFunc(v.machines, func(m *machine) bool { return !m.durable() }) {
-		verdict.Note(v.stage.Events, history.Event{F: durableEvent})
+		record.Note(v.stage.Events, history.Event{F: durableEvent})
 	}
 	return nil
 }

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol"
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
@@ -153,7 +153,7 @@ func (w *Wire) Transcribe(origin int64) {
 		t.Calls[i].Text, t.Calls[i].Answer = hide(c.Text), hide(c.Answer)
 	}
 	for some := range slices.Chunk(t.Calls, callsPerEvent) {
-		verdict.Note(w.Events, history.Event{F: callsEvent, Value: verdict.Encode(Transcript{some, t.Until})})
+		record.Note(w.Events, history.Event{F: callsEvent, Value: record.Encode(Transcript{some, t.Until})})
 	}
 }
 

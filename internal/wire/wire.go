@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol"
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
@@ -222,10 +222,10 @@ func (w *Wire) End() map[int]string {
 	}
 	w.Transcribe(0)
 	for some := range slices.Chunk(w.messages, messagesPerEvent) {
-		verdict.Note(w.Events, history.Event{F: messagesEvent, Value: verdict.Encode(some)})
+		record.Note(w.Events, history.Event{F: messagesEvent, Value: record.Encode(some)})
 	}
 	if why := Unreadable(w.messages); why != "" {
-		verdict.Remark(w.Events, why)
+		record.Remark(w.Events, why)
 	}
 	return w.names
 }

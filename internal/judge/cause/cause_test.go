@@ -9,6 +9,7 @@ import (
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/wire"
 	"github.com/lockcheck/lockcheck/reports"
 )
@@ -47,7 +48,7 @@ func (s *script) step(line string) {
 			if t == history.Info && words[0] == "lasting" {
 				break
 			}
-			s.add(history.Event{Process: history.Nemesis, Type: t, F: words[1], Value: verdict.Encode(map[string]any{"on": words[2:]})})
+			s.add(history.Event{Process: history.Nemesis, Type: t, F: words[1], Value: record.Encode(map[string]any{"on": words[2:]})})
 		}
 		return
 	}
@@ -76,11 +77,11 @@ func (s *script) step(line string) {
 func judge(t *testing.T, protocol, story string) *reports.Run {
 	t.Helper()
 	s := &script{protocol: protocol}
-	s.add(history.Event{Process: history.Harness, Type: history.Info, F: history.Run, Value: verdict.Encode(verdict.Header{TTL: 400})})
+	s.add(history.Event{Process: history.Harness, Type: history.Info, F: history.Run, Value: record.Encode(record.Header{TTL: 400})})
 	for line := range strings.Lines(strings.TrimSpace(story)) {
 		s.step(strings.TrimSpace(line))
 	}
-	s.add(history.Event{Process: history.Harness, Type: history.Info, F: "calls", Value: verdict.Encode(wire.Transcript{Calls: s.calls, Until: s.now + ms})})
+	s.add(history.Event{Process: history.Harness, Type: history.Info, F: "calls", Value: record.Encode(wire.Transcript{Calls: s.calls, Until: s.now + ms})})
 	h, err := history.FromEvents(s.events)
 	if err != nil {
 		t.Fatal(err)

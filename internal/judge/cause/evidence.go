@@ -11,6 +11,7 @@ import (
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/judge/cause/effect"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/wire"
 	"github.com/lockcheck/lockcheck/reports"
 )
@@ -20,7 +21,7 @@ type evidence struct {
 	*checker.Property
 	run       *reports.Run
 	h         *history.History
-	header    verdict.Header
+	header    record.Header
 	key       int32
 	last      int64         // time of the last event
 	shared    bool          // several clients may hold the lock
@@ -46,7 +47,7 @@ func gather(r *reports.Run, p *checker.Property) *evidence {
 	h := r.History
 	e := &evidence{
 		Property: p, run: r, h: h, key: int32(slices.Index(h.Keys, p.Witness.Key)), shared: checker.ModelOf(h).Shared(),
-		header: verdict.HeaderOf(h), last: h.End(), faults: verdict.Faults(h), nodes: map[string]string{},
+		header: record.HeaderOf(h), last: h.End(), faults: verdict.Faults(h), nodes: map[string]string{},
 	}
 	for i := range h.Ops {
 		if _, found := slices.BinarySearch(p.Witness.Events, int64(h.Ops[i].Index)); found {
@@ -284,4 +285,4 @@ func (e *evidence) onServers(f verdict.Fault) bool {
 	return !slices.ContainsFunc(f.On, func(name string) bool { return slices.Contains(e.h.Processes, name) })
 }
 
-func anyFault(f verdict.Fault) bool { return f.Kind != verdict.Overtaking }
+func anyFault(f verdict.Fault) bool { return f.Kind != record.Overtaking }

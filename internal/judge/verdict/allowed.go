@@ -5,6 +5,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/record"
 )
 
 // This file says what a correct lock may do in a story that nobody wrote excuses for: one of moves,
@@ -13,16 +14,16 @@ import (
 // allowances lists the violations that a correct lock cannot prevent.
 var allowances = []struct {
 	properties []string
-	excuse     Excuse
+	excuse     record.Excuse
 	applies    func(*facts) bool
 }{
 	// A client cannot notice the end of its lease while it is frozen or cut off, or while the story
 	// makes it work on without a renewal. The checker decides whether it could have noticed.
-	{[]string{checker.Mutex}, Excuse{Unnoticeable: true}, func(*facts) bool { return true }},
+	{[]string{checker.Mutex}, record.Excuse{Unnoticeable: true}, func(*facts) bool { return true }},
 	// A resource that gets no token cannot recognise the write of such a client.
-	{[]string{checker.Fence, checker.State}, Excuse{}, func(f *facts) bool { return !f.allCan(client.CanToken) }},
+	{[]string{checker.Fence, checker.State}, record.Excuse{}, func(f *facts) bool { return !f.allCan(client.CanToken) }},
 	// The holders of a semaphore write at the same time.
-	{[]string{checker.State}, Excuse{}, func(f *facts) bool { return f.permits > 1 }},
+	{[]string{checker.State}, record.Excuse{}, func(f *facts) bool { return f.permits > 1 }},
 }
 
 // deriveExcuses adds the excuses that follow from the capabilities of the clients.

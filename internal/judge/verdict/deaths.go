@@ -5,6 +5,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -64,7 +65,7 @@ func (f *facts) failedToStart(name string, t int64) bool {
 // startOf returns when the process that a client was at t had started again, or -1 for its first one.
 func (f *facts) startOf(name string, t int64) int64 {
 	for _, e := range slices.Backward(f.closings) {
-		if e.F == StartedEvent && e.Time < t && slices.Contains(e.Targets(), name) {
+		if e.F == record.StartedEvent && e.Time < t && slices.Contains(e.Targets(), name) {
 			return e.Time
 		}
 	}
@@ -76,7 +77,7 @@ func (f *facts) startOf(name string, t int64) int64 {
 func (f *facts) mayHaveLostLock(name string, t int64) bool {
 	seen, start := map[int32]bool{}, f.startOf(name, t)
 	harmful := *f // a message that is overtaken costs no lock, unless that takes long
-	harmful.faults = slices.DeleteFunc(slices.Clone(f.faults), func(x fault) bool { return x.kind == Overtaking })
+	harmful.faults = slices.DeleteFunc(slices.Clone(f.faults), func(x fault) bool { return x.kind == record.Overtaking })
 	for _, s := range slices.Backward(f.sections) {
 		if s.client != name || s.grant.Call < start || s.grant.Call > t || seen[s.grant.Key] {
 			continue

@@ -6,13 +6,14 @@ import (
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/record"
 )
 
 // excused returns the properties that do not count, because an excuse covers what happened.
 func (f *facts) excused(rep *checker.Report) (names []string) {
 	for _, p := range rep.Properties {
 		noticeable := p.Verdict == checker.Held || p.Verdict == checker.Violated && (!p.Unnoticeable || !f.Moves && f.overlookedLoss())
-		covers := func(e Excuse) bool { return !(e.Unnoticeable && noticeable) && !(e.Leased && !f.leased()) }
+		covers := func(e record.Excuse) bool { return !(e.Unnoticeable && noticeable) && !(e.Leased && !f.leased()) }
 		if slices.ContainsFunc(f.excuses[p.Name], covers) {
 			names = append(names, p.Name)
 		}

@@ -8,13 +8,14 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 )
 
 // facts is what a history says about its run, besides the operations. Times are those of the
 // history.
 type facts struct {
-	Header
+	record.Header
 	h           *history.History
 	program     *worklog.Log // nil unless the clients are copies of a whole program
 	lease       int64        // as requested
@@ -33,9 +34,9 @@ type facts struct {
 	drift       float64
 	stall       int64
 	interrupted bool // the story was cut off
-	late        bool // see LateEvent
+	late        bool // see record.LateEvent
 
-	excuses map[string][]Excuse // by property
+	excuses map[string][]record.Excuse // by property
 
 	failures, doubts, missed, remarks, skipped []string
 }
@@ -59,14 +60,14 @@ type section struct {
 }
 
 func read(h *history.History) *facts {
-	f := &facts{Header: HeaderOf(h), h: h, program: worklog.Read(h.Other), excuses: map[string][]Excuse{}}
+	f := &facts{Header: record.HeaderOf(h), h: h, program: worklog.Read(h.Other), excuses: map[string][]record.Excuse{}}
 	f.lease = f.TTL * int64(time.Millisecond)
 	f.statesLease = slices.ContainsFunc(h.Terms, func(t history.Term) bool { return t.TTL > 0 })
-	complete := !slices.ContainsFunc(h.Other, isHeader)
+	complete := !slices.ContainsFunc(h.Other, record.IsHeader)
 	for _, e := range h.Other {
 		switch e.Process {
 		case history.Harness:
-			complete = complete || e.F == EndEvent
+			complete = complete || e.F == record.EndEvent
 			f.readNote(e)
 		case history.Nemesis:
 			f.readFault(e)
@@ -88,18 +89,18 @@ func read(h *history.History) *facts {
 // readNote reads an event of the harness. A value that cannot be read counts as missing.
 func (f *facts) readNote(e history.Event) {
 	switch e.F {
-	case ClientsEvent:
+	case record.ClientsEvent:
 		_ = json.Unmarshal(e.Value, &f.clients)
-	case TrafficEvent:
+	case record.TrafficEvent:
 		_ = json.Unmarshal(e.Value, &f.traffic)
-	case StallEvent:
+	case record.StallEvent:
 		_ = json.Unmarshal(e.Value, &f.stall)
-	case DriftEvent:
+	case record.DriftEvent:
 		if json.Unmarshal(e.Value, &f.drift) == nil && e.Error != "" {
 			f.remarks = append(f.remarks, e.Error)
 		}
-	case ExcusedEvent:
-		excuse := Excuse{Unnoticeable: string(e.Value) == "true"} // the value may also be just this condition
+	case record.ExcusedEvent:
+		excuse := record.Excuse{Unnoticeable: string(e.Value) == "true"} // the value may also be just this condition
 		_ = json.Unmarshal(e.Value, &excuse)
 		f.excuses[e.Key] = append(f.excuses[e.Key], excuse)
 	case history.Close:
@@ -107,7 +108,7 @@ func (f *facts) readNote(e history.Event) {
 		if e.Error != "" && len(e.Targets()) > 0 {
 			f.ended = append(f.ended, e)
 		}
-	case StartedEvent:
+	case record.StartedEvent:
 		f.closings = append(f.closings, e)
 		on := e.Targets()
 		for i, x := range f.faults {
@@ -115,24 +116,24 @@ func (f *facts) readNote(e history.Event) {
 				f.faults[i].to = min(x.to, e.Time)
 			}
 		}
-	case PermitsEvent:
+	case record.PermitsEvent:
 		_ = json.Unmarshal(e.Value, &f.permits)
-	case RemarkEvent:
+	case record.RemarkEvent:
 		f.remarks = append(f.remarks, e.Error)
-	case UntestedEvent:
+	case record.UntestedEvent:
 		f.skipped = append(f.skipped, e.Error)
-	case LateEvent:
+	case record.LateEvent:
 		f.missed, f.late = append(f.missed, e.Error), true
-	case MissedEvent:
+	case record.MissedEvent:
 		f.missed = append(f.missed, e.Error)
 		if f.Random {
 			f.remarks = append(f.remarks, "not injected: "+e.Error)
 		}
-	case ErrorEvent:
+	case record.ErrorEvent:
 		f.failures = append(f.failures, e.Error)
-	case InconclusiveEvent:
+	case record.InconclusiveEvent:
 		f.doubts = append(f.doubts, e.Error)
-	case InterruptEvent:
+	case record.InterruptEvent:
 		f.interrupted = true
 		f.doubts = append(f.doubts, "the run was interrupted")
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -142,7 +143,7 @@ type reading struct {
 func readings(h *history.History) (first, last reading, err error) {
 	var all []history.Event
 	for _, e := range h.Other {
-		if e.Process == history.Harness && e.F == CountsEvent {
+		if e.Process == history.Harness && e.F == record.CountsEvent {
 			all = append(all, e)
 		}
 	}

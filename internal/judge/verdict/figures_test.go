@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -24,7 +25,7 @@ var told = []struct {
 	{5, "A", history.OK, history.Acquire, "", 905},
 	{6, "B", history.Invoke, history.Acquire, "", 0},
 	{7, "C", history.Invoke, history.Acquire, "", 0},
-	{10, history.Harness, history.Info, CountsEvent, `{"events":7,"asked":8000000}`, 0},
+	{10, history.Harness, history.Info, record.CountsEvent, `{"events":7,"asked":8000000}`, 0},
 	{20, "A", history.Invoke, history.Release, "", 0},
 	{25, "B", history.OK, history.Acquire, "", 825},
 	{26, "A", history.OK, history.Release, "", 0},
@@ -34,7 +35,7 @@ var told = []struct {
 	{60, "B", history.Invoke, history.Release, "", 0},
 	{61, "B", history.OK, history.Release, "", 0},
 	{65, "C", history.OK, history.Acquire, "", 0},
-	{70, history.Harness, history.Info, CountsEvent, `{"events":10,"asked":66000000}`, 0},
+	{70, history.Harness, history.Info, record.CountsEvent, `{"events":10,"asked":66000000}`, 0},
 	{80, "C", history.Invoke, history.Release, "", 0},
 	{81, "C", history.OK, history.Release, "", 0},
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/reports/page"
 )
@@ -34,12 +35,12 @@ func moves(t *testing.T, capabilities, story string) []history.Event {
 	can, names := strings.Fields(capabilities), []string{"A", "B", "C", "D"}
 	var events []history.Event
 	note := func(at int64, f string, value any) {
-		events = append(events, history.Event{Time: at, Process: history.Harness, Type: history.Info, F: f, Value: Encode(value)})
+		events = append(events, history.Event{Time: at, Process: history.Harness, Type: history.Info, F: f, Value: record.Encode(value)})
 	}
-	note(0, history.Run, Header{TTL: 300, Moves: true})
-	note(0, ClientsEvent, map[string][]string{"A": can, "B": can, "C": can, "D": can})
+	note(0, history.Run, record.Header{TTL: 300, Moves: true})
+	note(0, record.ClientsEvent, map[string][]string{"A": can, "B": can, "C": can, "D": can})
 	if slices.Contains(can, "semaphore") {
-		note(0, PermitsEvent, 2)
+		note(0, record.PermitsEvent, 2)
 	}
 	if slices.Contains(can, "keepalive") {
 		note(0, history.Keep, map[string]any{"on": names})
@@ -59,7 +60,7 @@ func moves(t *testing.T, capabilities, story string) []history.Event {
 		}
 		call := history.Event{Time: from, Process: f[0], Type: history.Invoke, F: f[1], Key: cmp.Or(options["key"], "k")}
 		if call.F == history.Acquire && slices.Contains(can, "shared") {
-			call.Value = Encode(map[bool]string{true: "read", false: "write"}[options["read"] != ""])
+			call.Value = record.Encode(map[bool]string{true: "read", false: "write"}[options["read"] != ""])
 		}
 		answer := history.Event{Time: to, Process: f[0], Type: history.Type(f[2]), F: f[1], Key: call.Key, Error: options["error"]}
 		if s := options["token"]; s != "" {
@@ -68,7 +69,7 @@ func moves(t *testing.T, capabilities, story string) []history.Event {
 		switch {
 		case answer.Type != history.OK:
 		case call.F == history.Check:
-			answer.Value = Encode(options["false"] == "")
+			answer.Value = record.Encode(options["false"] == "")
 		case call.F == history.Write:
 			events = append(events, history.Event{Time: from + 1, Process: history.Resource, Type: history.OK, F: call.F, Key: call.Key, Client: f[0], Token: answer.Token})
 		case call.F != history.Release && slices.Contains(can, "lease"):
@@ -104,21 +105,21 @@ func moves(t *testing.T, capabilities, story string) []history.Event {
 			if heard, ok := strings.CutPrefix(f[len(f)-1], "heard="); ok {
 				events[len(events)-1].Until = number(heard) * ms
 			}
-		case f[1] == history.Close, f[1] == ClosedEvent, f[1] == StartedEvent:
+		case f[1] == history.Close, f[1] == record.ClosedEvent, f[1] == record.StartedEvent:
 			note(from, f[1], on)
-		case f[1] == TakesEvent:
+		case f[1] == record.TakesEvent:
 			note(from, f[1], reports.Gravity(number(f[2])).Takes())
-		case f[1] == StallEvent:
+		case f[1] == record.StallEvent:
 			note(from, f[1], number(f[2])*ms)
 		default:
 			on["minority"], on["divides"] = slices.Contains(f, "minority"), slices.Contains(f, "divides")
 			for at, phase := range map[int64]history.Type{from: history.Invoke, from + 1000: history.OK, to: history.Info} {
-				events = append(events, history.Event{Time: at, Process: history.Nemesis, Type: phase, F: f[1], Value: Encode(on)})
+				events = append(events, history.Event{Time: at, Process: history.Nemesis, Type: phase, F: f[1], Value: record.Encode(on)})
 			}
 		}
 	}
 	slices.SortStableFunc(events, func(x, y history.Event) int { return cmp.Compare(x.Time, y.Time) })
-	note(events[len(events)-1].Time, EndEvent, true)
+	note(events[len(events)-1].Time, record.EndEvent, true)
 	for i := range events {
 		events[i].Index = int64(i)
 		if i > 0 {
@@ -404,8 +405,8 @@ func TestCrowded(t *testing.T) {
 
 func TestFaultsAtMessagesNeedNoExcuses(t *testing.T) {
 	r := judgeMoves(t, "lease", held+"20-390 pause A;"+replaced)
-	for _, header := range []Header{{TTL: 300}, {TTL: 300, Messages: true}} {
-		r.History.Other[0].Value = Encode(header)
+	for _, header := range []record.Header{{TTL: 300}, {TTL: 300, Messages: true}} {
+		r.History.Other[0].Value = record.Encode(header)
 		if Judge(r, r.History, checker.Options{}); (r.Status == reports.Pass) != header.Messages {
 			t.Errorf("%+v: %s", header, r.Headline())
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -15,7 +16,7 @@ import (
 // with a longer lease can tell. The same goes for a written story that lost a lease too early. The run
 // must still have its history.
 func MayBeTooSlow(r *reports.Run) bool {
-	if (r.Status == reports.Violation || r.Status == reports.Inconclusive) && HeaderOf(r.History).Moves {
+	if (r.Status == reports.Violation || r.Status == reports.Inconclusive) && record.HeaderOf(r.History).Moves {
 		return read(r.History).movesMayBeTooSlow(r)
 	}
 	if r.Status != reports.Violation || slices.ContainsFunc(newViolations(r), func(p string) bool { return !slices.Contains(ofLateHolders, p) }) {

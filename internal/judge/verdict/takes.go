@@ -5,13 +5,14 @@ import (
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
 // takes returns what a story had done to the lock when it failed. It returns "" for a run that did not
 // fail, or is no story.
 func takes(r *reports.Run) (words string) {
-	if !HeaderOf(r.History).Moves {
+	if !record.HeaderOf(r.History).Moves {
 		return ""
 	}
 	failed := int64(history.Never)
@@ -25,7 +26,7 @@ func takes(r *reports.Run) (words string) {
 		return ""
 	}
 	for _, e := range r.History.Other {
-		if e.Process == history.Harness && e.F == TakesEvent && e.Time <= failed {
+		if e.Process == history.Harness && e.F == record.TakesEvent && e.Time <= failed {
 			_ = json.Unmarshal(e.Value, &words) // this program wrote the event
 		}
 	}

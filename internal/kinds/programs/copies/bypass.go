@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
 )
@@ -33,7 +33,7 @@ func (p *player) lookForBypass() {
 		for _, port := range remotePorts(pids) {
 			if software := servers[port]; software != "" {
 				p.update(func() {
-					p.bypass = verdict.Inconclusive(fmt.Errorf("%s is connected to %s directly, around its proxy, so faults would miss it: "+
+					p.bypass = record.Inconclusive(fmt.Errorf("%s is connected to %s directly, around its proxy, so faults would miss it: "+
 						"give it only the addresses in the placeholders, and turn off its discovery of other addresses", r.name, software))
 				})
 			}
@@ -72,7 +72,7 @@ func (p *player) checkTraffic(r *replica) error {
 	case software == "":
 		return nil
 	case r.failure != "":
-		return verdict.Inconclusive(fmt.Errorf("%s ended before it reached %s: %s. If two copies need the same port or file, give each its own with {port1}, {dir} and {copy}", r.name, software, r.failure))
+		return record.Inconclusive(fmt.Errorf("%s ended before it reached %s: %s. If two copies need the same port or file, give each its own with {port1}, {dir} and {copy}", r.name, software, r.failure))
 	}
-	return verdict.Inconclusive(fmt.Errorf("%s sent nothing through its proxy to %s: give it %s, in an argument or with --env, and no other address. For a lock without a server, use --backend memory", r.name, software, placeholder))
+	return record.Inconclusive(fmt.Errorf("%s sent nothing through its proxy to %s: give it %s, in an argument or with --env, and no other address. For a lock without a server, use --backend memory", r.name, software, placeholder))
 }

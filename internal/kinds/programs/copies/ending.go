@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 )
 
@@ -52,7 +52,7 @@ func (p *player) comeBack() error {
 
 func (p *player) finishPayloads() {
 	if p.Evidence == worklog.ByPayload {
-		verdict.Note(p.stage.Events, history.Event{F: worklog.EndingEvent})
+		record.Note(p.stage.Events, history.Event{F: worklog.EndingEvent})
 		p.update(func() { p.a.finish, p.b.finish = true, true })
 	}
 }
@@ -200,9 +200,9 @@ func (p *player) supervise() (stuck string, err error) {
 }
 
 func (p *player) noteChecks(stuck, broken string, checked bool) {
-	verdict.Note(p.stage.Events, history.Event{F: worklog.RecoveryEvent, Error: stuck})
+	record.Note(p.stage.Events, history.Event{F: worklog.RecoveryEvent, Error: stuck})
 	if p.config.Invariant != "" && checked {
-		verdict.Note(p.stage.Events, history.Event{F: worklog.InvariantEvent, Error: broken})
+		record.Note(p.stage.Events, history.Event{F: worklog.InvariantEvent, Error: broken})
 	}
 }
 
@@ -223,7 +223,7 @@ func (p *player) neverWorked(r *replica) error {
 		worklog.ByLog:     "no line matched --work (see copy-" + r.name + ".log)",
 	}[p.Evidence]
 	if p.Evidence == worklog.ByLog && r.worked > 0 {
-		return verdict.Inconclusive(fmt.Errorf("the lines that match --work do not show for how long %s worked: that needs four in a row, less than a lease apart, "+
+		return record.Inconclusive(fmt.Errorf("the lines that match --work do not show for how long %s worked: that needs four in a row, less than a lease apart, "+
 			"each with a timestamp or written at its own time. Use {payload} or --probe, or let --invariant judge the data", r.name))
 	}
 	if !r.exited {
@@ -235,5 +235,5 @@ func (p *player) neverWorked(r *replica) error {
 	case !p.Once && p.config.Load == "" && p.Evidence == worklog.ByLog:
 		why += ". If it has nothing to do, give it work with --load"
 	}
-	return verdict.Inconclusive(fmt.Errorf("%s never worked: %s", r.name, why))
+	return record.Inconclusive(fmt.Errorf("%s never worked: %s", r.name, why))
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -92,7 +92,7 @@ func (p *player) startSecond(move string) error {
 		return err
 	}
 	if !p.await(p.config.Timeout, func() bool { return p.contends(r) || r.exited }) && p.holds(func() bool { return p.config.Ready != "" && !r.ready }) {
-		return verdict.Inconclusive(fmt.Errorf("%s printed no line that matches --ready within %v, while A held the lock; its last line was %q", r.name, p.config.Timeout, r.tail.lastWords()))
+		return record.Inconclusive(fmt.Errorf("%s printed no line that matches --ready within %v, while A held the lock; its last line was %q", r.name, p.config.Timeout, r.tail.lastWords()))
 	}
 	if p.kind == "" {
 		p.await(settle, func() bool { return r.exited })
@@ -135,7 +135,7 @@ func (p *player) startUntil(at scenarios.At) error {
 	if err := p.launch(p.a); err != nil {
 		return err
 	}
-	missed := verdict.Inconclusive(fmt.Errorf("the story had to hold back A's %s number %d, but A did not send it in this run", cmp.Or(at.Command, "request"), at.Number))
+	missed := record.Inconclusive(fmt.Errorf("the story had to hold back A's %s number %d, but A did not send it in this run", cmp.Or(at.Command, "request"), at.Number))
 	select {
 	case <-p.a.family.Gone:
 		return missed
@@ -176,9 +176,9 @@ func (p *player) disturb(kind string) error {
 		p.sleep(time.Duration(p.random.Int64N(1 + int64(min(p.Lease/3, 2*time.Second)))))
 	}
 	if _, err := p.a.MainPID(); err != nil && p.Once {
-		return verdict.Inconclusive(errors.New("the job had ended before the fault could hit it"))
+		return record.Inconclusive(errors.New("the job had ended before the fault could hit it"))
 	} else if err != nil {
-		return verdict.Inconclusive(fmt.Errorf("the main process of %s had ended before the fault could hit it: a daemon must stay in the foreground", first))
+		return record.Inconclusive(fmt.Errorf("the main process of %s had ended before the fault could hit it: a daemon must stay in the foreground", first))
 	}
 	var with map[string]string
 	if needsServer(kind) {

@@ -13,7 +13,7 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/config/program"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
@@ -61,7 +61,7 @@ func Play(ctx context.Context, s *stage.Stage, c *program.Config, logs string, s
 	p.Program = worklog.Program{
 		Once: c.Once, Evidence: c.Evidence(), Lease: s.Lease, Leased: c.TTL > 0, Alone: isAlone(s.Scenario), Data: c.Data,
 	}
-	verdict.Note(s.Events, history.Event{F: worklog.ProgramEvent, Value: verdict.Encode(p.Program)})
+	record.Note(s.Events, history.Event{F: worklog.ProgramEvent, Value: record.Encode(p.Program)})
 	defer func() { err = p.close(err) }()
 	if err := p.open(); err != nil {
 		return err

@@ -13,7 +13,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/config/program"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
@@ -121,7 +121,7 @@ func (p *player) launch(r *replica) error {
 	}
 	defer sink.Close()
 	x := &execution{began: p.now()}
-	verdict.Note(p.stage.Events, history.Event{F: worklog.LaunchEvent, Client: r.name})
+	record.Note(p.stage.Events, history.Event{F: worklog.LaunchEvent, Client: r.name})
 	p.update(func() { r.execution = x })
 	r.starting.Lock()
 	family, err := guard.StartFamily(r.values.ExpandAll(p.config.Command), p.config.Dir, p.environment(r.values), sink)
@@ -159,7 +159,7 @@ func (p *player) reap(r *replica, x *execution, read, ending <-chan struct{}) {
 	}
 	awaitOutput(read)
 	failure := p.describe(err, &x.tail)
-	verdict.Note(p.stage.Events, history.Event{F: worklog.ExitEvent, Client: r.name, Until: at, Error: failure})
+	record.Note(p.stage.Events, history.Event{F: worklog.ExitEvent, Client: r.name, Until: at, Error: failure})
 	p.update(func() { x.exited, x.failure = true, failure })
 	<-x.family.Gone
 	p.update(func() { x.gone = true })

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/internal/wire"
@@ -86,9 +86,9 @@ func (p *player) noteRequests() {
 		p.requests[i].Name, p.requests[i].Answer = p.secrets.Hide(q.Name), p.secrets.Hide(q.Answer)
 	}
 	if why := wire.Unreadable(p.unreadable); why != "" {
-		verdict.Remark(p.stage.Events, why)
+		record.Remark(p.stage.Events, why)
 	}
 	for some := range slices.Chunk(p.requests, requestsPerEvent) {
-		verdict.Note(p.stage.Events, history.Event{F: worklog.RequestsEvent, Value: verdict.Encode(some)})
+		record.Note(p.stage.Events, history.Event{F: worklog.RequestsEvent, Value: record.Encode(some)})
 	}
 }

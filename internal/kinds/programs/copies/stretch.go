@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 )
 
@@ -60,7 +60,7 @@ func (s *stretch) add(next sign) {
 // close records the stretch. A later sign begins a new one.
 func (s *stretch) close() {
 	if s.signs > 0 {
-		verdict.Note(s.stage.Events, history.Event{F: worklog.WorkEvent, Value: verdict.Encode(s.Stretch)})
+		record.Note(s.stage.Events, history.Event{F: worklog.WorkEvent, Value: record.Encode(s.Stretch)})
 		s.update(func() { s.of.stretches++ })
 	}
 	s.signs = 0

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -74,7 +74,7 @@ func (s *schedule) awaitAnswers(q cue) error {
 	default:
 		return fmt.Errorf("%s's acquire ended after %d answers", q.client, q.answers.Answered())
 	}
-	verdict.Note(s.Events, history.Event{F: answersEvent, Value: verdict.Encode(map[string]any{"to": q.client, "answers": q.answers.Answered()})})
+	record.Note(s.Events, history.Event{F: answersEvent, Value: record.Encode(map[string]any{"to": q.client, "answers": q.answers.Answered()})})
 	return nil
 }
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/stage/tracker"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
@@ -168,7 +168,7 @@ func (s *schedule) carryOut(n int, delay time.Duration, q cue) {
 		return
 	}
 	if targets = s.reserve(i.Fault, targets); len(targets) == 0 {
-		verdict.Remark(s.Events, fmt.Sprintf("not injected: %s on %s: the same fault was already in effect on its targets", i.Fault, strings.Join(i.On, ", ")))
+		record.Remark(s.Events, fmt.Sprintf("not injected: %s on %s: the same fault was already in effect on its targets", i.Fault, strings.Join(i.On, ", ")))
 		return
 	}
 	defer s.free(i.Fault, targets)
@@ -211,7 +211,7 @@ func (s *schedule) awaitFault(ctx context.Context, kind string) error {
 		select {
 		case <-s.settled[n]:
 		case <-ctx.Done():
-			return verdict.Inconclusive(fmt.Errorf("the nemesis did not inject the fault %s in time", kind))
+			return record.Inconclusive(fmt.Errorf("the nemesis did not inject the fault %s in time", kind))
 		}
 	}
 	return nil
@@ -365,7 +365,7 @@ func (s *schedule) watchLeader() {
 			continue // an election is going on
 		}
 		if last != "" {
-			verdict.Note(s.Events, history.Event{F: leaderEvent, Value: verdict.Encode(map[string]string{"from": last, "to": leader})})
+			record.Note(s.Events, history.Event{F: leaderEvent, Value: record.Encode(map[string]string{"from": last, "to": leader})})
 		}
 		last = leader
 	}
@@ -396,10 +396,10 @@ func (s *schedule) end() {
 func (s *schedule) outcome() error {
 	slices.Sort(s.skipped)
 	for _, entry := range s.skipped {
-		verdict.Note(s.Events, history.Event{F: verdict.MissedEvent, Error: entry})
+		record.Note(s.Events, history.Event{F: record.MissedEvent, Error: entry})
 	}
 	if err := errors.Join(s.failed...); err != nil {
-		return verdict.Inconclusive(err)
+		return record.Inconclusive(err)
 	}
 	return nil
 }

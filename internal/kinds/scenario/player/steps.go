@@ -12,7 +12,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 	"github.com/lockcheck/lockcheck/nemesis"
@@ -115,7 +115,7 @@ func (s *story) awaitNewLeader(ctx context.Context) error {
 			return nil
 		}
 		if !sleep.For(ctx, tryInterval) {
-			return verdict.Inconclusive(fmt.Errorf("no server replaced the leader %s within %v: %w", s.led, injectTimeout, err))
+			return record.Inconclusive(fmt.Errorf("no server replaced the leader %s within %v: %w", s.led, injectTimeout, err))
 		}
 	}
 }
@@ -134,7 +134,7 @@ func awaitHit(ctx context.Context, f *stage.Fault) error {
 	defer cancel()
 	for !hitter.Hit() {
 		if !sleep.For(ctx, time.Millisecond) {
-			return verdict.Inconclusive(fmt.Errorf(
+			return record.Inconclusive(fmt.Errorf(
 				"the %s on %s hit no message within %v, so the scenario was not tested: does the client send its request at once?",
 				f.Kind.Name, strings.Join(f.Targets, ", "), hitTimeout))
 		}
@@ -147,7 +147,7 @@ func (s *story) operate(ctx context.Context, step scenarios.Step) error {
 	c := s.clients[step.Client]
 	key := s.keyOf(step)
 	if why := s.unableTo(c, step); why != "" {
-		verdict.Note(s.Events, history.Event{F: history.Skip, Key: key, Error: fmt.Sprintf("%s %s: %s", step.Client, step.Do, why)})
+		record.Note(s.Events, history.Event{F: history.Skip, Key: key, Error: fmt.Sprintf("%s %s: %s", step.Client, step.Do, why)})
 		return nil
 	}
 	within := step.Within.Of(s.Lease)
@@ -275,7 +275,7 @@ func (s *story) accept(ctx context.Context, c *storyClient, step scenarios.Step,
 		if step.MayFail || c.Can(client.CanExit) {
 			return nil
 		}
-		return verdict.Inconclusive(fmt.Errorf("%s ended before it answered the %s", c.Name(), step.Do))
+		return record.Inconclusive(fmt.Errorf("%s ended before it answered the %s", c.Name(), step.Do))
 	}
 	if err != nil && (ctx.Err() != nil || !errors.Is(err, client.ErrUnanswered)) {
 		return fmt.Errorf("%s %s: %w", c.Name(), step.Do, err)
@@ -293,16 +293,16 @@ func (s *story) accept(ctx context.Context, c *storyClient, step scenarios.Step,
 	}
 	switch {
 	case step.Refused && done:
-		return verdict.Inconclusive(fmt.Errorf("%s's %s succeeded, but should have been refused", c.Name(), step.Do))
+		return record.Inconclusive(fmt.Errorf("%s's %s succeeded, but should have been refused", c.Name(), step.Do))
 	case step.Refused, step.MayFail:
 		return nil
 	case err != nil:
-		return verdict.Inconclusive(fmt.Errorf("%s did not answer the %s in time", c.Name(), step.Do))
+		return record.Inconclusive(fmt.Errorf("%s did not answer the %s in time", c.Name(), step.Do))
 	case step.Do == history.Acquire && !done && s.keeper(c, key) != "":
-		verdict.Remark(s.Events, fmt.Sprintf("%s was not granted the lock: %s kept it, which is allowed because its grants have no lease", c.Name(), s.keeper(c, key)))
+		record.Remark(s.Events, fmt.Sprintf("%s was not granted the lock: %s kept it, which is allowed because its grants have no lease", c.Name(), s.keeper(c, key)))
 		return nil
 	case step.Do == history.Acquire && !done:
-		return verdict.Inconclusive(fmt.Errorf("%s was not granted the lock (%s), so the scenario was not tested", c.Name(), answer.Error))
+		return record.Inconclusive(fmt.Errorf("%s was not granted the lock (%s), so the scenario was not tested", c.Name(), answer.Error))
 	}
 	return nil
 }

@@ -14,7 +14,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/stage/tracker"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -177,7 +177,7 @@ func (w *worker) section(working, finishing context.Context) error {
 		return err
 	}
 	if !held {
-		verdict.Note(w.story.Events, history.Event{F: history.Skip, Key: key, Error: w.Name() + " gives up: it knows that it lost the lock"})
+		record.Note(w.story.Events, history.Event{F: history.Skip, Key: key, Error: w.Name() + " gives up: it knows that it lost the lock"})
 	}
 	for range releaseTries {
 		answer, err = w.do(finishing, client.Request{F: history.Release, Key: key})
@@ -273,7 +273,7 @@ func (w *worker) do(ctx context.Context, r client.Request) (history.Event, error
 		return answer, nil
 	case ctx.Err() != nil:
 		if context.Cause(ctx) == ctx.Err() { // otherwise a server died, and the run reports that
-			verdict.Remark(w.story.Events, w.Name()+" did not finish: "+err.Error())
+			record.Remark(w.story.Events, w.Name()+" did not finish: "+err.Error())
 		}
 		return answer, errStopped
 	case w.Ended(err):

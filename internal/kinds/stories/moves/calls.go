@@ -8,7 +8,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 )
 
@@ -170,7 +170,7 @@ func (p *player) collect() {
 		case !a.Ended(err):
 			p.fail(err)
 		case !a.Can(client.CanExit) || i >= players:
-			p.fail(verdict.Inconclusive(errors.New(m.name + " ended before the story did"))) // the verdict decides whether it crashed
+			p.fail(record.Inconclusive(errors.New(m.name + " ended before the story did"))) // the verdict decides whether it crashed
 		default:
 			p.bury(i)
 			p.unknown = true

@@ -5,11 +5,12 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
 // Name is the name of generated scenarios.
-const Name = "stories"
+const Name = record.Stories
 
 // MostPermits is the largest semaphore that stories can fill.
 const MostPermits = 10

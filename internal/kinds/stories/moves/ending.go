@@ -7,6 +7,7 @@ import (
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -145,7 +146,7 @@ func (p *player) recover() {
 	}
 	for i, m := range p.cast {
 		if (i >= players || p.seats[i].grip != waits) && !p.await(i, 0) {
-			p.fail(verdict.Inconclusive(fmt.Errorf("%s did not answer within %v, although nothing disturbed it", m.name, answerTimeout)))
+			p.fail(record.Inconclusive(fmt.Errorf("%s did not answer within %v, although nothing disturbed it", m.name, answerTimeout)))
 		}
 	}
 }
@@ -201,7 +202,7 @@ func (p *player) vacate() {
 		case len(waiting) == 0:
 			return
 		case !p.awaitAny(waiting, within):
-			p.fail(verdict.Inconclusive(fmt.Errorf("%s waited for %v for a lock that nobody held", p.cast[waiting[0]].name, within)))
+			p.fail(record.Inconclusive(fmt.Errorf("%s waited for %v for a lock that nobody held", p.cast[waiting[0]].name, within)))
 		default:
 			p.probe()
 		}
@@ -242,7 +243,7 @@ func (p *player) takeTurns() {
 		}
 		within := p.patience()
 		if !p.take(i, false, within) && p.seats[i].health != down {
-			p.fail(verdict.Inconclusive(fmt.Errorf("%s did not get the free lock within %v", p.cast[i].name, within)))
+			p.fail(record.Inconclusive(fmt.Errorf("%s did not get the free lock within %v", p.cast[i].name, within)))
 		}
 		p.useTurn(i, n == players-1 && p.broken)
 		p.vacate()

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 )
 
 // newKey makes the story go on with a lock that nobody has used.
@@ -117,7 +117,7 @@ func (p *player) releaseOthers(i int) {
 	m, answered := p.cast[i], time.Now()
 	for len(m.others) > 0 && m.open == nil && !p.stopped() {
 		if time.Since(answered) > answerTimeout {
-			p.fail(verdict.Inconclusive(fmt.Errorf("no release by %s had a known outcome in the last %v", m.name, answerTimeout)))
+			p.fail(record.Inconclusive(fmt.Errorf("no release by %s had a known outcome in the last %v", m.name, answerTimeout)))
 		}
 		key := m.others[0]
 		m.others = m.others[1:]

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 	"github.com/lockcheck/lockcheck/internal/wire"
@@ -86,7 +86,7 @@ func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario) error {
 		trace.Moves = append(trace.Moves, p.make(m))
 	}
 	trace.Outlived = p.outlived
-	verdict.Note(s.Events, history.Event{F: traceEvent, Value: verdict.Encode(trace)})
+	record.Note(s.Events, history.Event{F: traceEvent, Value: record.Encode(trace)})
 	p.finish()
 	return cmp.Or(context.Cause(ctx), p.err)
 }
@@ -109,7 +109,7 @@ func (p *player) fail(err error) { p.err = cmp.Or(p.err, err) }
 func (p *player) make(m scenarios.Move) (made Made) {
 	defer func() {
 		if made.Late, p.late = p.late, false; made.Late && p.byHand {
-			verdict.Note(p.stage.Events, history.Event{F: verdict.LateEvent, Error: fmt.Sprintf("move %s (the machine took so long that a lease ended: choose a longer ttl)", m)})
+			record.Note(p.stage.Events, history.Event{F: record.LateEvent, Error: fmt.Sprintf("move %s (the machine took so long that a lease ended: choose a longer ttl)", m)})
 		}
 	}()
 	p.collect()
@@ -118,7 +118,7 @@ func (p *player) make(m scenarios.Move) (made Made) {
 		p.leaveOut(m, p.obstacle(mv, actor))
 		return made
 	}
-	verdict.Note(p.stage.Events, history.Event{F: moveEvent, Value: verdict.Encode(m.String())})
+	record.Note(p.stage.Events, history.Event{F: moveEvent, Value: record.Encode(m.String())})
 	made.Pair = pairName(p.state, mv, actor)
 	p.mover = max(actor, 0)
 	if mv.talks {
@@ -134,11 +134,11 @@ func (p *player) make(m scenarios.Move) (made Made) {
 // leaveOut records why a move was not made as it stands. That makes a written story inconclusive. A plan
 // reads the trace instead, and shrinking leaves many moves impossible.
 func (p *player) leaveOut(m scenarios.Move, why string) {
-	event := verdict.UntestedEvent
+	event := record.UntestedEvent
 	if p.byHand {
-		event = verdict.MissedEvent
+		event = record.MissedEvent
 	}
-	verdict.Note(p.stage.Events, history.Event{F: event, Error: fmt.Sprintf("move %s (%s)", m, why)})
+	record.Note(p.stage.Events, history.Event{F: event, Error: fmt.Sprintf("move %s (%s)", m, why)})
 }
 
 // obstacle says why a move cannot be made now.
@@ -200,6 +200,6 @@ func (p *player) escalate(g reports.Gravity) {
 
 func (p *player) noteTakes() {
 	if !p.rehearsing() {
-		verdict.Note(p.stage.Events, history.Event{F: verdict.TakesEvent, Value: verdict.Encode(p.takes.Takes())})
+		record.Note(p.stage.Events, history.Event{F: record.TakesEvent, Value: record.Encode(p.takes.Takes())})
 	}
 }

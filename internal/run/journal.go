@@ -13,7 +13,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/sys/safename"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
 	"github.com/lockcheck/lockcheck/internal/sys/shell"
@@ -30,9 +30,9 @@ const (
 	SourceFile  = "scenario.yaml"
 )
 
-// record is what a run leaves behind: a folder with its history, its verdict and its
+// journal is what a run leaves behind: a folder with its history, its verdict and its
 // reports.
-type record struct {
+type journal struct {
 	scenario *scenarios.Scenario
 	options  Options       // with the defaults filled in
 	asked    time.Duration // requested lease; options.TTL is longer if the backend cannot grant one that short
@@ -44,8 +44,8 @@ type record struct {
 	spare    error          // why the run has a temporary folder instead of its own, or nil
 }
 
-// newRecord creates the run's folder and starts its history.
-func newRecord(sc *scenarios.Scenario, o Options) (*record, error) {
+// newJournal creates the run's folder and starts its history.
+func newJournal(sc *scenarios.Scenario, o Options) (*journal, error) {
 	r := describe(sc, o)
 	r.secrets = o.Secrets()
 	err := r.makeFolder()
@@ -61,13 +61,13 @@ func newRecord(sc *scenarios.Scenario, o Options) (*record, error) {
 	events := history.NewRecorder(r.file)
 	r.begin(events)
 	if r.unkept != nil {
-		verdict.Remark(events, "lockcheck replay cannot repeat this run, because its passwords could not be stored: "+r.unkept.Error())
+		record.Remark(events, "lockcheck replay cannot repeat this run, because its passwords could not be stored: "+r.unkept.Error())
 	}
 	return r, nil
 }
 
-// describe returns a record that has no folder and no history yet.
-func describe(sc *scenarios.Scenario, o Options) *record {
+// describe returns a journal that has no folder and no history yet.
+func describe(sc *scenarios.Scenario, o Options) *journal {
 	if len(sc.Messages) > 0 {
 		sc = tolerant(sc)
 	}
@@ -82,7 +82,7 @@ func describe(sc *scenarios.Scenario, o Options) *record {
 	if o.Program != nil {
 		o.Backend.Name, faults = o.Program.Backend, []string{sc.Summary} // reports show the backend's name as the user typed it
 	}
-	return &record{scenario: sc, options: o, asked: asked, summary: reports.Run{
+	return &journal{scenario: sc, options: o, asked: asked, summary: reports.Run{
 		Schema:    reports.Schema,
 		Scenario:  sc.Name,
 		Summary:   sc.Summary,
@@ -102,7 +102,7 @@ func describe(sc *scenarios.Scenario, o Options) *record {
 }
 
 // makeFolder creates the run's folder, and writes the scenario and the options into it.
-func (r *record) makeFolder() (err error) {
+func (r *journal) makeFolder() (err error) {
 	lock := fmt.Sprintf("-%s-%s", r.options.Backend.Name, r.options.Resource)
 	name := safename.Fit(r.scenario.Name, longestRunName-len(lock), safename.Portable) + lock
 	if r.summary.Dir, err = makeRunDir(r.options.Out, name); err != nil {
@@ -153,21 +153,21 @@ func sourceOf(sc *scenarios.Scenario) ([]byte, error) {
 }
 
 // begin starts the history with the run's parameters.
-func (r *record) begin(events *history.Recorder) {
+func (r *journal) begin(events *history.Recorder) {
 	r.events = events
 	r.events.Redact(r.secrets.Hide)
 	sc, o := r.scenario, r.options
 	if o.Watch != nil {
 		r.events.Watch(o.Watch)
 	}
-	verdict.Note(r.events, history.Event{F: history.Run, Value: verdict.Encode(verdict.Header{
+	record.Note(r.events, history.Event{F: history.Run, Value: record.Encode(record.Header{
 		Schema: reports.Schema, Scenario: sc.Name, Backend: o.Backend.Name, Resource: o.Resource,
 		TTL: o.TTL.Milliseconds(), Seed: o.Seed, Bound: boundOf(sc, o).Milliseconds(),
 		Figures: sc.Measures(o.Backend.Name, o.Resource), Workload: sc.Workload != nil, Moves: len(sc.Moves) > 0, Messages: len(sc.Messages) > 0, Expects: len(sc.Expect) > 0,
 		Scheduled: len(sc.Nemesis), Random: len(o.Faults) > 0 || o.Random, Outsiders: o.Outsiders,
 	})})
 	if o.TTL > r.asked {
-		verdict.Remark(r.events, fmt.Sprintf("the shortest lease that %s grants is %v: it is used instead of %v", o.Backend.Name, o.TTL, r.asked))
+		record.Remark(r.events, fmt.Sprintf("the shortest lease that %s grants is %v: it is used instead of %v", o.Backend.Name, o.TTL, r.asked))
 	}
 }
 

@@ -1,4 +1,4 @@
-package verdict
+package record
 
 import (
 	"encoding/json"
@@ -59,10 +59,11 @@ type Excuse struct {
 
 // HeaderOf returns the header of a run's history, or the zero value for any other history.
 func HeaderOf(h *history.History) (header Header) {
-	if i := slices.IndexFunc(h.Other, isHeader); i >= 0 {
+	if i := slices.IndexFunc(h.Other, IsHeader); i >= 0 {
 		_ = json.Unmarshal(h.Other[i].Value, &header) // fields that cannot be read stay zero
 	}
 	return header
 }
 
-func isHeader(e history.Event) bool { return e.Process == history.Harness && e.F == history.Run }
+// IsHeader reports whether an event has the header of a run.
+func IsHeader(e history.Event) bool { return e.Process == history.Harness && e.F == history.Run }
