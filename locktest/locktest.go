@@ -51,7 +51,9 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends/resource"
-	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
@@ -192,14 +194,14 @@ func Run(t *testing.T, c Config) {
 		if u.Spec.Client, err = clientCommand(t.Name()); err != nil {
 			t.Fatalf("locktest: %v", err)
 		}
-		if err := u.CheckFaults(); err != nil {
+		if err := scenario.CheckFaults(u.Case); err != nil {
 			s.skip(t, err.Error())
 		}
 		judged = true
 		if err := prepareOthers(u.Scenario); err != nil {
 			t.Fatalf("locktest: %v", err)
 		}
-		if u.Generated() {
+		if u.stories {
 			s.tell(t, u.Spec)
 		} else {
 			s.run(t, u)
@@ -221,7 +223,7 @@ func (s *suite) each(t *testing.T, test func(*testing.T, unit)) {
 		}
 		t.Run(u.name(), func(t *testing.T) {
 			t.Helper()
-			told = told || u.Generated()
+			told = told || u.stories
 			test(t, u)
 		})
 	}
@@ -252,7 +254,8 @@ type suite struct {
 
 // unit is a subtest.
 type unit struct {
-	batch.Case
+	explore.Case
+	stories  bool // its scenario is only the first of the generated stories
 	several  bool // the scenario runs on several resources
 	replaced bool // generated stories stand for it
 }
@@ -281,7 +284,7 @@ func newSuite(c Config) (*suite, error) {
 	case c.Repeat < 0:
 		return nil, fmt.Errorf("Config.Repeat is %d: it cannot be negative", c.Repeat)
 	}
-	if err := batch.CheckProperties(c.Gate); err != nil {
+	if err := scenario.CheckProperties(c.Gate); err != nil {
 		return nil, fmt.Errorf("Config.Gate: %w", err)
 	}
 	if _, err := resource.Find(c.Resource); err != nil && c.Resource != "" {
@@ -325,36 +328,42 @@ func (s *suite) load() error {
 	if len(names) == 0 {
 		names = []string{"ci"}
 	}
-	all, err := batch.LoadGenerating(names, s.TTL)
+	named := slices.DeleteFunc(slices.Clone(names), scenarios.Generates)
+	all, err := scenario.Load(named, s.TTL)
 	if err != nil {
 		return fmt.Errorf("Config.Scenarios: %w", err)
 	}
 	for _, sc := range all {
-		s.add(sc, false)
+		s.add(unit{}, sc)
 	}
-	replaced, err := batch.Load(slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !scenarios.Generates(name) }), s.TTL)
+	if len(named) < len(names) {
+		s.add(unit{stories: true}, moves.Opening())
+	}
+	replaced, err := scenario.Load(slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !scenarios.Generates(name) }), s.TTL)
 	if err != nil {
 		return fmt.Errorf("Config.Scenarios: %w", err)
 	}
 	for _, sc := range replaced {
 		if !slices.ContainsFunc(all, func(other *scenarios.Scenario) bool { return other.Name == sc.Name }) {
-			s.add(sc, true)
+			s.add(unit{replaced: true}, sc)
 		}
 	}
 	return nil
 }
 
-// add adds a unit for each resource of a scenario.
-func (s *suite) add(sc *scenarios.Scenario, replaced bool) {
-	c, on := batch.Case{Scenario: sc, Spec: s.spec}, sc.Resources
-	if c.Generated() {
-		on = []string{batch.StoriesResource(s.spec.Backend)}
+// add adds a unit like u for each resource of a scenario.
+func (s *suite) add(u unit, sc *scenarios.Scenario) {
+	u.Case = explore.Case{Scenario: sc, Spec: s.spec}
+	on := sc.Resources
+	if u.stories {
+		on = []string{scenario.StoriesResource(s.spec.Backend)}
 	}
 	if s.Resource != "" || len(on) == 0 {
 		on = []string{s.Resource}
 	}
-	for _, c.Spec.Resource = range on {
-		s.units = append(s.units, unit{c, len(on) > 1, replaced})
+	u.several = len(on) > 1
+	for _, u.Spec.Resource = range on {
+		s.units = append(s.units, u)
 	}
 }
 
@@ -385,41 +394,58 @@ func inTime(t *testing.T) (context.Context, context.CancelFunc) {
 	return context.WithCancel(t.Context())
 }
 
-// run repeats a scenario as configured, and reports the first run that fails.
-func (s *suite) run(t *testing.T, u unit) {
+// test returns a test with the settings that all kinds share, and whether its folder is kept.
+func (s *suite) test(t *testing.T) (_ explore.Test, kept bool) {
 	t.Helper()
 	out, kept, err := s.folder(t)
 	if err != nil {
 		t.Fatalf("locktest: %v", err)
 	}
+	test := explore.Test{Cache: s.cache, Out: out, Serve: s.serve, Command: func(c explore.Case) string { return repeatCommand(t.Name(), c.Spec.Seed) }}
+	return test, kept
+}
+
+// end ends the test unless the result is a pass. text says why.
+func (s *suite) end(t *testing.T, result *explore.Result, text string) {
+	t.Helper()
+	switch status := result.Status(); {
+	case status == reports.Pass:
+	case status == reports.Inconclusive && s.AllowInconclusive:
+		t.Skip(text)
+	default:
+		t.Fatal(text)
+	}
+}
+
+// run repeats a scenario as configured, and reports the first run that fails.
+func (s *suite) run(t *testing.T, u unit) {
+	t.Helper()
+	test, kept := s.test(t)
 	ctx, cancel := inTime(t)
 	defer cancel()
 	var runs int
 	var last *reports.Run
-	plan := batch.Plan{
-		Cases: []batch.Case{u.Case}, Repeat: max(s.Repeat, 1), Parallel: 1, FailFast: true, Patient: true, Expect: batch.Gate{}, Cache: s.cache, Out: out,
-		Command: func(c batch.Case) string { return repeatCommand(t.Name(), c.Spec.Seed) },
-	}
-	outcome, err := plan.Run(ctx, func(_ batch.Case, r *reports.Run, _ batch.Judgement) {
-		runs++
-		last = r
-		race, err := races(r.Dir)
+	test.Cases, test.Repeats, test.Parallel, test.FailFast, test.Patient = []explore.Case{u.Case}, max(s.Repeat, 1), 1, true, true
+	test.OnRun = func(trial *explore.Trial) {
+		runs, last = runs+1, trial.Run
+		race, err := races(last.Dir)
 		if err != nil {
 			t.Errorf("locktest: %v", err)
 		}
 		if race != "" {
 			t.Errorf(raceFound, race)
 		}
-	})
+	}
+	result, err := test.Run(ctx, scenario.Test)
 	if err != nil {
 		t.Fatalf("locktest: %v", err)
 	}
-	for _, r := range outcome.TooSlow {
+	for _, r := range result.TooSlow {
 		t.Logf("repeated with a longer lease, because the machine was too slow for %v", r.TTL)
 	}
 	if last == nil || last.Status == reports.Pass {
-		if runs < plan.Repeat {
-			t.Fatalf("%s (%d of %d runs made)", outOfTime, runs, plan.Repeat)
+		if runs < test.Repeats {
+			t.Fatalf("%s (%d of %d runs made)", outOfTime, runs, test.Repeats)
 		}
 		t.Logf("%d of %d: %s; seed %d%s", runs, runs, strings.TrimSuffix(last.Headline(), "."), s.Seed, s.with())
 		return
@@ -431,10 +457,7 @@ func (s *suite) run(t *testing.T, u unit) {
 	if ctx.Err() != nil && t.Context().Err() == nil {
 		text = outOfTime + "\n" + text
 	}
-	if last.Status == reports.Inconclusive && s.AllowInconclusive {
-		t.Skip(text)
-	}
-	t.Fatal(text)
+	s.end(t, result, text)
 }
 
 // folder returns the folder for the runs, and whether it is kept.

@@ -2,6 +2,7 @@ package locktest
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"os"
 	"runtime/debug"
@@ -9,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/faults"
 	"github.com/lockcheck/lockcheck/internal/run"
-	"github.com/lockcheck/lockcheck/internal/search"
 	_ "github.com/lockcheck/lockcheck/internal/virtual/redis" // registers the server
 	"github.com/lockcheck/lockcheck/reports"
 )
@@ -56,7 +57,7 @@ func Simulate(t *testing.T, c Config) {
 		if err := run.CheckVirtual(u.Scenario, u.Spec); err != nil {
 			s.skip(t, err.Error()+"; test this with locktest.Run")
 		}
-		if u.Generated() {
+		if u.stories {
 			s.tell(t, u.Spec.Virtual())
 		} else {
 			s.simulate(t, u)
@@ -67,42 +68,27 @@ func Simulate(t *testing.T, c Config) {
 // simulate explores a scenario, and reports the first run that fails.
 func (s *suite) simulate(t *testing.T, u unit) {
 	t.Helper()
-	out, kept, err := s.folder(t)
+	test, kept := s.test(t)
+	test.Cases = []explore.Case{u.Case}
+	m := faults.Simulation{Time: cmp.Or(s.Budget, defaultBudget), Combine: s.Budget > 0}
+	result, err := test.Run(t.Context(), m.Test)
 	if err != nil {
 		t.Fatalf("locktest: %v", err)
 	}
-	found, err := search.Simulation{
-		Case: u.Case, Out: out, Command: repeatCommand(t.Name(), s.Seed), Time: cmp.Or(s.Budget, defaultBudget), Combine: s.Budget > 0,
-		Serve: s.serve,
-	}.Run(t.Context())
-	if err != nil {
-		t.Fatalf("locktest: %v", err)
-	}
-	if r := found.Run; r.Status != reports.Pass {
-		text, err := reportText(r, kept)
-		if err != nil {
+	text := fmt.Sprintf("%s; seed %d%s", m.Covered(), s.Seed, s.with())
+	for _, f := range result.Findings { // there is at most one
+		if text, err = reportText(f.Run, kept); err != nil {
 			t.Fatalf("locktest: %v", err)
 		}
-		if r.Status == reports.Inconclusive && s.AllowInconclusive {
-			t.Skip(text)
-		}
-		if r.Status == reports.Violation {
-			if text, err = s.confirm(t, found.Finding, out, text); err != nil {
+		if f.Run.Status == reports.Violation {
+			if text, err = s.confirm(t, test, f.Case, text); err != nil {
 				t.Errorf("locktest: %v", err)
 			}
-			text += fmt.Sprintf("\n%-10s%d of %d repeated runs in virtual time showed the violation", "Virtual", found.Hits, found.Runs)
+			text += fmt.Sprintf("\n%-10s%d of %d repeated runs in virtual time showed the violation", "Virtual", f.Hits, f.Runs)
 		}
-		t.Fatal(text)
 	}
-	covered := fmt.Sprintf("%s; seed %d%s", found.Covered(), s.Seed, s.with())
-	switch {
-	case len(found.Judged) > 0:
-		t.Log(covered)
-	case s.AllowInconclusive:
-		t.Skip(covered)
-	default:
-		t.Fatal(covered)
-	}
+	s.end(t, result, text)
+	t.Log(text)
 }
 
 // realRuns is how many times to try to reproduce a violation on real servers.
@@ -111,22 +97,27 @@ const realRuns = 5
 // confirm repeats a violation on real servers if the user wants that. It returns the report
 // of the first real run with a violation, or the given text if there is none. It adds a
 // line that says how many real runs had a violation.
-func (s *suite) confirm(t *testing.T, f search.Finding, out, text string) (string, error) {
+func (s *suite) confirm(t *testing.T, test explore.Test, c explore.Case, text string) (string, error) {
 	t.Helper()
 	const label = "%s\n%-10s%s"
 	if wanted, _ := strconv.ParseBool(os.Getenv("LOCKCHECK_REAL")); !wanted {
 		return fmt.Sprintf(label, text, "Confirm", "LOCKCHECK_REAL=1 repeats it on real servers, with a process for each client"), nil
 	}
-	if err := f.Spec.Available(); err != nil {
+	if err := c.Spec.Available(); err != nil {
 		return text, fmt.Errorf("the violation cannot be repeated on real servers: %w", err)
 	}
 	command, err := clientCommand(t.Name())
 	if err != nil {
 		return text, err
 	}
-	plan := batch.Plan{Out: out, Command: func(c batch.Case) string { return "LOCKCHECK_REAL=1 " + repeatCommand(t.Name(), c.Spec.Seed) }}
-	again, err := f.OnRealServers(t.Context(), plan, command, search.Rule{Runs: realRuns})
-	if again.Run != nil {
+	c.Spec.Runtime, c.Spec.Client = run.LocalRuntime, command
+	test.Command = func(c explore.Case) string { return "LOCKCHECK_REAL=1 " + repeatCommand(t.Name(), c.Spec.Seed) }
+	again := &explore.Finding{}
+	_, err = test.Run(t.Context(), func(ctx context.Context, test *explore.Test) (err error) {
+		again, err = test.Repeat(ctx, c, explore.Quorum{Runs: realRuns, Alone: true})
+		return err
+	})
+	if again.Trial != nil {
 		if report, err := reportText(again.Run, s.Out != "" || artifacts()); err == nil {
 			text = report
 		}

@@ -1,6 +1,7 @@
 package locktest
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -9,37 +10,32 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/lockcheck/lockcheck/internal/batch"
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories"
 	"github.com/lockcheck/lockcheck/internal/run"
-	"github.com/lockcheck/lockcheck/internal/search"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
 // tell plays generated stories, in real or in virtual time, and reports each finding.
 func (s *suite) tell(t *testing.T, spec run.Spec) {
 	t.Helper()
-	out, kept, err := s.folder(t)
-	if err != nil {
-		t.Fatalf("locktest: %v", err)
-	}
+	test, kept := s.test(t)
 	ctx, cancel := inTime(t)
 	defer cancel()
 	var firstRace sync.Once
+	options := stories.Options{Inspect: func(dir string) {
+		if race, _ := races(dir); race != "" { // a log that cannot be read shows no race
+			firstRace.Do(func() { t.Errorf(raceFound, race) })
+		}
+	}}
+	test.Budget, test.FailFast, test.OnNews = s.Budget, failsFast(), func(line string) { t.Log(line) }
 	for n := range max(s.Repeat, 1) {
 		spec.Seed = s.Seed + int64(n)
-		stories := search.Stories{Spec: spec, Plan: batch.Plan{
-			Budget: s.Budget, Cache: s.cache, Out: out, Serve: s.serve, FailFast: failsFast(),
-			Command: func(batch.Case) string { return repeatCommand(t.Name(), spec.Seed) },
-		}}
-		stories.Inspect = func(dir string) {
-			if race, _ := races(dir); race != "" { // a log that cannot be read shows no race
-				firstRace.Do(func() { t.Errorf(raceFound, race) })
-			}
-		}
-		result, err := stories.Run(ctx, func(*search.Finding) {})
+		test.Subjects = []run.Spec{spec}
+		result, err := test.Run(ctx, options.Test)
 		for _, f := range result.Findings {
-			s.reportFinding(t, f, out, kept)
+			s.reportFinding(t, test, f, kept)
 		}
 		switch {
 		case err != nil:
@@ -51,7 +47,7 @@ func (s *suite) tell(t *testing.T, spec run.Spec) {
 		case len(result.Findings) > 0:
 			t.SkipNow()
 		}
-		s.reportCoverage(t, result.Summary)
+		s.reportCoverage(t, result)
 	}
 }
 
@@ -67,18 +63,18 @@ func (s *suite) serve(ctx context.Context, in io.Reader, out io.Writer, dial cli
 }
 
 // reportFinding fails the test, unless the finding is an inconclusive story and that is allowed.
-func (s *suite) reportFinding(t *testing.T, f *search.Finding, out string, kept bool) {
+func (s *suite) reportFinding(t *testing.T, test explore.Test, f *explore.Finding, kept bool) {
 	t.Helper()
 	text, err := reportText(f.Run, kept)
 	if err != nil {
 		t.Fatalf("locktest: %v", err)
 	}
 	if f.Run.Status == reports.Violation && f.Spec.Runtime == run.VirtualRuntime {
-		if text, err = s.confirm(t, *f, out, text); err != nil {
+		if text, err = s.confirm(t, test, f.Case, text); err != nil {
 			t.Errorf("locktest: %v", err)
 		}
 	}
-	if f.Runs > 0 {
+	if f.Confirmed {
 		text += fmt.Sprintf("\n%-10s%d of %d repeated runs of this scenario failed the same way:\n\n%s", "Story", f.Hits, f.Runs, f.Source())
 	}
 	if f.Run.Status == reports.Inconclusive && s.AllowInconclusive {
@@ -88,24 +84,20 @@ func (s *suite) reportFinding(t *testing.T, f *search.Finding, out string, kept 
 	t.Error(text)
 }
 
-// reportCoverage says what the stories of a lock without findings have tested. r may be nil.
-func (s *suite) reportCoverage(t *testing.T, r *reports.Run) {
+// reportCoverage says what the stories of a lock without findings have tested.
+func (s *suite) reportCoverage(t *testing.T, result *explore.Result) {
 	t.Helper()
-	if r == nil || r.Status != reports.Pass {
-		why := "no story proved anything"
-		if r != nil {
-			why = strings.Join(r.Reasons, "; ")
-		}
-		if s.AllowInconclusive {
-			t.Skip(why)
-		}
-		t.Fatal(why)
+	why := result.Doubts
+	for _, total := range result.Totals {
+		why = append(why, total.Reasons...)
 	}
-	untested := r.Skipped
-	if missing := r.Coverage.Untested(); missing != "" {
+	s.end(t, result, cmp.Or(strings.Join(why, "; "), "no story proved anything"))
+	total := result.Totals[0]
+	untested := total.Skipped
+	if missing := total.Untested(); missing != "" {
 		untested = append([]string{missing}, untested...)
 	}
-	text := fmt.Sprintf("no violation; seed %d%s\n%s", r.Seed, s.with(), r.Coverage)
+	text := fmt.Sprintf("no violation; seed %d%s\n%s", total.Spec.Seed, s.with(), total.Coverage)
 	if len(untested) > 0 {
 		text += "\nNot tested: " + strings.Join(untested, ", ")
 	}

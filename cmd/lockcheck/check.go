@@ -13,7 +13,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
 	"github.com/lockcheck/lockcheck/internal/logs"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/reports"
@@ -106,7 +106,7 @@ porcupine's kv format, also compressed with gzip.
   gzip -dc history.jsonl.gz | lockcheck check - --ttl 2s --json`,
 		RunE: func(c *cobra.Command, args []string) error {
 			defer endWhenInterrupted(c.Context())()
-			if err := batch.CheckProperties(gate); err != nil {
+			if err := scenario.CheckProperties(gate); err != nil {
 				return usage(err)
 			}
 			r, err := a.check(args, &f, gate)

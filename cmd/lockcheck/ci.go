@@ -11,7 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -119,7 +120,7 @@ func (c *ci) close() error {
 }
 
 // caseOf returns the case for a run, as the command judges it.
-func (o *output) caseOf(r *reports.Run, judgement batch.Judgement) reports.Case {
+func (o *output) caseOf(r *reports.Run, judgement explore.Judgement) reports.Case {
 	c := reports.JudgedBy(r)
 	var versions []string
 	for _, each := range o.plan.flags.EachVersion {
@@ -128,7 +129,7 @@ func (o *output) caseOf(r *reports.Run, judgement batch.Judgement) reports.Case 
 		}
 	}
 	c.Variant = strings.Join(versions, ", ")
-	known := batch.ViolatedAsKnown(r)
+	known := explore.ViolatedAsKnown(r)
 	switch {
 	case o.asserts && judgement.OK:
 		c.Outcome, c.Message = reports.Passed, judgement.Word
@@ -152,7 +153,7 @@ func (a *app) unfinished(why error) []reports.Case {
 }
 
 // leftOut returns a skipped case for everything that was requested but cannot run here.
-func leftOut(all []batch.Missing) []reports.Case {
+func leftOut(all []scenario.Missing) []reports.Case {
 	var cases []reports.Case
 	for _, m := range all {
 		cases = append(cases, reports.Case{Title: m.What, Outcome: reports.Skipped, Message: m.Why.Error()})

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/lockcheck/lockcheck/checker"
-	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/reports"
 )
@@ -65,7 +65,7 @@ func wantAllOf(t *testing.T, path string, old, now any) {
 
 func TestCompatScenarios(t *testing.T) {
 	eachStored(t, "scenarios/*", func(t *testing.T, file string) {
-		_, err := batch.Load([]string{file}, 0)
+		_, err := scenario.Load([]string{file}, 0)
 		mustWork(t, err)
 	})
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/batch"
 	"github.com/lockcheck/lockcheck/internal/config/endpoints"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
 )
 
@@ -41,7 +41,7 @@ func (f *runFlags) resolveEndpoints() error {
 	if len(f.Backends) == 0 && f.client != "" {
 		f.Backends = []string{custom.Name}
 	}
-	if len(f.Backends) != 1 || f.Backends[0] == batch.All {
+	if len(f.Backends) != 1 || f.Backends[0] == scenario.All {
 		return usagef("--endpoints needs exactly one --backend: the lock system that these servers belong to. If lockcheck has no backend for them, leave out --backend and give --client")
 	}
 	b, err := backends.Find(f.Backends[0])

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
 	"github.com/lockcheck/lockcheck/internal/sys/registry"
 	"github.com/lockcheck/lockcheck/reports"
 )
@@ -58,7 +58,7 @@ func (s silent) Error() string { return fmt.Sprintf("exit status %d", int(s)) }
 func exitStatus(err error) int {
 	var s silent
 	var e exitError
-	var missing batch.UnavailableError
+	var missing scenario.UnavailableError
 	switch {
 	case err == nil:
 		return exitOK

@@ -14,7 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
 )
@@ -42,7 +42,7 @@ every available fault took effect, 3 if one did not, and 4 if the environment fa
 				return err
 			}
 			if len(f.Backends) == 0 {
-				f.Backends = []string{batch.All}
+				f.Backends = []string{scenario.All}
 			}
 			bs, missing, err := f.ChooseBackends()
 			if err != nil {

@@ -6,7 +6,7 @@ import (
 	"github.com/google/jsonschema-go/jsonschema"
 
 	"github.com/lockcheck/lockcheck/checker"
-	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/judge/baseline"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/lab/mutants"
 )
@@ -33,16 +33,16 @@ func mutantsFormat() []byte {
 
 // baselineFormat is the JSON Schema of a baseline.
 func baselineFormat() []byte {
-	violation := schemaOf[batch.KnownViolation]()
+	violation := schemaOf[baseline.KnownViolation]()
 	violation.AdditionalProperties = &jsonschema.Schema{Not: &jsonschema.Schema{}} // misspelt names are errors
 	for _, p := range checker.PropertyNames() {
 		violation.Properties["property"].Enum = append(violation.Properties["property"].Enum, p)
 	}
-	s := schemaOf[batch.Baseline]()
+	s := schemaOf[baseline.Baseline]()
 	s.AdditionalProperties = violation.AdditionalProperties
 	s.Title = "known violations of a lock"
 	s.Description = "What `lockcheck run --baseline` reads and `--write-baseline` writes: violations that do not count."
-	s.Properties["schema"].Const = jsonschema.Ptr[any](batch.BaselineSchema)
+	s.Properties["schema"].Const = jsonschema.Ptr[any](baseline.BaselineSchema)
 	s.Properties["violations"] = &jsonschema.Schema{Type: "array", Items: violation}
 	return printed(s)
 }

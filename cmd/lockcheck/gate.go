@@ -5,12 +5,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/lockcheck/lockcheck/internal/batch"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/judge/baseline"
+	"github.com/lockcheck/lockcheck/internal/present/summary"
+	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -30,11 +32,10 @@ func (f *gateFlags) add(c *cobra.Command) {
 	fs.StringVar(&f.writeBaseline, "write-baseline", "", "write the violations of these runs to this file, for --baseline")
 }
 
-// gate decides whether all runs together pass. The zero value accepts only runs with the
-// status pass.
+// gate has what the flags add to a test and to its output. The zero value adds nothing.
 type gate struct {
 	gateFlags
-	known *batch.Baseline // nil if there is none
+	known *baseline.Baseline // nil if there is none
 }
 
 // newGate reads the files that the flags name.
@@ -45,7 +46,7 @@ func newGate(f gateFlags) (gate, error) {
 	g := gate{gateFlags: f}
 	var err error
 	if f.baseline != "" {
-		if g.known, err = batch.ReadBaseline(f.baseline); err != nil {
+		if g.known, err = baseline.ReadBaseline(f.baseline); err != nil {
 			err = usage(err)
 		}
 	}
@@ -67,9 +68,27 @@ func writableDir(dir string) error {
 	return nil
 }
 
-// status returns the exit status for all runs.
-func (g gate) status(runs []*reports.Run) int {
-	return exitOf[verdict.Suite(runs, g.allowInconclusive)]
+// gated applies the gate to a plan, and returns its output. The baseline has the subjects under the name given.
+func (a *app) gated(p *plan, g gate, m manner, name string) *output {
+	p.Budget, p.Exhaustive = g.budget, g.writeBaseline != ""
+	if g.allowInconclusive {
+		p.Tolerate = []reports.Status{reports.Inconclusive}
+	}
+	know := func(scenario string, s *run.Spec) {
+		s.Known = g.known.Known(scenario, s.Backend.Name, run.ResourceOf(s.Backend, s.Resource))
+	}
+	for i, c := range p.Cases {
+		know(c.Scenario.Name, &p.Cases[i].Spec)
+	}
+	for i := range p.Subjects {
+		know(name, &p.Subjects[i])
+	}
+	if !p.repeatsForBudget() {
+		g.budget = 0 // there is no rate to report
+	}
+	out := a.output(p, m)
+	out.gate = g
+	return out
 }
 
 // remarks returns lines about facts that the verdicts of single runs do not show.
@@ -84,17 +103,19 @@ func (g gate) remarks(runs []*reports.Run) (lines []string) {
 		if n > 0 {
 			lines = append(lines, fmt.Sprintf("%d of %s were inconclusive, which --allow-inconclusive accepts", n, reports.Counted(len(runs), "run")))
 		}
-		for _, t := range verdict.Unproved(runs) {
-			lines = append(lines, fmt.Sprintf("%s: all runs were inconclusive, so it does not pass", t))
+		for _, group := range reports.Groups(runs) {
+			if !slices.ContainsFunc(group, func(r *reports.Run) bool { return r.Status != reports.Inconclusive }) {
+				lines = append(lines, fmt.Sprintf("%s: all runs were inconclusive, so it does not pass", group[0].Title()))
+			}
 		}
 	}
 	if g.budget > 0 {
 		groups := reports.Groups(runs)
 		for _, group := range groups {
-			lines = append(lines, fmt.Sprintf("%s: %s", group[0].Title(), batch.Rate(group)))
+			lines = append(lines, fmt.Sprintf("%s: %s", group[0].Title(), summary.Rate(group)))
 		}
 		if len(groups) > 1 {
-			lines = append(lines, fmt.Sprintf("in all: %s", batch.Rate(runs)))
+			lines = append(lines, fmt.Sprintf("in all: %s", summary.Rate(runs)))
 		}
 	}
 	if g.known != nil {

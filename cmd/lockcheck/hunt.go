@@ -11,9 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/faults"
 	"github.com/lockcheck/lockcheck/internal/run"
-	"github.com/lockcheck/lockcheck/internal/search"
 	_ "github.com/lockcheck/lockcheck/internal/virtual/etcd" // this and the next one register servers for virtual time
 	_ "github.com/lockcheck/lockcheck/internal/virtual/redis"
 	"github.com/lockcheck/lockcheck/reports"
@@ -26,7 +26,7 @@ const huntTTL = 200 * time.Millisecond
 
 func (a *app) huntCommand() *cobra.Command {
 	var f runFlags
-	var faults, hunted []string
+	var drawn, hunted []string
 	var within time.Duration
 	var save string
 	c := &cobra.Command{
@@ -52,7 +52,7 @@ were inconclusive.`,
 			if err != nil {
 				return err
 			}
-			h := search.Hunt{Time: within, Save: save, Generate: len(args) == 0}
+			h := &faults.Hunt{Time: within, Save: save, Generate: len(args) == 0}
 			if len(args) == 0 {
 				args = []string{"contention"}
 				if h.Short, err = scenarios.Load("turns"); err != nil {
@@ -63,7 +63,7 @@ were inconclusive.`,
 				f.TTL = huntTTL
 			}
 			f.Gate = hunted
-			if f.Faults, err = run.ParseFaults(faults); err != nil {
+			if f.Faults, err = run.ParseFaults(drawn); err != nil {
 				return usage(fmt.Errorf("--faults: %w", err))
 			}
 			p, err := newPlan("run", f, args)
@@ -73,12 +73,11 @@ were inconclusive.`,
 			if _, err := p.singleCase("hunt"); err != nil {
 				return err
 			}
-			h.Plan = p.Plan
 			files, err := a.openCI("lockcheck hunt", f)
 			if err != nil {
 				return err
 			}
-			result, err := a.hunt(c.Context(), h)
+			result, err := a.hunt(c.Context(), p.Test, h)
 			return cmp.Or(files.write([]reports.Case{result}), err)
 		},
 	}
@@ -88,7 +87,7 @@ were inconclusive.`,
 	for _, name := range []string{"repeat", "json", "gate", "fail-fast"} {
 		_ = fs.MarkHidden(name) // these flags only make sense for single runs
 	}
-	fs.StringSliceVar(&faults, "faults", []string{"pause", "partition", "clock"}, "kinds of faults, with optional weights: pause,clock:0.2")
+	fs.StringSliceVar(&drawn, "faults", []string{"pause", "partition", "clock"}, "kinds of faults, with optional weights: pause,clock:0.2")
 	fs.StringSliceVar(&hunted, "property", []string{"lease", "fence"}, "properties to break")
 	fs.DurationVar(&within, "time", 10*time.Minute, "time limit of the search, without shrinking")
 	fs.StringVar(&save, "save", "", "write the scenario that reproduces the violation to this file (default: in --out)")
@@ -96,41 +95,51 @@ were inconclusive.`,
 }
 
 // hunt runs a hunt and prints its result. It returns that as a test case too, also with an error.
-func (a *app) hunt(ctx context.Context, h search.Hunt) (reports.Case, error) {
-	chosen := h.Plan.Cases[0]
+func (a *app) hunt(ctx context.Context, t explore.Test, h *faults.Hunt) (reports.Case, error) {
+	chosen := t.Cases[0]
 	if h.Save == "" {
-		h.Save = filepath.Join(h.Plan.Out, fmt.Sprintf("hunt-%s-%d.yaml", chosen.Spec.Backend.Name, chosen.Spec.Seed))
+		h.Save = filepath.Join(t.Out, fmt.Sprintf("hunt-%s-%d.yaml", chosen.Spec.Backend.Name, chosen.Spec.Seed))
 	}
 	l := a.live(ctx, liveOptions{counts: "violation", deadline: time.Now().Add(h.Time), reported: true})
-	defer l.close()
-	h.Plan.Follow = func(c batch.Case, _ int) batch.Follower { return l.begin(c.String(), 0) }
-	h.Progress = func(line string) { l.print(func() { fmt.Fprintln(a.stdout, line) }) }
-	f, err := h.Run(ctx)
+	h.Tell = printing(l, func(line string) { fmt.Fprintln(a.stdout, reports.Printable(line)) })
+	t.Command, t.Tolerate, t.Progress = nil, unproved, hunting{l, h}
+	result, err := t.Run(ctx, h.Test)
 	l.close()
 	if err != nil {
 		return a.unfinished(err)[0], environment(err)
 	}
-	what := fmt.Sprintf("%s in %v", reports.Counted(f.Trials, "run"), f.Elapsed.Round(time.Second))
-	if f.Finding == nil {
-		result := reports.Case{Title: chosen.String(), Outcome: reports.Errored}
-		result.Message = fmt.Sprintf("no violation of %s in %s (%d inconclusive, %d failed)", strings.Join(chosen.Spec.Gate, ", "), what, f.Inconclusive, f.Failed)
-		fmt.Fprintln(a.stdout, result.Message)
-		switch {
-		case ctx.Err() != nil:
-			result.Message = "interrupted: " + result.Message
-			return result, exitError{exitInterrupted, errors.New("interrupted")}
-		case f.Trials > 0 && f.Failed == f.Trials:
-			return result, ended(exitEnvironment)
-		case f.Inconclusive+f.Failed == f.Trials:
-			return result, ended(exitInconclusive)
+	what, status := fmt.Sprintf("%s in %v", reports.Counted(h.Trials, "run"), h.Elapsed.Round(time.Second)), result.Status()
+	if h.Finding == nil {
+		c := reports.Case{Title: chosen.String(), Outcome: reports.Errored}
+		c.Message = fmt.Sprintf("no violation of %s in %s (%d inconclusive, %d failed)", strings.Join(chosen.Spec.Gate, ", "), what, h.Inconclusive, h.Failed)
+		fmt.Fprintln(a.stdout, c.Message)
+		if ctx.Err() != nil {
+			c.Message = "interrupted: " + c.Message
+			return c, exitError{exitInterrupted, errors.New("interrupted")}
 		}
-		result.Outcome = reports.Passed
-		return result, nil
+		if status == reports.Pass {
+			c.Outcome = reports.Passed
+		}
+		return c, ended(exitOf[status])
 	}
-	if f.First < f.Elapsed {
-		what += fmt.Sprintf(" (an earlier violation, after %v, could not be reproduced)", f.First.Round(time.Second))
+	if h.First < h.Elapsed {
+		what += fmt.Sprintf(" (an earlier violation, after %v, could not be reproduced)", h.First.Round(time.Second))
 	}
 	fmt.Fprintf(a.stdout, "%s is violated, found after %s; see %s\n%s; saved as %s:\n%s",
-		f.Property, what, f.Run.Dir, f.Rated(), h.Save, f.Scenario.Source)
-	return reports.JudgedBy(f.Run), ended(exitViolation)
+		h.Property(), what, h.Run.Dir, h.Rated(), h.Save, h.Scenario.Source)
+	return reports.JudgedBy(h.Run), ended(exitOf[status])
+}
+
+// hunting shows the searches of a hunt as one, and each step of shrinking.
+type hunting struct {
+	*live
+	hunt *faults.Hunt
+}
+
+func (hunting) Begin(int, time.Time, bool) {}
+
+func (h hunting) Shrunk(c explore.Case) {
+	if w := c.Scenario.Workload; w != nil && c.Spec.Runtime != run.VirtualRuntime {
+		h.hunt.Tell(fmt.Sprintf("shrunk to %d faults in %v", len(c.Scenario.Nemesis), w.For.Of(c.Spec.Lease(c.Scenario))))
+	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -12,6 +13,7 @@ import (
 	"unicode"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
@@ -20,7 +22,7 @@ import (
 
 const (
 	redrawEvery = 100 * time.Millisecond
-	plainEvery  = 30 * time.Second // interval of progress lines if the display is not redrawn
+	plainEvery  = 15 * time.Second // interval of progress lines if the display is not redrawn
 	mostActive  = 8                // largest number of runs shown at once
 )
 
@@ -28,13 +30,14 @@ const (
 // redraws a few lines; elsewhere it appends lines. Its methods may be called
 // concurrently. Those of a nil live do nothing.
 type live struct {
-	w     io.Writer
-	width func() (columns int, redraw bool) // called for each update, because the size of the window may change
-	color bool
-	now   func() time.Time
-	liveOptions
+	w      io.Writer
+	width  func() (columns int, redraw bool) // called for each update, because the size of the window may change
+	color  bool
+	now    func() time.Time
+	silent bool // the option reported, for searches that report each run
 
-	mu          sync.Mutex
+	mu sync.Mutex
+	liveOptions
 	begun       time.Time
 	made        int       // runs that have ended
 	ended       time.Time // when the last run ended
@@ -104,7 +107,7 @@ func (a *app) live(ctx context.Context, o liveOptions) *live {
 }
 
 func newLive(w io.Writer, o liveOptions, width func() (int, bool), now func() time.Time) *live {
-	return &live{w: w, liveOptions: o, width: width, now: now, begun: now(), wrote: now(), quit: make(chan struct{}), gone: make(chan struct{})}
+	return &live{w: w, liveOptions: o, silent: o.reported, width: width, now: now, begun: now(), wrote: now(), quit: make(chan struct{}), gone: make(chan struct{})}
 }
 
 // close stops the display and clears it from the terminal. It may be called again.
@@ -135,6 +138,23 @@ func (l *live) print(f func()) {
 	l.wrote = l.now()
 }
 
+// Begin implements explore.Progress. The counts begin again.
+func (l *live) Begin(cases int, until time.Time, eachRun bool) {
+	if l == nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.total, l.deadline, l.reported = cases, until, l.silent || !eachRun // generated cases are too many for a line each
+	l.begun, l.made, l.bad, l.unproved = l.now(), 0, 0, 0
+}
+
+// Follow implements explore.Progress.
+func (l *live) Follow(c explore.Case, place int) explore.Follower { return l.begin(c.String(), place) }
+
+// Shrunk implements explore.Progress.
+func (*live) Shrunk(explore.Case) {}
+
 // begin reports that a run begins. place is its number, from 1; 0 is not shown.
 func (l *live) begin(title string, place int) *activity {
 	if l == nil {
@@ -145,13 +165,13 @@ func (l *live) begin(title string, place int) *activity {
 	now := l.now()
 	act := &activity{live: l, title: printable(title), place: place, begun: now, phase: "starting"}
 	l.active = append(l.active, act)
-	if _, redraw := l.width(); !redraw && !l.reported {
+	if _, redraw := l.width(); !redraw && !l.reported && place > 0 {
 		l.line(act.name()+": started", "")
 	}
 	return act
 }
 
-// Observe implements batch.Follower. It handles an event of the run. It is used as run.Options.Watch.
+// Observe implements explore.Follower. It handles an event of the run. It is used as run.Options.Watch.
 func (act *activity) Observe(e history.Event) {
 	if act == nil {
 		return
@@ -176,7 +196,7 @@ func (act *activity) Observe(e history.Event) {
 	}
 }
 
-// End implements batch.Follower.
+// End implements explore.Follower.
 func (act *activity) End(word string, bad, unproved bool) {
 	if act == nil {
 		return
@@ -195,7 +215,7 @@ func (act *activity) End(word string, bad, unproved bool) {
 	act.Leave(word)
 }
 
-// Leave implements batch.Follower.
+// Leave implements explore.Follower.
 func (act *activity) Leave(word string) {
 	if act == nil {
 		return
@@ -205,7 +225,7 @@ func (act *activity) Leave(word string) {
 	defer l.mu.Unlock()
 	l.active = slices.DeleteFunc(l.active, func(o *activity) bool { return o == act })
 	now := l.now()
-	if _, redraw := l.width(); !redraw && !l.reported {
+	if _, redraw := l.width(); !redraw && !l.reported && act.place > 0 {
 		summary := l.summary(now)
 		if l.total == 1 {
 			summary = ""
@@ -269,8 +289,8 @@ func (l *live) tick() {
 	for _, act := range l.active[:min(len(l.active), mostActive)] {
 		l.line(act.name()+": "+act.state(now), "")
 	}
-	if s := l.summary(now); s != "" && len(l.active) > 0 {
-		l.line(s, "")
+	if s := l.summary(now); s != "" || len(l.active) == 0 {
+		l.line(cmp.Or(s, "no run has ended yet"), "")
 	}
 }
 

@@ -13,7 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
 	"github.com/lockcheck/lockcheck/lab/matrix"
 	"github.com/lockcheck/lockcheck/reports"
 )
@@ -123,10 +124,10 @@ func (a *app) matrixTable(c *cobra.Command, f matrixFlags) (*matrix.Table, error
 	if !c.Flags().Changed("repeat") {
 		f.repeat = matrix.Repeat(mode)
 	}
-	if slices.Contains(f.Backends, batch.All) {
+	if slices.Contains(f.Backends, scenario.All) {
 		return nil, usagef("--backend all: name the locks of the table; without --backend they are %s", strings.Join(rows, ", "))
 	}
-	var missing []batch.Missing
+	var missing []scenario.Missing
 	if len(f.Backends) == 0 && f.client == "" {
 		var installed []backends.Backend
 		if installed, missing = f.Installed(rows...); len(installed) == 0 {
@@ -148,7 +149,7 @@ func (a *app) matrixTable(c *cobra.Command, f matrixFlags) (*matrix.Table, error
 // makeMatrix makes the runs for a table with one row per case of p, and writes the table
 // into the folder for runs.
 func (a *app) makeMatrix(ctx context.Context, p *plan, mode string) (*matrix.Table, error) {
-	t := &matrix.Table{Made: time.Now().UTC(), Mode: mode, Repeat: p.Repeat, Seed: p.flags.Seed, Runtime: p.flags.Runtime}
+	t := &matrix.Table{Made: time.Now().UTC(), Mode: mode, Repeat: p.Repeats, Seed: p.flags.Seed, Runtime: p.flags.Runtime}
 	base, err := filepath.Abs(p.Out)
 	if err != nil {
 		return nil, environment(err)
@@ -156,9 +157,9 @@ func (a *app) makeMatrix(ctx context.Context, p *plan, mode string) (*matrix.Tab
 	if p.Cases, err = t.Plan(p.Cases, strings.TrimSpace(p.flags.ClientImage+" "+p.flags.client)); err != nil {
 		return nil, err
 	}
-	p.Expect = batch.Conclusive{}
-	made, total := 0, len(p.Cases)*p.Repeat
-	_, err = a.runPlan(ctx, p.Plan, liveOptions{total: total}, func(_ batch.Case, r *reports.Run, _ batch.Judgement) {
+	p.Expect = explore.Conclusive{}
+	made, total := 0, len(p.Cases)*p.Repeats
+	_, err = a.runEach(ctx, p.Test, liveOptions{}, func(r *reports.Run) {
 		t.Add(r, base)
 		made++
 	})

@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/lockcheck/lockcheck/internal/batch"
 	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 	"github.com/lockcheck/lockcheck/lab/mutants"
 	"github.com/lockcheck/lockcheck/reports"
@@ -144,8 +143,8 @@ func (a *app) tryMutants(ctx context.Context, all []mutants.Mutant, f mutantFlag
 	if err != nil {
 		return err
 	}
-	p := trials.Batch(f.out)
-	_, err = a.runPlan(ctx, p, liveOptions{total: len(p.Cases), reported: !f.json}, func(_ batch.Case, one *reports.Run, _ batch.Judgement) {
+	p := trials.Test(f.out)
+	_, err = a.runEach(ctx, p, liveOptions{reported: !f.json}, func(one *reports.Run) {
 		if r := trials.Add(one); r != nil && ctx.Err() == nil {
 			done(r)
 		}

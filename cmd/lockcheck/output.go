@@ -12,9 +12,12 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/checker"
-	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/faults"
+	"github.com/lockcheck/lockcheck/internal/kinds/programs"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
 	"github.com/lockcheck/lockcheck/internal/present/summary"
-	"github.com/lockcheck/lockcheck/internal/search"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -24,32 +27,33 @@ type manner struct {
 	failure string // word for the runs that the progress display counts, such as "violation"
 	asserts bool   // the command asserts a result, which may be a violation
 	whole   bool   // print the full report of one run, even if it is as expected
+	answers bool   // print the full report of the first finding, and the answers
 }
 
 var (
 	gating      = manner{success: "passed", failure: "violation"}
+	answering   = manner{success: "passed", failure: "violation", answers: true}
 	verifying   = manner{success: "as expected", failure: "failure", asserts: true}
 	reproducing = manner{success: "reproduced", failure: "failure", asserts: true, whole: true}
 )
 
-// output prints the runs of a plan as they end, and a summary.
+// output prints the runs of a test as they end, and a summary.
 type output struct {
 	*app
 	plan *plan
 	manner
-	gate   gate          // the zero value for commands that assert a result
-	suite  *search.Suite // nil for those commands
-	safeTo string        // what a lock that passes can be used for; "" if these runs do not say
-	note   string        // the first harmless wrong answer in runs whose reports are not printed
-	runs   []*reports.Run
-	shown  *reports.Run // run whose full report is printed: the first that was not as expected, or else the first
-	ci     *ci
-	cases  []reports.Case  // the runs as cases for continuous integration, if enabled
-	failed []failure       // runs that were not as expected
-	sum    summary.Summary // of all runs, unless the command asserts a result
-	batch.Outcome
-	err     error // error from writing the output
-	unsaved error // why the folder of a run is incomplete, for the first such run
+	gate    gate // the zero value for commands that assert a result
+	result  *explore.Result
+	safeTo  string // what a lock that passes can be used for; "" if these runs do not say
+	note    string // the first harmless wrong answer in runs whose reports are not printed
+	runs    []*reports.Run
+	shown   *reports.Run // run whose full report is printed: the first that was not as expected, or else the first
+	ci      *ci
+	cases   []reports.Case  // the runs as cases for continuous integration, if enabled
+	failed  []failure       // runs that were not as expected
+	sum     summary.Summary // of all runs, unless the command asserts a result
+	err     error           // error from writing the output
+	unsaved error           // why the folder of a run is incomplete, for the first such run
 
 	verdicts map[checker.Property]*checker.Property // shared by runs with equal verdicts
 }
@@ -64,12 +68,12 @@ func (a *app) output(p *plan, m manner) *output {
 	return &output{app: a, plan: p, manner: m, verdicts: map[checker.Property]*checker.Property{}}
 }
 
-// total returns the number of planned runs, or 0 if a time limit decides it.
+// total returns the number of planned runs of named scenarios, or 0 if they are not all that is planned.
 func (o *output) total() int {
-	if o.suite != nil {
-		return o.suite.Total()
+	if o.plan.repeatsForBudget() || len(o.plan.Subjects) > 0 {
+		return 0
 	}
-	return len(o.plan.Cases) * o.plan.Repeat
+	return len(o.plan.Cases) * o.plan.Repeats
 }
 
 // made returns the number of runs made, in words.
@@ -81,120 +85,115 @@ func (o *output) made() string {
 }
 
 // many reports whether there may be several runs. If so, each run is printed as one line.
-func (o *output) many() bool { return o.total() != 1 || o.hasSingleFaults() }
+func (o *output) many() bool { return o.total() != 1 || o.addsFaults() }
 
-func (o *output) generates() bool { return o.suite != nil && o.suite.Generates() }
+func (o *output) addsFaults() bool { return !o.asserts && faults.HasSingles(o.plan.Cases) }
 
-func (o *output) testsProgram() bool { return o.suite != nil && o.suite.TestsProgram() }
-
-func (o *output) hasSingleFaults() bool { return o.suite != nil && o.suite.HasSingleFaults() }
-
-// make makes the runs of the plan and prints them. Even after an error, the caller must
-// judge the runs that were made.
-func (o *output) make(ctx context.Context) error {
+// run runs the parts of the test and prints the result. It returns the error that ends the command.
+func (o *output) run(ctx context.Context, parts ...explore.Part) error {
 	var err error
 	if o.ci, err = o.openCI("lockcheck "+o.plan.command, o.plan.flags); err != nil {
 		return err
 	}
-	err = o.runAll(ctx)
-	var interrupted error
+	err = o.runAll(ctx, parts)
+	var interrupted, doubt error
 	if ctx.Err() != nil {
 		interrupted = exitError{exitInterrupted, fmt.Errorf("interrupted: %s made; the records are in %s", o.made(), o.plan.flags.out)}
 	}
+	if len(o.result.Doubts) > 0 {
+		doubt = exitError{exitInconclusive, errors.New(strings.Join(o.result.Doubts, "; "))}
+	}
 	// Write the cases even if the runs were cut short: readers must see what was made.
-	err = errors.Join(err, o.ci.write(slices.Concat(o.cases, leftOut(o.plan.missing), o.unfinished(cmp.Or(interrupted, err, o.unsaved)))))
-	if len(o.runs) == 0 && err == nil {
-		return exitError{exitInterrupted, errors.New("interrupted before anything was recorded")}
+	err = errors.Join(err, o.ci.write(slices.Concat(o.cases, leftOut(o.plan.missing), o.unfinished(cmp.Or(interrupted, err, o.unsaved, doubt)))))
+	if len(o.runs) == 0 {
+		return cmp.Or(err, doubt, error(exitError{exitInterrupted, errors.New("interrupted before anything was recorded")}))
 	}
-	unwritten := o.gate.finish(o.runs, err == nil && ctx.Err() == nil && !o.Cut)
+	unwritten := o.gate.finish(o.runs, err == nil && ctx.Err() == nil && !o.result.Cut && doubt == nil)
 	o.sum.Stopped = ctx.Err() != nil || err != nil || unwritten != nil // the verdict must agree with the exit status
-	if len(o.runs) > 0 {
-		err = errors.Join(err, o.end())
-	}
-	return errors.Join(cmp.Or(err, interrupted), unwritten, o.unsaved)
+	err = errors.Join(err, o.end())
+	return finally(exitOf[o.result.Status()], errors.Join(cmp.Or(err, interrupted), unwritten, o.unsaved))
 }
 
-// runAll makes the runs, and shows their progress.
-func (o *output) runAll(ctx context.Context) (err error) {
-	shows := liveOptions{total: o.total(), counts: o.manner.failure, reported: !o.many() || !o.plan.flags.json}
-	if o.suite == nil {
-		o.plan.GoOnUnsaved = true
-		o.Outcome, err = o.runPlan(ctx, o.plan.Plan, shows, func(_ batch.Case, r *reports.Run, judgement batch.Judgement) { o.done(r, judgement) })
-		return err
-	}
-	d := &phases{open: func(shows liveOptions) *live { return o.live(ctx, shows) }, shows: shows}
-	defer func() { d.current.close() }()
-	o.suite.GoOnUnsaved = true
-	o.Outcome, err = o.suite.Run(ctx, d, func(r *reports.Run, judgement batch.Judgement) {
-		if o.plan.flags.json && ctx.Err() != nil && r.Coverage != nil && r.Status == reports.Pass { // it stands for all stories
+// runAll runs the test, and shows its progress.
+func (o *output) runAll(ctx context.Context, parts []explore.Part) (err error) {
+	t := o.plan.Test
+	t.GoOnUnsaved = true
+	t.OnRun = func(trial *explore.Trial) { o.done(*trial.Run, trial.Judgement) }
+	t.OnTotal = func(total *explore.Total) {
+		r := total.Record()
+		r.Replay = o.plan.commandOf(total)
+		if o.plan.flags.json && ctx.Err() != nil && r.Status == reports.Pass {
 			r.Status, r.Reasons = reports.Inconclusive, append(r.Reasons, "the stories were interrupted")
 		}
-		d.current.print(func() { o.done(r, judgement) })
-	})
-	if _, unclear := errors.AsType[search.UnclearError](err); unclear {
-		return usage(err)
-	} else if err != nil {
-		return environment(err)
+		judgement := explore.Gate{}.Judge(explore.Case{}, r)
+		judgement.OK, judgement.Word = judgement.OK || o.gate.allowInconclusive, reports.Stories(total.Passed())+" "+judgement.Word
+		o.done(*r, judgement)
 	}
-	return nil
-}
-
-// phases is a search.Display. It shows each phase of a suite by itself.
-type phases struct {
-	open    func(liveOptions) *live
-	shows   liveOptions
-	current *live
-}
-
-func (p *phases) Expect(total int, deadline time.Time) {
-	if p.current != nil {
-		p.current.close()
-		p.shows.reported = true // single faults and stories are too many for a line each
+	t.OnNews = func(line string) {
+		w := o.stdout
+		if o.plan.flags.json {
+			w = o.stderr // stdout must contain only JSON objects
+		}
+		fmt.Fprintln(w, reports.Printable(line))
 	}
-	p.shows.total, p.shows.deadline = total, deadline
-	p.current = p.open(p.shows)
-}
-
-func (p *phases) Follow(c batch.Case, place int) batch.Follower {
-	return p.current.begin(c.String(), place)
+	o.result, err = o.runTest(ctx, t, liveOptions{counts: o.manner.failure, reported: !o.many() || !o.plan.flags.json}, parts...)
+	return err
 }
 
 // untested returns everything that was asked for and has no run.
 func (o *output) untested() (all []string) {
+	ran := func(scenario string) bool {
+		return slices.ContainsFunc(o.runs, func(r *reports.Run) bool { return r.Scenario == scenario })
+	}
 	for _, c := range o.plan.Cases {
-		if !slices.ContainsFunc(o.runs, func(r *reports.Run) bool { return r.Scenario == c.Scenario.Name }) {
+		if !ran(c.Scenario.Name) {
 			all = append(all, c.Scenario.Name)
 		}
+	}
+	if len(o.plan.Subjects) > 0 && !o.answers && !ran(record.Stories) {
+		all = append(all, record.Stories)
 	}
 	for _, m := range o.plan.missing {
 		all = append(all, cmp.Or(m.Scenario, m.What))
 	}
-	if len(all) > 0 {
-		all = []string{strings.Join(slices.Compact(all), ", ")} // the scenarios are one item
+	if len(all) == 0 {
+		return nil
 	}
-	if o.suite != nil {
-		all = append(all, o.suite.Untested()...)
-	}
-	return all
+	return []string{strings.Join(slices.Compact(all), ", ")} // the scenarios are one item
 }
 
-// runPlan makes the runs of a plan and shows their progress. It calls done with each run
-// in the order of the plan; done may print.
-func (a *app) runPlan(ctx context.Context, p batch.Plan, o liveOptions, done func(batch.Case, *reports.Run, batch.Judgement)) (batch.Outcome, error) {
+// runTest runs the parts of a test and shows their progress. The test's functions may print.
+func (a *app) runTest(ctx context.Context, t explore.Test, o liveOptions, parts ...explore.Part) (*explore.Result, error) {
 	l := a.live(ctx, o)
 	defer l.close()
-	p.Follow = func(c batch.Case, place int) batch.Follower { return l.begin(c.String(), place) }
-	outcome, err := p.Run(ctx, func(c batch.Case, r *reports.Run, judgement batch.Judgement) {
-		l.print(func() { done(c, r, judgement) })
-	})
-	if err != nil {
-		err = environment(err)
+	t.Progress, t.OnRun, t.OnTotal, t.OnNews = l, printing(l, t.OnRun), printing(l, t.OnTotal), printing(l, t.OnNews)
+	result, err := t.Run(ctx, parts...)
+	if _, unclear := errors.AsType[programs.UnclearError](err); unclear {
+		return result, usage(err)
+	} else if err != nil {
+		return result, environment(err)
 	}
-	return outcome, err
+	return result, nil
+}
+
+// runEach runs the named scenarios of a test, and calls done with each run in order; done may print.
+func (a *app) runEach(ctx context.Context, t explore.Test, o liveOptions, done func(*reports.Run)) (*explore.Result, error) {
+	t.OnRun = func(trial *explore.Trial) { done(trial.Run) }
+	return a.runTest(ctx, t, o, scenario.Test)
+}
+
+// printing makes room on the terminal for what a function prints. It returns nil for nil.
+func printing[T any](l *live, f func(T)) func(T) {
+	if f == nil {
+		return nil
+	}
+	return func(v T) { l.print(func() { f(v) }) }
 }
 
 // done handles a run that has ended.
-func (o *output) done(r *reports.Run, judgement batch.Judgement) {
+func (o *output) done(run reports.Run, judgement explore.Judgement) {
+	r := &run
+	r.Properties = maps.Clone(r.Properties)
 	o.runs = append(o.runs, r)
 	if o.unsaved == nil && r.Unsaved != nil {
 		o.unsaved = environment(r.Unsaved)
@@ -220,7 +219,7 @@ func (o *output) done(r *reports.Run, judgement batch.Judgement) {
 		o.shown = &whole
 	}
 	// There may be thousands of runs. Their folders keep the evidence.
-	r.Events = nil
+	r.History, r.Events = nil, nil
 	r.Findings, r.Assumptions, r.Remarks, r.Versions = nil, nil, nil, nil
 	for name, p := range r.Properties {
 		bare := checker.Property{Name: name, Verdict: p.Verdict, Cause: p.Cause, FollowsFrom: p.FollowsFrom}
@@ -246,7 +245,7 @@ func (o *output) tell(r *reports.Run, word string) error {
 		place = fmt.Sprintf("%*d/%d", len(fmt.Sprint(n)), len(o.runs), n)
 	}
 	measured := ""
-	if len(r.Figures) > 0 && !r.OfProgram() { // the summary has a program's takeovers
+	if len(r.Figures) > 0 && !o.answers { // the summary has a program's takeovers
 		measured = "; " + reports.Figures(r.Figures)
 	}
 	_, err := fmt.Fprintf(o.stdout, "%s  %s: %s (%s) %s%s\n",
@@ -267,7 +266,7 @@ func (o *output) end() error {
 		printLines(o.stderr, o.remarks()) // stderr, because stdout must contain only JSON objects
 		return nil
 	}
-	if len(reports.Groups(o.runs)) < len(o.runs) && !o.generates() && (!o.hasSingleFaults() || o.plan.Repeat > 1) { // otherwise the lines above already show everything
+	if len(reports.Groups(o.runs)) < len(o.runs) && len(o.plan.Subjects) == 0 && (!o.addsFaults() || o.plan.Repeats > 1) { // otherwise the lines above already show everything
 		fmt.Fprintln(o.stdout)
 		if err := reports.Table(o.stdout, o.runs, o.reportOptions()); err != nil {
 			return err
@@ -279,7 +278,7 @@ func (o *output) end() error {
 	if o.many() {
 		fmt.Fprintln(o.stdout)
 	}
-	if o.testsProgram() {
+	if o.answers {
 		return o.endProgram(page)
 	}
 	if !o.many() || o.whole || o.asserts && len(o.failed) > 0 {
@@ -312,24 +311,24 @@ func (o *output) remarks() []string {
 	if o.note != "" {
 		lines = append(lines, "note: "+reports.Printable(o.note))
 	}
-	if o.testsProgram() {
-		for _, note := range o.suite.Program.Notes {
-			lines = append(lines, "note: "+reports.Printable(note))
-		}
-	} else if o.Cut && o.many() && (o.suite == nil || len(o.suite.Coverage) == 0) { // the coverage of stories shows it
+	for _, note := range o.result.Notes {
+		lines = append(lines, "note: "+reports.Printable(note))
+	}
+	lines = append(lines, o.result.Doubts...)
+	if o.result.Cut && o.many() && !o.answers && len(o.result.Totals) == 0 { // the coverage of stories shows it
 		lines = append(lines, fmt.Sprintf("stopped after the first failure: %s made", o.made()))
 	}
-	for _, r := range o.Repeated {
+	for _, r := range o.result.Repeated {
 		lines = append(lines, fmt.Sprintf("repeated alone, because other runs may have disturbed it: %s (%s); see %s", r.Title(), r.Outline(), r.Dir))
 	}
-	for _, r := range o.TooSlow {
+	for _, r := range o.result.TooSlow {
 		lines = append(lines, fmt.Sprintf("repeated with a longer lease, because the machine was too slow for %v: %s; see %s", r.TTL, r.Title(), r.Dir))
 	}
 	return append(lines, skippedLines(o.plan.missing)...)
 }
 
 // skippedLines says what the user asked for but cannot run here.
-func skippedLines(missing []batch.Missing) (lines []string) {
+func skippedLines(missing []scenario.Missing) (lines []string) {
 	for _, m := range missing {
 		lines = append(lines, fmt.Sprintf("skipped: %s: %v", m.What, m.Why))
 	}
@@ -352,19 +351,6 @@ func (o *output) asserted() string {
 		}
 	}
 	return b.String()
-}
-
-// assertion returns the most severe exit status among the runs that did not
-// show the asserted result.
-func (o *output) assertion() int {
-	worst := exitOK
-	for _, f := range o.failed {
-		// A run that passed is wrong here too: it did not show the asserted violation.
-		if s := cmp.Or(exitOf[f.Status], exitViolation); rank(s) > rank(worst) {
-			worst = s
-		}
-	}
-	return worst
 }
 
 func (a *app) reportOptions() reports.Options {

@@ -9,13 +9,13 @@ import (
 
 // endProgram prints the report of the first finding, the answers to the four questions, and the summary.
 func (o *output) endProgram(page string) error {
-	result, hasReport := o.suite.Program, o.shown.Dir != "" || o.shown.Unsaved != nil
+	result, hasReport := o.result, o.shown.Dir != "" || o.shown.Unsaved != nil
 	if hasReport {
 		if err := reports.Text(o.stdout, o.shown, o.reportOptions()); err != nil {
 			return environment(err)
 		}
 	}
-	if result.Coverage == nil {
+	if len(result.Totals) == 0 {
 		return nil // the first control has failed
 	}
 	if hasReport {

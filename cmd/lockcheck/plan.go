@@ -13,8 +13,10 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/backends/resource"
 	"github.com/lockcheck/lockcheck/checker"
-	"github.com/lockcheck/lockcheck/internal/batch"
 	"github.com/lockcheck/lockcheck/internal/config/program"
+	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/faults"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
 	"github.com/lockcheck/lockcheck/internal/stage"
@@ -25,7 +27,7 @@ import (
 // runFlags are the flags of commands that make runs. Most of them fill the selection
 // directly, and complete does the rest.
 type runFlags struct {
-	batch.Selection
+	scenario.Selection
 	repeat    int
 	parallel  int
 	failFast  bool
@@ -53,7 +55,7 @@ func (f *runFlags) add(c *cobra.Command) {
 	f.addRuntime(c)
 	fs.StringArrayVar(&f.EachVersion, "versions", nil, "run everything with each of these versions, repeatable: etcd=3.4.23,3.6.16")
 	for flag, names := range map[string][]string{
-		"backend": append(backends.Names(), batch.All), "resource": resource.Names(), "gate": checker.PropertyNames(),
+		"backend": append(backends.Names(), scenario.All), "resource": resource.Names(), "gate": checker.PropertyNames(),
 	} {
 		_ = c.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp))
 	}
@@ -140,12 +142,12 @@ func (f *runFlags) complete() error {
 	return err
 }
 
-// plan is a batch of runs for a command.
+// plan is the test of a command.
 type plan struct {
-	batch.Plan
+	explore.Test
 	command string   // name of the command: "run"
 	flags   runFlags // after complete was called
-	missing []batch.Missing
+	missing []scenario.Missing
 }
 
 // newPlan plans the runs of the named scenarios, as the flags of a command say.
@@ -157,26 +159,40 @@ func newPlan(command string, f runFlags, names []string) (*plan, error) {
 	if slices.Contains(f.Backends, custom.Name) && !f.ExternalClient() {
 		return nil, usage(custom.ErrNoClient)
 	}
-	cases, missing, err := batch.Choose(f.Selection)
+	chosen, err := scenario.Choose(f.Selection)
 	if err != nil {
 		return nil, withInstallation(err, f.Backends...)
 	}
-	return &plan{command: command, flags: f, missing: missing, Plan: batch.Plan{
-		Cases: cases, Repeat: f.repeat, Parallel: f.parallel, FailFast: f.failFast, Out: f.out,
-		Command: func(c batch.Case) string {
-			if c.Generated() {
-				return c.Spec.Command(command, &scenarios.Scenario{File: names[slices.IndexFunc(names, scenarios.Generates)]})
+	return &plan{command: command, flags: f, missing: chosen.Missing, Test: explore.Test{
+		Cases: chosen.Cases, Subjects: chosen.Subjects, Repeats: f.repeat, Parallel: f.parallel, FailFast: f.failFast, Out: f.out,
+		Command: func(c explore.Case) string {
+			if c.Generated {
+				return "" // only its folder has the scenario
 			}
 			return c.Spec.Command(command, c.Scenario)
 		},
 	}}, nil
 }
 
+// commandOf returns the command that plays the stories of a total again, or "" if no suite stands for them.
+func (p *plan) commandOf(t *explore.Total) string {
+	i := slices.IndexFunc(p.flags.Scenarios, scenarios.Generates)
+	if i < 0 {
+		return ""
+	}
+	return t.Spec.Command(p.command, &scenarios.Scenario{File: p.flags.Scenarios[i]})
+}
+
+// repeatsForBudget reports whether the named scenarios get the budget, and not generated cases.
+func (p *plan) repeatsForBudget() bool {
+	return p.Budget > 0 && len(p.Subjects) == 0 && !faults.HasSingles(p.Cases)
+}
+
 // singleCase returns the case of a plan that has only one, or else an error. work names the
 // command in that error.
-func (p *plan) singleCase(work string) (batch.Case, error) {
+func (p *plan) singleCase(work string) (explore.Case, error) {
 	if len(p.Cases) != 1 {
-		return batch.Case{}, usagef("%s takes one backend and one resource, not %d combinations: choose them with --backend and --resource", work, len(p.Cases))
+		return explore.Case{}, usagef("%s takes one backend and one resource, not %d combinations: choose them with --backend and --resource", work, len(p.Cases))
 	}
 	return p.Cases[0], nil
 }

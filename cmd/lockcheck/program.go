@@ -10,10 +10,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/batch"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/config/settings"
-	"github.com/lockcheck/lockcheck/internal/search"
+	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/programs"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
+	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
 )
 
@@ -60,19 +62,12 @@ command and a file, lockcheck reads ` + settings.FileName + `. The exit statuses
 			if err := f.complete(); err != nil {
 				return err
 			}
-			only, err := batch.ChooseProgram(f.Spec, config)
+			spec, err := programSpec(f.Spec, config)
 			if err != nil {
 				return withInstallation(err, config.Backend, config.Data)
 			}
-			only.Spec.Known = g.known.Known(only)
-			p := &plan{command: "program", flags: f, Plan: batch.Plan{
-				Cases: []batch.Case{only}, Repeat: 1, FailFast: f.failFast, Out: f.out, Budget: g.budget, Expect: batch.Gate{AllowInconclusive: g.allowInconclusive},
-			}}
-			g.budget = 0 // there are no repeats, so there is no rate to report
-			out := a.output(p, gating)
-			out.suite, out.gate = &search.Suite{Plan: p.Plan}, g
-			err = out.make(c.Context())
-			return finally(g.status(out.runs), err)
+			p := &plan{command: "program", flags: f, Test: explore.Test{Subjects: []run.Spec{spec}, FailFast: f.failFast, Out: f.out}}
+			return a.gated(p, g, answering, config.Title()).run(c.Context(), programs.Test)
 		},
 	}
 	fs := c.Flags()
@@ -107,6 +102,20 @@ command and a file, lockcheck reads ` + settings.FileName + `. The exit statuses
 	gated.add(c)
 	fs.Lookup("budget").Usage = "stop after this time, or use it for faults at all requests"
 	return c
+}
+
+// programSpec returns the spec for a program that can run here. c must be valid.
+func programSpec(shared run.Spec, c *program.Config) (spec run.Spec, err error) {
+	if err := scenario.CheckProperties(shared.Gate); err != nil {
+		return spec, err
+	}
+	if spec, err = shared.ForProgram(c); err != nil {
+		return spec, err
+	}
+	if err := spec.Available(); err != nil {
+		return spec, scenario.UnavailableError{Err: err}
+	}
+	return spec, nil
 }
 
 // describeProgram completes the description with the arguments and the file, and checks it.

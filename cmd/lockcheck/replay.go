@@ -10,14 +10,16 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/lockcheck/lockcheck/internal/batch"
 	"github.com/lockcheck/lockcheck/internal/config/project"
+	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
 func (a *app) replayCommand() *cobra.Command {
-	var p batch.Plan
+	var p explore.Test
 	var asJSON bool
 	c := &cobra.Command{
 		Use:   "replay [RUNDIR]",
@@ -29,8 +31,8 @@ A run without a violation must end with the same status again.
 		Example: "  lockcheck replay lockcheck-runs/20260102T150405.000-contention-redis-unfenced --repeat 10",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			if p.Repeat < 1 {
-				return usagef("--repeat %d: must be at least 1", p.Repeat)
+			if p.Repeats < 1 {
+				return usagef("--repeat %d: must be at least 1", p.Repeats)
 			}
 			dir, err := runDir(args)
 			if err != nil {
@@ -39,13 +41,13 @@ A run without a violation must end with the same status again.
 			return a.replay(c.Context(), dir, p, asJSON)
 		},
 	}
-	c.Flags().IntVar(&p.Repeat, "repeat", 1, "number of runs")
+	c.Flags().IntVar(&p.Repeats, "repeat", 1, "number of runs")
 	c.Flags().StringVar(&p.Out, "out", runsDir, "folder for the results")
 	c.Flags().BoolVar(&asJSON, "json", false, "print one JSON object per run")
 	return c
 }
 
-func (a *app) replay(ctx context.Context, dir string, p batch.Plan, asJSON bool) error {
+func (a *app) replay(ctx context.Context, dir string, p explore.Test, asJSON bool) error {
 	rec, err := run.Reload(dir)
 	if err != nil {
 		return inputError(err)
@@ -57,14 +59,15 @@ func (a *app) replay(ctx context.Context, dir string, p batch.Plan, asJSON bool)
 	if err := a.buildIfOf(ctx, here.Lock, rec.Spec.Client); err != nil {
 		return err
 	}
-	p = p.Replaying(dir, rec)
+	p = scenario.Replaying(p, dir, rec, kinds.PlayerOf(rec.Spec))
 	var runs, returns, failed int
 	var printing, unsaved error
 	p.GoOnUnsaved = true
-	shows := liveOptions{total: p.Repeat, counts: "failure", reported: !asJSON || p.Repeat == 1}
-	_, err = a.runPlan(ctx, p, shows, func(_ batch.Case, r *reports.Run, judgement batch.Judgement) {
+	shows := liveOptions{counts: "failure", reported: !asJSON || p.Repeats == 1}
+	p.OnRun = func(t *explore.Trial) {
+		r := t.Run
 		runs, unsaved = runs+1, cmp.Or(unsaved, r.Unsaved)
-		if judgement.OK {
+		if t.OK {
 			returns++
 		}
 		if r.Status == reports.Error {
@@ -74,8 +77,9 @@ func (a *app) replay(ctx context.Context, dir string, p batch.Plan, asJSON bool)
 			printing = errors.Join(printing, reports.JSON(a.stdout, r))
 			return
 		}
-		fmt.Fprintf(a.stdout, "%d/%d  %s: %s (%s) %s; see %s\n", runs, p.Repeat, r.Title(), r.Status, r.Outline(), r.Duration.Round(time.Millisecond), r.Dir)
-	})
+		fmt.Fprintf(a.stdout, "%d/%d  %s: %s (%s) %s; see %s\n", runs, p.Repeats, r.Title(), r.Status, r.Outline(), r.Duration.Round(time.Millisecond), r.Dir)
+	}
+	_, err = a.runTest(ctx, p, shows, scenario.Test)
 	if err := errors.Join(err, printing); err != nil {
 		return environment(err)
 	}
@@ -90,10 +94,10 @@ func (a *app) replay(ctx context.Context, dir string, p batch.Plan, asJSON bool)
 	fmt.Fprintf(summary, "the result (%s) returned in %d of %d runs\n", what, returns, runs)
 	switch {
 	case ctx.Err() != nil:
-		return exitError{exitInterrupted, fmt.Errorf("interrupted: %d of %d runs made, the last cut short", runs, p.Repeat)}
+		return exitError{exitInterrupted, fmt.Errorf("interrupted: %d of %d runs made, the last cut short", runs, p.Repeats)}
 	case unsaved != nil:
 		return environment(unsaved)
-	case returns == p.Repeat:
+	case returns == p.Repeats:
 		return nil
 	case failed == runs:
 		return ended(exitEnvironment)

@@ -3,7 +3,8 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
 )
 
 func (a *app) reproduceCommand() *cobra.Command {
@@ -23,15 +24,13 @@ every run, and 1 if it did not.`,
 			if err != nil {
 				return err
 			}
-			p.Expect = batch.Reproduced{}
+			p.Expect = explore.Reproduced{}
 			for _, chosen := range p.Cases {
 				if chosen.Scenario.Violates == "" {
 					return usagef("%s names no violation to reproduce (it is a control): use `lockcheck run %s`", chosen.Scenario.Name, args[0])
 				}
 			}
-			out := a.output(p, reproducing)
-			err = out.make(c.Context())
-			return finally(out.assertion(), err)
+			return a.output(p, reproducing).run(c.Context(), scenario.Test)
 		},
 	}
 	f.add(c)

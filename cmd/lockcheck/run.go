@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"slices"
 
 	"github.com/spf13/cobra"
 
-	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/run"
-	"github.com/lockcheck/lockcheck/internal/search"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -78,24 +78,20 @@ without --client, that means lockcheck's own lock.`,
 			if err != nil {
 				return err
 			}
-			p.Budget, p.Expect = g.budget, batch.Gate{AllowInconclusive: g.allowInconclusive}
-			for i, chosen := range p.Cases {
-				p.Cases[i].Spec.Known = g.known.Known(chosen)
+			if p.Patient = true; c.Flags().Changed("parallel") {
+				p.Crowd = cmp.Or(p.Parallel, explore.DefaultParallel())
 			}
-			out := a.output(p, gating)
-			out.suite = &search.Suite{Plan: p.Plan, Exhaustive: g.writeBaseline != ""}
-			if c.Flags().Changed("parallel") {
-				out.suite.SinglesParallel = cmp.Or(p.Parallel, batch.DefaultParallel())
+			out, locks := a.gated(p, g, gating, record.Stories), map[string]bool{}
+			for _, chosen := range p.Cases {
+				locks[chosen.Spec.Backend.Name] = true
 			}
-			if out.suite.HasSingleFaults() || out.suite.Generates() {
-				g.budget = 0 // there are no repeats, so there is no rate to report
+			for _, subject := range p.Subjects {
+				locks[subject.Backend.Name] = true
 			}
-			out.gate = g
-			if !slices.ContainsFunc(p.Cases, func(c batch.Case) bool { return c.Spec.Backend.Name != p.Cases[0].Spec.Backend.Name }) {
+			if len(locks) == 1 {
 				out.safeTo = purpose(args)
 			}
-			err = out.make(c.Context())
-			return finally(g.status(out.runs), err)
+			return out.run(c.Context(), kinds.OfLocks...)
 		},
 	}
 	f.add(c)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/lab/sweep"
 	"github.com/lockcheck/lockcheck/reports"
@@ -67,8 +67,8 @@ func (a *app) sweep(ctx context.Context, p *plan, lock run.Spec, o sweep.Options
 	if err != nil {
 		return err
 	}
-	p.Cases, p.Parallel, p.Expect, p.Command = cases, 1, batch.Conclusive{}, nil
-	_, err = a.runPlan(ctx, p.Plan, liveOptions{total: len(cases), reported: true}, func(_ batch.Case, r *reports.Run, _ batch.Judgement) {
+	p.Cases, p.Parallel, p.Expect, p.Command = cases, 1, explore.Conclusive{}, nil
+	_, err = a.runEach(ctx, p.Test, liveOptions{reported: true}, func(r *reports.Run) {
 		if ctx.Err() != nil {
 			return // the run was cut short
 		}

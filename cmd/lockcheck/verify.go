@@ -5,7 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
 )
 
 func (a *app) verifyCommand() *cobra.Command {
@@ -22,16 +23,14 @@ Without --backend, all locks whose servers are installed are tested.`,
 		ValidArgsFunction: completeScenarios,
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(f.Backends) == 0 {
-				f.Backends = []string{batch.All}
+				f.Backends = []string{scenario.All}
 			}
 			p, err := newPlan("verify", f, args)
 			if err != nil {
 				return err
 			}
-			p.Expect = batch.AsExpected{}
-			out := a.output(p, verifying)
-			err = out.make(c.Context())
-			return finally(out.assertion(), err)
+			p.Expect = explore.AsExpected{}
+			return a.output(p, verifying).run(c.Context(), scenario.Test)
 		},
 	}
 	f.add(c)

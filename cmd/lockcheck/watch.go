@@ -9,12 +9,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/batch"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
 // keptPasses is the default of --keep.
 const keptPasses = 20
+
+// unproved are the statuses that watch and hunt tolerate: their faults may keep a run from a verdict.
+var unproved = []reports.Status{reports.Inconclusive, reports.Error}
 
 func (a *app) watchCommand() *cobra.Command {
 	var f runFlags
@@ -50,14 +52,14 @@ a violation, 3 if nothing was proved, and 4 if all runs failed.`,
 			if _, err := p.singleCase("watch"); err != nil {
 				return err
 			}
-			p.Budget, p.FailFast, p.Expect = within, true, batch.Unviolated{}
+			p.For, p.FailFast, p.Tolerate = within, true, unproved
 			w := watch{app: a, keep: keep, count: map[reports.Status]int{}}
-			_, err = a.runPlan(c.Context(), p.Plan, liveOptions{counts: "violation", deadline: time.Now().Add(within), reported: true}, w.done)
+			result, err := a.runEach(c.Context(), p.Test, liveOptions{counts: "violation", reported: true}, w.done)
 			w.summarize()
 			if err == nil && c.Context().Err() != nil {
 				err = exitError{exitInterrupted, errors.New("interrupted")}
 			}
-			return finally(w.status(), errors.Join(w.err, err))
+			return finally(exitOf[result.Status()], errors.Join(w.err, err))
 		},
 	}
 	f.add(c)
@@ -82,7 +84,7 @@ type watch struct {
 	err        error
 }
 
-func (w *watch) done(_ batch.Case, r *reports.Run, _ batch.Judgement) {
+func (w *watch) done(r *reports.Run) {
 	w.count[r.Status]++
 	for _, op := range r.History.Ops {
 		if op.Ret == history.Never {
@@ -116,16 +118,4 @@ func (w *watch) summarize() {
 		fmt.Fprintf(w.stdout, "meanwhile: %d operations without an answer; slowest answer after %v (client %s)\n",
 			w.unanswered, w.longest.Round(time.Millisecond), w.slowest)
 	}
-}
-
-func (w *watch) status() int {
-	switch {
-	case w.count[reports.Violation] > 0:
-		return exitViolation
-	case w.count[reports.Pass] > 0:
-		return exitOK
-	case w.count[reports.Inconclusive] > 0:
-		return exitInconclusive
-	}
-	return exitEnvironment
 }

@@ -131,17 +131,16 @@ func (r *journal) withFolder(err error) error {
 	return fmt.Errorf("%s: %w; lockcheck check can judge the events recorded before", r.summary.Dir, err)
 }
 
-// conclude judges a run that has just ended, and writes the result, the report and the
-// pictures into the run's folder. It removes the folder of a run that is not kept. A file that
-// cannot be written is no error: see [reports.Run.Unsaved].
-func conclude(summary *reports.Run, o Options) (*reports.Run, error) {
-	if _, err := check(summary, filepath.Join(summary.Dir, historyFile), CheckOptions{}); err != nil {
-		return nil, err
-	}
-	if dir := summary.Dir; !o.keeps(summary) {
-		summary.Dir = ""
-		return summary, os.RemoveAll(dir)
-	}
+// check judges the history in the run's folder.
+func (r *journal) check() error {
+	_, err := check(&r.summary, filepath.Join(r.summary.Dir, historyFile), CheckOptions{})
+	return err
+}
+
+// save writes the result, the report and the pictures of a run that has been checked into its folder. A
+// file that cannot be written is no error: see [reports.Run.Unsaved].
+func (r *journal) save() (*reports.Run, error) {
+	summary := &r.summary
 	// The verdict is valid even if a picture is missing.
 	drawing := func(w io.Writer) error { return page.Write(w, summary) }
 	for _, err := range []error{visualize(summary), writeFile(filepath.Join(summary.Dir, PageFile), drawing)} {

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
@@ -77,14 +76,14 @@ type discard struct{ io.Writer }
 
 func (discard) Close() error { return nil }
 
-// Play plays a story with some of the lane's clients. Its key must be new to the lane.
-func (l *Lane) Play(sc *scenarios.Scenario) (*Played, error) {
+// Play plays a story with some of the lane's clients. All its keys begin with stem, which must be new to the lane.
+func (l *Lane) Play(sc *scenarios.Scenario, stem string) (*Played, error) {
 	r, began := describe(sc, l.options), time.Now()
 	r.secrets = l.secrets
-	part := &scene{stem: moves.KeyStem(sc.Key)}
+	part := &scene{stem: stem}
 	l.setScene(part)
 	r.begin(l.events)
-	failure := l.stage.Scene(l.running, func(ctx context.Context, s *stage.Stage) error { return moves.Play(ctx, s, sc) })
+	failure := l.stage.Scene(l.running, func(ctx context.Context, s *stage.Stage) error { return l.options.Player.Play(ctx, s, sc) })
 	l.stage.Transcribe(part.start) // a rare finding may not repeat, so this story must record its requests
 	r.finish(l.running, failure)
 	l.setScene(nil)

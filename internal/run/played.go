@@ -12,35 +12,50 @@ import (
 	"github.com/lockcheck/lockcheck/reports"
 )
 
-// Played is a run whose history is in memory, until it has turned out to be worth keeping.
+// Played is a run that has been judged. The caller must call one of its functions.
 type Played struct {
 	*reports.Run
-	journal *journal
-	text    []byte
+	// Keep completes the run's folder, and returns the run as it is stored.
+	Keep func() (*reports.Run, error)
+	// Discard removes what the run has written.
+	Discard func() error
 }
 
-// judge judges the text of the run's history.
+// played returns the journal's run, which save stores.
+func (r *journal) played(save func() (*reports.Run, error)) *Played {
+	return &Played{Run: &r.summary, Discard: r.removeFolder, Keep: func() (*reports.Run, error) {
+		kept, err := save()
+		if err == nil && kept.Unsaved != nil && !r.options.GoOnUnsaved {
+			return nil, kept.Unsaved
+		}
+		return kept, suggestSpace(err)
+	}}
+}
+
+// judge judges a run whose history is only in memory.
 func (r *journal) judge(text []byte) (*Played, error) {
 	h, err := history.Decode(bytes.NewReader(text), history.ReadOptions{Name: historyFile, Size: int64(len(text))})
 	if err != nil {
 		return nil, err
 	}
 	verdict.Judge(&r.summary, h, checker.Options{})
-	return &Played{&r.summary, r, text}, nil
+	return r.played(func() (*reports.Run, error) { return r.saveWith(text) }), nil
 }
 
-// Keep writes the run's folder. If the disk is full, it says so in the run's field Unsaved.
-func (p *Played) Keep() (*reports.Run, error) {
-	r, o := p.journal, p.journal.options
-	r.summary.Known, o.Keep = o.Known, nil
+// saveWith is save for a run that has no folder yet.
+func (r *journal) saveWith(text []byte) (*reports.Run, error) {
+	r.summary.Known = r.options.Known
 	err := r.makeFolder()
 	if err == nil {
-		err = os.WriteFile(filepath.Join(r.summary.Dir, historyFile), p.text, 0o600)
+		err = os.WriteFile(filepath.Join(r.summary.Dir, historyFile), text, 0o600)
 	}
 	if isFull(err) {
-		return r.concludeUnsaved(p.text, errors.Join(err, r.removeFolder()), o)
-	} else if err != nil {
+		return &r.summary, r.checkUnsaved(text, errors.Join(err, r.removeFolder()))
+	} else if err == nil {
+		err = r.check()
+	}
+	if err != nil {
 		return nil, err
 	}
-	return conclude(&r.summary, o)
+	return r.save()
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/config/program"
-	"github.com/lockcheck/lockcheck/internal/kinds/programs/copies"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/stage"
 )
@@ -18,15 +17,10 @@ func (s Spec) ForProgram(c *program.Config) (_ Spec, err error) {
 	return s, err
 }
 
-// ProgramPlan returns the plan for the spec's program, before anything is known about it.
-func (s Spec) ProgramPlan() copies.Plan {
-	return copies.Plan{Config: s.Program, HasServer: !serverless(s)}
-}
-
 // programServers returns the servers that a program gets.
 func programServers(s Spec) (needed []backends.Server) {
-	if !serverless(s) {
-		needed = slices.Clone(s.Backend.Servers(backends.Options{Nodes: s.Nodes, TTL: cmp.Or(s.TTL, copies.DefaultLease)}))
+	if !Serverless(s) {
+		needed = slices.Clone(s.Backend.Servers(backends.Options{Nodes: s.Nodes, TTL: cmp.Or(s.TTL, program.DefaultLease)}))
 	}
 	if data, err := s.Program.DataServer(); err == nil { // else there is none
 		data.Name = stage.DataServer
@@ -40,7 +34,7 @@ func (r *journal) programConfig() stage.Config {
 	o := r.options
 	needed := programServers(o.Spec)
 	return stage.Config{
-		Scenario: r.scenario, Faults: o.ProgramPlan().Faults(), Backend: o.Backend, Needed: needed, Lease: o.TTL,
+		Scenario: r.scenario, Faults: o.Player.Faults(r.scenario), Seed: o.Seed, Dir: r.summary.Dir, Backend: o.Backend, Needed: needed, Lease: o.TTL,
 		Program: true, ExternalClient: true, Serverless: len(needed) == 0, Events: r.events, Secrets: r.secrets,
 	}
 }

@@ -67,7 +67,7 @@ func outOfReach(name string, with map[string]string, on, clients []string, spec 
 	if len(spec.Servers) > 0 {
 		return outOfReachOfOthers(kind, with, on, clients)
 	}
-	if !serverless(spec) {
+	if !Serverless(spec) {
 		return ""
 	}
 	if slices.Contains(kind.Needs, nemesis.Links) || slices.Contains(kind.Needs, nemesis.Namespaces) {
@@ -86,9 +86,9 @@ func onClients(target string, clients []string) bool {
 	return slices.Contains([]string{"holder", "waiter", "clients"}, target) || slices.Contains(clients, target)
 }
 
-// serverless reports whether the lock belongs to an external client and so does not
+// Serverless reports whether the lock belongs to an external client and so does not
 // use the backend's built-in servers, which have their own protocol.
-func serverless(spec Spec) bool {
+func Serverless(spec Spec) bool {
 	if !spec.ExternalClient() || spec.Backend.Servers == nil {
 		return false
 	}

@@ -1,4 +1,4 @@
-// Package run makes one run, with its Spec and its folder. It sets up a stage, plays a story on
+// Package run makes one run, with its Spec and its folder. It sets up a stage, lets a Player play on
 // it, asks for the verdict, and writes the reports.
 package run
 
@@ -8,14 +8,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/kinds/programs/copies"
-	"github.com/lockcheck/lockcheck/internal/kinds/scenario/player"
-	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/reports"
@@ -25,6 +21,7 @@ import (
 // Options say how to run a scenario: the user's Spec, and what only this process needs.
 type Options struct {
 	Spec
+	Player Player         // required, except for VerifyFaults
 	Repeat int            // number of this repeat, from 1
 	Cache  *servers.Cache // shared by runs; nil means a separate one
 	Out    string         // parent of the run's folder
@@ -32,8 +29,6 @@ type Options struct {
 	// Watch is called with every event of the history, in order, as it is recorded. It must
 	// be quick, because the run waits for it. It may be nil.
 	Watch func(history.Event)
-	// Keep lists the statuses of the runs that keep a folder; nil means all. Other runs have no Dir.
-	Keep []reports.Status
 	// NoMessages leaves the list of messages out of the history, which makes a run faster.
 	NoMessages bool
 	// GoOnUnsaved returns a run even if the disk is full or its files cannot be written. The caller
@@ -43,45 +38,57 @@ type Options struct {
 	Serve stage.Serve
 }
 
-func (o Options) keeps(r *reports.Run) bool {
-	return o.Keep == nil || slices.Contains(o.Keep, r.Status)
+// Player plays one kind of scenario on a stage.
+type Player interface {
+	// Faults returns the faults that it may inject, if it chooses them itself. nil means those that the
+	// scenario names.
+	Faults(*scenarios.Scenario) []scenarios.FaultUse
+	Play(context.Context, *stage.Stage, *scenarios.Scenario) error
 }
 
-// Run runs a scenario once and returns the result. It returns an error only if there is no
-// run at all, for example because a folder cannot be written. A run that fails later is
-// returned with status error. If ctx ends, Run ends the run cleanly, and keeps and checks
-// everything recorded. A run in virtual time ignores ctx.
-func Run(ctx context.Context, sc *scenarios.Scenario, o Options) (r *reports.Run, err error) {
-	defer func() {
-		if err == nil && r.Unsaved != nil && !o.GoOnUnsaved {
-			r, err = nil, r.Unsaved
-		} else {
-			err = suggestSpace(err)
-		}
-	}()
+// Run is Play for a run that keeps its folder.
+func Run(ctx context.Context, sc *scenarios.Scenario, o Options) (*reports.Run, error) {
+	played, err := Play(ctx, sc, o)
+	if err != nil {
+		return nil, err
+	}
+	return played.Keep()
+}
+
+// Play runs a scenario once and judges it. It returns an error only if there is no run at all, for
+// example because a folder cannot be written. A run that fails later has the status error. If ctx ends,
+// Play ends the run cleanly, and checks everything recorded. A run in virtual time ignores ctx.
+func Play(ctx context.Context, sc *scenarios.Scenario, o Options) (_ *Played, err error) {
+	defer func() { err = suggestSpace(err) }()
 	if len(o.Faults) > 0 {
 		if sc, err = Compose(sc, o.Spec); err != nil {
 			return nil, err
 		}
 	}
 	if o.Runtime == VirtualRuntime {
-		r, err = runVirtual(sc, o)
+		played, err := playVirtual(sc, o)
 		if err != nil && len(sc.Messages) > 0 {
 			err = fmt.Errorf("with the faults %v: %w", sc.Messages, err)
 		}
-		return r, err
+		return played, err
 	}
-	journal, err := newJournal(sc, o)
+	r, err := newJournal(sc, o)
 	if err != nil {
 		return nil, err
 	}
-	if err := journal.play(ctx, journal.realPlatform()); err != nil {
-		return nil, errors.Join(err, journal.removeSpare())
+	if err := r.play(ctx, r.realPlatform()); err != nil {
+		return nil, errors.Join(err, r.removeSpare())
 	}
-	if journal.spare != nil || journal.file.err != nil {
-		return journal.rescue(o)
+	save := r.save
+	if r.spare != nil || r.file.err != nil {
+		save, err = func() (*reports.Run, error) { return &r.summary, nil }, r.rescue()
+	} else {
+		err = r.check()
 	}
-	return conclude(&journal.summary, o)
+	if err != nil {
+		return nil, err
+	}
+	return r.played(save), nil
 }
 
 // play plays the run's story on a platform, and ends the history. It returns an error only if the
@@ -89,17 +96,7 @@ func Run(ctx context.Context, sc *scenarios.Scenario, o Options) (r *reports.Run
 func (r *journal) play(ctx context.Context, on stage.Platform) error {
 	o, began := r.options, time.Now()
 	report, failure := stage.Run(ctx, on, r.config(), func(ctx context.Context, s *stage.Stage) error {
-		if o.Program != nil {
-			return copies.Play(ctx, s, o.Program, r.summary.Dir, o.Seed)
-		}
-		if len(r.scenario.Moves) > 0 {
-			return moves.Play(ctx, s, r.scenario)
-		}
-		in := player.Setting{Stage: s, Scenario: r.scenario, Lease: o.TTL, Bound: boundOf(r.scenario, o), Seed: o.Seed, Events: r.events}
-		for _, a := range s.Actors() {
-			in.Actors = append(in.Actors, a)
-		}
-		return player.Play(ctx, in)
+		return o.Player.Play(ctx, s, r.scenario)
 	})
 	r.summary.Duration, r.summary.Versions = time.Since(began), report.Versions
 	maps.Copy(r.summary.Versions, o.Libraries)

@@ -7,7 +7,6 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/backends/resource"
-	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -20,21 +19,18 @@ func (r *journal) config() stage.Config {
 	o, nodes := r.options, map[string]string{}
 	maps.Copy(nodes, r.scenario.Nodes)
 	maps.Copy(nodes, o.NodeOf)
+	// A player that chooses its faults gets the means for all, so that a story runs the same way on a lane
+	// and by itself.
+	faults := r.scenario.Faults()
+	if o.Player != nil && o.Player.Faults(r.scenario) != nil {
+		faults = reachable(o.Player.Faults(r.scenario), o.Spec)
+	}
 	return stage.Config{
-		Scenario: r.scenario, Faults: faultsOf(r.scenario, o.Spec),
+		Scenario: r.scenario, Faults: faults, Seed: o.Seed, Bound: boundOf(r.scenario, o),
 		Backend: o.Backend, Needed: neededServers(r.scenario, o), Given: o.Servers, Resource: o.Resource, Lease: o.TTL, Nodes: nodes,
-		ExternalClient: o.ExternalClient(), Serverless: serverless(o.Spec), Outsiders: o.Outsiders,
+		ExternalClient: o.ExternalClient(), Serverless: Serverless(o.Spec), Outsiders: o.Outsiders,
 		MessageLimit: r.messageLimit(), Events: r.events, Secrets: r.secrets,
 	}
-}
-
-// faultsOf returns the faults that a scenario may inject. A story of moves gets the means for all
-// of them, so that it runs the same way on a lane and by itself.
-func faultsOf(sc *scenarios.Scenario, spec Spec) []scenarios.FaultUse {
-	if len(sc.Moves) > 0 {
-		return reachable(moves.Faults(), spec)
-	}
-	return sc.Faults()
 }
 
 // mostMessages limits the messages in the history of a run that no search builds on.

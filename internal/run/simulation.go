@@ -60,21 +60,9 @@ func (s Spec) OneService() bool { return topologyOf(s).Leader }
 // leases.
 const VirtualLease = 1500 * time.Millisecond
 
-// runVirtual makes a run in virtual time.
-func runVirtual(sc *scenarios.Scenario, o Options) (*reports.Run, error) {
-	played, err := PlayVirtual(sc, o)
-	switch {
-	case err != nil:
-		return nil, err
-	case o.keeps(played.Run):
-		return played.Keep()
-	}
-	return played.Run, nil
-}
-
-// PlayVirtual makes a run in virtual time, without a folder. It returns a [virtual.Lack] in place of a
+// playVirtual is Play in virtual time. It returns a [virtual.Lack] in place of a
 // verdict, even if the clients have ignored the server's error.
-func PlayVirtual(sc *scenarios.Scenario, o Options) (*Played, error) {
+func playVirtual(sc *scenarios.Scenario, o Options) (*Played, error) {
 	o.Spec = o.Virtual()
 	o.TTL = cmp.Or(o.TTL, max(sc.TTL.Of(0), VirtualLease))
 	r, text := describe(sc, o), &buffer{}

@@ -11,7 +11,6 @@ import (
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
-	"github.com/lockcheck/lockcheck/reports"
 )
 
 // historyWriter writes the history of a run's folder.
@@ -72,34 +71,31 @@ func (r *journal) removeSpare() error {
 	return guard.RemoveDir(dir)
 }
 
-// rescue is conclude for a run that has a temporary folder, or a part of its history in memory.
-func (r *journal) rescue(o Options) (*reports.Run, error) {
+// rescue is check for a run that has a temporary folder, or a part of its history in memory.
+func (r *journal) rescue() error {
 	text, err := os.ReadFile(r.file.file.Name())
 	if err := errors.Join(err, r.removeSpare()); err != nil {
-		return nil, err
+		return err
 	}
 	why := r.spare
 	if why == nil {
 		why = r.withFolder(fmt.Errorf("history is incomplete: %w", r.file.err))
 	}
-	return r.concludeUnsaved(append(text, r.file.rest...), why, o)
+	return r.checkUnsaved(append(text, r.file.rest...), why)
 }
 
-// concludeUnsaved is conclude for a history in memory. It writes nothing.
-func (r *journal) concludeUnsaved(text []byte, why error, o Options) (*reports.Run, error) {
+// checkUnsaved is check for a history that could not be written.
+func (r *journal) checkUnsaved(text []byte, why error) error {
 	read := history.ReadOptions{Name: historyFile, Size: int64(len(text))}
 	h, err := history.Decode(bytes.NewReader(text), read)
 	if err == nil {
 		_, err = judge(&r.summary, h, bytes.NewReader(text), &verdict.Reading{}, CheckOptions{Read: read})
 	}
 	if err != nil {
-		return nil, errors.Join(why, err)
-	}
-	if !o.keeps(&r.summary) {
-		return &r.summary, r.removeFolder()
+		return errors.Join(why, err)
 	}
 	r.summary.Unsaved = suggestSpace(why)
-	return &r.summary, nil
+	return nil
 }
 
 func isFull(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }

@@ -35,6 +35,9 @@ type Config struct {
 	Given    []backends.Endpoint // servers that are already running
 	Resource string              // kind of the resource
 	Lease    time.Duration
+	Bound    time.Duration // how long a free lock without a lease may be refused; 0 means for ever
+	Seed     int64
+	Dir      string // for the logs of a player
 	// Nodes names the node of each actor that shares one. Any other actor has a node with its own name.
 	Nodes map[string]string
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/backends/resource"
-	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -42,12 +42,12 @@ type job struct {
 // Plan adds an empty row to the table for the lock of each case. It returns the cases whose
 // runs fill the rows. The caller must run each case t.Repeat times. client is the user's
 // client program; "" means the backends' own clients.
-func (t *Table) Plan(locks []batch.Case, client string) ([]batch.Case, error) {
+func (t *Table) Plan(locks []explore.Case, client string) ([]explore.Case, error) {
 	all, err := loadScenarios()
 	if err != nil {
 		return nil, err
 	}
-	var cases []batch.Case
+	var cases []explore.Case
 	for _, lock := range locks {
 		row := newRow(lock.Spec.Backend, all, t.Mode)
 		if client != "" {
@@ -55,7 +55,7 @@ func (t *Table) Plan(locks []batch.Case, client string) ([]batch.Case, error) {
 		}
 		t.Rows = append(t.Rows, row)
 		for _, trials := range row.Units() {
-			c := batch.Case{Scenario: all[trials[0].Scenario], Spec: lock.Spec}
+			c := explore.Case{Scenario: all[trials[0].Scenario], Spec: lock.Spec}
 			c.Spec.Resource = trials[0].Resource
 			if c.Spec.Backend, err = c.Spec.FindBackend(trials[0].Backend); err != nil {
 				return nil, err

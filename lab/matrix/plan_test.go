@@ -4,15 +4,15 @@ import (
 	"testing"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/lab/matrix"
 )
 
 // rowFor returns what Plan needs for one row.
-func rowFor(b backends.Backend) []batch.Case {
-	var c batch.Case
+func rowFor(b backends.Backend) []explore.Case {
+	var c explore.Case
 	c.Spec.Backend = b
-	return []batch.Case{c}
+	return []explore.Case{c}
 }
 
 // Which scenarios judge a lock must follow from its traits and its software.

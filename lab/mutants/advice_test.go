@@ -12,9 +12,9 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	_ "github.com/lockcheck/lockcheck/backends/mariadb"
-	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
 	"github.com/lockcheck/lockcheck/internal/run"
-	"github.com/lockcheck/lockcheck/internal/search"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/lab/mutants"
 	"github.com/lockcheck/lockcheck/reports"
@@ -168,14 +168,14 @@ func (l brokenLock) violations(t *testing.T, cache *servers.Cache) (found []*rep
 		}
 	}
 	spec := run.Spec{Backend: b, Resource: slices.Concat(l.scenario.Resources, []string{""})[0], Client: l.command, Seed: max(1, *storiesSeed)}
-	plan := batch.Plan{Repeat: 1, Parallel: 1, Patient: true, Out: t.TempDir(), Cache: cache, Expect: batch.Conclusive{}}
+	plan := batch.Plan{Repeat: 1, Parallel: 1, Patient: true, Out: t.TempDir(), Cache: cache, Expect: explore.Conclusive{}}
 	// The suite ci does not look for the flaws of single reports.
 	if *storiesSeed != 0 && !strings.HasPrefix(l.scenario.Name, "bug-") {
-		spec.Resource = batch.StoriesResource(b)
+		spec.Resource = scenario.StoriesResource(b)
 		_, err = search.Stories{Spec: spec, Within: 20 * time.Second, Plan: batch.Plan{Out: plan.Out, Cache: cache}}.Run(t.Context(), func(f *search.Finding) { note(f.Run) })
 	} else {
-		plan.Cases = []batch.Case{{Scenario: l.scenario, Spec: spec}}
-		_, err = plan.Run(t.Context(), func(_ batch.Case, r *reports.Run, _ batch.Judgement) { note(r) })
+		plan.Cases = []explore.Case{{Scenario: l.scenario, Spec: spec}}
+		_, err = plan.Run(t.Context(), func(_ explore.Case, r *reports.Run, _ explore.Judgement) { note(r) })
 	}
 	if err != nil {
 		t.Fatal(err)

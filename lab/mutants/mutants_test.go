@@ -10,7 +10,7 @@ import (
 	_ "github.com/lockcheck/lockcheck/backends/redis"
 	_ "github.com/lockcheck/lockcheck/backends/redlock"
 	"github.com/lockcheck/lockcheck/checker"
-	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/sys/guard/guardtest"
 	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
@@ -139,7 +139,7 @@ func try(t *testing.T, m mutants.Mutant, cache *servers.Cache) *mutants.Result {
 		var status reports.Status
 		p := trials.Batch(t.TempDir())
 		p.Cache = cache
-		if _, err := p.Run(t.Context(), func(_ batch.Case, one *reports.Run, _ batch.Judgement) { r, status = trials.Add(one), one.Status }); err != nil {
+		if _, err := p.Run(t.Context(), func(_ explore.Case, one *reports.Run, _ explore.Judgement) { r, status = trials.Add(one), one.Status }); err != nil {
 			t.Fatal(err)
 		}
 		if status != reports.Inconclusive || n == tries {

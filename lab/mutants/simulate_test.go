@@ -10,9 +10,8 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/checker"
-	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/run"
-	"github.com/lockcheck/lockcheck/internal/search"
 	_ "github.com/lockcheck/lockcheck/internal/virtual/redis"
 	"github.com/lockcheck/lockcheck/lab/mutants"
 	"github.com/lockcheck/lockcheck/reports"
@@ -142,7 +141,7 @@ func simulate(t *testing.T, m mutants.Mutant, sc *scenarios.Scenario) (search.Ex
 	if m.Property != "" {
 		budget = 5 * time.Minute // for busy machines; the simulation ends when it finds the flaw
 	}
-	return search.Simulation{Case: batch.Case{Scenario: sc, Spec: spec(t, m, sc)}, Serve: m.Serve, Out: t.TempDir(), Time: budget}.Run(t.Context())
+	return search.Simulation{Case: explore.Case{Scenario: sc, Spec: spec(t, m, sc)}, Serve: m.Serve, Out: t.TempDir(), Time: budget}.Run(t.Context())
 }
 
 // spec says how to run a scenario with a mutant.

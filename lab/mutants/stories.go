@@ -7,10 +7,11 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories"
 	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
 	"github.com/lockcheck/lockcheck/internal/run"
-	"github.com/lockcheck/lockcheck/internal/search"
 	"github.com/lockcheck/lockcheck/internal/servers"
 )
 
@@ -31,18 +32,19 @@ func Tell(ctx context.Context, m Mutant, seeds int, out string, bin map[string]s
 	defer cache.Close()
 	caught := 0
 	for seed := range int64(seeds) {
-		spec := run.Spec{Backend: lock, Resource: batch.StoriesResource(lock), Client: command, Seed: seed + 1, Bin: bin}
-		told, err := search.Stories{Spec: spec, Plan: batch.Plan{Out: out, Cache: cache, FailFast: true}}.Run(ctx, func(f *search.Finding) {
-			res.add(f.Run)
-			res.Moves = max(res.Moves, len(f.Scenario.Moves))
-		})
+		spec := run.Spec{Backend: lock, Resource: scenario.StoriesResource(lock), Client: command, Seed: seed + 1, Bin: bin}
+		told, err := explore.Test{Subjects: []run.Spec{spec}, Out: out, Cache: cache, FailFast: true}.Run(ctx, stories.Test)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", m.Name, err)
 		}
-		if told.Coverage != nil {
-			res.Stories += told.Coverage.Stories
+		for _, f := range told.Findings {
+			res.add(f.Run)
+			res.Moves = max(res.Moves, len(f.Scenario.Moves))
 		}
-		if slices.ContainsFunc(told.Findings, func(f *search.Finding) bool { return f.Property != "" }) {
+		for _, total := range told.Totals {
+			res.Stories += total.Stories
+		}
+		if slices.ContainsFunc(told.Findings, func(f *explore.Finding) bool { return f.Property() != "" }) {
 			caught++
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -44,7 +44,7 @@ func newResult(m Mutant) *Result {
 
 // Trials holds the runs that try the chosen clients, and their results.
 type Trials struct {
-	Cases []batch.Case // the caller must run each case once
+	Cases []explore.Case // the caller must run each case once
 
 	results []*Result // result of the client that each case tries
 	added   int       // runs so far
@@ -80,7 +80,7 @@ func Plan(clients []Mutant, named string, repeat int, bin map[string]string) (*T
 					continue
 				}
 				spec := run.Spec{Backend: lock, Resource: slices.Concat(sc.Resources, []string{""})[0], Client: command, Seed: int64(n + 1), Bin: bin}
-				t.Cases = append(t.Cases, batch.Case{Scenario: sc, Spec: spec, Client: m.Name})
+				t.Cases = append(t.Cases, explore.Case{Scenario: sc, Spec: spec, Client: m.Name})
 				t.results = append(t.results, res)
 			}
 		}
@@ -88,13 +88,13 @@ func Plan(clients []Mutant, named string, repeat int, bin map[string]string) (*T
 	return t, nil
 }
 
-// Batch returns the plan that runs each case once, with its folder in out.
-func (t *Trials) Batch(out string) batch.Plan {
-	return batch.Plan{Cases: t.Cases, Repeat: 1, Parallel: 1, Patient: true, Out: out, Expect: batch.Conclusive{}, Command: Command}
+// Test returns the plan that runs each case once, with its folder in out.
+func (t *Trials) Test(out string) explore.Test {
+	return explore.Test{Cases: t.Cases, Parallel: 1, Patient: true, Out: out, Expect: explore.Conclusive{}, Command: Command}
 }
 
 // Command returns the command that repeats the run of a case.
-func Command(c batch.Case) string {
+func Command(c explore.Case) string {
 	return run.Spec{Backend: c.Spec.Backend, Client: []string{"lockcheck", "mutant", c.Client}, Seed: c.Spec.Seed}.Command("run", c.Scenario)
 }
 

@@ -14,7 +14,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -115,7 +115,7 @@ workload: {clients: %d, check: true, wait: %v, operations: %d}
 
 // Plan returns an empty result, and the cases that fill it: one for each lease. The caller
 // must run each case once.
-func Plan(o Options, lock run.Spec) (*Result, []batch.Case, error) {
+func Plan(o Options, lock run.Spec) (*Result, []explore.Case, error) {
 	if err := o.Check(); err != nil {
 		return nil, nil, err
 	}
@@ -123,14 +123,14 @@ func Plan(o Options, lock run.Spec) (*Result, []batch.Case, error) {
 		Schema: reports.Schema, Backend: lock.Backend.Name, Seed: lock.Seed, Least: o.Least, Most: o.Most, Tail: o.Tail,
 		Points: []Point{}, pauses: o.drawPauses(lock.Seed),
 	}
-	var cases []batch.Case
+	var cases []explore.Case
 	for _, lease := range o.Leases {
 		sc, err := o.scenario(lease, res.pauses)
 		if err != nil {
 			return nil, nil, err
 		}
 		lock.TTL = lease
-		cases = append(cases, batch.Case{Scenario: sc, Spec: lock})
+		cases = append(cases, explore.Case{Scenario: sc, Spec: lock})
 	}
 	return res, cases, nil
 }

@@ -16,8 +16,9 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/checker"
-	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/reports"
@@ -130,17 +131,19 @@ func runTrial(ctx context.Context, r Report, t Trial, o Options) (Outcome, error
 	}
 	out := Outcome{What: t.What, Scenario: sc.Name, Backend: t.Backend, Resource: t.Resource, Client: t.client(), Runs: o.Runs}
 	spec := run.Spec{Backend: b, Resource: t.resource(sc), Client: command, Bin: t.Bin, Seed: 1}
-	plan := batch.Plan{
-		Cases: []batch.Case{{Scenario: sc, Spec: spec}}, Repeat: o.Runs, Parallel: 1, Cache: o.Cache, Out: o.Out, Expect: batch.AsExpected{},
+	test := explore.Test{
+		Cases: []explore.Case{{Scenario: sc, Spec: spec}}, Repeats: o.Runs, Parallel: 1, Cache: o.Cache, Out: o.Out, Expect: explore.AsExpected{},
 	}
 	var wrong error
-	_, err = plan.Run(ctx, func(_ batch.Case, one *reports.Run, _ batch.Judgement) {
+	test.OnRun = func(trial *explore.Trial) {
+		one := trial.Run
 		differences, err := out.add(t, sc, one)
 		wrong = cmp.Or(wrong, err)
 		if o.Progress != nil && err == nil && ctx.Err() == nil {
 			o.Progress(r, t, one.Repeat, differences)
 		}
-	})
+	}
+	_, err = test.Run(ctx, scenario.Test)
 	return out, cmp.Or(ctx.Err(), err, wrong)
 }
 

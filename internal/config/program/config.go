@@ -155,3 +155,6 @@ func (c *Config) Masked(known secret.Set) *Config {
 	}
 	return &masked
 }
+
+// DefaultLease replaces the lease in all waits if the lock has none.
+const DefaultLease = time.Second

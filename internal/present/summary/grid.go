@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/lockcheck/lockcheck/checker"
-	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
+	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -89,13 +89,7 @@ func (s *Summary) promise(in *row, property string) cell {
 
 // moveGrid says how many situations the stories tested for each move, and for each way to disturb it.
 func (s *Summary) moveGrid() grid {
-	g := grid{
-		Title: "Moves", Columns: []string{"move"},
-		Legend: "A cell says in how many of the planned situations stories made the move, whether they then passed or failed.",
-	}
-	if s.Program != "" {
-		g = grid{Title: "Faults", Columns: []string{"fault"}, Legend: "A cell says how many of the planned stories came to a verdict."}
-	}
+	g := grid{Title: s.legend.Title, Columns: []string{s.legend.Row}, Legend: "A cell says " + s.legend.Cell + "."}
 	sum, names, withs := reports.Grid{}, map[string]bool{}, map[string]bool{}
 	for _, c := range s.Coverage {
 		for at, share := range c.Grid {
@@ -103,20 +97,17 @@ func (s *Summary) moveGrid() grid {
 			names[at.Move], withs[at.With] = true, true
 		}
 	}
-	columns, table := slices.Sorted(maps.Keys(withs)), moves.List()
+	columns, table := slices.Sorted(maps.Keys(withs)), s.legend.Rows
 	for _, with := range columns {
-		g.Columns = append(g.Columns, cmp.Or(with, "by itself"))
-	}
-	if s.Program != "" {
-		table, g.Columns = nil, []string{"fault", "stories"}
+		g.Columns = append(g.Columns, cmp.Or(with, s.legend.Plain))
 	}
 	place := func(name string) int {
-		return slices.IndexFunc(table, func(m moves.Info) bool { return m.Name == name })
+		return slices.IndexFunc(table, func(m explore.Term) bool { return m.Name == name })
 	}
 	for _, name := range slices.SortedFunc(maps.Keys(names), func(a, b string) int { return cmp.Or(place(a)-place(b), strings.Compare(a, b)) }) {
 		shown := gridRow{Name: name}
 		if i := place(name); i >= 0 {
-			shown.Hint = table[i].Summary
+			shown.Hint = table[i].Meaning
 		}
 		for _, with := range columns {
 			shown.Cells = append(shown.Cells, shareCell(sum[reports.Cell{Move: name, With: with}]))

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/present/theme"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/reports"
@@ -81,7 +82,7 @@ type view struct {
 	Lock, Class, Verdict, Meaning, Tally string
 
 	Findings                          []findingView
-	Answers                           []Answer
+	Answers                           []explore.Answer
 	Grids                             []grid
 	Limits, Untested, Notes, Versions []string
 

@@ -10,21 +10,23 @@ import (
 	"strings"
 
 	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
-// Summary is the result of a suite. The caller adds each run, and fills in the fields when the suite has ended.
+// Summary presents the result of a test. The caller adds each run, and calls Conclude when the test has ended.
 type Summary struct {
 	Status   reports.Status
 	Purpose  string // what a lock that passes can be used for; "" if these runs do not say
 	Program  string // name of the whole program that was tested, or ""
 	Stopped  bool   // the suite was interrupted, or failed
 	Coverage []reports.Coverage
-	Answers  []Answer // about a whole program
-	Untested []string // scenarios, faults and moves that were left out
+	Answers  []explore.Answer // about a whole program
+	Untested []string         // scenarios, faults and moves that were left out
 	Notes    []string
 
+	legend   explore.Legend
 	counts   counts
 	findings []*finding
 	limits   []string // properties that were violated under an excuse
@@ -35,9 +37,6 @@ type Summary struct {
 	versions map[string]string
 	rows     []*row
 }
-
-// Answer is a question with its answer.
-type Answer struct{ Question, Answer string }
 
 // counts counts runs and stories, each once.
 type counts struct{ Passed, Failed, Inconclusive, Errors, Repeated int }
@@ -85,6 +84,22 @@ func (s *Summary) Add(r *reports.Run) {
 	if r.Status != reports.Pass {
 		own.findings = withNew(own.findings, s.addFinding(r))
 	}
+}
+
+// Conclude adds what a result has beside its runs. Its notes come before those that the caller has set.
+func (s *Summary) Conclude(r *explore.Result) {
+	s.Status, s.Answers, s.Untested = r.Status(), r.Answers, append(s.Untested, r.Untested...)
+	s.Count(reports.Pass, r.Passed)
+	s.Count(reports.Violation, r.Alike)
+	notes := r.Covered
+	for _, t := range r.Totals {
+		s.Coverage, s.legend = append(s.Coverage, t.Coverage), t.Legend
+		notes = append(notes, strings.Split(t.Coverage.String(), "\n")...)
+		if missing := t.Untested(); missing != "" {
+			s.Untested = append(s.Untested, missing)
+		}
+	}
+	s.Notes = append(notes, s.Notes...)
 }
 
 // Count counts n runs or stories that are not passed to Add.

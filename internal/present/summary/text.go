@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/reports"
 )
@@ -106,7 +106,7 @@ func (f *finding) others() string {
 
 // isStory reports whether a run is a single generated story, and not the sum of all stories that passed.
 func isStory(r *reports.Run) bool {
-	return r.Scenario == moves.Name && r.Summary != "" && r.Coverage == nil
+	return r.Scenario == record.Stories && r.Summary != "" && r.Coverage == nil
 }
 
 // nameOf returns a short name for a run: its moves, or else its scenario.

@@ -27,9 +27,6 @@ type Plan struct {
 	Requests  []worklog.Request // those of a run without a second copy
 }
 
-// DefaultLease replaces the lease in all waits if the lock has none.
-const DefaultLease = time.Second
-
 // mostOvertaken limits the requests that are all overtaken. Of more, the plan takes the first and
 // the last ones of each name.
 const mostOvertaken = 100
@@ -39,7 +36,7 @@ var startFirst, startSecond = scenarios.Move{Name: start, Client: first}, scenar
 func (p Plan) story(kind string, at int, summary string, moves ...scenarios.Move) Story {
 	return Story{Kind: kind, At: at, Scenario: &scenarios.Scenario{
 		Name: p.Title(), Summary: summary, Clients: []string{first, second}, Key: scenarios.DefaultKey,
-		TTL: scenarios.Duration{Time: cmp.Or(p.TTL, DefaultLease)}, Moves: moves,
+		TTL: scenarios.Duration{Time: cmp.Or(p.TTL, program.DefaultLease)}, Moves: moves,
 	}}
 }
 
@@ -69,8 +66,8 @@ func (p Plan) faults() (kinds []string) {
 	return kinds
 }
 
-// Faults returns the faults that a story of the plan may inject.
-func (p Plan) Faults() (all []scenarios.FaultUse) {
+// Faults returns the faults that any story of the plan may inject.
+func (p Plan) Faults(*scenarios.Scenario) (all []scenarios.FaultUse) {
 	for _, kind := range p.faults() {
 		all = append(all, scenarios.FaultUse{Fault: kind, On: []string{first}})
 	}

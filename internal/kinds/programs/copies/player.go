@@ -20,6 +20,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 	"github.com/lockcheck/lockcheck/internal/wire"
+	"github.com/lockcheck/lockcheck/scenarios"
 )
 
 // player plays one story. Its times are those of the history.
@@ -53,20 +54,21 @@ type player struct {
 	bypass     error
 }
 
-// Play plays the moves of the stage's scenario, and ends all copies. It writes their output into
-// the folder logs. The stage needs Config.Program.
-func Play(ctx context.Context, s *stage.Stage, c *program.Config, logs string, seed int64) (err error) {
-	p := &player{ctx: ctx, stage: s, config: c, logs: logs, changed: make(chan struct{}), stopHelpers: func() {}}
-	p.random = rand.New(rand.NewPCG(uint64(seed), 0))
+// Play plays the moves of a story, and ends all copies. It writes their output into the stage's folder.
+// The stage needs Config.Program.
+func (plan Plan) Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario) (err error) {
+	c := plan.Config
+	p := &player{ctx: ctx, stage: s, config: c, logs: s.Dir, changed: make(chan struct{}), stopHelpers: func() {}}
+	p.random = rand.New(rand.NewPCG(uint64(s.Seed), 0))
 	p.Program = worklog.Program{
-		Once: c.Once, Evidence: c.Evidence(), Lease: s.Lease, Leased: c.TTL > 0, Alone: isAlone(s.Scenario), Data: c.Data,
+		Once: c.Once, Evidence: c.Evidence(), Lease: s.Lease, Leased: c.TTL > 0, Alone: isAlone(sc), Data: c.Data,
 	}
 	record.Note(s.Events, history.Event{F: worklog.ProgramEvent, Value: record.Encode(p.Program)})
 	defer func() { err = p.close(err) }()
 	if err := p.open(); err != nil {
 		return err
 	}
-	for _, m := range s.Scenario.Moves {
+	for _, m := range sc.Moves {
 		if err := p.make(m); err != nil {
 			return err
 		}
@@ -196,7 +198,7 @@ func (p *player) expiry() time.Duration {
 
 // Patience returns how long a story waits for B to take over from A.
 func Patience(c *program.Config) time.Duration {
-	return max(c.TTL, DefaultLease)*3/2 + time.Second + c.Learnt.Takes
+	return max(c.TTL, program.DefaultLease)*3/2 + time.Second + c.Learnt.Takes
 }
 
 func (p *player) patience() time.Duration { return Patience(p.config) }

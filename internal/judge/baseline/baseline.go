@@ -1,0 +1,213 @@
+// Package baseline reads, compares and writes files of known violations.
+package baseline
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
+	"github.com/lockcheck/lockcheck/reports"
+	"github.com/lockcheck/lockcheck/scenarios"
+)
+
+// BaselineSchema is the version of the baseline's file format.
+const BaselineSchema = "lockcheck-baseline/v1"
+
+// Baseline is a file of known violations.
+type Baseline struct {
+	Schema     string           `json:"schema"`
+	Violations []KnownViolation `json:"violations"`
+}
+
+// KnownViolation is a property that a scenario is known to violate on a backend
+// with a resource.
+type KnownViolation struct {
+	Scenario string `json:"scenario" jsonschema:"name of the scenario"`
+	Backend  string `json:"backend" jsonschema:"as --backend names it"`
+	Resource string `json:"resource" jsonschema:"as --resource names it"`
+	Property string `json:"property" jsonschema:"name of the violated property"`
+	Cause    string `json:"cause,omitempty" jsonschema:"cause of the violation, for generated stories; any cause if left out"`
+	Note     string `json:"note,omitempty" jsonschema:"why the violation is accepted; kept when the file is written again"`
+}
+
+// Known returns the violations that are known of a case, as in reports.Run.Known. It returns none
+// for a nil baseline.
+func (k *Baseline) Known(scenario, backend, resource string) (names []string) {
+	if k == nil {
+		return nil
+	}
+	for _, v := range k.Violations {
+		inherited := scenario == record.Stories && v.Backend == backend && replacedByStories(v.Scenario)
+		if (inherited || v.isOf(scenario, backend, resource)) && !slices.Contains(names, v.identity()) {
+			names = append(names, v.identity())
+		}
+	}
+	return names
+}
+
+// replacedByStories reports whether a scenario belongs to a built-in suite that generates stories.
+// The stories would find its violations again.
+func replacedByStories(scenario string) bool {
+	return slices.ContainsFunc(builtInSuites(), func(s *scenarios.Suite) bool {
+		return s.Generate && slices.Contains(s.Scenarios, scenarios.CurrentName(scenario))
+	})
+}
+
+var builtInSuites = sync.OnceValue(func() []*scenarios.Suite {
+	all, _ := scenarios.ListSuites() // tests check the built-in files
+	return all
+})
+
+// identity names the violation as reports.Run.Known does.
+func (v KnownViolation) identity() string {
+	if v.Cause == "" {
+		return v.Property
+	}
+	return (&checker.Property{Name: v.Property, Cause: v.Cause}).Identity()
+}
+
+// isOf reports whether the violation belongs to a case. A former name of a scenario matches
+// both the built-in scenario and a user's copy that still has this name.
+func (v KnownViolation) isOf(scenario, backend, resource string) bool {
+	return v.Backend == backend && v.Resource == resource && (v.Scenario == scenario || scenarios.CurrentName(v.Scenario) == scenario)
+}
+
+// seen counts the outcomes of a known violation in runs.
+type seen struct {
+	violated, held, undecided int // numbers of runs
+}
+
+func (v KnownViolation) in(runs []*reports.Run) (s seen) {
+	for _, r := range runs {
+		if !v.isOf(r.Scenario, r.Backend, r.Resource) {
+			continue
+		}
+		violated, held := r.Verdict(v.Property) == checker.Violated, r.Verdict(v.Property) == checker.Held
+		if generated(r) {
+			violated = slices.ContainsFunc(violationsOf(r), func(w KnownViolation) bool {
+				return w.Property == v.Property && (v.Cause == "" || v.Cause == w.Cause)
+			})
+			held = r.Coverage != nil && r.Coverage.Covered == r.Coverage.Planned // one story shows little
+		}
+		switch {
+		case violated:
+			s.violated++
+		case held && r.Status.Conclusive():
+			s.held++
+		default:
+			s.undecided++
+		}
+	}
+	return s
+}
+
+// generated reports whether a run is that of a generated story, or stands for many.
+func generated(r *reports.Run) bool { return r.Scenario == record.Stories || r.OfProgram() }
+
+// violationsOf returns the violations of a run that count. Those of stories have their cause, which
+// is the same under every seed.
+func violationsOf(r *reports.Run) (all []KnownViolation) {
+	add := func(property, cause string) {
+		all = append(all, KnownViolation{Scenario: r.Scenario, Backend: r.Backend, Resource: r.Resource, Property: property, Cause: cause})
+	}
+	switch {
+	case r.Coverage != nil:
+		for _, identity := range r.Coverage.Violations {
+			property, cause, _ := strings.Cut(identity, ": ")
+			add(property, cause)
+		}
+	case !generated(r):
+		for _, property := range r.Violated() {
+			add(property, "")
+		}
+	default:
+		for _, p := range verdict.Flaws(r) {
+			add(p.Name, p.Cause)
+		}
+	}
+	return all
+}
+
+// vanished reports whether the property held in at least one run and was violated in none.
+func (s seen) vanished() bool { return s.violated == 0 && s.held > 0 }
+
+func (v KnownViolation) String() string {
+	return fmt.Sprintf("%s on %s, %s: %s", v.Scenario, v.Backend, v.Resource, v.identity())
+}
+
+// Compare lists the known violations that vanished or stayed undecided, and counts those
+// that occurred again. It skips violations that no run tested.
+func (k *Baseline) Compare(runs []*reports.Run) (lines []string) {
+	again := 0
+	for _, v := range k.Violations {
+		switch s := v.in(runs); {
+		case s.violated > 0:
+			again++
+		case s.vanished():
+			lines = append(lines, fmt.Sprintf("vanished: %s is in the baseline, but was not violated in %s: remove it from the baseline", v, reports.Counted(s.held, "run")))
+		case s.undecided > 0:
+			lines = append(lines, fmt.Sprintf("undecided: %s is in the baseline, but no run shows whether it is still violated", v))
+		}
+	}
+	if again > 0 {
+		lines = append(lines, reports.Counted(again, "known violation")+" occurred again")
+	}
+	return lines
+}
+
+// After returns an updated baseline: it adds the violations of the runs, and drops those
+// that vanished. A nil baseline is empty.
+func (k *Baseline) After(runs []*reports.Run) *Baseline {
+	next := &Baseline{Schema: BaselineSchema, Violations: []KnownViolation{}}
+	if k != nil {
+		for _, v := range k.Violations {
+			if !v.in(runs).vanished() {
+				next.Violations = append(next.Violations, v)
+			}
+		}
+	}
+	for _, r := range runs {
+		for _, v := range violationsOf(r) {
+			covers := func(w KnownViolation) bool {
+				return w.isOf(v.Scenario, v.Backend, v.Resource) && w.Property == v.Property && (w.Cause == "" || w.Cause == v.Cause)
+			}
+			if !slices.ContainsFunc(next.Violations, covers) {
+				next.Violations = append(next.Violations, v)
+			}
+		}
+	}
+	slices.SortStableFunc(next.Violations, func(a, b KnownViolation) int {
+		return cmp.Or(cmp.Compare(a.Scenario, b.Scenario), cmp.Compare(a.Backend, b.Backend), cmp.Compare(a.Resource, b.Resource), cmp.Compare(a.identity(), b.identity()))
+	})
+	return next
+}
+
+// Write writes the file atomically.
+func (k *Baseline) Write(path string) error {
+	b, err := json.MarshalIndent(k, "", "  ")
+	if err != nil {
+		return err
+	}
+	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".new-*")
+	if err != nil {
+		return fmt.Errorf("--write-baseline: %w", err)
+	}
+	_, err = f.Write(append(b, '\n'))
+	err = errors.Join(err, f.Chmod(0o644), f.Close())
+	if err == nil {
+		err = os.Rename(f.Name(), path)
+	}
+	if err != nil {
+		return errors.Join(fmt.Errorf("--write-baseline: %w", err), os.Remove(f.Name()))
+	}
+	return nil
+}

@@ -1,0 +1,28 @@
+// Package kinds lists the kinds of test. Each folder below it has one: it proposes cases and plays them, and
+// package explore does the rest.
+package kinds
+
+import (
+	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/faults"
+	"github.com/lockcheck/lockcheck/internal/kinds/programs"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario/player"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories"
+	"github.com/lockcheck/lockcheck/internal/run"
+)
+
+// OfLocks are the parts of lockcheck run, in order.
+var OfLocks = []explore.Part{
+	scenario.CheckAdapter,
+	faults.Singles,
+	stories.Test,
+}
+
+// PlayerOf returns the player of a stored run.
+func PlayerOf(spec run.Spec) run.Player {
+	if spec.Program != nil {
+		return programs.PlanOf(spec)
+	}
+	return player.Player{}
+}

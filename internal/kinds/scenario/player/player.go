@@ -1,0 +1,32 @@
+package player
+
+import (
+	"context"
+
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
+	"github.com/lockcheck/lockcheck/internal/stage"
+	"github.com/lockcheck/lockcheck/scenarios"
+)
+
+// Player plays what a scenario file can have: steps, a workload or moves.
+type Player struct{}
+
+// Faults implements run.Player.
+func (Player) Faults(sc *scenarios.Scenario) []scenarios.FaultUse {
+	if len(sc.Moves) > 0 {
+		return moves.Faults()
+	}
+	return nil
+}
+
+// Play implements run.Player.
+func (Player) Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario) error {
+	if len(sc.Moves) > 0 {
+		return moves.Play(ctx, s, sc)
+	}
+	in := Setting{Stage: s, Scenario: sc, Lease: s.Lease, Bound: s.Bound, Seed: s.Seed, Events: s.Events}
+	for _, a := range s.Actors() {
+		in.Actors = append(in.Actors, a)
+	}
+	return Play(ctx, in)
+}

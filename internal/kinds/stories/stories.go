@@ -1,0 +1,240 @@
+// Package stories is the kind of test that generates stories for a lock, until they have covered the plan
+// of package moves. In real time it plays them on lanes, which keep their processes.
+package stories
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario/player"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
+	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/reports"
+	"github.com/lockcheck/lockcheck/scenarios"
+)
+
+const (
+	// defaultLease is short, because stories wait for leases to end, and yet long enough for a
+	// busy machine.
+	defaultLease = 400 * time.Millisecond
+	virtualRoom  = 8 // stories in progress in virtual time
+)
+
+// rules are those of virtual time, where nothing needs a retry.
+var rules = explore.Rules{
+	Least: explore.FewestVerdicts, Order: explore.InLockstep, Brief: true, Graded: true, MostFailures: 25,
+	Repeat: explore.Quorum{Runs: 3, Hits: 2}, Shrink: explore.Quorum{Runs: 1, Hits: 1}, Confirm: explore.Quorum{Runs: 3, Hits: 2},
+	ShrinkTime: time.Minute, MostExaminations: 8,
+}
+
+const unsure = explore.Unplayed | explore.NotConfirmed
+
+// retries are those of real time. The last waits until fewer stories compete for the machine.
+var retries = []explore.Retry{
+	{For: unsure | explore.ProvedLittle}, {For: unsure | explore.Late, Lease: 4},
+	{For: unsure}, {For: unsure | explore.Late, Lease: 3, Last: true},
+}
+
+// Options are for callers that want other stories than those of [Test].
+type Options struct {
+	// Within ends the search early. Unlike a budget, it never extends the plan. 0 means no limit.
+	Within time.Duration
+	// Faults limits the kinds of faults that moves inject; nil means all.
+	Faults []string
+	// Inspect is called with each folder that has logs of clients, before it is removed. It may be
+	// nil, and is called concurrently.
+	Inspect func(dir string)
+}
+
+// Test is the part of a test that plays generated stories for each subject.
+func Test(ctx context.Context, t *explore.Test) error { return Options{}.Test(ctx, t) }
+
+// Test is the function Test with options. The subjects and their repeats share the budget evenly.
+func (o Options) Test(ctx context.Context, t *explore.Test) error {
+	searches := len(t.Subjects) * t.Repeats
+	for i := range searches {
+		s := &search{Options: o, test: t, subject: t.Subjects[i/t.Repeats]}
+		s.subject.Seed += int64(i % t.Repeats)
+		s.spec = s.subject
+		if left := t.Left(); left > 0 {
+			s.Within = max(1, left/time.Duration(searches-i))
+		}
+		if err := s.run(ctx); err != nil || ctx.Err() != nil && !explore.OutOfTime(ctx) || t.Result.Cut && t.FailFast {
+			return err
+		}
+	}
+	return nil
+}
+
+// search is the stories of one subject and seed.
+type search struct {
+	Options
+	test    *explore.Test
+	subject run.Spec
+	spec    run.Spec // the same, with the lease
+	keys    *rand.Rand
+	lock    moves.Lock
+	plan    *moves.Plan
+	gate    *moves.Coverage // of the plan before it was extended; nil until then
+	played  bool
+	decided bool // a finding is more than inconclusive
+	crowded bool // see verdict.Crowded
+}
+
+func (s *search) virtual() bool { return s.spec.Runtime == run.VirtualRuntime }
+
+// run plays the first story on new processes, and then the plan for what the lock declares there.
+func (s *search) run(ctx context.Context) (err error) {
+	began, t := time.Now(), s.test
+	s.keys = rand.New(rand.NewPCG(uint64(s.spec.Seed), 1))
+	if s.virtual() {
+		s.spec.TTL = cmp.Or(s.spec.TTL, run.VirtualLease)
+	}
+	s.spec.TTL = cmp.Or(s.spec.TTL, defaultLease)
+	first := s.caseOf(moves.Opening(), s.spec.Lease(moves.Opening()))
+	opening, err := t.Once(ctx, s.prepare(first), t.Patience(), nil)
+	if opening == nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, opening.Discard()) }()
+	trace := moves.TraceOf(opening.Run.History)
+	if trace == nil || verdict.WrongSetUp(opening.Run) { // the clients cannot start, or are set up wrongly
+		t.Result.Cut = true
+		return t.Found(opening)
+	}
+	s.lock = learnt(trace).WithFaults(s.Faults)
+	if s.lock.Permits > moves.MostPermits {
+		return fmt.Errorf("the semaphore has %d permits, and stories can fill at most %d: test it with fewer", s.lock.Permits, moves.MostPermits)
+	}
+	s.lock.OneService = s.spec.OneService()
+	s.plan = moves.NewPlan(s.lock, s.spec.Seed)
+	flawed := opening.Run.Status == reports.Violation && len(s.lock.Assumed) == 0 && opening.Doubts&explore.Slow == 0
+	if flawed {
+		t.Announce(opening)
+	}
+
+	kind := explore.Kind{
+		Rules: rules, Next: s.next, Prepare: s.prepare, Room: func() int { return virtualRoom }, Assess: s.assess, Learn: s.learn,
+		Smaller: passes, Standalone: standalone, Conclude: s.conclude,
+	}
+	if flawed { // the plan has the same story, and shows its flaw better
+		opening.Run.Seen, kind.Fallback = &reports.Rate{Hits: 1, Runs: 1}, opening
+	}
+	if s.Within > 0 {
+		kind.Time = max(1, s.Within-time.Since(began))
+	}
+	if t.Exhaustive {
+		kind.MostFailures = 0
+	}
+	if !s.virtual() {
+		first.Scenario.Clients, first.Scenario.Nodes = s.lock.Cast()
+		first.Scenario.Assume = s.lock.Assumed
+		lanes := newLanes(first.Scenario, t.Options(first), t.Crowd, timingOf(opening.Run.History), s.Inspect)
+		defer func() { err = errors.Join(err, lanes.close()) }()
+		kind.Order, kind.Retries, kind.Confirm.Retries, kind.Room = explore.AsTheyEnd, retries, explore.Patiently, lanes.room
+		kind.Play = func(ctx context.Context, trial *explore.Trial) (*run.Played, error) {
+			if trial.Fresh {
+				return t.Play(ctx, trial)
+			}
+			return lanes.play(ctx, trial)
+		}
+	}
+	_, err = t.Search(ctx, kind)
+	return err
+}
+
+func (s *search) caseOf(sc *scenarios.Scenario, lease time.Duration) explore.Case {
+	c := explore.Case{Scenario: sc, Spec: s.spec, Player: player.Player{}, Generated: true}
+	c.Spec.TTL = lease
+	return c
+}
+
+func (s *search) next(m explore.Moment) (explore.Case, bool) {
+	story := s.plan.Next(m.Limit)
+	if story == nil && m.Idle && m.Left > 0 && s.test.Budget > 0 && s.played && !(s.test.FailFast && s.decided) {
+		s.gate = cmp.Or(s.gate, new(s.plan.Coverage()))
+		for end := time.Now().Add(m.Left); story == nil && time.Now().Before(end); story = s.plan.Next(m.Limit) {
+			s.plan.Extend()
+		}
+	}
+	if story == nil {
+		return explore.Case{}, false
+	}
+	sc := s.plan.Scenario(story)
+	c := s.caseOf(sc, max(sc.TTL.Time, s.spec.Lease(sc)))
+	c.Takes, c.Data = story.Takes, story
+	return c, true
+}
+
+// prepare gives a story its lease, and a key that no other has. Unless the user has chosen the size of a
+// cluster, it has one member wherever more would only take room.
+func (s *search) prepare(c explore.Case) explore.Case {
+	sc := *c.Scenario
+	sc.Key, sc.TTL, sc.Summary = fmt.Sprintf("job-%08xa", s.keys.Uint32()), scenarios.Duration{Time: c.Spec.TTL}, describe(&sc)
+	c.Scenario, c.Spec.Nodes = &sc, s.spec.Nodes
+	if c.Spec.Nodes == 0 && s.lock.OneService && slices.Contains(c.Spec.Backend.Nodes, 1) && !moves.NeedsCluster(&sc) {
+		c.Spec.Nodes = 1
+	}
+	return c
+}
+
+func traceOf(t *explore.Trial) *moves.Trace {
+	return cmp.Or(moves.TraceOf(t.Run.History), &moves.Trace{})
+}
+
+func (s *search) assess(t *explore.Trial) {
+	switch {
+	case t.Symptom == "" && !t.Fresh && !s.virtual() && traceOf(t).Late():
+		t.Doubts |= explore.Late
+	case t.Symptom == explore.Crash && !s.virtual() && slices.Contains(s.lock.Can, client.CanExit):
+		t.Needs = 1 // a client that exits on purpose may do so because of the story before
+	}
+	if t.Symptom != explore.Inconclusive { // a crash or an error is examined at once
+		t.Doubts &^= explore.ProvedLittle
+	}
+}
+
+func (s *search) learn(t *explore.Trial) {
+	story := t.Data.(*moves.Story)
+	if t.Fate != explore.Passed && t.Fate != explore.Failed {
+		s.plan.Drop(story)
+		return
+	}
+	s.plan.Learn(story, traceOf(t))
+	s.played, s.decided = true, s.decided || t.Finding != nil && t.Symptom != explore.Inconclusive
+	s.crowded = s.crowded || t.Fate == explore.Passed && verdict.Crowded(t.Run.History)
+}
+
+// conclude adds the coverage of the gate's plan, and what went beyond it.
+func (s *search) conclude(t *explore.Total) {
+	plan := s.plan.Coverage()
+	if s.gate != nil {
+		t.Beyond, plan = plan.Covered-s.gate.Covered, *s.gate
+	}
+	t.Planned, t.Covered, t.Unreachable, t.Missing, t.Grid = plan.Planned, plan.Covered, plan.Unreachable, plan.Missing, plan.Grid
+	t.Spec, t.Assumed = s.subject, s.lock.Assumed
+	t.Legend = explore.Legend{
+		Title: "Moves", Row: "move", Plain: "by itself", Cell: "in how many of the planned situations stories made the move, whether they then passed or failed",
+	}
+	for _, m := range moves.List() {
+		t.Legend.Rows = append(t.Legend.Rows, explore.Term{Name: m.Name, Meaning: m.Summary})
+	}
+	if t.Reasons == nil && !s.crowded && (s.lock.Permits > 1 || slices.Contains(s.lock.Can, client.CanShare)) {
+		t.Reasons = []string{"the lock never had as many holders at once as it declares that it allows"}
+	}
+	if names := undeclared(s.lock); len(names) > 0 {
+		t.Skipped = append(t.Skipped, "the capabilities "+strings.Join(names, ", ")+" (the client does not declare them)")
+	}
+	if names := s.lock.Unavailable(); len(names) > 0 {
+		t.Skipped = append(t.Skipped, "the moves "+strings.Join(names, ", ")+" (not available here)")
+	}
+}

@@ -1,0 +1,352 @@
+package stories
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/reports"
+	"github.com/lockcheck/lockcheck/scenarios"
+)
+
+// virtualStories returns a search in virtual time for a testLock.
+func virtualStories(t testing.TB, kind string, flawed bool) Stories {
+	t.Helper()
+	spec := caseOf(t, "turns", "redis").Spec.Virtual()
+	return Stories{Spec: spec, Plan: batch.Plan{Out: t.TempDir(), Serve: serveTestLock(kind, flawed)}}
+}
+
+func tell(t testing.TB, s Stories) Result {
+	t.Helper()
+	result, err := s.Run(t.Context(), func(*Finding) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return result
+}
+
+// Each flaw needs another move, or another kind of lock.
+var flaws = []struct{ kind, property, needs string }{
+	{"scripts", "liveness", "restart"},
+	{"actors", "lease", "nodes: {A2: A}"},
+	{"reentrant", "lease", "re-enter"},
+	{"semaphore", "lease", "linger"},
+	{"shared", "lease", "try-shared"},
+	{"shutdown", "liveness", "shut-down"},
+	{"two steps", "lease", ""},
+}
+
+func TestStoriesFindShrinkAndSaveEachKindOfFlaw(t *testing.T) {
+	for _, flaw := range flaws {
+		t.Run(flaw.kind, func(t *testing.T) {
+			s := virtualStories(t, flaw.kind, true)
+			s.Plan.FailFast = true
+			result := tell(t, s)
+			if len(result.Findings) != 1 {
+				t.Fatalf("%d findings: %v", len(result.Findings), result.Coverage)
+			}
+			f := result.Findings[0]
+			saved, err := scenarios.Load(filepath.Join(f.Run.Dir, run.SourceFile))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if f.Property != flaw.property || len(saved.Moves) > 4 || !strings.Contains(string(saved.Source), flaw.needs) {
+				t.Errorf("want a violation of %s with %q: %s\n%s", flaw.property, flaw.needs, f.Run.Headline(), saved.Source)
+			}
+			if folders, _ := os.ReadDir(s.Plan.Out); len(folders) != 1 {
+				t.Errorf("the folders are %v", folders)
+			}
+			for flawed, want := range map[bool]reports.Status{true: reports.Violation, false: reports.Pass} {
+				r, err := run.PlayVirtual(saved, run.Options{Spec: s.Spec, Serve: serveTestLock(flaw.kind, flawed)})
+				if err != nil || r.Status != want {
+					t.Errorf("the saved story, flawed %v: %v, %s", flawed, err, r.Headline())
+				}
+			}
+		})
+	}
+}
+
+func TestStoriesPassEachKindOfCorrectLock(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(400))
+	kinds := []string{"shutdown", "actors", "reentrant", "semaphore", "shared"}
+	if testing.Short() {
+		kinds = kinds[:1]
+	}
+	for _, kind := range kinds {
+		t.Run(kind, func(t *testing.T) {
+			s := virtualStories(t, kind, false)
+			result := tell(t, s)
+			for _, f := range result.Findings {
+				t.Errorf("%s\n%s", f.Run.Headline(), f.Source())
+			}
+			c := result.Coverage
+			if result.Summary.Status != reports.Pass || c.Covered != c.Planned || c.Unreachable > c.Planned/20 || c.Passed() != c.Stories {
+				t.Errorf("%s: %+v", result.Summary.Headline(), *c)
+			}
+			if untested := strings.Join(result.Summary.Skipped, "; "); strings.Contains(untested, kind) || !strings.Contains(untested, "durable") {
+				t.Errorf("not tested: %s", untested)
+			}
+			if folders, _ := os.ReadDir(s.Plan.Out); len(folders) > 0 {
+				t.Errorf("the folders are %v", folders)
+			}
+		})
+	}
+}
+
+func TestAClientMayRefuseToHoldASecondLock(t *testing.T) {
+	for _, f := range tell(t, virtualStories(t, "one at a time", false)).Findings {
+		t.Errorf("%s\n%s", f.Run.Headline(), f.Source())
+	}
+}
+
+func TestACauseIsReportedOnceAndIsKnownUnderAnotherSeed(t *testing.T) {
+	s := virtualStories(t, "scripts", true)
+	s.Exhaustive = true
+	first := tell(t, s)
+	if len(first.Findings) != 1 || first.Coverage.Failed < 2 {
+		t.Fatalf("%d findings in %+v", len(first.Findings), *first.Coverage)
+	}
+	s.Spec.Seed, s.Spec.Known = 2, first.Coverage.Violations
+	if again := tell(t, s); len(again.Findings) > 0 || !slices.Equal(again.Coverage.Violations, s.Spec.Known) {
+		t.Errorf("with the baseline %q: %d findings, %+v", s.Spec.Known, len(again.Findings), *again.Coverage)
+	}
+	s.Plan.Serve, s.Plan.FailFast = serveTestLock("shutdown", true), true
+	if other := tell(t, s); len(other.Findings) != 1 || other.Findings[0].Property != first.Findings[0].Property {
+		t.Errorf("the baseline %q hides another cause: %+v", s.Spec.Known, *other.Coverage)
+	}
+}
+
+// C's third acquire is the probe while A is frozen. It is granted only when the story has gone on.
+func TestAProbeThatIsGrantedLateReleasesTheLock(t *testing.T) {
+	sc, err := scenarios.Parse("late.yaml", []byte("name: late\nclients: [A, B, C]\nmoves: [{client: A, move: try}, {client: A, move: freeze}]"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := virtualStories(t, "slow", false)
+	r, err := run.PlayVirtual(sc, run.Options{Spec: s.Spec, Serve: s.Plan.Serve})
+	if err != nil {
+		t.Fatal(err)
+	}
+	holds, grants := false, 0
+	for _, op := range r.History.Ops {
+		switch {
+		case r.History.Processes[op.Process] != "C":
+		case op.Kind == history.KindAcquire && holds:
+			t.Fatalf("C acquires at %v, although it holds the lock", time.Duration(op.Call))
+		case op.Kind == history.KindAcquire && op.Outcome == history.Done:
+			holds, grants = true, grants+1
+		case op.Kind == history.KindRelease:
+			holds = false
+		}
+	}
+	if grants < 3 || len(r.Skipped) > 0 || r.Status != reports.Pass {
+		t.Errorf("%d grants to C, want those of its warm-up, a probe and its turn: %s", grants, r.Headline())
+	}
+}
+
+// slowRelease needs a second to release each lock of take-hundreds, whose keys contain "-no".
+type slowRelease struct {
+	backends.Client
+	timesOut bool
+}
+
+func (l slowRelease) Release(ctx context.Context, key string) error {
+	if strings.Contains(key, "-no") {
+		if time.Sleep(time.Second); l.timesOut {
+			return errors.New("i/o timeout")
+		}
+	}
+	return l.Client.Release(ctx, key)
+}
+
+func TestAStoryEndsIfHundredsOfReleasesTimeOut(t *testing.T) {
+	sc, err := scenarios.Parse("many.yaml", []byte("name: many\nclients: [A, B, C]\nmoves: [{client: A, move: try}, {client: A, move: take-hundreds}]"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, timesOut := range []bool{false, true} {
+		b := testBackend("plain", false)
+		open := b.Open
+		b.Open = func(ctx context.Context, config backends.Config) (backends.Client, error) {
+			c, err := open(ctx, config)
+			return slowRelease{c, timesOut}, err
+		}
+		r, err := run.PlayVirtual(sc, run.Options{Spec: virtualStories(t, "", false).Spec, Serve: serve(b)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		gaveUp := r.Status == reports.Inconclusive && strings.Contains(r.Headline(), "no release by A")
+		if gaveUp != timesOut || !timesOut && r.Status != reports.Pass {
+			t.Errorf("timesOut=%t: %s", timesOut, r.Headline())
+		}
+	}
+}
+
+func TestAClientMayFailToStartOnlyWhileServersRecover(t *testing.T) {
+	for _, c := range []struct {
+		fault    string
+		failures int32
+		want     reports.Status
+	}{
+		{"{move: restart}, ", 2, reports.Pass},
+		{"{move: restart}, ", 1000, reports.Error},
+		{"", 1, reports.Error},
+	} {
+		sc, err := scenarios.Parse("start.yaml", []byte("name: start\nclients: [A, B, C]\nmoves: ["+c.fault+"{client: A, move: shut-down}, {client: A, move: start}]"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var starts atomic.Int32
+		b := testBackend("plain", false)
+		open := b.Open
+		b.Open = func(ctx context.Context, config backends.Config) (backends.Client, error) {
+			if again := starts.Add(1) - 3; again > 0 && again <= c.failures {
+				return nil, errors.New("no leader")
+			}
+			return open(ctx, config)
+		}
+		r, err := run.PlayVirtual(sc, run.Options{Spec: virtualStories(t, "", false).Spec, Serve: serve(b)})
+		if err != nil || r.Status != c.want || c.want == reports.Pass && len(r.Skipped) > 0 {
+			t.Errorf("%+v: %v, %s, not tested: %v", c, err, r.Headline(), r.Skipped)
+		}
+	}
+}
+
+func TestFailFastGoesOnOnlyWithGraverStories(t *testing.T) {
+	lateGrant := &reports.Run{Status: reports.Violation, Faults: 1, Properties: map[string]*checker.Property{
+		checker.Mutex: {Name: checker.Mutex, Verdict: checker.Violated, Cause: checker.LateAnswer},
+	}}
+	for _, c := range []struct {
+		symptom string
+		run     *reports.Run
+		want    reports.Gravity
+	}{
+		{inconclusive, &reports.Run{}, reports.Narrow},
+		{"mutex: late answer", lateGrant, reports.Narrow},
+		{crash, &reports.Run{Takes: reports.LongDelay.Takes()}, reports.LongDelay},
+		{"lease: granted twice", &reports.Run{Takes: reports.NoFault.Takes()}, reports.NoFault},
+	} {
+		var search telling
+		search.Plan.FailFast, search.Findings = true, []*Finding{{symptom: c.symptom, Run: c.run}}
+		if got := search.limit(); got != c.want {
+			t.Errorf("after %s, stories must take less than %v, want %v", c.symptom, got, c.want)
+		}
+	}
+}
+
+// once is a lock that grants one acquire, which it should refuse, among all its clients and stories.
+type once struct {
+	backends.Client
+	done *atomic.Bool
+}
+
+func (l once) Acquire(ctx context.Context, key string, wait time.Duration) (backends.Grant, error) {
+	g, err := l.Client.Acquire(ctx, key, wait)
+	if errors.Is(err, backends.ErrBusy) && !l.done.Swap(true) {
+		return backends.Grant{TTL: run.VirtualLease}, nil
+	}
+	return g, err
+}
+
+func TestAFailureThatNeverReturnsIsAFindingWithItsRate(t *testing.T) {
+	for spared, runs := range map[int32]int{0: 1, 3: 1 + repeats} { // the opening has three clients, and is not repeated
+		b := testBackend("plain", false)
+		open, opened, done := b.Open, new(atomic.Int32), new(atomic.Bool)
+		b.Open = func(ctx context.Context, config backends.Config) (backends.Client, error) {
+			c, err := open(ctx, config)
+			if opened.Add(1) <= spared {
+				return c, err
+			}
+			return once{c, done}, err
+		}
+		s := virtualStories(t, "", false)
+		s.Plan.Serve, s.Within = serve(b), time.Nanosecond
+		result := tell(t, s)
+		if len(result.Findings) != 1 {
+			t.Fatalf("%d findings in %+v", len(result.Findings), *result.Coverage)
+		}
+		if r := result.Findings[0].Run; r.Status != reports.Violation || r.Seen == nil || *r.Seen != (reports.Rate{Hits: 1, Runs: runs}) {
+			t.Errorf("%s, seen in %v", r.Headline(), r.Seen)
+		}
+	}
+}
+
+// slowStart returns a client that needs two of the usual leases to start.
+func slowStart() func(context.Context, io.Reader, io.Writer, client.Dialer) error {
+	b := testBackend("plain", false)
+	open := b.Open
+	b.Open = func(ctx context.Context, config backends.Config) (backends.Client, error) {
+		time.Sleep(2 * run.VirtualLease)
+		return open(ctx, config)
+	}
+	return serve(b)
+}
+
+func TestAWrittenStoryMustHappenAsWritten(t *testing.T) {
+	const restarted = "{client: B, move: die}, {client: A, move: try}, {client: B, move: start}"
+	for _, c := range []struct {
+		moves string
+		slow  bool
+		why   string
+	}{
+		{restarted, false, ""},
+		{"{client: B, move: freeze}, {move: outlast}, {client: C, move: cut}, {client: A, move: wait}", false, ""},
+		{"{client: A, move: die}, {client: A, move: start-cut-off}", false, "move A start-cut-off (not available with these servers and clients)"},
+		{restarted, true, "move B start (the machine took so long that a lease ended"},
+		{"{client: A, move: mend}", false, "move A mend (not possible when idle"},
+		{"{client: A, move: try}, {client: A, move: renew}", false, `move A renew (the client does not declare "renew")`},
+		{"{client: A, move: try, fault: reset, to: redis, command: DEL}", false, "(that message was never sent)"},
+	} {
+		sc, err := scenarios.Parse("story.yaml", []byte("name: x\nclients: [A, B, C]\nmoves: ["+c.moves+"]"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		s := virtualStories(t, "plain", false)
+		if c.slow {
+			s.Plan.Serve = slowStart()
+		}
+		r, err := run.PlayVirtual(sc, run.Options{Spec: s.Spec, Serve: s.Plan.Serve})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if (r.Status == reports.Pass) != (c.why == "") || !strings.Contains(r.Headline(), c.why) || len(r.Skipped) > 0 || verdict.MayBeTooSlow(r.Run) != c.slow {
+			t.Errorf("%s: %s; not tested: %v", c.moves, r.Headline(), r.Skipped)
+		}
+	}
+}
+
+func TestAShortBudgetSaysWhatIsMissing(t *testing.T) {
+	s := virtualStories(t, "plain", false)
+	s.Plan.Budget = time.Nanosecond
+	c := tell(t, s).Coverage
+	if c.Stories != fewestTrials || c.Covered == 0 || !strings.Contains(c.Untested(), "pairs of situation and move (") {
+		t.Errorf("%s; not tested: %s", c, c.Untested())
+	}
+}
+
+// BenchmarkStories covers the plan for the built-in Redis lock, as locktest.Simulate does.
+func BenchmarkStories(b *testing.B) {
+	defer debug.SetGCPercent(debug.SetGCPercent(400))
+	s, stories := virtualStories(b, "", false), 0
+	s.Plan.Serve = nil
+	for b.Loop() {
+		c := tell(b, s).Coverage
+		stories += c.Stories
+		b.ReportMetric(float64(c.Covered), "pairs")
+	}
+	b.ReportMetric(float64(stories)/b.Elapsed().Seconds(), "stories/s")
+}
