@@ -22,6 +22,7 @@ import (
 	_ "github.com/lockcheck/lockcheck/backends/redlock"
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/client/protocolcheck"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario/player"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
@@ -179,7 +180,7 @@ func TestAdaptersInScenarios(t *testing.T) {
 				}
 				r, err := run.Run(t.Context(), sc, run.Options{
 					Spec:   run.Spec{Backend: b, Resource: "unfenced", TTL: ttl, Seed: 1, Client: command},
-					Repeat: 1, Cache: cache, Out: t.TempDir(),
+					Player: player.Player{}, Repeat: 1, Cache: cache, Out: t.TempDir(),
 				})
 				if errors.Is(err, exec.ErrNotFound) {
 					t.Skipf("%v (lockcheck doctor says how to install it)", err)

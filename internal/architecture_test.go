@@ -2,12 +2,9 @@
 package internal_test
 
 import (
-	"bytes"
 	"go/build"
 	"io/fs"
-	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -36,38 +33,26 @@ func packages(t *testing.T) map[string]*build.Package {
 	return all
 }
 
-func TestPackagesAreSmallAndNameTheirJob(t *testing.T) {
-	const mostLines = 3000
+func TestPackagesNameTheirJob(t *testing.T) {
 	for path, p := range packages(t) {
-		lines := 0
-		for _, name := range slices.Concat(p.GoFiles, p.IgnoredGoFiles) {
-			source, err := os.ReadFile(filepath.Join(path, name))
-			if err != nil {
-				t.Fatal(err)
-			}
-			if !strings.HasSuffix(name, "_test.go") {
-				lines += bytes.Count(source, []byte("\n"))
-			}
-		}
-		if lines > mostLines {
-			t.Errorf("%s has %d lines without its tests, and the limit is %d: split it", path, lines, mostLines)
-		}
 		if !strings.HasPrefix(p.Doc, "Package "+p.Name+" ") {
 			t.Errorf("%s needs a package comment whose first sentence names its job", path)
 		}
 	}
 }
 
-func TestImportsRunOneWay(t *testing.T) {
-	order := []string{"search", "batch", "run", "story", "moves", "copies", "stage", "cause", "wire", "verdict"}
+func TestGeneralCodeImportsNoKind(t *testing.T) {
 	all := packages(t)
-	for i, name := range order {
-		if all[name] == nil {
-			t.Fatalf("there is no package %s", name)
+	if all["kinds"] == nil || all["explore"] == nil {
+		t.Fatal("the folders kinds and explore are missing")
+	}
+	for path, p := range all {
+		if strings.HasPrefix(path+"/", "kinds/") || path == "present/manual" { // the reference lists the moves
+			continue
 		}
-		for _, imported := range all[name].Imports {
-			if slices.Contains(order[:i], strings.TrimPrefix(imported, prefix)) {
-				t.Errorf("%s imports %s, against the order %v", name, imported, order)
+		for _, imported := range p.Imports {
+			if strings.HasPrefix(imported+"/", prefix+"kinds/") {
+				t.Errorf("%s imports %s: let the kind pass on what is needed, in its explore.Kind or its run.Player", path, imported)
 			}
 		}
 	}

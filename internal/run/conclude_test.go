@@ -18,6 +18,14 @@ const twoHolders = `{"index":0,"time":1,"process":"A","type":"invoke","f":"acqui
 {"index":3,"time":4,"process":"B","type":"ok","f":"acquire","key":"k"}
 `
 
+func conclude(dir string) (*reports.Run, error) {
+	r := &journal{summary: reports.Run{Dir: dir}}
+	if err := r.check(); err != nil {
+		return nil, err
+	}
+	return r.save()
+}
+
 // A run gets its verdict even if its page cannot be written.
 func TestTheVerdictStandsWithoutAPage(t *testing.T) {
 	dir := t.TempDir()
@@ -27,8 +35,8 @@ func TestTheVerdictStandsWithoutAPage(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(dir, PageFile), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	run := &reports.Run{Dir: dir}
-	if _, err := conclude(run, Options{}); err != nil {
+	run, err := conclude(dir)
+	if err != nil {
 		t.Fatal(err)
 	}
 	if run.Status != reports.Violation {
@@ -47,7 +55,7 @@ func TestAReportThatCannotBeWrittenKeepsTheVerdict(t *testing.T) {
 	if err := errors.Join(os.WriteFile(filepath.Join(dir, historyFile), []byte(twoHolders), 0o600), os.Mkdir(filepath.Join(dir, reportFile), 0o700)); err != nil {
 		t.Fatal(err)
 	}
-	r, err := conclude(&reports.Run{Dir: dir}, Options{})
+	r, err := conclude(dir)
 	if err != nil || r.Status != reports.Violation || !strings.Contains(fmt.Sprint(r.Unsaved), reportFile) {
 		t.Errorf("got %+v, %v; want a violation that names %s as unsaved", r, err, reportFile)
 	}

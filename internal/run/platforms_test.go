@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario/player"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest/logging"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -113,7 +114,7 @@ func runOnRedis(t *testing.T, sc *scenarios.Scenario, spec Spec) *reports.Run {
 	if err := spec.Available(); err != nil && spec.Runtime != VirtualRuntime {
 		t.Skip(err)
 	}
-	r, err := Run(t.Context(), sc, Options{Spec: spec, Out: t.TempDir()})
+	r, err := Run(t.Context(), sc, Options{Spec: spec, Player: player.Player{}, Out: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	_ "github.com/lockcheck/lockcheck/backends/all"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario/player"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/sys/guard/guardtest"
@@ -42,7 +43,7 @@ func options(t *testing.T, backend string) run.Options {
 			}
 		}
 	}
-	return run.Options{Spec: run.Spec{Backend: b, TTL: 200 * time.Millisecond, Seed: 1}, Repeat: 1, Out: t.TempDir()}
+	return run.Options{Spec: run.Spec{Backend: b, TTL: 200 * time.Millisecond, Seed: 1}, Player: player.Player{}, Repeat: 1, Out: t.TempDir()}
 }
 
 func parse(t *testing.T, text string) *scenarios.Scenario {

@@ -8,10 +8,10 @@ import (
 	_ "github.com/lockcheck/lockcheck/backends/redis"
 	_ "github.com/lockcheck/lockcheck/backends/redlock"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario/player"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest/logging"
 	_ "github.com/lockcheck/lockcheck/internal/virtual/etcd"
 	_ "github.com/lockcheck/lockcheck/internal/virtual/redis"
-	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -123,10 +123,11 @@ func simulate(t *testing.T, sc *scenarios.Scenario, backend string) {
 	if err := CheckVirtual(sc, o.Spec); err != nil {
 		t.Fatal(err)
 	}
-	r, err := Run(t.Context(), sc, o)
+	played, err := Play(t.Context(), sc, o)
 	if err != nil {
 		t.Fatal(err)
 	}
+	r := played.Run
 	for _, difference := range verdict.Unexpected(sc, r) {
 		t.Error(difference)
 	}
@@ -139,5 +140,5 @@ func virtualOf(t *testing.T, backend string) Options {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Options{Spec: Spec{Backend: b, Seed: 1}.Virtual(), Out: t.TempDir(), Keep: []reports.Status{}}
+	return Options{Spec: Spec{Backend: b, Seed: 1}.Virtual(), Out: t.TempDir(), Player: player.Player{}}
 }

@@ -14,6 +14,7 @@ import (
 	_ "github.com/lockcheck/lockcheck/backends/mariadb"
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/lab/mutants"
@@ -168,16 +169,16 @@ func (l brokenLock) violations(t *testing.T, cache *servers.Cache) (found []*rep
 		}
 	}
 	spec := run.Spec{Backend: b, Resource: slices.Concat(l.scenario.Resources, []string{""})[0], Client: l.command, Seed: max(1, *storiesSeed)}
-	plan := batch.Plan{Repeat: 1, Parallel: 1, Patient: true, Out: t.TempDir(), Cache: cache, Expect: explore.Conclusive{}}
+	test, part := explore.Test{Parallel: 1, Patient: true, Out: t.TempDir(), Cache: cache}, scenario.Test
+	test.OnRun = func(trial *explore.Trial) { note(trial.Run) }
 	// The suite ci does not look for the flaws of single reports.
 	if *storiesSeed != 0 && !strings.HasPrefix(l.scenario.Name, "bug-") {
 		spec.Resource = scenario.StoriesResource(b)
-		_, err = search.Stories{Spec: spec, Within: 20 * time.Second, Plan: batch.Plan{Out: plan.Out, Cache: cache}}.Run(t.Context(), func(f *search.Finding) { note(f.Run) })
+		test.Subjects, part = []run.Spec{spec}, stories.Options{Within: 20 * time.Second}.Test
 	} else {
-		plan.Cases = []explore.Case{{Scenario: l.scenario, Spec: spec}}
-		_, err = plan.Run(t.Context(), func(_ explore.Case, r *reports.Run, _ explore.Judgement) { note(r) })
+		test.Cases = []explore.Case{{Scenario: l.scenario, Spec: spec}}
 	}
-	if err != nil {
+	if _, err := test.Run(t.Context(), part); err != nil {
 		t.Fatal(err)
 	}
 	return found

@@ -11,6 +11,7 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/faults"
 	"github.com/lockcheck/lockcheck/internal/run"
 	_ "github.com/lockcheck/lockcheck/internal/virtual/redis"
 	"github.com/lockcheck/lockcheck/lab/mutants"
@@ -63,7 +64,7 @@ func TestSimulationsFindMutants(t *testing.T) {
 		t.Run(m.Name, func(t *testing.T) {
 			e, err := simulate(t, m, turns)
 			if err != nil || e.Run.Status != reports.Pass || e.TriedSingles == 0 {
-				t.Errorf("%v %s after %v (%s)", err, e.Run.Headline(), e.Scenario.Messages, e.Covered())
+				t.Errorf("%v %s with %q (%s)", err, e.Run.Headline(), e.Run.AtMessage, e.Covered())
 			}
 		})
 	}
@@ -134,14 +135,23 @@ func passes(t *testing.T, m mutants.Mutant, sc *scenarios.Scenario) bool {
 	return e.Singles > 0 // further faults are planned only after a pass
 }
 
+// exploration is a simulation with its finding. Without one, it has only a run with the test's status.
+type exploration struct {
+	*faults.Simulation
+	*explore.Finding
+}
+
 // simulate explores the single faults of a scenario.
-func simulate(t *testing.T, m mutants.Mutant, sc *scenarios.Scenario) (search.Exploration, error) {
+func simulate(t *testing.T, m mutants.Mutant, sc *scenarios.Scenario) (exploration, error) {
 	t.Helper()
 	budget := 10 * time.Second
 	if m.Property != "" {
 		budget = 5 * time.Minute // for busy machines; the simulation ends when it finds the flaw
 	}
-	return search.Simulation{Case: explore.Case{Scenario: sc, Spec: spec(t, m, sc)}, Serve: m.Serve, Out: t.TempDir(), Time: budget}.Run(t.Context())
+	e := exploration{Simulation: &faults.Simulation{Time: budget}}
+	result, err := explore.Test{Cases: []explore.Case{{Scenario: sc, Spec: spec(t, m, sc)}}, Serve: m.Serve, Out: t.TempDir()}.Run(t.Context(), e.Test)
+	e.Finding = append(result.Findings, &explore.Finding{Trial: &explore.Trial{Run: &reports.Run{Status: result.Status()}}})[0]
+	return e, err
 }
 
 // spec says how to run a scenario with a mutant.

@@ -33,34 +33,6 @@ func violation(scenario string) *reports.Run {
 	return ran(scenario, reports.Violation, checker.Mutex)
 }
 
-func TestTheRateIsOfRunsThatWereDecided(t *testing.T) {
-	some := func(n int, one func(string) *reports.Run) (runs []*reports.Run) {
-		for range n {
-			r := one("a")
-			r.Faults, r.GrantsUnderFault = 2, 3
-			runs = append(runs, r)
-		}
-		return runs
-	}
-	known := pass("a")
-	known.Known = []string{checker.Mutex}
-	for _, c := range []struct {
-		runs []*reports.Run
-		want string
-	}{
-		{some(1, pass), "no violation in 1 run with 2 faults and 3 grants under fault; with 95 % confidence the rate is below 95 %"},
-		{slices.Concat(some(59, pass), some(9, inconclusive), some(2, failed)), "no violation in 59 runs with 118 faults and 177 grants under fault; with 95 % confidence the rate is below 5.0 %"},
-		{slices.Concat(some(9, pass), some(1, violation)), "1 violation in 10 runs with 20 faults and 30 grants under fault; with 95 % confidence the rate is below 40 %"},
-		{some(2, violation), "2 violations in 2 runs with 4 faults and 6 grants under fault"},
-		{some(3, inconclusive), "3 runs, all inconclusive"},
-		{[]*reports.Run{known}, "no new violation in 1 run with no fault and no grant under fault; with 95 % confidence the rate is below 95 %"},
-	} {
-		if got := Rate(c.runs); got != c.want {
-			t.Errorf("got  %s\nwant %s", got, c.want)
-		}
-	}
-}
-
 func knows(property string) *Baseline {
 	return &Baseline{Schema: BaselineSchema, Violations: []KnownViolation{{
 		Scenario: "a", Backend: "memory", Resource: "fenced", Property: property, Note: "we live with it",
@@ -194,7 +166,7 @@ func FuzzBaseline(f *testing.F) {
 func TestABaselineWithAFormerName(t *testing.T) {
 	k := &Baseline{Violations: []KnownViolation{{Scenario: "r7-clock", Backend: "redis", Resource: "fenced", Property: checker.Lease}}}
 	for scenario, want := range map[string]int{"redis-clock-jumps": 1, "r7-clock": 1, "gc-pause": 0} {
-		if got := k.propertiesOf(scenario, "redis", "fenced"); len(got) != want {
+		if got := k.Known(scenario, "redis", "fenced"); len(got) != want {
 			t.Errorf("%s: known are %v", scenario, got)
 		}
 	}
@@ -210,7 +182,7 @@ func TestABaselineOfStoriesKeepsEachCauseUntilAWholePlanLacksIt(t *testing.T) {
 	both := []string{"liveness: endless errors", "liveness: never freed"}
 	k := (*Baseline)(nil).After(summary(10, both...))
 	for covered, want := range map[int][]string{9: both, 10: both[:1]} {
-		if got := k.After(summary(covered, both[0])).propertiesOf("stories", "redis", "fenced"); !slices.Equal(got, want) {
+		if got := k.After(summary(covered, both[0])).Known("stories", "redis", "fenced"); !slices.Equal(got, want) {
 			t.Errorf("after %d of 10 pairs, the baseline has %q", covered, got)
 		}
 	}

@@ -36,11 +36,11 @@ func BenchmarkSimulate(b *testing.B) {
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	for _, backend := range []string{"redis", "redlock"} {
 		b.Run(backend, func(b *testing.B) {
-			m, schedules := Simulation{Case: caseOf(b, "turns", backend), Out: b.TempDir(), Time: time.Hour}, 0
+			test, schedules := explore.Test{Cases: []explore.Case{caseOf(b, "turns", backend)}, Out: b.TempDir()}, 0
 			for b.Loop() {
-				e, err := m.Run(b.Context())
-				if err != nil || e.Run.Status != reports.Pass {
-					b.Fatal(err, e.Run.Headline())
+				e := Simulation{Time: time.Hour}
+				if result, err := test.Run(b.Context(), e.Test); err != nil || result.Status() != reports.Pass {
+					b.Fatal(err, result.Status())
 				}
 				schedules += e.TriedSingles + e.Inconclusive
 				b.ReportMetric(float64(e.Inconclusive), "inconclusive")

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario/player"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/wire"
 	"github.com/lockcheck/lockcheck/reports"
@@ -23,17 +25,17 @@ func TestSimulationsLeaveNothing(t *testing.T) {
 	c, out := caseOf(t, "turns", "redis"), t.TempDir()
 	c.Spec = c.Spec.Virtual()
 	disturbed := func(with ...scenarios.MessageFault) *reports.Run {
-		r, err := run.Run(t.Context(), run.WithFaults(c.Scenario, with...), run.Options{Spec: c.Spec, Out: out, Keep: []reports.Status{}})
+		r, err := run.Play(t.Context(), run.WithFaults(c.Scenario, with...), run.Options{Spec: c.Spec, Out: out, Player: player.Player{}})
 		if err != nil {
 			t.Fatal(err)
 		}
 		if len(r.Violated()) > 0 {
 			t.Fatalf("with %v: %s", with, r.Headline())
 		}
-		return r
+		return r.Run
 	}
 	faults := sets{singleFaults(c.Scenario, ofOperations(wire.Recorded(disturbed().History)), wanted(nil, false)), 1}
-	shuffle(faults.singles, 1)
+	explore.Shuffle(faults.singles, 1)
 	var before remains
 	for n := range runs {
 		if n == runs/10 {

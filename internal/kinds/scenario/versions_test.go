@@ -45,14 +45,14 @@ func TestVersionsOfProgramsHere(t *testing.T) {
 	}
 	number, _, _ := strings.Cut(embedded.Version, " ")
 	s := Selection{Scenarios: []string{"no-fault"}, Backends: []string{"etcd", "redis"}, EachVersion: []string{"etcd=" + number + ",embedded"}}
-	cases, _, err := Choose(s)
+	chosen, err := Choose(s)
 	if err != nil {
 		t.Skip(err) // Redis is not installed here
 	}
-	if len(cases) != 2 {
-		t.Fatalf("%d cases, want one for each version of etcd and none for Redis", len(cases))
+	if len(chosen.Cases) != 2 {
+		t.Fatalf("%d cases, want one for each version of etcd and none for Redis", len(chosen.Cases))
 	}
-	for _, c := range cases {
+	for _, c := range chosen.Cases {
 		if c.Spec.Backend.Name != "etcd" || !maps.Equal(c.Spec.Bin, map[string]string{"etcd": "embedded"}) {
 			t.Errorf("case of %s with %v, want the embedded etcd", c.Spec.Backend.Name, c.Spec.Bin)
 		}
@@ -61,7 +61,7 @@ func TestVersionsOfProgramsHere(t *testing.T) {
 		}
 	}
 	s.EachVersion = []string{"etcd=0.0.1"}
-	if _, _, err := Choose(s); !errors.As(err, &UnavailableError{}) || !strings.Contains(err.Error(), "no etcd 0.0.1 here") {
+	if _, err := Choose(s); !errors.As(err, &UnavailableError{}) || !strings.Contains(err.Error(), "no etcd 0.0.1 here") {
 		t.Errorf("with a version that is not here: %v", err)
 	}
 }

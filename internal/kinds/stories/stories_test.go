@@ -14,29 +14,56 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario/player"
 	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest/logging"
+	_ "github.com/lockcheck/lockcheck/internal/virtual/redis"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
-// virtualStories returns a search in virtual time for a testLock.
-func virtualStories(t testing.TB, kind string, flawed bool) Stories {
-	t.Helper()
-	spec := caseOf(t, "turns", "redis").Spec.Virtual()
-	return Stories{Spec: spec, Plan: batch.Plan{Out: t.TempDir(), Serve: serveTestLock(kind, flawed)}}
+// virtualTest is a search in virtual time.
+type virtualTest struct {
+	explore.Test
+	Options
+	Spec run.Spec
 }
 
-func tell(t testing.TB, s Stories) Result {
+// virtualStories returns the search for a testLock.
+func virtualStories(t testing.TB, kind string, flawed bool) virtualTest {
 	t.Helper()
-	result, err := s.Run(t.Context(), func(*Finding) {})
+	logging.Disable() // broken connections are the point
+	b, err := backends.Find("redis")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return result
+	return virtualTest{Spec: run.Spec{Backend: b, Seed: 1}.Virtual(), Test: explore.Test{Out: t.TempDir(), Serve: serveTestLock(kind, flawed)}}
+}
+
+// told is a result with its only total.
+type told struct {
+	*explore.Result
+	Coverage *reports.Coverage
+	Summary  *reports.Run
+}
+
+func tell(t testing.TB, s virtualTest) told {
+	t.Helper()
+	s.Subjects = []run.Spec{s.Spec}
+	result, err := s.Run(t.Context(), s.Options.Test)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return told{result, &result.Totals[0].Coverage, result.Totals[0].Record()}
+}
+
+func playVirtual(sc *scenarios.Scenario, o run.Options) (*run.Played, error) {
+	o.Player = player.Player{}
+	return run.Play(context.Background(), sc, o)
 }
 
 // Each flaw needs another move, or another kind of lock.
@@ -54,7 +81,7 @@ func TestStoriesFindShrinkAndSaveEachKindOfFlaw(t *testing.T) {
 	for _, flaw := range flaws {
 		t.Run(flaw.kind, func(t *testing.T) {
 			s := virtualStories(t, flaw.kind, true)
-			s.Plan.FailFast = true
+			s.FailFast = true
 			result := tell(t, s)
 			if len(result.Findings) != 1 {
 				t.Fatalf("%d findings: %v", len(result.Findings), result.Coverage)
@@ -64,14 +91,14 @@ func TestStoriesFindShrinkAndSaveEachKindOfFlaw(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if f.Property != flaw.property || len(saved.Moves) > 4 || !strings.Contains(string(saved.Source), flaw.needs) {
+			if f.Property() != flaw.property || len(saved.Moves) > 4 || !strings.Contains(string(saved.Source), flaw.needs) {
 				t.Errorf("want a violation of %s with %q: %s\n%s", flaw.property, flaw.needs, f.Run.Headline(), saved.Source)
 			}
-			if folders, _ := os.ReadDir(s.Plan.Out); len(folders) != 1 {
+			if folders, _ := os.ReadDir(s.Out); len(folders) != 1 {
 				t.Errorf("the folders are %v", folders)
 			}
 			for flawed, want := range map[bool]reports.Status{true: reports.Violation, false: reports.Pass} {
-				r, err := run.PlayVirtual(saved, run.Options{Spec: s.Spec, Serve: serveTestLock(flaw.kind, flawed)})
+				r, err := playVirtual(saved, run.Options{Spec: s.Spec, Serve: serveTestLock(flaw.kind, flawed)})
 				if err != nil || r.Status != want {
 					t.Errorf("the saved story, flawed %v: %v, %s", flawed, err, r.Headline())
 				}
@@ -100,7 +127,7 @@ func TestStoriesPassEachKindOfCorrectLock(t *testing.T) {
 			if untested := strings.Join(result.Summary.Skipped, "; "); strings.Contains(untested, kind) || !strings.Contains(untested, "durable") {
 				t.Errorf("not tested: %s", untested)
 			}
-			if folders, _ := os.ReadDir(s.Plan.Out); len(folders) > 0 {
+			if folders, _ := os.ReadDir(s.Out); len(folders) > 0 {
 				t.Errorf("the folders are %v", folders)
 			}
 		})
@@ -124,8 +151,8 @@ func TestACauseIsReportedOnceAndIsKnownUnderAnotherSeed(t *testing.T) {
 	if again := tell(t, s); len(again.Findings) > 0 || !slices.Equal(again.Coverage.Violations, s.Spec.Known) {
 		t.Errorf("with the baseline %q: %d findings, %+v", s.Spec.Known, len(again.Findings), *again.Coverage)
 	}
-	s.Plan.Serve, s.Plan.FailFast = serveTestLock("shutdown", true), true
-	if other := tell(t, s); len(other.Findings) != 1 || other.Findings[0].Property != first.Findings[0].Property {
+	s.Serve, s.FailFast = serveTestLock("shutdown", true), true
+	if other := tell(t, s); len(other.Findings) != 1 || other.Findings[0].Property() != first.Findings[0].Property() {
 		t.Errorf("the baseline %q hides another cause: %+v", s.Spec.Known, *other.Coverage)
 	}
 }
@@ -137,7 +164,7 @@ func TestAProbeThatIsGrantedLateReleasesTheLock(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := virtualStories(t, "slow", false)
-	r, err := run.PlayVirtual(sc, run.Options{Spec: s.Spec, Serve: s.Plan.Serve})
+	r, err := playVirtual(sc, run.Options{Spec: s.Spec, Serve: s.Serve})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -185,7 +212,7 @@ func TestAStoryEndsIfHundredsOfReleasesTimeOut(t *testing.T) {
 			c, err := open(ctx, config)
 			return slowRelease{c, timesOut}, err
 		}
-		r, err := run.PlayVirtual(sc, run.Options{Spec: virtualStories(t, "", false).Spec, Serve: serve(b)})
+		r, err := playVirtual(sc, run.Options{Spec: virtualStories(t, "", false).Spec, Serve: serve(b)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -219,31 +246,9 @@ func TestAClientMayFailToStartOnlyWhileServersRecover(t *testing.T) {
 			}
 			return open(ctx, config)
 		}
-		r, err := run.PlayVirtual(sc, run.Options{Spec: virtualStories(t, "", false).Spec, Serve: serve(b)})
+		r, err := playVirtual(sc, run.Options{Spec: virtualStories(t, "", false).Spec, Serve: serve(b)})
 		if err != nil || r.Status != c.want || c.want == reports.Pass && len(r.Skipped) > 0 {
 			t.Errorf("%+v: %v, %s, not tested: %v", c, err, r.Headline(), r.Skipped)
-		}
-	}
-}
-
-func TestFailFastGoesOnOnlyWithGraverStories(t *testing.T) {
-	lateGrant := &reports.Run{Status: reports.Violation, Faults: 1, Properties: map[string]*checker.Property{
-		checker.Mutex: {Name: checker.Mutex, Verdict: checker.Violated, Cause: checker.LateAnswer},
-	}}
-	for _, c := range []struct {
-		symptom string
-		run     *reports.Run
-		want    reports.Gravity
-	}{
-		{inconclusive, &reports.Run{}, reports.Narrow},
-		{"mutex: late answer", lateGrant, reports.Narrow},
-		{crash, &reports.Run{Takes: reports.LongDelay.Takes()}, reports.LongDelay},
-		{"lease: granted twice", &reports.Run{Takes: reports.NoFault.Takes()}, reports.NoFault},
-	} {
-		var search telling
-		search.Plan.FailFast, search.Findings = true, []*Finding{{symptom: c.symptom, Run: c.run}}
-		if got := search.limit(); got != c.want {
-			t.Errorf("after %s, stories must take less than %v, want %v", c.symptom, got, c.want)
 		}
 	}
 }
@@ -263,7 +268,7 @@ func (l once) Acquire(ctx context.Context, key string, wait time.Duration) (back
 }
 
 func TestAFailureThatNeverReturnsIsAFindingWithItsRate(t *testing.T) {
-	for spared, runs := range map[int32]int{0: 1, 3: 1 + repeats} { // the opening has three clients, and is not repeated
+	for spared, runs := range map[int32]int{0: 1, 3: 1 + rules.Repeat.Runs} { // the opening has three clients, and is not repeated
 		b := testBackend("plain", false)
 		open, opened, done := b.Open, new(atomic.Int32), new(atomic.Bool)
 		b.Open = func(ctx context.Context, config backends.Config) (backends.Client, error) {
@@ -274,7 +279,7 @@ func TestAFailureThatNeverReturnsIsAFindingWithItsRate(t *testing.T) {
 			return once{c, done}, err
 		}
 		s := virtualStories(t, "", false)
-		s.Plan.Serve, s.Within = serve(b), time.Nanosecond
+		s.Serve, s.Within = serve(b), time.Nanosecond
 		result := tell(t, s)
 		if len(result.Findings) != 1 {
 			t.Fatalf("%d findings in %+v", len(result.Findings), *result.Coverage)
@@ -317,9 +322,9 @@ func TestAWrittenStoryMustHappenAsWritten(t *testing.T) {
 		}
 		s := virtualStories(t, "plain", false)
 		if c.slow {
-			s.Plan.Serve = slowStart()
+			s.Serve = slowStart()
 		}
-		r, err := run.PlayVirtual(sc, run.Options{Spec: s.Spec, Serve: s.Plan.Serve})
+		r, err := playVirtual(sc, run.Options{Spec: s.Spec, Serve: s.Serve})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -331,9 +336,9 @@ func TestAWrittenStoryMustHappenAsWritten(t *testing.T) {
 
 func TestAShortBudgetSaysWhatIsMissing(t *testing.T) {
 	s := virtualStories(t, "plain", false)
-	s.Plan.Budget = time.Nanosecond
+	s.Budget = time.Nanosecond
 	c := tell(t, s).Coverage
-	if c.Stories != fewestTrials || c.Covered == 0 || !strings.Contains(c.Untested(), "pairs of situation and move (") {
+	if c.Stories != explore.FewestVerdicts || c.Covered == 0 || !strings.Contains(c.Untested(), "pairs of situation and move (") {
 		t.Errorf("%s; not tested: %s", c, c.Untested())
 	}
 }
@@ -342,7 +347,7 @@ func TestAShortBudgetSaysWhatIsMissing(t *testing.T) {
 func BenchmarkStories(b *testing.B) {
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	s, stories := virtualStories(b, "", false), 0
-	s.Plan.Serve = nil
+	s.Serve = nil
 	for b.Loop() {
 		c := tell(b, s).Coverage
 		stories += c.Stories

@@ -2,7 +2,11 @@ package summary
 
 import (
 	"math"
+	"slices"
 	"testing"
+
+	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/reports"
 )
 
 // The bounds for n come from tables of Clopper and Pearson, one-sided at 95 %. With no
@@ -29,6 +33,38 @@ func TestBoundsAreRoundedUp(t *testing.T) {
 	} {
 		if got := percent(p); got != want {
 			t.Errorf("%v is told as %s, want %s", p, got, want)
+		}
+	}
+}
+
+func TestTheRateIsOfRunsThatWereDecided(t *testing.T) {
+	with := func(s reports.Status) func(string) *reports.Run {
+		return func(string) *reports.Run { return &reports.Run{Status: s, Faults: 2, GrantsUnderFault: 3} }
+	}
+	pass, violation, inconclusive, failed := with(reports.Pass), with(reports.Violation), with(reports.Inconclusive), with(reports.Error)
+	some := func(n int, one func(string) *reports.Run) (runs []*reports.Run) {
+		for range n {
+			r := one("a")
+			r.Faults, r.GrantsUnderFault = 2, 3
+			runs = append(runs, r)
+		}
+		return runs
+	}
+	known := pass("a")
+	known.Known = []string{checker.Mutex}
+	for _, c := range []struct {
+		runs []*reports.Run
+		want string
+	}{
+		{some(1, pass), "no violation in 1 run with 2 faults and 3 grants under fault; with 95 % confidence the rate is below 95 %"},
+		{slices.Concat(some(59, pass), some(9, inconclusive), some(2, failed)), "no violation in 59 runs with 118 faults and 177 grants under fault; with 95 % confidence the rate is below 5.0 %"},
+		{slices.Concat(some(9, pass), some(1, violation)), "1 violation in 10 runs with 20 faults and 30 grants under fault; with 95 % confidence the rate is below 40 %"},
+		{some(2, violation), "2 violations in 2 runs with 4 faults and 6 grants under fault"},
+		{some(3, inconclusive), "3 runs, all inconclusive"},
+		{[]*reports.Run{known}, "no new violation in 1 run with 2 faults and 3 grants under fault; with 95 % confidence the rate is below 95 %"},
+	} {
+		if got := Rate(c.runs); got != c.want {
+			t.Errorf("got  %s\nwant %s", got, c.want)
 		}
 	}
 }
