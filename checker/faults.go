@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/record"
 )
 
 // Recovery is how long a client may need to work again after a fault on its links or on the
@@ -59,21 +60,10 @@ type clientEnd struct {
 	closed int64 // when it had answered and ended; 0 if the history does not say so
 }
 
-// openFault is a fault that is not over yet.
-type openFault struct {
-	fault
-	name     string
-	on       []string
-	clients  bool // all targets are clients
-	minority bool
-	effect   int64 // when it had taken effect
-}
-
 // faultReading is one pass over the events of the harness and the nemesis.
 type faultReading struct {
 	*claims
 	names map[string]int32 // of the processes
-	open  []openFault
 }
 
 // readOthers reads the events of the harness and the nemesis: which clients ended and
@@ -88,21 +78,21 @@ func (cs *claims) readOthers() {
 	for i, name := range h.Processes {
 		r.names[name] = int32(i)
 	}
+	faults := record.Faults{Loose: cs.capabilities == nil}
 	for i := range h.Other {
-		switch e := &h.Other[i]; e.Process {
-		case history.Harness:
+		e := &h.Other[i]
+		switch s := faults.Observe(*e); {
+		case e.Process == history.Harness:
 			r.readHarness(e)
-		case history.Nemesis:
-			r.readNemesis(e)
+		case s != nil && e.Type == history.OK && e.EndsClients():
+			// Assume that the client died as soon as the fault began. Ending its belief too early
+			// cannot cause a false alarm.
+			r.endClients(e.Targets(), clientEnd{time: min(s.Asked, e.Time)})
 		}
 	}
-	for _, f := range r.open {
-		r.endFault(f, never)
-		if f.fatal {
-			r.endClients(f.on, clientEnd{time: f.from}) // the record may end before the fault was confirmed
-		}
+	for _, s := range faults.Asked {
+		r.addFault(s)
 	}
-	slices.SortFunc(cs.faults, func(x, y fault) int { return cmp.Compare(x.from, y.from) })
 	for _, all := range cs.ends {
 		slices.SortStableFunc(all, func(x, y clientEnd) int { return cmp.Compare(x.time, y.time) })
 	}
@@ -140,14 +130,7 @@ func (r *faultReading) readHarness(e *history.Event) {
 			}
 		}
 	case history.Started:
-		on := e.Targets()
-		r.endClients(on, clientEnd{time: e.Time}) // an answer may have overtaken the news of the death
-		for i, f := range slices.Backward(r.open) {
-			if f.fatal && slices.ContainsFunc(f.on, func(name string) bool { return slices.Contains(on, name) }) {
-				r.endFault(f, e.Time)
-				r.open = slices.Delete(r.open, i, i+1)
-			}
-		}
+		r.endClients(e.Targets(), clientEnd{time: e.Time}) // an answer may have overtaken the news of the death
 	case history.Keep:
 		for _, p := range r.processes(e.Targets()) {
 			r.keepers[p] = true
@@ -155,70 +138,35 @@ func (r *faultReading) readHarness(e *history.Event) {
 	}
 }
 
-func (r *faultReading) readNemesis(e *history.Event) {
-	on := e.Targets()
-	if e.Type == history.Invoke {
-		other := func(name string) bool {
-			_, active := r.names[name]
-			_, declared := r.capabilities[name]
-			return !active && !(r.moves && declared)
-		}
-		clients := len(on) > 0 && !slices.ContainsFunc(on, other)
-		f := fault{from: e.Time, breaks: !clients || !e.SparesLinks(), freezes: e.FreezesClients(), fatal: e.EndsClients(), servers: !clients || e.DividesServers()}
-		r.open = append(r.open, openFault{f, e.F, on, clients, e.HitsMinority(), never})
-		return
+// addFault adds a fault for the longest time in which it may have had an effect.
+func (r *faultReading) addFault(s *record.Span) {
+	other := func(name string) bool {
+		_, active := r.names[name]
+		_, declared := r.capabilities[name]
+		return !active && !(r.moves && declared)
 	}
-	i := r.lastOpened(e.F, on)
-	switch {
-	case e.Type == history.OK:
-		from := e.Time
-		if i >= 0 {
-			from, r.open[i].effect = r.open[i].from, e.Time
-		}
-		if e.EndsClients() {
-			// Assume that the client died as soon as the fault began. Ending its belief too early
-			// cannot cause a false alarm.
-			r.endClients(on, clientEnd{time: from})
-		}
-	case i >= 0: // healed, or never in effect
-		r.endFault(r.open[i], e.Time)
-		r.open = slices.Delete(r.open, i, i+1)
-	}
-}
-
-// lastOpened returns the index of the last open fault with a name, or -1. It prefers one with the
-// same targets. In a history from elsewhere, the end of a fault may name others.
-func (r *faultReading) lastOpened(name string, on []string) int {
-	found := -1
-	for i, f := range slices.Backward(r.open) {
-		if f.name == name && slices.Equal(f.on, on) {
-			return i
-		}
-		if f.name == name && found < 0 && !r.moves {
-			found = i
+	e, clients := &s.Request, len(s.On) > 0 && !slices.ContainsFunc(s.On, other)
+	f := fault{from: s.Asked, to: s.Over, breaks: !clients || !e.SparesLinks(), freezes: e.FreezesClients(), fatal: e.EndsClients(), servers: !clients || e.DividesServers()}
+	if f.fatal {
+		if f.to = min(s.Over, s.Restarted); f.to == never {
+			r.endClients(s.On, clientEnd{time: f.from}) // the record may end before the fault was confirmed
 		}
 	}
-	return found
-}
-
-func (r *faultReading) endFault(o openFault, t int64) {
-	f := o.fault
-	f.to = t
 	phases := []fault{f}
-	if o.effect < t && (o.minority && !o.clients || f.jumps() && r.moves) {
+	if s.Effective < f.to && (!clients && e.HitsMinority() || f.jumps() && r.moves) {
 		// A correct lock works while such a fault lasts. Only its beginning and its end disturb.
 		phases = []fault{f, f}
-		phases[0].to, phases[1].from = o.effect, t
+		phases[0].to, phases[1].from = s.Effective, f.to
 	}
-	if !o.clients {
+	if !clients {
 		r.faults, r.outages, r.upsets = append(r.faults, f), append(r.outages, phases...), append(r.upsets, phases...)
 		return
 	}
-	for _, p := range r.processes(o.on) {
+	for _, p := range r.processes(s.On) {
 		r.clientFaults[p] = append(r.clientFaults[p], phases...)
 	}
 	if f.fatal {
-		phases[0].to = min(t, o.effect)
+		phases[0].to = min(f.to, s.Effective)
 	}
 	r.upsets = append(r.upsets, phases...)
 }
@@ -256,7 +204,8 @@ func (cs *claims) endHoldsWithClients(locks []lock) {
 	}
 }
 
-// disturbed reports whether a fault hit a client between two times.
+// disturbed reports whether a fault hit a client between two times. Faults on servers do not count,
+// because they do not keep a client from running or from reading its clock. See exposed for those.
 func (d *disturbances) disturbed(process int32, from, to int64) bool {
 	return slices.ContainsFunc(d.clientFaults[process], func(f fault) bool { return f.during(from, to) })
 }

@@ -190,9 +190,7 @@ func (cs *claims) doubleHolder(k *lock, j *judged, pair [2]int) (cause, culprit,
 	case a.inner && (a.lease == 0 || cs.keepers[a.process]) && !cs.exposed(a.process, a.asked, b.confirmed) && cs.releasedBetween(a, a.asked, b.confirmed):
 		return InnerRelease, Service, last + "; in between, " + A + " had released only a nested acquire"
 	case a.lease == 0:
-		if cause = cs.sessionCause(k, a, b); cause == HeldWhileCut {
-			culprit = A
-		}
+		cause, culprit = cs.sessionCause(k, a, b, TwoHolders)
 		return cause, culprit, last + "; the grant had no lease, so the service either granted the lock twice, or had ended " + A + "'s session"
 	case j.lease.contains(pair[1]):
 		return cs.brokenLeaseCause(a, b), Service, fmt.Sprintf("%s; %s's lease was valid until at least %s: the service broke its promise", last, A, formatMillis(leaseEnd))

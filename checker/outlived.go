@@ -25,15 +25,16 @@ func (cs *claims) outlivedCause(k *lock, a, b *hold) string {
 	return OutlivedLease
 }
 
-// sessionCause says why hold b was confirmed during hold a, which has no lease.
-func (cs *claims) sessionCause(k *lock, a, b *hold) string {
+// sessionCause says why hold b was confirmed during hold a, which has no lease, and who broke a
+// promise, if that is known. The cause is otherwise if no fault explains it.
+func (cs *claims) sessionCause(k *lock, a, b *hold, otherwise string) (cause, culprit string) {
 	switch {
 	case cs.heldOnWhileCut(k, a, b):
-		return HeldWhileCut
+		return HeldWhileCut, cs.processName(a.process)
 	case cs.mayHaveLostSession(a, b.confirmed):
-		return LostSession
+		return LostSession, ""
 	}
-	return TwoHolders
+	return otherwise, ""
 }
 
 // heldOnWhileCut reports whether the client of hold a promises to report its losses, and was cut off

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/checker/models"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/record"
 )
 
 // Capabilities of the client protocol that change how a history is judged.
@@ -35,17 +36,10 @@ type setting struct {
 // settingOf reads the setting of a history. A value that cannot be read counts as missing.
 func settingOf(h *history.History, o Options) setting {
 	var s setting
-	var header struct {
-		TTL       int64 `json:"ttl_ms"`
-		Moves     bool  `json:"moves"`
-		Outsiders bool  `json:"outsiders"`
-	}
-	permits := 0
+	header, permits := record.HeaderOf(h), 0
 	for i := range h.Other {
 		switch e := &h.Other[i]; {
 		case e.Process != history.Harness:
-		case e.F == history.Run:
-			_ = json.Unmarshal(e.Value, &header)
 		case e.F == history.Clients:
 			_ = json.Unmarshal(e.Value, &s.capabilities)
 		case e.F == history.Permits:

@@ -201,12 +201,8 @@ func (cs *claims) crowdedBeliefs(k *lock, j *judged, i int, others []int) *viola
 	v := cs.crowd(k, i, others, "still believed that they held it", "still believed that it held it")
 	switch {
 	case j.lease.contains(i):
-	case a.lease == 0 && cs.heldOnWhileCut(k, a, b):
-		v.cause, v.culprit = HeldWhileCut, cs.processName(a.process)
-	case a.lease == 0 && cs.mayHaveLostSession(a, b.confirmed):
-		v.cause, v.culprit = LostSession, ""
 	case a.lease == 0:
-		v.culprit = ""
+		v.cause, v.culprit = cs.sessionCause(k, a, b, v.cause)
 	case cs.standsUntil(a) > b.confirmed:
 		v.cause, v.culprit = LateAnswer, cs.processName(b.process)
 	default:

@@ -14,6 +14,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 )
 
@@ -649,10 +650,7 @@ func (d *diagram) causeOf(e history.Event) *operation {
 }
 
 func (d *diagram) addFault(e history.Event) {
-	fault := e.F
-	if fault == history.Heal {
-		fault = healed(e)
-	}
+	fault := record.FaultKind(e)
 	kind := d.o.sanitize(fault)
 	label := map[history.Type]string{history.OK: kind + " begins", history.Info: kind + " ends"}[e.Type]
 	if e.Type == history.OK && e.FreezesClients() {
@@ -693,15 +691,6 @@ func (d *diagram) addFault(e history.Event) {
 		return
 	}
 	d.rows[len(d.rows)-1].essential = len(d.witness) > 0
-}
-
-// healed returns the fault that a heal event ends.
-func healed(e history.Event) string {
-	var v struct {
-		Fault string `json:"fault"`
-	}
-	_ = json.Unmarshal(e.Value, &v) // a value without a fault ends none
-	return v.Fault
 }
 
 // expiry is the end of a lease, or of a client's own deadline, to be drawn.

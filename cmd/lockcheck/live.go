@@ -12,7 +12,6 @@ import (
 	"unicode"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/reports"
@@ -69,7 +68,7 @@ type activity struct {
 	begun   time.Time
 	phase   string
 	grants  int
-	effects verdict.Effects
+	effects record.Faults
 }
 
 // live shows the progress of a command until close is called. When ctx ends, it shows that
@@ -168,7 +167,7 @@ func (act *activity) Observe(e history.Event) {
 	case e.F == worklog.LaunchEvent:
 		act.phase = "running"
 	case e.F == history.Run: // an activity may have many runs
-		act.phase, act.grants, act.effects = "starting", 0, verdict.Effects{}
+		act.phase, act.grants, act.effects = "starting", 0, record.Faults{}
 	case e.F == history.Close && e.Until == 0: // not just one client that ended by itself
 		act.phase = "ending"
 	case e.F == record.EndEvent:

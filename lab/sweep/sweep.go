@@ -5,7 +5,6 @@ package sweep
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -15,6 +14,7 @@ import (
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/batch"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -155,33 +155,19 @@ func measure(h *history.History) Point {
 	var p Point
 	grants := checker.Holds(h, checker.Options{}).Periods
 	slices.SortFunc(grants, func(a, b checker.Period) int { return cmp.Compare(a.Confirmed, b.Confirmed) })
-	frozen := map[string]int64{} // when it was paused, by client
-	for _, e := range h.Other {
-		if e.Process != history.Nemesis {
-			continue
-		}
-		var value struct {
-			On []string `json:"on"`
-		}
-		_ = json.Unmarshal(e.Value, &value) // other values have no targets
-		if len(value.On) != 1 {
-			continue
-		}
-		target := value.On[0]
+	for _, f := range record.FaultsOf(h.Other).Effective() {
 		switch {
-		case e.F == "pause" && e.Type == history.OK:
-			frozen[target] = e.Time
-		case e.F == history.Heal && frozen[target] > 0:
+		case len(f.On) != 1:
+		case f.Kind == "pause" && f.Healing != history.Never:
 			p.Pauses++
 			if slices.ContainsFunc(grants, func(g checker.Period) bool {
-				return h.Processes[g.Process] != target && g.Confirmed > frozen[target] && g.Confirmed < e.Time
+				return h.Processes[g.Process] != f.On[0] && g.Confirmed > f.Effective && g.Confirmed < f.Healing
 			}) {
 				p.Violations++
 			}
-			delete(frozen, target)
-		case e.F == "kill" && e.Type == history.OK:
-			if i := slices.IndexFunc(grants, func(g checker.Period) bool { return g.Confirmed > e.Time }); i >= 0 {
-				p.Recoveries = append(p.Recoveries, time.Duration(grants[i].Confirmed-e.Time))
+		case f.Kind == "kill":
+			if i := slices.IndexFunc(grants, func(g checker.Period) bool { return g.Confirmed > f.Effective }); i >= 0 {
+				p.Recoveries = append(p.Recoveries, time.Duration(grants[i].Confirmed-f.Effective))
 			}
 		}
 	}

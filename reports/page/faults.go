@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/record"
 )
 
 // fault is a fault with its time in effect.
@@ -21,41 +22,23 @@ type fault struct {
 	Proof  string   `json:"proof,omitempty"`
 }
 
-// faultsOf pairs the events of the nemesis into faults.
-func faultsOf(h *history.History) []fault {
+// faultsOf returns the faults that took effect or failed.
+func faultsOf(h *history.History) (all []fault) {
 	last := h.End()
-	var all []fault
-	same := func(f *fault, e *history.Event, on []string) bool {
-		return f.Open && f.Kind == e.F && (len(on) == 0 || slices.Equal(f.On, on))
-	}
-	for i := range h.Other {
-		e := &h.Other[i]
-		if e.Process != history.Nemesis || e.F == history.Heal {
-			continue
+	for _, s := range record.FaultsOf(h.Other).Settled {
+		f := fault{Kind: s.Kind, On: s.On, From: s.Outcome.Time, To: s.Over}
+		if s.Over == history.Never {
+			f.To, f.Open = last, true
 		}
-		on := e.Targets()
-		switch e.Type {
-		case history.OK:
-			var v struct {
-				Proof any `json:"proof"`
-			}
-			_ = json.Unmarshal(e.Value, &v) // the proof is optional
-			f := fault{Kind: e.F, On: on, From: e.Time, To: last, Open: true}
-			if v.Proof != nil {
-				b, _ := json.Marshal(v.Proof) // it was just decoded from JSON
-				f.Proof = truncate(string(b))
-			}
-			all = append(all, f)
-		case history.Fail:
-			all = append(all, fault{Kind: e.F, On: on, From: e.Time, To: e.Time, Failed: truncate(e.Error)})
-		case history.Info:
-			for j := len(all) - 1; j >= 0; j-- {
-				if f := &all[j]; same(f, e, on) {
-					f.To, f.Open = e.Time, false
-					break
-				}
-			}
+		var v struct {
+			Proof any `json:"proof"`
 		}
+		if s.Outcome.Type == history.Fail {
+			f.Failed = truncate(s.Outcome.Error)
+		} else if json.Unmarshal(s.Outcome.Value, &v) == nil && v.Proof != nil {
+			f.Proof = truncate(string(record.Encode(v.Proof)))
+		}
+		all = append(all, f)
 	}
 	return all
 }

@@ -5,7 +5,6 @@ package plot
 
 import (
 	"bufio"
-	"encoding/json"
 	"encoding/xml"
 	"fmt"
 	"io"
@@ -15,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/record"
 )
 
 // Kind is a kind of plot.
@@ -61,7 +61,7 @@ func Draw(w io.Writer, kind Kind, h *history.History, o Options) (bool, error) {
 	if h.Timeless {
 		return false, nil
 	}
-	p := &pen{w: bufio.NewWriter(w), h: h, o: o, faults: faultsOf(h)}
+	p := &pen{w: bufio.NewWriter(w), h: h, o: o, faults: record.FaultsOf(h.Other).Effective()}
 	for i := range h.Ops {
 		p.end = max(p.end, h.Ops[i].Call)
 		if h.Ops[i].Ret < history.Never {
@@ -72,7 +72,7 @@ func Draw(w io.Writer, kind Kind, h *history.History, o Options) (bool, error) {
 		return false, nil
 	}
 	for i := range p.faults {
-		p.faults[i].to = min(p.faults[i].to, p.end)
+		p.faults[i].Over = min(p.faults[i].Over, p.end)
 	}
 	drawn := false
 	switch kind {
@@ -96,45 +96,11 @@ func Draw(w io.Writer, kind Kind, h *history.History, o Options) (bool, error) {
 	return true, p.w.Flush()
 }
 
-type fault struct {
-	kind     string
-	from, to int64
-}
-
-// faultsOf returns when faults were in effect.
-func faultsOf(h *history.History) []fault {
-	type id struct{ kind, on string }
-	open := map[id][]int{}
-	var all []fault
-	for i := range h.Other {
-		e := &h.Other[i]
-		if e.Process != history.Nemesis || e.F == history.Heal {
-			continue
-		}
-		var v struct {
-			On json.RawMessage `json:"on"`
-		}
-		_ = json.Unmarshal(e.Value, &v) // a fault may have no target
-		k := id{e.F, string(v.On)}
-		switch e.Type {
-		case history.OK:
-			open[k] = append(open[k], len(all))
-			all = append(all, fault{e.F, e.Time, history.Never})
-		case history.Info:
-			if n := len(open[k]); n > 0 {
-				all[open[k][n-1]].to = e.Time
-				open[k] = open[k][:n-1]
-			}
-		}
-	}
-	return all
-}
-
 type pen struct {
 	w      *bufio.Writer
 	h      *history.History
 	o      Options
-	faults []fault
+	faults []*record.Span
 	end    int64
 }
 
@@ -223,17 +189,17 @@ func (p *pen) bands(xs scale) {
 	palette := []string{"#8250df", "#bf8700", "#1a7f37", "#cf222e", "#0969da", "#bf3989"}
 	labelled := -1.0
 	for _, f := range p.faults {
-		c, found := colors[f.kind]
+		c, found := colors[f.Kind]
 		if !found {
 			c = palette[len(colors)%len(palette)]
-			colors[f.kind] = c
+			colors[f.Kind] = c
 		}
-		x1, x2 := x(xs.position(float64(f.from)/1e6)), x(xs.position(float64(f.to)/1e6))
+		x1, x2 := x(xs.position(float64(f.Effective)/1e6)), x(xs.position(float64(f.Over)/1e6))
 		p.printf(`<rect x="%.1f" y="%d" width="%.1f" height="%d" fill="%s" fill-opacity="0.16"><title>%s</title></rect>`+"\n",
-			x1, top, max(x2-x1, 1), innerH, c, escape(f.kind))
+			x1, top, max(x2-x1, 1), innerH, c, escape(f.Kind))
 		if x1 > labelled {
-			p.printf(`<text x="%.1f" y="%d" fill="%s" font-size="11">%s</text>`+"\n", x1+3, top+11, c, escape(f.kind))
-			labelled = x1 + 8 + 7*float64(len(f.kind))
+			p.printf(`<text x="%.1f" y="%d" fill="%s" font-size="11">%s</text>`+"\n", x1+3, top+11, c, escape(f.Kind))
+			labelled = x1 + 8 + 7*float64(len(f.Kind))
 		}
 	}
 }
@@ -453,12 +419,12 @@ func (p *pen) recovery() bool {
 	var all []heal
 	most := 0.0
 	for _, f := range p.faults {
-		if f.to >= p.end {
+		if f.Over >= p.end {
 			continue
 		}
-		h := heal{f.kind, -1}
-		if i, _ := slices.BinarySearch(grants, f.to); i < len(grants) {
-			h.ms = float64(grants[i]-f.to) / 1e6
+		h := heal{f.Kind, -1}
+		if i, _ := slices.BinarySearch(grants, f.Over); i < len(grants) {
+			h.ms = float64(grants[i]-f.Over) / 1e6
 			most = max(most, h.ms)
 		}
 		all = append(all, h)

@@ -34,8 +34,8 @@ func (f *facts) deaths() (crashes, exits []string) {
 		lost := slices.ContainsFunc(f.ended[i:], func(other history.Event) bool {
 			return sameProcess(other) && f.mayHaveLostLock(other.Targets()[0], other.Time)
 		})
-		killed := func(x fault) bool {
-			return x.mayKill && x.from < e.Time && x.from > f.startOf(name, e.Time) && slices.Contains(x.on, name)
+		killed := func(x Fault) bool {
+			return x.mayKill && x.From < e.Time && x.From > f.startOf(name, e.Time) && slices.Contains(x.On, name)
 		}
 		switch declared := f.can(name, client.CanExit); {
 		case slices.ContainsFunc(f.faults, killed), f.failedToStart(name, e.Time):
@@ -77,7 +77,7 @@ func (f *facts) startOf(name string, t int64) int64 {
 func (f *facts) mayHaveLostLock(name string, t int64) bool {
 	seen, start := map[int32]bool{}, f.startOf(name, t)
 	harmful := *f // a message that is overtaken costs no lock, unless that takes long
-	harmful.faults = slices.DeleteFunc(slices.Clone(f.faults), func(x fault) bool { return x.kind == record.Overtaking })
+	harmful.faults = slices.DeleteFunc(slices.Clone(f.faults), func(x Fault) bool { return x.Kind == record.Overtaking })
 	for _, s := range slices.Backward(f.sections) {
 		if s.client != name || s.grant.Call < start || s.grant.Call > t || seen[s.grant.Key] {
 			continue
@@ -87,7 +87,7 @@ func (f *facts) mayHaveLostLock(name string, t int64) bool {
 		if n := len(s.ops); n > 0 && s.ops[n-1].Kind == history.KindRelease {
 			end = min(t, s.ops[n-1].Ret)
 		}
-		if harmful.disturbed(name, s.grant.Call, end) || end-s.confirmation(end).Call >= f.lease/2 {
+		if harmful.exposed(name, s.grant.Call, end) || end-s.confirmation(end).Call >= f.lease/2 {
 			return true
 		}
 	}

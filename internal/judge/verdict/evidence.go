@@ -21,7 +21,7 @@ func (f *facts) missingEvidence() (doubts []string) {
 		doubts = append(doubts, "no fault took effect: "+missed)
 	case missed != "" && !f.Random:
 		doubts = append(doubts, "the scenario did not happen as written: "+missed)
-	case f.Workload && f.Scheduled > 0 && !slices.ContainsFunc(f.sections, func(s *section) bool { return s.grant.Ret > f.firstEffect }):
+	case f.Workload && f.Scheduled > 0 && !slices.ContainsFunc(f.sections, func(s *section) bool { return len(f.effects) == 0 || s.grant.Ret > f.effects[0].Effective }):
 		doubts = append(doubts, "no lock was granted after the first fault")
 	}
 	for _, o := range operations {
@@ -68,11 +68,11 @@ func (f *facts) neverSucceeded(kind history.Kind) *history.Op {
 	}
 	for _, s := range f.sections {
 		for _, op := range s.ops {
-			if op.Kind != kind || f.disturbed(s.client, s.grant.Call, min(op.Ret, op.Call+f.lease)) {
+			if op.Kind != kind || f.exposed(s.client, s.grant.Call, min(op.Ret, op.Call+f.lease)) {
 				continue
 			}
 			// Moves ask on purpose when the lease is over, or before a client has recovered from a fault.
-			if f.Moves && (op.Call-s.confirmation(op.Call).Call >= f.lease/2 || f.disturbed(s.client, 0, op.Call)) {
+			if f.Moves && (op.Call-s.confirmation(op.Call).Call >= f.lease/2 || f.exposed(s.client, 0, op.Call)) {
 				continue
 			}
 			if op.Outcome == history.Unknown && op.RetIndex >= 0 || op.Ret-s.confirmation(op.Call).Call < f.lease/2 {

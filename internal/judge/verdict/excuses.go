@@ -33,7 +33,7 @@ func (f *facts) overlookedLoss() bool {
 		noticed := slices.ContainsFunc(f.h.Notices, func(n history.Notice) bool {
 			return n.Time > a.grant.Call && (n.Process == a.grant.Process || n.Process == b.grant.Process) // b may be the one that lost it
 		})
-		if !noticed && !f.disturbed(a.client, calm, a.end) {
+		if !noticed && !f.exposed(a.client, calm, a.end) {
 			return true
 		}
 	}

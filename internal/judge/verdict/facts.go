@@ -26,8 +26,8 @@ type facts struct {
 	clients     map[string][]string
 	permits     int              // of a semaphore, 0 for other locks
 	traffic     map[string]int64 // nil if the run could not see it
-	faults      []fault          // ordered by from
-	firstEffect int64            // when the first fault had taken effect
+	faults      []Fault          // ordered by From
+	effects     []*record.Span   // the faults that took effect, in that order
 	ended       []history.Event  // of the clients that ended before they were closed
 	closings    []history.Event  // of all ends of clients, and of their new starts
 	sections    []*section       // ordered by the time of their grants
@@ -39,14 +39,6 @@ type facts struct {
 	excuses map[string][]record.Excuse // by property
 
 	failures, doubts, missed, remarks, skipped []string
-}
-
-// fault is the time from the beginning of an injection until the fault was over.
-type fault struct {
-	kind     string
-	on       []string
-	from, to int64
-	mayKill  bool // it may end the clients among its targets
 }
 
 // section is what a client did with a lock, from the grant until its release.
@@ -65,14 +57,13 @@ func read(h *history.History) *facts {
 	f.statesLease = slices.ContainsFunc(h.Terms, func(t history.Term) bool { return t.TTL > 0 })
 	complete := !slices.ContainsFunc(h.Other, record.IsHeader)
 	for _, e := range h.Other {
-		switch e.Process {
-		case history.Harness:
+		if e.Process == history.Harness {
 			complete = complete || e.F == record.EndEvent
 			f.readNote(e)
-		case history.Nemesis:
-			f.readFault(e)
 		}
 	}
+	faults := record.FaultsOf(h.Other)
+	f.faults, f.effects = injections(faults), faults.Effective()
 	if !complete {
 		f.interrupted = true
 		f.doubts = append(f.doubts, "the history ends before the run did: lockcheck was killed, or could not write")
@@ -110,12 +101,6 @@ func (f *facts) readNote(e history.Event) {
 		}
 	case record.StartedEvent:
 		f.closings = append(f.closings, e)
-		on := e.Targets()
-		for i, x := range f.faults {
-			if x.mayKill && slices.ContainsFunc(x.on, func(name string) bool { return slices.Contains(on, name) }) {
-				f.faults[i].to = min(x.to, e.Time)
-			}
-		}
 	case record.PermitsEvent:
 		_ = json.Unmarshal(e.Value, &f.permits)
 	case record.RemarkEvent:
@@ -136,27 +121,6 @@ func (f *facts) readNote(e history.Event) {
 	case record.InterruptEvent:
 		f.interrupted = true
 		f.doubts = append(f.doubts, "the run was interrupted")
-	}
-}
-
-func (f *facts) readFault(e history.Event) {
-	on := e.Targets()
-	switch {
-	case e.Type == history.Invoke:
-		var v struct {
-			MayEnd bool `json:"may_end"`
-		}
-		_ = json.Unmarshal(e.Value, &v) // histories from elsewhere have other values
-		f.faults = append(f.faults, fault{e.F, on, e.Time, history.Never, v.MayEnd || e.EndsClients()})
-	case e.Type == history.OK:
-		f.firstEffect = cmp.Or(f.firstEffect, e.Time)
-	case e.F != history.Heal:
-		for i, x := range slices.Backward(f.faults) {
-			if x.to == history.Never && x.kind == e.F && slices.Equal(x.on, on) {
-				f.faults[i].to = e.Time
-				return
-			}
-		}
 	}
 }
 
@@ -270,14 +234,15 @@ func (f *facts) full(op *history.Op) bool {
 	return false
 }
 
-// disturbed reports whether a fault may have affected a client between two times. Only faults
-// that hit nothing but other clients leave it alone.
-func (f *facts) disturbed(client string, from, to int64) bool {
+// exposed reports whether a fault may have affected a client between two times. Only faults that
+// hit nothing but other clients leave it alone. Faults on servers count, as they do in the checker's
+// function of this name, because they too can delay or fail the client's requests.
+func (f *facts) exposed(client string, from, to int64) bool {
 	affects := func(target string) bool {
 		_, isClient := f.clients[target]
 		return target == client || !isClient
 	}
-	return slices.ContainsFunc(f.faults, func(x fault) bool {
-		return x.from <= to && x.to >= from && slices.ContainsFunc(x.on, affects)
+	return slices.ContainsFunc(f.faults, func(x Fault) bool {
+		return x.From <= to && x.To >= from && slices.ContainsFunc(x.On, affects)
 	})
 }

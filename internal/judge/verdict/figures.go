@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
@@ -81,15 +80,13 @@ func regrantedAfter(h *history.History) (float64, int, error) {
 }
 
 func freedAfter(h *history.History) (float64, int, error) {
-	fault := slices.IndexFunc(h.Other, func(e history.Event) bool {
-		return e.Process == history.Nemesis && e.Type == history.OK
-	})
-	if fault < 0 {
+	faults := record.FaultsOf(h.Other).Effective()
+	if len(faults) == 0 {
 		return 0, 0, errors.New("no fault was in effect")
 	}
 	for _, g := range h.Grants() {
-		if g.Ret > h.Other[fault].Time {
-			return milliseconds(g.Ret - h.Other[fault].Time), 0, nil
+		if g.Ret > faults[0].Effective {
+			return milliseconds(g.Ret - faults[0].Effective), 0, nil
 		}
 	}
 	return 0, 0, errors.New("no lock was granted after the fault")

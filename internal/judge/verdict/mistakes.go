@@ -73,7 +73,7 @@ func (f *facts) refusedByServer() []mistake {
 		return nil
 	}
 	for _, op := range f.h.Ops {
-		if matches[op.Error] && op.Kind == history.KindAcquire && (len(f.faults) == 0 || op.Call < f.faults[0].from) {
+		if matches[op.Error] && op.Kind == history.KindAcquire && (len(f.faults) == 0 || op.Call < f.faults[0].From) {
 			return []mistake{{why: "the servers are not set up for this lock: " + f.h.Errors[op.Error], explains: []string{checker.Liveness}}}
 		}
 	}

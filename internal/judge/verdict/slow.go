@@ -94,7 +94,7 @@ func (f *facts) slownessExplains(p *checker.Property, delay int64) bool {
 // grantedSlowly reports whether the acquire of a hold took half a lease, although no fault disturbed it.
 func (f *facts) grantedSlowly(h checker.Hold) bool {
 	return slices.ContainsFunc(f.h.Ops, func(op history.Op) bool {
-		return int64(op.Index) == h.Acquire && took(&op) >= f.lease/2 && !f.disturbed(h.Process, op.Call, op.Ret)
+		return int64(op.Index) == h.Acquire && took(&op) >= f.lease/2 && !f.exposed(h.Process, op.Call, op.Ret)
 	})
 }
 
@@ -121,7 +121,7 @@ func (f *facts) lateness(s *section, t, delay int64) cause {
 		blameFaultsUntil = min(t, began+f.lease/2)
 	}
 	switch {
-	case f.disturbed(s.client, began, blameFaultsUntil):
+	case f.exposed(s.client, began, blameFaultsUntil):
 		return byFault
 	case t-began < f.lease/2:
 		return unexplained
@@ -138,7 +138,7 @@ func (f *facts) longestDelay() int64 {
 	delay := f.stall
 	for _, s := range f.sections {
 		for _, op := range s.ops {
-			if op.Outcome != history.Unknown && took(op) > delay && !f.disturbed(s.client, op.Call, op.Ret) {
+			if op.Outcome != history.Unknown && took(op) > delay && !f.exposed(s.client, op.Call, op.Ret) {
 				delay = took(op)
 			}
 		}
@@ -152,7 +152,7 @@ func (f *facts) refusalDelay() int64 {
 	fastest, slowest := int64(history.Never), int64(0)
 	for _, op := range f.h.Ops {
 		refused := op.Kind == history.KindAcquire && op.Outcome == history.Failed && f.h.Terms[op.Term].Until == 0
-		if refused && !f.disturbed(f.h.Processes[op.Process], op.Call, op.Ret) {
+		if refused && !f.exposed(f.h.Processes[op.Process], op.Call, op.Ret) {
 			fastest, slowest = min(fastest, took(&op)), max(slowest, took(&op))
 		}
 	}

@@ -43,7 +43,7 @@ func JudgeLog(r *reports.Run, h *history.History, o checker.Options, reading *Re
 	}
 	r.SetReport(rep)
 	r.History, r.Timeless = h, h.Timeless
-	r.Faults, r.GrantsUnderFault = countFaults(h)
+	r.Faults, r.GrantsUnderFault = len(f.effects), f.grantsUnderFault()
 	r.Figures = append(Measure(h, f.Figures), f.takeover()...)
 	r.Excused, r.Skipped = nil, f.skipped
 	if len(r.Gate) == 0 {

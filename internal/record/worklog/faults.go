@@ -5,11 +5,12 @@ import (
 	"slices"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/record"
 )
 
 // Kinds of the faults that hit copies, as the history names them.
 const (
-	Overtaking = "overtaking"
+	Overtaking = record.Overtaking
 	Cut        = "partition"
 	Reset      = "reset"
 	Freeze     = "pause"
@@ -74,16 +75,17 @@ type Fault struct {
 // Lasts reports whether a kind of fault stays in effect until it is healed.
 func Lasts(kind string) bool { return kind == Overtaking || kind == Cut || kind == Freeze }
 
-func (l *Log) readFault(e history.Event) {
-	switch on := e.Targets(); {
-	case len(on) == 0:
-	case e.Type == history.Invoke:
-		l.Fault = &Fault{Kind: e.F, On: on[0], From: e.Time, To: history.Never}
-	case e.Type == history.Fail:
-		l.Fault = nil
-	case e.F == history.Heal && l.Fault != nil:
-		l.Fault.To = e.Time
+// faultOf returns the last fault among the events, or nil if there is none or its injection failed.
+func faultOf(events []history.Event) *Fault {
+	all := record.FaultsOf(events).Asked
+	if len(all) == 0 {
+		return nil
 	}
+	s := all[len(all)-1]
+	if len(s.On) == 0 || s.Outcome.Type == history.Fail {
+		return nil
+	}
+	return &Fault{Kind: s.Kind, On: s.On[0], From: s.Asked, To: s.Healing}
 }
 
 // Situation describes the story's fault as Tell does, or returns "" if there is none.

@@ -113,14 +113,11 @@ func Read(events []history.Event) *Log {
 		return nil
 	}
 	for _, e := range events[first:] {
-		l.End = e.Time
-		switch e.Process {
-		case history.Harness:
+		if l.End = e.Time; e.Process == history.Harness {
 			l.readNote(e)
-		case history.Nemesis:
-			l.readFault(e)
 		}
 	}
+	l.Fault = faultOf(events[first:])
 	slices.SortFunc(l.Stretches, func(a, b Stretch) int { return cmp.Compare(a.First, b.First) })
 	return l
 }

@@ -37,34 +37,14 @@ func TestGrantsUnderFaultAreThoseConfirmedWhileAFaultIsInEffect(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if faults, granted := countFaults(h); faults != 3 || granted != 2 {
-		t.Errorf("%d faults and %d grants under them, want 3 and 2: B's and D's", faults, granted)
+	if f := read(h); len(f.effects) != 3 || f.grantsUnderFault() != 2 {
+		t.Errorf("%d faults and %d grants under them, want 3 and 2: B's and D's", len(f.effects), f.grantsUnderFault())
 	}
 	h, err = history.Decode(strings.NewReader(underFaults[:strings.Index(underFaults, `{"index":2`)]), history.ReadOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if faults, granted := countFaults(h); faults != 0 || granted != 0 {
-		t.Errorf("without faults there are %d, and %d grants under them", faults, granted)
-	}
-}
-
-func TestEffectsAreToldWhileTheyLast(t *testing.T) {
-	h, err := history.Decode(strings.NewReader(underFaults), history.ReadOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := map[int64]string{
-		2: "pause on A", 3: "pause on A; partition on A,B", 6: "partition on A,B", 9: "", 12: "", 13: "", 15: "kill on B",
-	}
-	var x Effects
-	for _, e := range h.Other {
-		x.Observe(e)
-		if got := strings.Join(x.Now(), "; "); got != want[e.Index] {
-			t.Errorf("after event %d: %q, want %q", e.Index, got, want[e.Index])
-		}
-	}
-	if x.total != 3 {
-		t.Errorf("%d took effect, want 3", x.total)
+	if f := read(h); len(f.effects) != 0 || f.grantsUnderFault() != 0 {
+		t.Errorf("without faults there are %d, and %d grants under them", len(f.effects), f.grantsUnderFault())
 	}
 }
