@@ -49,3 +49,14 @@ func TestOverlapsOfAProgram(t *testing.T) {
 		}
 	}
 }
+
+func TestLinesThatAlternateProveNothingIfTheLockIsTakenInTurns(t *testing.T) {
+	taken := worklog.Request{Copy: "A", Time: 2, Name: "SETNX k", Answer: "1"}
+	l := &worklog.Log{Program: worklog.Program{Evidence: worklog.ByLog}, Stretches: []worklog.Stretch{{Copy: "A", To: 9}, {Copy: "B", To: 9}}}
+	for _, want := range []Verdict{Violated, Unknown} {
+		l.Requests = append(l.Requests, taken)
+		if p := checkProgram(l, Options{}).Property(Mutex); p.Verdict != want {
+			t.Errorf("after %d grants: %s (%s), want %s", len(l.Requests), p.Verdict, p.Why, want)
+		}
+	}
+}
