@@ -61,8 +61,9 @@ test: ## run the tests of the main module; first installs missing servers, if th
 	TMPDIR=$$(scripts/test-tmpdir) LOCKCHECK_TEST_TEMPLATES=$$PWD/bin/templates $(GOTEST) $(TESTFLAGS) $(SLOWEST) ./...
 
 QUICK := ./checker/... ./history ./scenarios ./reports ./reports/plot ./backends ./backends/memory ./nemesis/network/proxy \
-	./internal/client/agent ./internal/client ./internal/sys/guard ./internal/virtual/memnet ./internal/sys/registry ./internal/sys/secret ./internal/judge/verdict ./internal/virtual/... \
-	./internal ./internal/servers/address ./internal/config/endpoints ./internal/servers/custom ./internal/sys/shell ./internal/kinds/programs/copies ./internal/kinds/stories/moves ./internal/config/program ./internal/config/project ./internal/config/starter ./internal/search ./internal/stage ./internal/kinds/scenario/player ./internal/present/summary ./internal/judge/cause/... ./internal/stage/tracker ./internal/wire/...
+	./internal ./internal/explore ./internal/kinds/... ./internal/judge/... ./internal/record/... ./internal/config/... ./internal/logs/... ./internal/present/summary \
+	./internal/client ./internal/client/agent ./internal/servers/address ./internal/servers/custom ./internal/stage/... ./internal/virtual/... ./internal/wire/... \
+	./internal/sys/guard ./internal/sys/registry ./internal/sys/secret ./internal/sys/shell
 quick: ## run the tests of packages that need no server
 	$(GO) test $(TESTFLAGS) -short $(QUICK)
 
@@ -81,10 +82,10 @@ gate: build clients/node/node_modules ## check that the suite ci fails each brok
 	$(GOTEST) -vet=off -timeout 0 -parallel 2 -count=1 -tags gate ./lab/gate $(GATEFLAGS)
 	$(GOTEST) $(TESTFLAGS) -count=1 -tags gate -run TestStories ./lab/reported
 
-RACE := ./history ./checker ./internal/judge/verdict ./internal/client ./internal/sys/guard ./nemesis/... ./backends/resource ./backends/memory
+RACE := ./history ./checker ./internal/explore ./internal/judge/verdict ./internal/client ./internal/sys/guard ./nemesis/... ./backends/resource ./backends/memory
 race: ## run the tests of code whose goroutines share memory, with the race detector; needs a C compiler
 	$(GO) test -race -short -timeout 15m $(RACE)
-	$(GOTEST) -race -vet=off -tags gate -run 'TestADataRace|TestALockOn' ./locktest # whole runs and stories, through search, run and servers
+	$(GOTEST) -race -vet=off -tags gate -run 'TestADataRace|TestALockOn' ./locktest # whole runs and stories, through explore, run and servers
 
 docker-test: ## run all tests with containers; starts a container engine if none is running, and stops it afterwards
 	@ours=; docker version >/dev/null 2>&1 || ours=1; \
@@ -133,7 +134,7 @@ bench: build ## measure checkers, readers, simulations, proxies and the gate: se
 	$(GO) test ./checker -run '^$$' -bench 'Check|Porcupine' -benchtime 1x -timeout 0 $(if $(LARGE),-args -large)
 	$(GO) test ./history -run '^$$' -bench Decode
 	$(GO) test ./internal/logs -run '^$$' -bench . -benchtime 3x
-	$(GO) test ./internal/search -run '^$$' -bench 'Simulate|Stories' -benchtime 5s
+	$(GO) test ./internal/kinds/faults ./internal/kinds/stories -run '^$$' -bench 'Simulate|Stories' -benchtime 5s
 	$(GO) test ./internal/wire -run '^$$' -bench RoundTrip
 	scripts/bench-gate $(BIN)
 
