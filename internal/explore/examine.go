@@ -36,6 +36,7 @@ func (s *search) examine(ctx context.Context, t *Trial) {
 		}
 	}
 	f, again := s.reduce(ctx, t, i < 0)
+	t.Again = again
 	switch stands := again.Hits >= t.Needs; {
 	case f != nil:
 		if i >= 0 {

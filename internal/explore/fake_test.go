@@ -27,7 +27,8 @@ import (
 type fake struct {
 	Test
 	Kind
-	plays func(*Trial) byte // replaces the letters, unless it is nil
+	plays    func(*Trial) byte // replaces the letters, unless it is nil
+	stubborn bool              // a run that is cut off keeps its letter
 
 	mu       sync.Mutex
 	runs     map[string]int // by case
@@ -68,7 +69,9 @@ func (f *fake) play(ctx context.Context, t *Trial) (*run.Played, error) {
 	select {
 	case <-time.After(time.Duration(took) * time.Second):
 	case <-ctx.Done():
-		letter = 'i'
+		if !f.stubborn {
+			letter = 'i'
+		}
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()

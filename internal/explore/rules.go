@@ -63,6 +63,9 @@ const (
 	NotConfirmed                   // the failure did not return
 )
 
+// mayCount reports whether a trial that is retried for this doubt counts if the retry gives no better one.
+func (d Doubt) mayCount() bool { return d == Slow || d == Disturbed }
+
 // Retry is a further chance for a case. Its changes stay for later ones.
 type Retry struct {
 	For   Doubt

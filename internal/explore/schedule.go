@@ -218,7 +218,7 @@ func (s *schedule) await(ctx context.Context) *Trial {
 		case !slices.ContainsFunc(s.open, func(t *Trial) bool { return t.state == playing }):
 			s.open[0].state = ended // it cannot begin any more
 		default:
-			if t := <-s.ended; s.end(ctx, t) && !slices.Contains([]Doubt{Slow, Disturbed}, t.why) {
+			if t := <-s.ended; s.end(ctx, t) && !t.why.mayCount() {
 				return t
 			}
 		}
@@ -240,7 +240,8 @@ func (s *schedule) end(ctx context.Context, t *Trial) bool {
 		t.err = nil // it only says that the case was ended
 	}
 	switch proved := t.Run != nil && t.Run.Status.Conclusive(); {
-	case ctx.Err() == nil && s.retry(t, t.Doubts):
+	case ctx.Err() == nil && s.retry(t, t.Doubts),
+		OutOfTime(ctx) && s.retry(t, t.Doubts&Slow): // it cannot begin, which leaves the violation unexamined
 		t.progress.Leave(word + ": it is repeated")
 	case s.replay:
 		t.progress.Leave(word)
@@ -268,13 +269,13 @@ func (s *schedule) retry(t *Trial, doubts Doubt) bool {
 		}
 		again.state, again.last, again.used = waiting, r.Last, append(slices.Clone(t.used), i)
 		t.retried, t.why, t.replaces = true, r.For&doubts, nil
-		if t.why == Slow || t.why == Disturbed {
+		if t.why.mayCount() {
 			again.replaces = append(again.replaces, t)
 		}
-		if at := slices.Index(s.open, t); at >= 0 {
+		if at := slices.Index(s.open, t); at >= 0 && !r.Last {
 			s.open[at] = again
-		} else {
-			s.open = append(s.open, again)
+		} else { // no other trial has to wait for it
+			s.open = append(slices.DeleteFunc(s.open, func(other *Trial) bool { return other == t }), again)
 		}
 		return true
 	}
@@ -300,12 +301,12 @@ func (s *schedule) decide(ctx context.Context, t *Trial) *Trial {
 	switch {
 	case unplayed || t.Run == nil, !s.EachRun && (t.cutOff || s.stopped || !s.matters(t)):
 		t.Fate, s.dropped = Dropped, true
-	case s.EachRun && !t.OK:
-		t.Fate = Failed
-	case s.EachRun && t.Run.Status.Conclusive():
-		t.Fate = Passed
-	case s.EachRun, t.retried && t.Symptom != "":
+	case t.retried && t.Symptom != "", s.EachRun && t.OK && !t.Run.Status.Conclusive():
 		t.Fate = Unproved
+	case s.EachRun && t.OK:
+		t.Fate = Passed
+	case s.EachRun:
+		t.Fate = Failed
 	default:
 		t.Fate = fateOf(t)
 	}

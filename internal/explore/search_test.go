@@ -202,12 +202,13 @@ func TestTheBudgetIsKept(t *testing.T) {
 		status reports.Status
 		doubt  string
 	}{
-		"short cases":            {endless("p3"), reports.Pass, ""},
-		"a case without an end":  {endless("p999"), reports.Inconclusive, "before any run had a verdict"},
-		"slow shrinking":         {slowShrinking, reports.Violation, ""},
-		"no time to confirm":     {endless("v19"), reports.Violation, ""},
-		"no time to clear it up": {&fake{Kind: Kind{Rules: examining, Next: Each(fakeCases("p s18")...)}}, reports.Inconclusive, "no time to find out"},
-		"no time for a retry":    {&fake{Kind: Kind{Rules: Rules{EachRun: true, Retries: Patiently}, Next: Each(fakeCases("p s18")...)}}, reports.Inconclusive, "no time to find out"},
+		"short cases":             {endless("p3"), reports.Pass, ""},
+		"a case without an end":   {endless("p999"), reports.Inconclusive, "before any run had a verdict"},
+		"slow shrinking":          {slowShrinking, reports.Violation, ""},
+		"no time to confirm":      {endless("v19"), reports.Violation, ""},
+		"no time to clear it up":  {&fake{Kind: Kind{Rules: examining, Next: Each(fakeCases("p s18")...)}}, reports.Inconclusive, "no time to find out"},
+		"a doubt at the very end": {&fake{Kind: Kind{Rules: Rules{EachRun: true, Retries: Patiently}, Next: Each(fakeCases("p s99")...)}, stubborn: true}, reports.Inconclusive, "no time to find out"},
+		"no time for a retry":     {&fake{Kind: Kind{Rules: Rules{EachRun: true, Retries: Patiently}, Next: Each(fakeCases("p s18")...)}}, reports.Inconclusive, "no time to find out"},
 	} {
 		c.Budget, c.Time, c.Least = budget, budget, FewestVerdicts
 		result, _, err := c.search(t)

@@ -49,7 +49,8 @@ type Trial struct {
 	Assessment
 
 	Fate    Fate
-	Finding *Finding // the one that this trial has led to, or nil
+	Again   reports.Rate // of its failure in the repeats of the whole case, if it was examined
+	Finding *Finding     // the one that this trial has led to, or nil
 
 	played   *run.Played
 	err      error

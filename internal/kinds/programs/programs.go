@@ -185,9 +185,9 @@ func (s *search) learn(t *explore.Trial) {
 	if f := t.Finding; f != nil && t.Fresh { // a control
 		s.twoAtOnce = f.Property() == checker.Mutex && f.Run.Primary().Cause != checker.OutlivedLease
 	}
-	if t.Fate == explore.Unconfirmed && t.Run.Verdict(checker.State) == checker.Violated && t.Keep() == nil {
+	if t.Fate == explore.Unconfirmed && t.Again.Runs > 0 && t.Run.Verdict(checker.State) == checker.Violated && t.Keep() == nil {
 		s.doubt = fmt.Sprintf("the invariant failed while other stories were in progress, but not in %d repeats alone (see %s): "+
-			"either the defect is rare, or the stories share a file or a port. Run again with --parallel 1", confirm.Runs, t.Run.Dir)
+			"either the defect is rare, or the stories share a file or a port. Run again with --parallel 1", t.Again.Runs, t.Run.Dir)
 	}
 	if t.Fate == explore.Failed && !t.Run.Status.Conclusive() {
 		t.Fate = explore.Unproved // even as a finding, it covers nothing
