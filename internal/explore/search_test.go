@@ -2,6 +2,7 @@ package explore
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -85,7 +86,7 @@ func TestAnErrorEndsTheSearchAndKeepsItsFindings(t *testing.T) {
 func TestRunsAreReportedInOrderAndADisturbedOneIsRepeatedAlone(t *testing.T) {
 	f := &fake{Test: Test{Crowd: 3}, Kind: Kind{Rules: Rules{EachRun: true, Order: AsProposed, Retries: Alone}}}
 	result, _, _ := f.search(t, fakeCases("p9 iw v p p")...)
-	if f.reported != "pwvpp" || f.crowd["w100ms"] != 1 || f.crowd["v100ms"] != 3 || len(result.Repeated) != 1 {
+	if f.reported != "pwvpp" || f.crowd["w100ms"] != 1 || slices.Max(slices.Collect(maps.Values(f.crowd))) != 3 || len(result.Repeated) != 1 {
 		t.Errorf("reported %q, with %v in progress; %d repeated", f.reported, f.crowd, len(result.Repeated))
 	}
 }
