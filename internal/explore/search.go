@@ -67,9 +67,20 @@ func Each(all ...Case) func(Moment) (Case, bool) {
 	}
 }
 
-// Shuffle puts what to try in a random order, for a search that may not have time for all of it.
-func Shuffle[T any](all []T, seed int64) {
+// Spread orders what to try for a search that may not have time for all of it. Each theme comes once before
+// any comes again, because alike cases find alike failures. The seed decides the rest.
+func Spread[T any](all []T, seed int64, theme func(T) string) {
 	rand.New(rand.NewPCG(uint64(seed), 0)).Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+	var rounds [][]T
+	seen := map[string]int{}
+	for _, one := range all {
+		n := seen[theme(one)]
+		if seen[theme(one)]++; n == len(rounds) {
+			rounds = append(rounds, nil)
+		}
+		rounds[n] = append(rounds[n], one)
+	}
+	copy(all, slices.Concat(rounds...))
 }
 
 // Outcome is what one search adds to the result.

@@ -251,3 +251,19 @@ func TestTheGravestRunDecidesTheStatus(t *testing.T) {
 		}
 	}
 }
+
+func TestEachThemeComesOnceBeforeAnyComesAgain(t *testing.T) {
+	for seed := range int64(20) {
+		all := strings.Fields("a1 a2 a3 a4 b1 b2 c1")
+		Spread(all, seed, func(s string) string { return s[:1] })
+		themes := func(part []string) (s string) {
+			for _, one := range slices.Sorted(slices.Values(part)) {
+				s += one[:1]
+			}
+			return s
+		}
+		if themes(all[:3]) != "abc" || themes(all[3:5]) != "ab" || len(slices.Compact(slices.Sorted(slices.Values(all)))) != 7 {
+			t.Errorf("seed %d: %v", seed, all)
+		}
+	}
+}

@@ -3,6 +3,7 @@
 package faults
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"slices"
 
@@ -74,6 +75,11 @@ func realTimeFaults(sc *scenarios.Scenario, all []wire.Message) []scenarios.Mess
 		at := k.AtMessage
 		return !at.OnServer && !(m.To != "" && at.SkipRequests) && !(m.From != "" && at.SkipReplies)
 	})
+}
+
+// theme is the same for faults that differ only in the client, or in the number of its operation.
+func theme(f scenarios.MessageFault) string {
+	return fmt.Sprint(f.Fault, f.Do, f.Command, f.Number, f.To == "")
 }
 
 // largestSet is the largest number of faults in a run.

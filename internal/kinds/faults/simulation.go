@@ -75,7 +75,7 @@ func (m *Simulation) Test(ctx context.Context, t *explore.Test) error {
 	}
 	if control.Run.Status == reports.Pass {
 		faults.singles = singleFaults(base.Scenario, ofOperations(wire.Recorded(control.Run.History)), wanted(kinds, stage.Durable(control.Run.History)))
-		explore.Shuffle(faults.singles, base.Spec.Seed)
+		explore.Spread(faults.singles, base.Spec.Seed, theme)
 		m.Singles, m.Pairs = len(faults.singles), faults.pairs()
 		kind.Smaller, kind.Standalone = passes, standalone
 	}

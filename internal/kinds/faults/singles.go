@@ -40,7 +40,7 @@ func Singles(ctx context.Context, t *explore.Test) error {
 	outcome := &explore.Outcome{Total: &explore.Total{}}
 	if err == nil && !t.Result.Cut && len(s.cases) > 0 {
 		// One fault is the least, and one violation fails the test. So nothing is shrunk or confirmed.
-		explore.Shuffle(s.cases, t.Cases[0].Spec.Seed)
+		explore.Spread(s.cases, t.Cases[0].Spec.Seed, func(c explore.Case) string { return theme(c.Scenario.Messages[len(c.Scenario.Messages)-1]) })
 		outcome, err = t.Search(ctx, explore.Kind{
 			Rules: explore.Rules{
 				Time: cmp.Or(t.Left(), max(singlesLeast, singlesTime-time.Since(began))), Least: explore.FewestVerdicts,

@@ -35,7 +35,7 @@ func TestSimulationsLeaveNothing(t *testing.T) {
 		return r.Run
 	}
 	faults := sets{singleFaults(c.Scenario, ofOperations(wire.Recorded(disturbed().History)), wanted(nil, false)), 1}
-	explore.Shuffle(faults.singles, 1)
+	explore.Spread(faults.singles, 1, theme)
 	var before remains
 	for n := range runs {
 		if n == runs/10 {

@@ -170,7 +170,7 @@ func (s *search) atOthers() []copies.Story {
 		s.untested("%d more faults at single requests (--budget tries them)", len(more))
 		return nil
 	}
-	explore.Shuffle(more, s.spec.Seed)
+	explore.Spread(more, s.spec.Seed, func(story copies.Story) string { return story.Kind + s.plan.Requests[story.At].Name })
 	return more
 }
 

@@ -108,7 +108,7 @@ func (s *search) run(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(err, opening.Discard()) }()
 	trace := moves.TraceOf(opening.Run.History)
 	if trace == nil || verdict.WrongSetUp(opening.Run) { // the clients cannot start, or are set up wrongly
-		t.Result.Cut = true
+		t.Result.Cut, opening.Run.Summary = true, "" // its moves are not to blame
 		return t.Found(opening)
 	}
 	s.lock = learnt(trace).WithFaults(s.Faults)
