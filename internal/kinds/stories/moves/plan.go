@@ -28,6 +28,7 @@ type Plan struct {
 	starts    []*node
 	reachable []*node // nil if it must be found again
 	pairs     map[string]*pair
+	themes    map[theme]*bool                // whether a story has claimed one of its pairs
 	messages  map[string][]scenarios.Message // of the pairs whose messages are known
 }
 
@@ -65,11 +66,20 @@ type edge struct {
 // path returns the best path that ends with the edge.
 func (e *edge) path() path { return path{max(e.from.takes, e.takes), e.from.distance + e.duration()} }
 
+// theme is what pairs have in common if they are likely to show the same flaws.
+type theme struct {
+	move  *move
+	at    scenarios.At
+	grip  grip // of the actor
+	taken bool // any grant is valid
+}
+
 // pair is what the plan covers.
 type pair struct {
 	name string
 	move string // what reports call it
 	of   string // the move whose message is disturbed, or ""
+	told *bool  // the entry of its theme in Plan.themes
 
 	covered, claimed bool // claimed means that a story in progress is meant to cover it
 	again            bool // it is to be covered once more
@@ -114,7 +124,7 @@ func (e *edge) duration() int {
 func NewPlan(l Lock, seed int64) *Plan {
 	p := &Plan{
 		lock: l, rng: rand.New(rand.NewPCG(uint64(seed), 0)), weight: gateWeight,
-		pairs: map[string]*pair{}, messages: map[string][]scenarios.Message{},
+		pairs: map[string]*pair{}, themes: map[theme]*bool{}, messages: map[string][]scenarios.Message{},
 	}
 	p.build()
 	return p
@@ -158,8 +168,9 @@ func (p *Plan) build() {
 					continue
 				}
 				next, takes := rehearse(from, m, actor)
-				e := &edge{from: n, move: m, actor: actor, takes: takes, plain: p.pairOf(pairName(n.state, m, actor), m.name)}
-				e.pair = e.plain
+				e := &edge{from: n, move: m, actor: actor, takes: takes}
+				e.pair = p.pairOf(e, pairName(n.state, m, actor), m.name)
+				e.plain = e.pair
 				if !next.unknown && next.weight() <= p.weight {
 					e.to = nodeOf(next)
 				}
@@ -187,9 +198,15 @@ func (s state) alike(i, j int) bool {
 	return s.seats[i] == s.seats[j] && (!s.together || i < 2 == (j < 2))
 }
 
-func (p *Plan) pairOf(name, move string) *pair {
+// pairOf returns the pair with a name. A new one gets the theme of the edge.
+func (p *Plan) pairOf(e *edge, name, move string) *pair {
 	if p.pairs[name] == nil {
-		p.pairs[name] = &pair{name: name, move: move}
+		t := theme{move: e.move, at: e.at, taken: (&ideal{state: e.from.state}).taken()}
+		if e.actor >= 0 {
+			t.grip = e.from.seats[e.actor].grip
+		}
+		p.themes[t] = cmp.Or(p.themes[t], new(bool))
+		p.pairs[name] = &pair{name: name, move: move, told: p.themes[t]}
 	}
 	return p.pairs[name]
 }
@@ -232,40 +249,58 @@ type Story struct {
 }
 
 // Next returns a story with pairs that no other story has covered or is meant to cover. Those that
-// take least come first, and none takes as much as limit. Next returns nil if there is no story now;
-// one in progress may yet add some.
+// take least come first, and none takes as much as limit. Among those that take the same, each theme
+// gets a story before any gets a second one, the quickest first. Next returns nil if there is no story
+// now; one in progress may yet add some.
 func (p *Plan) Next(limit reports.Gravity) *Story {
-	all := p.reach()
-	for takes := range limit {
-		for _, n := range all {
-			wanted := p.choose(n, takes)
-			if wanted == nil {
-				continue
+	var wanted *edge
+	best := rank{path: path{takes: limit}}
+	for _, n := range p.reach() {
+		if n.takes > best.takes {
+			continue
+		}
+		for _, e := range n.edges {
+			if e.takes <= best.takes && e.pair.open() && e.rank().before(best) {
+				wanted, best = e, e.rank()
 			}
-			s := &Story{Takes: takes}
-			for e := cheapest(all, wanted); e != nil; e = e.from.via {
-				s.edges = slices.Insert(s.edges, 0, e)
-			}
-			for _, e := range s.edges {
-				s.claim(e.pair)
-			}
-			p.extend(s)
-			return s
 		}
 	}
-	return nil
+	if wanted == nil {
+		return nil
+	}
+	s := &Story{Takes: best.takes}
+	for e := wanted; e != nil; e = e.from.via {
+		s.edges = slices.Insert(s.edges, 0, e)
+	}
+	for _, e := range s.edges {
+		s.claim(e.pair)
+	}
+	p.extend(s)
+	return s
 }
 
-// cheapest returns the edge with the same pair that has the best path.
-func cheapest(nodes []*node, best *edge) *edge {
-	for _, n := range nodes {
-		for _, e := range n.edges {
-			if e.pair == best.pair && e.path().better(best.path()) {
-				best = e
-			}
-		}
+// rank says how soon an edge gets a story.
+type rank struct {
+	path
+	round int // among those that take the same
+}
+
+// rank puts new themes first. Edges that end a story come last, because other stories may end with them.
+func (e *edge) rank() rank {
+	switch {
+	case !*e.pair.told:
+		return rank{e.path(), 0}
+	case e.to != nil:
+		return rank{e.path(), 1}
 	}
-	return best
+	return rank{e.path(), 2}
+}
+
+func (a rank) before(b rank) bool {
+	if a.takes == b.takes && a.round != b.round {
+		return a.round < b.round
+	}
+	return a.better(b.path)
 }
 
 // extend adds untried moves to a story. If a situation has none, it looks one quick move further.
@@ -275,11 +310,11 @@ func (p *Plan) extend(s *Story) {
 		if n.calm() && slices.ContainsFunc(s.edges, (*edge).injects) {
 			return // the checker forgives much after a fault, so this would test the situation less well
 		}
-		e := p.choose(n, s.Takes)
+		e := p.choose(n, s.Takes, len(s.edges) < mostMoves-1)
 		if e == nil && len(s.edges) < mostMoves-1 {
 			e = pick(p.rng, n.edges, func(e *edge) bool {
 				quick := e.move.cost == 0 && !e.move.general && !e.injects() && e.takes <= s.Takes
-				return quick && e.leads() && e.to.calm() == n.calm() && p.choose(e.to, s.Takes) != nil
+				return quick && e.leads() && e.to.calm() == n.calm() && p.choose(e.to, s.Takes, true) != nil
 			})
 		}
 		if e == nil {
@@ -292,7 +327,7 @@ func (p *Plan) extend(s *Story) {
 
 func (s *Story) claim(p *pair) {
 	if p.open() {
-		p.claimed, s.claims = true, append(s.claims, p)
+		p.claimed, *p.told, s.claims = true, true, append(s.claims, p)
 	}
 }
 
@@ -303,13 +338,13 @@ func (s *Story) unclaim() {
 }
 
 // choose returns an untried move of a state that takes at most so much, or nil. It prefers those after
-// which a story goes on.
-func (p *Plan) choose(n *node, most reports.Gravity) *edge {
+// which a story can go on if goOn is set, and else those that end it.
+func (p *Plan) choose(n *node, most reports.Gravity, goOn bool) *edge {
 	if n.takes > most {
 		return nil
 	}
 	return cmp.Or(
-		pick(p.rng, n.edges, func(e *edge) bool { return e.takes <= most && e.pair.open() && e.leads() }),
+		pick(p.rng, n.edges, func(e *edge) bool { return e.takes <= most && e.pair.open() && e.leads() == goOn }),
 		pick(p.rng, n.edges, func(e *edge) bool { return e.takes <= most && e.pair.open() }),
 	)
 }

@@ -115,7 +115,7 @@ func (p *Plan) addFaults(plain *edge, at scenarios.At, path string) {
 		if k.AtMessage.Holds {
 			e.takes = reports.LongDelay
 		}
-		e.pair = p.pairOf(fmt.Sprintf("%s at%s of %s when %s, taken %v", k.Name, path, e.move.name, own, m.taken()), k.Name+" at a message")
+		e.pair = p.pairOf(&e, fmt.Sprintf("%s at%s of %s when %s, taken %v", k.Name, path, e.move.name, own, m.taken()), k.Name+" at a message")
 		e.pair.of = e.move.name
 		e.from.edges = append(e.from.edges, &e)
 	}
@@ -142,7 +142,7 @@ func (p *Plan) addOvertaking(plain *edge, at scenarios.At, path string) {
 			e := *plain
 			e.to, e.rival, e.at, e.at.Doing = nil, rival, at, doing.name
 			beside := m.shareProcess(rival, plain.actor)
-			e.pair = p.pairOf(fmt.Sprintf("%s, overtaken at %s by %s (%s, %v)", plain.plain.name, path, doing.name, a, beside), "overtaking")
+			e.pair = p.pairOf(&e, fmt.Sprintf("%s, overtaken at %s by %s (%s, %v)", plain.plain.name, path, doing.name, a, beside), "overtaking")
 			e.pair.of = e.move.name
 			e.from.edges = append(e.from.edges, &e)
 		}

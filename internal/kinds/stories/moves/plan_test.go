@@ -219,6 +219,32 @@ func TestStoriesThatTakeLessComeFirst(t *testing.T) {
 	}
 }
 
+func TestEachThemeGetsAStoryBeforeAnyGetsASecond(t *testing.T) {
+	p := NewPlan(lockWith("lease renew wait"), 1)
+	for {
+		var untold []*edge
+		best := path{takes: reports.Narrow}
+		for _, n := range p.reach() {
+			for _, e := range n.edges {
+				if *e.pair.told {
+					continue
+				}
+				if untold = append(untold, e); e.path().better(best) {
+					best = e.path()
+				}
+			}
+		}
+		if len(untold) == 0 {
+			return
+		}
+		s := p.Next(reports.Narrow)
+		if s.Takes >= best.takes && !slices.ContainsFunc(untold, func(e *edge) bool { return e.path() == best && slices.Contains(s.edges, e) }) {
+			t.Fatalf("%v comes before a new theme with the path %+v", p.Scenario(s).Moves, best)
+		}
+		p.Learn(s, perfect(s))
+	}
+}
+
 func TestALateMoveCoversNothing(t *testing.T) {
 	p := NewPlan(lockWith("lease"), 1)
 	playAll(t, p, func(s *Story) *Trace {
