@@ -29,7 +29,7 @@ const (
 	UntestedEvent     = "untested"      // something that the run left out
 )
 
-// Overtaking is the fault that holds back one message while an actor makes a whole move.
+// Overtaking is the fault that holds back one message while a client makes a whole move.
 const Overtaking = "overtaking"
 
 // Header is the value of the first event of a run.

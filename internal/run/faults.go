@@ -158,7 +158,7 @@ func (v *verification) verifyFault(ctx context.Context, kind nemesis.Kind, t nem
 	}
 	// Hold a lock first: a fault may need an open connection, a session to end, or a key to
 	// evict.
-	holder := v.Actors()[0]
+	holder := v.Clients()[0]
 	key, err := v.granted(ctx, holder)
 	if err != nil {
 		fail(fmt.Errorf("before the fault: %w", err))
@@ -207,7 +207,7 @@ const (
 // granted lets a client try free locks until it is granted one, and returns the name of
 // that lock. Each try uses a new name, because an earlier try with an unknown outcome may
 // have taken its lock.
-func (v *verification) granted(ctx context.Context, holder *stage.Actor) (key string, err error) {
+func (v *verification) granted(ctx context.Context, holder *stage.Client) (key string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, grantTimeout)
 	defer cancel()
 	last := ""

@@ -64,9 +64,9 @@ steps:
 	}
 }
 
-// A fault on one actor hits its whole node, and no other. The history names both actors, so the
+// A fault on one client hits its whole node, and no other. The history names both clients, so the
 // checker knows that the dead holder holds nothing.
-func TestActorsOfANodeShareItsFate(t *testing.T) {
+func TestClientsOfANodeShareItsFate(t *testing.T) {
 	logging.Disable() // broken connections are the point
 	sc, err := scenarios.Parse("test.yaml", []byte(`
 name: test

@@ -102,8 +102,8 @@ func (r *journal) play(ctx context.Context, on stage.Platform) error {
 	maps.Copy(r.summary.Versions, o.Libraries)
 	r.summary.AtMessage = cmp.Or(strings.Join(report.AtMessages, " and "), r.summary.AtMessage)
 	// If others disturb clients, one that could start may do so again.
-	r.summary.Unusable = report.NoActors && o.ExternalClient() && !(o.Outsiders && o.Repeat > 1) || report.NoServers && o.Server != nil
-	if advice := o.adviceOnURLs(); report.NoActors && advice != "" {
+	r.summary.Unusable = report.NoClients && o.ExternalClient() && !(o.Outsiders && o.Repeat > 1) || report.NoServers && o.Server != nil
+	if advice := o.adviceOnURLs(); report.NoClients && advice != "" {
 		failure = fmt.Errorf("%w (%s)", failure, advice)
 	}
 	r.finish(ctx, failure)

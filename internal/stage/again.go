@@ -9,56 +9,56 @@ import (
 	"github.com/lockcheck/lockcheck/internal/record"
 )
 
-// Actor returns the actor with a name, or nil. It is another one after StartAgain.
-func (s *Stage) Actor(name string) *Actor {
-	if i := slices.IndexFunc(s.actors, func(a *Actor) bool { return a.Name() == name }); i >= 0 {
-		return s.actors[i]
+// Client returns the client with a name, or nil. It is another one after StartAgain.
+func (s *Stage) Client(name string) *Client {
+	if i := slices.IndexFunc(s.clients, func(a *Client) bool { return a.Name() == name }); i >= 0 {
+		return s.clients[i]
 	}
 	return nil
 }
 
-// ShutDown asks the actors in the node of an actor to end, and kills those that take too long.
+// ShutDown asks a client and the others in its node to end, and kills those that take too long.
 // It must not be called concurrently with StartAgain.
-func (s *Stage) ShutDown(ctx context.Context, actor string) error {
-	names := s.actorsOf(s.NodeOf(actor))
-	s.noteActors(history.Close, names)
+func (s *Stage) ShutDown(ctx context.Context, who string) error {
+	names := s.clientsOf(s.NodeOf(who))
+	s.noteClients(history.Close, names)
 	ctx, cancel := context.WithTimeout(ctx, closeTimeout)
 	defer cancel()
 	var errs []error
 	for _, name := range names {
-		errs = append(errs, s.Actor(name).Close(ctx))
+		errs = append(errs, s.Client(name).Close(ctx))
 	}
-	if !slices.ContainsFunc(names, func(name string) bool { return !s.Actor(name).ClosedCleanly() }) {
-		s.noteActors(record.ClosedEvent, names)
+	if !slices.ContainsFunc(names, func(name string) bool { return !s.Client(name).ClosedCleanly() }) {
+		s.noteClients(record.ClosedEvent, names)
 	}
 	return errors.Join(errs...)
 }
 
-// StartAgain starts the actors in the node of an actor anew, under the same names. It kills those
+// StartAgain starts a client and the others in its node anew, under the same names. It kills those
 // that still run. No other method of the stage may be called meanwhile.
-func (s *Stage) StartAgain(ctx context.Context, actor string) error {
-	node := s.NodeOf(actor)
-	names := s.actorsOf(node)
+func (s *Stage) StartAgain(ctx context.Context, who string) error {
+	node := s.NodeOf(who)
+	names := s.clientsOf(node)
 	now, cancel := context.WithCancel(ctx)
 	cancel()
 	for _, name := range names {
-		_ = s.Actor(name).Close(now) // the history says why it ended
+		_ = s.Client(name).Close(now) // the history says why it ended
 	}
 	s.nodes[node].(clientNode).end()
 	started, err := s.startNode(ctx, s.newClientNode(node))
 	for _, a := range started {
-		s.actors[slices.Index(s.actors, s.Actor(a.Name()))] = a
+		s.clients[slices.Index(s.clients, s.Client(a.Name()))] = a
 	}
 	if err != nil {
 		return err
 	}
 	s.faults.forget(names)
-	s.noteActors(record.StartedEvent, names)
+	s.noteClients(record.StartedEvent, names)
 	return nil
 }
 
-// noteActors records an event about actors.
-func (s *Stage) noteActors(event string, names []string) {
+// noteClients records an event about clients.
+func (s *Stage) noteClients(event string, names []string) {
 	record.Note(s.Events, history.Event{F: event, Value: record.Encode(map[string]any{"on": names})})
 }
 
@@ -75,7 +75,7 @@ func (s *Stage) Scene(ctx context.Context, play func(context.Context, *Stage) er
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), teardownTimeout)
 	defer cancel()
 	err = errors.Join(err, s.healAll(ctx), s.platform.settle(), s.resource.Sync(ctx))
-	s.noteActors(history.Close, s.Scenario.Clients)
+	s.noteClients(history.Close, s.Scenario.Clients)
 	return err
 }
 

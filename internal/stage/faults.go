@@ -16,7 +16,7 @@ import (
 type Fault struct {
 	nemesis.Fault
 	Kind    nemesis.Kind
-	Targets []string      // the servers that it hit, and all actors of the nodes that it hit
+	Targets []string      // the servers that it hit, and all clients of the nodes that it hit
 	Proof   nemesis.Proof // proof that the fault took effect
 	Healed  nemesis.Proof // proof that the fault is over
 
@@ -71,11 +71,11 @@ func (fs *faults) remove(f *Fault) bool {
 	return i >= 0
 }
 
-// forget forgets the faults that have hit actors which are now new ones.
-func (fs *faults) forget(actors []string) {
+// forget forgets the faults that have hit clients which are now new ones.
+func (fs *faults) forget(clients []string) {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
-	for _, name := range actors {
+	for _, name := range clients {
 		delete(fs.hit, name)
 		delete(fs.fatal, name)
 	}
@@ -104,7 +104,7 @@ func (fs *faults) awaitTurn(kind nemesis.Kind) (done func()) {
 	return func() { <-fs.probing }
 }
 
-// Target returns the node of an actor, a server or the resource, as a target for a kind of fault.
+// Target returns the node of a client, a server or the resource, as a target for a kind of fault.
 func (s *Stage) Target(kind nemesis.Kind, name string) (nemesis.Target, error) {
 	n, ok := s.nodes[s.NodeOf(name)]
 	if !ok {
@@ -120,7 +120,7 @@ func (s *Stage) Target(kind nemesis.Kind, name string) (nemesis.Target, error) {
 	return n, nil
 }
 
-// Inject injects a fault on the nodes of actors and servers. If the fault cannot prove that it took
+// Inject injects a fault on the nodes of clients and servers. If the fault cannot prove that it took
 // effect, the error is inconclusive. Inject may return both a fault and an error. The stage heals
 // the fault when it ends, unless the caller has done so.
 func (s *Stage) Inject(ctx context.Context, name string, params map[string]string, on []string, marks ...Mark) (_ *Fault, err error) {
@@ -147,7 +147,7 @@ func (s *Stage) Inject(ctx context.Context, name string, params map[string]strin
 // inject injects a fault, at a step or at a message, and records its proof.
 func (s *Stage) inject(ctx context.Context, f *Fault, targets ...nemesis.Target) (_ *Fault, err error) {
 	for _, t := range targets {
-		names := s.actorsOf(t.Name())
+		names := s.clientsOf(t.Name())
 		if len(names) == 0 {
 			names = []string{t.Name()}
 		}

@@ -30,7 +30,7 @@ type messageFaults struct {
 	failed []error // why faults could not be injected
 }
 
-// watchMessages starts to read the traffic between the actors and the lock's servers.
+// watchMessages starts to read the traffic between the clients and the lock's servers.
 func (s *Stage) watchMessages(ctx context.Context) *messageFaults {
 	m := &messageFaults{stage: s, over: make(chan struct{})}
 	o := wire.Options{
@@ -38,8 +38,8 @@ func (s *Stage) watchMessages(ctx context.Context) *messageFaults {
 		Followed: len(s.Scenario.Moves) > 0, Every: s.Program, Transcribed: !s.Program && (s.MessageLimit > 0 || s.Kept),
 		Hit: func(h wire.Hit) { m.carryOut(context.WithoutCancel(ctx), h) },
 	}
-	for _, actor := range s.Scenario.Clients {
-		o.Nodes[actor] = s.NodeOf(actor)
+	for _, who := range s.Scenario.Clients {
+		o.Nodes[who] = s.NodeOf(who)
 	}
 	m.wire = wire.New(o)
 	s.net.mesh.Tap(m.wire.Tap)
@@ -74,13 +74,13 @@ func (m *messageFaults) carryOut(ctx context.Context, h wire.Hit) {
 	_ = m.stage.Heal(ctx, f) // the history shows a failure: a step's fault may have reset the probes
 }
 
-// Follow follows the traffic of an actor's node; see [wire.Wire.Follow]. It returns nil if no
+// Follow follows the traffic of a client's node; see [wire.Wire.Follow]. It returns nil if no
 // traffic passes proxies. The scenario must have moves.
-func (s *Stage) Follow(actor string, awaited scenarios.Message) *wire.Following {
+func (s *Stage) Follow(who string, awaited scenarios.Message) *wire.Following {
 	if s.messages == nil {
 		return nil
 	}
-	return s.messages.wire.Follow(actor, awaited)
+	return s.messages.wire.Follow(who, awaited)
 }
 
 // Transcribe records the requests since origin; see [wire.Wire.Transcribe].
@@ -90,7 +90,7 @@ func (s *Stage) Transcribe(origin int64) {
 	}
 }
 
-// Overtake records that a message is held back, as a fault on its actor. Healing the fault lets the
+// Overtake records that a message is held back, as a fault on its client. Healing the fault lets the
 // message go on.
 func (s *Stage) Overtake(ctx context.Context, h wire.Hit) (*Fault, error) {
 	return s.inject(ctx, &Fault{Fault: heldBack(h), Kind: nemesis.Kind{Name: record.Overtaking}}, s.member(s.NodeOf(h.Client)))

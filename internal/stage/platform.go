@@ -21,15 +21,15 @@ type Platform interface {
 	startServers(context.Context) ([]server, error)
 	// listen returns the resource's listener; nil means any port of this machine.
 	listen() (net.Listener, error)
-	// newClientNode returns a node that has no actor yet.
+	// newClientNode returns a node that has no client yet.
 	newClientNode(member) clientNode
 	// watch begins to collect the evidence that only this platform has.
 	watch(context.Context) error
 	countServers(context.Context)
 
-	// settle ends the watch, and returns when the actors can be closed.
+	// settle ends the watch, and returns when the clients can be closed.
 	settle() error
-	// endClients ends what the closed actors have left behind.
+	// endClients ends what the closed clients have left behind.
 	endClients(context.Context)
 	// close ends the servers and the network.
 	close() error
@@ -42,12 +42,12 @@ type node interface {
 	admits(nemesis.Kind) error
 }
 
-// clientNode is a node in which actors run.
+// clientNode is a node in which clients run.
 type clientNode interface {
 	node
-	// startActor starts the program of an actor. It is not called concurrently for one node.
-	startActor(context.Context, client.Options) (*client.Conversation, error)
-	// end ends what the node's closed actors have left behind.
+	// startClient starts the program of a client. It is not called concurrently for one node.
+	startClient(context.Context, client.Options) (*client.Conversation, error)
+	// end ends what the node's closed clients have left behind.
 	end()
 }
 

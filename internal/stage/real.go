@@ -15,8 +15,8 @@ import (
 // Real is the platform of processes and containers, in real time. It serves one run.
 type Real struct {
 	Dir         string            // for the logs and the servers' files
-	Client      []string          // command line of the actors; nil means the backend's own client
-	ClientImage string            // image from which each actor runs as a container, or ""
+	Client      []string          // command line of the clients; nil means the backend's own client
+	ClientImage string            // image from which each client runs as a container, or ""
 	Containers  bool              // servers are containers
 	Versions    map[string]string // of their images, by software
 	Bin         map[string]string // paths of server programs, by software

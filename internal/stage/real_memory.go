@@ -8,7 +8,7 @@ import (
 	"github.com/lockcheck/lockcheck/nemesis"
 )
 
-// Memory returns how many bytes the processes of the servers and actors occupy, or 0 if the system
+// Memory returns how many bytes the processes of the servers and clients occupy, or 0 if the system
 // does not tell. Shared pages are divided among the processes that use them.
 func (s *Stage) Memory() (bytes int64) {
 	for _, n := range s.nodes {

@@ -23,15 +23,15 @@ import (
 // processes that they start. Its value is the run's id.
 const clientVariable = "LOCKCHECK_CLIENT_OF"
 
-// processes is a client node with a process for each actor.
+// processes is a client node with a process for each client.
 type processes struct {
 	member
 	platform  *Real
 	all       []*client.Proc
-	container servers.Container // nil unless the actor runs from Real.ClientImage
+	container servers.Container // nil unless the client runs from Real.ClientImage
 }
 
-func (n *processes) startActor(ctx context.Context, o client.Options) (_ *client.Conversation, err error) {
+func (n *processes) startClient(ctx context.Context, o client.Options) (_ *client.Conversation, err error) {
 	if n.Container() != nil {
 		return nil, fmt.Errorf("%s runs behind an agent or in a container, so it cannot have a second actor", n.name)
 	}
@@ -95,7 +95,7 @@ func (n *processes) PIDs() (all []int, err error) {
 		all, err = append(all, pids...), errors.Join(err, failed)
 	}
 	if len(all) > 0 {
-		return all, nil // some actors may have ended
+		return all, nil // some clients may have ended
 	}
 	return nil, err
 }

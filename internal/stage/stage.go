@@ -1,7 +1,7 @@
 // Package stage starts and stops the servers and nodes of a run, on a real or a virtual platform.
 //
-// A node is what a fault hits: a server, the resource, or the place where clients run. An actor
-// is what holds locks. The actors of a node share its connections' proxies, its clock and its fate.
+// A node is what a fault hits: a server, the resource, or the place where clients run. A client
+// is what holds locks. The clients of a node share its connections' proxies, its clock and its fate.
 package stage
 
 import (
@@ -38,15 +38,15 @@ type Config struct {
 	Bound    time.Duration // how long a free lock without a lease may be refused; 0 means for ever
 	Seed     int64
 	Dir      string // for the logs of a player
-	// Nodes names the node of each actor that shares one. Any other actor has a node with its own name.
+	// Nodes names the node of each client that shares one. Any other client has a node with its own name.
 	Nodes map[string]string
 
-	ExternalClient bool // the actors run the user's program
+	ExternalClient bool // the clients run the user's program
 	Serverless     bool // that program uses none of the servers
 	Outsiders      bool // others may disturb nodes at any time
 
 	// Program says that the clients are copies of a whole program, which play starts and ends. The
-	// stage then has no actors and no resource.
+	// stage then has no clients and no resource.
 	Program bool
 
 	Kept bool // play calls Scene for each of many stories
@@ -60,12 +60,12 @@ type Config struct {
 // Report is what a stage knows about its run, besides the history.
 type Report struct {
 	Versions   map[string]string // as in reports.Run
-	NoActors   bool              // all actors failed to start
+	NoClients  bool              // all clients failed to start
 	NoServers  bool              // the servers failed to start
 	AtMessages []string          // the scenario's faults at messages, with the names of the messages that they hit
 }
 
-// Stage is the world of one run: the servers, the resource, the actors, and the network
+// Stage is the world of one run: the servers, the resource, the clients, and the network
 // between them. Its methods may be called concurrently, unless they say otherwise.
 type Stage struct {
 	Config
@@ -78,7 +78,7 @@ type Stage struct {
 	endpoints []backends.Endpoint // the lock's servers, as this process reaches them
 	resource  *resource.Resource
 	nodes     map[string]node // by name
-	actors    []*Actor        // those that have started
+	clients   []*Client       // those that have started
 	faults    faults
 	messages  *messageFaults // nil if no traffic passes proxies
 
@@ -112,7 +112,7 @@ func Run(ctx context.Context, on Platform, c Config, play func(context.Context, 
 	return s.report, err
 }
 
-// start starts the servers, the resource and the actors. Even after an error, the caller must
+// start starts the servers, the resource and the clients. Even after an error, the caller must
 // call end.
 func (s *Stage) start(ctx context.Context) (err error) {
 	if s.net, err = s.platform.open(ctx, s); err != nil {
@@ -131,18 +131,18 @@ func (s *Stage) start(ctx context.Context) (err error) {
 	if err := s.openResource(ctx); err != nil {
 		return err
 	}
-	if err := s.startActors(ctx); err != nil || s.Kept {
+	if err := s.startClients(ctx); err != nil || s.Kept {
 		return err
 	}
 	s.noteCapabilities()
 	return s.platform.watch(ctx)
 }
 
-// end heals the remaining faults, ends the actors, and then ends everything that they use.
+// end heals the remaining faults, ends the clients, and then ends everything that they use.
 func (s *Stage) end(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), teardownTimeout)
 	defer cancel()
-	errs := []error{s.healAll(ctx), s.platform.settle(), s.closeActors(ctx)}
+	errs := []error{s.healAll(ctx), s.platform.settle(), s.closeClients(ctx)}
 	s.platform.endClients(ctx)
 	if s.resource != nil {
 		errs = append(errs, s.resource.Sync(ctx), s.resource.Close())

@@ -63,19 +63,19 @@ func (s *Stage) sent() map[string]int64 {
 	return sent
 }
 
-// CountAnswers counts how many servers have answered an actor's request. It holds back the
+// CountAnswers counts how many servers have answered a client's request. It holds back the
 // answer that completes the wanted number, and all later ones.
-func (s *Stage) CountAnswers(actor string, wanted int) (*proxy.Tally, error) {
+func (s *Stage) CountAnswers(who string, wanted int) (*proxy.Tally, error) {
 	if s.net.mesh == nil {
 		return nil, errors.New("answers are counted by proxies: use the network proxy")
 	}
 	var asked []string
 	for _, l := range s.net.mesh.Links() {
-		if l.Source == s.NodeOf(actor) && slices.Contains(s.Servers(), l.Target) {
+		if l.Source == s.NodeOf(who) && slices.Contains(s.Servers(), l.Target) {
 			asked = append(asked, l.Target)
 		}
 	}
-	tally, err := s.net.mesh.Tally(s.NodeOf(actor), asked, wanted)
+	tally, err := s.net.mesh.Tally(s.NodeOf(who), asked, wanted)
 	if err != nil {
 		return nil, errors.Join(err, tally.End())
 	}

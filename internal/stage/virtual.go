@@ -93,7 +93,7 @@ func (v *Virtual) delay(m proxy.Message) proxy.Treatment {
 	if !m.Up {
 		return proxy.Treatment{}
 	}
-	source := slices.IndexFunc(v.stage.Scenario.Clients, func(actor string) bool { return v.stage.NodeOf(actor) == m.Source })
+	source := slices.IndexFunc(v.stage.Scenario.Clients, func(who string) bool { return v.stage.NodeOf(who) == m.Source })
 	rng := rand.New(rand.NewPCG(uint64(v.Seed)+uint64(time.Since(v.began)), uint64(source)))
 	return proxy.Treatment{Delay: time.Duration(rng.Int64N(int64(time.Millisecond)))}
 }

@@ -11,19 +11,19 @@ import (
 	"github.com/lockcheck/lockcheck/nemesis"
 )
 
-// goroutines is a client node whose actors run in this process.
+// goroutines is a client node whose clients run in this process.
 type goroutines struct {
 	member
 	platform *Virtual
 	host     *memnet.Host
 	running  context.Context // ends with the node
 	stop     context.CancelFunc
-	ended    []chan struct{} // for each actor, closed when it has ended
+	ended    []chan struct{} // for each client, closed when it has ended
 }
 
-// startActor talks to the actor over the in-memory network, so that it does not answer while its
+// startClient talks to the client over the in-memory network, so that it does not answer while its
 // node is frozen.
-func (n *goroutines) startActor(ctx context.Context, o client.Options) (*client.Conversation, error) {
+func (n *goroutines) startClient(ctx context.Context, o client.Options) (*client.Conversation, error) {
 	v := n.platform
 	l, err := v.listen()
 	if err != nil {

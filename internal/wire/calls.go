@@ -23,7 +23,7 @@ const (
 // Call is a request with its first reply. Unlike messages, calls include repetitions.
 type Call struct {
 	Node       string `json:"node"`
-	Client     string `json:"client"` // the actor of the node that had invoked an operation last
+	Client     string `json:"client"` // the client of the node that had invoked an operation last
 	Server     string `json:"server"`
 	Connection int    `json:"connection"` // numbered within the run
 	Protocol   string `json:"protocol"`   // as in protocol.Decoder
@@ -90,7 +90,7 @@ func (t *transcriber) connect(d *protocol.Decoder) *connection {
 }
 
 // add adds the messages that end in a chunk.
-func (t *transcriber) add(c *connection, chunk proxy.Message, decoded []protocol.Message, actor string, now int64) {
+func (t *transcriber) add(c *connection, chunk proxy.Message, decoded []protocol.Message, who string, now int64) {
 	if !t.ended() && (c.decoder.Unreadable() != "" || len(t.calls) >= mostCalls) {
 		t.until = now
 	}
@@ -102,7 +102,7 @@ func (t *transcriber) add(c *connection, chunk proxy.Message, decoded []protocol
 		switch open := c.open[m.Shape]; {
 		case m.Kind == protocol.Handshake, m.Kind == protocol.Ping && c.decoder.Protocol() == "gRPC": // gRPC pings after every request
 		case m.Request:
-			call := &Call{Node: chunk.Source, Client: actor, Server: chunk.Target, Connection: c.number, Protocol: c.decoder.Protocol(), Text: cmp.Or(m.Text, m.Name), Sent: now}
+			call := &Call{Node: chunk.Source, Client: who, Server: chunk.Target, Connection: c.number, Protocol: c.decoder.Protocol(), Text: cmp.Or(m.Text, m.Name), Sent: now}
 			if len(decoded) == 1 && !c.partial {
 				call.Same = t.number(maphash.Bytes(seed, chunk.Data))
 			}

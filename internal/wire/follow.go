@@ -17,7 +17,7 @@ type Following struct {
 	Hit chan Hit
 
 	wire    *Wire
-	actor   string
+	who     string
 	awaited scenarios.Message
 	ended   chan struct{}
 
@@ -26,12 +26,12 @@ type Following struct {
 	messages  []Message
 }
 
-// Follow follows the traffic of an actor's node until End is called. It holds back the awaited
+// Follow follows the traffic of a client's node until End is called. It holds back the awaited
 // message, of which only the server, the command and the number count; the zero value awaits none.
 // It needs Options.Followed.
-func (w *Wire) Follow(actor string, awaited scenarios.Message) *Following {
+func (w *Wire) Follow(who string, awaited scenarios.Message) *Following {
 	f := &Following{
-		Hit: make(chan Hit), wire: w, actor: actor, awaited: awaited, ended: make(chan struct{}), exchanges: map[string]*exchange{},
+		Hit: make(chan Hit), wire: w, who: who, awaited: awaited, ended: make(chan struct{}), exchanges: map[string]*exchange{},
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -42,7 +42,7 @@ func (w *Wire) Follow(actor string, awaited scenarios.Message) *Following {
 // number numbers a chunk, and returns the stop for the awaited message. The caller must hold the
 // wire's mu.
 func (f *Following) number(chunk proxy.Message, decoded []protocol.Message, unreadable string) (stops []proxy.Stop) {
-	if chunk.Source != f.wire.Nodes[f.actor] {
+	if chunk.Source != f.wire.Nodes[f.who] {
 		return nil
 	}
 	server := chunk.Target
@@ -57,7 +57,7 @@ func (f *Following) number(chunk proxy.Message, decoded []protocol.Message, unre
 			f.messages = append(f.messages, m)
 		}
 		if m.is(f.awaited) {
-			m.Client = f.actor
+			m.Client = f.who
 			if m.To != "" {
 				m.To = chunk.Target
 			} else {

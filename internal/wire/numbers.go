@@ -10,26 +10,26 @@ import (
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
-// operation is an operation of an actor.
+// operation is an operation of a client.
 type operation struct {
-	actor string
-	kind  string // such as "acquire"
-	nth   int    // counted per actor and kind, from 1; an acquire after a refused one has the same number
+	who  string
+	kind string // such as "acquire"
+	nth  int    // counted per client and kind, from 1; an acquire after a refused one has the same number
 }
 
 // operations knows the operation to which the traffic of a node belongs: the last one that any of
-// its actors invoked.
+// its clients invoked.
 type operations struct {
 	last    map[string]operation // by node
-	counts  map[[2]string]int    // number of operations so far, by actor and kind
-	refused map[string]bool      // whether an actor's last operation was a refused acquire, or a retry of one
+	counts  map[[2]string]int    // number of operations so far, by client and kind
+	refused map[string]bool      // whether a client's last operation was a refused acquire, or a retry of one
 }
 
 func newOperations() operations {
 	return operations{map[string]operation{}, map[[2]string]int{}, map[string]bool{}}
 }
 
-// observe handles an event of an actor in a node.
+// observe handles an event of a client in a node.
 func (o operations) observe(node string, e history.Event) {
 	switch id := [2]string{e.Process, e.F}; {
 	case e.Type == history.Fail && e.F == history.Acquire:
@@ -43,7 +43,7 @@ func (o operations) observe(node string, e history.Event) {
 	}
 }
 
-func (o operations) of(node string) operation { return cmp.Or(o.last[node], operation{actor: node}) }
+func (o operations) of(node string) operation { return cmp.Or(o.last[node], operation{who: node}) }
 
 // exchange numbers what an operation sends to a server and receives from it. It skips repetitions,
 // as when a client polls, because a fault there would test nothing new: a reply that is the same as
@@ -110,7 +110,7 @@ func (x *exchange) next(in series, s shape, sum uint64) (scenarios.Message, bool
 		return scenarios.Message{}, false
 	}
 	x.counts[in]++
-	place := scenarios.Message{Client: x.actor, Do: x.kind, Nth: x.nth, From: x.server, Command: in.command, Number: x.counts[in]}
+	place := scenarios.Message{Client: x.who, Do: x.kind, Nth: x.nth, From: x.server, Command: in.command, Number: x.counts[in]}
 	if in.request {
 		place.To, place.From = x.server, ""
 	}

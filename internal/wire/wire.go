@@ -1,4 +1,4 @@
-// Package wire follows the messages between actors and servers. It numbers them within their
+// Package wire follows the messages between clients and servers. It numbers them within their
 // operations, records their names, and holds one back while a fault begins.
 package wire
 
@@ -22,7 +22,7 @@ type Options struct {
 	Events   *history.Recorder
 	Secrets  secret.Set        // to hide in names
 	Servers  []string          // the lock's servers
-	Nodes    map[string]string // the node of each actor
+	Nodes    map[string]string // the node of each client
 	Limit    int               // how many messages to record
 	Followed bool              // Follow will be called, so it reads all traffic
 	Every    bool              // repeated requests and replies get numbers too
@@ -50,7 +50,7 @@ type Wire struct {
 	mu         sync.Mutex
 	over       bool
 	operations operations
-	latest     int64 // time of the last event of an actor, which in virtual time may be ahead of the clock
+	latest     int64 // time of the last event of a client, which in virtual time may be ahead of the clock
 	exchanges  map[proxy.Link]*exchange
 	following  []*Following
 	listener   func(Message) // nil for none
@@ -74,7 +74,7 @@ func New(o Options) *Wire {
 	return w
 }
 
-// Tap returns the tap for a new connection, or nil if it is not between an actor and the lock.
+// Tap returns the tap for a new connection, or nil if it is not between a client and the lock.
 func (w *Wire) Tap(l proxy.Link) proxy.Tap {
 	if !slices.Contains(w.Servers, l.Target) || slices.Contains(w.Servers, l.Source) {
 		return nil
@@ -90,7 +90,7 @@ func (w *Wire) Tap(l proxy.Link) proxy.Tap {
 			return nil, false
 		}
 		chunk, decoded := proxy.Message{Link: l, Up: up, Data: data}, decoder.Feed(up, data)
-		w.transcript.add(connection, chunk, decoded, w.operations.of(l.Source).actor, max(w.Events.Now(), w.latest))
+		w.transcript.add(connection, chunk, decoded, w.operations.of(l.Source).who, max(w.Events.Now(), w.latest))
 		return w.number(chunk, decoded, decoder.Unreadable()), chief(decoded).Kind == protocol.Handshake
 	}
 }

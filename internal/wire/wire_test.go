@@ -32,7 +32,7 @@ type buffer struct{ bytes.Buffer }
 
 func (*buffer) Close() error { return nil }
 
-// connection is a connection of the actor A to the server s.
+// connection is a connection of the client A to the server s.
 type connection struct {
 	*wire.Wire
 	tap  proxy.Tap

@@ -103,7 +103,7 @@ func (w *watchdog) run(ctx context.Context) {
 		bounded, cancel := context.WithTimeout(ctx, min(within, w.ttl/2))
 		stood, err := w.renew(bounded)
 		cancel()
-		refused = err == nil && !stood
+		refused = !stood && (err == nil || time.Since(asked) < w.ttl/8) // a broken connection answers at once, too
 		switch {
 		case ctx.Err() != nil:
 			return

@@ -24,7 +24,7 @@ func (f *facts) deaths() (crashes, exits []string) {
 	}
 	for i, e := range f.ended {
 		name := e.Targets()[0]
-		// The actors of a process end together, each with the same error.
+		// The clients of a process end together, each with the same error.
 		sameProcess := func(other history.Event) bool {
 			return other.Error == e.Error && f.startOf(name, other.Time) == f.startOf(name, e.Time)
 		}

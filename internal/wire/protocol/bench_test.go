@@ -19,7 +19,7 @@ func benchmark(b *testing.B, c conversation) {
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(messages), "ns/message")
 }
 
-// BenchmarkSimulatedConnection has the traffic of one actor in a simulated run.
+// BenchmarkSimulatedConnection has the traffic of one client in a simulated run.
 func BenchmarkSimulatedConnection(b *testing.B) {
 	const token = "8f14e45fceea167a5a36dedd4bea2543"
 	benchmark(b, conversation{

@@ -24,7 +24,7 @@ func (p *player) lookForBypass() {
 			servers[port] = e.Software
 		}
 	}
-	for _, r := range []*replica{p.a, p.b} {
+	for _, r := range []*programCopy{p.a, p.b} {
 		family := p.familyOf(r)
 		if family == nil {
 			continue
@@ -42,7 +42,7 @@ func (p *player) lookForBypass() {
 }
 
 // familyOf returns the processes of a copy's latest execution, or nil if they have not started.
-func (p *player) familyOf(r *replica) *guard.Family {
+func (p *player) familyOf(r *programCopy) *guard.Family {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if r.execution == nil {
@@ -53,7 +53,7 @@ func (p *player) familyOf(r *replica) *guard.Family {
 
 // missedServer returns a server that a copy should have used through its proxy, and did not. It
 // returns "" if there is none. The caller must hold mu.
-func (p *player) missedServer(r *replica) (software, placeholder string) {
+func (p *player) missedServer(r *programCopy) (software, placeholder string) {
 	if len(p.lock) > 0 && !slices.ContainsFunc(p.lock, func(e backends.Endpoint) bool { return r.reached[e.Name] }) {
 		return p.lock[0].Software, "{url} or {address}"
 	}
@@ -64,7 +64,7 @@ func (p *player) missedServer(r *replica) (software, placeholder string) {
 }
 
 // checkTraffic returns an inconclusive error unless a copy has used the servers through its proxies.
-func (p *player) checkTraffic(r *replica) error {
+func (p *player) checkTraffic(r *programCopy) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	software, placeholder := p.missedServer(r)

@@ -137,7 +137,7 @@ func (p *player) startHelpers() error {
 	if p.config.Probe == "" {
 		return nil
 	}
-	for _, r := range []*replica{p.a, p.b} {
+	for _, r := range []*programCopy{p.a, p.b} {
 		c, err := p.newCommand("probe-"+r.name, p.config.Probe, r.direct)
 		if err != nil {
 			return err
@@ -169,7 +169,7 @@ func (p *player) probe(ctx context.Context, c *command) (works bool) {
 }
 
 // repeatProbe probes a copy from its first start on. Successes in a row are one stretch.
-func (p *player) repeatProbe(ctx context.Context, r *replica, c *command) {
+func (p *player) repeatProbe(ctx context.Context, r *programCopy, c *command) {
 	s := &stretch{player: p, of: r}
 	defer s.close()
 	for sleep.For(ctx, helperInterval) {

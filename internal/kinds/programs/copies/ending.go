@@ -188,7 +188,7 @@ func (p *player) supervise() (stuck string, err error) {
 		if p.now() > end {
 			return fmt.Sprintf("no copy worked within %v", p.bound().Round(time.Second)), nil
 		}
-		for _, r := range []*replica{p.a, p.b} {
+		for _, r := range []*programCopy{p.a, p.b} {
 			if p.holds(func() bool { return r.execution == nil || r.exited }) {
 				if err := p.launch(r); err != nil {
 					return "", err
@@ -207,7 +207,7 @@ func (p *player) noteChecks(stuck, broken string, checked bool) {
 }
 
 // neverWorked explains why a copy did no work, although it had no rival.
-func (p *player) neverWorked(r *replica) error {
+func (p *player) neverWorked(r *programCopy) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if r.failure != "" {

@@ -8,7 +8,7 @@ import (
 )
 
 // readOutput reads the output of an execution to its end, and takes evidence from its lines.
-func (p *player) readOutput(r *replica, x *execution, output io.Reader) {
+func (p *player) readOutput(r *programCopy, x *execution, output io.Reader) {
 	work, idle, ready := matcher(p.config.Work), matcher(p.config.Idle), matcher(p.config.Ready)
 	s := &stretch{player: p, of: r, trimmed: true}
 	// A copy may lose the lock and get it again. That takes a lease, unless it has none.

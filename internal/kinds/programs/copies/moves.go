@@ -30,7 +30,7 @@ var faultMoves = []struct{ name, kind string }{
 // settle is the time from a copy's first request until it waits for the lock.
 const settle = 300 * time.Millisecond
 
-func (p *player) replica(name string) *replica {
+func (p *player) copyOf(name string) *programCopy {
 	if name == first {
 		return p.a
 	}
@@ -79,7 +79,7 @@ const mostEmptyStretches = 8
 
 // showsWork reports whether a copy has shown enough work for a verdict. If its stretches are empty,
 // only an invariant can judge it. The caller must hold mu.
-func (p *player) showsWork(r *replica) bool {
+func (p *player) showsWork(r *programCopy) bool {
 	return r.established || p.config.Invariant != "" && (r.stretches > mostEmptyStretches || r.worked > 0 && r.exited)
 }
 
@@ -105,13 +105,13 @@ func (p *player) startSecond(move string) error {
 }
 
 func (p *player) race() error {
-	for _, r := range []*replica{p.a, p.b} {
+	for _, r := range []*programCopy{p.a, p.b} {
 		if err := p.launch(r); err != nil {
 			return err
 		}
 	}
 	p.await(p.bound(), func() bool { return (p.contends(p.a) || p.a.exited) && (p.contends(p.b) || p.b.exited) })
-	for _, r := range []*replica{p.a, p.b} {
+	for _, r := range []*programCopy{p.a, p.b} {
 		if p.holds(func() bool { return r.failure != "" && !r.requested }) {
 			return p.checkTraffic(r)
 		}

@@ -43,7 +43,7 @@ func init() {
 
 // offerPayload returns the path of a copy's payload. It is a program without arguments, so that it
 // fits wherever a command is expected.
-func (p *player) offerPayload(r *replica) (path string, err error) {
+func (p *player) offerPayload(r *programCopy) (path string, err error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return "", err
@@ -72,7 +72,7 @@ func (p *player) offerPayload(r *replica) (path string, err error) {
 }
 
 // question questions a payload until it dies, or until the story lets it finish.
-func (p *player) question(r *replica, c net.Conn) {
+func (p *player) question(r *programCopy, c net.Conn) {
 	p.update(func() { r.payloads++ })
 	defer p.update(func() { r.payloads-- })
 	defer c.Close()

@@ -35,7 +35,7 @@ type player struct {
 	random  *rand.Rand
 	values  program.Values      // for commands that reach the servers directly
 	lock    []backends.Endpoint // the lock's servers that clients use
-	a, b    *replica            // faults hit a
+	a, b    *programCopy        // faults hit a
 
 	since  time.Duration // when the fault began
 	kind   string        // of the fault, or ""
@@ -46,7 +46,7 @@ type player struct {
 	background  sync.WaitGroup // all other goroutines; they end once the cleanups have run
 	cleanups    []func() error
 
-	mu         sync.Mutex // guards the fields below, and those of replicas and executions
+	mu         sync.Mutex // guards the fields below, and those of copies and executions
 	changed    chan struct{}
 	requests   []worklog.Request
 	unreadable []wire.Message // an example, if some traffic has no names
@@ -89,10 +89,10 @@ func (p *player) open() (err error) {
 	texts := slices.Concat(p.config.Texts(), p.config.Env, []string{p.values["url"], p.values["data.url"]})
 	p.secrets = secret.Find(texts, p.environment(p.values))
 	p.stage.Listen(p.heard)
-	if p.a, err = p.newReplica(first); err != nil {
+	if p.a, err = p.newCopy(first); err != nil {
 		return err
 	}
-	if p.b, err = p.newReplica(second); err != nil {
+	if p.b, err = p.newCopy(second); err != nil {
 		return err
 	}
 	if err := p.setUp(); err != nil {

@@ -22,7 +22,7 @@ const (
 // heard handles a message between a copy and a server.
 func (p *player) heard(m wire.Message) {
 	p.update(func() {
-		r := p.replica(m.Client)
+		r := p.copyOf(m.Client)
 		switch {
 		case r.execution == nil:
 		case m.To != "":
@@ -56,7 +56,7 @@ func (p *player) heard(m wire.Message) {
 
 // sentBy returns the requests of a copy's latest execution, or none if some may be missing. The
 // caller must hold mu.
-func (p *player) sentBy(r *replica) []worklog.Request {
+func (p *player) sentBy(r *programCopy) []worklog.Request {
 	if len(p.requests) == MostRequests {
 		return nil
 	}

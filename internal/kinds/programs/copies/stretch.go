@@ -21,7 +21,7 @@ const burst = 10 * time.Millisecond
 // stretch joins the signs of work without a break. It claims only the time that is certain.
 type stretch struct {
 	*player
-	of *replica
+	of *programCopy
 	// trimmed leaves out the first and the last sign, because a log line may be written before or after its work.
 	trimmed    bool
 	longestGap time.Duration // between two signs; 0 means no limit

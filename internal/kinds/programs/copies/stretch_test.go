@@ -37,7 +37,7 @@ func TestAStretchClaimsOnlyTheCertainTime(t *testing.T) {
 		record.Note(recorder, history.Event{F: worklog.ProgramEvent, Value: []byte("{}")})
 		p := &player{stage: &stage.Stage{}, changed: make(chan struct{})}
 		p.stage.Events = recorder
-		s := stretch{player: p, of: &replica{name: first}, trimmed: c.trimmed, longestGap: 100 * ms}
+		s := stretch{player: p, of: &programCopy{name: first}, trimmed: c.trimmed, longestGap: 100 * ms}
 		for _, at := range c.begins {
 			s.add(sign{at * ms, (at + 2) * ms, c.suspected})
 		}

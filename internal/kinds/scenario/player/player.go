@@ -25,8 +25,8 @@ func (Player) Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario) 
 		return moves.Play(ctx, s, sc)
 	}
 	in := Setting{Stage: s, Scenario: sc, Lease: s.Lease, Bound: s.Bound, Seed: s.Seed, Events: s.Events}
-	for _, a := range s.Actors() {
-		in.Actors = append(in.Actors, a)
+	for _, a := range s.Clients() {
+		in.Clients = append(in.Clients, a)
 	}
 	return Play(ctx, in)
 }

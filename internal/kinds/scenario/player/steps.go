@@ -32,7 +32,7 @@ type queued struct {
 }
 
 // followSteps carries out the scenario's steps, one after another.
-func (s *story) followSteps(ctx context.Context) error {
+func (s *script) followSteps(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer s.trying.Wait()
 	defer cancel()
@@ -47,7 +47,7 @@ func (s *story) followSteps(ctx context.Context) error {
 	return nil
 }
 
-func (s *story) step(ctx context.Context, step scenarios.Step) error {
+func (s *script) step(ctx context.Context, step scenarios.Step) error {
 	switch {
 	case step.Fault != "":
 		return s.injectStep(ctx, step)
@@ -83,7 +83,7 @@ func (s *story) step(ctx context.Context, step scenarios.Step) error {
 }
 
 // injectStep injects the fault of a step.
-func (s *story) injectStep(ctx context.Context, step scenarios.Step) error {
+func (s *script) injectStep(ctx context.Context, step scenarios.Step) error {
 	rng := rand.New(rand.NewPCG(uint64(s.Seed), uint64(step.Line)))
 	var targets []string
 	for _, role := range step.On {
@@ -106,7 +106,7 @@ func (s *story) injectStep(ctx context.Context, step scenarios.Step) error {
 
 // awaitNewLeader waits until a server other than s.led reports that it is the leader. The
 // old leader may still report the same.
-func (s *story) awaitNewLeader(ctx context.Context) error {
+func (s *script) awaitNewLeader(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, injectTimeout)
 	defer cancel()
 	for {
@@ -143,7 +143,7 @@ func awaitHit(ctx context.Context, f *stage.Fault) error {
 }
 
 // operate lets a client do one operation.
-func (s *story) operate(ctx context.Context, step scenarios.Step) error {
+func (s *script) operate(ctx context.Context, step scenarios.Step) error {
 	c := s.clients[step.Client]
 	key := s.keyOf(step)
 	if why := s.unableTo(c, step); why != "" {
@@ -185,11 +185,11 @@ func (s *story) operate(ctx context.Context, step scenarios.Step) error {
 }
 
 // keyOf returns the name of the lock that a step uses.
-func (s *story) keyOf(step scenarios.Step) string { return cmp.Or(step.Key, s.Scenario.Key) }
+func (s *script) keyOf(step scenarios.Step) string { return cmp.Or(step.Key, s.Scenario.Key) }
 
 // unableTo returns why a client must skip a step, or "". An operation without a grant would
 // violate properties because of the scenario, not because of the lock.
-func (s *story) unableTo(c *storyClient, step scenarios.Step) string {
+func (s *script) unableTo(c *scriptClient, step scenarios.Step) string {
 	grants, granted := c.grants[s.keyOf(step)]
 	switch step.Do {
 	case history.Write, history.Renew:
@@ -212,7 +212,7 @@ func (s *story) unableTo(c *storyClient, step scenarios.Step) string {
 // acquireByTries lets a client try to acquire the lock until it is granted, or until the
 // time is over. A client that can wait needs a second try only if something else goes
 // wrong, such as a broken connection. Each try is a separate operation.
-func (s *story) acquireByTries(ctx context.Context, c *storyClient, key string, within time.Duration) (history.Event, error) {
+func (s *script) acquireByTries(ctx context.Context, c *scriptClient, key string, within time.Duration) (history.Event, error) {
 	end := time.Now().Add(within)
 	request := client.Request{F: history.Acquire, Key: key}
 	for {
@@ -236,7 +236,7 @@ func (s *story) acquireByTries(ctx context.Context, c *storyClient, key string, 
 
 // queueTries lets a client that cannot wait for a lock retry its acquire while the
 // scenario's next steps run.
-func (s *story) queueTries(ctx context.Context, c *storyClient, step scenarios.Step, within time.Duration) *queued {
+func (s *script) queueTries(ctx context.Context, c *scriptClient, step scenarios.Step, within time.Duration) *queued {
 	var answer history.Event
 	var err error
 	ended := make(chan struct{})
@@ -256,7 +256,7 @@ func (s *story) queueTries(ctx context.Context, c *storyClient, step scenarios.S
 
 // patience returns how long to wait for an answer. Faults at messages may delay an answer that
 // would otherwise arrive within the given time.
-func (s *story) patience(within time.Duration) time.Duration {
+func (s *script) patience(within time.Duration) time.Duration {
 	return within + time.Duration(len(s.Scenario.Messages))*stage.MessageFaultDuration(s.Lease)
 }
 
@@ -270,7 +270,7 @@ func awaitAnswer(ctx context.Context, p *client.Pending, within time.Duration) (
 // an error if the scenario cannot continue. Without a grant after an acquire, the run would
 // not test what the scenario is about. Other operations may have any result, because the
 // run exists to observe it.
-func (s *story) accept(ctx context.Context, c *storyClient, step scenarios.Step, answer history.Event, err error) error {
+func (s *script) accept(ctx context.Context, c *scriptClient, step scenarios.Step, answer history.Event, err error) error {
 	if ctx.Err() == nil && c.Ended(err) {
 		if step.MayFail || c.Can(client.CanExit) {
 			return nil
@@ -310,7 +310,7 @@ func (s *story) accept(ctx context.Context, c *storyClient, step scenarios.Step,
 // keeper returns another client that may keep a lock as long as it lives, or "" if there is
 // none. Such a client was granted the lock, or does not know whether it was, and its grants
 // have no lease.
-func (s *story) keeper(other *storyClient, key string) string {
+func (s *script) keeper(other *scriptClient, key string) string {
 	for _, name := range s.Scenario.Clients {
 		c := s.clients[name]
 		asked := c.queued != nil && c.queued.step.Do == history.Acquire && s.keyOf(c.queued.step) == key
@@ -331,14 +331,14 @@ func (s *Setting) disturb(ctx context.Context, kind string, with map[string]stri
 }
 
 // invoke starts an operation after the faults that must precede it are in effect.
-func (s *story) invoke(ctx context.Context, c *storyClient, r client.Request) (*client.Pending, error) {
+func (s *script) invoke(ctx context.Context, c *scriptClient, r client.Request) (*client.Pending, error) {
 	s.nemesis.before(c.Name(), r.F)
 	return c.Invoke(ctx, r)
 }
 
 // newValue returns a value that no client has written before, so that writes can be
 // told apart.
-func (c *storyClient) newValue() string {
+func (c *scriptClient) newValue() string {
 	c.writes++
 	return fmt.Sprintf("%s-%d", c.Name(), c.writes)
 }

@@ -33,7 +33,7 @@ const (
 )
 
 // contend lets the clients contend for locks until the workload's limit.
-func (s *story) contend(ctx context.Context) error {
+func (s *script) contend(ctx context.Context) error {
 	w := s.Scenario.Workload
 	limit := workloadLimit
 	if !w.For.IsZero() {
@@ -52,7 +52,7 @@ func (s *story) contend(ctx context.Context) error {
 	var workers []*worker
 	for i, name := range s.Scenario.Clients {
 		l := &worker{
-			Workload: *w, storyClient: s.clients[name], story: s, left: &left,
+			Workload: *w, scriptClient: s.clients[name], script: s, left: &left,
 			rng: rand.New(rand.NewPCG(uint64(s.Seed), uint64(1+i))),
 		}
 		workers = append(workers, l)
@@ -83,7 +83,7 @@ func (s *story) contend(ctx context.Context) error {
 // takeLastTurn lets the client with the fewest grants wait for the lock that it was last refused,
 // now that the others are done. Without a lease, a client can keep a lock without knowing it.
 // While that client takes turns, this looks like bad luck of the others.
-func (s *story) takeLastTurn(ctx context.Context, workers []*worker) error {
+func (s *script) takeLastTurn(ctx context.Context, workers []*worker) error {
 	workers = slices.DeleteFunc(workers, func(w *worker) bool { return w.refused == "" || w.Can(client.CanLease) })
 	if len(workers) == 0 || s.Bound == 0 || len(s.Scenario.Faults()) > 0 {
 		return nil
@@ -103,7 +103,7 @@ func (s *story) takeLastTurn(ctx context.Context, workers []*worker) error {
 // countWhenContended records the servers' counters as soon as all clients but one are
 // waiting. It returns a function that records them again. Releases before the first reading
 // had fewer waiters and would distort the ratio.
-func (s *story) countWhenContended(ctx context.Context) (again func(context.Context)) {
+func (s *script) countWhenContended(ctx context.Context) (again func(context.Context)) {
 	reached := make(chan struct{})
 	go func() {
 		defer close(reached)
@@ -129,10 +129,10 @@ func (s *story) countWhenContended(ctx context.Context) (again func(context.Cont
 // worker is a client of a workload.
 type worker struct {
 	scenarios.Workload
-	*storyClient
-	story *story
-	rng   *rand.Rand
-	left  *atomic.Int64 // sections that clients may still begin
+	*scriptClient
+	script *script
+	rng    *rand.Rand
+	left   *atomic.Int64 // sections that clients may still begin
 
 	turns   int    // grants so far
 	refused string // the lock of the last acquire that was refused
@@ -153,14 +153,14 @@ func (w *worker) work(working, finishing context.Context) error {
 		if err != nil {
 			return err
 		}
-		sleep.For(working, w.vary(w.Think.Of(w.story.Lease), 0.5))
+		sleep.For(working, w.vary(w.Think.Of(w.script.Lease), 0.5))
 	}
 	return nil
 }
 
 // section runs one section under the lock, from acquire to release.
 func (w *worker) section(working, finishing context.Context) error {
-	key := w.story.Scenario.Key
+	key := w.script.Scenario.Key
 	if w.Keys > 1 {
 		key += strconv.Itoa(1 + w.rng.IntN(w.Keys))
 	}
@@ -177,7 +177,7 @@ func (w *worker) section(working, finishing context.Context) error {
 		return err
 	}
 	if !held {
-		record.Note(w.story.Events, history.Event{F: history.Skip, Key: key, Error: w.Name() + " gives up: it knows that it lost the lock"})
+		record.Note(w.script.Events, history.Event{F: history.Skip, Key: key, Error: w.Name() + " gives up: it knows that it lost the lock"})
 	}
 	for range releaseTries {
 		answer, err = w.do(finishing, client.Request{F: history.Release, Key: key})
@@ -198,12 +198,12 @@ func (w *worker) protected(working, finishing context.Context, key string) (bool
 	if held, err := w.access(finishing, first, key); !held || err != nil {
 		return held, err
 	}
-	duration := w.vary(w.Work.Of(w.story.Lease), float64(w.Vary)/100)
+	duration := w.vary(w.Work.Of(w.script.Lease), float64(w.Vary)/100)
 	if duration == 0 && w.Body != "rmw" {
 		return true, nil
 	}
 	end := time.Now().Add(duration)
-	renew := w.Renew.Of(w.story.Lease)
+	renew := w.Renew.Of(w.script.Lease)
 	for renew > 0 && w.Can(client.CanRenew) && time.Until(end) > renew {
 		sleep.For(working, renew)
 		answer, err := w.do(finishing, client.Request{F: history.Renew, Key: key})
@@ -244,7 +244,7 @@ func (w *worker) access(ctx context.Context, f, key string) (bool, error) {
 // acquire waits for the lock, or retries if the client cannot wait.
 func (w *worker) acquire(working, finishing context.Context, key string) (history.Event, error) {
 	request := client.Request{F: history.Acquire, Key: key}
-	wait := w.Wait.Of(w.story.Lease)
+	wait := w.Wait.Of(w.script.Lease)
 	if wait == 0 || w.Can(client.CanWait) {
 		request.Wait = wait.Milliseconds()
 		return w.do(finishing, request)
@@ -264,7 +264,7 @@ func (w *worker) acquire(working, finishing context.Context, key string) (histor
 // the error is errStopped.
 func (w *worker) do(ctx context.Context, r client.Request) (history.Event, error) {
 	var answer history.Event
-	p, err := w.story.invoke(ctx, w.storyClient, r)
+	p, err := w.script.invoke(ctx, w.scriptClient, r)
 	if err == nil {
 		answer, err = p.Wait(ctx)
 	}
@@ -273,7 +273,7 @@ func (w *worker) do(ctx context.Context, r client.Request) (history.Event, error
 		return answer, nil
 	case ctx.Err() != nil:
 		if context.Cause(ctx) == ctx.Err() { // otherwise a server died, and the run reports that
-			record.Remark(w.story.Events, w.Name()+" did not finish: "+err.Error())
+			record.Remark(w.script.Events, w.Name()+" did not finish: "+err.Error())
 		}
 		return answer, errStopped
 	case w.Ended(err):

@@ -12,9 +12,9 @@ import (
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 )
 
-// call is the work of an actor: one request, or several in a row.
+// call is the work of a client: one request, or several in a row.
 type call struct {
-	before *call // the actor's work that was still open, or nil
+	before *call // the client's work that was still open, or nil
 	done   chan struct{}
 	answer history.Event
 	then   func(history.Event)
@@ -32,15 +32,15 @@ func (c *call) apply() {
 // has ended.
 type asker func(client.Request) history.Event
 
-// begin lets an actor work in the background, after the work that it has not finished yet. collect
-// calls then with the result. The actor's field asked has the time from which a lease in its last answer
+// begin lets a client work in the background, after the work that it has not finished yet. collect
+// calls then with the result. The client's field asked has the time from which a lease in its last answer
 // counts: that of the request or, after a wait, that of the answer.
 func (p *player) begin(i int, work func(asker) history.Event, then func(history.Event)) {
 	if p.rehearsing() || p.stopped() {
 		return
 	}
 	m := p.cast[i]
-	c, a := &call{before: m.open, done: make(chan struct{}), then: then}, p.stage.Actor(m.name)
+	c, a := &call{before: m.open, done: make(chan struct{}), then: then}, p.stage.Client(m.name)
 	m.open = c
 	p.calls.Go(func() {
 		defer close(c.done)
@@ -71,7 +71,7 @@ func (p *player) begin(i int, work func(asker) history.Event, then func(history.
 // answerTimeout is how long an undisturbed client may take for an answer.
 const answerTimeout = 10 * time.Second
 
-// await waits for the work of an actor that should take about as long as expected. If that takes
+// await waits for the work of a client that should take about as long as expected. If that takes
 // much longer, as it may under a fault, the work stays open, and await returns false.
 func (p *player) await(i int, expected time.Duration) bool {
 	if p.rehearsing() {
@@ -89,8 +89,8 @@ func (p *player) await(i int, expected time.Duration) bool {
 }
 
 // awaitOrRelease awaits the acquire of a probe or a warm-up. If the grant comes after the wait, the
-// actor releases the lock at once. The state does not record such a grant, so the story could
-// otherwise tell the actor to acquire a lock that it holds.
+// client releases the lock at once. The state does not record such a grant, so the story could
+// otherwise tell the client to acquire a lock that it holds.
 func (p *player) awaitOrRelease(i int, key string) bool {
 	if p.await(i, 0) {
 		return true
@@ -105,12 +105,12 @@ func (p *player) awaitOrRelease(i int, key string) bool {
 	return false
 }
 
-// disturbed reports whether a fault in effect may keep an actor from answering.
+// disturbed reports whether a fault in effect may keep a client from answering.
 func (p *player) disturbed() bool {
 	return p.hurry > 0 || p.some(func(a seat) bool { return !a.health.connected() && a.health != down })
 }
 
-// ask lets an actor make one request, and calls then with the answer.
+// ask lets a client make one request, and calls then with the answer.
 func (p *player) ask(i int, f, key string, then func(history.Event)) {
 	p.begin(i, func(ask asker) history.Event { return ask(client.Request{F: f, Key: key}) }, then)
 	p.await(i, 0)
@@ -149,7 +149,7 @@ func (p *player) idle(d time.Duration, done <-chan struct{}) {
 	p.collect()
 }
 
-// sleep pauses the work of an actor. It reports whether the story goes on.
+// sleep pauses the work of a client. It reports whether the story goes on.
 func (p *player) sleep(d time.Duration) bool { return sleep.For(p.ctx, d) }
 
 // collect applies the answers that have come, and notices leases and clients that have ended.
@@ -164,7 +164,7 @@ func (p *player) collect() {
 			default:
 			}
 		}
-		a := p.stage.Actor(m.name)
+		a := p.stage.Client(m.name)
 		switch err := a.Err(); {
 		case err == nil || i < players && p.seats[i].health == down:
 		case !a.Ended(err):

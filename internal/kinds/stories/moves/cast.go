@@ -15,11 +15,11 @@ const Name = record.Stories
 // MostPermits is the largest semaphore that stories can fill.
 const MostPermits = 10
 
-// roommate is the actor that shares the process of A.
+// roommate is the client that shares the process of A.
 const roommate = "A2"
 
 // Cast returns all clients that the stories for a lock need, and those that share a node. A
-// semaphore needs enough to fill it while two actors are busy.
+// semaphore needs enough to fill it while two clients are busy.
 func (l *Lock) Cast() (clients []string, nodes map[string]string) {
 	for i := range max(players, min(l.Permits, MostPermits)+2) {
 		clients = append(clients, string(rune('A'+i)))
@@ -51,8 +51,8 @@ func (p *Plan) Scenario(s *Story) *scenarios.Scenario {
 	}
 	for _, e := range s.edges {
 		m := scenarios.Move{Name: e.move.name, At: e.at}
-		if e.actor >= 0 {
-			m.Client = sc.Clients[e.actor]
+		if e.who >= 0 {
+			m.Client = sc.Clients[e.who]
 		}
 		if e.at.Doing != "" {
 			m.At.By = sc.Clients[e.rival]

@@ -11,11 +11,11 @@ import (
 	"github.com/lockcheck/lockcheck/reports"
 )
 
-// warmUp lets actors that are new to their servers use another lock first. They connect and load
+// warmUp lets clients that are new to their servers use another lock first. They connect and load
 // their scripts, so that a move sends the same messages on new processes as on kept ones.
 func (p *player) warmUp() {
 	for i, m := range p.cast {
-		a := p.stage.Actor(m.name)
+		a := p.stage.Client(m.name)
 		if a.Warm {
 			continue
 		}
@@ -33,7 +33,7 @@ func (p *player) warmUp() {
 	}
 }
 
-// probers returns the actors that can probe, the least involved first.
+// probers returns the clients that can probe, the least involved first.
 func (p *player) probers() (all []int) {
 	for _, g := range []grip{idle, done} {
 		for i := len(p.cast) - 1; i >= 0; i-- {
@@ -45,7 +45,7 @@ func (p *player) probers() (all []int) {
 	return all
 }
 
-// probe lets free actors ask for each lock that is held, so that a flaw shows at the move that
+// probe lets free clients ask for each lock that is held, so that a flaw shows at the move that
 // caused it. The checker judges the answers.
 func (p *player) probe() {
 	if p.rehearsing() {
@@ -64,7 +64,7 @@ func (p *player) probe() {
 	}
 }
 
-// fill lets free actors try for a lock, one by one, until one is refused or as many as the lock
+// fill lets free clients try for a lock, one by one, until one is refused or as many as the lock
 // admits have got it. Those that got it then release it. fill reports whether that many did.
 func (p *player) fill(key string, shared bool) (full bool) {
 	inside := 0
@@ -94,8 +94,8 @@ func (p *player) fill(key string, shared bool) (full bool) {
 	return inside == max(1, p.Permits)
 }
 
-// strand keeps a holder that reports its losses cut off, until another actor has had the lock for half a
-// lease. A plan cannot know when the servers end a silent session, so another actor asks here.
+// strand keeps a holder that reports its losses cut off, until another client has had the lock for half a
+// lease. A plan cannot know when the servers end a silent session, so another client asks here.
 func (p *player) strand() {
 	for i, a := range p.seats {
 		silent := a.health == cut && a.grip == expired && p.can(client.CanNotify) && !p.can(client.CanLease)
@@ -107,7 +107,7 @@ func (p *player) strand() {
 	}
 }
 
-// prolongCut waits for half a lease, if an actor that reports its losses is cut off and another has taken
+// prolongCut waits for half a lease, if a client that reports its losses is cut off and another has taken
 // its lock. A late report then stands out from the delays of the machine.
 func (p *player) prolongCut(i int) {
 	if a := p.seats[i]; a.health == cut && a.grip == superseded && p.can(client.CanNotify) {
@@ -135,7 +135,7 @@ func (p *player) beginAgain(int) {
 // patience returns how long to ask for a free lock before the checker has seen enough.
 func (p *player) patience() time.Duration { return verdict.Patience(p.lease, p.broken) }
 
-// recover heals the faults that keep actors from their servers, and collects their answers. The
+// recover heals the faults that keep clients from their servers, and collects their answers. The
 // clocks stay wrong, because no lock can bear a jump back while it is held. A minority of the
 // servers stays down, because the lock must work without them.
 func (p *player) recover() {
@@ -151,7 +151,7 @@ func (p *player) recover() {
 	}
 }
 
-// question lets another actor have the lock if its holder may have lost it, and then asks the
+// question lets another client have the lock if its holder may have lost it, and then asks the
 // holder what it believes.
 func (p *player) question() {
 	for i := range p.seats {
@@ -182,7 +182,7 @@ func (p *player) question() {
 	}
 }
 
-// vacate lets all actors release their locks, and the waiting ones when they have got theirs.
+// vacate lets all clients release their locks, and the waiting ones when they have got theirs.
 func (p *player) vacate() {
 	for !p.stopped() {
 		var waiting []int
@@ -232,7 +232,7 @@ func (p *player) useTurn(i int, slowly bool) {
 	}
 }
 
-// takeTurns lets each actor take the lock. The one that moved last comes last, because its next
+// takeTurns lets each client take the lock. The one that moved last comes last, because its next
 // acquire may remove what it has left behind.
 func (p *player) takeTurns() {
 	p.left = seat{}

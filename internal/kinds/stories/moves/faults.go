@@ -27,7 +27,7 @@ func (p *player) heal(f *stage.Fault) {
 	}
 }
 
-// harm injects a fault on an actor's node, which lasts until mend.
+// harm injects a fault on a client's node, which lasts until mend.
 func (p *player) harm(i int, h health, f fault, with map[string]string, marks ...stage.Mark) {
 	a := &p.seats[i]
 	a.health = h
@@ -41,7 +41,7 @@ func (p *player) harm(i int, h health, f fault, with map[string]string, marks ..
 	}
 }
 
-// mend heals the fault on an actor's node.
+// mend heals the fault on a client's node.
 func (p *player) mend(i int) {
 	a := &p.seats[i]
 	a.health = up
@@ -74,7 +74,7 @@ func (p *player) split(i int) {
 	p.harm(i, apart, partition, map[string]string{"mode": "refuse", "shape": "split", "groups": groups}, stage.Divides)
 }
 
-// refuse makes all servers refuse the connections of an actor.
+// refuse makes all servers refuse the connections of a client.
 func (p *player) refuse(i int) {
 	p.harm(i, apart, partition, map[string]string{"mode": "refuse", "peers": strings.Join(p.Servers, ",")})
 }
@@ -94,7 +94,7 @@ func (p *player) reset(i int) {
 	p.seats[i].health, p.seats[i].grip = shaken, grip
 }
 
-// skew sets the clock of an actor's node wrong by some leases.
+// skew sets the clock of a client's node wrong by some leases.
 func (p *player) skew(i int, h health, leases float64) {
 	p.harm(i, h, clock, map[string]string{"jump": p.leases(leases).String()})
 }
@@ -119,7 +119,7 @@ func (p *player) prepareRestart() {
 	}
 	p.renewAll()
 	for i, m := range p.cast {
-		p.stage.Actor(m.name).Warm = false
+		p.stage.Client(m.name).Warm = false
 		m.mayLose = m.mayLose || i < players && p.seats[i].grants > 0
 	}
 	if !p.can(client.CanSurvive) {

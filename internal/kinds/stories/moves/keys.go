@@ -77,7 +77,7 @@ func (p *player) takeHundreds(i int) {
 	p.unknown = true
 }
 
-// sample returns the first and the last of an actor's further locks.
+// sample returns the first and the last of a client's further locks.
 func (m *member) sample() []string {
 	if n := len(m.others); n > 2 {
 		return []string{m.others[0], m.others[n-1]}
@@ -112,7 +112,7 @@ func (p *player) visitOthers(i int) {
 	}
 }
 
-// releaseOthers releases an actor's other locks. It ends the story rather than wait for hundreds of timeouts.
+// releaseOthers releases a client's other locks. It ends the story rather than wait for hundreds of timeouts.
 func (p *player) releaseOthers(i int) {
 	m, answered := p.cast[i], time.Now()
 	for len(m.others) > 0 && m.open == nil && !p.stopped() {

@@ -29,15 +29,15 @@ func (p *player) noteLapses() {
 	}
 }
 
-// stopRenewals notes that an actor's last lease begins now at the latest, if its client renews by itself.
+// stopRenewals notes that a client's last lease begins now at the latest, if it renews by itself.
 func (p *player) stopRenewals(i int) {
 	if !p.rehearsing() && p.can(client.CanKeep) {
 		p.cast[i].since = time.Now()
 	}
 }
 
-// outlasts reports whether a pause of so many half leases ends the lease of a living actor, or keeps
-// an actor frozen or cut off for a whole lease.
+// outlasts reports whether a pause of so many half leases ends the lease of a living client, or keeps
+// a client frozen or cut off for a whole lease.
 func (m *ideal) outlasts(halves int) bool {
 	return m.some(func(a seat) bool {
 		stalled := !a.health.connected() && a.health != down

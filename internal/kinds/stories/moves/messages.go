@@ -12,10 +12,10 @@ import (
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
-// follow makes a move of an actor, and disturbs one of its messages if the move says so. It returns
+// follow makes a move of a client, and disturbs one of its messages if the move says so. It returns
 // the messages that a plan can rely on, and whether the awaited one never came.
 func (p *player) follow(m scenarios.Move, move func()) (_ []scenarios.Message, missed bool) {
-	warm := p.stage.Actor(m.Client).Warm
+	warm := p.stage.Client(m.Client).Warm
 	traffic := p.stage.Follow(m.Client, m.At.Message())
 	p.retried = false
 	if traffic != nil && m.At != (scenarios.At{}) {
@@ -91,7 +91,7 @@ func (p *player) disturb(i int, at scenarios.At, h wire.Hit) {
 	p.cast[i].learns = time.Now()
 }
 
-// outwait lets the leases end while a message of an actor is held. Another actor then takes the
+// outwait lets the leases end while a message of a client is held. Another client then takes the
 // lock if it can, so that the message arrives at the worst moment.
 func (p *player) outwait(i int) {
 	p.stopRenewals(i)

@@ -55,7 +55,7 @@ func (a path) better(b path) bool {
 type edge struct {
 	from, to *node // to is nil if the story ends here
 	move     *move
-	actor    int
+	who      int
 	plain    *pair // the pair of situation and move
 	pair     *pair // the same, unless a message is disturbed
 	at       scenarios.At
@@ -70,7 +70,7 @@ func (e *edge) path() path { return path{max(e.from.takes, e.takes), e.from.dist
 type theme struct {
 	move  *move
 	at    scenarios.At
-	grip  grip // of the actor
+	grip  grip // of the client
 	taken bool // any grant is valid
 }
 
@@ -163,13 +163,13 @@ func (p *Plan) build() {
 			if n.weight()+m.cost > p.weight {
 				continue
 			}
-			for _, actor := range n.movers(m) {
-				if !from.allows(m, actor) {
+			for _, who := range n.movers(m) {
+				if !from.allows(m, who) {
 					continue
 				}
-				next, takes := rehearse(from, m, actor)
-				e := &edge{from: n, move: m, actor: actor, takes: takes}
-				e.pair = p.pairOf(e, pairName(n.state, m, actor), m.name)
+				next, takes := rehearse(from, m, who)
+				e := &edge{from: n, move: m, who: who, takes: takes}
+				e.pair = p.pairOf(e, pairName(n.state, m, who), m.name)
 				e.plain = e.pair
 				if !next.unknown && next.weight() <= p.weight {
 					e.to = nodeOf(next)
@@ -181,7 +181,7 @@ func (p *Plan) build() {
 	}
 }
 
-// movers returns who may make a move. Of actors that are alike, the first stands for all.
+// movers returns who may make a move. Of clients that are alike, the first stands for all.
 func (s state) movers(m *move) (all []int) {
 	if m.general {
 		return []int{-1}
@@ -202,8 +202,8 @@ func (s state) alike(i, j int) bool {
 func (p *Plan) pairOf(e *edge, name, move string) *pair {
 	if p.pairs[name] == nil {
 		t := theme{move: e.move, at: e.at, taken: (&ideal{state: e.from.state}).taken()}
-		if e.actor >= 0 {
-			t.grip = e.from.seats[e.actor].grip
+		if e.who >= 0 {
+			t.grip = e.from.seats[e.who].grip
 		}
 		p.themes[t] = cmp.Or(p.themes[t], new(bool))
 		p.pairs[name] = &pair{name: name, move: move, told: p.themes[t]}

@@ -42,11 +42,11 @@ func (p *Plan) teaches(e *edge) bool {
 		return false
 	}
 	for i, a := range s.seats {
-		if a.grip == superseded && i != e.actor || a.grip == done && i == e.actor { // the servers have forgotten both
+		if a.grip == superseded && i != e.who || a.grip == done && i == e.who { // the servers have forgotten both
 			return false
 		}
 	}
-	return !e.move.background || !(&ideal{Lock: &p.lock, state: s}).mustRenew(s.seats[e.actor]) && s.weight()+1 < p.weight
+	return !e.move.background || !(&ideal{Lock: &p.lock, state: s}).mustRenew(s.seats[e.who]) && s.weight()+1 < p.weight
 }
 
 // disturb adds an edge for each way to disturb each known message of an edge.
@@ -102,7 +102,7 @@ func toAnyServer(messages []scenarios.Message) (all []scenarios.Message) {
 // a free lock and once for a held one. path names the message by all that came before it.
 func (p *Plan) addFaults(plain *edge, at scenarios.At, path string) {
 	m := ideal{Lock: &p.lock, state: plain.from.state}
-	own := m.seats[plain.actor]
+	own := m.seats[plain.who]
 	if own.grip.lost() || m.together || m.some(isWaiting) {
 		return
 	}
@@ -126,7 +126,7 @@ func redundant(k nemesis.Kind, at scenarios.At) bool {
 	return at.To != "" && k.AtMessage.SkipRequests || at.From != "" && k.AtMessage.SkipReplies
 }
 
-// addOvertaking adds each whole move that another actor can make while a message waits. An actor
+// addOvertaking adds each whole move that another client can make while a message waits. A client
 // can overtake what its own client does in the background, too.
 func (p *Plan) addOvertaking(plain *edge, at scenarios.At, path string) {
 	m := ideal{Lock: &p.lock, state: plain.from.state}
@@ -136,12 +136,12 @@ func (p *Plan) addOvertaking(plain *edge, at scenarios.At, path string) {
 		}
 		for i := range table {
 			doing := &table[i]
-			if rival == plain.actor && !plain.move.background || !doing.overtakes || !m.allows(doing, rival) {
+			if rival == plain.who && !plain.move.background || !doing.overtakes || !m.allows(doing, rival) {
 				continue
 			}
 			e := *plain
 			e.to, e.rival, e.at, e.at.Doing = nil, rival, at, doing.name
-			beside := m.shareProcess(rival, plain.actor)
+			beside := m.shareProcess(rival, plain.who)
 			e.pair = p.pairOf(&e, fmt.Sprintf("%s, overtaken at %s by %s (%s, %v)", plain.plain.name, path, doing.name, a, beside), "overtaking")
 			e.pair.of = e.move.name
 			e.from.edges = append(e.from.edges, &e)

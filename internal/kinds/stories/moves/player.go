@@ -38,9 +38,9 @@ type player struct {
 	minorityFault *stage.Fault
 	broken        bool // a fault has hit links or servers
 	late          bool // see Made
-	retried       bool // an actor has needed several tries for the lock in this move
+	retried       bool // a client has needed several tries for the lock in this move
 	outlived      bool // see Trace
-	mover         int  // the actor that moved last
+	mover         int  // the client that moved last
 	takes         reports.Gravity
 	pauses        sleep.Pauses
 	leftSince     time.Time // when the lease of state.left began
@@ -51,7 +51,7 @@ type player struct {
 	hurry time.Duration // if not 0, a message is held, and an operation may take this long
 }
 
-// member is an actor on the stage.
+// member is a client on the stage.
 type member struct {
 	name    string
 	open    *call                     // nil if it has no request
@@ -92,9 +92,9 @@ func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario) error {
 }
 
 // rehearse returns the state after a move on the ideal lock, and what the move takes.
-func rehearse(from ideal, m *move, actor int) (state, reports.Gravity) {
+func rehearse(from ideal, m *move, who int) (state, reports.Gravity) {
 	p := player{ideal: from}
-	p.step(m, actor)
+	p.step(m, who)
 	return p.state, p.takes
 }
 
@@ -113,18 +113,18 @@ func (p *player) make(m scenarios.Move) (made Made) {
 		}
 	}()
 	p.collect()
-	mv, actor := find(m.Name), p.index(m.Client)
-	if !p.ready(mv, actor) || m.At.By != "" && !p.ready(find(m.At.Doing), p.index(m.At.By)) {
-		p.leaveOut(m, p.obstacle(mv, actor))
+	mv, who := find(m.Name), p.index(m.Client)
+	if !p.ready(mv, who) || m.At.By != "" && !p.ready(find(m.At.Doing), p.index(m.At.By)) {
+		p.leaveOut(m, p.obstacle(mv, who))
 		return made
 	}
 	record.Note(p.stage.Events, history.Event{F: moveEvent, Value: record.Encode(m.String())})
-	made.Pair = pairName(p.state, mv, actor)
-	p.mover = max(actor, 0)
+	made.Pair = pairName(p.state, mv, who)
+	p.mover = max(who, 0)
 	if mv.talks {
-		made.Messages, made.Missed = p.follow(m, func() { p.step(mv, actor) })
+		made.Messages, made.Missed = p.follow(m, func() { p.step(mv, who) })
 	} else {
-		p.step(mv, actor)
+		p.step(mv, who)
 	}
 	p.probe()
 	p.noteLapses()
@@ -142,7 +142,7 @@ func (p *player) leaveOut(m scenarios.Move, why string) {
 }
 
 // obstacle says why a move cannot be made now.
-func (p *player) obstacle(m *move, actor int) string {
+func (p *player) obstacle(m *move, who int) string {
 	switch {
 	case m.needs != "" && !p.can(m.needs):
 		return fmt.Sprintf("the client does not declare %q", m.needs)
@@ -151,7 +151,7 @@ func (p *player) obstacle(m *move, actor int) string {
 	case p.unanswered():
 		return "an earlier request still had no answer"
 	}
-	return "not possible when " + p.situation(actor)
+	return "not possible when " + p.situation(who)
 }
 
 // unanswered reports whether nobody knows the situation until an answer has come.
@@ -165,27 +165,27 @@ func (p *player) unanswered() bool {
 }
 
 // ready reports whether a move can be made now.
-func (p *player) ready(m *move, actor int) bool {
-	return (m.name == BeginAgain || !p.unanswered()) && p.allows(m, actor)
+func (p *player) ready(m *move, who int) bool {
+	return (m.name == BeginAgain || !p.unanswered()) && p.allows(m, who)
 }
 
 // step makes a move, and lets waiters have the lock if it has become free.
-func (p *player) step(m *move, actor int) {
-	if actor >= 0 && p.seats[actor].health == shaken {
-		p.seats[actor].health = up
+func (p *player) step(m *move, who int) {
+	if who >= 0 && p.seats[who].health == shaken {
+		p.seats[who].health = up
 	}
 	p.restarted = p.restarted && m.general
 	if m.fault != (fault{}) {
 		p.escalate(reports.OrdinaryFault)
 	}
-	m.do(p, actor)
+	m.do(p, who)
 	p.handOver()
 	if p.weight() > 1 {
 		p.forgetRelease() // it matters only while little else has happened
 	}
 }
 
-// index returns the place of an actor in the cast, or -1.
+// index returns the place of a client in the cast, or -1.
 func (p *player) index(name string) int {
 	return slices.IndexFunc(p.cast, func(m *member) bool { return m.name == name })
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/client"
 )
 
-// This file has the moves that end and start the processes of actors.
+// This file has the moves that end and start the processes of clients.
 
 func (p *player) die(i int) {
 	if !p.rehearsing() {
@@ -19,7 +19,7 @@ func (p *player) die(i int) {
 	p.await(i, 0)
 }
 
-// bury notes that the process of an actor has ended.
+// bury notes that the process of a client has ended.
 func (p *player) bury(i int) {
 	for other := range p.seats {
 		if !p.shareProcess(i, other) {
@@ -58,7 +58,7 @@ func (p *player) shutDown(i int) {
 	}
 }
 
-// start starts the process of an actor again. Holders keep the lock meanwhile, if they can.
+// start starts the process of a client again. Holders keep the lock meanwhile, if they can.
 func (p *player) start(i int) {
 	if !p.rehearsing() {
 		p.await(i, answerTimeout)
@@ -79,10 +79,10 @@ func (p *player) start(i int) {
 
 // startAgain starts a process as a supervisor does. Its client may fail to connect while the
 // servers recover from a fault.
-func (p *player) startAgain(actor string) error {
+func (p *player) startAgain(who string) error {
 	for end := time.Now().Add(p.patience()); ; {
 		last := !p.broken || !time.Now().Before(end)
-		if err := p.stage.StartAgain(p.ctx, actor); err == nil || last || !p.sleep(p.leases(halfLease)) {
+		if err := p.stage.StartAgain(p.ctx, who); err == nil || last || !p.sleep(p.leases(halfLease)) {
 			return err
 		}
 	}
@@ -95,7 +95,7 @@ func (p *player) startFirst(i int) {
 	p.startWithoutServers(i, func() { p.cast[i].fault = p.inject(outage, nil, p.Servers) })
 }
 
-// startWithoutServers starts the process of an actor under a fault that keeps it from all servers, and
+// startWithoutServers starts the process of a client under a fault that keeps it from all servers, and
 // lets it ask for the lock. A correct client may refuse to start, or wait for its servers. It is then
 // started again after the fault.
 func (p *player) startWithoutServers(i int, harm func()) {

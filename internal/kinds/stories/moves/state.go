@@ -29,10 +29,10 @@ type Lock struct {
 
 func (l *Lock) can(capability string) bool { return slices.Contains(l.Can, capability) }
 
-// players is the number of actors that make moves. Further actors only probe.
+// players is the number of clients that make moves. Further clients only probe.
 const players = 3
 
-// grip is how an actor stands to the lock.
+// grip is how a client stands to the lock.
 type grip uint8
 
 const (
@@ -41,7 +41,7 @@ const (
 	holds           // early in its lease
 	aging           // late in its lease
 	expired         // its lease is over, and it has not released
-	superseded      // as expired, and another actor got the lock since
+	superseded      // as expired, and another client got the lock since
 	waits
 )
 
@@ -61,7 +61,7 @@ const (
 	waited
 	renewed
 	unnested // an inner grant was released
-	several  // the actor holds other locks too
+	several  // the client holds other locks too
 	long     // the wait has lasted longer than a lease
 )
 
@@ -69,7 +69,7 @@ func (p past) String() string {
 	return [...]string{"", "waited", "renewed", "unnested", "several", "long"}[p]
 }
 
-// health is what has happened to an actor's node.
+// health is what has happened to a client's node.
 type health uint8
 
 const (
@@ -90,7 +90,7 @@ func (h health) String() string {
 // connected reports whether the node runs and reaches its servers.
 func (h health) connected() bool { return h < apart }
 
-// seat is the state of an actor.
+// seat is the state of a client.
 type seat struct {
 	grip   grip
 	past   past
@@ -113,8 +113,8 @@ func (a seat) String() string {
 // state is the abstract state of a story.
 type state struct {
 	seats     [players]seat
-	left      seat // the grant of an actor that has ended
-	together  bool // the first two actors share a process
+	left      seat // the grant of a client that has ended
+	together  bool // the first two clients share a process
 	minority  bool // a minority of the servers is down
 	restarted bool // the servers have restarted, and nobody has asked them since
 	unknown   bool // correct locks may differ in what happens next, so the plan ends the story
@@ -144,19 +144,19 @@ func (s state) weight() (n int) {
 	return n
 }
 
-// situation describes the state as an actor sees it; -1 stands for nobody. It does not tell the
-// other actors apart.
-func (s state) situation(actor int) string {
+// situation describes the state as a client sees it; -1 stands for nobody. It does not tell the
+// other clients apart.
+func (s state) situation(who int) string {
 	own, others := "", []string{}
 	for i, a := range s.seats {
-		if a.grip == done && actor >= 0 && actor != i {
+		if a.grip == done && who >= 0 && who != i {
 			a.grip = idle
 		}
 		text := a.String()
 		if s.together && i < 2 {
 			text += " in one process"
 		}
-		if i == actor {
+		if i == who {
 			own = text + ", beside "
 		} else {
 			others = append(others, text)
@@ -182,7 +182,7 @@ type ideal struct {
 	byHand bool // the story comes from a file, and not from a plan
 }
 
-// some reports whether any actor meets a condition.
+// some reports whether any client meets a condition.
 func (m *ideal) some(condition func(seat) bool) bool {
 	return slices.ContainsFunc(m.seats[:], condition)
 }
@@ -198,18 +198,18 @@ func (m *ideal) admits(shared bool) bool {
 	return holders < max(1, m.Permits)
 }
 
-// taken reports whether any grant is still valid, even that of an actor that has ended.
+// taken reports whether any grant is still valid, even that of a client that has ended.
 func (m *ideal) taken() bool {
 	return m.left.grip.stands() || m.some(func(a seat) bool { return a.grip.stands() })
 }
 
-// lapses reports whether time alone ends an actor's grant.
+// lapses reports whether time alone ends a client's grant.
 func (m *ideal) lapses(a seat) bool {
 	return a.grip.stands() && m.can(client.CanLease) && !(m.can(client.CanKeep) && a.health.connected())
 }
 
 // supersede notes that somebody got the lock: expired grants are gone from the servers, and so are
-// grants that should have kept that actor out.
+// grants that should have kept that client out.
 func (m *ideal) supersede(by int, shared bool) {
 	despite := !m.admits(shared)
 	for i := range m.seats {
@@ -222,7 +222,7 @@ func (m *ideal) supersede(by int, shared bool) {
 	}
 }
 
-// grant gives an actor the lock.
+// grant gives a client the lock.
 func (m *ideal) grant(i int, shared bool, how past) {
 	a := &m.seats[i]
 	if !a.grip.stands() {
@@ -235,7 +235,7 @@ func (m *ideal) grant(i int, shared bool, how past) {
 	a.grip, a.shared, a.grants = holds, shared, a.grants+1
 }
 
-// release takes one grant from an actor.
+// release takes one grant from a client.
 func (m *ideal) release(i int) {
 	a := &m.seats[i]
 	if a.grants > 1 {
@@ -277,7 +277,7 @@ func (m *ideal) pass(halves int) {
 	}
 }
 
-// end removes an actor's process. It reports whether that leaves a grant, which stays until its lease is over.
+// end removes a client's process. It reports whether that leaves a grant, which stays until its lease is over.
 func (m *ideal) end(i int) (left bool) {
 	a := m.seats[i]
 	left = a.grants > 0 && a.grip != superseded && m.can(client.CanLease)

@@ -9,7 +9,7 @@ import (
 // move is an entry of the table.
 type move struct {
 	name, summary string
-	general       bool   // no actor makes it
+	general       bool   // no client makes it
 	needs         string // capability, or ""
 	fault         fault  // the zero value for none
 	quorum        bool   // it needs Lock.Quorum
@@ -22,11 +22,11 @@ type move struct {
 	// make it while a message waits.
 	talks, overtakes bool
 	background       bool // its only messages of its own are those that a client sends by itself
-	inProcess        bool // the plan also has it for actors that share a process
+	inProcess        bool // the plan also has it for clients that share a process
 
 	when func(m *ideal, a seat) bool // a is the zero value for general moves
 	also func(m *ideal, a seat) bool // when it adds nothing to a plan, but a written story may have it; may be nil
-	do   func(p *player, actor int)
+	do   func(p *player, who int)
 }
 
 // fault is a fault that a move injects.
@@ -59,7 +59,7 @@ var table []move
 
 func init() {
 	table = []move{
-		// Actors.
+		// Clients.
 		{
 			name: "try", summary: "asks for the lock once, and writes if it is granted", talks: true, overtakes: true, inProcess: true,
 			when: func(_ *ideal, a seat) bool { return a.grip.free() && a.health <= apart },
@@ -268,7 +268,7 @@ func isWaiting(a seat) bool          { return a.grip == waits }
 func isApart(a seat) bool            { return a.health == apart }
 func isHarmed(a seat) bool           { return a.health != up }
 
-// askers returns the actors that can ask for the lock.
+// askers returns the clients that can ask for the lock.
 func (m *ideal) askers() (all []int) {
 	for i, a := range m.seats {
 		if asks(m, a) {
@@ -278,7 +278,7 @@ func (m *ideal) askers() (all []int) {
 	return all
 }
 
-// quiet reports whether n actors can ask for the lock, no grant is left, and all servers run.
+// quiet reports whether n clients can ask for the lock, no grant is left, and all servers run.
 func (m *ideal) quiet(n int) bool { return len(m.askers()) == n && m.left.grip == idle && !m.minority }
 
 // writes reports whether a holder is the only one, so that it may write.
@@ -300,11 +300,11 @@ func (l *Lock) offers(m *move) bool {
 	return l.has(m) && !(m.strains && l.Borrowed) && !(m.leaks && l.Virtual) && (m.fault == fault{} || slices.Contains(l.Faults, m.fault.id()))
 }
 
-// allows reports whether an actor can make a move now; actor is -1 for general moves.
-func (m *ideal) allows(mv *move, actor int) bool {
+// allows reports whether a client can make a move now; who is -1 for general moves.
+func (m *ideal) allows(mv *move, who int) bool {
 	var a seat
-	if actor >= 0 {
-		a = m.seats[actor]
+	if who >= 0 {
+		a = m.seats[who]
 	}
 	return m.offers(mv) && (mv.inProcess || !m.together) && (mv.when(m, a) || m.byHand && mv.also != nil && mv.also(m, a))
 }

@@ -49,16 +49,16 @@ func TraceOf(h *history.History) (t *Trace) {
 }
 
 // pairName names a pair of situation and move.
-func pairName(s state, m *move, actor int) string { return m.name + " when " + s.situation(actor) }
+func pairName(s state, m *move, who int) string { return m.name + " when " + s.situation(who) }
 
 // describeLock asks the stage what the lock declares, and which of its faults can hit the lock.
-func describeLock(s *stage.Stage, actor string) *Lock {
-	a, servers := s.Actor(actor), s.Endpoints()
+func describeLock(s *stage.Stage, who string) *Lock {
+	a, servers := s.Client(who), s.Endpoints()
 	l := &Lock{Can: a.Declared(), Permits: a.Permits(), Servers: s.Servers(), Borrowed: len(s.Given) > 0, Virtual: !s.RealTime()}
 	l.Quorum = len(servers) >= 3 && !slices.ContainsFunc(servers, func(e backends.Endpoint) bool { return e.Software != servers[0].Software })
 	for _, use := range s.Faults {
 		kind, err := nemesis.Find(use.Fault)
-		f, target := fault{use.Fault, use.On[0] == onServers}, actor
+		f, target := fault{use.Fault, use.On[0] == onServers}, who
 		if len(servers) == 0 && (f.onServers || slices.Contains(kind.Needs, nemesis.Links)) {
 			continue
 		}

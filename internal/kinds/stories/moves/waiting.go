@@ -8,7 +8,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/client"
 )
 
-// wait lets an actor wait for the lock while the story goes on.
+// wait lets a client wait for the lock while the story goes on.
 func (p *player) wait(i int, shared bool) {
 	p.seats[i].grip, p.seats[i].shared = waits, shared
 	var wait time.Duration
@@ -34,7 +34,7 @@ func (p *player) handOver() {
 			case a.health.connected():
 				next = append(next, i)
 			case !p.can(client.CanLease):
-				p.unknown = true // the server may grant the lock to an actor that cannot know
+				p.unknown = true // the server may grant the lock to a client that cannot know
 			}
 		}
 		if len(next) == 0 {
@@ -50,16 +50,16 @@ func (p *player) handOver() {
 	}
 }
 
-// awaitAny reports whether one of some waiting actors got an answer in time.
-func (p *player) awaitAny(actors []int, within time.Duration) bool {
+// awaitAny reports whether one of some waiting clients got an answer in time.
+func (p *player) awaitAny(clients []int, within time.Duration) bool {
 	answered := func(i int) bool { return p.seats[i].grip != waits }
 	for end := time.Now().Add(within); time.Now().Before(end) && !p.stopped(); {
 		var done <-chan struct{}
-		if c := p.cast[actors[0]].open; c != nil {
+		if c := p.cast[clients[0]].open; c != nil {
 			done = c.done
 		}
 		p.idle(p.leases(tryPause), done)
-		if slices.ContainsFunc(actors, answered) {
+		if slices.ContainsFunc(clients, answered) {
 			return true
 		}
 	}

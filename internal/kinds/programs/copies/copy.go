@@ -26,8 +26,8 @@ const first, second = "A", "B"
 // killTimeout limits the wait for killed processes.
 const killTimeout = 10 * time.Second
 
-// replica is a copy of the program. It keeps its proxies and its ports when it starts again.
-type replica struct {
+// programCopy is a copy of the program. It keeps its proxies and its ports when it starts again.
+type programCopy struct {
 	name   string
 	values program.Values // with its proxies
 	direct program.Values // with the servers themselves, for its probe
@@ -61,8 +61,8 @@ type execution struct {
 	tail         tail
 }
 
-func (p *player) newReplica(name string) (*replica, error) {
-	r := &replica{name: name, direct: maps.Clone(p.values), names: map[string]int{}, reached: map[string]bool{}}
+func (p *player) newCopy(name string) (*programCopy, error) {
+	r := &programCopy{name: name, direct: maps.Clone(p.values), names: map[string]int{}, reached: map[string]bool{}}
 	r.direct[program.Copy] = name
 	ports, release, err := servers.ReservePorts(program.FreePorts)
 	if err != nil {
@@ -90,7 +90,7 @@ func (p *player) newReplica(name string) (*replica, error) {
 var errNotStarted = errors.New("it has not started")
 
 // PIDs implements stage.Copy.
-func (r *replica) PIDs() ([]int, error) {
+func (r *programCopy) PIDs() ([]int, error) {
 	r.starting.Lock()
 	family := r.started
 	r.starting.Unlock()
@@ -101,7 +101,7 @@ func (r *replica) PIDs() ([]int, error) {
 }
 
 // MainPID implements stage.Copy.
-func (r *replica) MainPID() (int, error) {
+func (r *programCopy) MainPID() (int, error) {
 	if r.execution == nil {
 		return 0, errNotStarted
 	}
@@ -114,7 +114,7 @@ func (p *player) environment(v program.Values) []string {
 }
 
 // launch starts a copy, whose last main process must have ended.
-func (p *player) launch(r *replica) error {
+func (p *player) launch(r *programCopy) error {
 	output, sink, err := newOutput(p.config.Work != "" || p.config.Ready != "")
 	if err != nil {
 		return err
@@ -150,7 +150,7 @@ func (p *player) launch(r *replica) error {
 }
 
 // reap records the end of an execution, unless the story has ended it.
-func (p *player) reap(r *replica, x *execution, read, ending <-chan struct{}) {
+func (p *player) reap(r *programCopy, x *execution, read, ending <-chan struct{}) {
 	err, at := x.family.Err(), p.stage.Events.Now()
 	select {
 	case <-ending:
@@ -172,6 +172,6 @@ func kill(f *guard.Family) error {
 }
 
 // contends reports whether the latest execution has got as far as the lock. The caller must hold mu.
-func (p *player) contends(r *replica) bool {
+func (p *player) contends(r *programCopy) bool {
 	return r.worked > r.began || (r.ready || p.config.Ready == "") && (r.requested || len(p.lock) == 0)
 }

@@ -12,11 +12,11 @@ import (
 const (
 	halfLease  = 0.55 // two of them outlast a lease
 	shortWait  = 0.2
-	tryPause   = 0.08 // between the tries of an actor that keeps asking
+	tryPause   = 0.08 // between the tries of a client that keeps asking
 	renewPause = 0.35
 	safeLease  = 0.95 // for so long, the state relies on a lease
 	mostPause  = 0.8  // a story that pauses for so long cannot expect a lease to last
-	longWait   = 8    // an actor that waits asks again after so many leases
+	longWait   = 8    // a client that waits asks again after so many leases
 )
 
 func (p *player) leases(n float64) time.Duration { return time.Duration(n * float64(p.lease)) }
@@ -147,7 +147,7 @@ func (p *player) check(i int) {
 	p.ask(i, history.Check, p.key, ignore)
 }
 
-// letLearn gives an actor that watches its lock in the background the time to learn that it has lost the lock.
+// letLearn gives a client that watches its lock in the background the time to learn that it has lost the lock.
 func (p *player) letLearn(i int) {
 	if a := p.seats[i]; (p.can(client.CanKeep) || p.can(client.CanNotify)) && a.grip == superseded && a.health.connected() {
 		leases := 2 * halfLease
@@ -193,7 +193,7 @@ func (p *player) pass(halves int) {
 	}
 }
 
-// keep lets an actor hold on to the lock for two leases, and probes meanwhile.
+// keep lets a client hold on to the lock for two leases, and probes meanwhile.
 func (p *player) keep(i int) {
 	const rounds = 6
 	renews, before := p.mustRenew(p.seats[i]), p.seats[i]

@@ -1,8 +1,8 @@
-// Package player tells actors and the nemesis what to do next.
+// Package player tells clients and the nemesis what to do next.
 //
-// A story does not know how its actors and servers run, nor how a fault reaches them. It
+// It does not know how its clients and servers run, nor how a fault reaches them. It
 // uses no processes, files or ports, and its only clock is that of package time. So the
-// same story runs in real time and in virtual time.
+// same scenario runs in real time and in virtual time.
 package player
 
 import (
@@ -21,31 +21,31 @@ import (
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
-// Stage is where a story runs. See [stage.Stage] for the methods.
+// Stage is where a scenario runs. See [stage.Stage] for the methods.
 type Stage interface {
 	Servers() []string
 	NodeOf(name string) string
 	Leader(ctx context.Context, except ...string) (string, error)
 	Inject(ctx context.Context, kind string, params map[string]string, on []string, marks ...stage.Mark) (*stage.Fault, error)
 	Heal(context.Context, *stage.Fault) error
-	CountAnswers(actor string, wanted int) (*proxy.Tally, error)
+	CountAnswers(who string, wanted int) (*proxy.Tally, error)
 	CountServers(context.Context)
 }
 
-// Actor is what holds locks. Scenarios and reports call it a client.
-type Actor interface {
+// Client is what holds locks. Scenarios and reports call it a client.
+type Client interface {
 	Name() string
 	Can(capability string) bool
-	// Invoke starts an operation. An actor does one at a time.
+	// Invoke starts an operation. A client does one at a time.
 	Invoke(context.Context, client.Request) (*client.Pending, error)
-	// Ended reports whether the error of an operation only means that the actor is gone.
+	// Ended reports whether the error of an operation only means that the client is gone.
 	Ended(error) bool
 }
 
 // Setting says what to play, and where.
 type Setting struct {
 	Stage
-	Actors   []Actor // one for each client of the scenario
+	Clients  []Client // one for each client of the scenario
 	Scenario *scenarios.Scenario
 	Lease    time.Duration
 	Bound    time.Duration // how long a free lock without a lease may be refused; 0 means for ever
@@ -59,11 +59,11 @@ const (
 	leaderEvent  = "leader"  // a change of the leader
 )
 
-// story is what happens in a run: the steps or the workload of its scenario, and the
+// script is a scenario in progress: the steps or the workload of its scenario, and the
 // nemesis that disturbs them.
-type story struct {
+type script struct {
 	Setting
-	clients map[string]*storyClient
+	clients map[string]*scriptClient
 	nemesis *schedule
 
 	injected map[string]*stage.Fault // faults that steps injected and have not healed yet, by kind
@@ -71,20 +71,20 @@ type story struct {
 	trying   sync.WaitGroup          // acquires in progress by clients that cannot wait for a lock
 }
 
-// storyClient is a client in a story.
-type storyClient struct {
-	Actor
+// scriptClient is a client in a script.
+type scriptClient struct {
+	Client
 	queued *queued
 	writes int
 	grants map[string]int // number of unreleased grants, by key; 0 after the last release
 }
 
 // Play plays a scenario. It returns when all operations and the faults of the
-// nemesis have ended. An inconclusive error means that the story proves nothing.
+// nemesis have ended. An inconclusive error means that the run proves nothing.
 func Play(ctx context.Context, in Setting) error {
-	s := &story{Setting: in, clients: map[string]*storyClient{}, injected: map[string]*stage.Fault{}}
-	for _, a := range in.Actors {
-		s.clients[a.Name()] = &storyClient{Actor: a, grants: map[string]int{}}
+	s := &script{Setting: in, clients: map[string]*scriptClient{}, injected: map[string]*stage.Fault{}}
+	for _, a := range in.Clients {
+		s.clients[a.Name()] = &scriptClient{Client: a, grants: map[string]int{}}
 	}
 	perform := s.contend
 	if s.Scenario.Workload == nil {

@@ -23,26 +23,26 @@ const (
 	closeTimeout = time.Second      // for a client to finish its operation and to close
 )
 
-// Actor is what holds locks, whether it runs as a process or as a goroutine.
-type Actor struct {
+// Client is what holds locks, whether it runs as a process or as a goroutine.
+type Client struct {
 	*client.Conversation
-	// Warm means that the actor has used a lock. The story sets it. It becomes false again when the
-	// actor or the servers restart.
+	// Warm means that the client has used a lock. The story sets it. It becomes false again when the
+	// client or the servers restart.
 	Warm bool
 
 	hello    client.Hello
-	resource resource.At // the resource's address for this actor
+	resource resource.At // the resource's address for this client
 	faults   *faults
 }
 
 // Can reports whether the client declared the capability.
-func (a *Actor) Can(capability string) bool { return a.hello.Can(capability) }
+func (a *Client) Can(capability string) bool { return a.hello.Can(capability) }
 
 // Permits returns how many clients may hold a semaphore, or 0 for another kind of lock.
-func (a *Actor) Permits() int { return a.hello.Permits }
+func (a *Client) Permits() int { return a.hello.Permits }
 
 // Invoke starts an operation. Reads and writes go to the run's resource.
-func (a *Actor) Invoke(ctx context.Context, r client.Request) (*client.Pending, error) {
+func (a *Client) Invoke(ctx context.Context, r client.Request) (*client.Pending, error) {
 	switch r.F {
 	case history.Write:
 		r.URL = a.resource.WriteURL(a.Name(), r.Key, r.Value)
@@ -54,28 +54,28 @@ func (a *Actor) Invoke(ctx context.Context, r client.Request) (*client.Pending, 
 
 // Ended reports whether err only means that the client is gone. The history shows that, and
 // the verdict decides whether it is a crash. A killed client may also leave half a line behind.
-func (a *Actor) Ended(err error) bool {
+func (a *Client) Ended(err error) bool {
 	return errors.Is(err, client.ErrEnded) || err != nil && a.Err() != nil && a.faults.mayBeKilled(a.Name())
 }
 
-// Actors returns an actor for each client of the scenario, in the same order.
-func (s *Stage) Actors() []*Actor { return s.actors }
+// Clients returns the clients of the scenario, in its order.
+func (s *Stage) Clients() []*Client { return s.clients }
 
-// NodeOf returns the name of an actor's node. It returns any other name as it is.
+// NodeOf returns the name of a client's node. It returns any other name as it is.
 func (c Config) NodeOf(name string) string { return cmp.Or(c.Nodes[name], name) }
 
-// actorsOf returns the names of the actors in a node.
-func (s *Stage) actorsOf(node string) []string {
-	return slices.DeleteFunc(slices.Clone(s.Scenario.Clients), func(actor string) bool { return s.NodeOf(actor) != node })
+// clientsOf returns the names of the clients in a node.
+func (s *Stage) clientsOf(node string) []string {
+	return slices.DeleteFunc(slices.Clone(s.Scenario.Clients), func(who string) bool { return s.NodeOf(who) != node })
 }
 
-// startActors starts and connects the scenario's clients.
-func (s *Stage) startActors(ctx context.Context) error {
+// startClients starts and connects the scenario's clients.
+func (s *Stage) startClients(ctx context.Context) error {
 	names := s.Scenario.Clients
-	started, errs := make([][]*Actor, len(names)), make([]error, len(names))
+	started, errs := make([][]*Client, len(names)), make([]error, len(names))
 	var starting sync.WaitGroup
 	for i, name := range names {
-		if name != s.actorsOf(s.NodeOf(name))[0] {
+		if name != s.clientsOf(s.NodeOf(name))[0] {
 			continue
 		}
 		n := s.newClientNode(s.NodeOf(name))
@@ -85,13 +85,13 @@ func (s *Stage) startActors(ctx context.Context) error {
 		}
 	}
 	starting.Wait()
-	s.actors = slices.Concat(started...)
-	slices.SortFunc(s.actors, func(a, b *Actor) int { return slices.Index(names, a.Name()) - slices.Index(names, b.Name()) })
-	for _, a := range s.actors {
+	s.clients = slices.Concat(started...)
+	slices.SortFunc(s.clients, func(a, b *Client) int { return slices.Index(names, a.Name()) - slices.Index(names, b.Name()) })
+	for _, a := range s.clients {
 		s.report.Versions[verdict.ClientVersion+a.hello.Name] = a.hello.Version
 	}
-	err := cmp.Or(errs...) // all actors run the same program, so one reason is enough
-	s.report.NoActors = err != nil && !slices.ContainsFunc(s.actors, func(a *Actor) bool { return a.hello.Protocol > 0 })
+	err := cmp.Or(errs...) // all clients run the same program, so one reason is enough
+	s.report.NoClients = err != nil && !slices.ContainsFunc(s.clients, func(a *Client) bool { return a.hello.Protocol > 0 })
 	return err
 }
 
@@ -101,17 +101,17 @@ func (s *Stage) newClientNode(name string) clientNode {
 	return n
 }
 
-// startNode starts the actors of a node. They share the first one's program if it allows that.
-// startNode may return both actors and an error; the actors must then be closed.
-func (s *Stage) startNode(ctx context.Context, n clientNode) (started []*Actor, err error) {
-	for _, name := range s.actorsOf(n.Name()) {
+// startNode starts the clients of a node. They share the first one's program if it allows that.
+// startNode may return clients along with an error; the clients must then be closed.
+func (s *Stage) startNode(ctx context.Context, n clientNode) (started []*Client, err error) {
+	for _, name := range s.clientsOf(n.Name()) {
 		if len(started) > 0 && started[0].Can(client.CanActors) {
 			a := *started[0]
 			a.Conversation = a.Actor(name)
 			started = append(started, &a)
 			continue
 		}
-		a, err := s.startActor(ctx, n, name)
+		a, err := s.startClient(ctx, n, name)
 		if a != nil {
 			started = append(started, a)
 		}
@@ -122,8 +122,8 @@ func (s *Stage) startNode(ctx context.Context, n clientNode) (started []*Actor, 
 	return started, nil
 }
 
-// startActor may return both an actor and an error; the actor must then be closed.
-func (s *Stage) startActor(ctx context.Context, in clientNode, name string) (_ *Actor, err error) {
+// startClient may return both a client and an error; the client must then be closed.
+func (s *Stage) startClient(ctx context.Context, in clientNode, name string) (_ *Client, err error) {
 	o := client.OpenOptions{TTL: s.Lease}
 	if o.Servers, err = s.net.routeAll(in.Name(), s.endpoints); err != nil {
 		return nil, err
@@ -135,8 +135,8 @@ func (s *Stage) startActor(ctx context.Context, in clientNode, name string) (_ *
 	if err != nil {
 		return nil, err
 	}
-	a := &Actor{faults: &s.faults, resource: resource.At(at)}
-	a.Conversation, err = in.startActor(ctx, client.Options{
+	a := &Client{faults: &s.faults, resource: resource.At(at)}
+	a.Conversation, err = in.startClient(ctx, client.Options{
 		Name: name, Recorder: s.Events, Secrets: s.Secrets, Space: s.lockPrefix(), Via: s.throughHarness(o, at),
 	})
 	if err != nil {
@@ -170,8 +170,8 @@ func (s *Stage) throughHarness(o client.OpenOptions, resource string) []string {
 	return hosts
 }
 
-// Declared returns the actor's capabilities, in the order of [client.Capabilities].
-func (a *Actor) Declared() []string {
+// Declared returns the client's capabilities, in the order of [client.Capabilities].
+func (a *Client) Declared() []string {
 	return slices.DeleteFunc(client.Capabilities(), func(c string) bool { return !a.Can(c) })
 }
 
@@ -181,16 +181,16 @@ func (a *Actor) Declared() []string {
 func (s *Stage) noteCapabilities() {
 	var common []string
 	for _, capability := range client.Capabilities() {
-		if !slices.ContainsFunc(s.actors, func(a *Actor) bool { return !a.Can(capability) }) {
+		if !slices.ContainsFunc(s.clients, func(a *Client) bool { return !a.Can(capability) }) {
 			common = append(common, capability)
 		}
 	}
 	can := map[string][]string{}
-	for _, a := range s.actors {
+	for _, a := range s.clients {
 		can[a.Name()] = a.Declared()
 	}
 	record.Note(s.Events, history.Event{F: record.ClientsEvent, Value: record.Encode(can)})
-	if permits := s.actors[0].Permits(); permits > 0 {
+	if permits := s.clients[0].Permits(); permits > 0 {
 		record.Note(s.Events, history.Event{F: record.PermitsEvent, Value: record.Encode(permits)})
 	}
 	for _, e := range s.Scenario.ExcusesFor(common) {
@@ -204,46 +204,46 @@ func (s *Stage) noteCapabilities() {
 		}
 	}
 	var renewing []string
-	for _, a := range s.actors {
+	for _, a := range s.clients {
 		if a.Can(client.CanKeep) {
 			renewing = append(renewing, a.Name())
 		}
 	}
 	if len(renewing) > 0 {
 		slices.Sort(renewing)
-		s.noteActors(history.Keep, renewing)
+		s.noteClients(history.Keep, renewing)
 	}
 }
 
-// closeActors closes the actors, and kills those that do not close in time.
-func (s *Stage) closeActors(ctx context.Context) error {
-	if len(s.actors) == 0 {
+// closeClients closes the clients, and kills those that do not close in time.
+func (s *Stage) closeClients(ctx context.Context) error {
+	if len(s.clients) == 0 {
 		return nil
 	}
 	var names []string
-	for _, a := range s.actors {
+	for _, a := range s.clients {
 		names = append(names, a.Name())
 	}
 	slices.Sort(names)
-	s.noteActors(history.Close, names)
+	s.noteClients(history.Close, names)
 	patience := closeTimeout
 	if s.dead.Load() {
-		patience = 0 // the actors may be waiting for the dead server
+		patience = 0 // the clients may be waiting for the dead server
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	closed := make(chan error)
-	for _, a := range s.actors {
+	for _, a := range s.clients {
 		go func() {
 			err := a.Close(ctx)
-			if a.Ended(err) || patience == 0 || s.report.NoActors {
+			if a.Ended(err) || patience == 0 || s.report.NoClients {
 				err = nil // the history already says why the client ended, or never started
 			}
 			closed <- err
 		}()
 	}
 	var errs []error
-	for range s.actors {
+	for range s.clients {
 		errs = append(errs, <-closed)
 	}
 	return errors.Join(errs...)
