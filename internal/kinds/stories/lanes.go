@@ -36,13 +36,14 @@ type lanes struct {
 	inspect func(dir string) // see run.Lane.Close
 	opening chan struct{}    // limits how many lanes start at a time
 
-	mu    sync.Mutex
-	idle  []*lane
-	open  int // number of lanes that are idle or in use
-	most  int
-	sized bool // most takes the memory of a lane into account
-	pace  *pace
-	errs  []error
+	mu       sync.Mutex
+	idle     []*lane
+	open     int // number of lanes that are idle or in use
+	starting int // those of them that are not ready yet
+	most     int
+	sized    bool // most takes the memory of a lane into account
+	pace     *pace
+	errs     []error
 }
 
 // lane is a run.Lane with its past.
@@ -63,7 +64,7 @@ type kind struct {
 func newLanes(cast *scenarios.Scenario, o run.Options, most int, alone timing, inspect func(string)) *lanes {
 	o.NoMessages = true
 	processors := runtime.GOMAXPROCS(0)
-	l := &lanes{cast: cast, options: o, inspect: inspect, opening: make(chan struct{}, processors), most: most, sized: most > 0}
+	l := &lanes{cast: cast, options: o, inspect: inspect, opening: make(chan struct{}, (processors+1)/2), most: most, sized: most > 0}
 	if most == 0 {
 		perProcessor := lanesPerProcessor * min(max(1, float64(o.TTL)/float64(defaultLease)), 2)
 		l.most = min(int(perProcessor)*processors, mostLanes)
@@ -85,7 +86,8 @@ func (l *lanes) room() int {
 	if !l.sized {
 		return 1
 	}
-	return l.pace.limit(l.most)
+	// A story that waited in line for a new lane would be overtaken by later ones on idle lanes.
+	return min(l.pace.limit(l.most), l.open-l.starting+cap(l.opening))
 }
 
 func (l *lanes) adapt(lagged bool) {
@@ -150,6 +152,7 @@ func (l *lanes) take(ctx context.Context, k kind) (*lane, error) {
 	opened, err := run.OpenLane(ctx, l.cast, o)
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.starting--
 	if err != nil {
 		l.open--
 		return nil, err
@@ -171,6 +174,7 @@ func (l *lanes) reserve(k kind) (fitting, spare *lane) {
 		l.idle = slices.Delete(l.idle, i, i+1)
 		return fitting, nil
 	}
+	l.starting++
 	if l.open >= l.mostOpen() && len(l.idle) > 0 {
 		spare, l.idle = l.idle[0], l.idle[1:]
 	} else {

@@ -38,10 +38,11 @@ var rules = explore.Rules{
 
 const unsure = explore.Unplayed | explore.NotConfirmed
 
-// retries are those of real time. The last waits until fewer stories compete for the machine.
+// retries are those of real time. Only a longer lease helps a story that was late. The last retry waits
+// until fewer stories compete for the machine.
 var retries = []explore.Retry{
 	{For: unsure | explore.ProvedLittle}, {For: unsure | explore.Late, Lease: 4},
-	{For: unsure}, {For: unsure | explore.Late, Lease: 3, Last: true},
+	{For: unsure | explore.Late, Lease: 3}, {For: unsure | explore.Late, Last: true},
 }
 
 // Options are for callers that want other stories than those of [Test].
