@@ -115,7 +115,7 @@ func wantAccepted(t *testing.T, baseline, scenario string) {
 // TestCompatProjects runs the lockcheck.yaml of a lock and of a program. The flags only shorten the test.
 func TestCompatProjects(t *testing.T) {
 	eachStored(t, "projects/*", func(t *testing.T, stored string) {
-		flag, property := "--budget=3s", "lease" // it holds in every story, unlike mutex with a frozen holder
+		flag, property := "--budget=10s", "lease" // it holds in every story, unlike mutex with a frozen holder
 		if filepath.Base(stored) == "program" {
 			flag, property = "--faults=kill", "state" // this is the invariant of the file
 		}

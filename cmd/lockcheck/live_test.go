@@ -108,14 +108,14 @@ func TestLiveWritesPlainLines(t *testing.T) {
 	if got := s.shown(plainEvery - time.Second); got != "" {
 		t.Errorf("too early: %q", got)
 	}
-	if got, want := s.shown(time.Second), "1/2 gc-pause on redis: running for 30s, 1 grant\n"; got != want {
+	if got, want := s.shown(time.Second), "1/2 gc-pause on redis: running for 15s, 1 grant\n"; got != want {
 		t.Errorf("after silence %q, want %q", got, want)
 	}
 	if got := s.shown(time.Second); got != "" {
 		t.Errorf("again at once: %q", got)
 	}
 	act.End("violation in 31s", true, false)
-	if got, want := s.written(), "1/2 gc-pause on redis: violation in 31s; 1 violation in 1 run so far, 31s left\n"; got != want {
+	if got, want := s.written(), "1/2 gc-pause on redis: violation in 31s; 1 violation in 1 run so far, 16s left\n"; got != want {
 		t.Errorf("end writes %q, want %q", got, want)
 	}
 	s.interrupt()

@@ -156,10 +156,13 @@ func (o *output) untested() (all []string) {
 	for _, m := range o.plan.missing {
 		all = append(all, cmp.Or(m.Scenario, m.What))
 	}
-	if len(all) == 0 {
-		return nil
+	if len(all) > 0 {
+		all = []string{strings.Join(slices.Compact(all), ", ")} // the scenarios are one item
 	}
-	return []string{strings.Join(slices.Compact(all), ", ")} // the scenarios are one item
+	if o.addsFaults() && !slices.ContainsFunc(o.plan.Cases, func(c explore.Case) bool { return ran(c.Scenario.Name) }) && o.result.Untested == nil {
+		all = append(all, "single faults") // the test ended before their kind could say so
+	}
+	return all
 }
 
 // runTest runs the parts of a test and shows their progress. The test's functions may print.

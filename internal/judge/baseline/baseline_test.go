@@ -28,7 +28,6 @@ func ran(scenario string, status reports.Status, violated ...string) *reports.Ru
 
 func pass(scenario string) *reports.Run         { return ran(scenario, reports.Pass) }
 func inconclusive(scenario string) *reports.Run { return ran(scenario, reports.Inconclusive) }
-func failed(scenario string) *reports.Run       { return ran(scenario, reports.Error) }
 func violation(scenario string) *reports.Run {
 	return ran(scenario, reports.Violation, checker.Mutex)
 }

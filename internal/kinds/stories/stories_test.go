@@ -122,7 +122,7 @@ func TestStoriesPassEachKindOfCorrectLock(t *testing.T) {
 			}
 			c := result.Coverage
 			if result.Summary.Status != reports.Pass || c.Covered != c.Planned || c.Unreachable > c.Planned/20 || c.Passed() != c.Stories {
-				t.Errorf("%s: %+v", result.Summary.Headline(), *c)
+				t.Errorf("%s: %v; %s", result.Summary.Headline(), c, c.Untested())
 			}
 			if untested := strings.Join(result.Summary.Skipped, "; "); strings.Contains(untested, kind) || !strings.Contains(untested, "durable") {
 				t.Errorf("not tested: %s", untested)

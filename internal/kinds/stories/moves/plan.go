@@ -373,7 +373,8 @@ func (s *Story) followed(t *Trace) (n int) {
 }
 
 // Learn ends a story, and covers the pairs that happened as planned. If a move was late, the first pair
-// that is left stays missing for good: the caller has tried longer leases.
+// that is left stays missing for good: the caller has tried longer leases. But if the story was made for
+// another pair, its earlier moves may have used up the lease, so the pair gets further stories.
 func (p *Plan) Learn(s *Story, t *Trace) {
 	s.unclaim()
 	n := s.followed(t)
@@ -388,8 +389,10 @@ func (p *Plan) Learn(s *Story, t *Trace) {
 		return
 	}
 	if n < len(t.Moves) && t.Moves[n].Late {
-		if i := slices.IndexFunc(s.claims, (*pair).open); i >= 0 {
+		if i := slices.IndexFunc(s.claims, (*pair).open); i == 0 {
 			s.claims[i].unproved = attempts
+		} else if i > 0 {
+			s.claims[i].unproved++
 		}
 		return
 	}
