@@ -218,8 +218,12 @@ func (s *schedule) await(ctx context.Context) *Trial {
 		case !slices.ContainsFunc(s.open, func(t *Trial) bool { return t.state == playing }):
 			s.open[0].state = ended // it cannot begin any more
 		default:
-			if t := <-s.ended; s.end(ctx, t) && !t.why.mayCount() {
-				return t
+			select {
+			case <-s.Roomier:
+			case t := <-s.ended:
+				if s.end(ctx, t) && !t.why.mayCount() {
+					return t
+				}
 			}
 		}
 	}

@@ -34,6 +34,8 @@ type Kind struct {
 	Play func(context.Context, *Trial) (*run.Played, error)
 	// Room returns how many cases may be in progress now. The default is Test.Crowd, or DefaultParallel.
 	Room func() int
+	// Roomier receives when Room may have grown although no trial has ended.
+	Roomier <-chan struct{}
 	// Assess corrects what the search has concluded from a trial's run. It also sees retries and repeats.
 	Assess func(*Trial)
 	// Notice is called with each trial that counts, before a failure is examined.

@@ -35,6 +35,7 @@ type lanes struct {
 	options run.Options
 	inspect func(dir string) // see run.Lane.Close
 	opening chan struct{}    // limits how many lanes start at a time
+	opened  chan struct{}    // has a value if a lane has become ready since it was last read
 
 	mu       sync.Mutex
 	idle     []*lane
@@ -64,7 +65,8 @@ type kind struct {
 func newLanes(cast *scenarios.Scenario, o run.Options, most int, alone timing, inspect func(string)) *lanes {
 	o.NoMessages = true
 	processors := runtime.GOMAXPROCS(0)
-	l := &lanes{cast: cast, options: o, inspect: inspect, opening: make(chan struct{}, (processors+1)/2), most: most, sized: most > 0}
+	l := &lanes{cast: cast, options: o, inspect: inspect, most: most, sized: most > 0}
+	l.opening, l.opened = make(chan struct{}, (processors+1)/2), make(chan struct{}, 1)
 	if most == 0 {
 		perProcessor := lanesPerProcessor * min(max(1, float64(o.TTL)/float64(defaultLease)), 2)
 		l.most = min(int(perProcessor)*processors, mostLanes)
@@ -160,6 +162,10 @@ func (l *lanes) take(ctx context.Context, k kind) (*lane, error) {
 	if !l.sized {
 		memory := min(int64(runtime.GOMAXPROCS(0))*memoryPerProcessor, mostMemory)
 		l.most, l.sized = max(1, min(l.most, int(memory/max(1, opened.Memory())))), true
+	}
+	select {
+	case l.opened <- struct{}{}:
+	default:
 	}
 	return &lane{Lane: opened, kind: k}, nil
 }

@@ -142,6 +142,7 @@ func (s *search) run(ctx context.Context) (err error) {
 		lanes := newLanes(first.Scenario, t.Options(first), t.Crowd, timingOf(opening.Run.History), s.Inspect)
 		defer func() { err = errors.Join(err, lanes.close()) }()
 		kind.Order, kind.Retries, kind.Confirm.Retries, kind.Room = explore.AsTheyEnd, retries, explore.Patiently, lanes.room
+		kind.Roomier = lanes.opened
 		kind.Play = func(ctx context.Context, trial *explore.Trial) (*run.Played, error) {
 			if trial.Fresh {
 				return t.Play(ctx, trial)
