@@ -27,7 +27,7 @@ type gateFlags struct {
 func (f *gateFlags) add(c *cobra.Command) {
 	fs := c.Flags()
 	fs.BoolVar(&f.allowInconclusive, "allow-inconclusive", false, "accept inconclusive runs if at least one run of each scenario proved something")
-	fs.DurationVar(&f.budget, "budget", 0, "generate stories, or repeat scenarios with new seeds, for this long")
+	fs.DurationVar(&f.budget, "budget", 0, "generate stories, or repeat scenarios with new seeds, for this long; limits the whole test")
 	fs.StringVar(&f.baseline, "baseline", "", "ignore the known violations in this file")
 	fs.StringVar(&f.writeBaseline, "write-baseline", "", "write the violations of these runs to this file, for --baseline")
 }

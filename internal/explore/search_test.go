@@ -1,13 +1,18 @@
 package explore
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -266,4 +271,32 @@ func TestEachThemeComesOnceBeforeAnyComesAgain(t *testing.T) {
 			t.Errorf("seed %d: %v", seed, all)
 		}
 	}
+}
+
+// The first case ends only when the second has begun. Without the signal, synctest reports a deadlock.
+func TestACaseBeginsAsSoonAsThereIsRoom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var room atomic.Int64
+		room.Store(1)
+		roomier, second, errPlayed := make(chan struct{}), make(chan struct{}), errors.New("played")
+		kind := Kind{Next: Each(fakeCases("a b")...), Room: func() int { return int(room.Load()) }, Roomier: roomier}
+		kind.Play = func(context.Context, *Trial) (*run.Played, error) {
+			if room.Load() > 1 {
+				close(second)
+				return nil, errPlayed
+			}
+			synctest.Wait()
+			room.Store(2)
+			roomier <- struct{}{}
+			<-second
+			return nil, errPlayed
+		}
+		_, err := Test{}.Run(t.Context(), func(ctx context.Context, test *Test) error {
+			_, err := test.Search(ctx, kind)
+			return err
+		})
+		if !errors.Is(err, errPlayed) {
+			t.Error(err)
+		}
+	})
 }
