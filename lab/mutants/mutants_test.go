@@ -11,7 +11,6 @@ import (
 	_ "github.com/lockcheck/lockcheck/backends/redlock"
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/explore"
-	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/sys/guard/guardtest"
 	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
@@ -138,9 +137,9 @@ func try(t *testing.T, m mutants.Mutant, cache *servers.Cache) *mutants.Result {
 		}
 		var r *mutants.Result
 		var status reports.Status
-		p := trials.Test(t.TempDir())
-		p.Cache, p.OnRun = cache, func(one *explore.Trial) { r, status = trials.Add(one.Run), one.Run.Status }
-		if _, err := p.Run(t.Context(), scenario.Test); err != nil {
+		p := trials.Batch(t.TempDir())
+		p.Cache = cache
+		if _, err := p.Run(t.Context(), func(_ explore.Case, one *reports.Run, _ explore.Judgement) { r, status = trials.Add(one), one.Status }); err != nil {
 			t.Fatal(err)
 		}
 		if status != reports.Inconclusive || n == tries {

@@ -9,6 +9,7 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/lab/internal/batch"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -88,10 +89,15 @@ func Plan(clients []Mutant, named string, repeat int, bin map[string]string) (*T
 	return t, nil
 }
 
-// Test returns the plan that runs each case once, with its folder in out.
+// Test returns the test that runs each case once, with its folder in out.
 func (t *Trials) Test(out string) explore.Test {
 	return explore.Test{Cases: t.Cases, Parallel: 1, Patient: true, Out: out, Expect: explore.Conclusive{}, Command: Command}
 }
+
+// Batch is Test with a method that runs it.
+//
+// Deprecated: Use Test.
+func (t *Trials) Batch(out string) batch.Plan { return batch.Plan{Test: t.Test(out), Repeat: 1} }
 
 // Command returns the command that repeats the run of a case.
 func Command(c explore.Case) string {
