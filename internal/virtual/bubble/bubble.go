@@ -24,8 +24,13 @@ var ErrStopped = errors.New("virtual time stands still, because a goroutine wait
 // ErrLeft is the reason why virtual time ended before all goroutines did.
 var ErrLeft = errors.New("goroutines of the lock still run: it needs a method Close() error that ends all goroutines that it has started")
 
-// patience is the real time between two checks of a run that has not ended.
-const patience = 200 * time.Millisecond
+const (
+	// patience is the least real time between two checks of a run that has not ended.
+	patience = 200 * time.Millisecond
+	// rest is how many times its own duration a check waits for the next. A check stops all goroutines,
+	// so on a slow machine the checks of several runs could otherwise leave no time for the runs.
+	rest = 20
+)
 
 // Run calls f in a new bubble of package testing/synctest, where time jumps ahead whenever
 // all goroutines wait. It returns when all goroutines that f has started have ended. If they
@@ -45,14 +50,16 @@ func Run(f func()) (err error) {
 			err = failure.(error)
 		}
 	}()
-	checks := time.NewTicker(patience)
+	checks := time.NewTimer(patience)
 	defer checks.Stop()
 	for before := ""; ; {
 		select {
 		case err := <-ended:
 			return err
 		case <-checks.C:
+			began := time.Now()
 			waits := waitsForMutex(bubble)
+			checks.Reset(max(patience, rest*time.Since(began)))
 			if waits != "" && before != "" { // a goroutine outside may hold a mutex for a moment
 				return fmt.Errorf("%w\n\n%s", ErrStopped, waits)
 			}
@@ -133,7 +140,11 @@ func header(stack string) (state, bubble string) {
 
 // stacks returns the stack of this goroutine or, if all is set, of all goroutines.
 func stacks(all bool) string {
-	for size := 1 << 12; ; size *= 4 {
+	size := 1 << 12
+	if all {
+		size *= runtime.NumGoroutine() // each attempt walks all stacks
+	}
+	for ; ; size *= 4 {
 		b := make([]byte, size)
 		if n := runtime.Stack(b, all); n < size {
 			return string(b[:n])
