@@ -63,7 +63,9 @@ func (l *watchdogOrphan) Acquire(ctx context.Context, key string, _ time.Duratio
 		if a.err == nil && time.Since(called) >= l.ttl { // this process was frozen
 			return errLate
 		}
-		l.held[key] = a.grant
+		if a.err == nil {
+			l.held[key] = a.grant
+		}
 		return a.err
 	case <-time.After(l.ttl / 3): // the caller has other things to do
 		return errors.New("no answer")
