@@ -87,7 +87,7 @@ func (z *zookeeper) Prepare(context.Context, bool) error {
 		"maxSessionTimeout":      strconv.FormatInt(time.Hour.Milliseconds(), 10),
 		"admin.enableServer":     "false",
 		"4lw.commands.whitelist": "conf,srvr",
-		"initLimit":              "100", // generous, since a busy machine starts Java slowly
+		"initLimit":              "10", // a leader whose followers have elected another one waits so many ticks
 		"syncLimit":              "5",
 	}
 	maps.Copy(settings, z.options)

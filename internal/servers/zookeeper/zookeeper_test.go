@@ -2,13 +2,16 @@ package zookeeper
 
 import (
 	"errors"
+	"net"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/go-zookeeper/zk"
 
+	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 )
@@ -39,6 +42,31 @@ func TestZooKeeper(t *testing.T) {
 		has, _, err := zookeeperClient(t, url).Exists("/k")
 		return has, err
 	}, true)
+}
+
+// A proxy accepts a connection and closes it if the leader does not listen yet. If that happens to both followers,
+// they elect another leader, and the first one must not wait for them until the start times out.
+func TestALeaderWithoutFollowersJoinsTheNextOne(t *testing.T) {
+	closing, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer closing.Close()
+	go func() {
+		for c, err := closing.Accept(); err == nil; c, err = closing.Accept() {
+			c.Close()
+		}
+	}()
+	var asked sync.Map
+	l := serverstest.NewLocalWith(t, servers.Options{Peer: func(server, addr string, peers []string) (string, error) {
+		// The highest number wins the first election. Its port for data is asked for first.
+		if _, again := asked.LoadOrStore(server+peers[0], true); server == "zookeeper-3" && !again {
+			return closing.Addr().String(), nil
+		}
+		return addr, nil
+	}})
+	nodes := serverstest.Start(t, l, backends.Cluster("zookeeper", 3, map[string]string{"tickTime": "600"}))
+	serverstest.Role(t, nodes[2], servers.Replica)
 }
 
 func TestHomebrewBringsItsOwnJava(t *testing.T) {
