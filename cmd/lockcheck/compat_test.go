@@ -155,6 +155,12 @@ func TestCompatAdapters(t *testing.T) {
 
 // TestCompatPrograms runs the Go tests of each release, with a PATH that lacks etcd.
 func TestCompatPrograms(t *testing.T) {
+	// A stored TestMain imports an internal helper, which no user can do. The overlay gives it the path that it had then.
+	internal, err := filepath.Abs("../../internal")
+	mustWork(t, err)
+	overlay := filepath.Join(t.TempDir(), "overlay.json")
+	moved := fmt.Appendf(nil, `{"Replace": {%q: %q}}`, internal+"/guard/guardtest/main.go", internal+"/sys/guard/guardtest/main.go")
+	mustWork(t, os.WriteFile(overlay, moved, 0o600))
 	eachStored(t, "programs", func(t *testing.T, dir string) {
 		bin := t.TempDir()
 		for _, name := range []string{"go", "gcc", "as", "ld", "redis-server"} {
@@ -162,7 +168,7 @@ func TestCompatPrograms(t *testing.T) {
 				mustWork(t, os.Symlink(path, filepath.Join(bin, name)))
 			}
 		}
-		cmd := exec.Command("go", "-C", dir, "test", "-count=1", "-vet=off", "-ldflags=-w", "./...")
+		cmd := exec.Command("go", "-C", dir, "test", "-count=1", "-vet=off", "-ldflags=-w", "-overlay", overlay, "./...")
 		cmd.Env = append(os.Environ(), "LOCKCHECK_REQUIRE=1", "PATH="+bin)
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Errorf("%v:\n%s", err, out)
