@@ -126,8 +126,9 @@ type Config struct {
 	// Default: 1.
 	Repeat int
 	// Budget is how long to generate stories, in real time. By default, they end when
-	// they have covered their plan. For a named scenario, it is how long [Simulate] tries
-	// single faults and then pairs; by default it tries single faults, for at most 5s.
+	// they have covered their plan. Even a short budget lasts until a story has a verdict.
+	// For a named scenario, it is how long [Simulate] tries single faults and then pairs;
+	// by default it tries single faults, for at most 5s.
 	Budget time.Duration
 	// Seed seeds all random choices; each repetition adds 1. Default: a new seed
 	// for each Run.

@@ -29,7 +29,7 @@ func (s *suite) tell(t *testing.T, spec run.Spec) {
 			firstRace.Do(func() { t.Errorf(raceFound, race) })
 		}
 	}}
-	test.Budget, test.FailFast, test.OnNews = s.Budget, failsFast(), func(line string) { t.Log(line) }
+	test.Budget, test.Lenient, test.FailFast, test.OnNews = s.Budget, true, failsFast(), func(line string) { t.Log(line) }
 	for n := range max(s.Repeat, 1) {
 		spec.Seed = s.Seed + int64(n)
 		test.Subjects = []run.Spec{spec}

@@ -177,7 +177,10 @@ func (s *search) count(t *Trial) {
 	if t.Run.Gravity() == reports.Narrow {
 		s.narrow++
 	}
-	s.proved = s.proved || t.Fate == Passed || t.Fate == Failed
+	if t.Fate == Passed || t.Fate == Failed {
+		s.proved = true
+		s.test.enforce()
+	}
 	switch {
 	case s.EachRun:
 		s.fail(s.test.Report(t))

@@ -227,6 +227,13 @@ func TestTheBudgetIsKept(t *testing.T) {
 	}
 }
 
+func TestALenientBudgetEndsWithTheFirstVerdict(t *testing.T) {
+	f := &fake{Test: Test{Budget: time.Second, Lenient: true}, Kind: Kind{Rules: Rules{Time: time.Second, Least: FewestVerdicts}}}
+	if result, _, err := f.search(t, fakeCases("p30 p30")...); err != nil || result.Status() != reports.Pass || f.took != 30*time.Second {
+		t.Errorf("%s after %v: %v", result.Status(), f.took, err)
+	}
+}
+
 func TestATotalCountsEachTrialOnce(t *testing.T) {
 	f := &fake{Kind: Kind{Rules: with(examining, func(r *Rules) { r.Retries = []Retry{{For: ProvedLittle | NotConfirmed}} }), Conclude: func(*Total) {}}}
 	result, _, _ := f.search(t, fakeCases("p ip sp w w")...)

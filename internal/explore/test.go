@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
@@ -25,6 +26,7 @@ type Test struct {
 	Repeats  int           // of each case or subject; 0 means 1
 	SameSeed bool          // all repeats have one seed; otherwise each adds 1
 	Budget   time.Duration // for everything; kinds use it up. 0 means none
+	Lenient  bool          // the budget cuts nothing off until a case has a verdict
 	For      time.Duration // like Budget for named scenarios, but their last runs may end later
 	Parallel int           // runs of named scenarios at a time; 0 means DefaultParallel
 	Crowd    int           // generated cases at a time; 0 leaves that to the kind
@@ -51,6 +53,7 @@ type Test struct {
 
 	Result    Result
 	until     time.Time // when the budget is used up, or zero
+	enforce   func()    // lets the end of the overtime cut off what is in progress
 	announced map[news]bool
 }
 
@@ -79,12 +82,14 @@ func (t Test) Run(interrupt context.Context, parts ...Part) (_ *Result, err erro
 		t.Cache = servers.NewCache()
 		defer t.Cache.Close()
 	}
-	ctx := interrupt
-	if t.until = (time.Time{}); t.Budget > 0 {
-		var cancel context.CancelFunc
+	ctx, cancel := context.WithCancelCause(interrupt)
+	defer cancel(nil)
+	if t.until, t.enforce = (time.Time{}), func() {}; t.Budget > 0 {
 		t.until = time.Now().Add(t.Budget)
-		ctx, cancel = context.WithDeadlineCause(ctx, t.until.Add(overtime(t.Budget)), errBudget)
-		defer cancel()
+		t.enforce = sync.OnceFunc(func() { time.AfterFunc(time.Until(t.until)+overtime(t.Budget), func() { cancel(errBudget) }) })
+	}
+	if !t.Lenient {
+		t.enforce()
 	}
 	for _, part := range parts {
 		if err = part(ctx, &t); err != nil || t.Result.Cut || interrupt.Err() != nil {
