@@ -27,7 +27,7 @@ const (
 
 // live shows the progress of a long command on standard error. On a terminal it
 // redraws a few lines; elsewhere it appends lines. Its methods may be called
-// concurrently. Those of a nil live do nothing.
+// concurrently.
 type live struct {
 	w      io.Writer
 	width  func() (columns int, redraw bool) // called for each update, because the size of the window may change
@@ -77,11 +77,12 @@ type activity struct {
 // live shows the progress of a command until close is called. When ctx ends, it shows that
 // the command is interrupted.
 func (a *app) live(ctx context.Context, o liveOptions) *live {
+	w := a.stderr
 	if a.quiet {
-		return nil
+		w = io.Discard
 	}
-	l := newLive(a.stderr, o, func() (int, bool) {
-		columns, tty := terminal(a.stderr)
+	l := newLive(w, o, func() (int, bool) {
+		columns, tty := terminal(w)
 		return columns, tty && os.Getenv("TERM") != "dumb" && os.Getenv("CI") == ""
 	}, time.Now)
 	l.color = os.Getenv("NO_COLOR") == ""
@@ -111,9 +112,6 @@ func newLive(w io.Writer, o liveOptions, width func() (int, bool), now func() ti
 
 // close stops the display and clears it from the terminal. It may be called again.
 func (l *live) close() {
-	if l == nil {
-		return
-	}
 	l.closing.Do(func() {
 		close(l.quit)
 		<-l.gone
@@ -126,10 +124,6 @@ func (l *live) close() {
 // print clears the redrawn lines and calls f, which writes permanent output. The next tick
 // draws the lines again.
 func (l *live) print(f func()) {
-	if l == nil {
-		f()
-		return
-	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.clear()
@@ -139,9 +133,6 @@ func (l *live) print(f func()) {
 
 // Begin implements explore.Progress. The counts begin again.
 func (l *live) Begin(cases int, until time.Time, eachRun bool) {
-	if l == nil {
-		return
-	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.total, l.deadline, l.reported = cases, until, l.silent || !eachRun // generated cases are too many for a line each
@@ -156,9 +147,6 @@ func (*live) Shrunk(explore.Case) {}
 
 // begin reports that a run begins. place is its number, from 1; 0 is not shown.
 func (l *live) begin(title string, place int) *activity {
-	if l == nil {
-		return nil
-	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := l.now()
@@ -170,11 +158,8 @@ func (l *live) begin(title string, place int) *activity {
 	return act
 }
 
-// Observe implements explore.Follower. It handles an event of the run. It is used as run.Options.Watch.
+// Observe implements explore.Follower.
 func (act *activity) Observe(e history.Event) {
-	if act == nil {
-		return
-	}
 	act.mu.Lock()
 	defer act.mu.Unlock()
 	act.effects.Observe(e)
@@ -195,11 +180,15 @@ func (act *activity) Observe(e history.Event) {
 	}
 }
 
+// enter sets the phase of an activity that has no events to observe.
+func (act *activity) enter(phase string) {
+	act.mu.Lock()
+	defer act.mu.Unlock()
+	act.phase = phase
+}
+
 // End implements explore.Follower.
 func (act *activity) End(word string, bad, unproved bool) {
-	if act == nil {
-		return
-	}
 	l := act.live
 	l.mu.Lock()
 	l.made++
@@ -216,9 +205,6 @@ func (act *activity) End(word string, bad, unproved bool) {
 
 // Leave implements explore.Follower.
 func (act *activity) Leave(word string) {
-	if act == nil {
-		return
-	}
 	l := act.live
 	l.mu.Lock()
 	defer l.mu.Unlock()

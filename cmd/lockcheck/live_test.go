@@ -180,14 +180,15 @@ func TestTimeLeft(t *testing.T) {
 
 // A quiet command shows no progress.
 func TestNoLive(t *testing.T) {
-	l := (&app{quiet: true}).live(context.Background(), liveOptions{})
+	var shown strings.Builder
+	l := (&app{quiet: true, stderr: &shown}).live(context.Background(), liveOptions{})
 	act := l.begin("x", 1)
 	act.Observe(history.Event{})
 	act.End("z", true, true)
 	printed := false
 	l.print(func() { printed = true })
 	l.close()
-	if l != nil || !printed {
-		t.Errorf("live is %v, and printed %v", l, printed)
+	if shown.Len() > 0 || !printed {
+		t.Errorf("live showed %q, and printed %v", &shown, printed)
 	}
 }

@@ -126,12 +126,17 @@ func (a *app) runMutants(ctx context.Context, all []mutants.Mutant, f mutantFlag
 // tryMutants calls done with the result of each client, unless an interrupt has cut it short.
 func (a *app) tryMutants(ctx context.Context, all []mutants.Mutant, f mutantFlags, done func(*mutants.Result)) error {
 	if f.stories {
-		for _, m := range all {
+		l := a.live(ctx, liveOptions{total: len(all), reported: true})
+		defer l.close()
+		for i, m := range all {
+			act := l.begin(m.Name, i+1)
+			act.enter("running")
 			r, err := mutants.Tell(ctx, m, f.repeat, f.out, f.bin)
 			if err != nil || ctx.Err() != nil {
 				return err
 			}
-			done(r)
+			act.End(r.Outcome(), !r.OK, false)
+			l.print(func() { done(r) })
 		}
 		return nil
 	}

@@ -56,7 +56,7 @@ const phaseShare = 4
 // saves a schedule that failed, with its hit rate. It returns an error only if runs cannot be made at all.
 func (h *Hunt) Test(ctx context.Context, t *explore.Test) error {
 	// The first searches only give leads, so each has a result of its own.
-	lead := explore.Test{Cases: t.Cases, Crowd: t.Parallel, FailFast: true, Out: t.Out, Cache: t.Cache, Progress: t.Progress}
+	lead := explore.Test{Cases: t.Cases, Crowd: t.Parallel, FailFast: true, Out: t.Out, Cache: t.Cache, Progress: t.Progress, OnNews: h.Tell}
 	if r, err := lead.Run(ctx, scenario.CheckAdapter); err != nil {
 		return err
 	} else if len(r.Findings) > 0 && r.Findings[0].Run.Unusable {
