@@ -40,6 +40,7 @@ type attempt struct {
 	proposed time.Time
 	most     int // see Retry
 	last     bool
+	few      int
 	used     []int    // indexes of the case's retries so far
 	replaces []*Trial // earlier trials of the case that may count after all
 	retried  bool     // a later trial has the last word
@@ -155,12 +156,23 @@ func (s *schedule) fill(ctx context.Context) {
 
 func (s *schedule) matters(t *Trial) bool { return t.Takes < s.limit }
 
+// hasEnoughLike reports whether Retry.Few keeps a trial waiting.
+func (s *schedule) hasEnoughLike(t *Trial) bool {
+	n := 0
+	for _, other := range s.open {
+		if other.state == playing && other.Spec.TTL == t.Spec.TTL {
+			n++
+		}
+	}
+	return t.few > 0 && n >= t.few
+}
+
 // next returns the trial to begin next, or nil.
 func (s *schedule) next() *Trial {
 	goesOn := !s.stopped && s.hasTime()
 	waits := func(last bool) *Trial {
 		for _, t := range s.open {
-			if t.state == waiting && t.last == last && s.matters(t) && (goesOn || len(t.replaces) > 0) {
+			if t.state == waiting && (last || !t.last && !s.hasEnoughLike(t)) && s.matters(t) && (goesOn || len(t.replaces) > 0) {
 				return t
 			}
 		}
@@ -271,7 +283,7 @@ func (s *schedule) retry(t *Trial, doubts Doubt) bool {
 		if r.Most > 0 {
 			again.most = r.Most
 		}
-		again.state, again.last, again.used = waiting, r.Last, append(slices.Clone(t.used), i)
+		again.state, again.last, again.few, again.used = waiting, r.Last, r.Few, append(slices.Clone(t.used), i)
 		t.retried, t.why, t.replaces = true, r.For&doubts, nil
 		if t.why.mayCount() {
 			again.replaces = append(again.replaces, t)

@@ -66,6 +66,15 @@ func TestWhatASearchPlaysAndReports(t *testing.T) {
 	}
 }
 
+func TestRetriesTakeTurnsWhileThereAreOtherCases(t *testing.T) {
+	for cases, want := range map[string]time.Duration{"lp lp": 2 * time.Second, "lp5 lp5 p20": 25 * time.Second} {
+		f := &fake{Test: Test{Crowd: 2}, Kind: Kind{Rules: Rules{Retries: []Retry{{For: Late, Lease: 4, Few: 1}}}}}
+		if _, _, err := f.search(t, fakeCases(cases)...); err != nil || f.took != want || strings.Count(f.played(), "p400ms") != 2 {
+			t.Errorf("%s: played %q in %v, want both retries in %v: %v", cases, f.played(), f.took, want, err)
+		}
+	}
+}
+
 func TestTheFirstTrialCountsIfNoLeaseHelps(t *testing.T) {
 	for name, want := range map[string]string{"s": "100ms []", "ssp": "1.6s [100ms]"} {
 		var counted time.Duration

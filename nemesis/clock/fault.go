@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/lockcheck/lockcheck/nemesis"
@@ -40,7 +41,7 @@ func init() {
 	nemesis.Register(nemesis.Kind{
 		Name:      "clock",
 		Summary:   "jump, drift or strobe the clock of individual processes",
-		Available: Available,
+		Available: sync.OnceValue(Available), // each story asks, and the answer takes a process
 		Needs:     []string{nemesis.Clock},
 		Virtual:   true,
 		New:       newFault,

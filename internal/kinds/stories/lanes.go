@@ -36,6 +36,7 @@ type lanes struct {
 	inspect func(dir string) // see run.Lane.Close
 	opening chan struct{}    // limits how many lanes start at a time
 	opened  chan struct{}    // has a value if a lane has become ready since it was last read
+	ceiling int              // of open lanes, the spare ones included
 
 	mu       sync.Mutex
 	idle     []*lane
@@ -67,9 +68,10 @@ func newLanes(cast *scenarios.Scenario, o run.Options, most int, alone timing, i
 	processors := runtime.GOMAXPROCS(0)
 	l := &lanes{cast: cast, options: o, inspect: inspect, most: most, sized: most > 0}
 	l.opening, l.opened = make(chan struct{}, (processors+1)/2), make(chan struct{}, 1)
+	perProcessor := lanesPerProcessor * min(max(1, float64(o.TTL)/float64(defaultLease)), 2)
+	l.ceiling = max(most, min(int(perProcessor)*processors, mostLanes))
 	if most == 0 {
-		perProcessor := lanesPerProcessor * min(max(1, float64(o.TTL)/float64(defaultLease)), 2)
-		l.most = min(int(perProcessor)*processors, mostLanes)
+		l.most = l.ceiling
 		if o.Runtime == run.DockerRuntime || len(o.Servers) > 0 {
 			l.most = min(l.most, mostScarceLanes)
 		}
@@ -124,7 +126,7 @@ func (l *lanes) play(ctx context.Context, t *explore.Trial) (*run.Played, error)
 
 // mostOpen returns how many lanes may be open now. Even an idle lane needs a processor for its
 // heartbeats. The caller must hold l.mu.
-func (l *lanes) mostOpen() int { return l.pace.limit(l.most) + spareLanes }
+func (l *lanes) mostOpen() int { return min(l.ceiling, l.pace.limit(l.most)+spareLanes) }
 
 // keep makes a reusable lane idle, unless too many are open. The caller must discard a lane that is not kept.
 func (l *lanes) keep(one *lane, reusable bool) bool {

@@ -32,7 +32,7 @@ func TestFewOpenFilesAllowFewLanes(t *testing.T) {
 
 // A lane closes slowly. Other stories end meanwhile, and must not count it as open.
 func TestOnlyTheSurplusOfLanesIsClosed(t *testing.T) {
-	l := &lanes{open: 20, most: 20, pace: &pace{lease: time.Second, stories: 10}}
+	l := &lanes{open: 20, most: 20, ceiling: 20, pace: &pace{lease: time.Second, stories: 10}}
 	for range 20 {
 		l.keep(&lane{}, true)
 	}
@@ -41,8 +41,15 @@ func TestOnlyTheSurplusOfLanesIsClosed(t *testing.T) {
 	}
 }
 
+func TestSpareLanesNeverExceedTheLimitOfTheMachine(t *testing.T) {
+	l := &lanes{open: 18, most: 18, ceiling: 18, idle: []*lane{{}}, pace: &pace{lease: time.Second, stories: 18}}
+	if _, spare := l.reserve(kind{lease: time.Minute}); spare == nil || l.open != 18 {
+		t.Errorf("got replaced=%t open=%d, want the idle lane replaced", spare != nil, l.open)
+	}
+}
+
 func TestANewLaneReplacesAnIdleOneOnlyAtTheLimit(t *testing.T) {
-	l := &lanes{open: spareLanes, most: 1, idle: []*lane{{}, {}}, pace: &pace{lease: time.Second, stories: 1}}
+	l := &lanes{open: spareLanes, most: 1, ceiling: 20, idle: []*lane{{}, {}}, pace: &pace{lease: time.Second, stories: 1}}
 	for _, replaces := range []bool{false, true} {
 		if _, spare := l.reserve(kind{lease: time.Minute}); (spare != nil) != replaces || l.open != 1+spareLanes {
 			t.Errorf("got replaced=%t open=%d, want replaced=%t open=%d", spare != nil, l.open, replaces, 1+spareLanes)

@@ -38,11 +38,12 @@ var rules = explore.Rules{
 
 const unsure = explore.Unplayed | explore.NotConfirmed
 
-// retries are those of real time. Only a longer lease helps a story that was late. The last retry waits
-// until fewer stories compete for the machine.
+// retries are those of real time. Only a longer lease helps a story that was late. Such stories take
+// turns, because a lane with their lease needs new processes. The last retry waits until fewer
+// stories compete for the machine.
 var retries = []explore.Retry{
-	{For: unsure | explore.ProvedLittle}, {For: unsure | explore.Late, Lease: 4},
-	{For: unsure | explore.Late, Lease: 3}, {For: unsure | explore.Late, Last: true},
+	{For: unsure | explore.ProvedLittle}, {For: unsure | explore.Late, Lease: 6, Few: 3},
+	{For: unsure | explore.Late, Lease: 2}, {For: unsure | explore.Late, Last: true},
 }
 
 // Options are for callers that want other stories than those of [Test].
