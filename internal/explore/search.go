@@ -230,7 +230,7 @@ func (s *search) conclude(ctx context.Context) {
 		s.Reasons = append(s.Reasons, "a run showed a violation that a slow machine may explain, and the budget left no time to find out: "+longerBudget)
 	}
 	if s.Stories == 0 && OutOfTime(ctx) {
-		s.test.DoubtForTime("any run")
+		s.test.DoubtForTime("each part of the test")
 	}
 	s.test.addOutcome(&s.Outcome, s.Kind)
 }

@@ -218,7 +218,7 @@ func TestTheBudgetIsKept(t *testing.T) {
 		doubt  string
 	}{
 		"short cases":             {endless("p3"), reports.Pass, ""},
-		"a case without an end":   {endless("p999"), reports.Inconclusive, "before any run had a verdict"},
+		"a case without an end":   {endless("p999"), reports.Inconclusive, "before each part of the test had a verdict"},
 		"slow shrinking":          {slowShrinking, reports.Violation, ""},
 		"no time to confirm":      {endless("v19"), reports.Violation, ""},
 		"no time to clear it up":  {&fake{Kind: Kind{Rules: examining, Next: Each(fakeCases("p s18")...)}}, reports.Inconclusive, "no time to find out"},
