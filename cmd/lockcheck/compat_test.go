@@ -155,7 +155,7 @@ func TestCompatAdapters(t *testing.T) {
 
 // TestCompatPrograms runs the Go tests of each release, with a PATH that lacks etcd.
 func TestCompatPrograms(t *testing.T) {
-	// A stored TestMain imports an internal helper, which no user can do. The overlay gives it the path that it had then.
+	// A stored TestMain imports the internal package guardtest, which has moved. The overlay restores its old path.
 	internal, err := filepath.Abs("../../internal")
 	mustWork(t, err)
 	overlay := filepath.Join(t.TempDir(), "overlay.json")

@@ -156,8 +156,8 @@ func (s *schedule) fill(ctx context.Context) {
 
 func (s *schedule) matters(t *Trial) bool { return t.Takes < s.limit }
 
-// hasEnoughLike reports whether Retry.Few keeps a trial waiting.
-func (s *schedule) hasEnoughLike(t *Trial) bool {
+// leaseIsBusy reports whether the cases in progress with a trial's lease have reached its Retry.Few.
+func (s *schedule) leaseIsBusy(t *Trial) bool {
 	n := 0
 	for _, other := range s.open {
 		if other.state == playing && other.Spec.TTL == t.Spec.TTL {
@@ -172,7 +172,7 @@ func (s *schedule) next() *Trial {
 	goesOn := !s.stopped && s.hasTime()
 	waits := func(last bool) *Trial {
 		for _, t := range s.open {
-			if t.state == waiting && (last || !t.last && !s.hasEnoughLike(t)) && s.matters(t) && (goesOn || len(t.replaces) > 0) {
+			if t.state == waiting && (last || !t.last && !s.leaseIsBusy(t)) && s.matters(t) && (goesOn || len(t.replaces) > 0) {
 				return t
 			}
 		}

@@ -26,7 +26,7 @@ type Test struct {
 	Repeats  int           // of each case or subject; 0 means 1
 	SameSeed bool          // all repeats have one seed; otherwise each adds 1
 	Budget   time.Duration // for everything; kinds use it up. 0 means none
-	Lenient  bool          // the budget cuts nothing off until a case has a verdict
+	Lenient  bool          // the test may exceed its budget until one case has a verdict
 	For      time.Duration // like Budget for named scenarios, but their last runs may end later
 	Parallel int           // runs of named scenarios at a time; 0 means DefaultParallel
 	Crowd    int           // generated cases at a time; 0 leaves that to the kind
@@ -53,7 +53,7 @@ type Test struct {
 
 	Result    Result
 	until     time.Time // when the budget is used up, or zero
-	enforce   func()    // lets the end of the overtime cut off what is in progress
+	enforce   func()    // starts the timer that cancels the test after its budget and overtime
 	announced map[news]bool
 }
 

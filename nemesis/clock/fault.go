@@ -41,7 +41,7 @@ func init() {
 	nemesis.Register(nemesis.Kind{
 		Name:      "clock",
 		Summary:   "jump, drift or strobe the clock of individual processes",
-		Available: sync.OnceValue(Available), // each story asks, and the answer takes a process
+		Available: sync.OnceValue(Available), // cached, because it starts a process and each story calls it
 		Needs:     []string{nemesis.Clock},
 		Virtual:   true,
 		New:       newFault,

@@ -36,7 +36,7 @@ type lanes struct {
 	inspect func(dir string) // see run.Lane.Close
 	opening chan struct{}    // limits how many lanes start at a time
 	opened  chan struct{}    // has a value if a lane has become ready since it was last read
-	ceiling int              // of open lanes, the spare ones included
+	ceiling int              // limits the open lanes, the spare ones included
 
 	mu       sync.Mutex
 	idle     []*lane

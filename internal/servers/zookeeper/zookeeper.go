@@ -87,7 +87,7 @@ func (z *zookeeper) Prepare(context.Context, bool) error {
 		"maxSessionTimeout":      strconv.FormatInt(time.Hour.Milliseconds(), 10),
 		"admin.enableServer":     "false",
 		"4lw.commands.whitelist": "conf,srvr",
-		"initLimit":              "10", // a leader whose followers have elected another one waits so many ticks
+		"initLimit":              "10", // in ticks; short, because a leader without followers blocks the start for this long
 		"syncLimit":              "5",
 	}
 	maps.Copy(settings, z.options)

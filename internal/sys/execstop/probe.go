@@ -21,7 +21,7 @@ func Probe(ctx context.Context, p Patch, report any, role string, args ...string
 	}
 	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
 	cmd.Stderr = os.Stderr
-	cmd.Env = append(cmd.Environ(), "GOGC=off") // a collection would take a third of its short life, while a lease runs
+	cmd.Env = append(cmd.Environ(), "GOGC=off") // garbage collection would only slow down this short process
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		return err

@@ -27,8 +27,8 @@ var ErrLeft = errors.New("goroutines of the lock still run: it needs a method Cl
 const (
 	// patience is the least real time between two checks of a run that has not ended.
 	patience = 200 * time.Millisecond
-	// rest is how many times its own duration a check waits for the next. A check stops all goroutines,
-	// so on a slow machine the checks of several runs could otherwise leave no time for the runs.
+	// rest is the least pause after a check, as a multiple of its duration. A check stops all goroutines,
+	// so frequent checks can starve the runs on a slow machine.
 	rest = 20
 )
 
