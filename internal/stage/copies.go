@@ -1,9 +1,12 @@
 package stage
 
 import (
+	"slices"
+
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/wire"
 	"github.com/lockcheck/lockcheck/nemesis"
+	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
 )
 
 // DataServer is the name of the server on which a whole program keeps its data, if that is not the
@@ -37,4 +40,25 @@ func (s *Stage) Listen(f func(wire.Message)) {
 	if s.messages != nil {
 		s.messages.wire.Listen(f)
 	}
+}
+
+// Route returns the address of a proxy through which a copy reaches a server of the player's own.
+func (s *Stage) Route(name, server, url string) (string, error) {
+	return s.net.route(name, server, url)
+}
+
+// Tap lets the player read and hold all later connections, in place of the stage's wire.
+func (s *Stage) Tap(open func(proxy.Link) proxy.Tap) { s.net.mesh.Tap(open) }
+
+// Split returns the lock's servers without those that only other servers use, and the second server.
+func (s *Stage) Split(all []backends.Endpoint) (lock, data []backends.Endpoint) {
+	for _, e := range all {
+		hidden := slices.ContainsFunc(s.Needed, func(s backends.Server) bool { return s.Name == e.Name && s.Hidden })
+		if e.Name == DataServer {
+			data = append(data, e)
+		} else if !hidden {
+			lock = append(lock, e)
+		}
+	}
+	return lock, data
 }

@@ -4,6 +4,8 @@ package program
 
 import (
 	"cmp"
+	"context"
+	"fmt"
 	"maps"
 	"path/filepath"
 	"regexp"
@@ -158,3 +160,8 @@ func (c *Config) Masked(known secret.Set) *Config {
 
 // DefaultLease replaces the lease in all waits if the lock has none.
 const DefaultLease = time.Second
+
+// Limited returns a context that ends at the time limit of a command.
+func (c *Config) Limited(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeoutCause(ctx, c.Timeout, fmt.Errorf("it did not end within %v: if it needs longer, raise --timeout", c.Timeout))
+}

@@ -3,6 +3,7 @@ package program
 import (
 	"fmt"
 	"net/url"
+	"os"
 	"slices"
 	"strings"
 
@@ -85,4 +86,9 @@ func (v Values) ExpandAll(texts []string) (all []string) {
 // Uses reports whether a placeholder occurs anywhere.
 func (c *Config) Uses(name string) bool {
 	return slices.Contains(settings.Placeholders(slices.Concat(c.Texts(), c.Env)...), name)
+}
+
+// Environment returns the variables of a command. It leaves out those that need a missing value.
+func (c *Config) Environment(v Values) []string {
+	return slices.Concat(os.Environ(), []string{"PWD=" + c.Dir}, v.Variables(), v.ExpandAll(c.Env))
 }

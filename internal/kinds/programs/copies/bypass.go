@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/kinds/programs/process"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
@@ -30,7 +31,7 @@ func (p *player) lookForBypass() {
 			continue
 		}
 		pids, _ := family.PIDs() // the next look may succeed
-		for _, port := range remotePorts(pids) {
+		for _, port := range process.RemotePorts(pids) {
 			if software := servers[port]; software != "" {
 				p.update(func() {
 					p.bypass = record.Inconclusive(fmt.Errorf("%s is connected to %s directly, around its proxy, so faults would miss it: "+

@@ -4,12 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"sync"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/config/program"
-	"github.com/lockcheck/lockcheck/internal/sys/guard"
+	"github.com/lockcheck/lockcheck/internal/kinds/programs/process"
 	"github.com/lockcheck/lockcheck/internal/sys/logfile"
 	"github.com/lockcheck/lockcheck/internal/sys/shell"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
@@ -35,33 +34,16 @@ func (p *player) newCommand(name, script string, v program.Values) (*command, er
 // start runs the command until its main process or ctx ends. failure is "" after exit status 0.
 // The caller must call end, which kills what is left.
 func (c *command) start(ctx context.Context) (failure string, end func() error, err error) {
-	output, sink, err := os.Pipe()
+	x, err := process.Start(process.Command{
+		Args: shell.Script(c.script), Dir: c.config.Dir, Env: c.config.Environment(c.values), Line: func(line string) string { return c.keep(line, c.log) },
+	})
 	if err != nil {
 		return "", nil, err
 	}
-	family, err := guard.StartFamily(shell.Script(c.script), c.config.Dir, c.environment(c.values), sink)
-	sink.Close()
-	if err != nil {
-		return "", nil, errors.Join(err, output.Close())
+	if failure, err = x.Wait(ctx); err != nil {
+		return "", nil, errors.Join(err, x.End())
 	}
-	var said tail
-	read := make(chan struct{})
-	go func() {
-		defer close(read)
-		eachLine(output, func(line string) { c.keep(line, c.log, &said) })
-	}()
-	end = func() error {
-		err := errors.Join(kill(family), output.Close())
-		<-read
-		return err
-	}
-	select {
-	case <-family.Exited:
-		awaitOutput(read)
-		return c.describe(family.Err(), &said), end, nil
-	case <-ctx.Done():
-		return "", nil, errors.Join(context.Cause(ctx), end())
-	}
+	return failure, x.End, nil
 }
 
 // run is like start, but it kills the command's remaining processes before it returns.
@@ -73,11 +55,6 @@ func (c *command) run(ctx context.Context) (failure string, err error) {
 	return failure, end()
 }
 
-// limited returns a context that ends at the user's time limit.
-func (p *player) limited(ctx context.Context) (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(ctx, p.config.Timeout, fmt.Errorf("it did not end within %v: if it needs longer, raise --timeout", p.config.Timeout))
-}
-
 // setUp runs the user's set-up. What that starts in the background runs until the story ends.
 func (p *player) setUp() error {
 	if p.config.Setup == "" {
@@ -87,7 +64,7 @@ func (p *player) setUp() error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := p.limited(p.ctx)
+	ctx, cancel := p.config.Limited(p.ctx)
 	defer cancel()
 	failure, end, err := c.start(ctx)
 	if err != nil {
@@ -109,7 +86,7 @@ func (p *player) checkInvariant() (failure string, err error) {
 	if err != nil {
 		return "", err
 	}
-	ctx, cancel := p.limited(p.ctx)
+	ctx, cancel := p.config.Limited(p.ctx)
 	defer cancel()
 	if failure, err = c.run(ctx); err != nil {
 		return "", fmt.Errorf("the invariant could not be checked: %w", err)
@@ -162,7 +139,7 @@ func (p *player) repeatLoad(ctx context.Context, c *command) {
 }
 
 func (p *player) probe(ctx context.Context, c *command) (works bool) {
-	ctx, cancel := p.limited(ctx)
+	ctx, cancel := p.config.Limited(ctx)
 	defer cancel()
 	failure, err := c.run(ctx)
 	return failure == "" && err == nil

@@ -1,18 +1,16 @@
 package copies
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"maps"
-	"os"
-	"slices"
 	"strconv"
 	"sync"
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/config/program"
+	"github.com/lockcheck/lockcheck/internal/kinds/programs/process"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/servers"
@@ -22,9 +20,6 @@ import (
 
 // Names of the copies.
 const first, second = "A", "B"
-
-// killTimeout limits the wait for killed processes.
-const killTimeout = 10 * time.Second
 
 // programCopy is a copy of the program. It keeps its proxies and its ports when it starts again.
 type programCopy struct {
@@ -58,7 +53,7 @@ type execution struct {
 	failure      string // of the main process
 	ready        bool   // it has printed the line of Config.Ready
 	requested    bool   // it has sent something to a server of the lock
-	tail         tail
+	tail         process.Tail
 }
 
 func (p *player) newCopy(name string) (*programCopy, error) {
@@ -77,7 +72,7 @@ func (p *player) newCopy(name string) (*programCopy, error) {
 		return nil, err
 	}
 	r.values = maps.Clone(r.direct)
-	maps.Copy(r.values, program.ServerValues(p.split(routes)))
+	maps.Copy(r.values, program.ServerValues(p.stage.Split(routes)))
 	if r.log, err = p.openLog("copy-" + name); err != nil {
 		return nil, err
 	}
@@ -108,14 +103,9 @@ func (r *programCopy) MainPID() (int, error) {
 	return r.family.MainPID()
 }
 
-// environment returns the variables of a command. It leaves out those that need a missing value.
-func (p *player) environment(v program.Values) []string {
-	return slices.Concat(os.Environ(), []string{"PWD=" + p.config.Dir}, v.Variables(), v.ExpandAll(p.config.Env))
-}
-
 // launch starts a copy, whose last main process must have ended.
 func (p *player) launch(r *programCopy) error {
-	output, sink, err := newOutput(p.config.Work != "" || p.config.Ready != "")
+	output, sink, err := process.NewOutput(p.config.Work != "" || p.config.Ready != "")
 	if err != nil {
 		return err
 	}
@@ -124,7 +114,7 @@ func (p *player) launch(r *programCopy) error {
 	record.Note(p.stage.Events, history.Event{F: worklog.LaunchEvent, Client: r.name})
 	p.update(func() { r.execution = x })
 	r.starting.Lock()
-	family, err := guard.StartFamily(r.values.ExpandAll(p.config.Command), p.config.Dir, p.environment(r.values), sink)
+	family, err := guard.StartFamily(r.values.ExpandAll(p.config.Command), p.config.Dir, p.config.Environment(r.values), sink)
 	r.started = family
 	r.starting.Unlock()
 	if err != nil {
@@ -135,8 +125,8 @@ func (p *player) launch(r *programCopy) error {
 	ending, read := make(chan struct{}), make(chan struct{})
 	p.cleanups = append(p.cleanups, func() error {
 		close(ending)
-		err := kill(family)
-		awaitOutput(read)
+		err := process.Kill(family)
+		process.AwaitOutput(read)
 		output.Close() // in case a process has escaped with it
 		<-read
 		return err
@@ -157,18 +147,12 @@ func (p *player) reap(r *programCopy, x *execution, read, ending <-chan struct{}
 		return
 	default:
 	}
-	awaitOutput(read)
-	failure := p.describe(err, &x.tail)
+	process.AwaitOutput(read)
+	failure := x.tail.Describe(err)
 	record.Note(p.stage.Events, history.Event{F: worklog.ExitEvent, Client: r.name, Until: at, Error: failure})
 	p.update(func() { x.exited, x.failure = true, failure })
 	<-x.family.Gone
 	p.update(func() { x.gone = true })
-}
-
-func kill(f *guard.Family) error {
-	ctx, cancel := context.WithTimeout(context.Background(), killTimeout)
-	defer cancel()
-	return f.Kill(ctx)
 }
 
 // contends reports whether the latest execution has got as far as the lock. The caller must hold mu.

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strconv"
 	"time"
+
+	"github.com/lockcheck/lockcheck/internal/kinds/programs/process"
 )
 
 // readOutput reads the output of an execution to its end, and takes evidence from its lines.
@@ -18,9 +20,9 @@ func (p *player) readOutput(r *programCopy, x *execution, output io.Reader) {
 		}
 	}
 	defer s.close()
-	eachLine(output, func(line string) {
+	process.EachLine(output, func(line string) {
 		wall, arrival := time.Now(), p.now()
-		p.keep(line, r.log, &x.tail)
+		x.tail.Add(p.keep(line, r.log))
 		if ready(line) {
 			p.update(func() { x.ready = true })
 		}

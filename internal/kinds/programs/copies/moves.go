@@ -92,7 +92,7 @@ func (p *player) startSecond(move string) error {
 		return err
 	}
 	if !p.await(p.config.Timeout, func() bool { return p.contends(r) || r.exited }) && p.holds(func() bool { return p.config.Ready != "" && !r.ready }) {
-		return record.Inconclusive(fmt.Errorf("%s printed no line that matches --ready within %v, while A held the lock; its last line was %q", r.name, p.config.Timeout, r.tail.lastWords()))
+		return record.Inconclusive(fmt.Errorf("%s printed no line that matches --ready within %v, while A held the lock; its last line was %q", r.name, p.config.Timeout, r.tail.LastWords()))
 	}
 	if p.kind == "" {
 		p.await(settle, func() bool { return r.exited })

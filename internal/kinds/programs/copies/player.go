@@ -81,13 +81,13 @@ func (p *player) open() (err error) {
 	if p.private, err = p.tempDir(); err != nil {
 		return err
 	}
-	lock, data := p.split(p.stage.Endpoints())
+	lock, data := p.stage.Split(p.stage.Endpoints())
 	p.lock, p.values = lock, program.ServerValues(lock, data)
 	if p.values[program.Dir], err = p.tempDir(); err != nil {
 		return err
 	}
 	texts := slices.Concat(p.config.Texts(), p.config.Env, []string{p.values["url"], p.values["data.url"]})
-	p.secrets = secret.Find(texts, p.environment(p.values))
+	p.secrets = secret.Find(texts, p.config.Environment(p.values))
 	p.stage.Listen(p.heard)
 	if p.a, err = p.newCopy(first); err != nil {
 		return err
@@ -99,19 +99,6 @@ func (p *player) open() (err error) {
 		return err
 	}
 	return p.startHelpers()
-}
-
-// split returns the lock's servers without those that only other servers use, and the second server.
-func (p *player) split(all []backends.Endpoint) (lock, data []backends.Endpoint) {
-	for _, e := range all {
-		hidden := slices.ContainsFunc(p.stage.Needed, func(s backends.Server) bool { return s.Name == e.Name && s.Hidden })
-		if e.Name == stage.DataServer {
-			data = append(data, e)
-		} else if !hidden {
-			lock = append(lock, e)
-		}
-	}
-	return lock, data
 }
 
 func (p *player) tempDir() (string, error) {

@@ -1,18 +1,16 @@
-package copies
+package process
 
 import (
 	"bufio"
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/client"
-	"github.com/lockcheck/lockcheck/internal/sys/logfile"
 )
 
 // Limits for the output of commands, in bytes.
@@ -21,9 +19,9 @@ const (
 	longestTail = 8 << 10
 )
 
-// newOutput returns both ends of a command's output. Most programs write each line to a terminal at
+// NewOutput returns both ends of a command's output. Most programs write each line to a terminal at
 // once, but collect many before they write to a pipe.
-func newOutput(terminal bool) (output, sink *os.File, err error) {
+func NewOutput(terminal bool) (output, sink *os.File, err error) {
 	if !terminal {
 		return os.Pipe()
 	}
@@ -33,8 +31,8 @@ func newOutput(terminal bool) (output, sink *os.File, err error) {
 	return output, sink, nil
 }
 
-// awaitOutput waits until an output has been read. It gives up soon, since children may keep it open.
-func awaitOutput(read <-chan struct{}) {
+// AwaitOutput waits until an output has been read. It gives up soon, since children may keep it open.
+func AwaitOutput(read <-chan struct{}) {
 	select {
 	case <-read:
 	case <-time.After(300 * time.Millisecond):
@@ -44,8 +42,8 @@ func awaitOutput(read <-chan struct{}) {
 // escapes matches the sequences with which programs colour their output and move the cursor.
 var escapes = regexp.MustCompile("\x1b(?:\\[[0-?]*[ -/]*[@-~]|\\][^\a\x1b]*(?:\a|\x1b\\\\))")
 
-// eachLine calls f with the plain text of each line, until the output ends.
-func eachLine(output io.Reader, f func(line string)) {
+// EachLine calls f with the plain text of each line, until the output ends.
+func EachLine(output io.Reader, f func(line string)) {
 	in := bufio.NewReaderSize(output, longestLine)
 	for continued := false; ; {
 		text, more, err := in.ReadLine()
@@ -62,13 +60,14 @@ func eachLine(output io.Reader, f func(line string)) {
 	}
 }
 
-// tail keeps the end of an output. Its methods may be called concurrently.
-type tail struct {
+// Tail keeps the end of an output. Its methods may be called concurrently.
+type Tail struct {
 	mu   sync.Mutex
 	text []byte
 }
 
-func (t *tail) add(line string) {
+// Add adds a line.
+func (t *Tail) Add(line string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.text = append(append(t.text, line...), '\n'); len(t.text) > 2*longestTail {
@@ -79,38 +78,20 @@ func (t *tail) add(line string) {
 // leadingTime matches the date and time with which many log lines begin.
 var leadingTime = regexp.MustCompile(`^\[?(?:[\d/-]{8,10}[ T])?\d\d:\d\d:\d\d\S* +`)
 
-// lastWords returns the line that best explains a failure.
-func (t *tail) lastWords() string {
+// LastWords returns the line that best explains a failure.
+func (t *Tail) LastWords() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return strings.TrimRight(leadingTime.ReplaceAllString(client.LastWordsIn(string(t.text)), ""), ". ")
 }
 
-// describe says how a command failed, with its last words. It returns "" if err is nil.
-func (p *player) describe(err error, t *tail) string {
+// Describe says how a command failed, with its last words. It returns "" if err is nil.
+func (t *Tail) Describe(err error) string {
 	if err == nil {
 		return ""
 	}
-	if words := t.lastWords(); words != "" && !strings.HasPrefix(err.Error(), "signal: ") {
+	if words := t.LastWords(); words != "" && !strings.HasPrefix(err.Error(), "signal: ") {
 		return fmt.Sprintf("%s (%v)", words, err)
 	}
 	return err.Error()
-}
-
-// openLog opens a log file in the run's folder. The file stays open until the run ends.
-func (p *player) openLog(name string) (*logfile.File, error) {
-	f, err := logfile.Open(filepath.Join(p.logs, name+".log"))
-	if err != nil {
-		return nil, err
-	}
-	p.cleanups = append(p.cleanups, f.Close)
-	return f, nil
-}
-
-// keep hides the secrets in a line, and adds it to a log and a tail. The log has the time of its
-// arrival, as the diagram shows it.
-func (p *player) keep(line string, l *logfile.File, t *tail) {
-	line = p.secrets.Hide(line)
-	t.add(line)
-	fmt.Fprintf(l, "%9.1f  %s\n", p.now().Seconds()*1e3, line) // a full disk must not block the program
 }

@@ -1,4 +1,4 @@
-package copies
+package process
 
 import (
 	"fmt"
@@ -6,10 +6,12 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+
+	"github.com/lockcheck/lockcheck/internal/sys/guard"
 )
 
-// remotePorts returns the ports to which processes have TCP connections; see proc_net(5).
-func remotePorts(pids []int) (ports []int) {
+// RemotePorts returns the ports to which processes have TCP connections; see proc_net(5).
+func RemotePorts(pids []int) (ports []int) {
 	sockets := map[string]bool{} // by inode
 	for _, pid := range pids {
 		files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid)) // the pattern is valid
@@ -35,4 +37,18 @@ func remotePorts(pids []int) (ports []int) {
 		}
 	}
 	return ports
+}
+
+// Runnable reports whether any thread of some processes is running, or waits for a processor or a disk.
+func Runnable(pids []int) bool {
+	for _, pid := range pids {
+		threads, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid)) // it may have ended
+		for _, thread := range threads {
+			id, _ := strconv.Atoi(thread.Name())
+			if state, _, err := guard.State(id); err == nil && (state == 'R' || state == 'D') {
+				return true
+			}
+		}
+	}
+	return false
 }

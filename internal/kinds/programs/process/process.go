@@ -1,0 +1,76 @@
+// Package process runs the user's programs and shell commands, reads their output, and looks at what
+// their processes do.
+package process
+
+import (
+	"context"
+	"errors"
+	"os"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/sys/guard"
+)
+
+// Command says what to start.
+type Command struct {
+	Args, Env []string
+	Dir       string
+	Terminal  bool // see NewOutput
+	// Line is called with each line of the output, and returns it as messages may quote it.
+	Line func(string) string
+}
+
+// Process is a started command with all its children.
+type Process struct {
+	*guard.Family
+	Said Tail
+
+	output *os.File
+	read   chan struct{}
+}
+
+// Start starts a command. The caller must call End unless there is an error.
+func Start(c Command) (*Process, error) {
+	output, sink, err := NewOutput(c.Terminal)
+	if err != nil {
+		return nil, err
+	}
+	defer sink.Close()
+	p := &Process{output: output, read: make(chan struct{})}
+	if p.Family, err = guard.StartFamily(c.Args, c.Dir, c.Env, sink); err != nil {
+		return nil, errors.Join(err, output.Close())
+	}
+	go func() {
+		defer close(p.read)
+		EachLine(output, func(line string) { p.Said.Add(c.Line(line)) })
+	}()
+	return p, nil
+}
+
+// Wait waits until the main process or ctx ends. failure is "" after exit status 0.
+func (p *Process) Wait(ctx context.Context) (failure string, err error) {
+	select {
+	case <-p.Exited:
+		AwaitOutput(p.read)
+		return p.Said.Describe(p.Err()), nil
+	case <-ctx.Done():
+		return "", context.Cause(ctx)
+	}
+}
+
+// End kills the processes that are left. Command.Line is not called after it has returned.
+func (p *Process) End() error {
+	err := errors.Join(Kill(p.Family), p.output.Close())
+	<-p.read
+	return err
+}
+
+// killTimeout limits the wait for killed processes.
+const killTimeout = 10 * time.Second
+
+// Kill kills a family, and waits until it is gone.
+func Kill(f *guard.Family) error {
+	ctx, cancel := context.WithTimeout(context.Background(), killTimeout)
+	defer cancel()
+	return f.Kill(ctx)
+}
