@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 )
 
@@ -17,10 +18,14 @@ import (
 //
 // The kind of lock is o.Model, or else what the clients declared in the history. Holds, Visualize
 // and Shrink choose it in the same way. Check judges the outermost sections of a reentrant lock.
-// The history of a whole program has verdicts only on Mutex, State and Liveness.
+// The history of a whole program has verdicts only on Mutex, State and Liveness, and that of a service
+// only on the last two.
 func Check(h *history.History, o Options) *Report {
 	if l := worklog.Read(h.Other); l != nil {
 		return checkProgram(l, o)
+	}
+	if l := servicelog.Read(h.Other); l != nil {
+		return checkService(l)
 	}
 	r := check(h, o.withSkew(0))
 	if o.Skew > 0 {

@@ -100,5 +100,6 @@ func Codes() []Info {
 		{Workload, "a client wrote while it did not hold the lock: a mistake of the workload, not of the lock"},
 		{LateRelease, "a late or second release was answered ok, but nothing shows that it freed another client's lock"},
 		{Unreleased, "a release got no answer, and the service still showed the client as the holder"},
+		{HalfDone, "a fault kept a request of a service from some of its writes, and the data shows it"},
 	}
 }

@@ -77,6 +77,9 @@ func (r *Report) Story(p *Property, counts func(property string) bool) Story {
 	if p.Convention == programConvention {
 		return r.programStory(p, counts)
 	}
+	if p.Convention == serviceConvention {
+		return Story{Title: cmp.Or(serviceTitles[p.Name], "Violation"), Text: p.Why + "."}
+	}
 	s := Story{Title: cmp.Or(causeTitles[p.Cause], titles[p.Name], p.Name+" is violated"), Text: cmp.Or(p.Story, strings.TrimSuffix(p.Why, ".")), Advice: advice[p.Cause]}
 	if reason := reasonFor[p.Cause]; reason != "" {
 		s.Reason = fmt.Sprintf(reason, p.Culprit)

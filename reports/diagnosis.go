@@ -10,9 +10,17 @@ import (
 
 // Diagnosis names the client command that caused a run's violation, and says how to repair the lock.
 type Diagnosis struct {
-	Cause  string     `json:"cause,omitempty" jsonschema:"the command that did the harm, in a sentence"`
-	Repair string     `json:"repair,omitempty" jsonschema:"what to change; missing if the evidence does not tell it"`
-	Wire   []Exchange `json:"wire,omitempty" jsonschema:"the requests that mattered, ordered by time"`
+	Cause  string            `json:"cause,omitempty" jsonschema:"the command that did the harm, in a sentence"`
+	Repair string            `json:"repair,omitempty" jsonschema:"what to change; missing if the evidence does not tell it"`
+	Wire   []Exchange        `json:"wire,omitempty" jsonschema:"the requests that mattered, ordered by time"`
+	Tables []TableDifference `json:"tables,omitempty" jsonschema:"for a service: the rows that differ from the nearest serial run"`
+}
+
+// TableDifference describes the rows of one table, a line for each kind of row.
+type TableDifference struct {
+	Table  string   `json:"table" jsonschema:"a table, a pattern of keys, or a call of the outside API"`
+	Serial []string `json:"serial" jsonschema:"what the serial run did"`
+	Now    []string `json:"now" jsonschema:"what this run did"`
 }
 
 // Exchange is a request of a client to the lock's servers, with its answer.

@@ -15,6 +15,7 @@ import (
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/record"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 )
 
@@ -46,6 +47,9 @@ func buildDiagram(events []history.Event, rep *checker.Report, o Options) *diagr
 	}
 	if l := worklog.Read(events); l != nil {
 		return buildProgramDiagram(l, rep, o)
+	}
+	if l := servicelog.Read(events); l != nil {
+		return buildServiceDiagram(l, rep, o)
 	}
 	d := newDiagram(events, rep, o)
 	d.recordHolds(events)
@@ -162,6 +166,7 @@ type diagram struct {
 	shared        bool            // several clients may hold the lock, so only the times in crowds are marked
 	crowds        []checker.Overlap
 	ofProgram     bool // the lanes are copies of a whole program, and all rows are shown
+	ofService     bool // that program is a service
 
 	rows         []row
 	ops          int
@@ -753,6 +758,8 @@ func (d *diagram) addExpiries(time int64) {
 // meanings returns what the legend says about a thick lifeline, and about the mark for two of them.
 func (d *diagram) meanings() (one, two string) {
 	switch {
+	case d.ofService:
+		return "relies on a lock", "both do"
 	case d.ofProgram:
 		return "works", "both work"
 	case d.shared:

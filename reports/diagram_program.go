@@ -18,8 +18,9 @@ const mostProgramRows = 48
 type moment struct {
 	time int64
 	mark
-	request bool // it is an ordinary request, which may be left out
-	hidden  bool
+	request   bool // it is an ordinary request, which may be left out
+	hidden    bool
+	continued bool // it belongs to the row before, and shows no time
 }
 
 // programDiagram builds the sequence diagram of a program's run: a lane for each copy and server, and
@@ -32,25 +33,41 @@ type programDiagram struct {
 	quiet   []worklog.Execution // their requests are left out
 }
 
-func buildProgramDiagram(l *worklog.Log, rep *checker.Report, o Options) *diagram {
-	o.Resource = l.Data
-	d := programDiagram{
+// newProgramDiagram returns a diagram without rows. data is the software of the second server, or "".
+func newProgramDiagram(data string, rep *checker.Report, o Options) *programDiagram {
+	o.Resource = data
+	d := &programDiagram{
 		diagram: &diagram{o: o, rep: rep, glyphs: unicodeGlyphs, resourceLane: -1, ofProgram: true, lanes: []string{"copy A", "server", "copy B"}},
-		log:     l, lane: map[string]int{"A": 0, "B": 2},
+		lane:    map[string]int{"A": 0, "B": 2},
 	}
 	if o.ASCII {
 		d.glyphs = asciiGlyphs
 	}
-	if l.Data != "" {
+	if data != "" {
 		d.resourceLane, d.lanes[service], d.lanes = len(d.lanes), "lock", append(d.lanes, "data")
 	}
+	return d
+}
+
+func buildProgramDiagram(l *worklog.Log, rep *checker.Report, o Options) *diagram {
+	d := newProgramDiagram(l.Data, rep, o)
+	d.log = l
 	d.addExecutions()
 	d.addWork()
 	d.addRequests()
 	d.addFault()
 	d.addChecks()
-	slices.SortStableFunc(d.moments, func(a, b moment) int { return cmp.Compare(a.time, b.time) })
+	d.sortMoments()
 	d.endAtOverlap()
+	return d.finish(d.livesAt)
+}
+
+func (d *programDiagram) sortMoments() {
+	slices.SortStableFunc(d.moments, func(a, b moment) int { return cmp.Compare(a.time, b.time) })
+}
+
+// finish turns the sorted moments into rows.
+func (d *programDiagram) finish(livesAt func(time int64) (lives []life, both bool)) *diagram {
 	d.thin()
 	for i, m := range d.moments {
 		before := d.ops
@@ -60,7 +77,9 @@ func buildProgramDiagram(l *worklog.Log, rep *checker.Report, o Options) *diagra
 		}
 		if !m.hidden || alone {
 			r := row{time: m.time, index: -1, before: before, after: d.ops, marks: []mark{m.mark}}
-			r.lives, r.twoHolders = d.livesAt(m.time)
+			if r.lives, r.twoHolders = livesAt(m.time); m.continued {
+				r.time = -1
+			}
 			d.rows = append(d.rows, r)
 		}
 	}

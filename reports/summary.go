@@ -18,7 +18,11 @@ func (r *Run) Story() checker.Story {
 	case Pass:
 		return r.passed()
 	case Violation:
-		if p := r.Primary(); p != nil {
+		if p := r.Primary(); p != nil && r.Diagnosis != nil && (r.OfProgram() || r.ofService()) { // the harm comes before its cause
+			s = r.Report().Story(p, r.counts)
+			s.Reason, s.Advice = r.Diagnosis.Cause, r.Diagnosis.Repair
+			return s
+		} else if p != nil {
 			return r.Diagnosis.explain(r.Report().Story(p, r.counts))
 		}
 		return checker.Story{Title: "Violation", Text: "the run names no violated property."}

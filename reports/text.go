@@ -22,7 +22,11 @@ func Text(w io.Writer, r *Run, o Options) error {
 	out := bufio.NewWriter(w)
 	t := &textReport{w: out, r: r, o: o}
 	t.writeRun()
-	if len(r.Events) > 0 {
+	harmFirst := r.ofService() && r.Status == Violation
+	if harmFirst {
+		t.writeHarm()
+	}
+	if len(r.Events) > 0 && (r.Operations > 0 || !r.ofService()) {
 		fmt.Fprintln(out)
 		if err := Diagram(out, r.Events, r.Report(), o); err != nil {
 			return err
@@ -37,7 +41,11 @@ func Text(w io.Writer, r *Run, o Options) error {
 	if o.Verbose {
 		t.writeFindings()
 	}
-	t.writeVerdict()
+	if harmFirst {
+		t.writeCause()
+	} else {
+		t.writeVerdict()
+	}
 	t.writeFiles()
 	return out.Flush()
 }
@@ -64,7 +72,7 @@ func (t *textReport) sentence(text string) string {
 	return t.o.sanitize(strings.ReplaceAll(strings.TrimSpace(text), "\n", "; "))
 }
 
-func (t *textReport) writeVerdict() {
+func (t *textReport) writeHeadline() {
 	story, head := t.r.Story(), statusStyles[t.r.Status]
 	if story.DataSafe {
 		head = warning
@@ -74,23 +82,34 @@ func (t *textReport) writeVerdict() {
 	if title, rest, ok := strings.Cut(lines[0], ": "); ok {
 		lines[0] = t.o.paint(head, title+":") + " " + rest
 	}
+	fmt.Fprintln(t.w, strings.Join(lines, "\n"))
+}
+
+func (t *textReport) writeVerdict() {
+	t.writeHeadline()
+	story := t.r.Story()
 	if story.Reason != "" {
-		lines = append(lines, wrap(t.sentence(story.Reason), t.o.width())...)
-	}
-	for _, line := range lines {
-		fmt.Fprintln(t.w, line)
+		fmt.Fprintln(t.w, strings.Join(wrap(t.sentence(story.Reason), t.o.width()), "\n"))
 	}
 	if story.Advice != "" && story.DataSafe {
 		t.writeParagraph("Advice", story.Advice)
 	} else if story.Advice != "" {
 		t.writeParagraph("Repair", story.Advice)
 	}
+	t.writeTakes()
+	t.writeRemarks()
+}
+
+func (t *textReport) writeTakes() {
 	if t.r.Takes != "" {
 		t.writeParagraph("Takes", t.r.Takes)
 	}
 	if t.r.Seen != nil {
 		t.writeParagraph("Seen in", t.r.Seen.String())
 	}
+}
+
+func (t *textReport) writeRemarks() {
 	if t.r.Status == Inconclusive || t.r.Status == Error {
 		for _, reason := range t.r.Reasons[min(1, len(t.r.Reasons)):] {
 			t.writeParagraph("  also", reason)

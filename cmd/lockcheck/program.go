@@ -13,7 +13,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/config/settings"
 	"github.com/lockcheck/lockcheck/internal/explore"
-	"github.com/lockcheck/lockcheck/internal/kinds/programs"
+	"github.com/lockcheck/lockcheck/internal/kinds"
 	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
@@ -26,23 +26,29 @@ func (a *app) programCommand() *cobra.Command {
 	var server serverFlags
 	c := &cobra.Command{
 		Use:   "program [FILE] [-- COMMAND...]",
-		Short: "Test a whole program: what happens if two copies run?",
-		Long: `Start the servers and two copies of an unchanged program, and disturb one copy. Then
-answer four questions: Did two copies work at once? Does the invariant hold afterwards?
-Does a later run succeed without help? How long did the takeover take?
+		Short: "Test a service or a whole program: what happens if two copies run?",
+		Long: `Start the servers and two copies of an unchanged program, and disturb one copy.
+
+With --request, the program is a service. Requests overlap on its copies, and their answers
+and the data must be those of one request after another. Its port is {port1}.
+
+For a job or a daemon, answer four questions: Did two copies work at once? Does the invariant
+hold afterwards? Does a later run succeed without help? How long did the takeover take?
 
 The command, --env and the shell commands may contain placeholders:
   {url} {address} {host} {port} {user} {password} {database}   the server
   {data.url} {data.address} and so on                          the server of --data
   {payload}    a command of lockcheck's, for the program to run under its lock
-  {dir}        a new folder for each story
+  {api}        a stand-in for an outside API of a service; its calls count as data
+  {dir}        a new folder for each story; a service keeps one
   {copy}       A or B
   {port1}      a free port of this copy; there are nine
 Shell commands also get the server's address in LOCKCHECK_URL.
 
 FILE has the same settings as the flags (see "lockcheck schema program"). Without a
 command and a file, lockcheck reads ` + settings.FileName + `. The exit statuses are those of run.`,
-		Example: `  lockcheck program --backend etcd --ttl 5s -- etcdctl --endpoints {address} lock --ttl 5 job -- {payload}
+		Example: `  lockcheck program --backend redis --env PORT={port1} --env REDIS_URL={url} --request 'POST /orders' -- ./shop
+  lockcheck program --backend etcd --ttl 5s -- etcdctl --endpoints {address} lock --ttl 5 job -- {payload}
   lockcheck program --backend postgres --once --env DB={url} --setup ./setup --invariant ./check -- knex migrate:latest
   lockcheck program jobs/nightly/lockcheck.yaml`,
 		RunE: func(c *cobra.Command, args []string) error {
@@ -67,7 +73,7 @@ command and a file, lockcheck reads ` + settings.FileName + `. The exit statuses
 				return withInstallation(err, config.Backend, config.Data)
 			}
 			p := &plan{command: "program", flags: f, Test: explore.Test{Subjects: []run.Spec{spec}, FailFast: f.failFast, Out: f.out}}
-			return a.gated(p, g, answering, config.Title()).run(c.Context(), programs.Test)
+			return a.gated(p, g, answering, config.Title()).run(c.Context(), kinds.OfProgram)
 		},
 	}
 	fs := c.Flags()
@@ -88,7 +94,9 @@ command and a file, lockcheck reads ` + settings.FileName + `. The exit statuses
 		case settings.Variables:
 			fs.StringArrayVar(v.To, field.Name, nil, field.Doc)
 		case settings.List:
-			if field.Name != program.CommandField {
+			if v.Split == nil {
+				fs.StringArrayVar(v.To, field.Name, nil, field.Doc)
+			} else if field.Name != program.CommandField {
 				fs.StringSliceVar(v.To, field.Name, nil, field.Doc)
 			}
 		}

@@ -3,11 +3,16 @@
 package kinds
 
 import (
+	"context"
+	"errors"
+
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/faults"
 	"github.com/lockcheck/lockcheck/internal/kinds/programs"
 	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
 	"github.com/lockcheck/lockcheck/internal/kinds/scenario/player"
+	"github.com/lockcheck/lockcheck/internal/kinds/services"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/kinds/stories"
 	"github.com/lockcheck/lockcheck/internal/run"
 )
@@ -19,9 +24,21 @@ var OfLocks = []explore.Part{
 	stories.Test,
 }
 
+// OfProgram is the only part of lockcheck program.
+func OfProgram(ctx context.Context, t *explore.Test) error {
+	if !t.Subjects[0].Program.IsService() {
+		if err := programs.Test(ctx, t); !errors.Is(err, programs.ErrService) {
+			return err
+		}
+	}
+	return services.Test(ctx, t)
+}
+
 // PlayerOf returns the player of a stored run.
 func PlayerOf(spec run.Spec) run.Player {
-	if spec.Program != nil {
+	if spec.Program != nil && spec.Program.IsService() {
+		return &replicas.Player{Config: spec.Program}
+	} else if spec.Program != nil {
 		return programs.PlanOf(spec)
 	}
 	return player.Player{}

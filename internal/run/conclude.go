@@ -21,6 +21,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/judge/cause"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/internal/record"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/reports/page"
@@ -240,7 +241,7 @@ const (
 func eventsToShow(rep *checker.Report, h *history.History, text io.ReadSeeker, o history.ReadOptions) ([]history.Event, error) {
 	first, last := int64(0), int64(math.MaxInt64)
 	switch witness := slices.ContainsFunc(rep.Properties, func(p checker.Property) bool { return p.Witness != nil }); {
-	case worklog.Read(h.Other) != nil: // the diagram needs all of its few events
+	case worklog.Read(h.Other) != nil, servicelog.In(h.Other): // the diagram needs all of its few events
 	case !witness && h.Events > plainHistory:
 		return nil, nil
 	case h.Events > wholeHistory:

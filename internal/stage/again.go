@@ -65,6 +65,9 @@ func (s *Stage) noteClients(event string, names []string) {
 // Scene plays one of many stories on a stage with Config.Kept. The events from its call to its
 // return are a complete history, except for the first and the last one of a run.
 func (s *Stage) Scene(ctx context.Context, play func(context.Context, *Stage) error) error {
+	if s.Program { // its player heals the faults, and there is neither a client nor a resource
+		return play(ctx, s)
+	}
 	s.noteCapabilities()
 	if err := s.platform.watch(ctx); err != nil {
 		return err

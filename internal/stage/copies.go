@@ -1,7 +1,9 @@
 package stage
 
 import (
+	"net/url"
 	"slices"
+	"strconv"
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/wire"
@@ -61,4 +63,16 @@ func (s *Stage) Split(all []backends.Endpoint) (lock, data []backends.Endpoint) 
 		}
 	}
 	return lock, data
+}
+
+// Ports returns the software at each of the servers' own ports.
+func (s *Stage) Ports() map[int]string {
+	servers := map[int]string{}
+	for _, e := range s.endpoints {
+		if u, err := url.Parse(e.URL); err == nil {
+			port, _ := strconv.Atoi(u.Port()) // no connection leads to port 0
+			servers[port] = e.Software
+		}
+	}
+	return servers
 }

@@ -28,6 +28,7 @@ import (
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/present/theme"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/reports/plot"
@@ -106,6 +107,7 @@ type view struct {
 	Versions []string
 
 	DiagramFirst bool // the sequence diagram stands above the timeline
+	OfService    bool
 
 	h      *history.History
 	held   *checker.Timeline
@@ -144,6 +146,8 @@ func newView(r *reports.Run) (*view, error) {
 	v.Clients = len(seen)
 	if l := worklog.Read(h.Other); l != nil {
 		v.showProgram(l)
+	} else if l := servicelog.Read(h.Other); l != nil {
+		v.showService(l)
 	}
 	v.Injected = injected(v.faults)
 	v.Span = milliseconds(h.End()) + " ms"
@@ -179,8 +183,10 @@ func newView(r *reports.Run) (*view, error) {
 // the resource was harmed.
 func (v *view) addAnswers() {
 	v.Answers = []answer{v.exclusionAnswer(), v.leaseAnswer(), v.harmAnswer()}
-	if v.Run.OfProgram() {
-		v.Answers = v.programAnswers()
+	if v.OfService {
+		v.Answers = v.programAnswers(servicelog.Questions...)
+	} else if v.Run.OfProgram() {
+		v.Answers = v.programAnswers(worklog.OverlapQuestion, worklog.InvariantQuestion, worklog.RecoveryQuestion, worklog.TakeoverQuestion)
 	}
 }
 
@@ -464,7 +470,7 @@ func (v *view) pack(w io.Writer) error {
 		"processes": cutAll(h.Processes), "keys": cutAll(h.Keys), "errors": cutAll(h.Errors),
 		"values": values.texts, "endings": endings, "faults": append([]fault{}, v.faults...),
 		"jumps": firstViolations(v.Props), "notices": len(h.Notices), "focus": v.focus(),
-		"resource": v.Run.Resource, "service": v.Run.Backend, "program": v.Run.OfProgram(),
+		"resource": v.Run.Resource, "service": v.Run.Backend, "program": v.Run.OfProgram(), "requests": v.OfService,
 	})
 }
 

@@ -126,7 +126,9 @@ function sums(idx, from, to) {
 }
 
 // The lanes of a whole program show its copies: their work, and below that their processes.
-const words = data.program
+const words = data.requests
+  ? {lane: 'copy', upper: 'lock', lower: 'request', brief: 'request', bar: 'request', below: '', both: 'both held a lock'}
+  : data.program
   ? {lane: 'copy', upper: 'works', lower: 'main process', brief: 'runs', bar: 'runs', below: '', both: 'both worked'}
   : {lane: 'client', upper: 'believes it holds', lower: 'granted by service', brief: 'granted', bar: `granted by ${data.service || 'the service'}`, below: 'operations', both: 'both believed that they held the lock'};
 

@@ -18,21 +18,15 @@ const (
 // showProgram fills the lanes with the copies of a whole program. It reuses the two bars of a client:
 // the belief shows when a copy worked, and the grant shows when its process ran.
 func (v *view) showProgram(l *worklog.Log) {
-	h := *v.h
-	h.Processes, h.Keys = []string{"A", "B"}, []string{""}
-	v.h, v.held, v.Clients, v.Brief = &h, &checker.Timeline{}, len(h.Processes), true
+	v.showCopies()
 	v.Story.Text = sentence(&checker.Property{Why: v.Story.Text})
-	add := func(name string, p checker.Period) {
-		p.Process, p.Asked, p.Confirmed = int32(max(0, slices.Index(h.Processes, name))), p.From, p.From
-		v.held.Periods = append(v.held.Periods, p)
-	}
 	for _, x := range l.Executions {
-		add(x.Copy, checker.Period{From: x.From, Until: min(x.To, l.End), Believed: x.From, End: running})
+		v.addBar(x.Copy, checker.Period{From: x.From, Until: min(x.To, l.End), Believed: x.From, End: running})
 	}
 	for _, s := range l.Stretches {
-		add(s.Copy, checker.Period{From: s.From, Until: s.From, Believed: s.To, End: working})
+		v.addBar(s.Copy, checker.Period{From: s.From, Until: s.From, Believed: s.To, End: working})
 	}
-	slices.SortStableFunc(v.held.Periods, func(a, b checker.Period) int { return cmp.Compare(a.From, b.From) })
+	v.sortBars()
 	barOf := func(s worklog.Stretch) int32 {
 		return int32(slices.IndexFunc(v.held.Periods, func(p checker.Period) bool { return p.End == working && p.From == s.From }))
 	}
@@ -41,12 +35,30 @@ func (v *view) showProgram(l *worklog.Log) {
 			v.held.Overlaps = append(v.held.Overlaps, checker.Overlap{A: barOf(o.Earlier), B: barOf(o.Later), From: o.From, To: o.To})
 		}
 	}
-	v.Requests = make([]requestRow, min(len(l.Requests), 5*mostRows))
+	v.Requests = make([]requestRow, min(len(l.Requests), mostRequests))
 	for i := range v.Requests {
 		q := l.Requests[i]
 		v.Requests[i] = requestRow{q, milliseconds(q.Time)}
 	}
 }
+
+// showCopies gives the timeline an empty lane for each copy.
+func (v *view) showCopies() {
+	h := *v.h
+	h.Processes, h.Keys = []string{"A", "B"}, []string{""}
+	v.h, v.held, v.Clients, v.Brief = &h, &checker.Timeline{}, len(h.Processes), true
+}
+
+func (v *view) addBar(name string, p checker.Period) {
+	p.Process, p.Asked, p.Confirmed = int32(max(0, slices.Index(v.h.Processes, name))), p.From, p.From
+	v.held.Periods = append(v.held.Periods, p)
+}
+
+func (v *view) sortBars() {
+	slices.SortStableFunc(v.held.Periods, func(a, b checker.Period) int { return cmp.Compare(a.From, b.From) })
+}
+
+const mostRequests = 5 * mostRows
 
 // requestRow is a row of the table of a program's requests.
 type requestRow struct {
@@ -54,9 +66,9 @@ type requestRow struct {
 	At string
 }
 
-// programAnswers answers the four questions about a program.
-func (v *view) programAnswers() (all []answer) {
-	for _, q := range []worklog.Question{worklog.OverlapQuestion, worklog.InvariantQuestion, worklog.RecoveryQuestion, worklog.TakeoverQuestion} {
+// programAnswers answers questions about a program.
+func (v *view) programAnswers(questions ...worklog.Question) (all []answer) {
+	for _, q := range questions {
 		a := answer{Question: q.Text, Short: "Not measured"}
 		switch p := v.Run.Properties[q.Property]; {
 		case p != nil:

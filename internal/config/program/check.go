@@ -44,11 +44,15 @@ func (c *Config) Check() error {
 	} else {
 		wrong(BackendField, c.checkBackend())
 	}
+	if service, ok := c.AsService(c.Load); ok { // a load that reaches each copy is a request
+		*c = *service
+	}
+	c.checkService(wrong)
 	wrong("data", c.checkData())
 	for _, f := range c.Fields() {
 		wrong(f.Name, c.checkField(f))
 	}
-	for _, pattern := range [][2]string{{"work", c.Work}, {"idle", c.Idle}, {"ready", c.Ready}} {
+	for _, pattern := range [][2]string{{"work", c.Work}, {"idle", c.Idle}, {"ready", c.Ready}, {"refused", c.Refused}} {
 		if re, err := regexp.Compile(pattern[1]); err != nil {
 			wrong(pattern[0], err)
 		} else if pattern[1] != "" && re.MatchString("") {
@@ -67,10 +71,12 @@ func (c *Config) Check() error {
 		wrong("parallel", fmt.Errorf("%d is above the limit of %d", c.Parallel, MaxParallel))
 	case c.Idle != "" && c.Work == "":
 		wrong("idle", errors.New("it needs --work, because it marks the end of the work that --work shows"))
+	case c.Idle != "" && c.Idle == c.Work:
+		wrong("idle", errors.New("it is the same as --work, so each line would end the work that it shows. For a service that locks in each request, use --request instead"))
 	case sources > 1:
 		errs = append(errs, errors.New("choose one of {payload}, --probe and --work to show that a copy works"))
-	case sources == 0 && !c.Once && errors.Join(errs...) == nil:
-		errs = append(errs, errors.New("nothing would show that a copy works: let the program run {payload} under its lock, or add --probe or --work. If it does its job and ends, add --once"))
+	case sources == 0 && !c.Once && !c.IsService() && errors.Join(errs...) == nil:
+		errs = append(errs, errors.New("nothing would show that a copy works: let the program run {payload} under its lock, or add --probe or --work. If it does its job and ends, add --once. If it is a service, add --request"))
 	}
 	return errors.Join(errs...)
 }
@@ -167,9 +173,11 @@ func (c *Config) checkPlaceholders(field string, texts ...string) error {
 			return fmt.Errorf("{%s} needs a second server: choose it with --data", name)
 		case name == Payload && !ofProgram:
 			return fmt.Errorf("only the program can run {%s}: pass it in an argument or in --env", name)
-		case slices.Contains(ofCopy, name) && !ofProgram && field != "probe":
+		case name == API && !c.IsService():
+			return fmt.Errorf("{%s} is for a service: add a request with --request", name)
+		case slices.Contains(ofCopy, name) && !ofProgram && field != "probe" && field != requestField:
 			return fmt.Errorf("{%s} belongs to one copy, but this command runs once for both: name the copies as A and B", name)
-		case !slices.Contains(slices.Concat(ofLock, ofData, ofCopy, []string{Dir, Payload}), name):
+		case !slices.Contains(slices.Concat(ofLock, ofData, ofCopy, []string{Dir, Payload, API}), name):
 			known := slices.Concat([]string{Payload, Dir, Copy, FreePort(1)}, ofLock)
 			if strings.Contains(name, ".") {
 				known = ofData

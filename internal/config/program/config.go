@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockcheck/lockcheck/internal/config/request"
 	"github.com/lockcheck/lockcheck/internal/config/settings"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
@@ -41,6 +42,8 @@ type Config struct {
 	Work      string `json:"work,omitempty"`
 	Idle      string `json:"idle,omitempty"`
 	Ready     string `json:"ready,omitempty"`
+
+	Service
 
 	Faults   []string      `json:"faults,omitempty"` // nil means all
 	Timeout  time.Duration `json:"timeout_ns"`
@@ -76,8 +79,7 @@ const (
 // Fields lists what users can set.
 func (c *Config) Fields() []settings.Field {
 	script := func(text string) ([]string, error) { return shell.Script(text), nil }
-	words := func(text string) ([]string, error) { return strings.Fields(strings.ReplaceAll(text, ",", " ")), nil }
-	return []settings.Field{
+	return append([]settings.Field{
 		{Name: CommandField, Doc: "the program: a list of arguments, or a shell script", Value: settings.List{To: &c.Command, Split: script}, Command: true},
 		{Name: EnvField, Doc: "set a variable in the program's environment, as NAME=VALUE; may be given several times", Value: settings.Variables{To: &c.Env}},
 		{Name: "name", Doc: "name of the program in reports and baselines (default: its first word)", Value: &c.Name},
@@ -87,7 +89,7 @@ func (c *Config) Fields() []settings.Field {
 		{Name: "nodes", Doc: "number of the lock's servers (default: as few as the backend allows)", Value: &c.Nodes},
 		{Name: "ttl", Doc: "lease that the program uses (default: its lock has none)", Value: &c.TTL},
 		{Name: "once", Doc: "the program does its job and ends, unlike a daemon", Value: &c.Once},
-		{Name: "setup", Doc: "shell command that prepares the data before each story", Value: &c.Setup, Command: true},
+		{Name: "setup", Doc: "shell command that prepares the data before each story; for a service, once", Value: &c.Setup, Command: true},
 		{Name: "invariant", Doc: "shell command that checks the data after each story, and fails if it is wrong", Value: &c.Invariant, Command: true},
 		{Name: "load", Doc: "shell command that gives a daemon something to do; it is repeated", Value: &c.Load, Command: true},
 		{Name: "probe", Doc: "shell command that uses one copy, and succeeds only if that copy works", Value: &c.Probe, Command: true},
@@ -97,7 +99,11 @@ func (c *Config) Fields() []settings.Field {
 		{Name: FaultsField, Doc: "faults to try: " + strings.Join(worklog.FaultWords(), ", ") + " (default: all)", Value: settings.List{To: &c.Faults, Split: words}},
 		{Name: "timeout", Doc: "time limit of each command, and for a daemon to begin its work", Value: &c.Timeout},
 		{Name: "parallel", Doc: "number of stories at the same time (default: three per processor)", Value: &c.Parallel},
-	}
+	}, c.Service.fields()...)
+}
+
+func words(text string) ([]string, error) {
+	return strings.Fields(strings.ReplaceAll(text, ",", " ")), nil
 }
 
 // Evidence returns what shows that a copy works: one of the sources of package worklog, or "".
@@ -129,6 +135,9 @@ func (c *Config) Title() string {
 	if c.Command[0] == shell.Script("")[0] {
 		first = ""
 	}
+	if c.IsService() { // stored baselines have other programs under their first word
+		first = c.script()
+	}
 	const longest = 60
 	name := notInNames.ReplaceAllString(strings.ToLower(cmp.Or(c.Name, first)), "-")
 	return cmp.Or(strings.Trim(name[:min(len(name), longest)], "-"), "program")
@@ -136,7 +145,7 @@ func (c *Config) Title() string {
 
 // scripts returns the shell commands, by field.
 func (c *Config) scripts() map[string]*string {
-	return map[string]*string{"setup": &c.Setup, "invariant": &c.Invariant, "load": &c.Load, "probe": &c.Probe}
+	return map[string]*string{"setup": &c.Setup, "invariant": &c.Invariant, "load": &c.Load, "probe": &c.Probe, "reset": &c.Reset}
 }
 
 // Texts returns the arguments of all commands, which may contain placeholders and secrets.
@@ -145,13 +154,17 @@ func (c *Config) Texts() []string {
 	for _, name := range slices.Sorted(maps.Keys(c.scripts())) {
 		all = append(all, shell.Script(*c.scripts()[name])...)
 	}
-	return all
+	for _, text := range c.Service.texts() {
+		all = append(all, shell.Script(text)...)
+	}
+	return append(all, request.Credentials(c.Service.texts()...)...)
 }
 
 // Masked returns a copy without secrets. known must include the secrets in c.Texts and c.Env.
 func (c *Config) Masked(known secret.Set) *Config {
 	masked := *c
 	masked.Command, masked.Env = known.HideArgs(c.Command), known.HideArgs(c.Env)
+	masked.Service = c.Service.masked(known)
 	for _, script := range masked.scripts() {
 		*script = known.HideScript(*script)
 	}

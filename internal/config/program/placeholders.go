@@ -16,6 +16,7 @@ const (
 	Dir     = "dir"     // a new folder for each story
 	Copy    = "copy"    // A or B
 	Payload = "payload" // a command that works until the story ends it
+	API     = "api"     // the stand-in for an outside API
 )
 
 // FreePorts is the number of free ports that each copy can have.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -27,7 +28,8 @@ type Field struct {
 // List is a field with several entries.
 type List struct {
 	To *[]string
-	// Split returns the entries if the file has a single text instead of a list.
+	// Split returns the entries if the file has a single text instead of a list. nil means that each
+	// text is one entry, in a flag too.
 	Split func(string) ([]string, error)
 }
 
@@ -48,6 +50,14 @@ type SectionValue struct {
 	Mapping     *Mapping
 	Text        string
 	List        []string
+}
+
+// IsSet reports whether a field has another value than the zero one.
+func (f Field) IsSet() bool {
+	if l, ok := f.Value.(List); ok {
+		return len(*l.To) > 0
+	}
+	return !reflect.Indirect(reflect.ValueOf(f.Value)).IsZero()
 }
 
 // set sets the field from its value in a mapping. Errors begin with their place.
@@ -125,8 +135,8 @@ func scalar(n *yaml.Node) (string, error) {
 func list(n *yaml.Node, split func(string) ([]string, error)) (all []string, err error) {
 	if n.Kind != yaml.SequenceNode {
 		text, err := scalar(n)
-		if err != nil {
-			return nil, err
+		if err != nil || split == nil {
+			return []string{text}, err
 		}
 		return split(text)
 	}
@@ -143,7 +153,7 @@ func list(n *yaml.Node, split func(string) ([]string, error)) (all []string, err
 // variables returns the entries of a [Variables] field.
 func variables(n *yaml.Node) (all []string, err error) {
 	if n.Kind != yaml.MappingNode {
-		return list(n, func(text string) ([]string, error) { return []string{text}, nil })
+		return list(n, nil)
 	}
 	byName, err := entries(n)
 	if err != nil {

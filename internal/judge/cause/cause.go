@@ -13,6 +13,8 @@ import (
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/judge/cause/effect"
+	"github.com/lockcheck/lockcheck/internal/judge/cause/race"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -44,7 +46,12 @@ var rules = []func(*evidence) *finding{
 // Find explains the primary violation of a judged run. It returns nil if the run has none, or if there
 // is nothing to add to the checker's story.
 func Find(r *reports.Run) *reports.Diagnosis {
-	if r.Status != reports.Violation || r.OfProgram() || r.Timeless || r.Primary() == nil || r.Primary().Witness == nil {
+	if r.Status != reports.Violation || r.Timeless || r.Primary() == nil || r.Primary().Witness == nil {
+		return nil
+	}
+	if l := servicelog.Read(r.History.Other); l != nil {
+		return race.Explain(l, r.Primary().Name)
+	} else if r.OfProgram() {
 		return nil
 	}
 	primary := gather(r, r.Primary())

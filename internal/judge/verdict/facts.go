@@ -9,6 +9,7 @@ import (
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/record"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 )
 
@@ -18,6 +19,7 @@ type facts struct {
 	record.Header
 	h           *history.History
 	program     *worklog.Log // nil unless the clients are copies of a whole program
+	ofCopies    bool         // the run is one of a program or of a service
 	lease       int64        // as requested
 	statesLease bool         // a grant has a lease
 
@@ -53,6 +55,7 @@ type section struct {
 
 func read(h *history.History) *facts {
 	f := &facts{Header: record.HeaderOf(h), h: h, program: worklog.Read(h.Other), excuses: map[string][]record.Excuse{}}
+	f.ofCopies = f.program != nil || servicelog.In(h.Other)
 	f.lease = f.TTL * int64(time.Millisecond)
 	f.statesLease = slices.ContainsFunc(h.Terms, func(t history.Term) bool { return t.TTL > 0 })
 	complete := !slices.ContainsFunc(h.Other, record.IsHeader)
@@ -71,7 +74,7 @@ func read(h *history.History) *facts {
 	if f.clients != nil {
 		f.readSections()
 	}
-	if (f.Moves || f.Messages) && f.program == nil {
+	if (f.Moves || f.Messages) && !f.ofCopies {
 		f.deriveExcuses()
 	}
 	return f

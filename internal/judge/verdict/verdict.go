@@ -61,7 +61,7 @@ func JudgeLog(r *reports.Run, h *history.History, o checker.Options, reading *Re
 	r.Reasons = failures
 	switch {
 	case len(failures) > 0:
-	case f.program != nil && len(doubts) > 0, len(reading.Unread) > 0: // the checker's doubts only follow from these
+	case f.ofCopies && len(doubts) > 0, len(reading.Unread) > 0: // the checker's doubts only follow from these
 		r.Reasons = doubts
 	default:
 		r.Reasons = slices.Concat(doubts, doubtsAbout(h, rep, counted))

@@ -32,6 +32,9 @@ var confirm = explore.Quorum{Runs: 3, Hits: 1, Enough: true, Alone: true, Retrie
 // UnclearError means that the description of a program lacks something that the test needs.
 type UnclearError struct{ error }
 
+// ErrService means that the program has turned out to be a service. The test's subject then describes it as one.
+var ErrService = errors.New("the program is a service")
+
 // PlanOf returns the plan for the program of a spec, before anything is known about it. It is the player too.
 func PlanOf(s run.Spec) copies.Plan {
 	return copies.Plan{Config: s.Program, HasServer: !run.Serverless(s)}
@@ -103,6 +106,11 @@ func (s *search) alone(ctx context.Context) (*explore.Trial, error) {
 	if c.Learnt, s.plan.Requests, ends = copies.Learn(logOf(t)); ends && !c.Once { // with its payload
 		c.Once, c.Learnt.Takes = true, 0
 		return s.alone(ctx)
+	}
+	if service, ok := c.AsService(c.Probe); ok && logOf(t).LocksForEachProbe() {
+		service.Name, s.test.Subjects[0].Program = c.Title(), service
+		result.Notes = append(result.Notes, "the program takes its lock for each probe, so it was judged as a service, with the probe as its --request")
+		return nil, ErrService
 	}
 	if c.TTL == 0 {
 		if c.TTL, err = worklog.ShownLease(s.plan.Requests, c.Timeout); err != nil {

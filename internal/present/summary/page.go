@@ -94,6 +94,7 @@ type findingView struct {
 	ID, Class   string
 	Where, Also string
 	Takes       string
+	Diagnosis   *reports.Diagnosis
 	Seen        *reports.Rate
 	Further     []string // reasons and crashes besides the story
 	Diagram     template.HTML
@@ -137,7 +138,7 @@ func (s *Summary) anchor(f *finding) string {
 func (s *Summary) viewOf(f *finding, withDiagram bool) (findingView, error) {
 	r := f.run
 	v := findingView{Story: r.Story(), ID: s.anchor(f), Class: string(r.Status), Where: nameOf(r), Also: strings.Join(f.also, "; "), Again: r.Replay, Further: f.more}
-	v.Takes, v.Seen = r.Takes, r.Seen
+	v.Takes, v.Seen, v.Diagnosis = r.Takes, r.Seen, r.Diagnosis
 	if len(s.locks) > 1 {
 		v.Where += ", on " + r.Backend
 	}

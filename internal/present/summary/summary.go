@@ -131,7 +131,7 @@ func (s *Summary) addFinding(r *reports.Run) *finding {
 	id := string(r.Status) + " " + r.Scenario
 	if r.Status == reports.Violation {
 		id = r.Primary().Identity()
-		if !r.OfProgram() { // the cause of a program names its fault
+		if !r.OfProgram() || r.Diagnosis != nil { // without a diagnosis, the cause of a program names its fault
 			id = cmp.Or(r.Story().Advice, id)
 		}
 	}

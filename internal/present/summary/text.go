@@ -79,6 +79,9 @@ func (f *finding) lines() []string {
 			lines = append(lines, "  "+label+" "+text)
 		}
 	}
+	if r.OfProgram() {
+		add("cause:", r.Story().Reason)
+	}
 	add("repair:", r.Story().Advice)
 	add("takes:", r.Takes)
 	if r.Seen != nil {

@@ -2,6 +2,7 @@ package worklog
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -69,12 +70,25 @@ func (q Request) outcome() effect.Outcome {
 // TakesTurns reports whether a copy seems to have taken one lock several times within a stretch. Its
 // log lines then do not show that it worked all the time between them.
 func (l *Log) TakesTurns(s Stretch) bool {
-	if l.Evidence != ByLog {
-		return false
+	return l.Evidence == ByLog && locksAgain(l.Sent(s.Copy, s.First, s.To))
+}
+
+// LocksForEachProbe reports whether a copy has taken one lock again and again while it was probed, and no
+// lock of a leader, which it would take once.
+func (l *Log) LocksForEachProbe() bool {
+	counts := map[string]int{}
+	for _, q := range l.Requests {
+		if attempt.MatchString(q.Name) || leaseGrant.MatchString(q.Name) {
+			counts[q.Name]++
+		}
 	}
+	return l.Evidence == ByProbe && locksAgain(l.Requests) && !slices.Contains(slices.Collect(maps.Values(counts)), 1)
+}
+
+func locksAgain(requests []Request) bool {
 	const several = 2
 	counts := map[string]int{}
-	for _, q := range l.Sent(s.Copy, s.First, s.To) {
+	for _, q := range requests {
 		taken := attempt.MatchString(q.Name) && strings.HasPrefix(q.Name, "SET") && !Refused([]Request{q})
 		if !q.Data && (taken || endOfHold.MatchString(q.Name)) {
 			if counts[q.Name]++; counts[q.Name] == several {

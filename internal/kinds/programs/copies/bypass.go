@@ -2,9 +2,7 @@ package copies
 
 import (
 	"fmt"
-	"net/url"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
@@ -18,13 +16,7 @@ const bypassInterval = 500 * time.Millisecond
 
 // lookForBypass notes it if a copy has a connection to a server's own port. No fault reaches such a connection.
 func (p *player) lookForBypass() {
-	servers := map[int]string{}
-	for _, e := range p.stage.Endpoints() {
-		if u, err := url.Parse(e.URL); err == nil {
-			port, _ := strconv.Atoi(u.Port()) // no connection leads to port 0
-			servers[port] = e.Software
-		}
-	}
+	servers := p.stage.Ports()
 	for _, r := range []*programCopy{p.a, p.b} {
 		family := p.familyOf(r)
 		if family == nil {

@@ -1,0 +1,149 @@
+package race
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/record/worklog"
+)
+
+const (
+	fence = "Let the data refuse a late write: make the write conditional on what was read, or use a fencing token for reads and writes, " +
+		"or lock in the transaction that writes (`SELECT … FOR UPDATE`)."
+	sendKey = "No lock and no fencing token protects an outside call. Send an idempotency key that is the same for each attempt at this work, such as the id of the order."
+)
+
+func sentTwice(e *evidence) *finding {
+	lost := e.own.writes.Where(func(c *call) bool { return c.HeldUntil != 0 }).First()
+	if lost == nil || !e.Had(servicelog.LostAnswer, servicelog.Delay) {
+		return nil
+	}
+	again := e.own.After(lost).Where(func(c *call) bool { return c.Command == lost.Command && c.Connection != lost.Connection }).First()
+	if again == nil {
+		return nil
+	}
+	f := &finding{
+		fmt.Sprintf("Retry of a write: %s got no answer to %s and sent it again, but the server carried out both.", e.own.name, quote(lost)),
+		"Make the write idempotent, for example with an id for each request, or turn off the automatic retries of the client library.",
+		calls{lost, again},
+	}
+	if lost.Server == servicelog.API {
+		f.repair = sendKey
+	}
+	return f
+}
+
+func shortLease(e *evidence) *finding {
+	if !e.Outlived() || e.Lease() == 0 || e.Lease() > e.Took {
+		return nil
+	}
+	return &finding{
+		fmt.Sprintf("Lease shorter than the work: the lock lasts %v, but one request alone takes %v.", e.Lease(), e.Took.Round(time.Millisecond)),
+		"Take a longer lease, or renew it. " + fence, calls{e.own.locks.First(), e.other.locks.First()},
+	}
+}
+
+func unkeyedCallAfterFault(e *evidence) *finding {
+	if (e.Fault() == "" || e.Fault() == servicelog.Delay) && !e.Outlived() {
+		return nil
+	}
+	return unkeyedCall(e)
+}
+
+// unkeyedCall applies if the stores are right, and only the outside calls are too many.
+func unkeyedCall(e *evidence) *finding {
+	row := e.extraCall()
+	if row == nil || slices.ContainsFunc(e.differences, func(d servicelog.Difference) bool { return !d.Outside() }) {
+		return nil
+	}
+	cause := "Outside call without an idempotency key: "
+	if row.Values[servicelog.KeyedColumn] != "" {
+		cause = "Outside call with a new idempotency key each time: "
+	}
+	switch {
+	case e.Outlived():
+		cause += "a lease ended, and "
+	case len(e.Calls.With(servicelog.Locks)) == 0:
+		cause += "there is no lock, and "
+	}
+	outside := e.Calls.With(servicelog.Writes).Where(func(c *call) bool { return c.Server == servicelog.API })
+	return &finding{cause + "both requests sent `" + row.Table + "`.", sendKey, outside}
+}
+
+// tokenCheck matches a statement that compares a fencing token.
+var tokenCheck = regexp.MustCompile(`(?i)WHERE .*(token|fenc|epoch)\w*(, ?\S+\))? ?<`)
+
+func tokenOnlyOnWrites(e *evidence) *finding {
+	counted := len(e.own.With(servicelog.Counts)) > 0
+	checked := e.own.writes.Where(func(c *call) bool { return tokenCheck.MatchString(c.Text) || counted && strings.Contains(c.Text, " <") }).First()
+	read := e.staleReads().First()
+	if !e.Outlived() || checked == nil || read == nil || checked.Sent < read.Sent {
+		return nil
+	}
+	return &finding{
+		fmt.Sprintf("Token only on writes: after a lease had ended, %s read with %s, and then %s's write took effect. The token in %s did not notice that.", e.own.name, quote(read), e.other.name, quote(checked)),
+		"Store the token in the row before you read it, and write only if the row still has that token.", calls{read, checked},
+	}
+}
+
+func noFencing(e *evidence) *finding {
+	if !e.Outlived() {
+		return nil
+	}
+	late, what := e.lateWrite(), "work"
+	if late != nil {
+		what = quote(late)
+	}
+	return &finding{
+		fmt.Sprintf("No fencing: %s's lease ended, and %s took the lock. Nothing stopped %[1]s's %[3]s.", e.own.name, e.other.name, what),
+		fence, calls{e.damaged(e.staleReads()).Last(), late},
+	}
+}
+
+func lostConnection(e *evidence) *finding {
+	lock, late := e.own.locks.First(), e.lateWrite()
+	if e.Fault() != worklog.Reset || lock == nil || late == nil {
+		return nil
+	}
+	return &finding{
+		fmt.Sprintf("Lock lost with its connection: %s's lock from %s ended, and it went on with %s on another connection.", e.own.name, quote(lock), quote(late)),
+		"Lock, read and write on one connection, in one transaction, and do not reconnect within a request. Or make the write conditional on what was read.",
+		calls{lock, late},
+	}
+}
+
+func releasedOnShutdown(e *evidence) *finding {
+	late := e.lateWrite()
+	if e.Fault() != worklog.Terminate || late == nil {
+		return nil
+	}
+	return &finding{
+		fmt.Sprintf("Release on shutdown: after SIGTERM, %s gave up its lock while %s was under way.", e.own.name, quote(late)),
+		"On SIGTERM, let the requests in progress finish. Only then release locks and close connections.", calls{e.own.With(servicelog.Unlocks).First(), late},
+	}
+}
+
+// stuck explains why no later request succeeds.
+func stuck(e *evidence) *finding {
+	kept := e.Calls.With(servicelog.Locks).Where(func(c *call) bool {
+		release := e.Calls.Release(c)
+		return c.Answered != 0 && (release == nil || release == c || release.Lost)
+	})
+	lock, rival := kept.First(), kept.Last()
+	switch {
+	case lock == nil:
+		return &finding{}
+	case lock.Copy != rival.Copy && e.Fault() == "":
+		return &finding{"Deadlock: each request holds a lock, and waits for that of the other.", "Take locks in one order everywhere, such as by id.", kept}
+	case e.Fault() == "":
+		return &finding{fmt.Sprintf("Lock not released: %s never freed the lock from %s.", lock.Copy, quote(lock)), "Release the lock on every path out of the request, in a finally or defer.", calls{lock}}
+	}
+	return &finding{
+		fmt.Sprintf("Lock without an end: %s did not release the lock from %s, and nothing else ends it.", lock.Copy, quote(lock)),
+		"Give the lock an expiry in the command that takes it, and release it after errors too. If it has a lease that lockcheck cannot read, state that with --ttl.", calls{lock},
+	}
+}

@@ -1,0 +1,139 @@
+package outcome
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/servers/contents"
+)
+
+// kind is a table. Its keys with an expiry are apart from the others, because a lock and its data may have one pattern.
+type kind struct {
+	table   string
+	expires bool
+}
+
+func kindOf(c contents.Change) kind { return kind{c.Table, c.Expires} }
+
+// locks has what requests write while they work, and take back before they end.
+type locks struct {
+	tables    map[kind]bool
+	columns   map[column]bool
+	leases    map[string]time.Duration // by table: the expiry of keys that stand for work in progress
+	deadlines map[column]bool          // timestamps that end a lease
+}
+
+func newLocks() locks {
+	return locks{map[kind]bool{}, map[column]bool{}, map[string]time.Duration{}, map[column]bool{}}
+}
+
+var (
+	lockTable  = regexp.MustCompile(`(?i)(^|[^bc])locks?($|[^a-z])|(^|[^e])lease|mutex`)
+	lockColumn = regexp.MustCompile(`(?i)(^|[^bc])lock|(^|[^e])lease|owner|holder|busy|progress|processing|running|claim|expire|until`)
+)
+
+// longestDeadline tells the end of a lease from other times in the future.
+const longestDeadline = time.Hour
+
+// State is the changes at one moment of a request.
+type State struct {
+	Changes Changes
+	Time    time.Time
+}
+
+// Lease is what is left of the leases that a request holds.
+type Lease struct {
+	Left  time.Duration
+	InRow bool // one is a timestamp, which only real time can end
+}
+
+// LearnLocks compares a state in the middle of a request with the changes at its end. It returns the
+// number of locks in that state.
+func (l locks) LearnLocks(middle State, end Changes) (held int) {
+	end = flatten(end)
+	for _, c := range flatten(middle.Changes) {
+		final := contents.Change{Old: c.Old, New: c.Old}
+		if i := slices.IndexFunc(end, func(other contents.Change) bool { return sameRow(c, other) }); i >= 0 {
+			final = end[i]
+		}
+		if c.New == nil || c.Server == servicelog.API || maps.Equal(c.New, final.New) {
+			continue
+		}
+		lasts := slices.ContainsFunc(end, func(other contents.Change) bool { return kindOf(other) == kindOf(c) })
+		isLock := c.Old == nil && !lasts || lockTable.MatchString(c.Table)
+		l.tables[kindOf(c)] = l.tables[kindOf(c)] || isLock
+		if c.Left > 0 && (!final.Expires || final.Left > 2*c.Left) {
+			l.leases[c.Table] = max(l.leases[c.Table], c.Left)
+		}
+		for name, value := range valuesOf(c) {
+			if value == final.New[name] || c.Expires {
+				continue
+			}
+			t, _ := timeOf(value)
+			if left := t.Sub(middle.Time); left > 0 && left < longestDeadline && (isLock || lockColumn.MatchString(name)) {
+				l.deadlines[columnOf(c, name)] = true
+			}
+			if isUpdate(c) && final.New[name] == c.Old[name] && lockColumn.MatchString(name) {
+				l.columns[columnOf(c, name)], isLock = true, true
+			}
+		}
+		if isLock {
+			held++
+		}
+	}
+	return held
+}
+
+func sameRow(a, b contents.Change) bool {
+	return a.Server == b.Server && a.Table == b.Table && !slices.ContainsFunc(a.Key, func(name string) bool { return valuesOf(a)[name] != valuesOf(b)[name] })
+}
+
+// LearnLease takes a key that is never released for a lock.
+func (l locks) LearnLease(c contents.Change) { l.leases[c.Table] = max(l.leases[c.Table], c.Left) }
+
+// IsLockTable reports whether a table has nothing but locks.
+func (l locks) IsLockTable(table string) bool {
+	return l.tables[kind{table, true}] || l.tables[kind{table, false}]
+}
+
+// Expiring reports whether a change is a lease that the server ends.
+func (l locks) Expiring(c contents.Change) bool { return c.Left > 0 && c.Left <= 2*l.leases[c.Table] }
+
+// Lease returns the leases in a state.
+func (l locks) Lease(s State) (lease Lease) {
+	for _, c := range flatten(s.Changes) {
+		if l.Expiring(c) {
+			lease.Left = max(lease.Left, c.Left)
+		}
+		for name, value := range c.New {
+			if !l.deadlines[columnOf(c, name)] {
+				continue
+			}
+			// The extra second is for code that compares whole seconds.
+			if t, _ := timeOf(value); t.After(s.Time) {
+				lease = Lease{max(lease.Left, t.Sub(s.Time)+time.Second), true}
+			}
+		}
+	}
+	return lease
+}
+
+// Endless reports whether a change is nothing but a lock, and shows no lease. stamped means that it has a
+// time, from which the service may count a lease.
+func (f *Filter) Endless(c contents.Change) (endless, stamped bool) {
+	if c.New == nil || c.Expires {
+		return false, false
+	}
+	for name, value := range valuesOf(flatten(Changes{c})[0]) {
+		_, isTime := timeOf(value)
+		if f.deadlines[columnOf(c, name)] {
+			return false, false
+		}
+		endless, stamped = endless || f.tables[kindOf(c)] || f.columns[columnOf(c, name)], stamped || isTime
+	}
+	endless = endless && len(f.Rows(Changes{c})) == 0
+	return endless, endless && stamped
+}

@@ -1,0 +1,227 @@
+// Package outcome turns the changes that requests made to the data into rows that can be compared. It learns
+// from serial runs what is a lock and what is noise.
+package outcome
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/servers/contents"
+	"github.com/lockcheck/lockcheck/internal/sys/secret"
+)
+
+// Changes are the changes to all stores at one moment.
+type Changes = []contents.Change
+
+// column names a column, or a path in its JSON without the indexes. The name "" stands for whole rows.
+type column struct{ table, name string }
+
+func (c column) String() string { return strings.TrimSuffix(c.table+"."+c.name, ".") }
+
+// Filter knows which changes count. Its methods must not be called concurrently.
+type Filter struct {
+	locks
+	ignored  []*ignore
+	skipped  map[column]string // says why
+	expiring map[string]bool   // tables that count although their keys expire
+	noise    map[noisy]*noise
+	hide     func(string) string
+	aliases  map[string]int    // numbers for the values that cannot be shown
+	left     map[string]string // why each name was left out, for Notes
+}
+
+// ignore is an entry of --ignore.
+type ignore struct {
+	text    string
+	pattern *regexp.Regexp
+	used    bool
+}
+
+// NewFilter returns a filter that has learnt nothing. hide masks the secrets in a text.
+func NewFilter(ignored []string, hide func(string) string) *Filter {
+	f := &Filter{
+		locks: newLocks(), skipped: map[column]string{}, expiring: map[string]bool{}, noise: map[noisy]*noise{},
+		hide: hide, aliases: map[string]int{}, left: map[string]string{},
+	}
+	for _, text := range ignored {
+		name := regexp.QuoteMeta(strings.ToValidUTF8(strings.TrimPrefix(strings.TrimSpace(text), "public."), "?"))
+		f.ignored = append(f.ignored, &ignore{text: text, pattern: regexp.MustCompile(`(?i)^(?:\w+[. ])?` + strings.ReplaceAll(name, `\*`, ".*") + `(?:$|\.)`)})
+	}
+	return f
+}
+
+// Reasons to leave out a table or a column.
+const (
+	isLock       = "locks"
+	isExpiring   = "keys that expire"
+	isNoise      = "values that differ between equal runs"
+	isBackground = "changed by idle copies"
+	isCounter    = "counters"
+	isIgnored    = "--ignore"
+)
+
+// skips reports whether a column of a row does not count, and remembers why.
+func (f *Filter) skips(c contents.Change, name string) bool {
+	at := columnOf(c, name)
+	why := f.skipped[at]
+	for _, i := range f.ignored {
+		byKey := column{cmp.Or(c.New[contents.KeyColumn], c.Old[contents.KeyColumn]), at.name}
+		if i.pattern.MatchString(at.String()) || contents.Pattern(byKey.table) == c.Table && i.pattern.MatchString(byKey.String()) {
+			why, i.used = isIgnored, true
+		}
+	}
+	switch {
+	case f.tables[kindOf(c)] || f.columns[at]:
+		why = isLock
+	case c.Expires && !f.expiring[c.Table]:
+		why = isExpiring
+	}
+	if why != "" {
+		f.left[at.String()] = why
+	}
+	return why != ""
+}
+
+// SkipBackground leaves out what idle copies have changed.
+func (f *Filter) SkipBackground(idle Changes) {
+	for _, c := range flatten(idle) {
+		if !isUpdate(c) {
+			f.skipped[columnOf(c, "")] = isBackground
+		}
+		for name := range valuesOf(c) {
+			if !isKey(c, name) {
+				f.skipped[columnOf(c, name)] = isBackground
+			}
+		}
+	}
+}
+
+// SkipCounter leaves out a table whose only job is to hand out numbers.
+func (f *Filter) SkipCounter(table string) { f.skipped[column{table, ""}] = isCounter }
+
+// ChooseExpiring decides which expiring keys count, by the changes of a request alone and twice in a row.
+// Most are caches and sessions. They count if the request changes nothing else, or if their values add up.
+// counters are the tables that it increments, as a rate limiter does even for a refused request.
+func (f *Filter) ChooseExpiring(once, twice Changes, counters []string) {
+	nothingElse := len(f.Rows(once)) == 0
+	for _, c := range once {
+		if !c.Expires || f.expiring[c.Table] {
+			continue
+		}
+		f.expiring[c.Table] = true
+		addsUp := slices.ContainsFunc(servicelog.Compare(f.Rows(once), f.Rows(twice)), func(d servicelog.Difference) bool {
+			return d.Table == c.Table && len(d.Now) == len(d.Serial)
+		})
+		if f.expiring[c.Table] = nothingElse || addsUp && !slices.Contains(counters, c.Table); f.expiring[c.Table] {
+			delete(f.left, c.Table)
+		}
+	}
+}
+
+// Rows returns the changes that count.
+func (f *Filter) Rows(changes Changes) (rows []servicelog.Row) {
+	all := flatten(changes)
+	for _, c := range all {
+		if f.skips(c, "") {
+			continue
+		}
+		if r, counts := f.row(c, all); counts {
+			rows = append(rows, r)
+		}
+	}
+	return rows
+}
+
+// counterName matches the names of fencing tokens, versions and counts of attempts.
+var counterName = regexp.MustCompile(`(?i)fenc(e|ing)|(token|epoch|version|revision|generation|attempts|retries)([:/].*)?(\.value)?$`)
+
+// row returns the row for a change. It looks for the targets of references among others.
+func (f *Filter) row(c contents.Change, others Changes) (r servicelog.Row, counts bool) {
+	r = servicelog.Row{Table: f.hide(c.Table), Change: changeOf(c), Values: map[string]string{}, Counters: map[string]int64{}}
+	substance := false
+	for name, value := range valuesOf(c) {
+		shown := f.rename(c, name, value, others)
+		if old, was := c.Old[name]; f.skips(c, name) || isUpdate(c) && !isKey(c, name) && was && f.rename(c, name, old, others) == shown {
+			continue
+		}
+		if n, err := strconv.ParseInt(shown, 10, 64); err == nil && isCounterColumn(c, name) {
+			r.Counters[f.hide(name)] = n
+		} else {
+			r.Values[f.hide(name)], substance = f.show(c, name, shown), substance || !isKey(c, name)
+		}
+	}
+	r.Spare = !substance && len(r.Counters) > 0 && (isUpdate(c) || c.New[contents.KeyColumn] != "")
+	return r, substance || r.Spare || !isUpdate(c)
+}
+
+func isCounterColumn(c contents.Change, name string) bool {
+	return !isKey(c, name) && (counterName.MatchString(name) || name == contents.ValueColumn && counterName.MatchString(c.Table))
+}
+
+var secretName = regexp.MustCompile(`(?i)passw|passphrase|pwd|secret|credential|(api|access|private)_?key|cookie|authorization|(token|session|salt|hash)(_?id)?$`)
+
+// show returns a value as reports may have it. Values that differ stay different.
+func (f *Filter) show(c contents.Change, name, value string) string {
+	const longest = 60
+	shown := strings.ToValidUTF8(f.hide(value), "?")
+	if isSecret := secretName.MatchString(name) || name == contents.ValueColumn && secretName.MatchString(strings.TrimRight(c.Table, ":/*")); isSecret && value != servicelog.Varies && value != null {
+		shown = secret.Mask
+	} else if runes := []rune(shown); len(runes) > longest {
+		shown = string(runes[:longest]) + "…"
+	}
+	if shown == value {
+		return value
+	}
+	f.aliases[value] = cmp.Or(f.aliases[value], len(f.aliases)+1)
+	return fmt.Sprintf("%s#%d", shown, f.aliases[value])
+}
+
+// OfBody returns the body of an answer as a change, so that a filter can learn its noise.
+func OfBody(body string) Changes { return Changes{{Table: "answer", New: contents.Row{"body": body}}} }
+
+// Body returns the body of an answer without noise and secrets.
+func (f *Filter) Body(body string) string {
+	c := flatten(OfBody(body))[0]
+	r, _ := f.row(c, nil)
+	return f.show(c, "", strings.ReplaceAll(list(r.Values), "body.", ""))
+}
+
+func list(values map[string]string) string {
+	var all []string
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		if values[name] != servicelog.Varies {
+			all = append(all, name+"="+values[name])
+		}
+	}
+	return strings.Join(all, " ")
+}
+
+// Notes says what the filter has left out so far, and which entries of --ignore have matched nothing.
+func (f *Filter) Notes() (notes []string) {
+	const most = 8
+	var parts []string
+	for _, why := range []string{isNoise, isExpiring, isCounter, isBackground, isLock, isIgnored} {
+		names := slices.DeleteFunc(slices.Sorted(maps.Keys(f.left)), func(name string) bool { return f.left[name] != why })
+		if len(names) > most {
+			names = append(names[:most], fmt.Sprintf("and %d more", len(names)-most))
+		}
+		if len(names) > 0 {
+			parts = append(parts, fmt.Sprintf("%s (%s)", f.hide(strings.Join(names, ", ")), why))
+		}
+	}
+	if parts != nil {
+		notes = append(notes, "not compared: "+strings.Join(parts, "; "))
+	}
+	for _, i := range f.ignored {
+		if !i.used {
+			notes = append(notes, fmt.Sprintf("--ignore %s matched nothing that changed", i.text))
+		}
+	}
+	return notes
+}

@@ -1,0 +1,216 @@
+package replicas
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
+	"github.com/lockcheck/lockcheck/internal/record"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/record/worklog"
+	"github.com/lockcheck/lockcheck/internal/servers/contents"
+	"github.com/lockcheck/lockcheck/internal/sys/sleep"
+	"github.com/lockcheck/lockcheck/reports"
+)
+
+func (t *story) pending() []*flight {
+	return slices.DeleteFunc(slices.Clone(t.flights), (*flight).landed)
+}
+
+// finish lets all calls go on, and waits until the copies have finished all requests.
+func (t *story) finish() {
+	if t.gathers {
+		t.await(second, func() bool {
+			return !slices.ContainsFunc(t.pending(), func(f *flight) bool { return !f.arrived.Load() })
+		})
+		t.settle(moment)
+	}
+	t.resume()
+	t.traffic.Release(Second)
+	if t.interrupted {
+		t.finishInterrupted()
+	}
+	if limit := t.bound() * time.Duration(max(1, len(t.flights)/2)); !t.await(limit, func() bool { return len(t.pending()) == 0 }) {
+		t.stuck = fmt.Sprintf("a request still waited after %v, although nothing held it back", limit.Round(time.Second))
+	}
+	for _, f := range t.flights {
+		f.abandon()
+	}
+	t.settle(t.quiet)
+	for _, f := range t.flights {
+		f.Ended = cmp.Or(f.Ended, t.traffic.Now())
+	}
+	if t.gathers {
+		t.fail(t.data.Prolong(t.ctx, 0))
+	}
+}
+
+// finishInterrupted ends the leases of a lock that nobody will release, so that no request waits for them.
+// It kills the first copy if that hangs after the fault, which says nothing about its lock.
+func (t *story) finishInterrupted() {
+	first, patience := t.flights[0], longestDelay+10*t.Requests[t.flights[0].Index].took
+	t.await(patience, func() bool { return len(t.pending()) < 2 })
+	for _, f := range t.pending() {
+		blocked := t.blocked(f)
+		if t.await(patience, func() bool { return f.landed() || blocked() }); len(t.pending()) == 1 && !t.await(t.quiet, f.landed) && t.traffic.Activity(f.Copy, 0).Denied {
+			t.endLeases()
+		}
+	}
+	if !t.await(patience, first.landed) && !t.failed() {
+		t.retire("its request got no answer")
+		t.endLeases()
+	}
+}
+
+// retire kills the first copy, which has not recovered from a fault.
+func (t *story) retire(why string) {
+	if t.log.Fault() != Terminate && t.log.Fault() != Kill {
+		record.Remark(t.stage.Events, t.hide(fmt.Sprintf("a copy had to be started again after a fault (%s): %s", t.log.Fault(), why)))
+	}
+	t.fail(t.a.stop())
+}
+
+// lateWork is how long a copy may be silent before it completes what it has begun.
+const lateWork = 300 * time.Millisecond
+
+// end plays the ending of every story: it reads the data, checks the invariant, and tries a later request.
+func (t *story) end() {
+	t.finish()
+	changes := t.changes()
+	if t.compile(changes, t.traffic.Calls()); !t.failed() && !t.log.Unfinished() && !t.log.Explained() {
+		t.settle(lateWork + 2*t.quiet)
+		changes = t.changes()
+	}
+	calls := t.traffic.Calls()
+	if t.config.Invariant != "" && t.stuck == "" && (len(t.log.Rows) > 0 || slices.ContainsFunc(t.flights, func(f *flight) bool { return f.Outcome == servicelog.Done })) {
+		t.log.Invariant = &worklog.Check{Failure: t.run("invariant", t.config.Invariant)}
+	}
+	finished := t.stuck == ""
+	if finished {
+		t.do(t.tryLater)
+	}
+	if t.stuck != "" { // the next story needs copies without locks
+		t.fail(errors.Join(t.a.stop(), t.b.stop()))
+	}
+	if t.compile(changes, calls); !t.failed() { // the later request may have shown further noise
+		if t.log.Recovery = (&worklog.Check{Failure: t.hide(t.stuck)}); finished {
+			t.log.Read = &worklog.Check{}
+		}
+	}
+	for _, c := range calls {
+		c.Name, c.Text, c.Command = t.hide(c.Name), t.hide(c.Text), t.hide(c.Command)
+		if c.Objects != nil {
+			c.Objects = strings.Fields(t.hide(strings.Join(c.Objects, " ")))
+		}
+	}
+	record.Note(t.stage.Events, history.Event{F: record.TakesEvent, Value: record.Encode(t.takes().Takes())})
+	t.log.Record(t.stage.Events)
+}
+
+func (t *story) takes() reports.Gravity {
+	switch {
+	case t.log.Outlived() && (t.log.Fault() != "" || t.log.Lease() > t.log.Took):
+		return reports.LongDelay
+	case t.log.Fault() != "":
+		return reports.OrdinaryFault
+	}
+	return reports.NoFault
+}
+
+// compile fills the log.
+func (t *story) compile(changes outcome.Changes, calls servicelog.Calls) {
+	l := &t.log
+	l.Model, l.Rows, l.Calls, l.Requests = t.modelFor(sample{flights: t.flights}.order()), t.filter.Rows(changes), calls, nil
+	for _, f := range t.flights {
+		r := f.Request
+		r.Answer = t.answerOf(f)
+		l.Requests = append(l.Requests, r)
+	}
+	if first := &l.Requests[0]; t.interrupted {
+		// A request whose call has failed cannot know what that call did, whatever it answers.
+		if first.Outcome == servicelog.Refused {
+			first.Outcome = servicelog.Unknown
+		}
+		first.Unfinished = !covers(calls.Of(First), t.Requests[first.Index].Calls())
+	}
+}
+
+// covers reports whether a request has seen the success of all writes and commits that it makes when it is alone.
+func covers(calls, alone servicelog.Calls) bool {
+	missing := map[string]int{}
+	for _, c := range alone.With(servicelog.Writes, servicelog.Commits) {
+		missing[c.Command]++
+	}
+	for _, c := range calls.With(servicelog.Writes, servicelog.Commits) {
+		if c.Answered != 0 && !c.Lost {
+			missing[c.Command]--
+		}
+	}
+	maps.DeleteFunc(missing, func(_ string, n int) bool { return n <= 0 })
+	return len(missing) == 0
+}
+
+// tryLater restores the data, but not the locks that never end. Then a request must do on each copy
+// what it does alone. That also shows that the serial runs are still a model.
+func (t *story) tryLater() {
+	faulted := t.log.Fault() != ""
+	if x := t.a.process.Load(); x != nil && faulted && (!t.a.runs() || t.log.Fault() == Terminate) {
+		t.retire("it ended: " + x.Said.LastWords())
+	}
+	for _, to := range []*replica{t.b, t.a} {
+		if t.stuck != "" || t.failed() || to.process.Load() == nil {
+			return
+		}
+		switch f, locked := t.later(to); {
+		case errors.Is(t.err, contents.ErrLocked):
+			t.err, t.stuck = nil, contents.ErrLocked.Error()
+		case t.failed():
+		case f.Outcome == servicelog.Done && !locked:
+			t.confirm(sample{[]*flight{f}, t.changes()})
+		case to == t.a && faulted:
+			t.retire("a later request gets " + t.describe(f))
+		case locked || f.Outcome == servicelog.Unknown:
+			t.stuck = "with the data as at the start, a later request does not do its work, and gets " + t.describe(f)
+		default:
+			t.disagree(fmt.Sprintf("%s succeeded at first, and after the data was restored it gets %s", t.Requests[f.Index].Title, t.describe(f)))
+		}
+	}
+}
+
+// later sends the story's first request until it does its work. A pool may need a try to notice a dead
+// connection. locked means that a lock has kept out the last try.
+func (t *story) later(to *replica) (f *flight, locked bool) {
+	const fewestTries = 4
+	i, began, patience := t.flights[0].Index, time.Now(), time.Duration(0)
+	for try := 1; ; try++ {
+		left, unknownLease := false, t.unreadable && t.interrupted
+		t.restore(func(c contents.Change) bool {
+			endless, stamped := t.filter.Endless(c)
+			left, unknownLease = left || endless, unknownLease || stamped
+			return !endless
+		})
+		f = t.send(t.requests[i], to, t.bound())
+		f.Index = i
+		worked := f.Outcome == servicelog.Done && (len(t.filter.Rows(t.changes())) > 0 || len(t.filter.Rows(t.sampleOf(i).changes)) == 0)
+		if locked = !worked && (left || unknownLease || len(t.traffic.Calls().With(servicelog.Denied)) > 0); locked {
+			patience = second
+		}
+		if unknownLease && to == t.b {
+			patience = cmp.Or(t.config.TTL*3/2, t.config.Timeout) + second
+		}
+		waited := time.Since(began)
+		if worked && unknownLease && t.config.TTL == 0 && waited > second+10*t.Requests[i].took {
+			t.doubt("the lock has a lease that lockcheck cannot read: it was free only %v after the fault. State the lease with --ttl", waited.Round(time.Second))
+		}
+		if worked || t.failed() || (try >= fewestTries || waited > longestDelay) && waited > patience {
+			return f, locked
+		}
+		sleep.For(t.ctx, min(waited, second/2))
+	}
+}

@@ -1,0 +1,109 @@
+package services
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/reports"
+)
+
+// tally adds up what the stories of a service have covered and shown.
+type tally struct {
+	grid    reports.Grid
+	held    map[string]int      // by property: in how many stories
+	causes  map[string][]string // by property: of its violations
+	remarks map[string]string   // the first of each kind
+	doubt   string              // why a pass would be wrong, or ""
+}
+
+func newTally() tally {
+	return tally{grid: reports.Grid{}, held: map[string]int{}, causes: map[string][]string{}, remarks: map[string]string{}}
+}
+
+// count counts the last trial of a story.
+func (t *tally) count(trial *explore.Trial, s story) {
+	r, cell := trial.Run, reports.Cell{Move: s.theme}
+	remark := func(kind, text string) { t.remarks[kind] = cmp.Or(t.remarks[kind], text) }
+	if !r.Status.Conclusive() {
+		trial.Fate = explore.Unproved // even as a finding, it covers nothing
+		return
+	}
+	t.grid[cell] = reports.Share{Covered: t.grid[cell].Covered + 1, Planned: t.grid[cell].Planned}
+	if trial.Fate == explore.Unconfirmed {
+		why := "a timer in the service may have written it"
+		if s.outlasts() {
+			why = "only they waited for the real end of the lease"
+		}
+		remark("unconfirmed", fmt.Sprintf("with %s, %s. The repeats did not show that, and %s", s.summary, r.Primary().Why, why))
+		trial.Fate = explore.Unproved
+		return
+	}
+	for name, p := range r.Properties {
+		if p.Verdict == checker.Held {
+			t.held[name]++
+		} else if p.Verdict == checker.Violated && !slices.Contains(t.causes[name], p.Cause) {
+			t.causes[name] = append(t.causes[name], p.Cause)
+		}
+	}
+	for _, f := range r.Findings {
+		remark(f.Code, fmt.Sprintf("half-done work, which is no lock bug: with %s, %s. One transaction, or an idempotency key on an outside call, prevents that", s.summary, f.Why))
+	}
+	for _, text := range r.Remarks {
+		remark("remark", text)
+	}
+}
+
+func (t *tally) notes() []string { return slices.Sorted(maps.Values(t.remarks)) }
+
+// conclude adds the coverage to the total, and why the stories prove too little.
+func (t *tally) conclude(total *explore.Total, gate []string) {
+	maps.DeleteFunc(t.grid, func(_ reports.Cell, s reports.Share) bool { return s.Planned == 0 })
+	total.Grid, total.Missing = t.grid, map[string]int{}
+	total.Legend = explore.Legend{Title: "Stories", Row: "story", Plain: "played", Cell: "how many of the planned stories came to a verdict", Rows: themes}
+	var never []string
+	for _, theme := range themes {
+		share := t.grid[reports.Cell{Move: theme.Name}]
+		if total.Planned, total.Covered = total.Planned+share.Planned, total.Covered+share.Covered; share.Covered < share.Planned {
+			total.Missing[theme.Name] = share.Planned - share.Covered
+		}
+		if share.Covered == 0 && share.Planned > 0 {
+			never = append(never, theme.Name)
+		}
+	}
+	reason := ""
+	switch {
+	case t.doubt != "":
+		reason = t.doubt
+	case total.Failed > 0: // the search has left out stories because of its finding
+	case t.grid[reports.Cell{Move: overtake}].Planned == 0:
+		reason = "the requests send nothing through the proxies, so only chance could make them overlap: give the program {url}, {data.url} or {api}"
+	case len(gate) > 0 && !slices.Contains(gate, checker.State) && !slices.Contains(gate, checker.Liveness):
+		reason = "no story tested a property of --gate: a service has state and liveness"
+	case never != nil:
+		reason = "no story of these kinds proved anything: " + strings.Join(never, "; ")
+	}
+	if reason != "" {
+		total.Reasons = append(total.Reasons, reason)
+	}
+}
+
+func (t *tally) answers() (all []explore.Answer) {
+	for _, q := range servicelog.Questions {
+		a := explore.Answer{Question: q.Text, Answer: "not tested"}
+		if causes := t.causes[q.Property]; causes != nil {
+			a.Answer = q.Violated + ": " + strings.Join(causes, ", ")
+		} else if q.Property == checker.State && t.doubt != "" {
+			a.Answer = "not known"
+		} else if n := t.held[q.Property]; n > 0 {
+			a.Answer = q.Held + ", in " + reports.Stories(n)
+		}
+		all = append(all, a)
+	}
+	return all
+}

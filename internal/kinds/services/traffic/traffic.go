@@ -1,0 +1,287 @@
+// Package traffic follows the calls of a service's copies as they happen, and holds back chosen ones.
+package traffic
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/stage"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol"
+	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
+)
+
+// Call is a call in a story.
+type Call struct {
+	servicelog.Call
+	Background bool // idle copies send it too
+
+	shape      string
+	connection *connection
+	gate       chan struct{} // nil unless the call or its reply is to be held back
+	stopped    bool          // it has reached that gate
+}
+
+type connection struct {
+	proxy.Link
+	number  int
+	decoder *protocol.Decoder
+	scope   *proxy.Scope
+	open    []*Call // those without a reply
+	working bool    // its last statement was no background
+}
+
+// Rule says whether to hold back a call, or else its reply.
+type Rule func(c *Call, reply bool) bool
+
+// Traffic is the traffic of all copies. Its methods may be called concurrently.
+type Traffic struct {
+	news chan struct{}
+
+	mu          sync.Mutex
+	began       time.Time
+	calls       []*Call
+	counts      map[[3]string]int // by copy, server and command
+	rules       map[string]Rule   // by copy
+	background  map[string]bool   // by shape
+	roles       roles
+	scripts     map[string]string
+	connections int
+}
+
+// New returns the traffic before the first connection. Pass its method Tap to the stage.
+func New() *Traffic {
+	t := &Traffic{news: make(chan struct{}, 1), rules: map[string]Rule{}, background: map[string]bool{}, roles: roles{}, scripts: map[string]string{}}
+	t.Begin()
+	return t
+}
+
+// Begin forgets the calls so far, and sets the time to 0. No call may be held back.
+func (t *Traffic) Begin() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.began, t.calls, t.counts = time.Now(), nil, map[[3]string]int{}
+}
+
+// Now returns the time of the story, in nanoseconds.
+func (t *Traffic) Now() int64 {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.now()
+}
+
+func (t *Traffic) now() int64 { return int64(time.Since(t.began)) }
+
+// News receives when a call has been stopped, and after Wake.
+func (t *Traffic) News() <-chan struct{} { return t.news }
+
+// Wake makes News receive.
+func (t *Traffic) Wake() {
+	select {
+	case t.news <- struct{}{}:
+	default:
+	}
+}
+
+// Tap returns the tap for a new connection, or nil if it is not a copy's.
+func (t *Traffic) Tap(l proxy.Link) proxy.Tap {
+	if l.Source != "A" && l.Source != "B" {
+		return nil
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.connections++
+	x, first := &connection{Link: l, number: t.connections, decoder: protocol.NewDecoder()}, true
+	x.decoder.Remember(t.scripts)
+	return func(up bool, data []byte) (stops []proxy.Stop, _ bool) {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		if first { // only a stop gets the scope, which Reset needs
+			first, stops = false, []proxy.Stop{{During: func(s *proxy.Scope) { t.update(func() { x.scope = s }) }}}
+		}
+		for _, m := range x.decoder.Feed(up, data) {
+			if c, rule := t.add(x, m), t.rules[l.Source]; c != nil && rule != nil && c.gate == nil && rule(c, !up) {
+				stops = append(stops, t.stop(c, m.Start))
+			}
+		}
+		return stops, false
+	}
+}
+
+func (t *Traffic) update(change func()) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	change()
+}
+
+func (t *Traffic) stop(c *Call, offset int) proxy.Stop {
+	gate := make(chan struct{})
+	c.gate = gate
+	return proxy.Stop{Offset: offset, During: func(*proxy.Scope) {
+		t.update(func() { c.stopped = true })
+		t.Wake()
+		<-gate
+	}}
+}
+
+// plumbing matches the messages that drivers send around a statement. Some of them get no reply.
+var plumbing = regexp.MustCompile(`^(?:prepare |close |cancel|describe|bind|sync|flush|send parameter|reset statement|COPY data|DEALLOCATE|INFO|SCRIPT)`)
+
+// add returns the call that a message begins or answers, or nil.
+func (t *Traffic) add(x *connection, m protocol.Message) *Call {
+	if x.decoder.Unreadable() != "" {
+		m.Shape = fmt.Sprint("connection ", x.number)
+	}
+	if !m.Request {
+		return t.answer(x, m)
+	}
+	if m.Kind != protocol.Work || plumbing.MatchString(m.Name) {
+		return nil
+	}
+	c := &Call{shape: m.Shape, connection: x, Call: servicelog.Call{
+		Copy: x.Source, Server: x.Target, Data: x.Target == stage.DataServer, Connection: x.number,
+		Protocol: x.decoder.Protocol(), Name: m.Name, Text: cmp.Or(m.Text, m.Name), Sent: t.now(),
+	}}
+	describe(&c.Call)
+	// Pollers use transactions too, so a commit belongs to whoever has used its connection last.
+	ends := c.Role == servicelog.Commits || c.Role == servicelog.Aborts
+	c.Background = t.background[c.shape] && !(ends && x.working) || c.Name == "Lease/LeaseKeepAlive"
+	if x.working = !c.Background; x.working {
+		key := [3]string{c.Copy, c.Server, c.Command}
+		t.counts[key]++
+		c.Number = t.counts[key]
+	}
+	x.open, t.calls = append(x.open, c), append(t.calls, c)
+	return c
+}
+
+func (t *Traffic) answer(x *connection, m protocol.Message) (c *Call) {
+	// One chunk of an unknown protocol may answer several.
+	for c == nil || c.Protocol == "" {
+		i := slices.IndexFunc(x.open, func(c *Call) bool { return c.shape == m.Shape })
+		if i < 0 {
+			break
+		}
+		c = x.open[i]
+		c.Answered, c.Answer, x.open = t.now(), m.Name, slices.Delete(x.open, i, i+1)
+		readAnswer(&c.Call)
+	}
+	return c
+}
+
+// MarkBackground makes all calls like those so far count as background.
+func (t *Traffic) MarkBackground() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, c := range t.calls {
+		t.background[c.shape] = true
+	}
+}
+
+// Hold sets the rule for the further calls of a copy. Those that are held back stay so.
+func (t *Traffic) Hold(name string, rule Rule) { t.update(func() { t.rules[name] = rule }) }
+
+// Held returns the calls of a copy that are stopped. Only their places may be read.
+func (t *Traffic) Held(name string) []*Call {
+	return t.find(func(c *Call) bool { return c.Copy == name && c.gate != nil && c.stopped })
+}
+
+// Sent returns the calls of a copy that a rule chooses. Only their places may be read.
+func (t *Traffic) Sent(name string, rule Rule) []*Call {
+	return t.find(func(c *Call) bool { return c.Copy == name && (rule(c, false) || rule(c, true)) })
+}
+
+func (t *Traffic) find(wanted func(*Call) bool) []*Call {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(t.calls), func(c *Call) bool { return !wanted(c) })
+}
+
+// Pass lets one call go on.
+func (t *Traffic) Pass(c *Call) { t.update(func() { t.pass(c) }) }
+
+func (t *Traffic) pass(c *Call) {
+	if c.gate != nil {
+		close(c.gate)
+		c.gate, c.HeldUntil = nil, t.now()
+	}
+}
+
+// Release removes the rule of a copy, and lets all its calls go on.
+func (t *Traffic) Release(name string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	delete(t.rules, name)
+	for _, c := range t.calls {
+		if c.Copy == name {
+			t.pass(c)
+		}
+	}
+}
+
+// Reset ends the connection of a call at both ends. What is held back on it is lost.
+func (t *Traffic) Reset(of *Call) error {
+	var scope *proxy.Scope
+	t.update(func() { scope = of.connection.scope })
+	_, err := scope.Reset(of.connection.Link) // the mesh calls Tap under its own lock
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, c := range t.calls {
+		if c.connection == of.connection && (c.gate != nil || c.Answered == 0) {
+			c.Lost = true
+			t.pass(c)
+		}
+	}
+	return err
+}
+
+// Activity is what a copy has done since some time, apart from its background.
+type Activity struct {
+	Last    int64 // time of its last call or reply, or 0
+	Open    int   // calls that a server has not answered yet
+	Queued  bool  // a call waits behind one that is held back
+	Denied  bool  // its last call about a lock or data was refused, or waits for news
+	Repeats int   // how often it has sent its last call
+}
+
+// Activity returns what a copy has done since some time.
+func (t *Traffic) Activity(name string, since int64) (a Activity) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	held, repeats := map[*connection]bool{}, map[string]int{}
+	for _, c := range t.calls {
+		held[c.connection] = held[c.connection] || c.gate != nil
+		open := c.Answered == 0 && !c.Lost && c.gate == nil && c.Role != servicelog.Waits
+		if c.Copy != name || c.Background || c.At() < since && !open {
+			continue
+		}
+		repeats[c.shape]++
+		a.Last, a.Repeats = max(a.Last, c.At()), repeats[c.shape]
+		if open && held[c.connection] {
+			a.Queued = true
+		} else if open {
+			a.Open++
+		}
+		if role := t.roles.apply(c).Role; role != "" && role != servicelog.Unlocks {
+			a.Denied = role == servicelog.Denied || role == servicelog.Waits
+		}
+	}
+	return a
+}
+
+// Calls returns the calls so far, without the background.
+func (t *Traffic) Calls() (all servicelog.Calls) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, c := range t.calls {
+		if !c.Background {
+			all = append(all, new(t.roles.apply(c)))
+		}
+	}
+	grantAfterWatch(all)
+	return all
+}

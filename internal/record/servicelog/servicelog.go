@@ -1,0 +1,240 @@
+// Package servicelog defines what the history of a service contains, and reads it: the serial runs that
+// are its model, the requests with their answers, what the copies sent, and the data afterwards.
+//
+// All its events belong to the process "harness". The times in their values count from the event
+// BeginEvent, and [Read] moves them to the clock of the history.
+package servicelog
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/record"
+	"github.com/lockcheck/lockcheck/internal/record/worklog"
+)
+
+// Events, with their values. The invariant and the later request have the events of package worklog.
+const (
+	BeginEvent    = "service"
+	modelEvent    = "serial runs" // a Model
+	requestEvent  = "request"     // a Request
+	callEvent     = "call"        // a Call
+	incidentEvent = "incident"    // an Incident
+	dataEvent     = "data"        // a list of Row
+)
+
+// Model is what a service does for one request after another.
+type Model struct {
+	Titles []string `json:"requests"`
+	Serial []Serial `json:"runs"` // with each run, its beginnings are here too
+
+	Data        string        `json:"data,omitempty"`         // software of the second server
+	Took        time.Duration `json:"took_ns"`                // for the story's first request alone
+	ProcessLock bool          `json:"process_lock,omitempty"` // requests exclude each other within a copy, without a server
+}
+
+// Serial is a run of requests that did not overlap.
+type Serial struct {
+	Order   []int    `json:"order"` // indexes in Model.Titles
+	Answers []Answer `json:"answers"`
+	Rows    []Row    `json:"rows"`
+}
+
+// Outcome says what an answer promises.
+type Outcome string
+
+// Outcomes of requests.
+const (
+	Done    Outcome = "done"
+	Refused Outcome = "refused" // it had no effect, or that of a refusal in a serial run
+	Unknown Outcome = "unknown" // it had its whole effect or none
+)
+
+// Answer is the answer to a request.
+type Answer struct {
+	Outcome Outcome `json:"outcome"`
+	Status  string  `json:"status"`         // such as "201", "exit status 1" or "no answer"
+	Body    string  `json:"body,omitempty"` // only for a request that reads, and changes nothing
+}
+
+// String returns the status, and the body if it counts.
+func (a Answer) String() string { return strings.TrimSpace(a.Status + " " + a.Body) }
+
+// Request is a request to a copy.
+type Request struct {
+	Index int    `json:"request"` // in Model.Titles
+	Copy  string `json:"copy"`
+	Answer
+	Sent     int64 `json:"sent"`
+	Answered int64 `json:"answered"`
+	Ended    int64 `json:"ended"` // a copy may go on working after its answer
+	// Unfinished means that a fault kept it from some of its writes.
+	Unfinished bool `json:"unfinished,omitempty"`
+}
+
+// Kinds of incidents. The others are the words of package worklog for faults.
+const (
+	Delay      = "delay" // a message is held back for seconds, but for less than a lease
+	Resumed    = "resumed"
+	LeaseEnded = "lease ended"
+	// LeaseEndedEarly means that lockcheck removed a lock instead of waiting. The clocks of the copies
+	// have not moved, so the story proves no violation.
+	LeaseEndedEarly = "lease ended early"
+	LostAnswer      = "lost answer"
+)
+
+// Incident is something that the story did to a copy.
+type Incident struct {
+	Time int64  `json:"time"`
+	Copy string `json:"copy"`
+	Kind string `json:"kind"`
+}
+
+// Log is the history of a service.
+type Log struct {
+	Model
+	Requests  []Request
+	Calls     Calls // ordered by Sent
+	Incidents []Incident
+	Rows      []Row
+
+	Read      *worklog.Check // when the rows were read; nil if they were not, as are the other checks
+	Invariant *worklog.Check
+	Recovery  *worklog.Check
+}
+
+// Record appends the log to a history that has its BeginEvent.
+func (l *Log) Record(events *history.Recorder) {
+	note := func(name string, value any) { record.Note(events, history.Event{F: name, Value: record.Encode(value)}) }
+	note(modelEvent, l.Model)
+	for _, r := range l.Requests {
+		note(requestEvent, r)
+	}
+	for _, c := range l.Calls {
+		note(callEvent, c)
+	}
+	for _, i := range l.Incidents {
+		note(incidentEvent, i)
+	}
+	if l.Read != nil {
+		note(dataEvent, append([]Row{}, l.Rows...))
+	}
+	if l.Invariant != nil {
+		record.Note(events, history.Event{F: worklog.InvariantEvent, Error: l.Invariant.Failure})
+	}
+	if l.Recovery != nil {
+		record.Note(events, history.Event{F: worklog.RecoveryEvent, Error: l.Recovery.Failure})
+	}
+}
+
+func isBegin(e history.Event) bool { return e.Process == history.Harness && e.F == BeginEvent }
+
+// In reports whether some events are those of a service.
+func In(events []history.Event) bool { return slices.ContainsFunc(events, isBegin) }
+
+// Read reads the events of a history. It returns nil unless they are those of a service. If a value
+// cannot be read, the log has no data, so that it gets no verdict.
+func Read(events []history.Event) *Log {
+	first := slices.IndexFunc(events, isBegin)
+	if first < 0 {
+		return nil
+	}
+	l, whole := &Log{}, true
+	for _, e := range events[first:] {
+		if e.Process == history.Harness {
+			whole = l.readNote(e, events[first].Time) && whole
+		}
+	}
+	if !whole || len(l.Serial) == 0 || len(l.Requests) == 0 {
+		l.Read, l.Recovery = nil, nil
+	}
+	return l
+}
+
+func (l *Log) readNote(e history.Event, origin int64) (ok bool) {
+	decode := func(value any, times ...*int64) bool {
+		err := json.Unmarshal(e.Value, value)
+		for _, t := range times {
+			if *t != 0 {
+				*t += origin
+			}
+		}
+		return err == nil
+	}
+	check := &worklog.Check{Index: e.Index, Time: e.Time, Failure: e.Error}
+	switch ok = true; e.F {
+	case modelEvent:
+		ok = decode(&l.Model) && !slices.ContainsFunc(l.Serial, func(s Serial) bool { return len(s.Order) != len(s.Answers) })
+	case requestEvent:
+		var r Request
+		if ok = decode(&r, &r.Sent, &r.Answered, &r.Ended) && r.Index >= 0 && r.Index < len(l.Titles) && r.Sent <= r.Ended; ok {
+			l.Requests = append(l.Requests, r)
+		}
+	case callEvent:
+		c := &Call{}
+		ok, l.Calls = decode(c, &c.Sent, &c.HeldUntil, &c.Answered), append(l.Calls, c)
+	case incidentEvent:
+		var i Incident
+		ok = decode(&i, &i.Time)
+		l.Incidents = append(l.Incidents, i)
+	case dataEvent:
+		ok, l.Read = decode(&l.Rows), check
+	case worklog.InvariantEvent:
+		l.Invariant = check
+	case worklog.RecoveryEvent:
+		l.Recovery = check
+	}
+	return ok
+}
+
+// Had reports whether the story had an incident of one of some kinds.
+func (l *Log) Had(kinds ...string) bool {
+	return slices.ContainsFunc(l.Incidents, func(i Incident) bool { return slices.Contains(kinds, i.Kind) })
+}
+
+// Fault returns the kind of the story's fault, or "" if it only chose the order of messages.
+func (l *Log) Fault() string {
+	if len(l.Incidents) == 0 {
+		return ""
+	}
+	return l.Incidents[0].Kind
+}
+
+// Unfinished reports whether a fault kept a request from some of its writes.
+func (l *Log) Unfinished() bool {
+	return slices.ContainsFunc(l.Requests, func(r Request) bool { return r.Unfinished })
+}
+
+// Outlived reports whether a lease ended while its holder worked, by the story's plan or by itself.
+func (l *Log) Outlived() bool {
+	if l.Fault() != "" && l.Fault() != Delay {
+		return l.Had(LeaseEnded, LeaseEndedEarly)
+	}
+	holders := map[string]*Call{}
+	for _, c := range l.Calls.With(Locks, Unlocks).ByEffect() {
+		if h := holders[c.Text]; h != nil && h.Lease > 0 && c.At()-h.Sent >= int64(h.Lease) {
+			return true
+		}
+		if holders[c.Text] = c; c.Role == Unlocks {
+			clear(holders)
+		}
+	}
+	return false
+}
+
+// Lease returns the longest lease that a request took, or 0.
+func (l *Log) Lease() (longest time.Duration) {
+	for _, c := range l.Calls {
+		longest = max(longest, c.Lease)
+	}
+	return longest
+}
+
+// Questions are those that the test of a service answers.
+var Questions = []worklog.Question{
+	{Text: "Are data and answers those of a serial run?", Property: "state", Held: "Yes", Violated: "No"},
+	{Text: "Does a later request succeed?", Property: "liveness", Held: "Yes", Violated: "No"},
+}

@@ -1,0 +1,238 @@
+// Package contents follows the changes to the data in servers, and undoes them. Its cost grows with the
+// changes, and not with the amount of data. It must be used only on servers that lockcheck has started.
+package contents
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lockcheck/lockcheck/backends"
+)
+
+// Row has the values of a row by column. It lacks the columns that are NULL.
+type Row map[string]string
+
+// Change is a row that differs from the mark. In a key-value store, each key, field or member is a row.
+type Change struct {
+	Server   string
+	Table    string   // for a key, its [Pattern]
+	Key      []string // the columns that identify the row
+	Old, New Row      // nil if the row did not exist, or does not
+
+	Expires bool          // the server removes the row by itself
+	Left    time.Duration // until then
+
+	source any // what the store needs to undo the change
+}
+
+// Columns of the rows in key-value stores.
+const (
+	KeyColumn   = "key"
+	ValueColumn = "value"
+)
+
+// store is the data of one server, or of one database in it.
+type store interface {
+	// mark makes the current data the base of all later changes.
+	mark(context.Context) error
+	changes(context.Context) ([]Change, error)
+	// undo takes some results of the latest call of changes.
+	undo(context.Context, []Change) error
+	// waiting returns how many clients the server keeps waiting for another one.
+	waiting(context.Context) (int, error)
+	close() error
+}
+
+// openers has the software whose data can be read. An opener may return stores together with an error.
+var openers = map[string]func(ctx context.Context, url string) ([]store, error){
+	"postgres": openPostgres, "mariadb": openMariaDB, "redis": openRedis, "redis-cluster": openRedis, "etcd": openEtcd,
+}
+
+// ErrLocked means that a change cannot be undone, because a transaction still locks its row.
+var ErrLocked = errors.New("a transaction is still open, and keeps its locks")
+
+// lockTimeout limits the wait for such a transaction, in seconds.
+const lockTimeout = "10"
+
+// Data is the data of some servers. Its methods must not be called concurrently.
+type Data struct{ stores []namedStore }
+
+type namedStore struct {
+	store
+	server string
+}
+
+// Readable reports whether the data of a server can be read.
+func Readable(e backends.Endpoint) bool { return openers[e.Software] != nil && e.Origin == "" }
+
+// Open begins to follow the readable servers, and marks their data. The caller must close the result
+// even after an error.
+func Open(ctx context.Context, servers []backends.Endpoint) (*Data, error) {
+	d := &Data{}
+	for _, e := range servers {
+		if !Readable(e) {
+			continue
+		}
+		stores, err := openers[e.Software](ctx, e.URL)
+		for _, s := range stores {
+			d.stores = append(d.stores, namedStore{s, e.Name})
+		}
+		if err != nil {
+			return d, fmt.Errorf("follow the data in %s: %w", e.Software, err)
+		}
+	}
+	return d, d.Mark(ctx)
+}
+
+func (d *Data) each(doing string, f func(namedStore) error) error {
+	for _, s := range d.stores {
+		if err := f(s); err != nil {
+			return fmt.Errorf("%s the data in %s: %w", doing, s.server, err)
+		}
+	}
+	return nil
+}
+
+// Mark makes the current data the base of all later changes.
+func (d *Data) Mark(ctx context.Context) error {
+	return d.each("follow", func(s namedStore) error { return s.mark(ctx) })
+}
+
+// Discover follows the tables that were created after the mark. Their rows count as changes.
+func (d *Data) Discover(ctx context.Context) error {
+	return d.each("follow", func(s namedStore) error {
+		if l, ok := s.store.(*ledger); ok {
+			return l.watch(ctx, true)
+		}
+		return nil
+	})
+}
+
+// Prolong makes each statement that writes to PostgreSQL last for some time before it can commit, so that
+// simultaneous statements do overlap. 0 ends that.
+func (d *Data) Prolong(ctx context.Context, to time.Duration) error {
+	return d.each("slow down", func(s namedStore) error {
+		if l, ok := s.store.(*ledger); ok {
+			if p, ok := l.database.(*postgres); ok {
+				return p.prolong(ctx, to)
+			}
+		}
+		return nil
+	})
+}
+
+// Changes returns the committed changes since the mark.
+func (d *Data) Changes(ctx context.Context) (all []Change, err error) {
+	err = d.each("read", func(s namedStore) error {
+		some, err := s.changes(ctx)
+		for _, c := range some {
+			c.Server = s.server
+			all = append(all, c)
+		}
+		return err
+	})
+	return all, err
+}
+
+// Undo undoes the changes for which a function returns true. It leaves sequences as they are, because
+// clients may have reserved their values.
+func (d *Data) Undo(ctx context.Context, which func(Change) bool) error {
+	return d.each("restore", func(s namedStore) error {
+		const rounds = 4 // the user's own triggers may react to an undo with further changes
+		for range rounds {
+			all, err := s.changes(ctx)
+			if all = slices.DeleteFunc(all, func(c Change) bool { return !which(c) }); err != nil || len(all) == 0 {
+				return err
+			}
+			if err := s.undo(ctx, all); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// Waiting returns how many clients of the databases wait for a lock.
+func (d *Data) Waiting(ctx context.Context) (clients int, err error) {
+	err = d.each("read", func(s namedStore) error {
+		n, err := s.waiting(ctx)
+		clients += n
+		return err
+	})
+	return clients, err
+}
+
+// Close closes the connections.
+func (d *Data) Close() (err error) {
+	for _, s := range d.stores {
+		err = errors.Join(err, s.close())
+	}
+	return err
+}
+
+var (
+	// token matches a UUID, or a long run of letters in both cases.
+	token = regexp.MustCompile(`[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}|[\w+=-]*[A-Z][\w+=-]*[A-Z][\w+=-]*[A-Z][\w+=-]*`)
+	word  = regexp.MustCompile(`[[:alnum:]]+`)
+	// numbered matches a word that a person has chosen, with its number.
+	numbered = regexp.MustCompile(`^([[:alpha:]]{3,19})\d*$`)
+	hexWord  = regexp.MustCompile(`^[[:xdigit:]]{6,}$`)
+	short    = regexp.MustCompile(`^(?:[[:alpha:]]{1,2}|v\d)$`)
+)
+
+// Pattern returns a key or a path with * in place of its numbers and generated parts: "order:*" for "order:17".
+func Pattern(key string) string {
+	key = token.ReplaceAllStringFunc(key, func(t string) string {
+		if len(t) < 16 || len(t) != 36 && t == strings.ToUpper(t) {
+			return t
+		}
+		return "*"
+	})
+	return word.ReplaceAllStringFunc(key, func(w string) string {
+		switch m := numbered.FindStringSubmatch(w); {
+		case short.MatchString(w):
+			return w
+		case m == nil || hexWord.MatchString(w):
+			return "*"
+		case m[1] != w:
+			return m[1] + "*"
+		}
+		return w
+	})
+}
+
+// pair returns the changes between two lists of rows. like has all their other fields.
+func pair(like Change, before, after []Row) (all []Change) {
+	identity := func(r Row) string {
+		var values []string
+		for _, column := range like.Key {
+			values = append(values, r[column])
+		}
+		return strings.Join(values, "\x00")
+	}
+	old := map[string][]Row{}
+	for _, r := range before {
+		old[identity(r)] = append(old[identity(r)], r)
+	}
+	for _, r := range after {
+		c, id := like, identity(r)
+		if c.New = r; len(old[id]) > 0 {
+			c.Old, old[id] = old[id][0], old[id][1:]
+		}
+		if c.Old == nil || !maps.Equal(c.Old, c.New) {
+			all = append(all, c)
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(old)) {
+		for _, like.Old = range old[id] {
+			all = append(all, like)
+		}
+	}
+	return all
+}
