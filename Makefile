@@ -8,7 +8,7 @@ PLATFORMS   := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 TTL         ?= 1s
 
 .DEFAULT_GOAL := help
-.PHONY: help build image run program verify servers kubernetes kubernetes-test kube-apiserver test quick modules compat gate race docker-test lint lint-clients cross fuzz soak vuln bench bench-locks matrix mutants track-record try-docs try-install screenshots docs man fmt clean
+.PHONY: help build image run service program verify servers kubernetes kubernetes-test kube-apiserver test quick modules compat gate race docker-test lint lint-clients cross fuzz soak vuln bench bench-locks matrix mutants track-record try-docs try-install screenshots docs man fmt clean
 
 help: ## list all targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -25,6 +25,12 @@ run: build ## watch two clients hold one lock: data is overwritten, then saved b
 	@command -v redis-server >/dev/null || echo "Redis is not installed, so etcd without tokens takes its place (make servers installs Redis)."
 	@$(BIN) reproduce gc-pause --resource unfenced --backend $$(command -v redis-server >/dev/null && echo redis || echo etcd) --ttl $(TTL)
 	@echo; $(BIN) reproduce gc-pause --resource fenced --backend etcd --ttl $(TTL)
+
+service: build ## watch two copies of a service spend the same money, and then the repaired service pass
+	$(GO) build -o bin/ ./examples/services/wallet
+	$(BIN) program --backend etcd --request 'POST /debit/70' -- bin/wallet -listen 127.0.0.1:{port1} -etcd {address}; test $$? = 1
+	@echo; echo "The same service, which now reads the balance under its lock:"
+	$(BIN) program --backend etcd --request 'POST /debit/70' -- bin/wallet -listen 127.0.0.1:{port1} -etcd {address} -repaired
 
 program: build ## watch two copies of a daemon work at once, and then the corrected daemon pass
 	$(GO) build -o bin/ ./examples/programs/scheduler

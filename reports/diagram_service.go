@@ -65,7 +65,7 @@ func (d serviceDiagram) addCall(c *servicelog.Call) {
 	if guilty {
 		m.style, m.request = bad, false
 	}
-	if d.moments = append(d.moments, m); guilty && strings.Contains(c.Text, " ") {
+	if d.moments = append(d.moments, m); guilty {
 		d.unfold(c)
 	}
 }

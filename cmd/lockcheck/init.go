@@ -20,8 +20,8 @@ func (a *app) initCommand() *cobra.Command {
 		Short: "Write a small lock and lockcheck.yaml, to start your own test from",
 		Long: `Write an adapter, a small correct lock and lockcheck.yaml into the working folder.
 "lockcheck run" then tests that lock, and you replace it with yours. The lock uses
-the etcd that is built into lockcheck, and needs no library. "init program" writes a
-job instead, for a program that is tested unchanged.
+the etcd that is built into lockcheck, and needs no library. "init service" writes a
+service instead, and "init program" a job. Both are tested unchanged.
 
 Nothing is overwritten: if a file is in the way, none is written.`,
 		Example: `  lockcheck init python

@@ -7,6 +7,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/reports"
@@ -140,6 +141,9 @@ func (c Case) isVirtual() bool { return c.Spec.Runtime == run.VirtualRuntime }
 func (t *Trial) hasVerdict() bool {
 	return t.Run != nil && (t.Run.Status.Conclusive() || t.Symptom == Crash)
 }
+
+// Observe shows an event in the display of progress. It is for a Kind.Play whose runs do not do that themselves.
+func (t *Trial) Observe(e history.Event) { t.progress.Observe(e) }
 
 // Keep writes the run's folder, and replaces Run with the run as it is stored. It does so only once.
 func (t *Trial) Keep() error {

@@ -1,5 +1,5 @@
-// Package starter writes the files with which a user begins: an adapter, a small correct lock or
-// job, and lockcheck.yaml.
+// Package starter writes the files with which a user begins: an adapter, a small correct lock, job
+// or service, and lockcheck.yaml.
 package starter
 
 import (
@@ -33,7 +33,7 @@ var kinds = []struct {
 	name string
 	make func(dir string) (Starter, error)
 }{
-	{"python", python}, {"node", node}, {"go", golang}, {"java", java}, {"shell", bash}, {"program", program},
+	{"python", python}, {"node", node}, {"go", golang}, {"java", java}, {"shell", bash}, {"program", program}, {"service", service},
 }
 
 // Names returns the names of all starters.
@@ -126,14 +126,23 @@ scenarios: [ci]
 `, build, l.client)
 }
 
-//go:embed job
-var job embed.FS
+//go:embed job service
+var programs embed.FS
 
 func program(string) (Starter, error) {
-	script, errScript := job.ReadFile("job/job.sh")
-	description, errDescription := job.ReadFile("job/" + settings.FileName)
-	return Starter{Edit: settings.FileName, Needs: []string{"curl"}, Files: []File{
-		{"job.sh", "a small correct job with a lock on etcd", script},
-		{settings.FileName, "says how to start the job, and how to check its data", description},
+	return whole("job/job.sh", "curl", "says how to start the job, and how to check its data")
+}
+
+func service(string) (Starter, error) {
+	return whole("service/shop.py", "python3", "says how to start the service, and which request to send")
+}
+
+// whole returns the starter of a program that is tested unchanged. The folder of its source says what it is.
+func whole(source, needs, purpose string) (Starter, error) {
+	script, errScript := programs.ReadFile(source)
+	description, errDescription := programs.ReadFile(path.Join(path.Dir(source), settings.FileName))
+	return Starter{Edit: settings.FileName, Needs: []string{needs}, Files: []File{
+		{path.Base(source), "a small correct " + path.Dir(source) + " with a lock on etcd", script},
+		{settings.FileName, purpose, description},
 	}}, errors.Join(errScript, errDescription)
 }

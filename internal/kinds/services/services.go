@@ -12,10 +12,12 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -130,7 +132,9 @@ func (s *search) isPointless(x story) bool {
 
 // play plays a story on the kept copies. Only a repeat waits for the end of a lease.
 func (s *search) play(_ context.Context, t *explore.Trial) (*run.Played, error) {
-	s.player.Hurry = !t.Fresh
+	if s.player.Hurry = !t.Fresh; t.Fresh {
+		t.Observe(history.Event{Process: history.Harness, F: worklog.LaunchEvent}) // the copies run already
+	}
 	played, err := s.lane.Play(t.Scenario, "")
 	if err != nil {
 		return nil, err

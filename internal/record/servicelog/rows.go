@@ -27,7 +27,8 @@ const KeyedColumn = "idempotency key"
 type Row struct {
 	Table  string            `json:"table"`
 	Change string            `json:"change"`
-	Values map[string]string `json:"values"` // of a changed row, only its key and what has changed
+	Values map[string]string `json:"values"`        // of a changed row, only its key and what has changed
+	Was    map[string]string `json:"was,omitempty"` // the old values of what has changed; they are not compared
 	// Counters are versions, fencing tokens and the like. They may be ahead of a serial run, because a
 	// request that is refused can use one up.
 	Counters map[string]int64 `json:"counters,omitempty"`
@@ -132,11 +133,18 @@ func (d Difference) Columns() []string {
 
 // String tells the difference in a clause.
 func (d Difference) String() string {
-	if columns := d.Columns(); len(columns) > 0 {
-		value := func(r Row) string { return cmp.Or(r.value(columns[0]), "not set") }
-		return fmt.Sprintf("%s.%s is %s instead of %s", d.Table, columns[0], value(d.Extra[0]), value(d.Missing[0]))
+	odd, columns := slices.Concat(d.Extra, d.Missing), d.Columns()
+	if len(odd) == 1 { // the other side has the row as it was
+		columns = slices.Sorted(maps.Keys(odd[0].Was))
 	}
-	change := slices.Concat(d.Extra, d.Missing)[0].Change
+	if len(columns) > 0 {
+		name := columns[0]
+		value := func(rows []Row) string {
+			return cmp.Or(append(slices.Clone(rows), Row{})[0].value(name), odd[0].Was[name], odd[len(odd)-1].Was[name], "not set")
+		}
+		return fmt.Sprintf("%s.%s is %s instead of %s", d.Table, name, value(d.Extra), value(d.Missing))
+	}
+	change := odd[0].Change
 	count := func(rows []Row) int {
 		return len(slices.DeleteFunc(slices.Clone(rows), func(r Row) bool { return r.Change != change }))
 	}
@@ -170,7 +178,7 @@ func (d Difference) Lines() (serial, now []string) {
 		if len(all) > most {
 			return append(all[:most], fmt.Sprintf("and %d more", len(all)-most))
 		} else if all == nil {
-			return []string{"no such row"}
+			return []string{"no such change"}
 		}
 		return all
 	}

@@ -144,17 +144,19 @@ func (d *Data) Changes(ctx context.Context) (all []Change, err error) {
 // clients may have reserved their values.
 func (d *Data) Undo(ctx context.Context, which func(Change) bool) error {
 	return d.each("restore", func(s namedStore) error {
-		const rounds = 4 // the user's own triggers may react to an undo with further changes
+		// The user's own triggers may react to an undo, and a timer in a copy may change a row just before it.
+		const rounds = 4
+		var failure error
 		for range rounds {
 			all, err := s.changes(ctx)
 			if all = slices.DeleteFunc(all, func(c Change) bool { return !which(c) }); err != nil || len(all) == 0 {
 				return err
 			}
-			if err := s.undo(ctx, all); err != nil {
-				return err
+			if failure = s.undo(ctx, all); errors.Is(failure, ErrLocked) {
+				break
 			}
 		}
-		return nil
+		return failure
 	})
 }
 

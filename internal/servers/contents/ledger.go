@@ -67,6 +67,8 @@ func (l *ledger) add(v version) {
 
 func (l *ledger) changes(ctx context.Context) (all []Change, err error) {
 	logged, err := l.drain(ctx)
+	// An update may leave a row as it was. Its new place must be known before its old one cancels it out.
+	slices.SortStableFunc(logged, func(a, b version) int { return b.count - a.count })
 	for _, v := range logged {
 		l.add(v)
 	}

@@ -54,11 +54,13 @@ func (m *mariaDB) run(ctx context.Context, statements ...string) error {
 	}
 	const lockWaitTimeout = 1205
 	_, err := m.db.ExecContext(ctx, "BEGIN; "+strings.Join(statements, "; ")+"; COMMIT")
-	if errors.Is(err, &mysql.MySQLError{Number: lockWaitTimeout}) {
-		_, err = m.db.ExecContext(ctx, "ROLLBACK") // calls are not concurrent, so the pool has one connection
-		return errors.Join(ErrLocked, err)
+	if err == nil {
+		return nil
+	} else if errors.Is(err, &mysql.MySQLError{Number: lockWaitTimeout}) {
+		err = ErrLocked
 	}
-	return err
+	_, failure := m.db.ExecContext(ctx, "ROLLBACK") // calls are not concurrent, so the pool has one connection
+	return errors.Join(err, failure)
 }
 
 // each scans each row of a query into some variables, and then calls f.

@@ -49,7 +49,7 @@ func openPostgres(ctx context.Context, url string) (all []store, err error) {
 }
 
 func (p *postgres) watch(ctx context.Context, logRows bool) error {
-	_, err := p.conn.Exec(ctx, `SELECT lockcheck.watch($1)`, logRows)
+	_, err := p.conn.Exec(ctx, `SELECT lockcheck_log.watch($1)`, logRows)
 	return postgresError(err)
 }
 
@@ -82,7 +82,7 @@ func (p *postgres) describe(ctx context.Context, id uint32) (*table, error) {
 }
 
 func (p *postgres) drain(ctx context.Context) (all []version, err error) {
-	rows, _ := p.conn.Query(ctx, `DELETE FROM lockcheck.log RETURNING relation, count, place, line, fields`) // CollectRows returns the error
+	rows, _ := p.conn.Query(ctx, `DELETE FROM lockcheck_log.log RETURNING relation, count, place, line, fields`) // CollectRows returns the error
 	logged, err := pgx.CollectRows(rows, pgx.RowToStructByPos[struct {
 		Relation    uint32
 		Count       int
@@ -119,7 +119,7 @@ func (p *postgres) replace(ctx context.Context, remove, add []*version) error {
 }
 
 func (p *postgres) prolong(ctx context.Context, to time.Duration) error {
-	_, err := p.conn.Exec(ctx, fmt.Sprintf(`CREATE OR REPLACE FUNCTION lockcheck.pause() RETURNS void LANGUAGE sql
+	_, err := p.conn.Exec(ctx, fmt.Sprintf(`CREATE OR REPLACE FUNCTION lockcheck_log.pause() RETURNS void LANGUAGE sql
 		AS $$ SELECT pg_sleep_until(statement_timestamp() + '%d ms') $$`, to.Milliseconds()))
 	return err
 }

@@ -1,43 +1,44 @@
-CREATE SCHEMA lockcheck;
-CREATE UNLOGGED TABLE lockcheck.log (relation oid, count int, place text, line text, fields json);
-CREATE FUNCTION lockcheck.pause() RETURNS void LANGUAGE sql AS '';
+-- A schema with the name of the user would come first in the search path of the service.
+CREATE SCHEMA lockcheck_log;
+CREATE UNLOGGED TABLE lockcheck_log.log (relation oid, count int, place text, line text, fields json);
+CREATE FUNCTION lockcheck_log.pause() RETURNS void LANGUAGE sql AS '';
 
 -- The settings make the text of a row the same in every session.
-CREATE FUNCTION lockcheck.log() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER
+CREATE FUNCTION lockcheck_log.log() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER
 SET TimeZone = 'UTC' SET DateStyle = 'ISO' SET IntervalStyle = 'postgres' SET extra_float_digits = 1 SET bytea_output = 'hex' AS $$
 BEGIN
 	IF TG_OP = 'TRUNCATE' THEN
-		PERFORM lockcheck.log_all(TG_RELID, -1);
+		PERFORM lockcheck_log.log_all(TG_RELID, -1);
 	END IF;
 	IF TG_OP IN ('UPDATE', 'DELETE') THEN
-		INSERT INTO lockcheck.log VALUES (TG_RELID, -1, OLD.ctid, OLD::text, to_json(OLD));
+		INSERT INTO lockcheck_log.log VALUES (TG_RELID, -1, OLD.ctid, OLD::text, to_json(OLD));
 	END IF;
 	IF TG_OP IN ('UPDATE', 'INSERT') THEN
-		INSERT INTO lockcheck.log VALUES (TG_RELID, 1, NEW.ctid, NEW::text, to_json(NEW));
+		INSERT INTO lockcheck_log.log VALUES (TG_RELID, 1, NEW.ctid, NEW::text, to_json(NEW));
 	END IF;
-	PERFORM lockcheck.pause();
+	PERFORM lockcheck_log.pause();
 	RETURN NULL;
 END $$;
 
-CREATE FUNCTION lockcheck.log_all(t regclass, count int) RETURNS void LANGUAGE plpgsql AS $$
+CREATE FUNCTION lockcheck_log.log_all(t regclass, count int) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
-	EXECUTE format('INSERT INTO lockcheck.log SELECT tableoid, $1, ctid, (r.*)::text, to_json(r.*) FROM ONLY %s r', t) USING count;
+	EXECUTE format('INSERT INTO lockcheck_log.log SELECT tableoid, $1, ctid, (r.*)::text, to_json(r.*) FROM ONLY %s r', t) USING count;
 END $$;
 
-CREATE FUNCTION lockcheck.watch(log_rows bool) RETURNS void LANGUAGE plpgsql AS $$
+CREATE FUNCTION lockcheck_log.watch(log_rows bool) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
 	t regclass;
 BEGIN
 	FOR t IN SELECT oid FROM pg_class c
-		WHERE relkind = 'r' AND relnamespace::regnamespace::text !~ '^(pg_|information_schema$|lockcheck$)'
+		WHERE relkind = 'r' AND relnamespace::regnamespace::text !~ '^(pg_|information_schema$|lockcheck_log$)'
 		AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND tgname = 'lockcheck_rows')
 	LOOP
 		EXECUTE format('
-			CREATE TRIGGER lockcheck_rows AFTER INSERT OR UPDATE OR DELETE ON %1$s FOR EACH ROW EXECUTE FUNCTION lockcheck.log();
-			CREATE TRIGGER lockcheck_all BEFORE TRUNCATE ON %1$s EXECUTE FUNCTION lockcheck.log();
+			CREATE TRIGGER lockcheck_rows AFTER INSERT OR UPDATE OR DELETE ON %1$s FOR EACH ROW EXECUTE FUNCTION lockcheck_log.log();
+			CREATE TRIGGER lockcheck_all BEFORE TRUNCATE ON %1$s EXECUTE FUNCTION lockcheck_log.log();
 			ALTER TABLE %1$s ENABLE ALWAYS TRIGGER lockcheck_rows', t);
 		IF log_rows THEN
-			PERFORM lockcheck.log_all(t, 1);
+			PERFORM lockcheck_log.log_all(t, 1);
 		END IF;
 	END LOOP;
 END $$;

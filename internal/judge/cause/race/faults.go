@@ -81,7 +81,7 @@ func tokenOnlyOnWrites(e *evidence) *finding {
 	counted := len(e.own.With(servicelog.Counts)) > 0
 	checked := e.own.writes.Where(func(c *call) bool { return tokenCheck.MatchString(c.Text) || counted && strings.Contains(c.Text, " <") }).First()
 	read := e.staleReads().First()
-	if !e.Outlived() || checked == nil || read == nil || checked.Sent < read.Sent {
+	if !e.Outlived() || checked == nil || read == nil || checked.Sent < read.Sent || e.missed(read, read.At()).At() > checked.At() {
 		return nil
 	}
 	return &finding{

@@ -202,7 +202,8 @@ func readBeforeLock(e *evidence) *finding {
 	if lock == nil {
 		return nil
 	}
-	read := e.damaged(e.staleReads().Where(func(c *call) bool { return c.Sent < lock.Sent && e.missed(c, c.At()).Sent < lock.At() })).Last()
+	asked := e.own.With(servicelog.Locks, servicelog.Denied)[0].Sent
+	read := e.damaged(e.staleReads().Where(func(c *call) bool { return c.Sent < asked && e.missed(c, c.At()).Sent < lock.At() })).Last()
 	if read == nil {
 		return nil
 	}

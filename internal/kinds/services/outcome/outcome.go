@@ -143,12 +143,18 @@ var counterName = regexp.MustCompile(`(?i)fenc(e|ing)|(token|epoch|version|revis
 
 // row returns the row for a change. It looks for the targets of references among others.
 func (f *Filter) row(c contents.Change, others Changes) (r servicelog.Row, counts bool) {
-	r = servicelog.Row{Table: f.hide(c.Table), Change: changeOf(c), Values: map[string]string{}, Counters: map[string]int64{}}
+	r = servicelog.Row{Table: f.hide(c.Table), Change: changeOf(c), Values: map[string]string{}, Was: map[string]string{}, Counters: map[string]int64{}}
 	substance := false
 	for name, value := range valuesOf(c) {
 		shown := f.rename(c, name, value, others)
-		if old, was := c.Old[name]; f.skips(c, name) || isUpdate(c) && !isKey(c, name) && was && f.rename(c, name, old, others) == shown {
+		if f.skips(c, name) {
 			continue
+		}
+		if old, was := c.Old[name]; was && isUpdate(c) && !isKey(c, name) {
+			if old = f.rename(c, name, old, others); old == shown {
+				continue
+			}
+			r.Was[f.hide(name)] = f.show(c, name, old)
 		}
 		if n, err := strconv.ParseInt(shown, 10, 64); err == nil && isCounterColumn(c, name) {
 			r.Counters[f.hide(name)] = n

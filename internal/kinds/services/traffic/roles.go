@@ -17,6 +17,7 @@ var (
 	sqlWrite = regexp.MustCompile(`(?i)(?:^|[(;)] ?)(?:INSERT|UPDATE|DELETE|REPLACE|MERGE|TRUNCATE|CALL|COPY|EXECUTE) |^(?:DO |(?:prepared )?statement)`)
 	waiting  = regexp.MustCompile(`^(?:B[LRZ](?:M?POP|MOVE)|XREAD|Watch/)`)
 	reading  = regexp.MustCompile(`^(?:GET |HEAD |KV/Range)|/kv/range$`)
+	cutOff   = regexp.MustCompile(`[^:/]*…$`) // the end of a long key
 	idle     = regexp.MustCompile(`^[PS]?(?:UN)?SUBSCRIBE|^Lease/|/lease/`)
 )
 
@@ -102,7 +103,7 @@ func describeKeys(c *servicelog.Call, e effect.Effect) {
 		keys = keys[:min(1, len(keys))]
 	}
 	for _, key := range slices.Concat(keys, e.Keys) {
-		c.Objects = append(c.Objects, contents.Pattern(key))
+		c.Objects = append(c.Objects, contents.Pattern(cutOff.ReplaceAllString(key, "*")))
 	}
 	if _, steps, _ := strings.Cut(c.Text, " {"); e.Any(effect.Script) {
 		var verbs []string

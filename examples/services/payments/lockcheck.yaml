@@ -1,0 +1,7 @@
+# Run npm install first. LIBRARY is powertools, powertools-in-lambda or node-idempotency.
+backend: redis
+data: postgres
+program: [node, payments.mjs]
+env: {LIBRARY: powertools, PORT: "{port1}", REDIS_URL: "{url}", DATABASE_URL: "{data.url}", API_URL: "{api}"}
+setup: psql -q "$DATABASE_URL" -c 'CREATE TABLE payments (id serial, ref text)'
+request: POST /pay/order-7

@@ -1,0 +1,163 @@
+package services
+
+import (
+	"errors"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"golang.org/x/sync/errgroup"
+
+	_ "github.com/lockcheck/lockcheck/backends/all"
+	"github.com/lockcheck/lockcheck/internal/config/program"
+	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/run"
+	_ "github.com/lockcheck/lockcheck/internal/servers/all"
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
+	"github.com/lockcheck/lockcheck/reports"
+)
+
+func TestMain(m *testing.M) { serverstest.Main(m) }
+
+// subject is a service with the result that it must get.
+type subject struct {
+	name   string
+	faults string // as for --faults; "" means all
+	status reports.Status
+	want   string // a pattern for the report of the first finding, or for the notes
+}
+
+// judge tests the service in a folder of testdata. It returns the result with the text that a subject describes.
+func judge(t testing.TB, folder string, change func(*program.Config)) (*explore.Result, string) {
+	t.Helper()
+	c := &program.Config{Timeout: program.DefaultTimeout}
+	err := c.Read(filepath.Join("testdata", folder), func(string) bool { return false })
+	change(c)
+	if err = errors.Join(err, c.Check()); err != nil {
+		t.Fatal(err)
+	}
+	spec, err := run.Spec{Seed: 1}.ForProgram(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	result, err := explore.Test{Subjects: []run.Spec{spec}, Out: t.TempDir(), FailFast: true}.Run(t.Context(), Test)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(result.Findings) == 0 {
+		return result, fmt.Sprint(result.Notes, result.Totals[0].Reasons)
+	}
+	found := result.Findings[0].Run
+	if again, err := run.CheckRun(found.Dir, run.CheckOptions{}); err != nil || again.Story() != found.Story() {
+		t.Errorf("the stored run is judged differently: %v", err)
+	}
+	var report strings.Builder
+	if err := reports.Text(&report, found, reports.Options{Width: 100}); err != nil {
+		t.Fatal(err)
+	}
+	t.Log(report.String())
+	return result, strings.Join(strings.Fields(report.String()), " ")
+}
+
+// judgeAll tests several subjects at a time, because each of them mostly waits.
+func judgeAll(t *testing.T, folder string, choose func(c *program.Config, name string), all []subject) {
+	if testing.Short() {
+		t.Skip("needs servers")
+	}
+	serverstest.Need(t, "redis")
+	serverstest.Need(t, "postgres")
+	if exec.Command("/usr/bin/python3", "-c", "import redis, psycopg2").Run() != nil {
+		t.Skip("needs redis-py and psycopg2")
+	}
+	var running errgroup.Group
+	running.SetLimit(4)
+	for _, s := range all {
+		running.Go(func() error {
+			t.Run(s.name, func(t *testing.T) {
+				result, text := judge(t, folder, func(c *program.Config) {
+					if choose(c, s.name); s.faults != "" {
+						c.Faults = strings.Split(s.faults, ",")
+					}
+				})
+				if result.Status() != s.status || !regexp.MustCompile(s.want).MatchString(text) {
+					t.Errorf("got %s, want %s with %q: %.600s", result.Status(), s.status, s.want, text)
+				}
+			})
+			return nil
+		})
+	}
+	_ = running.Wait()
+}
+
+func TestWallets(t *testing.T) {
+	const twice, late = `debits has 2 added rows instead of 1.*`, `Takes a delay longer than the lease.*`
+	judgeAll(t, "wallet", func(c *program.Config, name string) { c.Env = append(c.Env, "VARIANT="+name, "LEASE=4") }, []subject{
+		{"conditional", "", reports.Pass, `debits.receipt \(values that differ.*lock:account:\* \(locks\)`},
+		{"token", "cut", reports.Pass, `token \(counters\)`},
+		{"advisory", "reset,kill", reports.Pass, `send nothing to redis`},
+		{"row-lock", "reset,sigterm", reports.Pass, `send nothing to redis`},
+		{"plain", "freeze", reports.Violation, twice + late + `LEASE ENDED [^E].*No fencing.*make the write conditional`},
+		{"token-on-write", "cut", reports.Violation, twice + late + `Token only on writes: after a lease had ended, B read.*Store the token in the row before`},
+		{"charge-first", "cut", reports.Violation, `POST /payouts was called 2 times.*` + late + `without an idempotency key.*no fencing token protects`},
+		{"read-before-lock", "", reports.Violation, twice + "Takes no fault.*Read before the lock: B sent `SELECT balance.*Take the lock first"},
+		{"release-before-commit", "", reports.Violation, twice + `Takes no fault.*Release before commit.*only after the write is committed`},
+		{"wrong-key", "", reports.Violation, twice + `Takes no fault.*Different keys.*Build the key`},
+		{"snapshot", "", reports.Violation, twice + `Takes no fault.*Snapshot older than the lock.*READ COMMITTED`},
+	})
+}
+
+// chooseHandlers takes a name that lists the handlers of the shop.
+func chooseHandlers(c *program.Config, name string) {
+	for word := range strings.FieldsSeq(name) {
+		switch word {
+		case "ignored":
+			c.Ignore = []string{"audit_log"}
+		case "polling":
+			c.Env = append(c.Env, "POLL=1")
+		default:
+			c.Requests = append(c.Requests, "POST /"+word)
+		}
+	}
+}
+
+func TestEachKindOfStoryFindsItsFlaw(t *testing.T) {
+	judgeAll(t, "shop", chooseHandlers, []subject{
+		{"no_expiry", "kill", reports.Violation, `A killed at.*No later request succeeds.*Lock without an end`},
+		{"never_released", "cut", reports.Violation, `No fencing`},
+		{"row_lease", "cut", reports.Violation, "No fencing.*`WITH sold"},
+		{"sell", "", reports.Violation, `No lock: A read`},
+		{"process_lock", "", reports.Violation, `Lock in each process`},
+		{"autocommit", "", reports.Violation, `Lock outside a transaction`},
+		{"not_atomic", "", reports.Violation, `until B is at.*Lock not atomic`},
+		{"foreign_release", "", reports.Violation, `Release of another's lock`},
+		{"gives_up", "overtake", reports.Violation, `Refusal ignored`},
+		{"locked restock", "", reports.Violation, `items.stock is 0 instead of 1.*Request without the lock`},
+		{"second_connection", "reset", reports.Violation, `Takes an ordinary fault.*Lock lost with its connection`},
+		{"shared_connection", "", reports.Violation, `both requests on A.*Lock shared within a copy`},
+		{"one_statement", "", reports.Violation, `requests at once.*Race inside a statement`},
+		{"pay", "reset", reports.Violation, `losing the answer.*Retry of a write.*idempotency key`},
+		{"audited", "", reports.Violation, "bookkeeping.*`--ignore audit_log`"},
+	})
+}
+
+func TestCorrectServicesPass(t *testing.T) {
+	judgeAll(t, "shop", chooseHandlers, []subject{
+		{"noisy polling", "cut", reports.Pass, `next-order \(counters\); heartbeat.value \(changed by idle copies\)`},
+		{"pay_with_key", "", reports.Pass, `half-done work`},
+		{"row_lock restock", "reset", reports.Pass, `orders.id`},
+		{"audited ignored", "cut", reports.Pass, `audit_log \(--ignore\)`},
+	})
+}
+
+func TestAPassIsEarned(t *testing.T) {
+	judgeAll(t, "shop", chooseHandlers, []subject{
+		{"missing", "", reports.Error, `POST /missing fails alone: 500`},
+		{"reads", "", reports.Inconclusive, `POST /reads changes nothing`},
+		{"direct", "", reports.Inconclusive, `around the proxies`},
+		{"cached", "", reports.Inconclusive, `serial runs disagree: items.stock is \d+ instead of \d+. A cache`},
+		{"remembers", "", reports.Inconclusive, `after the data was restored it gets 409. A cache`},
+	})
+}
