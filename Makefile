@@ -142,6 +142,7 @@ bench: build ## measure checkers, readers, simulations, proxies and the gate: se
 	$(GO) test ./internal/logs -run '^$$' -bench . -benchtime 3x
 	$(GO) test ./internal/kinds/faults ./internal/kinds/stories -run '^$$' -bench 'Simulate|Stories' -benchtime 5s
 	$(GO) test ./internal/wire -run '^$$' -bench RoundTrip
+	$(GO) test ./internal/kinds/services -run '^$$' -bench . -benchtime 1x
 	scripts/bench-gate $(BIN)
 
 bench-locks: build ## measure what locks cost, for the table in docs/performance.md

@@ -759,7 +759,7 @@ func (d *diagram) addExpiries(time int64) {
 func (d *diagram) meanings() (one, two string) {
 	switch {
 	case d.ofService:
-		return "relies on a lock", "both do"
+		return "relies on a lock", "both rely on a lock"
 	case d.ofProgram:
 		return "works", "both work"
 	case d.shared:

@@ -79,7 +79,7 @@ func TestScripts(t *testing.T) {
 }
 
 func build(ts *testscript.TestScript, _ bool, args []string) {
-	out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", ts.MkAbs(args[0]), filepath.Join(ts.Getenv("EXAMPLES"), args[0])).CombinedOutput()
+	out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", ts.MkAbs(filepath.Base(args[0])), filepath.Join(ts.Getenv("EXAMPLES"), args[0])).CombinedOutput()
 	if err != nil {
 		ts.Fatalf("%v: %s", err, out)
 	}

@@ -15,8 +15,9 @@ var (
 	definition = regexp.MustCompile(`^@([\w.-]+)\s*=\s*(.*)$`)
 	reference  = regexp.MustCompile(`\{\{\s*[\w.-]+\s*\}\}`)
 	// trailer matches what editors allow after a body: scripts and files for the response, and comments.
-	trailer  = regexp.MustCompile(`(?:^|\n)(?:>>?!?|<>) (?s:.*)|(?:(?:^|\n+)(?:#|//).*)+$`)
-	bodyFile = regexp.MustCompile(`^<@? +(.+)$`)
+	trailer     = regexp.MustCompile(`(?:^|\n)(?:>>?!?|<>) (?s:.*)|(?:(?:^|\n+)(?:#|//).*)+$`)
+	requestLine = regexp.MustCompile(`(?m)^(?:` + methods + `) +(?:/|http|\{\{)`)
+	bodyFile    = regexp.MustCompile(`^<@? +(.+)$`)
 )
 
 func isComment(line string) bool {
@@ -90,7 +91,7 @@ func readBody(body, dir string) (string, error) {
 		text, err := os.ReadFile(inFolder(dir, m[1]))
 		return strings.TrimPrefix(string(text), "\ufeff"), err
 	}
-	if opening.MatchString(body) {
+	if requestLine.MatchString(body) {
 		return "", errors.New("another request follows this one: put a line with ### between them")
 	}
 	return body, nil

@@ -1,6 +1,7 @@
 package request
 
 import (
+	"fmt"
 	"regexp"
 	"strconv"
 	"strings"
@@ -30,14 +31,15 @@ func Expand(text string, values map[string]string) string {
 	})
 }
 
-// Unknown returns the first variable without a value in an HTTP request, or "". In a body, a name in
-// single braces does not count, nor does one in lower case after a dollar sign.
+// Unknown returns the first variable without a value in an HTTP request, or "". In a body or a query,
+// $name and {name} count only in capitals, because GraphQL and OData have them too.
 func (r Request) Unknown(values map[string]string) string {
 	if r.Script != "" {
 		return ""
 	}
 	for _, match := range variable.FindAllString(r.String(), -1) {
-		meant := strings.HasPrefix(match, "{{") || strings.HasPrefix(match, "${") || match == strings.ToUpper(match) || strings.Contains(r.Title(), match)
+		meant := strings.HasPrefix(match, "{{") || strings.HasPrefix(match, "${") || match == strings.ToUpper(match) ||
+			strings.Contains(fmt.Sprint(r.Title(), r.Headers), match)
 		if meant && Expand(match, values) == match {
 			return match
 		}

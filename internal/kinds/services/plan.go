@@ -130,17 +130,11 @@ func (p plan) atStep(pair [2]int, n int) (all []story) {
 	first, other := send(replicas.Request, pair[0], a), send(replicas.Request, pair[1], b)
 	hold, retry := at(first, step.Call), move(replicas.Retry, b)
 	add := func(theme, fault, summary string, moves ...scenarios.Move) {
-		if !same { // the serial runs of different requests have only two
-			moves = slices.DeleteFunc(moves, func(m scenarios.Move) bool { return m == retry })
-		}
 		if fault == "" || p.config.Tries(fault) {
 			all = append(all, story{theme, pair, n, fmt.Sprintf("%s [%s]", summary, step.Name), moves})
 		}
 	}
 	add(overtake, "", "A held back at", hold, other, retry)
-	if !changes(step.Call) && !conflicts(step.Call, p.Requests[pair[1]].Calls()) {
-		return all
-	}
 	add(oneCopy, "", "both requests on A, one held back at", hold, send(replicas.Request, pair[1], a))
 	if step.Holds.Left > 0 && (!step.Holds.InRow || changes(step.Call)) {
 		add(replicas.Cut, worklog.Cut, "A held back past its lease at", hold, move(replicas.Cut, a), other)

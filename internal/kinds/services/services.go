@@ -105,7 +105,7 @@ func (s *search) advance() bool {
 	if s.begun++; theme == halfway || theme == lateHalf {
 		explore.Spread(all, s.spec.Seed, func(x story) string { return fmt.Sprint(x.pair, x.step) })
 	}
-	if s.plan.writesFirst(all); len(all) > 0 && s.test.Budget == 0 && len(all) > s.plan.most(all[0]) {
+	if s.plan.writesFirst(all); len(all) > 0 && s.test.Budget == 0 && len(all) > s.plan.most(all[0]) && !s.isPointless(all[0]) {
 		most := s.plan.most(all[0])
 		s.test.Result.Untested = append(s.test.Result.Untested, fmt.Sprintf("%d more stories of the kind %q (--budget tries them)", len(all)-most, theme))
 		all = all[:most]
@@ -156,8 +156,8 @@ func (s *search) assess(t *explore.Trial) {
 	story, r := t.Data.(story), t.Run
 	t.Doubts, t.Needs, t.Certain = 0, 0, true
 	switch {
-	case t.Fresh && !r.Status.Conclusive():
-		s.doubt = fmt.Sprintf("the data was damaged with %s, and the repeat could not tell whether that is real: %s", story.summary, r.Reasons[0])
+	case t.Fresh:
+		s.repeat = r
 	case r.Status == reports.Inconclusive && strings.HasPrefix(r.Reasons[0], replicas.Missed) && story.theme != inTurn:
 		t.Symptom, t.Doubts = "", explore.ProvedLittle
 	case !r.Status.Conclusive():
@@ -200,5 +200,8 @@ func (s *search) conclude(t *explore.Total) {
 	result := &s.test.Result
 	t.Spec, result.Answers = s.spec, s.answers()
 	result.Notes, result.Untested = slices.Concat(result.Notes, s.player.Notes(), s.notes()), append(result.Untested, s.plan.Untested...)
+	if !s.test.Exhaustive && slices.ContainsFunc(s.found, story.isRace) {
+		result.Notes = append(result.Notes, "no fault was tried, because the service fails even without one")
+	}
 	s.tally.conclude(t, s.spec.Gate)
 }

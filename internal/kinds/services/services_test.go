@@ -30,8 +30,8 @@ type subject struct {
 	want   string // a pattern for the report of the first finding, or for the notes
 }
 
-// judge tests the service in a folder of testdata. It returns the result with the text that a subject describes.
-func judge(t testing.TB, folder string, change func(*program.Config)) (*explore.Result, string) {
+// specOf describes the service in a folder of testdata.
+func specOf(t testing.TB, folder string, change func(*program.Config)) run.Spec {
 	t.Helper()
 	c := &program.Config{Timeout: program.DefaultTimeout}
 	err := c.Read(filepath.Join("testdata", folder), func(string) bool { return false })
@@ -43,6 +43,12 @@ func judge(t testing.TB, folder string, change func(*program.Config)) (*explore.
 	if err != nil {
 		t.Fatal(err)
 	}
+	return spec
+}
+
+// judge tests a service. It returns the result with the text that a subject describes.
+func judge(t testing.TB, spec run.Spec) (*explore.Result, string) {
+	t.Helper()
 	result, err := explore.Test{Subjects: []run.Spec{spec}, Out: t.TempDir(), FailFast: true}.Run(t.Context(), Test)
 	if err != nil {
 		t.Fatal(err)
@@ -77,11 +83,11 @@ func judgeAll(t *testing.T, folder string, choose func(c *program.Config, name s
 	for _, s := range all {
 		running.Go(func() error {
 			t.Run(s.name, func(t *testing.T) {
-				result, text := judge(t, folder, func(c *program.Config) {
+				result, text := judge(t, specOf(t, folder, func(c *program.Config) {
 					if choose(c, s.name); s.faults != "" {
 						c.Faults = strings.Split(s.faults, ",")
 					}
-				})
+				}))
 				if result.Status() != s.status || !regexp.MustCompile(s.want).MatchString(text) {
 					t.Errorf("got %s, want %s with %q: %.600s", result.Status(), s.status, s.want, text)
 				}
@@ -136,7 +142,8 @@ func TestEachKindOfStoryFindsItsFlaw(t *testing.T) {
 		{"gives_up", "overtake", reports.Violation, `Refusal ignored`},
 		{"locked restock", "", reports.Violation, `items.stock is 0 instead of 1.*Request without the lock`},
 		{"second_connection", "reset", reports.Violation, `Takes an ordinary fault.*Lock lost with its connection`},
-		{"shared_connection", "", reports.Violation, `both requests on A.*Lock shared within a copy`},
+		{"early_return", "", reports.Violation, `No later request succeeds.*Takes no fault.*Lock not released`},
+		{"pooled_lock", "", reports.Violation, `both requests on A.*Lock shared within a copy`},
 		{"one_statement", "", reports.Violation, `requests at once.*Race inside a statement`},
 		{"pay", "reset", reports.Violation, `losing the answer.*Retry of a write.*idempotency key`},
 		{"audited", "", reports.Violation, "bookkeeping.*`--ignore audit_log`"},
@@ -146,6 +153,7 @@ func TestEachKindOfStoryFindsItsFlaw(t *testing.T) {
 func TestCorrectServicesPass(t *testing.T) {
 	judgeAll(t, "shop", chooseHandlers, []subject{
 		{"noisy polling", "cut", reports.Pass, `next-order \(counters\); heartbeat.value \(changed by idle copies\)`},
+		{"outbox polling", "cut", reports.Pass, `audit_log.what`},
 		{"pay_with_key", "", reports.Pass, `half-done work`},
 		{"row_lock restock", "reset", reports.Pass, `orders.id`},
 		{"audited ignored", "cut", reports.Pass, `audit_log \(--ignore\)`},

@@ -19,6 +19,7 @@ type tally struct {
 	held    map[string]int      // by property: in how many stories
 	causes  map[string][]string // by property: of its violations
 	remarks map[string]string   // the first of each kind
+	repeat  *reports.Run        // the latest run that tried to confirm a failure
 	doubt   string              // why a pass would be wrong, or ""
 }
 
@@ -36,11 +37,16 @@ func (t *tally) count(trial *explore.Trial, s story) {
 	}
 	t.grid[cell] = reports.Share{Covered: t.grid[cell].Covered + 1, Planned: t.grid[cell].Planned}
 	if trial.Fate == explore.Unconfirmed {
-		why := "a timer in the service may have written it"
-		if s.outlasts() {
-			why = "only they waited for the real end of the lease"
+		switch seen := fmt.Sprintf("with %s, %s", s.summary, r.Primary().Why); {
+		case trial.Again.Runs == 0:
+			t.doubt = seen + ". There was no time to confirm that, which may take a whole lease: use a longer --budget"
+		case t.repeat.Status != reports.Pass:
+			t.doubt = cmp.Or(t.doubt, seen+". The repeat ended differently: "+t.repeat.Story().Text)
+		case s.outlasts():
+			remark("lease", seen+". That did not happen when the story waited for the real end of the lease")
+		default:
+			remark("timer", seen+". That did not happen again, so a timer in the service may have written those rows")
 		}
-		remark("unconfirmed", fmt.Sprintf("with %s, %s. The repeats did not show that, and %s", s.summary, r.Primary().Why, why))
 		trial.Fate = explore.Unproved
 		return
 	}
@@ -89,7 +95,7 @@ func (t *tally) conclude(total *explore.Total, gate []string) {
 		reason = "no story of these kinds proved anything: " + strings.Join(never, "; ")
 	}
 	if reason != "" {
-		total.Reasons = append(total.Reasons, reason)
+		total.Reasons = slices.Insert(total.Reasons, 0, reason)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/servers/custom"
 )
 
 // Row has the values of a row by column. It lacks the columns that are NULL.
@@ -69,7 +70,15 @@ type namedStore struct {
 }
 
 // Readable reports whether the data of a server can be read.
-func Readable(e backends.Endpoint) bool { return openers[e.Software] != nil && e.Origin == "" }
+func Readable(e backends.Endpoint) bool { return openers[softwareOf(e)] != nil && e.Origin == "" }
+
+// softwareOf takes a server of the user's for Redis if it has such a URL, as Valkey does.
+func softwareOf(e backends.Endpoint) string {
+	if e.Software == custom.Name && strings.HasPrefix(e.URL, "redis://") {
+		return "redis"
+	}
+	return e.Software
+}
 
 // Open begins to follow the readable servers, and marks their data. The caller must close the result
 // even after an error.
@@ -79,7 +88,7 @@ func Open(ctx context.Context, servers []backends.Endpoint) (*Data, error) {
 		if !Readable(e) {
 			continue
 		}
-		stores, err := openers[e.Software](ctx, e.URL)
+		stores, err := openers[softwareOf(e)](ctx, e.URL)
 		for _, s := range stores {
 			d.stores = append(d.stores, namedStore{s, e.Name})
 		}

@@ -1,6 +1,7 @@
 package race
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -12,13 +13,21 @@ import (
 
 const lockInDatabase = "Lock in the transaction that writes (`SELECT … FOR UPDATE`, an advisory lock), or let a unique index or a conditional write refuse the second request."
 
+// sharedByRequests applies if all requests went to one copy. The search has tried them on two before.
 func sharedByRequests(e *evidence) *finding {
-	if len(e.other.calls) > 0 || len(e.own.calls) == 0 || slices.ContainsFunc(e.Requests, func(r servicelog.Request) bool { return r.Copy != e.own.name }) || len(e.own.locks) == 0 {
+	if slices.ContainsFunc(e.Requests, func(r servicelog.Request) bool { return r.Copy != e.own.name }) {
 		return nil
 	}
+	first, second := e.own.locks.First(), e.own.locks.Last()
+	if first == second || first.Text != second.Text || first.Lease == 0 && first.Connection != second.Connection || cmp.Or(e.own.Release(first), second).At() < second.Sent {
+		return &finding{
+			"State shared within a copy: two requests in one process disturbed each other.",
+			"Look for a variable, a client or a transaction that all requests share, and give each request its own.", calls{e.lateWrite()},
+		}
+	}
 	return &finding{
-		fmt.Sprintf("Lock shared within a copy: %s did not keep apart two requests of one process.", quote(e.own.locks[0])),
-		"Give each request its own connection, lock object and owner id. A lock of a session or an owner lets that session or owner in again.", e.own.locks,
+		fmt.Sprintf("Lock shared within a copy: %s did not keep apart two requests of one process.", quote(first)),
+		"Give each request its own connection, lock object and owner id. A lock of a session or an owner lets that session or owner in again.", calls{first, second},
 	}
 }
 

@@ -60,7 +60,8 @@ func Explain(l *servicelog.Log, property string) *reports.Diagnosis {
 		nearest, _ := l.Nearest()
 		e.differences = servicelog.Compare(nearest.Rows, l.Rows)
 		f = e.find()
-		f.repair = strings.Join(slices.DeleteFunc([]string{f.repair, e.outsideAdvice(f), e.bookkeeping()}, func(s string) bool { return s == "" }), " ")
+		advice := slices.DeleteFunc([]string{f.repair, e.outsideAdvice(f), e.bookkeeping()}, func(s string) bool { return s == "" })
+		f.repair = cmp.Or(strings.Join(advice, " "), "The calls do not show the cause. Check that all requests take one lock before their first read, and keep it until their last write is committed.")
 	}
 	d.Cause, d.Repair = f.cause, f.repair
 	for _, c := range slices.Compact(f.guilty.Where(func(c *call) bool { return c != nil }).ByEffect()) {

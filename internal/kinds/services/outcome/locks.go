@@ -21,13 +21,14 @@ func kindOf(c contents.Change) kind { return kind{c.Table, c.Expires} }
 // locks has what requests write while they work, and take back before they end.
 type locks struct {
 	tables    map[kind]bool
+	removed   map[kind]bool // the tables in which a release leaves nothing behind
 	columns   map[column]bool
 	leases    map[string]time.Duration // by table: the expiry of keys that stand for work in progress
 	deadlines map[column]bool          // timestamps that end a lease
 }
 
 func newLocks() locks {
-	return locks{map[kind]bool{}, map[column]bool{}, map[string]time.Duration{}, map[column]bool{}}
+	return locks{map[kind]bool{}, map[kind]bool{}, map[column]bool{}, map[string]time.Duration{}, map[column]bool{}}
 }
 
 var (
@@ -65,6 +66,7 @@ func (l locks) LearnLocks(middle State, end Changes) (held int) {
 		lasts := slices.ContainsFunc(end, func(other contents.Change) bool { return kindOf(other) == kindOf(c) })
 		isLock := c.Old == nil && !lasts || lockTable.MatchString(c.Table)
 		l.tables[kindOf(c)] = l.tables[kindOf(c)] || isLock
+		l.removed[kindOf(c)] = l.removed[kindOf(c)] || isLock && !lasts
 		if c.Left > 0 && (!final.Expires || final.Left > 2*c.Left) {
 			l.leases[c.Table] = max(l.leases[c.Table], c.Left)
 		}
@@ -121,19 +123,30 @@ func (l locks) Lease(s State) (lease Lease) {
 	return lease
 }
 
-// Endless reports whether a change is nothing but a lock, and shows no lease. stamped means that it has a
-// time, from which the service may count a lease.
-func (f *Filter) Endless(c contents.Change) (endless, stamped bool) {
-	if c.New == nil || c.Expires {
-		return false, false
-	}
+// Leftover says whether a change is a lock that was not released, and what ends it.
+type Leftover int
+
+// Kinds of leftovers.
+const (
+	NoLock  Leftover = iota
+	Endless          // nothing ends it
+	Stamped          // it has a time, from which the service may count a lease
+	Leased
+)
+
+// Leftover returns what a change is after all requests have ended. A row that has data too is NoLock.
+func (f *Filter) Leftover(c contents.Change) Leftover {
+	isLock, end := f.removed[kindOf(c)], Endless
 	for name, value := range valuesOf(flatten(Changes{c})[0]) {
-		_, isTime := timeOf(value)
-		if f.deadlines[columnOf(c, name)] {
-			return false, false
+		if _, isTime := timeOf(value); c.Expires || f.deadlines[columnOf(c, name)] {
+			end = Leased
+		} else if isTime {
+			end = max(end, Stamped)
 		}
-		endless, stamped = endless || f.tables[kindOf(c)] || f.columns[columnOf(c, name)], stamped || isTime
+		isLock = isLock || f.columns[columnOf(c, name)]
 	}
-	endless = endless && len(f.Rows(Changes{c})) == 0
-	return endless, endless && stamped
+	if !isLock || c.New == nil || len(f.Rows(Changes{c})) > 0 {
+		return NoLock
+	}
+	return end
 }

@@ -167,7 +167,9 @@ func (f *Filter) row(c contents.Change, others Changes) (r servicelog.Row, count
 }
 
 func isCounterColumn(c contents.Change, name string) bool {
-	return !isKey(c, name) && (counterName.MatchString(name) || name == contents.ValueColumn && counterName.MatchString(c.Table))
+	old, _ := strconv.Atoi(c.Old[name]) // anything else counts as 0
+	now, _ := strconv.Atoi(c.New[name])
+	return now >= old && !isKey(c, name) && (counterName.MatchString(name) || name == contents.ValueColumn && counterName.MatchString(c.Table))
 }
 
 var secretName = regexp.MustCompile(`(?i)passw|passphrase|pwd|secret|credential|(api|access|private)_?key|cookie|authorization|(token|session|salt|hash)(_?id)?$`)

@@ -97,8 +97,10 @@ func (t *story) end() {
 	}
 	if t.stuck != "" { // the next story needs copies without locks
 		t.fail(errors.Join(t.a.stop(), t.b.stop()))
+	} else if t.compile(changes, calls); !t.log.Explained() {
+		t.do(t.repeatSerially)
 	}
-	if t.compile(changes, calls); !t.failed() { // the later request may have shown further noise
+	if t.compile(changes, calls); !t.failed() { // the later requests may have shown further noise
 		if t.log.Recovery = (&worklog.Check{Failure: t.hide(t.stuck)}); finished {
 			t.log.Read = &worklog.Check{}
 		}
@@ -111,6 +113,19 @@ func (t *story) end() {
 	}
 	record.Note(t.stage.Events, history.Event{F: record.TakesEvent, Value: record.Encode(t.takes().Takes())})
 	t.log.Record(t.stage.Events)
+}
+
+// repeatSerially makes the serial runs of the story's requests again before the story counts as a failure.
+// Some noise shows only with time, such as a date.
+func (t *story) repeatSerially() {
+	order := sample{flights: t.flights}.order()
+	for range 2 {
+		t.restore(everything)
+		for _, x := range t.inTurn(t.b, order...) {
+			t.confirm(x)
+		}
+		slices.Reverse(order)
+	}
 }
 
 func (t *story) takes() reports.Gravity {
@@ -156,8 +171,8 @@ func covers(calls, alone servicelog.Calls) bool {
 	return len(missing) == 0
 }
 
-// tryLater restores the data, but not the locks that never end. Then a request must do on each copy
-// what it does alone. That also shows that the serial runs are still a model.
+// tryLater restores the data, but leaves the locks. After a fault, it ends those with a lease. Then a request
+// must do on each copy what it does alone. That also shows that the serial runs are still a model.
 func (t *story) tryLater() {
 	faulted := t.log.Fault() != ""
 	if x := t.a.process.Load(); x != nil && faulted && (!t.a.runs() || t.log.Fault() == Terminate) {
@@ -178,7 +193,7 @@ func (t *story) tryLater() {
 		case locked || f.Outcome == servicelog.Unknown:
 			t.stuck = "with the data as at the start, a later request does not do its work, and gets " + t.describe(f)
 		default:
-			t.disagree(fmt.Sprintf("%s succeeded at first, and after the data was restored it gets %s", t.Requests[f.Index].Title, t.describe(f)))
+			t.failsAfterRestore(f.Index, f)
 		}
 	}
 }
@@ -191,9 +206,10 @@ func (t *story) later(to *replica) (f *flight, locked bool) {
 	for try := 1; ; try++ {
 		left, unknownLease := false, t.unreadable && t.interrupted
 		t.restore(func(c contents.Change) bool {
-			endless, stamped := t.filter.Endless(c)
-			left, unknownLease = left || endless, unknownLease || stamped
-			return !endless
+			lock := t.filter.Leftover(c)
+			stays := lock != outcome.NoLock && (lock != outcome.Leased || t.log.Fault() == "")
+			left, unknownLease = left || stays, unknownLease || lock == outcome.Stamped && t.interrupted
+			return !stays
 		})
 		f = t.send(t.requests[i], to, t.bound())
 		f.Index = i

@@ -8,11 +8,10 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/judge/cause/effect"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
+	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -91,6 +90,7 @@ func (s *session) learnBackground() {
 			break
 		}
 	}
+	s.polls = s.traffic.Calls()
 	s.traffic.MarkBackground()
 	s.filter.SkipBackground(s.changes())
 	s.lookForBypass(s.a)
@@ -105,7 +105,8 @@ func (s *session) tryAlone() {
 		if s.lookForBypass(s.a); f.Outcome != servicelog.Done {
 			s.fail(fmt.Errorf("the request %s fails alone: %s. Correct it, or create what it needs with --setup or --prepare", title, s.describe(f)))
 		}
-		s.settle(second)
+		s.quiet = max(s.quiet, s.pollInterval()*5/4)
+		s.settle(max(second, s.quiet))
 		last := f.Answered
 		for _, c := range s.traffic.Calls() {
 			if c.Sent > last {
@@ -124,6 +125,19 @@ func (s *session) tryAlone() {
 	}
 }
 
+// pollInterval returns how often an idle copy looks at a table that the last request has written, as
+// the sender of an outbox does, or 0.
+func (s *session) pollInterval() (longest time.Duration) {
+	written := s.traffic.Calls().With(servicelog.Writes).Where(func(c *servicelog.Call) bool { return c.Objects != nil })
+	for _, poll := range s.polls {
+		next := s.polls.After(poll).Of(poll.Copy).Where(func(c *servicelog.Call) bool { return c.Text == poll.Text }).First()
+		if next != nil && slices.ContainsFunc(written, poll.Shares) {
+			longest = max(longest, time.Duration(next.Sent-poll.Sent))
+		}
+	}
+	return longest
+}
+
 // warm sends each request to a new copy, which fills its pools and loads its scripts.
 func (s *session) warm(to *replica) {
 	for _, r := range s.requests {
@@ -132,102 +146,11 @@ func (s *session) warm(to *replica) {
 	}
 }
 
-// trace stops a request at each of its calls, and reads the stores there. That shows its locks and leases.
-func (s *session) trace(i int) {
-	s.restore(everything)
-	s.traffic.Hold(First, func(c *traffic.Call, reply bool) bool { return !reply && !c.Background })
-	f, states := s.launch(s.requests[i], s.a), map[scenarios.Message]outcome.State{}
-	defer f.abandon()
-	holds := func() bool { return len(s.traffic.Held(First)) > 0 }
-	for began := time.Now(); time.Since(began) < s.config.Timeout && !s.failed(); {
-		if s.await(s.config.Timeout, func() bool { return holds() || f.landed() }); !s.await(s.quiet, holds) {
-			break
-		}
-		s.settle(tick)
-		c := s.traffic.Held(First)[0]
-		states[PlaceOf(&c.Call)], s.lingers = s.state(), s.lingers || f.landed()
-		if c.Number == 1 {
-			s.lookForBypass(s.a)
-		}
-		s.traffic.Pass(c)
-	}
-	s.traffic.Release(First)
-	s.settle(s.quiet)
-	if f.abandon(); f.Outcome != servicelog.Done {
-		s.disagree(fmt.Sprintf("%s succeeded at first, and after the data was restored it gets %s", s.Requests[i].Title, s.describe(f)))
-	}
-	end := s.changes()
-	s.traces = append(s.traces, trace{states, end})
-	s.learnRoles(states, end)
-}
-
-// trace has the states of the stores before each call of a request, and the changes at its end.
-type trace struct {
-	states map[scenarios.Message]outcome.State
-	end    outcome.Changes
-}
-
-// PlaceOf returns the place of a call among those of its copy.
-func PlaceOf(c *servicelog.Call) scenarios.Message {
-	return scenarios.Message{To: c.Server, Command: c.Command, Number: c.Number}
-}
-
-// learnRoles finds the calls after which a lock or a change appears in the stores, or a lock is gone.
-func (s *session) learnRoles(states map[scenarios.Message]outcome.State, end outcome.Changes) {
-	calls := s.traffic.Calls().Of(First).Where(func(c *servicelog.Call) bool { return c.HeldUntil != 0 }).ByEffect()
-	var around []outcome.State // before each call, and at the end
-	var locks []int
-	for _, c := range calls {
-		around, locks = append(around, states[PlaceOf(c)]), append(locks, s.filter.LearnLocks(states[PlaceOf(c)], end))
-	}
-	around, locks = append(around, outcome.State{Changes: end}), append(locks, 0)
-	onLocks := func(c *servicelog.Call) bool { return slices.ContainsFunc(c.Objects, s.filter.IsLockTable) }
-	for i, c := range calls {
-		if c.Role == servicelog.Commits {
-			writes := calls[:i].Beside(c).With(servicelog.Writes)
-			c = cmp.Or(writes.Where(onLocks).Last(), writes.Last(), c)
-		}
-		lease := s.filter.Lease(around[i])
-		expired := lease.Left > 0 && !lease.InRow && lease.Left < cmp.Or(around[i+1].Time, time.Now()).Sub(around[i].Time)
-		writes := len(s.filter.Rows(around[i+1].Changes)) > len(s.filter.Rows(around[i].Changes))
-		switch {
-		case locks[i+1] > locks[i]:
-			asked := effect.Of(c.Protocol, c.Text, "").Lease
-			s.traffic.Learn(c, servicelog.Locks, cmp.Or(asked, s.filter.Lease(around[i+1]).Left))
-		case writes && c.Role != servicelog.Commits && c.Role != servicelog.Locks && !onLocks(c):
-			s.traffic.Learn(c, servicelog.Writes, 0)
-		case locks[i+1] < locks[i] && !expired:
-			s.traffic.Learn(c, servicelog.Unlocks, 0)
-		case c.Role != servicelog.Locks && onLocks(c) && len(c.Objects) == 1 && !writes:
-			s.traffic.Learn(c, "", 0)
-		}
-	}
-}
-
-// profile completes the profile of a request that has just run alone on the first copy.
-func (s *session) profile(i int, f *flight) {
-	p, last := &s.Requests[i], f.Sent
-	p.Steps, p.pause = nil, 0
-	for _, c := range s.traffic.Calls().Of(First) {
-		p.pause, last = max(p.pause, time.Duration(c.Sent-last)), c.At()
-		if state, traced := s.traces[i].states[PlaceOf(c)]; traced && c.Role != servicelog.Waits {
-			c.Name = s.hide(c.Name)
-			p.Steps = append(p.Steps, Step{c, s.filter.Lease(state)})
-		}
-	}
-	p.pause, p.took = max(p.pause, time.Duration(f.Answered-last)), time.Duration(max(last, f.Answered)-f.Sent)
-	if p.Lease() == 0 && s.config.TTL > 0 { // the stores do not show it
-		for n := 1; n < len(p.Steps); n++ {
-			p.Steps[n].Holds = outcome.Lease{Left: s.config.TTL, InRow: true}
-		}
-	}
-}
-
 // checkServers ends the test if the copies have reached a server around the proxies, and notes the
 // servers that the stories cannot judge.
 func (s *session) checkServers() {
-	lock, data := s.stage.Split(s.stage.Endpoints())
-	for _, servers := range [][]backends.Endpoint{lock, data} {
+	for _, ofData := range []bool{false, true} {
+		servers := slices.DeleteFunc(slices.Clone(s.stage.Endpoints()), func(e backends.Endpoint) bool { return (e.Name == stage.DataServer) != ofData })
 		isOne := func(name string) bool {
 			return slices.ContainsFunc(servers, func(e backends.Endpoint) bool { return e.Name == name })
 		}
@@ -246,7 +169,7 @@ func (s *session) checkServers() {
 			s.doubt("the requests go around the proxies: they change data in %s, but no copy sends anything to it. Give the program only the addresses in the placeholders", servers[0].Software)
 		case !used:
 			s.notes = append(s.notes, fmt.Sprintf("the requests send nothing to %s", servers[0].Software))
-		case !contents.Readable(servers[0]) && servers[0].Software != "pgbouncer" && servers[0].Software != "redis-sentinel":
+		case !slices.ContainsFunc(servers, contents.Readable):
 			if s.unreadable = true; s.config.Invariant == "" {
 				s.Untested = append(s.Untested, fmt.Sprintf("the data in %s, which lockcheck cannot read: check it with --invariant", servers[0].Name))
 			}

@@ -41,7 +41,8 @@ type flight struct {
 	cancel  context.CancelFunc
 	done    chan struct{}
 
-	code    int // of HTTP, or 0
+	hung    bool // it was abandoned at its time limit
+	code    int  // of HTTP, or 0
 	body    string
 	said    string // explains a failure better than the body, or is ""
 	cookies []*http.Cookie
@@ -204,7 +205,7 @@ func (s *session) send(r request.Request, to *replica, limit time.Duration) *fli
 	f := s.launch(r, to)
 	if !s.await(limit, f.landed) {
 		f.abandon()
-		f.said = fmt.Sprintf("it still waited after %v", limit.Round(time.Second))
+		f.hung, f.said = true, fmt.Sprintf("it still waited after %v", limit.Round(time.Second))
 	}
 	s.settle(s.quiet)
 	return f

@@ -24,11 +24,12 @@ type model struct {
 	firsts []outcome.Changes // of each request's first try
 	traces []trace           // by request
 
-	reset       string        // the shell command that restores other stores, or ""
-	lingers     bool          // a copy goes on working after its answer
-	quiet       time.Duration // silence after which it has finished
-	processLock bool          // see servicelog.Model
-	unreadable  bool          // the requests use a server whose locks cannot be read
+	polls       servicelog.Calls // of the idle copies
+	reset       string           // the shell command that restores other stores, or ""
+	lingers     bool             // a copy goes on working after its answer
+	quiet       time.Duration    // silence after which it has finished
+	processLock bool             // see servicelog.Model
+	unreadable  bool             // the requests use a server whose locks cannot be read
 }
 
 // sample is a serial run as it happened.
@@ -52,7 +53,7 @@ func (s *session) inTurn(first *replica, order ...int) (all []sample) {
 	for _, i := range order {
 		s.endLeases() // a lock that was not released must not make a refusal the specification
 		f := s.send(s.requests[i], first, s.config.Timeout)
-		if f.Index = i; f.Status == noAnswer {
+		if f.Index = i; f.hung || !first.runs() {
 			s.fail(fmt.Errorf("the request %s fails without any overlap, as number %d of one request after another: %s", s.Requests[i].Title, len(flights)+1, s.describe(f)))
 		}
 		flights, first = append(flights, f), s.other(first)
@@ -61,8 +62,9 @@ func (s *session) inTurn(first *replica, order ...int) (all []sample) {
 	return all
 }
 
+// other returns the other copy, or the second one if a fault has ended the first.
 func (s *session) other(r *replica) *replica {
-	if r == s.a {
+	if r == s.a || !s.a.runs() {
 		return s.b
 	}
 	return s.a
@@ -149,6 +151,10 @@ func (s *session) difference(first, second sample) string {
 func (s *session) disagree(difference string) {
 	s.doubt("serial runs disagree: %s. A cache or a rate limit in the copies may survive the restore of the data: turn it off, or clear it with --reset. "+
 		"If the service decides at random, name that data with --ignore", difference)
+}
+
+func (s *session) failsAfterRestore(i int, f *flight) {
+	s.disagree(fmt.Sprintf("%s succeeded at first, and after the data was restored it gets %s", s.Requests[i].Title, s.describe(f)))
 }
 
 func (s *session) answerOf(f *flight) servicelog.Answer {

@@ -1,21 +1,16 @@
 package replicas
 
 import (
-	"cmp"
-	"context"
 	"fmt"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
-	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/stage"
-	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -23,7 +18,7 @@ import (
 const (
 	Request = "request" // sends it, and waits until it is answered, held back at its message, or blocked
 	Gather  = "gather"  // sends it so that it begins at the same moment as the others
-	Retry   = "retry"   // sends the last request again if it has failed
+	Retry   = "retry"   // sends the last request again if it has failed, unless the story has different ones
 	Resume  = "resume"  // lets the copy go on, and waits until its request is answered or blocked
 	Finish  = "finish"  // waits for all answers
 	Delay   = "delay"   // waits until the last request gives up its wait for the lock
@@ -73,12 +68,14 @@ func (t *story) make(m scenarios.Move) {
 	switch sends := name == Request || name == Gather; {
 	case sends && (i < 1 || i > len(t.requests)), !sends && len(t.flights) == 0:
 		t.fail(fmt.Errorf("the move %s has no request: a story begins with a move such as %s-1", m.Name, Request))
+	case sends && !t.hasModel(i-1):
+		t.fail(fmt.Errorf("the move %s is one too many: a story has two different requests, or up to %d equal ones", m.Name, Burst))
 	case name == Request:
 		t.request(i-1, on, m.At.Message())
 	case name == Gather:
 		t.gather(i-1, on)
 	case name == Retry:
-		if last := t.last(); last.landed() && last.Outcome != servicelog.Done {
+		if last := t.last(); last.landed() && last.Outcome != servicelog.Done && t.hasModel(last.Index) {
 			t.request(last.Index, on, scenarios.Message{})
 		}
 	case name == Resume:
@@ -97,6 +94,11 @@ func (t *story) make(m scenarios.Move) {
 	default:
 		t.fail(fmt.Errorf("a service has no move %q", m.Name))
 	}
+}
+
+// hasModel reports whether the serial runs cover the story with a further request.
+func (t *story) hasModel(i int) bool {
+	return t.sampleOf(append(sample{flights: t.flights}.order(), i)...).flights != nil
 }
 
 func (t *story) last() *flight { return t.flights[len(t.flights)-1] }
@@ -151,106 +153,4 @@ func (t *story) gather(i int, to *replica) {
 	}
 	t.traffic.Hold(to.name, everyCall)
 	t.add(i, to)
-}
-
-// longestDelay is longer than the time after which most services give up their wait for a lock.
-const longestDelay = 5500 * time.Millisecond
-
-func (t *story) delay() {
-	limit := longestDelay
-	if lease := t.Requests[t.flights[0].Index].Lease(); lease > 0 {
-		limit = min(limit, cmp.Or(t.filter.Lease(t.state()).Left, lease)/2)
-	}
-	t.note(servicelog.Delay)
-	t.interrupted = true // its own calls may time out
-	t.await(limit, t.last().landed)
-}
-
-// outlast keeps the first copy from the servers until its leases have ended.
-func (t *story) outlast(how string) {
-	t.traffic.Hold(First, everyCall)
-	if t.note(how); how == Freeze {
-		t.frozen = t.inject(worklog.Freeze)
-	}
-	t.settle(0)
-	lease := t.filter.Lease(t.state())
-	if lease.Left == 0 && t.config.TTL > 0 {
-		lease = outcome.Lease{Left: t.config.TTL*5/4 + second/2, InRow: true} // servers look for expired sessions only now and then
-	}
-	switch {
-	case t.hurry && !lease.InRow:
-		t.endLeases()
-		t.note(servicelog.LeaseEndedEarly)
-	case lease.Left > t.longestLease():
-		t.doubt("only a real wait can show what happens after the lease of %v: allow that with --timeout %v", lease.Left.Round(time.Second), lease.Left.Round(time.Minute)+time.Minute)
-	default:
-		sleep.For(t.ctx, lease.Left)
-		t.await(2*second, func() bool { return t.filter.Lease(t.state()).Left == 0 })
-		t.note(servicelog.LeaseEnded)
-	}
-}
-
-func (t *story) inject(kind string) *stage.Fault {
-	f, err := t.stage.Inject(t.ctx, kind, nil, []string{First})
-	t.fail(err)
-	return f
-}
-
-func (t *story) heal(f *stage.Fault) {
-	if f != nil {
-		t.fail(t.stage.Heal(context.WithoutCancel(t.ctx), f))
-	}
-}
-
-// endConnection ends the connection of a message. If the first copy connects again, it waits until it is resumed.
-func (t *story) endConnection(place scenarios.Message) {
-	sent, kind := t.traffic.Sent(First, at(place)), worklog.Reset
-	if len(sent) == 0 {
-		t.doubt("%s: %s did not send %s", Missed, First, place.Command)
-		return
-	}
-	if place.From != "" {
-		kind = servicelog.LostAnswer
-	} else {
-		t.traffic.Hold(First, everyCall)
-	}
-	t.note(kind)
-	t.interrupted = true
-	t.fail(t.traffic.Reset(sent[0]))
-	t.awaitIdle(t.a, second) // the server needs a moment too, to free the session's locks
-}
-
-func (t *story) signal(kind string) {
-	t.note(kind)
-	t.interrupted = true
-	t.heal(t.inject(kind))
-	t.awaitIdle(t.a, second)
-	if t.dropIfEnded() {
-		t.flights[0].abandon()
-		t.endLeases()
-	}
-}
-
-// dropIfEnded reports whether the first copy has ended. What it had not sent yet is then lost.
-func (t *story) dropIfEnded() bool {
-	if pids, _ := t.a.PIDs(); len(pids) > 0 { // an error means that there are none
-		return false
-	}
-	for _, c := range t.traffic.Held(First) {
-		t.fail(t.traffic.Reset(c))
-	}
-	return true
-}
-
-// resume lets the first copy go on.
-func (t *story) resume() {
-	if t.frozen != nil {
-		t.note(servicelog.Resumed)
-		t.heal(t.frozen)
-		t.frozen = nil
-	}
-	if t.interrupted {
-		t.dropIfEnded()
-	}
-	t.traffic.Release(First)
 }

@@ -17,6 +17,8 @@ var (
 	sqlWrite = regexp.MustCompile(`(?i)(?:^|[(;)] ?)(?:INSERT|UPDATE|DELETE|REPLACE|MERGE|TRUNCATE|CALL|COPY|EXECUTE) |^(?:DO |(?:prepared )?statement)`)
 	waiting  = regexp.MustCompile(`^(?:B[LRZ](?:M?POP|MOVE)|XREAD|Watch/)`)
 	reading  = regexp.MustCompile(`^(?:GET |HEAD |KV/Range)|/kv/range$`)
+	// cutToken matches most of a token in a long key. A secret that has lost its end would not be masked.
+	cutToken = regexp.MustCompile(`([^\s:/]{6})[^\s:/]{10,}…`)
 	cutOff   = regexp.MustCompile(`[^:/]*…$`) // the end of a long key
 	idle     = regexp.MustCompile(`^[PS]?(?:UN)?SUBSCRIBE|^Lease/|/lease/`)
 )
@@ -35,6 +37,7 @@ func describe(c *servicelog.Call) {
 	case "RESP":
 		c.Role, verb = redisRole(e), strings.TrimSuffix(verb, "SHA")
 		describeKeys(c, e)
+		c.Name, c.Text = cutToken.ReplaceAllString(c.Name, "$1…"), cutToken.ReplaceAllString(c.Text, "$1…")
 	case "":
 		c.Role, verb = servicelog.Writes, "message"
 	default:

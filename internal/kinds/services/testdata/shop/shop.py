@@ -95,6 +95,15 @@ def no_expiry():
     return status
 
 
+def early_return():
+    if not kv.set("lock", 1, nx=True, ex=60):
+        return 409
+    if sell() != 201:
+        return 410
+    kv.delete("lock")
+    return 201
+
+
 def never_released():
     return sell() if kv.set("lock", 1, nx=True, ex=3) else 409
 
@@ -114,12 +123,27 @@ def second_connection():
         return sell()
 
 
-def shared_connection():
-    if not sql("SELECT pg_try_advisory_lock(1)", db=shared):
+def pooled_lock():
+    """Its connection, which has the lock, is back in the pool while it asks for a rate."""
+    if not sql("SELECT pg_try_advisory_lock(1)"):
         return 409
-    status = sell()
-    sql("SELECT pg_advisory_unlock(1)", db=shared)
-    return status
+    sold = sql("SELECT count(*) FROM orders")
+    idle.append(local.db)
+    urllib.request.urlopen(os.environ["API_URL"] + "/rates").close()
+    local.db = idle.pop()
+    if not sold:
+        sql("INSERT INTO orders (item) VALUES (1)")
+    sql("SELECT pg_advisory_unlock(1)")
+    return 410 if sold else 201
+
+
+def outbox():
+    """The poller sends its mail. Only a refusal writes a time."""
+    if not sql("UPDATE items SET stock = 0 WHERE stock = 1"):
+        sql("INSERT INTO audit_log VALUES (%s)", time.ctime())
+        return 410
+    kv.rpush("outbox", "receipt")
+    return 201
 
 
 def one_statement():
@@ -193,7 +217,9 @@ def direct():
 def poll():
     while True:
         kv.set("heartbeat", time.time())
-        time.sleep(0.2)
+        if kv.lpop("outbox"):
+            urllib.request.urlopen(os.environ["API_URL"] + "/mails", b"receipt").close()
+        time.sleep(0.1)
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -211,7 +237,6 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.end_headers()
 
 
-shared = connect()
 if os.environ.get("POLL"):
     threading.Thread(target=poll, daemon=True).start()
 http.server.ThreadingHTTPServer(("127.0.0.1", int(os.environ["PORT"])), Handler).serve_forever()

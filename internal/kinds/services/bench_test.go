@@ -1,0 +1,90 @@
+package services
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/config/program"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
+	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/internal/sys/guard"
+	"github.com/lockcheck/lockcheck/internal/sys/sleep"
+	"github.com/lockcheck/lockcheck/reports"
+)
+
+// correctWallet has a lease of 30 s, and some rows beside those of its request.
+func correctWallet(t testing.TB, otherRows int) run.Spec {
+	return specOf(t, "wallet", func(c *program.Config) {
+		c.Env = append(c.Env, "VARIANT=conditional", "LEASE=30", fmt.Sprint("OTHER_ROWS=", otherRows))
+	})
+}
+
+// resident returns the resident memory of this process and its descendants, in MB. Shared pages count each time.
+func resident() (mb float64) {
+	pids, _ := guard.Tree(os.Getpid())
+	for _, pid := range pids {
+		var size, pages float64
+		text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/statm", pid))
+		_, _ = fmt.Sscan(string(text), &size, &pages)
+		mb += pages * float64(os.Getpagesize()) / (1 << 20)
+	}
+	return mb
+}
+
+// BenchmarkVerdict measures the whole test, with the start of the servers.
+func BenchmarkVerdict(bench *testing.B) {
+	ctx, stop := context.WithCancel(bench.Context())
+	peak := make(chan float64, 1)
+	go func() {
+		most := 0.0
+		for sleep.For(ctx, 200*time.Millisecond) {
+			most = max(most, resident())
+		}
+		peak <- most
+	}()
+	for bench.Loop() {
+		result, text := judge(bench, correctWallet(bench, 0))
+		if result.Status() != reports.Pass {
+			bench.Fatal(text)
+		}
+		bench.ReportMetric(float64(result.Totals[0].Stories), "stories")
+	}
+	stop()
+	bench.ReportMetric(<-peak, "MB")
+}
+
+// BenchmarkHolds plays the stories that hold a request at each message, in a small database and in a large one.
+func BenchmarkHolds(bench *testing.B) {
+	for bench.Loop() {
+		small, large := holdsPerSecond(bench, 0), holdsPerSecond(bench, 100_000)
+		bench.ReportMetric(small, "stories/s")
+		bench.ReportMetric(small/large, "times-as-long-with-100k-rows")
+	}
+}
+
+func holdsPerSecond(bench *testing.B, otherRows int) float64 {
+	s := &search{spec: correctWallet(bench, otherRows)}
+	s.player = &replicas.Player{Config: s.spec.Program, Hurry: true}
+	lane, err := run.OpenLane(bench.Context(), s.caseOf(control).Scenario, run.Options{Spec: s.spec, Player: s.player})
+	if err != nil {
+		bench.Fatal(err)
+	}
+	defer lane.Close(nil)
+	defer s.player.Close()
+	play := func(x story) {
+		if played, err := lane.Play(s.caseOf(x).Scenario, ""); err != nil || played.Status != reports.Pass {
+			bench.Fatal(x.summary, err)
+		}
+	}
+	play(control)
+	holds := slices.DeleteFunc(plan{s.player.Knowledge, s.spec.Program}.stories(), func(x story) bool { return x.theme != overtake && x.theme != replicas.Cut })
+	holds, began := slices.Repeat(holds, 10), time.Now()
+	for _, x := range holds {
+		play(x)
+	}
+	return float64(len(holds)) / time.Since(began).Seconds()
+}
