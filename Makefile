@@ -59,7 +59,7 @@ TESTFLAGS := -ldflags='-s -w' -vet=off -p 4 -timeout 30m
 # Compilers, linkers and clients end soon, so they need not collect much garbage.
 test quick modules compat: export GOGC := 400
 # The slowest packages start first, so that none of them runs alone at the end.
-SLOWEST := ./cmd/lockcheck ./internal/run ./backends/conformance ./lab/... ./clients ./locktest/... ./internal/servers/... ./nemesis/...
+SLOWEST := ./cmd/lockcheck ./internal/run ./internal/kinds/services ./backends/conformance ./lab/... ./clients ./locktest/... ./internal/servers/... ./nemesis/...
 test: ## run the tests of the main module; first installs missing servers, if this user may
 	@scripts/install-servers tests
 	@echo "compiling and running the tests: the first results come after some minutes"
@@ -105,10 +105,10 @@ lint: vuln ## vet, staticcheck, govulncheck and gofmt
 	$(GO) run $(STATICCHECK) -tags compat,gate ./...
 	@test -z "$$(gofmt -l .)" || { gofmt -l . ; echo "these files are not formatted: run make fmt"; exit 1; }
 
-lint-clients: clients/node/node_modules ## lint and type-check Python, JavaScript, shell and the nested Go modules
+lint-clients: clients/node/node_modules examples/services/payments/node_modules ## lint and type-check Python, JavaScript, shell and the nested Go modules
 	scripts/lint $(STATICCHECK)
 
-clients/node/node_modules examples/programs/node_modules: %/node_modules: %/package-lock.json
+clients/node/node_modules examples/programs/node_modules examples/services/payments/node_modules: %/node_modules: %/package-lock.json
 	cd $* && npm ci --no-audit --no-fund
 
 cross: ## check that the code compiles for all platforms, without building it

@@ -1,4 +1,4 @@
-# Run npm install first. LIBRARY is powertools, powertools-in-lambda or node-idempotency.
+# Run npm ci first. LIBRARY is powertools, powertools-in-lambda or node-idempotency.
 backend: redis
 data: postgres
 program: [node, payments.mjs]

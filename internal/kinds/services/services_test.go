@@ -3,6 +3,7 @@ package services
 import (
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -112,6 +113,18 @@ func TestWallets(t *testing.T) {
 		{"release-before-commit", "", reports.Violation, twice + `Takes no fault.*Release before commit.*only after the write is committed`},
 		{"wrong-key", "", reports.Violation, twice + `Takes no fault.*Different keys.*Build the key`},
 		{"snapshot", "", reports.Violation, twice + `Takes no fault.*Snapshot older than the lock.*READ COMMITTED`},
+	})
+}
+
+func TestIdempotencyLibraries(t *testing.T) {
+	const folder = "../../../../examples/services/payments"
+	if _, err := os.Stat(filepath.Join("testdata", folder, "node_modules")); err != nil {
+		t.Skip("needs make examples/services/payments/node_modules")
+	}
+	judgeAll(t, folder, func(c *program.Config, name string) { c.Env = append(c.Env, "LIBRARY="+name) }, []subject{
+		{"powertools", "", reports.Violation, `POST /charges was called 2 times.*Takes no fault.*Refusal ignored`},
+		{"powertools-in-lambda", "cut,kill", reports.Pass, `half-done work`},
+		{"node-idempotency", "cut,reset", reports.Pass, `half-done work`},
 	})
 }
 

@@ -95,11 +95,11 @@ func lockEndsAtOnce(e *evidence) *finding {
 }
 
 func processLock(e *evidence) *finding {
-	if !e.ProcessLock || len(e.other.calls) == 0 || len(e.own.calls) == 0 {
+	if !e.ProcessLock || len(e.Calls.With(servicelog.Locks)) > 0 {
 		return nil
 	}
 	return &finding{
-		"Lock in each process: requests exclude each other within one copy, but no server knows of that lock, so A and B both went ahead.",
+		"Lock in each process: one copy handles these requests one at a time, but no server knows of that, so A and B both went ahead.",
 		"Use a lock that all replicas share. " + lockInDatabase, calls{e.damaged(e.staleReads()).Last(), e.lateWrite()},
 	}
 }

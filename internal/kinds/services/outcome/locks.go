@@ -3,7 +3,7 @@ package outcome
 import (
 	"maps"
 	"regexp"
-	"slices"
+	"strings"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
@@ -54,16 +54,19 @@ type Lease struct {
 // LearnLocks compares a state in the middle of a request with the changes at its end. It returns the
 // number of locks in that state.
 func (l locks) LearnLocks(middle State, end Changes) (held int) {
-	end = flatten(end)
+	finals, lasting := map[string]contents.Change{}, map[kind]bool{}
+	for _, c := range flatten(end) {
+		finals[identity(c)], lasting[kindOf(c)] = c, true
+	}
 	for _, c := range flatten(middle.Changes) {
-		final := contents.Change{Old: c.Old, New: c.Old}
-		if i := slices.IndexFunc(end, func(other contents.Change) bool { return sameRow(c, other) }); i >= 0 {
-			final = end[i]
+		final, changed := finals[identity(c)]
+		if !changed {
+			final.New = c.Old
 		}
 		if c.New == nil || c.Server == servicelog.API || maps.Equal(c.New, final.New) {
 			continue
 		}
-		lasts := slices.ContainsFunc(end, func(other contents.Change) bool { return kindOf(other) == kindOf(c) })
+		lasts := lasting[kindOf(c)]
 		isLock := c.Old == nil && !lasts || lockTable.MatchString(c.Table)
 		l.tables[kindOf(c)] = l.tables[kindOf(c)] || isLock
 		l.removed[kindOf(c)] = l.removed[kindOf(c)] || isLock && !lasts
@@ -89,8 +92,13 @@ func (l locks) LearnLocks(middle State, end Changes) (held int) {
 	return held
 }
 
-func sameRow(a, b contents.Change) bool {
-	return a.Server == b.Server && a.Table == b.Table && !slices.ContainsFunc(a.Key, func(name string) bool { return valuesOf(a)[name] != valuesOf(b)[name] })
+// identity is the same for all changes of one row.
+func identity(c contents.Change) string {
+	parts, values := []string{c.Server, c.Table}, valuesOf(c)
+	for _, name := range c.Key {
+		parts = append(parts, values[name])
+	}
+	return strings.Join(parts, "\x00")
 }
 
 // LearnLease takes a key that is never released for a lock.

@@ -38,27 +38,28 @@ var harmlessNumber = regexp.MustCompile(`(?i)(id|port|ms|seq|sequence|rev|time|_
 func (f *Filter) Learn(first, second Changes) (learnt bool, suspect string) {
 	first, second = flatten(first), flatten(second)
 	was, now := columnsOf(first), columnsOf(second)
-	varies := func(at noisy) bool {
-		return len(was[at]) > 0 && len(now[at]) > 0 && !slices.Equal(slices.Compact(slices.Clone(was[at])), slices.Compact(slices.Clone(now[at])))
+	varying := map[noisy]bool{}
+	for at, values := range now {
+		varying[at] = was[at] != nil && !slices.Equal(was[at], values)
 	}
 	for _, c := range second {
 		for name, value := range valuesOf(c) {
 			at := noisyOf(c, name)
-			if !varies(at) || slices.Contains(was[at], value) {
+			if _, seen := slices.BinarySearch(was[at], value); seen || !varying[at] {
 				continue
 			}
 			if f.noise[at] == nil {
-				f.noise[at], learnt = &noise{}, true
-				_, err := strconv.ParseFloat(value, 64)
-				_, isTime := timeOf(value)
-				if err == nil && !isTime && isUpdate(c) && !at.oldKey && !isCounterColumn(c, name) && !harmlessNumber.MatchString(name) && !f.skips(c, "") && !f.skips(c, name) {
+				if f.noise[at], learnt = (&noise{}), true; f.mayBeCached(c, name) {
 					suspect = fmt.Sprintf("%s is %s instead of %s", at, f.show(c, name, value), f.show(c, name, was[at][0]))
 				}
 			}
 			n := f.noise[at]
 			n.short = n.short || len(value) < longID
 			n.untimed = n.untimed || !slices.ContainsFunc(was[at], func(other string) bool { return closeTimes(value, other) })
-			if target := findTarget(c, name, value, second, varies); target == nil {
+			if n.loose {
+				continue
+			}
+			if target := findTarget(c, name, value, second, func(key noisy) bool { return varying[key] }); target == nil {
 				n.loose = true
 			} else if !slices.Contains(n.targets, target.Table) {
 				n.targets = append(n.targets, target.Table)
@@ -68,7 +69,15 @@ func (f *Filter) Learn(first, second Changes) (learnt bool, suspect string) {
 	return learnt, suspect
 }
 
-// columnsOf returns the sorted values of each column. It includes those that an update has left alone,
+// mayBeCached reports whether a column is an amount in an old row, which has no good reason to vary.
+func (f *Filter) mayBeCached(c contents.Change, name string) bool {
+	_, err := strconv.ParseFloat(c.New[name], 64)
+	_, isTime := timeOf(c.New[name])
+	isAmount := err == nil && !isTime && !isKey(c, name) && !isCounterColumn(c, name) && !harmlessNumber.MatchString(name)
+	return isAmount && isUpdate(c) && !f.skips(c, "") && !f.skips(c, name)
+}
+
+// columnsOf returns the sorted, distinct values of each column. It includes those that an update has left alone,
 // because a timestamp in seconds or the name of a copy may be the old one by chance.
 func columnsOf(changes Changes) map[noisy][]string {
 	all := map[noisy][]string{}
@@ -81,8 +90,9 @@ func columnsOf(changes Changes) map[noisy][]string {
 			all[noisyOf(c, name)] = append(all[noisyOf(c, name)], value)
 		}
 	}
-	for _, values := range all {
+	for at, values := range all {
 		slices.Sort(values)
+		all[at] = slices.Compact(values)
 	}
 	return all
 }

@@ -17,15 +17,22 @@ import (
 	"github.com/lockcheck/lockcheck/internal/sys/shell"
 )
 
-// environment returns the variables of a command, with the values of the preparation.
-func (s *session) environment(v program.Values) []string {
-	all := s.config.Environment(v)
-	for name, value := range s.prepared {
-		all = append(all, name+"="+value)
-	}
-	// A proxy for the internet cannot reach the copies or the outside API.
+// copyEnvironment returns the variables of a copy. They keep its calls away from any proxy for the internet.
+func (s *session) copyEnvironment(v program.Values) []string {
 	direct := strings.TrimPrefix(cmp.Or(os.Getenv("no_proxy"), os.Getenv("NO_PROXY"))+",127.0.0.1,localhost", ",")
-	return append(all, "no_proxy="+direct, "NO_PROXY="+direct)
+	return append(s.config.Environment(v), "no_proxy="+direct, "NO_PROXY="+direct)
+}
+
+// environment returns the variables of a command or a request, which also get the values of the preparation.
+func (s *session) environment(v program.Values) []string {
+	const longest = 32 << 10 // the kernel refuses to start a program with a much longer variable
+	all := s.copyEnvironment(v)
+	for name, value := range s.prepared {
+		if len(value) < longest {
+			all = append(all, name+"="+value)
+		}
+	}
+	return all
 }
 
 // variables returns the values for an HTTP request: those of the environment, and the placeholders.

@@ -93,7 +93,7 @@ func (t *story) signal(kind string) {
 
 // dropIfEnded reports whether the first copy has ended. What it had not sent yet is then lost.
 func (t *story) dropIfEnded() bool {
-	if pids, _ := t.a.PIDs(); len(pids) > 0 { // an error means that there are none
+	if t.a.listProcesses(); len(t.a.pids) > 0 {
 		return false
 	}
 	for _, c := range t.traffic.Held(First) {
@@ -109,7 +109,7 @@ func (t *story) resume() {
 		t.heal(t.frozen)
 		t.frozen = nil
 	}
-	if t.interrupted {
+	if !t.a.runs() {
 		t.dropIfEnded()
 	}
 	t.traffic.Release(First)

@@ -144,6 +144,7 @@ func (s *session) warm(to *replica) {
 		s.restore(everything)
 		s.sendWhenReady(r, to)
 	}
+	to.listProcesses()
 }
 
 // checkServers ends the test if the copies have reached a server around the proxies, and notes the
@@ -190,6 +191,7 @@ func (s *session) findProcessLock() {
 	t := &story{session: s}
 	s.restore(everything)
 	t.request(0, s.a, PlaceOf(write))
+	s.lookForBypass(s.a) // the lock may be in another server, on a connection that ends with the request
 	t.request(0, s.a, scenarios.Message{})
 	a := s.traffic.Activity(First, 0)
 	s.processLock = !a.Queued && a.Open == 0 && len(s.traffic.Calls().With(servicelog.Writes)) == 1

@@ -28,6 +28,7 @@ type replica struct {
 	direct  program.Values // with the servers themselves, for requests
 	address string         // at which it listens
 	process atomic.Pointer[process.Process]
+	pids    []int // as of listProcesses
 }
 
 func (s *session) newReplica(name string) *replica {
@@ -68,6 +69,11 @@ func (r *replica) MainPID() (int, error) {
 	return 0, errStopped
 }
 
+// listProcesses notes the copy's processes. That takes too long to be done at each message.
+func (r *replica) listProcesses() {
+	r.pids, _ = r.PIDs() // a copy that has ended has none
+}
+
 func (r *replica) runs() bool {
 	_, err := r.MainPID()
 	return err == nil
@@ -103,7 +109,7 @@ func (s *session) start(r *replica) {
 	}
 	began, log := time.Now(), s.logTo("copy-"+r.name)
 	x, err := process.Start(process.Command{
-		Args: r.values.ExpandAll(s.config.Command), Dir: s.config.Dir, Env: s.environment(r.values), Terminal: s.config.Ready != "",
+		Args: r.values.ExpandAll(s.config.Command), Dir: s.config.Dir, Env: s.copyEnvironment(r.values), Terminal: s.config.Ready != "",
 		Line: func(line string) string {
 			ready.Store(ready.Load() || isReady.MatchString(line))
 			return log(line)
@@ -147,8 +153,8 @@ var usualPorts = map[int]string{2379: "etcd", 3306: "MySQL", 5432: "PostgreSQL",
 func (s *session) lookForBypass(r *replica) {
 	direct := maps.Clone(usualPorts)
 	maps.Copy(direct, s.stage.Ports())
-	pids, _ := r.PIDs() // a copy that has ended has no connections
-	for _, port := range process.RemotePorts(pids) {
+	r.listProcesses()
+	for _, port := range process.RemotePorts(r.pids) {
 		if software := direct[port]; software != "" {
 			s.doubt("copy %s goes around the proxies: it is connected to %s on port %d. Give it only the addresses in the placeholders, such as {url} and {data.url}", r.name, software, port)
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -38,12 +39,10 @@ func (s *session) stepThrough(i int) (*flight, map[scenarios.Message]outcome.Sta
 		if s.await(s.config.Timeout, func() bool { return holds() || f.landed() }); !s.await(s.quiet, holds) {
 			break
 		}
-		s.settle(tick)
+		sleep.For(s.ctx, tick) // so a duration that the service stores differs from that of other runs
+		s.settle(0)
 		c := s.traffic.Held(First)[0]
 		states[PlaceOf(&c.Call)], s.lingers = s.state(), s.lingers || f.landed()
-		if len(states) == 2 { // a connection for this request alone is open by now
-			s.lookForBypass(s.a)
-		}
 		s.traffic.Pass(c)
 	}
 	s.traffic.Release(First)

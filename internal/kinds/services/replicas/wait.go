@@ -33,7 +33,6 @@ func (s *session) await(limit time.Duration, condition func() bool) bool {
 // does not make a copy look as if it waited for a lock.
 type idleness struct {
 	of     *replica
-	pids   []int
 	last   int64 // traffic.Activity.Last
 	looked time.Time
 	total  time.Duration
@@ -46,10 +45,7 @@ func (i *idleness) look(a traffic.Activity) time.Duration {
 		i.last, i.total = a.Last, 0
 		return 0
 	}
-	if i.pids == nil {
-		i.pids, _ = i.of.PIDs() // a copy that has ended is idle
-	}
-	if !process.Runnable(i.pids) {
+	if !process.Runnable(i.of.pids) {
 		i.total += passed
 	}
 	return i.total
@@ -57,6 +53,7 @@ func (i *idleness) look(a traffic.Activity) time.Duration {
 
 func (s *session) awaitIdle(r *replica, limit time.Duration) {
 	idle := idleness{of: r}
+	r.listProcesses()
 	s.await(limit, func() bool { return !r.runs() || idle.look(traffic.Activity{}) >= moment })
 }
 
