@@ -59,7 +59,7 @@ TESTFLAGS := -ldflags='-s -w' -vet=off -p 4 -timeout 30m
 # Compilers, linkers and clients end soon, so they need not collect much garbage.
 test quick modules compat: export GOGC := 400
 # The slowest packages start first, so that none of them runs alone at the end.
-SLOWEST := ./cmd/lockcheck ./internal/run ./internal/kinds/services ./backends/conformance ./lab/... ./clients ./locktest/... ./internal/servers/... ./nemesis/...
+SLOWEST := ./cmd/lockcheck ./internal/run ./backends/conformance ./lab/... ./clients ./locktest/... ./internal/kinds/services ./internal/servers/... ./nemesis/...
 test: ## run the tests of the main module; first installs missing servers, if this user may
 	@scripts/install-servers tests
 	@echo "compiling and running the tests: the first results come after some minutes"

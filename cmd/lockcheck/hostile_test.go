@@ -71,7 +71,7 @@ func hostile() {
 				}
 			case "logs":
 				fmt.Fprintln(os.Stderr, "first words")
-				for range 3 * logfile.Largest >> 20 {
+				for range 2 * logfile.Largest >> 20 {
 					_, _ = os.Stderr.WriteString(strings.Repeat("DEBUG retrying the connection...\n", 1<<15))
 				}
 				crash("cannot log in to redis://:sesame@127.0.0.1:1")

@@ -1,13 +1,12 @@
 package request
 
 import (
+	"crypto/rand"
 	"fmt"
 	"regexp"
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/google/uuid"
 )
 
 // variable matches {{name}}, ${name}, $name and {name}.
@@ -23,12 +22,20 @@ func Expand(text string, values map[string]string) string {
 			return value
 		case !strings.HasPrefix(match, "{{"):
 		case name == "$uuid" || name == "$guid" || name == "$random.uuid":
-			return uuid.NewString()
+			return newUUID()
 		case name == "$timestamp":
 			return strconv.FormatInt(time.Now().Unix(), 10)
 		}
 		return match
 	})
+}
+
+// newUUID returns a random UUID. A library for that would enter the go.mod of everyone who imports locktest.
+func newUUID() string {
+	b := make([]byte, 16)
+	rand.Read(b)
+	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80 // version and variant
+	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }
 
 // Unknown returns the first variable without a value in an HTTP request, or "". In a body or a query,

@@ -10,8 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"golang.org/x/sync/errgroup"
-
 	_ "github.com/lockcheck/lockcheck/backends/all"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/explore"
@@ -69,7 +67,7 @@ func judge(t testing.TB, spec run.Spec) (*explore.Result, string) {
 	return result, strings.Join(strings.Fields(report.String()), " ")
 }
 
-// judgeAll tests several subjects at a time, because each of them mostly waits.
+// judgeAll tests the subjects in a folder. choose selects one by its name.
 func judgeAll(t *testing.T, folder string, choose func(c *program.Config, name string), all []subject) {
 	if testing.Short() {
 		t.Skip("needs servers")
@@ -79,24 +77,19 @@ func judgeAll(t *testing.T, folder string, choose func(c *program.Config, name s
 	if exec.Command("/usr/bin/python3", "-c", "import redis, psycopg2").Run() != nil {
 		t.Skip("needs redis-py and psycopg2")
 	}
-	var running errgroup.Group
-	running.SetLimit(4)
 	for _, s := range all {
-		running.Go(func() error {
-			t.Run(s.name, func(t *testing.T) {
-				result, text := judge(t, specOf(t, folder, func(c *program.Config) {
-					if choose(c, s.name); s.faults != "" {
-						c.Faults = strings.Split(s.faults, ",")
-					}
-				}))
-				if result.Status() != s.status || !regexp.MustCompile(s.want).MatchString(text) {
-					t.Errorf("got %s, want %s with %q: %.600s", result.Status(), s.status, s.want, text)
+		t.Run(s.name, func(t *testing.T) {
+			t.Parallel()
+			result, text := judge(t, specOf(t, folder, func(c *program.Config) {
+				if choose(c, s.name); s.faults != "" {
+					c.Faults = strings.Split(s.faults, ",")
 				}
-			})
-			return nil
+			}))
+			if result.Status() != s.status || !regexp.MustCompile(s.want).MatchString(text) {
+				t.Errorf("got %s, want %s with %q: %.600s", result.Status(), s.status, s.want, text)
+			}
 		})
 	}
-	_ = running.Wait()
 }
 
 func TestWallets(t *testing.T) {
