@@ -65,7 +65,7 @@ func (s *Stage) Split(all []backends.Endpoint) (lock, data []backends.Endpoint) 
 	return lock, data
 }
 
-// Ports returns the software at each of the servers' own ports.
+// Ports maps the direct port of each server, which passes no proxy, to the name of its software.
 func (s *Stage) Ports() map[int]string {
 	servers := map[int]string{}
 	for _, e := range s.endpoints {

@@ -79,10 +79,10 @@ func (all Calls) Of(name string) Calls {
 	return all.Where(func(c *Call) bool { return c.Copy == name })
 }
 
-// After returns the calls that were sent after one of them.
+// After returns the calls that follow c in the list.
 func (all Calls) After(c *Call) Calls { return all[slices.Index(all, c)+1:] }
 
-// Before returns the calls that were sent before one of them.
+// Before returns the calls that precede c in the list.
 func (all Calls) Before(c *Call) Calls { return all[:max(0, slices.Index(all, c))] }
 
 // Beside returns the calls on the connection of c.
@@ -129,7 +129,7 @@ type Hold struct {
 	From, To int64
 }
 
-// Holds returns the holds of the story. One without a release ends with the copy's last call.
+// Holds returns a Hold for each granted lock. If the lock was not released, the hold ends at the copy's last call.
 func (all Calls) Holds() (holds []Hold) {
 	for _, c := range all.With(Locks) {
 		if end := cmp.Or(all.Release(c), all.Of(c.Copy).Last()); c.Answered != 0 {

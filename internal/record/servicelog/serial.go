@@ -9,7 +9,7 @@ import (
 	"github.com/lockcheck/lockcheck/history"
 )
 
-// fits reports whether a request with this answer may stand where a serial run had another one.
+// fits reports whether an answer matches that of a serial run. An unknown outcome matches any answer.
 func (a Answer) fits(serial Answer) bool {
 	return a.Outcome == Unknown || a.Outcome == serial.Outcome && a.Body == serial.Body
 }

@@ -134,7 +134,7 @@ func (r *redisStore) mark(ctx context.Context) error {
 	values, err := r.read(ctx)
 	maps.Copy(r.marked, values)
 	clear(r.touched)
-	return errors.Join(err, r.notify(ctx)) // a copy may have changed the setting when it started
+	return errors.Join(err, r.notify(ctx)) // a copy may have turned off keyspace notifications when it started
 }
 
 const memberColumn = "member"

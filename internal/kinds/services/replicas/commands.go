@@ -96,7 +96,7 @@ func (s *session) mustRun(name, script string) {
 // assignment matches a line with which the preparation hands over a value.
 var assignment = regexp.MustCompile(`(?m)^(?:export )?([A-Za-z_]\w*)=(.*)$`)
 
-// prepare runs the preparation against the first copy, and checks that the requests have their values.
+// prepare runs --prepare against the first copy, and checks that each variable in the requests has a value.
 func (s *session) prepare() {
 	s.prepared = map[string]string{}
 	var all []request.Request

@@ -28,7 +28,7 @@ func (s *session) trace(i int) {
 	s.learnRoles(states, end)
 }
 
-// stepThrough stops a request at each of its calls, and reads the stores there.
+// stepThrough sends request i, and returns the state of the stores just before each of its calls.
 func (s *session) stepThrough(i int) (*flight, map[scenarios.Message]outcome.State) {
 	s.restore(everything)
 	s.traffic.Hold(First, func(c *traffic.Call, reply bool) bool { return !reply && !c.Background })

@@ -23,7 +23,7 @@ var (
 	idle     = regexp.MustCompile(`^[PS]?(?:UN)?SUBSCRIBE|^Lease/|/lease/`)
 )
 
-// describe gives a call its objects, its command, and the role that its text shows.
+// describe sets a call's Objects, Command and Role from its text.
 func describe(c *servicelog.Call) {
 	verb, _, _ := strings.Cut(c.Name, " ")
 	switch e := effect.Of(c.Protocol, c.Text, ""); c.Protocol {
