@@ -115,6 +115,17 @@ func TestMutantsAreCaughtAndTheirTwinsAreNot(t *testing.T) {
 	}
 }
 
+func TestTheCorrectSessionLockEndsWithItsConnection(t *testing.T) {
+	twin, err := mutants.Find("correct-postgres")
+	if err != nil {
+		t.Fatal(err)
+	}
+	twin.Scenario = "testdata/reset-renewal.yaml"
+	if r := try(t, twin, nil); !r.OK {
+		t.Errorf("%s %v", r.Outcome(), r.Problems)
+	}
+}
+
 // tries limits how often a scenario runs while it stays inconclusive, as it may on a busy machine.
 const tries = 5
 

@@ -203,7 +203,7 @@ func (l *pgLock) beat(ctx context.Context) (bool, error) {
 	}
 	_, err := l.conn.Exec(ctx, "SELECT 1")
 	var ended *pgconn.PgError
-	if errors.As(err, &ended) {
+	if errors.As(err, &ended) || l.conn.IsClosed() {
 		return false, nil
 	}
 	return err == nil, err
@@ -225,6 +225,7 @@ func (l *pgLock) Renew(ctx context.Context, key string) (backends.Grant, error) 
 		return backends.Grant{}, err
 	}
 	if !stood {
+		dog.expire()
 		return backends.Grant{}, backends.ErrNotHeld
 	}
 	dog.extended(asked)

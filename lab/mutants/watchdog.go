@@ -64,6 +64,9 @@ func (w *watchdog) extended(asked time.Time) {
 	w.until = asked.Add(w.valid)
 }
 
+// expire ends the client's belief now, without waiting for the next renewal.
+func (w *watchdog) expire() { w.extended(time.Now().Add(-w.valid)) }
+
 // left returns how long the client will still believe in its grant.
 func (w *watchdog) left() time.Duration {
 	w.mu.Lock()
