@@ -129,6 +129,8 @@ func chooseHandlers(c *program.Config, name string) {
 			c.Ignore = []string{"audit_log"}
 		case "polling":
 			c.Env = append(c.Env, "POLL=1")
+		case "hasty":
+			c.Env = append(c.Env, "RELEASE_ON_SIGTERM=1")
 		default:
 			c.Requests = append(c.Requests, "POST /"+word)
 		}
@@ -152,6 +154,14 @@ func TestEachKindOfStoryFindsItsFlaw(t *testing.T) {
 		{"pooled_lock", "", reports.Violation, `both requests on A.*Lock shared within a copy`},
 		{"one_statement", "", reports.Violation, `requests at once.*Race inside a statement`},
 		{"pay", "reset", reports.Violation, `losing the answer.*Retry of a write.*idempotency key`},
+		{"slow_commit", "", reports.Violation, `A held back at \[COMMIT\].*Release before commit`},
+		{"short_lease", "cut", reports.Violation, `Takes no fault.*Lease shorter than the work`},
+		{"shared_lock", "", reports.Violation, `Takes no fault.*Shared lock: .* lets several holders in`},
+		{"missing_row", "", reports.Violation, `orders has 2 added rows.*Lock on a missing row`},
+		{"early_write", "", reports.Violation, "Write before the lock: B was refused the lock, but its `INSERT"},
+		{"shared_basket", "", reports.Violation, `both requests on A.*State shared within a copy`},
+		{"transfer transfer_back", "", reports.Violation, `Takes no fault.*Deadlock.*Take locks in one order`},
+		{"locked hasty", "sigterm", reports.Violation, `A sent SIGTERM at.*Release on shutdown`},
 		{"audited", "", reports.Violation, "bookkeeping.*`--ignore audit_log`"},
 	})
 }

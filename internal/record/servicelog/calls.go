@@ -52,6 +52,14 @@ type Call struct {
 	Answered  int64 `json:"answered,omitempty"`
 }
 
+// From returns the earliest time at which the call can have had its effect.
+func (c *Call) From() int64 {
+	if c.Answered != 0 && c.Answered < c.HeldUntil { // only its reply was held back
+		return c.Sent
+	}
+	return max(c.Sent, c.HeldUntil)
+}
+
 // At returns the time by which the call had its effect.
 func (c *Call) At() int64 { return max(c.Sent, c.HeldUntil, c.Answered) }
 

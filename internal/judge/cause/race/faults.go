@@ -1,6 +1,7 @@
 package race
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -81,7 +82,7 @@ func tokenOnlyOnWrites(e *evidence) *finding {
 	counted := len(e.own.With(servicelog.Counts)) > 0
 	checked := e.own.writes.Where(func(c *call) bool { return tokenCheck.MatchString(c.Text) || counted && strings.Contains(c.Text, " <") }).First()
 	read := e.staleReads().First()
-	if !e.Outlived() || checked == nil || read == nil || checked.Sent < read.Sent || e.missed(read, read.At()).At() > checked.At() {
+	if !e.Outlived() || checked == nil || read == nil || checked.Sent < read.Sent || e.missed(read, read.From()).At() > checked.At() {
 		return nil
 	}
 	return &finding{
@@ -117,13 +118,15 @@ func lostConnection(e *evidence) *finding {
 }
 
 func releasedOnShutdown(e *evidence) *finding {
-	late := e.lateWrite()
-	if e.Fault() != worklog.Terminate || late == nil {
+	lock, late := e.own.locks.First(), e.lateWrite()
+	if e.Fault() != worklog.Terminate || lock == nil || late == nil {
 		return nil
 	}
+	// A handler of SIGTERM may free the lock with a command that no request sends.
+	release := cmp.Or(e.own.After(lock).With(servicelog.Writes, servicelog.Unlocks).Where(lock.Shares).First(), e.own.Release(lock))
 	return &finding{
 		fmt.Sprintf("Release on shutdown: after SIGTERM, %s gave up its lock while %s was under way.", e.own.name, quote(late)),
-		"On SIGTERM, let the requests in progress finish. Only then release locks and close connections.", calls{e.own.With(servicelog.Unlocks).First(), late},
+		"On SIGTERM, let the requests in progress finish. Only then release locks and close connections.", calls{release, late},
 	}
 }
 

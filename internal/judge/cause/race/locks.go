@@ -1,7 +1,6 @@
 package race
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -18,8 +17,8 @@ func sharedByRequests(e *evidence) *finding {
 	if slices.ContainsFunc(e.Requests, func(r servicelog.Request) bool { return r.Copy != e.own.name }) {
 		return nil
 	}
-	first, second := e.own.locks.First(), e.own.locks.Last()
-	if first == second || first.Text != second.Text || first.Lease == 0 && first.Connection != second.Connection || cmp.Or(e.own.Release(first), second).At() < second.Sent {
+	first, second := grantedTwice(e.own.ByEffect())
+	if first == nil {
 		return &finding{
 			"State shared within a copy: two requests in one process disturbed each other.",
 			"Look for a variable, a client or a transaction that all requests share, and give each request its own.", calls{e.lateWrite()},
@@ -31,10 +30,25 @@ func sharedByRequests(e *evidence) *finding {
 	}
 }
 
+// grantedTwice returns two grants of one lock without a release between them, or nil. The calls must be
+// ordered by effect.
+func grantedTwice(all calls) (first, second *call) {
+	for _, lock := range all.With(servicelog.Locks) {
+		// Equal statements on two sessions may name different locks.
+		same := func(c *call) bool { return c.Text == lock.Text && (lock.Lease > 0 || c.Connection == lock.Connection) }
+		again, release := all.After(lock).With(servicelog.Locks).Where(same).First(), all.Release(lock)
+		if again != nil && (release == nil || release.From() > again.At()) {
+			return lock, again
+		}
+	}
+	return nil, nil
+}
+
 // refusalWithEffect applies if a copy never got the lock, and its answer does not tell what it did.
 func refusalWithEffect(e *evidence) *finding {
-	denied := e.own.With(servicelog.Denied).First()
-	if denied == nil || len(e.own.After(denied).With(servicelog.Locks, servicelog.Writes)) > 0 {
+	denials := e.own.With(servicelog.Denied) // a story sends a refused request again
+	denied := denials.First()
+	if denied == nil || len(e.own.After(denied).With(servicelog.Locks)) > 0 || len(e.own.After(denials.Last()).With(servicelog.Writes)) > 0 {
 		return nil
 	}
 	if slices.ContainsFunc(e.Requests, func(r servicelog.Request) bool { return r.Copy == e.own.name && r.Outcome == servicelog.Done }) {
@@ -165,7 +179,7 @@ func releaseBeforeCommit(e *evidence) *finding {
 	}
 	release := e.other.Release(e.other.locks[0])
 	for _, read := range e.staleReads() {
-		write := e.missed(read, read.At())
+		write := e.missed(read, read.From())
 		commit := e.other.End(write)
 		if release == nil || read.Sent < e.own.locks[0].Sent || release.Sent > read.At() || commit == release {
 			continue
@@ -212,7 +226,7 @@ func readBeforeLock(e *evidence) *finding {
 		return nil
 	}
 	asked := e.own.With(servicelog.Locks, servicelog.Denied)[0].Sent
-	read := e.damaged(e.staleReads().Where(func(c *call) bool { return c.Sent < asked && e.missed(c, c.At()).Sent < lock.At() })).Last()
+	read := e.damaged(e.staleReads().Where(func(c *call) bool { return c.Sent < asked && e.missed(c, c.From()).Sent < lock.At() })).Last()
 	if read == nil {
 		return nil
 	}

@@ -108,10 +108,10 @@ func (e *evidence) damaged(all calls) calls {
 	return some
 }
 
-// staleReads returns the suspect's reads that missed a write of the other copy, and that a write of its own followed.
+// staleReads returns the suspect's reads that may have missed a write of the other copy, and that a write of its own followed.
 func (e *evidence) staleReads() calls {
 	return e.own.With(servicelog.Reads).Where(func(read *call) bool {
-		return e.missed(read, read.At()) != nil && len(e.own.After(read).With(servicelog.Writes)) > 0
+		return e.missed(read, read.From()) != nil && len(e.own.After(read).With(servicelog.Writes)) > 0
 	})
 }
 

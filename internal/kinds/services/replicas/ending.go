@@ -11,6 +11,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
@@ -30,6 +31,8 @@ func (t *story) finish() {
 			return !slices.ContainsFunc(t.pending(), func(f *flight) bool { return !f.arrived.Load() })
 		})
 		t.settle(moment)
+	} else if !t.interrupted {
+		t.takeTurns()
 	}
 	t.resume()
 	t.traffic.Release(Second)
@@ -48,6 +51,24 @@ func (t *story) finish() {
 	}
 	if t.gathers {
 		t.fail(t.data.Prolong(t.ctx, 0))
+	}
+}
+
+// takeTurns lets each request that is held back go on alone, until it is answered or blocked. If both copies
+// went on at once, chance would order their calls: a story would fail for a race that its moves do not describe,
+// and its replay would pass.
+func (t *story) takeTurns() {
+	both := t.pending()
+	if len(both) != 2 || both[0].to == both[1].to {
+		return
+	}
+	for i, f := range both {
+		if other := both[1-i]; len(t.traffic.Held(f.Copy)) > 0 && !other.landed() {
+			t.traffic.Hold(other.Copy, func(c *traffic.Call, reply bool) bool { return !reply && !c.Background })
+			t.thaw()
+			t.traffic.Release(f.Copy)
+			t.follow(f, false)
+		}
 	}
 }
 

@@ -102,13 +102,18 @@ func (t *story) dropIfEnded() bool {
 	return true
 }
 
-// resume lets the first copy go on.
-func (t *story) resume() {
+// thaw lets the processes of the first copy run, if they are frozen.
+func (t *story) thaw() {
 	if t.frozen != nil {
 		t.note(servicelog.Resumed)
 		t.heal(t.frozen)
 		t.frozen = nil
 	}
+}
+
+// resume lets the first copy go on.
+func (t *story) resume() {
+	t.thaw()
 	if !t.a.runs() {
 		t.dropIfEnded()
 	}

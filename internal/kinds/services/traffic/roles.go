@@ -36,6 +36,9 @@ func describe(c *servicelog.Call) {
 		c.UntilCommit = c.Role == servicelog.Locks && (e.Any(effect.UntilCommit) || !e.Any(effect.Session))
 	case "RESP":
 		c.Role, verb = redisRole(e), strings.TrimSuffix(verb, "SHA")
+		if c.Role == servicelog.Locks {
+			c.Lease = e.Lease // the data never shows a lock that expires before the next call
+		}
 		describeKeys(c, e)
 		c.Name, c.Text = cutToken.ReplaceAllString(c.Name, "$1…"), cutToken.ReplaceAllString(c.Text, "$1…")
 	case "":

@@ -3,6 +3,7 @@ import contextlib
 import http.server
 import json
 import os
+import signal
 import threading
 import time
 import urllib.request
@@ -137,6 +138,66 @@ def pooled_lock():
     return 410 if sold else 201
 
 
+def slow_commit():
+    """A waiter would have time to get in before the commit, wherever this request was held back."""
+    sql("BEGIN")
+    status = locked()
+    time.sleep(0.05)
+    sql("COMMIT")
+    return status
+
+
+def short_lease():
+    if not kv.set("lock", 1, nx=True, px=150):
+        return 409
+    time.sleep(0.25)
+    status = sell()
+    kv.delete("lock")
+    return status
+
+
+def shared_lock():
+    sql("SELECT pg_advisory_lock_shared(1)")
+    status = sell()
+    sql("SELECT pg_advisory_unlock_shared(1)")
+    return status
+
+
+def missing_row():
+    sql("BEGIN")
+    order = sql("SELECT id FROM orders WHERE item = 1 FOR UPDATE")
+    if not order:
+        sql("INSERT INTO orders (item) VALUES (1)")
+    sql("COMMIT")
+    return 409 if order else 201
+
+
+def early_write():
+    sql("INSERT INTO orders (item) VALUES (1)")
+    if not kv.set("lock", 1, nx=True, ex=30):
+        return 409
+    restock()
+    kv.delete("lock")
+    return 201
+
+
+def shared_basket():
+    cache["basket"] = [1]
+    with kv.lock("lock", 30, 0.01):
+        while cache["basket"]:
+            sql("INSERT INTO orders (item) VALUES (%s)", cache["basket"].pop())
+    return 201
+
+
+def transfer(first="lock:here", second="lock:there"):
+    with kv.lock(first, sleep=0.05), kv.lock(second, sleep=0.05):
+        return restock()
+
+
+def transfer_back():
+    return transfer("lock:there", "lock:here")
+
+
 def outbox():
     """The poller sends its mail. Only a refusal writes a time."""
     if not sql("UPDATE items SET stock = 0 WHERE stock = 1"):
@@ -237,6 +298,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.end_headers()
 
 
+if os.environ.get("RELEASE_ON_SIGTERM"):
+    signal.signal(signal.SIGTERM, lambda *_: kv.delete("lock"))
 if os.environ.get("POLL"):
     threading.Thread(target=poll, daemon=True).start()
 http.server.ThreadingHTTPServer(("127.0.0.1", int(os.environ["PORT"])), Handler).serve_forever()
