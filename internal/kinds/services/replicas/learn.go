@@ -193,7 +193,10 @@ func (s *session) findProcessLock() {
 	t.request(0, s.a, PlaceOf(write))
 	s.lookForBypass(s.a) // the lock may be in another server, on a connection that ends with the request
 	t.request(0, s.a, scenarios.Message{})
-	a := s.traffic.Activity(First, 0)
-	s.processLock = !a.Queued && a.Open == 0 && len(s.traffic.Calls().With(servicelog.Writes)) == 1
+	gotIn := func() bool {
+		a := s.traffic.Activity(First, 0)
+		return a.Queued || a.Open > 0 || len(s.traffic.Calls().With(servicelog.Writes)) > 1
+	}
+	s.processLock = !s.await(lateWork, gotIn) // silence is the only evidence, so it must last
 	t.finish()
 }

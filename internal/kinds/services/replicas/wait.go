@@ -29,8 +29,8 @@ func (s *session) await(limit time.Duration, condition func() bool) bool {
 	return true
 }
 
-// idleness measures for how long a copy has neither sent anything nor wanted a processor. So a busy machine
-// does not make a copy look as if it waited for a lock.
+// idleness measures for how long a copy has not sent anything, waited for a server or wanted a processor. So
+// a busy machine does not make a copy look as if it waited for a lock.
 type idleness struct {
 	of     *replica
 	last   int64 // traffic.Activity.Last
@@ -45,7 +45,7 @@ func (i *idleness) look(a traffic.Activity) time.Duration {
 		i.last, i.total = a.Last, 0
 		return 0
 	}
-	if !process.Runnable(i.of.pids) {
+	if !a.SetsUp && !process.Runnable(i.of.pids) {
 		i.total += passed
 	}
 	return i.total

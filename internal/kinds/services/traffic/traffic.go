@@ -45,9 +45,10 @@ type Traffic struct {
 	mu          sync.Mutex
 	began       time.Time
 	calls       []*Call
-	counts      map[[3]string]int // by copy, server and command
-	rules       map[string]Rule   // by copy
-	background  map[string]bool   // by shape
+	counts      map[[3]string]int         // by copy, server and command
+	setups      map[*connection]time.Time // since when each has waited; see Activity.SetsUp
+	rules       map[string]Rule           // by copy
+	background  map[string]bool           // by shape
 	roles       roles
 	scripts     map[string]string
 	connections int
@@ -64,7 +65,7 @@ func New() *Traffic {
 func (t *Traffic) Begin() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.began, t.calls, t.counts = time.Now(), nil, map[[3]string]int{}
+	t.began, t.calls, t.counts, t.setups = time.Now(), nil, map[[3]string]int{}, map[*connection]time.Time{}
 }
 
 // Now returns the time of the story, in nanoseconds.
@@ -97,17 +98,20 @@ func (t *Traffic) Tap(l proxy.Link) proxy.Tap {
 	t.connections++
 	x, first := &connection{Link: l, number: t.connections, decoder: protocol.NewDecoder()}, true
 	x.decoder.Remember(t.scripts)
+	t.setups[x] = time.Now() // some servers speak first
 	return func(up bool, data []byte) (stops []proxy.Stop, _ bool) {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		if first { // only a stop gets the scope, which Reset needs
 			first, stops = false, []proxy.Stop{{During: func(s *proxy.Scope) { t.update(func() { x.scope = s }) }}}
 		}
-		for _, m := range x.decoder.Feed(up, data) {
+		messages := x.decoder.Feed(up, data)
+		for _, m := range messages {
 			if c, rule := t.add(x, m), t.rules[l.Source]; c != nil && rule != nil && c.gate == nil && rule(c, !up) {
 				stops = append(stops, t.stop(c, m.Start))
 			}
 		}
+		t.followSetup(x, messages)
 		return stops, false
 	}
 }
@@ -237,40 +241,6 @@ func (t *Traffic) Reset(of *Call) error {
 		}
 	}
 	return err
-}
-
-// Activity is what a copy has done since some time, apart from its background.
-type Activity struct {
-	Last    int64 // time of its last call or reply, or 0
-	Open    int   // calls that a server has not answered yet
-	Queued  bool  // a call waits behind one that is held back
-	Denied  bool  // its last call about a lock or data was refused, or waits for news
-	Repeats int   // how often it has sent its last call
-}
-
-// Activity returns what a copy has done since some time.
-func (t *Traffic) Activity(name string, since int64) (a Activity) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	held, repeats := map[*connection]bool{}, map[string]int{}
-	for _, c := range t.calls {
-		held[c.connection] = held[c.connection] || c.gate != nil
-		open := c.Answered == 0 && !c.Lost && c.gate == nil && c.Role != servicelog.Waits
-		if c.Copy != name || c.Background || c.At() < since && !open {
-			continue
-		}
-		repeats[c.shape]++
-		a.Last, a.Repeats = max(a.Last, c.At()), repeats[c.shape]
-		if open && held[c.connection] {
-			a.Queued = true
-		} else if open {
-			a.Open++
-		}
-		if role := t.roles.apply(c).Role; role != "" && role != servicelog.Unlocks {
-			a.Denied = role == servicelog.Denied || role == servicelog.Waits
-		}
-	}
-	return a
 }
 
 // Calls returns the calls so far, without the background.

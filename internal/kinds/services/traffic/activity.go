@@ -1,0 +1,63 @@
+package traffic
+
+import (
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol"
+)
+
+// Activity is what a copy has done since some time, apart from its background.
+type Activity struct {
+	Last    int64 // time of its last call or reply, or 0
+	Open    int   // calls that a server has not answered yet
+	Queued  bool  // a call waits behind one that is held back
+	Denied  bool  // its last call about a lock or data was refused, or waits for news
+	SetsUp  bool  // it waits for a new connection, a login, a ping or a prepared statement
+	Repeats int   // how often it has sent its last call
+}
+
+// Activity returns what a copy has done since some time.
+func (t *Traffic) Activity(name string, since int64) (a Activity) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	held, repeats := map[*connection]bool{}, map[string]int{}
+	for _, c := range t.calls {
+		held[c.connection] = held[c.connection] || c.gate != nil
+		open := c.Answered == 0 && !c.Lost && c.gate == nil && c.Role != servicelog.Waits
+		if c.Copy != name || c.Background || c.At() < since && !open {
+			continue
+		}
+		repeats[c.shape]++
+		a.Last, a.Repeats = max(a.Last, c.At()), repeats[c.shape]
+		if open && held[c.connection] {
+			a.Queued = true
+		} else if open {
+			a.Open++
+		}
+		if role := t.roles.apply(c).Role; role != "" && role != servicelog.Unlocks {
+			a.Denied = role == servicelog.Denied || role == servicelog.Waits
+		}
+	}
+	for x, asked := range t.setups {
+		a.SetsUp = a.SetsUp || x.Source == name && time.Since(asked) < longestSetup
+	}
+	return a
+}
+
+// unanswered matches the messages to which servers do not reply.
+var unanswered = regexp.MustCompile(`(?i)^(?:quit|terminate|goaway|close |cancel|flush|send parameter|COPY data)`)
+
+// longestSetup limits the wait for a reply in a setup, because a copy may open a connection and never use it.
+const longestSetup = time.Second
+
+// followSetup notes whether a connection waits for the reply to something that is no call. messages are
+// those of its latest chunk, and must have been added.
+func (t *Traffic) followSetup(x *connection, messages []protocol.Message) {
+	delete(t.setups, x)
+	if len(x.open) == 0 && slices.ContainsFunc(messages, func(m protocol.Message) bool { return m.Request && !unanswered.MatchString(m.Name) }) {
+		t.setups[x] = time.Now()
+	}
+}
