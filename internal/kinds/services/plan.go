@@ -26,12 +26,14 @@ const (
 	lateHalf   = "cut, halfway"
 )
 
+// themes are played in this order. A slow burst can make a request give up its wait too, but the delay shows
+// that cause more clearly, and every time.
 var themes = []explore.Term{
 	{Name: overtake, Meaning: "A is held back at a message while B runs"},
 	{Name: halfway, Meaning: "A goes on while B is held back too"},
 	{Name: oneCopy, Meaning: "both requests go to A"},
-	{Name: burst, Meaning: "several requests begin at the same moment"},
 	{Name: replicas.Delay, Meaning: "A is held back until B gives up its wait"},
+	{Name: burst, Meaning: "several requests begin at the same moment"},
 	{Name: lostAnswer, Meaning: "A does not get the answer to a message"},
 	{Name: replicas.Reset, Meaning: "one connection of A ends"},
 	{Name: replicas.Cut, Meaning: "A is held back until its leases have ended"},

@@ -201,7 +201,7 @@ func (s *search) conclude(t *explore.Total) {
 	t.Spec, result.Answers = s.spec, s.answers()
 	result.Notes, result.Untested = slices.Concat(result.Notes, s.player.Notes(), s.notes()), append(result.Untested, s.plan.Untested...)
 	if !s.test.Exhaustive && slices.ContainsFunc(s.found, story.isRace) {
-		result.Notes = append(result.Notes, "no fault was tried, because the service fails even without one")
+		result.Notes = append(result.Notes, "the remaining faults were not tried, because the service fails even without one")
 	}
 	s.tally.conclude(t, s.spec.Gate)
 }

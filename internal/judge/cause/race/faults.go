@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockcheck/lockcheck/internal/judge/cause/effect"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 )
@@ -130,6 +131,19 @@ func releasedOnShutdown(e *evidence) *finding {
 	}
 }
 
+func unlockOnAnotherConnection(e *evidence) *finding {
+	for _, lock := range e.Calls.With(servicelog.Locks) {
+		release, ofSession := e.Calls.Release(lock), effect.Of(lock.Protocol, lock.Text, "").Any(effect.Session)
+		if ofSession && release != nil && e.Calls.Beside(lock).Release(lock) == nil {
+			return &finding{
+				fmt.Sprintf("Unlock on another connection: the lock from %s belongs to its connection, so %s's %s freed nothing.", quote(lock), lock.Copy, quote(release)),
+				"Keep the connection out of the pool from the lock to the unlock, or use a lock that ends with the transaction.", calls{lock, release},
+			}
+		}
+	}
+	return nil
+}
+
 // stuck explains why no later request succeeds.
 func stuck(e *evidence) *finding {
 	kept := e.Calls.With(servicelog.Locks).Where(func(c *call) bool {
@@ -139,7 +153,7 @@ func stuck(e *evidence) *finding {
 	lock, rival := kept.First(), kept.Last()
 	switch {
 	case lock == nil:
-		return &finding{}
+		return cmp.Or(unlockOnAnotherConnection(e), &finding{repair: "The calls do not show the cause. Check that every path out of a request releases its locks and ends its transaction."})
 	case lock.Copy != rival.Copy && e.Fault() == "":
 		return &finding{"Deadlock: each request holds a lock, and waits for that of the other.", "Take locks in one order everywhere, such as by id.", kept}
 	case e.Fault() == "":

@@ -248,7 +248,7 @@ func insideStatement(e *evidence) *finding {
 
 func noLock(e *evidence) *finding {
 	read := e.damaged(e.staleReads()).Last()
-	if read == nil || len(e.own.Before(read).With(servicelog.Locks)) > 0 {
+	if read == nil || len(e.own.Before(read).With(servicelog.Locks, servicelog.Denied)) > 0 {
 		return nil
 	}
 	write := e.damaged(e.own.After(read).With(servicelog.Writes)).First()

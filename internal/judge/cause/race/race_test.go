@@ -38,3 +38,15 @@ func TestAReadMayMissACommitThatOverlapsIt(t *testing.T) {
 		})
 	}
 }
+
+func TestASessionLockMustBeReleasedOnItsConnection(t *testing.T) {
+	for connection, blamed := range map[int]bool{1: false, 2: true} {
+		d := Explain(&servicelog.Log{Calls: calls{
+			{Copy: "A", Connection: 1, Protocol: "PostgreSQL", Role: servicelog.Locks, Text: "SELECT pg_try_advisory_lock(…)", Sent: 1, Answered: 2},
+			{Copy: "A", Connection: connection, Protocol: "PostgreSQL", Role: servicelog.Unlocks, Text: "SELECT pg_advisory_unlock(…)", Sent: 3, Answered: 4},
+		}}, checker.Liveness)
+		if strings.HasPrefix(d.Cause, "Unlock on another connection") != blamed || d.Repair == "" {
+			t.Errorf("with the unlock on connection %d, the cause is %q, and the repair %q", connection, d.Cause, d.Repair)
+		}
+	}
+}

@@ -131,7 +131,8 @@ def pooled_lock():
     sold = sql("SELECT count(*) FROM orders")
     idle.append(local.db)
     urllib.request.urlopen(os.environ["API_URL"] + "/rates").close()
-    local.db = idle.pop()
+    with contextlib.suppress(ValueError):  # to go on with another connection would be a second flaw
+        idle.remove(local.db)
     if not sold:
         sql("INSERT INTO orders (item) VALUES (1)")
     sql("SELECT pg_advisory_unlock(1)")
