@@ -123,7 +123,7 @@ func releasedOnShutdown(e *evidence) *finding {
 	if e.Fault() != worklog.Terminate || lock == nil || late == nil {
 		return nil
 	}
-	// A handler of SIGTERM may free the lock with a command that no request sends.
+	// A SIGTERM handler may have its own unlock command. The serial runs never saw it, so it counts as a write.
 	release := cmp.Or(e.own.After(lock).With(servicelog.Writes, servicelog.Unlocks).Where(lock.Shares).First(), e.own.Release(lock))
 	return &finding{
 		fmt.Sprintf("Release on shutdown: after SIGTERM, %s gave up its lock while %s was under way.", e.own.name, quote(late)),

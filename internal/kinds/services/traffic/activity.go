@@ -15,8 +15,8 @@ type Activity struct {
 	Open    int   // calls that a server has not answered yet
 	Queued  bool  // a call waits behind one that is held back
 	Denied  bool  // its last call about a lock or data was refused, or waits for news
-	SetsUp  bool  // it waits for a new connection, a login, a ping or a prepared statement
-	Repeats int   // how often it has sent its last call
+	SetsUp  bool  // the copy waits for a new connection, a login, a ping or a prepared statement
+	Repeats int   // how many times the copy has sent its latest call
 }
 
 // Activity returns what a copy has done since some time.
@@ -50,11 +50,11 @@ func (t *Traffic) Activity(name string, since int64) (a Activity) {
 // unanswered matches the messages to which servers do not reply.
 var unanswered = regexp.MustCompile(`(?i)^(?:quit|terminate|goaway|close |cancel|flush|send parameter|COPY data)`)
 
-// longestSetup limits the wait for a reply in a setup, because a copy may open a connection and never use it.
+// longestSetup is how long a silent connection keeps Activity.SetsUp true. A copy may open one and never use it.
 const longestSetup = time.Second
 
-// followSetup notes whether a connection waits for the reply to something that is no call. messages are
-// those of its latest chunk, and must have been added.
+// followSetup notes whether a connection now waits for the reply to a login, a ping or the like.
+// The caller must first pass each of the new messages to add.
 func (t *Traffic) followSetup(x *connection, messages []protocol.Message) {
 	delete(t.setups, x)
 	if len(x.open) == 0 && slices.ContainsFunc(messages, func(m protocol.Message) bool { return m.Request && !unanswered.MatchString(m.Name) }) {

@@ -46,7 +46,7 @@ type Traffic struct {
 	began       time.Time
 	calls       []*Call
 	counts      map[[3]string]int         // by copy, server and command
-	setups      map[*connection]time.Time // since when each has waited; see Activity.SetsUp
+	setups      map[*connection]time.Time // when each connection began to wait for its server; see Activity.SetsUp
 	rules       map[string]Rule           // by copy
 	background  map[string]bool           // by shape
 	roles       roles
