@@ -105,10 +105,10 @@ lint: vuln ## vet, staticcheck, govulncheck and gofmt
 	$(GO) run $(STATICCHECK) -tags compat,gate ./...
 	@test -z "$$(gofmt -l .)" || { gofmt -l . ; echo "these files are not formatted: run make fmt"; exit 1; }
 
-lint-clients: clients/node/node_modules examples/services/payments/node_modules ## lint and type-check Python, JavaScript, shell and the nested Go modules
+lint-clients: clients/node/node_modules examples/services/payments/node_modules examples/workers/node_modules ## lint and type-check Python, JavaScript, shell and the nested Go modules
 	scripts/lint $(STATICCHECK)
 
-clients/node/node_modules examples/programs/node_modules examples/services/payments/node_modules: %/node_modules: %/package-lock.json
+clients/node/node_modules examples/programs/node_modules examples/services/payments/node_modules examples/workers/node_modules: %/node_modules: %/package-lock.json
 	cd $* && npm ci --no-audit --no-fund
 
 cross: ## check that the code compiles for all platforms, without building it

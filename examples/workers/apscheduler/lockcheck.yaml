@@ -1,0 +1,8 @@
+# yaml-language-server: $schema=../../../docs/program.schema.json
+# Needs Debian's python3-apscheduler, python3-redis and python3-psycopg2.
+# The copies share a job store. APScheduler 3 does not lock it, so there is no lease.
+backend: redis
+data: postgres
+program: [/usr/bin/python3, worker.py]
+env: {REDIS_URL: "{url}", DATABASE_URL: "{data.url}"}
+setup: psql "{data.url}" -c "CREATE TABLE sent (id text ${IDEMPOTENT:+UNIQUE})"

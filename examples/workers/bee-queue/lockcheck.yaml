@@ -1,0 +1,8 @@
+# yaml-language-server: $schema=../../../docs/program.schema.json
+backend: redis
+data: postgres
+ttl: 2s # stallInterval; a stalled job returns at the second check
+program: [node, worker.js]
+env: {REDIS_URL: "{url}", DATABASE_URL: "{data.url}"}
+setup: psql "{data.url}" -c "CREATE TABLE sent (id text ${IDEMPOTENT:+UNIQUE})"
+load: node worker.js add

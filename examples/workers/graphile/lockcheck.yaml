@@ -1,0 +1,8 @@
+# yaml-language-server: $schema=../../../docs/program.schema.json
+backend: postgres
+program: [node, worker.js]
+env: {DATABASE_URL: "{url}"}
+setup: |
+  psql "{url}" -c "CREATE TABLE sent (id text)"
+  node worker.js setup
+load: psql "{url}" -c "SELECT graphile_worker.add_job('mail')"

@@ -1,0 +1,9 @@
+# yaml-language-server: $schema=../../../docs/program.schema.json
+backend: postgres
+ttl: 2s
+program: [node, worker.js]
+env: {DATABASE_URL: "{url}"}
+setup: |
+  psql "{url}" -c "CREATE TABLE sent (id text)"
+  node worker.js setup
+load: psql "{url}" -c "INSERT INTO pgboss.job (name, expire_in, retry_limit) VALUES ('mail', '2s', 10)"
