@@ -118,7 +118,34 @@ var programTitles = map[string]string{Mutex: "Two copies worked at once", State:
 
 const stopInTime = "Stop the work, and that of all child processes, as soon as a renewal is refused, the connection of the lock ends, or a lease has passed without a confirmed renewal."
 
-// programAdvice has advice only where the situation tells what is missing.
+const fenceTheData = "Let the data refuse a late write: make the write conditional on what was read, or use a fencing token or a unique index."
+
+// diagnoseProgram returns the flaw that the situation of a violation points to, with its repair. Unlike the
+// rules for a service, it does not look at the requests.
+func diagnoseProgram(p *Property) (reason, advice string) {
+	under := func(kinds ...string) bool {
+		return slices.ContainsFunc(kinds, func(kind string) bool { return p.Cause == causeUnder(kind) })
+	}
+	switch signalled := under(worklog.Kill, worklog.Terminate, worklog.KillMain); {
+	case p.Name == Liveness:
+		return "An earlier run has left its lock or its half-done work behind.", "Use a lock that ends with its connection or with a lease, and commit the work in one transaction."
+	case p.Cause == secondRun:
+		return "The job repeats work that it has done.", ""
+	case p.Cause == withoutFaults:
+		return "The lock does not keep the copies apart for all of their work.", "Take one lock before the first read, and keep it until the last write is committed."
+	case under(worklog.Overtaking):
+		return "The other copy got in while a request was on its way, before the lock was taken or after it had ended.", "Check and take the lock in one command, before the first read. " + fenceTheData
+	case under(worklog.Restart, worklog.Failover):
+		return "The server forgot the lock and granted it again, while its holder went on.", stopInTime + " " + fenceTheData
+	case signalled && p.Name == State:
+		return "The work was stopped halfway, and the next copy did not go on from there.", "Commit the work in one transaction with the record that it is done, or make each step safe to repeat."
+	case signalled:
+		return "The lock ended before the work did.", stopInTime
+	}
+	return "A copy went on after it had lost the lock.", fenceTheData
+}
+
+// programAdvice replaces that repair where the situation tells more.
 var programAdvice = map[string]string{
 	identify(Mutex, withoutFaults):                 "Let all copies take the same lock before they work.",
 	identify(Mutex, OutlivedLease):                 "Renew the lease while the work goes on, and stop the work if that fails.",
@@ -134,7 +161,8 @@ var programAdvice = map[string]string{
 
 // programStory is Story for the verdicts on a program.
 func (r *Report) programStory(p *Property, counts func(property string) bool) Story {
-	s := Story{Title: programTitles[p.Name], Text: cmp.Or(p.Story, p.Why) + ".", Advice: programAdvice[p.Identity()]}
+	reason, advice := diagnoseProgram(p)
+	s := Story{Title: programTitles[p.Name], Text: cmp.Or(p.Story, p.Why) + ".", Reason: reason, Advice: cmp.Or(programAdvice[p.Identity()], advice)}
 	for _, q := range r.Properties {
 		if q.Verdict == Violated && q.Name != p.Name && counts(q.Name) {
 			s.Text += " Also, " + q.Why + "."

@@ -1,54 +1,75 @@
 package checker
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 )
 
-// serviceConvention marks the verdicts on a service. docs/services.md defines them.
-const serviceConvention = "service/1"
-
 // HalfDone is the code of a finding: a fault left a request of a service half done.
 const HalfDone = "half done"
 
-// checkService judges whether a serial run explains the answers and the data (State), and whether a
-// later request succeeded (Liveness).
+// failedRun is the cause of a violation of State in which the data is right, but a run of a job has failed.
+const failedRun = "failed run"
+
+// verdictWords has the titles of the violations of State and Liveness, and the reasons why they hold.
+type verdictWords struct{ damaged, stuck, sound, live string }
+
+// serviceWords has the words by convention. docs/services.md and docs/workers.md define these verdicts.
+var serviceWords = map[string]verdictWords{
+	"service/1":   {"No serial run ends like this", "No later request succeeds", "the answers and the data are those of a serial run", "a later request succeeded"},
+	"job/1":       {"No serial run ends like this", "No later run succeeds", "the data is that of a serial run", "a later run succeeded"},
+	"worker/1":    {"No undisturbed worker ends like this", "Nobody finishes the item", "each item had the effect of one run", "each item was finished"},
+	"scheduler/1": {"A tick had its effect twice", "The ticks stop", "no tick had its effect twice", "the ticks went on"},
+}
+
+func (w verdictWords) title(p *Property) string {
+	if p.Cause == failedRun {
+		return "A run fails beside another"
+	}
+	return map[string]string{State: w.damaged, Liveness: w.stuck}[p.Name]
+}
+
+// checkService judges whether a serial run explains the answers and the data (State), and whether the
+// work went on afterwards (Liveness).
 func checkService(l *servicelog.Log) *Report {
-	r := &Report{Operations: len(l.Requests), Grants: len(l.Calls.Holds())}
-	var harm []string
-	if l.Read != nil && !l.Explained() {
-		harm = append(harm, l.Harm())
-	}
-	if l.Invariant != nil && l.Invariant.Failure != "" {
-		harm = append(harm, "the invariant fails: "+l.Invariant.Failure)
-	}
-	data, missing := l.Read, "the data was not read"
-	switch why := strings.Join(harm, "; "); {
-	case data == nil || why == "":
-	case l.Unfinished():
-		data, missing = nil, "the fault left a request half done, which no lock prevents"
-		r.Findings = []Finding{{Code: HalfDone, Why: why}}
-	default:
-		data = &worklog.Check{Index: data.Index, Time: data.Time, Failure: why}
-	}
+	r, convention := &Report{Operations: len(l.Requests), Grants: len(l.Calls.Holds())}, l.Kind.String()+"/1"
 	cause := withoutFaults
 	if l.Outlived() {
 		cause = OutlivedLease
 	} else if l.Fault() != "" {
 		cause = causeUnder(l.Fault())
 	}
+	var harm []string
+	if l.Read != nil && !l.Explained() {
+		harm = append(harm, l.Harm())
+	}
+	if l.Broken() {
+		harm = append(harm, "the invariant fails: "+l.Invariant.Failure)
+	}
+	data, missing, causes := l.Read, "the data was not read", map[string]string{State: cause, Liveness: cause}
+	fail := func(why string) { data = &worklog.Check{Index: data.Index, Time: data.Time, Failure: why} }
+	switch why, crashed := strings.Join(harm, "; "), l.Crashed(); {
+	case data == nil:
+	case harm != nil && l.Unfinished() && (l.Kind == servicelog.Service || !l.Broken()): // a later run of a job has had its chance to finish the work
+		data, missing = nil, l.Kind.Reword("the fault left a request half done, which no lock prevents")
+		r.Findings = []Finding{{Code: HalfDone, Why: why}}
+	case harm != nil:
+		fail(why)
+	case crashed != nil:
+		fail(fmt.Sprintf("each serial run succeeds, but %s failed, and was not refused the lock: %s", crashed.Copy, crashed.Failure))
+		causes[State] = failedRun
+	}
 	for _, p := range []Property{
-		judgeCheck(State, data, missing, "the answers and the data are those of a serial run"),
-		judgeCheck(Liveness, l.Recovery, "no later request was tried", "a later request succeeded"),
+		judgeCheck(State, data, missing, serviceWords[convention].sound),
+		judgeCheck(Liveness, l.Recovery, "nothing was tried afterwards", serviceWords[convention].live),
 	} {
-		if p.Convention = serviceConvention; p.Verdict == Violated {
-			p.Cause, p.Why = cause, p.Witness.Why
+		if p.Convention = convention; p.Verdict == Violated {
+			p.Cause, p.Why = causes[p.Name], p.Witness.Why
 		}
 		r.Properties = append(r.Properties, p)
 	}
 	return r
 }
-
-var serviceTitles = map[string]string{State: "No serial run ends like this", Liveness: "No later request succeeds"}

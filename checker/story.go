@@ -77,8 +77,8 @@ func (r *Report) Story(p *Property, counts func(property string) bool) Story {
 	if p.Convention == programConvention {
 		return r.programStory(p, counts)
 	}
-	if p.Convention == serviceConvention {
-		return Story{Title: cmp.Or(serviceTitles[p.Name], "Violation"), Text: p.Why + "."}
+	if words, ok := serviceWords[p.Convention]; ok {
+		return Story{Title: cmp.Or(words.title(p), "Violation"), Text: p.Why + "."}
 	}
 	s := Story{Title: cmp.Or(causeTitles[p.Cause], titles[p.Name], p.Name+" is violated"), Text: cmp.Or(p.Story, strings.TrimSuffix(p.Why, ".")), Advice: advice[p.Cause]}
 	if reason := reasonFor[p.Cause]; reason != "" {

@@ -139,7 +139,7 @@ func (d *programDiagram) addRequests() {
 		if nameless || slices.ContainsFunc(d.quiet, func(x worklog.Execution) bool { return x.Copy == q.Copy && x.From <= q.Time && q.Time <= x.To }) {
 			continue
 		}
-		name := d.o.sanitize(q.Name)
+		name := d.o.sanitize(q.Label())
 		m := moment{time: q.Time, request: true, mark: mark{from: d.lane[q.Copy], to: service, labels: []string{name}}}
 		if q.Data && d.resourceLane >= 0 {
 			m.to = d.resourceLane

@@ -24,7 +24,9 @@ func buildServiceDiagram(l *servicelog.Log, rep *checker.Report, o Options) *dia
 	}
 	for _, r := range l.Requests {
 		d.wideNote(r.Sent, r.Copy, plain, l.Titles[r.Index])
-		d.wideNote(r.Answered, r.Copy, map[servicelog.Outcome]style{servicelog.Done: good, servicelog.Unknown: cold}[r.Outcome], "answer: "+r.String())
+		if word := map[servicelog.Kind]string{servicelog.Service: "answer: ", servicelog.Job: "ends: "}[l.Kind]; word != "" {
+			d.wideNote(r.Answered, r.Copy, map[servicelog.Outcome]style{servicelog.Done: good, servicelog.Unknown: cold}[r.Outcome], word+r.String())
+		}
 	}
 	for _, c := range l.Calls {
 		d.addCall(c)
@@ -58,8 +60,11 @@ func (d serviceDiagram) addCall(c *servicelog.Call) {
 		m.to = d.resourceLane
 	}
 	if c.HeldUntil != 0 {
-		d.wideNote(c.Sent, c.Copy, cold, "held back: "+c.Name)
-		m.style, m.request = cold, false
+		if m.style, m.request = cold, false; c.From() == c.HeldUntil {
+			d.wideNote(c.Sent, c.Copy, cold, "held back: "+c.Name)
+		} else {
+			d.wideNote(c.Answered, c.Copy, cold, "answer held back: "+c.Name)
+		}
 	}
 	guilty := d.o.Diagnosis != nil && slices.ContainsFunc(d.o.Diagnosis.Wire, func(x Exchange) bool { return x.Time == c.At() && x.Request == c.Text })
 	if guilty {

@@ -29,6 +29,7 @@ func init() {
 	for _, name := range []string{"redis", "redis-aof-everysec", "redis-aof-always"} {
 		catalog.Register(name, open, observe)
 	}
+	backends.RegisterAlias(catalog.Volatile, "redis")
 }
 
 // leases implements [backends.LeaseService] on a server. It is not safe for concurrent use.

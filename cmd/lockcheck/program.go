@@ -26,21 +26,25 @@ func (a *app) programCommand() *cobra.Command {
 	var server serverFlags
 	c := &cobra.Command{
 		Use:   "program [FILE] [-- COMMAND...]",
-		Short: "Test a service or a whole program: what happens if two copies run?",
+		Short: "Test a service, a worker or a job: what happens if two copies run?",
 		Long: `Start the servers and two copies of an unchanged program, and disturb one copy.
 
-With --request, the program is a service. Requests overlap on its copies, and their answers
-and the data must be those of one request after another. Its port is {port1}.
+What one undisturbed copy does to the data is the specification:
+  --request   a service, on {port1}: requests must end like one after another
+  --load      a worker: each queued item must be finished, with the effect of one run
+  --once      a job or a migration: runs must end like one after another
+  (none)      a scheduler: no tick may have its effect twice
 
-For a job or a daemon, answer four questions: Did two copies work at once? Does the invariant
-hold afterwards? Does a later run succeed without help? How long did the takeover take?
+With {payload}, --probe or --work, the program has one global lock, and no two copies may
+work at once. The servers fail too if the backend is one such as redis-volatile,
+redis-replicated or postgres-replicated. The backend pgbouncer pools transactions.
 
 The command, --env and the shell commands may contain placeholders:
   {url} {address} {host} {port} {user} {password} {database}   the server
   {data.url} {data.address} and so on                          the server of --data
   {payload}    a command of lockcheck's, for the program to run under its lock
-  {api}        a stand-in for an outside API of a service; its calls count as data
-  {dir}        a new folder for each story; a service keeps one
+  {api}        a stand-in for an outside API; its calls count as data
+  {dir}        a folder for files; it is empty whenever --setup begins
   {copy}       A or B
   {port1}      a free port of this copy; there are nine
 Shell commands also get the server's address in LOCKCHECK_URL.
@@ -49,7 +53,8 @@ FILE has the same settings as the flags (see "lockcheck schema program"). Withou
 command and a file, lockcheck reads ` + settings.FileName + `. The exit statuses are those of run.`,
 		Example: `  lockcheck program --backend redis --env PORT={port1} --env REDIS_URL={url} --request 'POST /orders' -- ./shop
   lockcheck program --backend etcd --ttl 5s -- etcdctl --endpoints {address} lock --ttl 5 job -- {payload}
-  lockcheck program --backend postgres --once --env DB={url} --setup ./setup --invariant ./check -- knex migrate:latest
+  lockcheck program --backend postgres --once --env DB={url} -- knex migrate:latest
+  lockcheck program --backend postgres --env DB={url} --setup ./setup --load ./add-job -- node worker.js
   lockcheck program jobs/nightly/lockcheck.yaml`,
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(chosen) > 1 {
@@ -63,6 +68,9 @@ command and a file, lockcheck reads ` + settings.FileName + `. The exit statuses
 			g, err := newGate(gated)
 			if err != nil {
 				return err
+			}
+			if !g.known.Has(config.Title()) && g.known.Has(config.FirstWordTitle()) {
+				config.Name = config.FirstWordTitle()
 			}
 			f.Server = config.Server
 			if err := f.complete(); err != nil {
@@ -91,6 +99,10 @@ command and a file, lockcheck reads ` + settings.FileName + `. The exit statuses
 			fs.IntVar(v, field.Name, *v, field.Doc)
 		case *time.Duration:
 			fs.DurationVar(v, field.Name, *v, field.Doc)
+		case settings.Section:
+			if field.Name == program.DataField { // serverFlags has the other section
+				fs.StringVar(&config.Data, field.Name, "", field.Doc)
+			}
 		case settings.Variables:
 			fs.StringArrayVar(v.To, field.Name, nil, field.Doc)
 		case settings.List:

@@ -24,19 +24,22 @@ var OfLocks = []explore.Part{
 	stories.Test,
 }
 
-// OfProgram is the only part of lockcheck program.
+// OfProgram is the only part of lockcheck program. Each of its two tests may find that the program suits the other.
 func OfProgram(ctx context.Context, t *explore.Test) error {
-	if !t.Subjects[0].Program.IsService() {
-		if err := programs.Test(ctx, t); !errors.Is(err, programs.ErrService) {
+	if t.Subjects[0].Program.ByData() {
+		if err := services.Test(ctx, t); !errors.Is(err, services.ErrByWork) {
 			return err
 		}
+	}
+	if err := programs.Test(ctx, t); !errors.Is(err, programs.ErrService) {
+		return err
 	}
 	return services.Test(ctx, t)
 }
 
 // PlayerOf returns the player of a stored run.
 func PlayerOf(spec run.Spec) run.Player {
-	if spec.Program != nil && spec.Program.IsService() {
+	if spec.Program != nil && spec.Program.ByData() {
 		return &replicas.Player{Config: spec.Program}
 	} else if spec.Program != nil {
 		return programs.PlanOf(spec)

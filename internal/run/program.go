@@ -1,7 +1,6 @@
 package run
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/lockcheck/lockcheck/backends"
@@ -18,16 +17,7 @@ func (s Spec) ForProgram(c *program.Config) (_ Spec, err error) {
 }
 
 // programServers returns the servers that a program gets.
-func programServers(s Spec) (needed []backends.Server) {
-	if !Serverless(s) {
-		needed = slices.Clone(s.Backend.Servers(backends.Options{Nodes: s.Nodes, TTL: cmp.Or(s.TTL, program.DefaultLease)}))
-	}
-	if data, err := s.Program.DataServer(); err == nil { // else there is none
-		data.Name = stage.DataServer
-		needed = append(needed, data)
-	}
-	return needed
-}
+func programServers(s Spec) []backends.Server { return slices.Concat(s.Program.Servers()) }
 
 // programConfig is config for a whole program.
 func (r *journal) programConfig() stage.Config {

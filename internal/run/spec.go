@@ -110,6 +110,9 @@ func (s Spec) Secrets() secret.Set {
 	}
 	if s.Program != nil {
 		urls = slices.Concat(urls, s.Program.Texts(), s.Program.Env)
+		if data := s.Program.DataServer; data != nil {
+			urls = append(urls, data.Texts()...)
+		}
 	}
 	return secret.Find(append(urls, s.Client...), os.Environ())
 }
@@ -216,6 +219,9 @@ func (s Spec) Available() error {
 	needed := s.Backend.Servers(backends.Options{Nodes: s.Nodes, TTL: s.TTL})
 	if s.Program != nil {
 		needed = programServers(s)
+		if data := s.Program.DataServer; data != nil && data.Installed() != nil {
+			return data.Installed()
+		}
 	}
 	var software []string
 	for _, server := range needed {

@@ -1,11 +1,14 @@
 package stage
 
 import (
+	"errors"
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/servers/address"
 	"github.com/lockcheck/lockcheck/internal/wire"
 	"github.com/lockcheck/lockcheck/nemesis"
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
@@ -14,6 +17,11 @@ import (
 // DataServer is the name of the server on which a whole program keeps its data, if that is not the
 // lock's server.
 const DataServer = "data"
+
+// IsData reports whether a server is DataServer, or one that belongs to it, such as its replica.
+func IsData(server string) bool {
+	return server == DataServer || strings.HasPrefix(server, DataServer+"-")
+}
 
 // Copy is a copy of a whole program, as faults see it.
 type Copy interface {
@@ -37,6 +45,13 @@ func (s *Stage) Join(name string, c Copy) ([]backends.Endpoint, error) {
 	return s.net.routeAll(name, s.endpoints)
 }
 
+// Swap exchanges the processes of two copies, as faults see them. Their proxies keep their names.
+func (s *Stage) Swap(a, b string) {
+	first, second := s.nodes[a].(copyNode), s.nodes[b].(copyNode)
+	first.Copy, second.Copy = second.Copy, first.Copy
+	s.nodes[a], s.nodes[b] = first, second
+}
+
 // Listen passes each message of the clients to f; see [wire.Wire.Listen].
 func (s *Stage) Listen(f func(wire.Message)) {
 	if s.messages != nil {
@@ -49,6 +64,16 @@ func (s *Stage) Route(name, server, url string) (string, error) {
 	return s.net.route(name, server, url)
 }
 
+// Reroute makes the proxies that lead to a server at one URL send new connections to another.
+func (s *Stage) Reroute(server, from, to string) error {
+	was, err1 := address.Parse(from)
+	now, err2 := address.Parse(to)
+	if err := errors.Join(err1, err2); err != nil {
+		return err
+	}
+	return s.net.mesh.Move(server, was.Hosts[0].Target(), now.Hosts[0].Target())
+}
+
 // Tap lets the player read and hold all later connections, in place of the stage's wire.
 func (s *Stage) Tap(open func(proxy.Link) proxy.Tap) { s.net.mesh.Tap(open) }
 
@@ -56,9 +81,11 @@ func (s *Stage) Tap(open func(proxy.Link) proxy.Tap) { s.net.mesh.Tap(open) }
 func (s *Stage) Split(all []backends.Endpoint) (lock, data []backends.Endpoint) {
 	for _, e := range all {
 		hidden := slices.ContainsFunc(s.Needed, func(s backends.Server) bool { return s.Name == e.Name && s.Hidden })
-		if e.Name == DataServer {
+		switch {
+		case hidden:
+		case IsData(e.Name):
 			data = append(data, e)
-		} else if !hidden {
+		default:
 			lock = append(lock, e)
 		}
 	}

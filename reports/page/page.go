@@ -108,6 +108,7 @@ type view struct {
 
 	DiagramFirst bool // the sequence diagram stands above the timeline
 	OfService    bool
+	kind         servicelog.Kind
 
 	h      *history.History
 	held   *checker.Timeline
@@ -184,7 +185,7 @@ func newView(r *reports.Run) (*view, error) {
 func (v *view) addAnswers() {
 	v.Answers = []answer{v.exclusionAnswer(), v.leaseAnswer(), v.harmAnswer()}
 	if v.OfService {
-		v.Answers = v.programAnswers(servicelog.Questions...)
+		v.Answers = v.programAnswers(v.kind.Questions()...)
 	} else if v.Run.OfProgram() {
 		v.Answers = v.programAnswers(worklog.OverlapQuestion, worklog.InvariantQuestion, worklog.RecoveryQuestion, worklog.TakeoverQuestion)
 	}

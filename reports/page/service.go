@@ -9,7 +9,7 @@ import (
 // showService shows the copies of a service like those of a program. The upper bar of a copy says when
 // it relied on a lock, and the lower one when it had a request.
 func (v *view) showService(l *servicelog.Log) {
-	v.OfService = true
+	v.OfService, v.kind = true, l.Kind
 	v.showCopies()
 	for _, r := range l.Requests {
 		v.addBar(r.Copy, checker.Period{From: r.Sent, Until: r.Answered, Believed: r.Sent, End: "has a request"})

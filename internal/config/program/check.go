@@ -47,8 +47,12 @@ func (c *Config) Check() error {
 	if service, ok := c.AsService(c.Load); ok { // a load that reaches each copy is a request
 		*c = *service
 	}
+	wrong(DataField, c.completeData())
+	c.chooseKind()
 	c.checkService(wrong)
-	wrong("data", c.checkData())
+	if errors.Join(errs...) == nil && slices.Contains(c.Faults, worklog.Failover) && c.Pairs() == nil {
+		wrong(FaultsField, errors.New("a failover needs a replica: choose a backend such as redis-replicated or postgres-replicated"))
+	}
 	for _, f := range c.Fields() {
 		wrong(f.Name, c.checkField(f))
 	}
@@ -75,8 +79,8 @@ func (c *Config) Check() error {
 		wrong("idle", errors.New("it is the same as --work, so each line would end the work that it shows. For a service that locks in each request, use --request instead"))
 	case sources > 1:
 		errs = append(errs, errors.New("choose one of {payload}, --probe and --work to show that a copy works"))
-	case sources == 0 && !c.Once && !c.IsService() && errors.Join(errs...) == nil:
-		errs = append(errs, errors.New("nothing would show that a copy works: let the program run {payload} under its lock, or add --probe or --work. If it does its job and ends, add --once. If it is a service, add --request"))
+	case sources == 0 && !c.Once && !c.ByData() && errors.Join(errs...) == nil:
+		errs = append(errs, errors.New("nothing would show that a copy works: let the program run {payload} under its lock, or add --probe or --work. If it does its job and ends, add --once. If it is a service, add --request. A worker or a scheduler needs a server for its data"))
 	}
 	return errors.Join(errs...)
 }
@@ -95,27 +99,6 @@ func (c *Config) checkBackend() error {
 		return fmt.Errorf("%s cannot have %d servers: leave out nodes", c.Backend, c.Nodes)
 	}
 	return err
-}
-
-func (c *Config) checkData() error {
-	if c.Data == "" {
-		return nil
-	}
-	_, err := c.DataServer()
-	return err
-}
-
-// DataServer returns the second server, which must have been asked for.
-func (c *Config) DataServer() (backends.Server, error) {
-	b, err := custom.FindBackend(c.Data, nil)
-	if err != nil {
-		return backends.Server{}, err
-	}
-	servers := b.Servers(backends.Options{Nodes: fewest(b)})
-	if len(servers) != 1 || c.Data == noServer {
-		return backends.Server{}, fmt.Errorf("%s is not a single server: choose one such as postgres or redis", c.Data)
-	}
-	return servers[0], nil
 }
 
 // Lock returns the backend with the lock's servers, under the name that the user chose, and the
@@ -173,8 +156,8 @@ func (c *Config) checkPlaceholders(field string, texts ...string) error {
 			return fmt.Errorf("{%s} needs a second server: choose it with --data", name)
 		case name == Payload && !ofProgram:
 			return fmt.Errorf("only the program can run {%s}: pass it in an argument or in --env", name)
-		case name == API && !c.IsService():
-			return fmt.Errorf("{%s} is for a service: add a request with --request", name)
+		case name == API && !c.ByData():
+			return fmt.Errorf("{%s}: %w", name, errNotByData)
 		case slices.Contains(ofCopy, name) && !ofProgram && field != "probe" && field != requestField:
 			return fmt.Errorf("{%s} belongs to one copy, but this command runs once for both: name the copies as A and B", name)
 		case !slices.Contains(slices.Concat(ofLock, ofData, ofCopy, []string{Dir, Payload, API}), name):

@@ -3,18 +3,16 @@
 package program
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
-	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/config/request"
 	"github.com/lockcheck/lockcheck/internal/config/settings"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
@@ -34,6 +32,10 @@ type Config struct {
 	Nodes   int            `json:"nodes,omitempty"`
 	TTL     time.Duration  `json:"ttl_ns,omitempty"` // 0 for a lock without a lease
 	Once    bool           `json:"once,omitempty"`
+
+	DataServer *custom.Config `json:"data_server,omitempty"` // nil if Data names a backend
+	// Kind is set for a job, a worker or a scheduler that is judged by its data.
+	Kind servicelog.Kind `json:"kind,omitempty"`
 
 	Setup     string `json:"setup,omitempty"`
 	Invariant string `json:"invariant,omitempty"`
@@ -60,6 +62,7 @@ type Learnt struct {
 	WorksAgain bool          `json:"works_again,omitempty"` // a second run works too, instead of finding nothing to do
 	// LocksAgain says that the requests of a second run show no refusal of the lock.
 	LocksAgain bool `json:"locks_again,omitempty"`
+	Waits      bool `json:"waits,omitempty"` // it waits until a replica has its writes
 }
 
 // DefaultTimeout is the usual value of Config.Timeout.
@@ -82,23 +85,23 @@ func (c *Config) Fields() []settings.Field {
 	return append([]settings.Field{
 		{Name: CommandField, Doc: "the program: a list of arguments, or a shell script", Value: settings.List{To: &c.Command, Split: script}, Command: true},
 		{Name: EnvField, Doc: "set a variable in the program's environment, as NAME=VALUE; may be given several times", Value: settings.Variables{To: &c.Env}},
-		{Name: "name", Doc: "name of the program in reports and baselines (default: its first word)", Value: &c.Name},
+		{Name: "name", Doc: "name of the program in reports and baselines (default: that of its script)", Value: &c.Name},
 		{Name: BackendField, Doc: "server of the lock, such as redis, etcd or postgres; memory for a lock without a server", Value: &c.Backend},
 		custom.FieldFor(&c.Server),
-		{Name: "data", Doc: "second server, for the program's data, such as postgres", Value: &c.Data},
+		c.dataField(),
 		{Name: "nodes", Doc: "number of the lock's servers (default: as few as the backend allows)", Value: &c.Nodes},
 		{Name: "ttl", Doc: "lease that the program uses (default: its lock has none)", Value: &c.TTL},
 		{Name: "once", Doc: "the program does its job and ends, unlike a daemon", Value: &c.Once},
-		{Name: "setup", Doc: "shell command that prepares the data before each story; for a service, once", Value: &c.Setup, Command: true},
+		{Name: "setup", Doc: "shell command that prepares the data; for a job, or with evidence of work, it runs before each story", Value: &c.Setup, Command: true},
 		{Name: "invariant", Doc: "shell command that checks the data after each story, and fails if it is wrong", Value: &c.Invariant, Command: true},
-		{Name: "load", Doc: "shell command that gives a daemon something to do; it is repeated", Value: &c.Load, Command: true},
+		{Name: "load", Doc: "shell command that queues one item for a worker; it is repeated", Value: &c.Load, Command: true},
 		{Name: "probe", Doc: "shell command that uses one copy, and succeeds only if that copy works", Value: &c.Probe, Command: true},
 		{Name: "work", Doc: "regular expression for the log lines that a copy prints again and again while it works", Value: &c.Work},
 		{Name: "idle", Doc: "regular expression for the log line after which a copy may free its lock", Value: &c.Idle},
 		{Name: "ready", Doc: "regular expression for the log line of a daemon that waits for the lock", Value: &c.Ready},
-		{Name: FaultsField, Doc: "faults to try: " + strings.Join(worklog.FaultWords(), ", ") + " (default: all)", Value: settings.List{To: &c.Faults, Split: words}},
-		{Name: "timeout", Doc: "time limit of each command, and for a daemon to begin its work", Value: &c.Timeout},
-		{Name: "parallel", Doc: "number of stories at the same time (default: three per processor)", Value: &c.Parallel},
+		{Name: FaultsField, Doc: "faults to try: " + strings.Join(worklog.FaultWords(), ", ") + " (default: all that suit the backend)", Value: settings.List{To: &c.Faults, Split: words}},
+		{Name: "timeout", Doc: "time limit of each command, for a daemon to begin its work, and for a takeover", Value: &c.Timeout},
+		{Name: "parallel", Doc: "number of stories at the same time (default: by the kind of program and the processors)", Value: &c.Parallel},
 	}, c.Service.fields()...)
 }
 
@@ -127,22 +130,6 @@ func (c *Config) Tries(kind string) bool {
 	return c.Faults == nil || slices.ContainsFunc(c.Faults, func(word string) bool { return word == kind || word == worklog.FaultWord(kind) })
 }
 
-var notInNames = regexp.MustCompile(`[^a-z0-9]+`)
-
-// Title returns the program's name, in the form of a scenario's.
-func (c *Config) Title() string {
-	first := filepath.Base(c.Command[0])
-	if c.Command[0] == shell.Script("")[0] {
-		first = ""
-	}
-	if c.IsService() { // stored baselines have other programs under their first word
-		first = c.script()
-	}
-	const longest = 60
-	name := notInNames.ReplaceAllString(strings.ToLower(cmp.Or(c.Name, first)), "-")
-	return cmp.Or(strings.Trim(name[:min(len(name), longest)], "-"), "program")
-}
-
 // scripts returns the shell commands, by field.
 func (c *Config) scripts() map[string]*string {
 	return map[string]*string{"setup": &c.Setup, "invariant": &c.Invariant, "load": &c.Load, "probe": &c.Probe, "reset": &c.Reset}
@@ -165,6 +152,9 @@ func (c *Config) Masked(known secret.Set) *Config {
 	masked := *c
 	masked.Command, masked.Env = known.HideArgs(c.Command), known.HideArgs(c.Env)
 	masked.Service = c.Service.masked(known)
+	if c.DataServer != nil {
+		masked.DataServer = c.DataServer.Masked(known)
+	}
 	for _, script := range masked.scripts() {
 		*script = known.HideScript(*script)
 	}

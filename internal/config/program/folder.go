@@ -5,6 +5,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -15,7 +16,7 @@ import (
 // mostFiles limits the files that WatchFolder looks at.
 const mostFiles = 20_000
 
-// WatchFolder notes the files in the folder in which the commands run. The returned function names
+// WatchFolder notes the files in the folder in which the commands run, and those that they name. The returned function names
 // one that has been written since, or returns "". Stories that share a file would disturb each
 // other. out is the folder for results.
 func (c *Config) WatchFolder(out string) (changed func() string) {
@@ -32,9 +33,16 @@ func (c *Config) WatchFolder(out string) (changed func() string) {
 	}
 }
 
+var absolutePath = regexp.MustCompile(`/[\w./-]+`)
+
 // modificationTimes has the files by their relative paths, the shallow ones first if there are too many.
 func (c *Config) modificationTimes(out string) map[string]time.Time {
 	times := map[string]time.Time{}
+	for _, path := range absolutePath.FindAllString(strings.Join(slices.Concat(c.Texts(), c.Env), " "), -1) {
+		if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && !isOwnOutput(info) {
+			times[path] = info.ModTime()
+		}
+	}
 	for folders := []string{"."}; len(folders) > 0 && len(times) < mostFiles; folders = folders[1:] {
 		entries, _ := os.ReadDir(filepath.Join(c.Dir, folders[0])) // what cannot be read is not watched
 		for _, e := range entries {
@@ -60,4 +68,9 @@ func isOwnOutput(file fs.FileInfo) bool {
 		own, err := f.Stat()
 		return err == nil && os.SameFile(own, file)
 	})
+}
+
+// SharedFileNote tells the user why the stories ran one at a time.
+func SharedFileNote(file string) string {
+	return "the stories ran one at a time, because they all write to " + file + "; with such files in {dir}, several can run at once"
 }

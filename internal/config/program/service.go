@@ -2,13 +2,12 @@ package program
 
 import (
 	"errors"
-	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/config/request"
 	"github.com/lockcheck/lockcheck/internal/config/settings"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
 )
 
@@ -28,18 +27,15 @@ const (
 	prepareField = "prepare"
 )
 
-// IsService reports whether the program is judged by its requests.
-func (c *Config) IsService() bool { return len(c.Requests) > 0 }
-
 func (s *Service) fields() []settings.Field {
 	return []settings.Field{
 		{Name: requestField, Doc: "request to a service: 'METHOD PATH [BODY]', a .http file, or a shell command; may be given several times", Value: settings.List{To: &s.Requests}},
 		{Name: "header", Doc: "header of all HTTP requests, as 'NAME: VALUE'; may be given several times", Value: settings.List{To: &s.Headers}},
 		{Name: prepareField, Doc: "request or shell command that runs once against a started copy, and hands values to the requests", Value: &s.Prepare},
-		{Name: "refused", Doc: "regular expression for the answers that refuse a request, although their status says success", Value: &s.Refused},
+		{Name: "refused", Doc: "regular expression for the answers that refuse a request, although their status says success; for a job, its last words when it is refused the lock", Value: &s.Refused},
 		{Name: "ignore", Doc: "data that may differ from a serial run, as TABLE or TABLE.COLUMN; * matches any text", Value: settings.List{To: &s.Ignore, Split: words}},
 		{Name: "api-answer", Doc: "answer of {api}, as '[METHOD] [PATH] STATUS [BODY]'; may be given several times", Value: settings.List{To: &s.Answers}},
-		{Name: "reset", Doc: "shell command that restores the data of a service in stores that lockcheck cannot read", Value: &s.Reset, Command: true},
+		{Name: "reset", Doc: "shell command that restores the data in stores that lockcheck cannot read", Value: &s.Reset, Command: true},
 	}
 }
 
@@ -94,12 +90,25 @@ func (c *Config) AsService(command string) (_ *Config, ok bool) {
 	return &s, !c.IsService() && !c.Once && usesPort(command)
 }
 
+var errNotByData = errors.New("it is for a program that is judged by its data: add --request for a service, or name a server and leave out {payload}, --probe and --work")
+
 // checkService passes the mistakes in the settings of a service to wrong.
 func (c *Config) checkService(wrong func(field string, err error)) {
+	for _, text := range c.Answers {
+		_, err := request.ParseAnswer(text)
+		if err == nil && !c.Uses(API) {
+			err = errors.New("the program does not get {api}: pass it, for example with --env API_URL={api}")
+		}
+		wrong("api-answer", err)
+	}
 	if !c.IsService() {
 		for _, f := range c.Service.fields() {
-			if f.IsSet() {
+			switch {
+			case !f.IsSet():
+			case f.Name == "header" || f.Name == prepareField || f.Name == "refused" && c.Kind != servicelog.Job:
 				wrong(f.Name, errors.New("it is for a service: add a request with --request"))
+			case !c.ByData():
+				wrong(f.Name, errNotByData)
 			}
 		}
 		return
@@ -125,13 +134,6 @@ func (c *Config) checkService(wrong func(field string, err error)) {
 		_, err := request.ParseHeader(line)
 		wrong("header", err)
 	}
-	for _, text := range c.Answers {
-		_, err := request.ParseAnswer(text)
-		if err == nil && !c.Uses(API) {
-			err = errors.New("the program does not get {api}: pass it, for example with --env API_URL={api}")
-		}
-		wrong("api-answer", err)
-	}
 }
 
 // fixedAddress matches a call of a usual HTTP client with an address that has no placeholder or variable.
@@ -150,16 +152,4 @@ func (c *Config) checkRequest(text string) error {
 		return errors.New("the command has a fixed address, so it would reach no copy: write http://127.0.0.1:{port1} in its place")
 	}
 	return c.checkPlaceholders(requestField, text)
-}
-
-var interpreter = regexp.MustCompile(`^(?:python[\d.]*|node|deno|bun|ruby|php|perl|java|dotnet|npx|go|run|env|exec|(?:ba)?sh|-.*|\w+=.*)$`)
-
-// script returns the name of what an interpreter runs, or else that of the program.
-func (c *Config) script() string {
-	for word := range strings.FieldsSeq(strings.Join(c.Command, " ")) {
-		if name := filepath.Base(word); !interpreter.MatchString(name) && !interpreter.MatchString(word) {
-			return strings.TrimSuffix(name, filepath.Ext(name))
-		}
-	}
-	return ""
 }

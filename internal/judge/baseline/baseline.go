@@ -48,10 +48,34 @@ func (k *Baseline) Known(scenario, backend, resource string) (names []string) {
 	for _, v := range k.Violations {
 		inherited := scenario == record.Stories && v.Backend == backend && replacedByStories(v.Scenario)
 		if (inherited || v.isOf(scenario, backend, resource)) && !slices.Contains(names, v.identity()) {
-			names = append(names, v.identity())
+			for _, v.Cause = range v.causes() {
+				names = append(names, v.identity())
+			}
 		}
 	}
 	return names
+}
+
+// Has reports whether a baseline, which may be nil, knows any violation of a scenario or a program.
+func (k *Baseline) Has(scenario string) bool {
+	return k != nil && slices.ContainsFunc(k.Violations, func(v KnownViolation) bool { return v.Scenario == scenario })
+}
+
+// sameFlaws maps a cause in the test with evidence of work to the causes of that flaw in the test by data.
+// Stored baselines of jobs and workers have the former.
+var sameFlaws = map[string][]string{
+	"under overtake": {"without faults", "under delay", checker.OutlivedLease},
+	"under cut":      {checker.OutlivedLease},
+	"under freeze":   {checker.OutlivedLease},
+	"under reset":    {"under lost answer"},
+}
+
+// causes returns the causes that the entry accepts.
+func (v KnownViolation) causes() []string {
+	if v.Property == checker.Mutex {
+		return []string{v.Cause}
+	}
+	return append([]string{v.Cause}, sameFlaws[v.Cause]...)
 }
 
 // replacedByStories reports whether a scenario belongs to a built-in suite that generates stories.
@@ -94,7 +118,7 @@ func (v KnownViolation) in(runs []*reports.Run) (s seen) {
 		violated, held := r.Verdict(v.Property) == checker.Violated, r.Verdict(v.Property) == checker.Held
 		if generated(r) {
 			violated = slices.ContainsFunc(violationsOf(r), func(w KnownViolation) bool {
-				return w.Property == v.Property && (v.Cause == "" || v.Cause == w.Cause)
+				return w.Property == v.Property && (v.Cause == "" || slices.Contains(v.causes(), w.Cause))
 			})
 			held = r.Coverage != nil && r.Coverage.Covered == r.Coverage.Planned // one story shows little
 		}
@@ -178,7 +202,7 @@ func (k *Baseline) After(runs []*reports.Run) *Baseline {
 	for _, r := range runs {
 		for _, v := range violationsOf(r) {
 			covers := func(w KnownViolation) bool {
-				return w.isOf(v.Scenario, v.Backend, v.Resource) && w.Property == v.Property && (w.Cause == "" || w.Cause == v.Cause)
+				return w.isOf(v.Scenario, v.Backend, v.Resource) && w.Property == v.Property && (w.Cause == "" || slices.Contains(w.causes(), v.Cause))
 			}
 			if !slices.ContainsFunc(next.Violations, covers) {
 				next.Violations = append(next.Violations, v)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/reports"
 )
@@ -14,6 +15,11 @@ const Takeover = "takeover"
 
 // takeover returns that figure, if the story of a program has a fault that may cost a copy its lock.
 func (f *facts) takeover() []reports.Figure {
+	if l := servicelog.Read(f.h.Other); l != nil {
+		if took, ok := l.Takeover(); ok {
+			return []reports.Figure{{Name: Takeover, Unit: "ms", Value: milliseconds(int64(took))}}
+		}
+	}
 	if f.program == nil || f.program.Fault == nil || f.program.Fault.Kind == worklog.Overtaking {
 		return nil
 	}

@@ -24,6 +24,24 @@ func (s *search) assess(t *explore.Trial) {
 	}
 	t.Group, t.Needs, t.Doubts = likeness(t.Run, story), explore.Never, t.Doubts&^explore.Slow
 	t.Certain = t.Run.Status != reports.Violation || isCertain(t, story, log)
+	if p, _ := verdict.FirstFlaw(t.Run); t.Run.Status == reports.Violation && t.Symptom != "" && p.Name == checker.State {
+		t.Symptom, t.Needs = checker.State, 0 // damaged data is proof, with any fault and however rare
+	}
+}
+
+// withoutFault proposes the story of a failed invariant without its fault, which the failure may not need.
+func (s *search) withoutFault(t *explore.Trial) []explore.Candidate {
+	if t.Symptom != checker.State || t.Data.(copies.Story).IsRace() {
+		return nil
+	}
+	return []explore.Candidate{{Case: s.caseOf(s.plan.Calm()), Key: "no fault"}}
+}
+
+// notice keeps a fault from being blamed for an invariant that fails without one.
+func (s *search) notice(t *explore.Trial) {
+	if s.damaged && t.Symptom == checker.State && !s.test.Exhaustive {
+		t.Fate = explore.Unproved
+	}
 }
 
 // isCertain reports whether neither a slow machine nor another story can explain a violation.
@@ -33,7 +51,7 @@ func isCertain(t *explore.Trial, story copies.Story, log *worklog.Log) bool {
 		byFar := func(overlap worklog.Overlap) bool { return overlap.WentOn-overlap.Blamed >= int64(time.Second) }
 		return slices.ContainsFunc(log.Overlaps(), byFar) || !log.Leased && story.IsRace()
 	case checker.State:
-		return t.Alone
+		return t.Alone && story.IsRace()
 	}
 	return false
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/copies"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
@@ -26,7 +27,7 @@ const storiesPerProcessor = 3
 // afterStalls are the retries of a story that is played alone.
 var afterStalls = []explore.Retry{{For: explore.Stalled}, {For: explore.Stalled}}
 
-// confirm accepts one return. A story is a short list of moves, so there is nothing to shrink.
+// confirm accepts one return.
 var confirm = explore.Quorum{Runs: 3, Hits: 1, Enough: true, Alone: true, Retries: afterStalls}
 
 // UnclearError means that the description of a program lacks something that the test needs.
@@ -52,6 +53,8 @@ type search struct {
 	later     []func() []copies.Story // each makes stories when all earlier ones have ended
 	guarded   []int                   // indexes of the requests at which A held the lock
 	twoAtOnce bool                    // two copies work at once even without a fault
+	damaged   bool                    // the invariant fails even without a fault
+	rare      bool                    // it has failed in a story with a fault, and not in the repeats
 }
 
 // Test is the part of a test whose only subject is a program. A budget ends it early, or extends it to
@@ -75,10 +78,11 @@ func Test(ctx context.Context, t *explore.Test) error {
 	}
 	_, failed := t.Search(ctx, explore.Kind{
 		Rules: explore.Rules{
-			Time: t.Left(), Order: explore.AsProposed, Confirm: confirm,
+			Time: t.Left(), Order: explore.AsProposed, Shrink: confirm, Confirm: confirm,
 			Retries: []explore.Retry{{For: explore.ProvedLittle, Most: max(1, s.parallel/storiesPerProcessor), Last: true}},
 		},
-		Played: played, Next: s.next, Room: func() int { return s.parallel }, Assess: s.assess, Learn: s.learn, Conclude: s.conclude,
+		Played: played, Next: s.next, Room: func() int { return s.parallel }, Smaller: []explore.Pass{s.withoutFault},
+		Notice: s.notice, Assess: s.assess, Learn: s.learn, Conclude: s.conclude,
 	})
 	return errors.Join(err, failed)
 }
@@ -122,7 +126,7 @@ func (s *search) alone(ctx context.Context) (*explore.Trial, error) {
 	}
 	if file := changed(); file != "" && c.Parallel == 0 {
 		s.parallel = 1
-		result.Notes = append(result.Notes, fmt.Sprintf("the stories ran one at a time, because they all write to %s; with such files in {dir}, several can run at once", file))
+		result.Notes = append(result.Notes, program.SharedFileNote(file))
 	}
 	return t, nil
 }
@@ -193,9 +197,12 @@ func (s *search) learn(t *explore.Trial) {
 	if f := t.Finding; f != nil && t.Fresh { // a control
 		s.twoAtOnce = f.Property() == checker.Mutex && f.Run.Primary().Cause != checker.OutlivedLease
 	}
-	if t.Fate == explore.Unconfirmed && t.Again.Runs > 0 && t.Run.Verdict(checker.State) == checker.Violated && t.Keep() == nil {
-		s.doubt = fmt.Sprintf("the invariant failed while other stories were in progress, but not in %d repeats alone (see %s): "+
-			"either the defect is rare, or the stories share a file or a port. Run again with --parallel 1", t.Again.Runs, t.Run.Dir)
+	if f := t.Finding; f != nil && f.Property() == checker.State {
+		if s.damaged = s.damaged || f.Data.(copies.Story).Kind == ""; s.damaged { // the answers must not blame the fault either
+			t.Run = f.Run
+		}
+	} else if t.Fate == explore.Failed && t.Symptom == checker.State && t.Again.Runs > 0 && story.Kind != "" && !s.rare {
+		s.rare, s.test.Result.Notes = true, append(s.test.Result.Notes, worklog.RareNote(story.Summary))
 	}
 	if t.Fate == explore.Failed && !t.Run.Status.Conclusive() {
 		t.Fate = explore.Unproved // even as a finding, it covers nothing
@@ -207,6 +214,7 @@ func (s *search) conclude(t *explore.Total) {
 	for len(s.later) > 0 { // the search has ended before them
 		s.advance()
 	}
-	t.Spec, s.test.Result.Answers = s.test.Subjects[0], s.answers(s.spec.Program)
+	t.Spec, s.test.Result.Answers = s.test.Subjects[0], s.answers()
+	s.test.Result.Untested = append(s.test.Result.Untested, s.spec.Program.UntestedServerFaults()...)
 	s.tally.conclude(t, s.spec)
 }

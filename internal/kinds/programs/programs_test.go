@@ -37,7 +37,7 @@ func TestWhenTheStoriesOfAProgramProveTooLittle(t *testing.T) {
 	missed := played{worklog.Cut, explore.Unproved, &reports.Run{Status: reports.Inconclusive}}
 	for want, c := range map[string]struct {
 		gate     []string
-		takeover float64
+		takeover time.Duration // in seconds
 		stories  []played
 	}{
 		"":                                  {nil, 1, []played{calm, calm, killed}},
@@ -48,7 +48,7 @@ func TestWhenTheStoriesOfAProgramProveTooLittle(t *testing.T) {
 		"after a kill took 30.0 s":          {nil, 30, []played{calm, killed}},
 	} {
 		all, total := newTally(), &explore.Total{}
-		all.takeovers[worklog.FaultWord(worklog.Kill)] = []float64{c.takeover}
+		all.takeovers[worklog.FaultWord(worklog.Kill)] = []time.Duration{c.takeover * time.Second}
 		for _, s := range c.stories {
 			all.expect(copies.Story{Kind: s.kind})
 			all.count(&explore.Trial{Run: s.run, Fate: s.fate}, copies.Story{Kind: s.kind}, nil)
@@ -66,7 +66,7 @@ func TestTheAnswersNameEachCauseOnce(t *testing.T) {
 		all.count(&explore.Trial{Run: r, Fate: explore.Failed}, copies.Story{}, nil)
 	}
 	for i, want := range []string{": under cut, freeze", "not tested: that needs --invariant", ", in 1 story", "not measured"} {
-		if got := all.answers(&program.Config{})[i]; !strings.HasSuffix(got.Answer, want) {
+		if got := all.answers()[i]; !strings.HasSuffix(got.Answer, want) {
 			t.Errorf("%s %q, want %q", got.Question, got.Answer, want)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/lockcheck/lockcheck/checker"
-	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/copies"
@@ -21,18 +20,17 @@ import (
 type tally struct {
 	missing    map[string]int // by the word of the fault: planned stories without a verdict
 	grid       reports.Grid
-	doubt      string               // why a pass would be wrong, or ""
-	held       map[string]int       // by property: in how many stories
-	unknown    bool                 // an overlap was neither proved nor ruled out
-	unfinished int                  // stories in which the invariant failed, but no later run succeeded
-	causes     map[string][]string  // by property: of its violations
-	takeovers  map[string][]float64 // by the word of the fault: in seconds; empty if no copy took over
+	held       map[string]int      // by property: in how many stories
+	unknown    bool                // an overlap was neither proved nor ruled out
+	unfinished int                 // stories in which the invariant failed, but no later run succeeded
+	causes     map[string][]string // by property: of its violations
+	takeovers  worklog.Takeovers
 }
 
 func wordOf(s copies.Story) string { return cmp.Or(worklog.FaultWord(s.Kind), "no fault") }
 
 func newTally() tally {
-	return tally{missing: map[string]int{}, grid: reports.Grid{}, held: map[string]int{}, causes: map[string][]string{}, takeovers: map[string][]float64{}}
+	return tally{missing: map[string]int{}, grid: reports.Grid{}, held: map[string]int{}, causes: map[string][]string{}, takeovers: worklog.Takeovers{}}
 }
 
 // expect counts stories as missing until they are played.
@@ -70,13 +68,8 @@ func (t *tally) count(trial *explore.Trial, story copies.Story, log *worklog.Log
 		}
 	}
 	if slices.ContainsFunc(r.Figures, func(f reports.Figure) bool { return f.Name == verdict.Takeover }) {
-		times := t.takeovers[word]
-		took, err := log.Takeover()
-		if err == nil {
-			times = append(times, took.Seconds())
-		}
-		if !errors.Is(err, worklog.ErrUnseen) {
-			t.takeovers[word] = times
+		if took, err := log.Takeover(); !errors.Is(err, worklog.ErrUnseen) {
+			t.takeovers.Add(word, took, err == nil)
 		}
 	}
 }
@@ -95,9 +88,6 @@ func (t *tally) conclude(r *explore.Total, spec run.Spec) {
 	}
 	slices.Sort(never)
 	c := spec.Program
-	if t.doubt != "" {
-		r.Reasons = append(r.Reasons, t.doubt)
-	}
 	untested := func(property string) bool { return t.held[property] == 0 && t.causes[property] == nil }
 	if len(spec.Gate) > 0 && !slices.ContainsFunc(spec.Gate, func(property string) bool { return !untested(property) }) {
 		r.Reasons = append(r.Reasons, "no story tested a property of --gate: a program has mutex with evidence of work, state with --invariant, and liveness")
@@ -105,9 +95,12 @@ func (t *tally) conclude(r *explore.Total, spec run.Spec) {
 	if untested(checker.Mutex) && untested(checker.State) {
 		r.Reasons = append(r.Reasons, "nothing shows what the copies did to the data: add --invariant, or one of {payload}, --probe and --work")
 	}
+	moved := t.takeovers.Longest(worklog.FaultWord(worklog.Cut))+t.takeovers.Longest(worklog.FaultWord(worklog.Freeze)) > 0
 	// A dead holder's lock is free at once, or at the end of its lease.
-	if after := t.takeovers[worklog.FaultWord(worklog.Kill)]; len(after) > 0 && slices.Min(after) > (copies.Patience(c)+c.Learnt.Takes).Seconds() && !t.anyTakeover(worklog.Cut, worklog.Freeze) {
-		r.Reasons = append(r.Reasons, fmt.Sprintf("the takeover after a kill took %.1f s, and the other stories did not wait that long: state the lease of the lock with --ttl", slices.Min(after)))
+	if after := t.takeovers[worklog.FaultWord(worklog.Kill)]; len(after) > 0 && slices.Min(after) > copies.Patience(c)+c.Learnt.Takes && !moved {
+		r.Reasons = append(r.Reasons, fmt.Sprintf("the takeover after a kill took %.1f s, and the other stories did not wait that long: state the lease of the lock with --ttl", slices.Min(after).Seconds()))
+	} else if why := t.takeovers.Unmoved(c.TTL); why != "" && c.Lasts() && r.Failed == 0 {
+		r.Reasons = append(r.Reasons, why)
 	}
 	switch {
 	case r.Failed > 0 || r.Covered == 1: // the search may have stopped at a finding
@@ -118,12 +111,8 @@ func (t *tally) conclude(r *explore.Total, spec run.Spec) {
 	}
 }
 
-func (t *tally) anyTakeover(kinds ...string) bool {
-	return slices.ContainsFunc(kinds, func(kind string) bool { return len(t.takeovers[worklog.FaultWord(kind)]) > 0 })
-}
-
 // answers answers the four questions about a program.
-func (t *tally) answers(c *program.Config) []explore.Answer {
+func (t *tally) answers() []explore.Answer {
 	answer := func(q worklog.Question, hint string) explore.Answer {
 		a := explore.Answer{Question: q.Text}
 		switch causes := t.causes[q.Property]; {
@@ -145,7 +134,7 @@ func (t *tally) answers(c *program.Config) []explore.Answer {
 		answer(worklog.OverlapQuestion, ": that needs {payload}, --probe or --work"),
 		answer(worklog.InvariantQuestion, ": that needs --invariant"),
 		answer(worklog.RecoveryQuestion, ""),
-		{Question: worklog.TakeoverQuestion.Text, Answer: t.describeTakeovers(c)},
+		{Question: worklog.TakeoverQuestion.Text, Answer: t.takeovers.String()},
 	}
 }
 
@@ -156,24 +145,4 @@ func listCauses(causes []string) string {
 		return before
 	}
 	return before + "under " + strings.ReplaceAll(faults, "under ", "")
-}
-
-func (t *tally) describeTakeovers(c *program.Config) string {
-	var measured, never []string
-	for _, word := range worklog.FaultWords() {
-		switch times, tried := t.takeovers[word]; {
-		case len(times) > 0:
-			measured = append(measured, fmt.Sprintf("%s %.1f s", word, slices.Max(times)))
-		case tried:
-			never = append(never, word)
-		}
-	}
-	parts := []string{strings.Join(measured, ", ")}
-	if c.Evidence() == "" && measured != nil {
-		parts[0] += " (until another run had ended)"
-	}
-	if never != nil {
-		parts = append(parts, "none under "+strings.Join(never, ", "))
-	}
-	return cmp.Or(strings.TrimPrefix(strings.Join(parts, "; "), "; "), "not measured")
 }

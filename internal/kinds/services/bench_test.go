@@ -10,6 +10,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
@@ -68,20 +69,21 @@ func BenchmarkHolds(bench *testing.B) {
 
 func holdsPerSecond(bench *testing.B, otherRows int) float64 {
 	s := &search{spec: correctWallet(bench, otherRows)}
-	s.player = &replicas.Player{Config: s.spec.Program, Hurry: true}
-	lane, err := run.OpenLane(bench.Context(), s.caseOf(control).Scenario, run.Options{Spec: s.spec, Player: s.player})
+	control := controlOf(servicelog.Service)
+	player := &replicas.Player{Config: s.spec.Program, Hurry: true}
+	lane, err := run.OpenLane(bench.Context(), s.caseOf(control).Scenario, run.Options{Spec: s.spec, Player: player})
 	if err != nil {
 		bench.Fatal(err)
 	}
 	defer lane.Close(nil)
-	defer s.player.Close()
+	defer player.Close()
 	play := func(x story) {
 		if played, err := lane.Play(s.caseOf(x).Scenario, ""); err != nil || played.Status != reports.Pass {
 			bench.Fatal(x.summary, err)
 		}
 	}
 	play(control)
-	holds := slices.DeleteFunc(plan{s.player.Knowledge, s.spec.Program}.stories(), func(x story) bool { return x.theme != overtake && x.theme != replicas.Cut })
+	holds := slices.DeleteFunc(plan{player.Knowledge, s.spec.Program}.stories(), func(x story) bool { return x.theme != overtake && x.theme != replicas.Cut })
 	holds, began := slices.Repeat(holds, 10), time.Now()
 	for _, x := range holds {
 		play(x)

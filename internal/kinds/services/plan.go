@@ -1,47 +1,18 @@
 package services
 
 import (
+	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/lockcheck/lockcheck/internal/config/program"
-	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
+	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
-
-// Themes of stories, as the coverage names them.
-const (
-	inTurn     = "one after another"
-	overtake   = "overtake"
-	halfway    = "halfway"
-	oneCopy    = "one copy"
-	burst      = "burst"
-	lostAnswer = servicelog.LostAnswer
-	lateHalf   = "cut, halfway"
-)
-
-// themes are played in this order. A slow burst can make a request give up its wait too, but the delay shows
-// that cause more clearly, and every time.
-var themes = []explore.Term{
-	{Name: overtake, Meaning: "A is held back at a message while B runs"},
-	{Name: halfway, Meaning: "A goes on while B is held back too"},
-	{Name: oneCopy, Meaning: "both requests go to A"},
-	{Name: replicas.Delay, Meaning: "A is held back until B gives up its wait"},
-	{Name: burst, Meaning: "several requests begin at the same moment"},
-	{Name: lostAnswer, Meaning: "A does not get the answer to a message"},
-	{Name: replicas.Reset, Meaning: "one connection of A ends"},
-	{Name: replicas.Cut, Meaning: "A is held back until its leases have ended"},
-	{Name: replicas.Freeze, Meaning: "A does not run until its leases have ended"},
-	{Name: lateHalf, Meaning: "after its leases have ended, A goes on while B is held back"},
-	{Name: replicas.Terminate, Meaning: "A gets SIGTERM, and B gets the request again"},
-	{Name: replicas.Kill, Meaning: "A is killed, and B gets the request again"},
-}
 
 // story is a planned story.
 type story struct {
@@ -58,7 +29,7 @@ func (s story) outlasts() bool {
 
 // isRace reports whether the story only chooses the order of messages.
 func (s story) isRace() bool {
-	return slices.Contains([]string{inTurn, overtake, halfway, oneCopy, burst}, s.theme)
+	return slices.Contains([]string{inTurn, overtake, halfway, oneCopy, twoItems, burst}, s.theme)
 }
 
 const a, b = replicas.First, replicas.Second
@@ -80,12 +51,26 @@ func atAnswer(m scenarios.Move, c *servicelog.Call) scenarios.Move {
 	return m
 }
 
-// control is the first story, before which the player makes the serial runs.
-var control = story{theme: inTurn, summary: "one request after another", moves: []scenarios.Move{
-	send(replicas.Request, 0, a), move(replicas.Finish, ""), send(replicas.Request, 0, b),
-}}
+// holding returns a move that holds a copy back for a call.
+func holding(m scenarios.Move, c *servicelog.Call) scenarios.Move {
+	if c.Polled {
+		return atAnswer(m, c)
+	}
+	return at(m, c)
+}
 
-// plan makes the stories of a service.
+// controlOf returns the first story, before which the player makes the serial runs.
+func controlOf(kind servicelog.Kind) story {
+	switch first := send(replicas.Request, 0, a); kind {
+	case servicelog.Service:
+		return story{theme: inTurn, summary: "one request after another", moves: []scenarios.Move{first, move(replicas.Finish, ""), send(replicas.Request, 0, b)}}
+	case servicelog.Job:
+		return story{theme: inTurn, summary: "one run after another", moves: []scenarios.Move{first}}
+	}
+	return story{theme: inTurn, summary: "one copy", moves: []scenarios.Move{move(replicas.Alone, a)}}
+}
+
+// plan makes the stories of a program.
 type plan struct {
 	replicas.Knowledge
 	config *program.Config
@@ -93,14 +78,17 @@ type plan struct {
 
 // stories returns all stories that need no earlier one.
 func (p plan) stories() (all []story) {
+	if p.config.Kind.FindsWork() {
+		return p.daemonStories()
+	}
 	for i, r := range p.Requests {
 		for j := range p.Requests {
 			for n := range r.Steps {
-				if !isRepetition(r, n) {
+				if !isRepetition(r, n) && (p.config.IsService() || !isPreamble(r.Steps[n].Call)) {
 					all = append(all, p.atStep([2]int{i, j}, n)...)
 				}
 			}
-			all = append(all, bursts(i, j)...)
+			all = append(all, p.bursts(i, j)...)
 		}
 	}
 	return all
@@ -111,6 +99,17 @@ func isRepetition(r replicas.Profile, n int) bool {
 	const ends = 5
 	c := r.Steps[n]
 	return c.Number > ends && len(r.Calls()[n:].Where(func(later *servicelog.Call) bool { return later.Command == c.Command })) > ends
+}
+
+// isPreamble reports whether a call only prepares the next one, so that a story at that one shows the same.
+func isPreamble(c *servicelog.Call) bool {
+	return c.Role == servicelog.Begins || c.Answer == "QUEUED" || c.Role == "" && (c.Answer == "SET" || strings.HasPrefix(c.Name, "SHOW"))
+}
+
+// firstEffect returns the first write under the lock. Without one, it returns the last call.
+func firstEffect(calls servicelog.Calls) *servicelog.Call {
+	writes := calls.After(calls.With(servicelog.Locks).First()).With(servicelog.Writes).Where(func(c *servicelog.Call) bool { return !c.Polled && !isPreamble(c) })
+	return cmp.Or(writes.Where(func(c *servicelog.Call) bool { return c.Data || c.Server == servicelog.API }).First(), writes.First(), calls.Last())
 }
 
 // changes reports whether a call changes data or a lock.
@@ -137,17 +136,28 @@ func (p plan) atStep(pair [2]int, n int) (all []story) {
 		}
 	}
 	add(overtake, "", "A held back at", hold, other, retry)
-	add(oneCopy, "", "both requests on A, one held back at", hold, send(replicas.Request, pair[1], a))
-	if step.Holds.Left > 0 && (!step.Holds.InRow || changes(step.Call)) {
-		add(replicas.Cut, worklog.Cut, "A held back past its lease at", hold, move(replicas.Cut, a), other)
+	outlasting := worklog.Cut
+	if p.config.IsService() {
+		add(oneCopy, "", "both requests on A, one held back at", hold, send(replicas.Request, pair[1], a))
+	} else if p.config.Tries(worklog.Overtaking) { // a job is overtaken even if that takes a lease
+		outlasting = worklog.Overtaking
 	}
-	if step.Holds.Left > 0 && changes(step.Call) && (!step.Holds.InRow || !p.config.Tries(worklog.Cut)) {
+	if step.Holds.Left > 0 && (!step.Holds.InRow || changes(step.Call)) {
+		add(replicas.Cut, outlasting, "A held back past its lease at", hold, move(replicas.Cut, a), other)
+	}
+	if step.Holds.Left > 0 && changes(step.Call) && (!step.Holds.InRow || !p.config.Tries(outlasting)) {
 		add(replicas.Freeze, worklog.Freeze, "A frozen past its lease at", hold, move(replicas.Freeze, a), other)
 	}
 	for _, c := range connections(calls, n) {
 		add(replicas.Reset, worklog.Reset, fmt.Sprintf("A's connection for [%s] ended at", c.Name), hold, at(move(replicas.Reset, a), c), other, retry)
 	}
-	if !same || !changes(step.Call) {
+	// A write under the lock may check a token that the server has forgotten, so a write to another server counts too.
+	if first := firstEffect(calls); same && (step.Call == first || step.Role == servicelog.Writes && step.Data && step.Sent > first.Sent && !p.dataFailsOver()) {
+		for _, kind := range p.config.ServerFaults() {
+			add(kind, kind, worklog.Tell(kind, a, "")+" at", hold, move(kind, a), other, retry, retry, retry)
+		}
+	}
+	if !same || !changes(step.Call) && (p.config.IsService() || n+1 < len(calls)) {
 		return all
 	}
 	add(lostAnswer, worklog.Reset, "A losing the answer to", atAnswer(first, step.Call), atAnswer(move(replicas.Reset, a), step.Call), move(replicas.Finish, ""), other)
@@ -157,8 +167,21 @@ func (p plan) atStep(pair [2]int, n int) (all []story) {
 	if n > 0 {
 		add(replicas.Terminate, worklog.Terminate, "A sent SIGTERM at", hold, move(replicas.Terminate, a), other, retry)
 	}
-	add(replicas.Kill, worklog.Kill, "A killed at", hold, move(replicas.Kill, a), other, retry)
+	if p.HasChildren {
+		add(replicas.KillMain, worklog.KillMain, "A's main process killed at", hold, move(replicas.KillMain, a), other)
+	}
+	if p.config.IsService() {
+		add(replicas.Kill, worklog.Kill, "A killed at", hold, move(replicas.Kill, a), other, retry)
+	} else { // each story of a job ends with a later run
+		add(replicas.Kill, worklog.Kill, "A killed at", hold, move(replicas.Kill, a))
+	}
 	return all
+}
+
+// dataFailsOver reports whether the second server has a replica. A failover after its first write would lose
+// confirmed data, which no lock prevents.
+func (p plan) dataFailsOver() bool {
+	return slices.ContainsFunc(p.config.Pairs(), func(pair program.Pair) bool { return stage.IsData(pair.Primary) })
 }
 
 // connections returns a call for each connection whose end can matter before the nth call, if that one
@@ -175,13 +198,15 @@ func connections(calls servicelog.Calls, n int) (chosen servicelog.Calls) {
 	return chosen
 }
 
-func bursts(i, j int) (all []story) {
+func (p plan) bursts(i, j int) (all []story) {
 	casts := []string{"AB", "BA"}
-	if i == j {
+	if !p.config.IsService() {
+		casts = casts[:1]
+	} else if i == j {
 		casts = []string{"AB", "AA", "ABAB", strings.Repeat("AB", replicas.Burst/2)}
 	}
 	for _, cast := range casts {
-		s := story{theme: burst, pair: [2]int{i, j}, summary: fmt.Sprintf("%d requests at once", len(cast))}
+		s := story{theme: burst, pair: [2]int{i, j}, summary: fmt.Sprintf(p.config.Kind.Reword("%d requests at once"), len(cast))}
 		for n, to := range cast {
 			s.moves = append(s.moves, send(replicas.Gather, s.pair[n%2], string(to)))
 		}
@@ -195,57 +220,27 @@ func bursts(i, j int) (all []story) {
 func (p plan) sequels(s story, log *servicelog.Log) (all []story) {
 	theme := map[string]string{overtake: halfway, replicas.Cut: lateHalf}[s.theme]
 	held := log.Calls.Where(func(c *servicelog.Call) bool { return c.HeldUntil != 0 }).First()
-	if theme == "" || held == nil || s.step == 0 || !conflicts(held, p.Requests[s.pair[1]].Calls()) {
+	if theme == "" || held == nil || s.step == 0 && !p.config.Kind.FindsWork() || !conflicts(held, p.Requests[s.pair[1]].Calls()) {
 		return nil
 	}
 	rest := p.Requests[s.pair[0]].Calls()[s.step:]
 	before := s.moves[:slices.IndexFunc(s.moves, func(m scenarios.Move) bool { return m.Client == b })]
+	second := send(replicas.Request, s.pair[1], b)
+	if p.config.Kind.FindsWork() {
+		second = move(replicas.Turn, b)
+	}
 	for n, c := range log.Calls.Of(b) {
 		if c.Sent > held.HeldUntil || len(log.Requests) > 2 && c.Sent > log.Requests[2].Sent || c.Role == servicelog.Waits {
 			break
 		}
 		polls := c.Number > 1 && !slices.ContainsFunc(p.Requests[s.pair[1]].Steps, func(step replicas.Step) bool { return replicas.PlaceOf(step.Call) == replicas.PlaceOf(c) })
-		if n > 0 && !polls && conflicts(c, rest) {
-			moves := append(slices.Clone(before), at(send(replicas.Request, s.pair[1], b), c), move(replicas.Resume, a))
+		if p.config.Kind.FindsWork() { // timers send calls too, and each of these stories takes seconds
+			polls = polls || !p.Requests[0].Has(c) || c.Polled || !changes(c) || isPreamble(c)
+		}
+		if (n > 0 || p.config.Kind == servicelog.Worker) && !polls && conflicts(c, rest) {
+			moves := append(slices.Clone(before), at(second, c), move(replicas.Resume, a))
 			all = append(all, story{theme, s.pair, s.step, fmt.Sprintf("%s until B is at [%s]", s.summary, c.Name), moves})
 		}
 	}
 	return all
-}
-
-// most returns how many stories like one are played without a budget. It limits those whose number is
-// quadratic, and those that wait for a lease or start a copy again.
-func (p plan) most(like story) int {
-	const sequels, waiting = 40, 20 * time.Second
-	within := func(each time.Duration) int { return max(1, int(waiting/each)) * len(p.Requests) }
-	switch like.theme {
-	case replicas.Terminate, replicas.Kill:
-		return within(p.Start + p.realWait(like))
-	case lateHalf:
-		return within(max(waiting/sequels, p.realWait(like)))
-	case halfway:
-		return sequels * len(p.Requests)
-	}
-	return math.MaxInt
-}
-
-// realWait returns the longest lease of a story that cannot be ended early, or 0.
-func (p plan) realWait(s story) time.Duration {
-	r := p.Requests[s.pair[0]]
-	if slices.ContainsFunc(r.Steps, func(step replicas.Step) bool { return step.Holds.InRow }) {
-		return r.Lease()
-	}
-	return 0
-}
-
-// writesFirst orders stories so that those at a write come first. A late write does harm even if the
-// service looks at its clock, so the real wait that confirms it is not in vain.
-func (p plan) writesFirst(all []story) {
-	rank := func(s story) int {
-		if s.theme != burst && p.Requests[s.pair[0]].Steps[s.step].Role == servicelog.Writes {
-			return 0
-		}
-		return 1
-	}
-	slices.SortStableFunc(all, func(x, y story) int { return rank(x) - rank(y) })
 }

@@ -1,5 +1,5 @@
-// Package services is the kind of test for a service. What it does for one request after another is its
-// specification. The stories first let requests overlap, and then add faults.
+// Package services is the kind of test for a program that is judged by its data: a service, a job, a worker or a
+// scheduler. What one undisturbed copy does is its specification. The stories first let copies overlap, and then add faults.
 package services
 
 import (
@@ -7,15 +7,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
-	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/run"
@@ -23,49 +25,85 @@ import (
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
-// search is the stories of one service.
+// ErrByWork means that the serial runs give no specification, and that the program suits the test with
+// evidence of work or an invariant. The test's subject then describes it for that test.
+var ErrByWork = errors.New("the program cannot be judged by its data")
+
+// search is the stories of one program.
 type search struct {
-	test   *explore.Test
-	spec   run.Spec
-	player *replicas.Player
-	lane   *run.Lane
-	plan   plan
+	test  *explore.Test
+	spec  run.Spec
+	lanes *lanes
+	agenda
 	tally
 
-	planned map[string][]story // by theme
-	begun   int                // how many themes have begun
-	waiting []story            // of the current theme
-	found   []story            // those that have led to a finding
+	mu       sync.Mutex    // guards the fields below, which the lanes use too
+	compared []string      // the notes of a player
+	takeover time.Duration // see replicas.Player
 }
 
-// Test is the part of a test whose only subject is a service. A budget ends it early, or extends it to all stories.
+// Test is the part of a test whose only subject is such a program. A budget ends it early, or extends it to all stories.
 func Test(ctx context.Context, t *explore.Test) (err error) {
-	s := &search{test: t, spec: t.Subjects[0], planned: map[string][]story{}, tally: newTally()}
-	s.player = &replicas.Player{Config: s.spec.Program}
-	first := s.caseOf(control)
-	if s.lane, err = run.OpenLane(ctx, first.Scenario, t.Options(first)); err != nil {
-		if explore.OutOfTime(ctx) {
-			t.DoubtForTime(first.String())
-			return nil
-		}
-		return err
-	}
-	defer func() { err = errors.Join(err, s.player.Close(), s.lane.Close(nil)) }()
-	kind := explore.Kind{Next: explore.Each(first), Play: s.play, Assess: s.assess, Room: func() int { return 1 }}
+	c := t.Subjects[0].Program
+	s := &search{test: t, spec: t.Subjects[0], tally: newTally(c)}
+	first := s.caseOf(controlOf(c.Kind))
+	s.lanes = newLanes(ctx, t, first)
+	defer func() { err = errors.Join(err, s.lanes.close()) }()
+	shared := s.growWhenTried()
+	kind := explore.Kind{Next: explore.Each(first), Play: s.playControl, Assess: s.assess, Room: func() int { return 1 }}
 	if o, err := t.Search(ctx, kind); err != nil || o.Passed() == 0 {
-		t.Result.Cut = true
+		t.Result.Cut = !errors.Is(err, ErrByWork)
 		return err
 	}
-	s.plan = plan{s.player.Knowledge, s.spec.Program}
-	s.add(s.plan.stories())
-	kind.Rules = explore.Rules{
-		Time: t.Left(), Least: explore.FewestVerdicts, Order: explore.InLockstep, Brief: true,
-		Retries: []explore.Retry{{For: explore.ProvedLittle}},
-		Confirm: explore.Quorum{Runs: 2, Hits: 1, Enough: true, Alone: true},
+	if *shared != "" {
+		t.Result.Notes = append(t.Result.Notes, program.SharedFileNote(*shared))
 	}
-	kind.Next, kind.Learn, kind.Conclude = s.next, s.learn, s.conclude
-	_, err = t.Search(ctx, kind)
+	s.add(s.plan.stories())
+	_, err = t.Search(ctx, explore.Kind{
+		Rules: explore.Rules{
+			Time: t.Left(), Least: explore.FewestVerdicts, Order: explore.AsTheyEnd, Brief: true,
+			Retries: []explore.Retry{{For: explore.ProvedLittle}},
+			Confirm: explore.Quorum{Runs: 2, Hits: 1, Enough: true, Alone: true},
+		},
+		Next: s.next, Play: s.play, Room: s.lanes.room, Roomier: s.lanes.roomier, Assess: s.assess, Learn: s.learn, Conclude: s.conclude,
+	})
 	return err
+}
+
+// growWhenTried opens the further lanes as soon as the first has shown that they would share no file.
+// Otherwise it stores the name of that file in the result.
+func (s *search) growWhenTried() (shared *string) {
+	c := s.spec.Program
+	if shared = new(string); lanesFor(c) == 1 {
+		return shared
+	}
+	changed := c.WatchFolder(s.test.Out)
+	s.lanes.tried = sync.OnceFunc(func() {
+		if c.Parallel == 0 {
+			*shared = changed()
+		}
+		if *shared == "" {
+			s.lanes.grow(lanesFor(c) - 1)
+		}
+	})
+	return shared
+}
+
+// lanesFor returns how many stories run at a time. Those of a service are short, and its copies may be large.
+// Those of a job keep a processor busy, and those of a worker or a scheduler mostly wait.
+func lanesFor(c *program.Config) int {
+	const most = 4
+	switch {
+	case c.IsService():
+		return 1
+	case c.Parallel > 0:
+		return c.Parallel
+	case c.Reset != "": // all lanes would reset one store
+		return 1
+	case c.Kind == servicelog.Job:
+		return min(most, runtime.GOMAXPROCS(0))
+	}
+	return min(most, 2*runtime.GOMAXPROCS(0))
 }
 
 func (s *search) caseOf(story story) explore.Case {
@@ -73,81 +111,47 @@ func (s *search) caseOf(story story) explore.Case {
 		Name: s.spec.Program.Title(), Summary: story.summary, Clients: []string{a, b}, Key: scenarios.DefaultKey,
 		TTL: scenarios.Duration{Time: cmp.Or(s.spec.TTL, program.DefaultLease)}, Moves: story.moves,
 	}
-	return explore.Case{Scenario: sc, Spec: s.spec, Player: s.player, Title: sc.Name + " with " + sc.Summary, Generated: true, Data: story}
+	return explore.Case{Scenario: sc, Spec: s.spec, Title: sc.Name + " with " + sc.Summary, Generated: true, Data: story}
 }
 
-func (s *search) add(stories []story) {
-	for _, story := range stories {
-		s.planned[story.theme] = append(s.planned[story.theme], story)
+// playControl plays the first story, and plans the others from what the player has learnt before it.
+func (s *search) playControl(ctx context.Context, t *explore.Trial) (*run.Played, error) {
+	c := *s.spec.Program
+	var unlearnt error
+	played, err := s.lanes.play(t.Case, func(*replicas.Player) {}, func(p *replicas.Player) {
+		s.agenda, unlearnt = newAgenda(s.test, plan{p.Knowledge, s.spec.Program}, s.grid), p.Unlearnt()
+	})
+	if !c.ByWork() || ctx.Err() != nil || err == nil && played.Status == reports.Pass {
+		return played, err
 	}
+	if record.IsInconclusive(unlearnt) && len(played.Reasons) > 0 {
+		s.test.Result.Notes = append(s.test.Result.Notes, "the data was not compared with serial runs: "+played.Reasons[0])
+	}
+	c.Kind, s.test.Subjects[0].Program = "", &c
+	return nil, ErrByWork
 }
 
 func (s *search) next(explore.Moment) (explore.Case, bool) {
-	for {
-		if s.waiting = slices.DeleteFunc(s.waiting, s.isPointless); len(s.waiting) > 0 {
-			story := s.waiting[0]
-			s.waiting = s.waiting[1:]
-			return s.caseOf(story), true
-		}
-		if !s.advance() {
-			return explore.Case{}, false
-		}
-	}
+	story, ok := s.take()
+	return s.caseOf(story), ok
 }
 
-// advance chooses the stories of the next theme, and reports whether there is one.
-func (s *search) advance() bool {
-	if s.begun == len(themes) {
-		return false
-	}
-	theme := themes[s.begun].Name
-	all := s.planned[theme]
-	if s.begun++; theme == halfway || theme == lateHalf {
-		explore.Spread(all, s.spec.Seed, func(x story) string { return fmt.Sprint(x.pair, x.step) })
-	}
-	if s.plan.writesFirst(all); len(all) > 0 && s.test.Budget == 0 && len(all) > s.plan.most(all[0]) && !s.isPointless(all[0]) {
-		most := s.plan.most(all[0])
-		s.test.Result.Untested = append(s.test.Result.Untested, fmt.Sprintf("%d more stories of the kind %q (--budget tries them)", len(all)-most, theme))
-		all = all[:most]
-	}
-	s.waiting, s.grid[reports.Cell{Move: theme}] = all, reports.Share{Planned: len(all)}
-	return true
-}
-
-// slowStart is the time from which a finding makes it too dear to start a copy again.
-const slowStart = 5 * time.Second
-
-// isPointless reports whether a finding leaves no reason to play a story. After a race, each fault would
-// show the same flaw, and be blamed for it.
-func (s *search) isPointless(x story) bool {
-	return !s.test.Exhaustive && slices.ContainsFunc(s.found, func(f story) bool {
-		restarts := x.theme == replicas.Kill || x.theme == replicas.Terminate
-		if f.isRace() {
-			return !x.isRace() || x.theme != f.theme || x.pair == f.pair || x.pair == [2]int{f.pair[1], f.pair[0]}
-		}
-		return x.theme == f.theme || x.outlasts() && f.outlasts() || restarts && s.plan.Start > slowStart && s.test.Budget == 0 ||
-			s.causes[checker.Liveness] != nil && !x.outlasts()
-	})
-}
-
-// play plays a story on the kept copies. Only a repeat waits for the end of a lease.
-func (s *search) play(_ context.Context, t *explore.Trial) (*run.Played, error) {
-	if s.player.Hurry = !t.Fresh; t.Fresh {
+// play plays a story on kept servers. Only a repeat waits for the end of a lease that can be ended early.
+func (s *search) play(ctx context.Context, t *explore.Trial) (*run.Played, error) {
+	if t.Fresh {
 		t.Observe(history.Event{Process: history.Harness, F: worklog.LaunchEvent}) // the copies run already
 	}
-	played, err := s.lane.Play(t.Scenario, "")
-	if err != nil {
-		return nil, err
-	}
-	keep := played.Keep
-	played.Keep = func() (*reports.Run, error) {
-		r, err := keep()
-		if err == nil && r.Unsaved == nil {
-			r.Unsaved = s.player.SaveLogs(r.Dir)
+	return s.lanes.play(t.Case, func(p *replicas.Player) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		p.Hurry, p.Takeover, p.Abort = !t.Fresh, s.takeover, ctx.Done()
+	}, func(p *replicas.Player) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if notes := p.Notes(); p.Unlearnt() == nil && (len(notes) > 0 || s.compared == nil) {
+			s.compared = notes
 		}
-		return r, err
-	}
-	return played, nil
+	})
 }
 
 func logOf(t *explore.Trial) *servicelog.Log { return servicelog.Read(t.Run.History.Other) }
@@ -156,19 +160,29 @@ func (s *search) assess(t *explore.Trial) {
 	story, r := t.Data.(story), t.Run
 	t.Doubts, t.Needs, t.Certain = 0, 0, true
 	switch {
+	case r.Status == reports.Inconclusive && strings.HasPrefix(r.Reasons[0], replicas.Missed) && story.theme != inTurn && !t.Fresh:
+		t.Symptom, t.Doubts = "", explore.ProvedLittle
 	case t.Fresh:
 		s.repeat = r
-	case r.Status == reports.Inconclusive && strings.HasPrefix(r.Reasons[0], replicas.Missed) && story.theme != inTurn:
-		t.Symptom, t.Doubts = "", explore.ProvedLittle
 	case !r.Status.Conclusive():
 		t.Fatal = true
 	case r.Status == reports.Violation:
-		if story.isRace() {
-			t.Group = fmt.Sprint(t.Symptom, story.pair)
-		}
-		if log := logOf(t); log.Had(servicelog.LeaseEndedEarly) || mayBeBackground(log) {
-			t.Certain, t.Needs = false, explore.Never
-		}
+		s.assessViolation(t, story, logOf(t))
+	}
+}
+
+func (s *search) assessViolation(t *explore.Trial, story story, log *servicelog.Log) {
+	if story.isRace() {
+		t.Group = fmt.Sprint(t.Symptom, story.pair)
+	}
+	if log.Kind != servicelog.Service && log.Fault() != "" && !s.test.Exhaustive { // one repair ends all these failures
+		t.Group = fmt.Sprint(t.Run.Primary().Name, log.Kind == servicelog.Job && log.Outlived())
+	}
+	switch {
+	case log.Had(servicelog.LeaseEndedEarly), log.Kind == servicelog.Service && mayBeBackground(log), log.Kind == servicelog.Scheduler && onlyCounted(log):
+		t.Certain, t.Needs = false, explore.Never
+	case log.Broken() && log.Explained(): // it counts even if it does not return, and the repeats give its rate
+		t.Certain = false
 	}
 }
 
@@ -177,31 +191,47 @@ func (s *search) assess(t *explore.Trial) {
 func mayBeBackground(l *servicelog.Log) bool {
 	without := *l
 	without.Rows = slices.DeleteFunc(slices.Clone(l.Rows), func(r servicelog.Row) bool { return !l.Touches(r.Table) })
-	return len(without.Rows) < len(l.Rows) && without.Explained() && (l.Invariant == nil || l.Invariant.Failure == "")
+	return len(without.Rows) < len(l.Rows) && without.Explained() && !l.Broken()
+}
+
+// onlyCounted reports whether a scheduler had too many effects for its time, but no two of them name the same tick.
+// A slow machine may have moved ticks into the story.
+func onlyCounted(l *servicelog.Log) bool {
+	return len(l.Rows) > 0 && !l.Broken() && !slices.ContainsFunc(l.Rows, func(r servicelog.Row) bool { return r.Change != servicelog.Changed && len(r.Values) > 0 })
 }
 
 func (s *search) learn(t *explore.Trial) {
-	if t.Fate == explore.Dropped {
+	story := t.Data.(story)
+	if s.playing[story.theme]--; t.Fate == explore.Dropped {
 		return
 	}
-	story := t.Data.(story)
+	log := logOf(t)
 	switch {
 	case t.Fate == explore.Passed && (story.theme == overtake || story.theme == replicas.Cut):
-		s.add(s.plan.sequels(story, logOf(t)))
+		s.add(s.plan.sequels(story, log))
 	case t.Fate == explore.Failed && t.Run.Status == reports.Violation:
-		s.found = append(s.found, story)
+		s.found = append(s.found, finding{story, t.Run.Primary().Name, log.Fault() == "", log.Crashed() != nil && log.Explained() && !log.Broken()})
 	}
-	s.count(t, story)
+	if s.count(t, story, log); story.theme == replicas.Kill && s.plan.config.Kind.FindsWork() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.takeover = s.takeovers.Longest(replicas.Kill)
+		s.plan.learnLease(s.takeover)
+	}
 }
 
 func (s *search) conclude(t *explore.Total) {
 	for s.advance() { // the search has ended before these themes
 	}
-	result := &s.test.Result
+	result, c := &s.test.Result, s.spec.Program
 	t.Spec, result.Answers = s.spec, s.answers()
-	result.Notes, result.Untested = slices.Concat(result.Notes, s.player.Notes(), s.notes()), append(result.Untested, s.plan.Untested...)
-	if !s.test.Exhaustive && slices.ContainsFunc(s.found, story.isRace) {
-		result.Notes = append(result.Notes, "the remaining faults were not tried, because the service fails even without one")
+	result.Notes, result.Untested = slices.Concat(result.Notes, s.compared, s.notes()), slices.Concat(result.Untested, s.plan.Untested, c.UntestedServerFaults())
+	switch {
+	case s.test.Exhaustive || s.found == nil:
+	case slices.ContainsFunc(s.found, finding.damagesWithoutFault):
+		result.Notes = append(result.Notes, fmt.Sprintf("the remaining faults were not tried, because the %s fails even without one", c.Kind))
+	case c.Kind.FindsWork():
+		result.Notes = append(result.Notes, "the remaining faults were not tried: repair this first, or accept it in a baseline")
 	}
 	s.tally.conclude(t, s.spec.Gate)
 }

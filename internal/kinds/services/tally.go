@@ -8,27 +8,33 @@ import (
 	"strings"
 
 	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
-// tally adds up what the stories of a service have covered and shown.
+// tally adds up what the stories of a program have covered and shown.
 type tally struct {
-	grid    reports.Grid
-	held    map[string]int      // by property: in how many stories
-	causes  map[string][]string // by property: of its violations
-	remarks map[string]string   // the first of each kind
-	repeat  *reports.Run        // the latest run that tried to confirm a failure
-	doubt   string              // why a pass would be wrong, or ""
+	config     *program.Config
+	grid       reports.Grid
+	takeovers  worklog.Takeovers
+	unfinished []string            // the faults after which nobody finished an item
+	held       map[string]int      // by property: in how many stories
+	causes     map[string][]string // by property: of its violations
+	remarks    map[string]string   // the first of each kind
+	repeat     *reports.Run        // the latest run that tried to confirm a failure
+	doubt      string              // why a pass would be wrong, or ""
 }
 
-func newTally() tally {
-	return tally{grid: reports.Grid{}, held: map[string]int{}, causes: map[string][]string{}, remarks: map[string]string{}}
+func newTally(c *program.Config) tally {
+	return tally{config: c, takeovers: worklog.Takeovers{}, grid: reports.Grid{}, held: map[string]int{}, causes: map[string][]string{}, remarks: map[string]string{}}
 }
 
 // count counts the last trial of a story.
-func (t *tally) count(trial *explore.Trial, s story) {
+func (t *tally) count(trial *explore.Trial, s story, log *servicelog.Log) {
 	r, cell := trial.Run, reports.Cell{Move: s.theme}
 	remark := func(kind, text string) { t.remarks[kind] = cmp.Or(t.remarks[kind], text) }
 	if !r.Status.Conclusive() {
@@ -42,6 +48,8 @@ func (t *tally) count(trial *explore.Trial, s story) {
 			t.doubt = seen + ". There was no time to confirm that, which may take a whole lease: use a longer --budget"
 		case t.repeat.Status != reports.Pass:
 			t.doubt = cmp.Or(t.doubt, seen+". The repeat ended differently: "+t.repeat.Story().Text)
+		case log.Kind == servicelog.Scheduler:
+			t.doubt = cmp.Or(t.doubt, seen+". That did not happen again, and late ticks may explain it: write the scheduled time of the tick into its row")
 		case s.outlasts():
 			remark("lease", seen+". That did not happen when the story waited for the real end of the lease")
 		default:
@@ -51,11 +59,15 @@ func (t *tally) count(trial *explore.Trial, s story) {
 		return
 	}
 	for name, p := range r.Properties {
-		if p.Verdict == checker.Held {
-			t.held[name]++
-		} else if p.Verdict == checker.Violated && !slices.Contains(t.causes[name], p.Cause) {
-			t.causes[name] = append(t.causes[name], p.Cause)
-		}
+		t.countVerdict(name, p.Verdict, p.Cause)
+	}
+	if state := r.Properties[checker.State]; log.Broken() {
+		t.countVerdict(invariant, state.Verdict, state.Cause)
+	} else if log.Invariant != nil {
+		t.countVerdict(invariant, checker.Held, "")
+	}
+	if t.countTakeover(r, log); trial.Fate == explore.Failed && trial.Again.Runs > 0 && trial.Again.Hits == 0 && log.Fault() != "" {
+		remark("rare", worklog.RareNote(s.summary))
 	}
 	for _, f := range r.Findings {
 		remark(f.Code, fmt.Sprintf("half-done work, which is no lock bug: with %s, %s. One transaction, or an idempotency key on an outside call, prevents that", s.summary, f.Why))
@@ -65,11 +77,37 @@ func (t *tally) count(trial *explore.Trial, s story) {
 	}
 }
 
+// invariant stands for the user's invariant among the properties.
+const invariant = "invariant"
+
+func (t *tally) countVerdict(name string, v checker.Verdict, cause string) {
+	if v == checker.Held {
+		t.held[name]++
+	} else if v == checker.Violated && !slices.Contains(t.causes[name], cause) {
+		t.causes[name] = append(t.causes[name], cause)
+	}
+}
+
+// countTakeover counts a story in which a copy took over, or in which one should have.
+func (t *tally) countTakeover(r *reports.Run, log *servicelog.Log) {
+	took, ok := log.Takeover()
+	if r.Verdict(checker.Liveness) == checker.Violated && !ok {
+		t.unfinished = append(t.unfinished, log.Fault())
+	}
+	if ok || log.Kind.FindsWork() && log.Had(replicas.Cut, replicas.Freeze) {
+		t.takeovers.Add(log.Fault(), took, ok)
+	}
+	for _, fault := range t.unfinished { // a quick takeover at another call must not hide this one
+		t.takeovers[fault] = nil
+	}
+}
+
 func (t *tally) notes() []string { return slices.Sorted(maps.Values(t.remarks)) }
 
 // conclude adds the coverage to the total, and why the stories prove too little.
 func (t *tally) conclude(total *explore.Total, gate []string) {
 	maps.DeleteFunc(t.grid, func(_ reports.Cell, s reports.Share) bool { return s.Planned == 0 })
+	themes := themesOf(t.config.Kind)
 	total.Grid, total.Missing = t.grid, map[string]int{}
 	total.Legend = explore.Legend{Title: "Stories", Row: "story", Plain: "played", Cell: "how many of the planned stories came to a verdict", Rows: themes}
 	var never []string
@@ -90,7 +128,9 @@ func (t *tally) conclude(total *explore.Total, gate []string) {
 	case t.grid[reports.Cell{Move: overtake}].Planned == 0:
 		reason = "the requests send nothing through the proxies, so only chance could make them overlap: give the program {url}, {data.url} or {api}"
 	case len(gate) > 0 && !slices.Contains(gate, checker.State) && !slices.Contains(gate, checker.Liveness):
-		reason = "no story tested a property of --gate: a service has state and liveness"
+		reason = "no story tested a property of --gate: a " + t.config.Kind.String() + " has state and liveness"
+	case t.takeovers.Unmoved(t.config.TTL) != "" && t.causes[checker.Liveness] == nil:
+		reason = t.takeovers.Unmoved(t.config.TTL)
 	case never != nil:
 		reason = "no story of these kinds proved anything: " + strings.Join(never, "; ")
 	}
@@ -100,16 +140,24 @@ func (t *tally) conclude(total *explore.Total, gate []string) {
 }
 
 func (t *tally) answers() (all []explore.Answer) {
-	for _, q := range servicelog.Questions {
+	questions := t.config.Kind.Questions()
+	if q := worklog.InvariantQuestion; t.config.Invariant != "" && !t.config.IsService() {
+		q.Property = invariant
+		questions = slices.Insert(questions, 1, q)
+	}
+	for _, q := range questions {
 		a := explore.Answer{Question: q.Text, Answer: "not tested"}
 		if causes := t.causes[q.Property]; causes != nil {
 			a.Answer = q.Violated + ": " + strings.Join(causes, ", ")
-		} else if q.Property == checker.State && t.doubt != "" {
+		} else if q.Property != checker.Liveness && t.doubt != "" {
 			a.Answer = "not known"
 		} else if n := t.held[q.Property]; n > 0 {
 			a.Answer = q.Held + ", in " + reports.Stories(n)
 		}
 		all = append(all, a)
+	}
+	if !t.config.IsService() {
+		all = append(all, explore.Answer{Question: worklog.TakeoverQuestion.Text, Answer: t.takeovers.String()})
 	}
 	return all
 }

@@ -46,6 +46,7 @@ type Call struct {
 	UntilCommit bool          `json:"until_commit,omitempty"` // that lock ends with the transaction
 	Failed      bool          `json:"failed,omitempty"`       // the server answered with an error
 	Lost        bool          `json:"lost,omitempty"`         // its connection ended before the copy had the reply
+	Polled      bool          `json:"polled,omitempty"`       // idle copies send it too, but this time it has found work
 
 	Sent      int64 `json:"sent"`
 	HeldUntil int64 `json:"held_until,omitempty"` // 0 unless the proxy held it back

@@ -29,7 +29,7 @@ func (l *Log) leadsTo(final func(Serial) bool) bool {
 			if isRequest && r.Outcome != Done || !isRequest && final(run) {
 				next = append(next, state)
 			}
-			if i := find(append(slices.Clone(run.Order), r.Index)); isRequest && i >= 0 && r.fits(l.Serial[i].Answers[len(run.Order)]) {
+			if i := find(append(slices.Clone(run.Order), r.Index)); isRequest && i >= 0 && (l.Kind != Service || r.fits(l.Serial[i].Answers[len(run.Order)])) {
 				next = append(next, i)
 			}
 			return next
@@ -90,6 +90,9 @@ func (l *Log) Harm() string {
 	for _, d := range differences[:min(len(differences), most)] {
 		clauses = append(clauses, d.String())
 	}
+	if l.Kind != Service {
+		return strings.Join(clauses, "; ")
+	}
 	for _, r := range l.Requests {
 		got = append(got, r.String())
 	}
@@ -108,4 +111,10 @@ func (m Model) Touches(table string) bool {
 	return slices.ContainsFunc(m.Serial, func(s Serial) bool {
 		return slices.ContainsFunc(s.Rows, func(r Row) bool { return r.Table == table })
 	})
+}
+
+// HasSurplus reports whether a table has more changed rows than in the nearest serial run.
+func (l *Log) HasSurplus() bool {
+	nearest, _ := l.Nearest()
+	return slices.ContainsFunc(Compare(nearest.Rows, l.Rows), func(d Difference) bool { return len(d.Now) > len(d.Serial) })
 }

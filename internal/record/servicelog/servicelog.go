@@ -1,5 +1,6 @@
 // Package servicelog defines what the history of a service contains, and reads it: the serial runs that
-// are its model, the requests with their answers, what the copies sent, and the data afterwards.
+// are its model, the requests with their answers, what the copies sent, and the data afterwards. Jobs, workers and
+// schedulers have the same history: see [Kind].
 //
 // All its events belong to the process "harness". The times in their values count from the event
 // BeginEvent, and [Read] moves them to the clock of the history.
@@ -28,12 +29,14 @@ const (
 
 // Model is what a service does for one request after another.
 type Model struct {
+	Kind   Kind     `json:"kind,omitempty"`
 	Titles []string `json:"requests"`
 	Serial []Serial `json:"runs"` // with each run, its beginnings are here too
 
 	Data        string        `json:"data,omitempty"`         // software of the second server
 	Took        time.Duration `json:"took_ns"`                // for the story's first request alone
 	ProcessLock bool          `json:"process_lock,omitempty"` // requests exclude each other within a copy, without a server
+	Pooled      bool          `json:"pooled,omitempty"`       // a pooler gives each transaction whichever session is free
 }
 
 // Serial is a run of requests that did not overlap.
@@ -73,6 +76,8 @@ type Request struct {
 	Ended    int64 `json:"ended"` // a copy may go on working after its answer
 	// Unfinished means that a fault kept it from some of its writes.
 	Unfinished bool `json:"unfinished,omitempty"`
+	// Failure has the last words of a run of a job that has failed, unless it was refused the lock.
+	Failure string `json:"failure,omitempty"`
 }
 
 // Kinds of incidents. The others are the words of package worklog for faults.
@@ -84,6 +89,11 @@ const (
 	// have not moved, so the story proves no violation.
 	LeaseEndedEarly = "lease ended early"
 	LostAnswer      = "lost answer"
+
+	// These are no faults.
+	ReplicaLags = "replica lags"
+	StartsAgain = "starts again"
+	TakesOver   = "takes over"
 )
 
 // Incident is something that the story did to a copy.
@@ -195,12 +205,37 @@ func (l *Log) Had(kinds ...string) bool {
 	return slices.ContainsFunc(l.Incidents, func(i Incident) bool { return slices.Contains(kinds, i.Kind) })
 }
 
-// Fault returns the kind of the story's fault, or "" if it only chose the order of messages.
-func (l *Log) Fault() string {
-	if len(l.Incidents) == 0 {
-		return ""
+// fault returns the story's fault, or the zero value.
+func (l *Log) fault() Incident {
+	for _, i := range l.Incidents {
+		if i.Kind != ReplicaLags && i.Kind != StartsAgain && i.Kind != TakesOver {
+			return i
+		}
 	}
-	return l.Incidents[0].Kind
+	return Incident{}
+}
+
+// Fault returns the kind of the story's fault, or "" if it only chose the order of messages.
+func (l *Log) Fault() string { return l.fault().Kind }
+
+// FaultTime returns when that fault began.
+func (l *Log) FaultTime() int64 { return l.fault().Time }
+
+// Takeover returns the time from the fault until a copy took up the interrupted work. ok is false if none did.
+func (l *Log) Takeover() (_ time.Duration, ok bool) {
+	i := slices.IndexFunc(l.Incidents, func(i Incident) bool { return i.Kind == TakesOver })
+	if i < 0 || l.Fault() == "" {
+		return 0, false
+	}
+	return time.Duration(l.Incidents[i].Time - l.FaultTime()), true
+}
+
+// Crashed returns a run of a job that has failed although no fault hit it, or nil.
+func (l *Log) Crashed() *Request {
+	if i := slices.IndexFunc(l.Requests, func(r Request) bool { return r.Failure != "" }); i >= 0 && l.Fault() == "" && !l.Outlived() {
+		return &l.Requests[i]
+	}
+	return nil
 }
 
 // Unfinished reports whether a fault kept a request from some of its writes.
@@ -233,8 +268,8 @@ func (l *Log) Lease() (longest time.Duration) {
 	return longest
 }
 
-// Questions are those that the test of a service answers.
-var Questions = []worklog.Question{
-	{Text: "Are data and answers those of a serial run?", Property: "state", Held: "Yes", Violated: "No"},
-	{Text: "Does a later request succeed?", Property: "liveness", Held: "Yes", Violated: "No"},
-}
+// Broken reports whether the user's invariant has failed.
+func (l *Log) Broken() bool { return l.Invariant != nil && l.Invariant.Failure != "" }
+
+// StillQueued is part of the failure of Log.Recovery if the queue still has an item that nobody finishes.
+const StillQueued = "is still unfinished in"

@@ -19,6 +19,15 @@ const (
 	KillMain   = "kill-main"
 )
 
+// Kinds of the faults that hit the servers while the first copy holds the lock.
+const (
+	Restart  = "restart"
+	Failover = "failover"
+)
+
+// HitsServers reports whether a kind of fault is Restart or Failover.
+func HitsServers(kind string) bool { return kind == Restart || kind == Failover }
+
 type faultName struct {
 	kind string
 	word string // in flags and in the causes of violations
@@ -33,6 +42,8 @@ var faultNames = []faultName{
 	{Terminate, "sigterm", "%s sent SIGTERM"},
 	{Kill, "kill", "%s killed"},
 	{KillMain, "kill-main", "%s's main process killed"},
+	{Restart, "restart", "the server restarted under %s"},
+	{Failover, "failover", "a failover under %s"},
 }
 
 func nameOf(kind string) faultName {
@@ -85,6 +96,9 @@ func faultOf(events []history.Event) *Fault {
 	if len(s.On) == 0 || s.Outcome.Type == history.Fail {
 		return nil
 	}
+	if HitsServers(s.Kind) { // the holder can learn of its loss only when a server answers again
+		return &Fault{Kind: s.Kind, On: "A", From: s.Asked, To: s.Outcome.Time}
+	}
 	return &Fault{Kind: s.Kind, On: s.On[0], From: s.Asked, To: s.Healing}
 }
 
@@ -103,4 +117,9 @@ func (l *Log) Situation() string {
 		}
 	}
 	return Tell(l.Fault.Kind, l.Fault.On, at)
+}
+
+// RareNote tells the user that the fault of a story, given by its summary, may be innocent.
+func RareNote(summary string) string {
+	return "the invariant failed once, with " + summary + ", and not in the repeats of that story. So the damage may not need that fault"
 }

@@ -58,6 +58,18 @@ func Refused(requests []Request) bool {
 	return false
 }
 
+// scriptHash matches the beginning of a call of a Redis script, whose hash tells a reader nothing.
+var scriptHash = regexp.MustCompile(`^EVAL(?:SHA)? \S+`)
+
+// Label returns the name of a request for a diagram, with what it did to the lock if that is known.
+func (q Request) Label() string {
+	name := scriptHash.ReplaceAllString(q.Name, "script")
+	if q.Data || !attempt.MatchString(q.Name) {
+		return name
+	}
+	return map[effect.Outcome]string{effect.Yes: "lock granted: ", effect.No: "lock refused: "}[q.outcome()] + name
+}
+
 // outcome says how the server answered an attempt at a lock.
 func (q Request) outcome() effect.Outcome {
 	protocol := "PostgreSQL" // MySQL's answers are read in the same way

@@ -68,7 +68,7 @@ func (l *Log) couldHaveStopped(began int64) int64 {
 	// releases. Both need only a moment to stop.
 	stopped := began + int64(max(l.Lease/10, 250*time.Millisecond))
 	switch f := l.Fault; f.Kind {
-	case Freeze:
+	case Freeze, Restart, Failover:
 		return max(stopped, min(f.To, l.End)+int64(l.Grace()))
 	case Overtaking:
 		if !l.Leased || len(l.Executions) > 0 && began-l.Executions[0].From < int64(l.Lease)*3/4 {

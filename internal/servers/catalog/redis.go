@@ -10,6 +10,9 @@ import (
 	"github.com/lockcheck/lockcheck/internal/servers/redis"
 )
 
+// Volatile is the name with which users say that their Redis has no persistence. It is an alias of redis.
+const Volatile = "redis-volatile"
+
 // Redis returns the backends on Redis.
 func Redis() []backends.Backend {
 	plain := onRedis("redis", "one Redis server: SET NX PX, compare-and-delete", single(nil))

@@ -1,5 +1,5 @@
-// Package contents follows the changes to the data in servers, and undoes them. Its cost grows with the
-// changes, and not with the amount of data. It must be used only on servers that lockcheck has started.
+// Package contents follows the changes to the data in servers, and undoes them. Except with [OpenWhole], its cost
+// grows with the changes, and not with the amount of data. It must be used only on servers that lockcheck has started.
 package contents
 
 import (
@@ -50,8 +50,11 @@ type store interface {
 	close() error
 }
 
-// openers has the software whose data can be read. An opener may return stores together with an error.
-var openers = map[string]func(ctx context.Context, url string) ([]store, error){
+// opener may return stores together with an error.
+type opener func(ctx context.Context, url string) ([]store, error)
+
+// openers has the software whose data can be read.
+var openers = map[string]opener{
 	"postgres": openPostgres, "mariadb": openMariaDB, "redis": openRedis, "redis-cluster": openRedis, "etcd": openEtcd,
 }
 
@@ -72,6 +75,11 @@ type namedStore struct {
 // Readable reports whether the data of a server can be read.
 func Readable(e backends.Endpoint) bool { return openers[softwareOf(e)] != nil && e.Origin == "" }
 
+// Known reports whether a server has no data but that of readable ones.
+func Known(e backends.Endpoint) bool {
+	return Readable(e) || slices.Contains([]string{"postgres-standby", "pgbouncer", "redis-sentinel"}, e.Software)
+}
+
 // softwareOf takes a server of the user's for Redis if it has such a URL, as Valkey does.
 func softwareOf(e backends.Endpoint) string {
 	if e.Software == custom.Name && strings.HasPrefix(e.URL, "redis://") {
@@ -83,6 +91,10 @@ func softwareOf(e backends.Endpoint) string {
 // Open begins to follow the readable servers, and marks their data. The caller must close the result
 // even after an error.
 func Open(ctx context.Context, servers []backends.Endpoint) (*Data, error) {
+	return open(ctx, servers, openers)
+}
+
+func open(ctx context.Context, servers []backends.Endpoint, openers map[string]opener) (*Data, error) {
 	d := &Data{}
 	for _, e := range servers {
 		if !Readable(e) {
@@ -108,6 +120,27 @@ func (d *Data) each(doing string, f func(namedStore) error) error {
 	return nil
 }
 
+// clientOf returns the part of a store that talks to the server.
+func clientOf(s store) any {
+	switch s := s.(type) {
+	case *ledger:
+		return s.database
+	case *snapshot:
+		return s.dumper
+	}
+	return s
+}
+
+// eachAble calls f for the stores whose client has the ability T.
+func eachAble[T any](d *Data, doing string, f func(T) error) error {
+	return d.each(doing, func(s namedStore) error {
+		if able, ok := clientOf(s.store).(T); ok {
+			return f(able)
+		}
+		return nil
+	})
+}
+
 // Mark makes the current data the base of all later changes.
 func (d *Data) Mark(ctx context.Context) error {
 	return d.each("follow", func(s namedStore) error { return s.mark(ctx) })
@@ -126,14 +159,7 @@ func (d *Data) Discover(ctx context.Context) error {
 // Prolong makes each statement that writes to PostgreSQL last for some time before it can commit, so that
 // simultaneous statements do overlap. 0 ends that.
 func (d *Data) Prolong(ctx context.Context, to time.Duration) error {
-	return d.each("slow down", func(s namedStore) error {
-		if l, ok := s.store.(*ledger); ok {
-			if p, ok := l.database.(*postgres); ok {
-				return p.prolong(ctx, to)
-			}
-		}
-		return nil
-	})
+	return eachAble(d, "slow down", func(p *postgres) error { return p.prolong(ctx, to) })
 }
 
 // Changes returns the committed changes since the mark.
@@ -153,6 +179,9 @@ func (d *Data) Changes(ctx context.Context) (all []Change, err error) {
 // clients may have reserved their values.
 func (d *Data) Undo(ctx context.Context, which func(Change) bool) error {
 	return d.each("restore", func(s namedStore) error {
+		if _, isWhole := s.store.(*snapshot); isWhole {
+			return nil
+		}
 		// The user's own triggers may react to an undo, and a timer in a copy may change a row just before it.
 		const rounds = 4
 		var failure error
@@ -177,6 +206,19 @@ func (d *Data) Waiting(ctx context.Context) (clients int, err error) {
 		return err
 	})
 	return clients, err
+}
+
+// IdleLocks returns how many advisory locks belong to sessions of PostgreSQL that are in no transaction.
+func (d *Data) IdleLocks(ctx context.Context) (locks int, err error) {
+	type sessions interface {
+		idleLocks(context.Context) (int, error)
+	}
+	err = eachAble(d, "read", func(s sessions) error {
+		n, err := s.idleLocks(ctx)
+		locks += n
+		return err
+	})
+	return locks, err
 }
 
 // Close closes the connections.

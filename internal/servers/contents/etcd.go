@@ -116,3 +116,8 @@ func (e *etcdStore) undo(ctx context.Context, changes []Change) (err error) {
 func (*etcdStore) waiting(context.Context) (int, error) { return 0, nil }
 
 func (e *etcdStore) close() error { return e.client.Close() }
+
+func (e *etcdStore) wipe(ctx context.Context) error {
+	_, err := e.client.Delete(ctx, "", clientv3.WithPrefix())
+	return err
+}

@@ -41,6 +41,16 @@ type version struct {
 type ledger struct {
 	database
 	versions map[*table]map[string]*version
+	saved    map[*table]map[string]*version // the versions at the checkpoint
+}
+
+func (l *ledger) checkpoint(ctx context.Context) error {
+	_, err := l.changes(ctx)
+	l.saved = map[*table]map[string]*version{}
+	for t, versions := range l.versions {
+		l.saved[t] = maps.Clone(versions)
+	}
+	return err
 }
 
 func (l *ledger) mark(ctx context.Context) error {

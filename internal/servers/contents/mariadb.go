@@ -27,7 +27,7 @@ type mariaDB struct {
 
 type column struct{ name, kind string }
 
-func openMariaDB(ctx context.Context, address string) ([]store, error) {
+func connectMariaDB(address string) (*mariaDB, error) {
 	u, err := url.Parse(address)
 	if err != nil {
 		return nil, err
@@ -43,7 +43,22 @@ func openMariaDB(ctx context.Context, address string) ([]store, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &mariaDB{db: sql.OpenDB(connector), cascaded: map[*table]map[string]int{}}
+	return &mariaDB{db: sql.OpenDB(connector), cascaded: map[*table]map[string]int{}}, nil
+}
+
+func mariaDBError(err error) error {
+	const lockWaitTimeout = 1205
+	if errors.Is(err, &mysql.MySQLError{Number: lockWaitTimeout}) {
+		return ErrLocked
+	}
+	return err
+}
+
+func openMariaDB(ctx context.Context, address string) ([]store, error) {
+	m, err := connectMariaDB(address)
+	if err != nil {
+		return nil, err
+	}
 	return []store{&ledger{database: m}}, m.run(ctx, `CREATE DATABASE lockcheck_log;
 		CREATE TABLE lockcheck_log.log (id bigint unsigned PRIMARY KEY, relation int, count int, line longtext)`)
 }
@@ -52,15 +67,12 @@ func (m *mariaDB) run(ctx context.Context, statements ...string) error {
 	if len(statements) == 0 {
 		return nil
 	}
-	const lockWaitTimeout = 1205
 	_, err := m.db.ExecContext(ctx, "BEGIN; "+strings.Join(statements, "; ")+"; COMMIT")
 	if err == nil {
 		return nil
-	} else if errors.Is(err, &mysql.MySQLError{Number: lockWaitTimeout}) {
-		err = ErrLocked
 	}
 	_, failure := m.db.ExecContext(ctx, "ROLLBACK") // calls are not concurrent, so the pool has one connection
-	return errors.Join(err, failure)
+	return errors.Join(mariaDBError(err), failure)
 }
 
 // each scans each row of a query into some variables, and then calls f.
@@ -122,7 +134,7 @@ func (m *mariaDB) watch(ctx context.Context, logRows bool) error {
 		SELECT table_schema, table_name, column_name, data_type, column_key = 'PRI', (table_schema, table_name) IN (
 			SELECT constraint_schema, table_name FROM information_schema.referential_constraints WHERE delete_rule IN ('CASCADE', 'SET NULL'))
 		FROM information_schema.columns
-		WHERE table_schema NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema', 'lockcheck_log') AND is_generated = 'NEVER'
+		WHERE table_schema`+notOfMariaDB+` AND is_generated = 'NEVER'
 			AND (table_schema, table_name) IN (SELECT table_schema, table_name FROM information_schema.tables WHERE table_type = 'BASE TABLE')
 			AND (table_schema, table_name) NOT IN (
 				SELECT event_object_schema, event_object_table FROM information_schema.triggers WHERE trigger_name LIKE 'lockcheck%')

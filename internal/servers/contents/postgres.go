@@ -22,7 +22,7 @@ type postgres struct {
 	tables map[uint32]*table
 }
 
-func openPostgres(ctx context.Context, url string) (all []store, err error) {
+func postgresConfig(url string) (*pgx.ConnConfig, error) {
 	config, err := pgx.ParseConfig(url)
 	if err != nil {
 		return nil, err
@@ -31,6 +31,14 @@ func openPostgres(ctx context.Context, url string) (all []store, err error) {
 		"session_replication_role": "replica", // an undo passes by foreign keys and the user's triggers
 		"lock_timeout":             lockTimeout + "s", "timezone": "UTC", "datestyle": "ISO", "default_transaction_isolation": "read committed",
 	})
+	return config, nil
+}
+
+func openPostgres(ctx context.Context, url string) (all []store, err error) {
+	config, err := postgresConfig(url)
+	if err != nil {
+		return nil, err
+	}
 	for names := []string{config.Database}; len(names) > 0; names = names[1:] {
 		config.Database = names[0]
 		conn, err := pgx.ConnectConfig(ctx, config)
@@ -90,13 +98,7 @@ func (p *postgres) drain(ctx context.Context) (all []version, err error) {
 		Fields      map[string]json.RawMessage
 	}])
 	for _, entry := range logged {
-		v := version{text: entry.Line, row: Row{}, count: entry.Count, places: []string{entry.Place}}
-		for column, value := range entry.Fields {
-			if text := string(value); text != "null" {
-				_ = json.Unmarshal(value, &text) // anything but a string stays JSON
-				v.row[column] = text
-			}
-		}
+		v := version{text: entry.Line, row: rowOf(entry.Fields), count: entry.Count, places: []string{entry.Place}}
 		if v.table, err = p.describe(ctx, entry.Relation); err != nil {
 			return nil, err
 		} else if v.table != nil {
@@ -104,6 +106,17 @@ func (p *postgres) drain(ctx context.Context) (all []version, err error) {
 		}
 	}
 	return all, err
+}
+
+func rowOf(fields map[string]json.RawMessage) Row {
+	row := Row{}
+	for column, value := range fields {
+		if text := string(value); text != "null" {
+			_ = json.Unmarshal(value, &text) // anything but a string stays JSON
+			row[column] = text
+		}
+	}
+	return row
 }
 
 func (p *postgres) replace(ctx context.Context, remove, add []*version) error {
@@ -127,6 +140,25 @@ func (p *postgres) prolong(ctx context.Context, to time.Duration) error {
 func (p *postgres) waiting(ctx context.Context) (n int, err error) {
 	err = p.conn.QueryRow(ctx, `SELECT count(*) FROM pg_locks WHERE NOT granted`).Scan(&n)
 	return n, err
+}
+
+func (p *postgres) idleLocks(ctx context.Context) (n int, err error) {
+	err = p.conn.QueryRow(ctx, `SELECT count(*) FROM pg_locks JOIN pg_stat_activity USING (pid) WHERE locktype = 'advisory' AND state = 'idle'`).Scan(&n)
+	return n, err
+}
+
+func (p *postgres) reconnect(ctx context.Context, url string) error {
+	config, err := postgresConfig(url)
+	if err != nil {
+		return err
+	}
+	config.Database = p.conn.Config().Database
+	conn, err := pgx.ConnectConfig(ctx, config)
+	if err == nil {
+		_ = p.close() // its server has died
+		p.conn = conn
+	}
+	return err
 }
 
 func (p *postgres) close() error { return p.conn.Close(context.Background()) }

@@ -1,6 +1,7 @@
 package contents
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,7 +42,16 @@ var readKey = redis.NewScript(`
 	local kind, dump = redis.call('TYPE', k).ok, redis.call('DUMP', k) or ''
 	local command = ({string = {'MGET', k}, hash = {'HGETALL', k}, list = {'LRANGE', k, 0, -1}, set = {'SMEMBERS', k},
 		zset = {'ZRANGE', k, 0, -1, 'WITHSCORES'}, stream = {'XRANGE', k, '-', '+'}})[kind]
-	return {kind, dump, redis.call('PTTL', k), command and redis.call(unpack(command)) or {dump}}`)
+	local items = command and redis.call(unpack(command)) or {dump}
+	if kind == 'stream' then -- a group that has entries to read or to acknowledge gets an entry of its own
+		for _, group in ipairs(redis.call('XINFO', 'GROUPS', k)) do
+			local name, pending, delivered = group[2], group[6], group[8]
+			if pending > 0 or #redis.call('XRANGE', k, '(' .. delivered, '+', 'COUNT', 1) > 0 then
+				table.insert(items, {name, {'unacknowledged', 'yes'}})
+			end
+		end
+	end
+	return {kind, dump, redis.call('PTTL', k), items}`)
 
 var usedDatabase = regexp.MustCompile(`(?m)^db(\d+):`)
 
@@ -196,6 +206,36 @@ func (r *redisStore) undo(ctx context.Context, changes []Change) (err error) {
 		} else {
 			err = errors.Join(err, r.client(key.db).RestoreReplace(ctx, key.name, was.left, was.dump).Err())
 		}
+	}
+	return err
+}
+
+func (r *redisStore) wipe(ctx context.Context) error {
+	clear(r.marked)
+	return r.client(0).FlushAll(ctx).Err()
+}
+
+func (r *redisStore) advance(ctx context.Context, counters []Change) (err error) {
+	for _, c := range counters {
+		if key, ok := c.source.(redisKey); ok {
+			err = errors.Join(err, r.client(key.db).Incr(ctx, key.name).Err())
+		}
+	}
+	return err
+}
+
+// reconnect looks at all keys again, because the server sends no notification for those that it has lost.
+func (r *redisStore) reconnect(ctx context.Context, url string) error {
+	opened, err := openRedis(ctx, url)
+	if len(opened) == 0 {
+		return cmp.Or(err, errors.New("the server is no primary"))
+	}
+	_ = r.close() // its server has died
+	marked := r.marked
+	*r = *opened[0].(*redisStore)
+	r.marked = marked
+	for key := range marked {
+		r.touched[key] = true
 	}
 	return err
 }

@@ -35,21 +35,36 @@ func ReadyNames() (names []string) {
 // JSON array, one of [ReadyNames], a file, or a folder with a lockcheck.yaml. The caller must call
 // [Config.Complete].
 func Load(source string) (*Config, error) {
-	c, err := fromText(source, "")
-	if errors.Is(err, errNoCommand) {
-		m, failed := settings.Read(source)
-		if errors.Is(failed, fs.ErrNotExist) || errors.Is(failed, settings.ErrNoDescription) {
-			return nil, fmt.Errorf("%w, or a file with the field %s", err, Field)
-		} else if failed != nil {
-			return nil, failed
-		}
-		c, err = fromFile(m)
-	}
+	c, err := fromSource(source, "", 0)
 	if err != nil {
 		return nil, err
 	}
 	c.Source = source
 	return c, nil
+}
+
+// mostReferences limits the files that name another file as their server.
+const mostReferences = 4
+
+// fromSource is like fromText, but the text may also name a file. references counts the files that have led to it.
+func fromSource(text, path string, references int) (*Config, error) {
+	c, err := fromText(text, path)
+	if !errors.Is(err, errNoCommand) {
+		return c, err
+	}
+	if references > mostReferences {
+		return nil, errors.New("the files name each other: put the command of the server into one of them")
+	}
+	if path != "" && !filepath.IsAbs(text) {
+		text = filepath.Join(filepath.Dir(path), text)
+	}
+	m, failed := settings.Read(text)
+	if errors.Is(failed, fs.ErrNotExist) || errors.Is(failed, settings.ErrNoDescription) {
+		return nil, fmt.Errorf("%w, or a file with the field %s", err, Field)
+	} else if failed != nil {
+		return nil, failed
+	}
+	return fromFile(m, references+1)
 }
 
 // LoadHere is like Load for the lockcheck.yaml of the working folder. It returns nil if there is no
@@ -61,7 +76,7 @@ func LoadHere() (*Config, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	return fromFile(m)
+	return fromFile(m, 0)
 }
 
 var errNoCommand = fmt.Errorf("expected a command with {port}, such as 'my-server --port {port} --data {dir}', or one of the names %s", strings.Join(ReadyNames(), ", "))
@@ -75,7 +90,7 @@ func fromText(text, path string) (*Config, error) {
 		if err != nil {
 			return nil, err
 		}
-		return fromFile(m)
+		return fromFile(m, 0)
 	}
 	if _, err := os.Stat(text); err == nil || len(settings.Placeholders(text)) == 0 {
 		return nil, errNoCommand
@@ -97,23 +112,25 @@ func fromCommand(command []string, path string) (c *Config, err error) {
 }
 
 // fromFile returns the description in a file. It ignores the fields that describe a program or a lock.
-func fromFile(m settings.Mapping) (c *Config, err error) {
+func fromFile(m settings.Mapping, references int) (c *Config, err error) {
 	if !m.Has(Field) {
 		return nil, fmt.Errorf("%s has no field %s: put the command and the other settings below it", m.Path, Field)
 	}
 	if m.Has(settings.ProgramField) || m.Has(settings.ClientField) {
 		m = m.Only(Field)
 	}
-	_, err = m.Set([]settings.Field{FieldFor(&c)}, nil)
+	_, err = m.Set([]settings.Field{fieldFor(&c, references)}, nil)
 	return c, err
 }
 
 // FieldFor returns the field of lockcheck.yaml that describes a server. Reading it sets *to,
 // which must then be completed.
-func FieldFor(to **Config) settings.Field {
+func FieldFor(to **Config) settings.Field { return fieldFor(to, 0) }
+
+func fieldFor(to **Config, references int) settings.Field {
 	return settings.Field{
 		Name: Field, Command: true,
-		Doc: "your own server: a command with {port} and {dir}, or one of " + strings.Join(ReadyNames(), ", "),
+		Doc: "your own server: a command with {port} and {dir}, a file, or one of " + strings.Join(ReadyNames(), ", "),
 		Value: settings.Section{
 			Fields: new(Config).fields(),
 			Read: func(v settings.SectionValue) (err error) {
@@ -121,7 +138,7 @@ func FieldFor(to **Config) settings.Field {
 				case v.Mapping != nil:
 					*to, err = fromMapping(*v.Mapping)
 				case v.Text != "":
-					if *to, err = fromText(v.Text, v.Path); err != nil {
+					if *to, err = fromSource(v.Text, v.Path, references); err != nil {
 						err = fmt.Errorf("%s: %w", v.Place, err)
 					}
 				default:

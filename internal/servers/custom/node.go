@@ -11,8 +11,10 @@ import (
 	"os/exec"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
+	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/config/settings"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/sys/shell"
@@ -38,7 +40,25 @@ type node struct {
 
 var _ servers.Described = (*node)(nil)
 
+// programs lays out the servers of a site. Those of a lock and those of its data are separate clusters, and
+// their names begin with different words.
 func programs(s servers.Site) ([]servers.Program, error) {
+	stem, _, _ := strings.Cut(s.Servers[0].Name, "-")
+	n := slices.IndexFunc(s.Servers, func(other backends.Server) bool { return !strings.HasPrefix(other.Name, stem) })
+	if n < 0 {
+		return cluster(s)
+	}
+	rest := s
+	s.Servers, s.Dirs, rest.Servers, rest.Dirs = s.Servers[:n], s.Dirs[:n], s.Servers[n:], s.Dirs[n:]
+	first, err := cluster(s)
+	if err != nil {
+		return nil, err
+	}
+	others, err := programs(rest)
+	return append(first, others...), err
+}
+
+func cluster(s servers.Site) ([]servers.Program, error) {
 	var c Config
 	if err := json.Unmarshal([]byte(s.Servers[0].Options[descriptionOption]), &c); err != nil {
 		return nil, fmt.Errorf("the description of the server: %w", err)

@@ -191,6 +191,18 @@ func (m *Mesh) listen(host netip.Addr, source, target, targetAddr string, source
 	return ln.addr, nil
 }
 
+// Move sends new connections for target's service at targetAddr to addr. Open connections stay.
+func (m *Mesh) Move(target, targetAddr, addr string) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	up, ok := m.upstreams[upstreamKey{target, targetAddr}]
+	if !ok {
+		return fmt.Errorf("no link leads to %s at %s", target, targetAddr)
+	}
+	up.addr = addr
+	return nil
+}
+
 // Links returns all links, sorted, except those of [Outsider].
 func (m *Mesh) Links() []Link {
 	m.mu.Lock()

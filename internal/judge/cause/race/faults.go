@@ -25,7 +25,7 @@ func sentTwice(e *evidence) *finding {
 		return nil
 	}
 	again := e.own.After(lost).Where(func(c *call) bool { return c.Command == lost.Command && c.Connection != lost.Connection }).First()
-	if again == nil {
+	if again == nil || e.Had(servicelog.TakesOver, servicelog.StartsAgain) && e.Kind.FindsWork() {
 		return nil
 	}
 	f := &finding{
@@ -144,12 +144,15 @@ func unlockOnAnotherConnection(e *evidence) *finding {
 	return nil
 }
 
+// keeps reports whether a lock was granted and never freed.
+func (e *evidence) keeps(lock *call) bool {
+	release := e.Calls.Release(lock)
+	return lock.Answered != 0 && (release == nil || release == lock || release.Lost || release.Failed)
+}
+
 // stuck explains why no later request succeeds.
 func stuck(e *evidence) *finding {
-	kept := e.Calls.With(servicelog.Locks).Where(func(c *call) bool {
-		release := e.Calls.Release(c)
-		return c.Answered != 0 && (release == nil || release == c || release.Lost)
-	})
+	kept := e.Calls.With(servicelog.Locks).Where(e.keeps)
 	lock, rival := kept.First(), kept.Last()
 	switch {
 	case lock == nil:

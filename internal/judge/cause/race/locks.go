@@ -14,7 +14,7 @@ const lockInDatabase = "Lock in the transaction that writes (`SELECT … FOR UPD
 
 // sharedByRequests applies if all requests went to one copy. The search has tried them on two before.
 func sharedByRequests(e *evidence) *finding {
-	if slices.ContainsFunc(e.Requests, func(r servicelog.Request) bool { return r.Copy != e.own.name }) {
+	if e.Kind != servicelog.Service || slices.ContainsFunc(e.Requests, func(r servicelog.Request) bool { return r.Copy != e.own.name }) {
 		return nil
 	}
 	first, second := grantedTwice(e.own.ByEffect())
@@ -48,7 +48,7 @@ func grantedTwice(all calls) (first, second *call) {
 func refusalWithEffect(e *evidence) *finding {
 	denials := e.own.With(servicelog.Denied) // a story sends a refused request again
 	denied := denials.First()
-	if denied == nil || len(e.own.After(denied).With(servicelog.Locks)) > 0 || len(e.own.After(denials.Last()).With(servicelog.Writes)) > 0 {
+	if denied == nil || e.Kind.FindsWork() || len(e.own.After(denied).With(servicelog.Locks)) > 0 || len(e.own.After(denials.Last()).With(servicelog.Writes)) > 0 {
 		return nil
 	}
 	if slices.ContainsFunc(e.Requests, func(r servicelog.Request) bool { return r.Copy == e.own.name && r.Outcome == servicelog.Done }) {

@@ -1,4 +1,4 @@
-// Package race explains why two requests to a service did not behave like a serial run. Each rule names
+// Package race explains why two copies of a program did not behave like a serial run. Each rule names
 // one flaw, and applies only if the calls of the copies show it.
 package race
 
@@ -43,7 +43,8 @@ type evidence struct {
 // rules are tried in order, each with both copies. Those about the story's fault come first, because the
 // search has tried the same story without it.
 var rules = []func(*evidence) *finding{
-	sentTwice, shortLease, unkeyedCallAfterFault, tokenOnlyOnWrites, noFencing, lostConnection, releasedOnShutdown,
+	pooledSession, sentTwice, sharedByItems, repeatedEffect, lostWithServer, halfDone, claimedTwice, tickForgotten, failedRun,
+	shortLease, unkeyedCallAfterFault, tokenOnlyOnWrites, noFencing, lostConnection, releasedOnShutdown,
 	sharedByRequests, refusalWithEffect, foreignRelease, ignoredRefusal, lockEndsAtOnce, processLock, notAtomic, differentKeys, oneSidedLock,
 	releaseBeforeCommit, oldSnapshot, readBeforeLock, unkeyedCall, insideStatement, noLock,
 }
@@ -55,7 +56,7 @@ func Explain(l *servicelog.Log, property string) *reports.Diagnosis {
 		return side{name, own, own.With(servicelog.Locks), own.With(servicelog.Writes)}
 	}
 	e, d := &evidence{Log: l, own: sideOf("A"), other: sideOf("B")}, &reports.Diagnosis{}
-	f := stuck(e)
+	f := cmp.Or(pooledSession(e), unfinishedItem(e), spoiltForLaterRuns(e), stuck(e))
 	if property == checker.State {
 		nearest, _ := l.Nearest()
 		e.differences = servicelog.Compare(nearest.Rows, l.Rows)
@@ -63,7 +64,7 @@ func Explain(l *servicelog.Log, property string) *reports.Diagnosis {
 		advice := slices.DeleteFunc([]string{f.repair, e.outsideAdvice(f), e.bookkeeping()}, func(s string) bool { return s == "" })
 		f.repair = cmp.Or(strings.Join(advice, " "), "The calls do not show the cause. Check that all requests take one lock before their first read, and keep it until their last write is committed.")
 	}
-	d.Cause, d.Repair = f.cause, f.repair
+	d.Cause, d.Repair = l.Kind.Reword(f.cause), l.Kind.Reword(f.repair)
 	for _, c := range slices.Compact(f.guilty.Where(func(c *call) bool { return c != nil }).ByEffect()) {
 		d.Wire = append(d.Wire, reports.Exchange{Time: c.At(), Client: c.Copy, Request: c.Text, Answer: c.Answer, Harmful: true})
 	}
@@ -100,7 +101,10 @@ func quote(c *call) string {
 // damaged returns the calls that name a table which differs, or all of them if there are none.
 func (e *evidence) damaged(all calls) calls {
 	some := all.Where(func(c *call) bool {
-		return slices.ContainsFunc(e.differences, func(d servicelog.Difference) bool { return slices.Contains(c.Objects, d.Table) })
+		return slices.ContainsFunc(e.differences, func(d servicelog.Difference) bool {
+			return slices.Contains(c.Objects, d.Table) || slices.Contains(c.Objects, d.Table[strings.LastIndex(d.Table, ".")+1:]) ||
+				e.Kind != servicelog.Service && d.Outside() && c.Server == servicelog.API
+		})
 	})
 	if len(some) == 0 {
 		return all

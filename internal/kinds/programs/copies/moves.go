@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockcheck/lockcheck/internal/kinds/programs/outage"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -25,6 +26,7 @@ const (
 var faultMoves = []struct{ name, kind string }{
 	{"cut", worklog.Cut}, {"reset", worklog.Reset}, {"freeze", worklog.Freeze},
 	{"sigterm", worklog.Terminate}, {"die", worklog.Kill}, {"kill-main", worklog.KillMain},
+	{"restart", worklog.Restart}, {"failover", worklog.Failover},
 }
 
 // settle is the time from a copy's first request until it waits for the lock.
@@ -162,7 +164,7 @@ func (p *player) startUntil(at scenarios.At) error {
 	if err := p.disturb(at.Fault); err != nil {
 		return err
 	}
-	if worklog.Lasts(at.Fault) {
+	if worklog.Lasts(at.Fault) || worklog.HitsServers(at.Fault) {
 		p.mends = append(p.mends, release)
 		return nil
 	}
@@ -190,6 +192,11 @@ func (p *player) disturb(kind string) error {
 	}
 	p.lookForBypass()
 	p.since, p.kind = p.now(), kind
+	if p.outage != nil {
+		_, err := p.outage.Strike(p.ctx)
+		p.since = p.now()
+		return err
+	}
 	f, err := p.stage.Inject(p.ctx, kind, with, []string{first})
 	if err != nil {
 		return err
@@ -200,6 +207,17 @@ func (p *player) disturb(kind string) error {
 	}
 	p.mends = append(p.mends, heal)
 	return nil
+}
+
+// prepareOutage prepares the servers if one of some moves lets them fail.
+func (p *player) prepareOutage(moves []scenarios.Move) (err error) {
+	for _, m := range moves {
+		if kind := cmp.Or(faultOf(m), m.At.Fault); worklog.HitsServers(kind) {
+			p.outage = &outage.Outage{Stage: p.stage, Config: p.config, Kind: kind}
+			_, err = p.outage.Prepare(p.ctx, p.config.Learnt.Waits)
+		}
+	}
+	return err
 }
 
 func needsServer(kind string) bool { return kind == worklog.Cut || kind == worklog.Reset }

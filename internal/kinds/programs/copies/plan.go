@@ -3,6 +3,7 @@ package copies
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/config/program"
@@ -56,14 +57,23 @@ func (p Plan) Control() Story {
 	return p.story("", -1, summary, startFirst, startSecond, scenarios.Move{Name: linger})
 }
 
+// Calm returns a story without a fault that lasts as long as one with a fault.
+func (p Plan) Calm() Story {
+	s := p.Control()
+	if p.Lasts() {
+		s.Moves = append(s.Moves, scenarios.Move{Name: outlast})
+	}
+	return s
+}
+
 // faults returns the kinds of the faults to try, except for overtaking.
 func (p Plan) faults() (kinds []string) {
 	for _, m := range faultMoves {
-		if p.Tries(m.kind) && (p.HasServer || !needsServer(m.kind)) {
+		if p.Tries(m.kind) && (p.HasServer || !needsServer(m.kind)) && !worklog.HitsServers(m.kind) {
 			kinds = append(kinds, m.kind)
 		}
 	}
-	return kinds
+	return append(kinds, p.ServerFaults()...)
 }
 
 // Faults returns the faults that any story of the plan may inject.
@@ -165,7 +175,7 @@ func (p Plan) AtRequests(guarded []int) (likeliest, more []Story) {
 			s := p.story(kind, i, worklog.Tell(kind, first, p.describe(i)), m, rival, scenarios.Move{Name: outlast})
 			// One request is enough for these faults. A lock without a lease survives a cut or a freeze at
 			// any request, and kill-main is much like kill.
-			anywhere := worklog.Lasts(kind) && p.TTL == 0 || kind == worklog.KillMain
+			anywhere := worklog.Lasts(kind) && p.TTL == 0 || kind == worklog.KillMain || worklog.HitsServers(kind)
 			if !p.Lasts() && (i == middle || !anywhere && (i == early || i == late)) { // else DuringWork has the faults
 				likeliest = append(likeliest, s)
 			} else {
@@ -204,5 +214,6 @@ func Learn(l *worklog.Log) (learnt program.Learnt, requests []worklog.Request, e
 	}
 	learnt.WorksAgain = l.Worked(second, last.From, l.End)
 	learnt.LocksAgain = !worklog.Refused(l.Sent(second, last.From, l.End))
+	learnt.Waits = slices.ContainsFunc(l.Requests, func(q worklog.Request) bool { return strings.HasPrefix(q.Name, "WAIT") })
 	return learnt, l.Sent(first, 0, l.End), a.Succeeded()
 }

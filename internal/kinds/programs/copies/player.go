@@ -13,6 +13,7 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/config/program"
+	"github.com/lockcheck/lockcheck/internal/kinds/programs/outage"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/stage"
@@ -37,9 +38,10 @@ type player struct {
 	lock    []backends.Endpoint // the lock's servers that clients use
 	a, b    *programCopy        // faults hit a
 
-	since  time.Duration // when the fault began
-	kind   string        // of the fault, or ""
-	visits bool          // B must finish its job before the fault on A is healed
+	since  time.Duration  // when the fault began
+	kind   string         // of the fault, or ""
+	visits bool           // B must finish its job before the fault on A is healed
+	outage *outage.Outage // nil unless the servers fail
 	mends  []func() error
 
 	stopHelpers func()         // ends load and probes
@@ -68,6 +70,9 @@ func (plan Plan) Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenari
 	if err := p.open(); err != nil {
 		return err
 	}
+	if err := p.prepareOutage(sc.Moves); err != nil {
+		return err
+	}
 	for _, m := range sc.Moves {
 		if err := p.make(m); err != nil {
 			return err
@@ -81,7 +86,11 @@ func (p *player) open() (err error) {
 	if p.private, err = p.tempDir(); err != nil {
 		return err
 	}
-	lock, data := p.stage.Split(p.stage.Endpoints())
+	direct, err := outage.Endpoints(p.stage, p.config)
+	if err != nil {
+		return err
+	}
+	lock, data := p.stage.Split(direct)
 	p.lock, p.values = lock, program.ServerValues(lock, data)
 	if p.values[program.Dir], err = p.tempDir(); err != nil {
 		return err

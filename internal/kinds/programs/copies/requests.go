@@ -26,7 +26,7 @@ func (p *player) heard(m wire.Message) {
 		switch {
 		case r.execution == nil:
 		case m.To != "":
-			r.requested, r.reached[m.To] = r.requested || m.To != stage.DataServer, true
+			r.requested, r.reached[m.To] = r.requested || !stage.IsData(m.To), true
 			if m.Kind != "" {
 				return
 			}
@@ -42,7 +42,7 @@ func (p *player) heard(m wire.Message) {
 			}
 			if len(p.requests) < MostRequests {
 				p.requests = append(p.requests, worklog.Request{
-					Copy: r.name, Server: m.To, Data: m.To == stage.DataServer, Time: m.Time, Name: m.Name, Command: m.Command, Number: m.Number,
+					Copy: r.name, Server: m.To, Data: stage.IsData(m.To), Time: m.Time, Name: m.Name, Command: m.Command, Number: m.Number,
 				})
 			}
 		case m.Answers != "":

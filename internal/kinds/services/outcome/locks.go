@@ -63,7 +63,7 @@ func (l locks) LearnLocks(middle State, end Changes) (held int) {
 		if !changed {
 			final.New = c.Old
 		}
-		if c.New == nil || c.Server == servicelog.API || maps.Equal(c.New, final.New) {
+		if c.New == nil || c.Server == servicelog.API || c.Table == contents.Schema || maps.Equal(c.New, final.New) {
 			continue
 		}
 		lasts := lasting[kindOf(c)]
@@ -129,6 +129,16 @@ func (l locks) Lease(s State) (lease Lease) {
 		}
 	}
 	return lease
+}
+
+// IsTaken reports whether a change is a lock that is taken, perhaps in a row that has data too.
+func (l locks) IsTaken(c contents.Change) bool {
+	for name := range valuesOf(c) {
+		if c.New != nil && (l.removed[kindOf(c)] || l.columns[columnOf(c, name)]) {
+			return true
+		}
+	}
+	return false
 }
 
 // Leftover says whether a change is a lock that was not released, and what ends it.

@@ -31,7 +31,7 @@ type noise struct {
 }
 
 // harmlessNumber matches the names of columns whose numbers may differ without a cache.
-var harmlessNumber = regexp.MustCompile(`(?i)(id|port|ms|seq|sequence|rev|time|_at|_by|nonce|owner)$|duration|elapsed|latency|rand`)
+var harmlessNumber = regexp.MustCompile(`(?:Id|ID|Ms)$|(?i)((^|[^a])id|port|(^|[^a-z])ms|seq|sequence|rev|time|_at|_by|nonce|owner)$|duration|elapsed|latency|rand`)
 
 // Learn takes the changes of two equal runs, and learns that their differences are noise. suspect
 // describes a number in an old row that differs, as a balance does if a copy has cached it.
@@ -71,10 +71,14 @@ func (f *Filter) Learn(first, second Changes) (learnt bool, suspect string) {
 
 // mayBeCached reports whether a column is an amount in an old row, which has no good reason to vary.
 func (f *Filter) mayBeCached(c contents.Change, name string) bool {
-	_, err := strconv.ParseFloat(c.New[name], 64)
-	_, isTime := timeOf(c.New[name])
-	isAmount := err == nil && !isTime && !isKey(c, name) && !isCounterColumn(c, name) && !harmlessNumber.MatchString(name)
-	return isAmount && isUpdate(c) && !f.skips(c, "") && !f.skips(c, name)
+	return isAmount(name, c.New[name]) && !isKey(c, name) && !isCounterColumn(c, name) && isUpdate(c) && !f.IsQueue(c.Table) && !f.skips(c, "") && !f.skips(c, name)
+}
+
+// isAmount reports whether the value of a column is a number, and no time, id or version.
+func isAmount(name, value string) bool {
+	_, err := strconv.ParseFloat(value, 64)
+	_, isTime := timeOf(value)
+	return err == nil && !isTime && !harmlessNumber.MatchString(name) && !counterName.MatchString(name)
 }
 
 // columnsOf returns the sorted, distinct values of each column. It includes those that an update has left alone,

@@ -31,6 +31,8 @@ type Filter struct {
 	skipped  map[column]string // says why
 	expiring map[string]bool   // tables that count although their keys expire
 	noise    map[noisy]*noise
+	amounts  map[string][]string // the tables of a queue, each with the only columns that count
+	usual    map[string]bool     // if not nil, the only tables that count
 	hide     func(string) string
 	aliases  map[string]int    // numbers for the values that cannot be shown
 	left     map[string]string // why each name was left out, for Notes
@@ -47,7 +49,7 @@ type ignore struct {
 func NewFilter(ignored []string, hide func(string) string) *Filter {
 	f := &Filter{
 		locks: newLocks(), skipped: map[column]string{}, expiring: map[string]bool{}, noise: map[noisy]*noise{},
-		hide: hide, aliases: map[string]int{}, left: map[string]string{},
+		amounts: map[string][]string{}, hide: hide, aliases: map[string]int{}, left: map[string]string{},
 	}
 	for _, text := range ignored {
 		name := regexp.QuoteMeta(strings.ToValidUTF8(strings.TrimPrefix(strings.TrimSpace(text), "public."), "?"))
@@ -63,6 +65,8 @@ const (
 	isNoise      = "values that differ between equal runs"
 	isBackground = "changed by idle copies"
 	isCounter    = "counters"
+	isQueue      = "the queue's bookkeeping"
+	isUnusual    = "no undisturbed run changes them"
 	isIgnored    = "--ignore"
 )
 
@@ -81,6 +85,8 @@ func (f *Filter) skips(c contents.Change, name string) bool {
 		why = isLock
 	case c.Expires && !f.expiring[c.Table]:
 		why = isExpiring
+	case why == "" && f.usual != nil && !f.usual[c.Table] && c.Server != servicelog.API && c.Table != contents.Schema:
+		why = isUnusual
 	}
 	if why != "" {
 		f.left[at.String()] = why
@@ -99,6 +105,25 @@ func (f *Filter) SkipBackground(idle Changes) {
 				f.skipped[columnOf(c, name)] = isBackground
 			}
 		}
+	}
+}
+
+// IsBackground reports whether idle copies change a table.
+func (f *Filter) IsBackground(table string) bool {
+	for at, why := range f.skipped {
+		if at.table == table && why == isBackground {
+			return true
+		}
+	}
+	return false
+}
+
+// Confine leaves out the tables that none of some serial runs changes. Jobs and workers keep their failures,
+// refusals and retries in such tables.
+func (f *Filter) Confine(serial ...Changes) {
+	f.usual = map[string]bool{}
+	for _, c := range slices.Concat(serial...) {
+		f.usual[c.Table] = true
 	}
 }
 
@@ -128,7 +153,8 @@ func (f *Filter) ChooseExpiring(once, twice Changes, counters []string) {
 func (f *Filter) Rows(changes Changes) (rows []servicelog.Row) {
 	all := flatten(changes)
 	for _, c := range all {
-		if f.skips(c, "") {
+		c, ok := f.withoutBookkeeping(c)
+		if !ok || f.skips(c, "") {
 			continue
 		}
 		if r, counts := f.row(c, all); counts {
@@ -214,7 +240,7 @@ func list(values map[string]string) string {
 func (f *Filter) Notes() (notes []string) {
 	const most = 8
 	var parts []string
-	for _, why := range []string{isNoise, isExpiring, isCounter, isBackground, isLock, isIgnored} {
+	for _, why := range []string{isQueue, isNoise, isExpiring, isCounter, isBackground, isUnusual, isLock, isIgnored} {
 		names := slices.DeleteFunc(slices.Sorted(maps.Keys(f.left)), func(name string) bool { return f.left[name] != why })
 		if len(names) > most {
 			names = append(names[:most], fmt.Sprintf("and %d more", len(names)-most))

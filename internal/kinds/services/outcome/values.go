@@ -144,3 +144,13 @@ func timeOf(value string) (_ time.Time, ok bool) {
 	}
 	return t, err == nil
 }
+
+// OnlyTimes reports whether a change only moves timestamps in a row, as a heartbeat does.
+func OnlyTimes(c contents.Change) bool {
+	for name, value := range valuesOf(c) {
+		if _, isTime := timeOf(value); !isTime && !isKey(c, name) {
+			return false
+		}
+	}
+	return isUpdate(c)
+}

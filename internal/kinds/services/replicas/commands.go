@@ -60,8 +60,7 @@ func (s *session) logTo(name string) func(string) string {
 	}
 }
 
-// run runs a shell command, if there is one, and says how it failed. What the set-up starts in the
-// background runs as long as the copies.
+// run runs a shell command, if there is one, and says how it failed.
 func (s *session) run(name, script string) (failure string) {
 	if script == "" || s.failed() {
 		return ""
@@ -73,7 +72,7 @@ func (s *session) run(name, script string) (failure string) {
 	x, err := process.Start(c)
 	if err == nil {
 		if failure, err = x.Wait(ctx); name == "setup" {
-			s.cleanups = append(s.cleanups, x.End)
+			s.setup = x
 		} else {
 			err = errors.Join(err, x.End())
 		}
@@ -82,6 +81,22 @@ func (s *session) run(name, script string) (failure string) {
 		s.fail(fmt.Errorf("--%s: %w", name, err))
 	}
 	return failure
+}
+
+func (s *session) setUp() { s.mustRun("setup", s.config.Setup) }
+
+func (s *session) endSetup() (err error) {
+	if s.setup != nil {
+		err, s.setup = s.setup.End(), nil
+	}
+	return err
+}
+
+// checkInvariant ends the test if the invariant fails after some work that nothing has disturbed.
+func (s *session) checkInvariant(after string) {
+	if broken := s.run("invariant", s.config.Invariant); broken != "" {
+		s.fail(fmt.Errorf("the invariant fails after %s, so it says nothing about the lock: %s", after, broken))
+	}
 }
 
 func (s *session) mustRun(name, script string) {

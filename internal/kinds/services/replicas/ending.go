@@ -4,20 +4,15 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
-	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
-	"github.com/lockcheck/lockcheck/reports"
 )
 
 func (t *story) pending() []*flight {
@@ -27,8 +22,8 @@ func (t *story) pending() []*flight {
 // finish lets all calls go on, and waits until the copies have finished all requests.
 func (t *story) finish() {
 	if t.gathers {
-		t.await(second, func() bool {
-			return !slices.ContainsFunc(t.pending(), func(f *flight) bool { return !f.arrived.Load() })
+		t.await(second+5*t.Requests[0].took, func() bool {
+			return !slices.ContainsFunc(t.pending(), func(f *flight) bool { return !f.arrived.Load() && (t.config.IsService() || !t.holds(f.Copy)) })
 		})
 		t.settle(moment)
 	} else if !t.interrupted {
@@ -40,7 +35,7 @@ func (t *story) finish() {
 		t.finishInterrupted()
 	}
 	if limit := t.bound() * time.Duration(max(1, len(t.flights)/2)); !t.await(limit, func() bool { return len(t.pending()) == 0 }) {
-		t.stuck = fmt.Sprintf("a request still waited after %v, although nothing held it back", limit.Round(time.Second))
+		t.stuck = fmt.Sprintf(t.config.Kind.Reword("a request still waited after %v, although nothing held it back"), limit.Round(time.Second))
 	}
 	for _, f := range t.flights {
 		f.abandon()
@@ -63,7 +58,7 @@ func (t *story) takeTurns() {
 		return
 	}
 	for i, f := range both {
-		if other := both[1-i]; len(t.traffic.Held(f.Copy)) > 0 && !other.landed() {
+		if other := both[1-i]; t.holds(f.Copy) && !other.landed() {
 			t.traffic.Hold(other.Copy, func(c *traffic.Call, reply bool) bool { return !reply && !c.Background })
 			t.thaw()
 			t.traffic.Release(f.Copy)
@@ -84,7 +79,8 @@ func (t *story) finishInterrupted() {
 		}
 	}
 	if !t.await(patience, first.landed) && !t.failed() {
-		t.retire("its request got no answer")
+		first.abandon()
+		t.retire(t.config.Kind.Reword("its request got no answer"))
 		t.endLeases()
 	}
 }
@@ -100,40 +96,33 @@ func (t *story) retire(why string) {
 // lateWork is how long a copy may be silent before it completes what it has begun.
 const lateWork = 300 * time.Millisecond
 
-// end plays the ending of every story: it reads the data, checks the invariant, and tries a later request.
-func (t *story) end() {
+// end reads the data, checks the invariant, and tries a later request. After a fault on the servers, the data
+// cannot be restored for that request.
+func (service) end(t *story) {
 	t.finish()
-	changes := t.changes()
-	if t.compile(changes, t.traffic.Calls()); !t.failed() && !t.log.Unfinished() && !t.log.Explained() {
+	t.changed, t.calls = t.changes(), t.traffic.Calls()
+	if t.compile(); !t.failed() && !t.log.Unfinished() && !t.log.Explained() {
 		t.settle(lateWork + 2*t.quiet)
-		changes = t.changes()
-	}
-	calls := t.traffic.Calls()
-	if t.config.Invariant != "" && t.stuck == "" && (len(t.log.Rows) > 0 || slices.ContainsFunc(t.flights, func(f *flight) bool { return f.Outcome == servicelog.Done })) {
-		t.log.Invariant = &worklog.Check{Failure: t.run("invariant", t.config.Invariant)}
+		t.changed, t.calls = t.changes(), t.traffic.Calls()
 	}
 	finished := t.stuck == ""
+	if finished && (len(t.log.Rows) > 0 || slices.ContainsFunc(t.flights, func(f *flight) bool { return f.Outcome == servicelog.Done })) {
+		t.runInvariant()
+	}
+	if t.outage != nil {
+		t.record(finished, !finished)
+		return
+	}
 	if finished {
-		t.do(t.tryLater)
+		t.do(t.findPooledLock, t.tryLater)
 	}
 	if t.stuck != "" { // the next story needs copies without locks
 		t.fail(errors.Join(t.a.stop(), t.b.stop()))
-	} else if t.compile(changes, calls); !t.log.Explained() {
+		t.spent = t.config.Pooled()
+	} else if t.compile(); !t.log.Explained() {
 		t.do(t.repeatSerially)
 	}
-	if t.compile(changes, calls); !t.failed() { // the later requests may have shown further noise
-		if t.log.Recovery = (&worklog.Check{Failure: t.hide(t.stuck)}); finished {
-			t.log.Read = &worklog.Check{}
-		}
-	}
-	for _, c := range calls {
-		c.Name, c.Text, c.Command = t.hide(c.Name), t.hide(c.Text), t.hide(c.Command)
-		if c.Objects != nil {
-			c.Objects = strings.Fields(t.hide(strings.Join(c.Objects, " ")))
-		}
-	}
-	record.Note(t.stage.Events, history.Event{F: record.TakesEvent, Value: record.Encode(t.takes().Takes())})
-	t.log.Record(t.stage.Events)
+	t.record(finished, true)
 }
 
 // repeatSerially makes the serial runs of the story's requests again before the story counts as a failure.
@@ -145,51 +134,10 @@ func (t *story) repeatSerially() {
 		for _, x := range t.inTurn(t.b, order...) {
 			t.confirm(x)
 		}
-		slices.Reverse(order)
-	}
-}
-
-func (t *story) takes() reports.Gravity {
-	switch {
-	case t.log.Outlived() && (t.log.Fault() != "" || t.log.Lease() > t.log.Took):
-		return reports.LongDelay
-	case t.log.Fault() != "":
-		return reports.OrdinaryFault
-	}
-	return reports.NoFault
-}
-
-// compile fills the log.
-func (t *story) compile(changes outcome.Changes, calls servicelog.Calls) {
-	l := &t.log
-	l.Model, l.Rows, l.Calls, l.Requests = t.modelFor(sample{flights: t.flights}.order()), t.filter.Rows(changes), calls, nil
-	for _, f := range t.flights {
-		r := f.Request
-		r.Answer = t.answerOf(f)
-		l.Requests = append(l.Requests, r)
-	}
-	if first := &l.Requests[0]; t.interrupted {
-		// A request whose call has failed cannot know what that call did, whatever it answers.
-		if first.Outcome == servicelog.Refused {
-			first.Outcome = servicelog.Unknown
-		}
-		first.Unfinished = !covers(calls.Of(First), t.Requests[first.Index].Calls())
-	}
-}
-
-// covers reports whether a request has seen the success of all writes and commits that it makes when it is alone.
-func covers(calls, alone servicelog.Calls) bool {
-	missing := map[string]int{}
-	for _, c := range alone.With(servicelog.Writes, servicelog.Commits) {
-		missing[c.Command]++
-	}
-	for _, c := range calls.With(servicelog.Writes, servicelog.Commits) {
-		if c.Answered != 0 && !c.Lost {
-			missing[c.Command]--
+		if slices.Reverse(order); !t.config.IsService() {
+			break
 		}
 	}
-	maps.DeleteFunc(missing, func(_ string, n int) bool { return n <= 0 })
-	return len(missing) == 0
 }
 
 // tryLater restores the data, but leaves the locks. After a fault, it ends those with a lease. Then a request

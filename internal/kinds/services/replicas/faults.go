@@ -26,12 +26,17 @@ func (t *story) delay() {
 	t.await(limit, t.last().landed)
 }
 
-// outlast keeps the first copy from the servers until its leases have ended.
-func (t *story) outlast(how string) {
+// isolate keeps the first copy from the servers.
+func (t *story) isolate(how string) {
 	t.traffic.Hold(First, everyCall)
 	if t.note(how); how == Freeze {
 		t.frozen = t.inject(worklog.Freeze)
 	}
+}
+
+// outlast isolates the first copy until its leases have ended.
+func (t *story) outlast(how string) {
+	t.isolate(how)
 	t.settle(0)
 	lease := t.filter.Lease(t.state())
 	if lease.Left == 0 && t.config.TTL > 0 {
@@ -85,7 +90,7 @@ func (t *story) signal(kind string) {
 	t.interrupted = true
 	t.heal(t.inject(kind))
 	t.awaitIdle(t.a, second)
-	if t.dropIfEnded() {
+	if t.dropIfEnded() && !t.config.Kind.FindsWork() {
 		t.flights[0].abandon()
 		t.endLeases()
 	}

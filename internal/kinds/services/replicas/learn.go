@@ -18,10 +18,14 @@ import (
 
 // Knowledge is what the serial runs have shown, for the plan of the stories.
 type Knowledge struct {
-	Requests []Profile
-	Start    time.Duration // how long a copy takes to start
-	Untested []string
-	notes    []string
+	Requests    []Profile
+	Start       time.Duration // how long a copy takes to start
+	Untested    []string
+	Lease       time.Duration // of a worker or a scheduler; 0 if it is not known
+	Period      time.Duration // of a scheduler
+	Repeatable  bool          // the load of a worker can queue a second item
+	HasChildren bool          // a job has more than one process
+	notes       []string
 }
 
 // Profile describes what a request does when it is alone.
@@ -48,6 +52,16 @@ func (p Profile) Lease() (longest time.Duration) {
 	return longest
 }
 
+// Has reports whether a call is like one of the steps.
+func (p Profile) Has(c *servicelog.Call) bool {
+	return slices.ContainsFunc(p.Steps, func(s Step) bool {
+		return s.Command == c.Command && (s.Text == c.Text || contents.Pattern(s.Text) == contents.Pattern(c.Text))
+	})
+}
+
+// Took returns how long the request takes.
+func (p Profile) Took() time.Duration { return p.took }
+
 // Calls returns the calls of the steps.
 func (p Profile) Calls() (all servicelog.Calls) {
 	for _, step := range p.Steps {
@@ -57,17 +71,27 @@ func (p Profile) Calls() (all servicelog.Calls) {
 }
 
 // Notes says what a reader must know about the comparison.
-func (s *session) Notes() []string { return slices.Concat(s.notes, s.filter.Notes()) }
+func (s *session) Notes() []string {
+	if s.filter == nil {
+		return nil
+	}
+	return slices.Concat(s.notes, s.filter.Notes())
+}
 
 // second is long enough to see most pollers, and to change a timestamp that has whole seconds.
 const second = 1050 * time.Millisecond
 
-// learn makes the serial runs.
-func (s *session) learn() {
-	var err error
-	s.data, err = contents.Open(s.ctx, s.stage.Endpoints())
-	s.cleanups, s.runs, s.reset, s.quiet = append(s.cleanups, s.data.Close), map[string]sample{}, s.config.Reset, moment
-	s.fail(err)
+// service is the driver of a program that answers requests.
+type service struct{ *session }
+
+func (s service) begin(*story) { s.do(s.revive, func() { s.restore(everything) }) }
+
+func (service) move(*story, scenarios.Move) (made bool) { return false }
+
+func (s service) learn() {
+	s.do(s.setUp, func() { s.start(s.a) }, func() { s.start(s.b) }) // in turn, because each may migrate the schema
+	s.do(s.prepare, func() { s.follow(contents.Open) })
+	s.quiet = moment
 	s.do(s.learnBackground, s.tryAlone, func() { s.warm(s.b) })
 	for i := range s.Requests {
 		s.do(func() { s.trace(i) })
@@ -76,7 +100,11 @@ func (s *session) learn() {
 	if !s.lingers {
 		s.quiet = 0
 	}
-	s.do(s.findProcessLock)
+	s.do(s.findProcessLock, func() {
+		n, err := s.data.IdleLocks(s.ctx)
+		s.idleLocks = n
+		s.fail(err)
+	})
 }
 
 // learnBackground watches the idle copies. If they do anything, it looks again, because that may have
@@ -91,7 +119,7 @@ func (s *session) learnBackground() {
 		}
 	}
 	s.polls = s.traffic.Calls()
-	s.traffic.MarkBackground()
+	s.traffic.MarkBackground(func(*servicelog.Call) bool { return true })
 	s.filter.SkipBackground(s.changes())
 	s.lookForBypass(s.a)
 	s.fail(s.data.Mark(s.ctx))
@@ -115,9 +143,7 @@ func (s *session) tryAlone() {
 		}
 		s.do(func() { s.fail(s.data.Discover(s.ctx)) })
 		s.firsts = append(s.firsts, s.changes())
-		if broken := s.run("invariant", s.config.Invariant); broken != "" {
-			s.fail(fmt.Errorf("the invariant fails after the request %s alone, so it says nothing about the lock: %s", title, broken))
-		}
+		s.checkInvariant("the request " + title + " alone")
 		stored := slices.ContainsFunc(s.firsts[0], func(c contents.Change) bool { return c.Server != servicelog.API && !c.Expires })
 		if !stored && s.config.Invariant != "" {
 			s.reset = cmp.Or(s.reset, s.config.Setup)
@@ -151,11 +177,11 @@ func (s *session) warm(to *replica) {
 // servers that the stories cannot judge.
 func (s *session) checkServers() {
 	for _, ofData := range []bool{false, true} {
-		servers := slices.DeleteFunc(slices.Clone(s.stage.Endpoints()), func(e backends.Endpoint) bool { return (e.Name == stage.DataServer) != ofData })
+		servers := slices.DeleteFunc(slices.Clone(s.stage.Endpoints()), func(e backends.Endpoint) bool { return stage.IsData(e.Name) != ofData })
 		isOne := func(name string) bool {
 			return slices.ContainsFunc(servers, func(e backends.Endpoint) bool { return e.Name == name })
 		}
-		used, changed := false, false
+		used, changed := s.config.Kind == servicelog.Worker && slices.ContainsFunc(s.polls, func(c *servicelog.Call) bool { return isOne(c.Server) }), false
 		for i, r := range s.Requests {
 			used = used || slices.ContainsFunc(r.Steps, func(step Step) bool { return isOne(step.Server) })
 			for _, state := range append(slices.Collect(maps.Values(s.traces[i].states)), outcome.State{Changes: s.traces[i].end}) {
@@ -167,9 +193,11 @@ func (s *session) checkServers() {
 		switch {
 		case len(servers) == 0:
 		case changed && !used:
-			s.doubt("the requests go around the proxies: they change data in %s, but no copy sends anything to it. Give the program only the addresses in the placeholders", servers[0].Software)
+			s.doubt(s.config.Kind.Reword("the requests go around the proxies: they change data in %s, but no copy sends anything to it. Give the program only the addresses in the placeholders"), servers[0].Software)
+		case !used && s.config.Kind == servicelog.Job:
+			s.doubt("a run sends nothing through its proxy to %s", servers[0].Software)
 		case !used:
-			s.notes = append(s.notes, fmt.Sprintf("the requests send nothing to %s", servers[0].Software))
+			s.notes = append(s.notes, s.config.Kind.Reword("the requests send nothing to ")+servers[0].Software)
 		case !slices.ContainsFunc(servers, contents.Readable):
 			if s.unreadable = true; s.config.Invariant == "" {
 				s.Untested = append(s.Untested, fmt.Sprintf("the data in %s, which lockcheck cannot read: check it with --invariant", servers[0].Name))

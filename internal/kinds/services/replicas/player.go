@@ -1,5 +1,5 @@
-// Package replicas plays stories with two copies of a service. It keeps them running from story to story,
-// and restores their data. Before the first story, it learns what they do for one request after another.
+// Package replicas plays stories with two copies of a service, a job, a worker or a scheduler. It keeps the
+// servers from story to story, and restores their data. Before the first story, it learns what one undisturbed copy does.
 package replicas
 
 import (
@@ -14,11 +14,15 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/config/request"
+	"github.com/lockcheck/lockcheck/internal/kinds/programs/outage"
+	"github.com/lockcheck/lockcheck/internal/kinds/programs/process"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
 	"github.com/lockcheck/lockcheck/internal/record"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 	"github.com/lockcheck/lockcheck/internal/stage"
@@ -35,8 +39,38 @@ type Player struct {
 	Config *program.Config
 	// Hurry ends leases early where the servers allow that, instead of waiting for them.
 	Hurry bool
+	// Takeover is the longest time that a worker or a scheduler has needed to take over after a kill, or 0.
+	Takeover time.Duration
+	// Tried is called when the program has shown which files it writes, perhaps more than once. It may be nil.
+	Tried func()
+	// Abort ends the current story when it is closed. It may be nil.
+	Abort <-chan struct{}
 
 	*session // nil before the first story
+}
+
+// driver is what differs between the kinds of programs.
+type driver interface {
+	// learn runs the set-up, and makes the serial runs.
+	learn()
+	// begin prepares the copies and the data for a story.
+	begin(*story)
+	// move makes a move if the kind has its own form of it, and reports whether it has.
+	move(*story, scenarios.Move) (made bool)
+	// end lets the copies finish, and records the story.
+	end(*story)
+}
+
+func driverOf(s *session) driver {
+	switch s.config.Kind {
+	case servicelog.Job:
+		return &job{session: s}
+	case servicelog.Worker:
+		return &worker{daemon: daemon{session: s}}
+	case servicelog.Scheduler:
+		return &scheduler{daemon: daemon{session: s}}
+	}
+	return service{s}
 }
 
 // session is the life of the copies on one stage.
@@ -56,6 +90,12 @@ type session struct {
 	secrets  atomic.Pointer[secret.Set]
 	logs     map[string]*logfile.File
 	cleanups []func() error
+	setup    *process.Process // what it has started in the background runs until the next set-up
+	driver   driver
+	tried    func()        // see Player.Tried
+	takeover time.Duration // see Player.Takeover
+	unlearnt error         // why there is no model, or nil
+	spent    bool          // no further story can be played on this stage
 	model
 
 	ctx context.Context // of the current story
@@ -65,7 +105,7 @@ type session struct {
 
 // Faults implements run.Player.
 func (*Player) Faults(*scenarios.Scenario) (all []scenarios.FaultUse) {
-	for _, kind := range []string{worklog.Reset, worklog.Freeze, worklog.Terminate, worklog.Kill} {
+	for _, kind := range []string{worklog.Reset, worklog.Freeze, worklog.Terminate, worklog.Kill, worklog.KillMain} {
 		all = append(all, scenarios.FaultUse{Fault: kind, On: []string{First}})
 	}
 	return all
@@ -76,13 +116,27 @@ func (p *Player) Play(ctx context.Context, on *stage.Stage, sc *scenarios.Scenar
 	if !on.Kept {
 		defer func() { err = errors.Join(err, p.Close()) }()
 	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go func(abort <-chan struct{}) {
+		select {
+		case <-abort:
+			cancel()
+		case <-ctx.Done():
+		}
+	}(p.Abort)
 	if p.session == nil {
 		p.session = &session{config: p.Config, stage: on, traffic: traffic.New(), logs: map[string]*logfile.File{}, ctx: ctx}
-		p.do(p.open, p.prepare, p.learn)
+		if p.driver, p.tried = driverOf(p.session), p.Tried; p.tried == nil {
+			p.tried = func() {}
+		}
+		p.do(p.open, p.driver.learn)
+		p.unlearnt = p.err
 	} else {
 		p.ctx, p.err = ctx, nil
 	}
-	(&story{session: p.session, hurry: p.Hurry}).play(sc.Moves)
+	p.takeover = p.Takeover
+	(&story{session: p.session, hurry: p.Hurry, moves: sc.Moves}).play()
 	if !p.failed() {
 		return nil
 	}
@@ -93,6 +147,12 @@ func (p *Player) Play(ctx context.Context, on *stage.Stage, sc *scenarios.Scenar
 	return err
 }
 
+// Unlearnt returns why the serial runs have given no model, or nil. A story must have been played. The error may have secrets.
+func (p *Player) Unlearnt() error { return p.unlearnt }
+
+// Spent reports whether the last story has left the stage in a state from which no other can begin.
+func (p *Player) Spent() bool { return p.spent || p.unlearnt != nil }
+
 // Close ends the copies. A further story starts new ones.
 func (p *Player) Close() (err error) {
 	if p.session == nil {
@@ -101,19 +161,36 @@ func (p *Player) Close() (err error) {
 	for _, cleanup := range slices.Backward(p.cleanups) {
 		err = errors.Join(err, cleanup())
 	}
-	err = errors.Join(err, p.SaveLogs(p.stage.Dir))
+	err = errors.Join(err, p.Logs().Save(p.stage.Dir))
 	p.session = nil
 	return err
 }
 
-// SaveLogs writes the output of the copies and the commands so far into a folder. It hides the secrets
-// again, because some became known only after a copy had printed them.
-func (p *Player) SaveLogs(dir string) (err error) {
+// Logs has the output of the copies and the commands, by the name of its file.
+type Logs map[string]string
+
+// Logs returns the output so far, under the names that the copies have now. It hides the secrets again, because
+// some became known only after a copy had printed them.
+func (p *Player) Logs() Logs {
 	const most = 1 << 20
+	all := Logs{}
 	for name, log := range p.logs {
-		if text := log.End(most); text != "" {
-			err = errors.Join(err, os.WriteFile(filepath.Join(dir, name+".log"), []byte(p.hide(text)), 0o600))
+		for _, r := range []*replica{p.a, p.b} {
+			if r != nil && p.logs[r.log] == log {
+				name = "copy-" + r.name
+			}
 		}
+		if text := log.End(most); text != "" {
+			all[name+".log"] = p.hide(text)
+		}
+	}
+	return all
+}
+
+// Save writes the files into a folder.
+func (l Logs) Save(dir string) (err error) {
+	for name, text := range l {
+		err = errors.Join(err, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}
 	return err
 }
@@ -144,15 +221,24 @@ func (s *session) hide(text string) string {
 	return cmp.Or(s.secrets.Load(), &s.stage.Secrets).Hide(text)
 }
 
-// open sets up the data, and starts the copies.
+// open prepares the proxies and the files of the copies.
 func (s *session) open() {
-	var err error
 	s.stage.Tap(s.traffic.Tap)
-	s.filter, s.values = outcome.NewFilter(s.config.Ignore, s.hide), program.ServerValues(s.stage.Split(s.stage.Endpoints()))
+	direct, err := outage.Endpoints(s.stage, s.config)
+	s.fail(err)
+	s.runs, s.reset = map[string]sample{}, s.config.Reset
+	s.filter, s.values = outcome.NewFilter(s.config.Ignore, s.hide), program.ServerValues(s.stage.Split(direct))
 	s.requests, err = s.config.ParseRequests(s.config.Requests...)
 	s.fail(err)
 	s.do(s.openFiles, s.openAPI, s.findSecrets, func() { s.a, s.b = s.newReplica(First), s.newReplica(Second) })
-	s.do(func() { s.mustRun("setup", s.config.Setup) }, func() { s.start(s.a) }, func() { s.start(s.b) }) // in turn, because each may migrate the schema
+}
+
+// follow begins to follow the data in the servers.
+func (s *session) follow(open func(context.Context, []backends.Endpoint) (*contents.Data, error)) {
+	var err error
+	s.data, err = open(s.ctx, s.stage.Endpoints())
+	s.cleanups = append(s.cleanups, s.data.Close)
+	s.fail(err)
 }
 
 func (s *session) openFiles() {
@@ -163,12 +249,13 @@ func (s *session) openFiles() {
 	s.cleanups = append(s.cleanups, func() error { return guard.RemoveDir(dir) })
 	s.values[program.Dir] = filepath.Join(dir, "files")
 	s.fail(os.Mkdir(s.values[program.Dir], 0o700))
-	for _, name := range []string{"copy-" + First, "copy-" + Second, "setup", "reset", "invariant"} {
+	for _, name := range []string{"copy-" + First, "copy-" + Second, "setup", "reset", "invariant", "load"} {
 		log, err := logfile.Open(filepath.Join(dir, name))
 		if s.fail(err); err == nil {
 			s.logs[name], s.cleanups = log, append(s.cleanups, log.Close)
 		}
 	}
+	s.cleanups = append(s.cleanups, s.endSetup)
 }
 
 // findSecrets finds the secrets in the settings, in the requests, and in what the preparation has handed over.
@@ -203,9 +290,13 @@ func (s *session) undo(which func(contents.Change) bool) {
 
 func everything(contents.Change) bool { return true }
 
-// restore undoes some changes, and forgets the traffic and the calls of the outside API.
+// restore undoes some changes, or all for a job. It forgets the traffic and the calls of the outside API.
 func (s *session) restore(which func(contents.Change) bool) {
-	s.undo(which)
+	if s.config.Kind == servicelog.Job {
+		s.renew()
+	} else {
+		s.undo(which)
+	}
 	s.do(func() { s.mustRun("reset", s.reset) })
 	s.api.forget()
 	s.traffic.Begin()

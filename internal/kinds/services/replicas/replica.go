@@ -13,6 +13,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/process"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
@@ -23,16 +24,18 @@ const First, Second = "A", "B"
 
 // replica is a copy of the service. It keeps its proxies and its ports when it starts again.
 type replica struct {
-	name    string
+	name    string         // workers and schedulers exchange their names
+	log     string         // its key in session.logs
 	values  program.Values // with its proxies
 	direct  program.Values // with the servers themselves, for requests
 	address string         // at which it listens
 	process atomic.Pointer[process.Process]
-	pids    []int // as of listProcesses
+	earlier []*process.Process // runs of a job, whose children may live on
+	pids    []int              // as of listProcesses
 }
 
 func (s *session) newReplica(name string) *replica {
-	r := &replica{name: name, direct: maps.Clone(s.values)}
+	r := &replica{name: name, log: "copy-" + name, direct: maps.Clone(s.values)}
 	ports, release, err := servers.ReservePorts(program.FreePorts)
 	if s.fail(err); err != nil {
 		return r
@@ -80,11 +83,14 @@ func (r *replica) runs() bool {
 }
 
 // stop kills the copy's processes, if it has any.
-func (r *replica) stop() error {
-	if x := r.process.Swap(nil); x != nil {
-		return x.End()
+func (r *replica) stop() (err error) {
+	for _, x := range append(r.earlier, r.process.Swap(nil)) {
+		if x != nil {
+			err = errors.Join(err, x.End())
+		}
 	}
-	return nil
+	r.earlier = nil
+	return err
 }
 
 // listens looks for the copy's port. A program that listens on "localhost" may have chosen either address.
@@ -99,7 +105,24 @@ func (r *replica) listens() bool {
 	return false
 }
 
-// start starts a copy, and waits until it is ready for requests.
+// spawn starts the processes of a copy, and passes each line of their output to see.
+func (s *session) spawn(r *replica, see func(line string)) (*process.Process, error) {
+	log := s.logTo(r.log)
+	x, err := process.Start(process.Command{
+		Args: r.values.ExpandAll(s.config.Command), Dir: s.config.Dir, Env: s.copyEnvironment(r.values), Terminal: s.config.Ready != "",
+		Line: func(line string) string {
+			see(line)
+			return log(line)
+		},
+	})
+	if err != nil {
+		return nil, fmt.Errorf("the program cannot start: %w", err)
+	}
+	r.earlier = append(r.earlier, r.process.Swap(x))
+	return x, nil
+}
+
+// start starts a copy, and waits until it is ready: a service listens, and a worker or a scheduler talks to a server.
 func (s *session) start(r *replica) {
 	var ready atomic.Bool
 	ready.Store(s.config.Ready == "")
@@ -107,29 +130,34 @@ func (s *session) start(r *replica) {
 	if s.fail(errors.Join(err, r.stop())); s.failed() {
 		return
 	}
-	began, log := time.Now(), s.logTo("copy-"+r.name)
-	x, err := process.Start(process.Command{
-		Args: r.values.ExpandAll(s.config.Command), Dir: s.config.Dir, Env: s.copyEnvironment(r.values), Terminal: s.config.Ready != "",
-		Line: func(line string) string {
-			ready.Store(ready.Load() || isReady.MatchString(line))
-			return log(line)
-		},
-	})
-	if err != nil {
-		s.fail(fmt.Errorf("the program cannot start: %w", err))
+	began, since, isUp := time.Now(), s.traffic.Now(), r.listens
+	if s.config.Kind.FindsWork() {
+		isUp = func() bool {
+			return len(s.traffic.Sent(r.name, func(c *traffic.Call, _ bool) bool { return c.Sent > since })) > 0
+		}
+	}
+	x, err := s.spawn(r, func(line string) { ready.Store(ready.Load() || isReady.MatchString(line)) })
+	if s.fail(err); err != nil {
 		return
 	}
-	r.process.Store(x)
-	for r.runs() && !(ready.Load() && r.listens()) && time.Since(began) < s.config.Timeout && sleep.For(s.ctx, 10*time.Millisecond) {
+	for r.runs() && !(ready.Load() && isUp()) && time.Since(began) < s.config.Timeout && sleep.For(s.ctx, 10*time.Millisecond) {
 	}
 	switch {
+	case !r.runs() && s.config.Kind.FindsWork():
+		failure, _ := x.Wait(s.ctx) // it has ended
+		s.fail(fmt.Errorf("copy %s has ended: %s. If the program is a job, add --once. A %s must stay in the foreground, and each copy needs its own ports and files: {port1}, {dir}, {copy}",
+			r.name, cmp.Or(failure, succeeded), s.config.Kind))
 	case !r.runs():
 		failure, _ := x.Wait(s.ctx) // it has ended
 		s.fail(fmt.Errorf("copy %s ended before it opened its port: %s. A service must stay in the foreground, and each copy needs its own ports and files: {port1}, {port2}, {dir}, {copy}",
-			r.name, cmp.Or(failure, "exit status 0")))
+			r.name, cmp.Or(failure, succeeded)))
 	case !ready.Load():
 		s.fail(fmt.Errorf("copy %s printed no line that matches --ready within %v (see copy-%[1]s.log)", r.name, s.config.Timeout))
-	case !r.listens():
+	case isUp():
+	case s.config.Kind.FindsWork():
+		s.lookForBypass(r)
+		s.doubt("copy %s sent nothing through its proxies within %v: give it {url}, in an argument or with --env. If it is a service, add --request", r.name, s.config.Timeout)
+	default:
 		s.fail(fmt.Errorf("copy %s did not open its port within %v (see copy-%[1]s.log): let it listen on {port1} of 127.0.0.1. If it needs longer, raise --timeout", r.name, s.config.Timeout))
 	}
 	s.awaitIdle(r, s.config.Timeout/4) // many servers open their port before they load the application

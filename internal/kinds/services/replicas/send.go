@@ -77,10 +77,12 @@ func (s *session) launch(r request.Request, to *replica) *flight {
 		send := s.sendHTTP
 		if r.Script != "" {
 			send = s.sendScript
+		} else if s.config.Kind == servicelog.Job {
+			send = s.sendRun
 		}
 		if err := send(ctx, r, f); err != nil {
 			f.Answer, f.said = servicelog.Answer{Outcome: servicelog.Unknown, Status: noAnswer}, err.Error()
-		} else if s.refuses(f) {
+		} else if s.config.IsService() && s.refuses(f) {
 			f.Outcome, f.Status = servicelog.Refused, f.Status+" (refused)"
 		}
 		f.Answered = s.traffic.Now()
@@ -172,7 +174,7 @@ func (s *session) sendScript(ctx context.Context, r request.Request, f *flight) 
 	if f.Answer = answerOf(f.code); x.Err() != nil && f.Outcome == servicelog.Done {
 		f.Answer = servicelog.Answer{Outcome: servicelog.Unknown, Status: x.Err().Error()}
 	} else if f.code == 0 {
-		f.Status = "exit status 0"
+		f.Status = succeeded
 	} else if f.code < 0 { // as in a pipeline that hides the failure of curl
 		f.Answer = servicelog.Answer{Outcome: servicelog.Unknown, Status: noAnswer}
 	}

@@ -30,6 +30,7 @@ type model struct {
 	quiet       time.Duration    // silence after which it has finished
 	processLock bool             // see servicelog.Model
 	unreadable  bool             // the requests use a server whose locks cannot be read
+	idleLocks   int              // the advisory locks that stay after serial runs
 }
 
 // sample is a serial run as it happened.
@@ -53,7 +54,9 @@ func (s *session) inTurn(first *replica, order ...int) (all []sample) {
 	for _, i := range order {
 		s.endLeases() // a lock that was not released must not make a refusal the specification
 		f := s.send(s.requests[i], first, s.config.Timeout)
-		if f.Index = i; f.hung || !first.runs() {
+		if f.Index = i; s.config.Kind == servicelog.Job && (f.hung || f.Outcome == servicelog.Unknown) {
+			s.fail(fmt.Errorf("run %d of the program fails without a second copy: %s", len(flights)+1, f.said))
+		} else if s.config.Kind == servicelog.Service && (f.hung || !first.runs()) {
 			s.fail(fmt.Errorf("the request %s fails without any overlap, as number %d of one request after another: %s", s.Requests[i].Title, len(flights)+1, s.describe(f)))
 		}
 		flights, first = append(flights, f), s.other(first)
@@ -83,9 +86,7 @@ func (s *session) runSerially() {
 				s.restore(everything)
 				samples = append(samples, s.inTurn(first, order...)...)
 			}
-			if broken := s.run("invariant", s.config.Invariant); broken != "" {
-				s.fail(fmt.Errorf("the invariant fails after %d requests that did not overlap, so it says nothing about the lock: %s", len(order), broken))
-			}
+			s.checkInvariant(fmt.Sprint(len(order), " requests that did not overlap"))
 		}
 	}
 	for _, x := range samples {
@@ -138,7 +139,7 @@ func (s *session) confirm(x sample) {
 func (s *session) difference(first, second sample) string {
 	a, b := s.serialOf(first), s.serialOf(second)
 	for n, answer := range b.Answers {
-		if answer.Outcome != a.Answers[n].Outcome || answer.Body != a.Answers[n].Body {
+		if s.config.Kind == servicelog.Service && (answer.Outcome != a.Answers[n].Outcome || answer.Body != a.Answers[n].Body) {
 			return fmt.Sprintf("%s gets %s instead of %s", s.Requests[b.Order[n]].Title, answer, a.Answers[n])
 		}
 	}
@@ -150,7 +151,7 @@ func (s *session) difference(first, second sample) string {
 
 func (s *session) disagree(difference string) {
 	s.doubt("serial runs disagree: %s. A cache or a rate limit in the copies may survive the restore of the data: turn it off, or clear it with --reset. "+
-		"If the service decides at random, name that data with --ignore", difference)
+		"If the program decides at random, name that data with --ignore", difference)
 }
 
 func (s *session) failsAfterRestore(i int, f *flight) {
@@ -181,7 +182,7 @@ func (s *session) modelFor(order []int) servicelog.Model {
 			s.serial = append(s.serial, s.serialOf(s.runs[name]))
 		}
 	}
-	m := servicelog.Model{Data: s.config.Data, Took: s.Requests[order[0]].took, ProcessLock: s.processLock}
+	m := servicelog.Model{Kind: s.config.Kind, Pooled: s.config.Pooled(), Data: s.config.Data, Took: s.Requests[order[0]].took, ProcessLock: s.processLock}
 	for _, r := range s.Requests {
 		m.Titles = append(m.Titles, r.Title)
 	}
@@ -191,43 +192,50 @@ func (s *session) modelFor(order []int) servicelog.Model {
 	return m
 }
 
-// learnCounters returns the keys that a request increments by one. It lets each begin elsewhere. If that
-// changes other values, the key hands out tokens or ids, and neither it nor those values count.
+// learnCounters returns the keys that a request increments by one. It lets each begin elsewhere.
 func (s *session) learnCounters(i int) (tables []string) {
 	s.restore(everything)
 	once := s.inTurn(s.a, i)[0]
-	counterOf := func(c *servicelog.Call) string { return contents.Pattern(effect.Of(c.Protocol, c.Text, "").Counter) }
-	for _, c := range once.changes {
-		old, _ := strconv.Atoi(c.Old[contents.ValueColumn]) // a missing key counts as 0
-		if c.New[contents.ValueColumn] == strconv.Itoa(old+1) && slices.ContainsFunc(s.traffic.Calls(), func(call *servicelog.Call) bool { return counterOf(call) == c.Table }) {
-			tables = append(tables, c.Table)
-		}
-	}
-	for _, table := range tables {
-		isCounter := func(c contents.Change) bool { return c.Table == table }
-		s.restore(func(c contents.Change) bool { return !isCounter(c) })
-		shifted := s.inTurn(s.a, i)[0]
-		if shifted.flights[0].Outcome != servicelog.Done {
-			continue // it counts toward a limit
-		}
-		if learnt, _ := s.filter.Learn(once.changes, slices.DeleteFunc(shifted.changes, isCounter)); learnt {
-			s.filter.SkipCounter(table)
-			for _, c := range s.traffic.Calls().With(servicelog.Writes).Where(func(c *servicelog.Call) bool { return counterOf(c) == table && len(c.Objects) == 1 }) {
-				s.traffic.Learn(c, servicelog.Counts, 0)
-			}
+	for _, counter := range countersIn(once.changes, s.traffic.Calls()) {
+		tables = append(tables, counter.Table)
+		s.restore(func(c contents.Change) bool { return c.Table != counter.Table })
+		if shifted := s.inTurn(s.a, i)[0]; shifted.flights[0].Outcome == servicelog.Done { // else it counts toward a limit
+			s.learnCounter(counter.Table, once.changes, shifted.changes)
 		}
 	}
 	return tables
+}
+
+func counterOf(c *servicelog.Call) string {
+	return contents.Pattern(effect.Of(c.Protocol, c.Text, "").Counter)
+}
+
+// countersIn returns the keys that some calls have incremented by one.
+func countersIn(changes outcome.Changes, calls servicelog.Calls) outcome.Changes {
+	return slices.DeleteFunc(slices.Clone(changes), func(c contents.Change) bool {
+		old, _ := strconv.Atoi(c.Old[contents.ValueColumn]) // a missing key counts as 0
+		return c.New[contents.ValueColumn] != strconv.Itoa(old+1) || !slices.ContainsFunc(calls, func(call *servicelog.Call) bool { return counterOf(call) == c.Table })
+	})
+}
+
+// learnCounter compares a run with the latest one, in which a counter began elsewhere. If that has changed other
+// values, the key hands out tokens or ids, and neither it nor those values count.
+func (s *session) learnCounter(table string, once, shifted outcome.Changes) {
+	if learnt, _ := s.filter.Learn(once, slices.DeleteFunc(shifted, func(c contents.Change) bool { return c.Table == table })); !learnt {
+		return
+	}
+	s.filter.SkipCounter(table)
+	for _, c := range s.traffic.Calls().With(servicelog.Writes).Where(func(c *servicelog.Call) bool { return counterOf(c) == table && len(c.Objects) == 1 }) {
+		s.traffic.Learn(c, servicelog.Counts, 0)
+	}
 }
 
 // learnUnreleased finds the keys that a request takes and leaves to expire. They are leases if the next
 // request does no more without them. Otherwise they limit a rate, or remember the request.
 func (s *session) learnUnreleased(i int) {
 	s.restore(everything)
-	once, taken := s.inTurn(s.a, i)[0], s.traffic.Calls().With(servicelog.Locks)
-	unreleased := func(c contents.Change) bool {
-		return c.Left > 0 && c.Left < s.longestLease() && slices.ContainsFunc(taken, func(call *servicelog.Call) bool { return slices.Contains(call.Objects, c.Table) })
-	}
+	once, calls := s.inTurn(s.a, i)[0], s.traffic.Calls()
+	unreleased := func(c contents.Change) bool { return s.isUnreleased(c, calls) }
 	if !slices.ContainsFunc(once.changes, unreleased) {
 		return
 	}
@@ -239,6 +247,11 @@ func (s *session) learnUnreleased(i int) {
 			s.filter.LearnLease(c)
 		}
 	}
+}
+
+// isUnreleased reports whether a change is a key that one of some calls has locked, and that will soon expire.
+func (s *session) isUnreleased(c contents.Change, calls servicelog.Calls) bool {
+	return c.Left > 0 && c.Left < s.longestLease() && slices.ContainsFunc(calls.With(servicelog.Locks), func(call *servicelog.Call) bool { return slices.Contains(call.Objects, c.Table) })
 }
 
 // checkEffects ends the test if nothing could show a flaw of a request.

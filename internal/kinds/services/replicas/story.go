@@ -2,14 +2,18 @@ package replicas
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/kinds/programs/outage"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -22,12 +26,21 @@ const (
 	Resume  = "resume"  // lets the copy go on, and waits until its request is answered or blocked
 	Finish  = "finish"  // waits for all answers
 	Delay   = "delay"   // waits until the last request gives up its wait for the lock
+	// These are for workers and schedulers.
+	Work    = "work"    // queues an item or waits for a tick, and holds back the copy that gets to its message
+	Alone   = "alone"   // the same with only one copy
+	Another = "another" // queues a second item
+	Turn    = "turn"    // waits until the second copy has had its chance, or is held back at its message
 	// The faults hit the copy whose message is held back.
 	Cut       = "cut"    // holds back all its messages until its leases have ended
 	Freeze    = "freeze" // the same, and its processes do not run
 	Reset     = "reset"  // ends the connection of one of its messages
 	Terminate = "sigterm"
 	Kill      = "kill"
+	KillMain  = worklog.KillMain
+	// These faults hit the servers.
+	Restart  = worklog.Restart
+	Failover = worklog.Failover
 )
 
 // Missed begins the reason of a story that did not happen as planned.
@@ -36,6 +49,7 @@ const Missed = "the story did not come about"
 // story is one story in a session.
 type story struct {
 	*session
+	moves   []scenarios.Move
 	hurry   bool
 	log     servicelog.Log
 	flights []*flight
@@ -43,18 +57,43 @@ type story struct {
 	// interrupted means that a fault may have ended the first request halfway.
 	interrupted bool
 	gathers     bool
-	stuck       string // why a request that nothing held back got no answer, or ""
+	stuck       string         // why a request that nothing held back got no answer, or ""
+	outage      *outage.Outage // nil unless the servers fail
+	missed      string         // how the story of a worker or a scheduler has left its plan, or ""; it still has its ending
+	starts      int            // of copies that had ended
+
+	// The outcome, as it was read last.
+	changed outcome.Changes
+	calls   servicelog.Calls
+	rows    []servicelog.Row // for a scheduler, in place of changed
 }
 
-// play plays some moves and the ending, and records the story.
-func (t *story) play(moves []scenarios.Move) {
-	t.do(t.revive, func() { t.restore(everything) })
+// find returns the story's first move with a name, or the zero value.
+func (t *story) find(name string) (m scenarios.Move) {
+	if i := slices.IndexFunc(t.moves, func(m scenarios.Move) bool { return m.Name == name }); i >= 0 {
+		m = t.moves[i]
+	}
+	return m
+}
+
+func (t *story) has(move string) bool { return t.find(move).Name != "" }
+
+func (t *story) outlasts() bool { return t.log.Had(Cut, Freeze) }
+
+// play plays the moves and the ending, and records the story.
+func (t *story) play() {
+	t.do(func() { t.driver.begin(t) }, t.planOutage)
 	record.Note(t.stage.Events, history.Event{F: servicelog.BeginEvent})
-	for _, m := range moves {
-		t.do(func() { t.make(m) })
+	if !t.config.Kind.FindsWork() {
+		t.prepareOutage()
+	}
+	for _, m := range t.moves {
+		if t.missed == "" {
+			t.do(func() { t.make(m) })
+		}
 	}
 	if len(t.flights) > 0 {
-		t.end()
+		t.driver.end(t)
 	}
 }
 
@@ -66,6 +105,7 @@ func (t *story) make(m scenarios.Move) {
 	name, number, _ := strings.Cut(m.Name, "-")
 	i, _ := strconv.Atoi(number) // 0 is no request
 	switch sends := name == Request || name == Gather; {
+	case (len(t.flights) > 0 || name == Work || name == Alone || name == Gather) && t.driver.move(t, m):
 	case sends && (i < 1 || i > len(t.requests)), !sends && len(t.flights) == 0:
 		t.fail(fmt.Errorf("the move %s has no request: a story begins with a move such as %s-1", m.Name, Request))
 	case sends && !t.hasModel(i-1):
@@ -75,9 +115,7 @@ func (t *story) make(m scenarios.Move) {
 	case name == Gather:
 		t.gather(i-1, on)
 	case name == Retry:
-		if last := t.last(); last.landed() && last.Outcome != servicelog.Done && t.hasModel(last.Index) {
-			t.request(last.Index, on, scenarios.Message{})
-		}
+		t.retry(on)
 	case name == Resume:
 		t.resume()
 		t.follow(t.flights[0], false)
@@ -89,11 +127,24 @@ func (t *story) make(m scenarios.Move) {
 		t.outlast(name)
 	case name == Reset:
 		t.endConnection(m.At.Message())
-	case name == Terminate, name == Kill:
+	case name == Terminate, name == Kill, name == KillMain:
 		t.signal(name)
+	case worklog.HitsServers(name):
+		t.strike()
 	default:
-		t.fail(fmt.Errorf("a service has no move %q", m.Name))
+		t.fail(fmt.Errorf("a %s has no move %q", t.config.Kind, m.Name))
 	}
+}
+
+func (t *story) retry(on *replica) {
+	last := t.last()
+	if !last.landed() || last.Outcome == servicelog.Done || !t.hasModel(last.Index) {
+		return
+	}
+	if t.outage != nil && t.config.IsService() && (!on.runs() || len(t.flights) > 2 && last.Outcome == servicelog.Unknown) { // it does not connect again
+		t.start(on)
+	}
+	t.request(last.Index, on, scenarios.Message{})
 }
 
 // hasModel reports whether the serial runs cover the story with a further request.
@@ -128,14 +179,17 @@ func (t *story) request(i int, to *replica, place scenarios.Message) {
 	if holds {
 		t.traffic.Hold(to.name, at(place))
 	}
-	if t.follow(t.add(i, to), holds); holds && len(t.traffic.Held(to.name)) == 0 {
+	if t.follow(t.add(i, to), holds); holds && !t.holds(to.name) {
 		t.doubt("%s: %s did not send %s", Missed, to.name, place.Command)
+	}
+	if f := t.last(); f.landed() && f.Failure != "" && len(t.callsOf(f)) == 0 {
+		t.doubt("%s ended before it reached a server: %s. If two copies need the same port or file, give each its own with {port1}, {dir} and {copy}", f.Copy, f.Failure)
 	}
 }
 
 // follow waits until a request is finished or blocked. With holds, it also ends when a call is held back.
 func (t *story) follow(f *flight, holds bool) {
-	held, blocked := func() bool { return holds && len(t.traffic.Held(f.Copy)) > 0 }, t.blocked(f)
+	held, blocked := func() bool { return holds && t.holds(f.Copy) }, t.blocked(f)
 	t.await(t.bound(), func() bool { return held() || f.landed() || len(t.flights) > 1 && blocked() })
 	if f.landed() && t.lingers {
 		t.await(t.bound(), func() bool { return held() || blocked() })

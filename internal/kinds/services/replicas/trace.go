@@ -28,13 +28,18 @@ func (s *session) trace(i int) {
 	s.learnRoles(states, end)
 }
 
+// mostTraced limits the calls with one command at which the data of a job or a worker is read. A batch may have thousands.
+const mostTraced = 50
+
 // stepThrough sends request i, and returns the state of the stores just before each of its calls.
 func (s *session) stepThrough(i int) (*flight, map[scenarios.Message]outcome.State) {
 	s.restore(everything)
-	s.traffic.Hold(First, func(c *traffic.Call, reply bool) bool { return !reply && !c.Background })
+	s.traffic.Hold(First, func(c *traffic.Call, reply bool) bool {
+		return !reply && !c.Background && (c.Number <= mostTraced || s.config.IsService())
+	})
 	f, states := s.launch(s.requests[i], s.a), map[scenarios.Message]outcome.State{}
 	defer f.abandon()
-	holds := func() bool { return len(s.traffic.Held(First)) > 0 }
+	holds := func() bool { return s.holds(First) }
 	for began := time.Now(); time.Since(began) < s.config.Timeout && !s.failed(); {
 		if s.await(s.config.Timeout, func() bool { return holds() || f.landed() }); !s.await(s.quiet, holds) {
 			break
@@ -42,6 +47,10 @@ func (s *session) stepThrough(i int) (*flight, map[scenarios.Message]outcome.Sta
 		sleep.For(s.ctx, tick) // so a duration that the service stores differs from that of other runs
 		s.settle(0)
 		c := s.traffic.Held(First)[0]
+		if s.config.Kind == servicelog.Job && c.Number == 1 {
+			s.lookForBypass(s.a)
+			s.HasChildren = s.HasChildren || len(s.a.pids) > 1
+		}
 		states[PlaceOf(&c.Call)], s.lingers = s.state(), s.lingers || f.landed()
 		s.traffic.Pass(c)
 	}
@@ -61,9 +70,19 @@ func PlaceOf(c *servicelog.Call) scenarios.Message {
 	return scenarios.Message{To: c.Server, Command: c.Command, Number: c.Number}
 }
 
+// HoldOf returns the place at which a story can hold a copy back for a call. For a poll that is its answer,
+// because nothing else tells it from the polls that find no work.
+func HoldOf(c *servicelog.Call) scenarios.Message {
+	place := PlaceOf(c)
+	if c.Polled {
+		place.From, place.To = place.To, ""
+	}
+	return place
+}
+
 // learnRoles finds the calls after which a lock or a change appears in the stores, or a lock is gone.
 func (s *session) learnRoles(states map[scenarios.Message]outcome.State, end outcome.Changes) {
-	calls := s.traffic.Calls().Of(First).Where(func(c *servicelog.Call) bool { return c.HeldUntil != 0 }).ByEffect()
+	calls := s.traffic.Calls().Of(First).Where(func(c *servicelog.Call) bool { return c.HeldUntil != 0 && !states[PlaceOf(c)].Time.IsZero() }).ByEffect()
 	var around []outcome.State // before each call, and at the end
 	var locks []int
 	for _, c := range calls {
@@ -97,7 +116,10 @@ func (s *session) learnRoles(states map[scenarios.Message]outcome.State, end out
 func (s *session) profile(i int, f *flight) {
 	p, last := &s.Requests[i], f.Sent
 	p.Steps, p.pause = nil, 0
-	for _, c := range s.traffic.Calls().Of(First) {
+	for n, c := range s.traffic.Calls().Of(First) {
+		if n == 0 && s.config.Kind == servicelog.Job { // the start of a process is no pause
+			last = c.Sent
+		}
 		p.pause, last = max(p.pause, time.Duration(c.Sent-last)), c.At()
 		if state, traced := s.traces[i].states[PlaceOf(c)]; traced && c.Role != servicelog.Waits {
 			c.Name = s.hide(c.Name)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/process"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 )
 
 const (
@@ -28,6 +29,9 @@ func (s *session) await(limit time.Duration, condition func() bool) bool {
 	}
 	return true
 }
+
+// holds reports whether a call of a copy is held back.
+func (s *session) holds(name string) bool { return len(s.traffic.Held(name)) > 0 }
 
 // idleness measures for how long a copy has not sent anything, waited for a server or wanted a processor. So
 // a busy machine does not make a copy look as if it waited for a lock.
@@ -63,7 +67,13 @@ func (s *session) blocked(f *flight) func() bool {
 	profile, since, idle := s.Requests[f.Index], s.traffic.Now(), idleness{of: f.to}
 	return func() bool {
 		a := s.traffic.Activity(f.Copy, since)
+		if s.config.Kind == servicelog.Job { // a script starts new processes all the time
+			f.to.listProcesses()
+			f.arrived.Store(s.traffic.Activity(f.Copy, f.Sent).Last > 0)
+		}
 		switch silent := time.Duration(s.traffic.Now() - max(since, a.Last)); {
+		case s.config.Kind == servicelog.Job && !f.arrived.Load():
+			return idle.look(a) > lateWork+profile.took
 		case a.Queued, a.Denied && a.Repeats > 2, a.Repeats > len(profile.Steps)+2, silent > time.Second+3*profile.took:
 			return true
 		case a.Open > 0 && silent >= tick:

@@ -42,7 +42,7 @@ func (t *Traffic) Activity(name string, since int64) (a Activity) {
 		}
 	}
 	for x, asked := range t.setups {
-		a.SetsUp = a.SetsUp || x.Source == name && time.Since(asked) < longestSetup
+		a.SetsUp = a.SetsUp || t.nameOf(x) == name && time.Since(asked) < longestSetup
 	}
 	return a
 }

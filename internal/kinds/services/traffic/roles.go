@@ -13,8 +13,8 @@ import (
 )
 
 var (
-	sqlTable = regexp.MustCompile(`(?i)(?:\b(?:FROM|JOIN|INTO|TABLE)|(?:^|[(;)] ?)UPDATE) (?:ONLY )?(?:\w+\.)?(\w+)`)
-	sqlWrite = regexp.MustCompile(`(?i)(?:^|[(;)] ?)(?:INSERT|UPDATE|DELETE|REPLACE|MERGE|TRUNCATE|CALL|COPY|EXECUTE) |^(?:DO |(?:prepared )?statement)`)
+	sqlTable = regexp.MustCompile(`(?i)(?:\b(?:FROM|JOIN|INTO|TABLE)|(?:^|[(;)] ?)UPDATE) (?:IF (?:NOT )?EXISTS )?(?:ONLY )?(?:\w+\.)?(\w+)`)
+	sqlWrite = regexp.MustCompile(`(?i)(?:^|[(;)] ?)(?:INSERT|UPDATE|DELETE|REPLACE|MERGE|TRUNCATE|CALL|COPY|EXECUTE|CREATE|ALTER|DROP) |^(?:DO |(?:prepared )?statement)`)
 	waiting  = regexp.MustCompile(`^(?:B[LRZ](?:M?POP|MOVE)|XREAD|Watch/)`)
 	reading  = regexp.MustCompile(`^(?:GET |HEAD |KV/Range)|/kv/range$`)
 	// cutToken matches most of a token in a long key. A secret that has lost its end would not be masked.

@@ -42,21 +42,23 @@ type Rule func(c *Call, reply bool) bool
 type Traffic struct {
 	news chan struct{}
 
-	mu          sync.Mutex
-	began       time.Time
-	calls       []*Call
-	counts      map[[3]string]int         // by copy, server and command
-	setups      map[*connection]time.Time // when each connection began to wait for its server; see Activity.SetsUp
-	rules       map[string]Rule           // by copy
-	background  map[string]bool           // by shape
-	roles       roles
-	scripts     map[string]string
-	connections int
+	mu           sync.Mutex
+	began        time.Time
+	calls        []*Call
+	counts       map[[3]string]int         // by copy, server and command
+	setups       map[*connection]time.Time // when each connection began to wait for its server; see Activity.SetsUp
+	rules        map[string]Rule           // by copy
+	background   background
+	followsPolls bool
+	swapped      bool
+	roles        roles
+	scripts      map[string]string
+	connections  int
 }
 
 // New returns the traffic before the first connection. Pass its method Tap to the stage.
 func New() *Traffic {
-	t := &Traffic{news: make(chan struct{}, 1), rules: map[string]Rule{}, background: map[string]bool{}, roles: roles{}, scripts: map[string]string{}}
+	t := &Traffic{news: make(chan struct{}, 1), rules: map[string]Rule{}, background: background{}, roles: roles{}, scripts: map[string]string{}}
 	t.Begin()
 	return t
 }
@@ -107,7 +109,7 @@ func (t *Traffic) Tap(l proxy.Link) proxy.Tap {
 		}
 		messages := x.decoder.Feed(up, data)
 		for _, m := range messages {
-			if c, rule := t.add(x, m), t.rules[l.Source]; c != nil && rule != nil && c.gate == nil && rule(c, !up) {
+			if c, rule := t.add(x, m), t.rules[t.nameOf(x)]; c != nil && rule != nil && c.gate == nil && rule(c, !up) {
 				stops = append(stops, t.stop(c, m.Start))
 			}
 		}
@@ -124,7 +126,7 @@ func (t *Traffic) update(change func()) {
 
 func (t *Traffic) stop(c *Call, offset int) proxy.Stop {
 	gate := make(chan struct{})
-	c.gate = gate
+	c.gate, c.stopped = gate, false
 	return proxy.Stop{Offset: offset, During: func(*proxy.Scope) {
 		t.update(func() { c.stopped = true })
 		t.Wake()
@@ -147,20 +149,24 @@ func (t *Traffic) add(x *connection, m protocol.Message) *Call {
 		return nil
 	}
 	c := &Call{shape: m.Shape, connection: x, Call: servicelog.Call{
-		Copy: x.Source, Server: x.Target, Data: x.Target == stage.DataServer, Connection: x.number,
+		Copy: t.nameOf(x), Server: x.Target, Data: stage.IsData(x.Target), Connection: x.number,
 		Protocol: x.decoder.Protocol(), Name: m.Name, Text: cmp.Or(m.Text, m.Name), Sent: t.now(),
 	}}
 	describe(&c.Call)
 	// Pollers use transactions too, so a commit belongs to whoever has used its connection last.
 	ends := c.Role == servicelog.Commits || c.Role == servicelog.Aborts
-	c.Background = t.background[c.shape] && !(ends && x.working) || c.Name == "Lease/LeaseKeepAlive"
+	c.Background = t.background[c.shape] != nil && !(ends && x.working) || c.Name == "Lease/LeaseKeepAlive"
 	if x.working = !c.Background; x.working {
-		key := [3]string{c.Copy, c.Server, c.Command}
-		t.counts[key]++
-		c.Number = t.counts[key]
+		t.number(c)
 	}
 	x.open, t.calls = append(x.open, c), append(t.calls, c)
 	return c
+}
+
+func (t *Traffic) number(c *Call) {
+	key := [3]string{c.Copy, c.Server, c.Command}
+	t.counts[key]++
+	c.Number = t.counts[key]
 }
 
 func (t *Traffic) answer(x *connection, m protocol.Message) (c *Call) {
@@ -173,17 +179,9 @@ func (t *Traffic) answer(x *connection, m protocol.Message) (c *Call) {
 		c = x.open[i]
 		c.Answered, c.Answer, x.open = t.now(), m.Name, slices.Delete(x.open, i, i+1)
 		readAnswer(&c.Call)
+		t.promote(c)
 	}
 	return c
-}
-
-// MarkBackground makes all calls like those so far count as background.
-func (t *Traffic) MarkBackground() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for _, c := range t.calls {
-		t.background[c.shape] = true
-	}
 }
 
 // Hold sets the rule for the further calls of a copy. Those that are held back stay so.
@@ -203,6 +201,24 @@ func (t *Traffic) find(wanted func(*Call) bool) []*Call {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(t.calls), func(c *Call) bool { return !wanted(c) })
+}
+
+// Read returns a call as it is now.
+func (t *Traffic) Read(c *Call) (now Call) {
+	t.update(func() { now = *c })
+	return now
+}
+
+// Reconsider lets the calls go on that the current rules would not have held back.
+func (t *Traffic) Reconsider() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, c := range t.calls {
+		if rule := t.rules[c.Copy]; c.gate != nil && (rule == nil || !rule(c, c.Answered != 0)) {
+			t.pass(c)
+			c.Sent, c.HeldUntil = t.now(), 0 // the story has not begun for it
+		}
+	}
 }
 
 // Pass lets one call go on.

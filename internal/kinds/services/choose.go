@@ -1,0 +1,88 @@
+package services
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/record/worklog"
+)
+
+// most returns how many stories like one are played without a budget. It limits those whose number is
+// quadratic, and those that wait for a lease or start a copy again.
+func (p plan) most(like story) int {
+	const sequels, waiting = 40, 20 * time.Second
+	within := func(each time.Duration) int { return max(1, int(waiting/each)) * len(p.Requests) }
+	if worklog.HitsServers(like.theme) { // each needs new servers and copies
+		return 2 * len(p.Requests)
+	} else if !p.config.IsService() {
+		return p.mostOfSlow(like)
+	}
+	switch like.theme {
+	case replicas.Terminate, replicas.Kill:
+		return within(p.Start + p.realWait(like))
+	case lateHalf:
+		return within(max(waiting/sequels, p.realWait(like)))
+	case halfway:
+		return sequels * len(p.Requests)
+	}
+	return math.MaxInt
+}
+
+// mostOfSlow is most for jobs, workers and schedulers, whose stories all take long.
+func (p plan) mostOfSlow(like story) int {
+	const overtakings, fewest, forJobs, forDaemons = 200, 4, 8 * time.Second, 40 * time.Second
+	each, all := 3*(p.Requests[0].Took()+p.Period)+100*time.Millisecond, forJobs
+	if p.config.Kind.FindsWork() {
+		each, all = each+time.Second, forDaemons
+	}
+	if like.theme == overtake {
+		return overtakings
+	} else if !like.isRace() {
+		each += cmp.Or(p.Lease, p.realWait(like))
+	}
+	return max(fewest, int(all/each))
+}
+
+// realWait returns the longest lease of a story that cannot be ended early, or 0.
+func (p plan) realWait(s story) time.Duration {
+	r := p.Requests[s.pair[0]]
+	if slices.ContainsFunc(r.Steps, func(step replicas.Step) bool { return step.Holds.InRow }) {
+		return r.Lease()
+	}
+	return 0
+}
+
+// order puts first the stories of a theme that are the most likely to fail. For a job, a worker or a scheduler, these
+// are the last, the middle and so on, because a fault matters most between two writes.
+func (p plan) order(all []story) {
+	if len(all) == 0 || p.config.IsService() || all[0].outlasts() || all[0].theme == halfway || worklog.HitsServers(all[0].theme) {
+		p.writesFirst(all)
+		return
+	}
+	if all[0].isRace() {
+		return
+	}
+	var ordered []story
+	for parts := [][]story{all[:len(all)-1]}; len(parts) > 0; parts = parts[1:] {
+		if part, half := parts[0], len(parts[0])/2; len(part) > 0 {
+			ordered, parts = append(ordered, part[half]), append(parts, part[:half], part[half+1:])
+		}
+	}
+	copy(all, append([]story{all[len(all)-1]}, ordered...))
+}
+
+// writesFirst orders stories so that those at a write come first. A late write does harm even if the
+// service looks at its clock, so the real wait that confirms it is not in vain.
+func (p plan) writesFirst(all []story) {
+	rank := func(s story) int {
+		if s.theme != burst && p.Requests[s.pair[0]].Steps[s.step].Role == servicelog.Writes {
+			return 0
+		}
+		return 1
+	}
+	slices.SortStableFunc(all, func(x, y story) int { return rank(x) - rank(y) })
+}

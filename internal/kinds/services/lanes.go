@@ -1,0 +1,129 @@
+package services
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+
+	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
+	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/reports"
+)
+
+// lane is a set of servers with its player. Each lane makes its own serial runs, so lanes share nothing.
+type lane struct {
+	*run.Lane // nil until a story needs it
+	player    *replicas.Player
+}
+
+// lanes plays stories on whichever lane is idle.
+type lanes struct {
+	test    *explore.Test
+	control explore.Case
+	ctx     context.Context // of all lanes
+	idle    chan *lane
+	ready   atomic.Int64  // how many lanes take stories
+	roomier chan struct{} // receives when that number has grown
+	closing chan struct{}
+	opening sync.WaitGroup
+	tried   func() // see replicas.Player.Tried
+
+	mu      sync.Mutex
+	failure error // of closing a lane
+}
+
+// mostLanes limits --parallel, because each lane has servers of its own.
+const mostLanes = 16
+
+func newLanes(ctx context.Context, t *explore.Test, control explore.Case) *lanes {
+	l := &lanes{test: t, control: control, ctx: ctx, idle: make(chan *lane, mostLanes), roomier: make(chan struct{}, 1), closing: make(chan struct{})}
+	l.add(&lane{})
+	return l
+}
+
+func (l *lanes) add(one *lane) {
+	l.idle <- one
+	l.ready.Add(1)
+	select {
+	case l.roomier <- struct{}{}:
+	default:
+	}
+}
+
+func (l *lanes) room() int { return int(l.ready.Load()) }
+
+// grow opens further lanes in the background. One whose control does not pass is left out.
+func (l *lanes) grow(n int) {
+	for range min(n, mostLanes-1) {
+		l.opening.Go(func() {
+			one := &lane{}
+			if played, err := l.playOn(one, l.control, func(p *replicas.Player) { p.Abort = l.closing }); err == nil && played.Status == reports.Pass {
+				l.add(one)
+			} else {
+				l.shut(one)
+			}
+		})
+	}
+}
+
+// play plays a case on an idle lane. It passes the player to before, and to after unless there is an error.
+func (l *lanes) play(c explore.Case, before, after func(*replicas.Player)) (*run.Played, error) {
+	one := <-l.idle
+	defer func() { l.idle <- one }()
+	played, err := l.playOn(one, c, before)
+	if err == nil {
+		after(one.player)
+	}
+	return played, err
+}
+
+func (l *lanes) playOn(one *lane, c explore.Case, before func(*replicas.Player)) (_ *run.Played, err error) {
+	if one.Lane != nil && one.player.Spent() {
+		l.shut(one)
+	}
+	if one.Lane == nil {
+		one.player = &replicas.Player{Config: c.Spec.Program, Tried: l.tried}
+		c.Player = one.player
+		if one.Lane, err = run.OpenLane(l.ctx, c.Scenario, l.test.Options(c)); err != nil {
+			return nil, err
+		}
+	}
+	before(one.player)
+	played, err := one.Play(c.Scenario, "")
+	if err != nil || played.Status == reports.Pass {
+		return played, err
+	}
+	keep, logs := played.Keep, one.player.Logs()
+	played.Keep = func() (*reports.Run, error) {
+		r, err := keep()
+		if err == nil && r.Unsaved == nil {
+			r.Unsaved = logs.Save(r.Dir)
+		}
+		return r, err
+	}
+	return played, nil
+}
+
+func (l *lanes) shut(one *lane) {
+	if one.Lane == nil {
+		return
+	}
+	err := errors.Join(one.player.Close(), one.Close(nil))
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	one.Lane, l.failure = nil, errors.Join(l.failure, err)
+}
+
+// close ends all lanes. No story may be in progress.
+func (l *lanes) close() error {
+	close(l.closing)
+	l.opening.Wait()
+	var shutting sync.WaitGroup
+	for range l.room() {
+		shutting.Go(func() { l.shut(<-l.idle) })
+	}
+	shutting.Wait()
+	return l.failure
+}

@@ -1,0 +1,56 @@
+package services
+
+import (
+	"slices"
+
+	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+)
+
+// Themes of stories, as the coverage names them. The others have the names of their faults.
+const (
+	inTurn     = "one after another"
+	overtake   = "overtake"
+	halfway    = "halfway"
+	oneCopy    = "one copy"
+	twoItems   = "two items"
+	burst      = "burst"
+	lostAnswer = servicelog.LostAnswer
+	lateHalf   = "cut, halfway"
+)
+
+var meanings = map[string]string{
+	overtake:           "A is held back at a message while B runs",
+	halfway:            "A goes on while B is held back too",
+	oneCopy:            "both requests go to A",
+	twoItems:           "A is held back with one item while B gets another",
+	replicas.Delay:     "A is held back until B gives up its wait",
+	burst:              "several requests begin at the same moment",
+	lostAnswer:         "A does not get the answer to a message",
+	replicas.Reset:     "one connection of A ends",
+	replicas.Cut:       "A is held back until its leases have ended",
+	replicas.Freeze:    "A does not run until its leases have ended",
+	lateHalf:           "after its leases have ended, A goes on while B is held back",
+	replicas.Terminate: "A gets SIGTERM, and B takes over",
+	replicas.Kill:      "A is killed, and B takes over",
+	replicas.KillMain:  "the main process of A is killed, but not its children",
+	replicas.Restart:   "the lock's server restarts while A holds the lock",
+	replicas.Failover:  "a replica is promoted while A holds the lock",
+}
+
+// themesOf returns the themes in the order in which they are played. A slow burst can make a request give up its
+// wait too, but the delay shows that cause more clearly, and every time. A worker is killed first, because the
+// takeover shows its lease.
+func themesOf(kind servicelog.Kind) (all []explore.Term) {
+	races := []string{overtake, halfway, oneCopy, replicas.Delay, burst}
+	faults := []string{lostAnswer, replicas.Reset, replicas.Cut, replicas.Freeze, lateHalf, replicas.Terminate, replicas.Kill, replicas.KillMain}
+	if kind.FindsWork() {
+		races = []string{overtake, twoItems, burst, halfway}
+		faults = []string{replicas.Kill, replicas.Terminate, lostAnswer, replicas.Cut, replicas.Freeze, replicas.Reset, lateHalf}
+	}
+	for _, name := range slices.Concat(races, faults, []string{replicas.Restart, replicas.Failover}) {
+		all = append(all, explore.Term{Name: name, Meaning: kind.Reword(meanings[name])})
+	}
+	return all
+}
