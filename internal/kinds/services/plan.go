@@ -152,7 +152,7 @@ func (p plan) atStep(pair [2]int, n int) (all []story) {
 		add(replicas.Reset, worklog.Reset, fmt.Sprintf("A's connection for [%s] ended at", c.Name), hold, at(move(replicas.Reset, a), c), other, retry)
 	}
 	// A write under the lock may check a token that the server has forgotten, so a write to another server counts too.
-	if first := firstEffect(calls); same && (step.Call == first || step.Role == servicelog.Writes && step.Data && step.Sent > first.Sent && !p.dataFailsOver()) {
+	if first := firstEffect(calls); same && (step.Call == first || step.Server == servicelog.API || step.Role == servicelog.Writes && step.Data && step.Sent > first.Sent && !p.dataFailsOver()) {
 		for _, kind := range p.config.ServerFaults() {
 			add(kind, kind, worklog.Tell(kind, a, "")+" at", hold, move(kind, a), other, retry, retry, retry)
 		}

@@ -51,6 +51,8 @@ func (p plan) atDaemonStep(n int) (all []story) {
 	}
 	if step == firstEffect(calls) {
 		add(replicas.Terminate, worklog.Terminate, "A sent SIGTERM at", hold, move(replicas.Terminate, a), turn)
+	}
+	if step == firstEffect(calls) || step.Server == servicelog.API { // no failover takes back an outside call
 		for _, kind := range p.config.ServerFaults() {
 			add(kind, kind, worklog.Tell(kind, a, "")+" at", hold, move(kind, a), turn)
 		}

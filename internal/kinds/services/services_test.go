@@ -53,7 +53,7 @@ func judge(t testing.TB, spec run.Spec) (*explore.Result, string) {
 		t.Fatal(err)
 	}
 	if len(result.Findings) == 0 {
-		return result, fmt.Sprint(result.Notes, result.Totals[0].Reasons)
+		return result, fmt.Sprint(result.Notes, result.Totals[0].Reasons, result.Answers)
 	}
 	found := result.Findings[0].Run
 	if again, err := run.CheckRun(found.Dir, run.CheckOptions{}); err != nil || again.Story() != found.Story() {
@@ -64,7 +64,7 @@ func judge(t testing.TB, spec run.Spec) (*explore.Result, string) {
 		t.Fatal(err)
 	}
 	t.Log(report.String())
-	return result, strings.Join(strings.Fields(report.String()), " ")
+	return result, strings.Join(strings.Fields(report.String()), " ") + fmt.Sprint(result.Answers)
 }
 
 // judgeAll tests the subjects in a folder. choose selects one by its name.

@@ -41,11 +41,13 @@ var meanings = map[string]string{
 
 // themesOf returns the themes in the order in which they are played. A slow burst can make a request give up its
 // wait too, but the delay shows that cause more clearly, and every time. A worker is killed first, because the
-// takeover shows its lease.
+// takeover shows its lease, and a job because a kill is the plainest way to leave a lock behind.
 func themesOf(kind servicelog.Kind) (all []explore.Term) {
 	races := []string{overtake, halfway, oneCopy, replicas.Delay, burst}
 	faults := []string{lostAnswer, replicas.Reset, replicas.Cut, replicas.Freeze, lateHalf, replicas.Terminate, replicas.Kill, replicas.KillMain}
-	if kind.FindsWork() {
+	if kind == servicelog.Job {
+		faults = []string{replicas.Kill, replicas.Terminate, replicas.KillMain, replicas.Reset, lostAnswer, replicas.Cut, replicas.Freeze, lateHalf}
+	} else if kind.FindsWork() {
 		races = []string{overtake, twoItems, burst, halfway}
 		faults = []string{replicas.Kill, replicas.Terminate, lostAnswer, replicas.Cut, replicas.Freeze, replicas.Reset, lateHalf}
 	}

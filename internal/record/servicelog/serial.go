@@ -74,6 +74,9 @@ func (l *Log) Nearest() (nearest Serial, answersFit bool) {
 		if fit {
 			distance = []int{0, rows, absent}
 		}
+		if fit && l.Kind == Job { // most runs may have had an effect or none, so only the data tells how many did
+			distance = []int{0, max(len(s.Rows)-len(l.Rows), len(l.Rows)-len(s.Rows)), rows}
+		}
 		if best == nil || slices.Compare(distance, best) < 0 {
 			nearest, answersFit, best = s, fit, distance
 		}

@@ -16,7 +16,8 @@ import (
 const (
 	fence = "Let the data refuse a late write: make the write conditional on what was read, or use a fencing token for reads and writes, " +
 		"or lock in the transaction that writes (`SELECT … FOR UPDATE`)."
-	sendKey = "No lock and no fencing token protects an outside call. Send an idempotency key that is the same for each attempt at this work, such as the id of the order."
+	giveExpiry = "Give the lock an expiry in the command that takes it, and release it after errors too. If it has a lease that lockcheck cannot read, state that with --ttl."
+	sendKey    = "No lock and no fencing token protects an outside call. Send an idempotency key that is the same for each attempt at this work, such as the id of the order."
 )
 
 func sentTwice(e *evidence) *finding {
@@ -155,6 +156,13 @@ func stuck(e *evidence) *finding {
 	kept := e.Calls.With(servicelog.Locks).Where(e.keeps)
 	lock, rival := kept.First(), kept.Last()
 	switch {
+	case lock == nil && e.Kind == servicelog.Scheduler:
+		return &finding{"Lock without an end: " + e.mishap() + ", and no copy got the lead or the next tick.", giveExpiry, nil}
+	case lock != nil && e.Fault() == worklog.KillMain && effect.Of(lock.Protocol, lock.Text, "").Any(effect.Session):
+		return &finding{
+			fmt.Sprintf("Lock kept by a child: A's main process was killed, but a child still has the connection with %s.", quote(lock)),
+			"Make child processes die with their parent, or run the job where all its processes end together, as in a container or a systemd unit.", calls{lock},
+		}
 	case lock == nil:
 		return cmp.Or(unlockOnAnotherConnection(e), &finding{repair: "The calls do not show the cause. Check that every path out of a request releases its locks and ends its transaction."})
 	case lock.Copy != rival.Copy && e.Fault() == "":
@@ -164,6 +172,6 @@ func stuck(e *evidence) *finding {
 	}
 	return &finding{
 		fmt.Sprintf("Lock without an end: %s did not release the lock from %s, and nothing else ends it.", lock.Copy, quote(lock)),
-		"Give the lock an expiry in the command that takes it, and release it after errors too. If it has a lease that lockcheck cannot read, state that with --ttl.", calls{lock},
+		giveExpiry, calls{lock},
 	}
 }

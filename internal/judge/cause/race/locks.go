@@ -102,6 +102,9 @@ func lockEndsAtOnce(e *evidence) *finding {
 	if lock == nil || e.own.Release(lock) != lock {
 		return nil
 	}
+	if last := e.own.Before(lock).Beside(lock).With(servicelog.Begins, servicelog.Commits, servicelog.Aborts).Last(); last != nil && last.Role == servicelog.Begins {
+		return nil // the copy has ended within its transaction
+	}
 	return &finding{
 		fmt.Sprintf("Lock outside a transaction: %s locks only until its transaction ends, and %s had begun none on that connection.", quote(lock), e.own.name),
 		"Begin a transaction first, and lock, read and write on its connection.", calls{lock, e.lateWrite()},
@@ -192,6 +195,8 @@ func releaseBeforeCommit(e *evidence) *finding {
 	return nil
 }
 
+const lockBeforeSnapshot = "Take the lock before the transaction begins, or use READ COMMITTED."
+
 // oldSnapshot applies if a read under the lock came after the other's commit, but its transaction is older.
 func oldSnapshot(e *evidence) *finding {
 	lock := e.own.locks.First()
@@ -210,7 +215,7 @@ func oldSnapshot(e *evidence) *finding {
 		if keeps || readBeforeLock(e) == nil {
 			return &finding{
 				fmt.Sprintf("Snapshot older than the lock: %s's transaction took its snapshot at %s, before %s committed. So %s saw old data under the lock.", e.own.name, quote(first), e.other.name, quote(read)),
-				"Take the lock before the transaction begins, or use READ COMMITTED.", calls{first, read},
+				lockBeforeSnapshot, calls{first, read},
 			}
 		}
 	}

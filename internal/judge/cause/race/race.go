@@ -46,7 +46,7 @@ var rules = []func(*evidence) *finding{
 	pooledSession, sentTwice, sharedByItems, repeatedEffect, lostWithServer, halfDone, claimedTwice, tickForgotten, failedRun,
 	shortLease, unkeyedCallAfterFault, tokenOnlyOnWrites, noFencing, lostConnection, releasedOnShutdown,
 	sharedByRequests, refusalWithEffect, foreignRelease, ignoredRefusal, lockEndsAtOnce, processLock, notAtomic, differentKeys, oneSidedLock,
-	releaseBeforeCommit, oldSnapshot, readBeforeLock, unkeyedCall, insideStatement, noLock,
+	releaseBeforeCommit, oldSnapshot, readBeforeLock, unkeyedCall, insideStatement, noLock, bothWrote,
 }
 
 // Explain returns the diagnosis for the violation of a property.

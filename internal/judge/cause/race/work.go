@@ -13,6 +13,7 @@ import (
 const (
 	idempotent = "Make the effect idempotent: give it a unique key from the id of the %s, or commit it in one transaction with the record that the %[1]s is done."
 	claimOnce  = "Claim the item in one statement that checks its state, such as `UPDATE … WHERE state = 'new'` or `SELECT … FOR UPDATE SKIP LOCKED` in the transaction that marks it, and work only if that succeeds."
+	lockFirst  = "Take a lock that needs no table, such as an advisory lock, before the first look at the schema or the data."
 	recordTick = "Record each tick under its scheduled time, with a unique index, in the transaction that has its effect."
 )
 
@@ -103,7 +104,10 @@ func tickForgotten(e *evidence) *finding {
 	switch {
 	case lock == nil && len(e.Calls.With(servicelog.Reads)) == 0:
 		return &finding{fmt.Sprintf("Timer in each copy: A and B both sent %s, and nothing kept the second from the tick.", quote(writes[0])), recordTick, writes[:min(2, len(writes))]}
-	case lock == nil || e.overlap() || len(e.staleReads()) > 0:
+	case lock == nil:
+		read := e.Calls.With(servicelog.Reads).First()
+		return &finding{fmt.Sprintf("Tick not claimed: A and B both found the tick due with %s, before either had recorded it.", quote(read)), recordTick, append(calls{read}, writes[:min(2, len(writes))]...)}
+	case e.overlap() || len(e.staleReads()) > 0:
 		return nil
 	}
 	return &finding{
@@ -131,13 +135,27 @@ func failedRun(e *evidence) *finding {
 	case len(e.own.Before(guilty).With(servicelog.Locks)) == 0:
 		return &finding{
 			fmt.Sprintf("Work without the lock: %s sent %s before it had any lock, and got %s because %s had been quicker.", e.own.name, quote(guilty), guilty.Answer, e.other.name),
-			"Take a lock that needs no table, such as an advisory lock, before the first look at the schema or the data.", calls{guilty},
+			lockFirst, calls{guilty},
+		}
+	case strings.Contains(guilty.Answer, "40001"):
+		return &finding{
+			fmt.Sprintf("Snapshot older than the lock: %s's transaction took its snapshot before %s had committed, so the server refused %s.", e.own.name, e.other.name, quote(guilty)),
+			lockBeforeSnapshot, calls{e.own.locks.First(), guilty},
 		}
 	}
-	e.own.calls = slices.Clone(e.own.calls) // for the other rules, the call counts as the write that it was meant to be
-	meant := *guilty
-	meant.Failed, e.own.calls[slices.Index(e.own.calls, guilty)] = false, &meant
-	return nil
+	meant, asWrite := *guilty, *e // the other rules look only at calls that have succeeded
+	asWrite.own.calls = slices.Clone(e.own.calls)
+	meant.Failed, asWrite.own.calls[slices.Index(e.own.calls, guilty)] = false, &meant
+	return cmp.Or(releaseBeforeCommit(&asWrite), oldSnapshot(&asWrite), readBeforeLock(&asWrite))
+}
+
+// bothWrote is the last rule for a job without a lock. Its check may have left no trace, as one in a catalogue or a file does.
+func bothWrote(e *evidence) *finding {
+	writes := e.effects()
+	if e.Kind != servicelog.Job || len(e.Calls.With(servicelog.Locks)) > 0 || len(writes.Of(e.own.name)) == 0 || len(writes.Of(e.other.name)) == 0 {
+		return nil
+	}
+	return &finding{fmt.Sprintf("No lock: A and B both found the work undone, and sent %s.", quote(writes[0])), lockFirst, writes[:2]}
 }
 
 // halfDone explains damage that a later run or a second delivery has not mended.

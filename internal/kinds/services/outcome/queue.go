@@ -91,7 +91,10 @@ func (f *Filter) IsQueue(table string) bool {
 
 // HasEffect reports whether the worker has changed anything that counts.
 func (f *Filter) HasEffect(item Item) bool {
-	return servicelog.Compare(f.Rows(item.End), f.Rows(item.Loaded)) != nil
+	rows := func(changes Changes) []servicelog.Row { // a rare timer may move a timestamp at any moment
+		return f.Rows(slices.DeleteFunc(slices.Clone(changes), OnlyTimes))
+	}
+	return servicelog.Compare(rows(item.End), rows(item.Loaded)) != nil
 }
 
 // claimed returns the first state in which the worker has changed the queue, or nil if that is the end.

@@ -103,7 +103,10 @@ func (t *story) make(m scenarios.Move) {
 		on = t.b
 	}
 	name, number, _ := strings.Cut(m.Name, "-")
-	i, _ := strconv.Atoi(number) // 0 is no request
+	i, err := strconv.Atoi(number) // 0 is no request
+	if err != nil {
+		name = m.Name
+	}
 	switch sends := name == Request || name == Gather; {
 	case (len(t.flights) > 0 || name == Work || name == Alone || name == Gather) && t.driver.move(t, m):
 	case sends && (i < 1 || i > len(t.requests)), !sends && len(t.flights) == 0:

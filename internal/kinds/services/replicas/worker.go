@@ -20,7 +20,8 @@ var ErrGlobalLock = errors.New("only one copy works at a time")
 // worker is the driver of a program that takes items from a queue. Its request is an item.
 type worker struct {
 	daemon
-	item  outcome.Item // the first one
+	item  outcome.Item    // the first one
+	idle  outcome.Changes // of an idle copy
 	queue *outcome.Queue
 	lead  time.Duration // from the load until the copy had begun with the latest serial item
 	leads bool          // an idle copy holds a lock
@@ -199,7 +200,9 @@ func (w *worker) awaitItems(t *story) {
 	for ; !w.failed(); sleep.For(w.ctx, min(max(moment, time.Since(began)/20), lateWork)) {
 		w.supervise(t, w.a)
 		w.supervise(t, w.b)
-		w.noteTakeover(t)
+		if t.interrupted {
+			w.noteTakeover(t)
+		}
 		if (w.works(w.a) || w.works(w.b)) && time.Since(began) < w.limit() {
 			busy = time.Now()
 			continue

@@ -58,7 +58,8 @@ func (w *worker) watchIdle() {
 			w.chance, began = max(w.chance, time.Duration(c.Sent-began)), c.Sent
 		}
 	}
-	w.filter.SkipBackground(w.changes())
+	w.idle = w.changes()
+	w.filter.SkipBackground(w.idle)
 	w.lookForBypass(w.a)
 	w.fail(w.data.Mark(w.ctx))
 }
@@ -108,14 +109,15 @@ func (w *worker) traceItem() {
 // take seconds, so only a call that completes an item with an effect makes that time short.
 func (w *worker) silenceAfter(item outcome.Item) time.Duration {
 	trial := outcome.NewFilter(w.config.Ignore, w.hide)
+	trial.SkipBackground(w.idle)
 	for _, state := range item.During {
 		trial.LearnLocks(outcome.State{Changes: state}, item.End)
 	}
 	queue := trial.LearnQueue(item)
 	switch {
-	case !trial.HasEffect(item) && w.config.Invariant == "":
-		return min(w.config.Timeout/2, 10*second)
-	case !trial.HasEffect(item), slices.ContainsFunc(item.During, func(state outcome.Changes) bool {
+	case !trial.HasEffect(item):
+		return min(w.config.Timeout/4, 10*second)
+	case slices.ContainsFunc(item.During, func(state outcome.Changes) bool {
 		return queue.Finished(state) && trial.HasEffect(outcome.Item{Loaded: state, End: item.End})
 	}):
 		return 2 * second

@@ -118,6 +118,8 @@ func describeKeys(c *servicelog.Call, e effect.Effect) {
 			verbs = append(verbs, verb)
 		}
 		c.Name = strings.Join(append([]string{"script", strings.Join(slices.Compact(verbs), "+")}, keys...), " ")
+	} else if strings.HasPrefix(c.Name, "EVAL") { // its commands are not known
+		c.Name = strings.Join(append([]string{"script"}, keys[:min(2, len(keys))]...), " ")
 	}
 }
 
