@@ -53,7 +53,7 @@ func checkService(l *servicelog.Log) *Report {
 	fail := func(why string) { data = &worklog.Check{Index: data.Index, Time: data.Time, Failure: why} }
 	switch why, crashed := strings.Join(harm, "; "), l.Crashed(); {
 	case data == nil:
-	case harm != nil && l.Unfinished() && (l.Kind == servicelog.Service || !l.Broken()): // a later run of a job has had its chance to finish the work
+	case harm != nil && l.HalfDone():
 		data, missing = nil, l.Kind.Reword("the fault left a request half done, which no lock prevents")
 		r.Findings = []Finding{{Code: HalfDone, Why: why}}
 	case harm != nil:

@@ -62,10 +62,11 @@ func (p plan) atDaemonStep(n int) (all []story) {
 		add(replicas.Kill, worklog.Kill, "A killed at", hold, move(replicas.Kill, a))
 		add(lostAnswer, worklog.Reset, "A losing the answer to", atAnswer(work, step), atAnswer(move(replicas.Reset, a), step))
 	}
-	for _, c := range connections(calls, n) {
-		if !step.Polled && (c != step || settles) {
-			add(replicas.Reset, worklog.Reset, fmt.Sprintf("A's connection for [%s] ended at", c.Name), hold, at(move(replicas.Reset, a), c), turn)
-		}
+	if settles && !step.Polled {
+		add(replicas.Reset, worklog.Reset, "A's connection ended at", hold, at(move(replicas.Reset, a), step), turn)
+	}
+	if p.LocksSessions && step == firstEffect(calls) {
+		add(replicas.Reset, worklog.Reset, "the connection of A's lock ended at", hold, move(replicas.EndSessions, a), turn)
 	}
 	return all
 }

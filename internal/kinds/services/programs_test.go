@@ -60,6 +60,7 @@ func TestJobs(t *testing.T) {
 	judgeAll(t, "nightly", chooseVariant, []subject{
 		{"index", "", reports.Violation, `schema has 2 added rows instead of 1.*invoices_number_idx1.*No lock`},
 		{"locked-index", "kill", reports.Pass, `like one after another\? Yes`},
+		{"two-steps", "kill", reports.Violation, `invoices has 2 added rows instead of 1.*Work in several steps: A was killed`},
 		{"gives-way", "reset", reports.Pass, `invoices.id \(values that differ`},
 		{"orphan", "kill-main", reports.Violation, `main process killed.*a later run is refused the lock, and ends with status 0.*child`},
 	})
@@ -116,6 +117,7 @@ func TestSchedulers(t *testing.T) {
 		{"own_timer, lanes=1", "", reports.Violation, `accounts.fees is moved by.*Timer in each copy`},
 		{"released, lanes=1", "", reports.Violation, `reports has 2 added rows instead of 1.*Takes no fault.*Lock forgets the tick`},
 		{"advances_late", "kill", reports.Violation, `Tick not idempotent: A was killed`},
+		{"leader_on_the_side", "reset", reports.Violation, `A lost its lock with a connection`},
 		{"leader_for_life, lanes=1", "kill", reports.Violation, `The ticks stop.*Lock without an end`},
 		{"key_per_tick", "", reports.Pass, `ticks every [\d.]+m?s, and changes reports`},
 		{"due_row", "kill", reports.Pass, `changes accounts.fees`},

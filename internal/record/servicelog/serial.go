@@ -121,3 +121,20 @@ func (l *Log) HasSurplus() bool {
 	nearest, _ := l.Nearest()
 	return slices.ContainsFunc(Compare(nearest.Rows, l.Rows), func(d Difference) bool { return len(d.Now) > len(d.Serial) })
 }
+
+// HalfDone reports whether the harm of a story is only that a fault has ended a request halfway. A job does not
+// have that excuse if its invariant fails, or for a table that a second serial run leaves alone: it then claims
+// to know what is done, and a later run has had its chance to finish the work.
+func (l *Log) HalfDone() bool {
+	if !l.Unfinished() || l.Kind != Job {
+		return l.Unfinished()
+	}
+	rows := map[int][]Row{} // by the number of runs
+	for _, s := range l.Serial {
+		rows[len(s.Order)] = s.Rows
+	}
+	grows := Compare(rows[1], rows[2])
+	return !l.Broken() && !slices.ContainsFunc(Compare(rows[1], l.Rows), func(d Difference) bool {
+		return !slices.ContainsFunc(grows, func(g Difference) bool { return g.Table == d.Table })
+	})
+}

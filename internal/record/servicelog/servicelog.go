@@ -89,6 +89,7 @@ const (
 	// have not moved, so the story proves no violation.
 	LeaseEndedEarly = "lease ended early"
 	LostAnswer      = "lost answer"
+	SessionEnded    = "lock's session ended" // follows the reset of such a connection
 
 	// These are no faults.
 	ReplicaLags = "replica lags"

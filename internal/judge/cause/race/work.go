@@ -37,6 +37,9 @@ func (e *evidence) mishap() string {
 	if e.Outlived() {
 		return "A's lease ended"
 	}
+	if e.Had(servicelog.SessionEnded) {
+		return "A lost its lock with a connection and went on with another"
+	}
 	return cmp.Or(map[string]string{
 		worklog.Kill: "A was killed", worklog.KillMain: "A's main process was killed", worklog.Terminate: "A got SIGTERM", worklog.Reset: "A lost a connection",
 		servicelog.LostAnswer: "A lost an answer", worklog.Restart: "the server restarted", worklog.Failover: "the server failed over",
@@ -160,7 +163,7 @@ func bothWrote(e *evidence) *finding {
 
 // halfDone explains damage that a later run or a second delivery has not mended.
 func halfDone(e *evidence) *finding {
-	done := e.own.writes.Where(func(c *call) bool { return c.Answered != 0 && c.Sent < e.FaultTime() }).Last()
+	done := e.own.writes.Where(func(c *call) bool { return e.own.End(c).Answered != 0 && c.Sent < e.FaultTime() }).Last()
 	if done == nil || !e.Unfinished() && !(e.Kind == servicelog.Worker && e.lacksRows()) {
 		return nil
 	}

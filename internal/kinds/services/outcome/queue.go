@@ -35,7 +35,9 @@ type Queue struct {
 var (
 	queueName = regexp.MustCompile(`(?i)job|queue|task|outbox|inbox|message`)
 	// recordName matches the tables in which workers write about themselves.
-	recordName = regexp.MustCompile(`(?i)(^|[^a-z])(attempt|retry|retries|heartbeat|offset|cursor|checkpoint|(job|task|worker|queue)_?(log|history|event|execution|stat))s?($|[^a-z])`)
+	recordName = regexp.MustCompile(`(?i)(^|[^a-z])(attempt|retry|retries|heartbeat|offset|cursor|checkpoint|(job|task|worker|queue)_?(log|history|event|execution|stat))s?($|[^a-z])|^stat:`)
+	// outputName matches those of them that are the work if a worker changes nothing else.
+	outputName = regexp.MustCompile(`(?i)log|history|event|execution|result|stats`)
 	// libraryKey matches the same among the keys that share their prefix with a queue.
 	libraryKey  = regexp.MustCompile(`(?i):(completed|finished|succeeded|failed|events|results?|stats?|metrics|meta|workers?|stall\w*|marker|wip)($|:)`)
 	stateColumn = regexp.MustCompile(`(?i)stat(e|us)|done|finished|complete|processed`)
@@ -71,8 +73,12 @@ func (f *Filter) LearnQueue(item Item) *Queue {
 	if !f.HasEffect(item) { // then a count in the item's own row is the work, even if it comes first
 		f.learnAmounts(item, nil)
 	}
+	nothingElse := !f.HasEffect(item)
 	for _, table := range records {
-		q.tables[table] = true
+		if q.tables[table] = !nothingElse || !outputName.MatchString(table); !q.tables[table] {
+			delete(f.amounts, table)
+			delete(f.left, table)
+		}
 	}
 	for _, c := range slices.Concat(item.During...) {
 		if f.IsLockTable(c.Table) && !f.IsBackground(c.Table) {

@@ -162,6 +162,11 @@ func (d *daemon) move(t *story, m scenarios.Move) (made bool) {
 	switch m.Name {
 	case Cut, Freeze:
 		t.isolate(m.Name) // the turn of the second copy lasts until the lease has ended
+	case EndSessions:
+		t.note(Reset)
+		t.note(servicelog.SessionEnded)
+		t.interrupted = true
+		d.fail(d.traffic.ResetSessions(First))
 	case Resume:
 		t.resume()
 		d.awaitRest(d.a)

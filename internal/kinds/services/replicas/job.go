@@ -121,10 +121,13 @@ func (j *job) move(t *story, m scenarios.Move) (made bool) {
 // unless a run has failed.
 func (j *job) end(t *story) {
 	t.finish()
-	t.await(2*second+10*j.Requests[0].took, func() bool { // the children of a stopped run may go on with the job
-		j.a.listProcesses()
-		return !t.interrupted || len(j.a.pids) == 0
-	})
+	if x := j.a.process.Load(); x != nil && t.interrupted { // the children of a stopped run may go on with the job
+		select {
+		case <-x.Gone:
+		case <-j.ctx.Done():
+		case <-time.After(2*second + 10*j.Requests[0].took):
+		}
+	}
 	early := !t.interrupted && !slices.ContainsFunc(t.flights, func(f *flight) bool { return f.Status != succeeded }) && t.read()
 	if t.stuck == "" && !j.runLater(t, early) {
 		t.record(early, false)
@@ -134,7 +137,7 @@ func (j *job) end(t *story) {
 	judged := early || t.stuck == ""
 	if !judged {
 		t.log.Invariant, t.calls = nil, t.traffic.Calls()
-	} else if !t.log.Explained() && !t.log.Unfinished() && t.outage == nil {
+	} else if !t.log.Explained() && !t.log.HalfDone() && t.outage == nil {
 		t.do(t.repeatSerially)
 	}
 	t.record(judged, true)

@@ -18,14 +18,15 @@ import (
 
 // Knowledge is what the serial runs have shown, for the plan of the stories.
 type Knowledge struct {
-	Requests    []Profile
-	Start       time.Duration // how long a copy takes to start
-	Untested    []string
-	Lease       time.Duration // of a worker or a scheduler; 0 if it is not known
-	Period      time.Duration // of a scheduler
-	Repeatable  bool          // the load of a worker can queue a second item
-	HasChildren bool          // a job has more than one process
-	notes       []string
+	Requests      []Profile
+	Start         time.Duration // how long a copy takes to start
+	Untested      []string
+	Lease         time.Duration // of a worker or a scheduler; 0 if it is not known
+	Period        time.Duration // of a scheduler
+	Repeatable    bool          // the load of a worker can queue a second item
+	LocksSessions bool          // a worker or a scheduler takes a lock that ends with its connection, perhaps when it starts
+	HasChildren   bool          // a job has more than one process
+	notes         []string
 }
 
 // Profile describes what a request does when it is alone.

@@ -131,7 +131,7 @@ func (p *Player) Play(ctx context.Context, on *stage.Stage, sc *scenarios.Scenar
 			p.tried = func() {}
 		}
 		p.do(p.open, p.driver.learn)
-		p.unlearnt = p.err
+		p.unlearnt, p.LocksSessions = p.err, p.traffic.LocksSessions()
 	} else {
 		p.ctx, p.err = ctx, nil
 	}

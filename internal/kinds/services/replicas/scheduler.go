@@ -193,7 +193,11 @@ func (s *scheduler) end(t *story) {
 	s.release(t)
 	s.awaitRest(s.a)
 	ticks := s.awaitPunctualTick(t)
-	for ticks && t.interrupted && time.Duration(s.traffic.Now()-t.log.FaultTime()) < s.Lease*5/4 { // the interrupted tick may return with its lease
+	watch := s.Lease * 5 / 4 // the interrupted tick may return with its lease
+	if t.has(EndSessions) {
+		watch = max(watch, 3*s.ticks.Period) // two leaders show only in several ticks
+	}
+	for ticks && t.interrupted && time.Duration(s.traffic.Now()-t.log.FaultTime()) < watch {
 		ticks = s.awaitPunctualTick(t)
 	}
 	if t.calls = s.traffic.Calls(); !ticks {

@@ -32,12 +32,13 @@ const (
 	Another = "another" // queues a second item
 	Turn    = "turn"    // waits until the second copy has had its chance, or is held back at its message
 	// The faults hit the copy whose message is held back.
-	Cut       = "cut"    // holds back all its messages until its leases have ended
-	Freeze    = "freeze" // the same, and its processes do not run
-	Reset     = "reset"  // ends the connection of one of its messages
-	Terminate = "sigterm"
-	Kill      = "kill"
-	KillMain  = worklog.KillMain
+	Cut         = "cut"    // holds back all its messages until its leases have ended
+	Freeze      = "freeze" // the same, and its processes do not run
+	Reset       = "reset"  // ends the connection of one of its messages
+	Terminate   = "sigterm"
+	Kill        = "kill"
+	KillMain    = worklog.KillMain
+	EndSessions = "end-sessions" // ends the connections on which a worker or a scheduler has taken the lock of a session
 	// These faults hit the servers.
 	Restart  = worklog.Restart
 	Failover = worklog.Failover

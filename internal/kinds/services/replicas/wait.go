@@ -1,6 +1,7 @@
 package replicas
 
 import (
+	"slices"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/process"
@@ -65,10 +66,14 @@ func (s *session) awaitIdle(r *replica, limit time.Duration) {
 // wire first. Silence counts only for a lock that neither of them shows.
 func (s *session) blocked(f *flight) func() bool {
 	profile, since, idle := s.Requests[f.Index], s.traffic.Now(), idleness{of: f.to}
+	var listed time.Time
 	return func() bool {
 		a := s.traffic.Activity(f.Copy, since)
-		if s.config.Kind == servicelog.Job { // a script starts new processes all the time
-			f.to.listProcesses()
+		if s.config.Kind == servicelog.Job {
+			if pid, err := f.to.MainPID(); err == nil && !slices.Contains(f.to.pids, pid) || s.HasChildren && time.Since(listed) > moment { // a script starts new processes all the time
+				f.to.listProcesses()
+				listed = time.Now()
+			}
 			f.arrived.Store(s.traffic.Activity(f.Copy, f.Sent).Last > 0)
 		}
 		switch silent := time.Duration(s.traffic.Now() - max(since, a.Last)); {

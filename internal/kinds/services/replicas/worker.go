@@ -111,6 +111,8 @@ func (w *worker) turn(t *story, place scenarios.Message) {
 	from := t.last().Sent
 	if t.outlasts() {
 		from = t.log.FaultTime()
+	} else if w.Lease > 0 && t.log.Fault() == "" && len(t.flights) == 1 { // other stories show what happens after the lease
+		limit = min(limit, w.Lease*2/3)
 	}
 	w.await(limit, func() bool {
 		w.supervise(t, w.b)

@@ -19,7 +19,9 @@ import (
 // learn gives items to one copy at a time. It uses both, so that their names in the data count as noise.
 func (w *worker) learn() {
 	w.do(func() { w.launchAlone("an item is queued") }, w.watchIdle, w.traceItem, w.tried)
-	w.do(func() { w.fail(w.a.stop()) }, w.restoreItems, w.swap, func() { w.startIdle(w.a) }, w.runItems, w.checkServers)
+	w.do(func() { w.fail(w.a.stop()) }, w.restoreItems, w.swap, func() { w.startIdle(w.a) })
+	w.filter.SkipBackground(w.changes()) // a new copy may enter itself in a list of workers
+	w.do(w.runItems, w.checkServers)
 	if w.config.Work != "" && w.config.ByWork() {
 		w.do(w.findGlobalLock)
 	}

@@ -3,6 +3,7 @@ package traffic
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -54,6 +55,7 @@ type Traffic struct {
 	roles        roles
 	scripts      map[string]string
 	connections  int
+	sessions     []*connection // those on which a copy has asked for the lock of a session
 }
 
 // New returns the traffic before the first connection. Pass its method Tap to the stage.
@@ -153,6 +155,9 @@ func (t *Traffic) add(x *connection, m protocol.Message) *Call {
 		Protocol: x.decoder.Protocol(), Name: m.Name, Text: cmp.Or(m.Text, m.Name), Sent: t.now(),
 	}}
 	describe(&c.Call)
+	if c.Role == servicelog.Locks && c.Protocol != "RESP" && !c.UntilCommit && t.followsPolls && !slices.Contains(t.sessions, x) {
+		t.sessions = append(t.sessions, x)
+	}
 	// Pollers use transactions too, so a commit belongs to whoever has used its connection last.
 	ends := c.Role == servicelog.Commits || c.Role == servicelog.Aborts
 	c.Background = t.background[c.shape] != nil && !(ends && x.working) || c.Name == "Lease/LeaseKeepAlive"
@@ -255,6 +260,24 @@ func (t *Traffic) Reset(of *Call) error {
 			c.Lost = true
 			t.pass(c)
 		}
+	}
+	return err
+}
+
+// LocksSessions reports whether a worker or a scheduler has ever asked for a lock that ends with its connection.
+func (t *Traffic) LocksSessions() (locks bool) {
+	t.update(func() { locks = t.sessions != nil })
+	return locks
+}
+
+// ResetSessions ends the connections on which a copy has asked for such a lock, even before the story.
+func (t *Traffic) ResetSessions(name string) (err error) {
+	var own []*connection
+	t.update(func() {
+		own = slices.DeleteFunc(slices.Clone(t.sessions), func(x *connection) bool { return t.nameOf(x) != name })
+	})
+	for _, x := range own {
+		err = errors.Join(err, t.Reset(&Call{connection: x}))
 	}
 	return err
 }

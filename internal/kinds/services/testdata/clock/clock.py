@@ -68,6 +68,13 @@ def leader():
         unique()
 
 
+def leader_on_the_side():
+    side = psycopg2.connect(os.environ["LOCKCHECK_DATA_URL"])
+    side.cursor().execute("SELECT pg_advisory_lock(1)")
+    while True:
+        report(next_tick())
+
+
 def leader_for_life():
     while not kv.set("leader", 1, nx=True):
         time.sleep(0.2)

@@ -89,4 +89,5 @@ def nothing(_):
 
 take, handle = (globals()[name] for name in os.environ["VARIANT"].split())
 while True:
+    kv.sadd("workers", os.getpid())
     take()

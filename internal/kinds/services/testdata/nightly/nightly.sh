@@ -9,6 +9,9 @@ CREATE INDEX ON invoices (number);
 case $VARIANT in
 index) printf '%s\n' "$migrate" | sql ;;
 locked-index) printf '%s\n' "SELECT pg_advisory_lock(1);" "$migrate" | sql ;;
+two-steps)
+	printf '%s\n' "SELECT pg_advisory_lock(1);" "INSERT INTO invoices (number) SELECT 1 WHERE to_regclass('invoices_number_idx') IS NULL;" "$migrate" | sql
+	;;
 gives-way) # it fails when it is refused the lock
 	sql -1 -c "LOCK invoices NOWAIT" -c "INSERT INTO invoices (number) SELECT count(*) FROM invoices"
 	;;
