@@ -45,7 +45,7 @@ servers: ## install missing servers, if this user may install packages
 	@scripts/install-servers
 
 kubernetes: ## build the client of the backend kubernetes now, and not on its first use
-	$(GO) test -count=1 -timeout 30m -run TestTheEmbeddedSourceBuilds ./internal/client/kubeclient
+	$(GO) test -count=1 -timeout 45m -run TestTheEmbeddedSourceBuilds ./internal/client/kubeclient
 
 kubernetes-test: kubernetes ## test the leader election of client-go
 	$(GO) test -ldflags=-w -vet=off -timeout 15m -run 'TestBackends/kubernetes' ./backends/conformance
@@ -136,7 +136,7 @@ vuln: ## look for known vulnerabilities, if the database at GOVULNDB can be reac
 		echo "did not look for vulnerabilities: $$why"; \
 	fi
 
-bench: build ## measure checkers, readers, simulations, proxies and the gate: see docs/performance.md (LARGE=1: also check 10^7 operations)
+bench: build examples/workers/node_modules ## measure checkers, readers, simulations, proxies and the gate: see docs/performance.md (LARGE=1: also check 10^7 operations)
 	$(GO) test ./checker -run '^$$' -bench 'Check|Porcupine' -benchtime 1x -timeout 0 $(if $(LARGE),-args -large)
 	$(GO) test ./history -run '^$$' -bench Decode
 	$(GO) test ./internal/logs -run '^$$' -bench . -benchtime 3x

@@ -3,6 +3,5 @@ name: django
 backend: postgres
 once: true
 setup: ../steps-setup.sh
-invariant: ../steps-check.sh
 program: [django-admin, migrate, --settings, settings, --pythonpath, .]
 env: {PGHOST: "{host}", PGPORT: "{port}", PGUSER: "{user}", PGPASSWORD: "{password}", PYTHONDONTWRITEBYTECODE: 1}

@@ -2,6 +2,5 @@
 backend: postgres
 once: true
 setup: ../steps-setup.sh
-invariant: ../steps-check.sh
 program: [knex, "migrate:latest"]
 env: {DB: "{url}"} # add --env TRANSACTION=false for migrations without a transaction

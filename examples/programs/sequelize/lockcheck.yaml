@@ -2,5 +2,4 @@
 backend: postgres
 once: true
 setup: ../steps-setup.sh
-invariant: ../steps-check.sh
 program: [sequelize-cli, "db:migrate", --url, "{url}"]

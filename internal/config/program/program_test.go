@@ -98,7 +98,7 @@ func TestExpandLeavesOtherBracesAlone(t *testing.T) {
 }
 
 func TestExamplesAreValid(t *testing.T) {
-	files, _ := filepath.Glob("../../../examples/programs/*/" + settings.FileName)
+	files, _ := filepath.Glob("../../../examples/[pw]*/*/" + settings.FileName)
 	if len(files) == 0 {
 		t.Fatal("there are no examples")
 	}

@@ -63,10 +63,10 @@ func (c *Config) completeData() (err error) {
 	if c.DataServer != nil {
 		return c.DataServer.Complete(0)
 	}
-	if c.Data == noServer {
-		return fmt.Errorf("%s is no server: choose one such as postgres or redis", noServer)
+	b, err := custom.FindBackend(c.Data, nil)
+	if err == nil && (c.Data == noServer || len(b.Servers(backends.Options{Nodes: fewest(b)})) > 2) {
+		return fmt.Errorf("%s is not a single server, or one with a replica or a pooler: choose one such as postgres or redis", c.Data)
 	}
-	_, err = custom.FindBackend(c.Data, nil)
 	return err
 }
 

@@ -13,7 +13,7 @@ import (
 
 func TestExamplesAndStartersMatchTheSchema(t *testing.T) {
 	schema, err := Schema().Resolve(nil)
-	files, _ := filepath.Glob("../../../examples/programs/*/" + settings.FileName)
+	files, _ := filepath.Glob("../../../examples/[pw]*/*/" + settings.FileName)
 	if err != nil || len(files) == 0 {
 		t.Fatal(files, err)
 	}

@@ -4,11 +4,13 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/config/program"
+	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/run"
@@ -89,4 +91,28 @@ func holdsPerSecond(bench *testing.B, otherRows int) float64 {
 		play(x)
 	}
 	return float64(len(holds)) / time.Since(began).Seconds()
+}
+
+// BenchmarkPgBoss measures the whole test of a worker, with a handler that is not idempotent and with one that is.
+// If BESIDE has a shell command, it runs that too with the same value of IDEMPOTENT, and reports the ratio.
+func BenchmarkPgBoss(bench *testing.B) {
+	for _, want := range []reports.Status{reports.Violation, reports.Pass} {
+		variable := map[reports.Status]string{reports.Violation: "IDEMPOTENT=", reports.Pass: "IDEMPOTENT=1"}[want]
+		bench.Run(string(want), func(bench *testing.B) {
+			spec := specOf(bench, "../../../../examples/workers/pg-boss", func(c *program.Config) { c.Env = append(c.Env, variable) })
+			for bench.Loop() {
+				result, err := explore.Test{Subjects: []run.Spec{spec}, Out: bench.TempDir()}.Run(bench.Context(), Test)
+				if err != nil || result.Status() != want {
+					bench.Fatal(result.Status(), err)
+				}
+				bench.ReportMetric(float64(result.Totals[0].Stories), "stories")
+			}
+			if script := os.Getenv("BESIDE"); script != "" {
+				other, began := exec.Command("env", variable, "sh", "-c", script), time.Now()
+				output, err := other.CombinedOutput()
+				bench.Logf("%s(%v after %v)", output, err, time.Since(began))
+				bench.ReportMetric(bench.Elapsed().Seconds()/float64(bench.N)/time.Since(began).Seconds(), "times-as-long")
+			}
+		})
+	}
 }

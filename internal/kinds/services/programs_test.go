@@ -11,6 +11,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
+	"github.com/lockcheck/lockcheck/internal/sys/shell"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -18,6 +19,9 @@ import (
 func chooseVariant(c *program.Config, name string) {
 	parts := strings.Split(name, ", ")
 	c.Env = append(c.Env, "VARIANT="+parts[0])
+	if c.Parallel = 2; c.Once { // other tests run at the same time
+		c.Parallel = 1
+	}
 	for _, setting := range parts[1:] {
 		switch field, value, _ := strings.Cut(setting, "="); field {
 		case "backend":
@@ -38,8 +42,8 @@ func chooseVariant(c *program.Config, name string) {
 func chooseScript(c *program.Config, name string) {
 	script, twin, _ := strings.Cut(name, " ")
 	c.Env, c.Once = append(c.Env, "SCRIPT="+script+".py", "TWIN="+twin), script != "requeued"
-	if !c.Once {
-		c.Load, c.TTL = `/usr/bin/python3 "$SCRIPT" add`, time.Second
+	if c.Parallel = 1; !c.Once {
+		c.Load, c.TTL, c.Parallel = `/usr/bin/python3 "$SCRIPT" add`, time.Second, 0
 	}
 }
 
@@ -64,6 +68,17 @@ func TestJobs(t *testing.T) {
 		{"gives-way", "reset", reports.Pass, `invoices.id \(values that differ`},
 		{"orphan", "kill-main", reports.Violation, `main process killed.*a later run is refused the lock, and ends with status 0.*child`},
 	})
+}
+
+func TestAMigrationOnMariaDB(t *testing.T) {
+	t.Parallel()
+	serverstest.Need(t, "mariadb")
+	judgeAll(t, "nightly", func(c *program.Config, name string) {
+		const sql = "mariadb -h {host} -P {port} -u {user} -p{password} {database} -Ne "
+		chooseVariant(c, name)
+		c.Setup = sql + "'CREATE TABLE invoices (id serial, number int)'"
+		c.Command = shell.Script(sql + "'SHOW INDEX FROM invoices' | grep number || " + sql + "'ALTER TABLE invoices ADD INDEX (number)'")
+	}, []subject{{"index, backend=mariadb", "", reports.Violation, `schema has 2 added rows instead of 1.*invoices.number_2.*No lock`}})
 }
 
 func TestAJobThatLosesOnlyTheConnectionOfItsLock(t *testing.T) {
@@ -100,7 +115,7 @@ func TestPublishedQueues(t *testing.T) {
 	}
 	withLogLines := func(c *program.Config, name string) {
 		chooseVariant(c, name)
-		c.Work, c.Idle, c.Timeout = "working on", "done", 30*time.Second
+		c.Work, c.Idle, c.Timeout, c.Parallel = "working on", "done", 30*time.Second, 0
 	}
 	judgeAll(t, folder+"pg-boss", withLogLines, []subject{
 		{"pg-boss", "", reports.Violation, `sent has \d added rows instead of.*Handler not idempotent`},

@@ -211,6 +211,8 @@ func (s *search) learn(t *explore.Trial) {
 		s.add(s.plan.sequels(story, log))
 	case t.Fate == explore.Failed && t.Run.Status == reports.Violation:
 		s.found = append(s.found, finding{story, t.Run.Primary().Name, log.Fault() == "", log.Crashed() != nil && log.Explained() && !log.Broken()})
+		// The stories in progress would wait for their leases only to show the same.
+		t.Fatal = log.Kind.FindsWork() && !s.test.Exhaustive && s.spec.Program.ServerFaults() == nil && t.Finding != nil
 	}
 	if s.count(t, story, log); story.theme == replicas.Kill && s.plan.config.Kind.FindsWork() {
 		s.mu.Lock()
@@ -226,6 +228,9 @@ func (s *search) conclude(t *explore.Total) {
 	result, c := &s.test.Result, s.spec.Program
 	t.Spec, result.Answers = s.spec, s.answers()
 	result.Notes, result.Untested = slices.Concat(result.Notes, s.compared, s.notes()), slices.Concat(result.Untested, s.plan.Untested, c.UntestedServerFaults())
+	if lease := s.plan.Requests[0].Lease(); c.Kind == servicelog.Job && lease > 0 && len(s.takeovers) == 0 {
+		result.Answers[len(result.Answers)-1].Answer += fmt.Sprintf(": no story waited for the lease of about %v after a kill", lease.Round(100*time.Millisecond))
+	}
 	switch {
 	case s.test.Exhaustive || s.found == nil:
 	case slices.ContainsFunc(s.found, finding.damagesWithoutFault):

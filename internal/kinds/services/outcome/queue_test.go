@@ -1,0 +1,31 @@
+package outcome
+
+import (
+	"testing"
+
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/servers/contents"
+)
+
+func TestAnAmountInTheRowOfAnItemIsItsEffect(t *testing.T) {
+	order := func(state, reads, paid string) Changes {
+		return Changes{{Table: "orders", Key: []string{"id"}, New: contents.Row{"id": "1", "state": state, "read_ct": reads, "paid": paid}}}
+	}
+	f := NewFilter(nil, keepText)
+	item := Item{Loaded: order("new", "0", "0"), During: []Changes{order("running", "1", "0"), order("running", "1", "70")}, End: order("done", "1", "70"), Polled: []string{"orders"}}
+	q := f.LearnQueue(item)
+	for _, c := range []struct {
+		changes                    Changes
+		differs, pending, finished bool
+	}{
+		{order("done", "2", "70"), false, false, true},
+		{order("done", "2", "140"), true, false, true},
+		{order("running", "1", "70"), false, true, false},
+		{order("retry", "1", "0"), true, false, false},
+	} {
+		differs := servicelog.Compare(f.Rows(item.End), f.Rows(c.changes)) != nil
+		if pending, finished := q.Pending(c.changes) != nil, q.Finished(c.changes); differs != c.differs || pending != c.pending || finished != c.finished {
+			t.Errorf("%v: differs %v, pending %v, finished %v", c.changes[0].New, differs, pending, finished)
+		}
+	}
+}
