@@ -10,6 +10,7 @@ import (
 
 	_ "github.com/lockcheck/lockcheck/backends/all"
 	"github.com/lockcheck/lockcheck/internal/config/settings"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 )
 
 func read(t *testing.T, text string) (*Config, error) {
@@ -29,7 +30,7 @@ func read(t *testing.T, text string) (*Config, error) {
 func TestSpellingsOfAFileGiveTheSameTest(t *testing.T) {
 	const plain = "backend: redis\nttl: 5s\nonce: true\nprogram: [job, \"{url}\", \"5\"]\nenv: [A=1, \"B={port}\"]\nfaults: [cut, kill]\n"
 	want, _ := json.Marshal(Config{
-		Backend: "redis", TTL: 5 * time.Second, Once: true, Command: []string{"job", "{url}", "5"}, Env: []string{"A=1", "B={port}"},
+		Backend: "redis", TTL: 5 * time.Second, Once: true, Kind: servicelog.Job, Command: []string{"job", "{url}", "5"}, Env: []string{"A=1", "B={port}"},
 		Faults: []string{"cut", "kill"}, Timeout: DefaultTimeout,
 	})
 	for _, text := range []string{

@@ -148,7 +148,7 @@ func unlockOnAnotherConnection(e *evidence) *finding {
 // keeps reports whether a lock was granted and never freed.
 func (e *evidence) keeps(lock *call) bool {
 	release := e.Calls.Release(lock)
-	return lock.Answered != 0 && (release == nil || release == lock || release.Lost || release.Failed)
+	return lock.Answered != 0 && (release == nil || release == lock || release.Lost || release.Failed || release.Objects != nil && e.Calls.End(release).Answered == 0)
 }
 
 // stuck explains why no later request succeeds.

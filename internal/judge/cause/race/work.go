@@ -17,10 +17,16 @@ const (
 	recordTick = "Record each tick under its scheduled time, with a unique index, in the transaction that has its effect."
 )
 
-// effects returns the successful writes of both copies to what differs, with one command.
+// effects returns the successful writes of both copies to what differs, with the command that is the most frequent.
 func (e *evidence) effects() calls {
 	all := e.damaged(e.Calls.With(servicelog.Writes).Where(func(c *call) bool { return !c.Polled && c.Answered != 0 }))
-	return all.Where(func(c *call) bool { return c.Command == all[0].Command }).ByEffect()
+	var most calls
+	for _, one := range all {
+		if like := all.Where(func(c *call) bool { return c.Command == one.Command }); len(like) > len(most) {
+			most = like
+		}
+	}
+	return most.ByEffect()
 }
 
 // ranTwice reports whether the effects of a worker were written more often than its items call for.

@@ -68,7 +68,6 @@ func (s *session) blocked(f *flight) func() bool {
 	profile, since, idle := s.Requests[f.Index], s.traffic.Now(), idleness{of: f.to}
 	var listed time.Time
 	return func() bool {
-		a := s.traffic.Activity(f.Copy, since)
 		if s.config.Kind == servicelog.Job {
 			if pid, err := f.to.MainPID(); err == nil && !slices.Contains(f.to.pids, pid) || s.HasChildren && time.Since(listed) > moment { // a script starts new processes all the time
 				f.to.listProcesses()
@@ -76,10 +75,11 @@ func (s *session) blocked(f *flight) func() bool {
 			}
 			f.arrived.Store(s.traffic.Activity(f.Copy, f.Sent).Last > 0)
 		}
+		a := s.traffic.Activity(f.Copy, since)
 		switch silent := time.Duration(s.traffic.Now() - max(since, a.Last)); {
 		case s.config.Kind == servicelog.Job && !f.arrived.Load():
 			return idle.look(a) > lateWork+profile.took
-		case a.Queued, a.Denied && a.Repeats > 2, a.Repeats > len(profile.Steps)+2, silent > time.Second+3*profile.took:
+		case a.Queued, a.Denied && a.Denials > 2, a.Repeats > len(profile.Steps)+2, silent > time.Second+3*profile.took:
 			return true
 		case a.Open > 0 && silent >= tick:
 			n, err := s.data.Waiting(s.ctx)

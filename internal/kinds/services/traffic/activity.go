@@ -16,6 +16,7 @@ type Activity struct {
 	Queued  bool  // a call waits behind one that is held back
 	Denied  bool  // its last call about a lock or data was refused, or waits for news
 	SetsUp  bool  // the copy waits for a new connection, a login, a ping or a prepared statement
+	Denials int   // how many times it has sent that call
 	Repeats int   // how many times the copy has sent its latest call
 }
 
@@ -37,8 +38,10 @@ func (t *Traffic) Activity(name string, since int64) (a Activity) {
 		} else if open {
 			a.Open++
 		}
-		if role := t.roles.apply(c).Role; role != "" && role != servicelog.Unlocks {
-			a.Denied = role == servicelog.Denied || role == servicelog.Waits
+		if role := t.roles.apply(c).Role; !slices.Contains([]servicelog.Role{"", servicelog.Unlocks, servicelog.Begins, servicelog.Aborts, servicelog.Commits}, role) {
+			if a.Denied = role == servicelog.Denied || role == servicelog.Waits; a.Denied {
+				a.Denials = repeats[c.shape]
+			}
 		}
 	}
 	for x, asked := range t.setups {
