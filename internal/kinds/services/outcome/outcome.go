@@ -31,7 +31,7 @@ type Filter struct {
 	skipped  map[column]string // says why
 	expiring map[string]bool   // tables that count although their keys expire
 	noise    map[noisy]*noise
-	amounts  map[string][]string // the tables of a queue, each with the only columns that count
+	amounts  map[string][]string // the tables of a queue, each with the only columns that count; nil except for a worker
 	usual    map[string]bool     // if not nil, the only tables that count
 	hide     func(string) string
 	aliases  map[string]int    // numbers for the values that cannot be shown
@@ -49,7 +49,7 @@ type ignore struct {
 func NewFilter(ignored []string, hide func(string) string) *Filter {
 	f := &Filter{
 		locks: newLocks(), skipped: map[column]string{}, expiring: map[string]bool{}, noise: map[noisy]*noise{},
-		amounts: map[string][]string{}, hide: hide, aliases: map[string]int{}, left: map[string]string{},
+		hide: hide, aliases: map[string]int{}, left: map[string]string{},
 	}
 	for _, text := range ignored {
 		name := regexp.QuoteMeta(strings.ToValidUTF8(strings.TrimPrefix(strings.TrimSpace(text), "public."), "?"))
@@ -66,7 +66,7 @@ const (
 	isBackground = "changed by idle copies"
 	isCounter    = "counters"
 	isQueue      = "the queue's bookkeeping"
-	isUnusual    = "no undisturbed run changes them"
+	isUnusual    = "no effect of an undisturbed run"
 	isIgnored    = "--ignore"
 )
 
@@ -118,13 +118,14 @@ func (f *Filter) IsBackground(table string) bool {
 	return false
 }
 
-// Confine leaves out the tables that none of some serial runs changes. Jobs and workers keep their failures,
+// Confine leaves out the tables in which none of some serial runs has an effect. Jobs and workers keep their failures,
 // refusals and retries in such tables.
 func (f *Filter) Confine(serial ...Changes) {
-	f.usual = map[string]bool{}
+	usual := map[string]bool{}
 	for _, c := range slices.Concat(serial...) {
-		f.usual[c.Table] = true
+		usual[c.Table] = usual[c.Table] || len(f.Rows(Changes{c})) > 0
 	}
+	f.usual = usual
 }
 
 // SkipCounter leaves out a table whose only job is to hand out numbers.

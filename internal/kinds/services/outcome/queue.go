@@ -55,6 +55,7 @@ func sameLibrary(table, queue string) bool {
 
 // LearnQueue makes the filter leave out the bookkeeping of a queue. It must have learnt the locks.
 func (f *Filter) LearnQueue(item Item) *Queue {
+	f.amounts = map[string][]string{}
 	q := &Queue{map[string]bool{}, map[mark]bool{}, map[mark]bool{}}
 	for _, c := range item.Loaded {
 		isKey := slices.Contains(c.Key, contents.KeyColumn)
@@ -97,10 +98,7 @@ func (f *Filter) IsQueue(table string) bool {
 
 // HasEffect reports whether the worker has changed anything that counts.
 func (f *Filter) HasEffect(item Item) bool {
-	rows := func(changes Changes) []servicelog.Row { // a rare timer may move a timestamp at any moment
-		return f.Rows(slices.DeleteFunc(slices.Clone(changes), OnlyTimes))
-	}
-	return servicelog.Compare(rows(item.End), rows(item.Loaded)) != nil
+	return servicelog.Compare(f.Rows(item.End), f.Rows(item.Loaded)) != nil
 }
 
 // claimed returns the first state in which the worker has changed the queue, or nil if that is the end.
@@ -139,8 +137,8 @@ func (f *Filter) learnAmounts(item Item, claimed Changes) {
 // withoutBookkeeping returns a change of a queue with only its amounts. ok is false if it has none.
 func (f *Filter) withoutBookkeeping(c contents.Change) (_ contents.Change, ok bool) {
 	amounts, inQueue := f.amounts[c.Table]
-	if !inQueue {
-		return c, true
+	if !inQueue { // a rare timer in a worker may move a timestamp at any moment
+		return c, f.amounts == nil || !OnlyTimes(c)
 	}
 	if amounts == nil {
 		f.left[c.Table] = isQueue

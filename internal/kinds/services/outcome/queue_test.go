@@ -29,3 +29,16 @@ func TestAnAmountInTheRowOfAnItemIsItsEffect(t *testing.T) {
 		}
 	}
 }
+
+func TestRareTimersOfAWorkerHaveNoEffect(t *testing.T) {
+	version := func(column, was, now string) contents.Change {
+		return contents.Change{Table: "version", Old: contents.Row{column: was}, New: contents.Row{column: now}}
+	}
+	const early, late = "2026-12-28T16:18:04Z", "2026-12-28T16:19:00Z"
+	f, end := NewFilter(nil, keepText), Changes{version("maintained_on", early, late), {Table: "sent", New: contents.Row{"to": "ada"}}}
+	f.LearnQueue(Item{End: end})
+	f.Confine(end)
+	if rows := f.Rows(append(end, version("cron_on", early, late), version("rounds", "1", "2"))); len(rows) != 1 || rows[0].Table != "sent" {
+		t.Errorf("the effects are %v", rows)
+	}
+}

@@ -152,7 +152,7 @@ func (d *daemon) endTurn(t *story, place scenarios.Message) {
 		t.missed = Second + " did not send " + place.Command
 	}
 	// The hold itself may have cost the first copy its lease.
-	if first := d.traffic.Calls().Of(First).First(); t.log.Fault() == "" && first != nil && d.Lease > 0 && time.Duration(d.traffic.Now()-first.Sent) > d.Lease*9/10 {
+	if first := d.traffic.Calls().Of(First).Where(d.isStep).First(); t.log.Fault() == "" && first != nil && d.Lease > 0 && time.Duration(d.traffic.Now()-first.Sent) > d.Lease*9/10 {
 		t.log.Incidents = append(t.log.Incidents, servicelog.Incident{Time: first.Sent + int64(d.Lease*9/10), Copy: First, Kind: servicelog.LeaseEnded})
 	}
 }

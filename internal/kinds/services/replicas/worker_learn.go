@@ -200,8 +200,11 @@ func (w *worker) runItems() {
 		w.startIdle(w.a)
 	}
 	w.filter.ChooseExpiring(once, twice, nil)
+	// A table that only one of two equal runs has changed belongs to a rare timer.
+	w.filter.Confine(slices.DeleteFunc(slices.Clone(once), func(c contents.Change) bool {
+		return !slices.ContainsFunc(w.item.End, func(first contents.Change) bool { return first.Table == c.Table })
+	}))
 	w.confirm(sample{w.items(1), once})
-	w.filter.Confine(once, twice)
 	if !w.filter.HasEffect(w.item) && w.config.Invariant == "" {
 		w.doubt("an item changes nothing that lockcheck compares, so a pass would prove nothing. %s", strings.Join(append([]string{
 			"Let the worker write to {url} or {data.url}, or call {api}. For data in other stores, add --invariant"}, w.filter.Notes()...), "; "))
