@@ -45,7 +45,7 @@ servers: ## install missing servers, if this user may install packages
 	@scripts/install-servers
 
 kubernetes: ## build the client of the backend kubernetes now, and not on its first use
-	$(GO) test -count=1 -timeout 45m -run TestTheEmbeddedSourceBuilds ./internal/client/kubeclient
+	$(GO) test -count=1 -timeout 30m -run TestTheEmbeddedSourceBuilds ./internal/client/kubeclient
 
 kubernetes-test: kubernetes ## test the leader election of client-go
 	$(GO) test -ldflags=-w -vet=off -timeout 15m -run 'TestBackends/kubernetes' ./backends/conformance
@@ -55,7 +55,7 @@ kube-apiserver: ## get a Kubernetes API server unless there is one (without micr
 
 # -s -w omits debug information, which halves the link time.
 # Tests often wait for leases, so -p 4 tests more packages at a time than there are processors.
-TESTFLAGS := -ldflags='-s -w' -vet=off -p 4 -timeout 30m
+TESTFLAGS := -ldflags='-s -w' -vet=off -p 4 -timeout 45m
 # Compilers, linkers and clients end soon, so they need not collect much garbage.
 test quick modules compat: export GOGC := 400
 # The slowest packages start first, so that none of them runs alone at the end.

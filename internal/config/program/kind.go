@@ -20,7 +20,7 @@ func (c *Config) ByWork() bool {
 func (c *Config) chooseKind() {
 	switch evidence := c.Evidence(); {
 	case c.IsService(), c.Backend == noServer && c.Data == "" && !c.Uses(API):
-	case c.Once && evidence == "" && c.Load == "":
+	case c.Once && evidence == "" && (c.Load == "" || c.Invariant == ""): // an invariant may rely on a load that is repeated
 		c.Kind = servicelog.Job
 	case c.Once:
 	case c.Load != "" && (evidence == "" || evidence == worklog.ByLog):

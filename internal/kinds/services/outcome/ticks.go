@@ -48,7 +48,7 @@ var scheduleColumn = regexp.MustCompile(`(?i)last|next|slot|score|term$`)
 func (t *Ticks) sizes(changes Changes) map[column]float64 {
 	all := map[column]float64{}
 	for _, c := range flatten(changes) {
-		if c.New == nil || lockTable.MatchString(c.Table) || recordName.MatchString(c.Table) || t.filter.skips(c, "") {
+		if c.New == nil || lockTable.MatchString(c.Table) || recordName.MatchString(c.Table) && !outputName.MatchString(c.Table) || t.filter.skips(c, "") {
 			continue
 		}
 		if c.Old == nil {
@@ -85,10 +85,12 @@ func (t *Ticks) Observe(s State) (enough bool) {
 	}
 	clear(t.effects)
 	var longest time.Duration
+	hasOthers := slices.ContainsFunc(slices.Collect(maps.Keys(t.growth)), func(at column) bool { return !recordName.MatchString(at.table) })
 	for at, seen := range t.growth {
 		ends := endsOfTicks(seen, s.Time)
 		n, watched := len(ends), s.Time.Sub(seen[0].Time)
 		switch {
+		case hasOthers && recordName.MatchString(at.table): // a copy that skips a tick may log that too
 		case n >= FewestTicks && watched >= shortestWatch:
 			if e, steady := effectOf(at, ends); steady {
 				t.effects[at], longest = e, max(longest, e.period)

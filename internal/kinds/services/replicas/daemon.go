@@ -151,9 +151,17 @@ func (d *daemon) endTurn(t *story, place scenarios.Message) {
 	if d.awaitRest(d.b); place.Command != "" && !d.await(d.chance, func() bool { return d.holds(Second) }) {
 		t.missed = Second + " did not send " + place.Command
 	}
-	// The hold itself may have cost the first copy its lease.
-	if first := d.traffic.Calls().Of(First).Where(d.isStep).First(); t.log.Fault() == "" && first != nil && d.Lease > 0 && time.Duration(d.traffic.Now()-first.Sent) > d.Lease*9/10 {
-		t.log.Incidents = append(t.log.Incidents, servicelog.Incident{Time: first.Sent + int64(d.Lease*9/10), Copy: First, Kind: servicelog.LeaseEnded})
+}
+
+// noteExpiry notes the end of a lease in a story without a fault, if the lease had passed at some time.
+// A hold or a slow machine can cost a copy its lease too.
+func (d *daemon) noteExpiry(t *story, at int64) {
+	first := d.traffic.Calls().Where(d.isStep).First()
+	if t.log.Fault() != "" || first == nil || d.Lease == 0 {
+		return
+	}
+	if end := first.Sent + int64(d.Lease*9/10); at > end {
+		t.log.Incidents = append(t.log.Incidents, servicelog.Incident{Time: end, Copy: first.Copy, Kind: servicelog.LeaseEnded})
 	}
 }
 

@@ -110,6 +110,10 @@ func (service) end(t *story) {
 		t.runInvariant()
 	}
 	if t.outage != nil {
+		answered := t.calls.Of(Second).Where(func(c *servicelog.Call) bool { return c.Answered != 0 && !c.Failed })
+		if len(answered) == 0 && t.log.Explained() {
+			t.doubt("%s: %s reached no server after the %s", Missed, Second, t.outage.Kind)
+		}
 		t.record(finished, !finished)
 		return
 	}

@@ -53,6 +53,7 @@ func (s *session) renew() {
 	s.do(
 		func() { s.fail(errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700), s.data.Wipe(s.ctx))) },
 		s.setUp,
+		func() { s.mustRun("load", s.config.Load) },
 		func() { s.fail(s.data.Mark(s.ctx)) },
 	)
 }

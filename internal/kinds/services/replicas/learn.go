@@ -195,7 +195,7 @@ func (s *session) checkServers() {
 		case len(servers) == 0:
 		case changed && !used:
 			s.doubt(s.config.Kind.Reword("the requests go around the proxies: they change data in %s, but no copy sends anything to it. Give the program only the addresses in the placeholders"), servers[0].Software)
-		case !used && s.config.Kind == servicelog.Job:
+		case !used && s.config.Kind == servicelog.Job && len(s.Requests[0].Steps) == 0:
 			s.doubt("a run sends nothing through its proxy to %s", servers[0].Software)
 		case !used:
 			s.notes = append(s.notes, s.config.Kind.Reword("the requests send nothing to ")+servers[0].Software)

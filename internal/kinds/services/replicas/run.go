@@ -79,6 +79,9 @@ func (s *session) wasRefused(f *flight, calls servicelog.Calls) bool {
 	if named, _ := regexp.MatchString(s.config.Refused, f.said); named && s.config.Refused != "" || wasDenied(calls) { // program.Config.Check reports the error
 		return true
 	}
+	if lock, _ := s.config.Servers(); len(lock) == 0 && len(calls) == 0 { // the wire does not show a lock on a file
+		return true
+	}
 	if failed := calls.Where(func(c *servicelog.Call) bool { return c.Failed && !s.failsAlone(c) }).First(); failed != nil {
 		return lockError.MatchString(failed.Answer) || !wrote(calls) && strings.HasPrefix(failed.Name, "INSERT") && refusalWords.MatchString(f.said)
 	}

@@ -187,6 +187,7 @@ func (s *scheduler) turn(t *story, place scenarios.Message) {
 		t.note(servicelog.LeaseEnded)
 	}
 	s.endTurn(t, place)
+	s.noteExpiry(t, s.traffic.Now())
 }
 
 func (s *scheduler) end(t *story) {

@@ -171,6 +171,7 @@ func (w *worker) end(t *story) {
 	w.release(t)
 	if w.awaitItems(t); t.stuck == "" {
 		w.settle(moment)
+		w.noteLateDelivery(t)
 		if damaged := t.read(); damaged && t.has(Alone) {
 			w.confirm(sample{w.items(1), t.changed})
 			w.checkInvariant("several items in turn")
@@ -179,6 +180,15 @@ func (w *worker) end(t *story) {
 		}
 	}
 	w.conclude(t)
+}
+
+// noteLateDelivery looks whether an item was delivered again only when its lease had ended.
+func (w *worker) noteLateDelivery(t *story) {
+	steps := w.Requests[0].Calls()
+	isClaim := Profile{Steps: w.Requests[0].Steps[:min(1, len(steps))]}.Has
+	if claims, usual := w.traffic.Calls().Where(isClaim), len(t.flights)*len(steps.Where(isClaim)); len(claims) > usual {
+		w.noteExpiry(t, max(claims[usual].Sent, claims[usual].Answered))
+	}
 }
 
 // repeatAlone makes the serial run again before a story counts as a failure. Some noise shows only with time.
