@@ -15,9 +15,9 @@ import (
 
 // agenda decides which of the planned stories comes next.
 type agenda struct {
-	of     *explore.Test
+	test   *explore.Test
 	plan   plan
-	counts reports.Grid // it enters how many stories it has chosen
+	counts reports.Grid // gets the number of stories that are chosen for each theme
 
 	planned map[string][]story // by theme
 	themes  []explore.Term     // those that have not begun
@@ -39,7 +39,7 @@ func (f finding) damagesWithoutFault() bool {
 }
 
 func newAgenda(t *explore.Test, p plan, counts reports.Grid) agenda {
-	return agenda{of: t, plan: p, counts: counts, planned: map[string][]story{}, themes: themesOf(p.config.Kind), playing: map[string]int{}}
+	return agenda{test: t, plan: p, counts: counts, planned: map[string][]story{}, themes: themesOf(p.config.Kind), playing: map[string]int{}}
 }
 
 func (g *agenda) add(stories []story) {
@@ -86,16 +86,16 @@ func (g *agenda) advance() bool {
 	theme := g.themes[0].Name
 	all := g.planned[theme]
 	if g.themes = g.themes[1:]; theme == halfway || theme == lateHalf {
-		explore.Spread(all, g.of.Subjects[0].Seed, func(x story) string { return fmt.Sprint(x.pair, x.step) })
+		explore.Spread(all, g.test.Subjects[0].Seed, func(x story) string { return fmt.Sprint(x.pair, x.step) })
 	}
 	if len(all) > 0 && all[0].outlasts() && g.plan.config.Kind.FindsWork() && g.plan.Lease == 0 {
 		if all = nil; theme == replicas.Cut && g.found == nil {
-			g.of.Result.Untested = append(g.of.Result.Untested, "the end of a lease, because none was seen: if there is one, state it with --ttl")
+			g.test.Result.Untested = append(g.test.Result.Untested, "the end of a lease, because none was seen: if there is one, state it with --ttl")
 		}
 	}
-	if g.plan.order(all); len(all) > 0 && g.of.Budget == 0 && len(all) > g.plan.most(all[0]) && !g.isPointless(all[0]) {
+	if g.plan.order(all); len(all) > 0 && g.test.Budget == 0 && len(all) > g.plan.most(all[0]) && !g.isPointless(all[0]) {
 		most := g.plan.most(all[0])
-		g.of.Result.Untested = append(g.of.Result.Untested, fmt.Sprintf("%d more stories of the kind %q (--budget tries them)", len(all)-most, theme))
+		g.test.Result.Untested = append(g.test.Result.Untested, fmt.Sprintf("%d more stories of the kind %q (--budget tries them)", len(all)-most, theme))
 		all = all[:most]
 	}
 	g.waiting, g.counts[reports.Cell{Move: theme}] = all, reports.Share{Planned: len(all)}
@@ -108,7 +108,7 @@ const slowStart = 5 * time.Second
 // isPointless reports whether a finding leaves no reason to play a story. After a race, each fault would
 // show the same flaw, and be blamed for it.
 func (g *agenda) isPointless(x story) bool {
-	return !g.of.Exhaustive && slices.ContainsFunc(g.found, func(f finding) bool {
+	return !g.test.Exhaustive && slices.ContainsFunc(g.found, func(f finding) bool {
 		restarts := x.theme == replicas.Kill || x.theme == replicas.Terminate
 		switch kind := g.plan.config.Kind; {
 		case worklog.HitsServers(x.theme) && !f.calm: // the user has asked for this fault by name
@@ -120,7 +120,7 @@ func (g *agenda) isPointless(x story) bool {
 		case f.isRace():
 			return !x.isRace() || x.theme != f.theme || x.pair == f.pair || x.pair == [2]int{f.pair[1], f.pair[0]}
 		}
-		return x.theme == f.theme || x.outlasts() && f.outlasts() || restarts && g.plan.Start > slowStart && g.of.Budget == 0 ||
+		return x.theme == f.theme || x.outlasts() && f.outlasts() || restarts && g.plan.Start > slowStart && g.test.Budget == 0 ||
 			f.property == checker.Liveness && !x.outlasts() && (g.plan.config.IsService() || !restarts)
 	})
 }

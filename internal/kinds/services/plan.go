@@ -220,7 +220,7 @@ func (p plan) bursts(i, j int) (all []story) {
 func (p plan) sequels(s story, log *servicelog.Log) (all []story) {
 	theme := map[string]string{overtake: halfway, replicas.Cut: lateHalf}[s.theme]
 	held := log.Calls.Where(func(c *servicelog.Call) bool { return c.HeldUntil != 0 }).First()
-	if theme == "" || held == nil || s.step == 0 && !p.config.Kind.FindsWork() || !conflicts(held, p.Requests[s.pair[1]].Calls()) {
+	if theme == "" || theme == halfway && log.Fault() != "" || held == nil || s.step == 0 && !p.config.Kind.FindsWork() || !conflicts(held, p.Requests[s.pair[1]].Calls()) {
 		return nil
 	}
 	rest := p.Requests[s.pair[0]].Calls()[s.step:]

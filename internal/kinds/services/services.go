@@ -71,7 +71,7 @@ func Test(ctx context.Context, t *explore.Test) (err error) {
 }
 
 // growWhenTried opens the further lanes as soon as the first has shown that they would share no file.
-// Otherwise it stores the name of that file in the result.
+// Otherwise it stores the name of that file in *shared.
 func (s *search) growWhenTried() (shared *string) {
 	c := s.spec.Program
 	if shared = new(string); lanesFor(c) == 1 {
@@ -228,8 +228,8 @@ func (s *search) conclude(t *explore.Total) {
 	result, c := &s.test.Result, s.spec.Program
 	t.Spec, result.Answers = s.spec, s.answers()
 	result.Notes, result.Untested = slices.Concat(result.Notes, s.compared, s.notes()), slices.Concat(result.Untested, s.plan.Untested, c.UntestedServerFaults())
-	if lease := s.plan.Requests[0].Lease(); c.Kind == servicelog.Job && lease > 0 && len(s.takeovers) == 0 {
-		result.Answers[len(result.Answers)-1].Answer += fmt.Sprintf(": no story waited for the lease of about %v after a kill", lease.Round(100*time.Millisecond))
+	if c.Kind == servicelog.Job && s.plan.Requests[0].Lease() > 0 && len(s.takeovers) == 0 {
+		result.Answers[len(result.Answers)-1].Answer += ": no story waited for the lease after a kill"
 	}
 	switch {
 	case s.test.Exhaustive || s.found == nil:

@@ -116,7 +116,9 @@ func (t *tally) conclude(total *explore.Total, gate []string) {
 		if total.Planned, total.Covered = total.Planned+share.Planned, total.Covered+share.Covered; share.Covered < share.Planned {
 			total.Missing[theme.Name] = share.Planned - share.Covered
 		}
-		if share.Covered == 0 && share.Planned > 0 {
+		// What a worker or a scheduler sent in one story, it need not send in the sequel.
+		optional := t.config.Kind.FindsWork() && (theme.Name == halfway || theme.Name == lateHalf)
+		if share.Covered == 0 && share.Planned > 0 && !optional {
 			never = append(never, theme.Name)
 		}
 	}

@@ -44,14 +44,8 @@ func (d *daemon) startIdle(r *replica) {
 
 // cast starts the copies that a story needs.
 func (d *daemon) cast(t *story) {
-	if t.has(Alone) {
-		if !d.a.runs() {
-			d.swap()
-		}
-		return
-	}
 	for _, r := range []*replica{d.a, d.b} {
-		if !r.runs() {
+		if !r.runs() && (r == d.a || !t.has(Alone)) {
 			d.do(func() { d.startIdle(r) })
 		}
 	}
@@ -85,7 +79,7 @@ func (d *daemon) take(t *story, place scenarios.Message, offer func()) {
 	holdsFirst := func(name string) bool {
 		return d.holds(name) && len(d.traffic.Sent(name, func(c *traffic.Call, _ bool) bool { return c == first })) > 0
 	}
-	if !d.await(d.patience()+3*d.Requests[0].took, func() bool { return holdsFirst(First) || holdsFirst(Second) }) {
+	if !d.await(d.patience()+min(3*d.Requests[0].took, d.config.Timeout), func() bool { return holdsFirst(First) || holdsFirst(Second) }) {
 		t.missed = "no copy sent " + place.Command
 	} else if holdsFirst(Second) {
 		d.swap()
@@ -104,7 +98,7 @@ func (d *daemon) offered(t *story, to *replica) *flight {
 // patience returns how long a story waits for a takeover that need not come. Many queues look for expired
 // items only once in a lease.
 func (d *daemon) patience() time.Duration {
-	return max(2*d.Lease, d.takeover*3/2) + 2*d.chance + second
+	return max(2*d.Lease, min(d.takeover*3/2, d.config.Timeout)) + 2*d.chance + second
 }
 
 // limit returns how long a story waits before it reports that the work does not go on.

@@ -53,12 +53,15 @@ func (p Profile) Lease() (longest time.Duration) {
 	return longest
 }
 
-// Has reports whether a call is like one of the steps.
-func (p Profile) Has(c *servicelog.Call) bool {
-	return slices.ContainsFunc(p.Steps, func(s Step) bool {
-		return s.Command == c.Command && (s.Text == c.Text || contents.Pattern(s.Text) == contents.Pattern(c.Text))
-	})
+// isLike returns a function that reports whether a call has the command and the text of another, apart from numbers and ids.
+func isLike(other *servicelog.Call) func(*servicelog.Call) bool {
+	return func(c *servicelog.Call) bool {
+		return other.Command == c.Command && (other.Text == c.Text || contents.Pattern(other.Text) == contents.Pattern(c.Text))
+	}
 }
+
+// Has reports whether a call is like one of the steps.
+func (p Profile) Has(c *servicelog.Call) bool { return slices.ContainsFunc(p.Calls(), isLike(c)) }
 
 // Took returns how long the request takes.
 func (p Profile) Took() time.Duration { return p.took }

@@ -44,7 +44,24 @@ func (w *worker) restoreItems() {
 	})
 }
 
-func (w *worker) begin(t *story) { w.do(w.restoreItems, func() { w.cast(t) }, w.traffic.Begin) }
+// begin stops a copy that has begun more items than it has finished. It might still write their effects.
+func (w *worker) begin(t *story) {
+	steps := w.Requests[0].Calls().With(servicelog.Reads, servicelog.Locks, servicelog.Writes, servicelog.Unlocks)
+	for _, r := range []*replica{w.a, w.b} {
+		rounds := func(step *servicelog.Call) float64 {
+			return float64(len(w.traffic.Calls().Of(r.name).Where(isLike(step)))) / float64(len(steps.Where(isLike(step))))
+		}
+		if len(steps) > 0 && rounds(steps.First()) > rounds(steps.Last()) {
+			w.fail(r.stop())
+		}
+	}
+	w.do(w.restoreItems, func() { w.cast(t) }, w.traffic.Begin)
+}
+
+// hadLeftover reports whether a copy has written for an item before it can have got one of this story.
+func (w *worker) hadLeftover(t *story) bool {
+	return slices.ContainsFunc(w.traffic.Calls().With(servicelog.Writes), func(c *servicelog.Call) bool { return c.Sent < t.flights[0].Sent && w.isStep(c) })
+}
 
 func (w *worker) load(t *story, to *replica) {
 	w.offered(t, to)
@@ -172,7 +189,9 @@ func (w *worker) end(t *story) {
 	if w.awaitItems(t); t.stuck == "" {
 		w.settle(moment)
 		w.noteLateDelivery(t)
-		if damaged := t.read(); damaged && t.has(Alone) {
+		if damaged := t.read(); damaged && w.hadLeftover(t) && !t.has(Alone) {
+			w.doubt("%s: a copy still worked on an earlier item", Missed)
+		} else if damaged && t.has(Alone) {
 			w.confirm(sample{w.items(1), t.changed})
 			w.checkInvariant("several items in turn")
 		} else if damaged && t.outage == nil && !t.log.Explained() {
@@ -185,7 +204,7 @@ func (w *worker) end(t *story) {
 // noteLateDelivery looks whether an item was delivered again only when its lease had ended.
 func (w *worker) noteLateDelivery(t *story) {
 	steps := w.Requests[0].Calls()
-	isClaim := Profile{Steps: w.Requests[0].Steps[:min(1, len(steps))]}.Has
+	isClaim := isLike(steps[0])
 	if claims, usual := w.traffic.Calls().Where(isClaim), len(t.flights)*len(steps.Where(isClaim)); len(claims) > usual {
 		w.noteExpiry(t, max(claims[usual].Sent, claims[usual].Answered))
 	}

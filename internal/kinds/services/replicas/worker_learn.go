@@ -20,7 +20,8 @@ import (
 func (w *worker) learn() {
 	w.do(func() { w.launchAlone("an item is queued") }, w.watchIdle, w.traceItem, w.tried)
 	w.do(func() { w.fail(w.a.stop()) }, w.restoreItems, w.swap, func() { w.startIdle(w.a) })
-	w.filter.SkipBackground(w.changes()) // a new copy may enter itself in a list of workers
+	w.filter.SkipBackground(w.changes())                                  // a new copy may enter itself in a list of workers
+	w.traffic.MarkBackground(func(*servicelog.Call) bool { return true }) // there is no item, so a step among these calls was a timer
 	w.do(w.runItems, w.checkServers)
 	if w.config.Work != "" && w.config.ByWork() {
 		w.do(w.findGlobalLock)
@@ -29,7 +30,7 @@ func (w *worker) learn() {
 
 // watchIdle learns what a copy does without items. It first lets the copy work off those of the set-up.
 func (w *worker) watchIdle() {
-	const watch, mostLooks = second * 5 / 4, 4
+	const watch, mostLooks = 2 * second, 3
 	atStart := w.traffic.Calls()
 	w.traffic.MarkBackground(func(c *servicelog.Call) bool {
 		return traffic.FoundNothing(c) && (c.Answered != 0 || c.Role == servicelog.Waits)
@@ -192,10 +193,11 @@ func (w *worker) runItems() {
 	twice, ok := w.runItem(2*max(w.lead, w.chance) + 2*second)
 	if w.Repeatable = ok && w.run("invariant", w.config.Invariant) == ""; w.Repeatable {
 		w.learnNoise(sample{w.items(2), twice})
+		w.dropTimers(once, twice)
 	} else {
 		twice, w.Untested = once, append(w.Untested, "two items at once, because --load cannot queue a second one: give each item its own id")
 	}
-	if w.chance = max(w.chance, w.lead)*5/4 + 3*moment; !w.a.runs() {
+	if w.chance = max(w.chance, min(w.lead, 10*second))*5/4 + 3*moment; !w.a.runs() {
 		w.restoreItems()
 		w.startIdle(w.a)
 	}
@@ -209,7 +211,17 @@ func (w *worker) runItems() {
 		w.doubt("an item changes nothing that lockcheck compares, so a pass would prove nothing. %s", strings.Join(append([]string{
 			"Let the worker write to {url} or {data.url}, or call {api}. For data in other stores, add --invariant"}, w.filter.Notes()...), "; "))
 	}
+	w.checkTaken(len(w.Requests[0].Steps) > 0)
 	w.effectsStay = !w.filter.HasEffect(w.item) && w.reset == ""
+}
+
+// dropTimers removes the steps that the latest serial item did not need, although it had as many effects as the first.
+func (w *worker) dropTimers(once, twice outcome.Changes) {
+	if len(w.filter.Rows(twice)) < 2*len(w.filter.Rows(once)) {
+		return
+	}
+	p, calls := &w.Requests[0], w.traffic.Calls()
+	p.Steps = slices.DeleteFunc(p.Steps, func(s Step) bool { return !slices.ContainsFunc(calls, isLike(s.Call)) })
 }
 
 // findGlobalLock ends this test if only one copy can work at a time. The test with evidence of work is for such a program.
