@@ -24,7 +24,8 @@ func (s *search) assess(t *explore.Trial) {
 	}
 	t.Group, t.Needs, t.Doubts = likeness(t.Run, story), explore.Never, t.Doubts&^explore.Slow
 	t.Certain = t.Run.Status != reports.Violation || isCertain(t, story, log)
-	if p, _ := verdict.FirstFlaw(t.Run); t.Run.Status == reports.Violation && t.Symptom != "" && p.Name == checker.State {
+	returned := t.Fresh && s.examined == checker.State && t.Run.Verdict(checker.State) == checker.Violated // perhaps with an overlap this time
+	if p, _ := verdict.FirstFlaw(t.Run); t.Run.Status == reports.Violation && t.Symptom != "" && (p.Name == checker.State || returned) {
 		t.Symptom, t.Needs = checker.State, 0 // damaged data is proof, with any fault and however rare
 	}
 }
@@ -39,7 +40,7 @@ func (s *search) withoutFault(t *explore.Trial) []explore.Candidate {
 
 // notice keeps a fault from being blamed for an invariant that fails without one.
 func (s *search) notice(t *explore.Trial) {
-	if s.damaged && t.Symptom == checker.State && !s.test.Exhaustive {
+	if s.examined = t.Symptom; s.damaged && t.Symptom == checker.State && !s.test.Exhaustive {
 		t.Fate = explore.Unproved
 	}
 }

@@ -54,6 +54,7 @@ type search struct {
 	guarded   []int                   // indexes of the requests at which A held the lock
 	twoAtOnce bool                    // two copies work at once even without a fault
 	damaged   bool                    // the invariant fails even without a fault
+	examined  string                  // the symptom of the trial that any repeats are for
 	rare      bool                    // it has failed in a story with a fault, and not in the repeats
 }
 
@@ -201,7 +202,7 @@ func (s *search) learn(t *explore.Trial) {
 		if s.damaged = s.damaged || f.Data.(copies.Story).Kind == ""; s.damaged { // the answers must not blame the fault either
 			t.Run = f.Run
 		}
-	} else if t.Fate == explore.Failed && t.Symptom == checker.State && t.Again.Runs > 0 && story.Kind != "" && !s.rare {
+	} else if t.Fate == explore.Failed && f == nil && t.Symptom == checker.State && t.Again.Runs > 0 && story.Kind != "" && !s.rare {
 		s.rare, s.test.Result.Notes = true, append(s.test.Result.Notes, worklog.RareNote(story.Summary))
 	}
 	if t.Fate == explore.Failed && !t.Run.Status.Conclusive() {

@@ -50,7 +50,7 @@ func judge(t testing.TB, spec run.Spec) (*explore.Result, string) {
 	t.Helper()
 	result, err := explore.Test{Subjects: []run.Spec{spec}, Out: t.TempDir(), FailFast: true}.Run(t.Context(), Test)
 	if err != nil {
-		t.Fatal(err)
+		t.Fatal(err, result.Notes)
 	}
 	if len(result.Findings) == 0 {
 		return result, fmt.Sprint(result.Notes, result.Totals[0].Reasons, result.Answers)

@@ -216,8 +216,11 @@ func spoiltForLaterRuns(e *evidence) *finding {
 	if e.Fault() != "" {
 		return halfDone(e)
 	}
-	for _, write := range e.own.writes {
-		if twin := e.other.writes.Where(func(c *call) bool { return c.Text == write.Text }).First(); twin != nil && strings.HasPrefix(write.Name, "INSERT") {
+	lock := e.own.locks.First()
+	for _, write := range e.own.Where(func(c *call) bool {
+		return strings.HasPrefix(c.Name, "INSERT") && !c.Failed && (lock == nil || c.Sent <= lock.Sent)
+	}) {
+		if twin := e.other.Where(func(c *call) bool { return c.Text == write.Text && !c.Failed }).First(); twin != nil {
 			return &finding{
 				fmt.Sprintf("Work without the lock: A and B both sent %s, and no later run copes with the result.", quote(write)),
 				"Add a unique index, or take an advisory lock before the first look at the data.", calls{twin, write},

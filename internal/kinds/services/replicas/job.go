@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/config/request"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
@@ -31,7 +30,7 @@ type job struct {
 
 func (j *job) learn() {
 	j.requests, j.Requests = []request.Request{{}}, []Profile{{Title: "starts"}}
-	if j.config.Invariant != "" && j.config.ByWork() && slices.ContainsFunc(j.stage.Endpoints(), func(e backends.Endpoint) bool { return !contents.Known(e) }) {
+	if j.config.Invariant != "" && j.config.ByWork() && !j.knowsServers() {
 		j.doubt("lockcheck cannot read all its servers")
 		return
 	}

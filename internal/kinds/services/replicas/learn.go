@@ -177,6 +177,11 @@ func (s *session) warm(to *replica) {
 	to.listProcesses()
 }
 
+// knowsServers reports whether all data in the servers can be read.
+func (s *session) knowsServers() bool {
+	return !slices.ContainsFunc(s.stage.Endpoints(), func(e backends.Endpoint) bool { return !contents.Known(e) })
+}
+
 // checkServers ends the test if the copies have reached a server around the proxies, and notes the
 // servers that the stories cannot judge.
 func (s *session) checkServers() {

@@ -14,8 +14,8 @@ import (
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
-// ErrGlobalLock means that a program with a load and evidence of work does not lock each item.
-var ErrGlobalLock = errors.New("only one copy works at a time")
+// errGlobalLock means that a program with a load and evidence of work has not shown that it locks each item.
+var errGlobalLock = errors.New("only one copy works at a time")
 
 // worker is the driver of a program that takes items from a queue. Its request is an item.
 type worker struct {
@@ -24,7 +24,6 @@ type worker struct {
 	idle  outcome.Changes // of an idle copy
 	queue *outcome.Queue
 	lead  time.Duration // from the load until the copy had begun with the latest serial item
-	leads bool          // an idle copy holds a lock
 	// effectsStay means that nothing restores the effects, which only the invariant sees.
 	effectsStay bool
 }

@@ -18,12 +18,15 @@ import (
 
 // learn gives items to one copy at a time. It uses both, so that their names in the data count as noise.
 func (w *worker) learn() {
+	if w.config.ByWork() && !w.knowsServers() {
+		w.fail(errGlobalLock)
+	}
 	w.do(func() { w.launchAlone("an item is queued") }, w.watchIdle, w.traceItem, w.tried)
 	w.do(func() { w.fail(w.a.stop()) }, w.restoreItems, w.swap, func() { w.startIdle(w.a) })
 	w.filter.SkipBackground(w.changes())                                  // a new copy may enter itself in a list of workers
 	w.traffic.MarkBackground(func(*servicelog.Call) bool { return true }) // there is no item, so a step among these calls was a timer
 	w.do(w.runItems, w.checkServers)
-	if w.config.Work != "" && w.config.ByWork() {
+	if w.config.ByWork() {
 		w.do(w.findGlobalLock)
 	}
 }
@@ -55,7 +58,10 @@ func (w *worker) watchIdle() {
 		}
 		return idle || traffic.FoundNothing(c)
 	})
-	w.leads = slices.ContainsFunc(slices.Concat(atStart, w.polls).With(servicelog.Locks), func(c *servicelog.Call) bool { return !c.UntilCommit && atStart.Release(c) == nil })
+	leads := slices.ContainsFunc(slices.Concat(atStart, w.polls).With(servicelog.Locks), func(c *servicelog.Call) bool { return !c.UntilCommit && atStart.Release(c) == nil })
+	if leads && w.config.ByWork() {
+		w.fail(errGlobalLock)
+	}
 	if len(w.polls.With(servicelog.Waits)) == 0 {
 		for _, c := range append(slices.Clone(w.polls), &servicelog.Call{Sent: w.traffic.Now()}) {
 			w.chance, began = max(w.chance, time.Duration(c.Sent-began)), c.Sent
@@ -164,18 +170,28 @@ func (w *worker) items(n int) []*flight {
 	return slices.Repeat([]*flight{{Request: servicelog.Request{Answer: servicelog.Answer{Outcome: servicelog.Done}}}}, n)
 }
 
-// runItem gives the only copy an item. ok is false if the load fails, or the copy does not take the item in some time.
+// runItem gives the only copy an item. ok is false if the load fails, or if the queue shows no item and
+// the copy takes none within a limit.
 func (w *worker) runItem(limit time.Duration) (_ outcome.Changes, ok bool) {
 	w.traffic.Begin()
 	if w.run("load", w.config.Load) != "" {
 		return nil, false
 	}
 	loaded := w.traffic.Now()
-	if !w.await(limit, func() bool { return slices.ContainsFunc(w.traffic.Calls(), w.isStep) || !w.a.runs() }) {
+	taken := func() bool { return slices.ContainsFunc(w.traffic.Calls(), w.isStep) || !w.a.runs() }
+	if !w.await(limit, taken) && (w.queue.Pending(w.changes()) == nil || !w.await(w.limit(), taken)) {
 		return nil, false
 	}
 	w.lead = time.Duration(w.traffic.Now() - loaded)
-	w.await(2*second+5*w.Requests[0].took, func() bool { return !w.works(w.a) && w.queue.Finished(w.changes()) })
+	for began := time.Now(); time.Since(began) < w.bound() && w.a.runs() && sleep.For(w.ctx, moment); {
+		if w.works(w.a) {
+			continue
+		}
+		// The first item may have left a mark that this one will never have.
+		if changes := w.changes(); w.queue.Finished(changes) || w.queue.Pending(changes) == nil && time.Since(began) > 2*second+5*w.Requests[0].took {
+			break
+		}
+	}
 	w.settle(moment)
 	return w.changes(), w.a.runs()
 }
@@ -226,25 +242,31 @@ func (w *worker) dropTimers(once, twice outcome.Changes) {
 
 // findGlobalLock ends this test if only one copy can work at a time. The test with evidence of work is for such a program.
 func (w *worker) findGlobalLock() {
-	writes := w.Requests[0].Calls().With(servicelog.Writes).Where(func(c *servicelog.Call) bool { return !c.Polled })
-	write := cmp.Or(writes.Where(func(c *servicelog.Call) bool { return !slices.ContainsFunc(c.Objects, w.filter.IsQueue) }).First(), writes.Last(), w.Requests[0].Calls().Last())
-	beside := false
-	if write != nil && w.Repeatable && !w.leads {
-		t := &story{session: w.session}
-		w.begin(t)
-		w.take(t, HoldOf(write), func() { w.load(t, w.a) })
-		w.load(t, w.b)
-		beside = w.await(3*w.chance+3*w.Requests[0].took+second, func() bool {
-			return slices.ContainsFunc(w.traffic.Calls(), func(c *servicelog.Call) bool {
-				return c.Command == write.Command && (c.Copy == Second || c.Number > write.Number)
-			})
-		}) && len(w.traffic.Calls().With(servicelog.Denied)) == 0
-		w.release(t)
-		w.awaitItems(t)
-		w.fail(w.b.stop())
-	}
-	if !beside {
-		w.fail(ErrGlobalLock)
+	if !w.Repeatable || !w.worksBeside() {
+		w.fail(errGlobalLock)
 	}
 	w.notes = append(w.notes, "the copies work on different items at once, so the data was judged, and not the lines of --work")
+}
+
+// worksBeside reports whether a second item gets to its effect while a first one is held back there.
+func (w *worker) worksBeside() bool {
+	steps := w.Requests[0].Calls()
+	writes := steps.With(servicelog.Writes).Where(func(c *servicelog.Call) bool { return !c.Polled })
+	write := cmp.Or(writes.Where(func(c *servicelog.Call) bool { return !slices.ContainsFunc(c.Objects, w.filter.IsQueue) }).First(), writes.Last(), steps.Last())
+	t := &story{session: w.session}
+	w.begin(t)
+	w.take(t, HoldOf(write), func() { w.load(t, w.a) })
+	w.load(t, w.b)
+	denied := func() bool { return len(w.traffic.Calls().With(servicelog.Denied).Where(w.isStep)) > 0 }
+	arrived := func() bool {
+		return slices.ContainsFunc(w.traffic.Calls(), func(c *servicelog.Call) bool {
+			return c.Command == write.Command && (c.Copy == Second || c.Number > write.Number)
+		})
+	}
+	beside := w.await(10*second+3*(w.chance+w.Requests[0].took), func() bool { return denied() || arrived() }) && !denied()
+	if w.release(t); beside {
+		w.awaitItems(t)
+		w.fail(w.b.stop()) // the first story has only one copy
+	}
+	return beside
 }
