@@ -166,35 +166,6 @@ func (p *Player) Close() (err error) {
 	return err
 }
 
-// Logs has the output of the copies and the commands, by the name of its file.
-type Logs map[string]string
-
-// Logs returns the output so far, under the names that the copies have now. It hides the secrets again, because
-// some became known only after a copy had printed them.
-func (p *Player) Logs() Logs {
-	const most = 1 << 20
-	all := Logs{}
-	for name, log := range p.logs {
-		for _, r := range []*replica{p.a, p.b} {
-			if r != nil && p.logs[r.log] == log {
-				name = "copy-" + r.name
-			}
-		}
-		if text := log.End(most); text != "" {
-			all[name+".log"] = p.hide(text)
-		}
-	}
-	return all
-}
-
-// Save writes the files into a folder.
-func (l Logs) Save(dir string) (err error) {
-	for name, text := range l {
-		err = errors.Join(err, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
-	}
-	return err
-}
-
 // fail ends the story with an error, unless that is nil.
 func (s *session) fail(err error) { s.err = cmp.Or(s.err, context.Cause(s.ctx), err) }
 

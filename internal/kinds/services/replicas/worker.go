@@ -2,7 +2,6 @@ package replicas
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -10,7 +9,6 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
-	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -55,11 +53,6 @@ func (w *worker) begin(t *story) {
 		}
 	}
 	w.do(w.restoreItems, func() { w.cast(t) }, w.traffic.Begin)
-}
-
-// hadLeftover reports whether a copy has written for an item before it can have got one of this story.
-func (w *worker) hadLeftover(t *story) bool {
-	return slices.ContainsFunc(w.traffic.Calls().With(servicelog.Writes), func(c *servicelog.Call) bool { return c.Sent < t.flights[0].Sent && w.isStep(c) })
 }
 
 func (w *worker) load(t *story, to *replica) {
@@ -181,90 +174,4 @@ func (w *worker) gather(t *story) {
 	w.traffic.Release(Second)
 	w.await(w.chance, func() bool { return len(w.traffic.Calls()) > 0 })
 	w.fail(w.data.Prolong(w.ctx, 0))
-}
-
-func (w *worker) end(t *story) {
-	w.release(t)
-	if w.awaitItems(t); t.stuck == "" {
-		w.settle(moment)
-		w.noteLateDelivery(t)
-		if damaged := t.read(); damaged && w.hadLeftover(t) && !t.has(Alone) {
-			w.doubt("%s: a copy still worked on an earlier item", Missed)
-		} else if damaged && t.has(Alone) {
-			w.confirm(sample{w.items(1), t.changed})
-			w.checkInvariant("several items in turn")
-		} else if damaged && t.outage == nil && !t.log.Explained() {
-			w.do(func() { w.repeatAlone(len(t.flights)) })
-		}
-	}
-	w.conclude(t)
-}
-
-// noteLateDelivery looks whether an item was delivered again only when its lease had ended.
-func (w *worker) noteLateDelivery(t *story) {
-	steps := w.Requests[0].Calls()
-	isClaim := isLike(steps[0])
-	if claims, usual := w.traffic.Calls().Where(isClaim), len(t.flights)*len(steps.Where(isClaim)); len(claims) > usual {
-		w.noteExpiry(t, max(claims[usual].Sent, claims[usual].Answered))
-	}
-}
-
-// repeatAlone makes the serial run again before a story counts as a failure. Some noise shows only with time.
-func (w *worker) repeatAlone(items int) {
-	w.fail(w.a.stop())
-	if w.restoreItems(); !w.b.runs() {
-		w.startIdle(w.b)
-	}
-	w.swap()
-	defer w.swap()
-	for n := 1; n <= items; n++ {
-		if changes, ok := w.runItem(w.patience()); ok {
-			w.confirm(sample{w.items(n), changes})
-		}
-	}
-}
-
-// awaitItems waits until the items of a story are finished, or until nobody will finish them.
-func (w *worker) awaitItems(t *story) {
-	began, busy := time.Now(), time.Now()
-	for ; !w.failed(); sleep.For(w.ctx, min(max(moment, time.Since(began)/20), lateWork)) {
-		w.supervise(t, w.a)
-		w.supervise(t, w.b)
-		if t.interrupted {
-			w.noteTakeover(t)
-		}
-		if (w.works(w.a) || w.works(w.b)) && time.Since(began) < w.limit() {
-			busy = time.Now()
-			continue
-		}
-		t.changed, t.calls = w.changes(), w.traffic.Calls()
-		if t.compile(); time.Since(busy) >= w.waitFor(t) || time.Since(began) > w.limit() {
-			break
-		}
-	}
-	visible, waited := w.filter.HasEffect(w.item), time.Since(began).Round(time.Second)
-	switch pending := w.queue.Pending(t.changed); {
-	case visible && t.log.Explained(), t.log.HasSurplus():
-	case pending != nil:
-		t.stuck = fmt.Sprintf("after %v, the item %s %s", waited, servicelog.StillQueued, pending[0])
-	case visible && !w.filter.HasEffect(outcome.Item{Loaded: w.item.Loaded, End: t.changed}):
-		t.stuck = fmt.Sprintf("after %v, the item has had no effect, and no copy takes it again", waited)
-	}
-}
-
-// waitFor returns how long the copies may stay idle before the latest data is the outcome of the story.
-func (w *worker) waitFor(t *story) time.Duration {
-	finished, right := w.queue.Finished(t.changed), t.log.Explained()
-	mayReturn := t.interrupted && !t.log.Had(servicelog.TakesOver)
-	switch {
-	case t.log.HasSurplus():
-		return 0
-	case len(t.calls) == 0, !finished && (!right || !w.filter.HasEffect(w.item)), mayReturn && w.Lease == 0 && (w.unreadable || w.queue.Pending(t.changed) != nil):
-		return w.limit()
-	case !finished, mayReturn && (!w.queue.Visible() || !right):
-		return w.patience() + 3*w.Start
-	case !right:
-		return second + 2*w.chance
-	}
-	return 0
 }
