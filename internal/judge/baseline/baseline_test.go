@@ -186,3 +186,13 @@ func TestABaselineOfStoriesKeepsEachCauseUntilAWholePlanLacksIt(t *testing.T) {
 		}
 	}
 }
+
+func TestAStoredCauseOfAJobCoversOnlyTheSameFlaw(t *testing.T) {
+	stored := &Baseline{Violations: []KnownViolation{{Scenario: "knex", Backend: "postgres", Resource: "program", Property: "state", Cause: "under overtake"}}}
+	known := stored.Known("knex", "postgres", "program")
+	for violation, want := range map[string]bool{"state: under overtake": true, "state: without faults": true, "state: under kill": false, "liveness: without faults": false} {
+		if slices.Contains(known, violation) != want {
+			t.Errorf("%q: got %q, want known to be %v", violation, known, want)
+		}
+	}
+}

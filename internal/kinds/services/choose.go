@@ -34,14 +34,17 @@ func (p plan) most(like story) int {
 
 // mostOfSlow is most for jobs, workers and schedulers, whose stories all take long.
 func (p plan) mostOfSlow(like story) int {
-	const overtakings, fewest, forJobs, forDaemons = 200, 4, 8 * time.Second, 40 * time.Second
-	each, all := 3*(p.Requests[0].Took()+p.Period)+100*time.Millisecond, forJobs
-	if p.config.Kind.FindsWork() {
-		each, all = each+time.Second, forDaemons
+	const overtakings, fewest, fewestSequels, forJobs, forDaemons = 200, 4, 12, 8 * time.Second, 2 * time.Minute
+	each, all := 3*p.Requests[0].Took()+100*time.Millisecond, forJobs
+	if p.config.Kind.FindsWork() { // a busy machine must not cost them a story
+		each, all = 3*p.Period+time.Second, forDaemons
 	}
-	if like.theme == overtake {
+	switch {
+	case like.theme == overtake:
 		return overtakings
-	} else if !like.isRace() {
+	case like.theme == halfway:
+		return max(fewestSequels, int(all/each))
+	case !like.isRace():
 		each += cmp.Or(p.Lease, p.realWait(like))
 	}
 	return max(fewest, int(all/each))

@@ -3,6 +3,7 @@ package replicas
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/judge/cause/effect"
@@ -99,6 +100,9 @@ func (s *session) learnRoles(states map[scenarios.Message]outcome.State, end out
 		expired := lease.Left > 0 && !lease.InRow && lease.Left < cmp.Or(around[i+1].Time, time.Now()).Sub(around[i].Time)
 		writes := len(s.filter.Rows(around[i+1].Changes)) > len(s.filter.Rows(around[i].Changes))
 		switch {
+		case s.config.Kind == servicelog.Worker && locks[i+1] != locks[i] && strings.HasSuffix(c.Answer, " items"):
+			// The call moves an item. The length of a list does not show whether another such call has found one.
+			s.traffic.Learn(c, servicelog.Writes, 0)
 		case locks[i+1] > locks[i]:
 			asked := effect.Of(c.Protocol, c.Text, "").Lease
 			s.traffic.Learn(c, servicelog.Locks, cmp.Or(asked, s.filter.Lease(around[i+1]).Left))

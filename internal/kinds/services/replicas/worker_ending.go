@@ -37,12 +37,15 @@ func (w *worker) hadLeftover(t *story) bool {
 	})
 }
 
-// noteLateDelivery looks whether an item was delivered again only when its lease had ended.
+// noteLateDelivery looks whether an item was delivered again only when its lease had ended. A queue may
+// do that with another call than the usual claim, so the first step that came too often gives the time.
 func (w *worker) noteLateDelivery(t *story) {
 	steps := w.Requests[0].Calls()
-	isClaim := isLike(steps[0])
-	if claims, usual := w.traffic.Calls().Where(isClaim), len(t.flights)*len(steps.Where(isClaim)); len(claims) > usual {
-		w.noteExpiry(t, max(claims[usual].Sent, claims[usual].Answered))
+	for _, step := range steps {
+		if sent, usual := w.traffic.Calls().Where(isLike(step)), len(t.flights)*len(steps.Where(isLike(step))); len(sent) > usual {
+			w.noteExpiry(t, max(sent[usual].Sent, sent[usual].Answered))
+			return
+		}
 	}
 }
 
