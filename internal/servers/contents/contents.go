@@ -162,6 +162,12 @@ func (d *Data) Prolong(ctx context.Context, to time.Duration) error {
 	return eachAble(d, "slow down", func(p *postgres) error { return p.prolong(ctx, to) })
 }
 
+// Postpone adds some time to the life of the expiring keys in Redis that have changed since the mark.
+// That aborts the transaction of a client that watches such a key.
+func (d *Data) Postpone(ctx context.Context, by time.Duration) error {
+	return eachAble(d, "change", func(r *redisStore) error { return r.postpone(ctx, by) })
+}
+
 // Changes returns the committed changes since the mark.
 func (d *Data) Changes(ctx context.Context) (all []Change, err error) {
 	err = d.each("read", func(s namedStore) error {

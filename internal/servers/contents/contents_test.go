@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
@@ -168,6 +169,21 @@ func TestRedis(t *testing.T) {
 	}, func() string {
 		return run("DBSIZE; GET stock; HGETALL user:1; LRANGE queue 0 -1; SMEMBERS seats; ZSCORE rank a")
 	}, "+events +lock:*(expires) +queue -seats ~rank ~stock ~user:*")
+}
+
+func TestPostponeLengthensOnlyNewLeases(t *testing.T) {
+	e, ctx := start(t, "redis"), t.Context()
+	c := serverstest.RedisClient(t, e.URL)
+	must(t, c.Set(ctx, "cache", 1, time.Hour).Err())
+	d, err := Open(ctx, []backends.Endpoint{e})
+	must(t, err)
+	must(t, c.Set(ctx, "lock", 1, time.Hour).Err(), c.Set(ctx, "balance", 1, 0).Err(), d.Postpone(ctx, time.Hour))
+	for key, want := range map[string]time.Duration{"cache": time.Hour, "lock": 2 * time.Hour, "balance": 0} {
+		if got := c.TTL(ctx, key).Val().Round(time.Hour); got != want {
+			t.Errorf("%s expires in %v, want %v", key, got, want)
+		}
+	}
+	must(t, d.Close())
 }
 
 func TestEtcd(t *testing.T) {

@@ -147,6 +147,16 @@ func (r *redisStore) mark(ctx context.Context) error {
 	return errors.Join(err, r.notify(ctx)) // a copy may have turned off keyspace notifications when it started
 }
 
+func (r *redisStore) postpone(ctx context.Context, by time.Duration) error {
+	values, err := r.read(ctx)
+	for key, v := range values {
+		if v.left > 0 {
+			err = errors.Join(err, r.client(key.db).PExpire(ctx, key.name, v.left+by).Err())
+		}
+	}
+	return err
+}
+
 const memberColumn = "member"
 
 // rows returns a row for each field, member or entry.

@@ -17,9 +17,9 @@ import (
 // trace learns the locks and leases of a request. On a busy machine, a short lease may need several tries.
 func (s *session) trace(i int) {
 	const tries = 3
-	f, states := s.stepThrough(i)
+	f, states := s.stepThrough(i, false)
 	for try := 1; try < tries && f.Outcome != servicelog.Done; try++ {
-		f, states = s.stepThrough(i)
+		f, states = s.stepThrough(i, true)
 	}
 	if f.Outcome != servicelog.Done {
 		s.failsAfterRestore(i, f)
@@ -33,7 +33,8 @@ func (s *session) trace(i int) {
 const mostTraced = 50
 
 // stepThrough sends request i, and returns the state of the stores just before each of its calls.
-func (s *session) stepThrough(i int) (*flight, map[scenarios.Message]outcome.State) {
+// With keepsLeases, the time for which it holds a call back does not count against the leases in Redis.
+func (s *session) stepThrough(i int, keepsLeases bool) (*flight, map[scenarios.Message]outcome.State) {
 	s.restore(everything)
 	s.traffic.Hold(First, func(c *traffic.Call, reply bool) bool {
 		return !reply && !c.Background && (c.Number <= mostTraced || s.config.IsService())
@@ -53,6 +54,9 @@ func (s *session) stepThrough(i int) (*flight, map[scenarios.Message]outcome.Sta
 			s.HasChildren = s.HasChildren || len(s.a.pids) > 1
 		}
 		states[PlaceOf(&c.Call)], s.lingers = s.state(), s.lingers || f.landed()
+		if keepsLeases {
+			s.fail(s.data.Postpone(s.ctx, time.Duration(s.traffic.Now()-c.Sent)))
+		}
 		s.traffic.Pass(c)
 	}
 	s.traffic.Release(First)
