@@ -99,6 +99,7 @@ const lateWork = 300 * time.Millisecond
 // end reads the data, checks the invariant, and tries a later request. After a fault on the servers, the data
 // cannot be restored for that request.
 func (service) end(t *story) {
+	resumed := t.traffic.Now()
 	t.finish()
 	t.changed, t.calls = t.changes(), t.traffic.Calls()
 	if t.compile(); !t.failed() && !t.log.Unfinished() && !t.log.Explained() {
@@ -110,7 +111,7 @@ func (service) end(t *story) {
 		t.runInvariant()
 	}
 	if t.outage != nil {
-		answered := t.calls.Of(Second).Where(func(c *servicelog.Call) bool { return c.Answered != 0 && !c.Failed })
+		answered := t.calls.Of(Second).Where(func(c *servicelog.Call) bool { return c.Sent < resumed && c.Answered != 0 && !c.Failed })
 		if len(answered) == 0 && t.log.Explained() {
 			t.doubt("%s: %s reached no server after the %s", Missed, Second, t.outage.Kind)
 		}

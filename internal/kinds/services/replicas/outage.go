@@ -3,6 +3,7 @@ package replicas
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/outage"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
@@ -45,6 +46,16 @@ func (t *story) strike() {
 				t.fail(t.traffic.Reset(c))
 			}
 		}
+	}
+}
+
+// afterReconnect narrows the condition that a request is blocked. A client backs off before it connects again,
+// so its silence does not count at first.
+func (t *story) afterReconnect(f *flight, blocked func() bool) func() bool {
+	const longestBackoff = 10 * second
+	return func() bool {
+		a := t.traffic.Activity(f.Copy, f.Sent)
+		return blocked() && (a.Queued || a.Denied || a.Open > 0 || time.Duration(t.traffic.Now()-f.Sent) > longestBackoff)
 	}
 }
 

@@ -120,8 +120,9 @@ func (s *scheduler) awaitEffects(before outcome.Changes, limit time.Duration, st
 	return false
 }
 
-// awaitPunctualTick waits for a tick that comes whole periods after the one before. If each copy has its own
-// timer, none may be punctual, and it returns after a few. It returns false if the ticks have stopped.
+// awaitPunctualTick waits for a tick that comes one period after the one before. After a longer gap, a scheduler may
+// still catch up. If each copy has its own timer, none may be punctual, and it returns after a few. It returns false
+// if the ticks have stopped.
 func (s *scheduler) awaitPunctualTick(t *story) bool {
 	for range outcome.FewestTicks {
 		previous := s.last
@@ -131,7 +132,7 @@ func (s *scheduler) awaitPunctualTick(t *story) bool {
 		if t != nil && t.interrupted {
 			t.noteTakeover(cmp.Or(s.traffic.Calls().With(servicelog.Writes).Last(), &servicelog.Call{Copy: Second}).Copy, s.traffic.Now())
 		}
-		if periods := float64(s.last.Sub(previous)) / float64(s.ticks.Period); math.Abs(periods-max(1, math.Round(periods))) <= outcome.Jitter {
+		if periods := float64(s.last.Sub(previous)) / float64(s.ticks.Period); math.Abs(periods-1) <= outcome.Jitter {
 			break
 		}
 	}

@@ -194,6 +194,9 @@ func (t *story) request(i int, to *replica, place scenarios.Message) {
 // follow waits until a request is finished or blocked. With holds, it also ends when a call is held back.
 func (t *story) follow(f *flight, holds bool) {
 	held, blocked := func() bool { return holds && t.holds(f.Copy) }, t.blocked(f)
+	if t.log.Had(Restart, Failover) {
+		blocked = t.afterReconnect(f, blocked)
+	}
 	t.await(t.bound(), func() bool { return held() || f.landed() || len(t.flights) > 1 && blocked() })
 	if f.landed() && t.lingers {
 		t.await(t.bound(), func() bool { return held() || blocked() })
