@@ -105,7 +105,8 @@ func asData(servers []backends.Server) (renamed []backends.Server) {
 // Pair is a primary with the replica that takes its place in a failover.
 type Pair struct {
 	Primary, Replica string
-	Elected          bool // other servers promote the replica, and tell the clients
+	Elected          bool // other servers promote the replica
+	Announced        bool // the servers give clients its address, and that leads through a proxy
 	Synchronous      bool // the primary confirms a write only when the replica has it
 }
 
@@ -115,7 +116,7 @@ func (c *Config) Pairs() (all []Pair) {
 	for _, group := range [][]backends.Server{lock, data} {
 		for _, s := range group {
 			if primary := cmp.Or(s.Options["replicaof"], s.Options["primary"]); primary != "" {
-				all = append(all, Pair{primary, s.Name, len(group) > 2, group[0].Options["synchronous_standby_names"] != ""})
+				all = append(all, Pair{primary, s.Name, len(group) > 2, s.Software == "redis-cluster", group[0].Options["synchronous_standby_names"] != ""})
 			}
 		}
 	}

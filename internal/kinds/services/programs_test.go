@@ -148,6 +148,7 @@ func TestTheServersFail(t *testing.T) {
 		{"plain, backend=redis-replicated", "failover", reports.Violation, twice + `REPLICA LAGS.*FAILOVER.*Lock lost in a failover`},
 		{"conditional, backend=redis-replicated", "failover", reports.Pass, ``},
 		{"plain, backend=redis-cluster, CLUSTER=1", "failover", reports.Violation, twice + `Lock lost in a failover`}, // this client backs off for seconds
+		{"plain, backend=redis-sentinel", "failover", reports.Violation, twice + `Lock lost in a failover`},
 		{"plain, backend=redis-volatile", "restart", reports.Violation, twice + `Lock lost in a restart`},
 		{"token, backend=redis-volatile", "restart", reports.Violation, `both had the same token`},
 		{"advisory, data=postgres-replicated", "failover", reports.Pass, ``},

@@ -102,7 +102,10 @@ func (o *Outage) restart(ctx context.Context) (all []Change, _ error) {
 func (o *Outage) failOver(ctx context.Context, pair program.Pair) error {
 	how, proxies := "promote", []string{current(pair.Primary), pair.Primary}
 	if pair.Elected {
-		how, proxies = "elect", proxies[:1]
+		how = "elect"
+	}
+	if pair.Announced {
+		proxies = proxies[:1]
 	}
 	f, err := o.Stage.Inject(ctx, worklog.Failover, map[string]string{"how": how}, []string{pair.Primary, pair.Replica})
 	if err != nil {
