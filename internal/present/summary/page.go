@@ -59,6 +59,9 @@ func (s *Summary) Save(dir string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if err := os.MkdirAll(dir, 0o700); err != nil { // stories that pass leave no folder
+		return "", err
+	}
 	f, err := os.CreateTemp(dir, "."+PageFile) // another suite may end at the same time
 	if err != nil {
 		return "", err
