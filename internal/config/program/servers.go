@@ -15,6 +15,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/servers/catalog"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
+	"github.com/lockcheck/lockcheck/internal/servers/redis"
 )
 
 // DataField is the field that describes the second server. That server has the same name in a run.
@@ -106,7 +107,7 @@ func asData(servers []backends.Server) (renamed []backends.Server) {
 type Pair struct {
 	Primary, Replica string
 	Elected          bool // other servers promote the replica
-	Announced        bool // the servers give clients its address, and that leads through a proxy
+	Announced        bool // clients learn the new primary's proxy address from the cluster
 	Synchronous      bool // the primary confirms a write only when the replica has it
 }
 
@@ -116,7 +117,7 @@ func (c *Config) Pairs() (all []Pair) {
 	for _, group := range [][]backends.Server{lock, data} {
 		for _, s := range group {
 			if primary := cmp.Or(s.Options["replicaof"], s.Options["primary"]); primary != "" {
-				all = append(all, Pair{primary, s.Name, len(group) > 2, s.Software == "redis-cluster", group[0].Options["synchronous_standby_names"] != ""})
+				all = append(all, Pair{primary, s.Name, len(group) > 2, s.Software == redis.ClusterSoftware, group[0].Options["synchronous_standby_names"] != ""})
 			}
 		}
 	}

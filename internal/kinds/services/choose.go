@@ -36,7 +36,7 @@ func (p plan) most(like story) int {
 func (p plan) mostOfSlow(like story) int {
 	const overtakings, fewest, fewestSequels, forJobs, forDaemons = 200, 4, 12, 8 * time.Second, 2 * time.Minute
 	each, all := 3*p.Requests[0].Took()+100*time.Millisecond, forJobs
-	if p.config.Kind.FindsWork() { // a busy machine must not cost them a story
+	if p.config.Kind.FindsWork() { // no measured work time here, or a busy machine would play fewer stories
 		each, all = 3*p.Period+time.Second, forDaemons
 	}
 	switch {

@@ -9,8 +9,8 @@ import (
 // Logs has the output of the copies and the commands, by the name of its file.
 type Logs map[string]string
 
-// Logs returns the output so far, under the names that the copies have now. It hides the secrets again, because
-// some became known only after a copy had printed them.
+// Logs returns the output so far, under the current names of the copies. It hides secrets a second time,
+// because a copy may print a token before lockcheck knows that it is secret.
 func (p *Player) Logs() Logs {
 	const most = 1 << 20
 	all := Logs{}

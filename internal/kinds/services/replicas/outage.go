@@ -49,8 +49,8 @@ func (t *story) strike() {
 	}
 }
 
-// afterReconnect narrows the condition that a request is blocked. A client backs off before it connects again,
-// so its silence does not count at first.
+// afterReconnect wraps blocked for a request that follows a server fault. A silent client may only be waiting to
+// reconnect, so silence counts as blocked only after longestBackoff.
 func (t *story) afterReconnect(f *flight, blocked func() bool) func() bool {
 	const longestBackoff = 10 * second
 	return func() bool {

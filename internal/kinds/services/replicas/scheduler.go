@@ -120,9 +120,9 @@ func (s *scheduler) awaitEffects(before outcome.Changes, limit time.Duration, st
 	return false
 }
 
-// awaitPunctualTick waits for a tick that comes one period after the one before. After a longer gap, a scheduler may
-// still catch up. If each copy has its own timer, none may be punctual, and it returns after a few. It returns false
-// if the ticks have stopped.
+// awaitPunctualTick waits for two ticks that are one period apart, which shows that the scheduler has caught up.
+// Copies with separate timers may never tick like that, so the wait also ends after a few ticks.
+// The result is false only if the ticks have stopped.
 func (s *scheduler) awaitPunctualTick(t *story) bool {
 	for range outcome.FewestTicks {
 		previous := s.last

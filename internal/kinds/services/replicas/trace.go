@@ -33,7 +33,7 @@ func (s *session) trace(i int) {
 const mostTraced = 50
 
 // stepThrough sends request i, and returns the state of the stores just before each of its calls.
-// With keepsLeases, the time for which it holds a call back does not count against the leases in Redis.
+// If keepsLeases is set, leases in Redis are extended by the time that each call was held back.
 func (s *session) stepThrough(i int, keepsLeases bool) (*flight, map[scenarios.Message]outcome.State) {
 	s.restore(everything)
 	s.traffic.Hold(First, func(c *traffic.Call, reply bool) bool {
@@ -105,7 +105,7 @@ func (s *session) learnRoles(states map[scenarios.Message]outcome.State, end out
 		writes := len(s.filter.Rows(around[i+1].Changes)) > len(s.filter.Rows(around[i].Changes))
 		switch {
 		case s.config.Kind == servicelog.Worker && locks[i+1] != locks[i] && strings.HasSuffix(c.Answer, " items"):
-			// The call moves an item. The length of a list does not show whether another such call has found one.
+			// An answer such as "4 items" does not tell a granted claim from a refused one, so the call counts as a write.
 			s.traffic.Learn(c, servicelog.Writes, 0)
 		case locks[i+1] > locks[i]:
 			asked := effect.Of(c.Protocol, c.Text, "").Lease

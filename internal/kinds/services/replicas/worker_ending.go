@@ -16,7 +16,7 @@ func (w *worker) end(t *story) {
 		w.settle(moment)
 		w.noteLateDelivery(t)
 		if damaged := t.read(); damaged && w.hadLeftover(t) && !t.has(Alone) {
-			w.doubt("%s: a copy still worked on an earlier item", Missed)
+			w.doubt("%s: a copy was still working on an item from an earlier story", Missed)
 		} else if damaged && t.has(Alone) {
 			w.confirm(sample{w.items(1), t.changed})
 			w.checkInvariant("several items in turn")
@@ -27,7 +27,7 @@ func (w *worker) end(t *story) {
 	w.conclude(t)
 }
 
-// hadLeftover reports whether a copy has written for an item before it can have got one of this story.
+// hadLeftover reports whether a copy wrote before this story queued its first item. Such a write belongs to an earlier story.
 func (w *worker) hadLeftover(t *story) bool {
 	return slices.ContainsFunc(w.traffic.Calls().With(servicelog.Writes).Where(w.isStep), func(c *servicelog.Call) bool {
 		if c.Polled { // the story may have held it back until the item was queued
@@ -37,19 +37,19 @@ func (w *worker) hadLeftover(t *story) bool {
 	})
 }
 
-// noteLateDelivery looks whether an item was delivered again only when its lease had ended. A queue may
-// do that with another call than the usual claim, so the first step that came too often gives the time.
+// noteLateDelivery records an expired lease if an item was delivered again after the lease's end.
+// The first repeated step dates that delivery, because a queue may use a different call to claim an expired item.
 func (w *worker) noteLateDelivery(t *story) {
-	steps := w.Requests[0].Calls()
+	steps, calls := w.Requests[0].Calls(), w.traffic.Calls()
 	for _, step := range steps {
-		if sent, usual := w.traffic.Calls().Where(isLike(step)), len(t.flights)*len(steps.Where(isLike(step))); len(sent) > usual {
+		if sent, usual := calls.Where(isLike(step)), len(t.flights)*len(steps.Where(isLike(step))); len(sent) > usual {
 			w.noteExpiry(t, max(sent[usual].Sent, sent[usual].Answered))
 			return
 		}
 	}
 }
 
-// repeatAlone makes the serial run again before a story counts as a failure. Some noise shows only with time.
+// repeatAlone repeats the serial run before a story counts as a failure. A value such as a date may have changed since the first one.
 func (w *worker) repeatAlone(items int) {
 	w.fail(w.a.stop())
 	if w.restoreItems(); !w.b.runs() {
@@ -64,7 +64,7 @@ func (w *worker) repeatAlone(items int) {
 	}
 }
 
-// awaitItems waits until the items of a story are finished, or until nobody will finish them.
+// awaitItems waits for the copies to finish the story's items. It sets t.stuck if an item is left unfinished.
 func (w *worker) awaitItems(t *story) {
 	began, busy := time.Now(), time.Now()
 	for ; !w.failed(); sleep.For(w.ctx, min(max(moment, time.Since(began)/20), lateWork)) {
