@@ -34,6 +34,11 @@ type Parent interface {
 	MainPID() (int, error)
 }
 
+// stopper is a Container whose engine can send it its stop signal.
+type stopper interface {
+	AskToStop(context.Context) (proof string, err error)
+}
+
 // signalMain sends a signal to the main process of each target.
 type signalMain syscall.Signal
 
@@ -46,6 +51,9 @@ func (s signalMain) Inject(ctx context.Context, targets []Target) (Proof, error)
 }
 
 func (s signalMain) send(ctx context.Context, t Target) (proof string, err error) {
+	if c, ok := containerOf(t).(stopper); ok && syscall.Signal(s) == syscall.SIGTERM {
+		return c.AskToStop(ctx)
+	}
 	parent, ok := t.(Parent)
 	if !ok || containerOf(t) != nil {
 		return "", Unsuitable("it is not a client with processes on this machine")

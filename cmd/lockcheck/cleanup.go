@@ -18,8 +18,8 @@ func (a *app) cleanupCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "cleanup",
 		Short: "Remove containers that killed runs left behind",
-		Long: `Remove the containers, networks and volumes of runs with --runtime docker whose
-process was killed on this machine. Every run with --runtime docker does this first.
+		Long: `Remove the containers, networks, volumes and built images of runs whose process was
+killed on this machine. Every run with --runtime docker or a compose file does this first.
 With --all, remove everything that has the labels of a run. That includes runs in
 progress, and runs that other machines start in this engine.
 
@@ -32,7 +32,7 @@ Runs on local processes never leave anything behind.`,
 			for _, kind := range []struct {
 				what  string
 				names []string
-			}{{"container", r.Containers}, {"network", r.Networks}, {"volume", r.Volumes}} {
+			}{{"container", r.Containers}, {"network", r.Networks}, {"volume", r.Volumes}, {"image", r.Images}} {
 				for _, name := range kind.names {
 					fmt.Fprintf(a.stdout, "removed %s %s\n", kind.what, name)
 				}

@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/config/compose"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/config/settings"
 	"github.com/lockcheck/lockcheck/internal/explore"
@@ -49,9 +51,12 @@ The command, --env and the shell commands may contain placeholders:
   {port1}      a free port of this copy; there are nine
 Shell commands also get the server's address in LOCKCHECK_URL.
 
-FILE has the same settings as the flags (see "lockcheck schema program"). Without a
-command and a file, lockcheck reads ` + settings.FileName + `. The exit statuses are those of run.`,
-		Example: `  lockcheck program --backend redis --env PORT={port1} --env REDIS_URL={url} --request 'POST /orders' -- ./shop
+FILE has the same settings as the flags (see "lockcheck schema program"), or it is your
+compose file. That runs as a separate project with new volumes, and needs no command,
+backend or placeholder. Without a command and a file, lockcheck reads ` + settings.FileName + `,
+or else the compose file of this folder. The exit statuses are those of run.`,
+		Example: `  lockcheck program compose.yaml --request 'POST /accounts/42/debit/70'
+  lockcheck program --backend redis --env PORT={port1} --env REDIS_URL={url} --request 'POST /orders' -- ./shop
   lockcheck program --backend etcd --ttl 5s -- etcdctl --endpoints {address} lock --ttl 5 job -- {payload}
   lockcheck program --backend postgres --once --env DB={url} -- knex migrate:latest
   lockcheck program --backend postgres --env DB={url} --setup ./setup --load ./add-job -- node worker.js
@@ -62,7 +67,7 @@ command and a file, lockcheck reads ` + settings.FileName + `. The exit statuses
 			} else if len(chosen) == 1 {
 				config.Backend = chosen[0]
 			}
-			if err := describeProgram(c, config, args, server); err != nil {
+			if err := a.describeProgram(c, config, args, server); err != nil {
 				return usage(err)
 			}
 			g, err := newGate(gated)
@@ -139,13 +144,18 @@ func programSpec(shared run.Spec, c *program.Config) (spec run.Spec, err error) 
 }
 
 // describeProgram completes the description with the arguments and the file, and checks it.
-func describeProgram(c *cobra.Command, config *program.Config, args []string, server serverFlags) (err error) {
+func (a *app) describeProgram(c *cobra.Command, config *program.Config, args []string, server serverFlags) (err error) {
 	files := args
 	if dash := c.ArgsLenAtDash(); dash >= 0 {
 		files, config.Command = args[:dash], args[dash:]
 	}
-	if here, found := settings.In("."); len(args) == 0 && found {
-		files = []string{here}
+	if len(args) == 0 && !config.Contained() {
+		files = describedIn(".")
+	} else if len(files) == 1 && describedIn(files[0]) != nil {
+		files = describedIn(files[0])
+	}
+	if len(files) > 0 && compose.IsFile(files[0]) {
+		files, config.Files = nil, append(slices.Clone(files), config.Files...)
 	}
 	const putDashes = "put -- before the program's command"
 	switch len(files) {
@@ -167,5 +177,24 @@ func describeProgram(c *cobra.Command, config *program.Config, args []string, se
 	if err != nil {
 		return err
 	}
+	if config.Contained() {
+		p, err := compose.Describe(c.Context(), config)
+		if p != nil && !a.quiet {
+			fmt.Fprintln(a.stderr, p)
+		}
+		if err != nil {
+			return err
+		}
+	}
 	return config.Check()
+}
+
+// describedIn returns the lockcheck.yaml of a folder, or else its compose file, or nothing.
+func describedIn(dir string) []string {
+	for _, find := range []func(string) (string, bool){settings.In, compose.In} {
+		if path, found := find(dir); found {
+			return []string{path}
+		}
+	}
+	return nil
 }

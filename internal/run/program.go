@@ -16,8 +16,13 @@ func (s Spec) ForProgram(c *program.Config) (_ Spec, err error) {
 	return s, err
 }
 
-// programServers returns the servers that a program gets.
-func programServers(s Spec) []backends.Server { return slices.Concat(s.Program.Servers()) }
+// programServers returns the servers that the stage starts for a program. Its player starts those of a compose file.
+func programServers(s Spec) []backends.Server {
+	if s.Program.Contained() {
+		return nil
+	}
+	return slices.Concat(s.Program.Servers())
+}
 
 // programConfig is config for a whole program.
 func (r *journal) programConfig() stage.Config {

@@ -1,7 +1,9 @@
 package stage
 
 import (
+	"context"
 	"errors"
+	"net"
 	"net/url"
 	"slices"
 	"strconv"
@@ -33,6 +35,36 @@ type Copy interface {
 type copyNode struct {
 	member
 	Copy
+}
+
+// Container implements nemesis.Contained.
+func (n copyNode) Container() nemesis.Container {
+	if c, ok := n.Copy.(nemesis.Contained); ok {
+		return c.Container()
+	}
+	return nil
+}
+
+// Server is a server that the player has started, as faults see it.
+type Server interface {
+	nemesis.Processes
+	Running() bool
+	Kill(context.Context) error
+	Restart(ctx context.Context, keepData bool) error
+}
+
+// AddServer registers such a server. It must be called before Join.
+func (s *Stage) AddServer(e backends.Endpoint, version string, server Server) {
+	s.nodes[e.Name] = struct {
+		member
+		Server
+	}{s.member(e.Name), server}
+	s.endpoints, s.report.Versions[e.Software] = append(s.endpoints, e), version
+}
+
+// Forward passes a connection of a copy through its proxy to a server; see [proxy.Mesh.Forward].
+func (s *Stage) Forward(name, server, address string, accepted *net.TCPConn) error {
+	return s.net.mesh.Forward(name, server, address, accepted)
 }
 
 // Join registers a copy as a target for faults, and returns the addresses of its proxies. It

@@ -16,28 +16,33 @@ import (
 	"github.com/lockcheck/lockcheck/internal/sys/registry"
 )
 
-// noServer is the backend for a lock that needs no server, such as a file lock.
-const noServer = "memory"
+// NoServer is the backend for a lock that needs no server, such as a file lock.
+const NoServer = "memory"
 
 // Check completes the description, and returns all mistakes in it. Each names its flag, or its file and line.
 func (c *Config) Check() error {
 	var errs []error
 	wrong := func(field string, err error) {
 		if err != nil {
-			errs = append(errs, fmt.Errorf("%s: %w", c.place(field), err))
+			errs = append(errs, fmt.Errorf("%s: %w", c.Place(field), err))
 		}
 	}
-	if len(c.Command) == 0 || c.Command[0] == "" {
-		return errors.New("which program? Put its command after --, or describe it in " + settings.FileName)
+	if !c.Contained() && (len(c.Command) == 0 || c.Command[0] == "") {
+		return errors.New("which program? Put its command after --, or describe it in " + settings.FileName + " or a compose file")
+	}
+	for _, f := range c.Compose.fields() {
+		if f.IsSet() && !c.Contained() {
+			wrong(f.Name, errors.New("it needs a compose file, as in lockcheck program compose.yaml"))
+		}
 	}
 	if c.Server != nil && c.Backend != "" && c.Backend != custom.Name {
-		return fmt.Errorf("%s: it cannot be combined with %s, which describes the lock's server too", c.place(BackendField), custom.Field)
+		return fmt.Errorf("%s: it cannot be combined with %s, which describes the lock's server too", c.Place(BackendField), custom.Field)
 	}
 	if c.Server != nil {
 		c.Backend = custom.Name
 	}
 	if c.Backend == "" {
-		return errors.New("which server does the program lock on? Name it with --backend, for example redis, etcd or postgres, or give its command with --server. If the lock needs no server, use --backend " + noServer)
+		return errors.New("which server does the program lock on? Name it with --backend, for example redis, etcd or postgres, or give its command with --server. If the lock needs no server, use --backend " + NoServer)
 	}
 	if c.Server != nil {
 		errs = append(errs, c.Server.Complete(c.Nodes))
@@ -85,8 +90,8 @@ func (c *Config) Check() error {
 	return errors.Join(errs...)
 }
 
-// place names a field for messages.
-func (c *Config) place(field string) string {
+// Place names a field for messages.
+func (c *Config) Place(field string) string {
 	if field == CommandField {
 		return cmp.Or(c.places[field], "the command")
 	}
@@ -150,8 +155,10 @@ func (c *Config) checkPlaceholders(field string, texts ...string) error {
 	ofProgram := field == CommandField || field == EnvField
 	for _, name := range settings.Placeholders(texts...) {
 		switch {
-		case slices.Contains(ofLock, name) && c.Backend == noServer:
-			return fmt.Errorf("{%s} needs a server: choose another backend than %s", name, noServer)
+		case slices.Contains(ofLock, name) && c.Backend == NoServer:
+			return fmt.Errorf("{%s} needs a server: choose another backend than %s", name, NoServer)
+		case slices.Contains(ofData, name) && c.Data == "" && c.Contained():
+			return fmt.Errorf("{%s} is for an SQL server beside Redis or etcd: write {%s}", name, strings.TrimPrefix(name, dataPrefix))
 		case slices.Contains(ofData, name) && c.Data == "":
 			return fmt.Errorf("{%s} needs a second server: choose it with --data", name)
 		case name == Payload && !ofProgram:

@@ -46,6 +46,7 @@ type Config struct {
 	Ready     string `json:"ready,omitempty"`
 
 	Service
+	Compose
 
 	Faults   []string      `json:"faults,omitempty"` // nil means all
 	Timeout  time.Duration `json:"timeout_ns"`
@@ -102,7 +103,7 @@ func (c *Config) Fields() []settings.Field {
 		{Name: FaultsField, Doc: "faults to try: " + strings.Join(worklog.FaultWords(), ", ") + " (default: all that suit the backend)", Value: settings.List{To: &c.Faults, Split: words}},
 		{Name: "timeout", Doc: "time limit of each command, for a daemon to begin its work, and for a takeover", Value: &c.Timeout},
 		{Name: "parallel", Doc: "number of stories at the same time (default: by the kind of program and the processors)", Value: &c.Parallel},
-	}, c.Service.fields()...)
+	}, slices.Concat(c.Service.fields(), c.Compose.fields())...)
 }
 
 func words(text string) ([]string, error) {

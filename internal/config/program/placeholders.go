@@ -84,9 +84,9 @@ func (v Values) ExpandAll(texts []string) (all []string) {
 	return all
 }
 
-// Uses reports whether a placeholder occurs anywhere.
+// Uses reports whether a placeholder occurs anywhere. A replaced service stands for {api}.
 func (c *Config) Uses(name string) bool {
-	return slices.Contains(settings.Placeholders(slices.Concat(c.Texts(), c.Env)...), name)
+	return name == API && len(c.Replaced) > 0 || slices.Contains(settings.Placeholders(slices.Concat(c.Texts(), c.Env)...), name)
 }
 
 // Environment returns the variables of a command. It leaves out those that need a missing value.

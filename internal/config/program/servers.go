@@ -65,7 +65,7 @@ func (c *Config) completeData() (err error) {
 		return c.DataServer.Complete(0)
 	}
 	b, err := custom.FindBackend(c.Data, nil)
-	if err == nil && (c.Data == noServer || len(b.Servers(backends.Options{Nodes: fewest(b)})) > 2) {
+	if err == nil && (c.Data == NoServer || len(b.Servers(backends.Options{Nodes: fewest(b)})) > 2) {
 		return fmt.Errorf("%s is not a single server, or one with a replica or a pooler: choose one such as postgres or redis", c.Data)
 	}
 	return err
@@ -74,7 +74,7 @@ func (c *Config) completeData() (err error) {
 // Servers returns the servers of the lock, and those of the data. The latter are named data, data-2 and so on.
 // c must be valid.
 func (c *Config) Servers() (lock, data []backends.Server) {
-	if b, nodes, err := c.Lock(); err == nil && b.Servers != nil && c.Backend != noServer {
+	if b, nodes, err := c.Lock(); err == nil && b.Servers != nil && c.Backend != NoServer {
 		lock = b.Servers(backends.Options{Nodes: nodes, TTL: cmp.Or(c.TTL, DefaultLease)})
 	}
 	name := c.Data
@@ -146,6 +146,9 @@ func (c *Config) ServerFaults() (kinds []string) {
 func (c *Config) UntestedServerFaults() []string {
 	if c.Backend != "redis" || c.Faults != nil {
 		return nil
+	}
+	if c.Contained() {
+		return []string{"a restart of Redis (--faults restart), and a failover"}
 	}
 	return []string{"a restart of Redis without persistence (--backend " + catalog.Volatile + "), and a failover (--backend redis-replicated)"}
 }

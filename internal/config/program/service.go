@@ -121,7 +121,7 @@ func (c *Config) checkService(wrong func(field string, err error)) {
 	if c.Uses(Payload) {
 		wrong(CommandField, errors.New("a service is judged by its requests and its data: leave out {payload}, or --request"))
 	}
-	if !usesPort(slices.Concat(c.Command, c.Env)...) {
+	if !c.Contained() && !usesPort(slices.Concat(c.Command, c.Env)...) {
 		wrong(requestField, errors.New("each copy must listen on its own port: pass {port1} to the program, for example with --env PORT={port1}"))
 	}
 	for _, text := range c.Requests {

@@ -46,7 +46,7 @@ func (c *Config) isScript() bool {
 
 // FirstWordTitle is Title with the first word of the command. Stored baselines may have the program under this name.
 func (c *Config) FirstWordTitle() string {
-	if c.Command[0] == shell.Script("")[0] {
+	if c.Contained() || c.Command[0] == shell.Script("")[0] {
 		return c.titleOf("")
 	}
 	return c.titleOf(filepath.Base(c.Command[0]))

@@ -46,7 +46,7 @@ func Names(arg string) bool {
 		return false // a pipe can be read only once
 	}
 	m, err := settings.Read(arg)
-	own := []string{settings.ClientField, settings.ProgramField, program.BackendField, custom.Field, buildField}
+	own := []string{settings.ClientField, settings.ProgramField, program.ComposeField, program.BackendField, custom.Field, buildField}
 	return err == nil && slices.ContainsFunc(own, m.Has) && !slices.ContainsFunc([]string{"summary", "steps", "moves", "workload"}, m.Has)
 }
 
@@ -60,7 +60,7 @@ func Read(path string) (File, error) {
 	switch {
 	case m.Has(settings.ProgramField) && m.Has(settings.ClientField):
 		err = fmt.Errorf("%s: a file describes either a lock or a whole program: remove this field or the field %s", m.Place(settings.ClientField), settings.ProgramField)
-	case m.Has(settings.ProgramField):
+	case m.Has(settings.ProgramField), m.Has(program.ComposeField):
 		f.Program = true
 	case m.Has(settings.ClientField):
 		f.Lock, err = readLock(m)
@@ -97,7 +97,7 @@ func Schema() *jsonschema.Schema {
 	s.Title = "the test of a lock or of a program"
 	s.Description = "What lockcheck reads from " + settings.FileName + ". Flags of the same names take precedence. " +
 		"A file with the field client describes a lock, and may have backend, server, nodes, ttl, build and scenarios. " +
-		"A file with the field program describes a whole program, and may have all fields but client, build and scenarios."
+		"A file with the field program or compose describes a whole program, and may have all fields but client, build and scenarios."
 	for _, f := range new(Lock).fields() {
 		if p := s.Properties[f.Name]; p.Description != f.Doc {
 			p.Description = "For a lock: " + f.Doc + ". For a program: " + p.Description + "."

@@ -9,6 +9,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/internal/servers/stack"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -28,7 +29,8 @@ type lanes struct {
 	roomier chan struct{} // receives when that number has grown
 	closing chan struct{}
 	opening sync.WaitGroup
-	tried   func() // see replicas.Player.Tried
+	images  *stack.Images // nil without a compose file
+	tried   func()        // see replicas.Player.Tried
 
 	mu      sync.Mutex
 	failure error // of closing a lane
@@ -84,7 +86,7 @@ func (l *lanes) playOn(one *lane, c explore.Case, before func(*replicas.Player))
 		l.shut(one)
 	}
 	if one.Lane == nil {
-		one.player = &replicas.Player{Config: c.Spec.Program, Tried: l.tried}
+		one.player = &replicas.Player{Config: c.Spec.Program, Images: l.images, Tried: l.tried}
 		c.Player = one.player
 		if one.Lane, err = run.OpenLane(l.ctx, c.Scenario, l.test.Options(c)); err != nil {
 			return nil, err

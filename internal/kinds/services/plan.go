@@ -167,7 +167,7 @@ func (p plan) atStep(pair [2]int, n int) (all []story) {
 	if n > 0 {
 		add(replicas.Terminate, worklog.Terminate, "A sent SIGTERM at", hold, move(replicas.Terminate, a), other, retry)
 	}
-	if p.HasChildren {
+	if p.HasChildren && !p.config.Contained() { // a container ends with its main process
 		add(replicas.KillMain, worklog.KillMain, "A's main process killed at", hold, move(replicas.KillMain, a), other)
 	}
 	if p.config.IsService() {

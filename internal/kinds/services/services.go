@@ -21,6 +21,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/internal/servers/stack"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -48,6 +49,12 @@ func Test(ctx context.Context, t *explore.Test) (err error) {
 	s := &search{test: t, spec: t.Subjects[0], tally: newTally(c)}
 	first := s.caseOf(controlOf(c.Kind))
 	s.lanes = newLanes(ctx, t, first)
+	if c.Contained() {
+		if s.lanes.images, err = stack.Build(ctx, c); err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, s.lanes.images.Close()) }()
+	}
 	defer func() { err = errors.Join(err, s.lanes.close()) }()
 	shared := s.growWhenTried()
 	kind := explore.Kind{Next: explore.Each(first), Play: s.playControl, Assess: s.assess, Room: func() int { return 1 }}
@@ -100,6 +107,8 @@ func lanesFor(c *program.Config) int {
 		return c.Parallel
 	case c.Reset != "": // all lanes would reset one store
 		return 1
+	case c.Contained(): // each lane runs all services
+		return 2
 	case c.Kind == servicelog.Job:
 		return min(most, runtime.GOMAXPROCS(0))
 	}

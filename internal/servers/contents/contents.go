@@ -65,7 +65,10 @@ var ErrLocked = errors.New("a transaction is still open, and keeps its locks")
 const lockTimeout = "10"
 
 // Data is the data of some servers. Its methods must not be called concurrently.
-type Data struct{ stores []namedStore }
+type Data struct {
+	stores    []namedStore
+	restorers map[any]wipeFunc // by client; see OpenPrepared
+}
 
 type namedStore struct {
 	store

@@ -108,9 +108,13 @@ func subtract(rows, others []Row) (left []Row) {
 // OpenWhole is like [Open], but reads all rows of SQL servers each time, and their [Schema] too. Only [Data.Wipe]
 // undoes their changes.
 func OpenWhole(ctx context.Context, servers []backends.Endpoint) (*Data, error) {
+	return open(ctx, servers, wholeOpeners())
+}
+
+func wholeOpeners() map[string]opener {
 	whole := maps.Clone(openers)
 	whole["postgres"], whole["mariadb"] = openWholePostgres, openWholeMariaDB
-	return open(ctx, servers, whole)
+	return whole
 }
 
 type wiper interface{ wipe(context.Context) error }
@@ -118,7 +122,12 @@ type wiper interface{ wipe(context.Context) error }
 // Wipe removes all data, and ends the sessions of other clients of SQL servers. d must be from [OpenWhole],
 // and needs a new mark afterwards.
 func (d *Data) Wipe(ctx context.Context) error {
-	return eachAble(d, "remove", func(w wiper) error { return w.wipe(ctx) })
+	return eachAble(d, "remove", func(w wiper) error {
+		if restore := d.restorers[w]; restore != nil {
+			return restore(ctx)
+		}
+		return w.wipe(ctx)
+	})
 }
 
 type advancer interface {

@@ -240,6 +240,14 @@ func (c *Containers) remove(ctx context.Context) error {
 	if err == nil {
 		return nil
 	}
+	if swept := c.sweepOwn(ctx); swept != nil {
+		return errors.Join(fmt.Errorf("docker compose down (of %s): %w", c.file, err), swept)
+	}
+	return nil
+}
+
+// sweepOwn removes everything with the labels of the run. It keeps trying for sweepLimit, even if ctx has ended.
+func (c *Containers) sweepOwn(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), sweepLimit)
 	defer cancel()
 	for {
@@ -249,7 +257,7 @@ func (c *Containers) remove(ctx context.Context) error {
 		}
 		select {
 		case <-ctx.Done():
-			return errors.Join(fmt.Errorf("docker compose down (of %s): %w", c.file, err), fmt.Errorf("%w (run lockcheck cleanup to remove the rest)", swept))
+			return fmt.Errorf("%w (run lockcheck cleanup to remove the rest)", swept)
 		case <-time.After(sweepInterval): // a network may keep an endpoint slightly longer than its containers
 		}
 	}

@@ -18,6 +18,15 @@ func init() { servers.RegisterEngine(runner{}) }
 type runner struct{}
 
 func (runner) Open(ctx context.Context, o servers.ContainerOptions) (servers.Containers, error) {
+	c, err := open(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	c.keepers, c.noKeeper = findKeeper(ctx, c.Here())
+	return c, nil
+}
+
+func open(ctx context.Context, o servers.ContainerOptions) (*Containers, error) {
 	e, err := Connect(ctx)
 	if err != nil {
 		return nil, err
@@ -32,12 +41,10 @@ func (runner) Open(ctx context.Context, o servers.ContainerOptions) (servers.Con
 	if err != nil {
 		return nil, errors.Join(err, e.Close())
 	}
-	c := &Containers{
+	return &Containers{
 		engine: e, versions: o.Versions, owner: owner, project: newProject(),
 		places: map[string]int{}, users: map[[2]string]userID{},
-	}
-	c.keepers, c.noKeeper = findKeeper(ctx, e.Here())
-	return c, nil
+	}, nil
 }
 
 func (runner) Check(ctx context.Context, versions map[string]string, software ...string) error {

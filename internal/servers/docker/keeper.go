@@ -45,6 +45,11 @@ func findKeeper(ctx context.Context, here bool) (*keeperSetup, error) {
 	if err := execstop.Available(); err != nil {
 		return nil, err
 	}
+	return findSelf(ctx)
+}
+
+// findSelf finds the files with which this program runs in any image.
+func findSelf(ctx context.Context) (*keeperSetup, error) {
 	exe, err := os.Executable()
 	if err != nil {
 		return nil, fmt.Errorf("find this program, to mount it into containers: %w", err)

@@ -74,11 +74,13 @@ func dead(labels map[string]string) bool {
 // Remains lists what runs have created in an engine, whether it is left over or still in
 // use.
 type Remains struct {
-	Containers, Networks, Volumes []string // names
+	Containers, Networks, Volumes, Images []string // names
 }
 
 // Empty reports whether there are no remains.
-func (r Remains) Empty() bool { return len(r.Containers)+len(r.Networks)+len(r.Volumes) == 0 }
+func (r Remains) Empty() bool {
+	return len(r.Containers)+len(r.Networks)+len(r.Volumes)+len(r.Images) == 0
+}
 
 // Cleanup removes what killed runs of this machine have left in the engine. If all is
 // set, it also removes everything that belongs to active runs and to runs of other
@@ -133,6 +135,14 @@ func sweep(ctx context.Context, e *Engine, chosen func(labels map[string]string)
 	for _, v := range volumes.Items {
 		remove(&r.Volumes, v.Name, v.Labels, func() error {
 			_, err := e.VolumeRemove(ctx, v.Name, client.VolumeRemoveOptions{})
+			return err
+		})
+	}
+	images, err := e.ImageList(ctx, client.ImageListOptions{Filters: filters})
+	errs = append(errs, err)
+	for _, i := range images.Items {
+		remove(&r.Images, slices.Concat(i.RepoTags, []string{i.ID})[0], i.Labels, func() error {
+			_, err := e.ImageRemove(ctx, i.ID, client.ImageRemoveOptions{Force: true, PruneChildren: true})
 			return err
 		})
 	}

@@ -45,12 +45,8 @@ func (l *Listener) Close() error { return errors.Join(l.unix.Close(), l.dir.Clos
 
 // Accept waits for the keeper until the context ends.
 func (l *Listener) Accept(ctx context.Context) (*Keeper, error) {
-	defer context.AfterFunc(ctx, func() { _ = l.unix.SetDeadline(time.Unix(1, 0)) })()
-	conn, err := l.unix.AcceptUnix()
+	conn, err := l.accept(ctx)
 	if err != nil {
-		if ctx.Err() != nil {
-			err = context.Cause(ctx)
-		}
 		return nil, fmt.Errorf("wait for the keeper: %w", err)
 	}
 	k := &Keeper{conn: conn, reports: make(chan report, reportsOfAStart), gone: make(chan struct{})}
@@ -59,6 +55,15 @@ func (l *Listener) Accept(ctx context.Context) (*Keeper, error) {
 	}
 	go k.read()
 	return k, nil
+}
+
+func (l *Listener) accept(ctx context.Context) (*net.UnixConn, error) {
+	defer context.AfterFunc(ctx, func() { _ = l.unix.SetDeadline(time.Unix(1, 0)) })()
+	conn, err := l.unix.AcceptUnix()
+	if err != nil && ctx.Err() != nil {
+		err = context.Cause(ctx)
+	}
+	return conn, err
 }
 
 // Keeper lets the harness control a keeper process. Call Start again only after the server

@@ -85,9 +85,22 @@ func Find(args, environ []string) Set {
 			add(value)
 		}
 	}
-	slices.SortFunc(s.values, func(a, b string) int { return cmp.Or(len(b)-len(a), cmp.Compare(a, b)) })
-	s.values = slices.Compact(s.values)
-	return s
+	return Union(s)
+}
+
+// Union returns the secrets of all sets.
+func Union(sets ...Set) Set {
+	var all []string
+	for _, s := range sets {
+		all = append(all, s.values...)
+	}
+	slices.SortFunc(all, func(a, b string) int { return cmp.Or(len(b)-len(a), cmp.Compare(a, b)) })
+	return Set{slices.Compact(all)}
+}
+
+// Without returns the set without some values.
+func (s Set) Without(values ...string) Set {
+	return Set{slices.DeleteFunc(slices.Clone(s.values), func(v string) bool { return slices.Contains(values, v) })}
 }
 
 // isFirstWord reports whether a value is only the beginning of a passphrase. Quoted text is also read

@@ -191,6 +191,22 @@ func (m *Mesh) listen(host netip.Addr, source, target, targetAddr string, source
 	return ln.addr, nil
 }
 
+// Forward treats a connection that was accepted elsewhere like one to the address from [Mesh.Listen]. It
+// returns at once. Unless there is an error, the mesh closes the connection.
+func (m *Mesh) Forward(source, target, targetAddr string, accepted *net.TCPConn) error {
+	if _, err := m.Listen(source, target, targetAddr); err != nil {
+		return err
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.closed {
+		return net.ErrClosed
+	}
+	ln := m.listeners[listenerKey{source, upstreamKey{target, targetAddr}}]
+	m.alive.Go(func() { m.serve(ln, accepted, func() {}) })
+	return nil
+}
+
 // Move sends new connections for target's service at targetAddr to addr. Open connections stay.
 func (m *Mesh) Move(target, targetAddr, addr string) error {
 	m.mu.Lock()

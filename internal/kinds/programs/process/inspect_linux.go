@@ -8,32 +8,26 @@ import (
 	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
+	"github.com/lockcheck/lockcheck/internal/sys/sockets"
 )
 
-// RemotePorts returns the ports to which processes have TCP connections; see proc_net(5).
+// RemotePorts returns the ports to which processes have TCP connections.
 func RemotePorts(pids []int) (ports []int) {
-	sockets := map[string]bool{} // by inode
+	own := map[string]bool{} // by inode
 	for _, pid := range pids {
 		files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid)) // the pattern is valid
 		for _, file := range files {
 			if to, err := os.Readlink(file); err == nil && strings.HasPrefix(to, "socket:[") {
-				sockets[strings.Trim(to, "socket:[]")] = true
+				own[strings.Trim(to, "socket:[]")] = true
 			}
 		}
 	}
-	if len(sockets) == 0 {
+	if len(own) == 0 {
 		return nil
 	}
-	for _, table := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
-		text, _ := os.ReadFile(table) // there may be no IPv6
-		for line := range strings.Lines(string(text)) {
-			const remote, inode = 2, 9
-			if f := strings.Fields(line); len(f) > inode && sockets[f[inode]] {
-				_, hex, _ := strings.Cut(f[remote], ":")
-				if port, err := strconv.ParseUint(hex, 16, 16); err == nil && port > 0 {
-					ports = append(ports, int(port))
-				}
-			}
+	for _, s := range sockets.Of(os.Getpid()) {
+		if own[s.Inode] && !s.Listens {
+			ports = append(ports, int(s.Remote.Port()))
 		}
 	}
 	return ports

@@ -75,6 +75,13 @@ func (t *Tail) Add(line string) {
 	}
 }
 
+// String returns the lines.
+func (t *Tail) String() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return string(t.text)
+}
+
 // leadingTime matches the date and time with which many log lines begin.
 var leadingTime = regexp.MustCompile(`^\[?(?:[\d/-]{8,10}[ T])?\d\d:\d\d:\d\d\S* +`)
 

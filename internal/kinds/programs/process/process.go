@@ -5,7 +5,7 @@ package process
 import (
 	"context"
 	"errors"
-	"os"
+	"io"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
@@ -20,12 +20,22 @@ type Command struct {
 	Line func(string) string
 }
 
+// Family is a main process with all its children: a [guard.Family], or a container.
+type Family interface {
+	MainPID() (int, error)
+	PIDs() ([]int, error)
+	Err() error
+	Kill(context.Context) error
+}
+
 // Process is a started command with all its children.
 type Process struct {
-	*guard.Family
-	Said Tail
+	Family
+	// Exited is closed when the main process has ended, and Gone when all processes have.
+	Exited, Gone <-chan struct{}
+	Said         Tail
 
-	output *os.File
+	output io.Closer
 	read   chan struct{}
 }
 
@@ -36,15 +46,21 @@ func Start(c Command) (*Process, error) {
 		return nil, err
 	}
 	defer sink.Close()
-	p := &Process{output: output, read: make(chan struct{})}
-	if p.Family, err = guard.StartFamily(c.Args, c.Dir, c.Env, sink); err != nil {
+	f, err := guard.StartFamily(c.Args, c.Dir, c.Env, sink)
+	if err != nil {
 		return nil, errors.Join(err, output.Close())
 	}
+	return Follow(f, f.Exited, f.Gone, output, c.Line), nil
+}
+
+// Follow is Start for a family that runs already. See Command.Line for each.
+func Follow(f Family, exited, gone <-chan struct{}, output io.ReadCloser, each func(string) string) *Process {
+	p := &Process{Family: f, Exited: exited, Gone: gone, output: output, read: make(chan struct{})}
 	go func() {
 		defer close(p.read)
-		EachLine(output, func(line string) { p.Said.Add(c.Line(line)) })
+		EachLine(output, func(line string) { p.Said.Add(each(line)) })
 	}()
-	return p, nil
+	return p
 }
 
 // Wait waits until the main process or ctx ends. failure is "" after exit status 0.
@@ -69,7 +85,7 @@ func (p *Process) End() error {
 const killTimeout = 10 * time.Second
 
 // Kill kills a family, and waits until it is gone.
-func Kill(f *guard.Family) error {
+func Kill(f Family) error {
 	ctx, cancel := context.WithTimeout(context.Background(), killTimeout)
 	defer cancel()
 	return f.Kill(ctx)

@@ -26,7 +26,7 @@ func (s *session) copyEnvironment(v program.Values) []string {
 // environment returns the variables of a command or a request, which also get the values of the preparation.
 func (s *session) environment(v program.Values) []string {
 	const longest = 32 << 10 // the kernel refuses to start a program with a much longer variable
-	all := s.copyEnvironment(v)
+	all := append(s.copyEnvironment(v), s.siteVariables...)
 	for name, value := range s.prepared {
 		if len(value) < longest {
 			all = append(all, name+"="+value)

@@ -29,7 +29,7 @@ func (d *daemon) launchAlone(title string) {
 	if d.config.Invariant == "" { // nothing else would look at the files that the copies write
 		d.do(d.tried)
 	}
-	d.do(func() { d.start(d.a) }, func() { d.follow(contents.Open) })
+	d.do(func() { d.start(d.a) }, d.site.complete, func() { d.follow(contents.Open) })
 }
 
 func (d *daemon) isStep(c *servicelog.Call) bool { return d.Requests[0].Has(c) }

@@ -21,7 +21,7 @@ import (
 const mostRuns = 4
 
 // job is the driver of a program that ends. Its request is a run. No process outlives a story, so each one
-// begins with empty servers and the set-up, and the job may change the schema.
+// begins with the servers as they started and the set-up, and the job may change the schema.
 type job struct {
 	*session
 	// alwaysRefused means that even a second serial run is refused the lock, which then records that the job is done.
@@ -34,7 +34,11 @@ func (j *job) learn() {
 		j.doubt("lockcheck cannot read all its servers")
 		return
 	}
-	j.follow(contents.OpenWhole)
+	open := contents.OpenWhole
+	if j.config.Contained() { // its init scripts and migrations run only once
+		open = contents.OpenPrepared
+	}
+	j.do(j.site.complete, func() { j.follow(open) })
 	j.do(j.tryFirstRun, j.tried, func() { j.trace(0) }, j.runInTurn, j.learnNumbers, j.checkServers)
 	if j.failed() {
 		return
@@ -63,6 +67,7 @@ func (j *job) tryFirstRun() {
 	j.restore(everything)
 	first := j.inTurn(j.a, 0)[0]
 	if f := first.flights[0]; f.Status != succeeded {
+		j.lookForBypass(j.a)
 		j.fail(fmt.Errorf("the program fails without a second copy: %s", f.said))
 	}
 	j.checkInvariant("one run")

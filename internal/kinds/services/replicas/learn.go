@@ -94,7 +94,7 @@ func (service) move(*story, scenarios.Move) (made bool) { return false }
 
 func (s service) learn() {
 	s.do(s.setUp, func() { s.start(s.a) }, func() { s.start(s.b) }) // in turn, because each may migrate the schema
-	s.do(s.prepare, func() { s.follow(contents.Open) })
+	s.do(s.site.complete, s.prepare, func() { s.follow(contents.Open) })
 	s.quiet = moment
 	s.do(s.learnBackground, s.tryAlone, func() { s.warm(s.b) })
 	for i := range s.Requests {
@@ -185,6 +185,10 @@ func (s *session) knowsServers() bool {
 // checkServers ends the test if the copies have reached a server around the proxies, and notes the
 // servers that the stories cannot judge.
 func (s *session) checkServers() {
+	others := s.otherServices()
+	for _, name := range others {
+		s.noteUnreadable(name)
+	}
 	for _, ofData := range []bool{false, true} {
 		servers := slices.DeleteFunc(slices.Clone(s.stage.Endpoints()), func(e backends.Endpoint) bool { return stage.IsData(e.Name) != ofData })
 		isOne := func(name string) bool {
@@ -201,6 +205,7 @@ func (s *session) checkServers() {
 		}
 		switch {
 		case len(servers) == 0:
+		case changed && len(others) > 0: // a pooler or another service may stand in between
 		case changed && !used:
 			s.doubt(s.config.Kind.Reword("the requests go around the proxies: they change data in %s, but no copy sends anything to it. Give the program only the addresses in the placeholders"), servers[0].Software)
 		case !used && s.config.Kind == servicelog.Job && len(s.Requests[0].Steps) == 0:
@@ -208,13 +213,30 @@ func (s *session) checkServers() {
 		case !used:
 			s.notes = append(s.notes, s.config.Kind.Reword("the requests send nothing to ")+servers[0].Software)
 		case !slices.ContainsFunc(servers, contents.Readable):
-			if s.unreadable = true; s.config.Invariant == "" {
-				s.Untested = append(s.Untested, fmt.Sprintf("the data in %s, which lockcheck cannot read: check it with --invariant", servers[0].Name))
-			}
-			if s.config.TTL == 0 {
-				s.Untested = append(s.Untested, fmt.Sprintf("the end of a lease in %s: if its lock has one, state it with --ttl", servers[0].Name))
+			s.noteUnreadable(servers[0].Name)
+		}
+	}
+}
+
+// otherServices returns the services of a compose file that the requests call, apart from its servers.
+func (s *session) otherServices() (names []string) {
+	known := append(s.stage.Servers(), servicelog.API)
+	for _, r := range s.Requests {
+		for _, step := range r.Steps {
+			if !slices.Contains(known, step.Server) && !slices.Contains(names, step.Server) {
+				names = append(names, step.Server)
 			}
 		}
+	}
+	return names
+}
+
+func (s *session) noteUnreadable(server string) {
+	if s.unreadable = true; s.config.Invariant == "" {
+		s.Untested = append(s.Untested, fmt.Sprintf("the data in %s, which lockcheck cannot read: check it with --invariant", server))
+	}
+	if s.config.TTL == 0 {
+		s.Untested = append(s.Untested, fmt.Sprintf("the end of a lease in %s: if its lock has one, state it with --ttl", server))
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -25,6 +26,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
+	"github.com/lockcheck/lockcheck/internal/servers/stack"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
 	"github.com/lockcheck/lockcheck/internal/sys/logfile"
@@ -37,6 +39,8 @@ import (
 // before the stage.
 type Player struct {
 	Config *program.Config
+	// Images are those of the compose file in Config. If it is nil, the player builds them when it needs them.
+	Images *stack.Images
 	// Hurry ends leases early where the servers allow that, instead of waiting for them.
 	Hurry bool
 	// Takeover is the longest time that a worker or a scheduler has needed to take over after a kill, or 0.
@@ -98,6 +102,9 @@ type session struct {
 	spent    bool          // no further story can be played on this stage
 	model
 
+	site          site
+	siteVariables []string // for the user's shell commands
+
 	ctx context.Context // of the current story
 	// err is the first failure in that story. After it, all waits end at once, and the stores are left alone.
 	err error
@@ -129,6 +136,9 @@ func (p *Player) Play(ctx context.Context, on *stage.Stage, sc *scenarios.Scenar
 		p.session = &session{config: p.Config, stage: on, traffic: traffic.New(), logs: map[string]*logfile.File{}, ctx: ctx}
 		if p.driver, p.tried = driverOf(p.session), p.Tried; p.tried == nil {
 			p.tried = func() {}
+		}
+		if p.site = (local{p.session}); p.Config.Contained() {
+			p.site = &containers{session: p.session, images: p.Images}
 		}
 		p.do(p.open, p.driver.learn)
 		p.unlearnt, p.LocksSessions = p.err, p.traffic.LocksSessions()
@@ -195,13 +205,19 @@ func (s *session) hide(text string) string {
 // open prepares the proxies and the files of the copies.
 func (s *session) open() {
 	s.stage.Tap(s.traffic.Tap)
-	direct, err := outage.Endpoints(s.stage, s.config)
-	s.fail(err)
 	s.runs, s.reset = map[string]sample{}, s.config.Reset
-	s.filter, s.values = outcome.NewFilter(s.config.Ignore, s.hide), program.ServerValues(s.stage.Split(direct))
+	s.filter, s.values = outcome.NewFilter(s.config.Ignore, s.hide), program.Values{}
+	var err error
 	s.requests, err = s.config.ParseRequests(s.config.Requests...)
 	s.fail(err)
-	s.do(s.openFiles, s.openAPI, s.findSecrets, func() { s.a, s.b = s.newReplica(First), s.newReplica(Second) })
+	s.do(s.openFiles, s.openAPI, s.site.startServers, s.nameServers, s.findSecrets, func() { s.a, s.b = s.newReplica(First), s.newReplica(Second) })
+}
+
+// nameServers sets the placeholders of the servers.
+func (s *session) nameServers() {
+	direct, err := outage.Endpoints(s.stage, s.config)
+	s.fail(err)
+	maps.Copy(s.values, program.ServerValues(s.stage.Split(direct)))
 }
 
 // follow begins to follow the data in the servers.
@@ -240,7 +256,7 @@ func (s *session) findSecrets() {
 	for _, cookie := range s.cookies {
 		texts = append(texts, request.Credentials("Cookie: "+cookie.Value)...)
 	}
-	s.secrets.Store(new(secret.Find(texts, s.environment(s.values))))
+	s.secrets.Store(new(s.site.adjustSecrets(secret.Find(texts, s.environment(s.values)))))
 }
 
 // changes returns what has changed in the stores since their mark, and the calls of the outside API.

@@ -1,0 +1,100 @@
+package compose
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/compose-spec/compose-go/v2/types"
+)
+
+// The software whose data lockcheck can read.
+const Redis, Postgres, MariaDB, Etcd = "redis", "postgres", "mariadb", "etcd"
+
+func serverImage(names string) *regexp.Regexp {
+	return regexp.MustCompile(`(?:^|[-_])(?:` + names + `)(?:[-_]?(?:server|stack|alpine|ha|[\d.]+))*$`)
+}
+
+func serverCommand(programs string) *regexp.Regexp {
+	return regexp.MustCompile(`(?m)(?:^|[;&]|exec |\.sh )\s*(?:/\S*/)?(?:` + programs + `)(?:\s|$)`)
+}
+
+var knownServers = []struct {
+	software       string
+	image, command *regexp.Regexp
+}{
+	{Redis, serverImage(`redis|valkey`), serverCommand(`(?:redis|valkey)(?:-stack)?-server`)},
+	{Postgres, serverImage(`postgres(?:ql)?|postgis|pgvector|pgvecto-rs|timescaledb|paradedb|pgautoupgrade`), serverCommand(`postgres`)},
+	{MariaDB, serverImage(`mariadb`), serverCommand(`mariadbd`)},
+	{Etcd, serverImage(`etcd`), serverCommand(`etcd`)},
+}
+
+var (
+	clientWords = wordPattern(`psql|pg_dump\w*|pg_restore|\w+-cli|etcdctl`)
+	// followerWords matches the names of servers that have no data of their own.
+	followerWords = wordPattern(`replica|slave|standby|sentinel`)
+	// toolImage matches the published images that teams run beside their own code.
+	toolImage = wordPattern(`nginx|traefik|caddy|haproxy|envoy|varnish|certbot|cloudflared|watchtower|adminer|pgadmin|pgweb|phpmyadmin|` +
+		`redis-?insight|commander|exporter|backups?|pgbouncer|prometheus|grafana|loki|jaeger|zipkin|opentelemetry|` +
+		`mailhog|mailpit|mailcatcher|maildev|minio|localstack|keycloak|mysql|mongo|memcached|rabbitmq|kafka|zookeeper|nats|consul|` +
+		`clickhouse|elasticsearch|opensearch|kibana|meilisearch`)
+	fromLine   = regexp.MustCompile(`(?mi)^\s*FROM\s+(?:--\S+\s+)*(\S+)`)
+	tagOfImage = regexp.MustCompile(`[:@].*`)
+)
+
+// dockerfileOf returns the text from which a service is built, or "".
+func dockerfileOf(s types.ServiceConfig) string {
+	if s.Build == nil {
+		return ""
+	}
+	text, _ := readText(absolute(s.Build.Context, []string{s.Build.Dockerfile})[0]) // the build reports a missing file
+	return s.Build.DockerfileInline + string(text)
+}
+
+// imageOf returns the last element in the name of a service's image, or of the one that it is built from.
+func imageOf(s types.ServiceConfig) string {
+	image := s.Image
+	if all := fromLine.FindAllStringSubmatch(dockerfileOf(s), -1); all != nil && all[len(all)-1][1] != "scratch" {
+		image = all[len(all)-1][1]
+	}
+	return tagOfImage.ReplaceAllString(path.Base(image), "")
+}
+
+func isTool(s types.ServiceConfig) bool { return toolImage.MatchString(imageOf(s)) }
+
+// softwareOf returns the readable server that a service runs, or "". Scripts use the images of servers too,
+// for the clients in them.
+func softwareOf(s types.ServiceConfig) string {
+	if followerWords.MatchString(s.Name) {
+		return ""
+	}
+	args := slices.Concat(s.Entrypoint, s.Command)
+	command := strings.Join(args, " ")
+	if i := slices.Index(args, "-c"); i > 0 && strings.HasSuffix(args[0], "sh") {
+		command = strings.Join(args[i+1:], " ")
+	}
+	ownCode := s.Build != nil || command != "" && command[0] != '-'
+	isClient := clientWords.MatchString(command) || ownCode && len(s.DependsOn) > 0
+	for _, known := range knownServers {
+		if known.command.MatchString(command) || known.image.MatchString(imageOf(s)) && !isClient {
+			return known.software
+		}
+	}
+	return ""
+}
+
+var (
+	dataPath  = regexp.MustCompile(`(?i)data|^/(?:var/lib|bitnami)(?:/|$)`)
+	inputPath = wordPattern(`initdb|import|conf\w*|certs?|ssl|scripts?|dashboards`)
+)
+
+// IsDataFolder reports whether a server keeps its data in a mounted folder. The server need not be readable.
+func (p *Project) IsDataFolder(service string, v types.ServiceVolumeConfig) bool {
+	s := p.Services[service]
+	if v.ReadOnly || p.Roles[service] != Readable && !isTool(s) {
+		return false
+	}
+	isNamed := regexp.MustCompile(`(?:PGDATA=|DATA_DIR=|-D |dir[= ])` + regexp.QuoteMeta(v.Target) + `(?:[/ ]|$)`)
+	return dataPath.MatchString(v.Target) && !inputPath.MatchString(v.Target) || isNamed.MatchString(strings.Join(settingsOf(s), " "))
+}

@@ -1,0 +1,155 @@
+package compose
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/compose-spec/compose-go/v2/types"
+
+	"github.com/lockcheck/lockcheck/internal/config/program"
+	"github.com/lockcheck/lockcheck/internal/sys/registry"
+)
+
+// Role is what a service does in a test.
+type Role int
+
+// The roles, in the order in which they are printed.
+const (
+	UnderTest Role = iota + 1
+	Readable
+	Replaced
+	OneShot
+	Plain
+	// Background is a worker or a scheduler that the service under test does not need. Its writes would come
+	// at any moment, so no two runs would have the same data.
+	Background
+	// Controller has the socket of the engine, with which it could reach the developer's containers.
+	Controller
+)
+
+var roleTexts = map[Role]string{
+	UnderTest:  "under test: two copies",
+	Readable:   "server whose data is compared",
+	Replaced:   "replaced by {api}",
+	OneShot:    "runs once",
+	Plain:      "runs as the file says",
+	Background: "stops before the stories, because it would change their data",
+	Controller: "left out, because it controls the container engine",
+}
+
+func wordPattern(alternatives string) *regexp.Regexp {
+	return regexp.MustCompile(`(?i)(?:^|[^a-z])(?:` + alternatives + `)(?:$|[^a-z])`)
+}
+
+var (
+	oneShotWords  = wordPattern(`migrat\w*|init(?:db|ializer)?|seed\w*|setup|prestart|bootstrap|flyway|liquibase|dbmate|alembic`)
+	workerWords   = wordPattern(`\w*worker|work|celery\w*|sidekiq|resque|horizon|consumer?|queue|scheduler?|cron|beat|housekeeping`)
+	frontEndWords = wordPattern(`front\w*|ui|client|vite|webpack\w*|docs|proxy|streaming|websockets?|flower|tests?`)
+)
+
+// hasWord reports whether a pattern matches the name of a service, or the last command that it runs.
+func hasWord(s types.ServiceConfig, words *regexp.Regexp) bool {
+	command := strings.TrimRight(strings.Join(slices.Concat(s.Entrypoint, s.Command), " "), "; \n")
+	last := strings.Fields(command[strings.LastIndexAny(command, "&;\n")+1:])
+	if flag := slices.IndexFunc(last, func(word string) bool { return word[0] == '-' && word != "-c" && word != "-m" && word != "--" }); flag >= 0 {
+		last = last[:flag] // as in "gunicorn --worker-class"
+	}
+	return words.MatchString(s.Name) || words.MatchString(strings.Join(last[slices.Index(last, "--")+1:], " "))
+}
+
+// runsOnce reports whether a service does a job and ends.
+func (p *Project) runsOnce(s types.ServiceConfig) bool {
+	awaited := p.GetDependentsForService(s, func(d types.ServiceDependency) bool {
+		return d.Condition == types.ServiceConditionCompletedSuccessfully
+	})
+	staysUp := len(s.Ports)+len(s.Expose) > 0 || s.HealthCheck != nil || s.Restart == types.RestartPolicyAlways || s.Restart == types.RestartPolicyUnlessStopped
+	return len(awaited) > 0 || !staysUp && hasWord(s, oneShotWords) && !hasWord(s, workerWords)
+}
+
+func (p *Project) usesServer(s types.ServiceConfig) bool {
+	return slices.ContainsFunc(p.Servers, func(server Server) bool { return p.refersTo(s, server.Service) })
+}
+
+// IsEngineSocket reports whether a mount hands the socket of the container engine to a service.
+func IsEngineSocket(v types.ServiceVolumeConfig) bool {
+	return strings.HasSuffix(v.Source, "/docker.sock") || strings.HasSuffix(v.Source, "/podman.sock")
+}
+
+func (p *Project) assignRoles(c *program.Config) (err error) {
+	for _, name := range p.ServiceNames() {
+		s := p.Services[name]
+		switch software := softwareOf(s); {
+		case slices.Contains(c.Replaced, name):
+			p.Roles[name] = Replaced
+		case p.runsOnce(s):
+			p.Roles[name] = OneShot
+		case software != "":
+			p.Roles[name], p.Servers = Readable, append(p.Servers, Server{name, software})
+		default:
+			p.Roles[name] = Plain
+		}
+	}
+	order := []string{Redis, Etcd, MariaDB, Postgres}
+	slices.SortStableFunc(p.Servers, func(a, b Server) int { return slices.Index(order, a.Software) - slices.Index(order, b.Software) })
+	for _, name := range c.Replaced {
+		if err := registry.OneOf("service", name, p.ServiceNames()); err != nil {
+			return fmt.Errorf("%s: %w", c.Place(program.API), err)
+		}
+	}
+	if p.Subject, err = p.chooseSubject(c); err != nil {
+		return err
+	}
+	p.Roles[p.Subject] = UnderTest
+	for _, name := range p.With(Plain, OneShot) {
+		s := p.Services[name]
+		switch {
+		case slices.ContainsFunc(s.Volumes, IsEngineSocket) || s.UseAPISocket:
+			p.Roles[name] = Controller
+		case p.Roles[name] == Plain && p.worksInBackground(s):
+			p.Roles[name] = Background
+		}
+	}
+	return nil
+}
+
+func (p *Project) worksInBackground(s types.ServiceConfig) bool {
+	if isTool(s) || p.Needs(p.Subject, s.Name) || p.PortsInSettings(s.Name) != nil {
+		return false
+	}
+	return hasWord(s, workerWords) || p.usesServer(s) && !p.listens(s)
+}
+
+// chooseSubject returns the service under test. Each sign narrows the candidates, unless none of them has it.
+func (p *Project) chooseSubject(c *program.Config) (string, error) {
+	if role := p.Roles[c.Subject]; role == Readable || role == Replaced {
+		return "", fmt.Errorf("%s: %s has another role (%s): name the service with your own code", c.Place(program.SubjectField), c.Subject, roleTexts[role])
+	} else if c.Subject != "" {
+		if err := registry.OneOf("service", c.Subject, slices.Concat(p.ServiceNames(), p.DisabledServiceNames())); err != nil {
+			return "", fmt.Errorf("%s: %w", c.Place(program.SubjectField), err)
+		}
+		return c.Subject, nil
+	}
+	candidates := slices.DeleteFunc(p.With(Plain, OneShot), func(name string) bool {
+		return isTool(p.Services[name]) || p.Roles[name] == OneShot && !c.Once
+	})
+	for _, sign := range []func(types.ServiceConfig) bool{
+		func(s types.ServiceConfig) bool { return !c.IsService() || !hasWord(s, workerWords) },
+		func(s types.ServiceConfig) bool { return !hasWord(s, frontEndWords) },
+		p.usesServer,
+		func(s types.ServiceConfig) bool { return (p.listens(s) && !hasWord(s, workerWords)) == c.IsService() },
+		func(s types.ServiceConfig) bool { return !c.Once || !hasWord(s, workerWords) },
+	} {
+		if left := slices.DeleteFunc(slices.Clone(candidates), func(name string) bool { return !sign(p.Services[name]) }); len(left) > 0 {
+			candidates = left
+		}
+	}
+	switch len(candidates) {
+	case 0:
+		return "", fmt.Errorf("%s: no service seems to run your own code: name it with --service. If it runs outside of containers, give its command and --backend in place of this file", p.place())
+	case 1:
+		return candidates[0], nil
+	}
+	return "", fmt.Errorf("%s: which service do you want to test? Choose --service %s", p.place(), strings.Join(candidates, " or --service "))
+}

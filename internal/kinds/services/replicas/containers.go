@@ -1,0 +1,136 @@
+package replicas
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/config/compose"
+	"github.com/lockcheck/lockcheck/internal/config/program"
+	"github.com/lockcheck/lockcheck/internal/kinds/programs/process"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/servers/stack"
+	"github.com/lockcheck/lockcheck/internal/stage"
+	"github.com/lockcheck/lockcheck/internal/sys/secret"
+	"github.com/lockcheck/lockcheck/internal/sys/sleep"
+	"github.com/lockcheck/lockcheck/nemesis"
+	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
+)
+
+// containers is the site of a program from a compose file.
+type containers struct {
+	*session
+	images *stack.Images // nil if the session must build its own
+	stack  *stack.Stack
+}
+
+func (c *containers) startServers() {
+	var err error
+	if c.images == nil {
+		if c.images, err = stack.Build(c.ctx, c.config); err != nil {
+			c.fail(err)
+			return
+		}
+		c.cleanups = append(c.cleanups, c.images.Close)
+	}
+	c.findSecrets()
+	c.stack, err = c.images.Start(c.ctx, stack.Options{Copies: []string{First, Second}, API: strings.TrimPrefix(c.values[program.API], "http://"), Forward: c.forward})
+	if c.fail(err); err != nil {
+		return
+	}
+	c.cleanups, c.siteVariables = append(c.cleanups, c.stack.Close), c.stack.Variables()
+	for _, server := range c.stack.Servers {
+		c.stage.AddServer(backends.Endpoint{Name: c.nodeOf(server.Service), Software: server.Software, URL: server.URL}, cmp.Or(server.Image, "built from the compose file"), server)
+	}
+}
+
+// nodeOf returns the name of a service on the stage, where some names have a meaning.
+func (c *containers) nodeOf(service string) string {
+	source := c.images.Source()
+	switch {
+	case service == "":
+		return servicelog.API
+	case slices.ContainsFunc(source.Servers, func(s compose.Server) bool { return s.Service == service && source.HoldsOnlyData(s) }):
+		return stage.DataServer + "-" + service
+	case stage.IsData(service) || slices.Contains([]string{servicelog.API, First, Second}, service):
+		return "service-" + service
+	}
+	return service
+}
+
+func (c *containers) forward(from, service, address string, accepted *net.TCPConn) error {
+	return c.stage.Forward(cmp.Or(from, proxy.Outsider), c.nodeOf(service), address, accepted)
+}
+
+func (c *containers) startCopy(r *replica, each func(string) string) (*process.Process, error) {
+	x, err := c.stack.StartCopy(r.direct[program.Copy])
+	if err != nil {
+		return nil, err
+	}
+	return process.Follow(x, x.Exited, x.Exited, x.Output, each), nil
+}
+
+// Container implements nemesis.Contained.
+func (r *replica) Container() nemesis.Container {
+	if x := r.process.Load(); x != nil {
+		contained, _ := x.Family.(nemesis.Container)
+		return contained
+	}
+	return nil
+}
+
+func (c *containers) awaitStart(r *replica, signs startSigns) {
+	x := r.process.Load()
+	ctx, cancel := c.config.Limited(c.ctx)
+	defer cancel()
+	var lack error // completes a sentence about the copy
+	for pause := 5 * time.Millisecond; r.runs() && sleep.For(ctx, pause); pause = min(pause*5/4, second/4) {
+		if lack = c.lackOf(r, signs); lack != nil {
+			continue
+		}
+		// The check gets a limit of its own, so that the message has its last answer.
+		checking, stop := c.config.Limited(c.ctx)
+		err := x.Family.(*stack.Copy).CheckHealth(checking)
+		if stop(); err == nil {
+			return
+		}
+		lack = fmt.Errorf("is not healthy (its check says: %w): if it needs longer, raise --timeout", err)
+	}
+	if !r.runs() {
+		_, _ = x.Wait(c.ctx) // for its last lines
+		lack = fmt.Errorf("has ended with %w: if it is a job, add --once", cmp.Or(x.Err(), errors.New(succeeded)))
+	}
+	c.lookForBypass(r)
+	c.fail(fmt.Errorf("copy %s of the service %s %v%s", r.name, c.config.Subject, lack, stack.Excerpt(x.Said.String())))
+}
+
+// lackOf returns the sign of a start that a copy has not shown yet, or nil.
+func (c *containers) lackOf(r *replica, signs startSigns) (err error) {
+	switch {
+	case !signs.saidReady():
+		err = errors.New("has printed no line that matches --ready")
+	case c.config.IsService():
+		r.address, err = c.stack.AddressOf(r.direct[program.Copy])
+	case !signs.talked():
+		err = errors.New("has sent nothing to another service: if it takes requests, add --request")
+	}
+	return err
+}
+
+func (c *containers) complete() {
+	c.fail(c.stack.Complete(c.ctx))
+	for _, name := range c.images.Source().With(compose.Background) {
+		c.Untested = append(c.Untested, fmt.Sprintf("the service %s, which was stopped: test it with --service %[1]s", name))
+	}
+}
+
+func (c *containers) findBypass(r *replica) { c.fail(c.stack.Bypass(r.direct[program.Copy])) }
+
+func (c *containers) adjustSecrets(found secret.Set) secret.Set {
+	return c.images.Source().Secrets(found)
+}

@@ -1,0 +1,103 @@
+package replicas
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/config/program"
+	"github.com/lockcheck/lockcheck/internal/kinds/programs/process"
+	"github.com/lockcheck/lockcheck/internal/sys/secret"
+	"github.com/lockcheck/lockcheck/internal/sys/sleep"
+)
+
+// site is where the copies run. Its methods report failures to the session.
+type site interface {
+	// startServers starts the servers that the stage has not started.
+	startServers()
+	// startCopy starts a copy. See process.Command.Line for each.
+	startCopy(r *replica, each func(string) string) (*process.Process, error)
+	// awaitStart waits until a copy is ready, and sets the address of a service's.
+	awaitStart(*replica, startSigns)
+	// complete starts whatever needs a ready copy.
+	complete()
+	// adjustSecrets returns the secrets to hide, given those in the settings.
+	adjustSecrets(secret.Set) secret.Set
+	// findBypass ends the story if a copy has a connection that passes no proxy.
+	findBypass(*replica)
+}
+
+// startSigns tell how far the start of a copy has come.
+type startSigns struct {
+	saidReady func() bool // it has printed the line of --ready, or there is none
+	talked    func() bool // it has sent a call through its proxies
+}
+
+// local is the site of a program that runs as processes of this machine.
+type local struct{ *session }
+
+func (local) startServers() {}
+
+func (local) complete() {}
+
+func (local) adjustSecrets(found secret.Set) secret.Set { return found }
+
+func (s local) startCopy(r *replica, each func(string) string) (*process.Process, error) {
+	return process.Start(process.Command{
+		Args: r.values.ExpandAll(s.config.Command), Dir: s.config.Dir, Env: s.copyEnvironment(r.values), Terminal: s.config.Ready != "", Line: each,
+	})
+}
+
+func (s local) awaitStart(r *replica, signs startSigns) {
+	began, x, isUp := time.Now(), r.process.Load(), r.listens
+	if s.config.Kind.FindsWork() {
+		isUp = signs.talked
+	}
+	for r.runs() && !(signs.saidReady() && isUp()) && time.Since(began) < s.config.Timeout && sleep.For(s.ctx, 10*time.Millisecond) {
+	}
+	switch {
+	case !r.runs() && s.config.Kind.FindsWork():
+		failure, _ := x.Wait(s.ctx) // it has ended
+		s.fail(fmt.Errorf("copy %s has ended: %s. If the program is a job, add --once. A %s must stay in the foreground, and each copy needs its own ports and files: {port1}, {dir}, {copy}",
+			r.name, cmp.Or(failure, succeeded), s.config.Kind))
+	case !r.runs():
+		failure, _ := x.Wait(s.ctx) // it has ended
+		s.fail(fmt.Errorf("copy %s ended before it opened its port: %s. A service must stay in the foreground, and each copy needs its own ports and files: {port1}, {port2}, {dir}, {copy}",
+			r.name, cmp.Or(failure, succeeded)))
+	case !signs.saidReady():
+		s.fail(fmt.Errorf("copy %s printed no line that matches --ready within %v (see copy-%[1]s.log)", r.name, s.config.Timeout))
+	case isUp():
+	case s.config.Kind.FindsWork():
+		s.lookForBypass(r)
+		s.doubt("copy %s sent nothing through its proxies within %v: give it {url}, in an argument or with --env. If it is a service, add --request", r.name, s.config.Timeout)
+	default:
+		s.fail(fmt.Errorf("copy %s did not open its port within %v (see copy-%[1]s.log): let it listen on {port1} of 127.0.0.1. If it needs longer, raise --timeout", r.name, s.config.Timeout))
+	}
+}
+
+// listens looks for the copy's port. A program that listens on "localhost" may have chosen either address.
+func (r *replica) listens() bool {
+	for _, host := range []string{"127.0.0.1", "::1"} {
+		address := net.JoinHostPort(host, r.direct[program.FreePort(1)])
+		if c, err := net.DialTimeout("tcp", address, time.Second); err == nil {
+			r.address = address
+			return c.Close() == nil
+		}
+	}
+	return false
+}
+
+// usualPorts has the ports to which clients connect if they get no address.
+var usualPorts = map[int]string{2379: "etcd", 3306: "MySQL", 5432: "PostgreSQL", 6379: "Redis"}
+
+func (s local) findBypass(r *replica) {
+	direct := maps.Clone(usualPorts)
+	maps.Copy(direct, s.stage.Ports())
+	for _, port := range process.RemotePorts(r.pids) {
+		if software := direct[port]; software != "" {
+			s.doubt("copy %s goes around the proxies: it is connected to %s on port %d. Give it only the addresses in the placeholders, such as {url} and {data.url}", r.name, software, port)
+		}
+	}
+}

@@ -1,0 +1,12 @@
+//go:build !linux
+
+package keeper
+
+import (
+	"errors"
+	"net/netip"
+)
+
+func addAddress(netip.Addr) error { return errors.ErrUnsupported }
+
+func confine(netip.Addr) error { return errors.ErrUnsupported }

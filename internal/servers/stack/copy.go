@@ -1,0 +1,239 @@
+package stack
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/mount"
+	"github.com/moby/moby/client"
+
+	"github.com/lockcheck/lockcheck/internal/config/compose"
+	"github.com/lockcheck/lockcheck/internal/config/program"
+	"github.com/lockcheck/lockcheck/internal/servers/docker"
+	"github.com/lockcheck/lockcheck/internal/sys/guard"
+)
+
+// Copy is one life of a copy: a new container in that copy's pod. Its methods may be called concurrently.
+type Copy struct {
+	*docker.Container
+	Output io.ReadCloser   // the caller must read it, and close it
+	Exited <-chan struct{} // is closed when the container has ended
+
+	stack *Stack
+	name  string // of the container
+	pid   int    // 0 if it had ended before the engine was asked
+	start int64  // of that process
+	end   error  // valid once Exited is closed
+}
+
+// readPattern learns from the idle container how Docker Compose runs the service under test.
+func (s *Stack) readPattern(ctx context.Context) (err error) {
+	if s.pattern, err = s.engine.Inspect(ctx, s.containerOf(s.source.Subject)); err != nil {
+		return err
+	}
+	image, err := s.engine.ImageInspect(ctx, s.pattern.Image)
+	if err != nil {
+		return err
+	}
+	var test []string
+	if h := s.source.Services[s.source.Subject].HealthCheck; h != nil && h.Disable {
+		return nil
+	} else if h != nil && h.Test != nil {
+		test = h.Test
+	} else if image.Config != nil && image.Config.Healthcheck != nil {
+		test = image.Config.Healthcheck.Test
+	}
+	if len(test) > 1 && test[0] == "CMD-SHELL" {
+		s.health = append([]string{"/bin/sh", "-c"}, test[1:]...)
+	} else if len(test) > 1 {
+		s.health = test[1:]
+	}
+	return nil
+}
+
+// describeCopy returns the pattern with the service's own program, in the pod of a copy.
+func (s *Stack) describeCopy(name string) client.ContainerCreateOptions {
+	service, chosen := s.source.Services[s.source.Subject], s.images.config
+	values := program.Values{program.API: "http://" + apiHost, program.Copy: name}
+	c, host := *s.pattern.Config, *s.pattern.HostConfig
+	c.Entrypoint, c.Cmd, c.Hostname, c.Domainname, c.ExposedPorts, c.Labels = service.Entrypoint, service.Command, "", "", nil, s.engine.Labels
+	c.Env, c.Tty = slices.Clone(c.Env), c.Tty || chosen.Ready != ""
+	for i, variable := range c.Env {
+		if slices.Contains(chosen.Env, variable) { // braces in the file's own variables are text
+			c.Env[i], _ = values.Expand(variable)
+		}
+	}
+	if len(chosen.Command) > 0 {
+		c.Cmd = values.ExpandAll(chosen.Command)
+	}
+	host.NetworkMode, host.RestartPolicy, host.LogConfig = container.NetworkMode(s.networkOf(s.copies[name])), container.RestartPolicy{}, container.LogConfig{Type: "none"}
+	// The pattern's volumes are shared, because the engine would fill each new anonymous one from the image.
+	host.VolumesFrom, host.Binds, host.AutoRemove = []string{s.pattern.ID}, nil, true
+	host.Mounts = slices.DeleteFunc(slices.Clone(host.Mounts), func(m mount.Mount) bool { return m.Type != mount.TypeTmpfs })
+	return client.ContainerCreateOptions{Name: s.engine.Name + "-" + s.source.Subject + "-" + strings.ToLower(rand.Text()[:8]), Config: &c, HostConfig: &host}
+}
+
+// StartCopy starts the service under test in the pod of a copy. The caller must kill the result unless there is an error.
+func (s *Stack) StartCopy(name string) (*Copy, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), engineLimit) // the engine would go on with a cancelled start
+	defer cancel()
+	described := s.describeCopy(name)
+	if _, err := s.engine.ContainerCreate(ctx, described); err != nil {
+		return nil, err
+	}
+	attached, err := s.engine.ContainerAttach(ctx, described.Name, client.ContainerAttachOptions{Stream: true, Stdout: true, Stderr: true})
+	if err != nil {
+		return nil, err
+	}
+	output, sink := io.Pipe()
+	go func() {
+		defer sink.Close()
+		defer attached.Close()
+		copyOutput(sink, attached.Reader, described.Config.Tty)
+	}()
+	x := &Copy{Container: s.engine.Container(described.Name), Output: output, stack: s, name: described.Name}
+	if err := errors.Join(s.mirrorPorts(), x.run(ctx)); err != nil {
+		return nil, errors.Join(err, output.Close(), s.engine.Remove(ctx, x.name))
+	}
+	return x, nil
+}
+
+func (x *Copy) run(ctx context.Context) error {
+	engine, exited := x.stack.engine, make(chan struct{})
+	wait := engine.ContainerWait(context.WithoutCancel(ctx), x.name, client.ContainerWaitOptions{Condition: container.WaitConditionNextExit})
+	x.Exited = exited
+	go func() {
+		defer close(exited)
+		select {
+		case x.end = <-wait.Error:
+		case result := <-wait.Result:
+			x.end = exitError(int(result.StatusCode))
+		}
+	}()
+	if err := engine.Start(ctx, x.name); err != nil {
+		return err
+	}
+	c, err := engine.Inspect(ctx, x.name)
+	if err != nil {
+		return docker.Existing(err) // a short job is removed already
+	}
+	x.pid = c.State.Pid
+	_, x.start, _ = guard.State(x.pid) // MainPID notices if it has ended
+	for _, hook := range x.stack.source.Services[x.stack.source.Subject].PostStart {
+		o := client.ExecCreateOptions{Cmd: hook.Command, User: hook.User, Privileged: hook.Privileged, WorkingDir: hook.WorkingDir, Env: hook.Environment.ToMapping().Values()}
+		if err := x.exec(ctx, o); err != nil {
+			return fmt.Errorf("post_start: %w", err)
+		}
+	}
+	return nil
+}
+
+// exitError describes an exit status as package guard does. The engine reports a signal as 128 plus its number.
+func exitError(status int) error {
+	if signal := syscall.Signal(status - 128); signal == syscall.SIGKILL || signal == syscall.SIGTERM {
+		return fmt.Errorf("signal: %v", signal)
+	} else if status != 0 {
+		return fmt.Errorf("exit status %d", status)
+	}
+	return nil
+}
+
+// Err waits until the container has ended, and returns nil if its exit status is 0.
+func (x *Copy) Err() error {
+	<-x.Exited
+	return x.end
+}
+
+// MainPID returns the id of the container's first process on this machine, or an error if that has ended.
+func (x *Copy) MainPID() (int, error) {
+	if state, start, err := guard.State(x.pid); err != nil || start != x.start || state == 'Z' {
+		return 0, errors.New("its container has ended")
+	}
+	return x.pid, nil
+}
+
+// PIDs returns the ids of the container's processes. It reads them from the kernel, because the engine takes much longer.
+func (x *Copy) PIDs() ([]int, error) {
+	if _, err := x.MainPID(); err != nil {
+		return nil, nil
+	}
+	return guard.Tree(x.pid)
+}
+
+// Kill kills the container, and returns when it has ended. The engine then removes it.
+func (x *Copy) Kill(ctx context.Context) (err error) {
+	if _, ended := x.MainPID(); ended == nil {
+		err = x.Container.Kill(ctx)
+	}
+	select {
+	case <-x.Exited:
+		return nil
+	case <-ctx.Done():
+		return cmp.Or(err, context.Cause(ctx))
+	}
+}
+
+// AskToStop sends the container its stop signal, as a deployment does.
+func (x *Copy) AskToStop(ctx context.Context) (proof string, err error) {
+	signal := cmp.Or(x.stack.pattern.Config.StopSignal, "SIGTERM")
+	_, err = x.stack.engine.ContainerKill(ctx, x.name, client.ContainerKillOptions{Signal: signal})
+	return fmt.Sprintf("the engine has sent %s to container %s", signal, x.name), err
+}
+
+// CheckHealth runs the service's health check once, if it has one. The engine does not repeat that check,
+// because its calls would mix with those of a story.
+func (x *Copy) CheckHealth(ctx context.Context) error {
+	if x.stack.health == nil {
+		return nil
+	}
+	return x.exec(ctx, client.ExecCreateOptions{Cmd: x.stack.health})
+}
+
+func (x *Copy) exec(ctx context.Context, o client.ExecCreateOptions) error {
+	engine := x.stack.engine
+	o.AttachStdout, o.AttachStderr = true, true
+	created, err := engine.ExecCreate(ctx, x.name, o)
+	if err != nil {
+		return err
+	}
+	attached, err := engine.ExecAttach(ctx, created.ID, client.ExecAttachOptions{})
+	if err != nil {
+		return err
+	}
+	defer attached.Close()
+	defer context.AfterFunc(ctx, attached.Close)()
+	var output strings.Builder
+	copyOutput(&output, attached.Reader, false)
+	result, err := engine.ExecInspect(ctx, created.ID, client.ExecInspectOptions{})
+	if err == nil && result.ExitCode != 0 {
+		return errors.New(describeCheck(output.String(), result.ExitCode))
+	}
+	return err
+}
+
+// AddressOf returns the address at which a copy takes requests, or an error that says why it has none yet.
+func (s *Stack) AddressOf(name string) (string, error) {
+	open := map[int]string{}
+	for _, at := range reachable(s.copies[name].pid, s.copies[name].address) {
+		open[int(at.Port())] = at.String()
+	}
+	only, several := compose.OnlyPort(slices.Collect(maps.Keys(open)))
+	switch wanted := cmp.Or(s.source.Port, only); {
+	case open[wanted] != "":
+		return open[wanted], nil
+	case several != nil:
+		return "", several
+	case only != 0:
+		return "", fmt.Errorf("listens on port %d, and not on %d: choose the port with --port", only, wanted)
+	}
+	return "", errors.New("has opened no port: let it listen on 0.0.0.0, and not on localhost. If it needs longer, raise --timeout")
+}

@@ -1,0 +1,191 @@
+package stack
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/compose-spec/compose-go/v2/types"
+
+	"github.com/lockcheck/lockcheck/internal/config/compose"
+	"github.com/lockcheck/lockcheck/internal/servers/keeper"
+)
+
+const (
+	// ownNetwork joins all containers, beside the networks of the file.
+	ownNetwork = "lockcheck"
+	// commandsFile describes the project for the user's shell commands.
+	commandsFile = "commands.yaml"
+	holderSocket = "/lockcheck/socket"
+)
+
+// pod is a container that holds the network namespace of a service or a copy. So that namespace is confined
+// before the program starts, and it keeps its address and its table of sockets when the program ends.
+type pod struct {
+	name    string // among the services
+	owner   string // for messages: "copy A"
+	address netip.Addr
+	holder  *keeper.Holder
+	pid     int
+	opened  sync.Map // the ports on which it has ever listened
+}
+
+// isolate writes the files of a project that shares nothing with the developer's.
+func (s *Stack) isolate(ctx context.Context) (err error) {
+	if s.subnet, err = s.engine.Subnet(ctx); err != nil {
+		return err
+	}
+	gateway := s.subnet.Addr().Next()
+	s.lastAddress = gateway
+	s.unused, s.fronts[apiHost] = s.nextAddress(), s.nextAddress()
+	if s.project, err = s.images.built.WithServicesTransform(s.unshare); err != nil {
+		return err
+	}
+	networks := types.Networks{"default": {Labels: s.engine.Labels}}
+	for name, n := range s.project.Networks {
+		networks[name] = types.NetworkConfig{Internal: n.Internal, Labels: s.engine.Labels}
+	}
+	s.project.Networks = networks
+	if err := errors.Join(s.isolateMounts(ctx), s.writeForCommands()); err != nil {
+		return err
+	}
+	networks[ownNetwork] = types.NetworkConfig{
+		Internal: true, Labels: s.engine.Labels,
+		Ipam: types.IPAMConfig{Config: []*types.IPAMPool{{Subnet: s.subnet.String(), Gateway: gateway.String()}}},
+	}
+	if s.connect(s.options.Copies); !s.subnet.Contains(s.nextAddress()) {
+		return fmt.Errorf("%d services are too many: put those that %s does not need into a profile", len(s.images.built.Services), s.source.Subject)
+	}
+	return s.write(projectFile, s.project)
+}
+
+func (s *Stack) nextAddress() netip.Addr {
+	s.lastAddress = s.lastAddress.Next()
+	return s.lastAddress
+}
+
+// unshare removes the names, ports and addresses that the developer's container has too. The labels go as
+// well, because a reverse proxy of the developer's would send its requests here.
+func (s *Stack) unshare(name string, c types.ServiceConfig) (types.ServiceConfig, error) {
+	c.ContainerName, c.MacAddress, c.Labels, c.LabelFiles, c.Ports, c.Expose = "", "", s.engine.Labels, nil, nil, nil
+	c.Build, c.Develop, c.PullPolicy, c.Logging, c.UseAPISocket, c.VolumeDriver = nil, nil, types.PullPolicyNever, nil, false, ""
+	if c.GetScale() > 1 || name == s.source.Subject {
+		c.SetScale(1)
+	}
+	if c.NetworkMode == "bridge" || c.NetworkMode == "default" {
+		c.NetworkMode, c.Networks = "", map[string]*types.ServiceNetworkConfig{"default": nil}
+	}
+	for network := range c.Networks {
+		c.Networks[network] = &types.ServiceNetworkConfig{Aliases: s.source.HostNames(name)}
+	}
+	for host, addresses := range c.ExtraHosts {
+		if slices.Contains(addresses, "host-gateway") {
+			c.ExtraHosts[host] = []string{s.unused.String()}
+		}
+	}
+	return c, nil
+}
+
+// writeForCommands writes a file with which "docker compose run" starts no other service again.
+func (s *Stack) writeForCommands() error {
+	p, err := s.project.WithServicesTransform(func(_ string, c types.ServiceConfig) (types.ServiceConfig, error) {
+		c.DependsOn = nil
+		return c, nil
+	})
+	if err != nil {
+		return err
+	}
+	return s.write(commandsFile, p)
+}
+
+// connect gives a pod to each copy, and to each service that is no server. The container of the service under
+// test stays idle: it is the pattern for the copies, and the place for "docker compose exec".
+func (s *Stack) connect(copies []string) {
+	all, names := s.project.Services, s.project.ServiceNames()
+	toAPI := types.HostsList{apiHost: {s.fronts[apiHost].String()}}
+	for _, name := range s.source.With(compose.Replaced) {
+		maps.Copy(toAPI, s.hostsOf(name, s.fronts[apiHost]))
+	}
+	toFronts := maps.Clone(toAPI)
+	for _, name := range s.source.With(compose.Readable, compose.Plain) {
+		if all[name].NetworkMode == "" {
+			s.fronts[name] = s.nextAddress()
+			maps.Copy(toFronts, s.hostsOf(name, s.fronts[name]))
+		}
+	}
+	for _, name := range copies {
+		s.copies[name] = s.addPod("lockcheck-copy-"+name, "copy "+name, all[s.source.Subject], toFronts)
+	}
+	for _, name := range names {
+		c := all[name]
+		switch {
+		case name == s.source.Subject:
+			c = s.asHolder(c)
+			for network := range c.Networks {
+				c.Networks[network] = nil // its names lead to the copies
+			}
+		case c.NetworkMode == types.ServicePrefix+s.source.Subject:
+			c.NetworkMode = s.networkOf(s.copies[copies[0]])
+		}
+		if s.source.Roles[name] == compose.Readable {
+			s.addresses[name] = s.nextAddress()
+			c.Networks[ownNetwork] = &types.ServiceNetworkConfig{Ipv4Address: s.addresses[name].String()}
+		} else if c.NetworkMode == "" {
+			p := s.addPod("lockcheck-pod-"+name, "the service "+name, c, toAPI)
+			s.pods[name], s.addresses[name] = p, p.address
+			c.NetworkMode, c.Networks, c.ExtraHosts, c.Hostname, c.DomainName = s.networkOf(p), nil, nil, "", ""
+			c.DNS, c.DNSOpts, c.DNSSearch, c.Sysctls = nil, nil, nil, nil
+		}
+		all[name] = c
+	}
+}
+
+func (s *Stack) hostsOf(service string, address netip.Addr) types.HostsList {
+	hosts := types.HostsList{}
+	for _, host := range s.source.HostNames(service) {
+		hosts[host] = []string{address.String()}
+	}
+	return hosts
+}
+
+// containerOf returns the name that Docker Compose gives to the container of a service.
+func (s *Stack) containerOf(service string) string { return s.engine.Name + "-" + service + "-1" }
+
+func (s *Stack) networkOf(p *pod) string { return types.ContainerPrefix + s.containerOf(p.name) }
+
+// addPod adds a pod with the network settings of a service, and with further entries in /etc/hosts.
+func (s *Stack) addPod(name, owner string, like types.ServiceConfig, hosts types.HostsList) *pod {
+	p := &pod{name: strings.ToLower(name), owner: owner, address: s.nextAddress()}
+	c := types.ServiceConfig{Name: p.name, ContainerSpec: types.ContainerSpec{
+		Image: like.Image, Platform: like.Platform, PullPolicy: like.PullPolicy, Labels: like.Labels, User: "0:0", CapAdd: []string{"NET_ADMIN"},
+		Hostname: like.Hostname, DomainName: like.DomainName, DNS: like.DNS, DNSOpts: like.DNSOpts, DNSSearch: like.DNSSearch, Sysctls: like.Sysctls,
+		Networks: maps.Clone(like.Networks), ExtraHosts: maps.Clone(hosts),
+		Volumes: []types.ServiceVolumeConfig{{Type: types.VolumeTypeVolume, Source: layersVolume, Target: layersDir}},
+	}}
+	c.Networks[ownNetwork] = &types.ServiceNetworkConfig{Ipv4Address: p.address.String()}
+	maps.Copy(c.ExtraHosts, like.ExtraHosts)
+	s.project.Services[p.name] = s.asHolder(c)
+	return p
+}
+
+// asHolder returns a service that runs lockcheck's holder in place of its own program.
+func (s *Stack) asHolder(c types.ServiceConfig) types.ServiceConfig {
+	c.Entrypoint, c.Command = s.engine.Self, []string{keeper.HolderRole, holderSocket}
+	c.HealthCheck, c.Restart, c.PostStart, c.PreStop = &types.HealthCheckConfig{Disable: true}, types.RestartPolicyNo, nil, nil
+	if !slices.ContainsFunc(c.SecurityOpt, func(option string) bool { return strings.HasPrefix(option, "label") }) {
+		c.SecurityOpt = append(c.SecurityOpt, "label=disable") // SELinux would deny access to the mounts
+	}
+	c.Volumes = append(c.Volumes, types.ServiceVolumeConfig{Type: types.VolumeTypeBind, Source: s.socketOf(c.Name), Target: holderSocket})
+	for target, source := range s.engine.SelfMounts {
+		c.Volumes = append(c.Volumes, types.ServiceVolumeConfig{Type: types.VolumeTypeBind, Source: source, Target: target, ReadOnly: true})
+	}
+	return c
+}
+
+func (s *Stack) socketOf(service string) string { return filepath.Join(s.dir, service+".socket") }

@@ -1,0 +1,134 @@
+package stack
+
+import (
+	"archive/tar"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+
+	"github.com/compose-spec/compose-go/v2/types"
+	"github.com/moby/moby/client"
+
+	"github.com/lockcheck/lockcheck/internal/config/compose"
+)
+
+// The volume that takes the writes to the developer's folders, and its place in the pods.
+const layersVolume, layersDir = "lockcheck-layers", "/lockcheck/layers"
+
+// mounts replaces the mounts through which a container could change the developer's files.
+type mounts struct {
+	*Stack
+	layersAt string                               // the folder of layersVolume, as the engine sees it
+	replaced map[string]types.ServiceVolumeConfig // by source, so that services still share what they shared
+}
+
+// isolateMounts makes all volumes new, and replaces each writable mount of a file or a folder.
+func (s *Stack) isolateMounts(ctx context.Context) error {
+	layers, err := s.engine.VolumeCreate(ctx, client.VolumeCreateOptions{Name: s.engine.Name + "_" + layersVolume, Labels: s.engine.Labels})
+	if err != nil {
+		return err
+	}
+	m, declared := mounts{s, layers.Volume.Mountpoint, map[string]types.ServiceVolumeConfig{}}, s.project.Volumes
+	s.project.Volumes = types.Volumes{layersVolume: {Name: layers.Volume.Name, External: true}}
+	for name := range declared {
+		s.project.Volumes[name] = types.VolumeConfig{Labels: s.engine.Labels}
+	}
+	for name, c := range s.project.Services {
+		for i, v := range c.Volumes {
+			if options := declared[v.Source].DriverOpts; v.Type == types.VolumeTypeVolume && strings.Contains(options["o"], "bind") {
+				c.Volumes[i] = types.ServiceVolumeConfig{Type: types.VolumeTypeBind, Source: options["device"], Target: v.Target, ReadOnly: v.ReadOnly}
+			}
+			if err := m.replace(name, c.Volumes[i]); err != nil {
+				return fmt.Errorf("the service %s mounts %s: %w", name, v.Source, err)
+			}
+		}
+	}
+	for _, c := range s.project.Services {
+		for i, v := range c.Volumes {
+			if with, ok := m.replaced[v.Source]; ok {
+				with.Target, with.ReadOnly = v.Target, v.ReadOnly
+				c.Volumes[i] = with
+			}
+		}
+	}
+	return nil
+}
+
+// replace chooses what takes the place of a mount's source, if anything does.
+func (m mounts) replace(service string, v types.ServiceVolumeConfig) error {
+	if v.Type != types.VolumeTypeBind {
+		return nil
+	}
+	name := fmt.Sprint("lockcheck-", len(m.project.Volumes), "-", len(m.replaced))
+	with := types.ServiceVolumeConfig{Type: types.VolumeTypeVolume, Source: name}
+	_, known := m.replaced[v.Source]
+	info, err := os.Stat(v.Source)
+	switch isFile := err == nil && info.Mode().IsRegular(); {
+	case compose.IsEngineSocket(v) || err == nil && info.Mode().Type() == fs.ModeSocket:
+		with, err = types.ServiceVolumeConfig{Type: types.VolumeTypeBind, Source: os.DevNull}, nil
+	case errors.Is(err, fs.ErrNotExist), !isFile && m.source.IsDataFolder(service, v):
+		m.project.Volumes[name], err = types.VolumeConfig{Labels: m.engine.Labels}, nil
+	case known || v.ReadOnly:
+		return nil
+	case err != nil:
+	case isFile:
+		with = types.ServiceVolumeConfig{Type: types.VolumeTypeBind, Source: filepath.Join(m.dir, name)}
+		err = copyFile(with.Source, v.Source, info)
+	case info.IsDir():
+		with.Volume, err = &types.ServiceVolumeVolume{NoCopy: true}, m.addOverlay(name, v.Source, info)
+	default:
+		return nil // a device
+	}
+	m.replaced[v.Source] = with
+	return err
+}
+
+func copyFile(to, from string, info fs.FileInfo) error {
+	text, err := os.ReadFile(from)
+	if err != nil {
+		return err
+	}
+	err = errors.Join(os.WriteFile(to, text, 0o600), os.Chmod(to, info.Mode()))
+	owner := info.Sys().(*syscall.Stat_t)
+	_ = os.Chown(to, int(owner.Uid), int(owner.Gid)) // only root may, and other users mostly mount their own files
+	return err
+}
+
+// addOverlay adds a volume that shows a folder, and keeps all writes in a layer of its own.
+func (m mounts) addOverlay(name, folder string, info fs.FileInfo) error {
+	lower, upper := filepath.Join(m.dir, name), filepath.Join(m.layersAt, name)
+	m.layers[name] = info
+	m.project.Volumes[name] = types.VolumeConfig{Labels: m.engine.Labels, DriverOpts: types.Options{
+		"type": "overlay", "device": "overlay", "o": fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%[2]s-work", lower, upper),
+	}}
+	return os.Symlink(folder, lower) // a comma or a colon in the folder's path would end the option
+}
+
+// createLayers creates the folders of the overlays through a pod. An overlay has the owner and the mode of its upper folder.
+func (s *Stack) createLayers(ctx context.Context, through *pod) error {
+	if len(s.layers) == 0 {
+		return nil
+	}
+	var archive bytes.Buffer
+	w := tar.NewWriter(&archive)
+	for name, like := range s.layers {
+		h, err := tar.FileInfoHeader(like, "")
+		if err != nil {
+			return err
+		}
+		for _, h.Name = range []string{name + "/", name + "-work/"} {
+			_ = w.WriteHeader(h) // Close returns the error
+		}
+	}
+	if err := w.Close(); err != nil {
+		return err
+	}
+	_, err := s.engine.CopyToContainer(ctx, s.containerOf(through.name), client.CopyToContainerOptions{DestinationPath: layersDir, Content: &archive})
+	return err
+}

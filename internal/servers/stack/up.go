@@ -1,0 +1,118 @@
+package stack
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/compose-spec/compose-go/v2/types"
+	"github.com/moby/moby/api/pkg/stdcopy"
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/client"
+
+	"github.com/lockcheck/lockcheck/internal/config/compose"
+	"github.com/lockcheck/lockcheck/internal/sys/sleep"
+)
+
+const (
+	// engineLimit limits the steps that depend only on the engine.
+	engineLimit = 5 * time.Minute
+	poll        = 100 * time.Millisecond
+)
+
+// up starts some services. Docker Compose orders them by their dependencies on each other.
+func (s *Stack) up(ctx context.Context, names []string) error {
+	if s.started = append(s.started, names...); len(names) == 0 {
+		return nil
+	}
+	return s.compose(ctx, append([]string{"up", "--detach", "--no-deps", "--no-recreate", "--"}, names...)...)
+}
+
+// startAndAwait starts some services, and waits until the awaited ones are healthy or have done their job.
+func (s *Stack) startAndAwait(ctx context.Context, names, awaited []string) error {
+	limit := s.images.config.Timeout
+	for _, name := range awaited { // the engine makes the first check only after one interval
+		if h := s.project.Services[name].HealthCheck; h != nil && !h.Disable {
+			limit += time.Duration(*cmp.Or(h.Interval, new(types.Duration(30*time.Second))))
+		}
+	}
+	limited, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("the services did not start within %v: raise --timeout", limit))
+	defer cancel()
+	if err := s.up(limited, names); err != nil {
+		for _, wantFinal := range []bool{true, limited.Err() == nil} { // a failure explains more than a wait
+			for _, name := range names {
+				if trouble, final := s.trouble(ctx, name); trouble != "" && final == wantFinal {
+					return s.explain(ctx, name, trouble, final)
+				}
+			}
+		}
+		return err
+	}
+	for _, name := range awaited {
+		for trouble, final := s.trouble(ctx, name); trouble != ""; trouble, final = s.trouble(ctx, name) {
+			if final || s.Escape() != nil || !sleep.For(limited, poll) {
+				return s.explain(ctx, name, trouble, final)
+			}
+		}
+	}
+	return nil
+}
+
+// trouble says why a started service is not ready, or returns "". final means that a wait would not help.
+func (s *Stack) trouble(ctx context.Context, name string) (_ string, final bool) {
+	c, err := s.engine.Inspect(ctx, s.containerOf(name))
+	if err != nil {
+		return "", false // it has no replicas, or Docker Compose has reported the error
+	}
+	switch state := c.State; {
+	case state.Restarting, state.Status == container.StateExited && state.ExitCode != 0:
+		return fmt.Sprint("has ended with status ", state.ExitCode), !state.Restarting
+	case !state.Running:
+	case s.source.Roles[name] == compose.OneShot:
+		return "has not finished", false
+	case state.Health != nil && state.Health.Status != container.Healthy:
+		said := ""
+		for _, check := range state.Health.Log {
+			said = " (its check says: " + describeCheck(check.Output, check.ExitCode) + ")"
+		}
+		return "is not healthy" + said, state.Health.Status == container.Unhealthy
+	}
+	return "", false
+}
+
+func describeCheck(output string, status int) string {
+	output = strings.TrimSpace(output)
+	return cmp.Or(output[strings.LastIndex(output, "\n")+1:], fmt.Sprint("exit status ", status))
+}
+
+func (s *Stack) explain(ctx context.Context, name, trouble string, final bool) error {
+	if !final {
+		trouble += ": if it needs longer, raise --timeout"
+	}
+	return fmt.Errorf("the service %s %s%s", name, trouble, s.logOf(ctx, name))
+}
+
+// logOf returns the [Excerpt] of a service's log.
+func (s *Stack) logOf(ctx context.Context, service string) string {
+	log, err := s.engine.ContainerLogs(ctx, s.containerOf(service), client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true, Tail: strconv.Itoa(2 * excerptLines)})
+	if err != nil {
+		return ""
+	}
+	defer log.Close()
+	var text strings.Builder
+	copyOutput(&text, log, s.project.Services[service].Tty)
+	return Excerpt(text.String())
+}
+
+// copyOutput copies the output of a container until it ends. Without a terminal, the engine sends it in frames.
+func copyOutput(to io.Writer, from io.Reader, terminal bool) {
+	if terminal {
+		_, _ = io.Copy(to, from) // an error is the end too
+	} else {
+		_, _ = stdcopy.StdCopy(to, to, from)
+	}
+}

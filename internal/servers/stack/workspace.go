@@ -1,0 +1,104 @@
+package stack
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/compose-spec/compose-go/v2/types"
+
+	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/servers/docker"
+	"github.com/lockcheck/lockcheck/internal/sys/guard"
+)
+
+// workspace is a project of lockcheck's in the engine, with a private folder for its files.
+type workspace struct {
+	engine *docker.Project
+	dir    string
+}
+
+const projectFile = "compose.yaml"
+
+func openWorkspace(ctx context.Context) (w workspace, err error) {
+	if w.engine, err = docker.OpenProject(ctx); err != nil {
+		return w, err
+	}
+	if w.dir, err = guard.TempDir(); err != nil {
+		return w, errors.Join(err, w.engine.Close())
+	}
+	return w, nil
+}
+
+func (w workspace) close() error { return errors.Join(w.engine.Close(), guard.RemoveDir(w.dir)) }
+
+// write saves a project whose variables are resolved already.
+func (w workspace) write(name string, p *types.Project) error {
+	p.Name, p.Extensions = w.engine.Name, nil
+	text, err := p.MarshalYAML()
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(w.dir, name), bytes.ReplaceAll(text, []byte("$"), []byte("$$")), 0o600)
+}
+
+// variables returns the environment that leads Docker Compose to a file of the workspace, and to its engine.
+func (w workspace) variables(file string) []string {
+	return []string{
+		"COMPOSE_FILE=" + filepath.Join(w.dir, file), "COMPOSE_PROJECT_NAME=" + w.engine.Name,
+		"COMPOSE_IGNORE_ORPHANS=true", "COMPOSE_REMOVE_ORPHANS=false", "COMPOSE_COMPATIBILITY=false", "COMPOSE_ENV_FILES=",
+		"DOCKER_HOST=" + w.engine.DaemonHost(), "DOCKER_CONTEXT=",
+	}
+}
+
+// compose runs Docker Compose on the project file. The error has the end of its output.
+func (w workspace) compose(ctx context.Context, args ...string) error {
+	cmd := exec.Command("docker", slices.Concat([]string{"compose", "--ansi", "never"}, args)...)
+	cmd.Dir, cmd.Env = w.dir, append(os.Environ(), w.variables(projectFile)...)
+	if _, err := servers.Output(ctx, cmd); ctx.Err() != nil {
+		return context.Cause(ctx)
+	} else if err != nil {
+		return fmt.Errorf("docker compose %s failed%s", args[0], Excerpt(err.Error()))
+	}
+	return nil
+}
+
+const excerptLines = 12
+
+// Excerpt returns the end of a log, to be appended to a message.
+func Excerpt(log string) string {
+	lines := strings.FieldsFunc(strings.ToValidUTF8(log, "?"), func(r rune) bool { return r == '\n' || r == '\r' })
+	if len(lines) == 0 {
+		return "; its log is empty"
+	}
+	return "; the end of its log:\n    " + strings.Join(lines[max(0, len(lines)-excerptLines):], "\n    ")
+}
+
+// storeTexts turns the secrets and configs that have no file into files. Docker Compose would copy them
+// only into the containers that it creates itself, and it does not get the team's variables.
+func (w workspace) storeTexts(p *types.Project) (err error) {
+	asFile := func(name string, o types.FileObjectConfig) types.FileObjectConfig {
+		if o.File != "" || bool(o.External) {
+			return o
+		}
+		if o.Environment != "" {
+			o.Content = p.Environment[o.Environment]
+		}
+		path := filepath.Join(w.dir, name)
+		err = errors.Join(err, os.WriteFile(path, []byte(o.Content), 0o600), os.Chmod(path, 0o755)) // for any user in a container
+		return types.FileObjectConfig{File: path}
+	}
+	for name, o := range p.Secrets {
+		p.Secrets[name] = types.SecretConfig(asFile("secret-"+name, types.FileObjectConfig(o)))
+	}
+	for name, o := range p.Configs {
+		p.Configs[name] = types.ConfigObjConfig(asFile("config-"+name, types.FileObjectConfig(o)))
+	}
+	return err
+}
