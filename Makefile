@@ -8,7 +8,7 @@ PLATFORMS   := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 TTL         ?= 1s
 
 .DEFAULT_GOAL := help
-.PHONY: help build image run service program verify servers kubernetes kubernetes-test kube-apiserver test quick modules compat gate race docker-test lint lint-clients cross fuzz soak vuln bench bench-locks matrix mutants track-record try-docs try-install screenshots docs man fmt clean
+.PHONY: help build image run service compose program verify servers kubernetes kubernetes-test kube-apiserver test quick modules compat gate race docker-test lint lint-clients cross fuzz soak vuln bench bench-locks matrix mutants track-record try-docs try-install screenshots docs man fmt clean
 
 help: ## list all targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -31,6 +31,16 @@ service: build ## watch two copies of a service spend the same money, and then t
 	$(BIN) program --backend etcd --request 'POST /debit/70' -- bin/wallet -listen 127.0.0.1:{port1} -etcd {address}; test $$? = 1
 	@echo; echo "The same service, which now reads the balance under its lock:"
 	$(BIN) program --backend etcd --request 'POST /debit/70' -- bin/wallet -listen 127.0.0.1:{port1} -etcd {address} -repaired
+
+# WITH_ENGINE begins a command that needs a container engine and the images of the installed servers. It stops an engine that it has started.
+WITH_ENGINE := set -e; docker version >/dev/null 2>&1 || trap 'scripts/docker-engine stop' EXIT; \
+	scripts/docker-engine; images=$$(scripts/docker-images); eval "$$images";
+
+DEBIT := $(BIN) program examples/compose/compose.yaml --request 'POST /accounts/42/debit/70'
+compose: servers build ## watch a service from a compose file fail, and then the repaired service pass
+	CGO_ENABLED=0 $(GO) build -o examples/compose/wallet ./examples/compose
+	@$(WITH_ENGINE) echo "$(DEBIT)"; status=0; $(DEBIT) || status=$$?; test $$status = 1; \
+	echo; echo "The same service, which now checks the balance in its write:"; REPAIRED=1 $(DEBIT)
 
 program: build ## watch two copies of a daemon work at once, and then the corrected daemon pass
 	$(GO) build -o bin/ ./examples/programs/scheduler
@@ -94,11 +104,8 @@ race: ## run the tests of code whose goroutines share memory, with the race dete
 	$(GOTEST) -race -vet=off -tags gate -run 'TestADataRace|TestALockOn' ./locktest # whole runs and stories, through explore, run and servers
 
 docker-test: ## run all tests with containers; starts a container engine if none is running, and stops it afterwards
-	@ours=; docker version >/dev/null 2>&1 || ours=1; \
-	scripts/docker-engine && images=$$(scripts/docker-images) && eval "$$images" && \
-	LOCKCHECK_DOCKER_TESTS=1 $(GO) test -timeout 40m -run 'Contain|Engine|Cleanup|Cleaned|Runtime' \
-		./internal/servers/... ./backends/conformance ./cmd/lockcheck; \
-	status=$$?; [ -z "$$ours" ] || scripts/docker-engine stop; exit $$status
+	@$(WITH_ENGINE) LOCKCHECK_DOCKER_TESTS=1 $(GO) test -timeout 40m -run 'Contain|Engine|Cleanup|Cleaned|Runtime|Compose' \
+		./internal/servers/... ./backends/conformance ./cmd/lockcheck
 
 lint: vuln ## vet, staticcheck, govulncheck and gofmt
 	$(GO) vet -tags compat,gate ./...
@@ -144,6 +151,7 @@ bench: build examples/workers/node_modules ## measure checkers, readers, simulat
 	$(GO) test ./internal/wire -run '^$$' -bench RoundTrip
 	$(GO) test ./internal/kinds/services -run '^$$' -bench . -benchtime 1x
 	scripts/bench-gate $(BIN)
+	@$(WITH_ENGINE) $(GO) test ./cmd/lockcheck -run '^$$' -bench Compose -benchtime 3x
 
 bench-locks: build ## measure what locks cost, for the table in docs/performance.md
 	$(BIN) bench --format markdown

@@ -15,7 +15,10 @@ inputs:
     description: Client program, as a command line or a JSON array of arguments; empty for the backend's own
     default: ""
   program:
-    description: File or folder with the lockcheck.yaml of a whole program to test; scenarios, backend and client are then ignored
+    description: Compose file or lockcheck.yaml of a whole program to test, or its folder; scenarios, backend and client are then ignored
+    default: ""
+  request:
+    description: Requests to that program, one in each line, such as POST /orders
     default: ""
   gate:
     description: Properties whose violation counts, separated by commas; empty for all
@@ -62,7 +65,9 @@ runs:
         read -rd '' -a words <<<"$INPUTS" || true
         text=$INPUTS
         for file in "${words[@]}" "$PROGRAM" "${PROGRAM:+$PROGRAM/lockcheck.yaml}" "${PROGRAM:+$PROGRAM/lockcheck.yml}"; do
-          [ ! -f "$file" ] || text+=$(cat -- "$file")
+          [ -f "$file" ] || continue
+          if grep -qE '^(services|compose):' -- "$file"; then exit 0; fi # a compose file brings its own servers
+          text+=$(cat -- "$file")
         done
         servers=()
         for server in mariadb zookeeper; do
@@ -76,6 +81,7 @@ runs:
         BACKEND: ${{ inputs.backend }}
         CLIENT: ${{ inputs.client }}
         PROGRAM: ${{ inputs.program }}
+        REQUESTS: ${{ inputs.request }}
         GATE: ${{ inputs.gate }}
         ARGS: ${{ inputs.args }}
         LOCKCHECK: ${{ github.action_path }}/bin/lockcheck
@@ -85,6 +91,9 @@ runs:
         [ -z "$GATE" ] || args+=(--gate "$GATE")
         if [ -n "$PROGRAM" ]; then
           command=(program "$PROGRAM")
+          while read -r request; do
+            [ -z "$request" ] || args+=(--request "$request")
+          done <<<"${REQUESTS:-}"
         else
           command=(run "${scenarios[@]}" --backend "$BACKEND")
           [ -z "$CLIENT" ] || args+=(--client "$CLIENT")

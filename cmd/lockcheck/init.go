@@ -1,33 +1,46 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
+	"github.com/lockcheck/lockcheck/internal/config/compose"
+	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/config/project"
+	"github.com/lockcheck/lockcheck/internal/config/settings"
 	"github.com/lockcheck/lockcheck/internal/config/starter"
 )
 
 func (a *app) initCommand() *cobra.Command {
 	names := strings.Join(starter.Names(), "|")
-	return &cobra.Command{
-		Use:   "init " + names,
+	var chosen program.Compose
+	c := &cobra.Command{
+		Use:   "init [" + names + "]",
 		Short: "Write a small lock and lockcheck.yaml, to start your own test from",
 		Long: `Write an adapter, a small correct lock and lockcheck.yaml into the working folder.
 "lockcheck run" then tests that lock, and you replace it with yours. The lock uses
 the etcd that is built into lockcheck, and needs no library. "init service" writes a
 service instead, and "init program" a job. Both are tested unchanged.
 
+In a folder with a compose file, "init" without an argument writes only the lines of
+lockcheck.yaml that are missing to test its service.
+
 Nothing is overwritten: if a file is in the way, none is written.`,
 		Example: `  lockcheck init python
   lockcheck run`,
 		ValidArgs: starter.Names(),
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(c *cobra.Command, args []string) error {
+			if file, found := compose.In("."); found && len(args) == 0 {
+				chosen.Files = []string{file}
+				return a.initCompose(c.Context(), chosen)
+			}
 			if len(args) != 1 {
 				return usagef("which language? Choose one: lockcheck init %s", names)
 			}
@@ -44,6 +57,32 @@ Nothing is overwritten: if a file is in the way, none is written.`,
 			return a.started(s, kept)
 		},
 	}
+	c.Flags().StringVar(&chosen.Subject, program.SubjectField, "", "service of the compose file to test (default: the only one that fits)")
+	c.Flags().IntVar(&chosen.Port, "port", 0, "port at which that service takes requests, inside its container (default: its only one)")
+	return c
+}
+
+// initCompose writes the lockcheck.yaml for a compose file in the working folder.
+func (a *app) initCompose(ctx context.Context, chosen program.Compose) error {
+	dir, err := os.Getwd()
+	if err != nil {
+		return environment(err)
+	}
+	p, err := compose.Read(ctx, &program.Config{Dir: dir, Compose: chosen, Service: program.Service{Requests: []string{starter.SampleRequest}}})
+	if err != nil {
+		return usage(err)
+	}
+	if _, err := starter.ForCompose(chosen.Files[0], p.Subject, p.Port).Write(dir); errors.As(err, new(starter.InTheWayError)) {
+		return usagef("%w. Move that away, or add the line \"compose: %s\" to it", err, chosen.Files[0])
+	} else if err != nil {
+		return environment(err)
+	}
+	fmt.Fprintf(a.stdout, "%v\nwrote %s\n\n", p, settings.FileName)
+	if err := p.Check(); err != nil {
+		fmt.Fprintf(a.stdout, "%v\n\n", err)
+	}
+	fmt.Fprint(a.stdout, "Put one of your own requests into it. Then:\n\n  lockcheck run\n")
+	return nil
 }
 
 // started prints what init has written, and what to do next.

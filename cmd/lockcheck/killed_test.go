@@ -169,7 +169,7 @@ func TestAnInterruptionIsInAllResults(t *testing.T) {
 	}
 }
 
-func lockcheck(t *testing.T, args ...string) *exec.Cmd {
+func lockcheck(t testing.TB, args ...string) *exec.Cmd {
 	t.Helper()
 	exe, err := os.Executable()
 	if err != nil {

@@ -86,16 +86,23 @@ func build(ts *testscript.TestScript, _ bool, args []string) {
 }
 
 func action(ts *testscript.TestScript, _ bool, args []string) {
+	script, err := actionScript()
+	ts.Check(errors.Join(err, os.WriteFile(ts.MkAbs(args[0]), []byte(script), 0o600)))
+}
+
+// actionScript returns the script with which the GitHub Action runs lockcheck.
+func actionScript() (string, error) {
 	var file struct {
 		Runs struct{ Steps []struct{ Name, Run string } }
 	}
 	text, err := os.ReadFile("../../action.yml")
-	ts.Check(errors.Join(err, yaml.Unmarshal(text, &file)))
+	err = errors.Join(err, yaml.Unmarshal(text, &file))
 	for _, step := range file.Runs.Steps {
 		if step.Name == "Run" {
-			ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(step.Run), 0o600))
+			return step.Run, err
 		}
 	}
+	return "", errors.Join(err, errors.New("the action has no step Run"))
 }
 
 func exits(ts *testscript.TestScript, neg bool, args []string) {

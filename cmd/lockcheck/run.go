@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/lockcheck/lockcheck/internal/config/compose"
+	"github.com/lockcheck/lockcheck/internal/config/project"
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds"
 	"github.com/lockcheck/lockcheck/internal/record"
@@ -48,6 +50,9 @@ without --client, that means lockcheck's own lock.`,
 		},
 		ValidArgsFunction: completeScenarios,
 		RunE: func(c *cobra.Command, args []string) (err error) {
+			if len(args) > 0 && compose.IsFile(args[0]) {
+				return a.runAsProgram(c, project.File{Path: args[0]})
+			}
 			if namesScenarios(args) {
 				if args, err = a.useLockIn(c, args, true); err != nil {
 					return err

@@ -14,7 +14,7 @@ import (
 )
 
 // needContainers skips a test if servers cannot run in containers.
-func needContainers(t *testing.T, software ...string) {
+func needContainers(t testing.TB, software ...string) {
 	t.Helper()
 	if err := servers.CheckContainers(t.Context(), nil, software...); err != nil {
 		t.Skip(err)

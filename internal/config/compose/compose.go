@@ -64,6 +64,10 @@ func Describe(ctx context.Context, c *program.Config) (*Project, error) {
 	if err != nil {
 		return nil, err
 	}
+	if !c.IsService() && !c.Once && c.Load == "" && (c.Port > 0 || c.Subject == "" && p.takesRequests()) {
+		return nil, errors.New("what should the copies do? Add a request, such as --request 'POST /orders', or --load for a worker, or --once for a job. " +
+			"A scheduler needs only --service")
+	}
 	c.Subject, c.Port, c.Name, c.Backend = p.Subject, p.Port, cmp.Or(c.Name, p.Subject), program.NoServer
 	if n := len(p.Servers); n > 0 {
 		if c.Backend = p.Servers[0].Software; p.HoldsOnlyData(p.Servers[n-1]) {
@@ -71,9 +75,17 @@ func Describe(ctx context.Context, c *program.Config) (*Project, error) {
 		}
 	} else if c.Invariant == "" && !c.Uses(program.API) {
 		err = fmt.Errorf("%s has no image of Redis, Valkey, PostgreSQL, MariaDB or etcd, so lockcheck can read no data. "+
-			"Enable the server with --profile, or check the data with --invariant", p.place())
+			"Enable the server with --profile, name it as in --store db=postgres, or check the data with --invariant", p.place())
 	}
 	return p, errors.Join(p.Check(), err)
+}
+
+// takesRequests reports whether a service with the team's own code has a port and a server.
+func (p *Project) takesRequests() bool {
+	return slices.ContainsFunc(p.With(UnderTest, Plain), func(name string) bool {
+		s := p.Services[name]
+		return !isTool(s) && p.listens(s) && p.usesServer(s)
+	})
 }
 
 // HoldsOnlyData reports whether a server has the part of --data: it is an SQL server beside one for locks.

@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/cli"
@@ -38,15 +37,14 @@ func In(dir string) (path string, found bool) {
 
 var topLevelField = regexp.MustCompile(`(?m)^["']?(?:services|include)["']?\s*:`)
 
-// IsFile reports whether a file is a compose file, by its name or its fields.
+// IsFile reports whether a file is a compose file, by its fields.
 func IsFile(path string) bool {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
 		return false // a pipe can be read only once
 	}
 	text, _ := readText(path) // whoever reads the file reports the error
 	var fields map[string]any
-	return slices.Contains(cli.DefaultFileNames, filepath.Base(path)) || topLevelField.Match(text) ||
-		yaml.Unmarshal(text, &fields) == nil && fields["services"] != nil
+	return topLevelField.Match(text) || yaml.Unmarshal(text, &fields) == nil && fields["services"] != nil
 }
 
 func readText(path string) ([]byte, error) {

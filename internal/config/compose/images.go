@@ -12,6 +12,9 @@ import (
 // The software whose data lockcheck can read.
 const Redis, Postgres, MariaDB, Etcd = "redis", "postgres", "mariadb", "etcd"
 
+// allSoftware has the usual servers of locks first.
+var allSoftware = []string{Redis, Etcd, MariaDB, Postgres}
+
 func serverImage(names string) *regexp.Regexp {
 	return regexp.MustCompile(`(?:^|[-_])(?:` + names + `)(?:[-_]?(?:server|stack|alpine|ha|[\d.]+))*$`)
 }
@@ -23,11 +26,12 @@ func serverCommand(programs string) *regexp.Regexp {
 var knownServers = []struct {
 	software       string
 	image, command *regexp.Regexp
+	client         string // with which a health check asks the server
 }{
-	{Redis, serverImage(`redis|valkey`), serverCommand(`(?:redis|valkey)(?:-stack)?-server`)},
-	{Postgres, serverImage(`postgres(?:ql)?|postgis|pgvector|pgvecto-rs|timescaledb|paradedb|pgautoupgrade`), serverCommand(`postgres`)},
-	{MariaDB, serverImage(`mariadb`), serverCommand(`mariadbd`)},
-	{Etcd, serverImage(`etcd`), serverCommand(`etcd`)},
+	{Redis, serverImage(`redis|valkey`), serverCommand(`(?:redis|valkey)(?:-stack)?-server`), "redis-cli"},
+	{Postgres, serverImage(`postgres(?:ql)?|postgis|pgvector|pgvecto-rs|timescaledb|paradedb|pgautoupgrade`), serverCommand(`postgres`), "pg_isready"},
+	{MariaDB, serverImage(`mariadb`), serverCommand(`mariadbd`), "mariadb-admin"},
+	{Etcd, serverImage(`etcd`), serverCommand(`etcd`), "etcdctl"},
 }
 
 var (
@@ -36,7 +40,7 @@ var (
 	followerWords = wordPattern(`replica|slave|standby|sentinel`)
 	// toolImage matches the published images that teams run beside their own code.
 	toolImage = wordPattern(`nginx|traefik|caddy|haproxy|envoy|varnish|certbot|cloudflared|watchtower|adminer|pgadmin|pgweb|phpmyadmin|` +
-		`redis-?insight|commander|exporter|backups?|pgbouncer|prometheus|grafana|loki|jaeger|zipkin|opentelemetry|` +
+		`redis-?insight|commander|exporter|backups?|pgbouncer|dragonfly|prometheus|grafana|loki|jaeger|zipkin|opentelemetry|` +
 		`mailhog|mailpit|mailcatcher|maildev|minio|localstack|keycloak|mysql|mongo|memcached|rabbitmq|kafka|zookeeper|nats|consul|` +
 		`clickhouse|elasticsearch|opensearch|kibana|meilisearch`)
 	fromLine   = regexp.MustCompile(`(?mi)^\s*FROM\s+(?:--\S+\s+)*(\S+)`)
@@ -61,7 +65,9 @@ func imageOf(s types.ServiceConfig) string {
 	return tagOfImage.ReplaceAllString(path.Base(image), "")
 }
 
-func isTool(s types.ServiceConfig) bool { return toolImage.MatchString(imageOf(s)) }
+func isTool(s types.ServiceConfig) bool {
+	return toolImage.MatchString(imageOf(s)) || toolImage.FindString(s.Name) == s.Name
+}
 
 // softwareOf returns the readable server that a service runs, or "". Scripts use the images of servers too,
 // for the clients in them.
@@ -77,7 +83,9 @@ func softwareOf(s types.ServiceConfig) string {
 	ownCode := s.Build != nil || command != "" && command[0] != '-'
 	isClient := clientWords.MatchString(command) || ownCode && len(s.DependsOn) > 0
 	for _, known := range knownServers {
-		if known.command.MatchString(command) || known.image.MatchString(imageOf(s)) && !isClient {
+		isChecked := s.HealthCheck != nil && strings.Contains(strings.Join(s.HealthCheck.Test, " "), known.client)
+		isVariant := len(s.DependsOn) == 0 && !isTool(s) && (isChecked || strings.HasPrefix(imageOf(s), known.software+"-")) // such as postgres-partman
+		if known.command.MatchString(command) || (known.image.MatchString(imageOf(s)) || isVariant) && !isClient {
 			return known.software
 		}
 	}

@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -46,7 +47,7 @@ func wordPattern(alternatives string) *regexp.Regexp {
 var (
 	oneShotWords  = wordPattern(`migrat\w*|init(?:db|ializer)?|seed\w*|setup|prestart|bootstrap|flyway|liquibase|dbmate|alembic`)
 	workerWords   = wordPattern(`\w*worker|work|celery\w*|sidekiq|resque|horizon|consumer?|queue|scheduler?|cron|beat|housekeeping`)
-	frontEndWords = wordPattern(`front\w*|ui|client|vite|webpack\w*|docs|proxy|streaming|websockets?|flower|tests?`)
+	frontEndWords = wordPattern(`front\w*|ui|client|vite|webpack\w*|docs|proxy|streaming|cable|websockets?|flower|tests?`)
 )
 
 // hasWord reports whether a pattern matches the name of a service, or the last command that it runs.
@@ -78,9 +79,13 @@ func IsEngineSocket(v types.ServiceVolumeConfig) bool {
 }
 
 func (p *Project) assignRoles(c *program.Config) (err error) {
+	stated, err := p.statedServers(c)
+	if err != nil {
+		return err
+	}
 	for _, name := range p.ServiceNames() {
 		s := p.Services[name]
-		switch software := softwareOf(s); {
+		switch software := cmp.Or(stated[name], softwareOf(s)); {
 		case slices.Contains(c.Replaced, name):
 			p.Roles[name] = Replaced
 		case p.runsOnce(s):
@@ -91,8 +96,9 @@ func (p *Project) assignRoles(c *program.Config) (err error) {
 			p.Roles[name] = Plain
 		}
 	}
-	order := []string{Redis, Etcd, MariaDB, Postgres}
-	slices.SortStableFunc(p.Servers, func(a, b Server) int { return slices.Index(order, a.Software) - slices.Index(order, b.Software) })
+	slices.SortStableFunc(p.Servers, func(a, b Server) int {
+		return slices.Index(allSoftware, a.Software) - slices.Index(allSoftware, b.Software)
+	})
 	for _, name := range c.Replaced {
 		if err := registry.OneOf("service", name, p.ServiceNames()); err != nil {
 			return fmt.Errorf("%s: %w", c.Place(program.API), err)
@@ -114,11 +120,24 @@ func (p *Project) assignRoles(c *program.Config) (err error) {
 	return nil
 }
 
+// statedServers returns the software that the user has stated, by service.
+func (p *Project) statedServers(c *program.Config) (map[string]string, error) {
+	stated := map[string]string{}
+	for _, entry := range c.Stores {
+		name, software, _ := strings.Cut(entry, "=")
+		if err := cmp.Or(registry.OneOf("service", name, p.ServiceNames()), registry.OneOf("software", software, allSoftware)); err != nil {
+			return nil, fmt.Errorf("%s: want SERVICE=SOFTWARE: %w", c.Place(program.StoreField), err)
+		}
+		stated[name] = software
+	}
+	return stated, nil
+}
+
 func (p *Project) worksInBackground(s types.ServiceConfig) bool {
 	if isTool(s) || p.Needs(p.Subject, s.Name) || p.PortsInSettings(s.Name) != nil {
 		return false
 	}
-	return hasWord(s, workerWords) || p.usesServer(s) && !p.listens(s)
+	return hasWord(s, workerWords) || p.usesServer(s) && !p.listens(s) && !hasWord(s, frontEndWords)
 }
 
 // chooseSubject returns the service under test. Each sign narrows the candidates, unless none of them has it.

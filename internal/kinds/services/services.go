@@ -130,6 +130,9 @@ func (s *search) playControl(ctx context.Context, t *explore.Trial) (*run.Played
 	played, err := s.lanes.play(t.Case, func(*replicas.Player) {}, func(p *replicas.Player) {
 		s.agenda, unlearnt = newAgenda(s.test, plan{p.Knowledge, s.spec.Program}, s.grid), p.Unlearnt()
 	})
+	if c.Contained() && unlearnt != nil && stack.HasExcerpt(unlearnt) { // a report would join the lines of that log
+		return nil, unlearnt
+	}
 	if !c.ByWork() || ctx.Err() != nil || err == nil && played.Status == reports.Pass {
 		return played, err
 	}

@@ -118,6 +118,7 @@ func sweep(ctx context.Context, e *Engine, chosen func(labels map[string]string)
 		}
 		*names = append(*names, name)
 	}
+	// One at a time: Docker can miscount the containers that leave a network at once, and then never removes it.
 	for _, c := range containers.Items {
 		name := strings.TrimPrefix(slices.Concat(c.Names, []string{c.ID})[0], "/")
 		remove(&r.Containers, name, c.Labels, func() error { return e.Remove(ctx, c.ID) })

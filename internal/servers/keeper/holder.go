@@ -4,16 +4,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net"
 	"net/netip"
 	"os"
 	"sync"
+	"time"
 
 	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 )
 
-// HolderRole is the role of a process that holds a container and its network namespace open until the harness
-// is gone. Its argument is the path of the socket.
+// HolderRole is the role of a process that holds a container and its network namespace open until it is
+// killed. Its argument is the path of the socket.
 const HolderRole = "holder"
 
 func init() { selfexec.Register(HolderRole, hold) }
@@ -40,7 +42,8 @@ func hold(args []string) int {
 	for {
 		var o networkOrder
 		if _, err := receive(conn, &o); err != nil {
-			return 0
+			// If all holders ended with the harness, they would leave their networks at once, which Docker can miscount.
+			time.Sleep(math.MaxInt64)
 		}
 		if err := o.carryOut(conn); err != nil {
 			_ = send(conn, report{Failed: err.Error()}) // the next receive notices if the harness is gone
@@ -121,5 +124,5 @@ func (h *Holder) Confine(unused netip.Addr) error {
 	return nil
 }
 
-// Close ends the holder, and thus its container.
+// Close closes the connection. The holder stays until its container is removed.
 func (h *Holder) Close() error { return h.conn.Close() }

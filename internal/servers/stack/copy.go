@@ -35,31 +35,6 @@ type Copy struct {
 	end   error  // valid once Exited is closed
 }
 
-// readPattern learns from the idle container how Docker Compose runs the service under test.
-func (s *Stack) readPattern(ctx context.Context) (err error) {
-	if s.pattern, err = s.engine.Inspect(ctx, s.containerOf(s.source.Subject)); err != nil {
-		return err
-	}
-	image, err := s.engine.ImageInspect(ctx, s.pattern.Image)
-	if err != nil {
-		return err
-	}
-	var test []string
-	if h := s.source.Services[s.source.Subject].HealthCheck; h != nil && h.Disable {
-		return nil
-	} else if h != nil && h.Test != nil {
-		test = h.Test
-	} else if image.Config != nil && image.Config.Healthcheck != nil {
-		test = image.Config.Healthcheck.Test
-	}
-	if len(test) > 1 && test[0] == "CMD-SHELL" {
-		s.health = append([]string{"/bin/sh", "-c"}, test[1:]...)
-	} else if len(test) > 1 {
-		s.health = test[1:]
-	}
-	return nil
-}
-
 // describeCopy returns the pattern with the service's own program, in the pod of a copy.
 func (s *Stack) describeCopy(name string) client.ContainerCreateOptions {
 	service, chosen := s.source.Services[s.source.Subject], s.images.config
@@ -86,9 +61,14 @@ func (s *Stack) describeCopy(name string) client.ContainerCreateOptions {
 func (s *Stack) StartCopy(name string) (*Copy, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), engineLimit) // the engine would go on with a cancelled start
 	defer cancel()
-	described := s.describeCopy(name)
-	if _, err := s.engine.ContainerCreate(ctx, described); err != nil {
-		return nil, err
+	var described client.ContainerCreateOptions
+	select {
+	case described = <-s.copies[name].spare:
+	default:
+		described = s.describeCopy(name)
+		if _, err := s.engine.ContainerCreate(ctx, described); err != nil {
+			return nil, err
+		}
 	}
 	attached, err := s.engine.ContainerAttach(ctx, described.Name, client.ContainerAttachOptions{Stream: true, Stdout: true, Stderr: true})
 	if err != nil {
@@ -104,7 +84,22 @@ func (s *Stack) StartCopy(name string) (*Copy, error) {
 	if err := errors.Join(s.mirrorPorts(), x.run(ctx)); err != nil {
 		return nil, errors.Join(err, output.Close(), s.engine.Remove(ctx, x.name))
 	}
+	s.background.Go(func() { s.createSpare(name) })
 	return x, nil
+}
+
+// createSpare creates the container for the next start of a copy, so that no story waits for that.
+func (s *Stack) createSpare(name string) {
+	ctx, cancel := context.WithTimeout(context.Background(), engineLimit)
+	defer cancel()
+	described := s.describeCopy(name)
+	if _, err := s.engine.ContainerCreate(ctx, described); err != nil {
+		return // the next start tries again, and reports the error
+	}
+	select {
+	case s.copies[name].spare <- described:
+	default: // there is one already, and Close removes this one
+	}
 }
 
 func (x *Copy) run(ctx context.Context) error {
@@ -187,37 +182,6 @@ func (x *Copy) AskToStop(ctx context.Context) (proof string, err error) {
 	signal := cmp.Or(x.stack.pattern.Config.StopSignal, "SIGTERM")
 	_, err = x.stack.engine.ContainerKill(ctx, x.name, client.ContainerKillOptions{Signal: signal})
 	return fmt.Sprintf("the engine has sent %s to container %s", signal, x.name), err
-}
-
-// CheckHealth runs the service's health check once, if it has one. The engine does not repeat that check,
-// because its calls would mix with those of a story.
-func (x *Copy) CheckHealth(ctx context.Context) error {
-	if x.stack.health == nil {
-		return nil
-	}
-	return x.exec(ctx, client.ExecCreateOptions{Cmd: x.stack.health})
-}
-
-func (x *Copy) exec(ctx context.Context, o client.ExecCreateOptions) error {
-	engine := x.stack.engine
-	o.AttachStdout, o.AttachStderr = true, true
-	created, err := engine.ExecCreate(ctx, x.name, o)
-	if err != nil {
-		return err
-	}
-	attached, err := engine.ExecAttach(ctx, created.ID, client.ExecAttachOptions{})
-	if err != nil {
-		return err
-	}
-	defer attached.Close()
-	defer context.AfterFunc(ctx, attached.Close)()
-	var output strings.Builder
-	copyOutput(&output, attached.Reader, false)
-	result, err := engine.ExecInspect(ctx, created.ID, client.ExecInspectOptions{})
-	if err == nil && result.ExitCode != 0 {
-		return errors.New(describeCheck(output.String(), result.ExitCode))
-	}
-	return err
 }
 
 // AddressOf returns the address at which a copy takes requests, or an error that says why it has none yet.

@@ -14,6 +14,7 @@ import (
 // escapes keeps the first connection that has left the project, or has gone around the proxies.
 type escapes struct {
 	inside []netip.Prefix // the networks of the project
+	called atomic.Pointer[netip.AddrPort]
 	first  atomic.Pointer[error]
 }
 
@@ -22,7 +23,13 @@ type escapes struct {
 func (s *Stack) Escape() error {
 	for _, p := range s.allPods() {
 		for _, to := range p.peers() {
-			if s.isOutside(to) {
+			switch {
+			case !s.isOutside(to.Addr()):
+			case to.Addr() != s.unused && slices.Contains(keeper.OpenPorts, to.Port()):
+				if s.copyAt(p.address) != "" {
+					s.called.Store(&to)
+				}
+			default:
 				s.noteEscape("%s connects to %s, which is outside the project and may be a database with real data. "+
 					"Point it to a service of the compose file, or to {api}", p.owner, s.describe(to))
 			}
@@ -33,6 +40,9 @@ func (s *Stack) Escape() error {
 	}
 	return nil
 }
+
+// OutsideCall returns an address outside the project that a copy has called on an open port, or nil.
+func (s *Stack) OutsideCall() *netip.AddrPort { return s.called.Load() }
 
 // Bypass is like Escape, but first looks whether a copy has a connection to a server that passes no proxy.
 func (s *Stack) Bypass(name string) error {
@@ -63,10 +73,9 @@ func (e *escapes) noteEscape(format string, args ...any) {
 	e.first.CompareAndSwap(nil, new(record.Inconclusive(fmt.Errorf(format, args...))))
 }
 
-func (s *Stack) isOutside(to netip.AddrPort) bool {
-	ip := to.Addr()
+func (s *Stack) isOutside(ip netip.Addr) bool {
 	isContainer := func(network netip.Prefix) bool { return network.Contains(ip) && ip != network.Addr().Next() } // the gateway is this machine
-	return ip == s.unused || !ip.IsLoopback() && !slices.ContainsFunc(s.inside, isContainer) && !slices.Contains(keeper.OpenPorts, to.Port())
+	return ip == s.unused || !ip.IsLoopback() && !slices.ContainsFunc(s.inside, isContainer)
 }
 
 func (s *Stack) describe(to netip.AddrPort) string {

@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/compose-spec/compose-go/v2/types"
+	"github.com/moby/moby/client"
 
 	"github.com/lockcheck/lockcheck/internal/config/compose"
 	"github.com/lockcheck/lockcheck/internal/servers/keeper"
@@ -32,6 +33,7 @@ type pod struct {
 	owner   string // for messages: "copy A"
 	address netip.Addr
 	holder  *keeper.Holder
+	spare   chan client.ContainerCreateOptions // has the created container for the next start of a copy, if there is one
 	pid     int
 	opened  sync.Map // the ports on which it has ever listened
 }
@@ -161,7 +163,7 @@ func (s *Stack) networkOf(p *pod) string { return types.ContainerPrefix + s.cont
 
 // addPod adds a pod with the network settings of a service, and with further entries in /etc/hosts.
 func (s *Stack) addPod(name, owner string, like types.ServiceConfig, hosts types.HostsList) *pod {
-	p := &pod{name: strings.ToLower(name), owner: owner, address: s.nextAddress()}
+	p := &pod{name: strings.ToLower(name), owner: owner, address: s.nextAddress(), spare: make(chan client.ContainerCreateOptions, 1)}
 	c := types.ServiceConfig{Name: p.name, ContainerSpec: types.ContainerSpec{
 		Image: like.Image, Platform: like.Platform, PullPolicy: like.PullPolicy, Labels: like.Labels, User: "0:0", CapAdd: []string{"NET_ADMIN"},
 		Hostname: like.Hostname, DomainName: like.DomainName, DNS: like.DNS, DNSOpts: like.DNSOpts, DNSSearch: like.DNSSearch, Sysctls: like.Sysctls,

@@ -87,7 +87,8 @@ func (s *Stack) listenFor(service string, port uint16, address string) error {
 	}
 	s.background.Go(func() {
 		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
-			if s.options.Forward(s.copyAt(c.RemoteAddr()), service, address, c.(*net.TCPConn)) != nil {
+			from := s.copyAt(c.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap())
+			if s.options.Forward(from, service, address, c.(*net.TCPConn)) != nil {
 				c.Close()
 			}
 		}
@@ -96,9 +97,9 @@ func (s *Stack) listenFor(service string, port uint16, address string) error {
 }
 
 // copyAt returns the name of the copy with an address, or "".
-func (s *Stack) copyAt(address net.Addr) string {
+func (s *Stack) copyAt(address netip.Addr) string {
 	for name, p := range s.copies {
-		if p.address == address.(*net.TCPAddr).AddrPort().Addr().Unmap() {
+		if p.address == address {
 			return name
 		}
 	}

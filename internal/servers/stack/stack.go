@@ -44,7 +44,7 @@ type Stack struct {
 	copies  map[string]*pod
 	started []string
 	pattern container.InspectResponse // of the idle container of the service under test
-	health  []string                  // the command of its health check, or nil
+	health  container.HealthConfig    // of that service
 
 	subnet      netip.Prefix
 	lastAddress netip.Addr
@@ -95,7 +95,7 @@ func (s *Stack) startPods(ctx context.Context) error {
 		}
 		sockets[name], s.cleanups = l, append(s.cleanups, l.Close)
 	}
-	if err := s.up(ctx, names); err != nil {
+	if err := s.up(ctx, "--no-start", names); err != nil {
 		return err
 	}
 	for _, p := range s.allPods() {
@@ -106,8 +106,11 @@ func (s *Stack) startPods(ctx context.Context) error {
 	return errors.Join(s.openRelay(), s.createLayers(ctx, s.pods[s.source.Subject]))
 }
 
-// meet connects to the holder in a pod, and confines that pod.
+// meet starts a pod, connects to its holder, and confines it.
 func (s *Stack) meet(ctx context.Context, p *pod, socket *keeper.Listener) error {
+	if err := s.engine.Start(ctx, s.containerOf(p.name)); err != nil {
+		return err
+	}
 	c, err := s.engine.Inspect(ctx, s.containerOf(p.name))
 	if err != nil || !c.State.Running {
 		return cmp.Or(err, errors.New("its container has ended"))
@@ -147,7 +150,7 @@ func (s *Stack) startServers(ctx context.Context) error {
 	return nil
 }
 
-func (s *Stack) startOthers(ctx context.Context) error {
+func (s *Stack) startOthers(ctx context.Context) (err error) {
 	subject := s.source.Subject
 	names := s.unstarted(func(name string) bool { return !s.source.Needs(name, subject) })
 	needed := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
@@ -156,17 +159,18 @@ func (s *Stack) startOthers(ctx context.Context) error {
 	if err := s.startAndAwait(ctx, names, needed); err != nil {
 		return err
 	}
-	return s.readPattern(ctx)
+	s.health = s.healthOf(ctx, subject)
+	s.pattern, err = s.engine.Inspect(ctx, s.containerOf(subject))
+	return err
 }
 
 // Complete starts the services that depend on the one under test, unless that is a job. It then stops those
 // in the background. For any other program, a copy must be ready.
 func (s *Stack) Complete(ctx context.Context) error {
 	names := s.unstarted(func(string) bool { return !s.images.config.Once })
-	stopped := s.source.With(compose.Background)
-	awaited := slices.DeleteFunc(slices.Concat(s.started, names), func(name string) bool { return slices.Contains(stopped, name) })
+	awaited := s.source.With(compose.Plain, compose.OneShot)
 	err := s.startAndAwait(ctx, names, awaited)
-	for _, name := range stopped {
+	for _, name := range s.source.With(compose.Background) {
 		err = errors.Join(err, s.engine.Remove(ctx, s.containerOf(name)))
 	}
 	return cmp.Or(s.Escape(), err)

@@ -1,7 +1,6 @@
 package stack
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -9,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/compose-spec/compose-go/v2/types"
 	"github.com/moby/moby/api/pkg/stdcopy"
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
@@ -24,25 +22,23 @@ const (
 	poll        = 100 * time.Millisecond
 )
 
-// up starts some services. Docker Compose orders them by their dependencies on each other.
-func (s *Stack) up(ctx context.Context, names []string) error {
+// up creates or starts some services, as the flag how says. Docker Compose orders them by their dependencies on each other.
+func (s *Stack) up(ctx context.Context, how string, names []string) error {
 	if s.started = append(s.started, names...); len(names) == 0 {
 		return nil
 	}
-	return s.compose(ctx, append([]string{"up", "--detach", "--no-deps", "--no-recreate", "--"}, names...)...)
+	return s.compose(ctx, append([]string{"up", how, "--no-deps", "--no-recreate", "--"}, names...)...)
 }
 
 // startAndAwait starts some services, and waits until the awaited ones are healthy or have done their job.
 func (s *Stack) startAndAwait(ctx context.Context, names, awaited []string) error {
 	limit := s.images.config.Timeout
 	for _, name := range awaited { // the engine makes the first check only after one interval
-		if h := s.project.Services[name].HealthCheck; h != nil && !h.Disable {
-			limit += time.Duration(*cmp.Or(h.Interval, new(types.Duration(30*time.Second))))
-		}
+		limit += s.healthOf(ctx, name).Interval
 	}
 	limited, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("the services did not start within %v: raise --timeout", limit))
 	defer cancel()
-	if err := s.up(limited, names); err != nil {
+	if err := s.up(limited, "--detach", names); err != nil {
 		for _, wantFinal := range []bool{true, limited.Err() == nil} { // a failure explains more than a wait
 			for _, name := range names {
 				if trouble, final := s.trouble(ctx, name); trouble != "" && final == wantFinal {
@@ -66,7 +62,7 @@ func (s *Stack) startAndAwait(ctx context.Context, names, awaited []string) erro
 func (s *Stack) trouble(ctx context.Context, name string) (_ string, final bool) {
 	c, err := s.engine.Inspect(ctx, s.containerOf(name))
 	if err != nil {
-		return "", false // it has no replicas, or Docker Compose has reported the error
+		return "", false // it has no container, so nothing needs a wait
 	}
 	switch state := c.State; {
 	case state.Restarting, state.Status == container.StateExited && state.ExitCode != 0:
@@ -82,11 +78,6 @@ func (s *Stack) trouble(ctx context.Context, name string) (_ string, final bool)
 		return "is not healthy" + said, state.Health.Status == container.Unhealthy
 	}
 	return "", false
-}
-
-func describeCheck(output string, status int) string {
-	output = strings.TrimSpace(output)
-	return cmp.Or(output[strings.LastIndex(output, "\n")+1:], fmt.Sprint("exit status ", status))
 }
 
 func (s *Stack) explain(ctx context.Context, name, trouble string, final bool) error {

@@ -64,12 +64,13 @@ func (w workspace) compose(ctx context.Context, args ...string) error {
 	if _, err := servers.Output(ctx, cmd); ctx.Err() != nil {
 		return context.Cause(ctx)
 	} else if err != nil {
-		return fmt.Errorf("docker compose %s failed%s", args[0], Excerpt(err.Error()))
+		_, output, _ := strings.Cut(err.Error(), ": ") // after the exit status
+		return fmt.Errorf("docker compose %s failed%s", args[0], Excerpt(output))
 	}
 	return nil
 }
 
-const excerptLines = 12
+const excerptLines, excerptHeading = 12, "; the end of its log:\n    "
 
 // Excerpt returns the end of a log, to be appended to a message.
 func Excerpt(log string) string {
@@ -77,8 +78,11 @@ func Excerpt(log string) string {
 	if len(lines) == 0 {
 		return "; its log is empty"
 	}
-	return "; the end of its log:\n    " + strings.Join(lines[max(0, len(lines)-excerptLines):], "\n    ")
+	return excerptHeading + strings.Join(lines[max(0, len(lines)-excerptLines):], "\n    ")
 }
+
+// HasExcerpt reports whether an error ends with the lines of a log.
+func HasExcerpt(err error) bool { return strings.Contains(err.Error(), excerptHeading) }
 
 // storeTexts turns the secrets and configs that have no file into files. Docker Compose would copy them
 // only into the containers that it creates itself, and it does not get the team's variables.

@@ -7,7 +7,6 @@ import (
 	"net"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/config/compose"
@@ -88,28 +87,24 @@ func (c *containers) awaitStart(r *replica, signs startSigns) {
 	x := r.process.Load()
 	ctx, cancel := c.config.Limited(c.ctx)
 	defer cancel()
-	var lack error // completes a sentence about the copy
-	for pause := 5 * time.Millisecond; r.runs() && sleep.For(ctx, pause); pause = min(pause*5/4, second/4) {
-		if lack = c.lackOf(r, signs); lack != nil {
-			continue
-		}
-		// The check gets a limit of its own, so that the message has its last answer.
-		checking, stop := c.config.Limited(c.ctx)
-		err := x.Family.(*stack.Copy).CheckHealth(checking)
-		if stop(); err == nil {
+	lack := c.lackOf(r, signs)
+	for pause := tick; lack != nil && r.runs() && sleep.For(ctx, pause); pause = min(pause*5/4, 5*moment) {
+		lack = c.lackOf(r, signs)
+	}
+	if lack == nil {
+		if lack = x.Family.(*stack.Copy).AwaitHealth(ctx); lack == nil && r.runs() {
 			return
 		}
-		lack = fmt.Errorf("is not healthy (its check says: %w): if it needs longer, raise --timeout", err)
+		lack = fmt.Errorf("is not healthy (its check says: %w)", lack)
 	}
 	if !r.runs() {
 		_, _ = x.Wait(c.ctx) // for its last lines
 		lack = fmt.Errorf("has ended with %w: if it is a job, add --once", cmp.Or(x.Err(), errors.New(succeeded)))
 	}
-	c.lookForBypass(r)
 	c.fail(fmt.Errorf("copy %s of the service %s %v%s", r.name, c.config.Subject, lack, stack.Excerpt(x.Said.String())))
 }
 
-// lackOf returns the sign of a start that a copy has not shown yet, or nil.
+// lackOf says why a copy is not ready yet, as the end of a sentence about it. It returns nil for a ready copy.
 func (c *containers) lackOf(r *replica, signs startSigns) (err error) {
 	switch {
 	case !signs.saidReady():
@@ -126,6 +121,17 @@ func (c *containers) complete() {
 	c.fail(c.stack.Complete(c.ctx))
 	for _, name := range c.images.Source().With(compose.Background) {
 		c.Untested = append(c.Untested, fmt.Sprintf("the service %s, which was stopped: test it with --service %[1]s", name))
+	}
+}
+
+// review reports a connection out of the project in place of any failure, because that is its likely cause.
+func (c *containers) review() {
+	if c.stack == nil {
+		return
+	}
+	c.err = cmp.Or(c.stack.Escape(), c.err)
+	if to := c.stack.OutsideCall(); to != nil {
+		c.Untested = append(c.Untested, fmt.Sprintf("the calls to %v, outside the project: to compare them, send them to {api} with --env", to))
 	}
 }
 

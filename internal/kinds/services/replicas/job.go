@@ -67,7 +67,6 @@ func (j *job) tryFirstRun() {
 	j.restore(everything)
 	first := j.inTurn(j.a, 0)[0]
 	if f := first.flights[0]; f.Status != succeeded {
-		j.lookForBypass(j.a)
 		j.fail(fmt.Errorf("the program fails without a second copy: %s", f.said))
 	}
 	j.checkInvariant("one run")

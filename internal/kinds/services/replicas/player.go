@@ -141,6 +141,7 @@ func (p *Player) Play(ctx context.Context, on *stage.Stage, sc *scenarios.Scenar
 			p.site = &containers{session: p.session, images: p.Images}
 		}
 		p.do(p.open, p.driver.learn)
+		p.site.review()
 		p.unlearnt, p.LocksSessions = p.err, p.traffic.LocksSessions()
 	} else {
 		p.ctx, p.err = ctx, nil
@@ -150,15 +151,23 @@ func (p *Player) Play(ctx context.Context, on *stage.Stage, sc *scenarios.Scenar
 	if !p.failed() {
 		return nil
 	}
-	// The stage does not know the secrets that the preparation has made.
-	if err = errors.New(p.hide(p.err.Error())); record.IsInconclusive(p.err) {
-		return record.Inconclusive(err)
-	}
-	return err
+	return p.masked(p.err)
 }
 
-// Unlearnt returns why the serial runs have given no model, or nil. A story must have been played. The error may have secrets.
-func (p *Player) Unlearnt() error { return p.unlearnt }
+// masked returns an error without secrets. The stage does not know those of the preparation or of a compose file.
+func (s *session) masked(err error) error {
+	if err == nil {
+		return nil
+	}
+	hidden := errors.New(s.hide(err.Error()))
+	if record.IsInconclusive(err) {
+		return record.Inconclusive(hidden)
+	}
+	return hidden
+}
+
+// Unlearnt returns why the serial runs have given no model, or nil. A story must have been played.
+func (p *Player) Unlearnt() error { return p.masked(p.unlearnt) }
 
 // Spent reports whether the last story has left the stage in a state from which no other can begin.
 func (p *Player) Spent() bool { return p.spent || p.unlearnt != nil }

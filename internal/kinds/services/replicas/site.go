@@ -23,6 +23,8 @@ type site interface {
 	awaitStart(*replica, startSigns)
 	// complete starts whatever needs a ready copy.
 	complete()
+	// review is called after the serial runs, even if they have failed.
+	review()
 	// adjustSecrets returns the secrets to hide, given those in the settings.
 	adjustSecrets(secret.Set) secret.Set
 	// findBypass ends the story if a copy has a connection that passes no proxy.
@@ -41,6 +43,8 @@ type local struct{ *session }
 func (local) startServers() {}
 
 func (local) complete() {}
+
+func (local) review() {}
 
 func (local) adjustSecrets(found secret.Set) secret.Set { return found }
 

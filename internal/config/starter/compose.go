@@ -1,0 +1,28 @@
+package starter
+
+import (
+	"fmt"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/lockcheck/lockcheck/internal/config/settings"
+)
+
+// SampleRequest shows the form of a request.
+const SampleRequest = `POST /orders {"item": 7}`
+
+// ForCompose returns the starter for a service of a compose file. port is 0 if it is not known.
+func ForCompose(file, service string, port int) Starter {
+	known, _ := yaml.Marshal(struct { // these types can always be encoded
+		Compose, Service string
+		Port             int `yaml:",omitempty"`
+	}{file, service, port})
+	text := fmt.Appendf(known, `# A request that succeeds alone and uses something up, such as the last item in stock:
+# request: '%s'
+# For a worker, a shell command that queues one item instead:
+# load: docker compose exec -T %s ./add-job
+# For a job:
+# once: true
+`, SampleRequest, service)
+	return Starter{Files: []File{{Path: settings.FileName, Text: text}}}
+}
