@@ -12,6 +12,9 @@ import (
 // ForProgram returns the spec with a whole program in place of clients. c must be valid.
 func (s Spec) ForProgram(c *program.Config) (_ Spec, err error) {
 	s.Program, s.Server, s.Resource, s.TTL = c, c.Server, worklog.Resource, c.TTL
+	if c.Contained() {
+		s.Runtime = DockerRuntime
+	}
 	s.Backend, s.Nodes, err = c.Lock()
 	return s, err
 }

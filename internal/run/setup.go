@@ -50,8 +50,9 @@ func (r *journal) messageLimit() int {
 // realPlatform returns the platform for a run in real time. The run must have its folder.
 func (r *journal) realPlatform() *stage.Real {
 	o := r.options
+	composed := o.Program != nil && o.Program.Contained() // its player has the containers
 	return &stage.Real{
-		Dir: r.summary.Dir, Client: o.Client, ClientImage: o.ClientImage, Containers: o.Runtime == DockerRuntime,
+		Dir: r.summary.Dir, Client: o.Client, ClientImage: o.ClientImage, Containers: o.Runtime == DockerRuntime && !composed,
 		Versions: o.Versions, Bin: o.Bin, Cache: o.Cache, Network: o.Network,
 	}
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 
 	"github.com/lockcheck/lockcheck/internal/config/program"
-	"github.com/lockcheck/lockcheck/internal/sys/secret"
 )
 
 // Project is a compose file with the roles of its services.
@@ -96,23 +95,6 @@ func (p *Project) place(field ...string) string { return files(p.ComposeFiles).p
 // With returns the services that have one of some roles, sorted.
 func (p *Project) With(roles ...Role) []string {
 	return slices.DeleteFunc(p.ServiceNames(), func(name string) bool { return !slices.Contains(roles, p.Roles[name]) })
-}
-
-// Secrets returns the passwords and tokens in the project, and others. A password that is also the name of a service, of
-// its software or of the project does not count, because its mask would hide that name in every report.
-func (p *Project) Secrets(others ...secret.Set) secret.Set {
-	var texts []string
-	for _, s := range p.Services {
-		texts = append(texts, settingsOf(s)...)
-		if s.Build != nil {
-			texts = append(texts, s.Build.Args.ToMapping().Values()...)
-		}
-	}
-	for _, s := range p.Project.Secrets {
-		text, _ := readText(s.File) // it may come from a variable instead
-		texts = append(texts, "SECRET="+cmp.Or(strings.TrimSpace(string(text)), p.Environment[s.Environment]))
-	}
-	return secret.Union(append(others, secret.Find(texts, p.Environment.Values()))...).Without(append(p.ServiceNames(), p.Name, Postgres, Redis, MariaDB)...)
 }
 
 // String lists the files and the roles.

@@ -45,7 +45,7 @@ func wordPattern(alternatives string) *regexp.Regexp {
 }
 
 var (
-	oneShotWords  = wordPattern(`migrat\w*|init(?:db|ializer)?|seed\w*|setup|prestart|bootstrap|flyway|liquibase|dbmate|alembic`)
+	oneShotWords  = wordPattern(`migrat\w*|init(?:db|ializer)?|seed\w*|setup|prestart|bootstrap|flyway|liquibase|dbmate|alembic|psql`)
 	workerWords   = wordPattern(`\w*worker|work|celery\w*|sidekiq|resque|horizon|consumer?|queue|scheduler?|cron|beat|housekeeping`)
 	frontEndWords = wordPattern(`front\w*|ui|client|vite|webpack\w*|docs|proxy|streaming|cable|websockets?|flower|tests?`)
 )

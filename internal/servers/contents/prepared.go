@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
@@ -113,11 +114,14 @@ func (m *wholeMariaDB) save(ctx context.Context) (wipeFunc, error) {
 		UNION ALL SELECT 5, 'TRIGGER', trigger_schema, trigger_name, '' FROM information_schema.triggers
 	) o WHERE place`+notOfMariaDB+` ORDER BY turn, kind, name`, []any{&o.kind, &o.schema, &o.name, &o.columns}, func() { all = append(all, o) })
 	copies, creations := []string{"CREATE DATABASE lockcheck_log"}, []string(nil)
+	var views []string
 	for i, o := range all {
 		quoted := strings.TrimSuffix(backquote(o.schema)+"."+backquote(o.name), ".``")
 		definition, failure := m.definition(ctx, o.kind+" "+quoted)
 		if err = errors.Join(err, failure); o.kind == "DATABASE" {
 			creations = append(creations, "DROP DATABASE "+quoted, definition)
+		} else if o.kind == "VIEW" {
+			views = append(views, "USE "+backquote(o.schema)+"; "+definition)
 		} else {
 			creations = append(creations, "USE "+backquote(o.schema), definition)
 		}
@@ -126,7 +130,18 @@ func (m *wholeMariaDB) save(ctx context.Context) (wipeFunc, error) {
 			creations = append(creations, fmt.Sprintf("INSERT INTO %s (%s) SELECT * FROM lockcheck_log.saved%d", quoted, o.columns, i))
 		}
 	}
-	return func(ctx context.Context) error { return errors.Join(m.wipe(ctx), m.run(ctx, creations...)) }, errors.Join(err, m.run(ctx, copies...))
+	return func(ctx context.Context) error {
+		return errors.Join(m.wipe(ctx), m.run(ctx, creations...), m.createViews(ctx, views))
+	}, errors.Join(err, m.run(ctx, copies...))
+}
+
+// createViews repeats the statements that fail while others succeed, because a view may need another one.
+func (m *wholeMariaDB) createViews(ctx context.Context, statements []string) error {
+	failed := slices.DeleteFunc(slices.Clone(statements), func(statement string) bool { return m.run(ctx, statement) == nil })
+	if len(failed) == len(statements) {
+		return m.run(ctx, failed...)
+	}
+	return m.createViews(ctx, failed)
 }
 
 // definition returns the statement that creates an object. Its column differs between the kinds of objects.

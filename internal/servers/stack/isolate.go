@@ -1,7 +1,9 @@
 package stack
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"maps"
@@ -85,6 +87,12 @@ func (s *Stack) unshare(name string, c types.ServiceConfig) (types.ServiceConfig
 	}
 	for network := range c.Networks {
 		c.Networks[network] = &types.ServiceNetworkConfig{Aliases: s.source.HostNames(name)}
+	}
+	for _, prefix := range []string{"MARIADB_", "MYSQL_"} {
+		if c.Environment[prefix+"RANDOM_ROOT_PASSWORD"] != nil { // lockcheck must know it
+			delete(c.Environment, prefix+"RANDOM_ROOT_PASSWORD")
+			c.Environment[prefix+"ROOT_PASSWORD"] = cmp.Or(c.Environment[prefix+"ROOT_PASSWORD"], new(rand.Text()))
+		}
 	}
 	for host, addresses := range c.ExtraHosts {
 		if slices.Contains(addresses, "host-gateway") {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -57,6 +58,9 @@ func (w workspace) variables(file string) []string {
 	}
 }
 
+// buildStep matches the container of a step in a build without BuildKit. That of a failed step stays, and has no labels.
+var buildStep = regexp.MustCompile(`(?m)^ ---> Running in ([0-9a-f]{12})$`)
+
 // compose runs Docker Compose on the project file. The error has the end of its output.
 func (w workspace) compose(ctx context.Context, args ...string) error {
 	cmd := exec.Command("docker", slices.Concat([]string{"compose", "--ansi", "never"}, args)...)
@@ -65,7 +69,11 @@ func (w workspace) compose(ctx context.Context, args ...string) error {
 		return context.Cause(ctx)
 	} else if err != nil {
 		_, output, _ := strings.Cut(err.Error(), ": ") // after the exit status
-		return fmt.Errorf("docker compose %s failed%s", args[0], Excerpt(output))
+		err = fmt.Errorf("docker compose %s failed%s", args[0], Excerpt(output))
+		for _, step := range buildStep.FindAllStringSubmatch(output, -1) {
+			err = errors.Join(err, w.engine.Remove(ctx, step[1]))
+		}
+		return err
 	}
 	return nil
 }

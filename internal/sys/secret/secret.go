@@ -98,9 +98,9 @@ func Union(sets ...Set) Set {
 	return Set{slices.Compact(all)}
 }
 
-// Without returns the set without some values.
-func (s Set) Without(values ...string) Set {
-	return Set{slices.DeleteFunc(slices.Clone(s.values), func(v string) bool { return slices.Contains(values, v) })}
+// Without returns the set without the values for which a function returns true.
+func (s Set) Without(harmless func(value string) bool) Set {
+	return Set{slices.DeleteFunc(slices.Clone(s.values), harmless)}
 }
 
 // isFirstWord reports whether a value is only the beginning of a passphrase. Quoted text is also read
