@@ -81,7 +81,7 @@ func (a *app) initCompose(ctx context.Context, chosen program.Compose) error {
 	if err := p.Check(); err != nil {
 		fmt.Fprintf(a.stdout, "%v\n\n", err)
 	}
-	fmt.Fprint(a.stdout, "Put one of your own requests into it. Then:\n\n  lockcheck run\n")
+	fmt.Fprint(a.stdout, "Its comments say what is missing, such as one of your requests. Then:\n\n  lockcheck run\n")
 	return nil
 }
 

@@ -8,12 +8,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lockcheck/lockcheck/internal/config/compose"
-	"github.com/lockcheck/lockcheck/internal/config/project"
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/stage"
+	"github.com/lockcheck/lockcheck/internal/sys/shell"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -51,7 +51,7 @@ without --client, that means lockcheck's own lock.`,
 		ValidArgsFunction: completeScenarios,
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			if len(args) > 0 && compose.IsFile(args[0]) {
-				return a.runAsProgram(c, project.File{Path: args[0]})
+				return usagef("%s is a compose file: test its service with lockcheck program %s --request 'POST /orders'", args[0], shell.Quote(args[0]))
 			}
 			if namesScenarios(args) {
 				if args, err = a.useLockIn(c, args, true); err != nil {

@@ -54,7 +54,7 @@ func TestRoles(t *testing.T) {
 		`a: {image: shop, ports: [3000, 9229]}`:                                                 `on port 3000`,
 		`a: {image: shop, ports: [3000, 4000], healthcheck: {test: "curl localhost:4000"}}`:     `on port 4000`,
 		`a: {image: shop, ports: [3000, 4000]}`:                                                 `compose.yaml:3: a has the ports 3000, 4000: .* --port`,
-		`a: {image: shop, profiles: [all]}`:                                                     `name it with --service`,
+		`a: {image: shop, profiles: [all]}`:                                                     `in a profile: choose --service a`,
 	} {
 		expect(t, text, want, nil)
 	}

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/cli"
@@ -37,12 +38,15 @@ func In(dir string) (path string, found bool) {
 
 var topLevelField = regexp.MustCompile(`(?m)^["']?(?:services|include)["']?\s*:`)
 
-// IsFile reports whether a file is a compose file, by its fields.
+// IsFile reports whether a file is a compose file, by its fields or, if it is empty, by its name.
 func IsFile(path string) bool {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
 		return false // a pipe can be read only once
 	}
 	text, _ := readText(path) // whoever reads the file reports the error
+	if len(bytes.TrimSpace(text)) == 0 {
+		return slices.Contains(cli.DefaultFileNames, filepath.Base(path))
+	}
 	var fields map[string]any
 	return topLevelField.Match(text) || yaml.Unmarshal(text, &fields) == nil && fields["services"] != nil
 }

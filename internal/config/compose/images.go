@@ -106,3 +106,12 @@ func (p *Project) IsDataFolder(service string, v types.ServiceVolumeConfig) bool
 	isNamed := regexp.MustCompile(`(?:PGDATA=|DATA_DIR=|-D |dir[= ])` + regexp.QuoteMeta(v.Target) + `(?:[/ ]|$)`)
 	return dataPath.MatchString(v.Target) && !inputPath.MatchString(v.Target) || isNamed.MatchString(strings.Join(settingsOf(s), " "))
 }
+
+// BehindPooler returns the server to which a service leads if it is PgBouncer, and otherwise the service itself.
+func (p *Project) BehindPooler(service string) string {
+	i := slices.IndexFunc(p.Servers, func(s Server) bool { return s.Software == Postgres })
+	if i < 0 || !strings.Contains(service+p.Services[service].Image, "pgbouncer") {
+		return service
+	}
+	return p.Servers[i].Service
+}

@@ -166,6 +166,9 @@ func (p *Project) chooseSubject(c *program.Config) (string, error) {
 	}
 	switch len(candidates) {
 	case 0:
+		if hidden := p.DisabledServiceNames(); len(hidden) > 0 {
+			return "", fmt.Errorf("%s: your own code seems to be in a profile: choose --service %s", p.place(), strings.Join(hidden, " or --service "))
+		}
 		return "", fmt.Errorf("%s: no service seems to run your own code: name it with --service. If it runs outside of containers, give its command and --backend in place of this file", p.place())
 	case 1:
 		return candidates[0], nil

@@ -19,9 +19,11 @@ func ForCompose(file, service string, port int) Starter {
 	}{file, service, port})
 	text := fmt.Appendf(known, `# A request that succeeds alone and uses something up, such as the last item in stock:
 # request: '%s'
-# For a worker, a shell command that queues one item instead:
+#
+# To test a worker, a job or a scheduler instead, name it as the service, without a port.
+# A worker also needs a shell command that queues one item:
 # load: docker compose exec -T %s ./add-job
-# For a job:
+# A job needs:
 # once: true
 `, SampleRequest, service)
 	return Starter{Files: []File{{Path: settings.FileName, Text: text}}}

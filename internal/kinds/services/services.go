@@ -50,10 +50,11 @@ func Test(ctx context.Context, t *explore.Test) (err error) {
 	first := s.caseOf(controlOf(c.Kind))
 	s.lanes = newLanes(ctx, t, first)
 	if c.Contained() {
-		if s.lanes.images, err = stack.Build(ctx, c); err != nil {
+		if s.lanes.images, err = stack.Build(ctx, c); err == nil {
+			defer func() { err = errors.Join(err, s.lanes.images.Close()) }()
+		} else if ctx.Err() == nil { // the search reports an interrupt, or the end of the budget
 			return err
 		}
-		defer func() { err = errors.Join(err, s.lanes.images.Close()) }()
 	}
 	defer func() { err = errors.Join(err, s.lanes.close()) }()
 	shared := s.growWhenTried()

@@ -14,8 +14,8 @@ import (
 func returnsTo(t *testing.T, e backends.Endpoint, want string, job func() string) {
 	t.Helper()
 	d, err := OpenPrepared(t.Context(), []backends.Endpoint{e})
-	defer d.Close()
 	must(t, err, Ping(t.Context(), e.Software, e.URL))
+	defer d.Close()
 	for round := range 3 {
 		if got := job(); got != want {
 			t.Fatalf("round %d: got %s, want %s", round, got, want)

@@ -139,7 +139,7 @@ func sweep(ctx context.Context, e *Engine, chosen func(labels map[string]string)
 			return err
 		})
 	}
-	images, err := e.ImageList(ctx, client.ImageListOptions{Filters: filters})
+	images, err := e.ImageList(ctx, client.ImageListOptions{Filters: Labelled(ownerLabel)}) // an interrupted build may have set only this label
 	errs = append(errs, err)
 	for _, i := range images.Items {
 		remove(&r.Images, slices.Concat(i.RepoTags, []string{i.ID})[0], i.Labels, func() error {

@@ -30,7 +30,7 @@ type mounts struct {
 
 // isolateMounts makes all volumes new, and replaces each writable mount of a file or a folder.
 func (s *Stack) isolateMounts(ctx context.Context) error {
-	layers, err := s.engine.VolumeCreate(ctx, client.VolumeCreateOptions{Name: s.engine.Name + "_" + layersVolume, Labels: s.engine.Labels})
+	layers, err := s.engine.VolumeCreate(context.WithoutCancel(ctx), client.VolumeCreateOptions{Name: s.engine.Name + "_" + layersVolume, Labels: s.engine.Labels})
 	if err != nil {
 		return err
 	}

@@ -95,7 +95,7 @@ func (s *Stack) startPods(ctx context.Context) error {
 		}
 		sockets[name], s.cleanups = l, append(s.cleanups, l.Close)
 	}
-	if err := s.up(ctx, "--no-start", names); err != nil {
+	if err := s.create(ctx, names); err != nil {
 		return err
 	}
 	for _, p := range s.allPods() {

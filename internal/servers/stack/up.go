@@ -22,16 +22,28 @@ const (
 	poll        = 100 * time.Millisecond
 )
 
-// up creates or starts some services, as the flag how says. Docker Compose orders them by their dependencies on each other.
-func (s *Stack) up(ctx context.Context, how string, names []string) error {
-	if s.started = append(s.started, names...); len(names) == 0 {
+// create creates the containers of some services. It does not end with ctx, because the engine would go on,
+// and Close would miss what appears after it.
+func (s *Stack) create(ctx context.Context, names []string) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), engineLimit)
+	defer cancel()
+	s.started = append(s.started, names...)
+	return s.up(ctx, "--no-start", names)
+}
+
+// up runs that command of Docker Compose with a flag. It orders the services by their dependencies on each other.
+func (s *Stack) up(ctx context.Context, flag string, names []string) error {
+	if len(names) == 0 {
 		return nil
 	}
-	return s.compose(ctx, append([]string{"up", how, "--no-deps", "--no-recreate", "--"}, names...)...)
+	return s.compose(ctx, append([]string{"up", flag, "--no-deps", "--no-recreate", "--"}, names...)...)
 }
 
 // startAndAwait starts some services, and waits until the awaited ones are healthy or have done their job.
 func (s *Stack) startAndAwait(ctx context.Context, names, awaited []string) error {
+	if err := s.create(ctx, names); err != nil {
+		return err
+	}
 	limit := s.images.config.Timeout
 	for _, name := range awaited { // the engine makes the first check only after one interval
 		limit += s.healthOf(ctx, name).Interval

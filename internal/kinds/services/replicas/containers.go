@@ -51,7 +51,7 @@ func (c *containers) startServers() {
 // nodeOf returns the name of a service on the stage, where some names have a meaning.
 func (c *containers) nodeOf(service string) string {
 	source := c.images.Source()
-	switch {
+	switch service = source.BehindPooler(service); {
 	case service == "":
 		return servicelog.API
 	case slices.ContainsFunc(source.Servers, func(s compose.Server) bool { return s.Service == service && source.HoldsOnlyData(s) }):
@@ -99,7 +99,7 @@ func (c *containers) awaitStart(r *replica, signs startSigns) {
 	}
 	if !r.runs() {
 		_, _ = x.Wait(c.ctx) // for its last lines
-		lack = fmt.Errorf("has ended with %w: if it is a job, add --once", cmp.Or(x.Err(), errors.New(succeeded)))
+		lack = fmt.Errorf("has ended with %w", cmp.Or(x.Err(), errors.New(succeeded+": if it is a job, add --once")))
 	}
 	c.fail(fmt.Errorf("copy %s of the service %s %v%s", r.name, c.config.Subject, lack, stack.Excerpt(x.Said.String())))
 }

@@ -188,6 +188,7 @@ func (s *session) checkServers() {
 	others := s.otherServices()
 	for _, name := range others {
 		s.noteUnreadable(name)
+		s.notes = append(s.notes, fmt.Sprintf("the calls to %s are not compared: if it is an HTTP API, add --api %[1]s", name))
 	}
 	for _, ofData := range []bool{false, true} {
 		servers := slices.DeleteFunc(slices.Clone(s.stage.Endpoints()), func(e backends.Endpoint) bool { return stage.IsData(e.Name) != ofData })
@@ -205,7 +206,7 @@ func (s *session) checkServers() {
 		}
 		switch {
 		case len(servers) == 0:
-		case changed && len(others) > 0: // a pooler or another service may stand in between
+		case changed && len(others) > 0: // another service may stand in between
 		case changed && !used:
 			s.doubt(s.config.Kind.Reword("the requests go around the proxies: they change data in %s, but no copy sends anything to it. Give the program only the addresses in the placeholders"), servers[0].Software)
 		case !used && s.config.Kind == servicelog.Job && len(s.Requests[0].Steps) == 0:
