@@ -21,6 +21,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"github.com/lockcheck/lockcheck/internal/servers"
+	containers "github.com/lockcheck/lockcheck/internal/servers/docker"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -34,6 +35,11 @@ type team struct {
 
 func newTeam(t testing.TB) team {
 	needContainers(t, "redis", "postgres")
+	p, err := containers.OpenProject(t.Context())
+	if err != nil {
+		t.Skip(err)
+	}
+	defer p.Close()
 	return team{dir: t.TempDir(), env: []string{"XDG_STATE_HOME=" + t.TempDir()}}
 }
 
@@ -131,16 +137,16 @@ func TestComposeExample(t *testing.T) {
 		m.program(t, exitViolation, `mail replaced by \{api\}.*POST /mails was called 2 times instead of 1.*Claim not exclusive`, "worker.yaml", "--parallel", "1")
 	})
 	t.Run("the repaired worker passes", func(t *testing.T) {
-		m.with("REPAIRED=1").program(t, exitOK, `takeover take\? .*sigterm \d.*kill \d.*Passed`, "worker.yaml")
+		m.with("REPAIRED=1").program(t, exitOK, `\d\d stories covered all .*Passed`, "worker.yaml")
 	})
 }
 
 func TestComposeJobBeginsWithTheMigratedData(t *testing.T) {
 	m := newTeam(t)
 	m.add(t, "job")
-	args := []string{"--service", "interest", "--once", "--parallel", "1", "--faults", "kill"}
+	args := []string{"--service", "interest", "--once", "--parallel", "1", "--faults", "kill,restart"}
 	m.program(t, exitViolation, `accounts.balance is 110 instead of 105`, args...)
-	m.with("CONDITION=WHERE NOT paid").program(t, exitOK, `Passed`, args...)
+	m.with("CONDITION=WHERE NOT paid").program(t, exitOK, `stories covered all .*Passed`, args...)
 }
 
 func TestComposeLeavesTheDevelopersStackAlone(t *testing.T) {

@@ -88,7 +88,7 @@ func (p *Project) assignRoles(c *program.Config) (err error) {
 		switch software := cmp.Or(stated[name], softwareOf(s)); {
 		case slices.Contains(c.Replaced, name):
 			p.Roles[name] = Replaced
-		case p.runsOnce(s):
+		case p.runsOnce(s) && stated[name] == "":
 			p.Roles[name] = OneShot
 		case software != "":
 			p.Roles[name], p.Servers = Readable, append(p.Servers, Server{name, software})

@@ -12,6 +12,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
+	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 )
 
 // Labels of everything that a run creates in an engine.
@@ -91,10 +92,16 @@ func Cleanup(ctx context.Context, all bool) (Remains, error) {
 		return Remains{}, err
 	}
 	defer e.Close()
-	if all {
-		return sweep(ctx, e, func(map[string]string) bool { return true })
+	// A removal can fail once because another process removes the same object, or a run dies during the sweep.
+	const attempts = 3
+	var r Remains
+	for attempt := 1; ; attempt++ {
+		more, err := sweep(ctx, e, func(labels map[string]string) bool { return all || dead(labels) })
+		r = Remains{append(r.Containers, more.Containers...), append(r.Networks, more.Networks...), append(r.Volumes, more.Volumes...), append(r.Images, more.Images...)}
+		if err == nil || attempt == attempts || !sleep.For(ctx, sweepInterval) {
+			return r, err
+		}
 	}
-	return sweep(ctx, e, dead)
 }
 
 // sweep removes the objects that runs have created, if chosen returns true for their

@@ -189,6 +189,7 @@ func (s *Stack) AddressOf(name string) (string, error) {
 	open := map[int]string{}
 	for _, at := range reachable(s.copies[name].pid, s.copies[name].address) {
 		open[int(at.Port())] = at.String()
+		s.copies[name].opened.Store(at.Port(), true)
 	}
 	only, several := compose.OnlyPort(slices.Collect(maps.Keys(open)))
 	switch wanted := cmp.Or(s.source.Port, only); {
