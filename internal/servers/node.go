@@ -124,11 +124,11 @@ func (n *Node) Restart(ctx context.Context, keepData bool) error {
 		return fmt.Errorf("restart %s: %w", n.Name(), err)
 	}
 	defer done()
-	if err := n.kill(ctx); err != nil {
-		return err
-	}
 	n.ops.Lock()
 	defer n.ops.Unlock()
+	if err := n.instance.kill(ctx); err != nil {
+		return fmt.Errorf("kill %s: %w", n.Name(), err)
+	}
 	if !keepData {
 		if err := n.instance.wipe(); err != nil {
 			return fmt.Errorf("remove the data of %s: %w", n.Name(), err)

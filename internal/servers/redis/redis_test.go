@@ -8,6 +8,7 @@ import (
 	"time"
 
 	goredis "github.com/redis/go-redis/v9"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/servers"
@@ -135,5 +136,18 @@ func TestValkeyIsFoundAndNamed(t *testing.T) {
 	n := serverstest.Start(t, serverstest.NewLocal(t, map[string]string{"redis": path}), serverstest.One("redis"))[0]
 	if n.Product() != "valkey" || n.Software() != "redis" {
 		t.Errorf("it is %s, as %s", n.Product(), n.Software())
+	}
+}
+
+// Two faults may restart one server at once. The second must not start a process beside that of the first.
+func TestRestartsAtOnceLeaveOneProcess(t *testing.T) {
+	serverstest.Need(t, "redis")
+	n := serverstest.Start(t, serverstest.NewLocal(t, nil), serverstest.One("redis"))[0]
+	var restarts errgroup.Group
+	for range 8 {
+		restarts.Go(func() error { return n.Restart(t.Context(), true) })
+	}
+	if err := restarts.Wait(); err != nil || !n.Running() {
+		t.Fatalf("running: %v, error: %v", n.Running(), err)
 	}
 }
