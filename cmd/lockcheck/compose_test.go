@@ -242,7 +242,7 @@ func TestComposeErrorsShowTheLog(t *testing.T) {
 	registry := httptest.NewServer(http.NotFoundHandler())
 	defer registry.Close()
 	for name, c := range map[string]struct{ app, other, want string }{
-		"missing image":     {app: "image: " + registry.Listener.Addr().String() + "/shop", want: `the image \S+/shop of the service app is missing .* the end of its log: .*shop`},
+		"missing image":     {app: "image: " + registry.Listener.Addr().String() + "/shop", want: `the image \S+/shop of the service app is missing .* the end of its log: .*not found`},
 		"failed build":      {app: "build: .", want: `the image of the service app cannot be built: .* the end of its log: .*lost.jar`},
 		"unhealthy service": {app: app + ", depends_on: {other: {condition: service_healthy}}", other: app + sick, want: `the service other is not healthy \(its check says: no index\).* warming up`},
 		"unhealthy copy":    {app: app + sick, want: `copy A of the service app is not healthy \(its check says: no index\).* warming up`},
