@@ -27,7 +27,7 @@ type Server struct {
 	URL   string // at which this process reaches it, as its administrator
 
 	stack     *Stack
-	logins    []url.URL // that may work, without their hosts
+	logins    []url.URL // the credentials to try; they have no host
 	addresses []netip.Addr
 }
 

@@ -43,14 +43,14 @@ type Stack struct {
 	pods    map[string]*pod        // by service
 	copies  map[string]*pod
 	started []string
-	pattern container.InspectResponse // of the idle container of the service under test
-	health  container.HealthConfig    // of that service
+	pattern container.InspectResponse // the idle container of the service under test; each copy gets its settings
+	health  container.HealthConfig    // the health check of that service
 
 	subnet      netip.Prefix
 	lastAddress netip.Addr
 	unused      netip.Addr            // nothing answers there
-	addresses   map[string]netip.Addr // of the services
-	fronts      map[string]netip.Addr // at which the copies reach them
+	addresses   map[string]netip.Addr // the real address of each service
+	fronts      map[string]netip.Addr // the address to which its name leads in a copy; the relay listens there
 	relay
 	escapes
 

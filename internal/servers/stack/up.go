@@ -31,7 +31,7 @@ func (s *Stack) create(ctx context.Context, names []string) error {
 	return s.up(ctx, "--no-start", names)
 }
 
-// up runs that command of Docker Compose with a flag. It orders the services by their dependencies on each other.
+// up runs "docker compose up" with a flag. Compose orders the services by their dependencies on each other.
 func (s *Stack) up(ctx context.Context, flag string, names []string) error {
 	if len(names) == 0 {
 		return nil

@@ -53,7 +53,7 @@ func Start(c Command) (*Process, error) {
 	return Follow(f, f.Exited, f.Gone, output, c.Line), nil
 }
 
-// Follow is Start for a family that runs already. See Command.Line for each.
+// Follow is Start for a family that runs already. It passes the lines of the output to each, like Command.Line.
 func Follow(f Family, exited, gone <-chan struct{}, output io.ReadCloser, each func(string) string) *Process {
 	p := &Process{Family: f, Exited: exited, Gone: gone, output: output, read: make(chan struct{})}
 	go func() {

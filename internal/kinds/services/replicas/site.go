@@ -17,9 +17,9 @@ import (
 type site interface {
 	// startServers starts the servers that the stage has not started.
 	startServers()
-	// startCopy starts a copy. See process.Command.Line for each.
+	// startCopy starts a copy, and passes the lines of its output to each, like process.Command.Line.
 	startCopy(r *replica, each func(string) string) (*process.Process, error)
-	// awaitStart waits until a copy is ready, and sets the address of a service's.
+	// awaitStart waits until a copy is ready, and sets its address if it takes requests.
 	awaitStart(*replica, startSigns)
 	// complete starts whatever needs a ready copy.
 	complete()
