@@ -34,7 +34,7 @@ func serve(_ context.Context, db *pgxpool.Pool) error {
 }
 
 // debit checks the balance before it has the lock, so two requests can spend the same money. The repair
-// makes that check a part of the write, which also holds after the lease has ended.
+// checks the balance in the UPDATE itself, so it is safe even after the lease has ended.
 func debit(ctx context.Context, db *pgxpool.Pool, locks *redis.Client, account string, amount int) (status int, _ error) {
 	var balance int
 	if err := db.QueryRow(ctx, `SELECT balance FROM accounts WHERE id = $1`, account).Scan(&balance); err != nil || balance < amount {

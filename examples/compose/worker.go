@@ -22,7 +22,7 @@ func sendReceipts(ctx context.Context, db *pgxpool.Pool) error {
 	}
 }
 
-// sendReceipt claims nothing, so two workers can mail the same receipt. The repair is an idempotency key,
+// sendReceipt does not lock its row, so two workers can mail the same receipt. The repair is an idempotency key,
 // which also holds if a worker dies after the mail.
 func sendReceipt(ctx context.Context, db *pgxpool.Pool) error {
 	var id, amount int

@@ -145,8 +145,8 @@ func (p *Project) findPort() (int, error) {
 	return port, err
 }
 
-// OnlyPort returns the one among some ports that takes requests, or 0 if there are none. The error
-// completes a sentence that begins with the name of the service.
+// OnlyPort returns the only port that is not in sidePorts, or 0 if there is none. If there are several, it
+// returns an error, which the caller must prefix with the service's name.
 func OnlyPort(ports []int) (int, error) {
 	ports = slices.Compact(slices.Sorted(slices.Values(ports)))
 	switch ports = slices.DeleteFunc(ports, func(port int) bool { return slices.Contains(sidePorts, port) }); len(ports) {

@@ -16,7 +16,7 @@ import (
 func (p *Project) Check() error {
 	var errs []error
 	refuse := func(why string, field ...string) { errs = append(errs, fmt.Errorf("%s: %s", p.place(field...), why)) }
-	running := p.WithServicesDisabled(p.With(Replaced, Controller)...).WithoutUnnecessaryResources()
+	running := p.Runnable()
 	for _, name := range running.VolumeNames() {
 		if running.Volumes[name].External {
 			refuse("the volume "+name+" is external, so it has data that the test must not touch: set external: false", "volumes", name, "external")
@@ -80,7 +80,7 @@ var databaseHost = regexp.MustCompile(`(?i)(?:` +
 func (p *Project) outsideDatabase(s types.ServiceConfig, setting string) string {
 	for _, m := range databaseHost.FindAllStringSubmatch(setting, -1) {
 		host := m[1]
-		ip, _ := netip.ParseAddr(host) // a name gives an address that is neither of the two below
+		ip, _ := netip.ParseAddr(host) // a host name gives the zero address, which is not loopback or unspecified
 		isService := slices.ContainsFunc(p.ServiceNames(), func(name string) bool { return slices.Contains(p.HostNames(name), host) })
 		if s.ExtraHosts[host] != nil || strings.Contains(host, ".") && !isService && !ip.IsLoopback() && !ip.IsUnspecified() {
 			return host

@@ -101,6 +101,11 @@ func (p *Project) With(roles ...Role) []string {
 	return slices.DeleteFunc(p.ServiceNames(), func(name string) bool { return !slices.Contains(roles, p.Roles[name]) })
 }
 
+// Runnable returns a copy of the project without the services that are replaced or left out.
+func (p *Project) Runnable() *types.Project {
+	return p.WithServicesDisabled(p.With(Replaced, Controller)...).WithoutUnnecessaryResources()
+}
+
 // String lists the files and the roles.
 func (p *Project) String() string {
 	var names []string
@@ -122,6 +127,6 @@ func (p *Project) String() string {
 			fmt.Fprintf(table, "  %s\t%s%s\n", name, roleTexts[role], details[name])
 		}
 	}
-	_ = table.Flush() // a builder takes all text
+	_ = table.Flush() // a strings.Builder never fails
 	return text.String()
 }

@@ -42,7 +42,7 @@ func (c *Compose) fields() []settings.Field {
 // Contained reports whether the copies are containers from a compose file.
 func (c *Compose) Contained() bool { return len(c.Files) > 0 }
 
-// otherProject matches the commands that ignore the variables which lead Docker Compose to the test's project.
+// otherProject matches the Docker commands that name a file, a project or a container, and so bypass the test's project.
 var otherProject = regexp.MustCompile(`\bdocker[ -]compose\s+(?:-\S+\s+(?:[^-\s]\S*\s+)?)*?(?:-[fp]|--file|--project-name)|\bdocker\s+(?:container\s+)?exec\s+(?:-\S+\s+)*\w`)
 
 // CheckCompose returns an error for each setting that does not suit a compose file. It must be called before

@@ -19,8 +19,8 @@ type Project struct {
 	*Engine
 	Name   string // unique
 	Labels map[string]string
-	// Self is the command that runs this program in any container with the mounts in SelfMounts, which has
-	// their sources by their targets.
+	// Self is the command that runs this program in a container. It needs SelfMounts, which maps paths
+	// in the container to host paths.
 	Self       []string
 	SelfMounts map[string]string
 

@@ -148,7 +148,7 @@ func (x *Copy) Err() error {
 	return x.end
 }
 
-// MainPID returns the id of the container's first process on this machine, or an error if that has ended.
+// MainPID returns the host PID of the container's main process, or an error if the container has ended.
 func (x *Copy) MainPID() (int, error) {
 	if state, start, err := guard.State(x.pid); err != nil || start != x.start || state == 'Z' {
 		return 0, errors.New("its container has ended")

@@ -35,7 +35,7 @@ func Build(ctx context.Context, c *program.Config) (_ *Images, err error) {
 	if i.workspace, err = openWorkspace(ctx); err != nil {
 		return nil, err
 	}
-	i.built = i.source.WithServicesDisabled(i.source.With(compose.Replaced, compose.Controller)...).WithoutUnnecessaryResources()
+	i.built = i.source.Runnable()
 	i.rename()
 	if err := i.obtain(ctx); err != nil {
 		return nil, errors.Join(errors.New(i.source.Secrets().Hide(err.Error())), i.Close())

@@ -148,7 +148,7 @@ func (s *Stack) connect(copies []string) {
 			c.Networks[ownNetwork] = &types.ServiceNetworkConfig{Ipv4Address: s.addresses[name].String()}
 		} else if c.NetworkMode == "" {
 			p := s.addPod("lockcheck-pod-"+name, "the service "+name, c, toAPI)
-			s.pods[name], s.addresses[name] = p, p.address
+			s.pods[name] = p
 			c.NetworkMode, c.Networks, c.ExtraHosts, c.Hostname, c.DomainName = s.networkOf(p), nil, nil, "", ""
 			c.DNS, c.DNSOpts, c.DNSSearch, c.Sysctls = nil, nil, nil, nil
 		}

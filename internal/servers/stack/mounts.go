@@ -24,7 +24,7 @@ const layersVolume, layersDir = "lockcheck-layers", "/lockcheck/layers"
 // mounts replaces the mounts through which a container could change the developer's files.
 type mounts struct {
 	*Stack
-	layersAt string                               // the folder of layersVolume, as the engine sees it
+	layersAt string                               // the host path of layersVolume
 	replaced map[string]types.ServiceVolumeConfig // by source, so that services still share what they shared
 }
 
@@ -96,7 +96,7 @@ func copyFile(to, from string, info fs.FileInfo) error {
 	}
 	err = errors.Join(os.WriteFile(to, text, 0o600), os.Chmod(to, info.Mode()))
 	owner := info.Sys().(*syscall.Stat_t)
-	_ = os.Chown(to, int(owner.Uid), int(owner.Gid)) // only root may, and other users mostly mount their own files
+	_ = os.Chown(to, int(owner.Uid), int(owner.Gid)) // this fails without root, and the copy then belongs to the current user
 	return err
 }
 
@@ -107,7 +107,7 @@ func (m mounts) addOverlay(name, folder string, info fs.FileInfo) error {
 	m.project.Volumes[name] = types.VolumeConfig{Labels: m.engine.Labels, DriverOpts: types.Options{
 		"type": "overlay", "device": "overlay", "o": fmt.Sprintf("lowerdir=%s,upperdir=%s,workdir=%[2]s-work", lower, upper),
 	}}
-	return os.Symlink(folder, lower) // a comma or a colon in the folder's path would end the option
+	return os.Symlink(folder, lower) // mount options cannot contain commas or colons, so lowerdir is a link to the folder
 }
 
 // createLayers creates the folders of the overlays through a pod. An overlay has the owner and the mode of its upper folder.

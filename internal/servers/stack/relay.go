@@ -16,7 +16,7 @@ import (
 // apiHost is the name under which containers reach the stand-in for outside APIs.
 const apiHost = "lockcheck-api"
 
-// watchInterval is shorter than the 3 s after which the kernel gives up a connection to an unused address.
+// watchInterval must stay below 3 s, because a blocked connection leaves the socket table after that time.
 const watchInterval = 500 * time.Millisecond
 
 // relay has the listeners to which the names of the services lead in a copy. They are sockets of this process,

@@ -49,8 +49,8 @@ type Stack struct {
 	subnet      netip.Prefix
 	lastAddress netip.Addr
 	unused      netip.Addr            // nothing answers there
-	addresses   map[string]netip.Addr // the real address of each service
-	fronts      map[string]netip.Addr // the address to which its name leads in a copy; the relay listens there
+	addresses   map[string]netip.Addr // the real address of each server
+	fronts      map[string]netip.Addr // the address to which each service's name resolves in a copy; the relay listens there
 	relay
 	escapes
 
@@ -130,7 +130,8 @@ func (s *Stack) unstarted(wanted func(name string) bool) []string {
 	return slices.DeleteFunc(s.project.ServiceNames(), func(name string) bool { return slices.Contains(s.started, name) || !wanted(name) })
 }
 
-// startServers starts the servers first, because many files count on one that is ready at once. With an empty volume, it is not.
+// startServers starts the servers first, and waits for them. A server with an empty volume starts slowly,
+// and many compose files do not wait for it.
 func (s *Stack) startServers(ctx context.Context) error {
 	names := s.unstarted(func(name string) bool {
 		return slices.ContainsFunc(s.source.Servers, func(server compose.Server) bool {
@@ -164,8 +165,8 @@ func (s *Stack) startOthers(ctx context.Context) (err error) {
 	return err
 }
 
-// Complete starts the services that depend on the one under test, unless that is a job. It then stops those
-// in the background. For any other program, a copy must be ready.
+// Complete starts the services that depend on the one under test, and stops the background workers.
+// A copy must be ready first. For a job, Complete starts nothing and needs no copy.
 func (s *Stack) Complete(ctx context.Context) error {
 	names := s.unstarted(func(string) bool { return !s.images.config.Once })
 	awaited := s.source.With(compose.Plain, compose.OneShot)

@@ -111,7 +111,7 @@ func (s *Stack) logOf(ctx context.Context, service string) string {
 	return Excerpt(text.String())
 }
 
-// copyOutput copies the output of a container until it ends. Without a terminal, the engine sends it in frames.
+// copyOutput copies the output of a container until it ends. Without a terminal, the engine multiplexes stdout and stderr.
 func copyOutput(to io.Writer, from io.Reader, terminal bool) {
 	if terminal {
 		_, _ = io.Copy(to, from) // an error is the end too

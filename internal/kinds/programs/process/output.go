@@ -87,9 +87,7 @@ var leadingTime = regexp.MustCompile(`^\[?(?:[\d/-]{8,10}[ T])?\d\d:\d\d:\d\d\S*
 
 // LastWords returns the line that best explains a failure.
 func (t *Tail) LastWords() string {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return strings.TrimRight(leadingTime.ReplaceAllString(client.LastWordsIn(string(t.text)), ""), ". ")
+	return strings.TrimRight(leadingTime.ReplaceAllString(client.LastWordsIn(t.String()), ""), ". ")
 }
 
 // Describe says how a command failed, with its last words. It returns "" if err is nil.

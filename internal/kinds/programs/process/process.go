@@ -53,12 +53,12 @@ func Start(c Command) (*Process, error) {
 	return Follow(f, f.Exited, f.Gone, output, c.Line), nil
 }
 
-// Follow is Start for a family that runs already. It passes the lines of the output to each, like Command.Line.
-func Follow(f Family, exited, gone <-chan struct{}, output io.ReadCloser, each func(string) string) *Process {
+// Follow is Start for a family that runs already. onLine works like Command.Line.
+func Follow(f Family, exited, gone <-chan struct{}, output io.ReadCloser, onLine func(string) string) *Process {
 	p := &Process{Family: f, Exited: exited, Gone: gone, output: output, read: make(chan struct{})}
 	go func() {
 		defer close(p.read)
-		EachLine(output, func(line string) { p.Said.Add(each(line)) })
+		EachLine(output, func(line string) { p.Said.Add(onLine(line)) })
 	}()
 	return p
 }

@@ -48,7 +48,7 @@ func (c *containers) startServers() {
 	}
 }
 
-// nodeOf returns the name of a service on the stage, where some names have a meaning.
+// nodeOf returns the name of a service on the stage. It avoids the names that the stage reserves.
 func (c *containers) nodeOf(service string) string {
 	source := c.images.Source()
 	switch service = source.BehindPooler(service); {
@@ -66,12 +66,12 @@ func (c *containers) forward(from, service, address string, accepted *net.TCPCon
 	return c.stage.Forward(cmp.Or(from, proxy.Outsider), c.nodeOf(service), address, accepted)
 }
 
-func (c *containers) startCopy(r *replica, each func(string) string) (*process.Process, error) {
+func (c *containers) startCopy(r *replica, onLine func(string) string) (*process.Process, error) {
 	x, err := c.stack.StartCopy(r.direct[program.Copy])
 	if err != nil {
 		return nil, err
 	}
-	return process.Follow(x, x.Exited, x.Exited, x.Output, each), nil
+	return process.Follow(x, x.Exited, x.Exited, x.Output, onLine), nil
 }
 
 // Container implements nemesis.Contained.

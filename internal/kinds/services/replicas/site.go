@@ -17,8 +17,8 @@ import (
 type site interface {
 	// startServers starts the servers that the stage has not started.
 	startServers()
-	// startCopy starts a copy, and passes the lines of its output to each, like process.Command.Line.
-	startCopy(r *replica, each func(string) string) (*process.Process, error)
+	// startCopy starts a copy, and calls onLine with each line of its output.
+	startCopy(r *replica, onLine func(string) string) (*process.Process, error)
 	// awaitStart waits until a copy is ready, and sets its address if it takes requests.
 	awaitStart(*replica, startSigns)
 	// complete starts whatever needs a ready copy.
@@ -48,9 +48,9 @@ func (local) review() {}
 
 func (local) adjustSecrets(found secret.Set) secret.Set { return found }
 
-func (s local) startCopy(r *replica, each func(string) string) (*process.Process, error) {
+func (s local) startCopy(r *replica, onLine func(string) string) (*process.Process, error) {
 	return process.Start(process.Command{
-		Args: r.values.ExpandAll(s.config.Command), Dir: s.config.Dir, Env: s.copyEnvironment(r.values), Terminal: s.config.Ready != "", Line: each,
+		Args: r.values.ExpandAll(s.config.Command), Dir: s.config.Dir, Env: s.copyEnvironment(r.values), Terminal: s.config.Ready != "", Line: onLine,
 	})
 }
 
