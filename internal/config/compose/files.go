@@ -38,7 +38,7 @@ func In(dir string) (path string, found bool) {
 
 var topLevelField = regexp.MustCompile(`(?m)^["']?(?:services|include)["']?\s*:`)
 
-// IsFile reports whether a file is a compose file, by its fields or, if it is empty, by its name.
+// IsFile reports whether a file is a compose file. It looks at the top-level fields, or at the name of an empty file.
 func IsFile(path string) bool {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
 		return false // a pipe can be read only once

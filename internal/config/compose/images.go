@@ -107,7 +107,7 @@ func (p *Project) IsDataFolder(service string, v types.ServiceVolumeConfig) bool
 	return dataPath.MatchString(v.Target) && !inputPath.MatchString(v.Target) || isNamed.MatchString(strings.Join(settingsOf(s), " "))
 }
 
-// BehindPooler returns the server to which a service leads if it is PgBouncer, and otherwise the service itself.
+// BehindPooler returns the project's first PostgreSQL server for a PgBouncer service. It returns other services unchanged.
 func (p *Project) BehindPooler(service string) string {
 	i := slices.IndexFunc(p.Servers, func(s Server) bool { return s.Software == Postgres })
 	if i < 0 || !strings.Contains(service+p.Services[service].Image, "pgbouncer") {

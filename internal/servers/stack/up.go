@@ -22,8 +22,8 @@ const (
 	poll        = 100 * time.Millisecond
 )
 
-// create creates the containers of some services. It does not end with ctx, because the engine would go on,
-// and Close would miss what appears after it.
+// create creates the containers of some services. It ignores the cancellation of ctx. Otherwise the engine
+// could finish creating a container after Close, and that container would be left behind.
 func (s *Stack) create(ctx context.Context, names []string) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), engineLimit)
 	defer cancel()
