@@ -63,9 +63,10 @@ const (
 	byReacquire
 	byRenewal // a renewal that may have come after the lease had ended; another hold continues this one
 	byClose   // the client was asked to shut down, and may have released the lock
+	byEndOfLog
 )
 
-var reasons = [...]string{"end of history", "release", "failed release", "loss notice", "failed renewal", "check", "acquired again", "renewed after its lease may have ended", "shutdown"}
+var reasons = [...]string{"end of history", "release", "failed release", "loss notice", "failed renewal", "check", "acquired again", "renewed after its lease may have ended", "shutdown", "the hold's log ends there"}
 
 // endEarly says what ended a belief before the service could know about it.
 type endEarly uint8
@@ -620,7 +621,11 @@ func earliest(received, known int64) int64 {
 }
 
 func (r *reading) readNotice(n *history.Notice) {
-	r.endByLoss(n.Process, n.Key, earliest(n.Time, n.Until), n.Index, byNotice)
+	why := byNotice
+	if n.Inferred {
+		why = byEndOfLog
+	}
+	r.endByLoss(n.Process, n.Key, earliest(n.Time, n.Until), n.Index, why)
 }
 
 // joinHolds merges a hold with the one that continues it, if no other client can have

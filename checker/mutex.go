@@ -182,7 +182,11 @@ func (cs *claims) doubleHolder(k *lock, j *judged, pair [2]int) (cause, culprit,
 	a, b := &k.holds[pair[0]], &k.holds[pair[1]]
 	A, B := cs.processName(a.process), cs.processName(b.process)
 	end := min(a.believed, b.believed, max(cs.end, b.confirmed))
-	last := fmt.Sprintf("%s still believed that it held %s at %s, %s after %s had got it", A, cs.lockName(k), formatMillis(end), formatMillis(end-b.confirmed), B)
+	got := "got"
+	if cs.alreadyHeld(b) {
+		got = "renewed"
+	}
+	last := fmt.Sprintf("%s still believed that it held %s at %s, %s after %s had %s it", A, cs.lockName(k), formatMillis(end), formatMillis(end-b.confirmed), B, got)
 	leaseEnd := j.low.heldUntil(k, int32(pair[0]))
 	switch {
 	case j.release.explains(pair[1]):

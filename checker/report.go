@@ -166,6 +166,8 @@ type Hold struct {
 	End     string `json:"end"`     // what ended it: "release", "loss notice", "deadline", "end of history", ...
 	// Expiry is the earliest possible end of the lease, 0 without a lease.
 	Expiry int64 `json:"expiry_ns,omitempty"`
+	// AlreadyHeld means that a log lacks the grant. From is then the time of the first renewal.
+	AlreadyHeld bool `json:"already_held,omitempty"`
 }
 
 // EndDeadline is the value of Hold.End if the client's own deadline ended the hold.

@@ -28,6 +28,7 @@ type Period struct {
 	HasToken     bool
 	Resumed      bool   // a renewal began this period, because the lease may have ended before
 	Vague        bool   // there is no lease, so the service may have freed the lock at any time before Until
+	AlreadyHeld  bool   // see Hold.AlreadyHeld
 	End          string // what ended the belief
 }
 
@@ -60,7 +61,7 @@ func (cs *claims) extend(t *Timeline, locks []lock, js []judged) {
 			p := Period{
 				Process: h.process, Key: k.id, Acquire: cs.h.Ops[h.answer].Index, Asked: h.asked, Confirmed: h.confirmed,
 				Believed: min(h.believed, max(cs.end, h.confirmed)), From: low, Until: min(h.endedAt, max(cs.end, h.confirmed)), Expiry: d.Expiry,
-				Token: h.token, HasToken: h.hasToken, Resumed: h.resumed(), End: d.End,
+				Token: h.token, HasToken: h.hasToken, Resumed: h.resumed(), AlreadyHeld: d.AlreadyHeld, End: d.End,
 			}
 			if p.Expiry > 0 {
 				p.Until = h.protectedUntil(low)

@@ -35,6 +35,8 @@ func (cs *claims) describe(h *hold, x int64) Hold {
 		From:    h.confirmed,
 		To:      h.believed,
 		End:     reasons[h.end],
+
+		AlreadyHeld: cs.alreadyHeld(h),
 	}
 	switch h.early {
 	case byDeadline:
@@ -50,6 +52,11 @@ func (cs *claims) describe(h *hold, x int64) Hold {
 		d.Expiry = h.expiry(x)
 	}
 	return d
+}
+
+func (cs *claims) alreadyHeld(h *hold) bool {
+	n := cs.h.Ops[h.answer].Error
+	return n > 0 && cs.h.Errors[n] == history.AlreadyHeld
 }
 
 // events returns the indexes of the events that prove that a hold was granted
@@ -97,6 +104,7 @@ func (cs *claims) describeBeliefEnd(h *hold) string {
 		byCheck:         "until a check told it of the loss at ",
 		byReacquire:     "until it asked for the lock again at ",
 		byClose:         "until it was asked to shut down at ",
+		byEndOfLog:      "at least until its last line at ",
 		byRenewal:       "until it renewed the lock at ",
 	}
 	return how[h.end] + formatMillis(h.believed)

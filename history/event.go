@@ -41,6 +41,14 @@ const (
 	Started = "started" // by the harness: the clients named in Value had ended, and run again as new processes
 )
 
+// Values of Event.Error in a history that was made from logs. They mark the events that are in no line.
+const (
+	// Inferred marks the request of a logged answer, and a Lost event that closes a hold after its last line.
+	Inferred = "not in the log"
+	// AlreadyHeld marks a grant that stands for the first logged renewal of a hold.
+	AlreadyHeld = "a renewal; the grant is not in the log"
+)
+
 // Processes that are not lock clients.
 const (
 	Harness  = "harness"  // the harness itself: header and remarks

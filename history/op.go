@@ -80,6 +80,8 @@ type Notice struct {
 	Process int32
 	Key     int32
 	Index   int32
+	// Inferred means that the client was told nothing: the log of its hold ends here.
+	Inferred bool
 }
 
 // History is a whole history, decoded for checking.

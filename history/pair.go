@@ -287,7 +287,7 @@ func (p *pairing) addCompletion(r *record, id int32, index, time int64) {
 	if isRemark(Type(r.typ), r.f) {
 		if string(r.f) == Lost {
 			p.h.Notices = append(p.h.Notices, Notice{
-				Time: time, Until: r.until, Process: id, Key: p.keys.id(r.key), Index: int32(index),
+				Time: time, Until: r.until, Process: id, Key: p.keys.id(r.key), Index: int32(index), Inferred: string(r.error) == Inferred,
 			})
 		} else {
 			p.h.Other = append(p.h.Other, r.event(index, time))

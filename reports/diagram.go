@@ -389,7 +389,11 @@ func (d *diagram) addClientEvent(c *client, e history.Event) {
 		return
 	}
 	if e.F == history.Lost {
-		d.addRow(e, e.Time, mark{from: c.lane, to: c.lane, labels: []string{"told: lock lost", "lost"}, style: bad})
+		m := mark{from: c.lane, to: c.lane, labels: []string{"told: lock lost", "lost"}, style: bad}
+		if e.Error == history.Inferred {
+			m.labels, m.style = []string{"the hold's log ends", "log ends"}, faint
+		}
+		d.addRow(e, e.Time, m)
 		return
 	}
 	op := c.open
@@ -413,6 +417,7 @@ func (d *diagram) addInvocation(c *client, e history.Event) {
 		d.writes[e.Index] = op
 	}
 	switch {
+	case e.Error == history.Inferred:
 	case op.queued && e.F != history.Check:
 		d.addRow(e, e.Time, mark{from: c.lane, to: c.lane, labels: []string{e.F + " is queued", e.F + " queued", "queued"}, style: cold})
 	case e.F == history.Check: // the client itself answers it
@@ -437,6 +442,9 @@ func isRead(f string) bool { return f == history.Read || f == "get" }
 // addRequest draws the arrow of an invocation.
 func (d *diagram) addRequest(op *operation, e history.Event, time int64) {
 	f := d.o.sanitize(op.F)
+	if op.Error == history.AlreadyHeld {
+		f = history.Renew
+	}
 	m := mark{from: op.client.lane, to: service, labels: []string{f}}
 	if isObjectOperation(op.F) {
 		m.to = d.resourceLane
@@ -496,6 +504,8 @@ func (d *diagram) addCompletion(op *operation, e history.Event) {
 	switch {
 	case e.Type != history.OK:
 		reply.labels = []string{d.outcomeWithReason(e), outcomeWord(e)}
+	case e.Error == history.AlreadyHeld:
+		reply.labels = []string{"renewed", "ok"}
 	case e.F == history.Acquire && e.Token != nil:
 		t := fmt.Sprint(*e.Token)
 		reply.labels = []string{"granted, token " + t, "ok, token " + t, "ok #" + t, "ok"}
@@ -515,6 +525,9 @@ func (d *diagram) addCompletion(op *operation, e history.Event) {
 	}
 	d.addRow(e, e.Time, reply)
 	d.rows[len(d.rows)-1].op, op.repeats = op, repetitionOf(c, e)
+	if op.Error == history.Inferred {
+		d.rows[len(d.rows)-1].before-- // the row stands for the whole operation
+	}
 }
 
 // frozen reports whether a fault keeps a client from running.

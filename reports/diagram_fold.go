@@ -55,6 +55,9 @@ func folded(rows []row) []row {
 	seen, counts := map[*operation]int{}, map[repetition]int{}
 	var kinds []repetition
 	for _, r := range rows {
+		if r.op != nil && r.op.Error == history.Inferred {
+			seen[r.op]++ // its request has no row
+		}
 		if seen[r.op]++; seen[r.op] == 2 {
 			counts[r.op.repeats]++
 			if !slices.Contains(kinds, r.op.repeats) {

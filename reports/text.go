@@ -198,7 +198,11 @@ func (t *textReport) describeHold(h checker.Hold) string {
 	if h.Token != nil {
 		s += fmt.Sprintf(", token %d,", *h.Token)
 	}
-	s += " was granted the lock at " + t.o.formatTime(h.From)
+	if h.AlreadyHeld {
+		s += " already held the lock at " + t.o.formatTime(h.From)
+	} else {
+		s += " was granted the lock at " + t.o.formatTime(h.From)
+	}
 	switch {
 	case h.To >= history.Never:
 		s += " and never gave it up"

@@ -27,7 +27,7 @@ func (r *reader) findStandalone() {
 		e := &r.events[i]
 		if e.completes() && !r.invokes[e.process].has(e.op) && (e.flags&pastTense != 0 || !inFile[fileAt(r.files, e.at)].has(e.op)) {
 			e.flags |= standalone
-			r.reading.OnlyMutex = r.reading.OnlyMutex || e.op == acquire || e.op == release
+			r.reading.OnlyMutex = r.reading.OnlyMutex || e.op == acquire || e.op == release || e.op == renew && r.invokes[e.process] == 0
 		}
 	}
 	if !r.reading.OnlyMutex {

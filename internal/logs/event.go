@@ -37,6 +37,10 @@ const (
 	backward                     // its file has the newest line first
 	standalone                   // it is an answer, and its client never logs the requests of this operation
 	lastSign                     // it is the last evidence of a hold that was never released
+	firstSign                    // it is a renewal of a hold whose grant is in no line, or the request of that renewal
+	// The last two mark lines that the history leaves out. Their operation is skip.
+	waits // its client does not hold the lock
+	alive // it is the latest line of its client
 )
 
 // detail has the fields that most events lack.

@@ -17,7 +17,6 @@ type file struct {
 	client     string // the client's name for events without a "process"
 	size       int64  // 0 if unknown
 	offset     uint32 // the place of a line is offset plus its number
-	first      int64  // time of its earliest event
 	dates      span   // its times that have no zone
 	cut        int    // the line within which it ends, 0 if it is whole
 }

@@ -21,13 +21,14 @@ type hold struct {
 // holds tracks who holds which lock, to find where missing lines or shared names would mislead the checker.
 type holds struct {
 	*reader
-	model     checker.Model
-	open      map[claim]hold
-	nested    map[claim]int32 // the grant of a lock that its client already held
-	lost      map[claim]bool  // the client has lost the lock, and may still release it
-	overtaken map[int32]int32 // by key: the process whose hold was overtaken last
-	latest    []int32         // by key: the last grant or renewal
-	lastKey   []int32         // by process
+	model  checker.Model
+	open   map[claim]hold
+	nested map[claim]int32 // the grant of a lock that its client already held
+	ended  map[claim]int32 // the last event after which the client did not hold the lock
+	latest []int32         // by key: the last grant or renewal
+	newest []int32         // by key: the last event that shows a hold, with or without a grant. newest[0] is that of any lock
+	// By process: its last lock, its last request, and the event that is marked alive.
+	lastKey, request, lastLine []int32
 
 	unreleased, assumed, ungranted, shared, coarse, keyless, readers problem
 }
@@ -35,14 +36,12 @@ type holds struct {
 // followHolds marks the holds whose end is unknown, and records the doubts about all holds.
 func (r *reader) followHolds() {
 	h := &holds{
-		reader: r, open: map[claim]hold{}, nested: map[claim]int32{}, lost: map[claim]bool{}, overtaken: map[int32]int32{},
+		reader: r, open: map[claim]hold{}, nested: map[claim]int32{}, ended: map[claim]int32{}, newest: make([]int32, len(r.keys.all)),
 		latest: make([]int32, len(r.keys.all)), lastKey: make([]int32, len(r.processes.all)),
+		request: make([]int32, len(r.processes.all)), lastLine: make([]int32, len(r.processes.all)),
 	}
 	if h.model, _ = checker.ParseModel(r.Checker.Model); !h.model.Lock() || r.recorded {
 		return
-	}
-	for _, e := range slices.Backward(r.events) {
-		fileAt(r.files, e.at).first = e.time
 	}
 	for i := range r.events {
 		h.follow(int32(i + 1))
@@ -68,15 +67,22 @@ func (h *holds) follow(n int32) {
 	if e.op == noOperation {
 		return
 	}
-	c := claim{e.process, e.key}
+	c := h.claimOf(e)
 	if e.op == acquire {
-		h.lastKey[e.process] = e.key
 		h.checkAcquire(e)
-	} else if c.key == 0 {
-		c.key = h.lastKey[e.process]
+	}
+	if e.phase == invoked {
+		h.request[e.process] = n
 	}
 	x, held := h.open[c]
 	switch {
+	case e.flags&alive != 0:
+		h.lastLine[e.process] = n
+	case e.flags&waits != 0:
+		if held {
+			h.abandon(x)
+		}
+		h.end(c, n)
 	case e.grants():
 		if held {
 			h.grantedAgain(c, x, n)
@@ -84,18 +90,38 @@ func (h *holds) follow(n int32) {
 		h.confirm(c, hold{grant: n}, n)
 	case e.op == renew && e.phase == done && held:
 		h.confirm(c, x, n)
+	case e.op == renew && e.phase == done:
+		h.renewedUnheld(c, n)
 	case e.endsHold() && held:
-		if delete(h.open, c); e.op != release {
-			h.lost[c] = true
-		}
-	case e.op == release && e.endsHold():
-		h.releasedUnheld(c, e)
+		h.end(c, n)
+	case e.endsHold():
+		h.endedUnheld(c, n)
+	case e.op == acquire && e.phase != invoked && !held && h.ended[c] == 0:
+		h.end(c, n) // a refusal shows that the log does not begin in a hold
 	}
+}
+
+// claimOf returns the client and the lock of an event. One that names no lock is about the client's last.
+func (h *holds) claimOf(e *event) claim {
+	if e.op == acquire || h.lastKey[e.process] == 0 {
+		h.lastKey[e.process] = e.key
+	}
+	c := claim{e.process, cmp.Or(e.key, h.lastKey[e.process])}
+	if c.key == 0 && e.op != acquire && len(h.keys.all) == 2 {
+		c.key = 1 // the only lock
+	}
+	return c
+}
+
+// end records that a client does not hold a lock from event n on.
+func (h *holds) end(c claim, n int32) {
+	delete(h.open, c)
+	h.ended[c] = n
 }
 
 // checkAcquire records a doubt about a grant without a key, and about a reader's acquire without a model.
 func (h *holds) checkAcquire(e *event) {
-	if e.grants() && e.key == 0 && len(h.keys.all) > 1 {
+	if (e.grants() || e.flags&firstSign != 0) && e.key == 0 && len(h.keys.all) > 1 {
 		h.keyless.add(func() string {
 			return h.where(e.at) + `: this grant has no "key", unlike other events: add it, or name its field with --field key=NAME`
 		})
@@ -110,7 +136,7 @@ func (h *holds) checkAcquire(e *event) {
 // confirm records that event n shows that a client holds a lock.
 func (h *holds) confirm(c claim, x hold, n int32) {
 	x.confirmed, x.overtaken = n, 0
-	h.open[c] = x
+	h.open[c], h.newest[c.key], h.newest[0] = x, n, n
 	before := h.latest[c.key]
 	if h.latest[c.key] = n; before == 0 {
 		return
@@ -119,7 +145,7 @@ func (h *holds) confirm(c claim, x hold, n int32) {
 	other := claim{previous.process, c.key}
 	if y, held := h.open[other]; held && other != c && y.overtaken == 0 {
 		y.overtaken = n
-		h.open[other], h.overtaken[c.key] = y, previous.process
+		h.open[other] = y
 	}
 	sameClient := other == c && fileAt(h.files, e.at) == fileAt(h.files, previous.at)
 	if tick := h.reading.Tick; !sameClient && (tick >= time.Second && e.time == previous.time || tick >= time.Minute && e.time-previous.time <= int64(tick)) {
@@ -140,28 +166,6 @@ func (h *holds) grantedAgain(c claim, x hold, n int32) {
 	}
 }
 
-// releasedUnheld handles a release by a client that the lines do not show to hold the lock.
-func (h *holds) releasedUnheld(c claim, e *event) {
-	if n, found := h.nested[c]; found {
-		if delete(h.nested, c); h.mayShareName() {
-			h.reportShared(h.event(n))
-		}
-		return
-	}
-	latest := h.latest[c.key]
-	if latest == 0 || !h.reading.OnlyMutex || e.phase == failed {
-		return
-	}
-	other := h.event(latest)
-	_, stillHeld := h.open[claim{other.process, c.key}]
-	_, renamed := h.open[claim{h.overtaken[c.key], c.key}] // the release may belong to an overtaken hold under another name
-	if other.process != e.process && !h.lost[c] && (stillHeld || renamed || other.time >= fileAt(h.files, e.at).first) {
-		h.ungranted.add(func() string {
-			return fmt.Sprintf("%s: %s releases a lock that no line grants it, so it may have held it at the grant in %s: add the earlier part of its log, under the same name", h.where(e.at), h.nameOf(e), h.where(other.at))
-		})
-	}
-}
-
 // mayShareName reports whether two grants to one name may be those of two clients.
 func (h *holds) mayShareName() bool {
 	return h.Checker.Model == "" && (len(h.files) > 1 || h.reading.OnlyMutex || h.wall)
@@ -173,12 +177,15 @@ func (h *holds) reportShared(e *event) {
 	})
 }
 
-// abandon handles a hold without a release, during which another client got the lock. Its client may
-// have crashed, which no log shows.
+// abandon handles a hold whose end is in no line. Its client may have crashed, which no log shows.
 func (h *holds) abandon(x hold) {
+	if x.overtaken == 0 {
+		h.event(x.confirmed).flags |= lastSign
+		return
+	}
 	last, next := h.event(x.confirmed), h.event(x.overtaken)
 	describe := func() string {
-		return fmt.Sprintf("%s: %s never logs that it releases the lock, which %s gets in %s", h.where(last.at), h.nameOf(last), h.nameOf(next), h.where(next.at))
+		return fmt.Sprintf("%s: %s never logs that it releases the lock, which %s holds in %s", h.where(last.at), h.nameOf(last), h.nameOf(next), h.where(next.at))
 	}
 	if !h.reading.OnlyMutex && fileAt(h.files, last.at).cut == 0 {
 		if !h.model.Shared() {
@@ -190,7 +197,11 @@ func (h *holds) abandon(x hold) {
 	}
 	last.flags |= lastSign
 	lease := cmp.Or(h.details[last.detail].ttl, h.details[h.event(x.grant).detail].ttl, h.Checker.TTL)
-	switch {
+	switch later := h.lastLine[last.process]; {
+	case later > x.overtaken:
+		h.unreleased.add(func() string {
+			return describe() + fmt.Sprintf(`, and it still runs in %s. Add the rest of its log, or a "lost" line if it crashed in between`, h.where(h.event(later).at))
+		})
 	case lease == 0:
 		h.unreleased.add(func() string {
 			return describe() + `. It may have crashed: give the lease with --ttl, or add a "lost" line for the crash`

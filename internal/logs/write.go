@@ -68,13 +68,16 @@ func (r *reader) write(missing map[int][]int) (*Log, error) {
 }
 
 func (w *writer) writeEvent(e *event) {
+	if e.flags&(waits|alive) != 0 {
+		return
+	}
 	if e.flags&standalone != 0 {
 		w.writeRequest(e, e.time)
 	}
 	d := &w.details[e.detail]
 	out := w.convert(e)
 	if d.text != nil {
-		out.F, out.Client, out.Error = cmp.Or(out.F, d.text.f), d.text.client, d.text.error
+		out.F, out.Client, out.Error = cmp.Or(out.F, d.text.f), d.text.client, cmp.Or(out.Error, d.text.error)
 	}
 	if !w.reading.OnlyMutex {
 		out.TTL = d.ttl
@@ -92,14 +95,14 @@ func (w *writer) writeEvent(e *event) {
 	}
 	w.writeLine(&out, e.time, e.at)
 	if e.flags&lastSign != 0 {
-		w.writeLine(&history.Event{Process: out.Process, Type: history.Info, F: history.Lost, Key: out.Key}, e.time, e.at)
+		w.writeLine(&history.Event{Process: out.Process, Type: history.Info, F: history.Lost, Key: out.Key, Error: history.Inferred}, e.time, e.at)
 	}
 }
 
 // writeRequest writes an invoke event for an answer whose request is not in the log.
 func (w *writer) writeRequest(answer *event, time int64) {
 	out := w.convert(answer)
-	out.Type = history.Invoke
+	out.Type, out.Error = history.Invoke, history.Inferred
 	w.writeLine(&out, time, answer.at)
 }
 
@@ -109,6 +112,9 @@ func (w *writer) convert(e *event) history.Event {
 	d := &w.details[e.detail]
 	if d.hasToken {
 		out.Token = &d.token
+	}
+	if e.flags&firstSign != 0 {
+		out.F, out.Error = history.Acquire, history.AlreadyHeld
 	}
 	if d.text != nil {
 		out.Value = json.RawMessage(d.text.value)

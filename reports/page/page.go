@@ -352,6 +352,9 @@ func (v *view) addTables() {
 			Client: truncate(v.h.Processes[g.Process]), Key: truncate(v.h.Keys[g.Key]), Confirmed: milliseconds(g.Confirmed),
 			Believed: milliseconds(g.Believed), End: g.End, Overlap: overlaps[int32(i)], From: g.Confirmed, To: g.Believed,
 		}
+		if g.AlreadyHeld {
+			row.Confirmed = "before " + row.Confirmed
+		}
 		if g.HasToken {
 			row.Token = fmt.Sprint(g.Token)
 		}
@@ -442,7 +445,7 @@ func (v *view) pack(w io.Writer) error {
 	c.addNumbers("hold.key", n, func(i int) int64 { return int64(v.held.Periods[i].Key) })
 	var endings names
 	c.addNumbers("hold.what", n, func(i int) int64 {
-		return endings.id(v.held.Periods[i].End) | bit(v.held.Periods[i].Vague)<<4 | bit(v.held.Periods[i].HasToken)<<5
+		return endings.id(v.held.Periods[i].End) | bit(v.held.Periods[i].Vague)<<4 | bit(v.held.Periods[i].HasToken)<<5 | bit(v.held.Periods[i].AlreadyHeld)<<6
 	})
 	c.addDeltas("hold.token", n, func(i int) int64 { return tokens.encode(v.held.Periods[i].Token) })
 

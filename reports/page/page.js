@@ -967,7 +967,7 @@ function hold(i) {
   const what = C['hold.what'][i], lease = C['hold.lease'][i];
   if (data.program) return `${who(i)} ${data.endings[what & 15]} from ${ms(C['hold.from'][i])} to ${ms(Math.max(C['hold.until'][i], C['hold.believed'][i]))}`;
   let s = `${who(i)} holds${onKey(C['hold.key'][i])}${what & 32 ? `, token ${token(C['hold.token'][i])}` : ''}\n` +
-    `asked ${ms(C['hold.asked'][i])}, granted ${ms(C['hold.confirmed'][i])}\n` +
+    (what & 64 ? 'already held at' : `asked ${ms(C['hold.asked'][i])}, granted`) + ` ${ms(C['hold.confirmed'][i])}\n` +
     `believed until ${ms(C['hold.believed'][i])} (${data.endings[what & 15]})`;
   if (lease) s += `\nlease ends ${ms(C['hold.from'][i] + lease)} at the earliest`;
   if (what & 16) s += '\nthe service freed the lock earlier, at an unknown time';
