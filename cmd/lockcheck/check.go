@@ -95,10 +95,13 @@ func (a *app) checkCommand() *cobra.Command {
 		Use:   "check [FILE...|RUNDIR]",
 		Short: "Judge a recorded history, or the logs of several hosts",
 		Long: `Judge the history of a run, or log files, which are merged by time; "-" is standard input.
-lockcheck reads JSON Lines, JSON arrays, CSV and TSV, Jepsen's history.edn and logs, and
-porcupine's kv format, also compressed with gzip.
+lockcheck reads plain text, logfmt, JSON, CSV and TSV, Jepsen's history.edn and logs, and
+porcupine's kv format, also compressed with gzip. The logs of client-go's leader election,
+Patroni, ShedLock, Curator and Vault need no flag.
 ` + newestByDefault,
 		Example: `  lockcheck check lockcheck-runs/20261201T101500.000-gc-pause-redis-unfenced
+  kubectl logs -l app=operator --prefix --tail -1 | lockcheck check -
+  lockcheck check a.log b.log --value 'acquired=got lock {key}' --value 'released=freed {key}'
   lockcheck check web-1.jsonl web-2.jsonl.gz --field key=lock --skew 50ms
   lockcheck check export.csv --field f=message --value 'acquired=got lock*'
   lockcheck check history.edn --model mutex

@@ -6,6 +6,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -18,13 +19,13 @@ import (
 
 // logFlags say how to read logs.
 type logFlags struct {
-	format                                       string
-	fields, values, ignored                      []string
-	timeUnit, ttlUnit, zone, dateOrder, nameCase string
+	format                                             string
+	fields, values, ignored, phrases                   []string
+	timeUnit, ttlUnit, zone, date, dateOrder, nameCase string
 }
 
 var (
-	logFormats = []string{string(history.FormatJSONL), string(logs.FormatCSV), string(history.FormatEDN), string(history.FormatJepsenLog), string(history.FormatKV)}
+	logFormats = []string{string(history.FormatJSONL), string(logs.FormatCSV), string(logs.FormatText), string(history.FormatEDN), string(history.FormatJepsenLog), string(history.FormatKV)}
 	timeUnits  = slices.Sorted(maps.Keys(notation.Units))
 )
 
@@ -40,7 +41,7 @@ func (f *logFlags) choices() []choice {
 	return []choice{
 		{"time-unit", "unit", &f.timeUnit, timeUnits, "unit of times that are numbers: s, ms, us, ns (default: by their size if they count from 1970, else ns)"},
 		{"ttl-unit", "unit", &f.ttlUnit, timeUnits, "unit of the field ttl: s, ms, us, ns"},
-		{"date-order", "order", &f.dateOrder, []string{notation.DayFirst, notation.MonthFirst}, "order of a date such as 01/02/2026: dmy or mdy"},
+		{"date-order", "order", &f.dateOrder, []string{notation.DayFirst, notation.MonthFirst, notation.YearFirst}, "order of a date such as 01/02/26: dmy, mdy or ymd"},
 		{"name-case", "choice", &f.nameCase, []string{logs.SameName, logs.DistinctNames}, "whether names that differ only in case are the same or distinct"},
 	}
 }
@@ -49,6 +50,8 @@ func (f *logFlags) add(c *cobra.Command) {
 	fs := c.Flags()
 	fs.StringArrayVar(&f.fields, "field", nil, "what your logs call a field: key=lock, process=host+pid, process=@file; may be repeated")
 	fs.StringArrayVar(&f.values, "value", nil, "what your logs call an event: 'acquired=got lock {key}*', ok=200, 'ignore=*'; may be repeated")
+	fs.StringArrayVar(&f.phrases, "phrases", nil, "a file with one --value on each line, or the built-in phrases to use: "+strings.Join(logs.Software, ", ")+", "+logs.NoPhrases+" (default: all); may be repeated")
+	fs.StringVar(&f.date, "date", "", "first day of logs whose times lack a year or a date: 2026-03-14")
 	fs.StringSliceVar(&f.ignored, "ignore", nil, "fields of your logs that do not matter; '*' stands for all unknown ones")
 	fs.StringVar(&f.zone, "zone", "", "zone of dates without one: UTC, +02:00, Europe/Berlin")
 	for _, x := range f.choices() {
@@ -80,6 +83,16 @@ func (f *logFlags) logOptions() (o logs.Options, err error) {
 	for _, rule := range f.values {
 		if err := o.Words.Map(rule); err != nil {
 			return o, usagef("--value %s: %w", rule, err)
+		}
+	}
+	for _, name := range f.phrases {
+		if err := o.AddPhrases(name); err != nil {
+			return o, usagef("--phrases: %w", err)
+		}
+	}
+	if f.date != "" {
+		if o.Date, err = time.Parse(time.DateOnly, f.date); err != nil || o.Date.Year() < 2001 || o.Date.Year() > 2096 {
+			return o, usagef("--date %s: want a day from 2001 to 2096, such as 2026-03-14", f.date)
 		}
 	}
 	for _, name := range f.ignored {

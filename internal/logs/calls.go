@@ -96,6 +96,13 @@ func (r *reader) describe(e *event) string { return operations[e.op] + " " + quo
 // shareAdvice says how to tell apart clients that share a name.
 func (r *reader) shareAdvice() string {
 	name := strings.Join(append(r.Fields.alternatives(fieldProcess), []string{fileField})[0], "+")
+	switch {
+	case r.Fields.mapped[fieldProcess] != nil:
+	case r.hostClients:
+		name = hostField
+	case r.fileClients:
+		name = fileField
+	}
 	if len(r.files) > 1 && name != fileField {
 		return fmt.Sprintf("If the files overlap, remove the repeated lines. If several clients share this name, join it with a field that tells them apart, as in %s", fieldFlag(fieldProcess, fileField+"+"+name))
 	}

@@ -29,8 +29,14 @@ const (
 	epoch
 	zonedDate
 	localDate
+	// The last two become dates when all files are read.
+	yearless
+	dateless
 	stampCount
 )
+
+// zoned reports whether a time of this kind is the same moment everywhere.
+func (s stamp) zoned() bool { return s > relative && s <= zonedDate }
 
 var epochUnits = map[stamp]time.Duration{epochSeconds: time.Second, epochMillis: time.Millisecond, epochMicros: time.Microsecond, epochNanos: time.Nanosecond}
 
@@ -83,6 +89,9 @@ func (r *reader) parseTime(c rows.Cell) (int64, stamp, error) {
 		d, isNumber = notation.ParseDecimal(c.Text)
 	}
 	if !isNumber {
+		if t, hasDay, ok := r.Dates.ParsePartial(c.Text); ok {
+			return t.UnixNano(), r.calendar.add(t, hasDay), nil
+		}
 		t, zoned, err := r.Dates.Parse(c.Text)
 		switch {
 		case err != nil:
@@ -118,7 +127,7 @@ func (r *reader) parseTime(c rows.Cell) (int64, stamp, error) {
 // the end, so the client's finest one counts.
 func (r *reader) recordResolution(e *event, text []byte) {
 	resolution := time.Second
-	if e.stamp != zonedDate && e.stamp != localDate {
+	if e.stamp < zonedDate && !slices.Contains(text, ':') {
 		whole, _ := notation.ParseDecimal(text)
 		if resolution = epochUnits[epochUnit(whole.Whole)]; bytes.ContainsAny(text, "eE") {
 			resolution = 0
@@ -150,6 +159,9 @@ func (r *reader) unitOf(name []byte) time.Duration {
 
 // setClock decides how the times of all events compare, and says so in the notes.
 func (r *reader) setClock() error {
+	if err := r.completeDates(); err != nil {
+		return err
+	}
 	total, s := int64(len(r.events)), &r.stamps
 	switch {
 	case s[noStamp].n == total && (len(r.files) == 1 || total == 0):
@@ -218,7 +230,7 @@ func (r *reader) setWallClock() {
 	if all.n < roundByChance {
 		r.reading.Resolution = max(slices.Max(r.resolutions), min(tick, time.Millisecond))
 	}
-	text := "0 ms is " + time.Unix(0, r.zero).UTC().Format(time.RFC3339Nano)
+	text := r.describeZero()
 	var units []string
 	for s, name := range []string{epochSeconds: "seconds", epochMillis: "milliseconds", epochMicros: "microseconds", epochNanos: "nanoseconds"} {
 		if name != "" && r.stamps[s].n > 0 {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/logs/notation"
 	"github.com/lockcheck/lockcheck/internal/logs/rows"
-	"github.com/lockcheck/lockcheck/internal/sys/shell"
 )
 
 // column is what is known about one name of a field, in all logs.
@@ -39,10 +38,14 @@ type columns struct {
 	row       int
 	unread    []*column // those that have a value in the current row
 	joined    [fieldCount][]byte
+	// supplied has the fields of the current row that its message gave.
+	supplied   [fieldCount]rows.Cell
+	isSupplied [fieldCount]bool
+	manyFiles  bool
 }
 
-func newColumns(fields *Fields) *columns {
-	c := &columns{fields: fields, byName: map[string]*column{}, bySpelled: map[string]*column{}}
+func newColumns(fields *Fields, manyFiles bool) *columns {
+	c := &columns{fields: fields, manyFiles: manyFiles, byName: map[string]*column{}, bySpelled: map[string]*column{}}
 	for f := range fieldCount {
 		for _, names := range fields.alternatives(f) {
 			var parts []*column
@@ -66,11 +69,14 @@ func (c *columns) named(name string) *column {
 // load makes a row the current one.
 func (c *columns) load(r *rows.Row) error {
 	c.row++
-	c.unread = c.unread[:0]
+	c.withdraw(c.unread[:0])
 	for _, cell := range r.Cells {
 		col := c.bySpelled[string(cell.Name)]
 		if col == nil {
-			if len(c.bySpelled) == MaxFields {
+			if len(c.bySpelled) >= MaxFields && r.Text && !c.fields.isRead(cell.Name) {
+				continue // any word before an equals sign is a name
+			}
+			if len(c.bySpelled) >= MaxFields && !r.Text {
 				return fmt.Errorf("the logs have more than %d different fields: keep only those about locks", MaxFields)
 			}
 			col = c.named(normalName(string(cell.Name)))
@@ -80,15 +86,31 @@ func (c *columns) load(r *rows.Row) error {
 			return fmt.Errorf("%s occurs twice, as %s and %s: rename one", quote(cell.Name), quote(col.cell.Text), quote(cell.Text))
 		}
 		col.cell, col.row = cell, c.row
-		if !col.read && len(cell.Text) > 0 && col.name != "" { // a column without a name numbers the rows
+		if !col.read && len(cell.Text) > 0 && col.name != "" && col.name != hostField && col.name != pidField { // a column without a name numbers the rows
 			c.unread = append(c.unread, col)
 		}
 	}
 	return nil
 }
 
+// supply sets a field of the current row, unless a flag says where it is, or ignores the cell.
+func (c *columns) supply(f field, cell rows.Cell) {
+	name := normalName(string(cell.Name))
+	if c.fields.mapped[f] != nil && !c.isSupplied[f] && len(c.get(f).Text) > 0 || f != fieldTime && slices.Contains(c.fields.ignored, name) {
+		return
+	}
+	c.supplied[f], c.isSupplied[f] = cell, true
+	c.unread = slices.DeleteFunc(c.unread, func(col *column) bool { return col.name == name })
+}
+
+// withdraw takes back the supplied fields, and sets the columns that are not read.
+func (c *columns) withdraw(unread []*column) { c.isSupplied, c.unread = [fieldCount]bool{}, unread }
+
 // get returns a field of the current row, or an empty cell.
 func (c *columns) get(f field) rows.Cell {
+	if c.isSupplied[f] {
+		return c.supplied[f]
+	}
 	for _, parts := range c.sources[f] {
 		if len(parts) == 1 {
 			if col := parts[0]; col.row == c.row && (len(col.cell.Text) > 0 || f == fieldValue) {
@@ -194,62 +216,6 @@ func (c *columns) standIn() (*column, field, place) {
 		}
 	}
 	return nil, 0, 0
-}
-
-// likeliest returns the column whose name is most usual for a field, or nil.
-func likeliest(all []*column, f field) (best *column) {
-	rank := len(usualNames[f])
-	for _, col := range all {
-		if i := resemblance(col.name, usualNames[f]); i >= 0 && i < rank {
-			best, rank = col, i
-		}
-	}
-	return best
-}
-
-// suggestion returns flags for the fields that the current row lacks, or "".
-func (c *columns) suggestion() string {
-	var flags []string
-	left := slices.Clone(c.unread)
-	for _, f := range []field{fieldTime, fieldProcess, fieldF, fieldType, fieldKey} {
-		if col := likeliest(left, f); col != nil && len(c.get(f).Text) == 0 {
-			flags = append(flags, fieldFlag(f, col.name))
-			left = slices.DeleteFunc(left, func(x *column) bool { return x == col })
-		}
-	}
-	return strings.Join(flags, " ")
-}
-
-func fieldFlag(f field, name string) string { return "--field " + shell.Quote(f.String()+"="+name) }
-
-// lacks says that the current row lacks a field, and which flags may help.
-func (c *columns) lacks(f field) string {
-	text := fmt.Sprintf("there is no %q", f)
-	if len(c.unread) > 0 {
-		text += ", and lockcheck does not know " + listNames(c.unread)
-	}
-	if i := slices.IndexFunc(c.unread, func(col *column) bool {
-		return bytes.HasPrefix(bytes.Join(bytes.Fields(col.cell.JSON), nil), []byte("[{"))
-	}); i >= 0 {
-		return text + ": if the events are in that list, take them out with jq -c " + shell.Quote("."+string(c.unread[i].cell.Name)+"[]")
-	}
-	flags := c.suggestion()
-	if !strings.Contains(flags, f.String()+"=") {
-		flags = strings.TrimSpace(fieldFlag(f, "NAME") + " " + flags)
-	}
-	return text + ": try " + flags
-}
-
-func listNames(all []*column) string {
-	const most = 10
-	var names []string
-	for _, col := range all[:min(len(all), most)] {
-		names = append(names, quote(col.name))
-	}
-	if len(all) > most {
-		names = append(names, fmt.Sprintf("and %d more", len(all)-most))
-	}
-	return strings.Join(names, ", ")
 }
 
 // checkRules returns an error if a rule names a field that no log has.

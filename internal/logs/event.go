@@ -71,26 +71,27 @@ var notClients = []string{history.Harness, history.Nemesis, history.Observer, hi
 // add adds the event of a row.
 func (r *reader) add(f *file, row *rows.Row) error {
 	c, e := r.columns, event{at: r.lines, index: -1}
-	if row.Text {
-		return r.skipText(row.Cells[0].Text)
-	}
-	if c.byName[fileField] != nil {
-		row.Cells = append(row.Cells, rows.Cell{Name: []byte(fileField), Text: []byte(f.client)})
-	}
-	if err := c.load(row); err != nil {
+	if isEvent, err := r.readRow(f, row); err != nil || !isEvent {
 		return err
 	}
+	what := r.meaningOfRow()
 	process := c.get(fieldProcess).Text
 	key := c.get(fieldKey).Text
 	isClient := !isOneOf(process, notClients)
 	if isClient {
 		c.skip(fieldClient)
 		c.skip(fieldOp)
-		if understood, err := r.readWords(&e); !understood {
+		if understood, err := r.readWords(&e, what); !understood {
 			return err
 		}
-		if len(key) == 0 {
-			key = r.keyInWords(&e)
+		if len(key) == 0 && !r.match.found() {
+			key = captured(what.wildcard, c.get(fieldF).Text, fieldKey)
+		}
+		if len(process) == 0 {
+			process = captured(what.wildcard, c.get(fieldF).Text, fieldProcess)
+		}
+		if e.grants() {
+			r.compareWording(what, key)
 		}
 	} else {
 		process, e.phase = bytes.ToLower(process), r.glossary.lookup(c.get(fieldType).Text).phase
@@ -99,17 +100,20 @@ func (r *reader) add(f *file, row *rows.Row) error {
 		}
 	}
 	if len(process) == 0 {
-		if len(r.files) == 1 || r.hasProcesses(f) || likeliest(c.unread, fieldProcess) != nil {
+		if (row.Text || r.match.found()) && c.clientFields() == "" {
+			return errNoClient
+		}
+		if len(r.files) == 1 || r.hasProcesses(f) || slices.ContainsFunc(c.unread, (*column).mayNameClient) {
 			return errors.New(c.lacks(fieldProcess))
 		}
-		process, r.fileClients = []byte(f.client), true
+		process = []byte(f.client)
 	}
-	if err := r.readFields(&e, process, key); err != nil {
+	r.fileClients = r.fileClients || string(process) == f.client && r.columns.byName[fileField] == nil
+	r.hostClients, r.ownEvents = r.hostClients || r.message.Host != nil, r.ownEvents || !r.match.wellKnown
+	if err := r.readFields(f, &e, process, key); err != nil {
 		return err
 	}
-	if e.stamp == localDate {
-		f.dates.add(e.time)
-	}
+	r.usePhrase(what.source, &e)
 	if isClient {
 		r.observe(&e)
 	} else if string(process) == history.Harness && r.details[e.detail].text.f == history.Run {
@@ -121,6 +125,8 @@ func (r *reader) add(f *file, row *rows.Row) error {
 	return r.keep(e)
 }
 
+var errNoClient = errors.New("the line does not say which client wrote it: give one file for each client, keep the prefix of kubectl logs --prefix or docker compose logs, or mark the name, as in --value 'acquired={process} got lock {key}'")
+
 // hasProcesses reports whether the last event of the current file names its process.
 func (r *reader) hasProcesses(f *file) bool {
 	n := len(r.events)
@@ -128,7 +134,7 @@ func (r *reader) hasProcesses(f *file) bool {
 }
 
 // readFields sets the names, the time and the details of an event.
-func (r *reader) readFields(e *event, process, key []byte) (err error) {
+func (r *reader) readFields(f *file, e *event, process, key []byte) (err error) {
 	c := r.columns
 	if e.process, err = r.processes.id(process); err != nil {
 		return err
@@ -136,10 +142,13 @@ func (r *reader) readFields(e *event, process, key []byte) (err error) {
 	if e.key, err = r.keys.id(key); err != nil {
 		return err
 	}
-	if e.time, e.stamp, err = r.parseTime(c.get(fieldTime)); err != nil {
-		return wrongCell(c.get(fieldTime), err)
+	when, err := r.rowTime()
+	if err != nil {
+		return err
 	}
-	r.recordResolution(e, c.get(fieldTime).Text)
+	e.time, e.stamp = when.time, when.stamp
+	f.follow(when)
+	r.recordResolution(e, when.text)
 	if index, found, err := wholeNumber(c.get(fieldIndex)); err != nil {
 		return err
 	} else if found && index >= 0 && index < math.MaxInt32 {
@@ -155,7 +164,7 @@ func (r *reader) readFields(e *event, process, key []byte) (err error) {
 	if d.until, d.untilStamp, err = r.parseTime(c.get(fieldUntil)); err != nil {
 		return wrongCell(c.get(fieldUntil), err)
 	}
-	if dated := func(s stamp) bool { return s >= epochMicros }; d.until != 0 && dated(e.stamp) && d.untilStamp == relative {
+	if dated := func(s stamp) bool { return s >= epochMicros }; d.until != 0 && dated(e.stamp) && d.untilStamp == relative || d.untilStamp > localDate {
 		return wrongCell(c.get(fieldUntil), errors.New("want the date at which the client stops believing that it holds the lock"))
 	}
 	t := texts{error: string(c.get(fieldError).Text), value: jsonValue(c.get(fieldValue), e.op)}

@@ -37,16 +37,20 @@ func (f field) String() string { return fieldNames[f] }
 // to find a header and to suggest a flag, since "resource" or "status" may mean anything.
 var usualNames = [fieldCount][]string{
 	fieldTime:    {"timestamp", "time", "ts", "datetime", "asctime", "date", "when"},
-	fieldProcess: {"process", "client", "owner", "holder", "worker", "pod", "instance", "host", "hostname", "node", "pid", "thread"},
+	fieldProcess: {"process", "client", "owner", "holder", "worker", "pod", "logstream", "instance", "host", "hostname", "node", "pid", "thread"},
 	fieldType:    {"status", "result", "outcome", "success"},
-	fieldF:       {"event", "action", "operation", "op", "msg", "message"},
+	fieldF:       {"event", "action", "operation", "op", "msg", "message", "textpayload"},
 	fieldKey:     {"lock", "lockname", "key", "resource", "mutex"},
 	fieldToken:   {"fence", "fencing", "token"},
 	fieldTTL:     {"ttl", "lease"},
 }
 
-// fileField is the name under which Fields.Map finds the name of a row's file.
-const fileField = "@file"
+// Names under which Fields.Map finds a row's file, and the host and the process id in its prefix.
+const (
+	fileField = "@file"
+	hostField = "@host"
+	pidField  = "@pid"
+)
 
 // Fields says what the logs call the fields of an event. The zero value reads each field by its own
 // name, in any case.
@@ -102,6 +106,12 @@ func (f *Fields) isRead(name []byte) bool {
 	return slices.Contains(fieldNames[:], normal) || slices.ContainsFunc(f.mapped[:], func(m [][]string) bool {
 		return slices.ContainsFunc(m, func(names []string) bool { return slices.Contains(names, normal) })
 	})
+}
+
+// readsInside reports whether a rule names a field within the cell with a name.
+func (f *Fields) readsInside(name []byte) bool {
+	prefix := normalName(string(name)) + "."
+	return slices.ContainsFunc(slices.Concat(slices.Concat(f.mapped[:]...)...), func(n string) bool { return strings.HasPrefix(n, prefix) })
 }
 
 // IsEvent reports whether the cells of a line look like an event, and not like a title.

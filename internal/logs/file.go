@@ -14,11 +14,14 @@ import (
 // file is one log.
 type file struct {
 	path, name string
-	client     string // the client's name for events without a "process"
-	size       int64  // 0 if unknown
-	offset     uint32 // the place of a line is offset plus its number
-	dates      span   // its times that have no zone
-	cut        int    // the line within which it ends, 0 if it is whole
+	client     string   // the client's name for events without a "process"
+	size       int64    // 0 if unknown
+	offset     uint32   // the place of a line is offset plus its number
+	dates      span     // its times that have no zone
+	cut        int      // the line within which it ends, 0 if it is whole
+	silent     bool     // it has lines, but no events
+	inUTC      bool     // its times without a zone are in UTC
+	previous   lineTime // of its last line that had one
 }
 
 // place is a line of one of the files. Places ascend from file to file.

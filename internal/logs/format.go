@@ -37,6 +37,9 @@ func (o *Options) formatOf(begin []byte) history.Format {
 	if object != nil {
 		return history.FormatJSONL
 	}
+	if rows.HasEntry(begin) {
+		return FormatText
+	}
 	return ""
 }
 

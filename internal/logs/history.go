@@ -26,7 +26,7 @@ func readHistory(f *file, src stream.Source, o *Options) (*Log, error) {
 		return nil, nil
 	}
 	begin, _ := in.Peek(stream.Peek)
-	if format := o.formatOf(begin); format == FormatCSV || format == history.FormatJSONL && !isRecorded(begin) {
+	if format := o.formatOf(begin); format == FormatCSV || format == FormatText || format == history.FormatJSONL && !isRecorded(begin) {
 		return nil, nil
 	}
 	if packed {

@@ -30,7 +30,7 @@ type holds struct {
 	// By process: its last lock, its last request, and the event that is marked alive.
 	lastKey, request, lastLine []int32
 
-	unreleased, assumed, ungranted, shared, coarse, keyless, readers problem
+	unreleased, assumed, ungranted, regranted, shared, coarse, keyless, readers problem
 }
 
 // followHolds marks the holds whose end is unknown, and records the doubts about all holds.
@@ -54,7 +54,7 @@ func (r *reader) followHolds() {
 	for _, p := range []*problem{&h.shared, &h.keyless, &h.readers} {
 		p.appendTo(&r.reading.Unread)
 	}
-	for _, p := range []*problem{&h.unreleased, &h.ungranted, &h.coarse} {
+	for _, p := range []*problem{&h.unreleased, &h.ungranted, &h.regranted, &h.coarse} {
 		p.appendTo(&r.reading.Gaps)
 	}
 	h.assumed.appendTo(&r.reading.Notes)
@@ -160,6 +160,10 @@ func (h *holds) grantedAgain(c claim, x hold, n int32) {
 	h.nested[c] = n
 	if first, again := h.event(x.grant), h.event(n); fileAt(h.files, first.at) != fileAt(h.files, again.at) && h.mayShareName() {
 		h.reportShared(again)
+	} else if lease := h.leaseOf(x); h.inWords && h.mayShareName() && (lease == 0 || again.time < h.event(x.confirmed).time+lease) {
+		h.regranted.add(func() string {
+			return fmt.Sprintf("%s: %s gets a lock that it has not released. If it crashed, give the lease with --ttl. %s", h.where(again.at), h.nameOf(again), h.shareAdvice())
+		})
 	}
 	if reentrant := h.model.Name == models.Reentrant || h.model.Name == models.ReentrantFenced; x.overtaken != 0 && !reentrant {
 		h.abandon(x)
@@ -175,6 +179,10 @@ func (h *holds) reportShared(e *event) {
 	h.shared.add(func() string {
 		return fmt.Sprintf("%s: %s gets a lock that it already holds. %s. If the lock is reentrant, add --model reentrant-mutex", h.where(e.at), h.nameOf(e), h.shareAdvice())
 	})
+}
+
+func (h *holds) leaseOf(x hold) int64 {
+	return cmp.Or(h.details[h.event(x.confirmed).detail].ttl, h.details[h.event(x.grant).detail].ttl, h.Checker.TTL)
 }
 
 // abandon handles a hold whose end is in no line. Its client may have crashed, which no log shows.
@@ -196,7 +204,7 @@ func (h *holds) abandon(x hold) {
 		return
 	}
 	last.flags |= lastSign
-	lease := cmp.Or(h.details[last.detail].ttl, h.details[h.event(x.grant).detail].ttl, h.Checker.TTL)
+	lease := h.leaseOf(x)
 	switch later := h.lastLine[last.process]; {
 	case later > x.overtaken:
 		h.unreleased.add(func() string {

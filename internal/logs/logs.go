@@ -1,9 +1,10 @@
 // Package logs reads the logs that people have, and merges them into one history.
 //
 // A history that lockcheck or Jepsen wrote goes straight to package history. Everything else is read
-// by package rows, whose rows become events (columns.go, meaning.go, event.go). The
-// events get one clock (clock.go) and one order (order.go). calls.go and holds.go add what their
-// lines leave out, and write.go writes them as a history. docs/logs.md has the rules.
+// by package rows, whose rows become events (columns.go, meaning.go, event.go). message.go finds the
+// fields of a row that tells its event in words. The events get one clock (clock.go, calendar.go)
+// and one order (order.go). calls.go and holds.go add what their lines leave out, and write.go
+// writes them as a history. docs/logs.md has the rules.
 package logs
 
 import (
@@ -29,6 +30,9 @@ const (
 // FormatCSV is a table with a header, whose cells are separated by commas, semicolons, tabs or bars.
 const FormatCSV history.Format = "csv"
 
+// FormatText is lines of text or logfmt, which may be mixed with JSON.
+const FormatText history.Format = "text"
+
 // Values of Options.NameCase.
 const (
 	SameName      = "same"
@@ -44,17 +48,20 @@ type Options struct {
 	TimeUnit time.Duration // of times that are numbers
 	TTLUnit  time.Duration // of leases that are numbers
 	Dates    notation.Dates
-	NameCase string // whether names that differ only in case are one name
+	Date     time.Time // the first day of logs whose times lack a year or a date
+	NameCase string    // whether names that differ only in case are one name
 	// Checker says how the history will be judged.
 	Checker checker.Options
 	// Progress, if not nil, is called now and then with the bytes read so far.
 	Progress func(bytes int64)
+
+	software []string // whose built-in phrases apply; nil for all
 }
 
 // Interprets reports whether the options change how events are read. A history of lockcheck needs
 // no such options.
 func (o *Options) Interprets() bool {
-	return !o.Fields.empty() || len(o.Words) > 0 || o.TimeUnit != 0 || o.TTLUnit != 0 || o.Dates != notation.Dates{} || o.NameCase != ""
+	return !o.Fields.empty() || len(o.Words) > 0 || o.TimeUnit != 0 || o.TTLUnit != 0 || o.Dates != notation.Dates{} || o.NameCase != "" || !o.Date.IsZero() || o.software != nil
 }
 
 // Log is a history and how it was read.

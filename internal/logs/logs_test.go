@@ -75,6 +75,10 @@ func with(flags ...string) (o Options) {
 			o.TTLUnit = notation.Units[value]
 		case "date-order":
 			o.Dates.Order = value
+		case "date":
+			o.Date, err = time.Parse(time.DateOnly, value)
+		case "phrases":
+			err = o.AddPhrases(value)
 		case "name-case":
 			o.NameCase = value
 		case "model":
@@ -263,7 +267,7 @@ func TestWhatIsAmbiguousIsAsked(t *testing.T) {
 		{"an unknown type", []string{strings.ReplaceAll(table(slices.Concat(a, b), millis), ",ok,", ",200,")}, inconclusive, "--value WORD=200", []string{"value ok=200"}, violation},
 		{"an unknown operation of Jepsen", []string{"{:process 0 :type :invoke :f :acquire}\n{:process 0 :type :ok :f :acquire}\n{:process 0 :type :invoke :f :drop}\n{:process 0 :type :ok :f :drop}\n{:process 1 :type :invoke :f :acquire}\n{:process 1 :type :ok :f :acquire}\n"}, inconclusive, `a:3: the operation "drop"`, []string{"value release=drop"}, pass},
 		{"no type", []string{strings.NewReplacer("acquired", "acquire", "released", "release").Replace(double)}, refused, "--value acquired=acquire", []string{"value acquired=acquire", "value released=release"}, violation},
-		{"a stack trace", []string{jsonLines(a, millis) + "  at main.go:12\n" + jsonLines(b, millis)}, refused, "a:5: not JSON", []string{"value ignore=*"}, violation},
+		{"a stack trace", []string{jsonLines(a, millis) + "  at main.go:12\n" + jsonLines(b, millis)}, violation, "left out lines such as a:5", []string{"value ignore=*"}, violation},
 		{"a broken line", []string{`{"time":1,"proc` + "\n" + jsonLines(a, millis)}, refused, "a:1:", nil, ""},
 		{"a row above the header", []string{"1790000001000,C,ok,acquire,job\n" + table(a, millis)}, refused, "a:1: this row is above the header", nil, ""},
 		{"an open quote", []string{strings.Replace(double, "B,acquired", `B,"acquired`, 1)}, refused, "a:3: not CSV", nil, ""},
@@ -374,6 +378,7 @@ func TestLimitsAreRefused(t *testing.T) {
 		"a:1: line is longer":             `{"f":"` + long + `"}`,
 		"a:2: line is longer":             `{"process":"A","f":"acquired"}` + "\n" + long,
 		"a:3: line is longer":             "process,f\nA,acquired\n" + long,
+		"a:4: line is longer":             "10:00:00 started\n\n\n" + long,
 		"a:1: values are nested deeper":   `{"value":` + strings.Repeat("[", 1e6),
 		"a:1: the logs have more than 10": "{" + fields.String() + `"f":"acquired"}`,
 	} {
@@ -412,7 +417,7 @@ func TestNothingThatMattersIsLeftOut(t *testing.T) {
 		{"other lines", []string{"value ignore=*"}, []string{a + `{"f":"blocked on disk"}` + "\n" + `{"x":1}`}, pass, "left out lines such as a:5 (2 such"},
 		{"another word for a grant", []string{"value ignore=*"}, []string{a, strings.ReplaceAll(b, `"acquire"`, `"got lock"`)}, inconclusive, "keeps lines about locks"},
 		{"another name for f", []string{"value ignore=*"}, []string{a, strings.ReplaceAll(b, `"f"`, `"event"`)}, inconclusive, "--field f=event"},
-		{"a prefix", []string{"value ignore=*"}, []string{a + strings.ReplaceAll(b, "{", "stdout F {")}, refused, "a:5: not JSON, but about a lock"},
+		{"a prefix", []string{"value ignore=*"}, []string{a + strings.ReplaceAll(b, "{", "stdout F {")}, violation, "a:5, a:6"},
 		{"names in messages", []string{"value acquired=got lock*"}, []string{messages}, inconclusive, "may name different locks"},
 		{"marked names in messages", []string{"value acquired=got lock {key}"}, []string{messages}, pass, ""},
 		{"names in quotes", []string{"value acquired=got {key}*", "value released=freed {key}"}, []string{"time,process,f\n1790000001100,A,got 'job'; ttl 30s\n1790000002100,B,got job\n1790000003100,A,freed job\n"}, violation, ""},

@@ -18,32 +18,34 @@ import (
 	"github.com/lockcheck/lockcheck/internal/logs/rows"
 	"github.com/lockcheck/lockcheck/internal/logs/stream"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
-	"github.com/lockcheck/lockcheck/internal/sys/shell"
-	"github.com/lockcheck/lockcheck/reports"
 )
 
 // reader collects the events of all files, and merges them.
 type reader struct {
 	*Options
-	files        []*file
-	size, done   int64 // bytes of all files, and those read so far
-	lines        place // the last place of the files read so far
-	columns      *columns
-	glossary     glossary
-	units        map[string]time.Duration // by name of a field
-	events       []event
-	details      []detail // details[0] is empty
-	processes    *names
-	keys         *names
-	format       history.Format // of Jepsen's files; "" for others
-	reading      verdict.Reading
-	unknown      []unknownValue
-	dropped      problem        // the lines that "ignore=*" left out
-	keylessGrant string         // the words of a grant without a key, if a wildcard matched them
-	fileClients  bool           // clients are named by their files
-	invokes      []operationSet // by process: the operations whose requests it logs
+	messages
+	leftOut
+	files       []*file
+	size, done  int64 // bytes of all files, and those read so far
+	lines       place // the last place of the files read so far
+	columns     *columns
+	glossary    glossary
+	units       map[string]time.Duration // by name of a field
+	events      []event
+	details     []detail // details[0] is empty
+	processes   *names
+	keys        *names
+	format      history.Format // of Jepsen's files; "" for others
+	reading     verdict.Reading
+	wordings    wordings
+	lastLines   map[int32]event // by process
+	ownEvents   bool            // an event matches no built-in phrase
+	hostClients bool            // clients are named by the prefixes of their lines
+	fileClients bool            // clients are named by their files
+	invokes     []operationSet  // by process: the operations whose requests it logs
 
 	// What the events say about their clock.
+	calendar    calendar
 	stamps      [stampCount]span
 	resolutions []time.Duration // by process
 	unitStated  bool
@@ -61,9 +63,10 @@ type reader struct {
 
 func newReader(o *Options, files []*file) *reader {
 	r := &reader{
-		Options: o, files: files, columns: newColumns(&o.Fields), glossary: glossary{o.Words, map[string]meaning{}},
+		Options: o, files: files, columns: newColumns(&o.Fields, len(files) > 1), glossary: glossary{o.Words, map[string]meaning{}},
 		units: map[string]time.Duration{}, details: []detail{{}}, resolutions: []time.Duration{0},
 		processes: newNames(o.NameCase), keys: newNames(o.NameCase),
+		messages: messages{phrases: o.chosenPhrases()}, lastLines: map[int32]event{},
 	}
 	for _, f := range files {
 		r.size, f.offset = r.size+f.size, math.MaxUint32
@@ -114,6 +117,7 @@ func (r *reader) readFile(f *file, src stream.Source) error {
 		}
 	}
 	if len(r.events) == from && len(r.files) > 1 {
+		f.silent = row.Line > 1
 		r.note("%s has no events", f.name)
 	}
 	markBackward(r.events[from:])
@@ -123,7 +127,7 @@ func (r *reader) readFile(f *file, src stream.Source) error {
 func (r *reader) rowsOf(f *file, in *bufio.Reader) (rows.Reader, error) {
 	begin, _ := in.Peek(stream.Peek)
 	switch r.formatOf(begin) {
-	case history.FormatJSONL:
+	case history.FormatJSONL, FormatText:
 		return rows.JSON(in, r.Fields.isRead), nil
 	case FormatCSV:
 		t, line, err := rows.Table(in, &r.Fields)
@@ -134,7 +138,7 @@ func (r *reader) rowsOf(f *file, in *bufio.Reader) (rows.Reader, error) {
 	}
 	s, err := history.NewScanner(in, history.ReadOptions{Name: f.name, Format: r.Format})
 	if syntax, ok := errors.AsType[*history.SyntaxError](err); ok {
-		return nil, f.errorf(syntax.Line, "not a history, or in an unknown format: it begins with %s; want JSON, a table with a header such as time,process,type,f,key, or a history of Jepsen", quote(firstLine(begin)))
+		return nil, f.errorf(syntax.Line, "not a history, or in an unknown format: it begins with %s; want lines of text with times, JSON, a table with a header such as time,process,type,f,key, or a history of Jepsen", quote(firstLine(begin)))
 	} else if err != nil {
 		return nil, err
 	}
@@ -157,10 +161,16 @@ func (r *reader) keep(e event) error {
 		return fmt.Errorf("the logs have more than %d events: split them by lock or by time", MaxEvents)
 	}
 	r.events = extend(r, r.events, e)
+	r.countTime(&e)
+	return nil
+}
+
+func (r *reader) countTime(e *event) {
 	s := &r.stamps[e.stamp]
 	s.add(e.time)
-	s.at = cmp.Or(s.at, e.at)
-	return nil
+	if s.at = cmp.Or(s.at, e.at); e.stamp == localDate {
+		fileAt(r.files, e.at).dates.add(e.time)
+	}
 }
 
 // settle runs after the last file. It reports the fields and values that were not read.
@@ -168,27 +178,16 @@ func (r *reader) settle() error {
 	if err := r.columns.checkRules(); err != nil {
 		return err
 	}
-	if col, f, at := r.columns.standIn(); col != nil {
-		flags := fieldFlag(f, col.name)
-		if f == fieldValue {
-			flags += " --model rwlock"
-		}
-		return r.errorAt(at, "there is no %q, and lockcheck does not know the field %s: read it with %s, or leave it out with --ignore %s", f, quote(col.name), flags, shell.Quote(col.name))
+	if col, f, at := r.columns.standIn(); col != nil && (f != fieldKey || r.wordings.otherAt == 0 || col.varies && rankOf(col.name, f) >= 0) {
+		return r.errorAt(at, "%s", col.offer(f))
 	}
-	for _, u := range r.unknown {
-		if u.lacksField && len(r.events) == 0 {
-			return r.errorAt(u.at, "%s", u.why)
-		}
-		text := r.where(u.at) + ": " + u.why
-		if u.count > 1 {
-			text += fmt.Sprintf(" (%s)", reports.Counted(u.count, "line"))
-		}
-		r.reading.Unread = append(r.reading.Unread, text)
+	r.settleWording()
+	if err := cmp.Or(r.settleMessages(), r.settleUnread(), r.keepLastLines()); err != nil {
+		return err
 	}
 	if ignored := r.columns.ignored(); len(ignored) > 0 {
 		r.note("these fields were not read (--field): %s", listNames(ignored))
 	}
-	r.dropped.appendTo(&r.reading.Notes)
 	if r.fileClients {
 		r.note(`each file without a "process" counts as one client`)
 	}
@@ -240,12 +239,18 @@ func (p *problem) appendTo(all *[]string) {
 	}
 }
 
+const longestQuote = 60
+
 // quote returns the beginning of a value for a message.
 func quote[T string | []byte](value T) string {
-	const most = 40
-	text := secret.Args([]string{string(value[:min(len(value), 1<<10)])})[0]
-	if utf8.RuneCountInString(text) > most {
-		return fmt.Sprintf("%.*q...", most, text)
+	text := masked(value)
+	if utf8.RuneCountInString(text) > longestQuote {
+		return fmt.Sprintf("%.*q...", longestQuote, text)
 	}
 	return strconv.Quote(text)
+}
+
+// masked returns the beginning of a value without its secrets.
+func masked[T string | []byte](value T) string {
+	return secret.Set{}.Hide(secret.Args([]string{string(value[:min(len(value), 1<<10)])})[0])
 }

@@ -1,6 +1,7 @@
 package logs
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"regexp"
@@ -46,9 +47,14 @@ type meaning struct {
 	op     operation
 	phase  phase
 	ignore bool
-	// wildcard is the pattern of the rule if it matches several values. Its group, if any, is the key.
+	waits  bool    // the client does not hold the lock
+	source *source // the file of the rule, or nil
+	// wildcard is the pattern of the rule if it matches several values.
 	wildcard *regexp.Regexp
 }
+
+// found reports whether the value says what its line is.
+func (m meaning) found() bool { return m.op != noOperation || m.ignore }
 
 const ignoreWord = "ignore"
 
@@ -58,7 +64,7 @@ var vocabulary = func() map[string]meaning {
 		"acquiring": {op: acquire, phase: invoked}, "acquired": {op: acquire, phase: done}, "refused": {op: acquire, phase: failed},
 		"renewing": {op: renew, phase: invoked}, "renewed": {op: renew, phase: done},
 		"releasing": {op: release, phase: invoked}, "released": {op: release, phase: done},
-		ignoreWord: {ignore: true},
+		ignoreWord: {ignore: true}, "waiting": {op: skip, waits: true},
 	}
 	for i, name := range operations[1:] {
 		all[name] = meaning{op: operation(i + 1)}
@@ -89,7 +95,7 @@ func known(value string) meaning {
 	if word, found := synonyms[words[0]]; found {
 		return vocabulary[word]
 	}
-	if m := vocabulary[words[0]]; !m.ignore {
+	if m := vocabulary[words[0]]; !m.ignore && !m.waits {
 		return m
 	}
 	return meaning{}
@@ -97,25 +103,30 @@ func known(value string) meaning {
 
 func isOperation(value string) bool { return known(value).op != noOperation }
 
-// aboutLocks matches a text that may report an event of a lock. aboutHolds is narrower, because stack
-// traces name the functions of locks.
-var (
-	aboutLocks = regexp.MustCompile(`(?i)(?:\b|_)(?:acquir|releas|renew|(?:un)?lock(?:\b|ed|_)|lease|granted)`)
-	aboutHolds = regexp.MustCompile(`(?i)\b(?:acquired|released|renewed)\b|"(?:acquire|release|renew)"`)
-)
-
 // Words says what the values of "f" and "type" in the logs mean. The first rule that matches counts.
 type Words []rule
 
-var wildcards = strings.NewReplacer(`\*`, ".*", `\{key\}`, `["']?([^\s"',;]+)["']?`)
+// wildcards turns a quoted pattern into a regular expression. A name is a word, or any text in quotes.
+var wildcards = func() *strings.Replacer {
+	pairs := []string{`\*`, ".*", " ", `\s+`}
+	for _, f := range []field{fieldKey, fieldProcess} {
+		mark, group := `\{`+f.String()+`\}`, `(?P<`+f.String()+`>`
+		single, double := `'`+group+`[^']+)'`, `"`+group+`[^"]+)"`
+		pairs = append(pairs, `'`+mark+`'`, single, `"`+mark+`"`, double, mark, `(?:`+single+`|`+double+`|["']?`+group+`[^\s"',;]+)["']?)`)
+	}
+	return strings.NewReplacer(pairs...)
+}()
+
+var withoutWildcards = strings.NewReplacer("*", " ", "{key}", " ", "{process}", " ")
 
 type rule struct {
 	pattern *regexp.Regexp // nil for "ignore=*", which applies only to values without another meaning
+	words   [][]byte       // in lower case; a text without one of them cannot match
 	meaning
 }
 
-// Map adds a rule such as "acquired=got lock {key}*". Case does not matter, * stands for any text, and
-// {key} for the name of the lock: a word, which may be in quotes.
+// Map adds a rule such as "acquired=got lock {key}*". Case does not matter, * stands for any text,
+// {key} for the name of the lock, and {process} for that of the client.
 func (w *Words) Map(text string) error {
 	word, pattern, found := strings.Cut(text, "=")
 	m, ok := vocabulary[normalName(word)]
@@ -126,14 +137,16 @@ func (w *Words) Map(text string) error {
 		*w = append(*w, rule{meaning: m})
 		return nil
 	}
-	expr, err := regexp.Compile(`(?is)^` + wildcards.Replace(regexp.QuoteMeta(strings.TrimSpace(pattern))) + `$`)
+	expr, err := regexp.Compile(`(?is)^` + wildcards.Replace(regexp.QuoteMeta(strings.Join(strings.Fields(pattern), " "))) + `$`)
 	if err != nil {
 		return err
 	}
 	if strings.Contains(pattern, "*") || expr.NumSubexp() > 0 {
 		m.wildcard = expr
 	}
-	*w = append(*w, rule{expr, m})
+	words := bytes.Fields(bytes.ToLower([]byte(withoutWildcards.Replace(pattern))))
+	slices.SortFunc(words, func(a, b []byte) int { return len(b) - len(a) })
+	*w = append(*w, rule{expr, words, m})
 	return nil
 }
 

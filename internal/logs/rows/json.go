@@ -7,23 +7,27 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/logs/notation"
 	"github.com/lockcheck/lockcheck/internal/logs/stream"
 )
 
-// jsonRows reads JSON objects, on lines of their own or in arrays. encoding/json validates them. It
-// does not split them, because it knows no lines and would allocate for each field.
+// jsonRows reads JSON objects, on lines of their own or in arrays, and the lines of text around them.
+// encoding/json validates the objects. It does not split them, because it knows no lines and would
+// allocate for each field.
 type jsonRows struct {
 	in      *bufio.Reader
 	keeps   func(name []byte) bool
-	line    int  // of the next byte
-	inArray bool // an array is open
-	begun   bool // an object was read
+	line    int   // of the next byte
+	inArray bool  // an array is open
+	inText  bool  // a line with a time has come since the last object
+	entries []Row // the rest of an answer of Loki
 	object  []byte
 }
 
-// JSON returns a reader of JSON. A nested object is one cell if keeps returns true for its name.
+// JSON returns a reader of JSON and text. A nested object is one cell if keeps returns true for its name.
 func JSON(in *bufio.Reader, keeps func(name []byte) bool) Reader {
 	return &jsonRows{in: in, keeps: keeps, line: 1}
 }
@@ -34,8 +38,8 @@ const MaxDepth = 256
 var errTooDeep = fmt.Errorf("values are nested deeper than %d", MaxDepth)
 
 func (j *jsonRows) Next(r *Row) error {
-	r.Cells, r.Text = r.Cells[:0], false
-	for {
+	*r = Row{Cells: r.Cells[:0]}
+	for len(j.entries) == 0 {
 		r.Line = j.line
 		c, err := j.in.ReadByte()
 		switch {
@@ -44,31 +48,52 @@ func (j *jsonRows) Next(r *Row) error {
 		case err != nil:
 			return err
 		case c == '\n':
-			j.line++
-		case c == '{':
-			return j.readObject(r)
-		case c == '[' || c == ']':
+			j.line, r.Indented = j.line+1, false
+		case c == '{' && j.opensObject(r.Indented):
+			if err := j.readObject(r); err != nil {
+				return err
+			}
+			if j.entries = lokiEntries(r); j.entries == nil {
+				return nil
+			}
+		case c == '[' && j.opensArray(), c == ']':
 			j.inArray = c == '['
 		case c <= ' ' || c == ',':
+			r.Indented = true
 		case c == stream.ByteOrderMark[0] && stream.HasPrefix(j.in, stream.ByteOrderMark[1:]): // files were joined
 			_, _ = j.in.Discard(len(stream.ByteOrderMark) - 1)
 		default:
-			j.inArray = j.inArray && !isText(c)
 			text, err := j.readText(c)
-			if err != nil {
-				return err
+			r.setText(text)
+			if !r.Aside && !j.inText {
+				_, _, j.inText = notation.FindTime(text)
 			}
-			if title := !j.begun && !bytes.Contains(text, []byte("{")); !title && !isComment(text) {
-				r.Text, r.Cells = true, append(r.Cells, Cell{Text: bytes.TrimSpace(text)})
-				return nil
-			}
+			j.inArray = j.inArray && r.Aside
+			return err
 		}
 	}
+	*r, j.entries = j.entries[0], j.entries[1:]
+	return nil
 }
 
-// isText reports whether a line that continues with c is no comment. A bracket before it, as in
-// "[INFO]", opens no array.
-func isText(c byte) bool { return c != '/' && c != '#' }
+// These match what follows the first brace or bracket of JSON, and not that of "[INFO]" or of a value
+// that a program has printed.
+var (
+	afterBrace   = regexp.MustCompile(`^\s*"`)
+	afterBracket = regexp.MustCompile(`^[\s\[]*(?:[{\]]|//|# |$)`)
+)
+
+func (j *jsonRows) next() []byte {
+	const enough = 64
+	text, _ := j.in.Peek(enough)
+	return text
+}
+
+func (j *jsonRows) opensObject(indented bool) bool {
+	return !j.inText || afterBrace.Match(j.next()) && (j.inArray || !indented)
+}
+
+func (j *jsonRows) opensArray() bool { return afterBracket.Match(j.next()) }
 
 // readText returns the rest of a line that begins with first.
 func (j *jsonRows) readText(first byte) ([]byte, error) {
@@ -90,7 +115,7 @@ func (j *jsonRows) readText(first byte) ([]byte, error) {
 
 // readObject reads an object after its opening brace.
 func (j *jsonRows) readObject(r *Row) error {
-	j.begun, j.object = true, append(j.object[:0], '{')
+	j.inText, j.object = false, append(j.object[:0], '{')
 	n := nesting{depth: 1}
 	for n.depth > 0 {
 		if _, err := j.in.Peek(1); err == io.EOF {
@@ -115,7 +140,7 @@ func (j *jsonRows) readObject(r *Row) error {
 	if !json.Valid(j.object) {
 		return j.invalid()
 	}
-	j.addMembers(r, nil, j.object)
+	r.addMembers(nil, j.object, j.keeps)
 	return nil
 }
 
@@ -130,7 +155,7 @@ func (j *jsonRows) invalid() error {
 
 // addMembers adds the members of a valid object to a row. Those of nested objects get names such as
 // "ctx.lock".
-func (j *jsonRows) addMembers(r *Row, prefix, object []byte) {
+func (r *Row) addMembers(prefix, object []byte, keeps func(name []byte) bool) {
 	for rest := object[1:]; ; {
 		if rest = skipSeparators(rest); rest[0] == '}' {
 			return
@@ -142,8 +167,8 @@ func (j *jsonRows) addMembers(r *Row, prefix, object []byte) {
 			name = bytes.Join([][]byte{prefix, name}, []byte("."))
 		}
 		switch {
-		case value[0] == '{' && !j.keeps(name):
-			j.addMembers(r, name, value)
+		case value[0] == '{' && !keeps(name):
+			r.addMembers(name, value, keeps)
 		case value[0] == 'n':
 			r.Cells = append(r.Cells, Cell{Name: name, JSON: value})
 		default:

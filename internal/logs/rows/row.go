@@ -12,7 +12,15 @@ import (
 type Row struct {
 	Line  int
 	Cells []Cell
-	Text  bool // the line has no fields, as in a stack trace; its only cell is the line
+	// Text means that the row is a line of text, which is its only cell until Message.Read splits it.
+	Text bool
+	// Aside marks a comment or the title of a table, and Indented a line that begins with a space.
+	Aside, Indented bool
+}
+
+// setText makes the row a line of text.
+func (r *Row) setText(line []byte) {
+	r.Text, r.Aside, r.Cells = true, isComment(line), append(r.Cells[:0], Cell{Text: bytes.TrimSpace(line)})
 }
 
 // Cell is the value of a field. Its text is empty if the value is missing or null.

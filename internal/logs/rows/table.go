@@ -7,10 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/logs/notation"
 	"github.com/lockcheck/lockcheck/internal/logs/stream"
 )
 
@@ -34,16 +36,34 @@ type tableHeader struct {
 }
 
 func findHeader(begin []byte, v Vocabulary) (h tableHeader, found bool) {
+	inLog := false
 	for line := range bytes.Lines(begin) {
 		h.line++
+		_, _, timed := notation.FindTime(line)
+		if timed || numberedHost.Match(line) {
+			inLog, h.offset = true, h.offset+len(line)
+			continue
+		}
 		for _, h.separator = range ",;\t|" {
-			if bytes.ContainsRune(line, h.separator) && v.IsHeader(split(line, h.separator)) {
+			if bytes.ContainsRune(line, h.separator) && v.IsHeader(split(line, h.separator)) && (!inLog || hasRow(begin[h.offset:], h.separator)) {
 				return h, true
 			}
 		}
 		h.offset += len(line)
 	}
 	return h, false
+}
+
+// numberedHost matches a prefix of docker compose logs that no table has as its first column.
+var numberedHost = regexp.MustCompile(`^\S+[-_]\d+ +\| `)
+
+// hasRow reports whether a row follows the first line of a text. Without one, that line may be a list of
+// arguments in a stack trace.
+func hasRow(text []byte, separator rune) bool {
+	r := newCSVReader(bytes.NewReader(text), separator)
+	header, _ := r.Read()
+	row, _ := r.Read()
+	return text[0] != ' ' && len(row) >= min(len(header), 3)
 }
 
 func split(line []byte, separator rune) []string {
@@ -63,7 +83,8 @@ type tableRows struct {
 	csv    *csv.Reader
 	record *stream.Limited // bounds the size of a row
 	words  Vocabulary
-	above  int // number of lines above the header
+	above  int      // number of lines above the header
+	title  [][]byte // those of them that were not yet read
 	names  [][]byte
 	text   []byte
 }
@@ -75,18 +96,25 @@ func Table(in *bufio.Reader, v Vocabulary) (_ Reader, line int, err error) {
 	if !found {
 		return nil, 1, errors.New("the table has no header: add a line such as time,process,type,f,key")
 	}
-	for i, line := range slices.Collect(bytes.Lines(begin[:h.offset])) {
+	title := slices.Collect(bytes.Lines(bytes.Clone(begin[:h.offset])))
+	for i, line := range title {
 		if v.IsEvent(split(line, h.separator)) {
 			return nil, i + 1, fmt.Errorf("this row is above the header in line %d: move the header to the top", h.line)
 		}
 	}
 	_, _ = in.Discard(h.offset)
-	t := &tableRows{record: &stream.Limited{R: in, Err: ErrLongLine}, words: v, above: h.line - 1}
+	t := &tableRows{record: &stream.Limited{R: in, Err: ErrLongLine}, words: v, above: h.line - 1, title: title}
 	t.csv = newCSVReader(t.record, h.separator)
 	return t, 0, nil
 }
 
 func (t *tableRows) Next(r *Row) error {
+	if len(t.title) > 0 {
+		r.setText(t.title[0])
+		r.Line, r.Aside, t.title = t.above-len(t.title)+1, true, t.title[1:]
+		return nil
+	}
+	r.Text, r.Aside = false, false
 	for {
 		t.record.Left = history.MaxLine
 		record, err := t.csv.Read()

@@ -1,0 +1,190 @@
+package logs
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/logs/rows"
+)
+
+// Fields that go with a message without a flag, the likeliest first.
+var (
+	lockFields = []string{"lock", "lock_name", "lockName", "lock_key", "lockKey", "lock.name"}
+	hostFields = []string{"pod", "pod_name", "kubernetes.pod_name", "kubernetes.pod.name", "resource.labels.pod_name", "@logStream", "logStreamName", "hostname", "_HOSTNAME", "host.name", "host", "instance"}
+)
+
+// messages is what a reader knows about the rows that tell their events in words.
+type messages struct {
+	phrases              Words
+	used, usedWithoutKey []string // the files of phrases that explained events
+	message              rows.Message
+	match                match // of the current row; the zero value if its fields tell its event
+	inWords              bool  // an event was found in a message or in a line of text
+	request              place // the first line that a server wrote about a request
+}
+
+// readRow makes a row the current one, and finds the fields that only its words give. It reports false
+// for a row that is no event.
+func (r *reader) readRow(f *file, row *rows.Row) (isEvent bool, err error) {
+	c, m := r.columns, &r.message
+	r.match, m.Times, m.Host, m.PID = match{}, m.Times[:0], nil, nil
+	var line []byte
+	if row.Text {
+		line = row.Cells[0].Text
+	} else if err := r.load(f, row); err != nil || r.namesEvent() {
+		return true, err
+	}
+	cells := len(row.Cells)
+	m.Read(row)
+	found := r.explain(m, row.Text || len(row.Cells) > cells)
+	if row.Text || len(row.Cells) > cells {
+		if err := r.load(f, row); err != nil {
+			return false, err
+		}
+	}
+	operation := c.get(fieldF)
+	inField := len(operation.Text) > 0 && !isMessage(operation.Name) && (!row.Text || r.namesEvent() || len(m.Sentences) == 0 || r.Fields.mapped[fieldF] != nil)
+	switch {
+	case row.Aside && (found.op == noOperation || found.wildcard == nil && found.source == nil && len(m.Times) == 0):
+		return false, nil
+	case row.Text && (inField || !found.found() && r.namesEvent()), !row.Text && !found.found() && r.namesEvent():
+		r.inWords = r.inWords || !inField
+		r.supplyPlace(f, row)
+		return true, nil
+	case inField && (found.op == noOperation || !bytes.Contains(operation.Text, found.text) && found.source != nil):
+		return true, nil
+	case found.op == noOperation:
+		r.passTime(f, row)
+		if !found.ignore {
+			r.leaveOut(line, row)
+		}
+		return false, nil
+	case serverRequest.Match(line):
+		return false, errRequests
+	}
+	if len(m.Times) == 0 && row.Text && m.Host == nil && !found.wellKnown && f.previous.at == r.lines-1 && f.previous.stamp != noStamp && (row.Indented || len(found.header) > 0) {
+		// .NET and java.util.logging write the message below its time.
+		m.Times = append(m.Times, rows.Cell{Text: f.previous.text})
+	}
+	if len(m.Times) == 0 && row.Text && len(c.get(fieldTime).Text) == 0 {
+		return false, r.leaveTimeless(line, &found)
+	}
+	r.match, r.inWords = found, true
+	r.supplyWords(row)
+	r.supplyPlace(f, row)
+	return true, nil
+}
+
+// isMessage reports whether a field has sentences. "event" may have either those or the names of operations.
+func isMessage(name []byte) bool {
+	return rows.IsMessage(string(name)) && !bytes.EqualFold(name, []byte("event"))
+}
+
+// load makes a row the current one, with the cells that --field may name besides its own.
+func (r *reader) load(f *file, row *rows.Row) error {
+	row.Open(r.Fields.readsInside)
+	own := len(row.Cells)
+	if r.columns.byName[fileField] != nil {
+		row.Cells = append(row.Cells, rows.Cell{Name: []byte(fileField), Text: []byte(f.client)})
+	}
+	if m := &r.message; m.Host != nil {
+		row.Cells = append(row.Cells, rows.Cell{Name: []byte(hostField), Text: m.Host}, rows.Cell{Name: []byte(pidField), Text: m.PID})
+	}
+	err := r.columns.load(row)
+	row.Cells = row.Cells[:own]
+	return err
+}
+
+// namesEvent reports whether the fields of the current row say what it is.
+func (r *reader) namesEvent() bool {
+	c := r.columns
+	f, typ := c.get(fieldF).Text, r.glossary.lookup(c.get(fieldType).Text)
+	return len(f) > 0 && r.glossary.lookup(f).found() || typ.ignore || len(f) == 0 && typ.found() || isOneOf(c.get(fieldProcess).Text, notClients)
+}
+
+// supplyWords sets the operation and the lock of a message. Its other fields count only if a flag names
+// them, because a program may mean anything by "value" or "token".
+func (r *reader) supplyWords(row *rows.Row) {
+	c, key := r.columns, r.match.key
+	for _, f := range []field{fieldToken, fieldUntil, fieldValue, fieldIndex} {
+		c.supply(f, rows.Cell{})
+	}
+	if _, err := time.ParseDuration(string(c.get(fieldTTL).Text)); err != nil && r.TTLUnit == 0 {
+		c.supply(fieldTTL, rows.Cell{})
+	}
+	if how := r.glossary.lookup(c.get(fieldType).Text).phase; how == noPhase || how == unknown {
+		c.supply(fieldType, rows.Cell{})
+	}
+	c.supply(fieldF, rows.Cell{Text: r.match.text})
+	switch {
+	case len(key) > 0 && (len(r.message.Lines) == 0 || !bytes.ContainsRune(key, '=') && string(key) != "{"): // not the fields after the message
+		c.supply(fieldKey, rows.Cell{Text: key})
+	case len(c.get(fieldKey).Text) == 0 && !slices.Contains(r.Fields.ignored, fieldKey.String()):
+		c.supply(fieldKey, rows.Find(row.Cells, lockFields...))
+	}
+	c.unread = slices.DeleteFunc(c.unread, func(col *column) bool { return r.match.wellKnown || rows.IsMessage(col.name) })
+}
+
+// supplyPlace sets the time and the client of a message.
+func (r *reader) supplyPlace(f *file, row *rows.Row) {
+	c, m := r.columns, &r.message
+	for _, t := range slices.Backward(m.Times) {
+		c.supply(fieldTime, t)
+	}
+	client := c.get(fieldProcess)
+	switch {
+	case r.match.process != nil:
+		client = rows.Cell{Text: r.match.process}
+	case m.Host != nil && len(client.Text) > 0 && !bytes.Equal(m.Host, client.Text):
+		client = rows.Cell{Text: slices.Concat(m.Host, []byte("/"), client.Text)}
+	case m.Host != nil:
+		client = rows.Cell{Text: m.Host}
+	case len(client.Text) > 0 && (!r.match.found() || !isNumber(string(client.Text))): // containers share their process ids
+	default:
+		if host := rows.Find(row.Cells, hostFields...); len(r.files) > 1 && (host.Text == nil || isOneOf(host.Name, []string{"host", "instance"})) { // these may name the server
+			client = rows.Cell{Text: []byte(f.client)}
+		} else if host.Text != nil {
+			client = host
+		}
+	}
+	c.supply(fieldProcess, client)
+}
+
+// leaveTimeless handles a line of text that matches a rule, but has no time.
+func (r *reader) leaveTimeless(line []byte, found *match) error {
+	why := fmt.Sprintf("not JSON, but about a lock, and without a time: %s; export the log with times, as with --timestamps, or leave out a line that is no event with --value 'ignore=PATTERN'", quote(line))
+	if !found.wellKnown || found.op != lost {
+		return errors.New(why)
+	}
+	r.amongMessages.add(r.lines, line, func() string { return why }) // programs print their last error again when they exit
+	return nil
+}
+
+// serverRequest matches a line of Redis's MONITOR, and a statement in the log of PostgreSQL.
+var serverRequest = regexp.MustCompile(`^\d+\.\d+ \[\d+ \S+\] "|LOG: +(?:statement|execute [^:]*): `)
+
+var errRequests = errors.New("this log of a server shows requests without their answers, so it cannot tell who got the lock: check the logs of the clients")
+
+// settleMessages returns an error if no message was understood, and records why messages cannot pass.
+func (r *reader) settleMessages() error {
+	if len(r.events) == 0 && r.request != 0 {
+		return r.errorAt(r.request, "%v", errRequests)
+	}
+	r.reportPhrases()
+	if !r.inWords || len(r.events) == 0 {
+		return nil
+	}
+	if first := &r.events[0]; len(r.processes.all) == 2 {
+		r.reading.Gaps = append(r.reading.Gaps, fmt.Sprintf("only %s logs anything about the lock: add the logs of the other clients, from before they asked for it. %s", r.nameOf(first), r.shareAdvice()))
+	}
+	for _, f := range r.files {
+		if f.silent && !r.Words.ignoresRest() {
+			r.reading.Gaps = append(r.reading.Gaps, f.name+" has no known line about the lock, so its client may have held it all the time: add its earlier part, or leave out the file")
+		}
+	}
+	return nil
+}
