@@ -2,6 +2,8 @@ package logs
 
 import (
 	"bytes"
+	"cmp"
+	"fmt"
 	"math/rand/v2"
 	"runtime"
 	"slices"
@@ -49,9 +51,17 @@ func compare(b *testing.B, base, other func() (*history.History, error)) {
 	b.ReportMetric(memory[1]/memory[0], "x-memory")
 }
 
+// klogLines writes grants and releases as client-go's lines, and the other events as lines without a meaning.
+func klogLines(lines []line, _ func(time.Time) any) string {
+	messages := map[string]string{"ok acquire": "successfully acquired lease %s", "invoke release": "failed to renew lease %s: timed out"}
+	return each(lines, func(l line) string {
+		return fmt.Sprintf("[pod/%s/app] I%s 1 main.go:12] "+cmp.Or(messages[l.typ+" "+l.f], "working on %s"), l.process, l.time().Format("0102 15:04:05.000000"), l.key)
+	})
+}
+
 // BenchmarkGrowth compares 10^6 events in ten files with 10^5.
 func BenchmarkGrowth(b *testing.B) {
-	for name, spell := range map[string]func([]line, func(time.Time) any) string{"json": jsonLines, "csv": table} {
+	for name, spell := range map[string]func([]line, func(time.Time) any) string{"json": jsonLines, "csv": table, "text": klogLines} {
 		b.Run(name, func(b *testing.B) {
 			files := func(events int) []string {
 				var texts []string

@@ -1,6 +1,8 @@
 package logs
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -30,4 +32,12 @@ func FuzzJSON(f *testing.F) {
 func FuzzTable(f *testing.F) {
 	fuzzOpen(f, table(calls("B", 3100, 4000), millis), "Title\r\n\r\n"+marks(",token,ttl,value", "1 A acquired job 1 3s read", "1 A lost job"),
 		"Time;Process;F\n\"21.09.2026 14:13:21,5\";A;acquired\n;;\n", "process\tf\ttype\nA\twrite\tinvoke\nresource\twrite\tok\n")
+}
+
+func FuzzText(f *testing.F) {
+	seeds := []string{said("1.1 successfully acquired lease a/b", "9.1 leaderelection lost") + stackTrace}
+	for _, name := range slices.Sorted(maps.Keys(textLayouts)) {
+		seeds = append(seeds, textLine(textLayouts[name], "web-a", begin, "successfully renewed lease a/b"))
+	}
+	fuzzOpen(f, seeds...)
 }

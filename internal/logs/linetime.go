@@ -66,7 +66,7 @@ func (f *file) follow(t lineTime) {
 
 // passTime records the time of a message that is no event. It shows that its client still runs.
 func (r *reader) passTime(f *file, row *rows.Row) {
-	if len(r.message.Times) == 0 {
+	if len(r.message.Times) == 0 || !row.Text && !r.inWords {
 		return
 	}
 	defer r.columns.withdraw(slices.Clone(r.columns.unread))

@@ -93,27 +93,3 @@ func captured(pattern *regexp.Regexp, text []byte, f field) []byte {
 	}
 	return nil
 }
-
-var (
-	// aboutLocks matches a text that may report an event of a lock or of an election.
-	aboutLocks = regexp.MustCompile(`(?i)(?:\b|_)(?:acquir|releas|renew|(?:un)?lock(?:\b|ed|_)|lease|granted|` +
-		`leader(?:s|ship|election)?(?:\b|_)|leading\b|elect(?:ed|ion)|(?:pro|de)mot(?:ed|ing)|step(?:ped|ping).down|(?:became|now|longer) (?:the )?(?:master|primary))`)
-	// aboutHolds is narrower, because stack traces name the functions of locks.
-	aboutHolds = regexp.MustCompile(`(?i)\b(?:acquired|released|renewed|elected|became (?:the )?leader|(?:started|stopped) leading|leadership)\b|"(?:acquire|release|renew|lost)"`)
-	// loggerName matches the names of threads, classes and files in a logger's header.
-	loggerName = regexp.MustCompile(`\[[^\]]*\]|\S*\w[._/-]\w\S*`)
-)
-
-// mentionsLock reports whether a sentence is about a lock. The name of its logger does not count.
-func mentionsLock(sentence []byte) bool {
-	if !aboutLocks.Match(sentence) {
-		return false
-	}
-	text := lastEnding(sentence)
-	return aboutLocks.Match(text) || aboutHolds.Match(sentence) || aboutLocks.Match(loggerName.ReplaceAll(sentence[:len(sentence)-len(text)], nil))
-}
-
-func lastEnding(sentence []byte) []byte {
-	all := rows.Endings(sentence)
-	return all[len(all)-1]
-}

@@ -74,16 +74,16 @@ func (r *reader) leaveOut(line []byte, row *rows.Row) {
 	}
 	about := mentionsLock
 	if row.Text && len(m.Times) == 0 { // a title or a stack trace
-		about = func(text []byte) bool { return aboutHolds.Match(text) && !stackFrame.Match(text) }
+		about = func(text []byte) bool { return aboutHolds.in(text) && !stackFrame.Match(text) }
 	}
 	sentences := m.Sentences
-	if aboutHolds.Match(m.Syslog) {
+	if aboutHolds.in(m.Syslog) {
 		sentences = append(sentences, m.Syslog)
 	}
 	if i := slices.IndexFunc(sentences, about); i >= 0 {
 		text := sentences[i]
 		for _, ending := range rows.Endings(text) {
-			if aboutLocks.Match(ending) {
+			if aboutLocks.in(ending) {
 				text = ending
 			}
 		}
@@ -105,7 +105,7 @@ func (r *reader) hidesEvent(col *column, besideMessage bool) bool {
 	if besideMessage {
 		return m.op != noOperation && m.phase != noPhase
 	}
-	return m.op == acquire || m.op == release || m.op != noOperation && m.phase != noPhase || aboutHolds.Match(col.cell.Text)
+	return m.op == acquire || m.op == release || m.op != noOperation && m.phase != noPhase || aboutHolds.in(col.cell.Text)
 }
 
 // leaveUnnamed adds the current row, whose operation is missing or unknown, to a list. It reports false
@@ -118,7 +118,7 @@ func (r *reader) leaveUnnamed(list *unknownValues) bool {
 		list.add(r.lines, nil, func() string { return c.lacks(fieldF) + ", or leave out such lines with --value 'ignore=*'" })
 	case !rest:
 		list.add(r.lines, f, func() string { return unknownWord("operation", operationWords, f) })
-	case aboutLocks.Match(f):
+	case aboutLocks.in(f):
 		list.add(r.lines, f, func() string {
 			return unknownWord("operation", operationWords, f) + "; 'ignore=*' keeps lines about locks and leaders"
 		})
