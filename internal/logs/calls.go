@@ -98,8 +98,8 @@ func (r *reader) shareAdvice() string {
 	name := strings.Join(append(r.Fields.alternatives(fieldProcess), []string{fileField})[0], "+")
 	switch {
 	case r.Fields.mapped[fieldProcess] != nil:
-	case r.hostClients:
-		name = hostField
+	case r.clientField != "":
+		name = r.clientField
 	case r.fileClients:
 		name = fileField
 	}

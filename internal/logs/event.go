@@ -109,11 +109,10 @@ func (r *reader) add(f *file, row *rows.Row) error {
 		process = []byte(f.client)
 	}
 	r.fileClients = r.fileClients || string(process) == f.client && r.columns.byName[fileField] == nil
-	r.hostClients, r.ownEvents = r.hostClients || r.message.Host != nil, r.ownEvents || !r.match.wellKnown
 	if err := r.readFields(f, &e, process, key); err != nil {
 		return err
 	}
-	r.usePhrase(what.source, &e)
+	r.recordSource(what.source, &e)
 	if isClient {
 		r.observe(&e)
 	} else if string(process) == history.Harness && r.details[e.detail].text.f == history.Run {
@@ -125,7 +124,7 @@ func (r *reader) add(f *file, row *rows.Row) error {
 	return r.keep(e)
 }
 
-var errNoClient = errors.New("the line does not say which client wrote it: give one file for each client, keep the prefix of kubectl logs --prefix or docker compose logs, or mark the name, as in --value 'acquired={process} got lock {key}'")
+var errNoClient = errors.New("the line does not say which client wrote it: give one file for each client, keep the prefix of kubectl logs --prefix or docker compose logs, or mark the host in each pattern, as in --value 'acquired=[{process}] * got lock {key}'")
 
 // hasProcesses reports whether the last event of the current file names its process.
 func (r *reader) hasProcesses(f *file) bool {

@@ -30,6 +30,12 @@ func rankOf(name string, f field) int {
 	return -1
 }
 
+// namesLock reports whether the column's name leaves no doubt. A "resource" may be the source of the
+// line, and a "lock_id" may differ for each grant.
+func (col *column) namesLock() bool {
+	return rankOf(col.name, fieldKey) >= 0 && resemblance(col.name, []string{"resource", "id"}) < 0
+}
+
 func (col *column) mayNameClient() bool { return resemblance(col.name, usualNames[fieldProcess]) >= 0 }
 
 // clientFields returns the joined fields of the current row that keep all hosts apart, or "". Hosts share
@@ -61,8 +67,8 @@ func (col *column) offer(f field) string {
 	switch {
 	case f == fieldValue:
 		advice += " --model rwlock"
-	case f != fieldKey, rankOf(col.name, f) >= 0 && (col.varies || resemblance(col.name, []string{"resource"}) < 0):
-	case !col.varies, resemblance(col.name, notLocks) >= 0, col.mayNameClient(), rows.IsMessage(col.name):
+	case f != fieldKey, col.namesLock():
+	case !col.varies, rankOf(col.name, f) < 0 && resemblance(col.name, notLocks) >= 0, col.mayNameClient(), rows.IsMessage(col.name):
 		advice = "name the field of the lock with " + fieldFlag(f, "NAME")
 	default:
 		advice = "if it names the lock, " + advice
@@ -92,8 +98,7 @@ func (c *columns) suggestion() string {
 			if names := c.clientFields(); names != "" && slices.ContainsFunc(left, (*column).mayNameClient) {
 				flags = append(flags, fieldFlag(f, names))
 			}
-		case col == nil:
-		case f == fieldKey && resemblance(col.name, []string{"resource"}) >= 0: // collectors call the source of a line so
+		case col == nil, f == fieldKey && !col.namesLock():
 		default:
 			flags = append(flags, fieldFlag(f, col.name))
 			left = slices.DeleteFunc(left, func(x *column) bool { return x == col })

@@ -30,6 +30,8 @@ type holds struct {
 	// By process: its last lock, its last request, and the event that is marked alive.
 	lastKey, request, lastLine []int32
 
+	changedHands bool // two clients have held one lock
+
 	unreleased, assumed, ungranted, regranted, shared, coarse, keyless, readers problem
 }
 
@@ -58,6 +60,9 @@ func (r *reader) followHolds() {
 		p.appendTo(&r.reading.Gaps)
 	}
 	h.assumed.appendTo(&r.reading.Notes)
+	if keys := r.keys.all[1:]; r.inWords && len(keys) > 1 && !h.changedHands {
+		r.note("no lock changes hands: make sure that %s and %s are different locks", quote(keys[0]), quote(keys[1]))
+	}
 }
 
 func (h *holds) event(n int32) *event { return &h.events[n-1] }
@@ -89,6 +94,9 @@ func (h *holds) follow(n int32) {
 		}
 		h.confirm(c, hold{grant: n}, n)
 	case e.op == renew && e.phase == done && held:
+		if f := fileAt(h.files, e.at); f == fileAt(h.files, h.event(x.grant).at) && f != fileAt(h.files, h.event(x.confirmed).at) && h.inWords && h.mayShareName() {
+			h.reportShared(h.event(x.confirmed)) // two files renew it in turns
+		}
 		h.confirm(c, x, n)
 	case e.op == renew && e.phase == done:
 		h.renewedUnheld(c, n)
@@ -103,12 +111,15 @@ func (h *holds) follow(n int32) {
 
 // claimOf returns the client and the lock of an event. One that names no lock is about the client's last.
 func (h *holds) claimOf(e *event) claim {
-	if e.op == acquire || h.lastKey[e.process] == 0 {
+	if e.op == acquire || h.lastKey[e.process] == 0 || h.inWords && e.op == lost && e.key != 0 {
 		h.lastKey[e.process] = e.key
 	}
 	c := claim{e.process, cmp.Or(e.key, h.lastKey[e.process])}
 	if c.key == 0 && e.op != acquire && len(h.keys.all) == 2 {
 		c.key = 1 // the only lock
+	}
+	if h.inWords {
+		e.key = c.key // or else a loss would also end the holds of a pod's other containers
 	}
 	return c
 }
@@ -143,6 +154,7 @@ func (h *holds) confirm(c claim, x hold, n int32) {
 	}
 	e, previous := h.event(n), h.event(before)
 	other := claim{previous.process, c.key}
+	h.changedHands = h.changedHands || other != c
 	if y, held := h.open[other]; held && other != c && y.overtaken == 0 {
 		y.overtaken = n
 		h.open[other] = y

@@ -44,11 +44,11 @@ func (r *reader) rowTime() (t lineTime, err error) {
 	switch delay -= delay.Round(zoneStep); {
 	case own.time%int64(time.Second) == 0 && delay >= 0 && delay < time.Second && !bytes.ContainsAny(own.text, ".,"):
 		return t, nil // the same time, but finer
-	case own.stamp.zoned():
-	case delay.Abs() <= longestDelay:
+	case own.stamp.zoned() && (!t.stamp.zoned() || time.Duration(t.time-own.time).Abs() <= longestDelay):
+	case !own.stamp.zoned() && delay.Abs() <= longestDelay:
 		own.time, own.stamp = t.time-int64(delay), t.stamp
 	case r.Dates.Zone == nil:
-		return t, fmt.Errorf("the line has the times %s and %s: the second counts if you give its zone with --zone", quote(t.text), quote(own.text))
+		return t, fmt.Errorf("the line has the times %s and %s: if it was written at the second, confirm that with --zone; otherwise remove the second", quote(t.text), quote(own.text))
 	}
 	return own, nil
 }
@@ -76,7 +76,11 @@ func (r *reader) passTime(f *file, row *rows.Row) {
 		return
 	}
 	f.follow(t)
-	id := r.processes.ids[string(r.columns.get(fieldProcess).Text)]
+	name := r.columns.get(fieldProcess).Text
+	id := r.processes.ids[string(name)]
+	if id == 0 && string(name) != f.client && len(r.hosts) < MaxFields {
+		r.hosts[string(name)] = true
+	}
 	if last := r.lastLines[id]; id != 0 && r.stamps[t.stamp].n > 0 && (t.time > last.time || t.stamp > localDate) {
 		r.lastLines[id] = event{time: t.time, stamp: t.stamp, at: t.at, process: id, index: -1, op: skip, flags: alive}
 	}

@@ -15,6 +15,7 @@ type match struct {
 	header, text []byte // what the logger wrote before the text that matched
 	// wellKnown means that a built-in phrase matches, even if a rule of the user came first.
 	wellKnown bool
+	plain     bool // no rule matches, but the words are plain
 }
 
 // explain returns the meaning of a message: by the user's rules, a built-in phrase, or its plain words.
@@ -53,7 +54,7 @@ func plainWords(sentence []byte) match {
 			continue
 		}
 		if m := known(string(text)); m.op != noOperation && m.phase > invoked {
-			return match{meaning: m, header: sentence[:len(sentence)-len(text)], text: text}
+			return match{meaning: m, plain: true, header: sentence[:len(sentence)-len(text)], text: text}
 		}
 	}
 	return match{}
@@ -63,7 +64,7 @@ func plainWords(sentence []byte) match {
 func (w Words) match(texts [][]byte) match {
 	lower := bytes.ToLower(bytes.Join(texts, []byte("\n")))
 	for _, r := range w {
-		if r.pattern == nil || !r.found() || slices.ContainsFunc(r.words, func(word []byte) bool { return !bytes.Contains(lower, word) }) {
+		if !r.mayMatch(lower) {
 			continue
 		}
 		for _, whole := range texts {
@@ -79,6 +80,17 @@ func (w Words) match(texts [][]byte) match {
 		}
 	}
 	return match{}
+}
+
+func (r *rule) mayMatch(lower []byte) bool {
+	return r.pattern != nil && r.found() && !slices.ContainsFunc(r.words, func(word []byte) bool { return !bytes.Contains(lower, word) })
+}
+
+// matchInside reports whether the pattern of an event occurs in a sentence. The words around it may
+// change its meaning, so the line is neither an event nor harmless.
+func (w Words) matchInside(sentence []byte) bool {
+	lower := bytes.ToLower(sentence)
+	return slices.ContainsFunc(w, func(r rule) bool { return !r.ignore && r.mayMatch(lower) && r.inside.Match(sentence) })
 }
 
 // captured returns the name that a pattern marks in a text, without the punctuation of the sentence, or nil.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/logs/rows"
@@ -19,12 +20,12 @@ var (
 
 // messages is what a reader knows about the rows that tell their events in words.
 type messages struct {
-	phrases              Words
-	used, usedWithoutKey []string // the files of phrases that explained events
-	message              rows.Message
-	match                match // of the current row; the zero value if its fields tell its event
-	inWords              bool  // an event was found in a message or in a line of text
-	request              place // the first line that a server wrote about a request
+	sources
+	phrases Words
+	message rows.Message
+	match   match // of the current row; the zero value if its fields tell its event
+	inWords bool  // an event was found in a message or in a line of text
+	request place // the first line that a server wrote about a request
 }
 
 // readRow makes a row the current one, and finds the fields that only its words give. It reports false
@@ -47,6 +48,9 @@ func (r *reader) readRow(f *file, row *rows.Row) (isEvent bool, err error) {
 		}
 	}
 	operation := c.get(fieldF)
+	if !row.Text && !found.wellKnown && !found.ignore && r.Fields.mapped[fieldF] != nil && len(found.header) > 0 && bytes.HasPrefix(operation.Text, found.header) {
+		found = match{} // the field is the whole message, so it has no header
+	}
 	inField := len(operation.Text) > 0 && !isMessage(operation.Name) && (!row.Text || r.namesEvent() || len(m.Sentences) == 0 || r.Fields.mapped[fieldF] != nil)
 	switch {
 	case row.Aside && (found.op == noOperation || found.wildcard == nil && found.source == nil && len(m.Times) == 0):
@@ -120,13 +124,15 @@ func (r *reader) supplyWords(row *rows.Row) {
 		c.supply(fieldType, rows.Cell{})
 	}
 	c.supply(fieldF, rows.Cell{Text: r.match.text})
-	switch {
+	switch lock := rows.Find(row.Cells, lockFields...); {
 	case len(key) > 0 && (len(r.message.Lines) == 0 || !bytes.ContainsRune(key, '=') && string(key) != "{"): // not the fields after the message
 		c.supply(fieldKey, rows.Cell{Text: key})
-	case len(c.get(fieldKey).Text) == 0 && !slices.Contains(r.Fields.ignored, fieldKey.String()):
-		c.supply(fieldKey, rows.Find(row.Cells, lockFields...))
+	case lock.Text != nil && !slices.Contains(r.Fields.ignored, fieldKey.String()):
+		c.supply(fieldKey, lock)
 	}
-	c.unread = slices.DeleteFunc(c.unread, func(col *column) bool { return r.match.wellKnown || rows.IsMessage(col.name) })
+	c.unread = slices.DeleteFunc(c.unread, func(col *column) bool {
+		return r.match.wellKnown || rows.IsMessage(col.name) || strings.HasPrefix(col.name, "instant.")
+	})
 }
 
 // supplyPlace sets the time and the client of a message.
@@ -142,13 +148,16 @@ func (r *reader) supplyPlace(f *file, row *rows.Row) {
 	case m.Host != nil && len(client.Text) > 0 && !bytes.Equal(m.Host, client.Text):
 		client = rows.Cell{Text: slices.Concat(m.Host, []byte("/"), client.Text)}
 	case m.Host != nil:
-		client = rows.Cell{Text: m.Host}
+		client = rows.Cell{Name: []byte(hostField), Text: m.Host}
 	case len(client.Text) > 0 && (!r.match.found() || !isNumber(string(client.Text))): // containers share their process ids
 	default:
 		if host := rows.Find(row.Cells, hostFields...); len(r.files) > 1 && (host.Text == nil || isOneOf(host.Name, []string{"host", "instance"})) { // these may name the server
 			client = rows.Cell{Text: []byte(f.client)}
 		} else if host.Text != nil {
 			client = host
+		}
+		if container := rows.Find(row.Cells, "container_name", "container.name"); container.Text != nil {
+			client.Text = bytes.TrimLeft(slices.Concat(client.Text, []byte("/"), container.Text), "/")
 		}
 	}
 	c.supply(fieldProcess, client)
@@ -168,23 +177,3 @@ func (r *reader) leaveTimeless(line []byte, found *match) error {
 var serverRequest = regexp.MustCompile(`^\d+\.\d+ \[\d+ \S+\] "|LOG: +(?:statement|execute [^:]*): `)
 
 var errRequests = errors.New("this log of a server shows requests without their answers, so it cannot tell who got the lock: check the logs of the clients")
-
-// settleMessages returns an error if no message was understood, and records why messages cannot pass.
-func (r *reader) settleMessages() error {
-	if len(r.events) == 0 && r.request != 0 {
-		return r.errorAt(r.request, "%v", errRequests)
-	}
-	r.reportPhrases()
-	if !r.inWords || len(r.events) == 0 {
-		return nil
-	}
-	if first := &r.events[0]; len(r.processes.all) == 2 {
-		r.reading.Gaps = append(r.reading.Gaps, fmt.Sprintf("only %s logs anything about the lock: add the logs of the other clients, from before they asked for it. %s", r.nameOf(first), r.shareAdvice()))
-	}
-	for _, f := range r.files {
-		if f.silent && !r.Words.ignoresRest() {
-			r.reading.Gaps = append(r.reading.Gaps, f.name+" has no known line about the lock, so its client may have held it all the time: add its earlier part, or leave out the file")
-		}
-	}
-	return nil
-}

@@ -82,29 +82,3 @@ func (o *Options) chosenPhrases() Words {
 		return o.software != nil && !slices.Contains(o.software, r.source.name)
 	})
 }
-
-// usePhrase records which file explains an event. Two programs that do not name their locks would
-// seem to share one.
-func (r *reader) usePhrase(from *source, e *event) {
-	if from == nil {
-		return
-	}
-	if !slices.Contains(r.used, from.name) {
-		r.used = append(r.used, from.name)
-	}
-	if from.builtIn && e.key == 0 && e.phase == done && !slices.Contains(r.usedWithoutKey, from.name) {
-		r.usedWithoutKey = append(r.usedWithoutKey, from.name)
-	}
-}
-
-func (r *reader) reportPhrases() {
-	if len(r.used) > 0 {
-		r.note("the lines were read with the phrases of %s (--phrases)", strings.Join(r.used, " and "))
-	}
-	switch names := r.usedWithoutKey; {
-	case len(names) > 1:
-		r.reading.Unread = append(r.reading.Unread, fmt.Sprintf("%s have different locks: check one at a time, as in --phrases %s", strings.Join(names, " and "), names[0]))
-	case len(names) == 1:
-		r.note("%s does not name its lock, so all logs count as those of one cluster", names[0])
-	}
-}

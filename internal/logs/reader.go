@@ -9,15 +9,12 @@ import (
 	"math"
 	"slices"
 	"sort"
-	"strconv"
 	"time"
-	"unicode/utf8"
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/internal/logs/rows"
 	"github.com/lockcheck/lockcheck/internal/logs/stream"
-	"github.com/lockcheck/lockcheck/internal/sys/secret"
 )
 
 // reader collects the events of all files, and merges them.
@@ -39,8 +36,6 @@ type reader struct {
 	reading     verdict.Reading
 	wordings    wordings
 	lastLines   map[int32]event // by process
-	ownEvents   bool            // an event matches no built-in phrase
-	hostClients bool            // clients are named by the prefixes of their lines
 	fileClients bool            // clients are named by their files
 	invokes     []operationSet  // by process: the operations whose requests it logs
 
@@ -66,7 +61,7 @@ func newReader(o *Options, files []*file) *reader {
 		Options: o, files: files, columns: newColumns(&o.Fields, len(files) > 1), glossary: glossary{o.Words, map[string]meaning{}},
 		units: map[string]time.Duration{}, details: []detail{{}}, resolutions: []time.Duration{0},
 		processes: newNames(o.NameCase), keys: newNames(o.NameCase),
-		messages: messages{phrases: o.chosenPhrases()}, lastLines: map[int32]event{},
+		messages: messages{phrases: o.chosenPhrases(), sources: sources{hosts: map[string]bool{}}}, lastLines: map[int32]event{},
 	}
 	for _, f := range files {
 		r.size, f.offset = r.size+f.size, math.MaxUint32
@@ -182,16 +177,17 @@ func (r *reader) settle() error {
 		return r.errorAt(at, "%s", col.offer(f))
 	}
 	r.settleWording()
-	if err := cmp.Or(r.settleMessages(), r.settleUnread(), r.keepLastLines()); err != nil {
+	if err := r.settleUnread(); err != nil {
 		return err
 	}
+	r.settleSources()
 	if ignored := r.columns.ignored(); len(ignored) > 0 {
 		r.note("these fields were not read (--field): %s", listNames(ignored))
 	}
 	if r.fileClients {
 		r.note(`each file without a "process" counts as one client`)
 	}
-	return nil
+	return r.keepLastLines()
 }
 
 // fileAt returns the file of a place. The files must have been read up to it.
@@ -237,20 +233,4 @@ func (p *problem) appendTo(all *[]string) {
 	case p.count > 1:
 		*all = append(*all, fmt.Sprintf("%s (%d such cases)", p.text, p.count))
 	}
-}
-
-const longestQuote = 60
-
-// quote returns the beginning of a value for a message.
-func quote[T string | []byte](value T) string {
-	text := masked(value)
-	if utf8.RuneCountInString(text) > longestQuote {
-		return fmt.Sprintf("%.*q...", longestQuote, text)
-	}
-	return strconv.Quote(text)
-}
-
-// masked returns the beginning of a value without its secrets.
-func masked[T string | []byte](value T) string {
-	return secret.Set{}.Hide(secret.Args([]string{string(value[:min(len(value), 1<<10)])})[0])
 }

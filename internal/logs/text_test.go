@@ -19,6 +19,7 @@ var textLayouts = map[string]string{
 	"Python":            "«2006-01-02 15:04:05,000» - shop.locks - INFO - MESSAGE",
 	"Spring":            "«2006-01-02T15:04:05.000Z07:00»  INFO 1 --- [shop] [   scheduling-1] c.a.lock.LockService     : MESSAGE",
 	"Logback":           "«15:04:05.000» [main thread] INFO  com.acme.Leader - MESSAGE",
+	"WildFly":           "«15:04:05,000» INFO  [a.B] (Server Thread Pool -- 7) MESSAGE",
 	"Rails":             "I, [«2006-01-02T15:04:05.000000» #12]  INFO -- : MESSAGE",
 	"Serilog":           "[«15:04:05» INF] MESSAGE",
 	"Monolog":           `[«2006-01-02T15:04:05.000000-07:00»] app.INFO: MESSAGE {"pid":1} []`,
@@ -105,7 +106,7 @@ func TestWellKnownSoftwareNeedsNoFlag(t *testing.T) {
 		{"client-go", `"Attempting to acquire leader lease..." lock="a/b"`, `"Successfully acquired lease" lock="a/b"`, `"Failed to update lease" err="x" lock="a/b"`, `"Failed to renew lease" lock="a/b" err="x"`},
 		{"client-go", "failed to acquire lease a/b", "successfully acquired lease a/b", "successfully renewed lease a/b", "setup\tproblem running manager\t" + `{"error": "leader election lost"}`},
 		{"patroni", "no action. I am (a), a secondary, and following a leader (b)", "promoted self to leader by acquiring session lock", "no action.  i am the leader with the lock", "demoted self because DCS is not accessible and I was a leader"},
-		{"patroni", "Lock owner: None; I am a", "acquired session lock as a leader", "Demoting self (graceful)", "Leader key released"},
+		{"patroni", "Lock owner: None; I am a", "acquired session lock as a leader", "manual failover: demoting myself", "Leader key released"},
 		{"shedlock", "Not executing 'my job'. It's locked.", "Locked 'my job', lock will be held at most until 2026-09-22T10:00:00Z", "Already locked 'my job'", "Task finished, lock 'my job' will be released at 2026-09-22T09:00:00Z"},
 		{"shedlock", "Not executing job. It's locked.", "DefaultLockingTaskExecutor : Locked job.", "working", "DefaultLockingTaskExecutor : Unlocked job."},
 		{"curator", "State change: LOST", "DefaultCandidate{role=jobs, id=1} has been granted leadership; context: CuratorContext{role=jobs, id=1, isLeader=true}", "State change: RECONNECTED", "DefaultCandidate{role=jobs, id=1} leadership has been revoked: CuratorContext{role=jobs, id=1, isLeader=false}"},
@@ -185,6 +186,16 @@ func TestMessagesPassOnlyIfTheyShowEnough(t *testing.T) {
 		{"names in fields", []string{"value acquired=took it"}, []string{said("1.1 took it lock=a"), said("2.1 took it lock=b")}, pass, ""},
 		{"names in the header", []string{"value acquired=took it"}, []string{said("1.1 [mails] took it"), said("2.1 [bills] took it")}, inconclusive, "may name different locks"},
 		{"a hidden failure", nil, []string{a, said("2.1 got lock job ok=false")}, refused, "--field type=ok"},
+		{"a pattern inside a sentence", []string{"value acquired=claimed {key}"}, []string{a, said("2.1 Retry attempt 2: claimed job") + later}, inconclusive, "is unknown"},
+		{"a line about a peer", nil, []string{a, said("2.1 peer web-a: got lock job") + later}, inconclusive, "is unknown"},
+		{"plain words about another lock", nil, []string{said("1.1 got lock job", "2.1 sqlite: lock released"), later}, inconclusive, "may be about another lock"},
+		{"a key that is no lock", nil, []string{said("1.1 lock acquired lock=job key=x", "9.1 lock released lock=job key=x"), said("2.1 lock acquired lock=job key=y")}, violation, ""},
+		{"a silent replica", nil, []string{"db-1 | 10:00:01 ready\nweb-1 | 10:00:01 got lock x\nweb-2 | 10:00:02 got lock y\nweb-3 | 10:00:03 working\n"}, inconclusive, `"web-3" has no known line`},
+		{"another service", nil, []string{"db-1 | 10:00:01 ready\nweb-1 | 10:00:01 got lock x\nweb-2 | 10:00:02 got lock y\n"}, pass, ""},
+		{"the loss of another container", nil, []string{said("1.1 got lock x", "1.2 got lock job", "2.1 failed to renew lease x: late", "2.2 leaderelection lost", "59.1 freed lock job"), later}, violation, ""},
+		{"two leaders with one name", []string{"value renewed=kept {key}"}, []string{"h | 10:00:01 kept job\nh | 10:00:03 kept job\n", "h | 10:00:02 kept job\ni | 10:00:04 kept other\n"}, inconclusive, "process=@file+@host"},
+		{"a leader that steps down late", nil, []string{said("5.1 Demoting self (graceful)"), said("2.1 acquired session lock as a leader")}, inconclusive, "no line grants it"},
+		{"a phrase by chance", []string{"value acquired=took it"}, []string{said("1.1 took it"), said("2.1 initialized a new cluster")}, inconclusive, "--phrases none"},
 		{"two programs", nil, []string{said("1.1 We have gained leadership", "9.1 We have lost leadership"), said("2.1 acquired session lock as a leader")}, inconclusive, "have different locks"},
 	})
 }
@@ -205,6 +216,7 @@ func TestDatesThatLeaveSomethingOpen(t *testing.T) {
 		{"the day of another file", nil, logs("23:59:50", "2027-01-01 00:00:01", "00:00:10"), reports.Violation, "0 ms is 2026-12-31"},
 		{"day or month", nil, logs("03-04 10:00:00", "03-04 10:00:05", "03-04 10:00:10"), refused, "--date-order"},
 		{"one file with a zone", nil, logs("0314 11:00:00", "2026-03-14T10:00:05Z", "0314 11:00:10"), refused, "--zone"},
+		{"a second time that means something else", nil, logs("2026-03-14T10:00:00Z [2026-03-14T08:00:00.000Z]", "2026-03-14T10:00:05Z", "2026-03-14T10:00:09Z"), refused, "the line has the times"},
 		{"buffered output in another zone", nil, logs("2026-03-14T10:00:00Z 12:00:00.100", "2026-03-14T10:00:05Z", "2026-03-14T10:00:09Z 12:00:03.100"), reports.Pass, ""},
 	})
 }
@@ -224,7 +236,7 @@ func TestHintsMergeNothing(t *testing.T) {
 }
 
 func TestQuotedLinesHaveNoSecrets(t *testing.T) {
-	for _, message := range []string{"lock at redis://u:hunter2@db failed", "lock with password=hunter2 failed", `lock: {"password":"hunter2"} failed`} {
+	for _, message := range []string{"lock at redis://u:hunter2@db failed", "lock error {Password:hunter2}", "renew failed for token hvs.hunter2", "lease at /a?sig=hunter2", "lock with password=hunter2 failed", `lock: {"password":"hunter2"} failed`} {
 		if _, text := judge(t, Options{}, said("1 "+message)); !strings.Contains(text, "is unknown") || strings.Contains(text, "hunter2") {
 			t.Errorf("the message is %s", text)
 		}

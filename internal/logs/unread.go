@@ -72,7 +72,7 @@ func (r *reader) leaveOut(line []byte, row *rows.Row) {
 	if !row.Text {
 		record = func(value []byte, why func() string) { r.amongMessages.add(r.lines, value, why) }
 	}
-	about := mentionsLock
+	about := func(text []byte) bool { return mentionsLock(text) || r.Words.matchInside(text) }
 	if row.Text && len(m.Times) == 0 { // a title or a stack trace
 		about = func(text []byte) bool { return aboutHolds.in(text) && !stackFrame.Match(text) }
 	}
@@ -81,7 +81,7 @@ func (r *reader) leaveOut(line []byte, row *rows.Row) {
 		sentences = append(sentences, m.Syslog)
 	}
 	if i := slices.IndexFunc(sentences, about); i >= 0 {
-		text := sentences[i]
+		text := sentences[i][:min(len(sentences[i]), 1<<10)]
 		for _, ending := range rows.Endings(text) {
 			if aboutLocks.in(ending) {
 				text = ending
@@ -162,6 +162,9 @@ func valueFlag(word string, value []byte) string {
 
 // settleUnread reports the lines that were not understood. It returns an error if no line was.
 func (r *reader) settleUnread() error {
+	if len(r.events) == 0 && r.request != 0 {
+		return r.errorAt(r.request, "%v", errRequests)
+	}
 	unknown, list := r.amongEvents, &r.reading.Unread
 	if r.inWords {
 		unknown = r.amongMessages

@@ -106,13 +106,13 @@ func isOperation(value string) bool { return known(value).op != noOperation }
 // Words says what the values of "f" and "type" in the logs mean. The first rule that matches counts.
 type Words []rule
 
-// wildcards turns a quoted pattern into a regular expression. A name is a word, or any text in quotes.
+// wildcards turns a quoted pattern into a regular expression. A name is a word, or any text in quotes or brackets.
 var wildcards = func() *strings.Replacer {
 	pairs := []string{`\*`, ".*", " ", `\s+`}
 	for _, f := range []field{fieldKey, fieldProcess} {
 		mark, group := `\{`+f.String()+`\}`, `(?P<`+f.String()+`>`
 		single, double := `'`+group+`[^']+)'`, `"`+group+`[^"]+)"`
-		pairs = append(pairs, `'`+mark+`'`, single, `"`+mark+`"`, double, mark, `(?:`+single+`|`+double+`|["']?`+group+`[^\s"',;]+)["']?)`)
+		pairs = append(pairs, `'`+mark+`'`, single, `"`+mark+`"`, double, mark, `(?:`+single+`|`+double+`|\[`+group+`[^\]]+)\]|["']?`+group+`[^\s"',;]+)["']?)`)
 	}
 	return strings.NewReplacer(pairs...)
 }()
@@ -121,6 +121,7 @@ var withoutWildcards = strings.NewReplacer("*", " ", "{key}", " ", "{process}", 
 
 type rule struct {
 	pattern *regexp.Regexp // nil for "ignore=*", which applies only to values without another meaning
+	inside  *regexp.Regexp // matches the pattern anywhere
 	words   [][]byte       // in lower case; a text without one of them cannot match
 	meaning
 }
@@ -137,7 +138,12 @@ func (w *Words) Map(text string) error {
 		*w = append(*w, rule{meaning: m})
 		return nil
 	}
-	expr, err := regexp.Compile(`(?is)^` + wildcards.Replace(regexp.QuoteMeta(strings.Join(strings.Fields(pattern), " "))) + `$`)
+	body := wildcards.Replace(regexp.QuoteMeta(strings.Join(strings.Fields(pattern), " ")))
+	inside, err := regexp.Compile(`(?is)(?:^|\W)` + body + `(?:\W|$)`)
+	if err != nil {
+		return err
+	}
+	expr, err := regexp.Compile(`(?is)^` + body + `$`)
 	if err != nil {
 		return err
 	}
@@ -146,7 +152,7 @@ func (w *Words) Map(text string) error {
 	}
 	words := bytes.Fields(bytes.ToLower([]byte(withoutWildcards.Replace(pattern))))
 	slices.SortFunc(words, func(a, b []byte) int { return len(b) - len(a) })
-	*w = append(*w, rule{expr, words, m})
+	*w = append(*w, rule{expr, inside, words, m})
 	return nil
 }
 

@@ -82,7 +82,7 @@ func (o Dates) Parse(text []byte) (t time.Time, zoned bool, err error) {
 // zone is the layout of what they say about their zone.
 var otherDates = []struct{ layout, zone string }{
 	{"Jan 2, 2006 @ 15:04:05", ""}, {"02/Jan/2006:15:04:05 -0700", "-0700"}, {time.RFC1123Z, "-0700"}, {"Mon, 02 Jan 2006 15:04:05 GMT", "Z"},
-	{"Mon Jan _2 15:04:05 UTC 2006", "Z"}, {"20060102T150405Z0700", "-0700"}, {time.ANSIC, ""}, {"2 Jan 2006 15:04:05", ""}, {"02-Jan-2006 15:04:05", ""},
+	{time.UnixDate, " MST"}, {"Mon 02 Jan 2006 03:04:05 PM MST", " MST"}, {"20060102T150405Z0700", "-0700"}, {time.ANSIC, ""}, {"2 Jan 2006 15:04:05", ""}, {"02-Jan-2006 15:04:05", ""},
 	{"02-Jan-2006 15:04:05 UTC", "Z"}, {"02/Jan/2006 15:04:05", ""}, {"Jan 2, 2006 3:04:05 PM", ""}, {"Jan 2 2006 15:04:05", ""}, {"20060102 15:04:05", ""},
 }
 

@@ -3,6 +3,7 @@ package rows
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,7 +25,7 @@ type Message struct {
 // Names of fields in the output of loggers and collectors, the likeliest first.
 var (
 	messageNames = []string{"msg", "message", "@message", "@m", "log", "textPayload", "jsonPayload.message", "jsonPayload.msg", "fields.message", "line", "body", "_raw", "event"}
-	timeNames    = []string{"time", "timestamp", "@timestamp", "ts", "t", "@t", "asctime", "datetime", "_time", "__REALTIME_TIMESTAMP", "date"}
+	timeNames    = []string{"time", "timestamp", "@timestamp", "ts", "t", "@t", "asctime", "datetime", "_time", "timeMillis", "__REALTIME_TIMESTAMP", "date"}
 )
 
 // IsMessage reports whether loggers use a name for their message.
@@ -82,6 +83,8 @@ func (m *Message) Read(r *Row) {
 func (m *Message) readCells(cells []Cell) []byte {
 	if c := Find(cells, timeNames...); c.Text != nil {
 		m.Times = append(m.Times, c)
+	} else if c := Find(cells, "instant.epochSecond"); c.Text != nil { // Log4j
+		m.addTime(fmt.Appendf(nil, "%s.%09s", c.Text, Find(cells, "instant.nanoOfSecond").Text))
 	}
 	return Find(cells, messageNames...).Text
 }

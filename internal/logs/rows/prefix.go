@@ -105,20 +105,27 @@ func beginsEntry(text []byte) bool {
 	return found && onlyLevel.Match(text[:from]) || name != nil || bytes.HasPrefix(text, []byte(`{"`))
 }
 
+var (
+	bracketed = regexp.MustCompile(`^(?:\[[^\]]*\]|\([^)]*\))`)
+	// aboutOther matches the beginning of a message such as "peer web-a: got the lock".
+	aboutOther = regexp.MustCompile(`^[a-z]+ [a-z][a-z\d-]*: `)
+)
+
 // Endings returns a text and its endings that may be the message after a logger's level, thread and
 // name, the longest first. None follows a plain word, so "not acquired" does not end in "acquired".
 func Endings(text []byte) [][]byte {
+	const mostEndings = 24
 	all, words := [][]byte{text}, 0
-	for rest := text; words < 3 && len(text)-len(rest) < longestPrefix; {
+	for rest := text; words < 3 && len(all) < mostEndings && len(text)-len(rest) < longestPrefix; {
 		n := bytes.IndexAny(rest, " \t]|:") + 1
-		if closed := bytes.IndexByte(head(rest), ']'); closed > 0 && rest[0] == '[' {
-			n = closed + 1
+		if n > 0 && (rest[0] == '[' || rest[0] == '(') {
+			n = max(n, len(bracketed.Find(head(rest))))
 		}
-		if n == 0 || n == len(rest) || rest[0] == '"' {
+		if n == 0 || n == len(rest) || rest[0] == '"' || words == 0 && aboutOther.Match(head(rest)) && !level.Match(rest[:n-1]) {
 			break
 		}
 		token := bytes.TrimRight(rest[:n], " ")
-		if rest = bytes.TrimLeft(rest[n:], " \t"); IsWord(token) && !level.Match(token) {
+		if rest = bytes.TrimLeft(rest[n:], " \t"); isWord(token) && !level.Match(token) {
 			words++
 		} else if words < 2 || level.Match(token) || bytes.HasSuffix(token, []byte("\t")) {
 			all, words = append(all, rest), 0
@@ -129,8 +136,8 @@ func Endings(text []byte) [][]byte {
 	return all
 }
 
-// IsWord reports whether a token is a word of a sentence, and not a name, a number or a separator.
-func IsWord(token []byte) bool {
+// isWord reports whether a token is a word of a sentence, and not a name, a number or a separator.
+func isWord(token []byte) bool {
 	return len(token) > 1 && !bytes.ContainsFunc(bytes.TrimRight(token, ".,!"), func(c rune) bool {
 		return c < 'A' && c != '\'' || c > 'Z' && c < 'a' || c > 'z' && c < 0x80
 	})
