@@ -98,7 +98,11 @@ func (p *picture) draw() {
 	}
 	p.text(svgTime-6, 16, "end", faint, false, "ms")
 	for lane, title := range p.lanes {
-		p.text(float64(p.x(lane)), 16, "middle", plain, true, p.o.truncate(title, 32))
+		x, anchor := p.x(lane), "middle"
+		if lane == 0 && len(title) > len("client web-a") { // it would cover the heading of the times
+			x, anchor = svgTime, "start"
+		}
+		p.text(float64(x), 16, anchor, plain, true, p.o.truncate(title, 32))
 		sub := ""
 		switch lane {
 		case p.resourceLane:

@@ -47,20 +47,19 @@ func (r *reader) readRow(f *file, row *rows.Row) (isEvent bool, err error) {
 			return false, err
 		}
 	}
-	operation := c.get(fieldF)
-	if !row.Text && !found.wellKnown && !found.ignore && r.Fields.mapped[fieldF] != nil && len(found.header) > 0 && bytes.HasPrefix(operation.Text, found.header) {
-		found = match{} // the field is the whole message, so it has no header
+	if !row.Text && r.matchesOnlyEnd(&found) {
+		found = match{}
 	}
-	inField := len(operation.Text) > 0 && !isMessage(operation.Name) && (!row.Text || r.namesEvent() || len(m.Sentences) == 0 || r.Fields.mapped[fieldF] != nil)
+	inField := r.hasOperationField(row)
 	switch {
-	case row.Aside && (found.op == noOperation || found.wildcard == nil && found.source == nil && len(m.Times) == 0):
+	case row.Aside && (found.op == noOperation || found.wildcard == nil && len(m.Times) == 0):
 		return false, nil
-	case row.Text && (inField || !found.found() && r.namesEvent()), !row.Text && !found.found() && r.namesEvent():
+	case row.Text && inField, !found.found() && r.namesEvent(): // the text has the fields of an event
 		r.inWords = r.inWords || !inField
 		r.supplyPlace(f, row)
 		return true, nil
-	case inField && (found.op == noOperation || !bytes.Contains(operation.Text, found.text) && found.source != nil):
-		return true, nil
+	case inField && (found.op == noOperation || found.wellKnown && !bytes.Contains(c.get(fieldF).Text, found.text)):
+		return true, nil // readWords reports its unknown operation
 	case found.op == noOperation:
 		r.passTime(f, row)
 		if !found.ignore {
@@ -69,18 +68,38 @@ func (r *reader) readRow(f *file, row *rows.Row) (isEvent bool, err error) {
 		return false, nil
 	case serverRequest.Match(line):
 		return false, errRequests
-	}
-	if len(m.Times) == 0 && row.Text && m.Host == nil && !found.wellKnown && f.previous.at == r.lines-1 && f.previous.stamp != noStamp && (row.Indented || len(found.header) > 0) {
-		// .NET and java.util.logging write the message below its time.
+	case row.Text && len(m.Times) == 0 && len(c.get(fieldTime).Text) == 0:
+		if !r.continuesEntry(f, row, &found) {
+			return false, r.leaveTimeless(line, &found)
+		}
 		m.Times = append(m.Times, rows.Cell{Text: f.previous.text})
-	}
-	if len(m.Times) == 0 && row.Text && len(c.get(fieldTime).Text) == 0 {
-		return false, r.leaveTimeless(line, &found)
 	}
 	r.match, r.inWords = found, true
 	r.supplyWords(row)
 	r.supplyPlace(f, row)
 	return true, nil
+}
+
+// matchesOnlyEnd reports whether a user's rule matched only the end of the field that --field f names.
+// That field is the whole message, so it has no header.
+func (r *reader) matchesOnlyEnd(found *match) bool {
+	return r.Fields.mapped[fieldF] != nil && !found.wellKnown && !found.ignore &&
+		len(found.header) > 0 && bytes.HasPrefix(r.columns.get(fieldF).Text, found.header)
+}
+
+// hasOperationField reports whether the row has an "f" that is no message. In a sentence, an unknown
+// "f=x" may mean anything.
+func (r *reader) hasOperationField(row *rows.Row) bool {
+	f := r.columns.get(fieldF)
+	inSentence := row.Text && len(r.message.Sentences) > 0 && r.Fields.mapped[fieldF] == nil
+	return len(f.Text) > 0 && !isMessage(f.Name) && (!inSentence || r.namesEvent())
+}
+
+// continuesEntry reports whether a line without a time belongs to the one above it. .NET indents such a
+// message, and java.util.logging begins it with its level.
+func (r *reader) continuesEntry(f *file, row *rows.Row, found *match) bool {
+	belowTime := f.previous.at == r.lines-1 && f.previous.stamp != noStamp
+	return belowTime && r.message.Host == nil && !found.wellKnown && (row.Indented || len(found.header) > 0)
 }
 
 // isMessage reports whether a field has sentences. "event" may have either those or the names of operations.

@@ -37,6 +37,7 @@ var textLayouts = map[string]string{
 	"kubectl":           "[pod/HOST/app] «2006-01-02T15:04:05.000000000Z» «15:04:05.000» INFO MESSAGE",
 	"stern":             "HOST app «2006/01/02 15:04:05» MESSAGE",
 	"compose":           `HOST  | {"time":"«2006-01-02T15:04:05.000Z»","msg":"MESSAGE"}`,
+	"compose in colour": "\x1b[36mHOST\u00a0 |\x1b[0m «15:04:05»\u00a0MESSAGE",
 	"grep":              "HOST.log:«2006-01-02 15:04:05» MESSAGE",
 	"syslog":            "«Jan _2 15:04:05» HOST shop[12]: «2006-01-02 15:04:05,000» INFO: MESSAGE",
 	"rsyslog":           "«2006-01-02T15:04:05.000000-07:00» HOST shop: MESSAGE",
@@ -170,6 +171,7 @@ func TestMessagesPassOnlyIfTheyShowEnough(t *testing.T) {
 	checkCases(t, shopRules, []logCase{
 		{"a negation", nil, []string{a, said("2.1 never got lock job")}, inconclusive, `b:1: the message "never got lock job" is unknown`},
 		{"a leader", nil, []string{a, said("2.1 Became leader") + later}, inconclusive, "is unknown"},
+		{"frames with a collector's time", nil, []string{a + "10:00:01 \tat a.Lock.release(Lock.java:12)\n10:00:01   File \"lock.py\", line 3, in acquire\n", later}, pass, ""},
 		{"a silent file", nil, []string{a, later, said("2.1 working")}, inconclusive, "c has no known line"},
 		{"one client", []string{"value ignore=*"}, []string{a, said("2.1 working")}, inconclusive, `only "a" logs anything`},
 		{"a client that waits", []string{"value waiting=standing by"}, []string{a, said("2.1 standing by")}, pass, ""},

@@ -72,9 +72,11 @@ func (r *reader) leaveOut(line []byte, row *rows.Row) {
 	if !row.Text {
 		record = func(value []byte, why func() string) { r.amongMessages.add(r.lines, value, why) }
 	}
-	about := func(text []byte) bool { return mentionsLock(text) || r.Words.matchInside(text) }
+	about := func(text []byte) bool {
+		return mentionsLock(text) && !stackFrame.Match(text) || r.Words.matchInside(text)
+	}
 	if row.Text && len(m.Times) == 0 { // a title or a stack trace
-		about = func(text []byte) bool { return aboutHolds.in(text) && !stackFrame.Match(text) }
+		about = func(text []byte) bool { return aboutHolds.in(text) && !sourceCode.Match(text) }
 	}
 	sentences := m.Sentences
 	if aboutHolds.in(m.Syslog) {
@@ -95,8 +97,12 @@ func (r *reader) leaveOut(line []byte, row *rows.Row) {
 	}
 }
 
-// stackFrame matches a call or an assignment in a stack trace.
-var stackFrame = regexp.MustCompile(`\w\(.*\)|\w = `)
+var (
+	// stackFrame matches a frame of Java, Node, Python or Go. Collectors put a time before these, too.
+	stackFrame = regexp.MustCompile(`^(?:at .*:\d+\)?(?: ~?\[.*\])?|File ".*", line \d+.*|\S+\.go:\d+(?: \+0x\w+)?|\S+\.\w+\(.*\))$`)
+	// sourceCode matches a call or an assignment.
+	sourceCode = regexp.MustCompile(`\w\(.*\)|\w = `)
+)
 
 // hidesEvent reports whether a field that is not read seems to tell an event. Beside a message, only a
 // field that matches a rule or is a word such as "acquired" does.

@@ -415,7 +415,11 @@ func (v *view) pack(w io.Writer) error {
 	c.addNumbers("op.process", n, func(i int) int64 { return int64(h.Ops[i].Process) })
 	c.addNumbers("op.key", n, func(i int) int64 { return int64(h.Ops[i].Key) })
 	c.addNumbers("op.what", n, func(i int) int64 {
-		return int64(h.Ops[i].Kind) | int64(h.Ops[i].Outcome)<<4 | bit(h.Ops[i].HasToken)<<6
+		kind := h.Ops[i].Kind
+		if e := h.Ops[i].Error; e > 0 && h.Errors[e] == history.AlreadyHeld {
+			kind = history.KindRenew
+		}
+		return int64(kind) | int64(h.Ops[i].Outcome)<<4 | bit(h.Ops[i].HasToken)<<6
 	})
 	c.addDeltas("op.index", n, func(i int) int64 { return int64(h.Ops[i].Index) })
 	token := int64(0)

@@ -189,6 +189,7 @@ if (data.brief && !data.program) {
     rest -= g.length;
     folds.push(g);
   }
+  if (rest <= at.length) folds.length = 0; // only the nanoseconds between the events of a log are left
   short = rest / 12;
   folds.sort((a, b) => a.from - b.from);
 }

@@ -58,7 +58,7 @@ func (j *jsonRows) Next(r *Row) error {
 			}
 		case c == '[' && j.opensArray(), c == ']':
 			j.inArray = c == '['
-		case c <= ' ' || c == ',':
+		case c <= ' ' && c != escape || c == ',':
 			r.Indented = true
 		case c == stream.ByteOrderMark[0] && stream.HasPrefix(j.in, stream.ByteOrderMark[1:]): // files were joined
 			_, _ = j.in.Discard(len(stream.ByteOrderMark) - 1)

@@ -7,6 +7,9 @@ import (
 	"github.com/lockcheck/lockcheck/internal/logs/notation"
 )
 
+// escape begins a colour code.
+const escape = '\x1b'
+
 const levels = `(?i:trace|debug|dbg|fine|info|inf|information|notice|log|warn|wrn|warning|error|err|severe|fatal|critical|stdout [FP]|stderr [FP])`
 
 var (
@@ -54,8 +57,11 @@ func (m *Message) cutHost(line []byte, prefix *regexp.Regexp) []byte {
 
 // cutPrefixes removes the colours, the host and the times from a line.
 func (m *Message) cutPrefixes(line []byte) []byte {
-	if bytes.IndexByte(line, '\x1b') >= 0 {
+	if bytes.IndexByte(line, escape) >= 0 {
 		line = colour.ReplaceAll(line, nil)
+	}
+	if noBreak := []byte("\u00a0"); bytes.Contains(line, noBreak) { // browsers and chats copy spaces so
+		line = bytes.ReplaceAll(line, noBreak, []byte(" "))
 	}
 	if len(m.Times) == 0 {
 		line = m.cutHost(line, hostFirst)

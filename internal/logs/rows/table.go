@@ -139,7 +139,7 @@ func (t *tableRows) Next(r *Row) error {
 		case t.names == nil || t.repeatsHeader(record):
 			t.names = t.names[:0]
 			for _, name := range record {
-				t.names = append(t.names, []byte(name))
+				t.names = append(t.names, []byte(columnName(name)))
 			}
 		case len(record) > len(t.names):
 			return fmt.Errorf("the row has %d cells, and the header names %d: put a cell with %q in quotes, or name the column", len(record), len(t.names), t.csv.Comma)
@@ -150,9 +150,13 @@ func (t *tableRows) Next(r *Row) error {
 	}
 }
 
+func columnName(cell string) string {
+	return strings.TrimSpace(strings.TrimPrefix(cell, stream.ByteOrderMark))
+}
+
 // repeatsHeader reports whether a row is the header of another table that was joined to this one.
 func (t *tableRows) repeatsHeader(record []string) bool {
-	first := strings.TrimPrefix(record[0], stream.ByteOrderMark)
+	first := columnName(record[0])
 	isFirst := func(name []byte) bool { return strings.EqualFold(string(name), first) }
 	return slices.ContainsFunc(t.names, isFirst) && t.words.IsHeader(record)
 }
