@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -89,7 +90,13 @@ func (r *reader) missingCalls() map[int][]int {
 	return missing
 }
 
-func (r *reader) nameOf(e *event) string { return quote(r.processes.all[e.process]) }
+func (r *reader) nameOf(e *event) string {
+	name := r.processes.all[e.process]
+	if name == fileAt(r.files, e.at).client { // paths differ at their ends, which quote would cut off
+		return strconv.Quote(name)
+	}
+	return quote(name)
+}
 
 func (r *reader) describe(e *event) string { return operations[e.op] + " " + quote(r.keys.all[e.key]) }
 

@@ -60,6 +60,8 @@ func (r *reader) readRow(f *file, row *rows.Row) (isEvent bool, err error) {
 		return true, nil
 	case inField && (found.op == noOperation || found.wellKnown && !bytes.Contains(c.get(fieldF).Text, found.text)):
 		return true, nil // readWords reports its unknown operation
+	case row.Text && !found.found() && r.inHistory(f) && !r.Words.ignoresRest():
+		return false, fmt.Errorf("not JSON: %s; remove such lines, or leave them out with --value 'ignore=*'", quote(line))
 	case found.op == noOperation:
 		r.passTime(f, row)
 		if !found.ignore {
@@ -78,6 +80,12 @@ func (r *reader) readRow(f *file, row *rows.Row) (isEvent bool, err error) {
 	r.supplyWords(row)
 	r.supplyPlace(f, row)
 	return true, nil
+}
+
+// inHistory reports whether the current file numbers its events. A line of text in it is a damaged event.
+func (r *reader) inHistory(f *file) bool {
+	n := len(r.events)
+	return n > 0 && r.events[n-1].at > place(f.offset) && r.events[n-1].index >= 0
 }
 
 // matchesOnlyEnd reports whether a user's rule matched only the end of the field that --field f names.
