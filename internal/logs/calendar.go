@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// calendar is what the lines without a year or a date say about the time that the logs cover.
+// calendar records the months of the times without a year, and the hours of those without a date.
 type calendar struct {
 	months  [12]bool
 	hours   [24]bool
 	leapDay bool
-	// layout shows a time without the parts that nothing gave. It is "" if all are known.
+	// layout formats a time for the report if its year or date is unknown. Otherwise it is "".
 	layout string
 }
 
@@ -64,7 +64,7 @@ func (r *reader) complete(kind stamp) error {
 	}
 	first, certain := beginning(occur)
 	zone := cmp.Or(r.Dates.Zone, time.UTC)
-	// date returns the time t of logs that begin some years or days after those of start.
+	// date gives t the year or day of start, plus later years or days.
 	date := func(t int64, start time.Time, later int) time.Time {
 		u := time.Unix(0, t).UTC()
 		if kind == yearless && int(u.Month())-1 < first || kind == dateless && u.Hour() < first {
@@ -122,7 +122,7 @@ func (r *reader) dated() (all span) {
 	return all
 }
 
-// borrowZones gives the times without a zone that of their neighbours in the same file.
+// borrowZones marks the times without a zone as UTC if other lines of their file confirm that.
 func (r *reader) borrowZones() {
 	r.restamp(localDate, func(e *event) {
 		if fileAt(r.files, e.at).inUTC {

@@ -93,7 +93,7 @@ func (c *columns) load(r *rows.Row) error {
 	return nil
 }
 
-// supply sets a field of the current row, unless a flag says where it is, or ignores the cell.
+// supply sets a field of the current row. --field and --ignore take precedence.
 func (c *columns) supply(f field, cell rows.Cell) {
 	name := normalName(string(cell.Name))
 	if c.fields.mapped[f] != nil && !c.isSupplied[f] && len(c.get(f).Text) > 0 || f != fieldTime && slices.Contains(c.fields.ignored, name) {

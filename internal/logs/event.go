@@ -38,7 +38,7 @@ const (
 	standalone                   // it is an answer, and its client never logs the requests of this operation
 	lastSign                     // it is the last evidence of a hold that was never released
 	firstSign                    // it is a renewal of a hold whose grant is in no line, or the request of that renewal
-	// The last two mark lines that the history leaves out. Their operation is skip.
+	// Events with waits or alive only help to follow holds. They have the operation skip, and are not written.
 	waits // its client does not hold the lock
 	alive // it is the latest line of its client
 )
@@ -128,8 +128,16 @@ var errNoClient = errors.New("the line does not say which client wrote it: give 
 
 // hasProcesses reports whether the last event of the current file names its process.
 func (r *reader) hasProcesses(f *file) bool {
-	n := len(r.events)
-	return n > 0 && r.events[n-1].at > place(f.offset) && r.processes.all[r.events[n-1].process] != f.client
+	e := r.lastEventOf(f)
+	return e != nil && r.processes.all[e.process] != f.client
+}
+
+// lastEventOf returns the last event of the file being read, or nil.
+func (r *reader) lastEventOf(f *file) *event {
+	if n := len(r.events); n > 0 && r.events[n-1].at > place(f.offset) {
+		return &r.events[n-1]
+	}
+	return nil
 }
 
 // readFields sets the names, the time and the details of an event.

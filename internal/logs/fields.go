@@ -108,7 +108,7 @@ func (f *Fields) isRead(name []byte) bool {
 	})
 }
 
-// readsInside reports whether a rule names a field within the cell with a name.
+// readsInside reports whether --field reads from inside a cell, as "message.lock" does from "message".
 func (f *Fields) readsInside(name []byte) bool {
 	prefix := normalName(string(name)) + "."
 	return slices.ContainsFunc(slices.Concat(slices.Concat(f.mapped[:]...)...), func(n string) bool { return strings.HasPrefix(n, prefix) })

@@ -109,7 +109,7 @@ func (h *holds) follow(n int32) {
 	}
 }
 
-// claimOf returns the client and the lock of an event. One that names no lock is about the client's last.
+// claimOf returns the client and the lock of an event. An event without a key is about the client's last lock.
 func (h *holds) claimOf(e *event) claim {
 	if e.op == acquire || h.lastKey[e.process] == 0 || h.inWords && e.op == lost && e.key != 0 {
 		h.lastKey[e.process] = e.key
@@ -197,7 +197,7 @@ func (h *holds) leaseOf(x hold) int64 {
 	return cmp.Or(h.details[h.event(x.confirmed).detail].ttl, h.details[h.event(x.grant).detail].ttl, h.Checker.TTL)
 }
 
-// abandon handles a hold whose end is in no line. Its client may have crashed, which no log shows.
+// abandon handles a hold without a logged release or loss. Its client may have crashed.
 func (h *holds) abandon(x hold) {
 	if x.overtaken == 0 {
 		h.event(x.confirmed).flags |= lastSign

@@ -30,7 +30,7 @@ const (
 // FormatCSV is a table with a header, whose cells are separated by commas, semicolons, tabs or bars.
 const FormatCSV history.Format = "csv"
 
-// FormatText is lines of text or logfmt, which may be mixed with JSON.
+// FormatText is the format of plain-text and logfmt logs. They may also have lines of JSON.
 const FormatText history.Format = "text"
 
 // Values of Options.NameCase.

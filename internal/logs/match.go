@@ -8,14 +8,14 @@ import (
 	"github.com/lockcheck/lockcheck/internal/logs/rows"
 )
 
-// match is what the rules make of a message.
+// match is the meaning of a message, with the parts that its rule matched.
 type match struct {
 	meaning
 	key, process []byte // from {key} and {process}
-	header, text []byte // what the logger wrote before the text that matched
+	header, text []byte // text matched the rule, and header is the logger's prefix before it
 	// wellKnown means that a built-in phrase matches, even if a rule of the user came first.
 	wellKnown bool
-	plain     bool // no rule matches, but the words are plain
+	plain     bool // it needs no rule, as with "Lock acquired"
 }
 
 // explain returns the meaning of a message: by the user's rules, a built-in phrase, or its plain words.
@@ -25,7 +25,7 @@ func (r *reader) explain(m *rows.Message, isText bool) match {
 		texts[i] = toUTF8(texts[i])
 	}
 	slices.Reverse(texts)
-	own, phrase := r.Words.match(texts), r.phrases.match(texts)
+	own, phrase := r.Words.match(texts), r.phrases().match(texts)
 	if !own.found() && !phrase.found() && m.Syslog != nil {
 		if own = r.Words.match([][]byte{m.Syslog}); own.found() && mentionsLock(m.Host) {
 			m.Host = nil // as in "acquired lock: job"

@@ -28,7 +28,7 @@ func (r *reader) readWords(e *event, what meaning) (understood bool, err error) 
 	switch {
 	case what.ignore, how.ignore:
 	case what.op == noOperation:
-		if r.leaveUnnamed(&r.amongMessages); !r.leaveUnnamed(&r.amongEvents) {
+		if !r.leaveUnnamed(r.leaveUnread) {
 			r.countDropped()
 		}
 	case what.waits:

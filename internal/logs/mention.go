@@ -11,12 +11,13 @@ import (
 // mention is a pattern that matches only texts with one of the stems.
 type mention struct{ pattern *regexp.Regexp }
 
-// stems rule out most lines much faster than a regular expression does.
-var stems = bytes.Fields([]byte("acquir leas renew lock lost grant lead elect mot step master primary"))
+// stems rule out most lines much faster than a regular expression does. Every alternative of aboutLocks
+// and aboutHolds must contain one.
+var stems = []string{"acquir", "leas", "renew", "lock", "lost", "grant", "lead", "elect", "promot", "demot", "step", "master", "primary"}
 
 func (m mention) in(text []byte) bool {
 	lower := bytes.ToLower(text)
-	return slices.ContainsFunc(stems, func(stem []byte) bool { return bytes.Contains(lower, stem) }) && m.pattern.Match(lower)
+	return slices.ContainsFunc(stems, func(stem string) bool { return bytes.Contains(lower, []byte(stem)) }) && m.pattern.Match(lower)
 }
 
 var (

@@ -12,16 +12,16 @@ import (
 	"github.com/lockcheck/lockcheck/internal/logs/rows"
 )
 
-// Fields that go with a message without a flag, the likeliest first.
+// These fields name a message's lock and host without --field. The first one in a list wins.
 var (
 	lockFields = []string{"lock", "lock_name", "lockName", "lock_key", "lockKey", "lock.name"}
 	hostFields = []string{"pod", "pod_name", "kubernetes.pod_name", "kubernetes.pod.name", "resource.labels.pod_name", "@logStream", "logStreamName", "hostname", "_HOSTNAME", "host.name", "host", "instance"}
 )
 
-// messages is what a reader knows about the rows that tell their events in words.
+// messages is the reader's state for rows whose event is in a free-text message.
 type messages struct {
 	sources
-	phrases Words
+	phrases func() Words // compiled on first use, because a history needs none
 	message rows.Message
 	match   match // of the current row; the zero value if its fields tell its event
 	inWords bool  // an event was found in a message or in a line of text
@@ -41,8 +41,9 @@ func (r *reader) readRow(f *file, row *rows.Row) (isEvent bool, err error) {
 	}
 	cells := len(row.Cells)
 	m.Read(row)
-	found := r.explain(m, row.Text || len(row.Cells) > cells)
-	if row.Text || len(row.Cells) > cells {
+	split := row.Text || len(row.Cells) > cells
+	found := r.explain(m, split)
+	if split {
 		if err := r.load(f, row); err != nil {
 			return false, err
 		}
@@ -84,8 +85,8 @@ func (r *reader) readRow(f *file, row *rows.Row) (isEvent bool, err error) {
 
 // inHistory reports whether the current file numbers its events. A line of text in it is a damaged event.
 func (r *reader) inHistory(f *file) bool {
-	n := len(r.events)
-	return n > 0 && r.events[n-1].at > place(f.offset) && r.events[n-1].index >= 0
+	e := r.lastEventOf(f)
+	return e != nil && e.index >= 0
 }
 
 // matchesOnlyEnd reports whether a user's rule matched only the end of the field that --field f names.
@@ -115,7 +116,7 @@ func isMessage(name []byte) bool {
 	return rows.IsMessage(string(name)) && !bytes.EqualFold(name, []byte("event"))
 }
 
-// load makes a row the current one, with the cells that --field may name besides its own.
+// load makes a row the current one. It adds @file, @host, @pid and the nested fields that --field names.
 func (r *reader) load(f *file, row *rows.Row) error {
 	row.Open(r.Fields.readsInside)
 	own := len(row.Cells)
@@ -203,4 +204,4 @@ func (r *reader) leaveTimeless(line []byte, found *match) error {
 // serverRequest matches a line of Redis's MONITOR, and a statement in the log of PostgreSQL.
 var serverRequest = regexp.MustCompile(`^\d+\.\d+ \[\d+ \S+\] "|LOG: +(?:statement|execute [^:]*): `)
 
-var errRequests = errors.New("this log of a server shows requests without their answers, so it cannot tell who got the lock: check the logs of the clients")
+var errRequests = errors.New("this server log has requests without their answers, so it does not show who got the lock: check the clients' logs")

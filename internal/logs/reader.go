@@ -9,6 +9,7 @@ import (
 	"math"
 	"slices"
 	"sort"
+	"sync"
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
@@ -61,7 +62,7 @@ func newReader(o *Options, files []*file) *reader {
 		Options: o, files: files, columns: newColumns(&o.Fields, len(files) > 1), glossary: glossary{o.Words, map[string]meaning{}},
 		units: map[string]time.Duration{}, details: []detail{{}}, resolutions: []time.Duration{0},
 		processes: newNames(o.NameCase), keys: newNames(o.NameCase),
-		messages: messages{phrases: o.chosenPhrases(), sources: sources{hosts: map[string]bool{}}}, lastLines: map[int32]event{},
+		messages: messages{phrases: sync.OnceValue(o.chosenPhrases), sources: sources{hosts: map[string]bool{}}}, lastLines: map[int32]event{},
 	}
 	for _, f := range files {
 		r.size, f.offset = r.size+f.size, math.MaxUint32

@@ -37,7 +37,7 @@ func (r *reader) recordSource(from *source, e *event) {
 		r.keyless = append(r.keyless, from.name)
 	case r.match.plain && r.plainAt == 0:
 		r.plainAt, r.plainText = e.at, slices.Clone(r.match.text)
-	case e.grants() && r.ownGrant == 0 && !r.match.wellKnown && r.phrases.match([][]byte{r.columns.get(fieldF).Text}).op == noOperation:
+	case e.grants() && r.ownGrant == 0 && !r.match.wellKnown && r.phrases().match([][]byte{r.columns.get(fieldF).Text}).op == noOperation:
 		r.ownGrant = e.at
 	}
 }

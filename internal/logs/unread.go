@@ -14,7 +14,7 @@ import (
 	"github.com/lockcheck/lockcheck/reports"
 )
 
-// leftOut is what a reader knows about the rows that are no events. In a list of events, each row must
+// leftOut records the rows that are not events. In a list of events, each row must
 // be understood. In a program's log, only those about locks must. The last row may decide which of the
 // two the logs are, so both lists are kept.
 type leftOut struct {
@@ -60,17 +60,15 @@ func (r *reader) leaveUnread(value []byte, why func() string) {
 // leaveOut handles a message without a meaning. line is nil unless the row is a line of text.
 func (r *reader) leaveOut(line []byte, row *rows.Row) {
 	c, m := r.columns, &r.message
+	record := r.leaveUnread
 	if !row.Text {
-		r.leaveUnnamed(&r.amongEvents)
+		r.leaveUnnamed(func(value []byte, why func() string) { r.amongEvents.add(r.lines, value, why) })
+		record = func(value []byte, why func() string) { r.amongMessages.add(r.lines, value, why) }
 	} else if len(m.Times) > 0 || m.Host != nil {
 		r.text = cmp.Or(r.text, r.lines)
 	}
 	if len(r.events) == 0 && r.request == 0 && serverRequest.Match(line) {
 		r.request = r.lines
-	}
-	record := r.leaveUnread
-	if !row.Text {
-		record = func(value []byte, why func() string) { r.amongMessages.add(r.lines, value, why) }
 	}
 	about := func(text []byte) bool {
 		return mentionsLock(text) && !stackFrame.Match(text) || r.Words.matchInside(text)
@@ -114,22 +112,22 @@ func (r *reader) hidesEvent(col *column, besideMessage bool) bool {
 	return m.op == acquire || m.op == release || m.op != noOperation && m.phase != noPhase || aboutHolds.in(col.cell.Text)
 }
 
-// leaveUnnamed adds the current row, whose operation is missing or unknown, to a list. It reports false
+// leaveUnnamed records the current row, whose operation is missing or unknown. It reports false
 // if "ignore=*" leaves the row out.
-func (r *reader) leaveUnnamed(list *unknownValues) bool {
+func (r *reader) leaveUnnamed(record func(value []byte, why func() string)) bool {
 	c := r.columns
 	f, rest := c.get(fieldF).Text, r.Words.ignoresRest()
 	switch {
 	case !rest && len(f) == 0:
-		list.add(r.lines, nil, func() string { return c.lacks(fieldF) + ", or leave out such lines with --value 'ignore=*'" })
+		record(nil, func() string { return c.lacks(fieldF) + ", or leave out such lines with --value 'ignore=*'" })
 	case !rest:
-		list.add(r.lines, f, func() string { return unknownWord("operation", operationWords, f) })
+		record(f, func() string { return unknownWord("operation", operationWords, f) })
 	case aboutLocks.in(f):
-		list.add(r.lines, f, func() string {
+		record(f, func() string {
 			return unknownWord("operation", operationWords, f) + "; 'ignore=*' keeps lines about locks and leaders"
 		})
 	case len(f) == 0 && slices.ContainsFunc(c.unread, func(col *column) bool { return r.hidesEvent(col, false) }):
-		list.add(r.lines, nil, func() string { return c.lacks(fieldF) })
+		record(nil, func() string { return c.lacks(fieldF) })
 	default:
 		return false
 	}
@@ -147,7 +145,7 @@ const (
 )
 
 func unknownWord(what, words string, value []byte) string {
-	text := fmt.Sprintf("the %s %s is unknown: add %s, where WORD is %s or %s", what, quote(value), valueFlag("WORD", value), words, ignoreWord)
+	text := fmt.Sprintf("the %s %s is unknown: add %s, where WORD is %s or %s", what, quote(value), valueFlag(value), words, ignoreWord)
 	if words == operationWords && slices.Contains(value, ' ') {
 		text += ", with {key} in place of a lock's name"
 	}
@@ -155,7 +153,7 @@ func unknownWord(what, words string, value []byte) string {
 }
 
 // valueFlag returns a flag whose pattern matches a value, and shows none of its secrets.
-func valueFlag(word string, value []byte) string {
+func valueFlag(value []byte) string {
 	pattern, _, _ := strings.Cut(fmt.Sprintf("%.*s", longestQuote, masked(value)), secret.Mask)
 	if i := strings.IndexFunc(pattern, func(c rune) bool { return !unicode.IsPrint(c) }); i >= 0 {
 		pattern = pattern[:i]
@@ -163,7 +161,7 @@ func valueFlag(word string, value []byte) string {
 	if pattern != string(value) {
 		pattern += "*"
 	}
-	return "--value " + shell.Quote(word+"="+pattern)
+	return "--value " + shell.Quote("WORD="+pattern)
 }
 
 // settleUnread reports the lines that were not understood. It returns an error if no line was.

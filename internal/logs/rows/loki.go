@@ -8,11 +8,14 @@ import (
 // lokiEntries returns the entries in an answer of Loki's API, each with the labels of its stream. It
 // returns nil for any other row.
 func lokiEntries(r *Row) (entries []Row) {
+	if string(Find(r.Cells, "data.resultType").Text) != "streams" {
+		return nil
+	}
 	var streams []struct {
 		Stream json.RawMessage
 		Values [][2]string
 	}
-	if string(Find(r.Cells, "data.resultType").Text) != "streams" || json.Unmarshal(Find(r.Cells, "data.result").JSON, &streams) != nil {
+	if json.Unmarshal(Find(r.Cells, "data.result").JSON, &streams) != nil {
 		return nil
 	}
 	for _, s := range streams {

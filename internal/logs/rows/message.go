@@ -17,12 +17,12 @@ type Message struct {
 	Host, PID []byte // from the prefix of the line, or nil
 	Syslog    []byte // the line from that host on, if syslog's layout gave it
 	Times     []Cell // from the collector's to the program's own
-	// Sentences are the texts of the row without the fields at their ends, and Lines are those that had such
-	// fields, with them. The innermost comes last.
+	// For "got it lock=job", Sentences has "got it" and Lines has the whole text. A text without fields is
+	// only in Sentences. Of nested messages, the innermost comes last.
 	Sentences, Lines [][]byte
 }
 
-// Names of fields in the output of loggers and collectors, the likeliest first.
+// Loggers and collectors use these names for the message and the time. The first one in a list wins.
 var (
 	messageNames = []string{"msg", "message", "@message", "@m", "log", "textPayload", "jsonPayload.message", "jsonPayload.msg", "fields.message", "line", "body", "_raw", "event"}
 	timeNames    = []string{"time", "timestamp", "@timestamp", "ts", "t", "@t", "asctime", "datetime", "_time", "timeMillis", "__REALTIME_TIMESTAMP", "date"}
@@ -56,7 +56,8 @@ func (m *Message) Read(r *Row) {
 	if r.Text {
 		text, r.Cells = r.Cells[0].Text, r.Cells[:0]
 	} else {
-		text = m.readCells(r.Cells)
+		m.addTimeField(r.Cells)
+		text = Find(r.Cells, messageNames...).Text
 	}
 	for i := 0; i < mostLayers && len(text) > 0; i++ {
 		line, outer := m.cutPrefixes(text), len(r.Cells)
@@ -68,7 +69,7 @@ func (m *Message) Read(r *Row) {
 			m.Sentences = append(m.Sentences, sentence)
 		}
 		if text = Find(r.Cells[outer:], messageNames...).Text; len(m.Times) == 0 || onlyLevel.Match(head(sentence)) {
-			m.readCells(r.Cells[outer:])
+			m.addTimeField(r.Cells[outer:])
 		}
 		r.dropRepeats(outer)
 		if len(m.Times) == 0 && r.Text && len(r.Cells) > 0 { // fields stand before the time
@@ -79,21 +80,20 @@ func (m *Message) Read(r *Row) {
 	}
 }
 
-// readCells adds the time among some cells, and returns their message.
-func (m *Message) readCells(cells []Cell) []byte {
+// addTimeField adds the time that one of the cells has, if any.
+func (m *Message) addTimeField(cells []Cell) {
 	if c := Find(cells, timeNames...); c.Text != nil {
 		m.Times = append(m.Times, c)
 	} else if c := Find(cells, "instant.epochSecond"); c.Text != nil { // Log4j
 		m.addTime(fmt.Appendf(nil, "%s.%09s", c.Text, Find(cells, "instant.nanoOfSecond").Text))
 	}
-	return Find(cells, messageNames...).Text
 }
 
 var timeName = []byte("time")
 
 func (m *Message) addTime(text []byte) { m.Times = append(m.Times, Cell{Name: timeName, Text: text}) }
 
-// dropRepeats removes the cells from a position on whose names occur earlier.
+// dropRepeats removes each of Cells[from:] that repeats the name of an earlier cell.
 func (r *Row) dropRepeats(from int) {
 	if from == len(r.Cells) {
 		return
@@ -107,8 +107,8 @@ func (r *Row) dropRepeats(from int) {
 	r.Cells = kept
 }
 
-// Open replaces a cell that holds JSON or logfmt by its fields, if wanted returns true for its name.
-// They get names such as "message.lock".
+// Open parses the JSON or logfmt inside the wanted cells. Each field becomes a cell with a name such
+// as "message.lock".
 func (r *Row) Open(wanted func(name []byte) bool) {
 	for i, c := range r.Cells {
 		from := len(r.Cells)

@@ -17,7 +17,7 @@ var (
 	colour = regexp.MustCompile(`\x1b\[[\d;]*[mK]`)
 	// onlyLevel matches what may stand before the time at the beginning of a line.
 	onlyLevel = regexp.MustCompile(`^(?:<\d+>1?)?(?:[^\w{]|\b(?:` + levels + `|[A-Z])\b)*$`)
-	// notWhen matches what stands before a time that is a field's value, or the end of a lease.
+	// notWhen matches text such as "until" or "deadline=". The time after it is not when the line was written.
 	notWhen = regexp.MustCompile(`[={]|(?i)(?:until|expir\w*|will be \w+)\W+(?:at )?$`)
 
 	// hostFirst matches the prefixes of kubectl logs --prefix, of docker compose logs, and of grep.
@@ -37,7 +37,7 @@ const longestPrefix = 512
 
 func head(line []byte) []byte { return line[:min(len(line), longestPrefix)] }
 
-// cutHost removes a prefix whose first group that is not empty names the host.
+// cutHost removes a prefix from a line. The pattern's first non-empty group is the host.
 func (m *Message) cutHost(line []byte, prefix *regexp.Regexp) []byte {
 	groups := prefix.FindSubmatch(head(line))
 	for i := 1; i < len(groups); i++ {
@@ -113,7 +113,7 @@ func beginsEntry(text []byte) bool {
 
 var (
 	bracketed = regexp.MustCompile(`^(?:\[[^\]]*\]|\([^)]*\))`)
-	// aboutOther matches the beginning of a message such as "peer web-a: got the lock".
+	// aboutOther matches "peer web-a: ", which looks like a logger's prefix but names another client.
 	aboutOther = regexp.MustCompile(`^[a-z]+ [a-z][a-z\d-]*: `)
 )
 
