@@ -15,19 +15,15 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 
+	"github.com/lockcheck/lockcheck/internal/sys/execstop/stoptest"
 	"github.com/lockcheck/lockcheck/nemesis"
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
 )
 
-// freeAddr returns a loopback address that was free a moment ago.
+// freeAddr reserves a loopback address until the test ends.
 func freeAddr(t testing.TB) string {
 	t.Helper()
-	ln, err := net.Listen("tcp4", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer ln.Close()
-	return ln.Addr().String()
+	return "127.0.0.1:" + stoptest.FreePort(t)
 }
 
 // serve runs a server until the test ends, and returns its process id.

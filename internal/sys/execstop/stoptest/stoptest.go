@@ -4,13 +4,14 @@ package stoptest
 
 import (
 	"context"
-	"net"
 	"os/exec"
+	"strconv"
 	"testing"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/sys/execstop"
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
 )
@@ -25,19 +26,20 @@ func Need(t testing.TB, program string) string {
 	return path
 }
 
-// FreePort returns a loopback port that was free a moment ago.
+// FreePort reserves a loopback port until the test ends. A port that the kernel chose
+// would not do: the next listener may get it before the test's server does.
 func FreePort(t testing.TB) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	ports, release, err := servers.ReservePorts(1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer l.Close()
-	_, port, err := net.SplitHostPort(l.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
-	return port
+	t.Cleanup(func() {
+		if err := release(); err != nil {
+			t.Error(err)
+		}
+	})
+	return strconv.Itoa(ports[0])
 }
 
 // Eventually repeats try until it succeeds, for example until a server answers.
