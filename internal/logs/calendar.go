@@ -101,7 +101,7 @@ func (r *reader) complete(kind stamp) error {
 	return nil
 }
 
-// anyYear returns a year for logs that begin in a month, counted from 0. Their February has 29 days
+// anyYear chooses a year for logs that state none. month is their first one, counted from 0. February has 29 days
 // only if a line says so.
 func (c *calendar) anyYear(month int) time.Time {
 	year := 2001

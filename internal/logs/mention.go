@@ -24,7 +24,7 @@ var (
 	// aboutLocks matches a text that may report an event of a lock or of an election.
 	aboutLocks = mention{regexp.MustCompile(`(?:\b|_|lock)(?:acquir|releas|renew|(?:un)?lock(?:\b|ed|_)|lease|granted|` +
 		`leader(?:s|ship|election)?(?:\b|_)|leading\b|elect(?:ed|ion)|(?:pro|de)mot(?:ed|ing)|step(?:ped|ping).down|(?:became|now|longer) (?:the )?(?:master|primary))`)}
-	// aboutHolds is narrower, because stack traces name the functions of locks.
+	// aboutHolds matches fewer words than aboutLocks, so that a function such as lock() in a stack trace does not count.
 	aboutHolds = mention{regexp.MustCompile(`\b(?:acquired|released|renewed|elected|became (?:the )?leader|(?:started|stopped) leading|leadership)\b|"(?:acquire|release|renew|lost)"`)}
 	// loggerName matches the names of threads, classes and files in a logger's header.
 	loggerName = regexp.MustCompile(`\[[^\]]*\]|\S*\w[._/-]\w\S*`)

@@ -30,7 +30,7 @@ func (h *holds) renewedUnheld(c claim, n int32) {
 	h.confirm(c, hold{grant: n}, n)
 }
 
-// endedUnheld handles the release or loss n by a client that the lines do not show to hold the lock.
+// endedUnheld handles event n, a release or a loss, if its client has no open hold.
 func (h *holds) endedUnheld(c claim, n int32) {
 	e, end := h.event(n), h.ended[c]
 	if grant, found := h.nested[c]; found && e.op == release {

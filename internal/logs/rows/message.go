@@ -49,7 +49,7 @@ func Find(cells []Cell, names ...string) Cell {
 const mostLayers = 4
 
 // Read finds the message of a row. It adds the fields that the message has as JSON or logfmt to the
-// row, unless their names are taken. They replace the cell of a line of text.
+// row, unless their names are taken. For a line of text, they become its only cells.
 func (m *Message) Read(r *Row) {
 	*m = Message{Times: m.Times[:0], Sentences: m.Sentences[:0], Lines: m.Lines[:0]}
 	var text []byte
