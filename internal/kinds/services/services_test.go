@@ -67,8 +67,7 @@ func judge(t testing.TB, spec run.Spec) (*explore.Result, string) {
 	return result, strings.Join(strings.Fields(report.String()), " ") + fmt.Sprint(result.Answers)
 }
 
-// judgeAll tests the subjects in a folder. choose selects one by its name.
-func judgeAll(t *testing.T, folder string, choose func(c *program.Config, name string), all []subject) {
+func needServers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs servers")
 	}
@@ -77,6 +76,11 @@ func judgeAll(t *testing.T, folder string, choose func(c *program.Config, name s
 	if exec.Command("/usr/bin/python3", "-c", "import redis, psycopg2").Run() != nil {
 		t.Skip("needs redis-py and psycopg2")
 	}
+}
+
+// judgeAll tests the subjects in a folder. choose selects one by its name.
+func judgeAll(t *testing.T, folder string, choose func(c *program.Config, name string), all []subject) {
+	needServers(t)
 	for _, s := range all {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()

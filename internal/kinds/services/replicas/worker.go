@@ -128,10 +128,20 @@ func (w *worker) turn(t *story, place scenarios.Message) {
 		return looked() || w.holds(Second) || w.takenBy(Second, from) != nil && !(t.outlasts() && w.onlyLooks(from))
 	})
 	w.awaitIdle(w.b, second)
-	if w.noteTakeover(t); t.outlasts() && t.log.Had(servicelog.TakesOver) {
-		t.log.Incidents = append(t.log.Incidents, servicelog.Incident{Time: w.traffic.Calls().Of(Second).Where(func(c *servicelog.Call) bool { return c.At() >= from }).First().Sent, Copy: First, Kind: servicelog.LeaseEnded})
-	}
+	w.noteTakeover(t)
+	w.noteLostLease(t)
 	w.endTurn(t, place)
+}
+
+// noteLostLease records the end of the first copy's lease if the second copy has acted on the item during a cut or a freeze.
+// The second copy may be held back before its claim, while it returns the item to the queue.
+func (w *worker) noteLostLease(t *story) {
+	if !t.outlasts() || !t.log.Had(servicelog.TakesOver) && !w.holds(Second) {
+		return
+	}
+	if c := w.traffic.Calls().Of(Second).Where(func(c *servicelog.Call) bool { return c.At() >= t.log.FaultTime() }).First(); c != nil {
+		t.log.Incidents = append(t.log.Incidents, servicelog.Incident{Time: c.Sent, Copy: First, Kind: servicelog.LeaseEnded})
+	}
 }
 
 // onlyLooks reports whether the second copy has seen the item since some time, but has not got its lock.
