@@ -14,12 +14,11 @@ import (
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
-// B's first COMMIT returns the expired item to the queue, so B is held back before it claims the item.
+// In these stories B returns the expired item to the queue, but cannot claim it before A goes on.
 func TestALeaseHasEndedWhenAnotherWorkerRequeuesTheItem(t *testing.T) {
 	needServers(t)
 	t.Parallel()
 	spec := specOf(t, "cases", func(c *program.Config) { chooseScript(c, "requeued") })
-	var played *run.Played
 	_, err := explore.Test{Subjects: []run.Spec{spec}, Out: t.TempDir()}.Run(t.Context(), func(ctx context.Context, test *explore.Test) (err error) {
 		s, skip := &search{spec: spec}, func(*replicas.Player) {}
 		control := s.caseOf(controlOf(servicelog.Worker))
@@ -30,16 +29,22 @@ func TestALeaseHasEndedWhenAnotherWorkerRequeuesTheItem(t *testing.T) {
 			return err
 		}
 		lock := steps.Where(func(c *servicelog.Call) bool { return strings.Contains(c.Name, "job_locks") }).First()
-		played, err = lanes.play(s.caseOf(story{moves: []scenarios.Move{
-			at(move(replicas.Work, a), lock), move(replicas.Cut, a),
-			at(move(replicas.Turn, b), steps.With(servicelog.Commits).First()), move(replicas.Resume, a),
-		}}), skip, skip)
-		return err
+		commits, work, cut, turn := steps.With(servicelog.Commits), move(replicas.Work, a), move(replicas.Cut, a), move(replicas.Turn, b)
+		for name, moves := range map[string][]scenarios.Move{
+			"B is held back at its COMMIT": {at(work, lock), cut, at(turn, commits[0]), move(replicas.Resume, a)},
+			"B waits for A's transaction":  {at(work, commits[1]), cut, turn},
+		} {
+			played, err := lanes.play(s.caseOf(story{moves: moves}), skip, skip)
+			if err != nil {
+				return err
+			}
+			if log := servicelog.Read(played.History.Other); !log.Outlived() {
+				t.Errorf("%s: the story records no end of a lease: %v %v", name, log.Incidents, played.Reasons)
+			}
+		}
+		return nil
 	})
 	if err != nil {
 		t.Fatal(err)
-	}
-	if log := servicelog.Read(played.History.Other); !log.Outlived() {
-		t.Errorf("the story records no end of a lease: %v %v", log.Incidents, played.Reasons)
 	}
 }

@@ -147,11 +147,11 @@ func (d *daemon) endTurn(t *story, place scenarios.Message) {
 	}
 }
 
-// noteExpiry notes the end of a lease in a story without a fault, if the lease had passed at some time.
+// noteExpiry notes the end of a lease once, if the lease had passed at some time.
 // A hold or a slow machine can cost a copy its lease too.
 func (d *daemon) noteExpiry(t *story, at int64) {
 	first := d.traffic.Calls().Where(d.isStep).First()
-	if t.log.Fault() != "" || first == nil || d.Lease == 0 {
+	if t.log.Had(servicelog.LeaseEnded) || first == nil || d.Lease == 0 {
 		return
 	}
 	if end := first.Sent + int64(d.Lease*9/10); at > end {

@@ -187,8 +187,9 @@ func (s *scheduler) turn(t *story, place scenarios.Message) {
 		s.await(time.Until(expired), func() bool { return s.holds(Second) })
 		t.note(servicelog.LeaseEnded)
 	}
-	s.endTurn(t, place)
-	s.noteExpiry(t, s.traffic.Now())
+	if s.endTurn(t, place); t.log.Fault() == "" {
+		s.noteExpiry(t, s.traffic.Now())
+	}
 }
 
 func (s *scheduler) end(t *story) {

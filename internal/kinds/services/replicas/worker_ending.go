@@ -39,7 +39,11 @@ func (w *worker) hadLeftover(t *story) bool {
 
 // noteLateDelivery records an expired lease if an item was delivered again after the lease's end.
 // The first repeated step dates that delivery, because a queue may use a different call to claim an expired item.
+// The delivery may come after a cut has ended, because the first copy's open transaction has delayed it.
 func (w *worker) noteLateDelivery(t *story) {
+	if t.log.Fault() != "" && !t.outlasts() {
+		return
+	}
 	steps, calls := w.Requests[0].Calls(), w.traffic.Calls()
 	for _, step := range steps {
 		if sent, usual := calls.Where(isLike(step)), len(t.flights)*len(steps.Where(isLike(step))); len(sent) > usual {
