@@ -147,7 +147,7 @@ func (d *daemon) endTurn(t *story, place scenarios.Message) {
 	}
 }
 
-// noteExpiry notes the end of a lease once, if the lease had passed at some time.
+// noteExpiry records that the lease has expired, if it ran out before the given time and no expiry is recorded yet.
 // A hold or a slow machine can cost a copy its lease too.
 func (d *daemon) noteExpiry(t *story, at int64) {
 	first := d.traffic.Calls().Where(d.isStep).First()

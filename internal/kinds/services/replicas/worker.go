@@ -133,8 +133,8 @@ func (w *worker) turn(t *story, place scenarios.Message) {
 	w.endTurn(t, place)
 }
 
-// noteLostLease records the end of the first copy's lease if the second copy has acted on the item during a cut or a freeze.
-// The second copy may be held back before its claim, while it returns the item to the queue.
+// noteLostLease records that A's lease has expired if B claimed or requeued the item while A was cut off or frozen.
+// Unlike noteExpiry, it need not know the length of the lease.
 func (w *worker) noteLostLease(t *story) {
 	if !t.outlasts() || !t.log.Had(servicelog.TakesOver) && !w.holds(Second) {
 		return

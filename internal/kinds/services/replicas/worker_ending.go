@@ -39,7 +39,7 @@ func (w *worker) hadLeftover(t *story) bool {
 
 // noteLateDelivery records an expired lease if an item was delivered again after the lease's end.
 // The first repeated step dates that delivery, because a queue may use a different call to claim an expired item.
-// The delivery may come after a cut has ended, because the first copy's open transaction has delayed it.
+// Cuts and freezes count too, because A's open transaction can block the delivery until A resumes.
 func (w *worker) noteLateDelivery(t *story) {
 	if t.log.Fault() != "" && !t.outlasts() {
 		return
