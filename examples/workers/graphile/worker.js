@@ -6,9 +6,7 @@ import { run, runMigrations } from 'graphile-worker'
 /** @param {string} message */
 const log = message => console.log(new Date().toISOString(), message)
 const connectionString = process.env.DATABASE_URL
-const insert = process.env.IDEMPOTENT
-  ? 'INSERT INTO sent SELECT $1::text WHERE NOT EXISTS (SELECT FROM sent WHERE id=$1::text)'
-  : 'INSERT INTO sent VALUES ($1)'
+const insert = `INSERT INTO sent VALUES ($1)${process.env.IDEMPOTENT ? ' ON CONFLICT DO NOTHING' : ''}`
 
 /** @type {import('graphile-worker').Task} */
 const mail = async (_, helpers) => {

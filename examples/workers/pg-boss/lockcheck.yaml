@@ -4,6 +4,6 @@ ttl: 2s
 program: [node, worker.js]
 env: {DATABASE_URL: "{url}"}
 setup: |
-  psql "{url}" -c "CREATE TABLE sent (id text)"
+  psql "{url}" -c "CREATE TABLE sent (id text ${IDEMPOTENT:+UNIQUE})"
   node worker.js setup
 load: psql "{url}" -c "INSERT INTO pgboss.job (name, expire_in, retry_limit) VALUES ('mail', '2s', 10)"

@@ -240,7 +240,16 @@ func (p plan) sequels(s story, log *servicelog.Log) (all []story) {
 		if (n > 0 || p.config.Kind == servicelog.Worker) && !polls && conflicts(c, rest) {
 			moves := append(slices.Clone(before), at(second, c), move(replicas.Resume, a))
 			all = append(all, story{theme, s.pair, s.step, fmt.Sprintf("%s until B is at [%s]", s.summary, c.Name), moves})
+			if theme == lateHalf && mayCollide(held, c) { // without a fault, the bursts try this
+				moves := append(slices.Clone(before), at(second, c), move(replicas.Collide, a))
+				all = append(all, story{theme, s.pair, s.step, fmt.Sprintf("%s until B sends [%s] at the same moment", s.summary, c.Name), moves})
+			}
 		}
 	}
 	return all
+}
+
+// mayCollide reports whether two writes may do at the same moment what they do in neither order.
+func mayCollide(one, other *servicelog.Call) bool {
+	return one.Server == other.Server && one.ChecksAndWrites() && other.ChecksAndWrites()
 }

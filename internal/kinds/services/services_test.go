@@ -157,6 +157,7 @@ func TestEachKindOfStoryFindsItsFlaw(t *testing.T) {
 		{"early_return", "", reports.Violation, `No later request succeeds.*Takes no fault.*Lock not released`},
 		{"pooled_lock", "", reports.Violation, `both requests on A.*Lock shared within a copy`},
 		{"one_statement", "", reports.Violation, `requests at once.*Race inside a statement`},
+		{"locked_statement", "cut", reports.Violation, `at the same moment.*orders has 2 added rows.*Race inside a statement: a lease ended.*unique index`},
 		{"pay", "reset", reports.Violation, `losing the answer.*Retry of a write.*idempotency key`},
 		{"slow_commit", "", reports.Violation, `A held back at \[COMMIT\].*Release before commit`},
 		{"short_lease", "cut", reports.Violation, `Takes no fault.*Lease shorter than the work`},

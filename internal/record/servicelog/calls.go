@@ -3,6 +3,7 @@ package servicelog
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -63,6 +64,11 @@ func (c *Call) From() int64 {
 
 // At returns the time by which the call had its effect.
 func (c *Call) At() int64 { return max(c.Sent, c.HeldUntil, c.Answered) }
+
+// ChecksAndWrites reports whether the call is a write with a subquery, such as INSERT … WHERE NOT EXISTS (SELECT …).
+func (c *Call) ChecksAndWrites() bool {
+	return c.Role == Writes && strings.Contains(strings.ToUpper(c.Text), "SELECT ")
+}
 
 // Shares reports whether two calls may touch the same table or key.
 func (c *Call) Shares(other *Call) bool {

@@ -15,7 +15,7 @@ import (
 
 const (
 	fence = "Let the data refuse a late write: make the write conditional on what was read, or use a fencing token for reads and writes, " +
-		"or lock in the transaction that writes (`SELECT … FOR UPDATE`)."
+		"or lock in the transaction that writes (`SELECT … FOR UPDATE`). A new row needs a unique index."
 	giveExpiry = "Give the lock an expiry in the command that takes it, and release it after errors too. If it has a lease that lockcheck cannot read, state that with --ttl."
 	sendKey    = "No lock and no fencing token protects an outside call. Send an idempotency key that is the same for each attempt at this work, such as the id of the order."
 )
@@ -90,6 +90,19 @@ func tokenOnlyOnWrites(e *evidence) *finding {
 	return &finding{
 		fmt.Sprintf("Token only on writes: after a lease had ended, %s read with %s, and then %s's write took effect. The token in %s did not notice that.", e.own.name, quote(read), e.other.name, quote(checked)),
 		"Store the token in the row before you read it, and write only if the row still has that token.", calls{read, checked},
+	}
+}
+
+// collided applies if both copies were held back at a write with a subquery, and the server ran them side by side.
+func collided(e *evidence) *finding {
+	held := func(c *call) bool { return c.HeldUntil != 0 && c.ChecksAndWrites() }
+	own, other := e.own.writes.Where(held).First(), e.other.writes.Where(held).First()
+	if own == nil || other == nil || !e.Outlived() || max(own.HeldUntil, other.HeldUntil) > min(own.Answered, other.Answered) {
+		return nil
+	}
+	return &finding{
+		fmt.Sprintf("Race inside a statement: a lease ended, and both copies sent %s. Its check does not see a write that is not committed yet.", quote(own)),
+		"Let a unique index refuse the second row, or first lock a row that both need (`SELECT … FOR UPDATE`) in the transaction that writes.", calls{own, other},
 	}
 }
 

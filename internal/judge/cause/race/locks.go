@@ -117,7 +117,7 @@ func processLock(e *evidence) *finding {
 	}
 	return &finding{
 		"Lock in each process: one copy handles these requests one at a time, but no server knows of that, so A and B both went ahead.",
-		"Use a lock that all replicas share. " + lockInDatabase, calls{e.damaged(e.staleReads()).Last(), e.lateWrite()},
+		"Use a lock that all copies share. " + lockInDatabase, calls{e.damaged(e.staleReads()).Last(), e.lateWrite()},
 	}
 }
 
@@ -242,7 +242,7 @@ func readBeforeLock(e *evidence) *finding {
 }
 
 func insideStatement(e *evidence) *finding {
-	write := e.own.writes.Where(func(c *call) bool { return strings.Contains(strings.ToUpper(c.Text), "SELECT ") }).First()
+	write := e.own.writes.Where((*call).ChecksAndWrites).First()
 	if write == nil || len(e.Calls.With(servicelog.Locks)) > 0 || len(e.staleReads()) > 0 {
 		return nil
 	}

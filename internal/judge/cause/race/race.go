@@ -43,7 +43,7 @@ type evidence struct {
 // rules are tried in order, each with both copies. Those about the story's fault come first, because the
 // search has tried the same story without it.
 var rules = []func(*evidence) *finding{
-	pooledSession, sentTwice, sharedByItems, repeatedEffect, lostWithServer, halfDone, claimedTwice, tickForgotten, failedRun,
+	pooledSession, collided, sentTwice, sharedByItems, repeatedEffect, lostWithServer, halfDone, claimedTwice, tickForgotten, failedRun,
 	shortLease, unkeyedCallAfterFault, tokenOnlyOnWrites, noFencing, lostConnection, releasedOnShutdown,
 	sharedByRequests, refusalWithEffect, foreignRelease, ignoredRefusal, lockEndsAtOnce, processLock, notAtomic, differentKeys, oneSidedLock,
 	releaseBeforeCommit, oldSnapshot, readBeforeLock, unkeyedCall, insideStatement, noLock, bothWrote,

@@ -24,6 +24,7 @@ const (
 	Gather  = "gather"  // sends it so that it begins at the same moment as the others
 	Retry   = "retry"   // sends the last request again if it has failed, unless the story has different ones
 	Resume  = "resume"  // lets the copy go on, and waits until its request is answered or blocked
+	Collide = "collide" // lets the calls that are held back in both copies overlap in the server
 	Finish  = "finish"  // waits for all answers
 	Delay   = "delay"   // waits until the last request gives up its wait for the lock
 	// These are for workers and schedulers.
@@ -123,6 +124,8 @@ func (t *story) make(m scenarios.Move) {
 	case name == Resume:
 		t.resume()
 		t.follow(t.flights[0], false)
+	case name == Collide:
+		t.collide()
 	case name == Finish:
 		t.finish()
 	case name == Delay:
@@ -214,4 +217,14 @@ func (t *story) gather(i int, to *replica) {
 	}
 	t.traffic.Hold(to.name, everyCall)
 	t.add(i, to)
+}
+
+// collide lets both copies go on at once. Neither write can commit until the other has had time to begin.
+func (t *story) collide() {
+	const together = 250 * time.Millisecond
+	t.fail(t.data.Prolong(t.ctx, together))
+	t.resume()
+	t.traffic.Release(Second)
+	t.settle(moment)
+	t.fail(t.data.Prolong(t.ctx, 0))
 }

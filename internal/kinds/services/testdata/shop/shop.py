@@ -212,6 +212,11 @@ def one_statement():
     return 201 if sql("INSERT INTO orders (item) SELECT 1 WHERE NOT EXISTS (SELECT FROM orders)") else 409
 
 
+def locked_statement():
+    with kv.lock("lock", 2, 0.01):
+        return one_statement()
+
+
 def pay(key=None):
     if not sql("UPDATE items SET stock = 0 WHERE stock = 1"):
         return 410
