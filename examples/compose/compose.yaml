@@ -1,5 +1,5 @@
 # An ordinary compose file, with nothing in it for lockcheck: see docs/compose.md.
-# REPAIRED=1 repairs the wallet and the worker. scripts/docker-images sets the other variables.
+# REPAIRED=1 repairs the wallet and the worker, and variants.go has the values of VARIANT. scripts/docker-images sets the other variables.
 name: wallet-example
 
 x-app: &app
@@ -9,6 +9,7 @@ x-app: &app
     REDIS_URL: redis://redis:6379
     MAIL_URL: http://mail:8080
     REPAIRED: ${REPAIRED:-}
+    VARIANT: ${VARIANT:-}
 
 services:
   wallet:

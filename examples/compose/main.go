@@ -7,18 +7,26 @@ import (
 	"context"
 	"io"
 	"log"
+	"maps"
 	"net/http"
 	"os"
+	"slices"
 
 	"github.com/jackc/pgx/v5/pgxpool"
 )
 
-var repaired = os.Getenv("REPAIRED") != ""
+var (
+	repaired = os.Getenv("REPAIRED") != ""
+	chosen   = variants[os.Getenv("VARIANT")]
+)
 
 func main() {
 	programs := map[string]func(context.Context, *pgxpool.Pool) error{"serve": serve, "send-receipts": sendReceipts, "migrate": migrate, "print-mails": printMails}
 	if len(os.Args) != 2 || programs[os.Args[1]] == nil {
 		log.Fatal("usage: wallet serve|send-receipts|migrate|print-mails")
+	}
+	if chosen.debit == nil {
+		log.Fatalf("VARIANT must be one of %q", slices.Sorted(maps.Keys(variants)))
 	}
 	ctx := context.Background()
 	db, err := pgxpool.New(ctx, os.Getenv("DATABASE_URL"))
@@ -37,7 +45,7 @@ func migrate(ctx context.Context, db *pgxpool.Pool) error {
 		SELECT pg_advisory_xact_lock(1);
 		CREATE TABLE IF NOT EXISTS accounts (id int PRIMARY KEY, balance int);
 		CREATE TABLE IF NOT EXISTS debits (id serial PRIMARY KEY, account int, amount int, mailed bool DEFAULT false);
-		INSERT INTO accounts VALUES (42, 100) ON CONFLICT DO NOTHING`)
+		INSERT INTO accounts VALUES (42, 100) ON CONFLICT DO NOTHING;`+chosen.schema)
 	return err
 }
 
