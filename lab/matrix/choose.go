@@ -12,13 +12,14 @@ import (
 // advice lists, for each column in the tables of docs/choose.md, the column of the matrix
 // and the questions that decide the result.
 var advice = []struct {
-	column string
-	asks   []Question
+	column  string
+	asks    []Question
+	picture string // ends the name of its pictures
 }{
-	{fencing, []Question{LateWrite}},
-	{failover, []Question{LateWrite, GrantedEarly}},
-	{power, []Question{LateWrite, GrantedEarly}},
-	{timing, []Question{LateWrite, GrantedEarly}}, // only questions about clocks, because the first column covers pauses
+	{fencing, []Question{LateWrite}, "frozen-holder"},
+	{failover, []Question{LateWrite, GrantedEarly}, "server-fails"},
+	{power, []Question{LateWrite, GrantedEarly}, "power-failure"},
+	{timing, []Question{LateWrite, GrantedEarly}, "clocks-jump"}, // only questions about clocks, because the first column covers pauses
 }
 
 // adviceLine matches a line of docs/choose.md whose first cell links to a lock's line in
@@ -52,7 +53,7 @@ func (t *Table) Advise(page string) (filled string, pictures map[string]Run, err
 				line += " not tested |"
 				continue
 			}
-			picture := fmt.Sprintf("runs/%s-%s.svg", m[2], a.Scenario)
+			picture := fmt.Sprintf("runs/%s-%s.svg", m[2], c.picture)
 			pictures[picture] = a.Run
 			finding := a.Finding
 			if c.column == failover && a.Sense == Good && r.onlyRestarted(all) {
