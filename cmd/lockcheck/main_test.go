@@ -15,6 +15,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/servers/postgres"
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 )
 
@@ -70,6 +71,8 @@ func TestScripts(t *testing.T) {
 			case "npm-clients":
 				_, err := os.Stat("../../clients/node/node_modules/mongodb-lock")
 				return err == nil, nil
+			case "long":
+				return serverstest.WantsLong(), nil
 			case "root":
 				return os.Geteuid() == 0, nil
 			}

@@ -48,6 +48,7 @@ func chooseScript(c *program.Config, name string) {
 }
 
 func TestScripts(t *testing.T) {
+	serverstest.Long(t)
 	t.Parallel()
 	judgeAll(t, "cases", chooseScript, []subject{
 		{"flag_then_set", "", reports.Violation, `until B is at.*applied has \d added rows instead of 3.*Takes no fault.*Lock not atomic`},
@@ -60,6 +61,7 @@ func TestScripts(t *testing.T) {
 }
 
 func TestJobs(t *testing.T) {
+	serverstest.Long(t)
 	t.Parallel()
 	judgeAll(t, "nightly", chooseVariant, []subject{
 		{"index", "", reports.Violation, `schema has 2 added rows instead of 1.*invoices_number_idx1.*No lock`},
@@ -71,6 +73,7 @@ func TestJobs(t *testing.T) {
 }
 
 func TestAMigrationOnMariaDB(t *testing.T) {
+	serverstest.Long(t)
 	t.Parallel()
 	serverstest.Need(t, "mariadb")
 	judgeAll(t, "nightly", func(c *program.Config, name string) {
@@ -82,6 +85,7 @@ func TestAMigrationOnMariaDB(t *testing.T) {
 }
 
 func TestAJobThatLosesOnlyTheConnectionOfItsLock(t *testing.T) {
+	serverstest.Long(t)
 	t.Parallel()
 	if exec.Command("php", "-r", `require 'Symfony/Component/Lock/autoload.php'; exit((int) !extension_loaded('pdo_pgsql'));`).Run() != nil {
 		t.Skip("needs php-symfony-lock and php-pgsql")
@@ -92,6 +96,7 @@ func TestAJobThatLosesOnlyTheConnectionOfItsLock(t *testing.T) {
 }
 
 func TestWorkers(t *testing.T) {
+	serverstest.Long(t)
 	t.Parallel()
 	judgeAll(t, "mailer", chooseVariant, []subject{
 		{"select_then_mark plain, ttl=0, lanes=1", "", reports.Violation, `Takes no fault.*Claim not exclusive`},
@@ -108,6 +113,7 @@ func TestWorkers(t *testing.T) {
 }
 
 func TestPublishedQueues(t *testing.T) {
+	serverstest.Long(t)
 	t.Parallel()
 	const folder = "../../../../examples/workers/"
 	if _, err := os.Stat(filepath.Join("testdata", folder, "node_modules")); err != nil {
@@ -127,6 +133,7 @@ func TestPublishedQueues(t *testing.T) {
 }
 
 func TestSchedulers(t *testing.T) {
+	serverstest.Long(t)
 	t.Parallel()
 	judgeAll(t, "clock", chooseVariant, []subject{
 		{"own_timer, lanes=1", "", reports.Violation, `accounts.fees is moved by.*Timer in each copy`},
@@ -141,6 +148,7 @@ func TestSchedulers(t *testing.T) {
 }
 
 func TestTheServersFail(t *testing.T) {
+	serverstest.Long(t)
 	t.Parallel()
 	serverstest.Need(t, "pgbouncer")
 	const twice = `debits has 2 added rows instead of 1.*Takes an ordinary fault.*`
