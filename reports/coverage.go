@@ -22,6 +22,7 @@ type Coverage struct {
 	Unreachable int            `json:"unreachable,omitempty" jsonschema:"further pairs of an ideal lock, which did not come about with this one"`
 	Beyond      int            `json:"beyond,omitempty" jsonschema:"pairs in more unusual situations, for which the budget left time"`
 	Grid        Grid           `json:"-"` // Planned and Covered, by move
+	ByStory     bool           `json:"-"` // the plan is that of a program: it counts stories, not pairs
 
 	Assumed    []string `json:"assumed,omitempty" jsonschema:"capabilities that the lock showed, although the client does not declare them"`
 	Violations []string `json:"violations,omitempty" jsonschema:"violations that count, known ones included, as property: cause"`
@@ -53,13 +54,24 @@ func (c Coverage) Passed() int { return c.Stories - c.Failed - c.Unproved - c.Un
 // Partial reports whether more than a tenth of the plan was left out.
 func (c Coverage) Partial() bool { return 10*c.Covered < 9*c.Planned }
 
+// Unit names what Planned and Covered count, in the plural.
+func (c Coverage) Unit() string {
+	if c.ByStory {
+		return "stories"
+	}
+	return "pairs of situation and move"
+}
+
 // String says how many stories covered how much, with a further line for each reservation.
 func (c Coverage) String() string {
 	share := fmt.Sprintf("%d of %d", c.Covered, c.Planned)
 	if c.Covered == c.Planned {
 		share = fmt.Sprint("all ", c.Planned)
 	}
-	text := fmt.Sprintf("%s covered %s planned pairs of situation and move", Stories(c.Stories), share)
+	text := fmt.Sprintf("%s covered %s planned %s", Stories(c.Stories), share, c.Unit())
+	if c.ByStory {
+		text = fmt.Sprintf("Played %s planned stories", share)
+	}
 	if c.Beyond > 0 {
 		text += fmt.Sprintf(", and %d in more unusual situations", c.Beyond)
 	}
@@ -90,9 +102,9 @@ func (c Coverage) Untested() string {
 		parts = append(parts, fmt.Sprintf("%s %d", name, c.Missing[name]))
 	}
 	if len(names) > most {
-		parts = append(parts, Counted(len(names)-most, "other move"))
+		parts = append(parts, Counted(len(names)-most, "other kind"))
 	}
-	return fmt.Sprintf("%d of %d pairs of situation and move (%s)", c.Planned-c.Covered, c.Planned, strings.Join(parts, ", "))
+	return fmt.Sprintf("%d of %d %s (%s)", c.Planned-c.Covered, c.Planned, c.Unit(), strings.Join(parts, ", "))
 }
 
 // Stories returns "1 story" or "2 stories".

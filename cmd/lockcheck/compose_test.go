@@ -22,6 +22,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/servers"
 	containers "github.com/lockcheck/lockcheck/internal/servers/docker"
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -119,6 +120,7 @@ func objectsOf(t *testing.T, cmd *exec.Cmd) (all []string) {
 }
 
 func TestComposeExample(t *testing.T) {
+	serverstest.Long(t)
 	m := exampleTeam(t)
 	t.Run("the service fails in the GitHub Action, and again in a replay", func(t *testing.T) {
 		script, err := actionScript()
@@ -131,25 +133,27 @@ func TestComposeExample(t *testing.T) {
 		m.expect(t, lockcheck(t, "replay", run), exitOK, `returned in 1 of 1 runs`)
 	})
 	t.Run("the repaired service passes", func(t *testing.T) {
-		m.with("REPAIRED=1").program(t, exitOK, `\d\d stories covered.*Passed`, "compose.yaml", "--request", debit)
+		m.with("REPAIRED=1").program(t, exitOK, `\d\d planned stories.*Passed`, "compose.yaml", "--request", debit)
 	})
 	t.Run("the worker fails", func(t *testing.T) {
 		m.program(t, exitViolation, `mail replaced by \{api\}.*POST /mails was called 2 times instead of 1.*Claim not exclusive`, "worker.yaml", "--parallel", "1")
 	})
 	t.Run("the repaired worker passes", func(t *testing.T) {
-		m.with("REPAIRED=1").program(t, exitOK, `\d\d stories covered all .*Passed`, "worker.yaml")
+		m.with("REPAIRED=1").program(t, exitOK, `Played all \d\d .*Passed`, "worker.yaml")
 	})
 }
 
 func TestComposeJobBeginsWithTheMigratedData(t *testing.T) {
+	serverstest.Long(t)
 	m := newTeam(t)
 	m.add(t, "job")
 	args := []string{"--service", "interest", "--once", "--parallel", "1", "--faults", "kill,restart"}
 	m.program(t, exitViolation, `accounts.balance is 110 instead of 105`, args...)
-	m.with("CONDITION=WHERE NOT paid").program(t, exitOK, `stories covered all .*Passed`, args...)
+	m.with("CONDITION=WHERE NOT paid").program(t, exitOK, `Played all .*Passed`, args...)
 }
 
 func TestComposeLeavesTheDevelopersStackAlone(t *testing.T) {
+	serverstest.Long(t)
 	ports, release, err := servers.ReservePorts(1)
 	if err != nil {
 		t.Fatal(err)
@@ -236,6 +240,7 @@ func killAndCleanUp(t *testing.T, m team) {
 }
 
 func TestComposeErrorsShowTheLog(t *testing.T) {
+	serverstest.Long(t)
 	const image = "image: '${LOCKCHECK_REDIS_IMAGE:-redis}:${LOCKCHECK_REDIS_VERSION:-7}'"
 	const app = image + `, command: [sh, -c, 'echo warming up; "redis-server" --port 80 --logfile /dev/null']`
 	const sick = `, healthcheck: {test: 'echo no index; false', interval: 1s, retries: 2}`

@@ -59,7 +59,7 @@ func Unexpected(sc *scenarios.Scenario, r *reports.Run) []string {
 	for code, want := range sc.ExpectedFindings(subject) {
 		found := slices.ContainsFunc(r.Findings, func(f checker.Finding) bool { return f.Code == code })
 		if found != (want == scenarios.Found) {
-			wrong = append(wrong, fmt.Sprintf("finding %q: expected %s", code, want))
+			wrong = append(wrong, fmt.Sprintf("note %q: expected %s", code, want))
 		}
 	}
 	slices.Sort(wrong)

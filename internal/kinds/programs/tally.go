@@ -77,6 +77,7 @@ func (t *tally) count(trial *explore.Trial, story copies.Story, log *worklog.Log
 // conclude adds the coverage to the total, and why the stories prove too little.
 func (t *tally) conclude(r *explore.Total, spec run.Spec) {
 	r.Grid, r.Missing = t.grid, t.missing
+	r.ByStory = true
 	r.Legend = explore.Legend{Title: "Faults", Row: "fault", Plain: "stories", Cell: "how many of the planned stories came to a verdict"}
 	var tried, never []string
 	for cell, share := range t.grid {

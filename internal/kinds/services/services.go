@@ -241,6 +241,9 @@ func (s *search) conclude(t *explore.Total) {
 	result, c := &s.test.Result, s.spec.Program
 	t.Spec, result.Answers = s.spec, s.answers()
 	result.Notes, result.Untested = slices.Concat(result.Notes, s.compared, s.notes()), slices.Concat(result.Untested, s.plan.Untested, c.UntestedServerFaults())
+	if c.IsService() && len(s.plan.Requests) == 1 && s.found == nil {
+		result.Untested = slices.Insert(result.Untested, 0, "different requests for the same data, such as those of two users (add a second --request)")
+	}
 	if c.Kind == servicelog.Job && s.plan.Requests[0].Lease() > 0 && len(s.takeovers) == 0 {
 		result.Answers[len(result.Answers)-1].Answer += ": no story waited for the lease after a kill"
 	}
@@ -250,6 +253,8 @@ func (s *search) conclude(t *explore.Total) {
 		result.Notes = append(result.Notes, fmt.Sprintf("the remaining faults were not tried, because the %s fails even without one", c.Kind))
 	case c.Kind.FindsWork():
 		result.Notes = append(result.Notes, "the remaining faults were not tried: repair this first, or accept it in a baseline")
+	default:
+		result.Notes = append(result.Notes, "after a finding, stories that would only repeat it are left out")
 	}
 	s.tally.conclude(t, s.spec.Gate)
 }

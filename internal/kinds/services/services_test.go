@@ -53,7 +53,7 @@ func judge(t testing.TB, spec run.Spec) (*explore.Result, string) {
 		t.Fatal(err, result.Notes)
 	}
 	if len(result.Findings) == 0 {
-		return result, fmt.Sprint(result.Notes, result.Totals[0].Reasons, result.Answers)
+		return result, fmt.Sprint(result.Notes, result.Totals[0].Reasons, result.Answers, result.Untested)
 	}
 	found := result.Findings[0].Run
 	if again, err := run.CheckRun(found.Dir, run.CheckOptions{}); err != nil || again.Story() != found.Story() {
@@ -99,7 +99,7 @@ func judgeAll(t *testing.T, folder string, choose func(c *program.Config, name s
 func TestWallets(t *testing.T) {
 	const twice, late = `debits has 2 added rows instead of 1.*`, `Takes a delay longer than the lease.*`
 	judgeAll(t, "wallet", func(c *program.Config, name string) { c.Env = append(c.Env, "VARIANT="+name, "LEASE=4") }, []subject{
-		{"conditional", "", reports.Pass, `debits.receipt \(values that differ.*lock:account:\* \(locks\)`},
+		{"conditional", "", reports.Pass, `debits.receipt \(values that differ.*lock:account:\* \(locks\).*add a second --request`},
 		{"token", "cut", reports.Pass, `token \(counters\)`},
 		{"advisory", "reset,kill", reports.Pass, `send nothing to redis`},
 		{"row-lock", "reset,sigterm", reports.Pass, `send nothing to redis`},
@@ -114,6 +114,7 @@ func TestWallets(t *testing.T) {
 }
 
 func TestIdempotencyLibraries(t *testing.T) {
+	serverstest.Long(t)
 	const folder = "../../../../examples/services/payments"
 	if _, err := os.Stat(filepath.Join("testdata", folder, "node_modules")); err != nil {
 		t.Skip("needs make examples/services/payments/node_modules")
@@ -142,6 +143,7 @@ func chooseHandlers(c *program.Config, name string) {
 }
 
 func TestEachKindOfStoryFindsItsFlaw(t *testing.T) {
+	serverstest.Long(t)
 	judgeAll(t, "shop", chooseHandlers, []subject{
 		{"no_expiry", "kill", reports.Violation, `A killed at.*No later request succeeds.*Lock without an end`},
 		{"never_released", "cut", reports.Violation, `No fencing`},
@@ -158,6 +160,7 @@ func TestEachKindOfStoryFindsItsFlaw(t *testing.T) {
 		{"pooled_lock", "", reports.Violation, `both requests on A.*Lock shared within a copy`},
 		{"one_statement", "", reports.Violation, `requests at once.*Race inside a statement`},
 		{"locked_statement", "cut", reports.Violation, `at the same moment.*orders has 2 added rows.*Race inside a statement: a lease ended.*unique index`},
+		{"locked_insert", "cut", reports.Violation, `No fencing.*lock a row that all these requests need`},
 		{"pay", "reset", reports.Violation, `losing the answer.*Retry of a write.*idempotency key`},
 		{"slow_commit", "", reports.Violation, `A held back at \[COMMIT\].*Release before commit`},
 		{"short_lease", "cut", reports.Violation, `Takes no fault.*Lease shorter than the work`},
@@ -172,6 +175,7 @@ func TestEachKindOfStoryFindsItsFlaw(t *testing.T) {
 }
 
 func TestCorrectServicesPass(t *testing.T) {
+	serverstest.Long(t)
 	judgeAll(t, "shop", chooseHandlers, []subject{
 		{"noisy polling", "cut", reports.Pass, `next-order \(counters\); heartbeat.value \(changed by idle copies\)`},
 		{"outbox polling", "cut", reports.Pass, `audit_log.what`},

@@ -108,7 +108,7 @@ func (t *tally) notes() []string { return slices.Sorted(maps.Values(t.remarks)) 
 func (t *tally) conclude(total *explore.Total, gate []string) {
 	maps.DeleteFunc(t.grid, func(_ reports.Cell, s reports.Share) bool { return s.Planned == 0 })
 	themes := themesOf(t.config.Kind)
-	total.Grid, total.Missing = t.grid, map[string]int{}
+	total.Grid, total.Missing, total.ByStory = t.grid, map[string]int{}, true
 	total.Legend = explore.Legend{Title: "Stories", Row: "story", Plain: "played", Cell: "how many of the planned stories came to a verdict", Rows: themes}
 	var never []string
 	for _, theme := range themes {

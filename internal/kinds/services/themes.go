@@ -17,7 +17,7 @@ const (
 	twoItems   = "two items"
 	burst      = "burst"
 	lostAnswer = servicelog.LostAnswer
-	lateHalf   = "cut, halfway"
+	lateHalf   = "halfway after a cut"
 )
 
 var meanings = map[string]string{

@@ -54,5 +54,5 @@ func (s *Summary) partTested() string {
 	if !slices.ContainsFunc(s.Coverage, reports.Coverage.Partial) {
 		return ""
 	}
-	return fmt.Sprintf("only %d of %d planned pairs of situation and move were tested", sum.Covered, sum.Planned)
+	return fmt.Sprintf("only %d of %d planned %s were tested", sum.Covered, sum.Planned, s.Coverage[0].Unit())
 }

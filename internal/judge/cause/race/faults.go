@@ -15,7 +15,9 @@ import (
 
 const (
 	fence = "Let the data refuse a late write: make the write conditional on what was read, or use a fencing token for reads and writes, " +
-		"or lock in the transaction that writes (`SELECT … FOR UPDATE`). A new row needs a unique index."
+		"or lock in the transaction that writes (`SELECT … FOR UPDATE`)."
+	fenceInsert = "Before the check, lock a row that all these requests need, such as the parent of the new row (`SELECT … FOR UPDATE`), in the transaction that inserts. " +
+		"A condition in the INSERT is not enough, and a unique index stops only equal rows."
 	giveExpiry = "Give the lock an expiry in the command that takes it, and release it after errors too. If it has a lease that lockcheck cannot read, state that with --ttl."
 	sendKey    = "No lock and no fencing token protects an outside call. Send an idempotency key that is the same for each attempt at this work, such as the id of the order."
 )
@@ -102,7 +104,7 @@ func collided(e *evidence) *finding {
 	}
 	return &finding{
 		fmt.Sprintf("Race inside a statement: a lease ended, and both copies sent %s. Its check does not see a write that is not committed yet.", quote(own)),
-		"Let a unique index refuse the second row, or first lock a row that both need (`SELECT … FOR UPDATE`) in the transaction that writes.", calls{own, other},
+		fenceInsert, calls{own, other},
 	}
 }
 
@@ -114,11 +116,17 @@ func noFencing(e *evidence) *finding {
 	if late != nil {
 		what = quote(late)
 	}
+	repair := fence
+	if writes := e.own.writes.Where(func(c *call) bool { return late != nil && c.Server == late.Server }); e.Kind == servicelog.Service && len(writes) > 0 && len(writes.Where(isInsert)) == len(writes) {
+		repair = fenceInsert
+	}
 	return &finding{
 		fmt.Sprintf("No fencing: %s's lease ended, and %s took the lock. Nothing stopped %[1]s's %[3]s.", e.own.name, e.other.name, what),
-		fence, calls{e.damaged(e.staleReads()).Last(), late},
+		repair, calls{e.damaged(e.staleReads()).Last(), late},
 	}
 }
+
+func isInsert(c *call) bool { return strings.HasPrefix(c.Name, "INSERT") }
 
 func lostConnection(e *evidence) *finding {
 	lock, late := e.own.locks.First(), e.lateWrite()

@@ -217,6 +217,11 @@ def locked_statement():
         return one_statement()
 
 
+def locked_insert():
+    with kv.lock("lock", 2, 0.01):
+        return missing_row()
+
+
 def pay(key=None):
     if not sql("UPDATE items SET stock = 0 WHERE stock = 1"):
         return 410
