@@ -70,7 +70,7 @@ TESTFLAGS := -ldflags='-s -w' -vet=off -p 4 -timeout 45m
 test quick modules compat: export GOGC := 400
 # The slowest packages start first, so that none of them runs alone at the end.
 SLOWEST := ./cmd/lockcheck ./internal/run ./backends/conformance ./lab/... ./clients ./locktest/... ./internal/kinds/services ./internal/servers/... ./nemesis/...
-test: ## run the tests of the main module; first installs missing servers, if this user may
+test: ## run the tests of the main module (LOCKCHECK_LONG_TESTS=1: the long ones too); first installs missing servers, if this user may
 	@scripts/install-servers tests
 	@echo "compiling and running the tests: the first results come after some minutes"
 	@mkdir -p bin/templates
@@ -104,7 +104,7 @@ race: ## run the tests of code whose goroutines share memory, with the race dete
 	$(GOTEST) -race -vet=off -tags gate -run 'TestADataRace|TestALockOn' ./locktest # whole runs and stories, through explore, run and servers
 
 docker-test: ## run all tests with containers; starts a container engine if none is running, and stops it afterwards
-	@$(WITH_ENGINE) LOCKCHECK_DOCKER_TESTS=1 $(GO) test -timeout 40m -run 'Contain|Engine|Cleanup|Cleaned|Runtime|Compose' \
+	@$(WITH_ENGINE) LOCKCHECK_DOCKER_TESTS=1 LOCKCHECK_LONG_TESTS=1 $(GO) test -timeout 40m -run 'Contain|Engine|Cleanup|Cleaned|Runtime|Compose' \
 		./internal/servers/... ./backends/conformance ./cmd/lockcheck
 
 lint: vuln ## vet, staticcheck, govulncheck and gofmt
@@ -173,7 +173,9 @@ REPORTS ?=
 track-record: ## repeat public reports of lock failures, RUNS times each, for docs/track-record.md (REPORTS="bug-redsync-126": only these)
 	$(GO) run ./lab/trackrecord/cmd -n $(RUNS) $(REPORTS)
 
-try-docs: build ## run the commands of the documentation as they are printed
+try-docs: build examples/workers/node_modules ## run the commands of the documentation, and compare their output
+	CGO_ENABLED=0 $(GO) build -o examples/compose/wallet ./examples/compose
+	$(GO) build -o bin/ ./examples/programs/scheduler
 	scripts/try-docs $(BIN)
 
 try-install: build ## install from an archive and from git, and try init and run with Python and Node

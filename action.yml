@@ -21,7 +21,7 @@ inputs:
     description: Requests to that program, one in each line, such as POST /orders
     default: ""
   gate:
-    description: Properties whose violation counts, separated by commas; empty for all
+    description: Properties whose violation counts, separated by commas; empty for all that are not excused
     default: ""
   args:
     description: Further arguments of `lockcheck run` or `lockcheck program`, separated by spaces or lines

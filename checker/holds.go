@@ -13,7 +13,7 @@ import (
 // properties, the page, the diagram, figures and shrinking.
 //
 // Nobody sees the instant at which a service grants or frees a lock. Each is known
-// only as an interval. docs/verdicts.md explains how the intervals follow from the
+// only as an interval. docs/reference/properties.md explains how the intervals follow from the
 // events.
 
 // never is later than any time in a history.

@@ -1,7 +1,7 @@
 // Package checker decides which promises of a lock a history keeps and which it
 // breaks. It knows nothing about servers or how the history was recorded.
 //
-// docs/verdicts.md explains what each property means, how unknown outcomes are
+// docs/reference/properties.md explains what each property means, how unknown outcomes are
 // read, and why.
 package checker
 
@@ -58,7 +58,7 @@ type Property struct {
 	// need an explanation: "A and B both believed for 4 ms that they held the lock".
 	// It is empty if there is nothing to tell.
 	Story      string `json:"story,omitempty"`
-	Convention string `json:"convention,omitempty"` // how unknown outcomes were read, e.g. "mutex/1"; see docs/verdicts.md
+	Convention string `json:"convention,omitempty"` // how unknown outcomes were read, e.g. "mutex/1"; see docs/reference/properties.md
 	// FollowsFrom names the property whose violations caused all violations of this
 	// one. If a service breaks its lease, two clients believe that they hold the
 	// lock: mutex follows from lease.

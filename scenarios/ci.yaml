@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=./scenario.schema.json
 #
 # A test of your own lock: `lockcheck run ci --client './my-lock'` plays generated stories, see
-# docs/stories.md. With --named it runs these scenarios. Each lists in "excuse" the properties
+# docs/reference/stories.md. With --named it runs these scenarios. Each lists in "excuse" the properties
 # that a correct lock may break there, and why. All other violations count.
 name: ci
 summary: A gate for a lock of your own, of any kind, in about a minute

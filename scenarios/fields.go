@@ -87,7 +87,7 @@ func expectationFields(e *Expectation) []field {
 		{"before", "only for versions of server software before these", false, table(&e.Before, nil, nil)},
 		{"properties", "the verdict on each property", false, table(&e.Properties, nil, Verdicts())},
 		{"figures", "the expected range of each figure, such as 1..1.2 or ..1.5 ttl", false, table(&e.Figures, figureNames(), nil)},
-		{"findings", "findings that must appear (found) or must not appear (none)", false, table(&e.Findings, Findings(), []string{Found, None})},
+		{"findings", "notes that must appear (found) or must not appear (none)", false, table(&e.Findings, Findings(), []string{Found, None})},
 		{"status", "the status of the whole run", false, word(&e.Status, Statuses())},
 		{"why", "the reason, in one line", false, text(&e.Why)},
 	}

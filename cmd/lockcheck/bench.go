@@ -35,7 +35,7 @@ func (a *app) benchCommand() *cobra.Command {
 		Use:   "bench",
 		Short: "Measure how fast locks are",
 		Long: `Measure how long it takes to acquire and release each lock, with one client and with
-several that contend for it. Compare each with a baseline from the same run, and show
+several that contend for it. Compare each with one lock from the same run, and show
 what fencing, WAIT, Redlock and PgBouncer cost. Then measure how many critical sections
 per second 1 to 64 clients complete under one lock if each section contains work.
 Clients run within this process and record no history. The locks take turns in short

@@ -131,7 +131,7 @@ Patroni, ShedLock, Curator and Vault need no flag.
 	}
 	f.add(c)
 	f.addFormat(c)
-	c.Flags().StringSliceVar(&gate, "gate", nil, "count only violations of these properties (default: the run's --gate, or all)")
+	c.Flags().StringSliceVar(&gate, "gate", nil, "count only violations of these properties (default: the run's --gate, or all that are not excused)")
 	c.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
 	return c
 }

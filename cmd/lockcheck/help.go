@@ -14,7 +14,8 @@ var flagGroups = []struct {
 	title string
 	names []string
 }{
-	{"What to run", []string{"backend", "resource", "client", "endpoints", "allow-remote", "ttl", "nodes", "faults", "seed"}},
+	{"Your program", []string{"request", "load", "once", "env", "setup", "prepare", "header"}},
+	{"What to run", []string{"backend", "data", "resource", "client", "endpoints", "allow-remote", "ttl", "nodes", "faults", "seed"}},
 	{"How often", []string{"repeat", "budget", "parallel", "fail-fast"}},
 	{"What counts", []string{"gate", "allow-inconclusive", "baseline", "write-baseline"}},
 	{"Output", []string{"out", "json", "junit", "tap", "github"}},

@@ -84,6 +84,7 @@ were inconclusive.`,
 	fs := c.Flags()
 	f.add(c)
 	f.addPace(c, 0)
+	fs.Lookup("ttl").Usage = fmt.Sprintf("lease to request (default: %v)", huntTTL)
 	for _, name := range []string{"repeat", "json", "gate", "fail-fast"} {
 		_ = fs.MarkHidden(name) // these flags only make sense for single runs
 	}

@@ -23,7 +23,7 @@ func (a *app) initCommand() *cobra.Command {
 	var chosen program.Compose
 	c := &cobra.Command{
 		Use:   "init [" + names + "]",
-		Short: "Write a small lock and lockcheck.yaml, to start your own test from",
+		Short: "Write lockcheck.yaml for your compose file, or with a working example",
 		Long: `Write an adapter, a small correct lock and lockcheck.yaml into the working folder.
 "lockcheck run" then tests that lock, and you replace it with yours. The lock uses
 the etcd that is built into lockcheck, and needs no library. "init service" writes a

@@ -73,13 +73,17 @@ func printableLines(text string) string {
 func (a *app) root() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "lockcheck",
-		Short: "Find out whether a distributed lock keeps its promises",
-		Long: `Find out whether a distributed lock is safe for what you use it for. lockcheck starts
-the real lock system, disturbs it at the moments that matter, and judges what happened.`,
-		Example: `  lockcheck reproduce gc-pause               two clients hold one lock: see it happen
-  lockcheck init python && lockcheck run     start the test of your own lock
-  lockcheck program --help                   test a job that locks, unchanged
-  lockcheck matrix                           choose a lock by measured facts`,
+		Short: "Find the races and lock bugs of a service, a worker or a lock library",
+		Long: `Is your service safe with two replicas? lockcheck runs two unchanged copies on real
+servers, lets them overlap, injects faults, and compares the data with a serial run.
+It also tests workers, jobs and lock libraries, and checks the logs of an incident.
+
+Glossary: https://github.com/lockcheck/lockcheck/blob/main/docs/glossary.md`,
+		Example: `  lockcheck program compose.yaml --request 'POST /orders'   test your service
+  lockcheck init service && lockcheck run                   the same without Docker
+  lockcheck init python && lockcheck run                    test a lock library
+  lockcheck check web-1.log web-2.log                       check an incident
+  lockcheck reproduce gc-pause                              see a lock fail`,
 		Version:       programVersion(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
@@ -110,7 +114,7 @@ the real lock system, disturbs it at the moments that matter, and judges what ha
 		return registry.OneOf("command", args[0], names)
 	}
 	root.PersistentFlags().BoolVarP(&a.quiet, "quiet", "q", false, "show no progress")
-	root.PersistentFlags().BoolVarP(&a.verbose, "verbose", "v", false, "show properties, findings and versions in reports")
+	root.PersistentFlags().BoolVarP(&a.verbose, "verbose", "v", false, "show properties, notes and versions in reports")
 	a.setHelp(root)
 	root.SetOut(a.stdout)
 	root.SetErr(a.stderr)
@@ -118,10 +122,10 @@ the real lock system, disturbs it at the moments that matter, and judges what ha
 		title    string
 		commands []*cobra.Command
 	}{
-		{"Start here:", []*cobra.Command{a.initCommand(), a.reproduceCommand(), a.openCommand(), a.listCommand(), a.doctorCommand()}},
-		{"Test a lock:", []*cobra.Command{a.runCommand(), a.programCommand(), a.verifyCommand(), a.huntCommand(), a.watchCommand(), a.protocolCheckCommand(), a.faultsCommand(), a.mutantsCommand()}},
-		{"Choose a lock:", []*cobra.Command{a.matrixCommand(), a.benchCommand(), a.sweepCommand()}},
-		{"Look at runs:", []*cobra.Command{a.explainCommand(), a.replayCommand(), a.checkCommand(), a.shrinkCommand(), a.plotCommand(), a.serveCommand()}},
+		{"Start here:", []*cobra.Command{a.programCommand(), a.initCommand(), a.runCommand(), a.checkCommand(), a.openCommand(), a.doctorCommand()}},
+		{"Look at runs:", []*cobra.Command{a.explainCommand(), a.replayCommand(), a.shrinkCommand(), a.plotCommand(), a.serveCommand()}},
+		{"Choose a lock:", []*cobra.Command{a.reproduceCommand(), a.listCommand(), a.matrixCommand(), a.benchCommand(), a.sweepCommand()}},
+		{"Test a lock further:", []*cobra.Command{a.verifyCommand(), a.huntCommand(), a.watchCommand(), a.protocolCheckCommand(), a.faultsCommand(), a.mutantsCommand()}},
 	} {
 		root.AddGroup(&cobra.Group{ID: group.title, Title: group.title})
 		for _, c := range group.commands {

@@ -42,7 +42,7 @@ last column says what a lock is safe for. The table is also written to --out as
 matrix.html, matrix.md and matrix.json, with links to the runs. The rule is in
 https://github.com/lockcheck/lockcheck/blob/main/docs/matrix.md.
 
-By default, each trial runs once, which takes about two minutes. The exit status is 0
+By default, each scenario runs once, which takes about two minutes. The exit status is 0
 if every lock has a verdict, and 3 if not. With --against it is 1 if a verdict got
 worse.`,
 		Example: `  lockcheck matrix
@@ -59,8 +59,8 @@ worse.`,
 	for _, name := range []string{"resource", "gate", "ttl", "nodes", "json", "junit", "tap", "github", "fail-fast"} {
 		_ = fs.MarkHidden(name) // these flags only make sense for single runs
 	}
-	fs.BoolVar(&f.quick, "quick", false, "run each trial once (the default)")
-	fs.BoolVar(&f.full, "full", false, "run all trials five times, on more locks")
+	fs.BoolVar(&f.quick, "quick", false, "run each scenario once (the default)")
+	fs.BoolVar(&f.full, "full", false, "run all scenarios five times, on more locks")
 	fs.StringVar(&f.format, "format", "text", "output format: "+strings.Join(forms(), ", "))
 	fs.StringVar(&f.against, "against", "", "compare with this earlier matrix.json")
 	fs.StringVar(&f.from, "from", "", "only print this matrix.json")

@@ -47,7 +47,7 @@ func (f *runFlags) add(c *cobra.Command) {
 	fs.IntVar(&f.Nodes, "nodes", 0, "number of servers (default: as many as the backend needs)")
 	fs.DurationVar(&f.TTL, "ttl", 0, "lease to request (default: as the scenario says)")
 	fs.IntVar(&f.repeat, "repeat", 1, "number of runs of each scenario")
-	fs.StringVar(&f.client, "client", "", `your client program: 'COMMAND ARGS', or a JSON array (default: the backend's own client)`)
+	fs.StringVar(&f.client, "client", "", `your adapter: 'COMMAND ARGS', or a JSON array (default: the backend's own client)`)
 	f.server.add(c)
 	f.addResults(c)
 	f.addBin(c)
@@ -67,7 +67,7 @@ func (f *runFlags) addResults(c *cobra.Command) {
 	fs.Int64Var(&f.Seed, "seed", 0, "seed of all random choices (default: a new one)")
 	fs.StringVar(&f.out, "out", runsDir, "folder for the results")
 	fs.BoolVar(&f.json, "json", false, "print one JSON object per run")
-	fs.StringSliceVar(&f.Gate, "gate", nil, "count only violations of these properties (default: all)")
+	fs.StringSliceVar(&f.Gate, "gate", nil, "count only violations of these properties, and turn off a lock's excuses (default: all that are not excused)")
 	f.ci.add(c)
 }
 

@@ -38,7 +38,7 @@ func (a *app) protocolCheckCommand() *cobra.Command {
 	var f protocolFlags
 	c := &cobra.Command{
 		Use:   "protocol-check [FILE] [--client 'CMD']",
-		Short: "Check whether a client program follows the client protocol",
+		Short: "Check whether an adapter follows the client protocol",
 		Long: `Start the servers of a backend, talk to two clients of the program as a run does,
 and check step by step whether they follow the protocol. Each mistake is printed with
 the messages that show it. The lock is not judged. Without --client, the client and
@@ -64,7 +64,7 @@ command line is wrong, and 4 if the environment failed.`,
 		},
 	}
 	fs := c.Flags()
-	fs.StringVar(&f.client, "client", "", `client program: 'COMMAND ARGS', or a JSON array`)
+	fs.StringVar(&f.client, "client", "", `your adapter: 'COMMAND ARGS', or a JSON array`)
 	fs.StringVar(&f.backend, "backend", "redis", "lock system whose servers to start")
 	f.server.add(c)
 	f.endpoints.add(c, "running servers to use, as URLs")

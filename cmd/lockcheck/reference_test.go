@@ -38,9 +38,15 @@ func TestReferenceIsUpToDate(t *testing.T) {
 			t.Errorf("docs/reference/%s is not what the program says: run make docs", p.Name)
 		}
 	}
-	files, err := os.ReadDir(dir)
-	if err != nil || len(files) != len(pages) {
-		t.Errorf("docs/reference has %d files (%v), and the program makes %d", len(files), err, len(pages))
+	files, _ := filepath.Glob(filepath.Join(dir, "*.md"))
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if bytes.HasPrefix(text, []byte("<!-- `make docs`")) && !slices.ContainsFunc(pages, func(p manual.Page) bool { return p.Name == filepath.Base(file) }) {
+			t.Errorf("the program does not write %s: remove it", file)
+		}
 	}
 }
 

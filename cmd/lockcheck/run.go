@@ -24,9 +24,9 @@ func (a *app) runCommand() *cobra.Command {
 	var named bool
 	c := &cobra.Command{
 		Use:   "run [NAME|FILE...]",
-		Short: "Test a lock: exit with 1 if it breaks a promise",
+		Short: "Test what lockcheck.yaml describes, or a lock: exit with 1 after a finding",
 		Long: `Run scenarios and fail if the lock breaks a promise. The exit status is 1 after a
-violation, 3 if a run proved nothing, 4 if a server, client or file failed, and
+finding, 3 if a run proved nothing, 4 if a server, client or file failed, and
 otherwise 0. The suite ci generates stories until they have covered its plan; --budget
 ends them early, or goes on to more unusual ones. Scenarios are repeated for as long as
 --budget says, and lockcheck reports an upper limit for the rate of violations.
@@ -102,6 +102,10 @@ without --client, that means lockcheck's own lock.`,
 	f.add(c)
 	f.addEndpoints(c)
 	f.addPace(c, 1)
+	parallel := c.Flags().Lookup("parallel")
+	parallel.Usage += " (default: one scenario, or as many stories as the machine has room for)"
+	parallel.DefValue = "0" // keeps help from adding "(default 1)"
+	c.Flags().Lookup("ttl").Usage = "lease to request (default: as the scenario says; in stories 400ms, or the shortest that the servers grant)"
 	gated.add(c)
 	c.MarkFlagsMutuallyExclusive("budget", "repeat")
 	c.Flags().StringSliceVar(&faults, "faults", nil, "inject random faults of these kinds, with optional weights: pause,clock:0.2")

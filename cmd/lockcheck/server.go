@@ -14,7 +14,7 @@ import (
 type serverFlags struct{ source, url string }
 
 func (s *serverFlags) add(c *cobra.Command) {
-	c.Flags().StringVar(&s.source, custom.Field, "", custom.FieldFor(nil).Doc+", or a file that describes it")
+	c.Flags().StringVar(&s.source, custom.Field, "", custom.FieldFor(nil).Doc)
 	c.Flags().StringVar(&s.url, custom.URLFlag, "", "URL of your own server for clients, such as 'http://{address}' (default: "+custom.DefaultURL+")")
 	c.MarkFlagsMutuallyExclusive(custom.Field, "backend")
 	c.MarkFlagsMutuallyExclusive(custom.URLFlag, "backend")

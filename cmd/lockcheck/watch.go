@@ -28,7 +28,7 @@ func (a *app) watchCommand() *cobra.Command {
 		Long: `Clients use the lock in run after run, and lockcheck injects no faults. Something else may
 end clients and stop servers at any time. lockcheck judges each run, and stops at the first
 violation. The default scenario is contention. The exit status is 0 if a run passed, 1 after
-a violation, 3 if nothing was proved, and 4 if all runs failed.`,
+a finding, 3 if nothing was proved, and 4 if all runs failed.`,
 		Example: `  lockcheck watch --backend redis --for 10m \
     --client 'kubectl exec -i lock-{client} -- lockcheck agent ./my-lock' \
     --endpoints redis://redis:6379 --allow-remote`,

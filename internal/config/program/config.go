@@ -91,7 +91,7 @@ func (c *Config) Fields() []settings.Field {
 		custom.FieldFor(&c.Server),
 		c.dataField(),
 		{Name: "nodes", Doc: "number of the lock's servers (default: as few as the backend allows)", Value: &c.Nodes},
-		{Name: "ttl", Doc: "lease that the program uses (default: its lock has none)", Value: &c.TTL},
+		{Name: "ttl", Doc: "lease that the program uses (default: the one that its servers show, if any)", Value: &c.TTL},
 		{Name: "once", Doc: "the program does its job and ends, unlike a daemon", Value: &c.Once},
 		{Name: "setup", Doc: "shell command that prepares the data; for a job, or with evidence of work, it runs before each story", Value: &c.Setup, Command: true},
 		{Name: "invariant", Doc: "shell command that checks the data after each story, and fails if it is wrong", Value: &c.Invariant, Command: true},

@@ -24,7 +24,7 @@ type Status struct {
 	Meaning string
 }
 
-// Markdown returns the pages of docs/reference.
+// Markdown returns the generated pages of docs/reference.
 func Markdown(root *cobra.Command) ([]Page, error) {
 	root.InitDefaultCompletionCmd() // cobra would only add it when a command is executed
 	pages := []Page{

@@ -56,7 +56,7 @@ func faults() []byte {
 
 // allMoves returns the page of the moves.
 func allMoves() []byte {
-	d := newDocument("Moves", "Everything that happens in [generated stories](../stories.md), besides what happens at single messages.")
+	d := newDocument("Moves", "Everything that happens in [generated stories](stories.md), besides what happens at single messages.")
 	var rows [][]string
 	for _, m := range moves.List() {
 		if m.Client {
@@ -148,11 +148,11 @@ func minTTL(b backends.Backend) string {
 
 // verdicts returns the page that explains the words used in reports.
 func verdicts() []byte {
-	d := newDocument("Verdicts", "The words used in reports, `--json` and `run.json`. [Verdicts](../verdicts.md) says how lockcheck decides.")
+	d := newDocument("Verdicts", "The words used in reports, `--json` and `run.json`. [Properties](properties.md) says how lockcheck decides.")
 	for _, part := range []struct {
 		title string
 		all   []checker.Info
-	}{{"Verdicts", checker.Verdicts()}, {"Properties", checker.Properties()}, {"Codes of findings", checker.Codes()}} {
+	}{{"Verdicts", checker.Verdicts()}, {"Properties", checker.Properties()}, {"Codes of notes", checker.Codes()}} {
 		d.heading(2, part.title)
 		d.info(part.all)
 	}
