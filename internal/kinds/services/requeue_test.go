@@ -11,11 +11,13 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
 // In these stories B returns the expired item to the queue, but cannot claim it before A goes on.
 func TestALeaseHasEndedWhenAnotherWorkerRequeuesTheItem(t *testing.T) {
+	serverstest.Long(t)
 	needServers(t)
 	t.Parallel()
 	spec := specOf(t, "cases", func(c *program.Config) { chooseScript(c, "requeued") })
