@@ -54,6 +54,7 @@ verify: servers build ## run the same scenario on every lock, and compare the re
 servers: ## install missing servers, if this user may install packages
 	@scripts/install-servers
 
+kubernetes kubernetes-test: export LOCKCHECK_LONG_TESTS := 1
 kubernetes: ## build the client of the backend kubernetes now, and not on its first use
 	$(GO) test -count=1 -timeout 30m -run TestTheEmbeddedSourceBuilds ./internal/client/kubeclient
 
@@ -69,7 +70,7 @@ TESTFLAGS := -ldflags='-s -w' -vet=off -p 4 -timeout 45m
 # Compilers, linkers and clients end soon, so they need not collect much garbage.
 test quick modules compat: export GOGC := 400
 # The slowest packages start first, so that none of them runs alone at the end.
-SLOWEST := ./cmd/lockcheck ./internal/run ./backends/conformance ./lab/... ./clients ./locktest/... ./internal/kinds/services ./internal/servers/... ./nemesis/...
+SLOWEST := ./cmd/lockcheck ./internal/run ./backends/conformance ./lab/... ./clients ./locktest/... ./internal/kinds/... ./internal/servers/... ./nemesis/...
 test: ## run the tests of the main module (LOCKCHECK_LONG_TESTS=1: the long ones too); first installs missing servers, if this user may
 	@scripts/install-servers tests
 	@echo "compiling and running the tests: the first results come after some minutes"

@@ -11,6 +11,7 @@ import (
 	_ "github.com/lockcheck/lockcheck/backends/all"
 	"github.com/lockcheck/lockcheck/backends/conformance"
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 	"github.com/lockcheck/lockcheck/internal/sys/guard/guardtest"
 	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 )
@@ -80,6 +81,9 @@ func TestBackendsInContainers(t *testing.T) {
 func runOn(t *testing.T, name string, start func(*testing.T, backends.Backend, backends.Options) []backends.Endpoint) {
 	if why := exempt[name]; why != "" {
 		t.Skip("exempt:", why)
+	}
+	if name == "kubernetes" {
+		serverstest.Long(t) // client-go takes minutes to compile
 	}
 	b, err := backends.Find(name)
 	if err != nil {

@@ -9,10 +9,13 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 )
 
 // TestTheEmbeddedSourceBuilds leaves the client in the user's cache, for other tests and for make kubernetes.
 func TestTheEmbeddedSourceBuilds(t *testing.T) {
+	serverstest.Long(t)
 	path, err := Get(t.Output())
 	if err != nil {
 		t.Fatal(err)
