@@ -36,7 +36,7 @@ func TestMain(m *testing.M) {
 //	[redis] [etcd] [postgres]  the server is installed
 //	[npm-tools]                the packages of $EXAMPLES are installed
 //	[npm-clients]              the packages of $NODE_CLIENTS are installed
-//	[long]                     the long tests are to run
+//	[long]                     LOCKCHECK_LONG_TESTS is set
 //	[root]                     these tests run as root
 func TestScripts(t *testing.T) {
 	goCache, err := exec.Command("go", "env", "GOCACHE").Output()

@@ -82,7 +82,7 @@ func (p plan) order(all []story) {
 // service looks at its clock, so the real wait that confirms it is not in vain.
 func (p plan) writesFirst(all []story) {
 	rank := func(s story) int {
-		if s.moves[len(s.moves)-1].Name == replicas.Collide { // no other story shows what these few do
+		if s.moves[len(s.moves)-1].Name == replicas.Collide { // first, because no other story can replace them
 			return -1
 		}
 		if s.theme != burst && p.Requests[s.pair[0]].Steps[s.step].Role == servicelog.Writes {

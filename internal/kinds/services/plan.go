@@ -249,7 +249,7 @@ func (p plan) sequels(s story, log *servicelog.Log) (all []story) {
 	return all
 }
 
-// mayCollide reports whether two writes may do at the same moment what they do in neither order.
+// mayCollide reports whether both writes have a check of their own, which both may pass if they overlap.
 func mayCollide(one, other *servicelog.Call) bool {
 	return one.Server == other.Server && one.ChecksAndWrites() && other.ChecksAndWrites()
 }

@@ -5,10 +5,10 @@ import (
 	"testing"
 )
 
-// WantsLong reports whether the long tests are to run, as they do in CI.
+// WantsLong reports whether LOCKCHECK_LONG_TESTS is set, as it is in CI.
 func WantsLong() bool { return os.Getenv("LOCKCHECK_LONG_TESTS") != "" }
 
-// Long skips the test unless the long tests are to run.
+// Long skips the test unless LOCKCHECK_LONG_TESTS is set.
 func Long(t *testing.T) {
 	t.Helper()
 	if !WantsLong() {
