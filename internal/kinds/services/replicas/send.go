@@ -46,6 +46,8 @@ type flight struct {
 	body    string
 	said    string // explains a failure better than the body, or is ""
 	cookies []*http.Cookie
+
+	retryAfter bool // the last HTTP answer has the header Retry-After
 }
 
 func (f *flight) landed() bool {
@@ -132,6 +134,7 @@ func (s *session) sendHTTP(ctx context.Context, r request.Request, f *flight) er
 	defer answer.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(answer.Body, longestBody))
 	f.Answer, f.code, f.cookies = answerOf(answer.StatusCode), answer.StatusCode, answer.Cookies()
+	f.retryAfter = answer.Header["Retry-After"] != nil
 	if f.body = string(body); f.code/100 == 3 { // the target of a redirect tells how a form has fared
 		f.body = answer.Header.Get("Location")
 	}
@@ -146,8 +149,8 @@ func (s *session) sendScript(ctx context.Context, r request.Request, f *flight) 
 		return err
 	}
 	defer mesh.Close()
-	var code atomic.Int64
-	mesh.Tap(func(proxy.Link) proxy.Tap { return statusTap(f, &code) })
+	var last atomic.Pointer[protocol.Message]
+	mesh.Tap(func(proxy.Link) proxy.Tap { return statusTap(f, &last) })
 	address, err := mesh.Listen("request", f.Copy, f.to.address)
 	if err != nil {
 		return err
@@ -170,7 +173,11 @@ func (s *session) sendScript(ctx context.Context, r request.Request, f *flight) 
 	if err = errors.Join(err, x.End()); err != nil {
 		return err
 	}
-	f.code, f.body = int(code.Load()), output.String()
+	f.body = output.String()
+	if m := last.Load(); m != nil {
+		f.code, f.retryAfter = -1, m.RetryAfter
+		_, _ = fmt.Sscanf(m.Name, "%d", &f.code) // a request has no status
+	}
 	if f.Answer = answerOf(f.code); x.Err() != nil && f.Outcome == servicelog.Done {
 		f.Answer = servicelog.Answer{Outcome: servicelog.Unknown, Status: x.Err().Error()}
 	} else if f.code == 0 {
@@ -184,8 +191,8 @@ func (s *session) sendScript(ctx context.Context, r request.Request, f *flight) 
 // progressMeter matches the lines that curl prints unless it gets -s.
 var progressMeter = regexp.MustCompile(`^\r|^ +(?:% Total|Dload) `)
 
-// statusTap stores the status of each HTTP answer on a connection, and -1 while a request has none.
-func statusTap(f *flight, code *atomic.Int64) proxy.Tap {
+// statusTap stores each HTTP request and answer on a connection.
+func statusTap(f *flight, last *atomic.Pointer[protocol.Message]) proxy.Tap {
 	var mu sync.Mutex
 	decoder := protocol.NewDecoder()
 	return func(up bool, data []byte) ([]proxy.Stop, bool) {
@@ -193,9 +200,8 @@ func statusTap(f *flight, code *atomic.Int64) proxy.Tap {
 		defer mu.Unlock()
 		f.arrived.Store(true)
 		for _, m := range decoder.Feed(up, data) {
-			if status := int64(-1); decoder.Protocol() == "HTTP" && m.Kind == protocol.Work {
-				_, _ = fmt.Sscanf(m.Name, "%d", &status) // a request has no status
-				code.Store(status)
+			if decoder.Protocol() == "HTTP" && m.Kind == protocol.Work {
+				last.Store(&m)
 			}
 		}
 		return nil, false

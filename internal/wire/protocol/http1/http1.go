@@ -152,7 +152,7 @@ func (h *parser) responseHead(in *stream.Input, m *message) {
 		in.GiveUp(stream.Malformed)
 		return
 	}
-	h.answered, h.reply = call.Label, httplabel.Reply{Status: r.StatusCode}
+	h.answered, h.reply = call.Label, httplabel.Reply{Status: r.StatusCode, RetryAfter: r.Header["Retry-After"] != nil}
 	if r.StatusCode >= http.StatusOK {
 		h.pending.Pop()
 	}

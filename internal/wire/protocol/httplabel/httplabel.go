@@ -68,9 +68,10 @@ func statusName(code int) string {
 // Reply is a response in any version of HTTP. One of unknown length may never end,
 // so each of its parts is a message.
 type Reply struct {
-	Status    int
-	Sum       label.Hash // of the unreported part of the body
-	Continued bool       // a part was reported
+	Status     int
+	Sum        label.Hash // of the unreported part of the body
+	Continued  bool       // a part was reported
+	RetryAfter bool       // the response has that header
 }
 
 // Report reports the part of the response that ends here.
@@ -80,5 +81,6 @@ func (r *Reply) Report(in *stream.Input, to label.Label) {
 		name += ", continued"
 	}
 	in.Answer(to, name, r.Sum.Mix(uint64(r.Status)))
+	in.Messages[len(in.Messages)-1].RetryAfter = r.RetryAfter
 	r.Sum, r.Continued = 0, true
 }

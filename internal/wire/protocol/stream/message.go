@@ -6,6 +6,8 @@ import "github.com/lockcheck/lockcheck/internal/wire/protocol/label"
 type Message struct {
 	// Request is true from client to server.
 	Request bool
+	// RetryAfter is true for a response of HTTP/1 with the header Retry-After.
+	RetryAfter bool
 	// Kind of a reply is that of its request.
 	Kind label.Kind
 	// Name has at most 60 printable runes of valid UTF-8.
