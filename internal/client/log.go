@@ -37,8 +37,8 @@ func pipeTo(file *logfile.File, secrets secret.Set) (stderr *os.File, finish fun
 var (
 	// crashLine matches the line with which Go begins a stack dump.
 	crashLine = regexp.MustCompile(`^(panic|fatal error): `)
-	// traceLine matches what runtimes print around an error: indented frames, and trailers.
-	traceLine = regexp.MustCompile(`^(\s|\W*$|Node\.js v|Emitted '|\(Use .node|npm |note: run with|exit status \d|(?i:stack ?(back)?trace):|#\d+ )`)
+	// traceLine matches what runtimes print around an error: indented frames, trailers, and the lines of an access log.
+	traceLine = regexp.MustCompile(`^(\s|\W*$|Node\.js v|Emitted '|\(Use .node|npm |note: run with|exit status \d|(?i:stack ?(back)?trace):|#\d+ |.* HTTP/1\.[01]" \d{3}\b)`)
 	errorLine = regexp.MustCompile(`(?i)error|exception|panic|fatal|crash|fail`)
 )
 

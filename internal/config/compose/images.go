@@ -43,6 +43,9 @@ var (
 		`redis-?insight|commander|exporter|backups?|pgbouncer|dragonfly|prometheus|grafana|loki|jaeger|zipkin|opentelemetry|` +
 		`mailhog|mailpit|mailcatcher|maildev|minio|localstack|keycloak|mysql|mongo|memcached|rabbitmq|kafka|zookeeper|nats|consul|` +
 		`clickhouse|elasticsearch|opensearch|kibana|meilisearch`)
+	// databaseImage matches databases that lockcheck cannot read, and whose protocol may not show what they are.
+	databaseImage = wordPattern(`mysql|percona|mongo(?:db)?|ferretdb|mssql|cockroach(?:db)?|cassandra|scylla(?:db)?|couchdb|couchbase|dynamodb|` +
+		`firestore|spanner|clickhouse|elasticsearch|opensearch|neo4j|arangodb|surrealdb|ravendb|influxdb|rqlite|libsql|postgrest`)
 	fromLine   = regexp.MustCompile(`(?mi)^\s*FROM\s+(?:--\S+\s+)*(\S+)`)
 	tagOfImage = regexp.MustCompile(`[:@].*`)
 )
@@ -67,6 +70,14 @@ func imageOf(s types.ServiceConfig) string {
 
 func isTool(s types.ServiceConfig) bool {
 	return toolImage.MatchString(imageOf(s)) || toolImage.FindString(s.Name) == s.Name
+}
+
+// RunsTool reports whether a service runs published software that lockcheck knows, such as a broker or a mail server.
+func (p *Project) RunsTool(service string) bool { return isTool(p.Services[service]) }
+
+// RunsDatabase reports whether the image of a service is that of a database that lockcheck cannot read.
+func (p *Project) RunsDatabase(service string) bool {
+	return databaseImage.MatchString(imageOf(p.Services[service]))
 }
 
 // softwareOf returns the readable server that a service runs, or "". Scripts use the images of servers too,

@@ -14,12 +14,9 @@ import (
 // RemotePorts returns the ports to which processes have TCP connections.
 func RemotePorts(pids []int) (ports []int) {
 	own := map[string]bool{} // by inode
-	for _, pid := range pids {
-		files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid)) // the pattern is valid
-		for _, file := range files {
-			if to, err := os.Readlink(file); err == nil && strings.HasPrefix(to, "socket:[") {
-				own[strings.Trim(to, "socket:[]")] = true
-			}
+	for _, to := range OpenFiles(pids) {
+		if strings.HasPrefix(to, "socket:[") {
+			own[strings.Trim(to, "socket:[]")] = true
 		}
 	}
 	if len(own) == 0 {
@@ -31,6 +28,19 @@ func RemotePorts(pids []int) (ports []int) {
 		}
 	}
 	return ports
+}
+
+// OpenFiles returns the paths of the files that some processes have open. A socket is "socket:[INODE]".
+func OpenFiles(pids []int) (paths []string) {
+	for _, pid := range pids {
+		files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid)) // the pattern is valid
+		for _, file := range files {
+			if to, err := os.Readlink(file); err == nil {
+				paths = append(paths, to)
+			}
+		}
+	}
+	return paths
 }
 
 // Runnable reports whether any thread of some processes is running, or waits for a processor or a disk.

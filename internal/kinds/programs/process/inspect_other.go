@@ -5,5 +5,8 @@ package process
 // RemotePorts finds no connections on this system. Only missing traffic shows a bypass here.
 func RemotePorts([]int) []int { return nil }
 
+// OpenFiles sees no files on this system.
+func OpenFiles([]int) []string { return nil }
+
 // Runnable sees no threads on this system, so a silent process counts as one that waits.
 func Runnable([]int) bool { return false }

@@ -75,6 +75,13 @@ func (t *Tail) Add(line string) {
 	}
 }
 
+// Reset forgets the lines so far.
+func (t *Tail) Reset() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.text = nil
+}
+
 // String returns the lines.
 func (t *Tail) String() string {
 	t.mu.Lock()
