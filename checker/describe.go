@@ -100,6 +100,8 @@ func Codes() []Info {
 		{Workload, "a client wrote while it did not hold the lock: a mistake of the workload, not of the lock"},
 		{LateRelease, "a late or second release was answered ok, but nothing shows that it freed another client's lock"},
 		{Unreleased, "a release got no answer, and the service still showed the client as the holder"},
-		{HalfDone, "a fault kept a request of a service from some of its writes, and the data shows it"},
+		{HalfDone, "only in stored runs: a fault kept a request of a service from some of its writes, which now violates state"},
+		{HarmlessRepeat, "equal DELETEs or PUTs all succeeded, and the data is that of a serial run"},
+		{GaveWay, "a request of a service could not get its lock, and answered with an error"},
 	}
 }

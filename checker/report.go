@@ -80,6 +80,8 @@ type Property struct {
 	// Skew is the result of SkewToExplain for the violation that Why describes. It is set for logs
 	// whose times may come from several clocks.
 	Skew time.Duration `json:"skew_ns,omitempty"`
+	// Harm is set for a violation in a program that is judged by its data.
+	Harm *Harm `json:"harm,omitempty"`
 }
 
 // Causes of violations.
@@ -131,8 +133,8 @@ const (
 )
 
 // Root returns the violated property that explains the others: the first one that does
-// not follow from another. A late grant explains only damage to the data. Root returns nil if
-// none is violated, and ignores the properties for which counts returns false.
+// not follow from another, or the one with the gravest Harm. A late grant explains only damage to the data.
+// Root returns nil if none is violated, and ignores the properties for which counts returns false.
 func (r *Report) Root(counts func(property string) bool) *Property {
 	var root *Property
 	for i := range r.Properties {
@@ -142,6 +144,8 @@ func (r *Report) Root(counts func(property string) bool) *Property {
 		case root == nil, root.FollowsFrom != "" && (p.FollowsFrom == "" || p.Name == root.FollowsFrom):
 			root = p
 		case root.LateGrant() && p.FollowsFrom == "" && (ServiceBreaks(p.Name) || p.Name == Liveness):
+			root = p
+		case CompareHarm(p.Harm, root.Harm) < 0:
 			root = p
 		}
 	}

@@ -60,6 +60,9 @@ func (c Case) name() string {
 	if c.Run.AtMessage != "" {
 		name += ", with " + c.Run.AtMessage
 	}
+	if h := c.Run.Harm(); h != nil { // findings in different requests may have the same story
+		name += ": " + Printable(h.String())
+	}
 	if c.Run.Repeat > 1 {
 		name += fmt.Sprintf(", repeat %d", c.Run.Repeat)
 	}

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/lockcheck/lockcheck/checker"
 )
 
 // Coverage says what generated stories have tested.
@@ -27,6 +29,9 @@ type Coverage struct {
 	Assumed    []string `json:"assumed,omitempty" jsonschema:"capabilities that the lock showed, although the client does not declare them"`
 	Violations []string `json:"violations,omitempty" jsonschema:"violations that count, known ones included, as property: cause"`
 	Doubt      string   `json:"doubt,omitempty" jsonschema:"the first violation that was not confirmed"`
+
+	Requests []string       `json:"requests,omitempty" jsonschema:"for a program that is judged by its data: the requests that were tested"`
+	Harms    []checker.Harm `json:"harms,omitempty" jsonschema:"for such a program: its findings, accepted ones included"`
 }
 
 // Grid splits the coverage by move, and by the fault at one of the move's messages.
@@ -72,7 +77,9 @@ func (c Coverage) String() string {
 	if c.ByStory {
 		text = fmt.Sprintf("Played %s planned stories", share)
 	}
-	if c.Beyond > 0 {
+	if c.Beyond > 0 && c.ByStory {
+		text += fmt.Sprintf(", and %d more within the budget", c.Beyond)
+	} else if c.Beyond > 0 {
 		text += fmt.Sprintf(", and %d in more unusual situations", c.Beyond)
 	}
 	if c.Unreachable > 0 {

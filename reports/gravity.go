@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+
+	"github.com/lockcheck/lockcheck/checker"
 )
 
 // Gravity ranks failures by what it takes to cause them. A lower value is graver.
@@ -35,9 +37,9 @@ func (r *Run) Gravity() Gravity {
 }
 
 // WorstFirst orders runs that did not pass: violations, then errors, then those that proved nothing.
-// Within each, the gravest come first.
+// Within each, the gravest harm comes first, and then what takes less.
 func WorstFirst(a, b *Run) int {
-	return cmp.Or(cmp.Compare(b.Status.severity(), a.Status.severity()), cmp.Compare(a.Gravity(), b.Gravity()))
+	return cmp.Or(cmp.Compare(b.Status.severity(), a.Status.severity()), checker.CompareHarm(a.Harm(), b.Harm()), cmp.Compare(a.Gravity(), b.Gravity()))
 }
 
 // Rate says how often a failure showed.

@@ -80,6 +80,8 @@ type Run struct {
 	Duration time.Duration     `json:"-"` // "duration_ms"
 	Replay   string            `json:"replay,omitempty" jsonschema:"command that repeats the run"`
 
+	// Accepted has the findings that the user accepts. The judge adds the properties that they cover to Known.
+	Accepted []checker.Harm `json:"-"`
 	// History is the basis of the verdicts and of every picture. It is nil if only the
 	// description of the run was read.
 	History *history.History `json:"-"`

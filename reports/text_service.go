@@ -23,6 +23,9 @@ func (t *textReport) writeHarm() {
 			}
 		}
 	}
+	if h := t.r.Harm(); h != nil {
+		t.writeParagraph("Harm", h.String())
+	}
 	t.writeTakes()
 }
 

@@ -73,6 +73,11 @@ func Each(all ...Case) func(Moment) (Case, bool) {
 // any comes again, because alike cases find alike failures. The seed decides the rest.
 func Spread[T any](all []T, seed int64, theme func(T) string) {
 	rand.New(rand.NewPCG(uint64(seed), 0)).Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+	Alternate(all, theme)
+}
+
+// Alternate is Spread without a seed. It keeps the order within each theme.
+func Alternate[T any](all []T, theme func(T) string) {
 	var rounds [][]T
 	seen := map[string]int{}
 	for _, one := range all {

@@ -15,10 +15,11 @@ import (
 // Total adds up the trials of a search. The search counts them, and the kind adds what they have covered.
 type Total struct {
 	reports.Coverage
-	Spec    run.Spec // of the subject
-	Legend  Legend
-	Reasons []string // why the trials that passed prove too little
-	Skipped []string // what the subject does not allow to test
+	Spec     run.Spec // of the subject
+	Legend   Legend
+	Reasons  []string       // why the trials that passed prove too little
+	Skipped  []string       // what the subject does not allow to test
+	Accepted []checker.Harm // the findings that occurred, and that the user accepts
 
 	began time.Time
 	took  time.Duration
@@ -68,6 +69,12 @@ func (t *Total) add(trial *Trial) {
 	}
 	for _, p := range verdict.Flaws(r) {
 		t.Violations = withName(t.Violations, p.Identity())
+		if p.Harm != nil && !p.Harm.CoveredBy(t.Harms...) {
+			t.Harms = append(t.Harms, *p.Harm)
+		}
+		if p.Harm != nil && slices.Contains(r.Known, p.Name) && !p.Harm.CoveredBy(t.Accepted...) {
+			t.Accepted = append(t.Accepted, *p.Harm)
+		}
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 )
 
 // Flaws returns the violations of a run that count, without those that another one explains. The first is
-// the root, which also explains all damage to the data. A baseline must know each flaw of a story.
+// the root, which also explains all damage to a lock's resource. A baseline must know each flaw of a story.
 func Flaws(r *reports.Run) []*checker.Property {
 	root := r.Report().Root(r.Counts)
 	if root == nil {
@@ -17,7 +17,7 @@ func Flaws(r *reports.Run) []*checker.Property {
 	flaws, violated := []*checker.Property{root}, r.Violated()
 	for _, name := range violated {
 		p := r.Properties[name]
-		if name != root.Name && name != checker.Fence && name != checker.State && !slices.Contains(violated, p.FollowsFrom) {
+		if name != root.Name && name != checker.Fence && (name != checker.State || p.Harm != nil) && !slices.Contains(violated, p.FollowsFrom) {
 			flaws = append(flaws, p)
 		}
 	}

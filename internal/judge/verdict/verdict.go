@@ -17,7 +17,7 @@ import (
 )
 
 // Judge checks a history, and fills in the run's verdicts, figures, status, reasons and remarks.
-// r.Gate and r.Known say which violations count. An entry of r.Known is a property, or a property
+// r.Gate, r.Known and r.Accepted say which violations count. An entry of r.Known is a property, or a property
 // with one cause, as in checker.Property.Identity. Afterwards r.Known has only properties.
 //
 // Unless o names a model, the capabilities of the clients choose it.
@@ -49,7 +49,7 @@ func JudgeLog(r *reports.Run, h *history.History, o checker.Options, reading *Re
 	if len(r.Gate) == 0 {
 		r.Excused = f.excused(rep)
 	}
-	r.Known = withConsequences(knownProperties(r.Known, rep), rep)
+	r.Known = withConsequences(knownProperties(r.Known, r.Accepted, rep), rep)
 	counted := slices.DeleteFunc(slices.Clone(rep.Properties), func(p checker.Property) bool { return !r.Counts(p.Name) })
 
 	crashes, exits := f.deaths()
@@ -92,10 +92,11 @@ func newViolations(r *reports.Run) []string {
 
 // knownProperties returns the properties whose violations a baseline accepts. An entry "property"
 // accepts any violation. An entry "property: cause" accepts only a violation with that cause.
-func knownProperties(known []string, rep *checker.Report) []string {
+func knownProperties(known []string, accepted []checker.Harm, rep *checker.Report) []string {
 	names := slices.DeleteFunc(slices.Clone(known), func(entry string) bool { return strings.Contains(entry, ":") })
 	for _, p := range rep.Properties {
-		if p.Verdict == checker.Violated && slices.Contains(known, p.Identity()) && !slices.Contains(names, p.Name) {
+		isKnown := slices.Contains(known, p.Identity()) || p.Harm != nil && p.Harm.CoveredBy(accepted...)
+		if p.Verdict == checker.Violated && isKnown && !slices.Contains(names, p.Name) {
 			names = append(names, p.Name)
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
@@ -23,19 +22,14 @@ type agenda struct {
 	themes  []explore.Term     // those that have not begun
 	waiting []story            // of the current theme
 	playing map[string]int     // by theme: the stories that have not ended
-	found   []finding
+	extra   []story            // beyond the usual plan
+	damage  []damage
 }
 
-// finding is a story that has failed.
-type finding struct {
+// damage is a story that has shown the gravest kind of harm.
+type damage struct {
 	story
-	property string
-	calm     bool // it had no fault, and no lease ended
-	harmless bool // a run of a job failed, but the data is right
-}
-
-func (f finding) damagesWithoutFault() bool {
-	return f.calm && !f.harmless && f.property == checker.State
+	calm bool // it had no fault, and no lease ended
 }
 
 func newAgenda(t *explore.Test, p plan, counts reports.Grid) agenda {
@@ -44,7 +38,11 @@ func newAgenda(t *explore.Test, p plan, counts reports.Grid) agenda {
 
 func (g *agenda) add(stories []story) {
 	for _, story := range stories {
-		g.planned[story.theme] = append(g.planned[story.theme], story)
+		if story.extra {
+			g.extra = append(g.extra, story)
+		} else {
+			g.planned[story.theme] = append(g.planned[story.theme], story)
+		}
 	}
 }
 
@@ -56,7 +54,7 @@ func (g *agenda) take() (next story, ok bool) {
 			g.playing[next.theme]++
 			return next, true
 		}
-		if g.mustWait() || !g.advance() {
+		if g.mustWait() || !g.advance() && !g.extend() {
 			return story{}, false
 		}
 	}
@@ -89,38 +87,71 @@ func (g *agenda) advance() bool {
 		explore.Spread(all, g.test.Subjects[0].Seed, func(x story) string { return fmt.Sprint(x.pair, x.step) })
 	}
 	if len(all) > 0 && all[0].outlasts() && g.plan.config.Kind.FindsWork() && g.plan.Lease == 0 {
-		if all = nil; theme == replicas.Cut && g.found == nil {
+		if all = nil; theme == replicas.Cut && g.damage == nil {
 			g.test.Result.Untested = append(g.test.Result.Untested, "the end of a lease, because none was seen: if there is one, state it with --ttl")
 		}
 	}
-	if g.plan.order(all); len(all) > 0 && g.test.Budget == 0 && len(all) > g.plan.most(all[0]) && !g.isPointless(all[0]) {
-		most := g.plan.most(all[0])
-		g.test.Result.Untested = append(g.test.Result.Untested, fmt.Sprintf("%d more stories of the kind %q (--budget tries them)", len(all)-most, theme))
-		all = all[:most]
+	g.plan.order(all)
+	g.waiting = slices.DeleteFunc(slices.Clone(all), g.isPointless)
+	planned := len(all)
+	if planned > 0 {
+		planned = min(planned, g.plan.most(all[0]))
 	}
-	g.waiting, g.counts[reports.Cell{Move: theme}] = all, reports.Share{Planned: len(all)}
+	usual := min(planned, len(g.waiting))
+	if usual < len(g.waiting) { // the first request must not use up the limit
+		explore.Alternate(g.waiting, func(x story) string { return fmt.Sprint(x.pair[0]) })
+	}
+	for _, story := range g.waiting[usual:] {
+		story.extra = true
+		g.extra = append(g.extra, story)
+	}
+	g.waiting, g.counts[reports.Cell{Move: theme}] = g.waiting[:usual], reports.Share{Planned: planned}
 	return true
 }
 
-// slowStart is the time from which a finding makes it too dear to start a copy again.
+// extend chooses the next story beyond the usual plan, and reports whether there is one. That takes a budget.
+func (g *agenda) extend() bool {
+	if g.test.Budget == 0 || len(g.extra) == 0 {
+		return false
+	}
+	g.waiting, g.extra = []story{g.extra[0]}, g.extra[1:]
+	return true
+}
+
+// untested counts the stories beyond the usual plan that were not played, by theme.
+func (g *agenda) untested() (lines []string) {
+	remedy := "--budget"
+	if g.test.Budget > 0 {
+		remedy = "a longer --budget"
+	}
+	for _, theme := range themesOf(g.plan.config.Kind) {
+		if left := slices.DeleteFunc(slices.Clone(g.extra), func(x story) bool { return x.theme != theme.Name || g.isPointless(x) }); len(left) > 0 {
+			lines = append(lines, fmt.Sprintf("%d more stories of the kind %q (%s tries them)", len(left), theme.Name, remedy))
+		}
+	}
+	return lines
+}
+
+// slowStart is the time from which damage makes it too dear to start a copy again.
 const slowStart = 5 * time.Second
 
-// isPointless reports whether a finding leaves no reason to play a story. After a race, each fault would
-// show the same flaw, and be blamed for it.
+// isPointless reports whether damage by a story's requests leaves no reason to play it. After a race, each fault
+// would show the same flaw, and be blamed for it. Lesser harm, and harm by other requests, leave out nothing.
 func (g *agenda) isPointless(x story) bool {
-	return !g.test.Exhaustive && slices.ContainsFunc(g.found, func(f finding) bool {
+	return !g.test.Exhaustive && slices.ContainsFunc(g.damage, func(d damage) bool {
 		restarts := x.theme == replicas.Kill || x.theme == replicas.Terminate
 		switch kind := g.plan.config.Kind; {
-		case worklog.HitsServers(x.theme) && !f.calm: // the user has asked for this fault by name
-			return x.theme == f.theme
+		case !x.hasRequestsOf(d.story): // beside an unrelated request, a fault tests only the request that it hits
+			return d.calm && !x.isRace() && d.pair == [2]int{x.pair[0], x.pair[0]} && g.plan.areUnrelated(x.pair)
+		case worklog.HitsServers(x.theme) && !d.calm: // the user has asked for this fault by name
+			return x.theme == d.theme
 		case kind.FindsWork():
-			return f.calm || !x.isRace()
-		case kind == servicelog.Job && f.isRace(): // a migration tool may fail in several ways, and a kill has no rival
-			return x.theme != overtake && x.theme != replicas.Kill && (f.damagesWithoutFault() || x.step == f.step || x.isRace() && !f.harmless)
-		case f.isRace():
-			return !x.isRace() || x.theme != f.theme || x.pair == f.pair || x.pair == [2]int{f.pair[1], f.pair[0]}
+			return d.calm || !x.isRace()
+		case kind == servicelog.Job && d.isRace(): // a migration tool may fail in several ways, and a kill has no rival
+			return x.theme != overtake && x.theme != replicas.Kill
+		case d.isRace(): // a race at another call may damage other data
+			return x.theme != overtake && x.theme != halfway
 		}
-		return x.theme == f.theme || x.outlasts() && f.outlasts() || restarts && g.plan.Start > slowStart && g.test.Budget == 0 ||
-			f.property == checker.Liveness && !x.outlasts() && (g.plan.config.IsService() || !restarts)
+		return x.theme == d.theme || x.outlasts() && d.outlasts() || restarts && g.plan.Start > slowStart && g.test.Budget == 0
 	})
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 )
 
-// most returns how many stories like one are played without a budget. It limits those whose number is
+// most returns how many stories like one are in the usual plan. It limits those whose number is
 // quadratic, and those that wait for a lease or start a copy again.
 func (p plan) most(like story) int {
 	const sequels, waiting = 40, 20 * time.Second

@@ -21,10 +21,16 @@ type story struct {
 	step    int    // of the first request, at which it is held back
 	summary string
 	moves   []scenarios.Move
+	extra   bool // only a budget plays it, after the usual plan
 }
 
 func (s story) outlasts() bool {
 	return s.theme == replicas.Cut || s.theme == replicas.Freeze || s.theme == lateHalf
+}
+
+// hasRequestsOf reports whether two stories have the same requests, in either order.
+func (s story) hasRequestsOf(other story) bool {
+	return s.pair == other.pair || s.pair == [2]int{other.pair[1], other.pair[0]}
 }
 
 // isRace reports whether the story only chooses the order of messages.
@@ -125,6 +131,12 @@ func conflicts(c *servicelog.Call, others servicelog.Calls) bool {
 	})
 }
 
+// areUnrelated reports whether no call of one request conflicts with those of the other.
+func (p plan) areUnrelated(pair [2]int) bool {
+	others := p.Requests[pair[1]].Calls()
+	return !slices.ContainsFunc(p.Requests[pair[0]].Calls(), func(c *servicelog.Call) bool { return conflicts(c, others) })
+}
+
 // atStep returns the stories in which the first request of a pair is held back at its nth step.
 func (p plan) atStep(pair [2]int, n int) (all []story) {
 	calls, step, same := p.Requests[pair[0]].Calls(), p.Requests[pair[0]].Steps[n], pair[0] == pair[1]
@@ -132,7 +144,7 @@ func (p plan) atStep(pair [2]int, n int) (all []story) {
 	hold, retry := at(first, step.Call), move(replicas.Retry, b)
 	add := func(theme, fault, summary string, moves ...scenarios.Move) {
 		if fault == "" || p.config.Tries(fault) {
-			all = append(all, story{theme, pair, n, fmt.Sprintf("%s [%s]", summary, step.Name), moves})
+			all = append(all, story{theme, pair, n, fmt.Sprintf("%s [%s]", summary, step.Name), moves, false})
 		}
 	}
 	add(overtake, "", "A held back at", hold, other, retry)
@@ -157,6 +169,9 @@ func (p plan) atStep(pair [2]int, n int) (all []story) {
 			add(kind, kind, worklog.Tell(kind, a, "")+" at", hold, move(kind, a), other, retry, retry, retry)
 		}
 	}
+	if same {
+		addAPIFaults(add, first, step.Call)
+	}
 	if !same || !changes(step.Call) && (p.config.IsService() || n+1 < len(calls)) {
 		return all
 	}
@@ -176,6 +191,17 @@ func (p plan) atStep(pair [2]int, n int) (all []story) {
 		add(replicas.Kill, worklog.Kill, "A killed at", hold, move(replicas.Kill, a))
 	}
 	return all
+}
+
+// addAPIFaults passes to add the stories in which the outside API fails a call. begin is their first move.
+func addAPIFaults(add func(theme, fault, summary string, moves ...scenarios.Move), begin scenarios.Move, c *servicelog.Call) {
+	if c.Server != servicelog.API || c.Polled {
+		return
+	}
+	add(replicas.APIError, worklog.APIError, worklog.Tell(worklog.APIError, a, "")+" at", at(begin, c), move(replicas.APIError, a))
+	if changes(c) {
+		add(replicas.APITimeout, worklog.APITimeout, worklog.Tell(worklog.APITimeout, a, "")+" at", atAnswer(begin, c), move(replicas.APITimeout, a))
+	}
 }
 
 // dataFailsOver reports whether the second server has a replica. A failover after its first write would lose
@@ -239,10 +265,10 @@ func (p plan) sequels(s story, log *servicelog.Log) (all []story) {
 		}
 		if (n > 0 || p.config.Kind == servicelog.Worker) && !polls && conflicts(c, rest) {
 			moves := append(slices.Clone(before), at(second, c), move(replicas.Resume, a))
-			all = append(all, story{theme, s.pair, s.step, fmt.Sprintf("%s until B is at [%s]", s.summary, c.Name), moves})
+			all = append(all, story{theme, s.pair, s.step, fmt.Sprintf("%s until B is at [%s]", s.summary, c.Name), moves, s.extra})
 			if theme == lateHalf && mayCollide(held, c) { // without a fault, the bursts try this
 				moves := append(slices.Clone(before), at(second, c), move(replicas.Collide, a))
-				all = append(all, story{theme, s.pair, s.step, fmt.Sprintf("%s until B sends [%s] at the same moment", s.summary, c.Name), moves})
+				all = append(all, story{theme, s.pair, s.step, fmt.Sprintf("%s until B sends [%s] at the same moment", s.summary, c.Name), moves, s.extra})
 			}
 		}
 	}

@@ -35,13 +35,14 @@ func (p plan) atDaemonStep(n int) (all []story) {
 			summary = begin + " after"
 		}
 		if fault == "" || p.config.Tries(fault) {
-			all = append(all, story{theme, [2]int{}, n, fmt.Sprintf("%s [%s]", summary, step.Name), moves})
+			all = append(all, story{theme, [2]int{}, n, fmt.Sprintf("%s [%s]", summary, step.Name), moves, false})
 		}
 	}
 	add(overtake, "", "A held back at", hold, turn)
 	if p.Repeatable && changes(step) {
 		add(twoItems, "", "a second item, and A held back at", hold, move(replicas.Another, b), turn)
 	}
+	addAPIFaults(add, work, step)
 	if !changes(step) && step.Role != "" && n+1 < len(calls) {
 		return all // a fault at the next call shows the same, and these stories wait for leases
 	}

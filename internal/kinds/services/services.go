@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"runtime"
 	"slices"
 	"strings"
@@ -37,13 +36,14 @@ type search struct {
 	lanes *lanes
 	agenda
 	tally
+	findings findings
 
 	mu       sync.Mutex    // guards the fields below, which the lanes use too
 	compared []string      // the notes of a player
 	takeover time.Duration // see replicas.Player
 }
 
-// Test is the part of a test whose only subject is such a program. A budget ends it early, or extends it to all stories.
+// Test is the part of a test whose only subject is such a program. A budget ends it early, or adds stories after the usual plan.
 func Test(ctx context.Context, t *explore.Test) (err error) {
 	c := t.Subjects[0].Program
 	s := &search{test: t, spec: t.Subjects[0], tally: newTally(c)}
@@ -59,7 +59,10 @@ func Test(ctx context.Context, t *explore.Test) (err error) {
 	defer func() { err = errors.Join(err, s.lanes.close()) }()
 	shared := s.growWhenTried()
 	kind := explore.Kind{Next: explore.Each(first), Play: s.playControl, Assess: s.assess, Room: func() int { return 1 }}
-	if o, err := t.Search(ctx, kind); err != nil || o.Passed() == 0 {
+	o, err := t.Search(ctx, kind)
+	// A service that is stuck after its first request still has a model for all others.
+	goesOn := o.Passed() > 0 || c.IsService() && !o.Cut && len(o.Findings) > 0 && o.Findings[0].Run.Status == reports.Violation
+	if err != nil || !goesOn {
 		t.Result.Cut = !errors.Is(err, ErrByWork)
 		return err
 	}
@@ -73,7 +76,7 @@ func Test(ctx context.Context, t *explore.Test) (err error) {
 			Retries: []explore.Retry{{For: explore.ProvedLittle}},
 			Confirm: explore.Quorum{Runs: 2, Hits: 1, Enough: true, Alone: true},
 		},
-		Next: s.next, Play: s.play, Room: s.lanes.room, Roomier: s.lanes.roomier, Assess: s.assess, Learn: s.learn, Conclude: s.conclude,
+		Next: s.next, Play: s.play, Room: s.lanes.room, Roomier: s.lanes.roomier, Assess: s.assess, Notice: s.findings.group, Learn: s.learn, Conclude: s.conclude,
 	})
 	return err
 }
@@ -185,17 +188,13 @@ func (s *search) assess(t *explore.Trial) {
 }
 
 func (s *search) assessViolation(t *explore.Trial, story story, log *servicelog.Log) {
-	if story.isRace() {
-		t.Group = fmt.Sprint(t.Symptom, story.pair)
-	}
-	if log.Kind != servicelog.Service && log.Fault() != "" && !s.test.Exhaustive { // one repair ends all these failures
-		t.Group = fmt.Sprint(t.Run.Primary().Name, log.Kind == servicelog.Job && log.Outlived())
-	}
 	switch {
 	case log.Had(servicelog.LeaseEndedEarly), log.Kind == servicelog.Service && mayBeBackground(log), log.Kind == servicelog.Scheduler && onlyCounted(log):
 		t.Certain, t.Needs = false, explore.Never
 	case log.Broken() && log.Explained(): // it counts even if it does not return, and the repeats give its rate
 		t.Certain = false
+	case t.Run.Harm().Kind == servicelog.Error && (log.Kind.FindsWork() || story.extra && log.Failure().Rejected == nil):
+		t.Certain, t.Needs = false, explore.Never // an earlier story may have left a dead connection or an item behind
 	}
 }
 
@@ -219,11 +218,13 @@ func (s *search) learn(t *explore.Trial) {
 		return
 	}
 	log := logOf(t)
-	switch {
-	case t.Fate == explore.Passed && (story.theme == overtake || story.theme == replicas.Cut):
+	violated := t.Fate == explore.Failed && t.Run.Status == reports.Violation
+	damaged := violated && t.Run.Harm().Kind == servicelog.Damage
+	if s.findings.add(t); t.Fate == explore.Passed || violated && (!damaged || s.test.Exhaustive) {
 		s.add(s.plan.sequels(story, log))
-	case t.Fate == explore.Failed && t.Run.Status == reports.Violation:
-		s.found = append(s.found, finding{story, t.Run.Primary().Name, log.Fault() == "", log.Crashed() != nil && log.Explained() && !log.Broken()})
+	}
+	if damaged {
+		s.damage = append(s.damage, damage{story, log.Fault() == ""})
 		// The stories in progress would wait for their leases only to show the same.
 		t.Fatal = log.Kind.FindsWork() && !s.test.Exhaustive && s.spec.Program.ServerFaults() == nil && t.Finding != nil
 	}
@@ -239,22 +240,16 @@ func (s *search) conclude(t *explore.Total) {
 	for s.advance() { // the search has ended before these themes
 	}
 	result, c := &s.test.Result, s.spec.Program
-	t.Spec, result.Answers = s.spec, s.answers()
-	result.Notes, result.Untested = slices.Concat(result.Notes, s.compared, s.notes()), slices.Concat(result.Untested, s.plan.Untested, c.UntestedServerFaults())
-	if c.IsService() && len(s.plan.Requests) == 1 && s.found == nil {
+	t.Spec, result.Answers = s.spec, s.answers(s.plan.Unread)
+	result.Notes, result.Untested = slices.Concat(result.Notes, s.compared, s.notes()), slices.Concat(result.Untested, s.untested(), s.plan.Untested, c.UntestedServerFaults())
+	if c.IsService() && len(s.plan.Requests) == 1 && t.Failed == 0 {
 		result.Untested = slices.Insert(result.Untested, 0, "different requests for the same data, such as those of two users (add a second --request)")
 	}
 	if c.Kind == servicelog.Job && s.plan.Requests[0].Lease() > 0 && len(s.takeovers) == 0 {
 		result.Answers[len(result.Answers)-1].Answer += ": no story waited for the lease after a kill"
 	}
-	switch {
-	case s.test.Exhaustive || s.found == nil:
-	case slices.ContainsFunc(s.found, finding.damagesWithoutFault):
-		result.Notes = append(result.Notes, fmt.Sprintf("the remaining faults were not tried, because the %s fails even without one", c.Kind))
-	case c.Kind.FindsWork():
-		result.Notes = append(result.Notes, "the remaining faults were not tried: repair this first, or accept it in a baseline")
-	default:
-		result.Notes = append(result.Notes, "after a finding, stories that would only repeat it are left out")
+	if s.damage != nil && !s.test.Exhaustive {
+		result.Notes = append(result.Notes, "after damage, the stories that would mostly repeat it are left out: repair it, or accept it in a baseline")
 	}
-	s.tally.conclude(t, s.spec.Gate)
+	s.tally.conclude(t, s.spec.Gate, s.plan.Unread)
 }

@@ -119,10 +119,11 @@ func TestIdempotencyLibraries(t *testing.T) {
 	if _, err := os.Stat(filepath.Join("testdata", folder, "node_modules")); err != nil {
 		t.Skip("needs make examples/services/payments/node_modules")
 	}
-	judgeAll(t, folder, func(c *program.Config, name string) { c.Env = append(c.Env, "LIBRARY="+name) }, []subject{
+	judgeAll(t, folder, func(c *program.Config, name string) { c.Env = append(c.Env, strings.Fields("LIBRARY="+name)...) }, []subject{
 		{"powertools", "", reports.Violation, `POST /charges was called 2 times.*Takes no fault.*Refusal ignored`},
-		{"powertools-in-lambda", "cut,kill", reports.Pass, `half-done work`},
-		{"node-idempotency", "cut,reset", reports.Pass, `half-done work`},
+		{"powertools-in-lambda", "reset", reports.Violation, `POST /charges was called 2 times.*Takes an ordinary fault`},
+		{"powertools-in-lambda IDEMPOTENT=1 TIMEOUT_MS=3000", "cut,kill", reports.Pass, `later request succeed\? Yes`},
+		{"node-idempotency", "cut,kill", reports.Violation, `A killed at.*still gets 409.*Harm stuck.*PX 86400000`},
 	})
 }
 
@@ -179,7 +180,7 @@ func TestCorrectServicesPass(t *testing.T) {
 	judgeAll(t, "shop", chooseHandlers, []subject{
 		{"noisy polling", "cut", reports.Pass, `next-order \(counters\); heartbeat.value \(changed by idle copies\)`},
 		{"outbox polling", "cut", reports.Pass, `audit_log.what`},
-		{"pay_with_key", "", reports.Pass, `half-done work`},
+		{"pay_with_key", "", reports.Pass, `serial run\? Yes`},
 		{"row_lock restock", "reset", reports.Pass, `orders.id`},
 		{"audited ignored", "cut", reports.Pass, `audit_log \(--ignore\)`},
 	})

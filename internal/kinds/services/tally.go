@@ -13,6 +13,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
+	"github.com/lockcheck/lockcheck/internal/sys/shell"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -20,6 +21,8 @@ import (
 type tally struct {
 	config     *program.Config
 	grid       reports.Grid
+	beyond     int      // the stories after the usual plan
+	requests   []string // the names of those that were tested
 	takeovers  worklog.Takeovers
 	unfinished []string            // the faults after which nobody finished an item
 	held       map[string]int      // by property: in how many stories
@@ -41,13 +44,20 @@ func (t *tally) count(trial *explore.Trial, s story, log *servicelog.Log) {
 		trial.Fate = explore.Unproved // even as a finding, it covers nothing
 		return
 	}
-	t.grid[cell] = reports.Share{Covered: t.grid[cell].Covered + 1, Planned: t.grid[cell].Planned}
+	t.requests = slices.Compact(slices.Sorted(slices.Values(append(t.requests, log.Names()...))))
+	if s.extra {
+		t.beyond++
+	} else {
+		t.grid[cell] = reports.Share{Covered: t.grid[cell].Covered + 1, Planned: t.grid[cell].Planned}
+	}
 	if trial.Fate == explore.Unconfirmed {
 		switch seen := fmt.Sprintf("with %s, %s", s.summary, r.Primary().Why); {
 		case trial.Again.Runs == 0:
 			t.doubt = seen + ". There was no time to confirm that, which may take a whole lease: use a longer --budget"
 		case t.repeat.Status != reports.Pass:
 			t.doubt = cmp.Or(t.doubt, seen+". The repeat ended differently: "+t.repeat.Story().Text)
+		case r.Harm().Kind == servicelog.Error:
+			remark("error", seen+". That did not happen again, so an earlier story may have caused it")
 		case log.Kind == servicelog.Scheduler:
 			t.doubt = cmp.Or(t.doubt, seen+". That did not happen again, and late ticks may explain it: write the scheduled time of the tick into its row")
 		case s.outlasts():
@@ -70,10 +80,11 @@ func (t *tally) count(trial *explore.Trial, s story, log *servicelog.Log) {
 		remark("rare", worklog.RareNote(s.summary))
 	}
 	for _, f := range r.Findings {
-		remark(f.Code, fmt.Sprintf("half-done work, which is no lock bug: with %s, %s. One transaction, or an idempotency key on an outside call, prevents that", s.summary, f.Why))
+		remark(f.Why, f.Why)
 	}
 	for _, text := range r.Remarks {
-		remark("remark", text)
+		kind, _, _ := strings.Cut(strings.ReplaceAll(text, "(", ":"), ":")
+		remark(kind, text)
 	}
 }
 
@@ -105,10 +116,11 @@ func (t *tally) countTakeover(r *reports.Run, log *servicelog.Log) {
 func (t *tally) notes() []string { return slices.Sorted(maps.Values(t.remarks)) }
 
 // conclude adds the coverage to the total, and why the stories prove too little.
-func (t *tally) conclude(total *explore.Total, gate []string) {
+func (t *tally) conclude(total *explore.Total, gate, unread []string) {
 	maps.DeleteFunc(t.grid, func(_ reports.Cell, s reports.Share) bool { return s.Planned == 0 })
 	themes := themesOf(t.config.Kind)
 	total.Grid, total.Missing, total.ByStory = t.grid, map[string]int{}, true
+	total.Beyond, total.Requests = t.beyond, t.requests
 	total.Legend = explore.Legend{Title: "Stories", Row: "story", Plain: "played", Cell: "how many of the planned stories came to a verdict", Rows: themes}
 	var never []string
 	for _, theme := range themes {
@@ -127,6 +139,9 @@ func (t *tally) conclude(total *explore.Total, gate []string) {
 	case t.doubt != "":
 		reason = t.doubt
 	case total.Failed > 0: // the search has left out stories because of its finding
+	case unread != nil:
+		reason = fmt.Sprintf("the %s uses %s, which lockcheck cannot read, so damage there would not show. Check that data with --invariant, and restore it with --reset. "+
+			"If it has only locks or caches, add --ignore %s", t.config.Kind, strings.Join(unread, " and "), shell.Quote(strings.Join(unread, ",")))
 	case t.grid[reports.Cell{Move: overtake}].Planned == 0:
 		reason = "the requests send nothing through the proxies, so only chance could make them overlap: give the program {url}, {data.url} or {api}"
 	case len(gate) > 0 && !slices.Contains(gate, checker.State) && !slices.Contains(gate, checker.Liveness):
@@ -141,7 +156,7 @@ func (t *tally) conclude(total *explore.Total, gate []string) {
 	}
 }
 
-func (t *tally) answers() (all []explore.Answer) {
+func (t *tally) answers(unread []string) (all []explore.Answer) {
 	questions := t.config.Kind.Questions()
 	if q := worklog.InvariantQuestion; t.config.Invariant != "" && !t.config.IsService() {
 		q.Property = invariant
@@ -151,7 +166,7 @@ func (t *tally) answers() (all []explore.Answer) {
 		a := explore.Answer{Question: q.Text, Answer: "not tested"}
 		if causes := t.causes[q.Property]; causes != nil {
 			a.Answer = q.Violated + ": " + strings.Join(causes, ", ")
-		} else if q.Property != checker.Liveness && t.doubt != "" {
+		} else if q.Property != checker.Liveness && (t.doubt != "" || unread != nil) {
 			a.Answer = "not known"
 		} else if n := t.held[q.Property]; n > 0 {
 			a.Answer = q.Held + ", in " + reports.Stories(n)

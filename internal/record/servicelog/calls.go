@@ -34,6 +34,7 @@ type Call struct {
 	Data       bool   `json:"data,omitempty"` // the server is the second one
 	Connection int    `json:"connection"`
 	Protocol   string `json:"protocol,omitempty"`
+	Encrypted  bool   `json:"encrypted,omitempty"`
 	Name       string `json:"name"`
 	Text       string `json:"text"` // the longer form of Name
 	Answer     string `json:"answer,omitempty"`

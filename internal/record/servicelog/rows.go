@@ -131,6 +131,32 @@ func (d Difference) Columns() []string {
 	return slices.DeleteFunc(all, func(column string) bool { return a.value(column) == b.value(column) })
 }
 
+// names returns the columns that differ, as TABLE.COLUMN. If added or removed rows differ, it returns the table.
+func (d Difference) names() (names []string) {
+	odd, columns := slices.Concat(d.Missing, d.Extra), map[string]string{}
+	for _, r := range odd {
+		maps.Copy(columns, r.Was)
+	}
+	values := func(rows []Row, column string) (all []string) {
+		for _, r := range rows {
+			if r.value(column) != "" {
+				all = append(all, r.value(column))
+			}
+		}
+		return slices.Sorted(slices.Values(all))
+	}
+	for column := range columns {
+		if !slices.Equal(values(d.Missing, column), values(d.Extra, column)) {
+			column, _, _ = strings.Cut(column, "[") // the length of a JSON array depends on the story
+			names = append(names, d.Table+"."+column)
+		}
+	}
+	if names == nil || slices.ContainsFunc(odd, func(r Row) bool { return r.Change != Changed }) {
+		names = append(names, d.Table)
+	}
+	return names
+}
+
 // String tells the difference in a clause.
 func (d Difference) String() string {
 	odd, columns := slices.Concat(d.Extra, d.Missing), d.Columns()

@@ -2,21 +2,33 @@ package servicelog
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/anishathalye/porcupine"
 
 	"github.com/lockcheck/lockcheck/history"
 )
 
-// fits reports whether an answer matches that of a serial run. An unknown outcome matches any answer.
-func (a Answer) fits(serial Answer) bool {
-	return a.Outcome == Unknown || a.Outcome == serial.Outcome && a.Body == serial.Body
+// operation is a request with the rule for its place in a serial run.
+type operation struct {
+	Request
+	optional bool                     // the run need not have the request
+	fits     func(serial Answer) bool // whether the request may have this answer there
 }
 
+func anyAnswer(Answer) bool { return true }
+
+// operationOf returns the usual rule. A request that has not succeeded is optional, and an unknown outcome fits any answer.
+func (l *Log) operationOf(r Request) *operation {
+	return &operation{r, r.Outcome != Done, func(serial Answer) bool {
+		return l.Kind != Service || r.Outcome == Unknown || r.Outcome == serial.Outcome && r.Body == serial.Body
+	}}
+}
+
+func asUsual(*operation) {}
+
 // leadsTo asks porcupine whether the requests are linearizable so that they end in a run for which final
-// returns true. A state is the index of a serial run.
-func (l *Log) leadsTo(final func(Serial) bool) bool {
+// returns true. adjust may change the rule of each request. A state is the index of a serial run.
+func (l *Log) leadsTo(final func(Serial) bool, adjust func(*operation)) bool {
 	find := func(order []int) int {
 		return slices.IndexFunc(l.Serial, func(s Serial) bool { return slices.Equal(s.Order, order) })
 	}
@@ -25,11 +37,11 @@ func (l *Log) leadsTo(final func(Serial) bool) bool {
 		Equal: func(a, b any) bool { return a == b },
 		Step: func(state, input, _ any) (next []any) {
 			run := l.Serial[state.(int)]
-			r, isRequest := input.(Request)
-			if isRequest && r.Outcome != Done || !isRequest && final(run) {
+			r, isRequest := input.(operation)
+			if r.optional || !isRequest && final(run) {
 				next = append(next, state)
 			}
-			if i := find(append(slices.Clone(run.Order), r.Index)); isRequest && i >= 0 && (l.Kind != Service || r.fits(l.Serial[i].Answers[len(run.Order)])) {
+			if i := find(append(slices.Clone(run.Order), r.Index)); isRequest && i >= 0 && r.fits(l.Serial[i].Answers[len(run.Order)]) {
 				next = append(next, i)
 			}
 			return next
@@ -38,17 +50,37 @@ func (l *Log) leadsTo(final func(Serial) bool) bool {
 	const end = history.Never - 2
 	operations := []porcupine.Operation{{Call: end + 1, Return: end + 2}} // the data is read last
 	for _, r := range l.Requests {
-		if r.Outcome == Unknown {
+		op := l.operationOf(r)
+		if adjust(op); r.Outcome == Unknown {
 			r.Ended = end
 		}
-		operations = append(operations, porcupine.Operation{Input: r, Call: r.Sent, Return: r.Ended})
+		operations = append(operations, porcupine.Operation{Input: *op, Call: r.Sent, Return: r.Ended})
 	}
 	return find(nil) >= 0 && porcupine.CheckOperations(model.ToModel(), operations)
 }
 
+func (l *Log) hasRowsOf(s Serial) bool { return Compare(s.Rows, l.Rows) == nil }
+
 // Explained reports whether a serial run has the answers and the data of the story.
-func (l *Log) Explained() bool {
-	return l.leadsTo(func(s Serial) bool { return Compare(s.Rows, l.Rows) == nil })
+func (l *Log) Explained() bool { return l.leadsTo(l.hasRowsOf, asUsual) }
+
+// Recovered is like Explained, but the last request must be part of the serial run. So a retry may be refused
+// only if one request after another is refused too.
+func (l *Log) Recovered() bool {
+	retry := l.Requests[len(l.Requests)-1]
+	return l.leadsTo(l.hasRowsOf, func(op *operation) {
+		if op.Request == retry && retry.Outcome != Done {
+			op.optional, op.fits = false, func(serial Answer) bool { return serial.Outcome == retry.Outcome }
+		}
+	})
+}
+
+// IsUsual reports whether a request gets its status in any serial run.
+func (m Model) IsUsual(r Request) bool {
+	return slices.ContainsFunc(m.Serial, func(s Serial) bool {
+		last := len(s.Order) - 1
+		return last >= 0 && s.Order[last] == r.Index && s.Answers[last].Status == r.Status
+	})
 }
 
 // Nearest returns the serial run that is most like the story, and whether it explains the answers. It
@@ -62,7 +94,7 @@ func (l *Log) Nearest() (nearest Serial, answersFit bool) {
 				left = slices.Delete(left, i, i+1)
 			}
 		}
-		if len(left) > 0 {
+		if len(left) > 0 || l.Unfinished() && !slices.Contains(s.Order, l.Requests[0].Index) { // its retry should have finished it
 			continue
 		}
 		absent, rows := len(l.Requests)-len(s.Order), 0
@@ -70,7 +102,7 @@ func (l *Log) Nearest() (nearest Serial, answersFit bool) {
 			rows += len(d.Missing) + len(d.Extra)
 		}
 		distance := []int{1, absent, rows}
-		fit := l.leadsTo(func(end Serial) bool { return slices.Equal(end.Order, s.Order) })
+		fit := l.leadsTo(func(end Serial) bool { return slices.Equal(end.Order, s.Order) }, asUsual)
 		if fit {
 			distance = []int{0, rows, absent}
 		}
@@ -84,57 +116,11 @@ func (l *Log) Nearest() (nearest Serial, answersFit bool) {
 	return nearest, answersFit
 }
 
-// Harm tells how an unexplained story differs from the nearest serial run.
-func (l *Log) Harm() string {
-	const most = 2
-	nearest, answersFit := l.Nearest()
-	var clauses, got, want []string
-	differences := Compare(nearest.Rows, l.Rows)
-	for _, d := range differences[:min(len(differences), most)] {
-		clauses = append(clauses, d.String())
-	}
-	if l.Kind != Service {
-		return strings.Join(clauses, "; ")
-	}
-	for _, r := range l.Requests {
-		got = append(got, r.String())
-	}
-	for _, a := range nearest.Answers {
-		want = append(want, a.String())
-	}
-	answers := "the answers were " + strings.Join(got, ", ")
-	if !answersFit {
-		answers += ", where one request after another gets " + strings.Join(want, ", ")
-	}
-	return strings.Join(append(clauses, answers), "; ")
-}
-
 // Touches reports whether any serial run changes a table.
-func (m Model) Touches(table string) bool {
-	return slices.ContainsFunc(m.Serial, func(s Serial) bool {
-		return slices.ContainsFunc(s.Rows, func(r Row) bool { return r.Table == table })
-	})
-}
+func (m Model) Touches(table string) bool { return m.mostRows(table) > 0 }
 
 // HasSurplus reports whether a table has more changed rows than in the nearest serial run.
 func (l *Log) HasSurplus() bool {
 	nearest, _ := l.Nearest()
 	return slices.ContainsFunc(Compare(nearest.Rows, l.Rows), func(d Difference) bool { return len(d.Now) > len(d.Serial) })
-}
-
-// HalfDone reports whether the harm of a story is only that a fault has ended a request halfway. A job does not
-// have that excuse if its invariant fails, or for a table that a second serial run leaves alone: it then claims
-// to know what is done, and a later run has had its chance to finish the work.
-func (l *Log) HalfDone() bool {
-	if !l.Unfinished() || l.Kind != Job {
-		return l.Unfinished()
-	}
-	rows := map[int][]Row{} // by the number of runs
-	for _, s := range l.Serial {
-		rows[len(s.Order)] = s.Rows
-	}
-	grows := Compare(rows[1], rows[2])
-	return !l.Broken() && !slices.ContainsFunc(Compare(rows[1], l.Rows), func(d Difference) bool {
-		return !slices.ContainsFunc(grows, func(g Difference) bool { return g.Table == d.Table })
-	})
 }

@@ -68,15 +68,18 @@ func (a Answer) String() string { return strings.TrimSpace(a.Status + " " + a.Bo
 
 // Request is a request to a copy.
 type Request struct {
-	Index int    `json:"request"` // in Model.Titles
-	Copy  string `json:"copy"`
+	Index  int    `json:"request"` // in Model.Titles
+	Copy   string `json:"copy"`
+	Method string `json:"method,omitempty"` // of HTTP
 	Answer
 	Sent     int64 `json:"sent"`
 	Answered int64 `json:"answered"`
 	Ended    int64 `json:"ended"` // a copy may go on working after its answer
 	// Unfinished means that a fault kept it from some of its writes.
 	Unfinished bool `json:"unfinished,omitempty"`
-	// Failure has the last words of a run of a job that has failed, unless it was refused the lock.
+	// Later marks the retry or the further item that meets what a fault has left behind.
+	Later bool `json:"later,omitempty"`
+	// Failure describes the error of a request, or has the last words of a run of a job. It is "" for a deliberate refusal.
 	Failure string `json:"failure,omitempty"`
 }
 
@@ -93,15 +96,17 @@ const (
 
 	// These are no faults.
 	ReplicaLags = "replica lags"
+	Crashes     = "crashes"
 	StartsAgain = "starts again"
 	TakesOver   = "takes over"
 )
 
-// Incident is something that the story did to a copy.
+// Incident is something that happened to a copy.
 type Incident struct {
 	Time int64  `json:"time"`
 	Copy string `json:"copy"`
 	Kind string `json:"kind"`
+	Said string `json:"said,omitempty"` // the last words of a copy that crashes
 }
 
 // Log is the history of a service.
@@ -209,7 +214,7 @@ func (l *Log) Had(kinds ...string) bool {
 // fault returns the story's fault, or the zero value.
 func (l *Log) fault() Incident {
 	for _, i := range l.Incidents {
-		if i.Kind != ReplicaLags && i.Kind != StartsAgain && i.Kind != TakesOver {
+		if !slices.Contains([]string{ReplicaLags, Crashes, StartsAgain, TakesOver}, i.Kind) {
 			return i
 		}
 	}
@@ -229,14 +234,6 @@ func (l *Log) Takeover() (_ time.Duration, ok bool) {
 		return 0, false
 	}
 	return time.Duration(l.Incidents[i].Time - l.FaultTime()), true
-}
-
-// Crashed returns a run of a job that has failed although no fault hit it, or nil.
-func (l *Log) Crashed() *Request {
-	if i := slices.IndexFunc(l.Requests, func(r Request) bool { return r.Failure != "" }); i >= 0 && l.Fault() == "" && !l.Outlived() {
-		return &l.Requests[i]
-	}
-	return nil
 }
 
 // Unfinished reports whether a fault kept a request from some of its writes.

@@ -25,6 +25,12 @@ const (
 	Failover = "failover"
 )
 
+// Kinds of the faults of the outside API.
+const (
+	APIError   = "api-error"   // it answers with 500, and does nothing
+	APITimeout = "api-timeout" // it carries out a call, and never answers
+)
+
 // HitsServers reports whether a kind of fault is Restart or Failover.
 func HitsServers(kind string) bool { return kind == Restart || kind == Failover }
 
@@ -44,6 +50,8 @@ var faultNames = []faultName{
 	{KillMain, "kill-main", "%s's main process killed"},
 	{Restart, "restart", "the server restarted under %s"},
 	{Failover, "failover", "a failover under %s"},
+	{APIError, "api-error", "%s getting an error from the API"},
+	{APITimeout, "api-timeout", "%s getting no answer from the API"},
 }
 
 func nameOf(kind string) faultName {

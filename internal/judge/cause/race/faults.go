@@ -24,7 +24,7 @@ const (
 
 func sentTwice(e *evidence) *finding {
 	lost := e.own.writes.Where(func(c *call) bool { return c.HeldUntil != 0 }).First()
-	if lost == nil || !e.Had(servicelog.LostAnswer, servicelog.Delay) {
+	if lost == nil || !e.Had(servicelog.LostAnswer, servicelog.Delay, worklog.APITimeout) {
 		return nil
 	}
 	again := e.own.After(lost).Where(func(c *call) bool { return c.Command == lost.Command && c.Connection != lost.Connection }).First()
@@ -59,16 +59,21 @@ func unkeyedCallAfterFault(e *evidence) *finding {
 	return unkeyedCall(e)
 }
 
+// keyFlaw begins the cause of an outside call that has taken effect twice.
+func keyFlaw(call *servicelog.Row) string {
+	if call.Values[servicelog.KeyedColumn] != "" {
+		return "Outside call with a new idempotency key each time: "
+	}
+	return "Outside call without an idempotency key: "
+}
+
 // unkeyedCall applies if the stores are right, and only the outside calls are too many.
 func unkeyedCall(e *evidence) *finding {
 	row := e.extraCall()
 	if row == nil || slices.ContainsFunc(e.differences, func(d servicelog.Difference) bool { return !d.Outside() }) {
 		return nil
 	}
-	cause := "Outside call without an idempotency key: "
-	if row.Values[servicelog.KeyedColumn] != "" {
-		cause = "Outside call with a new idempotency key each time: "
-	}
+	cause := keyFlaw(row)
 	switch {
 	case e.Outlived():
 		cause += "a lease ended, and "
@@ -188,7 +193,7 @@ func stuck(e *evidence) *finding {
 		return cmp.Or(unlockOnAnotherConnection(e), &finding{repair: "The calls do not show the cause. Check that every path out of a request releases its locks and ends its transaction."})
 	case lock.Copy != rival.Copy && e.Fault() == "":
 		return &finding{"Deadlock: each request holds a lock, and waits for that of the other.", "Take locks in one order everywhere, such as by id.", kept}
-	case e.Fault() == "":
+	case e.Fault() == "", e.Had(worklog.APIError, worklog.APITimeout):
 		return &finding{fmt.Sprintf("Lock not released: %s never freed the lock from %s.", lock.Copy, quote(lock)), "Release the lock on every path out of the request, in a finally or defer.", calls{lock}}
 	}
 	return &finding{

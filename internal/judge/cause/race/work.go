@@ -49,6 +49,7 @@ func (e *evidence) mishap() string {
 	return cmp.Or(map[string]string{
 		worklog.Kill: "A was killed", worklog.KillMain: "A's main process was killed", worklog.Terminate: "A got SIGTERM", worklog.Reset: "A lost a connection",
 		servicelog.LostAnswer: "A lost an answer", worklog.Restart: "the server restarted", worklog.Failover: "the server failed over",
+		worklog.APIError: "the API gave A an error", worklog.APITimeout: "the API did not answer A",
 	}[e.Fault()], "A was slow")
 }
 
@@ -93,7 +94,7 @@ func claimedTwice(e *evidence) *finding {
 // sharedByItems explains two items whose handlers change the same data.
 func sharedByItems(e *evidence) *finding {
 	read := e.damaged(e.staleReads().Where(func(c *call) bool { return !c.Polled })).Last()
-	if e.Kind != servicelog.Worker || len(e.Requests) < 2 || e.ranTwice() || read == nil {
+	if e.Kind != servicelog.Worker || len(e.Requests) < 2 || e.Requests[1].Later || e.ranTwice() || read == nil {
 		return nil
 	}
 	write := e.damaged(e.own.After(read).With(servicelog.Writes)).First()
@@ -127,8 +128,8 @@ func tickForgotten(e *evidence) *finding {
 
 // failedRun explains a job that fails beside another one.
 func failedRun(e *evidence) *finding {
-	crashed := e.Crashed()
-	if crashed == nil || crashed.Copy != e.own.name || e.differences != nil || e.Broken() {
+	crashed := e.Failure()
+	if e.Kind != servicelog.Job || crashed == nil || crashed.Copy != e.own.name || e.differences != nil || e.Broken() {
 		return nil
 	}
 	failed := e.own.Where(func(c *call) bool { return c.Failed && c.Answer != "NOSCRIPT" })
@@ -139,14 +140,14 @@ func failedRun(e *evidence) *finding {
 			fmt.Sprintf("Unfinished work seen: %s failed although no server gave it an error, while %s was halfway.", e.own.name, e.other.name),
 			"Take one lock before the first read. If this failure is how the job gives way, name its text with --refused.", calls{e.own.Last()},
 		}
-	case strings.Contains(guilty.Answer, "40P01"), strings.Contains(guilty.Answer, "1213"):
+	case guilty.ServerError() == servicelog.Deadlock:
 		return &finding{fmt.Sprintf("Deadlock: the server ended %s's %s.", e.own.name, quote(guilty)), "Take one lock for the whole job, or take locks in one order.", calls{guilty}}
 	case len(e.own.Before(guilty).With(servicelog.Locks)) == 0:
 		return &finding{
 			fmt.Sprintf("Work without the lock: %s sent %s before it had any lock, and got %s because %s had been quicker.", e.own.name, quote(guilty), guilty.Answer, e.other.name),
 			lockFirst, calls{guilty},
 		}
-	case strings.Contains(guilty.Answer, "40001"):
+	case guilty.ServerError() == servicelog.SerializationFailure:
 		return &finding{
 			fmt.Sprintf("Snapshot older than the lock: %s's transaction took its snapshot before %s had committed, so the server refused %s.", e.own.name, e.other.name, quote(guilty)),
 			lockBeforeSnapshot, calls{e.own.locks.First(), guilty},
@@ -165,18 +166,6 @@ func bothWrote(e *evidence) *finding {
 		return nil
 	}
 	return &finding{fmt.Sprintf("No lock: A and B both found the work undone, and sent %s.", quote(writes[0])), lockFirst, writes[:2]}
-}
-
-// halfDone explains damage that a later run or a second delivery has not mended.
-func halfDone(e *evidence) *finding {
-	done := e.own.writes.Where(func(c *call) bool { return e.own.End(c).Answered != 0 && c.Sent < e.FaultTime() }).Last()
-	if done == nil || !e.Unfinished() && !(e.Kind == servicelog.Worker && e.lacksRows()) {
-		return nil
-	}
-	return &finding{
-		fmt.Sprintf("Work in several steps: %s after %s, and the next attempt did not go on from there.", e.mishap(), quote(done)),
-		"Commit the work in one transaction with the record that it is done, or make each step safe to repeat.", calls{done},
-	}
 }
 
 // unfinishedItem explains why no worker finishes an item.

@@ -168,3 +168,22 @@ func (f *Filter) Leftover(c contents.Change) Leftover {
 	}
 	return end
 }
+
+// HasTime reports whether a change has written a timestamp, from which a service may count a lease.
+func HasTime(c contents.Change) bool {
+	for _, value := range valuesOf(flatten(Changes{c})[0]) {
+		if _, isTime := timeOf(value); isTime {
+			return true
+		}
+	}
+	return false
+}
+
+// Ignores reports whether --ignore names a whole database, and remembers that for Notes.
+func (f *Filter) Ignores(database string) bool {
+	f.skips(contents.Change{Table: database}, "")
+	if f.left[database] != isIgnored {
+		delete(f.left, database)
+	}
+	return f.left[database] == isIgnored
+}

@@ -1,6 +1,7 @@
 package replicas
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -28,8 +29,9 @@ type api struct {
 
 	mu      sync.Mutex
 	made    outcome.Changes
-	numbers map[string]int // of the calls that count once, by what identifies them
-	number  int            // of the last call; it never begins again, so that serial runs show it as noise
+	numbers map[string]int           // of the calls that count once, by what identifies them
+	number  int                      // of the last call; it never begins again, so that serial runs show it as noise
+	fails   func(*http.Request) bool // chooses the calls that get an error; nil outside that fault
 }
 
 func (s *session) openAPI() {
@@ -61,6 +63,9 @@ func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if i := slices.IndexFunc(a.answers, func(answer request.Answer) bool { return answer.Matches(r) }); i >= 0 {
 		answer = a.answers[i]
 	}
+	if a.isDown(r) {
+		answer = request.Answer{Status: http.StatusInternalServerError, Body: `{"error": {"message": "lockcheck has injected this error"}}`}
+	}
 	number := 0
 	if r.Method != http.MethodGet && r.Method != http.MethodHead && answer.Status < http.StatusBadRequest {
 		number = a.add(r, string(body))
@@ -72,6 +77,30 @@ func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(answer.Status)
 	_, _ = io.WriteString(w, text) // a story may have ended the connection
 }
+
+// fail gives the next call an error. With repeats, the later calls to its route get one too, until heal is called.
+func (a *api) fail(repeats bool) (heal func()) {
+	set := func(fails func(*http.Request) bool) {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.fails = fails
+	}
+	route := ""
+	set(func(r *http.Request) bool {
+		isFirst := route == ""
+		route = cmp.Or(route, routeOf(r))
+		return isFirst || repeats && route == routeOf(r)
+	})
+	return func() { set(nil) }
+}
+
+func (a *api) isDown(r *http.Request) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.fails != nil && a.fails(r)
+}
+
+func routeOf(r *http.Request) string { return r.Method + " " + r.URL.Path }
 
 // add records a call, and returns its number. A repeated call has the number of the first.
 func (a *api) add(r *http.Request, body string) int {

@@ -188,6 +188,7 @@ func (d *daemon) supervise(t *story, r *replica) {
 	}
 	if x := r.process.Load(); x != nil && t.log.Fault() == "" {
 		record.Remark(d.stage.Events, "a copy ended without a fault, and was started again: "+x.Said.LastWords())
+		t.noteCrash(r)
 	}
 	d.fail(r.stop())
 	for _, c := range d.traffic.Held(r.name) {

@@ -34,8 +34,9 @@ func (t *story) finish() {
 	if t.interrupted {
 		t.finishInterrupted()
 	}
-	if limit := t.bound() * time.Duration(max(1, len(t.flights)/2)); !t.await(limit, func() bool { return len(t.pending()) == 0 }) {
+	if limit := t.hangLimit() * time.Duration(max(1, len(t.flights)/2)); !t.await(limit, func() bool { return len(t.pending()) == 0 }) {
 		t.stuck = fmt.Sprintf(t.config.Kind.Reword("a request still waited after %v, although nothing held it back"), limit.Round(time.Second))
+		t.hopeless = append(t.hopeless, t.hang())
 	}
 	for _, f := range t.flights {
 		f.abandon()
@@ -47,6 +48,18 @@ func (t *story) finish() {
 	if t.gathers {
 		t.fail(t.data.Prolong(t.ctx, 0))
 	}
+}
+
+// hang names the story's first request in model.hopeless.
+func (t *story) hang() string { return fmt.Sprint("hang ", t.flights[0].Index, t.interrupted) }
+
+// hangLimit is bound without its margin, if a fault on this request has led to a hang before. A wrong guess
+// then only repeats that finding.
+func (t *story) hangLimit() time.Duration {
+	if t.interrupted && slices.Contains(t.hopeless, t.hang()) {
+		return t.bound() - t.margin() + second
+	}
+	return t.bound()
 }
 
 // takeTurns lets each request that is held back go on alone, until it is answered or blocked. If both copies
@@ -96,26 +109,35 @@ func (t *story) retire(why string) {
 // lateWork is how long a copy may be silent before it completes what it has begun.
 const lateWork = 300 * time.Millisecond
 
-// end reads the data, checks the invariant, and tries a later request. After a fault on the servers, the data
-// cannot be restored for that request.
+// end reads the data, lets an interrupted request recover, checks the invariant, and tries a later request.
+// After a fault on the servers, the data cannot be restored for that request.
 func (service) end(t *story) {
 	resumed := t.traffic.Now()
 	t.finish()
-	t.changed, t.calls = t.changes(), t.traffic.Calls()
-	if t.compile(); !t.failed() && !t.log.Unfinished() && !t.log.Explained() {
-		t.settle(lateWork + 2*t.quiet)
-		t.changed, t.calls = t.changes(), t.traffic.Calls()
-	}
 	finished := t.stuck == ""
-	if finished && (len(t.log.Rows) > 0 || slices.ContainsFunc(t.flights, func(f *flight) bool { return f.Outcome == servicelog.Done })) {
-		t.runInvariant()
+	if finished {
+		t.do(t.noteFailures)
+	}
+	if t.observe(); !t.failed() && !t.log.Unfinished() && !t.log.Explained() {
+		t.settle(lateWork + 2*t.quiet)
+		t.observe()
+	}
+	if x := t.a.process.Load(); x != nil && t.log.Fault() != "" && (!t.a.runs() || t.log.Fault() == Terminate) {
+		t.retire("it ended: " + x.Said.LastWords())
+	}
+	if finished {
+		t.do(t.completeOutcome)
 	}
 	if t.outage != nil {
 		answered := t.calls.Of(Second).Where(func(c *servicelog.Call) bool { return c.Sent < resumed && c.Answered != 0 && !c.Failed })
 		if len(answered) == 0 && t.log.Explained() {
 			t.doubt("%s: %s reached no server after the %s", Missed, Second, t.outage.Kind)
 		}
-		t.record(finished, !finished)
+		t.record(finished, t.stuck != "")
+		return
+	}
+	if t.log.Had(servicelog.Crashes) { // the crash may have left locks, and may have ended both copies
+		t.record(finished, false)
 		return
 	}
 	if finished {
@@ -128,6 +150,24 @@ func (service) end(t *story) {
 		t.do(t.repeatSerially)
 	}
 	t.record(finished, true)
+}
+
+// completeOutcome adds the retry of an interrupted request, and the invariant. A retry may overwrite damage, so the
+// data of a request that has made all its writes is judged first.
+func (t *story) completeOutcome() {
+	if !t.log.Unfinished() {
+		if t.checkWork(); !t.interrupted || t.log.Broken() || !t.log.Explained() || t.flights[0].Outcome == servicelog.Done {
+			return
+		}
+	}
+	t.retryInterrupted()
+}
+
+// checkWork runs the invariant, unless all requests have done nothing. An invariant may expect the effect of one.
+func (t *story) checkWork() {
+	if len(t.log.Rows) > 0 || slices.ContainsFunc(t.flights, func(f *flight) bool { return f.Outcome == servicelog.Done }) {
+		t.runInvariant()
+	}
 }
 
 // repeatSerially makes the serial runs of the story's requests again before the story counts as a failure.
@@ -149,9 +189,6 @@ func (t *story) repeatSerially() {
 // must do on each copy what it does alone. That also shows that the serial runs are still a model.
 func (t *story) tryLater() {
 	faulted := t.log.Fault() != ""
-	if x := t.a.process.Load(); x != nil && faulted && (!t.a.runs() || t.log.Fault() == Terminate) {
-		t.retire("it ended: " + x.Said.LastWords())
-	}
 	for _, to := range []*replica{t.b, t.a} {
 		if t.stuck != "" || t.failed() || to.process.Load() == nil {
 			return
@@ -175,7 +212,6 @@ func (t *story) tryLater() {
 // later sends the story's first request until it does its work. A pool may need a try to notice a dead
 // connection. locked means that a lock has kept out the last try.
 func (t *story) later(to *replica) (f *flight, locked bool) {
-	const fewestTries = 4
 	i, began, patience := t.flights[0].Index, time.Now(), time.Duration(0)
 	for try := 1; ; try++ {
 		left, unknownLease := false, t.unreadable && t.interrupted
@@ -195,8 +231,8 @@ func (t *story) later(to *replica) (f *flight, locked bool) {
 			patience = cmp.Or(t.config.TTL*3/2, t.config.Timeout) + second
 		}
 		waited := time.Since(began)
-		if worked && unknownLease && t.config.TTL == 0 && waited > second+10*t.Requests[i].took {
-			t.doubt("the lock has a lease that lockcheck cannot read: it was free only %v after the fault. State the lease with --ttl", waited.Round(time.Second))
+		if worked && unknownLease {
+			t.checkLeaseIsKnown(waited)
 		}
 		if worked || t.failed() || (try >= fewestTries || waited > longestDelay) && waited > patience {
 			return f, locked

@@ -3,9 +3,12 @@ package replicas
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/stage"
@@ -47,12 +50,16 @@ func (t *story) outlast(how string) {
 		t.endLeases()
 		t.note(servicelog.LeaseEndedEarly)
 	case lease.Left > t.longestLease():
-		t.doubt("only a real wait can show what happens after the lease of %v: allow that with --timeout %v", lease.Left.Round(time.Second), lease.Left.Round(time.Minute)+time.Minute)
+		t.needsLongerTimeout(lease.Left)
 	default:
 		sleep.For(t.ctx, lease.Left)
 		t.await(2*second, func() bool { return t.filter.Lease(t.state()).Left == 0 })
 		t.note(servicelog.LeaseEnded)
 	}
+}
+
+func (t *story) needsLongerTimeout(lease time.Duration) {
+	t.doubt("only a real wait can show what happens after the lease of %v: allow that with --timeout %v", lease.Round(time.Second), lease.Round(time.Minute)+time.Minute)
 }
 
 func (t *story) inject(kind string) *stage.Fault {
@@ -83,6 +90,47 @@ func (t *story) endConnection(place scenarios.Message) {
 	t.interrupted = true
 	t.fail(t.traffic.Reset(sent[0]))
 	t.awaitIdle(t.a, second) // the server needs a moment too, to free the session's locks
+}
+
+// heldAPICall begins a fault of the outside API. It returns the call that is held back, or nil after a doubt.
+func (t *story) heldAPICall(fault string) *traffic.Call {
+	held := t.traffic.Held(First)
+	if len(held) == 0 || held[0].Server != servicelog.API {
+		t.doubt("%s: %s is not held back at a call to the API", Missed, First)
+		return nil
+	}
+	t.note(fault)
+	t.interrupted = true
+	return held[0]
+}
+
+// failAPI answers the held call with 500. While a request waits for its answer, the repeats of that call fail too,
+// or the retries of a client library would keep the error from the program.
+func (t *story) failAPI() {
+	if c := t.heldAPICall(APIError); c != nil {
+		defer t.api.fail(!t.flights[0].landed())()
+		t.resume()
+		t.await(longestDelay, func() bool { return t.traffic.Read(c).Answered != 0 && t.flights[0].landed() })
+	}
+}
+
+// silenceAPI holds back the answer to a call until the first copy gives up, and then ends the connection.
+func (t *story) silenceAPI() {
+	const longestTimeout = 10500 * time.Millisecond
+	c := t.heldAPICall(APITimeout)
+	if c == nil {
+		return
+	}
+	awaited := !t.flights[0].landed()
+	gaveUp := t.await(longestTimeout, func() bool {
+		return awaited && t.flights[0].landed() || slices.ContainsFunc(t.traffic.Calls(), func(later *servicelog.Call) bool {
+			return later.Sent > t.log.FaultTime() && (later.Server == servicelog.API || !awaited && t.Requests[t.flights[0].Index].Has(later))
+		})
+	})
+	if !gaveUp {
+		record.Remark(t.stage.Events, "a copy waited for more than 10 s for the API, and lockcheck then ended the connection. To test the copy's own timeout, shorten it")
+	}
+	t.fail(t.traffic.Reset(c))
 }
 
 func (t *story) signal(kind string) {

@@ -141,7 +141,7 @@ func (j *job) end(t *story) {
 	judged := early || t.stuck == ""
 	if !judged {
 		t.log.Invariant, t.calls = nil, t.traffic.Calls()
-	} else if !t.log.Explained() && !t.log.HalfDone() && t.outage == nil {
+	} else if !t.log.Explained() && t.outage == nil {
 		t.do(t.repeatSerially)
 	}
 	t.record(judged, true)

@@ -21,6 +21,7 @@ type Knowledge struct {
 	Requests      []Profile
 	Start         time.Duration // how long a copy takes to start
 	Untested      []string
+	Unread        []string      // the databases that the program uses, and that nothing checks
 	Lease         time.Duration // of a worker or a scheduler; 0 if it is not known
 	Period        time.Duration // of a scheduler
 	Repeatable    bool          // the load of a worker can queue a second item
@@ -187,8 +188,10 @@ func (s *session) knowsServers() bool {
 func (s *session) checkServers() {
 	others := s.otherServices()
 	for _, name := range others {
-		s.noteUnreadable(name)
-		s.notes = append(s.notes, fmt.Sprintf("the calls to %s are not compared: if it is an HTTP API, add --api %[1]s", name))
+		isDatabase := s.site.isDatabase(name)
+		if s.noteUnreadable(name, isDatabase); !isDatabase {
+			s.notes = append(s.notes, fmt.Sprintf("the calls to %s are not compared: if it is an HTTP API, add --api %[1]s", name))
+		}
 	}
 	for _, ofData := range []bool{false, true} {
 		servers := slices.DeleteFunc(slices.Clone(s.stage.Endpoints()), func(e backends.Endpoint) bool { return stage.IsData(e.Name) != ofData })
@@ -214,7 +217,8 @@ func (s *session) checkServers() {
 		case !used:
 			s.notes = append(s.notes, s.config.Kind.Reword("the requests send nothing to ")+servers[0].Software)
 		case !slices.ContainsFunc(servers, contents.Readable):
-			s.noteUnreadable(servers[0].Name)
+			// The built-in backends that lockcheck cannot read are lock services. A server of the user's may be anything.
+			s.noteUnreadable(servers[0].Name, ofData || s.config.Server != nil)
 		}
 	}
 }
@@ -230,15 +234,6 @@ func (s *session) otherServices() (names []string) {
 		}
 	}
 	return names
-}
-
-func (s *session) noteUnreadable(server string) {
-	if s.unreadable = true; s.config.Invariant == "" {
-		s.Untested = append(s.Untested, fmt.Sprintf("the data in %s, which lockcheck cannot read: check it with --invariant", server))
-	}
-	if s.config.TTL == 0 {
-		s.Untested = append(s.Untested, fmt.Sprintf("the end of a lease in %s: if its lock has one, state it with --ttl", server))
-	}
 }
 
 // findProcessLock tries whether a request that takes no lock in a server keeps out another in the same copy.

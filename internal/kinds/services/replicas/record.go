@@ -1,7 +1,9 @@
 package replicas
 
 import (
+	"cmp"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/lockcheck/lockcheck/history"
@@ -11,11 +13,16 @@ import (
 	"github.com/lockcheck/lockcheck/reports"
 )
 
-// read takes the data and the calls so far as the outcome of the story. It reports whether the data is damaged.
-func (t *story) read() (damaged bool) {
+// observe takes the data and the calls so far as the outcome of the story.
+func (t *story) observe() {
 	t.changed, t.calls = t.changes(), t.traffic.Calls()
-	t.runInvariant()
 	t.compile()
+}
+
+// read is observe with the invariant. It reports whether the data is damaged.
+func (t *story) read() (damaged bool) {
+	t.observe()
+	t.runInvariant()
 	return !t.failed() && (!t.log.Explained() || t.log.Broken())
 }
 
@@ -28,6 +35,43 @@ func (t *story) runInvariant() {
 func (t *story) noteTakeover(by string, at int64) {
 	if !t.log.Had(servicelog.TakesOver) {
 		t.log.Incidents = append(t.log.Incidents, servicelog.Incident{Time: at, Copy: by, Kind: servicelog.TakesOver})
+	}
+}
+
+// forgetOutput keeps the errors of earlier stories out of the last words of the copies.
+func (t *story) forgetOutput() {
+	for _, r := range []*replica{t.a, t.b} {
+		if x := r.process.Load(); x != nil {
+			x.Said.Reset()
+		}
+	}
+}
+
+// noteCrash records that a copy has ended with an error in a story without a fault, and reports whether it has.
+func (t *story) noteCrash(r *replica) bool {
+	x := r.process.Load()
+	if x == nil || r.runs() || t.log.Fault() != "" {
+		return false
+	}
+	said, err := x.Wait(t.ctx)
+	if t.fail(err); said != "" {
+		t.log.Incidents = append(t.log.Incidents, servicelog.Incident{Time: t.traffic.Now(), Copy: r.name, Kind: servicelog.Crashes, Said: t.hide(said)})
+	}
+	return said != ""
+}
+
+// noteFailures describes the errors of a service in a story without a fault. It stops a copy that has crashed.
+func (t *story) noteFailures() {
+	for _, f := range t.flights {
+		if f.Outcome == servicelog.Unknown && !f.retryAfter && t.log.Fault() == "" {
+			t.awaitIdle(f.to, second) // the copy may still write its log, or be about to end
+			f.Failure = t.describe(f)
+		}
+	}
+	for _, r := range []*replica{t.a, t.b} {
+		if t.noteCrash(r) {
+			t.fail(r.stop())
+		}
 	}
 }
 
@@ -67,15 +111,30 @@ func (t *story) compile() {
 	for _, f := range t.flights {
 		r := f.Request
 		r.Answer, r.Ended = t.answerOf(f), max(r.Ended, r.Sent)
+		if l.Kind == servicelog.Service {
+			r.Method = cmp.Or(r.Method, t.requests[r.Index].Method)
+		}
 		l.Requests = append(l.Requests, r)
 	}
-	if first := &l.Requests[0]; t.interrupted && !l.Kind.FindsWork() && (l.Kind == servicelog.Service || first.Status != succeeded) {
+	switch first := &l.Requests[0]; {
+	case !t.interrupted, l.Fault() == servicelog.Delay && first.Outcome == servicelog.Done:
+	case l.Kind.FindsWork():
+		first.Unfinished = l.Kind == servicelog.Worker
+	case l.Kind == servicelog.Service || first.Status != succeeded:
 		// A request whose call has failed cannot know what that call did, whatever it answers.
 		if first.Outcome == servicelog.Refused {
 			first.Outcome = servicelog.Unknown
 		}
-		first.Unfinished = !covers(t.calls.Of(First), t.Requests[first.Index].Calls())
+		first.Unfinished = !covers(t.calls.Of(First), t.Requests[first.Index].Calls()) || t.missedRelease(first.Index)
 	}
+}
+
+// missedRelease reports whether the first copy has not made a release that writes data too, such as the last change of a status.
+func (t *story) missedRelease(i int) bool {
+	return slices.ContainsFunc(t.Requests[i].Calls().With(servicelog.Unlocks), func(release *servicelog.Call) bool {
+		made := slices.ContainsFunc(t.calls.Of(First), func(c *servicelog.Call) bool { return isLike(release)(c) && c.Answered != 0 })
+		return !made && servicelog.Compare(t.filter.Rows(t.traces[i].end), t.filter.Rows(t.traces[i].states[PlaceOf(release)].Changes)) != nil
+	})
 }
 
 // covers reports whether a request has seen the success of all writes and commits that it makes when it is alone.

@@ -67,12 +67,8 @@ func (s *session) didTheWork(calls servicelog.Calls) bool {
 	return alone == nil || covers(effective, alone) && (len(alone.With(servicelog.Writes)) > 0 || len(calls.With(servicelog.Locks)) > 0)
 }
 
-var (
-	// refusalWords matches what jobs say when they give way to another run.
-	refusalWords = regexp.MustCompile(`(?i)(^|[^a-z])(lock|lease|busy|skip)|already running|in progress|another (run|instance|process|copy|migration)`)
-	// lockError matches the errors with which PostgreSQL and MariaDB end a wait for a lock.
-	lockError = regexp.MustCompile(`\b(55P03|1205|3572)\b`)
-)
+// refusalWords matches what jobs say when they give way to another run.
+var refusalWords = regexp.MustCompile(`(?i)(^|[^a-z])(lock|lease|busy|skip)|already running|in progress|another (run|instance|process|copy|migration)`)
 
 // wasRefused reports whether a run has failed because it did not get the lock.
 func (s *session) wasRefused(f *flight, calls servicelog.Calls) bool {
@@ -83,7 +79,7 @@ func (s *session) wasRefused(f *flight, calls servicelog.Calls) bool {
 		return true
 	}
 	if failed := calls.Where(func(c *servicelog.Call) bool { return c.Failed && !s.failsAlone(c) }).First(); failed != nil {
-		return lockError.MatchString(failed.Answer) || !wrote(calls) && strings.HasPrefix(failed.Name, "INSERT") && refusalWords.MatchString(f.said)
+		return failed.ServerError() == servicelog.LockNotAvailable || !wrote(calls) && strings.HasPrefix(failed.Name, "INSERT") && refusalWords.MatchString(f.said)
 	}
 	lastWrite := calls.With(servicelog.Writes).Last()
 	rivalHolds := slices.ContainsFunc(s.traffic.Calls().Holds(), func(h servicelog.Hold) bool { return h.Copy != f.Copy })

@@ -31,6 +31,8 @@ type model struct {
 	processLock bool             // see servicelog.Model
 	unreadable  bool             // the requests use a server whose locks cannot be read
 	idleLocks   int              // the advisory locks that stay after serial runs
+	ready       time.Time        // when the copies had started
+	hopeless    []string         // the leftovers and hangs from which the program has not recovered, although it had its lease
 }
 
 // sample is a serial run as it happened.
@@ -73,20 +75,20 @@ func (s *session) other(r *replica) *replica {
 	return s.a
 }
 
-// runSerially makes each serial run twice, beginning with either copy, and learns the noise.
+// runSerially runs each pair of requests twice, beginning with either copy, and learns the noise.
 func (s *session) runSerially() {
 	var samples []sample
 	for i := range s.requests {
 		for j := range s.requests {
-			order := []int{i, j}
+			orders := [][]int{{i, j, i}, {i, j, j}} // the third request is a retry
 			if i == j {
-				order = slices.Repeat([]int{i}, Burst)
+				orders = slices.Repeat([][]int{slices.Repeat([]int{i}, Burst)}, 2)
 			}
-			for _, first := range []*replica{s.a, s.b} {
+			for n, first := range []*replica{s.a, s.b} {
 				s.restore(everything)
-				samples = append(samples, s.inTurn(first, order...)...)
+				samples = append(samples, s.inTurn(first, orders[n]...)...)
 			}
-			s.checkInvariant(fmt.Sprint(len(order), " requests that did not overlap"))
+			s.checkInvariant(fmt.Sprint(len(orders[0]), " requests that did not overlap"))
 		}
 	}
 	for _, x := range samples {

@@ -29,6 +29,8 @@ type site interface {
 	adjustSecrets(secret.Set) secret.Set
 	// findBypass ends the story if a copy has a connection that passes no proxy.
 	findBypass(*replica)
+	// isDatabase reports whether another service of a compose file may have the program's data.
+	isDatabase(node string) bool
 }
 
 // startSigns tell how far the start of a copy has come.
@@ -42,9 +44,9 @@ type local struct{ *session }
 
 func (local) startServers() {}
 
-func (local) complete() {}
+func (s local) complete() { s.ready = time.Now() }
 
-func (local) review() {}
+func (s local) review() { s.do(s.findSQLite) }
 
 func (local) adjustSecrets(found secret.Set) secret.Set { return found }
 
@@ -102,6 +104,8 @@ func (s local) findBypass(r *replica) {
 	for _, port := range process.RemotePorts(r.pids) {
 		if software := direct[port]; software != "" {
 			s.doubt("copy %s goes around the proxies: it is connected to %s on port %d. Give it only the addresses in the placeholders, such as {url} and {data.url}", r.name, software, port)
+		} else if software := unreadPorts[port]; software != "" && !r.wasGiven(port) {
+			s.noteUnread(software)
 		}
 	}
 }

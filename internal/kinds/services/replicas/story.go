@@ -40,6 +40,9 @@ const (
 	Kill        = "kill"
 	KillMain    = worklog.KillMain
 	EndSessions = "end-sessions" // ends the connections on which a worker or a scheduler has taken the lock of a session
+	// These faults hit the call to the outside API that is held back.
+	APIError   = worklog.APIError
+	APITimeout = worklog.APITimeout
 	// These faults hit the servers.
 	Restart  = worklog.Restart
 	Failover = worklog.Failover
@@ -86,6 +89,7 @@ func (t *story) outlasts() bool { return t.log.Had(Cut, Freeze) }
 func (t *story) play() {
 	t.do(func() { t.driver.begin(t) }, t.planOutage)
 	record.Note(t.stage.Events, history.Event{F: servicelog.BeginEvent})
+	t.do(t.forgetOutput)
 	if !t.config.Kind.FindsWork() {
 		t.prepareOutage()
 	}
@@ -136,6 +140,10 @@ func (t *story) make(m scenarios.Move) {
 		t.endConnection(m.At.Message())
 	case name == Terminate, name == Kill, name == KillMain:
 		t.signal(name)
+	case name == APIError:
+		t.failAPI()
+	case name == APITimeout:
+		t.silenceAPI()
 	case worklog.HitsServers(name):
 		t.strike()
 	default:
@@ -154,8 +162,13 @@ func (t *story) retry(on *replica) {
 	t.request(last.Index, on, scenarios.Message{})
 }
 
-// hasModel reports whether the serial runs cover the story with a further request.
+// hasModel reports whether a move may add a request. Two different requests leave room only for the retry after a fault.
 func (t *story) hasModel(i int) bool {
+	return t.hasSerialRun(i) && (len(t.flights) < 2 || t.flights[0].Index == t.flights[1].Index)
+}
+
+// hasSerialRun reports whether the serial runs cover the story with a further request.
+func (t *story) hasSerialRun(i int) bool {
 	return t.sampleOf(append(sample{flights: t.flights}.order(), i)...).flights != nil
 }
 

@@ -115,8 +115,11 @@ func (s *session) bound() (limit time.Duration) {
 	for _, r := range s.Requests {
 		limit = max(limit, 20*r.took+min(r.Lease(), s.longestLease()))
 	}
-	return limit + min(s.config.Timeout, 15*time.Second)
+	return limit + s.margin()
 }
+
+// margin is the part of bound that allows for a busy machine.
+func (s *session) margin() time.Duration { return min(s.config.Timeout, 15*time.Second) }
 
 // longestLease returns the longest lease whose end a story waits for.
 func (s *session) longestLease() time.Duration {

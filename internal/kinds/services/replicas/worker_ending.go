@@ -1,6 +1,7 @@
 package replicas
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -15,7 +16,12 @@ func (w *worker) end(t *story) {
 	if w.awaitItems(t); t.stuck == "" {
 		w.settle(moment)
 		w.noteLateDelivery(t)
-		if damaged := t.read(); damaged && w.hadLeftover(t) && !t.has(Alone) {
+		damaged := t.read()
+		if !damaged && t.log.Fault() != "" && t.outage == nil && w.Repeatable && len(t.flights) == 1 && (t.interrupted || !w.queue.Finished(t.changed)) {
+			w.queueLater(t)
+			damaged = t.stuck == "" && t.read()
+		}
+		if damaged && w.hadLeftover(t) && !t.has(Alone) {
 			w.doubt("%s: a copy was still working on an item from an earlier story", Missed)
 		} else if damaged && t.has(Alone) {
 			w.confirm(sample{w.items(1), t.changed})
@@ -25,6 +31,28 @@ func (w *worker) end(t *story) {
 		}
 	}
 	w.conclude(t)
+}
+
+// queueLater queues a further item, which meets what the fault has left behind. It sets t.stuck unless that item is finished.
+func (w *worker) queueLater(t *story) {
+	before, interrupted := t.log.Rows, t.interrupted
+	w.load(t, w.b)
+	later := t.last()
+	later.Later = true
+	worked := w.await(w.limit(), func() bool {
+		w.supervise(t, w.a)
+		w.supervise(t, w.b)
+		t.observe()
+		return cmp.Or(w.takenBy(First, later.Sent), w.takenBy(Second, later.Sent)) != nil && (t.log.Explained() || t.log.HasSurplus())
+	})
+	if !worked && (!w.queue.Finished(t.changed) || servicelog.Compare(before, t.log.Rows) == nil) {
+		t.stuck = fmt.Sprintf("the interrupted item has had its effect, but the next one is not finished after %v", w.limit().Round(time.Second))
+		return
+	}
+	t.interrupted = false // nobody has to take this item over
+	w.awaitItems(t)
+	w.settle(moment)
+	t.interrupted = interrupted
 }
 
 // hadLeftover reports whether a copy wrote before this story queued its first item. Such a write belongs to an earlier story.
@@ -81,8 +109,7 @@ func (w *worker) awaitItems(t *story) {
 			busy = time.Now()
 			continue
 		}
-		t.changed, t.calls = w.changes(), w.traffic.Calls()
-		if t.compile(); time.Since(busy) >= w.waitFor(t) || time.Since(began) > w.limit() {
+		if t.observe(); time.Since(busy) >= w.waitFor(t) || time.Since(began) > w.limit() {
 			break
 		}
 	}

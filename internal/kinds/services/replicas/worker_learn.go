@@ -211,7 +211,7 @@ func (w *worker) runItems() {
 		w.learnNoise(sample{w.items(2), twice})
 		w.dropTimers(once, twice)
 	} else {
-		twice, w.Untested = once, append(w.Untested, "two items at once, because --load cannot queue a second one: give each item its own id")
+		twice, w.Untested = once, append(w.Untested, "two items at once, and a later item after a fault, because --load cannot queue a second one: give each item its own id")
 	}
 	if w.chance = max(w.chance, min(w.lead, 10*second))*5/4 + 3*moment; !w.a.runs() {
 		w.restoreItems()

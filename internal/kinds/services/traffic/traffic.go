@@ -7,12 +7,14 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/stream"
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
 )
 
@@ -152,7 +154,8 @@ func (t *Traffic) add(x *connection, m protocol.Message) *Call {
 	}
 	c := &Call{shape: m.Shape, connection: x, Call: servicelog.Call{
 		Copy: t.nameOf(x), Server: x.Target, Data: stage.IsData(x.Target), Connection: x.number,
-		Protocol: x.decoder.Protocol(), Name: m.Name, Text: cmp.Or(m.Text, m.Name), Sent: t.now(),
+		Protocol: x.decoder.Protocol(), Encrypted: x.decoder.Unreadable() == stream.Encrypted,
+		Name: m.Name, Text: cmp.Or(m.Text, m.Name), Sent: t.now(),
 	}}
 	describe(&c.Call)
 	if c.Role == servicelog.Locks && c.Protocol != "RESP" && !c.UntilCommit && t.followsPolls && !slices.Contains(t.sessions, x) {
@@ -184,6 +187,7 @@ func (t *Traffic) answer(x *connection, m protocol.Message) (c *Call) {
 		c = x.open[i]
 		c.Answered, c.Answer, x.open = t.now(), m.Name, slices.Delete(x.open, i, i+1)
 		readAnswer(&c.Call)
+		c.Failed = c.Failed || c.Server == servicelog.API && c.Protocol == "HTTP" && strings.HasPrefix(c.Answer, "5")
 		t.promote(c)
 	}
 	return c

@@ -223,6 +223,13 @@ def locked_insert():
 
 
 def pay(key=None):
+    sql("BEGIN")
+    status = charge(key)
+    sql("COMMIT" if status == 201 else "ROLLBACK")
+    return status
+
+
+def charge(key):
     if not sql("UPDATE items SET stock = 0 WHERE stock = 1"):
         return 410
     call = urllib.request.Request(os.environ["API_URL"] + "/charges", b"amount=5", {"Idempotency-Key": key} if key else {})

@@ -1,0 +1,131 @@
+package replicas
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/servers/contents"
+	"github.com/lockcheck/lockcheck/internal/sys/sleep"
+)
+
+// fewestTries lets a pool notice its dead connections.
+const fewestTries = 4
+
+// client is the sender of a request that a fault has interrupted.
+type client struct {
+	*story
+	try   *flight   // the latest one
+	idle  bool      // that try is a retry that has changed no data
+	began time.Time // of the retries; the time for the invariant does not count
+}
+
+// retryInterrupted does what a client does after a fault. It sends the interrupted request to the second copy, on the
+// data as it is, until the request succeeds or the program has had its lease. It checks the invariant,
+// and sets t.stuck if no retry gets through.
+func (t *story) retryInterrupted() {
+	c := &client{story: t, try: t.flights[0], began: time.Now()}
+	if last := t.last(); !c.succeeded() && last.Index == c.try.Index && last.Sent > c.try.Answered {
+		c.try = last // the moves have sent the first retry
+	}
+	left := t.leftover()
+	for tries := 0; !t.failed() && !c.recovered(); tries++ {
+		waited := time.Since(c.began)
+		if (tries >= fewestTries || waited > longestDelay) && waited > c.patience(left) {
+			c.giveUp(left, waited)
+			return
+		}
+		sleep.For(t.ctx, min(waited/2, second/2))
+		c.retry()
+	}
+	if left.stampedLock && left.lease == 0 {
+		t.checkLeaseIsKnown(time.Since(c.began))
+	}
+}
+
+func (c *client) succeeded() bool { return c.try.Outcome == servicelog.Done }
+
+func (c *client) recovered() bool {
+	if c.succeeded() && !c.log.Explained() || !c.succeeded() && (c.try == c.flights[0] || !c.log.Recovered()) {
+		return false
+	}
+	asked := time.Now()
+	c.runInvariant()
+	c.began = c.began.Add(time.Since(asked))
+	return !c.log.Broken()
+}
+
+// retry sends the request unless it has succeeded, and reads the data. Leases that a server ends are ended early.
+func (c *client) retry() {
+	if c.idle && !c.succeeded() { // the serial runs have no room for each try
+		c.flights = c.flights[:len(c.flights)-1]
+	}
+	i, before, denied := c.try.Index, c.log.Rows, wasDenied(c.callsOf(c.try))
+	sends := !c.succeeded() && c.hasSerialRun(i)
+	if sends {
+		c.undo(func(x contents.Change) bool { return c.filter.Expiring(x) || denied && c.isUnreleased(x, c.calls) })
+		c.try = c.send(c.requests[i], c.b, c.bound())
+		c.try.Index, c.try.Later, c.try.Ended, c.flights = i, true, c.traffic.Now(), append(c.flights, c.try)
+	}
+	c.observe()
+	c.idle = sends && servicelog.Compare(before, c.log.Rows) == nil
+}
+
+func (c *client) giveUp(left leftover, waited time.Duration) {
+	if left.lease > c.longestLease() {
+		c.needsLongerTimeout(left.lease)
+	}
+	c.checkWork()
+	c.hopeless = append(c.hopeless, left.name)
+	connects := c.outage == nil || c.try.Outcome != servicelog.Unknown // a client library may not find the new primary
+	if !c.succeeded() && connects && (c.log.Explained() && !c.log.Recovered() || !c.log.IsUsual(c.try.Request)) {
+		c.stuck = fmt.Sprintf("after %v, the retry of the interrupted request still gets %s", waited.Round(time.Second), c.describe(c.try))
+	}
+}
+
+// leftover describes the data after a fault.
+type leftover struct {
+	name        string        // the same for stories that leave the same
+	lease       time.Duration // what is left of a lease in a row
+	stampedLock bool          // a lock may have a lease that cannot be read
+	stampedRow  bool          // so may a record of work in progress, such as a row with the status "processing"
+}
+
+func (t *story) leftover() leftover {
+	i := t.flights[0].Index
+	left, finished := leftover{name: fmt.Sprint(i, t.log.Rows), stampedLock: t.unreadable}, t.filter.Rows(t.sampleOf(i).changes)
+	if lease := t.filter.Lease(outcome.State{Changes: t.changed, Time: time.Now()}); lease.InRow {
+		left.lease = lease.Left
+	}
+	differences := servicelog.Compare(finished, t.log.Rows)
+	for _, c := range t.changed {
+		halfway := slices.ContainsFunc(differences, func(d servicelog.Difference) bool { return d.Table == c.Table && len(d.Extra) > 0 })
+		locked := slices.ContainsFunc(t.calls.With(servicelog.Locks), func(lock *servicelog.Call) bool { return !lock.UntilCommit && slices.Contains(lock.Objects, c.Table) })
+		left.name += " " + c.Table
+		left.stampedLock = left.stampedLock || t.filter.Leftover(c) == outcome.Stamped
+		left.stampedRow = left.stampedRow || (halfway || locked) && outcome.HasTime(c)
+	}
+	return left
+}
+
+// patience returns how long the program gets to recover. A timer in a copy may mend the data too.
+func (c *client) patience(left leftover) time.Duration {
+	lease := max(left.lease, c.config.TTL*3/2)
+	switch {
+	case left.lease > c.longestLease(), slices.Contains(c.hopeless, left.name):
+		return lateWork
+	case !c.succeeded() && (left.stampedLock || left.stampedRow):
+		lease = cmp.Or(lease, c.config.Timeout)
+	}
+	return lease + second + 2*c.quiet
+}
+
+// checkLeaseIsKnown ends the test if a lock was free only after a wait. No story has outlasted such a lease.
+func (t *story) checkLeaseIsKnown(waited time.Duration) {
+	if t.config.TTL == 0 && waited > second+10*t.Requests[t.flights[0].Index].took+fewestTries*t.quiet {
+		t.doubt("the lock has a lease that lockcheck cannot read: it was free only %v after the fault. State the lease with --ttl", waited.Round(time.Second))
+	}
+}

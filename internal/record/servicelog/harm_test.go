@@ -1,0 +1,169 @@
+package servicelog
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/lockcheck/lockcheck/internal/record/worklog"
+)
+
+var (
+	created = Answer{Outcome: Done, Status: "201"}
+	gone    = Answer{Outcome: Refused, Status: "410"}
+	busy    = Answer{Outcome: Refused, Status: "409"}
+	failed  = Answer{Outcome: Unknown, Status: "500"}
+
+	charge = Row{Table: "POST /charges", Change: Called}
+	order  = Row{Table: "orders", Change: Added}
+)
+
+func stock(n string) Row {
+	return Row{Table: "items", Change: Changed, Values: map[string]string{"id": "1", "stock": n, "sold": "true"}, Was: map[string]string{"stock": "1", "sold": "false"}}
+}
+
+// sale returns a story in which A and B sell the last item at the same time. Its data is right.
+func sale(first, second Answer) *Log {
+	sold := []Row{charge, order, stock("0")}
+	l := &Log{
+		Model:    Model{Titles: []string{"POST /buy"}, Serial: []Serial{{}, {[]int{0}, []Answer{created}, sold}, {[]int{0, 0}, []Answer{created, gone}, sold}}},
+		Requests: []Request{{Copy: "A", Answer: first, Sent: 1, Answered: 90, Ended: 99}, {Copy: "B", Answer: second, Sent: 10, Answered: 50, Ended: 99}},
+		Rows:     sold, Read: &worklog.Check{},
+	}
+	for i, r := range l.Requests {
+		if r.Answer == failed {
+			l.Requests[i].Failure = r.Status
+		}
+	}
+	return l
+}
+
+func kindAndData(l *Log) string {
+	if h := l.Harm(); h != nil {
+		return fmt.Sprint(h.Kind, h.Data)
+	}
+	return ""
+}
+
+func TestKindsOfHarm(t *testing.T) {
+	type change func(*Log)
+	rows := func(all ...Row) change { return func(l *Log) { l.Rows = all } }
+	kind := func(k Kind) change { return func(l *Log) { l.Kind = k } }
+	secondGets := func(a Answer) change { return func(l *Log) { l.Serial[2].Answers[1] = a } }
+	killed := func(l *Log) { l.Incidents, l.Requests[0].Unfinished = []Incident{{Kind: worklog.Kill}}, true }
+	broken := func(l *Log) { l.Invariant = &worklog.Check{Failure: "money is missing"} }
+	put := func(l *Log) { l.Requests[0].Method, l.Requests[1].Method = "PUT", "PUT" }
+	addsUp := func(l *Log) {
+		l.Serial[2] = Serial{[]int{0, 0}, []Answer{created, created}, []Row{charge, order, order, stock("0")}}
+	}
+	twoUsers := func(l *Log) {
+		l.Titles, l.Requests[1].Index, l.Serial[2].Order = append(l.Titles, l.Titles...), 1, []int{0, 1}
+	}
+	const answers = "answers[POST /charges items.sold items.stock orders]"
+	for name, c := range map[string]struct {
+		story   *Log
+		changes []change
+		want    string
+	}{
+		"a serial run":                   {sale(created, gone), nil, ""},
+		"one column differs":             {sale(created, created), []change{rows(charge, order, stock("-1"))}, "damage[items.stock]"},
+		"a lost update":                  {sale(created, created), []change{addsUp}, "damage[orders]"},
+		"two promises":                   {sale(created, created), nil, answers},
+		"equal PUTs":                     {sale(created, created), []change{put}, ""},
+		"equal PUTs with wrong data":     {sale(created, created), []change{put, rows(charge, order, order, stock("0"))}, "damage[orders]"},
+		"equal PUTs with a precondition": {sale(created, created), []change{put, secondGets(Answer{Outcome: Refused, Status: "412"})}, answers},
+		"the PUTs of two users":          {sale(created, created), []change{put, twoUsers}, answers},
+		"an error":                       {sale(created, failed), nil, "error[]"},
+		"an error with damage":           {sale(created, failed), []change{rows(order)}, "damage[POST /charges items.sold items.stock]"},
+		"the error of a serial run":      {sale(created, failed), []change{secondGets(failed)}, ""},
+		"one error more than there":      {sale(failed, failed), []change{secondGets(failed), rows()}, "error[]"},
+		"an error after a fault":         {sale(failed, created), []change{killed}, ""},
+		"a missing row":                  {sale(failed, gone), []change{killed, rows(charge, stock("0"))}, "half-done[orders]"},
+		"an orphan row":                  {sale(failed, created), []change{killed, rows(charge, order, order, stock("0"))}, "half-done[orders]"},
+		"a second charge":                {sale(failed, created), []change{killed, rows(charge, charge, order, stock("0"))}, "damage[POST /charges]"},
+		"an invariant after a fault":     {sale(failed, gone), []change{killed, broken, rows(charge, stock("0"))}, "damage[orders the invariant]"},
+		"an invariant without data":      {sale(created, gone), []change{broken, func(l *Log) { l.Read = nil }}, "damage[the invariant]"},
+		"a worker skips a step":          {sale(created, created), []change{kind(Worker), killed, rows(charge, stock("0"))}, "half-done[orders]"},
+		"a worker repeats a step":        {sale(created, created), []change{kind(Worker), killed, rows(charge, order, stock("-1"))}, "damage[items.stock]"},
+		"a migration repeats a step":     {sale(failed, created), []change{kind(Job), killed, rows(charge, order, order, stock("0"))}, "damage[orders]"},
+	} {
+		for _, change := range c.changes {
+			change(c.story)
+		}
+		if got := kindAndData(c.story); got != c.want {
+			t.Errorf("%s: the harm is %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+// A has the lock from 3 to 80, and is held back from 5 to 60. B answers with 500 at 50.
+func TestOnlyALockExcusesAnError(t *testing.T) {
+	call := func(role Role, text string) *Call { return &Call{Role: role, Text: text, Answered: 1} }
+	rejected := func(answer string) *Call {
+		return &Call{Role: Writes, Objects: []string{"orders"}, Answer: answer, Failed: true, Answered: 1}
+	}
+	for name, c := range map[string]struct {
+		calls Calls
+		want  string
+	}{
+		"the lock is refused":              {Calls{call(Denied, "lock")}, ""},
+		"a script is loaded after that":    {Calls{call(Denied, "lock"), rejected("NOSCRIPT")}, ""},
+		"NOWAIT":                           {Calls{rejected("ERROR 55P03"), rejected("ERROR 25P02")}, ""},
+		"SKIP LOCKED":                      {Calls{call(Locks, "lock")}, ""},
+		"the server ends the wait":         {Calls{rejected("ERROR 57014")}, ""},
+		"the client ends the wait":         {Calls{{Role: Locks}}, ""},
+		"B reads unfinished work":          {Calls{call(Reads, "read")}, "error[]"},
+		"B ignores the refusal":            {Calls{call(Denied, "lock"), rejected("ERROR 23505")}, "error[unique violation in orders]"},
+		"B gets a lock after a refusal":    {Calls{call(Denied, "other"), call(Locks, "other")}, "error[]"},
+		"B goes on under a lock, as A has": {Calls{call(Locks, "lock"), call(Writes, "write")}, "error[]"},
+		"a deadlock at a lock":             {Calls{{Role: Denied, Answer: "ERROR 1213", Answered: 1}}, "error[deadlock]"},
+	} {
+		l := sale(created, failed)
+		for i, own := range c.calls {
+			own.Copy, own.Connection, own.Sent = "B", 2, int64(20+2*i)
+			own.Answered *= own.Sent + 1
+		}
+		l.Calls = slices.Concat(Calls{
+			{Copy: "A", Role: Locks, Text: "lock", Sent: 2, Answered: 3}, {Copy: "A", Role: Writes, Sent: 5, HeldUntil: 60, Answered: 61},
+		}, c.calls, Calls{{Copy: "A", Role: Unlocks, Sent: 80, Answered: 81}})
+		if got := kindAndData(l); got != c.want {
+			t.Errorf("%s: the harm is %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestARefusedLockExcusesNoCrashOfAService(t *testing.T) {
+	l := sale(created, failed)
+	l.Calls, l.Incidents = Calls{{Copy: "B", Role: Denied, Sent: 20, Answered: 21}}, []Incident{{Time: 95, Copy: "B", Kind: Crashes}}
+	if got := kindAndData(l); got != "error[the process]" {
+		t.Errorf("the harm is %q", got)
+	}
+	if l.Kind = Scheduler; l.Harm() != nil {
+		t.Errorf("a scheduler that gives way has the harm %v", l.Harm())
+	}
+}
+
+func TestARetryMayBeRefusedOnlyIfTheWorkIsDone(t *testing.T) {
+	for _, c := range []struct {
+		retry           Answer
+		done, recovered bool
+	}{{created, true, true}, {gone, true, true}, {busy, false, false}, {gone, false, false}, {failed, true, false}, {created, false, false}} {
+		l := sale(failed, c.retry)
+		if !c.done {
+			l.Rows = nil
+		}
+		if l.Recovered() != c.recovered {
+			t.Errorf("%+v: recovered is %t", c, !c.recovered)
+		}
+	}
+}
+
+func TestRequestsWithOneTitleHaveDifferentNames(t *testing.T) {
+	l := &Log{Model: Model{Titles: []string{"POST /graphql", "GET /", "POST /graphql"}}, Requests: []Request{{Index: 2}, {}, {Index: 2}}}
+	if got := l.Culprits(Damage); !slices.Equal(got, []string{"POST /graphql", "POST /graphql (2)"}) {
+		t.Errorf("the names are %q", got)
+	}
+	if l.Requests[0].Unfinished = true; !slices.Equal(l.Culprits(HalfDone), []string{"POST /graphql (2)"}) {
+		t.Errorf("half-done work belongs to %q", l.Culprits(HalfDone))
+	}
+}
