@@ -27,7 +27,7 @@ type manner struct {
 	failure string // word for the runs that the progress display counts, such as "violation"
 	asserts bool   // the command asserts a result, which may be a violation
 	whole   bool   // print the full report of one run, even if it is as expected
-	answers bool   // print the full report of the first finding, and the answers
+	answers bool   // print the full report of the gravest finding, and the answers
 }
 
 var (
@@ -47,7 +47,7 @@ type output struct {
 	safeTo  string // what a lock that passes can be used for; "" if these runs do not say
 	note    string // the first harmless wrong answer in runs whose reports are not printed
 	runs    []*reports.Run
-	shown   *reports.Run // run whose full report is printed: the first that was not as expected, or else the first
+	shown   *reports.Run // run whose full report is printed: the gravest harm, the first that was not as expected, or else the first
 	ci      *ci
 	cases   []reports.Case  // the runs as cases for continuous integration, if enabled
 	failed  []failure       // runs that were not as expected
@@ -216,7 +216,7 @@ func (o *output) done(run reports.Run, judgement explore.Judgement) {
 	if o.err == nil {
 		o.err = o.tell(r, judgement.Word)
 	}
-	if o.shown == nil || !judgement.OK && len(o.failed) == 1 {
+	if o.shown == nil || !judgement.OK && (len(o.failed) == 1 || r.Harm() != nil && reports.WorstFirst(r, o.shown) < 0) {
 		whole := *r
 		whole.Properties = maps.Clone(r.Properties)
 		o.shown = &whole
@@ -225,7 +225,7 @@ func (o *output) done(run reports.Run, judgement explore.Judgement) {
 	r.History, r.Events = nil, nil
 	r.Findings, r.Assumptions, r.Remarks, r.Versions = nil, nil, nil, nil
 	for name, p := range r.Properties {
-		bare := checker.Property{Name: name, Verdict: p.Verdict, Cause: p.Cause, FollowsFrom: p.FollowsFrom}
+		bare := checker.Property{Name: name, Verdict: p.Verdict, Cause: p.Cause, FollowsFrom: p.FollowsFrom, Harm: p.Harm}
 		if o.verdicts[bare] == nil {
 			o.verdicts[bare] = &bare
 		}

@@ -7,7 +7,7 @@ import (
 	"github.com/lockcheck/lockcheck/reports"
 )
 
-// endProgram prints the report of the first finding, the answers to the four questions, and the summary.
+// endProgram prints the report of the gravest finding, the answers to the four questions, and the summary.
 func (o *output) endProgram(page string) error {
 	result, hasReport := o.result, o.shown.Dir != "" || o.shown.Unsaved != nil
 	if hasReport {

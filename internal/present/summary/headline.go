@@ -3,6 +3,7 @@ package summary
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/lockcheck/lockcheck/reports"
 )
@@ -25,7 +26,9 @@ func (s *Summary) verdict() (word, meaning string) {
 	case s.Status == reports.Inconclusive:
 		word, meaning = "Inconclusive", "not shown to be "+meaning
 	case s.known && part != "":
-		return "Passed in part, with known violations", part
+		return "Passed in part, with known violations", strings.TrimSuffix(part+"; "+s.acceptedKinds(), "; ")
+	case s.accepted != nil:
+		return "Passed, with known violations", s.acceptedKinds()
 	case s.known:
 		word, meaning = "Passed, with known violations", "not "+meaning
 	case part != "":
@@ -37,6 +40,18 @@ func (s *Summary) verdict() (word, meaning string) {
 		return word, ""
 	}
 	return word, meaning
+}
+
+// acceptedKinds names the kinds of harm that occurred and were accepted, or returns "".
+func (s *Summary) acceptedKinds() string {
+	var kinds []string
+	for _, h := range s.accepted {
+		kinds = withNew(kinds, h.Kind)
+	}
+	if kinds == nil {
+		return ""
+	}
+	return "accepted " + strings.Join(kinds, ", ")
 }
 
 // onlyNarrow reports whether the suite has ended, and a late grant is all that it found.

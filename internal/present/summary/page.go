@@ -84,12 +84,12 @@ type view struct {
 
 	Lock, Class, Verdict, Meaning, Tally string
 
-	Findings                          []findingView
-	Answers                           []explore.Answer
-	Grids                             []grid
-	Limits, Untested, Notes, Versions []string
+	Findings                                    []findingView
+	Answers                                     []explore.Answer
+	Grids                                       []grid
+	Accepted, Limits, Untested, Notes, Versions []string
 
-	FixHeading, LimitsHeading, UntestedHeading string
+	FixHeading, AcceptedHeading, LimitsHeading, UntestedHeading string
 }
 
 type findingView struct {
@@ -97,6 +97,7 @@ type findingView struct {
 	ID, Class   string
 	Where, Also string
 	Takes       string
+	Harm        *checker.Harm
 	Diagnosis   *reports.Diagnosis
 	Seen        *reports.Rate
 	Further     []string // reasons and crashes besides the story
@@ -109,8 +110,8 @@ func (s *Summary) Page() (string, error) {
 	v := view{
 		Policy: theme.Policy(script, style), Style: template.CSS(style), Script: template.JS(script),
 		Lock: strings.Join(s.locks, ", "), Class: string(s.Status), Tally: s.tally(),
-		Answers: s.Answers, Grids: s.grids(), Limits: s.limitSentences(), Untested: s.untested(), Notes: s.notes(),
-		FixHeading: fixHeading, LimitsHeading: limitsHeading, UntestedHeading: untestedHeading,
+		Answers: s.Answers, Grids: s.grids(), Accepted: s.acceptedLines(), Limits: s.limitSentences(), Untested: s.untested(), Notes: s.notes(),
+		FixHeading: fixHeading, AcceptedHeading: acceptedHeading, LimitsHeading: limitsHeading, UntestedHeading: untestedHeading,
 	}
 	if s.Program != "" {
 		v.Lock = s.Program + " on " + v.Lock
@@ -141,7 +142,7 @@ func (s *Summary) anchor(f *finding) string {
 func (s *Summary) viewOf(f *finding, withDiagram bool) (findingView, error) {
 	r := f.run
 	v := findingView{Story: r.Story(), ID: s.anchor(f), Class: string(r.Status), Where: nameOf(r), Also: strings.Join(f.also, "; "), Again: r.Replay, Further: f.more}
-	v.Takes, v.Seen, v.Diagnosis = r.Takes, r.Seen, r.Diagnosis
+	v.Harm, v.Takes, v.Seen, v.Diagnosis = r.Harm(), r.Takes, r.Seen, r.Diagnosis
 	if len(s.locks) > 1 {
 		v.Where += ", on " + r.Backend
 	}

@@ -29,10 +29,11 @@ type Summary struct {
 	legend   explore.Legend
 	counts   counts
 	findings []*finding
-	limits   []string // properties that were violated under an excuse
-	ungated  []string // properties that were violated, and that --gate leaves out
-	known    bool     // a violation of the baseline occurred
-	skipped  []string // what the runs could not test
+	limits   []string       // properties that were violated under an excuse
+	ungated  []string       // properties that were violated, and that --gate leaves out
+	accepted []checker.Harm // the findings of a program that do not count, the gravest first
+	known    bool           // a violation of the baseline occurred
+	skipped  []string       // what the runs could not test
 	locks    []string
 	versions map[string]string
 	rows     []*row
@@ -94,11 +95,13 @@ func (s *Summary) Conclude(r *explore.Result) {
 	notes := r.Covered
 	for _, t := range r.Totals {
 		s.Coverage, s.legend = append(s.Coverage, t.Coverage), t.Legend
+		s.accepted = append(s.accepted, t.Accepted...)
 		notes = append(notes, strings.Split(t.Coverage.String(), "\n")...)
 		if missing := t.Untested(); missing != "" {
 			s.Untested = append(s.Untested, missing)
 		}
 	}
+	slices.SortStableFunc(s.accepted, func(a, b checker.Harm) int { return checker.CompareHarm(&a, &b) })
 	s.Notes = append(notes, s.Notes...)
 }
 
@@ -126,10 +129,12 @@ func (s *Summary) rowOf(r *reports.Run) *row {
 	return s.rows[i]
 }
 
-// addFinding returns the finding of a run that did not pass. Violations with the same repair are one finding.
+// addFinding returns the finding of a run that did not pass. A lock's violations with the same repair are one finding.
 func (s *Summary) addFinding(r *reports.Run) *finding {
 	id := string(r.Status) + " " + r.Scenario
-	if r.Status == reports.Violation {
+	if h := r.Harm(); h != nil && r.Status == reports.Violation {
+		id = fmt.Sprintf("%#v", *h)
+	} else if r.Status == reports.Violation {
 		id = r.Primary().Identity()
 		if !r.OfProgram() || r.Diagnosis != nil { // without a diagnosis, the cause of a program names its fault
 			id = cmp.Or(r.Story().Advice, id)
@@ -160,6 +165,11 @@ func (f *finding) show(r *reports.Run) {
 	f.run, f.more = &whole, r.Reasons[min(1, len(r.Reasons)):]
 	if r.Status == reports.Violation {
 		f.more = verdict.Crashes(r)
+	}
+	for _, p := range verdict.Flaws(r) {
+		if p.Harm != nil && p.Name != r.Primary().Name && !slices.Contains(r.Known, p.Name) {
+			f.more = append(f.more, p.Why+" ("+p.Harm.Kind+").")
+		}
 	}
 }
 
@@ -207,6 +217,14 @@ func (s *Summary) notes() []string {
 		return s.Notes
 	}
 	return append(slices.Clone(s.Notes), "violated, but not counted because of --gate: "+strings.Join(s.ungated, ", "))
+}
+
+// acceptedLines names each finding that the user has accepted.
+func (s *Summary) acceptedLines() (lines []string) {
+	for _, h := range s.accepted {
+		lines = append(lines, h.String()+", "+h.Cause)
+	}
+	return lines
 }
 
 // limitSentences says what no lock of this kind prevents, as far as the runs showed it.

@@ -12,9 +12,10 @@ import (
 	"github.com/lockcheck/lockcheck/reports"
 )
 
-// Headings of the three blocks.
+// Headings of the blocks.
 const (
 	fixHeading      = "To fix"
+	acceptedHeading = "Accepted"
 	limitsHeading   = "No lock of this kind prevents"
 	untestedHeading = "Not tested"
 )
@@ -24,7 +25,7 @@ const (
 	mostAlso     = 5
 )
 
-// Text returns the end of a suite for a terminal: the notes, the verdict, and the three blocks. It
+// Text returns the end of a suite for a terminal: the notes, the verdict, and the blocks. It
 // leaves out a block that is empty. page is the absolute path of the suite's page, or "".
 func (s *Summary) Text(page string) string {
 	var b strings.Builder
@@ -50,7 +51,7 @@ func (s *Summary) Text(page string) string {
 		}
 		lines = append(lines, f.lines()...)
 	}
-	return b.String() + block(fixHeading, lines) + block(limitsHeading, s.limitSentences()) + block(untestedHeading, s.untested())
+	return b.String() + block(fixHeading, lines) + block(acceptedHeading, s.acceptedLines()) + block(limitsHeading, s.limitSentences()) + block(untestedHeading, s.untested())
 }
 
 func block(heading string, lines []string) string {
@@ -78,6 +79,9 @@ func (f *finding) lines() []string {
 		if text != "" {
 			lines = append(lines, "  "+label+" "+text)
 		}
+	}
+	if h := r.Harm(); h != nil {
+		add("harm:", h.String())
 	}
 	if r.OfProgram() {
 		add("cause:", r.Story().Reason)
