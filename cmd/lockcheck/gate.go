@@ -75,7 +75,9 @@ func (a *app) gated(p *plan, g gate, m manner, name string) *output {
 		p.Tolerate = []reports.Status{reports.Inconclusive}
 	}
 	know := func(scenario string, s *run.Spec) {
-		s.Known = g.known.Known(scenario, s.Backend.Name, run.ResourceOf(s.Backend, s.Resource))
+		resource := run.ResourceOf(s.Backend, s.Resource)
+		s.Known = g.known.Known(scenario, s.Backend.Name, resource)
+		s.Accepted = slices.Concat(s.Accepted, g.known.Accepted(scenario, s.Backend.Name, resource))
 	}
 	for i, c := range p.Cases {
 		know(c.Scenario.Name, &p.Cases[i].Spec)

@@ -125,7 +125,7 @@ or else the compose file of this folder. The exit statuses are those of run.`,
 	f.addRuntime(c)
 	f.addFailFast(c)
 	gated.add(c)
-	fs.Lookup("budget").Usage = "stop after this time, or use it for faults at all requests"
+	fs.Lookup("budget").Usage = "stop after this time, and use what the usual plan leaves of it for further stories"
 	return c
 }
 

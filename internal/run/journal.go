@@ -97,6 +97,7 @@ func describe(sc *scenarios.Scenario, o Options) *journal {
 		AtMessage: strings.Join(faults, " and "),
 		Violates:  sc.Violates,
 		Known:     o.Known,
+		Accepted:  o.Accepted,
 		Gate:      o.Gate,
 	}}
 }

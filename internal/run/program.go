@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/stage"
@@ -14,6 +15,9 @@ func (s Spec) ForProgram(c *program.Config) (_ Spec, err error) {
 	s.Program, s.Server, s.Resource, s.TTL = c, c.Server, worklog.Resource, c.TTL
 	if c.Contained() {
 		s.Runtime = DockerRuntime
+	}
+	for _, kind := range c.Accept {
+		s.Accepted = append(s.Accepted, checker.Harm{Kind: kind})
 	}
 	s.Backend, s.Nodes, err = c.Lock()
 	return s, err

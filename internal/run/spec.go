@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/servers/address"
@@ -74,6 +75,8 @@ type Spec struct {
 
 	Gate  []string `json:"gate,omitempty"`  // properties whose violation counts; nil means all
 	Known []string `json:"known,omitempty"` // properties with a known violation, which does not count
+	// Accepted has the findings of a program that do not count.
+	Accepted []checker.Harm `json:"accepted,omitempty"`
 }
 
 // FindBackend returns the backend of a name, with the servers that the spec describes for it.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/config/settings"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
 	"github.com/lockcheck/lockcheck/internal/sys/registry"
@@ -132,6 +133,8 @@ func (c *Config) checkField(f settings.Field) error {
 			return err
 		}
 		return c.checkPlaceholders(f.Name, c.Env...)
+	case AcceptField:
+		return c.completeAccept()
 	case FaultsField:
 		for _, word := range c.Faults {
 			if err := registry.OneOf("fault", worklog.FaultWord(word), worklog.FaultWords()); err != nil {
@@ -141,6 +144,20 @@ func (c *Config) checkField(f settings.Field) error {
 	}
 	if script := c.scripts()[f.Name]; script != nil {
 		return c.checkPlaceholders(f.Name, *script)
+	}
+	return nil
+}
+
+// completeAccept checks the accepted kinds of harm. A flag may have spaces after its commas.
+func (c *Config) completeAccept() error {
+	for i, kind := range c.Accept {
+		c.Accept[i] = strings.ToLower(strings.TrimSpace(kind))
+		if err := registry.OneOf("harm", c.Accept[i], servicelog.HarmKinds()); err != nil {
+			return err
+		}
+	}
+	if len(c.Accept) > 0 && !c.ByData() && !usesPort(c.Probe) { // such a probe may turn out to be a request
+		return errNotByData
 	}
 	return nil
 }

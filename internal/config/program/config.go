@@ -48,6 +48,7 @@ type Config struct {
 	Service
 	Compose
 
+	Accept   []string      `json:"accept,omitempty"` // kinds of harm
 	Faults   []string      `json:"faults,omitempty"` // nil means all
 	Timeout  time.Duration `json:"timeout_ns"`
 	Parallel int           `json:"parallel,omitempty"`
@@ -78,6 +79,7 @@ const (
 	EnvField     = "env"
 	BackendField = "backend"
 	FaultsField  = "faults"
+	AcceptField  = "accept"
 )
 
 // Fields lists what users can set.
@@ -101,6 +103,7 @@ func (c *Config) Fields() []settings.Field {
 		{Name: "idle", Doc: "regular expression for the log line after which a copy may free its lock", Value: &c.Idle},
 		{Name: "ready", Doc: "regular expression for the log line of a daemon that waits for the lock", Value: &c.Ready},
 		{Name: FaultsField, Doc: "faults to try: " + strings.Join(worklog.FaultWords(), ", ") + " (default: all that suit the backend)", Value: settings.List{To: &c.Faults, Split: words}},
+		{Name: AcceptField, Doc: "kinds of harm that do not fail the test: " + strings.Join(servicelog.HarmKinds(), ", "), Value: settings.List{To: &c.Accept, Split: words}},
 		{Name: "timeout", Doc: "time limit of each command, for a daemon to begin its work, and for a takeover", Value: &c.Timeout},
 		{Name: "parallel", Doc: "number of stories at the same time (default: by the kind of program and the processors)", Value: &c.Parallel},
 	}, slices.Concat(c.Service.fields(), c.Compose.fields())...)

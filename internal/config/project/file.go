@@ -15,6 +15,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/config/settings"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
 )
@@ -106,6 +107,10 @@ func Schema() *jsonschema.Schema {
 	for _, word := range worklog.FaultWords() {
 		faults := s.Properties[program.FaultsField].Items
 		faults.Enum = append(faults.Enum, word)
+	}
+	for _, kind := range servicelog.HarmKinds() {
+		accept := s.Properties[program.AcceptField].Items
+		accept.Enum = append(accept.Enum, kind)
 	}
 	return s
 }

@@ -31,12 +31,13 @@ type Baseline struct {
 // KnownViolation is a property that a scenario is known to violate on a backend
 // with a resource.
 type KnownViolation struct {
-	Scenario string `json:"scenario" jsonschema:"name of the scenario"`
-	Backend  string `json:"backend" jsonschema:"as --backend names it"`
-	Resource string `json:"resource" jsonschema:"as --resource names it"`
-	Property string `json:"property" jsonschema:"name of the violated property"`
-	Cause    string `json:"cause,omitempty" jsonschema:"cause of the violation, for generated stories; any cause if left out"`
-	Note     string `json:"note,omitempty" jsonschema:"why the violation is accepted; kept when the file is written again"`
+	Scenario string        `json:"scenario" jsonschema:"name of the scenario"`
+	Backend  string        `json:"backend" jsonschema:"as --backend names it"`
+	Resource string        `json:"resource" jsonschema:"as --resource names it"`
+	Property string        `json:"property" jsonschema:"name of the violated property"`
+	Cause    string        `json:"cause,omitempty" jsonschema:"cause of the violation, for generated stories; any cause if left out"`
+	Harm     *checker.Harm `json:"harm,omitempty" jsonschema:"for a program that is judged by its data: the one finding that the entry accepts"`
+	Note     string        `json:"note,omitempty" jsonschema:"why the violation is accepted; kept when the file is written again"`
 }
 
 // Known returns the violations that are known of a case, as in reports.Run.Known. It returns none
@@ -47,13 +48,23 @@ func (k *Baseline) Known(scenario, backend, resource string) (names []string) {
 	}
 	for _, v := range k.Violations {
 		inherited := scenario == record.Stories && v.Backend == backend && replacedByStories(v.Scenario)
-		if (inherited || v.isOf(scenario, backend, resource)) && !slices.Contains(names, v.identity()) {
+		if v.Harm == nil && (inherited || v.isOf(scenario, backend, resource)) && !slices.Contains(names, v.identity()) {
 			for _, v.Cause = range v.causes() {
 				names = append(names, v.identity())
 			}
 		}
 	}
 	return names
+}
+
+// Accepted returns the findings that are known of a program, as in reports.Run.Accepted. The baseline may be nil.
+func (k *Baseline) Accepted(scenario, backend, resource string) (all []checker.Harm) {
+	for _, v := range cmp.Or(k, &Baseline{}).Violations {
+		if v.Harm != nil && v.isOf(scenario, backend, resource) {
+			all = append(all, *v.Harm)
+		}
+	}
+	return all
 }
 
 // Has reports whether a baseline, which may be nil, knows any violation of a scenario or a program.
@@ -91,9 +102,11 @@ var builtInSuites = sync.OnceValue(func() []*scenarios.Suite {
 	return all
 })
 
-// identity names the violation as reports.Run.Known does.
+// identity names the violation. Without a harm, that is its name in reports.Run.Known.
 func (v KnownViolation) identity() string {
-	if v.Cause == "" {
+	if v.Harm != nil {
+		return v.Harm.String() + ", " + v.Harm.Cause
+	} else if v.Cause == "" {
 		return v.Property
 	}
 	return (&checker.Property{Name: v.Property, Cause: v.Cause}).Identity()
@@ -105,9 +118,25 @@ func (v KnownViolation) isOf(scenario, backend, resource string) bool {
 	return v.Backend == backend && v.Resource == resource && (v.Scenario == scenario || scenarios.CurrentName(v.Scenario) == scenario)
 }
 
+// matches reports whether the entry stands for a violation that has occurred, or for a part of its data.
+func (v KnownViolation) matches(w KnownViolation) bool {
+	switch {
+	case !v.isOf(w.Scenario, w.Backend, w.Resource) || v.Property != w.Property:
+		return false
+	case v.Harm == nil:
+		return v.Cause == "" || slices.Contains(v.causes(), w.Cause)
+	case w.Harm == nil:
+		return false
+	}
+	shared := *w.Harm
+	shared.Data = slices.DeleteFunc(slices.Clone(shared.Data), func(name string) bool { return !slices.Contains(v.Harm.Data, name) })
+	return (len(shared.Data) > 0 || len(w.Harm.Data) == 0) && shared.CoveredBy(*v.Harm)
+}
+
 // seen counts the outcomes of a known violation in runs.
 type seen struct {
-	violated, held, undecided int // numbers of runs
+	violated, held, undecided int  // numbers of runs
+	wide                      bool // the entry has accepted a finding without naming its harm
 }
 
 func (v KnownViolation) in(runs []*reports.Run) (s seen) {
@@ -117,10 +146,13 @@ func (v KnownViolation) in(runs []*reports.Run) (s seen) {
 		}
 		violated, held := r.Verdict(v.Property) == checker.Violated, r.Verdict(v.Property) == checker.Held
 		if generated(r) {
-			violated = slices.ContainsFunc(violationsOf(r), func(w KnownViolation) bool {
-				return w.Property == v.Property && (v.Cause == "" || slices.Contains(v.causes(), w.Cause))
-			})
+			violated = slices.ContainsFunc(violationsOf(r), v.matches)
+			if v.Harm == nil && r.Coverage != nil && r.Coverage.Harms != nil { // a finding has only the first of its causes
+				violated = slices.ContainsFunc(causesIn(r), v.matches)
+				s.wide = s.wide || violated
+			}
 			held = r.Coverage != nil && r.Coverage.Covered == r.Coverage.Planned // one story shows little
+			held = held && (v.Harm == nil || !slices.ContainsFunc(v.Harm.Requests, func(name string) bool { return !slices.Contains(r.Coverage.Requests, name) }))
 		}
 		switch {
 		case violated:
@@ -137,35 +169,46 @@ func (v KnownViolation) in(runs []*reports.Run) (s seen) {
 // generated reports whether a run is that of a generated story, or stands for many.
 func generated(r *reports.Run) bool { return r.Scenario == record.Stories || r.OfProgram() }
 
-// violationsOf returns the violations of a run that count. Those of stories have their cause, which
-// is the same under every seed.
+// violationsOf returns the violations of a run that count. Those of stories have their harm or their cause,
+// which are the same under every seed.
 func violationsOf(r *reports.Run) (all []KnownViolation) {
-	add := func(property, cause string) {
-		all = append(all, KnownViolation{Scenario: r.Scenario, Backend: r.Backend, Resource: r.Resource, Property: property, Cause: cause})
-	}
 	switch {
+	case r.Coverage != nil && r.Coverage.Harms == nil:
+		return causesIn(r)
 	case r.Coverage != nil:
-		for _, identity := range r.Coverage.Violations {
-			property, cause, _ := strings.Cut(identity, ": ")
-			add(property, cause)
+		for _, h := range r.Coverage.Harms {
+			all = append(all, entryOf(r, h.Property(), h.Cause, &h))
 		}
 	case !generated(r):
 		for _, property := range r.Violated() {
-			add(property, "")
+			all = append(all, entryOf(r, property, "", nil))
 		}
 	default:
 		for _, p := range verdict.Flaws(r) {
-			add(p.Name, p.Cause)
+			all = append(all, entryOf(r, p.Name, p.Cause, p.Harm))
 		}
 	}
 	return all
+}
+
+// causesIn returns the violations in the coverage of a run, by their causes.
+func causesIn(r *reports.Run) (all []KnownViolation) {
+	for _, identity := range r.Coverage.Violations {
+		property, cause, _ := strings.Cut(identity, ": ")
+		all = append(all, entryOf(r, property, cause, nil))
+	}
+	return all
+}
+
+func entryOf(r *reports.Run, property, cause string, h *checker.Harm) KnownViolation {
+	return KnownViolation{Scenario: r.Scenario, Backend: r.Backend, Resource: r.Resource, Property: property, Cause: cause, Harm: h}
 }
 
 // vanished reports whether the property held in at least one run and was violated in none.
 func (s seen) vanished() bool { return s.violated == 0 && s.held > 0 }
 
 func (v KnownViolation) String() string {
-	return fmt.Sprintf("%s on %s, %s: %s", v.Scenario, v.Backend, v.Resource, v.identity())
+	return fmt.Sprintf("%s on %s, %s: %s", v.Scenario, v.Backend, v.Resource, reports.Printable(v.identity()))
 }
 
 // Compare lists the known violations that vanished or stayed undecided, and counts those
@@ -174,6 +217,9 @@ func (k *Baseline) Compare(runs []*reports.Run) (lines []string) {
 	again := 0
 	for _, v := range k.Violations {
 		switch s := v.in(runs); {
+		case s.wide:
+			again++
+			lines = append(lines, fmt.Sprintf("warning: the baseline's entry %q is wide: it accepts any such harm, in all requests and data. Add --write-baseline to replace it by one entry for each finding", v.identity()))
 		case s.violated > 0:
 			again++
 		case s.vanished():
@@ -188,23 +234,35 @@ func (k *Baseline) Compare(runs []*reports.Run) (lines []string) {
 	return lines
 }
 
-// After returns an updated baseline: it adds the violations of the runs, and drops those
-// that vanished. A nil baseline is empty.
+// covers reports whether the baseline needs no new entry for a violation that has occurred.
+func (k *Baseline) covers(v KnownViolation) bool {
+	if v.Harm != nil {
+		return v.Harm.CoveredBy(k.Accepted(v.Scenario, v.Backend, v.Resource)...)
+	}
+	return slices.ContainsFunc(k.Violations, func(entry KnownViolation) bool { return entry.matches(v) })
+}
+
+// After returns an updated baseline: it adds the violations of the runs, and drops those that vanished.
+// The findings that a wide entry has accepted take its place and its note. A nil baseline is empty.
 func (k *Baseline) After(runs []*reports.Run) *Baseline {
 	next := &Baseline{Schema: BaselineSchema, Violations: []KnownViolation{}}
-	if k != nil {
-		for _, v := range k.Violations {
-			if !v.in(runs).vanished() {
-				next.Violations = append(next.Violations, v)
-			}
+	var wide []KnownViolation
+	for _, v := range cmp.Or(k, next).Violations {
+		if s := v.in(runs); s.wide {
+			wide = append(wide, v)
+		} else if !s.vanished() {
+			next.Violations = append(next.Violations, v)
 		}
 	}
 	for _, r := range runs {
 		for _, v := range violationsOf(r) {
-			covers := func(w KnownViolation) bool {
-				return w.isOf(v.Scenario, v.Backend, v.Resource) && w.Property == v.Property && (w.Cause == "" || slices.Contains(w.causes(), v.Cause))
+			if i := slices.IndexFunc(wide, func(entry KnownViolation) bool { return entry.matches(v) }); i >= 0 {
+				v.Note = wide[i].Note
 			}
-			if !slices.ContainsFunc(next.Violations, covers) {
+			if v.Harm != nil { // the harm has the cause
+				v.Cause = ""
+			}
+			if !next.covers(v) {
 				next.Violations = append(next.Violations, v)
 			}
 		}

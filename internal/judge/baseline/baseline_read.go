@@ -15,7 +15,9 @@ import (
 	"github.com/lockcheck/lockcheck/backends/resource"
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/config/document"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/sys/registry"
 )
 
 // ReadBaseline reads a baseline file and rejects any other format.
@@ -47,6 +49,9 @@ func parseBaseline(file []byte) (*Baseline, error) {
 	for i := range k.Violations {
 		v := &k.Violations[i]
 		v.Backend, v.Resource = spelt(v.Backend, locks), spelt(v.Resource, resources)
+		if v.Harm != nil {
+			slices.Sort(v.Harm.Requests)
+		}
 		if err := v.check(); err != nil {
 			return nil, &document.Error{Line: lineOfViolation(text, i), Err: fmt.Errorf("violation %d: %w", i+1, err)}
 		}
@@ -62,8 +67,12 @@ func (v KnownViolation) check() error {
 		return errors.New("the name of the scenario is not UTF-8: save the file as UTF-8")
 	case !slices.Contains(checker.PropertyNames(), v.Property):
 		return fmt.Errorf("unknown property %q: there are %s", v.Property, strings.Join(checker.PropertyNames(), ", "))
+	case v.Harm == nil:
+		return nil
+	case len(v.Harm.Requests) == 0 || v.Harm.Cause == "":
+		return errors.New("a harm needs its cause and its requests: to accept a whole kind, use --accept")
 	}
-	return nil
+	return registry.OneOf("harm", v.Harm.Kind, servicelog.HarmKinds())
 }
 
 // spelt returns the known name that a person means by one such as "Redis ". It keeps any other name,
