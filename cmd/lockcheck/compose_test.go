@@ -152,6 +152,19 @@ func TestComposeJobBeginsWithTheMigratedData(t *testing.T) {
 	m.with("CONDITION=WHERE NOT paid").program(t, exitOK, `Played all .*Passed`, args...)
 }
 
+func TestComposeDoesNotPassOverMySQL(t *testing.T) {
+	serverstest.Long(t)
+	if os.Getenv("LOCKCHECK_TEST_MYSQLD") == "" {
+		t.Skip("needs the path of MySQL 8.4's mysqld in LOCKCHECK_TEST_MYSQLD")
+	}
+	m := newTeam(t).with("IMAGE=lockcheck-test/" + strings.ToLower(rand.Text()[:8]))
+	m.add(t, "mysql")
+	m.expect(t, exec.Command("sh", "-e", "image.sh"), 0, "")
+	defer m.expect(t, exec.Command("sh", "-c", "docker rmi $IMAGE"), 0, "")
+	m.program(t, exitInconclusive, `serial run\? not known.*Inconclusive.*uses db, which lockcheck cannot read.*--invariant.*--ignore db`,
+		"--service", "stock", "--request", "POST /deliveries", "--faults", "kill-main")
+}
+
 func TestComposeLeavesTheDevelopersStackAlone(t *testing.T) {
 	serverstest.Long(t)
 	ports, release, err := servers.ReservePorts(1)
