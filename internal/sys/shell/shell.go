@@ -19,11 +19,13 @@ func Quote(s string) string {
 	}) {
 		return s
 	}
-	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
+	return inQuotes(s)
 }
 
+func inQuotes(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
+
 // Script returns the command that runs a shell script. The first command that fails ends the script.
-func Script(text string) []string { return []string{"/bin/sh", "-ec", text} }
+func Script(text string) []string { return []string{"/bin/sh", "-ec", Portable(text)} }
 
 // Split returns the words of a command line, without their quotes. ok is false if only a shell can
 // run the line: it has variables, patterns, redirections, a comment, several commands or an open quote.
