@@ -269,6 +269,28 @@ func Pattern(key string) string {
 	})
 }
 
+// telling matches a pattern that keeps enough letters to give away a part of its text.
+var telling = regexp.MustCompile(`(?:\pL\PL*){6}`)
+
+// Remains returns what [Pattern] may leave of a secret inside a key. The secret's first and last word
+// may merge with their neighbours, and a long key may have lost its last segments.
+func Remains(secret string) (forms []string) {
+	texts := []string{secret}
+	for i, c := range secret {
+		if (c == ':' || c == '/') && i >= len(secret)/3 {
+			texts = append(texts, secret[:i+1]+"*")
+		}
+	}
+	for _, text := range texts {
+		for _, key := range []string{text, "0" + text, text + "0x", "0" + text + "0x"} {
+			if form := Pattern(key); telling.MatchString(form) {
+				forms = append(forms, form)
+			}
+		}
+	}
+	return forms
+}
+
 // pair returns the changes between two lists of rows. like has all their other fields.
 func pair(like Change, before, after []Row) (all []Change) {
 	identity := func(r Row) string {

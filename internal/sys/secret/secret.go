@@ -24,7 +24,7 @@ var (
 
 	// public matches what stands in the place of a secret and is none: a placeholder, a switch, or what
 	// a shell or SQL fills in.
-	public = regexp.MustCompile(`^(?:\{(?:data\.)?password\}|(?i:true|false|yes|no|on|off|none|null|trust)|\?|` +
+	public = regexp.MustCompile(`^(?:\{(?:data\.)?password\}|\{\{[\w\s$%.*\[\]-]*\}*|(?i:true|false|yes|no|on|off|none|null|trust)|\?|` +
 		`\$(?:\{\w+\}|[A-Z\d]*(?:_|PASS|PW|TOKEN|SECRET|KEY|AUTH)[A-Z\d_]*|\d|\(.*)?|)$`)
 )
 
@@ -103,6 +103,15 @@ func (s Set) Without(harmless func(value string) bool) Set {
 	return Set{slices.DeleteFunc(slices.Clone(s.values), harmless)}
 }
 
+// With returns the set together with the forms in which its values may appear.
+func (s Set) With(forms func(value string) []string) Set {
+	var more Set
+	for _, v := range s.values {
+		more.values = append(more.values, forms(v)...)
+	}
+	return Union(s, more)
+}
+
 // isFirstWord reports whether a value is only the beginning of a passphrase. Quoted text is also read
 // as a script, in which the value ends too early.
 func isFirstWord(value, whole string) bool {
@@ -115,7 +124,21 @@ func (s Set) Hide(text string) string {
 	for _, v := range s.values {
 		text = hide(text, v)
 	}
-	return replaceInText(text, mask)
+	return replaceInText(s.hideCut(text), mask)
+}
+
+// hideCut masks the beginnings of known secrets that an ellipsis has cut short.
+func (s Set) hideCut(text string) string {
+	const ellipsis, shortest = "…", 6
+	if !strings.Contains(text, ellipsis) {
+		return text
+	}
+	for _, v := range s.values {
+		for n := min(len(v), len(text)); n >= shortest && strings.Contains(text, v[:shortest]); n-- {
+			text = strings.ReplaceAll(text, v[:n]+ellipsis, Mask+ellipsis)
+		}
+	}
+	return text
 }
 
 func hide(text, value string) string {

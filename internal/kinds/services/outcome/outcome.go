@@ -27,15 +27,16 @@ func (c column) String() string { return strings.TrimSuffix(c.table+"."+c.name, 
 // Filter knows which changes count. Its methods must not be called concurrently.
 type Filter struct {
 	locks
-	ignored  []*ignore
-	skipped  map[column]string // says why
-	expiring map[string]bool   // tables that count although their keys expire
-	noise    map[noisy]*noise
-	amounts  map[string][]string // the tables of a queue, each with the only columns that count; nil except for a worker
-	usual    map[string]bool     // if not nil, the only tables that count
-	hide     func(string) string
-	aliases  map[string]int    // numbers for the values that cannot be shown
-	left     map[string]string // why each name was left out, for Notes
+	ignored   []*ignore
+	skipped   map[column]string // says why
+	expiring  map[string]bool   // tables that count although their keys expire
+	noise     map[noisy]*noise
+	amounts   map[string][]string // the tables of a queue, each with the only columns that count; nil except for a worker
+	usual     map[string]bool     // if not nil, the only tables that count
+	hide      func(string) string
+	aliases   map[string]int      // numbers for the values that cannot be shown
+	namesakes map[string][]string // the names that have the same masked form
+	left      map[string]string   // why each name was left out, for Notes
 }
 
 // ignore is an entry of --ignore.
@@ -49,7 +50,7 @@ type ignore struct {
 func NewFilter(ignored []string, hide func(string) string) *Filter {
 	f := &Filter{
 		locks: newLocks(), skipped: map[column]string{}, expiring: map[string]bool{}, noise: map[noisy]*noise{},
-		hide: hide, aliases: map[string]int{}, left: map[string]string{},
+		hide: hide, aliases: map[string]int{}, namesakes: map[string][]string{}, left: map[string]string{},
 	}
 	for _, text := range ignored {
 		name := regexp.QuoteMeta(strings.ToValidUTF8(strings.TrimPrefix(strings.TrimSpace(text), "public."), "?"))
@@ -142,7 +143,7 @@ func (f *Filter) ChooseExpiring(once, twice Changes, counters []string) {
 		}
 		f.expiring[c.Table] = true
 		addsUp := slices.ContainsFunc(servicelog.Compare(f.Rows(once), f.Rows(twice)), func(d servicelog.Difference) bool {
-			return d.Table == c.Table && len(d.Now) == len(d.Serial)
+			return d.Table == f.showName(c.Table) && len(d.Now) == len(d.Serial)
 		})
 		if f.expiring[c.Table] = nothingElse || addsUp && !slices.Contains(counters, c.Table); f.expiring[c.Table] {
 			delete(f.left, c.Table)
@@ -170,7 +171,7 @@ var counterName = regexp.MustCompile(`(?i)fenc(e|ing)|(token|epoch|version|revis
 
 // row returns the row for a change. It looks for the targets of references among others.
 func (f *Filter) row(c contents.Change, others Changes) (r servicelog.Row, counts bool) {
-	r = servicelog.Row{Table: f.hide(c.Table), Change: changeOf(c), Values: map[string]string{}, Was: map[string]string{}, Counters: map[string]int64{}}
+	r = servicelog.Row{Table: f.showName(c.Table), Change: changeOf(c), Values: map[string]string{}, Was: map[string]string{}, Counters: map[string]int64{}}
 	substance := false
 	for name, value := range valuesOf(c) {
 		shown := f.rename(c, name, value, others)
@@ -181,12 +182,12 @@ func (f *Filter) row(c contents.Change, others Changes) (r servicelog.Row, count
 			if old = f.rename(c, name, old, others); old == shown {
 				continue
 			}
-			r.Was[f.hide(name)] = f.show(c, name, old)
+			r.Was[f.showName(name)] = f.show(c, name, old)
 		}
 		if n, err := strconv.ParseInt(shown, 10, 64); err == nil && isCounterColumn(c, name) {
-			r.Counters[f.hide(name)] = n
+			r.Counters[f.showName(name)] = n
 		} else {
-			r.Values[f.hide(name)], substance = f.show(c, name, shown), substance || !isKey(c, name)
+			r.Values[f.showName(name)], substance = f.show(c, name, shown), substance || !isKey(c, name)
 		}
 	}
 	r.Spare = !substance && len(r.Counters) > 0 && (isUpdate(c) || c.New[contents.KeyColumn] != "")
@@ -199,13 +200,38 @@ func isCounterColumn(c contents.Change, name string) bool {
 	return now >= old && !isKey(c, name) && (counterName.MatchString(name) || name == contents.ValueColumn && counterName.MatchString(c.Table))
 }
 
-var secretName = regexp.MustCompile(`(?i)passw|passphrase|pwd|secret|credential|(api|access|private)_?key|cookie|authorization|(token|session|salt|hash)(_?id)?$`)
+// showName returns the name of a table or a column as reports may have it. Names that differ stay different.
+func (f *Filter) showName(name string) string {
+	shown := strings.ToValidUTF8(f.hide(name), "?")
+	if shown == name {
+		return name
+	}
+	if !slices.Contains(f.namesakes[shown], name) {
+		f.namesakes[shown] = append(f.namesakes[shown], name)
+	}
+	if i := slices.Index(f.namesakes[shown], name); i > 0 { // the first keeps the name that the calls have for it
+		return fmt.Sprintf("%s#%d", shown, i+1)
+	}
+	return shown
+}
+
+func isSecret(c contents.Change, name, value string) bool {
+	switch {
+	case value == servicelog.Varies || value == null:
+		return false
+	case name == contents.KeyColumn: // in a store it names the row, and in a call it is the key of the API
+		return c.Server == servicelog.API
+	case name == contents.ValueColumn:
+		name = c.Table
+	}
+	return secret.IsField(name, value)
+}
 
 // show returns a value as reports may have it. Values that differ stay different.
 func (f *Filter) show(c contents.Change, name, value string) string {
 	const longest = 60
-	shown := strings.ToValidUTF8(f.hide(value), "?")
-	if isSecret := secretName.MatchString(name) || name == contents.ValueColumn && secretName.MatchString(strings.TrimRight(c.Table, ":/*")); isSecret && value != servicelog.Varies && value != null {
+	shown := strings.ToValidUTF8(secret.HideFields(f.hide(value)), "?")
+	if isSecret(c, name, value) {
 		shown = secret.Mask
 	} else if runes := []rune(shown); len(runes) > longest {
 		shown = string(runes[:longest]) + "…"

@@ -1,0 +1,20 @@
+package secret
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestFieldsAreSecretByTheirNames(t *testing.T) {
+	for _, text := range []string{
+		`{"api-key": "SECRET", "user": {"otpCode":"SECRET"}, "shipping": "express", "tokens": 500, "token": 1234}`,
+		`/a?key=SECRET&auth[token]=SECRET&card%5Bnumber%5D=SECRET&author=somebody`,
+		`{'X-Jwt': 'SECRET', 'key': 'order-7', 'url': '/a?token_for_mail=SECRET'}`,
+		`-d "{\"password_confirmation\": \"SECRET\"}"`,
+		"Content-Disposition: form-data; name=\"pin\"\r\n\r\nSECRET\r\n",
+	} {
+		if got := HideFields(strings.ReplaceAll(text, "SECRET", "made-up-012345")); got != strings.ReplaceAll(text, "SECRET", Mask) {
+			t.Errorf("%s became %s", text, got)
+		}
+	}
+}
