@@ -43,6 +43,10 @@ type Rule func(c *Call, reply bool) bool
 
 // Traffic is the traffic of all copies. Its methods may be called concurrently.
 type Traffic struct {
+	// Hide masks the secrets in the command of a call, because stories name that command. It may be nil,
+	// and must not change after the first connection.
+	Hide func(string) string
+
 	news chan struct{}
 
 	mu           sync.Mutex
@@ -157,7 +161,9 @@ func (t *Traffic) add(x *connection, m protocol.Message) *Call {
 		Protocol: x.decoder.Protocol(), Encrypted: x.decoder.Unreadable() == stream.Encrypted,
 		Name: m.Name, Text: cmp.Or(m.Text, m.Name), Sent: t.now(),
 	}}
-	describe(&c.Call)
+	if describe(&c.Call); t.Hide != nil {
+		c.Command = t.Hide(c.Command)
+	}
 	if c.Role == servicelog.Locks && c.Protocol != "RESP" && !c.UntilCommit && t.followsPolls && !slices.Contains(t.sessions, x) {
 		t.sessions = append(t.sessions, x)
 	}
