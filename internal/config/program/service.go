@@ -2,13 +2,18 @@ package program
 
 import (
 	"errors"
+	"fmt"
+	"os"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/config/request"
+	"github.com/lockcheck/lockcheck/internal/config/request/destination"
 	"github.com/lockcheck/lockcheck/internal/config/settings"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
+	"github.com/lockcheck/lockcheck/internal/sys/shell"
 )
 
 // Service has the settings of a program that takes requests. [Config.Fields] explains them.
@@ -41,17 +46,27 @@ func (s *Service) fields() []settings.Field {
 
 // texts returns the settings that may contain secrets and are no shell commands, or need not be.
 func (s *Service) texts() []string {
-	return slices.Concat(s.Requests, s.Headers, s.Answers, []string{s.Prepare})
+	all := slices.Concat(s.Requests, s.Headers, s.Answers, []string{s.Prepare})
+	for i, text := range all {
+		all[i] = request.Unambiguous(text)
+	}
+	return all
 }
 
 func (s Service) masked(known secret.Set) Service {
+	hide := func(text string) string {
+		if plain := shell.Portable(text); known.HideScript(plain) != plain { // $'…' may spell a secret with escapes
+			text = plain
+		}
+		return known.HideScript(text)
+	}
 	for _, list := range []*[]string{&s.Requests, &s.Headers, &s.Answers} {
 		*list = slices.Clone(*list)
 		for i, text := range *list {
-			(*list)[i] = known.HideScript(text)
+			(*list)[i] = hide(text)
 		}
 	}
-	s.Prepare = known.HideScript(s.Prepare)
+	s.Prepare = hide(s.Prepare)
 	return s
 }
 
@@ -69,13 +84,18 @@ func (c *Config) ParseRequests(texts ...string) (all []request.Request, err erro
 			return nil, err
 		}
 		for _, r := range some {
-			if r.Script == "" {
-				r.Headers = slices.Concat(common, r.Headers)
-			}
-			all = append(all, r)
+			all = append(all, r.With(common))
 		}
 	}
 	return all, nil
+}
+
+// RequestSecrets returns the secrets in the requests and in the preparation, as arguments for secret.Find.
+// A variable of any name has a secret if a request puts it in the place of one.
+func (c *Config) RequestSecrets(client *request.Client, environment []string) []string {
+	all, _ := c.ParseRequests(c.Requests...)     // Check reports the error
+	preparation, _ := c.ParseRequests(c.Prepare) // there may be none
+	return client.Secrets(append(all, preparation...), request.ValuesOf(environment, nil))
 }
 
 func usesPort(texts ...string) bool {
@@ -125,10 +145,10 @@ func (c *Config) checkService(wrong func(field string, err error)) {
 		wrong(requestField, errors.New("each copy must listen on its own port: pass {port1} to the program, for example with --env PORT={port1}"))
 	}
 	for _, text := range c.Requests {
-		wrong(requestField, c.checkRequest(text))
+		wrong(requestField, c.checkRequest(text, false))
 	}
 	if c.Prepare != "" {
-		wrong(prepareField, c.checkRequest(c.Prepare))
+		wrong(prepareField, c.checkRequest(c.Prepare, true))
 	}
 	for _, line := range c.Headers {
 		_, err := request.ParseHeader(line)
@@ -136,20 +156,33 @@ func (c *Config) checkService(wrong func(field string, err error)) {
 	}
 }
 
-// fixedAddress matches a call of a usual HTTP client with an address that has no placeholder or variable.
-var fixedAddress = regexp.MustCompile(`(?s)^(?:curl|wget|http|xh|grpcurl)\s(?:.*?\s)??['"]?(?:https?://[\w.:@-]+|[\w.-]+:\d+)(?:[/'"\s?]|$)`)
-
-// variablePort matches a port that a placeholder or a variable supplies.
-var variablePort = regexp.MustCompile(`\{port\d\}|[\w.]:\$`)
-
-func (c *Config) checkRequest(text string) error {
+func (c *Config) checkRequest(text string, prepares bool) error {
 	all, err := c.ParseRequests(text)
 	if err != nil || all[0].Script == "" {
 		return err
 	}
-	// A pasted command would send hundreds of requests to the server that it was copied from.
-	if fixedAddress.MatchString(all[0].Script) && !variablePort.MatchString(text) {
-		return errors.New("the command has a fixed address, so it would reach no copy: write http://127.0.0.1:{port1} in its place")
+	own := Values{"url": shell.Unknown, dataPrefix + "url": shell.Unknown}.Variables()
+	search := destination.Search{Dir: c.Dir, Env: slices.Concat(os.Environ(), own, c.Env), MayFetch: prepares}
+	if host := search.Fixed(all[0].Script); host != "" && prepares {
+		return fmt.Errorf(`%w. To fetch a value from there, write echo "NAME=$(curl …)"`, FixedAddress(host))
+	} else if host != "" {
+		return FixedAddress(host)
 	}
-	return c.checkPlaceholders(requestField, text)
+	return c.checkPlaceholders(requestField, all[0].Script)
+}
+
+// FixedAddress returns the error for a command that sends a request to a host outside the test.
+func FixedAddress(host string) error {
+	return fmt.Errorf("the command has the fixed address %s, which is no copy: write http://127.0.0.1:{port1} in its place", host)
+}
+
+var (
+	otherPort = regexp.MustCompile(`\{port[2-9]\}`)
+	ownFile   = regexp.MustCompile(`\{(?:dir|copy)\}|LOCKCHECK_(?:DIR|COPY)|docker[ -]compose`)
+)
+
+// ReachesUnseen reports whether a command can reach a copy without any trace: the way to the copy has no
+// proxy, and only the invariant reads the data.
+func (c *Config) ReachesUnseen(script string) bool {
+	return c.Invariant != "" && (ownFile.MatchString(script) || otherPort.MatchString(strings.Join(slices.Concat(c.Command, c.Env), " ")))
 }

@@ -21,6 +21,13 @@ func parseFile(t *testing.T, text string) ([]Request, error) {
 	return Parse("my orders.http", dir)
 }
 
+func exported(all []Request) (plain []Request) {
+	for _, r := range all {
+		plain = append(plain, Request{Method: r.Method, Path: r.Path, Headers: r.Headers, Body: r.Body, Script: r.Script})
+	}
+	return plain
+}
+
 func TestALineIsARequestOrACommand(t *testing.T) {
 	for text, want := range map[string]Request{
 		`POST /orders {"a": 1, "b": 2}`:                {Method: "POST", Path: "/orders", Body: `{"a": 1, "b": 2}`},
@@ -31,7 +38,7 @@ func TestALineIsARequestOrACommand(t *testing.T) {
 		"httpyac send orders.http":                     {Script: "httpyac send orders.http"},
 		"head /etc/hosts":                              {Script: "head /etc/hosts"},
 	} {
-		if got, err := Parse(text, t.TempDir()); err != nil || !reflect.DeepEqual(got, []Request{want}) {
+		if got, err := Parse(text, t.TempDir()); err != nil || !reflect.DeepEqual(exported(got), []Request{want}) {
 			t.Errorf("%q gives %#v, %v", text, got, err)
 		}
 	}
@@ -74,7 +81,7 @@ http://localhost:3000/stock
 	for name, text := range map[string]string{
 		"plain": file, "Windows": "\ufeff" + strings.ReplaceAll(file, "\n", "\r\n"), "UTF-16": string(wide), "trailing spaces": strings.ReplaceAll(file, "\n", " \n"),
 	} {
-		if got, err := parseFile(t, text); err != nil || !reflect.DeepEqual(got, want) {
+		if got, err := parseFile(t, text); err != nil || !reflect.DeepEqual(exported(got), want) {
 			t.Errorf("%s: %#v, %v", name, got, err)
 		}
 	}
@@ -82,10 +89,17 @@ http://localhost:3000/stock
 
 func TestAMistakeInAFileHasItsLine(t *testing.T) {
 	for text, want := range map[string]string{
-		"# nothing\n":                    "has no request",
-		"GET /\n###\nPOST /x\nitem=7\n":  "my orders.http:4: expected a header",
-		"\nPSOT /x\n":                    "my orders.http:2: expected a method",
-		"POST /x\n\n{}\n\nPOST /y\n\n{}": "my orders.http:1: another request follows",
+		"# nothing\n":                                     "has no request",
+		"GET /\n###\nPOST /x\nitem=7\n":                   "my orders.http:4: expected a header",
+		"\n< {% sign(request) %}\nPOST /x":                "my orders.http:2: lockcheck runs no JavaScript",
+		"< before.js\nPOST /x":                            "my orders.http:1: lockcheck runs no JavaScript",
+		"POST /x\n# a\nAuthorization: Digest ada made-up": "my orders.http:3: lockcheck cannot compute",
+		"POST /x\n\n< ./missing.json":                     "my orders.http:3: open ",
+		"POST /x {}\nAccept: text/plain":                  "my orders.http:1: headers follow the body",
+		"WEBSOCKET ws://localhost/x":                      "my orders.http:1: expected a method",
+		"POST /x\n\n> {% a() %}\n\nPOST /y":               "my orders.http:1: another request follows",
+		"\nPSOT /x\n":                                     "my orders.http:2: expected a method",
+		"POST /x\n\n{}\n\nPOST /y\n\n{}":                  "my orders.http:1: another request follows",
 	} {
 		if _, err := parseFile(t, text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", text, err, want)
@@ -93,21 +107,10 @@ func TestAMistakeInAFileHasItsLine(t *testing.T) {
 	}
 }
 
-func TestVariables(t *testing.T) {
-	values := map[string]string{"ID": "$7", "user.name": "ada"}
-	const graphQL = `mutation($item: ID) {buy(item: $item) {id}}`
-	if got := Expand("$ID ${ID} {{ user.name }} {ID} "+graphQL, values); got != "$7 $7 ada $7 "+graphQL {
-		t.Error(got)
-	}
-	if first, second := Expand("{{$uuid}}", nil), Expand("{{$uuid}}", nil); first == second {
+func TestAUUIDIsNewEachTime(t *testing.T) {
+	var e expansion
+	if first, second := e.data("{{$uuid}}"), e.data("{{$uuid}}"); first == second {
 		t.Error("a UUID repeats:", first)
-	}
-	for want, r := range map[string]Request{
-		"": {Path: "/$ID", Body: graphQL}, "$CART": {Body: "$CART"}, "{id}": {Path: "/{id}"}, "$token": {Headers: []Header{{"Authorization", "$token"}}},
-	} {
-		if got := r.Unknown(values); got != want {
-			t.Errorf("%v lacks %q, want %q", r, got, want)
-		}
 	}
 }
 

@@ -1,75 +1,105 @@
 package request
 
 import (
-	"crypto/rand"
+	"cmp"
+	"errors"
 	"fmt"
+	"net/url"
 	"regexp"
-	"strconv"
 	"strings"
-	"time"
 )
 
-// variable matches {{name}}, ${name}, $name and {name}.
-var variable = regexp.MustCompile(`\{\{\s*\$?[\w.-]+\s*\}\}|\$\{[\w.-]+\}|\$[A-Za-z_]\w*|\{[A-Za-z][\w.-]*\}`)
-
-// Expand replaces the variables that have a value, and leaves the others: in a body, they may be GraphQL.
-// {{$uuid}} and {{$timestamp}} get a new value each time.
-func Expand(text string, values map[string]string) string {
-	return variable.ReplaceAllStringFunc(text, func(match string) string {
-		name := strings.Trim(match, "{} \t")
-		switch value, known := values[strings.TrimLeft(name, "${")]; {
-		case known:
-			return value
-		case !strings.HasPrefix(match, "{{"):
-		case name == "$uuid" || name == "$guid" || name == "$random.uuid":
-			return newUUID()
-		case name == "$timestamp":
-			return strconv.FormatInt(time.Now().Unix(), 10)
-		}
-		return match
-	})
+// Values has the values for the variables in a request.
+type Values struct {
+	// Variables fill {{name}}, ${name}, $name and {name}.
+	Variables map[string]string
+	// Placeholders fill {name}. Those of a server fill nothing else, because an editor's {{user}} is not the database's.
+	Placeholders map[string]string
 }
 
-// newUUID returns a random UUID. A library for that would enter the go.mod of everyone who imports locktest.
-func newUUID() string {
-	b := make([]byte, 16)
-	rand.Read(b)
-	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80 // version and variant
-	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
+// ValuesOf takes the variables as NAME=VALUE. Later entries win.
+func ValuesOf(environment []string, placeholders map[string]string) Values {
+	v := Values{map[string]string{}, placeholders}
+	for _, entry := range environment {
+		name, value, _ := strings.Cut(entry, "=")
+		v.Variables[name] = value
+	}
+	return v
 }
 
-// Unknown returns the first variable without a value in an HTTP request, or "". In a body or a query,
-// $name and {name} count only in capitals, because GraphQL and OData have them too.
-func (r Request) Unknown(values map[string]string) string {
-	if r.Script != "" {
-		return ""
-	}
-	for _, match := range variable.FindAllString(r.String(), -1) {
-		meant := strings.HasPrefix(match, "{{") || strings.HasPrefix(match, "${") || match == strings.ToUpper(match) ||
-			strings.Contains(fmt.Sprint(r.Title(), r.Headers), match)
-		if meant && Expand(match, values) == match {
-			return match
-		}
-	}
-	return ""
+var (
+	// reference matches a variable of an editor.
+	reference = regexp.MustCompile(`\{\{\s*(?:%?[\pL\w.-][\pL\w.\[\]-]*|\$[^{}\n]+|[\w-]+\.(?:request|response)\.[^{}\n]+)\s*\}\}`)
+	// variable also matches ${name}, $name and {name}.
+	variable   = regexp.MustCompile(reference.String() + `|\$\{[\w.-]+\}|\$[A-Za-z_]\w*|\{[A-Za-z][\w.-]*\}`)
+	ofNoServer = regexp.MustCompile(`^(?:port\d|copy|dir|api)$`)
+
+	errUndefined = errors.New("let --prepare print a line NAME=VALUE, or set it with --env")
+)
+
+// expansion puts values into the texts of one request.
+type expansion struct {
+	Values
+	client  *Client
+	source  source
+	lenient bool  // only {{name}} needs a value in data, because a login may have a password such as pa$SWORD
+	err     error // for the first variable without a value
 }
 
-// credential matches a header that carries secrets, or curl's option for cookies. Its last group is the value.
-var credential = regexp.MustCompile(`(?i)(?:\b([\w-]*(?:authorization|cookie|key|token|secret|signature|session(?:-?id)?)): *|\s(?:-b|--cookie) +['"])([^'"\n]+)`)
+// data replaces the variables in a body or a query. There, $name and {name} need a value only if
+// they are in capitals, because OData and MongoDB have such names too.
+func (e *expansion) data(text string) string { return e.expand(text, false) }
 
-// Credentials returns the secrets in the headers of some requests, as arguments for secret.Find.
-func Credentials(texts ...string) (args []string) {
-	for _, m := range credential.FindAllStringSubmatch(strings.Join(texts, "\n"), -1) {
-		if strings.Contains(strings.ToLower(m[1]), "idempoten") {
-			continue
-		}
-		for part := range strings.SplitSeq(m[2], ";") {
-			part = strings.TrimRight(part, "= ")
-			const shortest = 6 // shorter values are settings, such as lang=en
-			if value := part[strings.LastIndexAny(part, "= ")+1:]; len(value) >= shortest && !variable.MatchString(value) {
-				args = append(args, "password="+value)
-			}
+// expand replaces the variables in a text. If strict is true, each must have a value.
+func (e *expansion) expand(text string, strict bool) string {
+	matches := variable.FindAllStringIndex(text, -1)
+	if matches == nil {
+		return text
+	}
+	var b strings.Builder
+	done, foreign := 0, ofGraphQL(text)
+	for _, at := range matches {
+		match := text[at[0]:at[1]]
+		switch value, err := e.value(match); {
+		case foreign[at[0]]:
+		case err == nil:
+			b.WriteString(text[done:at[0]] + value)
+			done = at[1]
+		case strict, strings.HasPrefix(match, "{{"), !e.lenient && (match[1] == '{' || match == strings.ToUpper(match)):
+			e.lacks(match, err)
 		}
 	}
-	return args
+	return b.String() + text[done:]
+}
+
+func (e *expansion) lacks(match string, advice error) {
+	e.err = cmp.Or(e.err, e.source.mistake(match, fmt.Errorf("%s has no value: %w", match, advice)))
+}
+
+// value returns the value for a match of variable. An error says what the user can do.
+func (e *expansion) value(match string) (string, error) {
+	name, ofEditor := strings.Trim(match, "{} \t"), strings.HasPrefix(match, "{{")
+	if plain, encoded := strings.CutPrefix(name, "%"); encoded {
+		value, err := e.value("{{" + plain + "}}")
+		return escapeComponent(value), err
+	}
+	if value, known := e.Variables[strings.TrimLeft(name, "${")]; known && !(ofEditor && generators[name] != nil) {
+		return value, nil
+	}
+	if ofEditor && strings.HasPrefix(name, "$") {
+		return e.system(name)
+	}
+	name = strings.TrimLeft(name, "${")
+	if value, known := e.Placeholders[name]; known && (match == "{"+name+"}" || ofNoServer.MatchString(name)) {
+		return value, nil
+	}
+	value, err := e.client.value(name)
+	if ofEditor && errors.Is(err, errUndefined) {
+		return e.source.environmentValue(name)
+	}
+	return value, err
+}
+
+func escapeComponent(text string) string {
+	return strings.ReplaceAll(url.QueryEscape(text), "+", "%20")
 }

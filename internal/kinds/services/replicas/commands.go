@@ -36,13 +36,8 @@ func (s *session) environment(v program.Values) []string {
 }
 
 // variables returns the values for an HTTP request: those of the environment, and the placeholders.
-func (s *session) variables(v program.Values) map[string]string {
-	all := maps.Clone(v)
-	for _, variable := range s.environment(v) {
-		name, value, _ := strings.Cut(variable, "=")
-		all[name] = value
-	}
-	return all
+func (s *session) variables(v program.Values) request.Values {
+	return request.ValuesOf(s.environment(v), v)
 }
 
 // command returns a shell command of the user's, which has no function for its lines yet.
@@ -121,23 +116,25 @@ func (s *session) prepare() {
 		s.fail(err)
 	}
 	for _, r := range all {
+		r.Prepares = true
+		if s.fail(s.client.Check(r, s.variables(s.a.direct))); s.failed() {
+			break
+		}
 		f := s.sendWhenReady(r, s.a)
-		maps.Copy(s.prepared, outcome.Fields(f.body))
+		maps.Copy(s.prepared, outcome.Fields(cmp.Or(f.response.Final, f.body)))
 		for _, m := range assignment.FindAllStringSubmatch(f.body, -1) {
 			if words, ok := shell.Split(m[2]); ok && len(words) == 1 && strings.IndexAny(m[2], `"'`) == 0 {
 				m[2] = words[0]
 			}
 			s.prepared[m[1]] = m[2]
 		}
-		s.cookies = append(s.cookies, f.cookies...)
+		maps.Copy(s.prepared, f.response.Exported)
 		if s.findSecrets(); f.Outcome != servicelog.Done {
 			s.fail(fmt.Errorf("--prepare failed: %s", s.describe(f)))
 		}
 	}
 	for _, r := range s.requests {
 		s.Requests = append(s.Requests, Profile{Title: s.secrets.Load().HideScript(r.Title())})
-		if name := r.Unknown(s.variables(s.a.direct)); name != "" {
-			s.fail(fmt.Errorf("%s has no value in the request %s: let --prepare print a line NAME=VALUE, or set it with --env", name, r.Title()))
-		}
+		s.fail(s.client.Check(r, s.variables(s.a.direct)))
 	}
 }

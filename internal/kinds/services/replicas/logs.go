@@ -4,6 +4,8 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+
+	"github.com/lockcheck/lockcheck/internal/sys/secret"
 )
 
 // Logs has the output of the copies and the commands, by the name of its file.
@@ -21,7 +23,7 @@ func (p *Player) Logs() Logs {
 			}
 		}
 		if text := log.End(most); text != "" {
-			all[name+".log"] = p.hide(text)
+			all[name+".log"] = secret.HideFields(p.hide(text))
 		}
 	}
 	return all

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -31,7 +30,6 @@ import (
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
 	"github.com/lockcheck/lockcheck/internal/sys/logfile"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
-	"github.com/lockcheck/lockcheck/internal/sys/shell"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -90,7 +88,8 @@ type session struct {
 	requests []request.Request
 	values   program.Values    // for commands that reach the servers directly
 	prepared map[string]string // what Config.Prepare has handed over
-	cookies  []*http.Cookie    // likewise
+	client   request.Client
+	proved   []string // the shell commands that have reached a copy
 	secrets  atomic.Pointer[secret.Set]
 	logs     map[string]*logfile.File
 	cleanups []func() error
@@ -147,7 +146,11 @@ func (p *Player) Play(ctx context.Context, on *stage.Stage, sc *scenarios.Scenar
 		p.ctx, p.err = ctx, nil
 	}
 	p.takeover = p.Takeover
-	(&story{session: p.session, hurry: p.Hurry, moves: sc.Moves}).play()
+	moves := slices.Clone(sc.Moves)
+	for i := range moves { // the traffic has masked commands, and a stored story may not
+		moves[i].At.Command = p.hide(moves[i].At.Command)
+	}
+	(&story{session: p.session, hurry: p.Hurry, moves: moves}).play()
 	if !p.failed() {
 		return nil
 	}
@@ -213,6 +216,7 @@ func (s *session) hide(text string) string {
 
 // open prepares the proxies and the files of the copies.
 func (s *session) open() {
+	s.traffic.Hide = s.hide
 	s.stage.Tap(s.traffic.Tap)
 	s.runs, s.reset = map[string]sample{}, s.config.Reset
 	s.filter, s.values = outcome.NewFilter(s.config.Ignore, s.hide), program.Values{}
@@ -257,15 +261,12 @@ func (s *session) openFiles() {
 // findSecrets finds the secrets in the settings, in the requests, and in what the preparation has handed over.
 func (s *session) findSecrets() {
 	texts := slices.Concat(s.config.Texts(), s.config.Env, []string{s.values["url"], s.values["data.url"]})
-	preparation, _ := s.config.ParseRequests(s.config.Prepare) // there may be none
-	for _, r := range slices.Concat(s.requests, preparation) {
-		text := request.Expand(r.String(), s.variables(s.values))
-		texts = slices.Concat(texts, shell.Script(text), request.Credentials(text))
+	texts = append(texts, s.config.RequestSecrets(&s.client, s.environment(s.values))...)
+	for name, value := range s.prepared {
+		texts = append(texts, request.Credentials(fmt.Sprintf("%q: %q", name, value))...)
 	}
-	for _, cookie := range s.cookies {
-		texts = append(texts, request.Credentials("Cookie: "+cookie.Value)...)
-	}
-	s.secrets.Store(new(s.site.adjustSecrets(secret.Find(texts, s.environment(s.values)))))
+	found := s.site.adjustSecrets(secret.Find(texts, s.environment(s.values))).With(contents.Remains)
+	s.secrets.Store(new(secret.Union(found, *cmp.Or(s.secrets.Load(), &found)))) // a second login replaces the values of the first
 }
 
 // changes returns what has changed in the stores since their mark, and the calls of the outside API.

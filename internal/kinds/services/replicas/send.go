@@ -5,13 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"net"
 	"net/http"
 	"net/http/httptrace"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -20,14 +18,16 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/config/request"
+	"github.com/lockcheck/lockcheck/internal/config/request/destination"
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/process"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/sys/secret"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol"
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
 )
 
-// longestBody limits what is read of an answer, or of a call of the outside API.
+// longestBody limits what is read of the output of a command, or of a call of the outside API.
 const longestBody = 1 << 20
 
 // noAnswer is the status of a request whose connection ended first.
@@ -41,13 +41,14 @@ type flight struct {
 	cancel  context.CancelFunc
 	done    chan struct{}
 
-	hung    bool // it was abandoned at its time limit
-	code    int  // of HTTP, or 0
-	body    string
-	said    string // explains a failure better than the body, or is ""
-	cookies []*http.Cookie
+	hung  bool // it was abandoned at its time limit
+	code  int  // of HTTP, or 0
+	body  string
+	said  string // explains a failure better than the body, or is ""
+	stray string // the host outside the test that a shell command has tried to reach, or ""
 
-	retryAfter bool // the last HTTP answer has the header Retry-After
+	response   request.Response // of an HTTP request
+	retryAfter bool             // the last HTTP answer has the header Retry-After
 }
 
 func (f *flight) landed() bool {
@@ -113,29 +114,12 @@ func answerOf(code int) servicelog.Answer {
 	return a
 }
 
-// transport uses a new connection each time. So it never sends a request again by itself.
-var transport = &http.Transport{DisableKeepAlives: true}
-
 func (s *session) sendHTTP(ctx context.Context, r request.Request, f *flight) error {
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteRequest: func(httptrace.WroteRequestInfo) { f.arrived.Store(true) }})
-	built, err := r.Build(ctx, f.to.address, s.variables(f.to.direct))
-	if err != nil {
-		return err
-	}
-	for _, cookie := range slices.Backward(s.cookies) {
-		if _, err := built.Cookie(cookie.Name); err != nil {
-			built.AddCookie(cookie)
-		}
-	}
-	answer, err := transport.RoundTrip(built)
-	if err != nil {
-		return err
-	}
-	defer answer.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(answer.Body, longestBody))
-	f.Answer, f.code, f.cookies = answerOf(answer.StatusCode), answer.StatusCode, answer.Cookies()
+	answer, err := s.client.Send(ctx, r, f.to.address, s.variables(f.to.direct))
+	f.Answer, f.code, f.response = answerOf(answer.Status), answer.Status, answer
 	f.retryAfter = answer.Header["Retry-After"] != nil
-	if f.body = string(body); f.code/100 == 3 { // the target of a redirect tells how a form has fared
+	if f.body = answer.Body; f.code/100 == 3 { // the target of a redirect tells how a form has fared
 		f.body = answer.Header.Get("Location")
 	}
 	return err
@@ -159,6 +143,14 @@ func (s *session) sendScript(ctx context.Context, r request.Request, f *flight) 
 	_, values[program.FreePort(1)], _ = net.SplitHostPort(address) // the mesh has made the address
 	var output strings.Builder
 	c := s.command(r.Script, values)
+	if s.onTrial(r) {
+		gate, err := destination.OpenGate(values)
+		if err != nil {
+			return err
+		}
+		defer func() { f.stray = gate.Close() }()
+		c.Env = append(c.Env, gate.Variables(r.Script)...)
+	}
 	c.Line = func(line string) string {
 		if output.Len() < longestBody && !progressMeter.MatchString(line) {
 			output.WriteString(line + "\n")
@@ -220,10 +212,15 @@ func (s *session) send(r request.Request, to *replica, limit time.Duration) *fli
 }
 
 // sendWhenReady is send for a copy that may not be ready yet, although its port is open.
+// Each request must go through it first, because it proves that a shell command reaches a copy.
 func (s *session) sendWhenReady(r request.Request, to *replica) *flight {
 	const patience = 5 * time.Second
 	for began := time.Now(); ; sleep.For(s.ctx, patience/25) {
-		if f := s.send(r, to, s.config.Timeout); f.code != http.StatusServiceUnavailable || time.Since(began) > patience || s.failed() {
+		f := s.send(r, to, s.config.Timeout)
+		if s.onTrial(r) {
+			s.proveReach(r, f)
+		}
+		if f.code != http.StatusServiceUnavailable || time.Since(began) > patience || s.failed() {
 			return f
 		}
 	}
@@ -232,7 +229,7 @@ func (s *session) sendWhenReady(r request.Request, to *replica) *flight {
 // describe says how a request has failed.
 func (s *session) describe(f *flight) string {
 	const longest = 200
-	text := []rune(strings.Join(strings.Fields(s.hide(cmp.Or(f.said, assignment.ReplaceAllString(f.body, "")))), " "))
+	text := []rune(strings.Join(strings.Fields(secret.HideFields(s.hide(cmp.Or(f.said, assignment.ReplaceAllString(f.body, ""))))), " "))
 	words := strings.TrimSuffix(f.Status+": "+string(text[:min(len(text), longest)]), ": ")
 	if x := f.to.process.Load(); x != nil && f.Outcome == servicelog.Unknown && x.Said.LastWords() != "" {
 		words += fmt.Sprintf(" (copy-%s.log: %s)", f.Copy, x.Said.LastWords())
