@@ -16,6 +16,7 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/config/program"
+	"github.com/lockcheck/lockcheck/internal/config/request"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/servers/address"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
@@ -112,7 +113,7 @@ func (s Spec) Secrets() secret.Set {
 		urls = append(urls, s.Server.Texts()...)
 	}
 	if s.Program != nil {
-		urls = slices.Concat(urls, s.Program.Texts(), s.Program.Env)
+		urls = slices.Concat(urls, s.Program.Texts(), s.Program.Env, s.Program.RequestSecrets(new(request.Client), s.Program.Environment(nil)))
 		if data := s.Program.DataServer; data != nil {
 			urls = append(urls, data.Texts()...)
 		}
