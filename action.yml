@@ -18,13 +18,16 @@ inputs:
     description: Compose file or lockcheck.yaml of a whole program to test, or its folder; scenarios, backend and client are then ignored
     default: ""
   request:
-    description: Requests to that program, one in each line, such as POST /orders
+    description: Requests to that program, such as POST /orders; each begins a line, and its headers and body may follow. Lines with three number signs also separate them
+    default: ""
+  header:
+    description: Headers of all those requests, one in each line
     default: ""
   gate:
     description: Properties whose violation counts, separated by commas; empty for all that are not excused
     default: ""
   args:
-    description: Further arguments of `lockcheck run` or `lockcheck program`, separated by spaces or lines
+    description: Further arguments of `lockcheck run` or `lockcheck program`, separated by spaces or lines; quotes around an argument keep its spaces
     default: ""
   install-servers:
     description: Install the servers that are missing; MariaDB and ZooKeeper only if the other inputs or their files name them
@@ -62,11 +65,14 @@ runs:
         PROGRAM: ${{ inputs.program }}
         INSTALL: ${{ github.action_path }}/scripts/install-servers
       run: | # only if the inputs or their files name them: MariaDB replaces a hosted runner's MySQL
-        read -rd '' -a words <<<"$INPUTS" || true
+        read -rd '' -a words <<<"${INPUTS//[\"\']/}" || true
         text=$INPUTS
-        for file in "${words[@]}" "$PROGRAM" "${PROGRAM:+$PROGRAM/lockcheck.yaml}" "${PROGRAM:+$PROGRAM/lockcheck.yml}"; do
+        for name in {lockcheck,compose,docker-compose}.{yaml,yml}; do # lockcheck reads the first of these in a folder
+          if [ -d "$PROGRAM" ] && [ -f "$PROGRAM/$name" ]; then PROGRAM+=/$name; fi
+        done
+        for file in "${words[@]}" "$PROGRAM"; do
           [ -f "$file" ] || continue
-          if grep -qE '^(services|compose):' -- "$file"; then exit 0; fi # a compose file brings its own servers
+          if grep -qE '^(services|include|compose):' -- "$file"; then exit 0; fi # a compose file brings its own servers
           text+=$(cat -- "$file")
         done
         servers=()
@@ -82,18 +88,54 @@ runs:
         CLIENT: ${{ inputs.client }}
         PROGRAM: ${{ inputs.program }}
         REQUESTS: ${{ inputs.request }}
+        HEADERS: ${{ inputs.header }}
         GATE: ${{ inputs.gate }}
         ARGS: ${{ inputs.args }}
         LOCKCHECK: ${{ github.action_path }}/bin/lockcheck
       run: |
         read -rd '' -a scenarios <<<"$SCENARIOS" || true # to the end, which it calls a failure
-        read -rd '' -a args <<<"$ARGS" || true
+
+        # Quotes count only around a whole argument or value, so that a regular expression needs no escapes.
+        args=() rest="$ARGS "
+        quoted="^[[:space:]]*([[:alnum:]_=-]*=)?('([^']*)'|\"(([^\"\\]|\\\\.)*)\")[[:space:]]"
+        bare='^[[:space:]]*([^[:space:]]+)'
+        while [[ $rest =~ $quoted || $rest =~ $bare ]]; do
+          double=${BASH_REMATCH[4]//\\\"/\"}
+          args+=("${BASH_REMATCH[1]}${BASH_REMATCH[3]}$double")
+          rest=${rest:${#BASH_REMATCH[0]}}
+        done
+
+        method='^[[:space:]]*(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS|GRAPHQL|get|post|put|patch|delete) +(/|http|[{$])'
+        header_or_body='^([][{}"<?&[:space:]]|--|[[:alnum:]_-]+:|[^ ]+=[^ ]*$|(query|mutation|fragment)[ ({]|$)'
+        closed="^([^'\"\\]|\\\\.|'[^']*'|[$]'([^'\\]|\\\\.)*'|\"([^\"\\]|\\\\.)*\")*( #.*)?$"
+        continues() { # does $line belong to $request?
+          if [[ $'\n'$REQUESTS == *$'\n###'* ]]; then
+            [[ $line != '###'* ]]
+          elif [[ $request =~ $method ]]; then
+            [[ $line =~ $header_or_body && ! $line =~ $method ]]
+          else
+            [[ ! $request =~ $closed || $request == *'|' || $request == *'&&' ]]
+          fi
+        }
+        add() { # FLAG TEXT
+          read -rd '' text <<<"$2" || true # without the white space around it
+          [ -z "$text" ] || args+=("$1" "$text")
+        }
+
         [ -z "$GATE" ] || args+=(--gate "$GATE")
         if [ -n "$PROGRAM" ]; then
           command=(program "$PROGRAM")
-          while read -r request; do
-            [ -z "$request" ] || args+=(--request "$request")
-          done <<<"${REQUESTS:-}"
+          request=
+          while IFS= read -r line; do
+            if continues; then
+              request+=$'\n'$line
+            else
+              add --request "$request"
+              request=${line##'###'*}
+            fi
+          done <<<"${REQUESTS//$'\r'/}"
+          add --request "$request"
+          while read -r line; do add --header "$line"; done <<<"$HEADERS"
         else
           command=(run "${scenarios[@]}" --backend "$BACKEND")
           [ -z "$CLIENT" ] || args+=(--client "$CLIENT")
