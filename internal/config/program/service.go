@@ -37,7 +37,7 @@ func (s *Service) fields() []settings.Field {
 		{Name: requestField, Doc: "request to a service: 'METHOD PATH [BODY]', a .http file, or a shell command; may be given several times", Value: settings.List{To: &s.Requests}},
 		{Name: "header", Doc: "header of all HTTP requests, as 'NAME: VALUE'; may be given several times", Value: settings.List{To: &s.Headers}},
 		{Name: prepareField, Doc: "request or shell command that runs once against a started copy, and hands values to the requests", Value: &s.Prepare},
-		{Name: "refused", Doc: "regular expression for the answers that refuse a request, although their status says success; for a job, its last words when it is refused the lock", Value: &s.Refused},
+		{Name: "refused", Doc: "regular expression for the answers that refuse a request, although their status says success or an error; for a job, its last words when it is refused the lock", Value: &s.Refused},
 		{Name: "ignore", Doc: "data that may differ from a serial run, as TABLE or TABLE.COLUMN; * matches any text", Value: settings.List{To: &s.Ignore, Split: words}},
 		{Name: "api-answer", Doc: "answer of {api}, as '[METHOD] [PATH] STATUS [BODY]'; may be given several times", Value: settings.List{To: &s.Answers}},
 		{Name: "reset", Doc: "shell command that restores the data in stores that lockcheck cannot read", Value: &s.Reset, Command: true},

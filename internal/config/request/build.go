@@ -32,7 +32,7 @@ type message struct {
 
 // build puts the values into a request, and encodes it as an editor does. It returns a message even with an error.
 func (c *Client) build(r Request, v Values) (message, error) {
-	e := &expansion{Values: v, client: c, source: r.source, lenient: r.Prepares}
+	e := &expansion{Values: v, client: c, source: r.source, pinned: r.pinned, lenient: r.Prepares}
 	path, _, _ := strings.Cut(r.Path, "?")
 	m := message{method: r.Method, target: escapeURL(e.basePath(r.origin, path) + e.data(r.Path[len(path):])), header: http.Header{}}
 	if _, host, ok := strings.Cut(r.origin, "://"); ok && strings.Contains(host, "@") {

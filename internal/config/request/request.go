@@ -27,6 +27,7 @@ type Request struct {
 	directives map[string]string // of the comments such as "# @name login"
 	uploads    map[string]string // the files that are sent unchanged, by their lines in the body
 	exports    map[string]string // the parts of the answer that become variables, by their names
+	pinned     *[]string         // the values that system variables have got; nil unless the request is pinned
 }
 
 // With returns an HTTP request with the headers of all requests, which its own override.

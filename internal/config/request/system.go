@@ -31,12 +31,33 @@ var generators = map[string]generator{
 	"$localDatetime": func(args []string) string { return formatTime(time.Now(), args) },
 }
 
+// Pinned returns a request whose system variables keep the values of its first sending, as in a client's retry.
+// That request must not be sent concurrently.
+func (r Request) Pinned() Request {
+	r.pinned = new([]string)
+	return r
+}
+
+// HasOwnValues reports whether a pinned request was sent with a generated value, such as an idempotency key.
+func (r Request) HasOwnValues() bool { return r.pinned != nil && len(*r.pinned) > 0 }
+
+// pin returns the value that the next system variable had in the first sending, or else a fresh one.
+func (e *expansion) pin(fresh string) string {
+	if e.pinned == nil {
+		return fresh
+	}
+	if e.drawn++; e.drawn > len(*e.pinned) {
+		*e.pinned = append(*e.pinned, fresh)
+	}
+	return (*e.pinned)[e.drawn-1]
+}
+
 // system returns the value of a system variable, such as "$randomInt 1 9" or "$random.integer(1, 9)".
 func (e *expansion) system(call string) (string, error) {
 	words := strings.Fields(strings.NewReplacer("(", " ", ")", " ", ",", " ", "$env.", "$processEnv ").Replace(call))
 	if generate := generators[words[0]]; generate != nil {
 		if value := generate(words[1:]); value != "" {
-			return value, nil
+			return e.pin(value), nil
 		}
 		return "", errors.New("lockcheck cannot read these arguments, so write a value in its place")
 	}

@@ -42,8 +42,10 @@ type expansion struct {
 	Values
 	client  *Client
 	source  source
-	lenient bool  // only {{name}} needs a value in data, because a login may have a password such as pa$SWORD
-	err     error // for the first variable without a value
+	pinned  *[]string // see Request
+	drawn   int       // how many values the system variables have got
+	lenient bool      // only {{name}} needs a value in data, because a login may have a password such as pa$SWORD
+	err     error     // for the first variable without a value
 }
 
 // data replaces the variables in a body or a query. There, $name and {name} need a value only if

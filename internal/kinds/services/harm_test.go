@@ -21,6 +21,8 @@ func chooseRoutes(c *program.Config, name string) {
 	method := "POST"
 	for word := range strings.FieldsSeq(name) {
 		switch field, value, _ := strings.Cut(word, "="); field {
+		case "curl":
+			c.Requests = []string{"curl -X DELETE 127.0.0.1:{port1}/" + value}
 		case "DELETE":
 			method = word
 		case "refused":
@@ -55,6 +57,7 @@ func TestAClientRetriesAfterAFault(t *testing.T) {
 	judgeAll(t, "bank", chooseRoutes, []subject{
 		{"pay accept=half-done", "kill", reports.Violation, `POST /charges was called 2 times instead of 1.*Harm damage.*the retry sent it again`},
 		{"pay.order-1", "", reports.Pass, `serial run\? Yes`},
+		{"buy.{{$uuid}}", "reset,kill", reports.Pass, `serial run\? Yes`},
 		{"half_transfer", "kill", reports.Violation, `accounts.balance is 0 instead of 70.*Harm half-done.*Work in several steps`},
 		{"half_transfer invariant accept=half-done", "reset", reports.Violation, `the invariant fails.*Harm damage`},
 		{"transfer_in_files files", "kill", reports.Violation, `A killed at.*the invariant fails.*Harm damage`},
@@ -95,6 +98,7 @@ func TestNoFindingHidesAnother(t *testing.T) {
 		"visit_and_debit":    {"damage (prefs) by POST /visit_and_debit", "damage (accounts.balance) by POST /visit_and_debit"},
 		"sign_up_with_bonus": {"damage (POST /charges) by POST /sign_up_with_bonus", "error (unique violation in users) by POST /sign_up_with_bonus"},
 		"DELETE cancel":      nil,
+		"curl=cancel":        nil,
 		"DELETE cancel.70":   {"damage (accounts.balance) by DELETE /cancel/70"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -152,7 +152,7 @@ func TestARetryMayBeRefusedOnlyIfTheWorkIsDone(t *testing.T) {
 		if !c.done {
 			l.Rows = nil
 		}
-		if l.Recovered() != c.recovered {
+		if l.TookPlace(1) != c.recovered {
 			t.Errorf("%+v: recovered is %t", c, !c.recovered)
 		}
 	}

@@ -64,13 +64,15 @@ func (l *Log) hasRowsOf(s Serial) bool { return Compare(s.Rows, l.Rows) == nil }
 // Explained reports whether a serial run has the answers and the data of the story.
 func (l *Log) Explained() bool { return l.leadsTo(l.hasRowsOf, asUsual) }
 
-// Recovered is like Explained, but the last request must be part of the serial run. So a retry may be refused
-// only if one request after another is refused too.
-func (l *Log) Recovered() bool {
-	retry := l.Requests[len(l.Requests)-1]
+// TookPlace is like Explained, but the story's nth request must be part of the serial run. So a retry may be
+// refused, or may fail, only if that happens to one request after another too.
+func (l *Log) TookPlace(n int) bool {
 	return l.leadsTo(l.hasRowsOf, func(op *operation) {
-		if op.Request == retry && retry.Outcome != Done {
-			op.optional, op.fits = false, func(serial Answer) bool { return serial.Outcome == retry.Outcome }
+		if op.Request != l.Requests[n] {
+			return
+		}
+		if op.optional = false; n > 0 && op.Outcome == Unknown { // only the first request has met the fault
+			op.fits = func(serial Answer) bool { return serial.Outcome == Unknown }
 		}
 	})
 }

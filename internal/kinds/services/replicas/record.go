@@ -1,7 +1,6 @@
 package replicas
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
+	"github.com/lockcheck/lockcheck/internal/sys/secret"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -55,7 +55,7 @@ func (t *story) noteCrash(r *replica) bool {
 	}
 	said, err := x.Wait(t.ctx)
 	if t.fail(err); said != "" {
-		t.log.Incidents = append(t.log.Incidents, servicelog.Incident{Time: t.traffic.Now(), Copy: r.name, Kind: servicelog.Crashes, Said: t.hide(said)})
+		t.log.Incidents = append(t.log.Incidents, servicelog.Incident{Time: t.traffic.Now(), Copy: r.name, Kind: servicelog.Crashes, Said: secret.HideFields(t.hide(said))})
 	}
 	return said != ""
 }
@@ -111,9 +111,6 @@ func (t *story) compile() {
 	for _, f := range t.flights {
 		r := f.Request
 		r.Answer, r.Ended = t.answerOf(f), max(r.Ended, r.Sent)
-		if l.Kind == servicelog.Service {
-			r.Method = cmp.Or(r.Method, t.requests[r.Index].Method)
-		}
 		l.Requests = append(l.Requests, r)
 	}
 	switch first := &l.Requests[0]; {

@@ -28,7 +28,7 @@ type client struct {
 // and sets t.stuck if no retry gets through.
 func (t *story) retryInterrupted() {
 	c := &client{story: t, try: t.flights[0], began: time.Now()}
-	if last := t.last(); !c.succeeded() && last.Index == c.try.Index && last.Sent > c.try.Answered {
+	if last := t.last(); t.isRetry(last.Index, last.Sent) {
 		c.try = last // the moves have sent the first retry
 	}
 	left := t.leftover()
@@ -46,10 +46,31 @@ func (t *story) retryInterrupted() {
 	}
 }
 
+// isRetry reports whether a request at some time repeats one that a fault has made fail.
+func (t *story) isRetry(i int, sent int64) bool {
+	if !t.interrupted || !t.flights[0].landed() {
+		return false
+	}
+	first := t.flights[0]
+	return first.Outcome != servicelog.Done && first.Index == i && first.Answered < sent
+}
+
 func (c *client) succeeded() bool { return c.try.Outcome == servicelog.Done }
 
+func (c *client) endsLikeSerialRun() bool {
+	switch {
+	case c.succeeded():
+		return c.log.Explained()
+	case c.try == c.flights[0]:
+		return false
+	case c.try.Outcome == servicelog.Refused && c.try.sent.HasOwnValues() && c.log.TookPlace(0): // no serial run has repeated a key
+		return true
+	}
+	return c.log.TookPlace(len(c.flights) - 1)
+}
+
 func (c *client) recovered() bool {
-	if c.succeeded() && !c.log.Explained() || !c.succeeded() && (c.try == c.flights[0] || !c.log.Recovered()) {
+	if !c.endsLikeSerialRun() {
 		return false
 	}
 	asked := time.Now()
@@ -67,7 +88,7 @@ func (c *client) retry() {
 	sends := !c.succeeded() && c.hasSerialRun(i)
 	if sends {
 		c.undo(func(x contents.Change) bool { return c.filter.Expiring(x) || denied && c.isUnreleased(x, c.calls) })
-		c.try = c.send(c.requests[i], c.b, c.bound())
+		c.try = c.send(c.flights[0].sent, c.b, c.bound())
 		c.try.Index, c.try.Later, c.try.Ended, c.flights = i, true, c.traffic.Now(), append(c.flights, c.try)
 	}
 	c.observe()
@@ -81,7 +102,7 @@ func (c *client) giveUp(left leftover, waited time.Duration) {
 	c.checkWork()
 	c.hopeless = append(c.hopeless, left.name)
 	connects := c.outage == nil || c.try.Outcome != servicelog.Unknown // a client library may not find the new primary
-	if !c.succeeded() && connects && (c.log.Explained() && !c.log.Recovered() || !c.log.IsUsual(c.try.Request)) {
+	if !c.succeeded() && connects && (c.log.Explained() && !c.endsLikeSerialRun() || !c.log.IsUsual(c.try.Request)) {
 		c.stuck = fmt.Sprintf("after %v, the retry of the interrupted request still gets %s", waited.Round(time.Second), c.describe(c.try))
 	}
 }

@@ -36,6 +36,7 @@ const noAnswer = "no answer"
 // flight is a request on its way. Its answer may be read once it has landed.
 type flight struct {
 	servicelog.Request
+	sent    request.Request
 	to      *replica
 	arrived atomic.Bool // the copy has the request
 	cancel  context.CancelFunc
@@ -72,7 +73,7 @@ var usualRefusal = regexp.MustCompile(`^\s*\{[^{}]*"(?:ok|success)"\s*:\s*false|
 // launch sends a request. The caller must wait until it has landed, or abandon it.
 func (s *session) launch(r request.Request, to *replica) *flight {
 	ctx, cancel := context.WithCancel(s.ctx)
-	f := &flight{Request: servicelog.Request{Copy: to.name, Sent: s.traffic.Now()}, to: to, cancel: cancel, done: make(chan struct{})}
+	f := &flight{Request: servicelog.Request{Copy: to.name, Method: r.Method, Sent: s.traffic.Now()}, sent: r, to: to, cancel: cancel, done: make(chan struct{})}
 	go func() {
 		defer s.traffic.Wake()
 		defer close(f.done)
@@ -133,8 +134,8 @@ func (s *session) sendScript(ctx context.Context, r request.Request, f *flight) 
 		return err
 	}
 	defer mesh.Close()
-	var last atomic.Pointer[protocol.Message]
-	mesh.Tap(func(proxy.Link) proxy.Tap { return statusTap(f, &last) })
+	var asked, last atomic.Pointer[protocol.Message]
+	mesh.Tap(func(proxy.Link) proxy.Tap { return statusTap(f, &asked, &last) })
 	address, err := mesh.Listen("request", f.Copy, f.to.address)
 	if err != nil {
 		return err
@@ -166,6 +167,9 @@ func (s *session) sendScript(ctx context.Context, r request.Request, f *flight) 
 		return err
 	}
 	f.body = output.String()
+	if m := asked.Load(); m != nil {
+		f.Method, _, _ = strings.Cut(m.Name, " ")
+	}
 	if m := last.Load(); m != nil {
 		f.code, f.retryAfter = -1, m.RetryAfter
 		_, _ = fmt.Sscanf(m.Name, "%d", &f.code) // a request has no status
@@ -183,8 +187,8 @@ func (s *session) sendScript(ctx context.Context, r request.Request, f *flight) 
 // progressMeter matches the lines that curl prints unless it gets -s.
 var progressMeter = regexp.MustCompile(`^\r|^ +(?:% Total|Dload) `)
 
-// statusTap stores each HTTP request and answer on a connection.
-func statusTap(f *flight, last *atomic.Pointer[protocol.Message]) proxy.Tap {
+// statusTap stores each HTTP request on a connection in asked, and each request or answer in last.
+func statusTap(f *flight, asked, last *atomic.Pointer[protocol.Message]) proxy.Tap {
 	var mu sync.Mutex
 	decoder := protocol.NewDecoder()
 	return func(up bool, data []byte) ([]proxy.Stop, bool) {
@@ -193,7 +197,9 @@ func statusTap(f *flight, last *atomic.Pointer[protocol.Message]) proxy.Tap {
 		f.arrived.Store(true)
 		for _, m := range decoder.Feed(up, data) {
 			if decoder.Protocol() == "HTTP" && m.Kind == protocol.Work {
-				last.Store(&m)
+				if last.Store(&m); m.Request {
+					asked.Store(&m)
+				}
 			}
 		}
 		return nil, false
@@ -232,7 +238,7 @@ func (s *session) describe(f *flight) string {
 	text := []rune(strings.Join(strings.Fields(secret.HideFields(s.hide(cmp.Or(f.said, assignment.ReplaceAllString(f.body, ""))))), " "))
 	words := strings.TrimSuffix(f.Status+": "+string(text[:min(len(text), longest)]), ": ")
 	if x := f.to.process.Load(); x != nil && f.Outcome == servicelog.Unknown && x.Said.LastWords() != "" {
-		words += fmt.Sprintf(" (copy-%s.log: %s)", f.Copy, x.Said.LastWords())
+		words += fmt.Sprintf(" (copy-%s.log: %s)", f.Copy, secret.HideFields(x.Said.LastWords()))
 	}
 	return words
 }

@@ -188,7 +188,11 @@ func at(place scenarios.Message) traffic.Rule {
 func everyCall(_ *traffic.Call, reply bool) bool { return !reply }
 
 func (t *story) add(i int, to *replica) *flight {
-	f := t.launch(t.requests[i], to)
+	r := t.requests[i].Pinned()
+	if t.isRetry(i, t.traffic.Now()) {
+		r = t.flights[0].sent
+	}
+	f := t.launch(r, to)
 	f.Index, t.flights = i, append(t.flights, f)
 	return f
 }

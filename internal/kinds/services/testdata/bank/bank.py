@@ -84,6 +84,12 @@ def pay(key=None):
     return 201
 
 
+def buy(key):
+    """Each purchase has a key of its own, which a retry repeats."""
+    charge(key)
+    return 201 if sql("INSERT INTO users VALUES (%s) ON CONFLICT DO NOTHING", key) else 409
+
+
 def half_transfer():
     if not sql("UPDATE accounts SET balance = balance - 70 WHERE id = 1 AND balance >= 70"):
         return 402
