@@ -195,7 +195,7 @@ func Run(t *testing.T, c Config) {
 		if u.Spec.Client, err = clientCommand(t.Name()); err != nil {
 			t.Fatalf("locktest: %v", err)
 		}
-		if err := scenario.CheckFaults(u.Case); err != nil {
+		if err := u.CheckFaults(); err != nil {
 			s.skip(t, err.Error())
 		}
 		judged = true

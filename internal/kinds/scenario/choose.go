@@ -48,13 +48,10 @@ type Missing struct {
 
 // UnavailableError means that something cannot run on this machine. Other errors of
 // Choose are mistakes in the Selection.
-type UnavailableError struct{ Err error }
-
-func (e UnavailableError) Error() string { return e.Err.Error() }
-func (e UnavailableError) Unwrap() error { return e.Err }
+type UnavailableError = explore.UnavailableError
 
 func unavailable(format string, args ...any) error {
-	return UnavailableError{fmt.Errorf(format, args...)}
+	return UnavailableError{Err: fmt.Errorf(format, args...)}
 }
 
 // Chosen is what a selection comes to on this machine.
@@ -128,7 +125,7 @@ func (s Selection) choose(all []*scenarios.Scenario) ([]explore.Case, []Missing,
 	}
 	if len(s.Faults) > 0 {
 		for _, c := range cases {
-			if err := CheckFaults(c); err != nil {
+			if err := c.CheckFaults(); err != nil {
 				return nil, nil, err
 			}
 		}
@@ -323,7 +320,7 @@ func (s Selection) preferred(sc *scenarios.Scenario) (lock backends.Backend, err
 			return lock, nil
 		}
 	}
-	return lock, UnavailableError{err}
+	return lock, UnavailableError{Err: err}
 }
 
 // choices describes the numbers of servers that can be chosen.
@@ -336,41 +333,4 @@ func choices(nodes []int) string {
 		all = append(all, strconv.Itoa(n))
 	}
 	return strings.Join(all, ", ")
-}
-
-// CheckFaults returns an error if a fault of the case cannot be injected here. It checks
-// the faults of the random schedule if there is one, or else those of the scenario.
-func CheckFaults(c explore.Case) error {
-	var kinds []string
-	if len(c.Spec.Faults) > 0 {
-		if _, err := run.Compose(c.Scenario, c.Spec); err != nil {
-			return err
-		}
-	}
-	for _, f := range c.Spec.Faults {
-		kinds = append(kinds, f.Kind)
-		if why := run.FaultOutOfReach(f.Kind, c.Spec); why != "" {
-			return unavailable("%s: %s", c, why)
-		}
-	}
-	if len(kinds) == 0 {
-		if why := run.OutOfReach(c.Scenario, c.Spec); why != "" {
-			return UnavailableError{errors.New(why)}
-		}
-		for _, f := range c.Scenario.Faults() {
-			kinds = append(kinds, f.Fault)
-		}
-	}
-	for _, name := range kinds {
-		kind, err := nemesis.Find(name)
-		if err != nil {
-			return err
-		}
-		if kind.Available != nil {
-			if err := kind.Available(); err != nil {
-				return unavailable("fault %s is unavailable: %w", name, err)
-			}
-		}
-	}
-	return nil
 }

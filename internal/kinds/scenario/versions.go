@@ -85,7 +85,7 @@ func withVersion(c explore.Case, software, v string) (explore.Case, error) {
 	if c.Spec.Runtime == run.DockerRuntime {
 		c.Spec.Versions = withValue(c.Spec.Versions, software, v)
 		if err := servers.CheckContainers(context.Background(), c.Spec.Versions, software); err != nil {
-			return c, UnavailableError{err}
+			return c, UnavailableError{Err: err}
 		}
 		return c, nil
 	}
