@@ -10,6 +10,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/scenario/player"
+	"github.com/lockcheck/lockcheck/internal/run"
 )
 
 // Test is the part of a test that repeats its named scenarios, and reports each run. It uses up the budget.
@@ -20,23 +21,23 @@ func Test(ctx context.Context, t *explore.Test) error {
 // Play is Test with a time for the repeats; 0 means t.Repeats of each. It calls learn, unless that is nil,
 // with each trial that has a run.
 func Play(ctx context.Context, t *explore.Test, within time.Duration, learn func(*explore.Trial)) error {
+	return PlayWith(ctx, t, within, t.Play, learn)
+}
+
+// PlayWith is Play with another function in place of [explore.Test.Play].
+func PlayWith(ctx context.Context, t *explore.Test, within time.Duration, play func(context.Context, *explore.Trial) (*run.Played, error), learn func(*explore.Trial)) error {
 	if len(t.Cases) == 0 {
 		return nil
 	}
 	r := &rounds{Test: t, timed: within > 0, longest: make([]time.Duration, len(t.Cases))}
-	kind := explore.Kind{
-		Rules: explore.Rules{
-			Time: within, Least: len(t.Cases), Order: explore.AsProposed, EachRun: true, Retries: slices.Concat(t.Patience(), explore.Alone),
-		},
-		Next: r.next,
-		Room: func() int { return cmp.Or(t.Parallel, explore.DefaultParallel()) },
-		Learn: func(trial *explore.Trial) {
-			if i := trial.Data.(int); trial.Fate != explore.Dropped {
-				if r.longest[i] = max(r.longest[i], trial.Took, 1); learn != nil {
-					learn(trial)
-				}
+	kind := Kind(t)
+	kind.Time, kind.Least, kind.Next, kind.Play = within, len(t.Cases), r.next, play
+	kind.Learn = func(trial *explore.Trial) {
+		if i := trial.Data.(int); trial.Fate != explore.Dropped {
+			if r.longest[i] = max(r.longest[i], trial.Took, 1); learn != nil {
+				learn(trial)
 			}
-		},
+		}
 	}
 	if !r.timed {
 		kind.Planned = len(t.Cases) * t.Repeats
@@ -48,6 +49,14 @@ func Play(ctx context.Context, t *explore.Test, within time.Duration, learn func
 		}
 	}
 	return err
+}
+
+// Kind returns the kind that reports each run of a scenario, in the order of the cases. The caller must set Next.
+func Kind(t *explore.Test) explore.Kind {
+	return explore.Kind{
+		Rules: explore.Rules{Order: explore.AsProposed, EachRun: true, Retries: slices.Concat(t.Patience(), explore.Alone)},
+		Room:  func() int { return cmp.Or(t.Parallel, explore.DefaultParallel()) },
+	}
 }
 
 // rounds proposes the repeats of a test's cases.
