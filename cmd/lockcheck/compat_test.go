@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
 	"github.com/lockcheck/lockcheck/internal/run"
@@ -23,20 +24,38 @@ import (
 func TestCompatRunFolders(t *testing.T) {
 	eachStored(t, "runs/*", func(t *testing.T, stored string) {
 		dir := copyOf(t, stored)
-		recorded, err := run.Reload(dir)
-		mustWork(t, err)
-		recorded.Run.Dir = "run" // where it was stored
-		for file, opened := range map[string]any{"run.json": recorded.Run, "options.json": recorded.Spec} {
-			written, err := json.Marshal(opened)
-			mustWork(t, err)
-			var old, now any
-			mustWork(t, errors.Join(json.Unmarshal(contents(t, dir, file), &old), json.Unmarshal(written, &now)))
-			wantAllOf(t, file, old, now)
-		}
-		status := map[reports.Status]int{reports.Pass: exitOK, reports.Violation: exitViolation}[recorded.Run.Status]
+		status := map[reports.Status]int{reports.Pass: exitOK, reports.Violation: exitViolation}[openWhole(t, dir).Run.Status]
 		wantStatus(t, status, "check", dir)
 		wantStatus(t, exitOK, "replay", dir)
 	})
+}
+
+// A newer version may judge these runs differently, so the test asks for no status.
+func TestCompatRejudgedRuns(t *testing.T) {
+	eachStored(t, "rejudged/*", func(t *testing.T, stored string) {
+		dir := copyOf(t, stored)
+		openWhole(t, dir)
+		_, err := run.CheckRun(dir, run.CheckOptions{})
+		mustWork(t, err)
+	})
+}
+
+// openWhole reads a run's folder, and reports each value of run.json and options.json that the result lacks.
+func openWhole(t *testing.T, dir string) *run.Recorded {
+	recorded, err := run.Reload(dir)
+	mustWork(t, err)
+	recorded.Run.Dir = "run" // where it was stored
+	if b, err := backends.Find(recorded.Run.Backend); err == nil && b.Name == recorded.Spec.Backend.Name {
+		recorded.Spec.Backend.Name = recorded.Run.Backend // Reload resolves an alias such as postgres
+	}
+	for file, opened := range map[string]any{"run.json": recorded.Run, "options.json": recorded.Spec} {
+		written, err := json.Marshal(opened)
+		mustWork(t, err)
+		var old, now any
+		mustWork(t, errors.Join(json.Unmarshal(contents(t, dir, file), &old), json.Unmarshal(written, &now)))
+		wantAllOf(t, file, old, now)
+	}
+	return recorded
 }
 
 // wantAllOf reports each value in the JSON document old that now lacks.
@@ -131,6 +150,29 @@ func TestCompatProjects(t *testing.T) {
 	})
 }
 
+// TestCompatFlawedPrograms uses the run, the lockcheck.yaml and the baseline of programs that have one race.
+func TestCompatFlawedPrograms(t *testing.T) {
+	eachStored(t, "flawed/*", func(t *testing.T, stored string) {
+		dir := copyOf(t, stored)
+		recorded := openWhole(t, filepath.Join(dir, "run"))
+		wantStatusIn(t, dir, exitViolation, "check", "run")
+		if recorded.Spec.Runtime == run.DockerRuntime {
+			newTeam(t) // skips the rest without an engine, compose and images
+		}
+		wantStatusIn(t, dir, exitOK, "replay", "run")
+		wantStatusIn(t, dir, exitViolation, "run", "--fail-fast")
+		wantStatusIn(t, dir, exitOK, "run", "--baseline", "baseline.json")
+	})
+}
+
+func TestCompatPhrases(t *testing.T) {
+	eachStored(t, "logs", func(t *testing.T, stored string) {
+		dir := copyOf(t, stored)
+		wantStatusIn(t, dir, exitOK, "check", "--phrases", "phrases.txt", "pass.log")
+		wantStatusIn(t, dir, exitViolation, "check", "--phrases", "phrases.txt", "violation.log")
+	})
+}
+
 func TestCompatAdapters(t *testing.T) {
 	eachStored(t, "clients/*", func(t *testing.T, stored string) {
 		dir := copyOf(t, stored)
@@ -188,8 +230,13 @@ func copyOf(t *testing.T, stored string) string {
 // wantStatus runs lockcheck in an empty folder, and checks its exit status.
 func wantStatus(t *testing.T, want int, args ...string) {
 	t.Helper()
+	wantStatusIn(t, t.TempDir(), want, args...)
+}
+
+func wantStatusIn(t *testing.T, dir string, want int, args ...string) {
+	t.Helper()
 	cmd := lockcheck(t, args...)
-	cmd.Dir = t.TempDir()
+	cmd.Dir = dir
 	if out, err := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != want {
 		t.Errorf("%q: %v, want exit status %d:\n%s", args, err, want, out)
 	}

@@ -1,0 +1,4 @@
+compose: compose.yaml
+service: billing
+once: true
+faults: [overtake]
