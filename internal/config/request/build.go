@@ -2,6 +2,7 @@ package request
 
 import (
 	"cmp"
+	"context"
 	"encoding/base64"
 	"errors"
 	"net/http"
@@ -28,6 +29,15 @@ type message struct {
 	method, target string
 	header         http.Header
 	body           string
+}
+
+// to addresses the message to the server at host.
+func (m message) to(ctx context.Context, host string) (*http.Request, error) {
+	built, err := http.NewRequestWithContext(ctx, m.method, "http://"+host+m.target, strings.NewReader(m.body))
+	if err == nil {
+		built.Header, built.Host = m.header.Clone(), m.header.Get("Host")
+	}
+	return built, err
 }
 
 // build puts the values into a request, and encodes it as an editor does. It returns a message even with an error.

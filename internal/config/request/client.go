@@ -81,11 +81,10 @@ func (c *Client) Send(ctx context.Context, r Request, host string, v Values) (Re
 var transport = &http.Transport{DisableKeepAlives: true}
 
 func (c *Client) exchange(ctx context.Context, r Request, host string, m message) (Response, error) {
-	built, err := http.NewRequestWithContext(ctx, m.method, "http://"+host+m.target, strings.NewReader(m.body))
+	built, err := m.to(ctx, host)
 	if err != nil {
 		return Response{}, err
 	}
-	built.Header, built.Host = m.header.Clone(), m.header.Get("Host")
 	if c.jar != nil && !r.has("no-cookie-jar") {
 		for _, cookie := range c.jar.Cookies(site(built.URL.Path)) {
 			if _, err := built.Cookie(cookie.Name); err != nil {

@@ -74,8 +74,16 @@ func (e *expansion) expand(text string, strict bool) string {
 	return b.String() + text[done:]
 }
 
+// missingError names a variable without a value, and says what the user can do.
+type missingError struct {
+	variable string
+	advice   error
+}
+
+func (e missingError) Error() string { return fmt.Sprintf("%s has no value: %v", e.variable, e.advice) }
+
 func (e *expansion) lacks(match string, advice error) {
-	e.err = cmp.Or(e.err, e.source.mistake(match, fmt.Errorf("%s has no value: %w", match, advice)))
+	e.err = cmp.Or(e.err, e.source.mistake(match, missingError{match, advice}))
 }
 
 // value returns the value for a match of variable. An error says what the user can do.
