@@ -120,7 +120,7 @@ func TestIdempotencyLibraries(t *testing.T) {
 		t.Skip("needs make examples/services/payments/node_modules")
 	}
 	judgeAll(t, folder, func(c *program.Config, name string) { c.Env = append(c.Env, strings.Fields("LIBRARY="+name)...) }, []subject{
-		{"powertools", "", reports.Violation, `POST /charges was called 2 times.*Takes no fault.*Refusal ignored`},
+		{"powertools", "", reports.Violation, `POST /charges was called 2 times.*Takes no fault.*Refusal ignored.*No token protects the outside call POST /charges`},
 		{"powertools-in-lambda", "reset", reports.Violation, `POST /charges was called 2 times.*Takes an ordinary fault`},
 		{"powertools-in-lambda IDEMPOTENT=1 TIMEOUT_MS=3000", "cut,kill", reports.Pass, `later request succeed\? Yes`},
 		{"node-idempotency", "cut,kill", reports.Violation, `A killed at.*still gets 409.*Harm stuck.*PX 86400000`},

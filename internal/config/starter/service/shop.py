@@ -12,13 +12,13 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
 
-def post(url: str, **fields: Any) -> Any:
-    with urllib.request.urlopen(url, json.dumps(fields).encode(), timeout=10) as answer:
+def post(url: str, headers: dict[str, str], **fields: Any) -> Any:
+    with urllib.request.urlopen(urllib.request.Request(url, json.dumps(fields).encode(), headers), timeout=5) as answer:
         return json.load(answer)
 
 
 def etcd(path: str, **fields: Any) -> Any:
-    return post(f"{os.environ['ETCD_URL']}/v3/{path}", **fields)
+    return post(f"{os.environ['ETCD_URL']}/v3/{path}", {}, **fields)
 
 
 def encode(value: object) -> str:
@@ -33,6 +33,12 @@ def lock_has(revision: int) -> object:
     return {"key": encode("lock"), "target": "CREATE", "create_revision": revision}
 
 
+def send_receipts() -> None:
+    """Also sends the receipt of a request that was interrupted. The key makes a second mail harmless."""
+    for order in etcd("kv/range", key=encode("orders/"), range_end=encode("orders0")).get("kvs", []):
+        post(os.environ["MAIL_URL"] + "/receipts", {"Idempotency-Key": order["key"]}, to=base64.b64decode(order["value"]).decode())
+
+
 def sell(customer: str) -> int:
     lease = etcd("lease/grant", TTL=3)["ID"]
     try:
@@ -42,13 +48,14 @@ def sell(customer: str) -> int:
         stored = etcd("kv/range", key=encode("stock")).get("kvs")
         stock = int(base64.b64decode(stored[0]["value"])) if stored else 1
         if stock == 0:
+            send_receipts()
             return 410
         # The lease may have ended by now, so etcd checks the lock with the write. With mine = [], the item is sold twice.
         mine = [lock_has(granted["header"]["revision"])]
         sale = [put("stock", stock - 1), put(f"orders/{uuid.uuid4()}", customer)]
         if not etcd("kv/txn", compare=mine, success=sale).get("succeeded"):
             return 409
-        post(os.environ["MAIL_URL"] + "/receipts", to=customer)
+        send_receipts()
         return 201
     finally:
         etcd("lease/revoke", ID=lease)

@@ -141,7 +141,7 @@ func (e *evidence) extraCall() *servicelog.Row {
 }
 
 func (e *evidence) outsideAdvice(f *finding) string {
-	if row := e.extraCall(); row != nil && f.repair != sendKey {
+	if row := e.extraCall(); row != nil && f.repair != sendKey && row.Values[servicelog.KeyedColumn] == "" {
 		return fmt.Sprintf("No token protects the outside call %s: give it an idempotency key too.", row.Table)
 	}
 	return ""
