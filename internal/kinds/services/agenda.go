@@ -149,8 +149,8 @@ func (g *agenda) isPointless(x story) bool {
 			return d.calm || !x.isRace()
 		case kind == servicelog.Job && d.isRace(): // a migration tool may fail in several ways, and a kill has no rival
 			return x.theme != overtake && x.theme != replicas.Kill
-		case d.isRace(): // a race at another call may damage other data
-			return x.theme != overtake && x.theme != halfway
+		case d.isRace(): // a race at another write may damage other data
+			return x.theme != overtake || !changes(g.plan.Requests[x.pair[0]].Steps[x.step].Call)
 		}
 		return x.theme == d.theme || x.outlasts() && d.outlasts() || restarts && g.plan.Start > slowStart && g.test.Budget == 0
 	})
