@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/lockcheck/lockcheck/internal/config/compose"
+	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds"
 	"github.com/lockcheck/lockcheck/internal/record"
@@ -70,6 +71,9 @@ without --client, that means lockcheck's own lock.`,
 				}
 				args = file.Lock.Scenarios
 			}
+			if c.Flags().Changed(program.AcceptField) {
+				return usagef("--accept is for a service, a job or a worker: accept the violations of a lock with --baseline")
+			}
 			g, err := newGate(gated)
 			if err != nil {
 				return err
@@ -109,6 +113,7 @@ without --client, that means lockcheck's own lock.`,
 	gated.add(c)
 	c.MarkFlagsMutuallyExclusive("budget", "repeat")
 	c.Flags().StringSliceVar(&faults, "faults", nil, "inject random faults of these kinds, with optional weights: pause,clock:0.2")
+	c.Flags().StringSlice(program.AcceptField, nil, "for the lockcheck.yaml of a program: kinds of harm that do not fail the test")
 	c.Flags().BoolVar(&named, "named", false, "run the named scenarios of a suite such as ci, instead of generated stories")
 	return c
 }
