@@ -67,6 +67,7 @@ func TestKindsOfHarm(t *testing.T) {
 	}{
 		"a serial run":                   {sale(created, gone), nil, ""},
 		"one column differs":             {sale(created, created), []change{rows(charge, order, stock("-1"))}, "damage[items.stock]"},
+		"a new row differs":              {sale(created, gone), []change{rows(charge, Row{Table: "orders", Change: Added, Values: map[string]string{"tries": "2"}}, stock("0"))}, "damage[orders.tries]"},
 		"a lost update":                  {sale(created, created), []change{addsUp}, "damage[orders]"},
 		"two promises":                   {sale(created, created), nil, answers},
 		"equal PUTs":                     {sale(created, created), []change{put}, ""},

@@ -131,11 +131,13 @@ func (d Difference) Columns() []string {
 	return slices.DeleteFunc(all, func(column string) bool { return a.value(column) == b.value(column) })
 }
 
-// names returns the columns that differ, as TABLE.COLUMN. If added or removed rows differ, it returns the table.
+// names returns the columns that differ, as TABLE.COLUMN. If the number of added or removed rows differs, it returns the table.
 func (d Difference) names() (names []string) {
-	odd, columns := slices.Concat(d.Missing, d.Extra), map[string]string{}
+	odd, asMany, columns := slices.Concat(d.Missing, d.Extra), len(d.Missing) == len(d.Extra), map[string]string{}
 	for _, r := range odd {
-		maps.Copy(columns, r.Was)
+		if maps.Copy(columns, r.Was); r.Change != Changed && asMany {
+			maps.Copy(columns, r.Values)
+		}
 	}
 	values := func(rows []Row, column string) (all []string) {
 		for _, r := range rows {
@@ -151,7 +153,7 @@ func (d Difference) names() (names []string) {
 			names = append(names, d.Table+"."+column)
 		}
 	}
-	if names == nil || slices.ContainsFunc(odd, func(r Row) bool { return r.Change != Changed }) {
+	if names == nil || !asMany && slices.ContainsFunc(odd, func(r Row) bool { return r.Change != Changed }) {
 		names = append(names, d.Table)
 	}
 	return names
