@@ -3,8 +3,10 @@ package race
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/sys/shell"
 )
 
 // lastStep returns the suspect's last write that took effect before the fault, or else its last lock. It may return nil.
@@ -42,10 +44,25 @@ func halfDone(e *evidence) *finding {
 		fmt.Sprintf("Work in several steps: %s after %s, and the next attempt did not go on from there.", e.mishap(), quote(done)),
 		"Commit the work in one transaction with the record that it is done, or make each step safe to repeat.", calls{done},
 	}
-	if e.Kind == servicelog.Service {
+	if names := e.uncleared(); names != nil {
+		f.repair += " If the values that are left do no harm, like those of an expired lease, add `--ignore " + shell.Quote(strings.Join(names, ",")) + "`."
+	} else if e.Kind == servicelog.Service {
 		f.repair += " If a timer finishes such work later, state its delay with --ttl."
 	}
 	return f
+}
+
+// uncleared returns the columns that differ, if a serial run leaves all of them empty. Otherwise it returns nil.
+func (e *evidence) uncleared() (names []string) {
+	for _, d := range e.differences {
+		if len(d.Columns()) == 0 || slices.ContainsFunc(d.Columns(), func(column string) bool { return d.Missing[0].Values[column] != "" }) {
+			return nil
+		}
+		for _, column := range d.Columns() {
+			names = append(names, d.Table+"."+column)
+		}
+	}
+	return names
 }
 
 // leftBehind explains a retry or a later item that a row keeps out.

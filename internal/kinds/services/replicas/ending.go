@@ -118,6 +118,9 @@ func (service) end(t *story) {
 	if finished {
 		t.do(t.noteFailures)
 	}
+	if t.outlasts() && t.flights[0].Outcome == servicelog.Unknown && !t.hadSuccess() { // no late write has met a rival's
+		t.interrupted = true
+	}
 	if t.observe(); !t.failed() && !t.log.Unfinished() && !t.log.Explained() {
 		t.settle(lateWork + 2*t.quiet)
 		t.observe()
@@ -163,9 +166,13 @@ func (t *story) completeOutcome() {
 	t.retryInterrupted()
 }
 
+func (t *story) hadSuccess() bool {
+	return slices.ContainsFunc(t.flights, func(f *flight) bool { return f.Outcome == servicelog.Done })
+}
+
 // checkWork runs the invariant, unless all requests have done nothing. An invariant may expect the effect of one.
 func (t *story) checkWork() {
-	if len(t.log.Rows) > 0 || slices.ContainsFunc(t.flights, func(f *flight) bool { return f.Outcome == servicelog.Done }) {
+	if len(t.log.Rows) > 0 || t.hadSuccess() {
 		t.runInvariant()
 	}
 }

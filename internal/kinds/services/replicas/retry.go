@@ -32,13 +32,14 @@ func (t *story) retryInterrupted() {
 		c.try = last // the moves have sent the first retry
 	}
 	left := t.leftover()
+	var waited time.Duration // when the latest try began
 	for tries := 0; !t.failed() && !c.recovered(); tries++ {
-		waited := time.Since(c.began)
 		if (tries >= fewestTries || waited > longestDelay) && waited > c.patience(left) {
 			c.giveUp(left, waited)
 			return
 		}
 		sleep.For(t.ctx, min(waited/2, second/2))
+		waited = time.Since(c.began)
 		c.retry()
 	}
 	if left.stampedLock && left.lease == 0 {
@@ -81,18 +82,19 @@ func (c *client) recovered() bool {
 
 // retry sends the request unless it has succeeded, and reads the data. Leases that a server ends are ended early.
 func (c *client) retry() {
-	if c.idle && !c.succeeded() { // the serial runs have no room for each try
-		c.flights = c.flights[:len(c.flights)-1]
+	if c.succeeded() {
+		c.observe()
+		return
 	}
 	i, before, denied := c.try.Index, c.log.Rows, wasDenied(c.callsOf(c.try))
-	sends := !c.succeeded() && c.hasSerialRun(i)
-	if sends {
-		c.undo(func(x contents.Change) bool { return c.filter.Expiring(x) || denied && c.isUnreleased(x, c.calls) })
-		c.try = c.send(c.flights[0].sent, c.b, c.bound())
-		c.try.Index, c.try.Later, c.try.Ended, c.flights = i, true, c.traffic.Now(), append(c.flights, c.try)
+	if c.idle || !c.hasSerialRun(i) { // the serial runs have no room for each try
+		c.flights = c.flights[:len(c.flights)-1]
 	}
+	c.undo(func(x contents.Change) bool { return c.filter.Expiring(x) || denied && c.isUnreleased(x, c.calls) })
+	c.try = c.send(c.flights[0].sent, c.b, c.hangLimit())
+	c.try.Index, c.try.Later, c.try.Ended, c.flights = i, true, c.traffic.Now(), append(c.flights, c.try)
 	c.observe()
-	c.idle = sends && servicelog.Compare(before, c.log.Rows) == nil
+	c.idle = servicelog.Compare(before, c.log.Rows) == nil
 }
 
 func (c *client) giveUp(left leftover, waited time.Duration) {
@@ -103,7 +105,10 @@ func (c *client) giveUp(left leftover, waited time.Duration) {
 	c.hopeless = append(c.hopeless, left.name)
 	connects := c.outage == nil || c.try.Outcome != servicelog.Unknown // a client library may not find the new primary
 	if !c.succeeded() && connects && (c.log.Explained() && !c.endsLikeSerialRun() || !c.log.IsUsual(c.try.Request)) {
-		c.stuck = fmt.Sprintf("after %v, the retry of the interrupted request still gets %s", waited.Round(time.Second), c.describe(c.try))
+		c.stuck = "the retry of the interrupted request still gets " + c.describe(c.try)
+		if waited > second {
+			c.stuck = fmt.Sprintf("after %v, %s", waited.Round(time.Second), c.stuck)
+		}
 	}
 }
 
@@ -113,6 +118,7 @@ type leftover struct {
 	lease       time.Duration // what is left of a lease in a row
 	stampedLock bool          // a lock may have a lease that cannot be read
 	stampedRow  bool          // so may a record of work in progress, such as a row with the status "processing"
+	swept       bool          // idle copies look at such a row
 }
 
 func (t *story) leftover() leftover {
@@ -128,6 +134,7 @@ func (t *story) leftover() leftover {
 		left.name += " " + c.Table
 		left.stampedLock = left.stampedLock || t.filter.Leftover(c) == outcome.Stamped
 		left.stampedRow = left.stampedRow || (halfway || locked) && outcome.HasTime(c)
+		left.swept = left.swept || halfway && outcome.HasTime(c) && slices.ContainsFunc(t.polls, func(poll *servicelog.Call) bool { return slices.Contains(poll.Objects, c.Table) })
 	}
 	return left
 }
@@ -138,7 +145,7 @@ func (c *client) patience(left leftover) time.Duration {
 	switch {
 	case left.lease > c.longestLease(), slices.Contains(c.hopeless, left.name):
 		return lateWork
-	case !c.succeeded() && (left.stampedLock || left.stampedRow):
+	case left.swept, !c.succeeded() && (left.stampedLock || left.stampedRow):
 		lease = cmp.Or(lease, c.config.Timeout)
 	}
 	return lease + second + 2*c.quiet
