@@ -24,6 +24,16 @@ type mark struct {
 	value string
 }
 
+// place tells a key from an SQL table with the same name.
+type place struct {
+	table string
+	isKey bool
+}
+
+func placeOf(c contents.Change) place {
+	return place{c.Table, slices.Contains(c.Key, contents.KeyColumn)}
+}
+
 // Queue tells from the data whether the items in a queue are finished. It compares that data with the
 // states through which an undisturbed item has gone.
 type Queue struct {
@@ -55,19 +65,18 @@ func sameLibrary(table, queue string) bool {
 
 // LearnQueue makes the filter leave out the bookkeeping of a queue. It must have learnt the locks.
 func (f *Filter) LearnQueue(item Item) *Queue {
-	f.amounts = map[string][]string{}
+	f.amounts, f.queues = map[string][]string{}, map[place]bool{}
 	q := &Queue{map[string]bool{}, map[mark]bool{}, map[mark]bool{}}
 	for _, c := range item.Loaded {
-		isKey := slices.Contains(c.Key, contents.KeyColumn)
-		if isKey || queueName.MatchString(c.Table) || slices.Contains(item.Polled, c.Table[strings.LastIndex(c.Table, ".")+1:]) {
-			q.tables[c.Table], f.amounts[c.Table] = true, nil
+		if placeOf(c).isKey || queueName.MatchString(c.Table) || slices.Contains(item.Polled, c.Table[strings.LastIndex(c.Table, ".")+1:]) {
+			q.tables[c.Table], f.amounts[c.Table], f.queues[placeOf(c)] = true, nil, true
 		}
 	}
 	var records []string
 	for _, c := range item.End {
 		ofLibrary := slices.ContainsFunc(slices.AppendSeq(slices.Clone(item.Polled), maps.Keys(q.tables)), func(queue string) bool { return sameLibrary(c.Table, queue) })
 		if !q.tables[c.Table] && c.Server != servicelog.API && (ofLibrary || recordName.MatchString(c.Table)) {
-			records, f.amounts[c.Table] = append(records, c.Table), nil
+			records, f.amounts[c.Table], f.queues[placeOf(c)] = append(records, c.Table), nil, true
 		}
 	}
 	f.learnAmounts(item, q.claimed(item))
@@ -137,7 +146,7 @@ func (f *Filter) learnAmounts(item Item, claimed Changes) {
 // withoutBookkeeping returns a change of a queue with only its amounts. ok is false if it has none.
 func (f *Filter) withoutBookkeeping(c contents.Change) (_ contents.Change, ok bool) {
 	amounts, inQueue := f.amounts[c.Table]
-	if !inQueue { // a rare timer in a worker may move a timestamp at any moment
+	if !inQueue || !f.queues[placeOf(c)] { // a rare timer in a worker may move a timestamp at any moment
 		return c, f.amounts == nil || !OnlyTimes(c)
 	}
 	if amounts == nil {

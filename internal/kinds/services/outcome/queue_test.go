@@ -42,3 +42,13 @@ func TestRareTimersOfAWorkerHaveNoEffect(t *testing.T) {
 		t.Errorf("the effects are %v", rows)
 	}
 }
+
+func TestATableMayHaveTheNameOfAQueueInAnotherServer(t *testing.T) {
+	queued := contents.Change{Server: "redis", Table: "refunds", Key: []string{contents.KeyColumn}, New: contents.Row{contents.KeyColumn: "refunds"}}
+	paid := contents.Change{Server: "data", Table: "refunds", New: contents.Row{"amount": "5"}}
+	f := NewFilter(nil, func(text string) string { return text })
+	f.LearnQueue(Item{Loaded: Changes{queued}, End: Changes{queued, paid}})
+	if rows := f.Rows(Changes{queued, paid}); len(rows) != 1 || rows[0].Values["amount"] != "5" {
+		t.Errorf("the rows that count are %v", rows)
+	}
+}
