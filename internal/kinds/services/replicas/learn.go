@@ -254,4 +254,5 @@ func (s *session) findProcessLock() {
 	}
 	s.processLock = !s.await(lateWork, gotIn) // silence is the only evidence, so it must last
 	t.finish()
+	s.do(t.noteFailures) // the first story must not begin with a copy that this overlap is about to end
 }

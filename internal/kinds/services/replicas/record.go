@@ -64,7 +64,8 @@ func (t *story) noteCrash(r *replica) bool {
 func (t *story) noteFailures() {
 	for _, f := range t.flights {
 		if f.Outcome == servicelog.Unknown && !f.retryAfter && t.log.Fault() == "" {
-			t.awaitIdle(f.to, second) // the copy may still write its log, or be about to end
+			t.awaitIdle(f.to, second)                                                           // the copy may still write its log
+			t.await(longestDelay, func() bool { return !f.to.runs() || accepts(f.to.address) }) // a crash closes the port before it shows
 			f.Failure = t.describe(f)
 		}
 	}

@@ -87,12 +87,17 @@ func (s local) awaitStart(r *replica, signs startSigns) {
 func (r *replica) listens() bool {
 	for _, host := range []string{"127.0.0.1", "::1"} {
 		address := net.JoinHostPort(host, r.direct[program.FreePort(1)])
-		if c, err := net.DialTimeout("tcp", address, time.Second); err == nil {
+		if accepts(address) {
 			r.address = address
-			return c.Close() == nil
+			return true
 		}
 	}
 	return false
+}
+
+func accepts(address string) bool {
+	c, err := net.DialTimeout("tcp", address, time.Second)
+	return err == nil && c.Close() == nil
 }
 
 // usualPorts has the ports to which clients connect if they get no address.
