@@ -45,7 +45,7 @@ func TestAnErrorWithoutAFaultIsAFinding(t *testing.T) {
 	serverstest.Long(t)
 	judgeAll(t, "bank", chooseRoutes, []subject{
 		{"transfer.1.2 transfer.2.1", onlyRaces, reports.Violation, `got 500.*ERROR 40P01 \(deadlock\).*Harm error.*Takes no fault.*Cause Deadlock`},
-		{"sign_up.close", onlyRaces, reports.Violation, `got no answer.*Harm error \(unique violation in users\)`},
+		{"sign_up.close", onlyRaces, reports.Violation, `got no answer.*unique violation.*Harm error \(users\)`},
 		{"sign_up.crash", onlyRaces, reports.Violation, `copy A crashed without a fault: cannot go on \(exit status 3\).*Harm error`},
 		{"sign_up.later sign_up.own refused=^599$", onlyRaces, reports.Pass, `serial run\? Yes`},
 		{"busy", "overtake", reports.Pass, `POST /busy got 500 when it could not get its lock`},
@@ -96,7 +96,7 @@ func TestNoFindingHidesAnother(t *testing.T) {
 	needServers(t)
 	for name, want := range map[string][]string{
 		"visit_and_debit":    {"damage (prefs) by POST /visit_and_debit", "damage (accounts.balance) by POST /visit_and_debit"},
-		"sign_up_with_bonus": {"damage (POST /charges) by POST /sign_up_with_bonus", "error (unique violation in users) by POST /sign_up_with_bonus"},
+		"sign_up_with_bonus": {"damage (POST /charges) by POST /sign_up_with_bonus", "error (users) by POST /sign_up_with_bonus"},
 		"DELETE cancel":      nil,
 		"curl=cancel":        nil,
 		"DELETE cancel.70":   {"damage (accounts.balance) by DELETE /cancel/70"},

@@ -1,7 +1,6 @@
 package servicelog
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 )
@@ -124,6 +123,7 @@ func (l *Log) heldBetween(from, to int64) bool {
 }
 
 // data names what the server has rejected, so that an accepted error does not stand for another one.
+// The code is left out, because one race can end in several.
 func (f *Failure) data() (names []string) {
 	if f.Crashed {
 		names = append(names, "the process")
@@ -131,7 +131,7 @@ func (f *Failure) data() (names []string) {
 	if c := f.Rejected; c != nil && c.ServerError() == Deadlock { // the server may end any of the waiting statements
 		return append(names, string(Deadlock))
 	} else if c != nil {
-		return append(names, cmp.Or(string(c.ServerError()), c.Answer)+" in "+append(slices.Clone(c.Objects), c.Server)[0])
+		return append(names, append(slices.Clone(c.Objects), c.Server)[0])
 	}
 	return names
 }

@@ -114,7 +114,7 @@ func TestOnlyALockExcusesAnError(t *testing.T) {
 		"the server ends the wait":         {Calls{rejected("ERROR 57014")}, ""},
 		"the client ends the wait":         {Calls{{Role: Locks}}, ""},
 		"B reads unfinished work":          {Calls{call(Reads, "read")}, "error[]"},
-		"B ignores the refusal":            {Calls{call(Denied, "lock"), rejected("ERROR 23505")}, "error[unique violation in orders]"},
+		"B ignores the refusal":            {Calls{call(Denied, "lock"), rejected("ERROR 23505")}, "error[orders]"},
 		"B gets a lock after a refusal":    {Calls{call(Denied, "other"), call(Locks, "other")}, "error[]"},
 		"B goes on under a lock, as A has": {Calls{call(Locks, "lock"), call(Writes, "write")}, "error[]"},
 		"a deadlock at a lock":             {Calls{{Role: Denied, Answer: "ERROR 1213", Answered: 1}}, "error[deadlock]"},
