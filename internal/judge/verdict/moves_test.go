@@ -385,6 +385,30 @@ func TestMovesMayBeTooSlow(t *testing.T) {
 	}
 }
 
+func TestMayHideStuckLock(t *testing.T) {
+	const (
+		left   = used + "21-23 reset A; 20-22 A acquire fail error=EOF; 30..200 B acquire fail;"
+		slowly = "220-420 B acquire fail;"
+		freed  = "700 B acquire ok; 702 C acquire fail; 704 B release ok;"
+	)
+	for name, c := range map[string]struct {
+		can, story string
+		want       bool
+	}{
+		"a slow server":           {keeper, left + slowly + freed, true},
+		"a stall of lockcheck":    {keeper, left + freed + "800 stall 100", true},
+		"no delay":                {keeper, left + freed, false},
+		"no background renewals":  {"lease", left + slowly + freed, false},
+		"only a holder refuses":   {keeper, used + freed + "800 stall 100", false},
+		"only a fault refuses":    {keeper, used + "21-23 reset A; 20-22 A acquire fail error=EOF;" + freed + "800 stall 100", false},
+		"a holder of another key": {keeper, left + "18 D acquire ok key=other; 600 D release ok key=other;" + slowly + freed, true},
+	} {
+		if r := judgeMoves(t, c.can, c.story); r.Status != reports.Pass || MayHideStuckLock(r.History) != c.want {
+			t.Errorf("%s: %s, and MayHideStuckLock is not %v", name, r.Headline(), c.want)
+		}
+	}
+}
+
 func TestCrowded(t *testing.T) {
 	for _, c := range []struct {
 		can, story string

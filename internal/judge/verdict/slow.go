@@ -91,6 +91,23 @@ func (f *facts) slownessExplains(p *checker.Property, delay int64) bool {
 	return false
 }
 
+// MayHideStuckLock reports whether a story may have passed only because the machine was slow. A lock that
+// nobody holds stays taken as long as a client renews it by mistake, and one late renewal frees that lock.
+// Only a run with a longer lease can tell.
+func MayHideStuckLock(h *history.History) bool {
+	f := read(h)
+	return max(f.longestDelay(), f.refusalDelay()) >= f.lease/4 && slices.ContainsFunc(h.Ops, func(op history.Op) bool {
+		return f.can(h.Processes[op.Process], client.CanKeep) && f.refusedWithoutHolder(&op)
+	})
+}
+
+// refusedWithoutHolder reports whether an operation is an undisturbed acquire that failed while no client held its lock.
+func (f *facts) refusedWithoutHolder(op *history.Op) bool {
+	holds := func(s *section) bool { return s.grant.Key == op.Key && s.grant.Call <= op.Ret && op.Call <= s.end }
+	return op.Kind == history.KindAcquire && op.Outcome == history.Failed &&
+		!f.exposed(f.h.Processes[op.Process], op.Call, op.Ret) && !slices.ContainsFunc(f.sections, holds)
+}
+
 // grantedSlowly reports whether the acquire of a hold took half a lease, although no fault disturbed it.
 func (f *facts) grantedSlowly(h checker.Hold) bool {
 	return slices.ContainsFunc(f.h.Ops, func(op history.Op) bool {

@@ -196,7 +196,7 @@ func traceOf(t *explore.Trial) *moves.Trace {
 
 func (s *search) assess(t *explore.Trial) {
 	switch {
-	case t.Symptom == "" && !t.Fresh && !s.virtual() && traceOf(t).Late():
+	case t.Symptom == "" && !t.Fresh && !s.virtual() && (traceOf(t).Late() || verdict.MayHideStuckLock(t.Run.History)):
 		t.Doubts |= explore.Late
 	case t.Symptom == explore.Crash && !s.virtual() && slices.Contains(s.lock.Can, client.CanExit):
 		t.Needs = 1 // a client that exits on purpose may do so because of the story before
