@@ -76,7 +76,7 @@ func (f *facts) slownessExplains(p *checker.Property, delay int64) bool {
 	case checker.NotReleased:
 		return delay >= f.lease/8 // a library may release in the background
 	case checker.NeverFreed, checker.StillTaken:
-		return max(delay, f.refusalDelay()) >= f.lease/4 && slices.ContainsFunc(f.h.Ops, func(op history.Op) bool {
+		return f.mayShiftExpiry(delay) && slices.ContainsFunc(f.h.Ops, func(op history.Op) bool {
 			// Servers that stall may elect a leader, which restarts all leases, but they free the lock in the
 			// end. Some libraries report a request that timed out as refused.
 			freed := op.Outcome == history.Done && op.Ret > p.First && f.h.Keys[op.Key] == p.Witness.Key
@@ -96,16 +96,23 @@ func (f *facts) slownessExplains(p *checker.Property, delay int64) bool {
 // Only a run with a longer lease can tell.
 func MayHideStuckLock(h *history.History) bool {
 	f := read(h)
-	return max(f.longestDelay(), f.refusalDelay()) >= f.lease/4 && slices.ContainsFunc(h.Ops, func(op history.Op) bool {
+	return f.mayShiftExpiry(f.longestDelay()) && slices.ContainsFunc(h.Ops, func(op history.Op) bool {
 		return f.can(h.Processes[op.Process], client.CanKeep) && f.refusedWithoutHolder(&op)
 	})
 }
 
+// mayShiftExpiry reports whether the given delay, or the delay of a refusal, is long enough to change when a lease ends.
+func (f *facts) mayShiftExpiry(delay int64) bool { return max(delay, f.refusalDelay()) >= f.lease/4 }
+
 // refusedWithoutHolder reports whether an operation is an undisturbed acquire that failed while no client held its lock.
 func (f *facts) refusedWithoutHolder(op *history.Op) bool {
 	holds := func(s *section) bool { return s.grant.Key == op.Key && s.grant.Call <= op.Ret && op.Call <= s.end }
-	return op.Kind == history.KindAcquire && op.Outcome == history.Failed &&
-		!f.exposed(f.h.Processes[op.Process], op.Call, op.Ret) && !slices.ContainsFunc(f.sections, holds)
+	return f.undisturbedRefusal(op) && !slices.ContainsFunc(f.sections, holds)
+}
+
+// undisturbedRefusal reports whether an operation is a failed acquire that no fault can have affected.
+func (f *facts) undisturbedRefusal(op *history.Op) bool {
+	return op.Kind == history.KindAcquire && op.Outcome == history.Failed && !f.exposed(f.h.Processes[op.Process], op.Call, op.Ret)
 }
 
 // grantedSlowly reports whether the acquire of a hold took half a lease, although no fault disturbed it.
@@ -168,8 +175,7 @@ func (f *facts) longestDelay() int64 {
 func (f *facts) refusalDelay() int64 {
 	fastest, slowest := int64(history.Never), int64(0)
 	for _, op := range f.h.Ops {
-		refused := op.Kind == history.KindAcquire && op.Outcome == history.Failed && f.h.Terms[op.Term].Until == 0
-		if refused && !f.exposed(f.h.Processes[op.Process], op.Call, op.Ret) {
+		if f.undisturbedRefusal(&op) && f.h.Terms[op.Term].Until == 0 {
 			fastest, slowest = min(fastest, took(&op)), max(slowest, took(&op))
 		}
 	}

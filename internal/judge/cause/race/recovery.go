@@ -55,10 +55,11 @@ func halfDone(e *evidence) *finding {
 // uncleared returns the columns that differ, if a serial run leaves all of them empty. Otherwise it returns nil.
 func (e *evidence) uncleared() (names []string) {
 	for _, d := range e.differences {
-		if len(d.Columns()) == 0 || slices.ContainsFunc(d.Columns(), func(column string) bool { return d.Missing[0].Values[column] != "" }) {
+		columns := d.Columns()
+		if len(columns) == 0 || slices.ContainsFunc(columns, func(column string) bool { return d.Missing[0].Values[column] != "" }) {
 			return nil
 		}
-		for _, column := range d.Columns() {
+		for _, column := range columns {
 			names = append(names, d.Table+"."+column)
 		}
 	}
