@@ -387,6 +387,7 @@ func TestMovesMayBeTooSlow(t *testing.T) {
 
 func TestMayHideStuckLock(t *testing.T) {
 	const (
+		// A's acquire takes the lock, but a reset loses the answer. B is then refused.
 		left   = used + "21-23 reset A; 20-22 A acquire fail error=EOF; 30..200 B acquire fail;"
 		slowly = "220-420 B acquire fail;"
 		freed  = "700 B acquire ok; 702 C acquire fail; 704 B release ok;"
@@ -404,7 +405,7 @@ func TestMayHideStuckLock(t *testing.T) {
 		"a holder of another key": {keeper, left + "18 D acquire ok key=other; 600 D release ok key=other;" + slowly + freed, true},
 	} {
 		if r := judgeMoves(t, c.can, c.story); r.Status != reports.Pass || MayHideStuckLock(r.History) != c.want {
-			t.Errorf("%s: %s, and MayHideStuckLock is not %v", name, r.Headline(), c.want)
+			t.Errorf("%s: got status %s and MayHideStuckLock = %v, want pass and %v", name, r.Status, MayHideStuckLock(r.History), c.want)
 		}
 	}
 }

@@ -91,9 +91,9 @@ func (f *facts) slownessExplains(p *checker.Property, delay int64) bool {
 	return false
 }
 
-// MayHideStuckLock reports whether a story may have passed only because the machine was slow. A lock that
-// nobody holds stays taken as long as a client renews it by mistake, and one late renewal frees that lock.
-// Only a run with a longer lease can tell.
+// MayHideStuckLock reports whether a story may have passed only because the machine was slow. A broken
+// client may keep renewing a lock that it does not hold. If the machine delays one renewal, the lock expires
+// and the flaw stays unseen. The caller should play such a story again with a longer lease.
 func MayHideStuckLock(h *history.History) bool {
 	f := read(h)
 	return f.mayShiftExpiry(f.longestDelay()) && slices.ContainsFunc(h.Ops, func(op history.Op) bool {

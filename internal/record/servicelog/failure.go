@@ -123,7 +123,7 @@ func (l *Log) heldBetween(from, to int64) bool {
 }
 
 // data names what the server has rejected, so that an accepted error does not stand for another one.
-// The code is left out, because one race can end in several.
+// The names omit the database's error code, because the same race can cause different codes.
 func (f *Failure) data() (names []string) {
 	if f.Crashed {
 		names = append(names, "the process")

@@ -32,7 +32,7 @@ type Filter struct {
 	expiring  map[string]bool   // tables that count although their keys expire
 	noise     map[noisy]*noise
 	amounts   map[string][]string // the tables of a queue, each with the only columns that count; nil except for a worker
-	queues    map[place]bool      // where those tables are
+	queues    map[place]bool      // says whether a name in amounts means an SQL table or a key
 	usual     map[string]bool     // if not nil, the only tables that count
 	hide      func(string) string
 	aliases   map[string]int      // numbers for the values that cannot be shown

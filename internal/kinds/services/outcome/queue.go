@@ -24,7 +24,7 @@ type mark struct {
 	value string
 }
 
-// place tells a key from an SQL table with the same name.
+// place identifies an SQL table, or a key in Redis or etcd. A table and a key may have the same name.
 type place struct {
 	table string
 	isKey bool

@@ -118,7 +118,7 @@ func (service) end(t *story) {
 	if finished {
 		t.do(t.noteFailures)
 	}
-	if t.outlasts() && t.flights[0].Outcome == servicelog.Unknown && !t.hadSuccess() { // no late write has met a rival's
+	if t.outlasts() && t.flights[0].Outcome == servicelog.Unknown && !t.hadSuccess() { // the fault made all requests fail, so a client would retry
 		t.interrupted = true
 	}
 	if t.observe(); !t.failed() && !t.log.Unfinished() && !t.log.Explained() {

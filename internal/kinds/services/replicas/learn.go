@@ -254,5 +254,5 @@ func (s *session) findProcessLock() {
 	}
 	s.processLock = !s.await(lateWork, gotIn) // silence is the only evidence, so it must last
 	t.finish()
-	s.do(t.noteFailures) // the first story must not begin with a copy that this overlap is about to end
+	s.do(t.noteFailures) // this overlap may crash a copy, and the first story must not be blamed for that crash
 }

@@ -64,8 +64,10 @@ func (t *story) noteCrash(r *replica) bool {
 func (t *story) noteFailures() {
 	for _, f := range t.flights {
 		if f.Outcome == servicelog.Unknown && !f.retryAfter && t.log.Fault() == "" {
-			t.awaitIdle(f.to, second)                                                           // the copy may still write its log
-			t.await(longestDelay, func() bool { return !f.to.runs() || accepts(f.to.address) }) // a crash closes the port before it shows
+			// The copy may log its error after it has answered.
+			t.awaitIdle(f.to, second)
+			// A crashing copy closes its port before its process exits, so a closed port means waiting for the exit.
+			t.await(longestDelay, func() bool { return !f.to.runs() || accepts(f.to.address) })
 			f.Failure = t.describe(f)
 		}
 	}

@@ -18,9 +18,9 @@ const fewestTries = 4
 // client is the sender of a request that a fault has interrupted.
 type client struct {
 	*story
-	try   *flight   // the latest one
-	idle  bool      // that try is a retry that has changed no data
-	began time.Time // of the retries; the time for the invariant does not count
+	try   *flight   // the latest attempt
+	idle  bool      // the latest attempt was a retry, and changed no data
+	began time.Time // the start of the retries, plus the time spent on the invariant
 }
 
 // retryInterrupted does what a client does after a fault. It sends the interrupted request to the second copy, on the
@@ -32,7 +32,7 @@ func (t *story) retryInterrupted() {
 		c.try = last // the moves have sent the first retry
 	}
 	left := t.leftover()
-	var waited time.Duration // when the latest try began
+	var waited time.Duration // from c.began to the start of the latest attempt
 	for tries := 0; !t.failed() && !c.recovered(); tries++ {
 		if (tries >= fewestTries || waited > longestDelay) && waited > c.patience(left) {
 			c.giveUp(left, waited)
@@ -87,7 +87,7 @@ func (c *client) retry() {
 		return
 	}
 	i, before, denied := c.try.Index, c.log.Rows, wasDenied(c.callsOf(c.try))
-	if c.idle || !c.hasSerialRun(i) { // the serial runs have no room for each try
+	if c.idle || !c.hasSerialRun(i) { // serial runs have only a few requests, so this attempt replaces the last one
 		c.flights = c.flights[:len(c.flights)-1]
 	}
 	c.undo(func(x contents.Change) bool { return c.filter.Expiring(x) || denied && c.isUnreleased(x, c.calls) })
@@ -114,11 +114,11 @@ func (c *client) giveUp(left leftover, waited time.Duration) {
 
 // leftover describes the data after a fault.
 type leftover struct {
-	name        string        // the same for stories that leave the same
+	name        string        // equal for stories that leave equal data
 	lease       time.Duration // what is left of a lease in a row
 	stampedLock bool          // a lock may have a lease that cannot be read
-	stampedRow  bool          // so may a record of work in progress, such as a row with the status "processing"
-	swept       bool          // idle copies look at such a row
+	stampedRow  bool          // a row of work in progress has a timestamp, which may be a lease
+	swept       bool          // idle copies poll the table of an unfinished row, so a sweeper may finish the work
 }
 
 func (t *story) leftover() leftover {
