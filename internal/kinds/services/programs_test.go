@@ -72,6 +72,15 @@ func TestJobs(t *testing.T) {
 	})
 }
 
+func TestAJobWhoseLeaseEndsWhileItsRivalStarts(t *testing.T) {
+	serverstest.Long(t)
+	t.Parallel()
+	judgeAll(t, "report", chooseVariant, []subject{
+		{"plain, lanes=2", "kill", reports.Pass, `a run failed after a delay longer than its lease, so its story has no verdict.*the cleanup has failed`},
+		{"tidy, lanes=2", "kill", reports.Violation, `A run fails beside another.*no such key.*Takes no fault`},
+	})
+}
+
 func TestAMigrationOnMariaDB(t *testing.T) {
 	serverstest.Long(t)
 	t.Parallel()

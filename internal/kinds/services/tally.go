@@ -40,6 +40,10 @@ func newTally(c *program.Config) tally {
 func (t *tally) count(trial *explore.Trial, s story, log *servicelog.Log) {
 	r, cell := trial.Run, reports.Cell{Move: s.theme}
 	remark := func(kind, text string) { t.remarks[kind] = cmp.Or(t.remarks[kind], text) }
+	for _, text := range r.Remarks {
+		kind, _, _ := strings.Cut(strings.ReplaceAll(text, "(", ":"), ":")
+		remark(kind, text)
+	}
 	if !r.Status.Conclusive() {
 		trial.Fate = explore.Unproved // even as a finding, it covers nothing
 		return
@@ -81,10 +85,6 @@ func (t *tally) count(trial *explore.Trial, s story, log *servicelog.Log) {
 	}
 	for _, f := range r.Findings {
 		remark(f.Why, f.Why)
-	}
-	for _, text := range r.Remarks {
-		kind, _, _ := strings.Cut(strings.ReplaceAll(text, "(", ":"), ":")
-		remark(kind, text)
 	}
 }
 

@@ -139,6 +139,12 @@ func (all Calls) Release(c *Call) *Call {
 	return cmp.Or(unlocks.Where(c.Shares).First(), unlocks.First())
 }
 
+// leaseBegan returns the earliest time at which the lease of a lock can have begun. etcd grants it in an earlier call.
+func (all Calls) leaseBegan(lock *Call) int64 {
+	grants := all.Before(lock).Where(func(c *Call) bool { return c.Name == "Lease/LeaseGrant" || strings.HasSuffix(c.Name, "/lease/grant") })
+	return cmp.Or(grants.Last(), lock).From()
+}
+
 // Hold is the time for which a copy relied on a lock.
 type Hold struct {
 	Copy     string

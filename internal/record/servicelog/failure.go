@@ -47,7 +47,7 @@ type Failure struct {
 	Rejected *Call  // the last call that a server answered with an error, or nil
 }
 
-// Failure returns the first failure that neither a fault, a serial run nor a refused lock explains, or nil.
+// Failure returns the first failure that no fault, serial run, refused lock or ended lease explains, or nil.
 func (l *Log) Failure() *Failure {
 	if l.Fault() != "" || l.Outlived() {
 		return nil
@@ -58,11 +58,52 @@ func (l *Log) Failure() *Failure {
 			return &Failure{i.Copy, true, i.Said, l.callsOf(life).Where((*Call).wasRejected).Last()}
 		}
 	}
-	failed := slices.DeleteFunc(slices.Clone(l.Requests), func(r Request) bool { return r.Failure == "" || l.GaveWay(r) })
+	failed := slices.DeleteFunc(slices.Clone(l.Requests), func(r Request) bool { return r.Failure == "" || l.GaveWay(r) || l.isOverdue(r) })
 	if len(failed) == 0 || l.Kind == Service && l.failsSerially(failed) {
 		return nil
 	}
 	return &Failure{failed[0].Copy, false, failed[0].Failure, l.callsOf(failed[0]).Where((*Call).wasRejected).Last()}
+}
+
+// Overdue returns a run of a job that has failed after a delay may have ended its lease, or nil. The story had no
+// fault, but it cannot tell whether the delay or the other run has caused that failure.
+func (l *Log) Overdue() *Request {
+	if i := slices.IndexFunc(l.Requests, l.isOverdue); i >= 0 && l.Fault() == "" && !l.Outlived() {
+		return &l.Requests[i]
+	}
+	return nil
+}
+
+func (l *Log) isOverdue(r Request) bool {
+	own := l.callsOf(r)
+	leased := own.With(Locks).Where(func(c *Call) bool { return c.Lease > 0 })
+	if l.Kind != Job || r.Failure == "" || len(leased) == 0 {
+		return false
+	}
+	// The end of the lease explains why a server rejects the release, but not why it rejects another call.
+	// Only the first lock counts here, because a scratch key that the run writes under it looks like a lock too.
+	if slices.ContainsFunc(own, func(c *Call) bool { return c.wasRejected() && !c.releases(leased[0]) }) {
+		return false
+	}
+	return slices.ContainsFunc(leased, func(lock *Call) bool {
+		began, ended := own.leaseBegan(lock), r.Answered
+		if release := own.After(lock).Where(func(c *Call) bool { return c.releases(lock) }).First(); release != nil {
+			ended = release.At()
+		}
+		// A job that takes longer than its lease renews it, unless the story holds its calls back.
+		renews := l.Took >= lock.Lease && !slices.ContainsFunc(own, func(c *Call) bool { return c.HeldUntil-max(began, c.Sent) > int64(lock.Lease/2) })
+		return ended-began >= int64(lock.Lease) && !renews
+	})
+}
+
+// releases reports whether the call tries to free a lock, with or without success.
+func (c *Call) releases(lock *Call) bool { return c.Role == Unlocks && c.Shares(lock) }
+
+// failedBetween reports whether the holder of a lock failed or crashed before the next grant.
+func (l *Log) failedBetween(lock, next *Call) bool {
+	between := func(name string, at int64) bool { return name == lock.Copy && lock.Sent <= at && at <= next.From() }
+	return slices.ContainsFunc(l.Requests, func(r Request) bool { return r.Failure != "" && r.Sent <= lock.Sent && between(r.Copy, r.Answered) }) ||
+		slices.ContainsFunc(l.Incidents, func(i Incident) bool { return i.Kind == Crashes && between(i.Copy, i.Time) })
 }
 
 // failsSerially reports whether some requests get the same statuses in a serial run.

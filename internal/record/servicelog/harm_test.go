@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 )
@@ -141,6 +142,73 @@ func TestARefusedLockExcusesNoCrashOfAService(t *testing.T) {
 	}
 	if l.Kind = Scheduler; l.Harm() != nil {
 		t.Errorf("a scheduler that gives way has the harm %v", l.Harm())
+	}
+}
+
+// A takes a lease of 20 at 3, is held back from 5 to 60, releases its lock at 80, and fails at 90.
+func TestOnlyTheEndOfItsLeaseExcusesAFailedRun(t *testing.T) {
+	type calls struct{ grant, lock, write, release *Call }
+	type change func(*Log, calls)
+	lease := func(d time.Duration) change { return func(_ *Log, c calls) { c.lock.Lease = d } }
+	slow := func(l *Log, _ calls) { l.Took = 70 }
+	unheld := func(_ *Log, c calls) { c.write.HeldUntil = 0 }
+	heldAtLock := func(_ *Log, c calls) {
+		c.lock.HeldUntil, c.lock.Answered, c.write.Sent, c.write.HeldUntil, c.write.Answered = 70, 71, 72, 0, 73
+	}
+	etcd := func(_ *Log, c calls) { c.grant.Name = "POST /v3/lease/grant" }
+	for name, c := range map[string]struct {
+		changes []change
+		overdue bool
+		harm    string
+	}{
+		"the lease has ended":                 {nil, true, ""},
+		"the machine has stalled":             {[]change{unheld}, true, ""},
+		"the release is rejected":             {[]change{func(_ *Log, c calls) { c.release.Failed = true }}, true, ""},
+		"a write is rejected":                 {[]change{func(_ *Log, c calls) { c.write.Failed = true }}, false, "error[db]"},
+		"another release is rejected":         {[]change{func(_ *Log, c calls) { c.write.Role, c.write.Failed = Unlocks, true }}, false, "error[db]"},
+		"the lock has no lease":               {[]change{lease(0)}, false, "error[]"},
+		"the release comes in time":           {[]change{lease(85)}, false, "error[]"},
+		"a long run renews its lease":         {[]change{slow, unheld}, false, "error[]"},
+		"a long run cannot renew it":          {[]change{slow}, true, ""},
+		"the lease begins after the delay":    {[]change{heldAtLock}, false, "error[]"},
+		"etcd has granted it before":          {[]change{heldAtLock, etcd}, true, ""},
+		"the data is wrong":                   {[]change{func(l *Log, _ calls) { l.Rows = []Row{charge, order, stock("-1")} }}, true, "damage[items.stock]"},
+		"the other run fails within its time": {[]change{func(l *Log, _ calls) { l.Requests[1].Failure = "no such file" }}, true, "error[]"},
+	} {
+		own := calls{
+			&Call{Copy: "A", Sent: 1, Answered: 2},
+			&Call{Copy: "A", Role: Locks, Text: "lock", Lease: 20, Sent: 3, Answered: 4},
+			&Call{Copy: "A", Role: Writes, Server: "db", Sent: 5, HeldUntil: 60, Answered: 61},
+			&Call{Copy: "A", Role: Unlocks, Sent: 80, Answered: 81},
+		}
+		l := sale(failed, created)
+		l.Kind, l.Took, l.Calls = Job, 10, Calls{own.grant, own.lock, own.write, own.release}
+		for _, change := range c.changes {
+			change(l, own)
+		}
+		if overdue, harm := l.Overdue() != nil, kindAndData(l); overdue != c.overdue || harm != c.harm {
+			t.Errorf("%s: overdue is %t and the harm %q, want %t and %q", name, overdue, harm, c.overdue, c.harm)
+		}
+	}
+}
+
+// A's write is rejected, and A fails at 90 without a release. B gets the lock after A's lease.
+func TestALaterGrantExcusesNoEarlierError(t *testing.T) {
+	for _, kind := range []Kind{Service, Job, Worker} {
+		for granted, want := range map[int64]bool{40: false, 95: true} {
+			l := sale(failed, created)
+			l.Kind, l.Calls = kind, Calls{
+				{Copy: "A", Role: Locks, Text: "lock", Lease: 20, Sent: 3, Answered: 4},
+				{Copy: "B", Role: Locks, Text: "lock", Lease: 20, Sent: granted, Answered: granted + 1},
+				{Copy: "A", Role: Writes, Failed: true, Sent: 60, Answered: 61},
+			}
+			if kind == Worker {
+				l.Requests[0].Failure, l.Incidents = "", []Incident{{Time: 90, Copy: "A", Kind: Crashes}}
+			}
+			if counts := l.Failure() != nil; counts != want || l.Outlived() == want {
+				t.Errorf("a %s with a grant at %d: the failure counts: %t; the holder has outlived its lease: %t", kind, granted, counts, l.Outlived())
+			}
+		}
 	}
 }
 

@@ -248,7 +248,7 @@ func (l *Log) Outlived() bool {
 	}
 	holders := map[string]*Call{}
 	for _, c := range l.Calls.With(Locks, Unlocks).ByEffect() {
-		if h := holders[c.Text]; h != nil && h.Lease > 0 && c.At()-h.Sent >= int64(h.Lease) {
+		if h := holders[c.Text]; h != nil && h.Lease > 0 && c.At()-h.Sent >= int64(h.Lease) && !l.failedBetween(h, c) {
 			return true
 		}
 		if holders[c.Text] = c; c.Role == Unlocks {

@@ -144,7 +144,18 @@ func (j *job) end(t *story) {
 	} else if !t.log.Explained() && t.outage == nil {
 		t.do(t.repeatSerially)
 	}
+	t.do(t.doubtOverdueRun)
 	t.record(judged, true)
+}
+
+// doubtOverdueRun leaves a story without a verdict if its only harm is the failure of an overdue run.
+// A pass would hide a job that fails for another reason.
+func (t *story) doubtOverdueRun() {
+	t.compile()
+	if r := t.log.Overdue(); r != nil && t.stuck == "" && t.log.Explained() && !t.log.Broken() {
+		record.Remark(t.stage.Events, "a run failed after a delay longer than its lease, so its story has no verdict (a longer lease avoids that): "+r.Failure)
+		t.doubt("%s: %s failed after a delay longer than its lease: %s", Missed, r.Copy, r.Failure)
+	}
 }
 
 // runLater runs the job once more, and again after its lease if need be. It reads the data afterwards, unless that
