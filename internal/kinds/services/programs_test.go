@@ -72,12 +72,14 @@ func TestJobs(t *testing.T) {
 	})
 }
 
-func TestAJobWhoseLeaseEndsWhileItsRivalStarts(t *testing.T) {
+func TestAJobThatFailsAfterItsLease(t *testing.T) {
 	serverstest.Long(t)
 	t.Parallel()
 	judgeAll(t, "report", chooseVariant, []subject{
 		{"plain, lanes=2", "kill", reports.Pass, `a run failed after a delay longer than its lease, so its story has no verdict.*the cleanup has failed`},
 		{"tidy, lanes=2", "kill", reports.Violation, `A run fails beside another.*no such key.*Takes no fault`},
+		{"resumes, lanes=2", "kill", reports.Pass, `Does a later run succeed without help\? Yes`},
+		{"waits, lanes=2", "kill", reports.Violation, `No later run succeeds.*the draft is still there`},
 	})
 }
 

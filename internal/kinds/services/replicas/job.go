@@ -165,8 +165,8 @@ func (j *job) runLater(t *story, damaged bool) (tried bool) {
 	left := j.filter.Lease(j.state()).Left
 	free := time.Now().Add(max(left, j.config.TTL*5/4) + second/2)
 	for last := false; !j.failed(); last = true {
-		f := j.send(j.requests[0], j.b, j.bound())
-		f.Ended, t.stuck = f.Answered, j.whyStuck(t, f)
+		f := j.sendLater(t, damaged)
+		t.stuck = j.whyStuck(t, f)
 		if t.stuck != "" && left > max(j.config.Timeout, 2*j.config.TTL) {
 			record.Remark(j.stage.Events, fmt.Sprintf("no story waited for the end of the lease of %v, which is longer than --timeout", left.Round(time.Second)))
 			return false
@@ -186,6 +186,21 @@ func (j *job) runLater(t *story, damaged bool) (tried bool) {
 		sleep.For(j.ctx, time.Until(free))
 	}
 	return true
+}
+
+// sendLater makes a later run. If that run fails after more than a lease, it may have done its work and lost only its
+// lock. It then joins the story and another run follows, as long as the serial runs cover the story.
+func (j *job) sendLater(t *story, damaged bool) *flight {
+	for usual := j.Requests[0]; ; {
+		f := j.send(j.requests[0], j.b, j.bound())
+		f.Ended = f.Answered
+		overdue := usual.Lease() > 0 && time.Duration(f.Answered-f.Sent) > max(usual.Lease(), usual.took)
+		if !overdue || f.Status == succeeded || f.hung || wasDenied(j.callsOf(f)) || damaged || len(t.flights) >= mostRuns-1 {
+			return f
+		}
+		f.Failure = "" // it had no rival, and the next run shows whether the job is stuck
+		t.flights = append(t.flights, f)
+	}
 }
 
 // noteTakeover notes the end of the first run that has succeeded after a fault, unless a lease was ended early.
