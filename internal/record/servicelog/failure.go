@@ -65,8 +65,8 @@ func (l *Log) Failure() *Failure {
 	return &Failure{failed[0].Copy, false, failed[0].Failure, l.callsOf(failed[0]).Where((*Call).wasRejected).Last()}
 }
 
-// Overdue returns a run of a job that has failed after a delay may have ended its lease, or nil. The story had no
-// fault, but it cannot tell whether the delay or the other run has caused that failure.
+// Overdue returns a run of a job that was delayed past its lease and then failed, or nil. Only a story without a fault
+// has such a run. The log does not show whether the delay or the rival caused the failure.
 func (l *Log) Overdue() *Request {
 	if i := slices.IndexFunc(l.Requests, l.isOverdue); i >= 0 && l.Fault() == "" && !l.Outlived() {
 		return &l.Requests[i]

@@ -118,7 +118,7 @@ func (j *job) begin(*story) { j.restore(everything) }
 
 func (j *job) move(t *story, m scenarios.Move) (made bool) {
 	// Another run shows something new only if the refused one has freed a lock.
-	return m.Name == Retry && (len(t.flights) >= mostRuns-1 || len(j.callsOf(t.last()).With(servicelog.Unlocks)) == 0)
+	return m.Name == Retry && (t.isFull() || len(j.callsOf(t.last()).With(servicelog.Unlocks)) == 0)
 }
 
 // end lets a later run finish what is left. That run may overwrite damage, so the data is also judged before it,
@@ -148,7 +148,7 @@ func (j *job) end(t *story) {
 	t.record(judged, true)
 }
 
-// doubtOverdueRun leaves a story without a verdict if its only harm is the failure of an overdue run.
+// doubtOverdueRun leaves a story without a verdict if the only harm is a run that failed after its lease.
 // A pass would hide a job that fails for another reason.
 func (t *story) doubtOverdueRun() {
 	t.compile()
@@ -188,20 +188,31 @@ func (j *job) runLater(t *story, damaged bool) (tried bool) {
 	return true
 }
 
-// sendLater makes a later run. If that run fails after more than a lease, it may have done its work and lost only its
-// lock. It then joins the story and another run follows, as long as the serial runs cover the story.
+// sendLater runs the job without a rival, and returns the run that shows whether the job is stuck.
+// A run that fails after its lease may have changed the data, so sendLater adds that run to the story and runs the job again.
+// sendLater adds no run if the data is damaged already or the story is full.
 func (j *job) sendLater(t *story, damaged bool) *flight {
-	for usual := j.Requests[0]; ; {
+	for {
 		f := j.send(j.requests[0], j.b, j.bound())
 		f.Ended = f.Answered
-		overdue := usual.Lease() > 0 && time.Duration(f.Answered-f.Sent) > max(usual.Lease(), usual.took)
-		if !overdue || f.Status == succeeded || f.hung || wasDenied(j.callsOf(f)) || damaged || len(t.flights) >= mostRuns-1 {
+		if damaged || t.isFull() || !j.failedAfterLease(f) {
 			return f
 		}
-		f.Failure = "" // it had no rival, and the next run shows whether the job is stuck
+		f.Failure = "" // the checker would report a failure beside a rival, but this run was alone
 		t.flights = append(t.flights, f)
 	}
 }
+
+// failedAfterLease reports whether a run took longer than both its lease and an undisturbed run, and then failed.
+// A run that hangs or is refused the lock does not count.
+func (j *job) failedAfterLease(f *flight) bool {
+	usual := j.Requests[0]
+	late := usual.Lease() > 0 && time.Duration(f.Answered-f.Sent) > max(usual.Lease(), usual.took)
+	return late && f.Status != succeeded && !f.hung && !wasDenied(j.callsOf(f))
+}
+
+// isFull reports whether the story of a job has room only for the later run that ends it.
+func (t *story) isFull() bool { return len(t.flights) >= mostRuns-1 }
 
 // noteTakeover notes the end of the first run that has succeeded after a fault, unless a lease was ended early.
 func (j *job) noteTakeover(t *story) {

@@ -1,8 +1,8 @@
-"""A job that publishes a report under a lease of 1 s. VARIANT chooses what takes longer than that:
+"""A job that publishes a report under a lease of 1 s. VARIANT chooses the step that outlasts the lease:
   plain    copy B starts slowly
-  tidy     the same, with a race: the job deletes the draft before it has the lock
-  resumes  a run that finds the draft of a dead run works slowly
-  waits    such a run waits in vain for the draft to go, and so does each later one
+  tidy     copy B starts slowly, and the job has a race: it deletes the draft before it has the lock
+  resumes  a run that finds the draft of a killed run works slowly
+  waits    a run that finds the draft of a killed run waits and then fails, so the job is stuck
 Usage: report.py URL COPY"""
 import os
 import sys
