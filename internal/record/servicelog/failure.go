@@ -65,8 +65,9 @@ func (l *Log) Failure() *Failure {
 	return &Failure{failed[0].Copy, false, failed[0].Failure, l.callsOf(failed[0]).Where((*Call).wasRejected).Last()}
 }
 
-// Overdue returns a run of a job that was delayed past its lease and then failed, or nil. Only a story without a fault
-// has such a run. The log does not show whether the delay or the rival caused the failure.
+// Overdue returns the first run of a job that outlasted its lease and failed. The cause of that failure is unknown:
+// either the lease expired, or the two copies raced.
+// Overdue returns nil if there is no such run, if the story has a fault, or if Outlived is true.
 func (l *Log) Overdue() *Request {
 	if i := slices.IndexFunc(l.Requests, l.isOverdue); i >= 0 && l.Fault() == "" && !l.Outlived() {
 		return &l.Requests[i]

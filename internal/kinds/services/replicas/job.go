@@ -118,7 +118,7 @@ func (j *job) begin(*story) { j.restore(everything) }
 
 func (j *job) move(t *story, m scenarios.Move) (made bool) {
 	// Another run shows something new only if the refused one has freed a lock.
-	return m.Name == Retry && (t.isFull() || len(j.callsOf(t.last()).With(servicelog.Unlocks)) == 0)
+	return m.Name == Retry && (!t.hasRoomForExtraRun() || len(j.callsOf(t.last()).With(servicelog.Unlocks)) == 0)
 }
 
 // end lets a later run finish what is left. That run may overwrite damage, so the data is also judged before it,
@@ -148,7 +148,7 @@ func (j *job) end(t *story) {
 	t.record(judged, true)
 }
 
-// doubtOverdueRun leaves a story without a verdict if the only harm is a run that failed after its lease.
+// doubtOverdueRun marks a story as inconclusive if a run outlasted its lease and failed, and nothing else went wrong.
 // A pass would hide a job that fails for another reason.
 func (t *story) doubtOverdueRun() {
 	t.compile()
@@ -188,31 +188,32 @@ func (j *job) runLater(t *story, damaged bool) (tried bool) {
 	return true
 }
 
-// sendLater runs the job without a rival, and returns the run that shows whether the job is stuck.
-// A run that fails after its lease may have changed the data, so sendLater adds that run to the story and runs the job again.
-// sendLater adds no run if the data is damaged already or the story is full.
+// sendLater runs the job alone and returns the last run. If a run outlasts its lease and fails, sendLater runs the
+// job again, unless the data is already damaged or the story has no room.
 func (j *job) sendLater(t *story, damaged bool) *flight {
 	for {
 		f := j.send(j.requests[0], j.b, j.bound())
 		f.Ended = f.Answered
-		if damaged || t.isFull() || !j.failedAfterLease(f) {
+		if damaged || !t.hasRoomForExtraRun() || !j.failedAfterLease(f) {
 			return f
 		}
-		f.Failure = "" // the checker would report a failure beside a rival, but this run was alone
+		// The failed run may have changed the data, so the story keeps it.
+		// The checker treats Failure as a race between copies, and this run was alone.
+		f.Failure = ""
 		t.flights = append(t.flights, f)
 	}
 }
 
-// failedAfterLease reports whether a run took longer than both its lease and an undisturbed run, and then failed.
-// A run that hangs or is refused the lock does not count.
+// failedAfterLease reports whether a run outlasted its lease, took longer than usual, and failed.
+// The result is false if the run hung or was refused the lock.
 func (j *job) failedAfterLease(f *flight) bool {
 	usual := j.Requests[0]
 	late := usual.Lease() > 0 && time.Duration(f.Answered-f.Sent) > max(usual.Lease(), usual.took)
 	return late && f.Status != succeeded && !f.hung && !wasDenied(j.callsOf(f))
 }
 
-// isFull reports whether the story of a job has room only for the later run that ends it.
-func (t *story) isFull() bool { return len(t.flights) >= mostRuns-1 }
+// hasRoomForExtraRun reports whether an extra run and the final run both fit within mostRuns.
+func (t *story) hasRoomForExtraRun() bool { return len(t.flights)+2 <= mostRuns }
 
 // noteTakeover notes the end of the first run that has succeeded after a fault, unless a lease was ended early.
 func (j *job) noteTakeover(t *story) {
