@@ -78,6 +78,9 @@ func (d *Decoder) Protocol() string {
 	return d.parser.Protocol()
 }
 
+// Session returns the number by which a database knows the connection, or 0.
+func (d *Decoder) Session() int { return d.in.Session }
+
 // Unreadable returns why the decoder fell back to chunks, in words that follow "the
 // traffic is ", or "" if it did not. A fallback is final.
 func (d *Decoder) Unreadable() string { return d.in.Unreadable }

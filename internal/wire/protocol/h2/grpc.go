@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/label"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/scan"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/stream"
@@ -50,13 +51,15 @@ func (s *exchange) readGRPC(in *stream.Input) {
 	case in.Request && f.Read(in, grpcRequest):
 		s.Label = s.method
 		// A handshake may have a password, and other messages may be compressed or cut off.
-		if whole := f.Head[0] == 0 && len(f.Body) == f.Size; whole && s.Kind != label.Handshake {
+		whole := f.Head[0] == 0 && len(f.Body) == f.Size
+		if s.Facts = grpcFacts(s.Name, f.Body, whole); whole && s.Kind != label.Handshake {
 			s.Shape = string(label.AppendHash(append(make([]byte, 0, 64), s.Shape...), protobufStructure(scan.Fields(f.Body), 4)))
 		}
 		in.Ask(s.Label)
 		f.Reset()
 	case !in.Request && f.Read(in, grpcResponse):
 		in.Answer(s.Label, "response", f.Sum)
+		in.Explain(fact.Reply{Says: fact.Value})
 		s.reply.Continued = true
 		f.Reset()
 	}

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/net/http2"
 
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/httplabel"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/label"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/scan"
@@ -107,7 +108,7 @@ func (h *parser) controlFrame(in *stream.Input, p *peer, head http2.FrameHeader)
 		reportConnectionFrame(in, head, label.Ping)
 	case http2.FrameRSTStream:
 		if s := h.streams[head.StreamID]; s != nil && in.Request {
-			in.Ask(s.method.After("cancel"))
+			in.Ask(s.method.After("cancel").Doing(fact.Plumbing | fact.Unanswered))
 		} else if s != nil {
 			in.Answer(s.Label, "reset", p.Sum)
 		}
@@ -121,7 +122,9 @@ func reportConnectionFrame(in *stream.Input, head http2.FrameHeader, kind label.
 	if head.Flags.Has(http2.FlagPingAck) { // the same bit as in SETTINGS
 		name, to = name+" ack", label.Plain(kind, name)
 	}
-	if in.Request {
+	if in.Request && head.Type == http2.FrameGoAway {
+		in.Ask(label.Plain(kind, name).Doing(fact.Unanswered))
+	} else if in.Request {
 		in.Ask(label.Plain(kind, name))
 	} else {
 		in.Answer(to, name, 0)
@@ -180,7 +183,7 @@ func (h *parser) open(in *stream.Input, id uint32, found headers) {
 	if s.method, s.grpc = grpcMethod(found); s.grpc {
 		h.name = "gRPC"
 	} else {
-		h.name, s.method = cmp.Or(h.name, "HTTP"), httplabel.Path(found.path).After(httplabel.Method(found.method))
+		h.name, s.method = cmp.Or(h.name, "HTTP"), httplabel.Request(found.method, found.path)
 	}
 	s.Label, h.streams[id] = s.method, s
 }
@@ -233,7 +236,9 @@ func (h *parser) end(in *stream.Input, id uint32, grpcStatus string) {
 		return
 	case grpcStatus != "" && (grpcStatus != "0" || !s.reply.Continued):
 		name := grpcStatusName(grpcStatus)
-		in.Answer(s.Label, name, label.Hash(0).Add([]byte(name)))
+		if in.Answer(s.Label, name, label.Hash(0).Add([]byte(name))); grpcStatus != "0" {
+			in.Explain(fact.Error(name))
+		}
 	case !s.reply.Continued:
 		s.reply.Report(in, s.Label)
 	default:

@@ -136,7 +136,7 @@ func (h *parser) requestHead(in *stream.Input, m *message) {
 		return
 	}
 	method := httplabel.Method(r.Method)
-	h.call = httplabel.Path(r.URL.EscapedPath() + "?" + r.URL.RawQuery).After(method)
+	h.call = httplabel.Request(method, r.URL.EscapedPath()+"?"+r.URL.RawQuery)
 	h.pending.Push(in, request{h.call, method}) // The server may answer before the body ends.
 	if r.ContentLength != 0 && httplabel.AwaitsContinue(r.Header.Get("Expect")) {
 		in.Ask(h.call)

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/label"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/scan"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/stream"
@@ -23,9 +24,23 @@ var (
 	beforeSecret = scan.Words("TOKEN TOKENS PASSWORD SECRET SECRETS APIKEY")
 )
 
-// Path describes the path and query of a request. It shows only readable segments.
+// Request describes a request by its method, path and query. It knows the paths of etcd's gateway.
+func Request(method, target string) label.Label {
+	l, does := pathLabel(target).After(Method(method)), fact.Writes|fact.Unknown
+	switch path, _, _ := strings.Cut(target, "?"); {
+	case strings.HasSuffix(path, "/lease/grant"):
+		does |= fact.Upkeep | fact.GrantsLease
+	case strings.Contains(path, "/lease/"):
+		does |= fact.Upkeep
+	case method == http.MethodGet, method == http.MethodHead, strings.HasSuffix(path, "/kv/range"):
+		does = fact.Reads
+	}
+	return l.Doing(does)
+}
+
+// pathLabel describes the path and query of a request. It shows only readable segments.
 // The shape also has a hash of the names of the parameters, which tells ?acquire= from ?release=.
-func Path(target string) label.Label {
+func pathLabel(target string) label.Label {
 	path, query, _ := strings.Cut(target, "?")
 	var name, shape, previous []byte
 	for segment := range strings.SplitSeq(strings.TrimPrefix(path, "/"), "/") {
@@ -57,7 +72,7 @@ func AwaitsContinue(expect string) bool { return strings.EqualFold(expect, "100-
 
 // BodyOf returns the label of a body that follows its request as a message of its own.
 func BodyOf(request label.Label) label.Label {
-	return label.Label{Kind: request.Kind, Name: label.NameOf([]byte(request.Name + ", continued")), Shape: request.Shape}
+	return label.Label{Kind: request.Kind, Name: label.NameOf([]byte(request.Name + ", continued")), Shape: request.Shape, Facts: request.Facts}
 }
 
 // statusName uses the standard text, because the server's own may echo the request.
@@ -81,6 +96,11 @@ func (r *Reply) Report(in *stream.Input, to label.Label) {
 		name += ", continued"
 	}
 	in.Answer(to, name, r.Sum.Mix(uint64(r.Status)))
+	if r.Status >= http.StatusInternalServerError {
+		in.Explain(fact.Error(strconv.Itoa(r.Status)))
+	} else {
+		in.Explain(fact.Reply{Says: fact.Done, Code: strconv.Itoa(r.Status)})
+	}
 	in.Messages[len(in.Messages)-1].RetryAfter = r.RetryAfter
 	r.Sum, r.Continued = 0, true
 }

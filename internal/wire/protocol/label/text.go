@@ -4,6 +4,8 @@ import (
 	"strconv"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
 const (
@@ -69,4 +71,17 @@ func RowsName(rows int, value string) string {
 		return "1 row: " + value
 	}
 	return Count(rows, "row")
+}
+
+// rowValues has what a single row says with one of the values in which locking functions answer.
+var rowValues = map[string]fact.Says{"true": fact.Positive, "1": fact.Positive, "false": fact.Zero, "0": fact.Zero, "NULL": fact.Nil}
+
+// RowsSay returns the facts of the result that RowsName names.
+func RowsSay(rows int, value string) fact.Says {
+	if rows == 0 {
+		return fact.Rows | fact.Empty
+	} else if rows == 1 && value != "" {
+		return rowValues[value]
+	}
+	return fact.Rows
 }

@@ -2,6 +2,7 @@
 package mysql
 
 import (
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/label"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/scan"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/sqllabel"
@@ -55,16 +56,16 @@ type request struct {
 
 // commands has the commands whose arguments do not matter.
 var commands = map[int]request{
-	0x01: {Label: label.Plain(label.Handshake, "quit"), expects: sendsNothing},
+	0x01: {Label: label.Plain(label.Handshake, "quit").Doing(fact.Unanswered), expects: sendsNothing},
 	0x02: {Label: label.Plain(label.Handshake, "use database")},
 	0x04: {Label: label.Plain(label.Work, "list fields"), expects: sendsRows},
 	0x09: {Label: label.Plain(label.Work, "statistics"), expects: sendsText},
 	0x0c: {Label: label.Plain(label.Work, "kill")},
 	0x0e: {Label: label.Plain(label.Ping, "ping")},
 	0x11: {Label: label.Plain(label.Handshake, "change user"), expects: sendsVerdict},
-	0x18: {Label: label.Plain(label.Work, "send parameter"), expects: sendsNothing},
-	0x19: {Label: label.Plain(label.Work, "close statement"), expects: sendsNothing},
-	0x1a: {Label: label.Plain(label.Work, "reset statement")},
+	0x18: {Label: label.Plain(label.Work, "send parameter").Doing(fact.Plumbing | fact.Unanswered), expects: sendsNothing},
+	0x19: {Label: label.Plain(label.Work, "close statement").Doing(fact.Plumbing | fact.Unanswered), expects: sendsNothing},
+	0x1a: {Label: label.Plain(label.Work, "reset statement").Doing(fact.Plumbing)},
 	0x1b: {Label: label.Plain(label.Handshake, "set option")},
 	0x1f: {Label: label.Plain(label.Work, "reset connection")}, // releases the session's locks
 }
@@ -131,7 +132,7 @@ func (m *parser) login(in *stream.Input, f *stream.Frame) {
 // uploadPacket reads the file of LOAD DATA LOCAL, which ends with an empty packet.
 func (m *parser) uploadPacket(in *stream.Input, f *stream.Frame) {
 	if len(f.Body) == 0 {
-		in.Ask(label.Plain(label.Work, "LOAD data"))
+		in.Ask(label.Plain(label.Work, "LOAD data").Doing(fact.Unknown))
 		m.uploading = false
 	}
 }
@@ -141,13 +142,13 @@ func (m *parser) command(body scan.Fields) request {
 	switch code {
 	case comQuery:
 		if m.capabilities&canQueryAttributes != 0 && !skipQueryAttributes(&body) {
-			return request{Label: label.Plain(label.Work, "statement")}
+			return request{Label: sqllabel.Unread}
 		}
 		return request{Label: sqllabel.MySQL.Label(body)}
 	case comPrepare:
 		l := sqllabel.MySQL.Label(body)
 		m.prepared.Put(lastStatement, l)
-		return request{l.After("prepare"), sendsStatement, l}
+		return request{l.After("prepare").Doing(fact.Plumbing), sendsStatement, l}
 	case comExecute:
 		l := m.prepared.Get(statementID(&body))
 		if l.Lock.Placeholders > 0 {
@@ -157,12 +158,12 @@ func (m *parser) command(body scan.Fields) request {
 	case comBulk:
 		return request{Label: m.prepared.Get(statementID(&body))}
 	case comFetch:
-		return request{Label: m.prepared.Get(statementID(&body)).After("fetch"), expects: sendsRows}
+		return request{Label: m.prepared.Get(statementID(&body)).After("fetch").Doing(fact.Unknown), expects: sendsRows}
 	}
 	if call, ok := commands[code]; ok {
 		return call
 	}
-	return request{Label: label.Plain(label.Work, "unknown command")}
+	return request{Label: label.Plain(label.Work, "unknown command").Doing(fact.Unknown)}
 }
 
 // parameters returns the values in an execution of a statement with n parameters, whose id was read.

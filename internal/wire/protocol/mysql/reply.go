@@ -5,6 +5,9 @@ import (
 	"strconv"
 	"strings"
 
+	"cmp"
+
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/label"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/scan"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/stream"
@@ -31,8 +34,9 @@ const (
 	eofPacket       = 0xfe
 	errorPacket     = 0xff
 
-	moreResults = 0x08
-	cursorOpen  = 0x40
+	inTransaction = 0x01
+	moreResults   = 0x08
+	cursorOpen    = 0x40
 )
 
 // lockResults has the rows in which functions such as GET_LOCK answer: as text, and binary in 4 or 8 bytes.
@@ -51,6 +55,7 @@ type reply struct {
 	rows    int
 	value   string // of the latest row, if it is one of lockResults
 	outcome label.Label
+	facts   fact.Reply
 	sum     label.Hash
 }
 
@@ -64,8 +69,9 @@ func (m *parser) serverPacket(in *stream.Input, f *stream.Frame) {
 		in.GiveUp(stream.Malformed)
 	case scan.StartsWith(body, "\xff\xff\xff") == scan.Yes: // MariaDB reports progress
 	case body[0] == errorPacket:
-		r.outcome = label.Label{}
-		m.finish(in, "ERROR "+strconv.Itoa(body.LittleEndian(3)>>8), 0)
+		code := strconv.Itoa(body.LittleEndian(3) >> 8)
+		r.outcome, r.facts = label.Label{}, fact.Error(code)
+		m.finish(in, "ERROR "+code, 0)
 	case !m.greeted:
 		m.greeting(in, body)
 	case r.phase == sendsVerdict:
@@ -79,6 +85,7 @@ func (m *parser) serverPacket(in *stream.Input, f *stream.Frame) {
 	case r.phase == sendsText:
 		m.finish(in, "OK", 0)
 	case body[0] == eofPacket && !m.long.Server:
+		r.facts.Says |= label.RowsSay(r.rows, r.value)
 		m.finish(in, label.RowsName(r.rows, r.value), m.status(body))
 	default:
 		r.rows, r.sum = r.rows+1, r.sum.Mix(uint64(f.Sum))
@@ -100,12 +107,15 @@ func (m *parser) finish(in *stream.Input, name string, status int) {
 		to.Kind = label.Handshake
 	}
 	in.Answer(to, r.outcome.Name, r.sum.Add([]byte(r.outcome.Shape)))
+	r.facts.Says, r.facts.InTransaction = cmp.Or(r.facts.Says, fact.Done), status&inTransaction != 0
+	in.Explain(r.facts)
 	*r = reply{}
 }
 
 func (m *parser) greeting(in *stream.Input, body scan.Fields) {
-	body.Text()   // versions
-	body.Next(13) // connection id and salt
+	body.Text() // versions
+	in.Session = body.LittleEndian(4)
+	body.Next(9) // salt
 	low := body.LittleEndian(2)
 	body.Next(3) // character set and status
 	m.greeted, m.capabilities = true, low|body.LittleEndian(2)<<16
@@ -129,10 +139,16 @@ func (m *parser) verdict(in *stream.Input, body scan.Fields) {
 func (m *parser) result(in *stream.Input, body scan.Fields) {
 	switch r := &m.reply; body[0] {
 	case okPacket:
-		name, rest := "OK", body[1:]
-		if affected := lengthEncoded(&rest); affected > 0 {
-			name += ", " + label.Count(affected, "row") + m.unchanged(affected, rest)
+		name, says, rest := "OK", fact.Done, body[1:]
+		if affected, does := lengthEncoded(&rest), m.pending.First().Facts.Does; affected > 0 {
+			unchanged := m.unchanged(affected, rest)
+			if name, says = name+", "+label.Count(affected, "row")+unchanged, fact.Positive; unchanged != "" {
+				says |= fact.Unchanged
+			}
+		} else if does.Any(fact.Writes) && !does.Any(fact.Defines|fact.Unknown) {
+			says = fact.Zero
 		}
+		r.facts.Says |= says
 		m.finish(in, name, m.status(body))
 	case eofPacket:
 		m.finish(in, "OK", 0)

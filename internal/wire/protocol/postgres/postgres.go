@@ -4,6 +4,7 @@ package postgres
 import (
 	"cmp"
 
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/label"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/scan"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/sqllabel"
@@ -85,7 +86,7 @@ func (p *parser) startup(in *stream.Input, f *stream.Frame) {
 	l := label.Plain(label.Handshake, "startup")
 	switch string(f.Body) {
 	case cancelCode:
-		l = label.Plain(label.Work, "cancel")
+		l = label.Plain(label.Work, "cancel").Doing(fact.Plumbing | fact.Unanswered)
 	case sslCode, gssCode:
 		l = encryptionRequest
 	default:
@@ -114,18 +115,18 @@ func (p *parser) clientFrame(in *stream.Input, f *stream.Frame) {
 		b.executes = b.executes.Then(sqllabel.PostgreSQL.Label(body.Text()))
 		p.send(in, typ, label.Label{}, true)
 	case 'S':
-		p.send(in, typ, label.Plain(label.Work, "sync"), true)
+		p.send(in, typ, label.Plain(label.Work, "sync").Doing(fact.Plumbing), true)
 	case 'H':
-		p.send(in, typ, label.Plain(label.Work, "flush"), b.steps > 0)
+		p.send(in, typ, label.Plain(label.Work, "flush").Doing(fact.Plumbing|fact.Unanswered), b.steps > 0)
 	case 'F':
-		p.send(in, typ, label.Plain(label.Work, "function call"), true)
+		p.send(in, typ, label.Plain(label.Work, "function call").Doing(fact.Unknown), true)
 	case 'p':
 		p.send(in, typ, label.Plain(label.Handshake, "authenticate"), true)
 	case 'X':
-		p.send(in, typ, label.Plain(label.Handshake, "terminate"), false)
+		p.send(in, typ, label.Plain(label.Handshake, "terminate").Doing(fact.Unanswered), false)
 	case 'd': // CopyData, up to CopyDone or CopyFail
 	case 'c', 'f':
-		p.send(in, typ, label.Plain(label.Work, "COPY data"), false)
+		p.send(in, typ, label.Plain(label.Work, "COPY data").Doing(fact.Plumbing|fact.Unanswered), false)
 	default:
 		in.GiveUp(stream.Malformed)
 	}
@@ -140,20 +141,20 @@ func (p *parser) extend(typ byte, body scan.Fields) {
 	case 'P':
 		l := sqllabel.PostgreSQL.Label(body.Text())
 		p.prepared.Put(statement.Add(name), l)
-		b.prepares = b.prepares.Then(l.After("prepare"))
+		b.prepares = b.prepares.Then(l.After("prepare").Doing(fact.Plumbing))
 	case 'B':
 		l := p.prepared.Get(statement.Add(body.Text()))
 		if l.Lock.Parameters != 0 {
 			l.Lock = l.Lock.Bind(parameters(body))
 		}
 		p.prepared.Put(portal.Add(name), l)
-		b.other = label.Plain(l.Kind, "bind")
+		b.other = label.Plain(l.Kind, "bind").Doing(fact.Plumbing)
 	case 'E':
 		b.executes = b.executes.Then(p.prepared.Get(portal.Add(name)))
 	case 'D':
-		b.other = label.Plain(label.Work, "describe")
+		b.other = label.Plain(label.Work, "describe").Doing(fact.Plumbing)
 	case 'C':
-		b.other = label.Plain(label.Work, "close statement")
+		b.other = label.Plain(label.Work, "close statement").Doing(fact.Plumbing | fact.Unanswered)
 	}
 }
 

@@ -7,6 +7,9 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"bytes"
+
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/label"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/scan"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/stream"
@@ -17,6 +20,7 @@ type reply struct {
 	begun, failed bool
 	value         string // of the latest row, if that is one boolean
 	outcome       label.Label
+	facts         fact.Reply
 	steps         int
 	sum           label.Hash
 }
@@ -40,19 +44,22 @@ func (p *parser) serverFrame(in *stream.Input, f *stream.Frame) {
 func (p *parser) replyFrame(in *stream.Input, f *stream.Frame) {
 	r, call := &p.reply, p.pending.First()
 	switch f.Head[0] {
-	case 'N', 'S', 'K', 'v', 't', 'H', 'c': // neither content nor the end of a step
+	case 'N', 'S', 'v', 't', 'H', 'c': // neither content nor the end of a step
+	case 'K':
+		in.Session = scan.BigEndian(f.Body[:min(4, len(f.Body))])
 	case 'D', 'd', 'V': // rows and results
 		r.sum, r.value = r.sum.Mix(uint64(f.Sum)), booleans[string(f.Body)]
 	case 'C':
-		r.outcome = r.outcome.Then(label.Plain(label.Work, commandTag(f.Body, r.value)))
+		name, says := commandTag(f.Body, r.value)
+		r.outcome, r.facts.Says = r.outcome.Then(label.Plain(label.Work, name)), r.facts.Says|says
 		fallthrough
 	case '1', '2', '3', 'T', 'n', 'I', 's': // No ReadyForQuery follows a Flush, so steps are counted.
 		if r.steps++; call.end == 'H' && r.steps >= call.steps {
 			p.finish(in, p.pending.Pop(), "OK")
 		}
 	case 'E':
-		name, fatal := errorName(f.Body)
-		if r.outcome, r.failed = label.Plain(label.Work, name), true; fatal || call.end == 'H' || call.Kind == label.Handshake {
+		name, code, fatal := errorName(f.Body)
+		if r.outcome, r.facts, r.failed = label.Plain(label.Work, name), fact.Error(code), true; fatal || call.end == 'H' || call.Kind == label.Handshake {
 			p.finish(in, p.pending.Pop(), name)
 		}
 	case 'R':
@@ -72,6 +79,7 @@ func (p *parser) replyFrame(in *stream.Input, f *stream.Frame) {
 		if last := p.pending.Pop(); !r.failed {
 			call = last
 		}
+		r.facts.InTransaction = string(f.Body) != "I"
 		p.finish(in, call, "OK")
 	case 'W': // replication
 		in.GiveUp(stream.Unknown)
@@ -84,6 +92,8 @@ func (p *parser) replyFrame(in *stream.Input, f *stream.Frame) {
 func (p *parser) finish(in *stream.Input, call request, name string) {
 	r := &p.reply
 	in.Answer(call.Label, cmp.Or(r.outcome.Name, name), r.sum.Add([]byte(r.outcome.Shape)))
+	r.facts.Says = cmp.Or(r.facts.Says, fact.Done)
+	in.Explain(r.facts)
 	*r = reply{}
 }
 
@@ -97,19 +107,25 @@ var booleans = map[string]string{
 }
 
 // commandTag names the end of a statement. It spells out "SELECT 1", which reads like a request.
-func commandTag(body []byte, value string) string {
+func commandTag(body []byte, value string) (string, fact.Says) {
 	var c pgproto3.CommandComplete
 	if c.Decode(body) != nil || !scan.All(c.CommandTag, isCode) {
-		return "OK"
+		return "OK", fact.Done
 	}
 	if rows, err := strconv.Atoi(strings.TrimPrefix(string(c.CommandTag), "SELECT ")); err == nil {
-		return label.RowsName(rows, value)
+		return label.RowsName(rows, value), label.RowsSay(rows, value)
 	}
-	return label.NameOf(c.CommandTag)
+	says := fact.Done
+	if rows, err := strconv.Atoi(string(c.CommandTag[bytes.LastIndexByte(c.CommandTag, ' ')+1:])); err == nil {
+		says = fact.Count(rows).Says
+	} else if string(c.CommandTag) == "ROLLBACK" {
+		says = fact.RolledBack
+	}
+	return label.NameOf(c.CommandTag), says
 }
 
 // errorName names an error, and reports whether the server closes the connection after it.
-func errorName(body []byte) (name string, fatal bool) {
+func errorName(body []byte) (name, code string, fatal bool) {
 	var e pgproto3.ErrorResponse
 	_ = e.Decode(body) // A body that was cut off still yields the first fields.
 	name = "ERROR"
@@ -117,7 +133,7 @@ func errorName(body []byte) (name string, fatal bool) {
 		name, fatal = severity, true
 	}
 	if len(e.Code) == 5 && scan.All([]byte(e.Code), isCode) {
-		name += " " + e.Code
+		name, code = name+" "+e.Code, e.Code
 	}
-	return name, fatal
+	return name, code, fatal
 }

@@ -110,7 +110,7 @@ func (c command) label(v *value) label.Label {
 			end = min(end, i+1+min(keys, maxItems))
 		}
 	}
-	return label.Label{Kind: c.kind, Name: label.NameOf(name), Shape: label.ShapeOf(shape)}
+	return label.Label{Kind: c.kind, Name: label.NameOf(name), Shape: label.ShapeOf(shape), Facts: c.facts(v)}
 }
 
 // role returns the role of argument i, with 'o' and 't' resolved.

@@ -62,8 +62,12 @@ func (r *parser) Step(in *stream.Input) {
 func (r *parser) command(in *stream.Input, v *value) {
 	c := findCommand(v)
 	call := request{c.label(v), c.verb, v.length - 1}
+	var steps []label.Label
 	if in.Scripts != nil && strings.ContainsAny(c.roles, "sh") {
-		call.Text = c.scriptText(v, in.Scripts)
+		steps = c.scriptSteps(v, in.Scripts)
+	}
+	if strings.Contains(c.roles, "c") {
+		call.Text, call.Facts = c.scriptText(steps), scriptFacts(call.Facts, steps)
 	}
 	in.Ask(call.Label)
 	skip := r.skipNext
@@ -93,6 +97,7 @@ func (r *parser) reply(in *stream.Input, v *value) {
 			name = "PONG"
 		}
 		in.Answer(call.Label, name, v.sum)
+		in.Explain(replyFacts(v))
 	case strings.HasSuffix(event, "SUBSCRIBE"):
 		in.Answer(r.confirm(event, v), pushName(event, v), v.sum)
 	default:

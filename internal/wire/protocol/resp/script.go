@@ -25,9 +25,9 @@ var (
 	luaLiteral  = regexp.MustCompile(`^(?:'([^']*)'|"([^"]*)"|(\d+))$`)
 )
 
-// scriptText remembers the script that a request contains, by its SHA-1. If the request runs a
-// known script, scriptText lists the commands in it: "EVALSHA {GET k; DEL k}". Otherwise it returns "".
-func (c command) scriptText(v *value, scripts map[string]string) string {
+// scriptSteps remembers the script that a request contains, by its SHA-1. If the request runs a
+// known script, scriptSteps returns the commands in it. Otherwise it returns nil.
+func (c command) scriptSteps(v *value, scripts map[string]string) (steps []label.Label) {
 	var source string
 	switch at := strings.IndexByte(c.roles, 's') + 1; {
 	case at > 0 && len(v.item(at)) < maxScriptText:
@@ -40,7 +40,7 @@ func (c command) scriptText(v *value, scripts map[string]string) string {
 	}
 	keys, err := strconv.Atoi(string(v.item(2)))
 	if err != nil || keys < 0 || keys > maxItems {
-		return ""
+		return nil
 	}
 	source = luaComment.ReplaceAllString(source, "")
 	s := script{request: v, keys: keys, aliases: map[string]string{}}
@@ -50,14 +50,25 @@ func (c command) scriptText(v *value, scripts map[string]string) string {
 			s.aliases[strings.TrimSpace(names[i])] = strings.TrimSpace(values[i])
 		}
 	}
-	var steps []string
 	for _, m := range luaCall.FindAllStringSubmatch(source, -1) {
-		steps = append(steps, s.name(m[1]))
+		steps = append(steps, s.label(m[1]))
 	}
-	if len(steps) == 0 || len(steps) < strings.Count(source, "call(") { // a list that lacks a command would mislead
+	if len(steps) < strings.Count(source, "call(") { // a list that lacks a command would mislead
+		return nil
+	}
+	return steps
+}
+
+// scriptText lists the commands in a script: "EVALSHA {GET k; DEL k}". Without commands, it returns "".
+func (c command) scriptText(steps []label.Label) string {
+	var names []string
+	for _, step := range steps {
+		names = append(names, step.Name)
+	}
+	if names == nil {
 		return ""
 	}
-	return label.TextOf(c.verb + " {" + strings.Join(steps, "; ") + "}")
+	return label.TextOf(c.verb + " {" + strings.Join(names, "; ") + "}")
 }
 
 // script is a Lua script with the keys and arguments of one request.
@@ -67,8 +78,8 @@ type script struct {
 	aliases map[string]string // the first values of local variables
 }
 
-// name names a call in the script like a request, so that it hides the same arguments.
-func (s script) name(arguments string) string {
+// label describes a call in the script like a request, so that it hides the same arguments.
+func (s script) label(arguments string) label.Label {
 	call := &value{typ: '*'}
 	for _, expression := range luaArgument.FindAllString(arguments, maxItems) {
 		for part := range strings.SplitSeq(expression, "..") {
@@ -77,7 +88,7 @@ func (s script) name(arguments string) string {
 		call.endItem()
 		call.length++
 	}
-	return findCommand(call).label(call).Name
+	return findCommand(call).label(call)
 }
 
 // evaluate returns the value of a literal, of a key, or of an argument that is a number.

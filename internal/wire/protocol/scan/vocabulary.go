@@ -14,6 +14,17 @@ func Words(list string) Vocabulary {
 	return v
 }
 
+// Table expands a map whose keys are lists of words into one entry for each word.
+func Table[T any](groups map[string]T) map[string]T {
+	table := map[string]T{}
+	for group, value := range groups {
+		for word := range strings.FieldsSeq(group) {
+			table[word] = value
+		}
+	}
+	return table
+}
+
 // Find returns word in upper case if it is listed, or else "".
 func (v Vocabulary) Find(word []byte) string { return LookUp(v, word) }
 

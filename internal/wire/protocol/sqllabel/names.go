@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/label"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/scan"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/stream"
@@ -28,6 +29,9 @@ var (
 	generatingVerbs = scan.Words("SAVEPOINT RELEASE ROLLBACK PREPARE DEALLOCATE DECLARE FETCH CLOSE LISTEN UNLISTEN NOTIFY")
 )
 
+// Unread is the label of a statement whose text is not known.
+var Unread = label.Plain(label.Work, "statement").Doing(fact.Writes | fact.Unknown)
+
 // Label returns the label of the statements in sql, even if their text is incomplete.
 func (d Dialect) Label(sql []byte) (l label.Label) {
 	for tokens := d.tokens(sql); len(tokens) > 0; {
@@ -40,11 +44,14 @@ func (d Dialect) Label(sql []byte) (l label.Label) {
 		}
 		tokens = tokens[max(n, 1):]
 	}
+	const lostInFrame = 256 // at most, to the fields before the statement
 	switch {
+	case l.Name != "" && len(sql) > stream.MaxBody-lostInFrame:
+		return l.Doing(fact.Unknown)
 	case l.Name != "":
 		return l
 	case len(sql) > stream.MaxBody/2: // a statement may follow a comment that was cut off
-		return label.Plain(label.Work, "statement")
+		return Unread
 	}
 	return label.Plain(label.Ping, "ping")
 }
@@ -63,12 +70,12 @@ func (d Dialect) statement(t []token) label.Label {
 	default:
 		name = commandName(t)
 	}
-	text, lock := statementText(t), lockOf(t)
+	text, lock, facts := statementText(t), lockOf(t), factsOf(t)
 	if t[0].is("DO") && len(t) > 1 && t[1].text[0] == '$' { // the literal is code
 		_, code, _ := bytes.Cut(t[1].text[1:], []byte("$"))
 		t = append(t[:1:1], d.tokens(code)...)
 	}
-	return label.Label{Kind: label.Work, Name: label.NameOf(name), Text: text, Lock: lock, Shape: label.ShapeOf(label.AppendHash(label.AppendMasked(nil, name), structure(t)))}
+	return label.Label{Kind: label.Work, Name: label.NameOf(name), Text: text, Lock: lock, Facts: facts, Shape: label.ShapeOf(label.AppendHash(label.AppendMasked(nil, name), structure(t)))}
 }
 
 // structure hashes a statement without its literals. It stops where a password may follow,
@@ -77,7 +84,7 @@ func structure(tokens []token) (h label.Hash) {
 	generated := generatingVerbs.Find(tokens[0].text) != ""
 	for _, t := range tokens {
 		switch h = h.Mix(uint64(t.kind)); {
-		case t.is("PASSWORD") || t.is("IDENTIFIED"):
+		case t.precedesPassword():
 			return h
 		case t.kind == word && generated:
 			h = h.Add(bytes.TrimRight(label.AppendMasked(nil, t.text), "0123456789"))

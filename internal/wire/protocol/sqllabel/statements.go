@@ -25,5 +25,5 @@ func (s *Statements) Get(id label.Hash) label.Label {
 		s.Put(id, l)
 		return l
 	}
-	return label.Label{Kind: label.Work, Name: "prepared statement", Shape: string(label.AppendHash([]byte("prepared statement"), id))}
+	return label.Label{Kind: label.Work, Name: "prepared statement", Shape: string(label.AppendHash([]byte("prepared statement"), id)), Facts: Unread.Facts}
 }

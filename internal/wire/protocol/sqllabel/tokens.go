@@ -25,9 +25,10 @@ const (
 )
 
 type token struct {
-	kind tokenKind
-	text []byte
-	gap  bool // a blank precedes it
+	kind   tokenKind
+	text   []byte
+	gap    bool // a blank precedes it
+	unread bool // it is a literal without a clear end, so it may hide the rest of the statement
 }
 
 func (t token) is(text string) bool { return bytes.EqualFold(t.text, []byte(text)) }
@@ -39,12 +40,22 @@ func (d Dialect) tokens(sql []byte) []token {
 	for previous := blank; len(sql) > 0; {
 		kind, n := d.scan(sql)
 		if kind != blank && (kind != literal || previous != literal) {
-			tokens = append(tokens, token{kind, sql[:n], previous == blank})
+			tokens = append(tokens, token{kind: kind, text: sql[:n], gap: previous == blank})
+		}
+		if kind == literal && n == len(sql) && isOpen(sql) {
+			tokens[len(tokens)-1].unread = true
 		}
 		previous, sql = kind, sql[n:]
 	}
 	return tokens
 }
+
+// isOpen reports whether a literal that runs to the end of a text may have swallowed code.
+func isOpen(text []byte) bool {
+	return text[0] == '/' || bytes.Contains(text, []byte{'\\', text[0]})
+}
+
+func (t token) precedesPassword() bool { return t.is("PASSWORD") || t.is("IDENTIFIED") }
 
 // scan returns the kind and length of the first token.
 func (d Dialect) scan(sql []byte) (tokenKind, int) {

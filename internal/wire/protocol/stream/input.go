@@ -3,6 +3,7 @@ package stream
 import (
 	"bytes"
 
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/label"
 )
 
@@ -16,6 +17,7 @@ type Input struct {
 	// Scripts has the scripts that clients have sent, by their hash. It may be nil.
 	Scripts map[string]string
 
+	Session    int         // the number that the server has given the connection, or 0
 	Messages   []Message   // that were reported
 	Unreadable string      // why the parser gave up, or ""
 	latest     label.Label // of the latest request
@@ -66,7 +68,7 @@ func (in *Input) Line() (part []byte, ended bool) {
 // Ask reports a request that ends here.
 func (in *Input) Ask(l label.Label) {
 	in.latest = l
-	in.report(Message{Kind: l.Kind, Name: l.Name, Text: l.Text, Lock: l.Lock.ID(), Shape: l.Shape})
+	in.report(Message{Kind: l.Kind, Name: l.Name, Text: l.Text, Lock: l.Lock.ID(), Shape: l.Shape, Facts: l.Facts})
 }
 
 // Answer reports a reply that ends here.
@@ -76,6 +78,9 @@ func (in *Input) Answer(to label.Label, name string, sum label.Hash) {
 	}
 	in.report(Message{Kind: to.Kind, Name: name, Shape: to.Shape, Answers: to.Name, Sum: uint64(sum)})
 }
+
+// Explain adds its facts to the reply that was reported last.
+func (in *Input) Explain(r fact.Reply) { in.Messages[len(in.Messages)-1].Reply = r }
 
 func (in *Input) report(m Message) {
 	m.Request, m.Start = in.Request, min(in.reported, in.read-1)
@@ -96,10 +101,11 @@ func (in *Input) Chunk(data []byte) {
 	in.read = len(data)
 	name := label.Count(len(rest), "byte")
 	if in.Request {
-		in.Ask(label.Plain(label.Work, name))
+		in.Ask(label.Plain(label.Work, name).Doing(fact.Writes | fact.Unknown))
 		return
 	}
 	in.Answer(label.Label{Kind: label.Work, Name: in.latest.Name, Shape: in.latest.Shape}, name, label.Hash(0).Add(rest))
+	in.Explain(fact.Reply{Says: fact.Value})
 }
 
 // DropMessages forgets the reported messages, and their array if it has grown large.

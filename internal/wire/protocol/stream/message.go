@@ -1,6 +1,9 @@
 package stream
 
-import "github.com/lockcheck/lockcheck/internal/wire/protocol/label"
+import (
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/label"
+)
 
 // Message is a request, a reply, or a push from the server.
 type Message struct {
@@ -18,6 +21,9 @@ type Message struct {
 	// Lock is a hash of the name or number that a request passes to a database's locking function.
 	// It is 0 if there is no such name, or several, or if it is not known.
 	Lock uint64
+	// Facts of a request say what it does, and Reply what a reply says. Programs should read these, and not the names.
+	Facts fact.Request
+	Reply fact.Reply
 	// Shape identifies the request without the values that vary between attempts. A reply
 	// has the Shape of its request, or "" if it answers none.
 	Shape string
