@@ -29,7 +29,9 @@ func buildServiceDiagram(l *servicelog.Log, rep *checker.Report, o Options) *dia
 		}
 	}
 	for _, c := range l.Calls {
-		d.addCall(c)
+		if _, hasLane := d.lane[c.Copy]; hasLane { // the copies of further programs have none
+			d.addCall(c)
+		}
 	}
 	for _, i := range l.Incidents {
 		d.wideNote(i.Time, i.Copy, cold, strings.ToUpper(i.Kind))

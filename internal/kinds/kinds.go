@@ -40,7 +40,7 @@ func OfProgram(ctx context.Context, t *explore.Test) error {
 // PlayerOf returns the player of a stored run.
 func PlayerOf(spec run.Spec) run.Player {
 	if spec.Program != nil && spec.Program.ByData() {
-		return &replicas.Player{Config: spec.Program}
+		return &replicas.Player{Setting: replicas.Setting{Config: spec.Program}}
 	} else if spec.Program != nil {
 		return programs.PlanOf(spec)
 	}

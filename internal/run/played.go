@@ -6,6 +6,10 @@ import (
 	"os"
 	"path/filepath"
 
+	"context"
+
+	"github.com/lockcheck/lockcheck/scenarios"
+
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
@@ -30,6 +34,19 @@ func (r *journal) played(save func() (*reports.Run, error)) *Played {
 		}
 		return kept, suggestSpace(err)
 	}}
+}
+
+// Retell judges a story that no server plays, such as a recorded one. tell adds the story's events to its history,
+// and returns why the story did not reach its end, or nil.
+func Retell(sc *scenarios.Scenario, o Options, tell func(*history.Recorder) error) (*Played, error) {
+	var text bytes.Buffer
+	r := describe(sc, o)
+	r.begin(history.NewRecorder(discard{&text}))
+	r.finish(context.Background(), tell(r.events))
+	if err := r.events.Close(); err != nil {
+		return nil, err
+	}
+	return r.judge(text.Bytes())
 }
 
 // judge judges a run whose history is only in memory.

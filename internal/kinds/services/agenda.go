@@ -7,7 +7,6 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
-	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/reports"
 )
@@ -91,7 +90,7 @@ func (g *agenda) advance() bool {
 			g.test.Result.Untested = append(g.test.Result.Untested, "the end of a lease, because none was seen: if there is one, state it with --ttl")
 		}
 	}
-	g.plan.order(all)
+	g.plan.strategy().order(g.plan, all)
 	g.waiting = slices.DeleteFunc(slices.Clone(all), g.isPointless)
 	planned := len(all)
 	if planned > 0 {
@@ -139,19 +138,29 @@ const slowStart = 5 * time.Second
 // would show the same flaw, and be blamed for it. Lesser harm, and harm by other requests, leave out nothing.
 func (g *agenda) isPointless(x story) bool {
 	return !g.test.Exhaustive && slices.ContainsFunc(g.damage, func(d damage) bool {
-		restarts := x.theme == replicas.Kill || x.theme == replicas.Terminate
-		switch kind := g.plan.config.Kind; {
+		switch {
 		case !x.hasRequestsOf(d.story): // beside an unrelated request, a fault tests only the request that it hits
 			return d.calm && !x.isRace() && d.pair == [2]int{x.pair[0], x.pair[0]} && g.plan.areUnrelated(x.pair)
 		case worklog.HitsServers(x.theme) && !d.calm: // the user has asked for this fault by name
 			return x.theme == d.theme
-		case kind.FindsWork():
-			return d.calm || !x.isRace()
-		case kind == servicelog.Job && d.isRace(): // a migration tool may fail in several ways, and a kill has no rival
-			return x.theme != overtake && x.theme != replicas.Kill
-		case d.isRace(): // a race at another write may damage other data
-			return x.theme != overtake || !changes(g.plan.Requests[x.pair[0]].Steps[x.step].Call)
 		}
-		return x.theme == d.theme || x.outlasts() && d.outlasts() || restarts && g.plan.Start > slowStart && g.test.Budget == 0
+		return g.plan.strategy().repeats(*g, x, d)
 	})
 }
+
+func (g agenda) repeatsInService(x story, d damage) bool {
+	if d.isRace() { // a race at another write may damage other data
+		return x.theme != overtake || !changes(g.plan.Requests[x.pair[0]].Steps[x.step].Call)
+	}
+	restarts := x.theme == replicas.Kill || x.theme == replicas.Terminate
+	return x.theme == d.theme || x.outlasts() && d.outlasts() || restarts && g.plan.Start > slowStart && g.test.Budget == 0
+}
+
+func (g agenda) repeatsInJob(x story, d damage) bool {
+	if d.isRace() { // a migration tool may fail in several ways, and a kill has no rival
+		return x.theme != overtake && x.theme != replicas.Kill
+	}
+	return g.repeatsInService(x, d)
+}
+
+func (agenda) repeatsInDaemon(x story, d damage) bool { return d.calm || !x.isRace() }

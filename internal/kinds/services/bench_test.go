@@ -50,9 +50,9 @@ func BenchmarkVerdict(bench *testing.B) {
 		peak <- most
 	}()
 	for bench.Loop() {
-		result, text := judge(bench, correctWallet(bench, 0))
+		result := runTest(bench, false, Test, correctWallet(bench, 0))
 		if result.Status() != reports.Pass {
-			bench.Fatal(text)
+			bench.Fatal(result.Status(), result.Notes)
 		}
 		bench.ReportMetric(float64(result.Totals[0].Stories), "stories")
 	}
@@ -70,9 +70,9 @@ func BenchmarkHolds(bench *testing.B) {
 }
 
 func holdsPerSecond(bench *testing.B, otherRows int) float64 {
-	s := &search{spec: correctWallet(bench, otherRows)}
-	control := controlOf(servicelog.Service)
-	player := &replicas.Player{Config: s.spec.Program, Hurry: true}
+	s := newSearch(&explore.Test{Subjects: []run.Spec{correctWallet(bench, otherRows)}})
+	control := strategyOf(servicelog.Service).control
+	player := &replicas.Player{Setting: replicas.Setting{Config: s.spec.Program}, Pace: replicas.Pace{Hurry: true}}
 	lane, err := run.OpenLane(bench.Context(), s.caseOf(control).Scenario, run.Options{Spec: s.spec, Player: player})
 	if err != nil {
 		bench.Fatal(err)
@@ -85,7 +85,7 @@ func holdsPerSecond(bench *testing.B, otherRows int) float64 {
 		}
 	}
 	play(control)
-	holds := slices.DeleteFunc(plan{player.Knowledge, s.spec.Program}.stories(), func(x story) bool { return x.theme != overtake && x.theme != replicas.Cut })
+	holds := slices.DeleteFunc(plan{player.Result().Knowledge, s.spec.Program}.stories(), func(x story) bool { return x.theme != overtake && x.theme != replicas.Cut })
 	holds, began := slices.Repeat(holds, 10), time.Now()
 	for _, x := range holds {
 		play(x)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
@@ -14,13 +15,15 @@ import (
 // most returns how many stories like one are in the usual plan. It limits those whose number is
 // quadratic, and those that wait for a lease or start a copy again.
 func (p plan) most(like story) int {
-	const sequels, waiting = 40, 20 * time.Second
-	within := func(each time.Duration) int { return max(1, int(waiting/each)) * len(p.Requests) }
 	if worklog.HitsServers(like.theme) { // each needs new servers and copies
 		return 2 * len(p.Requests)
-	} else if !p.config.IsService() {
-		return p.mostOfSlow(like)
 	}
+	return p.strategy().most(p, like)
+}
+
+func (p plan) mostOfQuick(like story) int {
+	const sequels, waiting = 40, 20 * time.Second
+	within := func(each time.Duration) int { return max(1, int(waiting/each)) * len(p.Requests) }
 	switch like.theme {
 	case replicas.Terminate, replicas.Kill:
 		return within(p.Start + p.realWait(like))
@@ -32,13 +35,18 @@ func (p plan) most(like story) int {
 	return math.MaxInt
 }
 
-// mostOfSlow is most for jobs, workers and schedulers, whose stories all take long.
-func (p plan) mostOfSlow(like story) int {
-	const overtakings, fewest, fewestSequels, forJobs, forDaemons = 200, 4, 12, 8 * time.Second, 2 * time.Minute
-	each, all := 3*p.Requests[0].Took()+100*time.Millisecond, forJobs
-	if p.config.Kind.FindsWork() { // no measured work time here, or a busy machine would play fewer stories
-		each, all = 3*p.Period+time.Second, forDaemons
-	}
+func (p plan) mostOfJob(like story) int {
+	return p.mostOfSlow(like, 3*p.Requests[0].Took+100*time.Millisecond, 8*time.Second)
+}
+
+// mostOfDaemon uses no measured time of the work, or a busy machine would play fewer stories.
+func (p plan) mostOfDaemon(like story) int {
+	return p.mostOfSlow(like, 3*p.Period+time.Second, 2*time.Minute)
+}
+
+// mostOfSlow returns how many stories of a theme fit into some time, if each takes long.
+func (p plan) mostOfSlow(like story, each, all time.Duration) int {
+	const overtakings, fewest, fewestSequels = 200, 4, 12
 	switch {
 	case like.theme == overtake:
 		return overtakings
@@ -53,16 +61,16 @@ func (p plan) mostOfSlow(like story) int {
 // realWait returns the longest lease of a story that cannot be ended early, or 0.
 func (p plan) realWait(s story) time.Duration {
 	r := p.Requests[s.pair[0]]
-	if slices.ContainsFunc(r.Steps, func(step replicas.Step) bool { return step.Holds.InRow }) {
+	if slices.ContainsFunc(r.Steps, func(step model.Step) bool { return step.Holds.InRow }) {
 		return r.Lease()
 	}
 	return 0
 }
 
-// order puts first the stories of a theme that are the most likely to fail. For a job, a worker or a scheduler, these
-// are the last, the middle and so on, because a fault matters most between two writes.
-func (p plan) order(all []story) {
-	if len(all) == 0 || p.config.IsService() || all[0].outlasts() || all[0].theme == halfway || worklog.HitsServers(all[0].theme) {
+// bisect orders the stories with a fault so that the last comes first, then the middle one, and so on.
+// A fault matters most between two writes.
+func (p plan) bisect(all []story) {
+	if len(all) == 0 || all[0].outlasts() || all[0].theme == halfway || worklog.HitsServers(all[0].theme) {
 		p.writesFirst(all)
 		return
 	}

@@ -9,7 +9,6 @@ import (
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/run"
-	"github.com/lockcheck/lockcheck/internal/servers/stack"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -22,6 +21,7 @@ type lane struct {
 // lanes plays stories on whichever lane is idle.
 type lanes struct {
 	test    *explore.Test
+	setting replicas.Setting
 	control explore.Case
 	ctx     context.Context // of all lanes
 	idle    chan *lane
@@ -29,8 +29,6 @@ type lanes struct {
 	roomier chan struct{} // receives when that number has grown
 	closing chan struct{}
 	opening sync.WaitGroup
-	images  *stack.Images // nil without a compose file
-	tried   func()        // see replicas.Player.Tried
 
 	mu      sync.Mutex
 	failure error // of closing a lane
@@ -39,8 +37,8 @@ type lanes struct {
 // mostLanes limits --parallel, because each lane has servers of its own.
 const mostLanes = 16
 
-func newLanes(ctx context.Context, t *explore.Test, control explore.Case) *lanes {
-	l := &lanes{test: t, control: control, ctx: ctx, idle: make(chan *lane, mostLanes), roomier: make(chan struct{}, 1), closing: make(chan struct{})}
+func newLanes(ctx context.Context, t *explore.Test, setting replicas.Setting, control explore.Case) *lanes {
+	l := &lanes{test: t, setting: setting, control: control, ctx: ctx, idle: make(chan *lane, mostLanes), roomier: make(chan struct{}, 1), closing: make(chan struct{})}
 	l.add(&lane{})
 	return l
 }
@@ -61,7 +59,7 @@ func (l *lanes) grow(n int) {
 	for range min(n, mostLanes-1) {
 		l.opening.Go(func() {
 			one := &lane{}
-			if played, err := l.playOn(one, l.control, func(p *replicas.Player) { p.Abort = l.closing }); err == nil && played.Status == reports.Pass {
+			if played, err := l.playOn(one, l.control, replicas.Pace{Abort: l.closing}); err == nil && played.Status == reports.Pass {
 				l.add(one)
 			} else {
 				l.shut(one)
@@ -70,29 +68,29 @@ func (l *lanes) grow(n int) {
 	}
 }
 
-// play plays a case on an idle lane. It passes the player to before, and to after unless there is an error.
-func (l *lanes) play(c explore.Case, before, after func(*replicas.Player)) (*run.Played, error) {
+// play plays a case on an idle lane.
+func (l *lanes) play(c explore.Case, pace replicas.Pace) (*run.Played, replicas.Result, error) {
 	one := <-l.idle
 	defer func() { l.idle <- one }()
-	played, err := l.playOn(one, c, before)
-	if err == nil {
-		after(one.player)
+	played, err := l.playOn(one, c, pace)
+	if err != nil {
+		return nil, replicas.Result{}, err
 	}
-	return played, err
+	return played, one.player.Result(), nil
 }
 
-func (l *lanes) playOn(one *lane, c explore.Case, before func(*replicas.Player)) (_ *run.Played, err error) {
-	if one.Lane != nil && one.player.Spent() {
+func (l *lanes) playOn(one *lane, c explore.Case, pace replicas.Pace) (_ *run.Played, err error) {
+	if one.Lane != nil && !one.player.CanPlay(c.Scenario) {
 		l.shut(one)
 	}
 	if one.Lane == nil {
-		one.player = &replicas.Player{Config: c.Spec.Program, Images: l.images, Tried: l.tried}
+		one.player = &replicas.Player{Setting: l.setting}
 		c.Player = one.player
 		if one.Lane, err = run.OpenLane(l.ctx, c.Scenario, l.test.Options(c)); err != nil {
 			return nil, err
 		}
 	}
-	before(one.player)
+	one.player.Pace = pace
 	played, err := one.Play(c.Scenario, "")
 	if err != nil || played.Status == reports.Pass {
 		return played, err

@@ -7,10 +7,12 @@ import (
 	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/config/program"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/stage"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -65,28 +67,17 @@ func holding(m scenarios.Move, c *servicelog.Call) scenarios.Move {
 	return at(m, c)
 }
 
-// controlOf returns the first story, before which the player makes the serial runs.
-func controlOf(kind servicelog.Kind) story {
-	switch first := send(replicas.Request, 0, a); kind {
-	case servicelog.Service:
-		return story{theme: inTurn, summary: "one request after another", moves: []scenarios.Move{first, move(replicas.Finish, ""), send(replicas.Request, 0, b)}}
-	case servicelog.Job:
-		return story{theme: inTurn, summary: "one run after another", moves: []scenarios.Move{first}}
-	}
-	return story{theme: inTurn, summary: "one copy", moves: []scenarios.Move{move(replicas.Alone, a)}}
-}
-
 // plan makes the stories of a program.
 type plan struct {
-	replicas.Knowledge
+	model.Knowledge
 	config *program.Config
 }
 
 // stories returns all stories that need no earlier one.
-func (p plan) stories() (all []story) {
-	if p.config.Kind.FindsWork() {
-		return p.daemonStories()
-	}
+func (p plan) stories() []story { return p.strategy().stories(p) }
+
+// requestStories is stories for a service or a job.
+func (p plan) requestStories() (all []story) {
 	for i, r := range p.Requests {
 		for j := range p.Requests {
 			for n := range r.Steps {
@@ -101,7 +92,7 @@ func (p plan) stories() (all []story) {
 }
 
 // isRepetition reports whether a step is in the middle of a long loop.
-func isRepetition(r replicas.Profile, n int) bool {
+func isRepetition(r model.Profile, n int) bool {
 	const ends = 5
 	c := r.Steps[n]
 	return c.Number > ends && len(r.Calls()[n:].Where(func(later *servicelog.Call) bool { return later.Command == c.Command })) > ends
@@ -109,7 +100,7 @@ func isRepetition(r replicas.Profile, n int) bool {
 
 // isPreamble reports whether a call only prepares the next one, so that a story at that one shows the same.
 func isPreamble(c *servicelog.Call) bool {
-	return c.Role == servicelog.Begins || c.Answer == "QUEUED" || c.Role == "" && (c.Answer == "SET" || strings.HasPrefix(c.Name, "SHOW"))
+	return c.Role == servicelog.Begins || c.Says == fact.Queued || c.Role == "" && c.Does.Any(fact.Configures)
 }
 
 // firstEffect returns the first write under the lock. Without one, it returns the last call.
@@ -123,11 +114,12 @@ func changes(c *servicelog.Call) bool {
 	return slices.Contains([]servicelog.Role{servicelog.Locks, servicelog.Unlocks, servicelog.Writes, servicelog.Commits, servicelog.Counts}, c.Role)
 }
 
-// conflicts reports whether the order of a call and some others can matter.
+// conflicts reports whether the order of a call and some others can matter. What is not known can.
 func conflicts(c *servicelog.Call, others servicelog.Calls) bool {
 	return slices.ContainsFunc(others, func(other *servicelog.Call) bool {
 		commits := c.Server == other.Server && (c.Role == servicelog.Commits || other.Role == servicelog.Commits && changes(c))
-		return commits || c.Role != "" && c.Role != servicelog.Begins && c.Role != servicelog.Aborts && c.Shares(other) && (changes(c) || changes(other))
+		touches := c.Role != "" && c.Role != servicelog.Begins && c.Role != servicelog.Aborts || c.Does.Any(fact.Unknown)
+		return commits || touches && c.MayShare(other) && (changes(c) || changes(other))
 	})
 }
 
@@ -229,7 +221,7 @@ func (p plan) bursts(i, j int) (all []story) {
 	if !p.config.IsService() {
 		casts = casts[:1]
 	} else if i == j {
-		casts = []string{"AB", "AA", "ABAB", strings.Repeat("AB", replicas.Burst/2)}
+		casts = []string{"AB", "AA", "ABAB", strings.Repeat("AB", model.Burst/2)}
 	}
 	for _, cast := range casts {
 		s := story{theme: burst, pair: [2]int{i, j}, summary: fmt.Sprintf(p.config.Kind.Reword("%d requests at once"), len(cast))}
@@ -259,7 +251,7 @@ func (p plan) sequels(s story, log *servicelog.Log) (all []story) {
 		if c.Sent > held.HeldUntil || len(log.Requests) > 2 && c.Sent > log.Requests[2].Sent || c.Role == servicelog.Waits {
 			break
 		}
-		polls := c.Number > 1 && !slices.ContainsFunc(p.Requests[s.pair[1]].Steps, func(step replicas.Step) bool { return replicas.PlaceOf(step.Call) == replicas.PlaceOf(c) })
+		polls := c.Number > 1 && !slices.ContainsFunc(p.Requests[s.pair[1]].Steps, func(step model.Step) bool { return model.PlaceOf(step.Call) == model.PlaceOf(c) })
 		if p.config.Kind.FindsWork() { // timers send calls too, and each of these stories takes seconds
 			polls = polls || !p.Requests[0].Has(c) || c.Polled || !changes(c) || isPreamble(c)
 		}
@@ -275,7 +267,7 @@ func (p plan) sequels(s story, log *servicelog.Log) (all []story) {
 	return all
 }
 
-// mayCollide reports whether both writes have a check of their own, which both may pass if they overlap.
+// mayCollide reports whether both writes may have a check of their own, which both can pass if they overlap.
 func mayCollide(one, other *servicelog.Call) bool {
-	return one.Server == other.Server && one.ChecksAndWrites() && other.ChecksAndWrites()
+	return one.Server == other.Server && one.MayCheck() && other.MayCheck()
 }

@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -29,45 +28,74 @@ import (
 // evidence of work or an invariant. The test's subject then describes it for that test.
 var ErrByWork = errors.New("the program cannot be judged by its data")
 
+// theatre plays stories. Its methods may be called concurrently.
+type theatre interface {
+	play(explore.Case, replicas.Pace) (*run.Played, replicas.Result, error)
+	// room returns how many stories it can play at a time now.
+	room() int
+}
+
 // search is the stories of one program.
 type search struct {
-	test  *explore.Test
-	spec  run.Spec
-	lanes *lanes
+	test    *explore.Test
+	spec    run.Spec
+	theatre theatre
+	roomier <-chan struct{} // see explore.Kind
+	shared  string          // the file that keeps the test to one lane, or ""
 	agenda
 	tally
 	findings findings
 
 	mu       sync.Mutex    // guards the fields below, which the lanes use too
 	compared []string      // the notes of a player
-	takeover time.Duration // see replicas.Player
+	takeover time.Duration // see replicas.Pace
+	missed   map[*explore.Trial]bool
 }
 
-// Test is the part of a test whose only subject is such a program. A budget ends it early, or adds stories after the usual plan.
-func Test(ctx context.Context, t *explore.Test) (err error) {
-	c := t.Subjects[0].Program
-	s := &search{test: t, spec: t.Subjects[0], tally: newTally(c)}
-	first := s.caseOf(controlOf(c.Kind))
-	s.lanes = newLanes(ctx, t, first)
-	if c.Contained() {
-		if s.lanes.images, err = stack.Build(ctx, c); err == nil {
-			defer func() { err = errors.Join(err, s.lanes.images.Close()) }()
+func newSearch(t *explore.Test) *search {
+	return &search{test: t, spec: t.Subjects[0], tally: newTally(t.Subjects[0].Program), missed: map[*explore.Trial]bool{}}
+}
+
+// Test is the part of a test whose first subject is such a program. The programs of further subjects run beside it.
+// A budget ends the test early, or adds stories after the usual plan.
+func Test(ctx context.Context, t *explore.Test) error {
+	s := newSearch(t)
+	return s.onLanes(ctx, replicas.Setting{}, func() error { return s.run(ctx) })
+}
+
+// onLanes calls a function while the search has real servers to play on. It completes the setting.
+func (s *search) onLanes(ctx context.Context, setting replicas.Setting, f func() error) (err error) {
+	setting.Config = s.spec.Program
+	for _, other := range s.test.Subjects[1:] {
+		setting.Beside = append(setting.Beside, other.Program)
+	}
+	if setting.Config.Contained() {
+		if setting.Images, err = stack.Build(ctx, setting.Config); err == nil {
+			defer func() { err = errors.Join(err, setting.Images.Close()) }()
 		} else if ctx.Err() == nil { // the search reports an interrupt, or the end of the budget
 			return err
 		}
 	}
-	defer func() { err = errors.Join(err, s.lanes.close()) }()
-	shared := s.growWhenTried()
-	kind := explore.Kind{Next: explore.Each(first), Play: s.playControl, Assess: s.assess, Room: func() int { return 1 }}
-	o, err := t.Search(ctx, kind)
+	lanes := newLanes(ctx, s.test, setting, s.caseOf(strategyOf(setting.Config.Kind).control))
+	defer func() { err = errors.Join(err, lanes.close()) }()
+	s.theatre, s.roomier = lanes, lanes.roomier
+	s.growWhenTried(lanes)
+	return f()
+}
+
+// run plays the first story, and then those that it has led to.
+func (s *search) run(ctx context.Context) error {
+	c, t := s.spec.Program, s.test
+	first := s.caseOf(strategyOf(c.Kind).control)
+	o, err := t.Search(ctx, explore.Kind{Next: explore.Each(first), Play: s.playControl, Assess: s.assess, Room: func() int { return 1 }})
 	// A service that is stuck after its first request still has a model for all others.
 	goesOn := o.Passed() > 0 || c.IsService() && !o.Cut && len(o.Findings) > 0 && o.Findings[0].Run.Status == reports.Violation
 	if err != nil || !goesOn {
 		t.Result.Cut = !errors.Is(err, ErrByWork)
 		return err
 	}
-	if *shared != "" {
-		t.Result.Notes = append(t.Result.Notes, program.SharedFileNote(*shared))
+	if s.shared != "" {
+		t.Result.Notes = append(t.Result.Notes, program.SharedFileNote(s.shared))
 	}
 	s.add(s.plan.stories())
 	_, err = t.Search(ctx, explore.Kind{
@@ -76,52 +104,45 @@ func Test(ctx context.Context, t *explore.Test) (err error) {
 			Retries: []explore.Retry{{For: explore.ProvedLittle}},
 			Confirm: explore.Quorum{Runs: 2, Hits: 1, Enough: true, Alone: true},
 		},
-		Next: s.next, Play: s.play, Room: s.lanes.room, Roomier: s.lanes.roomier, Assess: s.assess, Notice: s.findings.group, Learn: s.learn, Conclude: s.conclude,
+		Next: s.next, Play: s.play, Room: s.theatre.room, Roomier: s.roomier, Assess: s.assess, Notice: s.findings.group, Learn: s.learn, Conclude: s.conclude,
 	})
 	return err
 }
 
 // growWhenTried opens the further lanes as soon as the first has shown that they would share no file.
-// Otherwise it stores the name of that file in *shared.
-func (s *search) growWhenTried() (shared *string) {
+func (s *search) growWhenTried(l *lanes) {
 	c := s.spec.Program
-	if shared = new(string); lanesFor(c) == 1 {
-		return shared
+	if lanesFor(c) == 1 {
+		return
 	}
 	changed := c.WatchFolder(s.test.Out)
-	s.lanes.tried = sync.OnceFunc(func() {
+	l.setting.Tried = sync.OnceFunc(func() {
 		if c.Parallel == 0 {
-			*shared = changed()
+			s.shared = changed()
 		}
-		if *shared == "" {
-			s.lanes.grow(lanesFor(c) - 1)
+		if s.shared == "" {
+			l.grow(lanesFor(c) - 1)
 		}
 	})
-	return shared
 }
 
-// lanesFor returns how many stories run at a time. Those of a service are short, and its copies may be large.
-// Those of a job keep a processor busy, and those of a worker or a scheduler mostly wait.
+// lanesFor returns how many stories run at a time.
 func lanesFor(c *program.Config) int {
-	const most = 4
 	switch {
 	case c.IsService():
-		return 1
 	case c.Parallel > 0:
 		return c.Parallel
 	case c.Reset != "": // all lanes would reset one store
 		return 1
 	case c.Contained(): // each lane runs all services
 		return 2
-	case c.Kind == servicelog.Job:
-		return min(most, runtime.GOMAXPROCS(0))
 	}
-	return min(most, 2*runtime.GOMAXPROCS(0))
+	return strategyOf(c.Kind).lanes
 }
 
 func (s *search) caseOf(story story) explore.Case {
 	sc := &scenarios.Scenario{
-		Name: s.spec.Program.Title(), Summary: story.summary, Clients: []string{a, b}, Key: scenarios.DefaultKey,
+		Name: s.spec.Program.Title(), Summary: story.summary, Clients: replicas.CopyNames(len(s.test.Subjects) - 1), Key: scenarios.DefaultKey,
 		TTL: scenarios.Duration{Time: cmp.Or(s.spec.TTL, program.DefaultLease)}, Moves: story.moves,
 	}
 	return explore.Case{Scenario: sc, Spec: s.spec, Title: sc.Name + " with " + sc.Summary, Generated: true, Data: story}
@@ -130,17 +151,15 @@ func (s *search) caseOf(story story) explore.Case {
 // playControl plays the first story, and plans the others from what the player has learnt before it.
 func (s *search) playControl(ctx context.Context, t *explore.Trial) (*run.Played, error) {
 	c := *s.spec.Program
-	var unlearnt error
-	played, err := s.lanes.play(t.Case, func(*replicas.Player) {}, func(p *replicas.Player) {
-		s.agenda, unlearnt = newAgenda(s.test, plan{p.Knowledge, s.spec.Program}, s.grid), p.Unlearnt()
-	})
-	if c.Contained() && unlearnt != nil && stack.HasExcerpt(unlearnt) { // a report would join the lines of that log
-		return nil, unlearnt
+	played, result, err := s.theatre.play(t.Case, replicas.Pace{})
+	s.agenda = newAgenda(s.test, plan{result.Knowledge, s.spec.Program}, s.grid)
+	if log, ok := errors.AsType[stack.LogError](result.Unlearnt); ok && strings.TrimSpace(log.Log) != "" { // a report would join its lines
+		return nil, result.Unlearnt
 	}
 	if !c.ByWork() || ctx.Err() != nil || err == nil && played.Status == reports.Pass {
 		return played, err
 	}
-	if record.IsInconclusive(unlearnt) && len(played.Reasons) > 0 {
+	if record.IsInconclusive(result.Unlearnt) && len(played.Reasons) > 0 {
 		s.test.Result.Notes = append(s.test.Result.Notes, "the data was not compared with serial runs: "+played.Reasons[0])
 	}
 	c.Kind, s.test.Subjects[0].Program = "", &c
@@ -157,17 +176,27 @@ func (s *search) play(ctx context.Context, t *explore.Trial) (*run.Played, error
 	if t.Fresh {
 		t.Observe(history.Event{Process: history.Harness, F: worklog.LaunchEvent}) // the copies run already
 	}
-	return s.lanes.play(t.Case, func(p *replicas.Player) {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		p.Hurry, p.Takeover, p.Abort = !t.Fresh, s.takeover, ctx.Done()
-	}, func(p *replicas.Player) {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		if notes := p.Notes(); p.Unlearnt() == nil && (len(notes) > 0 || s.compared == nil) {
-			s.compared = notes
-		}
-	})
+	s.mu.Lock()
+	pace := replicas.Pace{Hurry: !t.Fresh, Takeover: s.takeover, Abort: ctx.Done()}
+	s.mu.Unlock()
+	played, result, err := s.theatre.play(t.Case, pace)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if result.Missed {
+		s.missed[t] = true
+	}
+	if err == nil && result.Unlearnt == nil && (len(result.Notes) > 0 || s.compared == nil) {
+		s.compared = result.Notes
+	}
+	return played, err
+}
+
+// wasMissed reports whether a trial's story did not come about. It can tell that only once.
+func (s *search) wasMissed(t *explore.Trial) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	defer delete(s.missed, t)
+	return s.missed[t]
 }
 
 func logOf(t *explore.Trial) *servicelog.Log { return servicelog.Read(t.Run.History.Other) }
@@ -176,7 +205,7 @@ func (s *search) assess(t *explore.Trial) {
 	story, r := t.Data.(story), t.Run
 	t.Doubts, t.Needs, t.Certain = 0, 0, true
 	switch {
-	case r.Status == reports.Inconclusive && strings.HasPrefix(r.Reasons[0], replicas.Missed) && story.theme != inTurn && !t.Fresh:
+	case s.wasMissed(t) && r.Status == reports.Inconclusive && story.theme != inTurn && !t.Fresh:
 		t.Symptom, t.Doubts = "", explore.ProvedLittle
 	case t.Fresh:
 		s.repeat = r

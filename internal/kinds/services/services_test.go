@@ -1,35 +1,80 @@
 package services
 
 import (
+	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	_ "github.com/lockcheck/lockcheck/backends/all"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/run"
 	_ "github.com/lockcheck/lockcheck/internal/servers/all"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
+var (
+	allLive = flag.Bool("all", false, "play the whole search of every subject live")
+	records = flag.Bool("record", false, "like -all, and replace the recordings")
+	updates = flag.Bool("update", false, "rewrite the expected plans, verdicts and causes of the recordings")
+)
+
 func TestMain(m *testing.M) { serverstest.Main(m) }
 
-// subject is a service with the result that it must get.
-type subject struct {
-	name   string
-	faults string // as for --faults; "" means all
-	status reports.Status
-	want   string // a pattern for the report of the first finding, or for the notes
+// instance is a subject in its family.
+type instance struct {
+	*family
+	subject
 }
 
-// specOf describes the service in a folder of testdata.
+// eachSubject runs a parallel test for each subject that a function chooses.
+func eachSubject(t *testing.T, chosen func(instance) bool, test func(*testing.T, instance)) {
+	for i := range families {
+		for _, s := range families[i].subjects {
+			if x := (instance{&families[i], s}); chosen(x) {
+				t.Run(x.String(), func(t *testing.T) {
+					t.Parallel()
+					test(t, x)
+				})
+			}
+		}
+	}
+}
+
+func (x instance) String() string { return x.family.name + "/" + x.subject.name }
+
+// file returns the path of the subject's recording without its extension.
+func (x instance) file() string {
+	return filepath.Join("testdata", "recordings", x.family.name, strings.Trim(regexp.MustCompile(`[^\w.-]+`).ReplaceAllString(x.subject.name, "-"), "-."))
+}
+
+// spec describes the subject. It skips a live test that cannot run here.
+func (x instance) spec(t *testing.T, live bool) run.Spec {
+	return specOf(t, x.folder, func(c *program.Config) {
+		if x.choose(c, x.subject.name); x.faults != "" {
+			c.Faults = strings.Split(x.faults, ",")
+		}
+		if live {
+			needServers(t)
+		}
+		if live && x.needs != nil {
+			x.needs(t, c)
+		}
+	})
+}
+
+// specOf describes the program in a folder of testdata.
 func specOf(t testing.TB, folder string, change func(*program.Config)) run.Spec {
 	t.Helper()
 	c := &program.Config{Timeout: program.DefaultTimeout}
@@ -45,27 +90,7 @@ func specOf(t testing.TB, folder string, change func(*program.Config)) run.Spec 
 	return spec
 }
 
-// judge tests a service. It returns the result with the text that a subject describes.
-func judge(t testing.TB, spec run.Spec) (*explore.Result, string) {
-	t.Helper()
-	result, err := explore.Test{Subjects: []run.Spec{spec}, Out: t.TempDir(), FailFast: true}.Run(t.Context(), Test)
-	if err != nil {
-		t.Fatal(err, result.Notes)
-	}
-	if len(result.Findings) == 0 {
-		return result, fmt.Sprint(result.Notes, result.Totals[0].Reasons, result.Answers, result.Untested)
-	}
-	found := result.Findings[0].Run
-	if again, err := run.CheckRun(found.Dir, run.CheckOptions{}); err != nil || again.Story() != found.Story() {
-		t.Errorf("the stored run is judged differently: %v", err)
-	}
-	var report strings.Builder
-	if err := reports.Text(&report, found, reports.Options{Width: 100}); err != nil {
-		t.Fatal(err)
-	}
-	t.Log(report.String())
-	return result, strings.Join(strings.Fields(report.String()), " ") + fmt.Sprint(result.Answers)
-}
+var hasClients = sync.OnceValue(func() bool { return exec.Command("/usr/bin/python3", "-c", "import redis, psycopg2").Run() == nil })
 
 func needServers(t *testing.T) {
 	if testing.Short() {
@@ -73,125 +98,186 @@ func needServers(t *testing.T) {
 	}
 	serverstest.Need(t, "redis")
 	serverstest.Need(t, "postgres")
-	if exec.Command("/usr/bin/python3", "-c", "import redis, psycopg2").Run() != nil {
+	if !hasClients() {
 		t.Skip("needs redis-py and psycopg2")
 	}
 }
 
-// judgeAll tests the subjects in a folder. choose selects one by its name.
-func judgeAll(t *testing.T, folder string, choose func(c *program.Config, name string), all []subject) {
-	needServers(t)
-	for _, s := range all {
-		t.Run(s.name, func(t *testing.T) {
-			t.Parallel()
-			result, text := judge(t, specOf(t, folder, func(c *program.Config) {
-				if choose(c, s.name); s.faults != "" {
-					c.Faults = strings.Split(s.faults, ",")
-				}
-			}))
-			if result.Status() != s.status || !regexp.MustCompile(s.want).MatchString(text) {
-				t.Errorf("got %s, want %s with %q: %.600s", result.Status(), s.status, s.want, text)
-			}
-		})
+// runTest runs a test that has one part, and ends at its first finding unless it goes on.
+func runTest(t testing.TB, goesOn bool, part explore.Part, subjects ...run.Spec) *explore.Result {
+	t.Helper()
+	result, err := explore.Test{Subjects: subjects, Out: t.TempDir(), FailFast: !goesOn, Cache: serverstest.Cache()}.Run(t.Context(), part)
+	if err != nil {
+		t.Fatal(err, result.Notes)
+	}
+	return result
+}
+
+// check compares the result of a search with what the subject must get.
+func (x instance) check(t *testing.T, result *explore.Result) {
+	t.Helper()
+	var text string
+	switch {
+	case len(result.Findings) == 0:
+		text = fmt.Sprint(result.Notes, result.Totals[0].Reasons, result.Answers, result.Untested)
+	case x.goesOn:
+		var harms []string
+		for _, f := range result.Findings {
+			harms = append(harms, fmt.Sprint(f.Run.Harm()))
+		}
+		text = strings.Join(harms, "; ")
+	default:
+		text = reportOf(t, result.Findings[0].Run) + fmt.Sprint(result.Answers)
+	}
+	if result.Status() != x.status || !regexp.MustCompile(x.want).MatchString(text) {
+		t.Fatalf("got %s, want %s with %q: %.4000s", result.Status(), x.status, x.want, text)
 	}
 }
 
-func TestWallets(t *testing.T) {
-	const twice, late = `debits has 2 added rows instead of 1.*`, `Takes a delay longer than the lease.*`
-	judgeAll(t, "wallet", func(c *program.Config, name string) { c.Env = append(c.Env, "VARIANT="+name, "LEASE=4") }, []subject{
-		{"conditional", "", reports.Pass, `debits.receipt \(values that differ.*lock:account:\* \(locks\).*add a second --request`},
-		{"token", "cut", reports.Pass, `token \(counters\)`},
-		{"advisory", "reset,kill", reports.Pass, `send nothing to redis`},
-		{"row-lock", "reset,sigterm", reports.Pass, `send nothing to redis`},
-		{"plain", "freeze", reports.Violation, twice + late + `LEASE ENDED [^E].*No fencing.*make the write conditional`},
-		{"token-on-write", "cut", reports.Violation, twice + late + `Token only on writes: after a lease had ended, B read.*Store the token in the row before`},
-		{"charge-first", "cut", reports.Violation, `POST /payouts was called 2 times.*` + late + `without an idempotency key.*no fencing token protects`},
-		{"read-before-lock", "", reports.Violation, twice + "Takes no fault.*Read before the lock: B sent `SELECT balance.*Take the lock first"},
-		{"release-before-commit", "", reports.Violation, twice + `Takes no fault.*Release before commit.*only after the write is committed`},
-		{"wrong-key", "", reports.Violation, twice + `Takes no fault.*Different keys.*Build the key`},
-		{"snapshot", "", reports.Violation, twice + `Takes no fault.*Snapshot older than the lock.*READ COMMITTED`},
-	})
-}
-
-func TestIdempotencyLibraries(t *testing.T) {
-	serverstest.Long(t)
-	const folder = "../../../../examples/services/payments"
-	if _, err := os.Stat(filepath.Join("testdata", folder, "node_modules")); err != nil {
-		t.Skip("needs make examples/services/payments/node_modules")
+// reportOf returns the report of a stored run in one line.
+func reportOf(t *testing.T, found *reports.Run) string {
+	if again, err := run.CheckRun(found.Dir, run.CheckOptions{}); err != nil || again.Story() != found.Story() {
+		t.Errorf("the stored run is judged differently: %v", err)
 	}
-	judgeAll(t, folder, func(c *program.Config, name string) { c.Env = append(c.Env, strings.Fields("LIBRARY="+name)...) }, []subject{
-		{"powertools", "", reports.Violation, `POST /charges was called 2 times.*Takes no fault.*Refusal ignored.*No token protects the outside call POST /charges`},
-		{"powertools-in-lambda", "reset", reports.Violation, `POST /charges was called 2 times.*Takes an ordinary fault`},
-		{"powertools-in-lambda IDEMPOTENT=1 TIMEOUT_MS=3000", "cut,kill", reports.Pass, `later request succeed\? Yes`},
-		{"node-idempotency", "cut,kill", reports.Violation, `A killed at.*still gets 409.*Harm stuck.*PX 86400000`},
-	})
+	var report strings.Builder
+	if err := reports.Text(&report, found, reports.Options{Width: 100}); err != nil {
+		t.Fatal(err)
+	}
+	return strings.Join(strings.Fields(report.String()), " ")
 }
 
-// chooseHandlers takes a name that lists the handlers of the shop.
-func chooseHandlers(c *program.Config, name string) {
-	for word := range strings.FieldsSeq(name) {
-		switch word {
-		case "ignored":
-			c.Ignore = []string{"audit_log"}
-		case "polling":
-			c.Env = append(c.Env, "POLL=1")
-		case "hasty":
-			c.Env = append(c.Env, "RELEASE_ON_SIGTERM=1")
-		default:
-			c.Requests = append(c.Requests, "POST /"+word)
+func verdictOf(r *reports.Run) string {
+	if h := r.Harm(); h != nil {
+		return fmt.Sprintf("%s, takes %s", h, r.Takes)
+	}
+	return string(r.Status)
+}
+
+// causeOf returns the cause of a stored run, or "".
+func causeOf(r *reports.Run) string {
+	if r.Diagnosis != nil {
+		return r.Diagnosis.Cause
+	}
+	return ""
+}
+
+// rerun makes the subject's search on its recording. It also returns the plan, the verdicts and the causes as a text.
+func (x instance) rerun(t *testing.T) (*explore.Result, string) {
+	var s *search
+	var recorded *rerun
+	result := runTest(t, x.goesOn, func(ctx context.Context, test *explore.Test) error {
+		s, recorded = newSearch(test), newRerun(test, readRecording(t, x.file()+".jsonl.gz"))
+		s.theatre = recorded
+		return s.run(ctx)
+	}, x.spec(t, false))
+	lines := []string{"# plan"}
+	if len(recorded.played) > 1 {
+		for _, planned := range s.plan.stories() {
+			lines = append(lines, planned.theme+": "+planned.summary)
 		}
 	}
+	lines = slices.Concat(lines, []string{"# verdicts"}, recorded.played, []string{"# result: " + string(result.Status())})
+	for _, f := range result.Findings {
+		lines = append(lines, f.Run.Story().Text, causeOf(f.Run))
+	}
+	return result, strings.Join(slices.DeleteFunc(append(lines, result.Notes...), func(l string) bool { return l == "" }), "\n") + "\n"
 }
 
-func TestEachKindOfStoryFindsItsFlaw(t *testing.T) {
-	serverstest.Long(t)
-	judgeAll(t, "shop", chooseHandlers, []subject{
-		{"no_expiry", "kill", reports.Violation, `A killed at.*No later request succeeds.*Lock without an end`},
-		{"never_released", "cut", reports.Violation, `No fencing`},
-		{"row_lease", "cut", reports.Violation, "No fencing.*`WITH sold"},
-		{"sell", "", reports.Violation, `No lock: A read`},
-		{"process_lock", "", reports.Violation, `Lock in each process`},
-		{"autocommit", "", reports.Violation, `Lock outside a transaction`},
-		{"not_atomic", "", reports.Violation, `until B is at.*Lock not atomic`},
-		{"foreign_release", "", reports.Violation, `Release of another's lock`},
-		{"gives_up", "overtake", reports.Violation, `Refusal ignored`},
-		{"locked restock", "", reports.Violation, `items.stock is 0 instead of 1.*Request without the lock`},
-		{"second_connection", "reset", reports.Violation, `Takes an ordinary fault.*Lock lost with its connection`},
-		{"early_return", "", reports.Violation, `No later request succeeds.*Takes no fault.*Lock not released`},
-		{"pooled_lock", "", reports.Violation, `both requests on A.*Lock shared within a copy`},
-		{"one_statement", "", reports.Violation, `requests at once.*Race inside a statement`},
-		{"locked_statement", "cut", reports.Violation, `at the same moment.*orders has 2 added rows.*Race inside a statement: a lease ended.*unique index`},
-		{"locked_insert", "cut", reports.Violation, `No fencing.*lock a row that all these requests need`},
-		{"pay", "reset", reports.Violation, `losing the answer.*Retry of a write.*idempotency key`},
-		{"slow_commit", "", reports.Violation, `A held back at \[COMMIT\].*Release before commit`},
-		{"short_lease", "cut", reports.Violation, `Takes no fault.*Lease shorter than the work`},
-		{"shared_lock", "", reports.Violation, `Takes no fault.*Shared lock: .* lets several holders in`},
-		{"missing_row", "", reports.Violation, `orders has 2 added rows.*Lock on a missing row`},
-		{"early_write", "", reports.Violation, "Write before the lock: B was refused the lock, but its `INSERT"},
-		{"shared_basket", "", reports.Violation, `both requests on A.*State shared within a copy`},
-		{"transfer transfer_back", "", reports.Violation, `Takes no fault.*Deadlock.*Take locks in one order`},
-		{"locked hasty", "sigterm", reports.Violation, `A sent SIGTERM at.*Release on shutdown`},
-		{"audited", "", reports.Violation, "bookkeeping.*`--ignore audit_log`"},
+// Each recording has a text beside it, with the plan, the verdict of each story, and the causes.
+func TestRecordings(t *testing.T) {
+	eachSubject(t, func(instance) bool { return true }, func(t *testing.T, x instance) {
+		result, got := x.rerun(t)
+		if x.check(t, result); x.family.name != "probe" { // earlier releases lost the text of its statements
+			for _, f := range result.Findings {
+				checkWithoutFacts(t, f.Run)
+			}
+		}
+		if want, err := os.ReadFile(x.file() + ".txt"); *updates {
+			if err := os.WriteFile(x.file()+".txt", []byte(got), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		} else if got != string(want) {
+			t.Errorf("the result differs from %s.txt (%v). If it is right, run this test with -update:\n%s", x.file(), err, got)
+		}
 	})
 }
 
-func TestCorrectServicesPass(t *testing.T) {
+// checkWithoutFacts checks that a run keeps its verdict and its cause in the form in which earlier releases stored it.
+func checkWithoutFacts(t *testing.T, found *reports.Run) {
+	path := filepath.Join(found.Dir, "history.jsonl")
+	text, err := os.ReadFile(path)
+	facts := regexp.MustCompile(`"facts":\{.*\},("sent")|,"value":\{("still_queued":true)?\}`)
+	if err = errors.Join(err, os.WriteFile(path, facts.ReplaceAll(text, []byte("$1")), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	if old, err := run.CheckRun(found.Dir, run.CheckOptions{}); err != nil || old.Story() != found.Story() || causeOf(old) != causeOf(found) {
+		t.Errorf("without facts, the cause is %q instead of %q: %v", causeOf(old), causeOf(found), err)
+	}
+}
+
+// TestRecordings shows that the search gets to the story of each finding. This test shows that the story still fails on real servers.
+func TestDecidingStories(t *testing.T) {
 	serverstest.Long(t)
-	judgeAll(t, "shop", chooseHandlers, []subject{
-		{"noisy polling", "cut", reports.Pass, `next-order \(counters\); heartbeat.value \(changed by idle copies\)`},
-		{"outbox polling", "cut", reports.Pass, `audit_log.what`},
-		{"pay_with_key", "", reports.Pass, `serial run\? Yes`},
-		{"row_lock restock", "reset", reports.Pass, `orders.id`},
-		{"audited ignored", "cut", reports.Pass, `audit_log \(--ignore\)`},
+	t.Parallel()
+	eachSubject(t, func(x instance) bool { return x.status != reports.Pass && !slices.Contains(whole, x.String()) }, func(t *testing.T, x instance) {
+		recorded, _ := x.rerun(t)
+		if len(recorded.Findings) == 0 { // only the whole search shows why it proves too little
+			return
+		}
+		want := recorded.Findings[0]
+		got := playLive(t, replicas.Setting{}, []run.Spec{x.spec(t, true)}, want.Data.(story))[0]
+		flaw := func(r *reports.Run) string { name, _, _ := strings.Cut(causeOf(r), ":"); return name }
+		if verdictOf(got) != verdictOf(want.Run) || flaw(got) != flaw(want.Run) {
+			t.Errorf("want %s (%s): %s", verdictOf(want.Run), flaw(want.Run), reportOf(t, got))
+		}
 	})
 }
 
-func TestAPassIsEarned(t *testing.T) {
-	judgeAll(t, "shop", chooseHandlers, []subject{
-		{"missing", "", reports.Error, `POST /missing fails alone: 500`},
-		{"reads", "", reports.Inconclusive, `POST /reads changes nothing`},
-		{"direct", "", reports.Inconclusive, `around the proxies`},
-		{"cached", "", reports.Inconclusive, `serial runs disagree: items.stock is \d+ instead of \d+. A cache`},
-		{"remembers", "", reports.Inconclusive, `after the data was restored it gets 409. A cache`},
+// playLive plays some stories on one lane, and returns their stored runs. It repeats a story that has not come about.
+func playLive(t *testing.T, setting replicas.Setting, subjects []run.Spec, stories ...story) (runs []*reports.Run) {
+	const tries = 3
+	serverstest.Admit(t)
+	subjects[0].Program.Parallel = 1
+	runTest(t, false, func(ctx context.Context, test *explore.Test) error {
+		s := newSearch(test)
+		return s.onLanes(ctx, setting, func() error {
+			for try := 1; len(runs) < len(stories); try++ {
+				played, result, err := s.theatre.play(s.caseOf(stories[len(runs)]), replicas.Pace{})
+				if err != nil {
+					return err
+				} else if result.Missed && played.Status == reports.Inconclusive && try < tries {
+					t.Log("repeated: ", played.Reasons)
+					continue
+				}
+				kept, err := played.Keep()
+				if runs = append(runs, kept); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+	}, subjects...)
+	return runs
+}
+
+func TestWholeSearches(t *testing.T) {
+	t.Parallel()
+	eachSubject(t, func(x instance) bool { return *allLive || *records || slices.Contains(whole, x.String()) }, func(t *testing.T, x instance) {
+		spec, setting, witness := x.spec(t, true), replicas.Setting{}, &recorder{}
+		if !spec.Program.IsService() && !*allLive && !*records {
+			serverstest.Long(t)
+		}
+		if serverstest.Admit(t); *records {
+			spec.Program.Parallel, setting.Witness = 1, witness
+		}
+		x.check(t, runTest(t, x.goesOn, func(ctx context.Context, test *explore.Test) error {
+			s := newSearch(test)
+			return s.onLanes(ctx, setting, func() error { return s.run(ctx) })
+		}, spec))
+		if *records {
+			if err := errors.Join(os.MkdirAll(filepath.Dir(x.file()), 0o755), witness.save(x.file()+".jsonl.gz")); err != nil {
+				t.Fatal(err)
+			}
+		}
 	})
 }

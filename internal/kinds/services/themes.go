@@ -41,19 +41,10 @@ var meanings = map[string]string{
 	replicas.Failover:   "a replica is promoted while A holds the lock",
 }
 
-// themesOf returns the themes in the order in which they are played. A slow burst can make a request give up its
-// wait too, but the delay shows that cause more clearly, and every time. A worker is killed first, because the
-// takeover shows its lease, and a job because a kill is the plainest way to leave a lock behind.
+// themesOf returns the themes in the order in which they are played.
 func themesOf(kind servicelog.Kind) (all []explore.Term) {
-	races := []string{overtake, halfway, oneCopy, replicas.Delay, burst}
-	faults := []string{lostAnswer, replicas.Reset, replicas.Cut, replicas.Freeze, lateHalf, replicas.Terminate, replicas.Kill, replicas.KillMain}
-	if kind == servicelog.Job {
-		faults = []string{replicas.Kill, replicas.Terminate, replicas.KillMain, replicas.Reset, lostAnswer, replicas.Cut, replicas.Freeze, lateHalf}
-	} else if kind.FindsWork() {
-		races = []string{overtake, twoItems, burst, halfway}
-		faults = []string{replicas.Kill, replicas.Terminate, lostAnswer, replicas.Cut, replicas.Freeze, replicas.Reset, lateHalf}
-	}
-	for _, name := range slices.Concat(races, faults, []string{replicas.APIError, replicas.APITimeout, replicas.Restart, replicas.Failover}) {
+	s := strategyOf(kind)
+	for _, name := range slices.Concat(s.races, s.faults, []string{replicas.APIError, replicas.APITimeout, replicas.Restart, replicas.Failover}) {
 		all = append(all, explore.Term{Name: name, Meaning: kind.Reword(meanings[name])})
 	}
 	return all

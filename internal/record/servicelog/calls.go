@@ -3,8 +3,9 @@ package servicelog
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
+
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
 // API is the name of the server that stands in for an outside API.
@@ -50,6 +51,11 @@ type Call struct {
 	Lost        bool          `json:"lost,omitempty"`         // its connection ended before the copy had the reply
 	Polled      bool          `json:"polled,omitempty"`       // idle copies send it too, but this time it has found work
 
+	Facts `json:"facts,omitzero"`
+	// Shape is that of protocol.Message, and Background means that idle copies send the call too. Histories have neither.
+	Shape      string `json:"shape,omitempty"`
+	Background bool   `json:"background,omitempty"`
+
 	Sent      int64 `json:"sent"`
 	HeldUntil int64 `json:"held_until,omitempty"` // 0 unless the proxy held it back
 	Answered  int64 `json:"answered,omitempty"`
@@ -65,17 +71,6 @@ func (c *Call) From() int64 {
 
 // At returns the time by which the call had its effect.
 func (c *Call) At() int64 { return max(c.Sent, c.HeldUntil, c.Answered) }
-
-// ChecksAndWrites reports whether the call is a write with a subquery, such as INSERT … WHERE NOT EXISTS (SELECT …).
-func (c *Call) ChecksAndWrites() bool {
-	return c.Role == Writes && strings.Contains(strings.ToUpper(c.Text), "SELECT ")
-}
-
-// Shares reports whether two calls may touch the same table or key.
-func (c *Call) Shares(other *Call) bool {
-	return c.Server == other.Server && (c.Objects == nil && other.Objects == nil ||
-		slices.ContainsFunc(c.Objects, func(name string) bool { return slices.Contains(other.Objects, name) }))
-}
 
 // Calls is a list of calls.
 type Calls []*Call
@@ -141,8 +136,24 @@ func (all Calls) Release(c *Call) *Call {
 
 // leaseBegan returns the earliest time at which the lease of a lock can have begun. etcd grants it in an earlier call.
 func (all Calls) leaseBegan(lock *Call) int64 {
-	grants := all.Before(lock).Where(func(c *Call) bool { return c.Name == "Lease/LeaseGrant" || strings.HasSuffix(c.Name, "/lease/grant") })
+	grants := all.Before(lock).Where(func(c *Call) bool { return c.Does.Any(fact.GrantsLease) })
 	return cmp.Or(grants.Last(), lock).From()
+}
+
+// WasDenied reports whether the last attempt at a lock was refused.
+func (all Calls) WasDenied() bool {
+	last := all.With(Locks, Denied).Last()
+	return last != nil && last.Role == Denied
+}
+
+// Wrote reports whether the calls have changed rows or keys.
+func (all Calls) Wrote() bool {
+	return slices.ContainsFunc(all.With(Writes), func(c *Call) bool { return !c.HadNoEffect() && !c.Does.Any(fact.Creates) })
+}
+
+// During returns what a copy sent while it had a request. That includes the calls for its other requests.
+func (all Calls) During(r Request) Calls {
+	return all.Of(r.Copy).Where(func(c *Call) bool { return r.Sent <= c.Sent && c.Sent <= r.Answered })
 }
 
 // Hold is the time for which a copy relied on a lock.

@@ -21,22 +21,22 @@ const (
 )
 
 var serverErrors = map[string]ServerError{
-	"ERROR 40P01": Deadlock, "ERROR 1213": Deadlock,
-	"ERROR 23505": UniqueViolation, "ERROR 1062": UniqueViolation,
-	"ERROR 40001": SerializationFailure, "ERROR 1020": SerializationFailure,
-	"ERROR 55P03": LockNotAvailable, "ERROR 1205": LockNotAvailable, "ERROR 3572": LockNotAvailable,
-	"ERROR 23503": foreignKeyViolation, "ERROR 1451": foreignKeyViolation, "ERROR 1452": foreignKeyViolation,
-	"ERROR 23514": checkViolation, "ERROR 4025": checkViolation,
-	"ERROR 57014": statementTimeout, "ERROR 1969": statementTimeout,
+	"40P01": Deadlock, "1213": Deadlock,
+	"23505": UniqueViolation, "1062": UniqueViolation,
+	"40001": SerializationFailure, "1020": SerializationFailure,
+	"55P03": LockNotAvailable, "1205": LockNotAvailable, "3572": LockNotAvailable,
+	"23503": foreignKeyViolation, "1451": foreignKeyViolation, "1452": foreignKeyViolation,
+	"23514": checkViolation, "4025": checkViolation,
+	"57014": statementTimeout, "1969": statementTimeout,
 }
 
 // ServerError returns the meaning of the call's error code, or "".
-func (c *Call) ServerError() ServerError { return serverErrors[c.Answer] }
+func (c *Call) ServerError() ServerError { return serverErrors[c.Code] }
 
 // wasRejected reports whether the call got an error of its own. Clients load a missing script by themselves,
 // and 25P02 only follows an earlier error in the transaction.
 func (c *Call) wasRejected() bool {
-	return c.Failed && c.Answer != "NOSCRIPT" && c.Answer != "ERROR 25P02" || c.ServerError() == Deadlock
+	return c.Failed && !c.LacksScript() && c.Code != "25P02" || c.ServerError() == Deadlock
 }
 
 // Failure is a request that has failed, or a copy that has crashed, without a fault.
@@ -55,14 +55,14 @@ func (l *Log) Failure() *Failure {
 	for _, i := range l.Incidents {
 		// A worker or a scheduler has no answer, so it may give way by ending.
 		if life := (Request{Copy: i.Copy, Answered: i.Time}); i.Kind == Crashes && !l.heldTooLong(life) && !(l.Kind.FindsWork() && l.GaveWay(life)) {
-			return &Failure{i.Copy, true, i.Said, l.callsOf(life).Where((*Call).wasRejected).Last()}
+			return &Failure{i.Copy, true, i.Said, l.Calls.During(life).Where((*Call).wasRejected).Last()}
 		}
 	}
 	failed := slices.DeleteFunc(slices.Clone(l.Requests), func(r Request) bool { return r.Failure == "" || l.GaveWay(r) || l.isOverdue(r) })
 	if len(failed) == 0 || l.Kind == Service && l.failsSerially(failed) {
 		return nil
 	}
-	return &Failure{failed[0].Copy, false, failed[0].Failure, l.callsOf(failed[0]).Where((*Call).wasRejected).Last()}
+	return &Failure{failed[0].Copy, false, failed[0].Failure, l.Calls.During(failed[0]).Where((*Call).wasRejected).Last()}
 }
 
 // Overdue returns the first run of a job that outlasted its lease and failed. The cause of that failure is unknown:
@@ -76,7 +76,7 @@ func (l *Log) Overdue() *Request {
 }
 
 func (l *Log) isOverdue(r Request) bool {
-	own := l.callsOf(r)
+	own := l.Calls.During(r)
 	leased := own.With(Locks).Where(func(c *Call) bool { return c.Lease > 0 })
 	if l.Kind != Job || r.Failure == "" || len(leased) == 0 {
 		return false
@@ -116,17 +116,12 @@ func (l *Log) failsSerially(failed []Request) bool {
 	})
 }
 
-// callsOf returns what a copy sent while it had a request. That includes the calls for its other requests.
-func (l *Log) callsOf(r Request) Calls {
-	return l.Calls.Of(r.Copy).Where(func(c *Call) bool { return r.Sent <= c.Sent && c.Sent <= r.Answered })
-}
-
 // GaveWay reports whether a request was refused a lock, or gave up because the story held back a call.
 func (l *Log) GaveWay(r Request) bool {
 	if l.Kind == Job { // a job has no Request.Failure if it gave way
 		return false
 	}
-	own := l.callsOf(r)
+	own := l.Calls.During(r)
 	shared := slices.ContainsFunc(l.Requests, func(other Request) bool {
 		return other != r && other.Copy == r.Copy && other.Sent < r.Answered && r.Sent < other.Answered
 	})
@@ -146,13 +141,13 @@ func (l *Log) isTaken(lock *Call) bool {
 	return slices.ContainsFunc(l.Calls.With(Locks), func(rival *Call) bool {
 		release := l.Calls.Release(rival)
 		earlier := rival.At() < lock.At() || rival.Protocol == "gRPC" && rival.From() < lock.At() // etcd's answers may cross
-		return rival.Text == lock.Text && earlier && rival != lock && release != nil && release != rival && release.From() > lock.At()
+		return rival.Repeats(lock) && earlier && rival != lock && release != nil && release != rival && release.From() > lock.At()
 	})
 }
 
 // heldTooLong reports whether a request ended while it waited for a server, or after its lease, and a call was held back meanwhile.
 func (l *Log) heldTooLong(r Request) bool {
-	return slices.ContainsFunc(l.callsOf(r), func(c *Call) bool {
+	return slices.ContainsFunc(l.Calls.During(r), func(c *Call) bool {
 		waits := c.Role != Waits && (c.Answered == 0 || c.At() > r.Answered)
 		expired := c.Role == Locks && c.Lease > 0 && c.Sent+int64(c.Lease) < r.Answered
 		return waits && l.heldBetween(r.Answered, r.Answered) || (expired || waits && c.Answered == 0) && l.heldBetween(c.Sent, r.Answered)

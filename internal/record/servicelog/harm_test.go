@@ -2,11 +2,13 @@ package servicelog
 
 import (
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
 var (
@@ -38,6 +40,9 @@ func sale(first, second Answer) *Log {
 	}
 	return l
 }
+
+// named returns facts that are equal for equal names.
+func named(name string) Facts { return Facts{Form: crc32.ChecksumIEEE([]byte(name))} }
 
 func kindAndData(l *Log) string {
 	if h := l.Harm(); h != nil {
@@ -100,9 +105,9 @@ func TestKindsOfHarm(t *testing.T) {
 
 // A has the lock from 3 to 80, and is held back from 5 to 60. B answers with 500 at 50.
 func TestOnlyALockExcusesAnError(t *testing.T) {
-	call := func(role Role, text string) *Call { return &Call{Role: role, Text: text, Answered: 1} }
+	call := func(role Role, text string) *Call { return &Call{Role: role, Facts: named(text), Answered: 1} }
 	rejected := func(answer string) *Call {
-		return &Call{Role: Writes, Objects: []string{"orders"}, Answer: answer, Failed: true, Answered: 1}
+		return &Call{Role: Writes, Objects: []string{"orders"}, Facts: Facts{Code: answer}, Failed: true, Answered: 1}
 	}
 	for name, c := range map[string]struct {
 		calls Calls
@@ -110,15 +115,15 @@ func TestOnlyALockExcusesAnError(t *testing.T) {
 	}{
 		"the lock is refused":              {Calls{call(Denied, "lock")}, ""},
 		"a script is loaded after that":    {Calls{call(Denied, "lock"), rejected("NOSCRIPT")}, ""},
-		"NOWAIT":                           {Calls{rejected("ERROR 55P03"), rejected("ERROR 25P02")}, ""},
+		"NOWAIT":                           {Calls{rejected("55P03"), rejected("25P02")}, ""},
 		"SKIP LOCKED":                      {Calls{call(Locks, "lock")}, ""},
-		"the server ends the wait":         {Calls{rejected("ERROR 57014")}, ""},
+		"the server ends the wait":         {Calls{rejected("57014")}, ""},
 		"the client ends the wait":         {Calls{{Role: Locks}}, ""},
 		"B reads unfinished work":          {Calls{call(Reads, "read")}, "error[]"},
-		"B ignores the refusal":            {Calls{call(Denied, "lock"), rejected("ERROR 23505")}, "error[orders]"},
+		"B ignores the refusal":            {Calls{call(Denied, "lock"), rejected("23505")}, "error[orders]"},
 		"B gets a lock after a refusal":    {Calls{call(Denied, "other"), call(Locks, "other")}, "error[]"},
 		"B goes on under a lock, as A has": {Calls{call(Locks, "lock"), call(Writes, "write")}, "error[]"},
-		"a deadlock at a lock":             {Calls{{Role: Denied, Answer: "ERROR 1213", Answered: 1}}, "error[deadlock]"},
+		"a deadlock at a lock":             {Calls{{Role: Denied, Facts: Facts{Code: "1213"}, Answered: 1}}, "error[deadlock]"},
 	} {
 		l := sale(created, failed)
 		for i, own := range c.calls {
@@ -126,7 +131,7 @@ func TestOnlyALockExcusesAnError(t *testing.T) {
 			own.Answered *= own.Sent + 1
 		}
 		l.Calls = slices.Concat(Calls{
-			{Copy: "A", Role: Locks, Text: "lock", Sent: 2, Answered: 3}, {Copy: "A", Role: Writes, Sent: 5, HeldUntil: 60, Answered: 61},
+			{Copy: "A", Role: Locks, Facts: named("lock"), Sent: 2, Answered: 3}, {Copy: "A", Role: Writes, Sent: 5, HeldUntil: 60, Answered: 61},
 		}, c.calls, Calls{{Copy: "A", Role: Unlocks, Sent: 80, Answered: 81}})
 		if got := kindAndData(l); got != c.want {
 			t.Errorf("%s: the harm is %q, want %q", name, got, c.want)
@@ -155,7 +160,7 @@ func TestOnlyTheEndOfItsLeaseExcusesAFailedRun(t *testing.T) {
 	heldAtLock := func(_ *Log, c calls) {
 		c.lock.HeldUntil, c.lock.Answered, c.write.Sent, c.write.HeldUntil, c.write.Answered = 70, 71, 72, 0, 73
 	}
-	etcd := func(_ *Log, c calls) { c.grant.Name = "POST /v3/lease/grant" }
+	etcd := func(_ *Log, c calls) { c.grant.Does = fact.GrantsLease }
 	for name, c := range map[string]struct {
 		changes []change
 		overdue bool
@@ -177,7 +182,7 @@ func TestOnlyTheEndOfItsLeaseExcusesAFailedRun(t *testing.T) {
 	} {
 		own := calls{
 			&Call{Copy: "A", Sent: 1, Answered: 2},
-			&Call{Copy: "A", Role: Locks, Text: "lock", Lease: 20, Sent: 3, Answered: 4},
+			&Call{Copy: "A", Role: Locks, Facts: named("lock"), Lease: 20, Sent: 3, Answered: 4},
 			&Call{Copy: "A", Role: Writes, Server: "db", Sent: 5, HeldUntil: 60, Answered: 61},
 			&Call{Copy: "A", Role: Unlocks, Sent: 80, Answered: 81},
 		}
@@ -198,8 +203,8 @@ func TestALaterGrantExcusesNoEarlierError(t *testing.T) {
 		for granted, want := range map[int64]bool{40: false, 95: true} {
 			l := sale(failed, created)
 			l.Kind, l.Calls = kind, Calls{
-				{Copy: "A", Role: Locks, Text: "lock", Lease: 20, Sent: 3, Answered: 4},
-				{Copy: "B", Role: Locks, Text: "lock", Lease: 20, Sent: granted, Answered: granted + 1},
+				{Copy: "A", Role: Locks, Facts: named("lock"), Lease: 20, Sent: 3, Answered: 4},
+				{Copy: "B", Role: Locks, Facts: named("lock"), Lease: 20, Sent: granted, Answered: granted + 1},
 				{Copy: "A", Role: Writes, Failed: true, Sent: 60, Answered: 61},
 			}
 			if kind == Worker {

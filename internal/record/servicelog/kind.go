@@ -24,6 +24,9 @@ func (k Kind) String() string { return cmp.Or(string(k), "service") }
 // FindsWork reports whether the copies fetch their work by themselves, so that nobody gets an answer.
 func (k Kind) FindsWork() bool { return k == Worker || k == Scheduler }
 
+// Answers reports whether clients get answers that must be those of a serial run.
+func (k Kind) Answers() bool { return k == Service }
+
 var requestWord = regexp.MustCompile("`[^`]*`|-*\\b[Rr]equest")
 
 // Reword replaces the word "request" with the one for this kind, except in flags and between backquotes.

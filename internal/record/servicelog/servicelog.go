@@ -120,6 +120,8 @@ type Log struct {
 	Read      *worklog.Check // when the rows were read; nil if they were not, as are the other checks
 	Invariant *worklog.Check
 	Recovery  *worklog.Check
+	// StillQueued means that Recovery has failed because the queue still has an item that nobody finishes.
+	StillQueued bool
 }
 
 // Record appends the log to a history that has its BeginEvent.
@@ -142,8 +144,13 @@ func (l *Log) Record(events *history.Recorder) {
 		record.Note(events, history.Event{F: worklog.InvariantEvent, Error: l.Invariant.Failure})
 	}
 	if l.Recovery != nil {
-		record.Note(events, history.Event{F: worklog.RecoveryEvent, Error: l.Recovery.Failure})
+		record.Note(events, history.Event{F: worklog.RecoveryEvent, Error: l.Recovery.Failure, Value: record.Encode(recovery{l.StillQueued})})
 	}
+}
+
+// recovery is the value of worklog.RecoveryEvent.
+type recovery struct {
+	StillQueued bool `json:"still_queued,omitempty"`
 }
 
 func isBegin(e history.Event) bool { return e.Process == history.Harness && e.F == BeginEvent }
@@ -166,6 +173,9 @@ func Read(events []history.Event) *Log {
 	}
 	if !whole || len(l.Serial) == 0 || len(l.Requests) == 0 {
 		l.Read, l.Recovery = nil, nil
+	}
+	if !slices.ContainsFunc(l.Calls, func(c *Call) bool { return c.Does != 0 }) {
+		l.recoverFacts()
 	}
 	return l
 }
@@ -201,7 +211,9 @@ func (l *Log) readNote(e history.Event, origin int64) (ok bool) {
 	case worklog.InvariantEvent:
 		l.Invariant = check
 	case worklog.RecoveryEvent:
-		l.Recovery = check
+		var r recovery
+		ok, l.Recovery = e.Value == nil || decode(&r), check
+		l.StillQueued = r.StillQueued
 	}
 	return ok
 }
@@ -246,12 +258,13 @@ func (l *Log) Outlived() bool {
 	if l.Fault() != "" && l.Fault() != Delay {
 		return l.Had(LeaseEnded, LeaseEndedEarly)
 	}
-	holders := map[string]*Call{}
+	holders := map[[2]uint32]*Call{} // by the request for the lock
 	for _, c := range l.Calls.With(Locks, Unlocks).ByEffect() {
-		if h := holders[c.Text]; h != nil && h.Lease > 0 && c.At()-h.Sent >= int64(h.Lease) && !l.failedBetween(h, c) {
+		lock := [2]uint32{c.Form, c.Keys}
+		if h := holders[lock]; h != nil && h.Lease > 0 && c.At()-h.Sent >= int64(h.Lease) && !l.failedBetween(h, c) {
 			return true
 		}
-		if holders[c.Text] = c; c.Role == Unlocks {
+		if holders[lock] = c; c.Role == Unlocks {
 			clear(holders)
 		}
 	}
@@ -268,6 +281,3 @@ func (l *Log) Lease() (longest time.Duration) {
 
 // Broken reports whether the user's invariant has failed.
 func (l *Log) Broken() bool { return l.Invariant != nil && l.Invariant.Failure != "" }
-
-// StillQueued is part of the failure of Log.Recovery if the queue still has an item that nobody finishes.
-const StillQueued = "is still unfinished in"

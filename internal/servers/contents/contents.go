@@ -45,8 +45,6 @@ type store interface {
 	changes(context.Context) ([]Change, error)
 	// undo takes some results of the latest call of changes.
 	undo(context.Context, []Change) error
-	// waiting returns how many clients the server keeps waiting for another one.
-	waiting(context.Context) (int, error)
 	close() error
 }
 
@@ -207,14 +205,30 @@ func (d *Data) Undo(ctx context.Context, which func(Change) bool) error {
 	})
 }
 
-// Waiting returns how many clients of the databases wait for a lock.
-func (d *Data) Waiting(ctx context.Context) (clients int, err error) {
-	err = d.each("read", func(s namedStore) error {
-		n, err := s.waiting(ctx)
-		clients += n
+// Wait is a session that a database keeps waiting for a lock.
+type Wait struct {
+	Server   string
+	Session  int
+	Blockers []int // the sessions that it waits for, or nil if the server does not tell
+}
+
+// Waits returns the sessions that wait for a lock.
+func (d *Data) Waits(ctx context.Context) (all []Wait, err error) {
+	type blocking interface {
+		waits(context.Context) ([]Wait, error)
+	}
+	err = d.each("read", func(s namedStore) (err error) {
+		var some []Wait
+		if server, ok := clientOf(s.store).(blocking); ok {
+			some, err = server.waits(ctx)
+		}
+		for _, w := range some {
+			w.Server = s.server
+			all = append(all, w)
+		}
 		return err
 	})
-	return clients, err
+	return all, err
 }
 
 // IdleLocks returns how many advisory locks belong to sessions of PostgreSQL that are in no transaction.

@@ -73,9 +73,9 @@ func roundTrip(t *testing.T, e backends.Endpoint, change func(), dump func() str
 func awaitWaiter(t *testing.T, d *Data) {
 	t.Helper()
 	serverstest.Eventually(t, "a client waits", func() bool {
-		n, err := d.Waiting(t.Context())
+		waits, err := d.Waits(t.Context())
 		must(t, err)
-		return n == 1
+		return len(waits) > 0 && waits[0].Session != 0
 	})
 }
 

@@ -113,8 +113,6 @@ func (e *etcdStore) undo(ctx context.Context, changes []Change) (err error) {
 	return nil
 }
 
-func (*etcdStore) waiting(context.Context) (int, error) { return 0, nil }
-
 func (e *etcdStore) close() error { return e.client.Close() }
 
 func (e *etcdStore) wipe(ctx context.Context) error {

@@ -15,7 +15,6 @@ type database interface {
 	drain(context.Context) ([]version, error)
 	// replace deletes some rows and inserts others, in one transaction.
 	replace(ctx context.Context, remove, add []*version) error
-	waiting(context.Context) (int, error)
 	close() error
 }
 

@@ -245,11 +245,24 @@ func (m *mariaDB) replace(ctx context.Context, remove, add []*version) (err erro
 	return err
 }
 
-func (m *mariaDB) waiting(ctx context.Context) (n int, err error) {
-	err = m.db.QueryRowContext(ctx, `
-		SELECT count(*) + (SELECT variable_value FROM information_schema.global_status WHERE variable_name = 'INNODB_ROW_LOCK_CURRENT_WAITS')
-		FROM information_schema.processlist WHERE state = 'User lock' OR state LIKE 'Waiting for%lock'`).Scan(&n)
-	return n, err
+// waits does not read innodb_trx, which stays stale while somebody polls it. If as many sessions wait
+// for a row as there are other statements in progress, those statements are the ones that wait.
+func (m *mariaDB) waits(ctx context.Context) (all []Wait, err error) {
+	rows, err := m.db.QueryContext(ctx, `
+		SELECT id FROM (
+			SELECT id, named, sum(NOT named) OVER () AS others FROM (
+				SELECT id, coalesce(state = 'User lock' OR state LIKE 'Waiting for%lock', false) AS named
+				FROM information_schema.processlist WHERE info IS NOT NULL AND id <> connection_id()) running) counted
+		WHERE named OR others <= (SELECT variable_value FROM information_schema.global_status WHERE variable_name = 'INNODB_ROW_LOCK_CURRENT_WAITS')`)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	for rows.Next() && err == nil {
+		all = append(all, Wait{})
+		err = rows.Scan(&all[len(all)-1].Session)
+	}
+	return all, errors.Join(err, rows.Err())
 }
 
 func (m *mariaDB) close() error { return m.db.Close() }

@@ -137,9 +137,9 @@ func (p *postgres) prolong(ctx context.Context, to time.Duration) error {
 	return err
 }
 
-func (p *postgres) waiting(ctx context.Context) (n int, err error) {
-	err = p.conn.QueryRow(ctx, `SELECT count(*) FROM pg_locks WHERE NOT granted`).Scan(&n)
-	return n, err
+func (p *postgres) waits(ctx context.Context) ([]Wait, error) {
+	rows, _ := p.conn.Query(ctx, `SELECT pid AS session, pg_blocking_pids(pid) AS blockers FROM pg_locks WHERE NOT granted`) // CollectRows returns the error
+	return pgx.CollectRows(rows, pgx.RowToStructByNameLax[Wait])
 }
 
 func (p *postgres) idleLocks(ctx context.Context) (n int, err error) {

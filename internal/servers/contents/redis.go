@@ -250,9 +250,6 @@ func (r *redisStore) reconnect(ctx context.Context, url string) error {
 	return err
 }
 
-// waiting counts no client, because a blocked one is most often an idle worker.
-func (*redisStore) waiting(context.Context) (int, error) { return 0, nil }
-
 func (r *redisStore) close() error {
 	err := r.events.Close()
 	for _, c := range r.clients {

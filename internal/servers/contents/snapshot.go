@@ -37,7 +37,6 @@ type dumper interface {
 	dump(context.Context) (dump, error)
 	wiper
 	advancer
-	waiting(context.Context) (int, error)
 	close() error
 }
 

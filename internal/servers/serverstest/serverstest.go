@@ -26,6 +26,9 @@ func Main(m *testing.M) {
 // cache saves the tests from running initdb each time.
 var cache = servers.NewCache()
 
+// Cache returns the cache that the tests of a package share.
+func Cache() *servers.Cache { return cache }
+
 // One returns a single server of a software.
 func One(software string, options ...string) []backends.Server {
 	s := backends.Server{Name: software, Software: software, Options: map[string]string{}}

@@ -100,7 +100,7 @@ func (s *Stack) startPods(ctx context.Context) error {
 	}
 	for _, p := range s.allPods() {
 		if err := s.meet(ctx, p, sockets[p.name]); err != nil {
-			return fmt.Errorf("set up the network of %s: %w%s", p.owner, err, s.logOf(ctx, p.name))
+			return s.withLog(ctx, p.name, fmt.Errorf("set up the network of %s: %w", p.owner, err))
 		}
 	}
 	return errors.Join(s.openRelay(), s.createLayers(ctx, s.pods[s.source.Subject]))

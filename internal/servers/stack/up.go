@@ -96,19 +96,19 @@ func (s *Stack) explain(ctx context.Context, name, trouble string, final bool) e
 	if !final {
 		trouble += ": if it needs longer, raise --timeout"
 	}
-	return fmt.Errorf("the service %s %s%s", name, trouble, s.logOf(ctx, name))
+	return s.withLog(ctx, name, fmt.Errorf("the service %s %s", name, trouble))
 }
 
-// logOf returns the [Excerpt] of a service's log.
-func (s *Stack) logOf(ctx context.Context, service string) string {
+// withLog returns a failure as a [LogError] with the log of a service, if that can be read.
+func (s *Stack) withLog(ctx context.Context, service string, failure error) error {
 	log, err := s.engine.ContainerLogs(ctx, s.containerOf(service), client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true, Tail: strconv.Itoa(2 * excerptLines)})
 	if err != nil {
-		return ""
+		return failure
 	}
 	defer log.Close()
 	var text strings.Builder
 	copyOutput(&text, log, s.project.Services[service].Tty)
-	return Excerpt(text.String())
+	return LogError{failure, text.String()}
 }
 
 // copyOutput copies the output of a container until it ends. Without a terminal, the engine multiplexes stdout and stderr.

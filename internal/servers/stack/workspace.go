@@ -69,7 +69,7 @@ func (w workspace) compose(ctx context.Context, args ...string) error {
 		return context.Cause(ctx)
 	} else if err != nil {
 		_, output, _ := strings.Cut(err.Error(), ": ") // after the exit status
-		err = fmt.Errorf("docker compose %s failed%s", args[0], Excerpt(output))
+		err = LogError{fmt.Errorf("docker compose %s failed", args[0]), output}
 		for _, step := range buildStep.FindAllStringSubmatch(output, -1) {
 			err = errors.Join(err, w.engine.Remove(ctx, step[1]))
 		}
@@ -78,19 +78,23 @@ func (w workspace) compose(ctx context.Context, args ...string) error {
 	return nil
 }
 
-const excerptLines, excerptHeading = 12, "; the end of its log:\n    "
+const excerptLines = 12
 
-// Excerpt returns the end of a log, to be appended to a message.
-func Excerpt(log string) string {
-	lines := strings.FieldsFunc(strings.ToValidUTF8(log, "?"), func(r rune) bool { return r == '\n' || r == '\r' })
-	if len(lines) == 0 {
-		return "; its log is empty"
-	}
-	return excerptHeading + strings.Join(lines[max(0, len(lines)-excerptLines):], "\n    ")
+// LogError is an error with the log that explains it. Its message ends with the last lines of that log.
+type LogError struct {
+	Err error
+	Log string
 }
 
-// HasExcerpt reports whether an error ends with the lines of a log.
-func HasExcerpt(err error) bool { return strings.Contains(err.Error(), excerptHeading) }
+func (e LogError) Unwrap() error { return e.Err }
+
+func (e LogError) Error() string {
+	lines := strings.FieldsFunc(strings.ToValidUTF8(e.Log, "?"), func(r rune) bool { return r == '\n' || r == '\r' })
+	if len(lines) == 0 {
+		return e.Err.Error() + "; its log is empty"
+	}
+	return e.Err.Error() + "; the end of its log:\n    " + strings.Join(lines[max(0, len(lines)-excerptLines):], "\n    ")
+}
 
 // storeTexts turns the secrets and configs that have no file into files. Docker Compose would copy them
 // only into the containers that it creates itself, and it does not get the team's variables.

@@ -5,12 +5,11 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/judge/cause/effect"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
 const (
@@ -84,12 +83,14 @@ func unkeyedCall(e *evidence) *finding {
 	return &finding{cause + "both requests sent `" + row.Table + "`.", sendKey, outside}
 }
 
-// tokenCheck matches a statement that compares a fencing token.
-var tokenCheck = regexp.MustCompile(`(?i)WHERE .*(token|fenc|epoch)\w*(, ?\S+\))? ?<`)
+// tokenColumn matches the names of the columns that hold a fencing token.
+var tokenColumn = regexp.MustCompile(`(?i)token|fenc|epoch`)
 
 func tokenOnlyOnWrites(e *evidence) *finding {
 	counted := len(e.own.With(servicelog.Counts)) > 0
-	checked := e.own.writes.Where(func(c *call) bool { return tokenCheck.MatchString(c.Text) || counted && strings.Contains(c.Text, " <") }).First()
+	checked := e.own.writes.Where(func(c *call) bool {
+		return slices.ContainsFunc(c.Below, tokenColumn.MatchString) || counted && c.Below != nil
+	}).First()
 	read := e.staleReads().First()
 	if !e.Outlived() || checked == nil || read == nil || checked.Sent < read.Sent || e.missed(read, read.From()).At() > checked.At() {
 		return nil
@@ -102,7 +103,7 @@ func tokenOnlyOnWrites(e *evidence) *finding {
 
 // collided applies if both copies were held back at a write with a subquery, and the server ran them side by side.
 func collided(e *evidence) *finding {
-	held := func(c *call) bool { return c.HeldUntil != 0 && c.ChecksAndWrites() }
+	held := func(c *call) bool { return c.HeldUntil != 0 && c.MayCheck() }
 	own, other := e.own.writes.Where(held).First(), e.other.writes.Where(held).First()
 	if own == nil || other == nil || !e.Outlived() || max(own.HeldUntil, other.HeldUntil) > min(own.Answered, other.Answered) {
 		return nil
@@ -131,7 +132,7 @@ func noFencing(e *evidence) *finding {
 	}
 }
 
-func isInsert(c *call) bool { return strings.HasPrefix(c.Name, "INSERT") }
+func isInsert(c *call) bool { return c.Does.Any(fact.Inserts) }
 
 func lostConnection(e *evidence) *finding {
 	lock, late := e.own.locks.First(), e.lateWrite()
@@ -160,7 +161,7 @@ func releasedOnShutdown(e *evidence) *finding {
 
 func unlockOnAnotherConnection(e *evidence) *finding {
 	for _, lock := range e.Calls.With(servicelog.Locks) {
-		release, ofSession := e.Calls.Release(lock), effect.Of(lock.Protocol, lock.Text, "").Any(effect.Session)
+		release, ofSession := e.Calls.Release(lock), lock.Does.Any(fact.Advisory)
 		if ofSession && release != nil && e.Calls.Beside(lock).Release(lock) == nil {
 			return &finding{
 				fmt.Sprintf("Unlock on another connection: the lock from %s belongs to its connection, so %s's %s freed nothing.", quote(lock), lock.Copy, quote(release)),
@@ -184,7 +185,7 @@ func stuck(e *evidence) *finding {
 	switch {
 	case lock == nil && e.Kind == servicelog.Scheduler:
 		return &finding{"Lock without an end: " + e.mishap() + ", and no copy got the lead or the next tick.", giveExpiry, nil}
-	case lock != nil && e.Fault() == worklog.KillMain && effect.Of(lock.Protocol, lock.Text, "").Any(effect.Session):
+	case lock != nil && e.Fault() == worklog.KillMain && lock.Does.Any(fact.Advisory):
 		return &finding{
 			fmt.Sprintf("Lock kept by a child: A's main process was killed, but a child still has the connection with %s.", quote(lock)),
 			"Make child processes die with their parent, or run the job where all its processes end together, as in a container or a systemd unit.", calls{lock},

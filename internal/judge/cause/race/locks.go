@@ -2,12 +2,10 @@ package race
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
-	"strings"
 
-	"github.com/lockcheck/lockcheck/internal/judge/cause/effect"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
 const lockInDatabase = "Lock in the transaction that writes (`SELECT … FOR UPDATE`, an advisory lock), or let a unique index or a conditional write refuse the second request."
@@ -35,7 +33,7 @@ func sharedByRequests(e *evidence) *finding {
 func grantedTwice(all calls) (first, second *call) {
 	for _, lock := range all.With(servicelog.Locks) {
 		// Equal statements on two sessions may name different locks.
-		same := func(c *call) bool { return c.Text == lock.Text && (lock.Lease > 0 || c.Connection == lock.Connection) }
+		same := func(c *call) bool { return c.Repeats(lock) && (lock.Lease > 0 || c.Connection == lock.Connection) }
 		again, release := all.After(lock).With(servicelog.Locks).Where(same).First(), all.Release(lock)
 		if again != nil && (release == nil || release.From() > again.At()) {
 			return lock, again
@@ -102,7 +100,7 @@ func lockEndsAtOnce(e *evidence) *finding {
 	if lock == nil || e.own.Release(lock) != lock {
 		return nil
 	}
-	if last := e.own.Before(lock).Beside(lock).With(servicelog.Begins, servicelog.Commits, servicelog.Aborts).Last(); last != nil && last.Role == servicelog.Begins {
+	if last := e.own.Before(lock).Beside(lock).With(servicelog.Begins, servicelog.Commits, servicelog.Aborts).Last(); lock.InTransaction || last != nil && last.Role == servicelog.Begins {
 		return nil // the copy has ended within its transaction
 	}
 	return &finding{
@@ -129,18 +127,18 @@ func (e *evidence) overlap() bool {
 
 func notAtomic(e *evidence) *finding {
 	lock, rival := e.own.locks.First(), e.other.locks.First()
-	if !e.overlap() || lock.Text != rival.Text {
+	if !e.overlap() || !lock.Repeats(rival) {
 		return nil
 	}
-	switch does := effect.Of(lock.Protocol, lock.Text, lock.Answer); {
-	case does.Any(effect.Shared) || strings.Contains(strings.ToUpper(lock.Text), " SHARE"):
+	switch does := lock.Does; {
+	case does.Any(fact.Shared):
 		return &finding{fmt.Sprintf("Shared lock: %s lets several holders in.", quote(lock)), "Take an exclusive lock.", calls{lock, rival}}
-	case does.Any(effect.LocksRows) && strings.HasPrefix(lock.Answer, "0 rows"):
+	case does.Any(fact.RowLock) && lock.Says.Any(fact.Empty):
 		return &finding{
 			fmt.Sprintf("Lock on a missing row: %s found no row, so it locked nothing.", quote(lock)),
 			"Lock a row that exists, such as the parent, or take an advisory lock, or add a unique index.", calls{lock, rival},
 		}
-	case does.Any(effect.Guarded|effect.Opaque) && !does.Any(effect.Updates):
+	case does.Any(fact.Guarded | fact.Locks | fact.Unknown), lock.Counter != "":
 		return nil
 	}
 	return &finding{
@@ -211,7 +209,7 @@ func oldSnapshot(e *evidence) *finding {
 			continue
 		}
 		// Unless the transaction keeps its snapshot, a stale read before the lock explains more.
-		keeps := read.Protocol == "MySQL" || slices.ContainsFunc(earlier, func(c *call) bool { return isolation.MatchString(c.Text) })
+		keeps := read.Protocol == "MySQL" || slices.ContainsFunc(earlier, func(c *call) bool { return c.Does.Any(fact.KeepsSnapshot) })
 		if keeps || readBeforeLock(e) == nil {
 			return &finding{
 				fmt.Sprintf("Snapshot older than the lock: %s's transaction took its snapshot at %s, before %s committed. So %s saw old data under the lock.", e.own.name, quote(first), e.other.name, quote(read)),
@@ -221,9 +219,6 @@ func oldSnapshot(e *evidence) *finding {
 	}
 	return nil
 }
-
-// isolation matches a statement that gives a transaction options.
-var isolation = regexp.MustCompile(`(SET TRANSACTION|BEGIN|START TRANSACTION) …`)
 
 func readBeforeLock(e *evidence) *finding {
 	lock := e.own.locks.First()

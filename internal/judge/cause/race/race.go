@@ -121,7 +121,7 @@ func (e *evidence) staleReads() calls {
 
 // missed returns a write of the other copy that a read concerns, and that was not committed at some time.
 func (e *evidence) missed(read *call, at int64) *call {
-	return e.other.writes.Where(func(w *call) bool { return w.Shares(read) && e.other.End(w).At() > at }).First()
+	return e.other.writes.Where(func(w *call) bool { return w.Affects(read) && e.other.End(w).At() > at }).First()
 }
 
 // lateWrite returns the suspect's first write that took effect after the other copy had begun, or nil.

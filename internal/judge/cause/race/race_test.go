@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
 // In a burst, the calls of both copies are under way together, and their replies come in any order.
@@ -42,7 +43,7 @@ func TestAReadMayMissACommitThatOverlapsIt(t *testing.T) {
 func TestASessionLockMustBeReleasedOnItsConnection(t *testing.T) {
 	for connection, blamed := range map[int]bool{1: false, 2: true} {
 		d := Explain(&servicelog.Log{Calls: calls{
-			{Copy: "A", Connection: 1, Protocol: "PostgreSQL", Role: servicelog.Locks, Text: "SELECT pg_try_advisory_lock(…)", Sent: 1, Answered: 2},
+			{Copy: "A", Connection: 1, Protocol: "PostgreSQL", Role: servicelog.Locks, Facts: servicelog.Facts{Does: fact.Advisory}, Sent: 1, Answered: 2},
 			{Copy: "A", Connection: connection, Protocol: "PostgreSQL", Role: servicelog.Unlocks, Text: "SELECT pg_advisory_unlock(…)", Sent: 3, Answered: 4},
 		}}, checker.Liveness)
 		if strings.HasPrefix(d.Cause, "Unlock on another connection") != blamed || d.Repair == "" {

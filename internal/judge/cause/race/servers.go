@@ -3,9 +3,9 @@ package race
 import (
 	"fmt"
 
-	"github.com/lockcheck/lockcheck/internal/judge/cause/effect"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
 // lostWithServer explains damage after a restart or a failover.
@@ -34,7 +34,7 @@ func lostWithServer(e *evidence) *finding {
 
 // pooledSession explains any failure of a session's lock behind a pooler in transaction mode.
 func pooledSession(e *evidence) *finding {
-	lock := e.Calls.With(servicelog.Locks).Where(func(c *call) bool { return !c.UntilCommit && effect.Of(c.Protocol, c.Text, "").Any(effect.Session) }).First()
+	lock := e.Calls.With(servicelog.Locks).Where(func(c *call) bool { return !c.UntilCommit && c.Does.Any(fact.Advisory) }).First()
 	if !e.Pooled || lock == nil {
 		return nil
 	}

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
 const (
@@ -132,7 +132,7 @@ func failedRun(e *evidence) *finding {
 	if e.Kind != servicelog.Job || crashed == nil || crashed.Copy != e.own.name || e.differences != nil || e.Broken() {
 		return nil
 	}
-	failed := e.own.Where(func(c *call) bool { return c.Failed && c.Answer != "NOSCRIPT" })
+	failed := e.own.Where(func(c *call) bool { return c.Failed && !c.LacksScript() })
 	guilty := cmp.Or(failed.Where(func(c *call) bool { return c.Role == servicelog.Writes }).First(), failed.First())
 	switch {
 	case guilty == nil:
@@ -176,7 +176,7 @@ func unfinishedItem(e *evidence) *finding {
 	before := e.own.Where(func(c *call) bool { return c.Answered != 0 && c.Sent <= e.FaultTime() })
 	last := cmp.Or(before.With(servicelog.Locks, servicelog.Writes, servicelog.Unlocks).Last(), e.Calls.First())
 	switch {
-	case e.Recovery != nil && strings.Contains(e.Recovery.Failure, servicelog.StillQueued):
+	case e.StillQueued:
 		return &finding{
 			fmt.Sprintf("Claim without a timely end: %s at work on the item (%s), and nothing gave it back to the queue.", e.mishap(), quote(last)),
 			"Give the claim a lease, and let the workers take expired items again. If there is a longer lease, shorten it for this test, or state it with --ttl.", calls{last},
@@ -207,9 +207,9 @@ func spoiltForLaterRuns(e *evidence) *finding {
 	}
 	lock := e.own.locks.First()
 	for _, write := range e.own.Where(func(c *call) bool {
-		return strings.HasPrefix(c.Name, "INSERT") && !c.Failed && (lock == nil || c.Sent <= lock.Sent)
+		return c.Does.Any(fact.Inserts) && !c.Failed && (lock == nil || c.Sent <= lock.Sent)
 	}) {
-		if twin := e.other.Where(func(c *call) bool { return c.Text == write.Text && !c.Failed }).First(); twin != nil {
+		if twin := e.other.Where(func(c *call) bool { return c.Repeats(write) && !c.Failed }).First(); twin != nil {
 			return &finding{
 				fmt.Sprintf("Work without the lock: A and B both sent %s, and no later run copes with the result.", quote(write)),
 				"Add a unique index, or take an advisory lock before the first look at the data.", calls{twin, write},

@@ -6,10 +6,8 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/kinds/programs/process"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/stage"
-	"github.com/lockcheck/lockcheck/internal/sys/guard"
 )
 
 const bypassInterval = 500 * time.Millisecond
@@ -18,12 +16,7 @@ const bypassInterval = 500 * time.Millisecond
 func (p *player) lookForBypass() {
 	servers := p.stage.Ports()
 	for _, r := range []*programCopy{p.a, p.b} {
-		family := p.familyOf(r)
-		if family == nil {
-			continue
-		}
-		pids, _ := family.PIDs() // the next look may succeed
-		for _, port := range process.RemotePorts(pids) {
+		for _, port := range r.RemotePorts() {
 			if software := servers[port]; software != "" {
 				p.update(func() {
 					p.bypass = record.Inconclusive(fmt.Errorf("%s is connected to %s directly, around its proxy, so faults would miss it: "+
@@ -32,16 +25,6 @@ func (p *player) lookForBypass() {
 			}
 		}
 	}
-}
-
-// familyOf returns the processes of a copy's latest execution, or nil if they have not started.
-func (p *player) familyOf(r *programCopy) *guard.Family {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if r.execution == nil {
-		return nil
-	}
-	return r.family
 }
 
 // missedServer returns a server that a copy should have used through its proxy, and did not. It

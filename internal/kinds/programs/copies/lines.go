@@ -1,16 +1,13 @@
 package copies
 
 import (
-	"io"
 	"regexp"
 	"strconv"
 	"time"
-
-	"github.com/lockcheck/lockcheck/internal/kinds/programs/process"
 )
 
-// readOutput reads the output of an execution to its end, and takes evidence from its lines.
-func (p *player) readOutput(r *programCopy, x *execution, output io.Reader) {
+// readLines returns the functions that take evidence from each line of an execution, and from the end of its output.
+func (p *player) readLines(r *programCopy, x *execution) (see func(line string), done func()) {
 	work, idle, ready := matcher(p.config.Work), matcher(p.config.Idle), matcher(p.config.Ready)
 	s := &stretch{player: p, of: r, trimmed: true}
 	// A copy may lose the lock and get it again. That takes a lease, unless it has none.
@@ -19,10 +16,8 @@ func (p *player) readOutput(r *programCopy, x *execution, output io.Reader) {
 			s.longestGap = 0
 		}
 	}
-	defer s.close()
-	process.EachLine(output, func(line string) {
+	return func(line string) {
 		wall, arrival := time.Now(), p.now()
-		x.tail.Add(p.keep(line, r.log))
 		if ready(line) {
 			p.update(func() { x.ready = true })
 		}
@@ -37,7 +32,7 @@ func (p *player) readOutput(r *programCopy, x *execution, output io.Reader) {
 				s.add(sign{from: arrival, to: arrival, suspected: true})
 			}
 		}
-	})
+	}, s.close
 }
 
 // matcher returns a function that matches lines. An empty pattern matches none.

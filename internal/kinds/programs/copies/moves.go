@@ -94,7 +94,7 @@ func (p *player) startSecond(move string) error {
 		return err
 	}
 	if !p.await(p.config.Timeout, func() bool { return p.contends(r) || r.exited }) && p.holds(func() bool { return p.config.Ready != "" && !r.ready }) {
-		return record.Inconclusive(fmt.Errorf("%s printed no line that matches --ready within %v, while A held the lock; its last line was %q", r.name, p.config.Timeout, r.tail.LastWords()))
+		return record.Inconclusive(fmt.Errorf("%s printed no line that matches --ready within %v, while A held the lock; its last line was %q", r.name, p.config.Timeout, r.Process().Said.LastWords()))
 	}
 	if p.kind == "" {
 		p.await(settle, func() bool { return r.exited })
@@ -132,14 +132,14 @@ func (p *player) startUntil(at scenarios.At) error {
 		following.End()
 		return nil
 	}
-	p.cleanups = append(p.cleanups, func() error { following.End(); return nil })
+	p.rig.Defer(func() error { following.End(); return nil })
 	p.update(func() { p.a.finish = true }) // the request may come after the payload
 	if err := p.launch(p.a); err != nil {
 		return err
 	}
 	missed := record.Inconclusive(fmt.Errorf("the story had to hold back A's %s number %d, but A did not send it in this run", cmp.Or(at.Command, "request"), at.Number))
 	select {
-	case <-p.a.family.Gone:
+	case <-p.a.Process().Gone:
 		return missed
 	case <-time.After(p.bound()):
 		return missed

@@ -49,7 +49,7 @@ func (p *player) offerPayload(r *programCopy) (path string, err error) {
 		return "", err
 	}
 	over, end := context.WithCancel(context.Background())
-	p.cleanups = append(p.cleanups, func() error { end(); return l.Close() })
+	p.rig.Defer(func() error { end(); return l.Close() })
 	p.background.Go(func() {
 		for {
 			c, err := l.Accept()
@@ -64,7 +64,7 @@ func (p *player) offerPayload(r *programCopy) (path string, err error) {
 	if err != nil {
 		return "", err
 	}
-	path = filepath.Join(p.private, "payload-"+r.name)
+	path = filepath.Join(p.rig.Private, "payload-"+r.name)
 	// A process that is forked while the file is open for writing would keep it from being run.
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()

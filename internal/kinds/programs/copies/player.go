@@ -6,19 +6,19 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
-	"slices"
 	"sync"
 	"time"
+
+	"fmt"
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/outage"
+	"github.com/lockcheck/lockcheck/internal/kinds/programs/rig"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/stage"
-	"github.com/lockcheck/lockcheck/internal/sys/guard"
-	"github.com/lockcheck/lockcheck/internal/sys/secret"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 	"github.com/lockcheck/lockcheck/internal/wire"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -27,16 +27,13 @@ import (
 // player plays one story. Its times are those of the history.
 type player struct {
 	worklog.Program
-	ctx     context.Context
-	stage   *stage.Stage
-	config  *program.Config
-	logs    string // folder
-	private string // folder for our own files
-	secrets secret.Set
-	random  *rand.Rand
-	values  program.Values      // for commands that reach the servers directly
-	lock    []backends.Endpoint // the lock's servers that clients use
-	a, b    *programCopy        // faults hit a
+	ctx    context.Context
+	stage  *stage.Stage
+	config *program.Config
+	rig    *rig.Rig
+	random *rand.Rand
+	lock   []backends.Endpoint // the lock's servers that clients use
+	a, b   *programCopy        // faults hit a
 
 	since  time.Duration  // when the fault began
 	kind   string         // of the fault, or ""
@@ -45,8 +42,7 @@ type player struct {
 	mends  []func() error
 
 	stopHelpers func()         // ends load and probes
-	background  sync.WaitGroup // all other goroutines; they end once the cleanups have run
-	cleanups    []func() error
+	background  sync.WaitGroup // all other goroutines; they end once the rig is closed
 
 	mu         sync.Mutex // guards the fields below, and those of copies and executions
 	changed    chan struct{}
@@ -60,7 +56,9 @@ type player struct {
 // The stage needs Config.Program.
 func (plan Plan) Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario) (err error) {
 	c := plan.Config
-	p := &player{ctx: ctx, stage: s, config: c, logs: s.Dir, changed: make(chan struct{}), stopHelpers: func() {}}
+	p := &player{ctx: ctx, stage: s, config: c, changed: make(chan struct{}), stopHelpers: func() {}}
+	// A log has the time at which each line arrived, as the diagram shows it.
+	p.rig = &rig.Rig{Config: c, Stage: s, LogDir: s.Dir, Stamp: func() string { return fmt.Sprintf("%9.1f  ", p.now().Seconds()*1e3) }}
 	p.random = rand.New(rand.NewPCG(uint64(s.Seed), 0))
 	p.Program = worklog.Program{
 		Once: c.Once, Evidence: c.Evidence(), Lease: s.Lease, Leased: c.TTL > 0, Alone: isAlone(sc), Data: c.Data,
@@ -83,20 +81,13 @@ func (plan Plan) Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenari
 
 // open prepares the data and the copies, and starts what runs beside them.
 func (p *player) open() (err error) {
-	if p.private, err = p.tempDir(); err != nil {
+	if err := p.rig.Open(); err != nil {
 		return err
 	}
-	direct, err := outage.Endpoints(p.stage, p.config)
-	if err != nil {
+	if p.lock, err = p.rig.NameServers(); err != nil {
 		return err
 	}
-	lock, data := p.stage.Split(direct)
-	p.lock, p.values = lock, program.ServerValues(lock, data)
-	if p.values[program.Dir], err = p.tempDir(); err != nil {
-		return err
-	}
-	texts := slices.Concat(p.config.Texts(), p.config.Env, []string{p.values["url"], p.values["data.url"]})
-	p.secrets = secret.Find(texts, p.config.Environment(p.values))
+	p.rig.AddSecrets(p.rig.FindSecrets(p.config))
 	p.stage.Listen(p.heard)
 	if p.a, err = p.newCopy(first); err != nil {
 		return err
@@ -110,22 +101,11 @@ func (p *player) open() (err error) {
 	return p.startHelpers()
 }
 
-func (p *player) tempDir() (string, error) {
-	dir, err := guard.TempDir()
-	if err == nil {
-		p.cleanups = append(p.cleanups, func() error { return guard.RemoveDir(dir) })
-	}
-	return dir, err
-}
-
 // close ends everything that the story has started, and completes the history. It returns why the
 // story did not reach its end; failure is the reason so far.
 func (p *player) close(failure error) error {
 	p.stopHelpers()
-	var errs []error
-	for _, cleanup := range slices.Backward(p.cleanups) {
-		errs = append(errs, cleanup())
-	}
+	err := p.rig.Close()
 	p.background.Wait()
 	p.noteRequests()
 	switch {
@@ -134,7 +114,7 @@ func (p *player) close(failure error) error {
 	case p.bypass != nil:
 		failure = p.bypass // other failures may follow from it
 	}
-	return errors.Join(append(errs, failure)...)
+	return errors.Join(err, failure)
 }
 
 func (p *player) now() time.Duration { return time.Duration(p.stage.Events.Now()) }

@@ -83,7 +83,7 @@ func placeOf(q worklog.Request) scenarios.At {
 func (p *player) noteRequests() {
 	p.stage.Listen(nil)
 	for i, q := range p.requests {
-		p.requests[i].Name, p.requests[i].Answer = p.secrets.Hide(q.Name), p.secrets.Hide(q.Answer)
+		p.requests[i].Name, p.requests[i].Answer = p.rig.Hide(q.Name), p.rig.Hide(q.Answer)
 	}
 	if why := wire.Unreadable(p.unreadable); why != "" {
 		record.Remark(p.stage.Events, why)

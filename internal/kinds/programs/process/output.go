@@ -19,9 +19,9 @@ const (
 	longestTail = 8 << 10
 )
 
-// NewOutput returns both ends of a command's output. Most programs write each line to a terminal at
+// newOutput returns both ends of a command's output. Most programs write each line to a terminal at
 // once, but collect many before they write to a pipe.
-func NewOutput(terminal bool) (output, sink *os.File, err error) {
+func newOutput(terminal bool) (output, sink *os.File, err error) {
 	if !terminal {
 		return os.Pipe()
 	}
@@ -31,8 +31,8 @@ func NewOutput(terminal bool) (output, sink *os.File, err error) {
 	return output, sink, nil
 }
 
-// AwaitOutput waits until an output has been read. It gives up soon, since children may keep it open.
-func AwaitOutput(read <-chan struct{}) {
+// awaitOutput waits until an output has been read. It gives up soon, since children may keep it open.
+func awaitOutput(read <-chan struct{}) {
 	select {
 	case <-read:
 	case <-time.After(300 * time.Millisecond):
@@ -42,8 +42,8 @@ func AwaitOutput(read <-chan struct{}) {
 // escapes matches the sequences with which programs colour their output and move the cursor.
 var escapes = regexp.MustCompile("\x1b(?:\\[[0-?]*[ -/]*[@-~]|\\][^\a\x1b]*(?:\a|\x1b\\\\))")
 
-// EachLine calls f with the plain text of each line, until the output ends.
-func EachLine(output io.Reader, f func(line string)) {
+// eachLine calls f with the plain text of each line, until the output ends.
+func eachLine(output io.Reader, f func(line string)) {
 	in := bufio.NewReaderSize(output, longestLine)
 	for continued := false; ; {
 		text, more, err := in.ReadLine()

@@ -15,9 +15,10 @@ import (
 type Command struct {
 	Args, Env []string
 	Dir       string
-	Terminal  bool // see NewOutput
+	Terminal  bool // see newOutput
 	// Line is called with each line of the output, and returns it as messages may quote it.
 	Line func(string) string
+	Done func() // is called after the last line; it may be nil
 }
 
 // Family is a main process with all its children: a [guard.Family], or a container.
@@ -41,7 +42,7 @@ type Process struct {
 
 // Start starts a command. The caller must call End unless there is an error.
 func Start(c Command) (*Process, error) {
-	output, sink, err := NewOutput(c.Terminal)
+	output, sink, err := newOutput(c.Terminal)
 	if err != nil {
 		return nil, err
 	}
@@ -50,15 +51,18 @@ func Start(c Command) (*Process, error) {
 	if err != nil {
 		return nil, errors.Join(err, output.Close())
 	}
-	return Follow(f, f.Exited, f.Gone, output, c.Line), nil
+	return Follow(f, f.Exited, f.Gone, output, c), nil
 }
 
-// Follow is Start for a family that runs already. onLine works like Command.Line.
-func Follow(f Family, exited, gone <-chan struct{}, output io.ReadCloser, onLine func(string) string) *Process {
+// Follow is Start for a family that runs already. It uses only the functions of the command.
+func Follow(f Family, exited, gone <-chan struct{}, output io.ReadCloser, c Command) *Process {
 	p := &Process{Family: f, Exited: exited, Gone: gone, output: output, read: make(chan struct{})}
 	go func() {
 		defer close(p.read)
-		EachLine(output, func(line string) { p.Said.Add(onLine(line)) })
+		eachLine(output, func(line string) { p.Said.Add(c.Line(line)) })
+		if c.Done != nil {
+			c.Done()
+		}
 	}()
 	return p
 }
@@ -67,7 +71,7 @@ func Follow(f Family, exited, gone <-chan struct{}, output io.ReadCloser, onLine
 func (p *Process) Wait(ctx context.Context) (failure string, err error) {
 	select {
 	case <-p.Exited:
-		AwaitOutput(p.read)
+		awaitOutput(p.read)
 		return p.Said.Describe(p.Err()), nil
 	case <-ctx.Done():
 		return "", context.Cause(ctx)
@@ -76,17 +80,14 @@ func (p *Process) Wait(ctx context.Context) (failure string, err error) {
 
 // End kills the processes that are left. Command.Line is not called after it has returned.
 func (p *Process) End() error {
-	err := errors.Join(Kill(p.Family), p.output.Close())
+	ctx, cancel := context.WithTimeout(context.Background(), killTimeout)
+	defer cancel()
+	err := p.Kill(ctx)
+	awaitOutput(p.read)
+	err = errors.Join(err, p.output.Close()) // in case a process has escaped with it
 	<-p.read
 	return err
 }
 
 // killTimeout limits the wait for killed processes.
 const killTimeout = 10 * time.Second
-
-// Kill kills a family, and waits until it is gone.
-func Kill(f Family) error {
-	ctx, cancel := context.WithTimeout(context.Background(), killTimeout)
-	defer cancel()
-	return f.Kill(ctx)
-}

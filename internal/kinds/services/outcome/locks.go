@@ -77,7 +77,7 @@ func (l locks) LearnLocks(middle State, end Changes) (held int) {
 			if value == final.New[name] || c.Expires {
 				continue
 			}
-			t, _ := timeOf(value)
+			t, _ := timeOf(value, middle.Time)
 			if left := t.Sub(middle.Time); left > 0 && left < longestDeadline && (isLock || lockColumn.MatchString(name)) {
 				l.deadlines[columnOf(c, name)] = true
 			}
@@ -123,7 +123,7 @@ func (l locks) Lease(s State) (lease Lease) {
 				continue
 			}
 			// The extra second is for code that compares whole seconds.
-			if t, _ := timeOf(value); t.After(s.Time) {
+			if t, _ := timeOf(value, s.Time); t.After(s.Time) {
 				lease = Lease{max(lease.Left, t.Sub(s.Time)+time.Second), true}
 			}
 		}
@@ -156,9 +156,9 @@ const (
 func (f *Filter) Leftover(c contents.Change) Leftover {
 	isLock, end := f.removed[kindOf(c)], Endless
 	for name, value := range valuesOf(flatten(Changes{c})[0]) {
-		if _, isTime := timeOf(value); c.Expires || f.deadlines[columnOf(c, name)] {
+		if c.Expires || f.deadlines[columnOf(c, name)] {
 			end = Leased
-		} else if isTime {
+		} else if isTime(value) {
 			end = max(end, Stamped)
 		}
 		isLock = isLock || f.columns[columnOf(c, name)]
@@ -172,7 +172,7 @@ func (f *Filter) Leftover(c contents.Change) Leftover {
 // HasTime reports whether a change has written a timestamp, from which a service may count a lease.
 func HasTime(c contents.Change) bool {
 	for _, value := range valuesOf(flatten(Changes{c})[0]) {
-		if _, isTime := timeOf(value); isTime {
+		if isTime(value) {
 			return true
 		}
 	}

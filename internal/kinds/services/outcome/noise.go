@@ -55,7 +55,7 @@ func (f *Filter) Learn(first, second Changes) (learnt bool, suspect string) {
 			}
 			n := f.noise[at]
 			n.short = n.short || len(value) < longID
-			n.untimed = n.untimed || !slices.ContainsFunc(was[at], func(other string) bool { return closeTimes(value, other) })
+			n.untimed = n.untimed || !slices.ContainsFunc(was[at], func(other string) bool { return f.closeTimes(value, other) })
 			if n.loose {
 				continue
 			}
@@ -77,8 +77,7 @@ func (f *Filter) mayBeCached(c contents.Change, name string) bool {
 // isAmount reports whether the value of a column is a number, and no time, id or version.
 func isAmount(name, value string) bool {
 	_, err := strconv.ParseFloat(value, 64)
-	_, isTime := timeOf(value)
-	return err == nil && !isTime && !harmlessNumber.MatchString(name) && !counterName.MatchString(name)
+	return err == nil && !isTime(value) && !harmlessNumber.MatchString(name) && !counterName.MatchString(name)
 }
 
 // columnsOf returns the sorted, distinct values of each column. It includes those that an update has left alone,
@@ -101,10 +100,10 @@ func columnsOf(changes Changes) map[noisy][]string {
 	return all
 }
 
-func closeTimes(a, b string) bool {
-	s, isTime := timeOf(a)
-	t, _ := timeOf(b)
-	return isTime && s.Sub(t).Abs() < time.Hour
+func (f *Filter) closeTimes(a, b string) bool {
+	s, timed := timeOf(a, f.Now)
+	t, _ := timeOf(b, f.Now)
+	return timed && s.Sub(t).Abs() < time.Hour
 }
 
 // findTarget returns the new row whose generated key is a value, or nil. Sequences of different tables often
@@ -115,9 +114,8 @@ func findTarget(from contents.Change, name, value string, all Changes, generated
 		if c.Old != nil || len(c.Key) != 1 || c.New[c.Key[0]] != value || c.Table == from.Table && isKey(from, name) {
 			continue
 		}
-		_, isTime := timeOf(value)
 		named := stem != "" && regexp.MustCompile(regexp.QuoteMeta(stem)+`(?:y|ies|e?s)?$`).MatchString(strings.ToLower(c.Table))
-		if generated(noisyOf(c, c.Key[0])) && (len(value) >= longID && !isTime || named) {
+		if generated(noisyOf(c, c.Key[0])) && (len(value) >= longID && !isTime(value) || named) {
 			return &all[i]
 		}
 	}
@@ -142,8 +140,8 @@ func (f *Filter) rename(c contents.Change, name, value string, others Changes) s
 	f.left[columnOf(c, name).String()] = isNoise
 	// Usual periods are whole hours, so none ends near the boundary between two days.
 	const day, slack = 24 * time.Hour, 7*time.Hour + 40*time.Minute
-	if t, _ := timeOf(value); !n.untimed && time.Until(t) > day-slack {
-		return fmt.Sprintf("today + %d days", (time.Until(t)+slack)/day)
+	if t, _ := timeOf(value, f.Now); !n.untimed && t.Sub(f.Now) > day-slack {
+		return fmt.Sprintf("today + %d days", (t.Sub(f.Now)+slack)/day)
 	}
 	return servicelog.Varies
 }

@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 
+	"time"
+
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
@@ -26,6 +28,8 @@ func (c column) String() string { return strings.TrimSuffix(c.table+"."+c.name, 
 
 // Filter knows which changes count. Its methods must not be called concurrently.
 type Filter struct {
+	Now time.Time // of the latest observation; dates count by their distance from it
+
 	locks
 	ignored   []*ignore
 	skipped   map[column]string // says why

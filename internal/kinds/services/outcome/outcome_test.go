@@ -48,6 +48,7 @@ func TestNoiseHidesNoDamage(t *testing.T) {
 		"a column beside an ignored one":      {nil, changes("jobs: try=1 try_limit=3"), changes("jobs: try=2 try_limit=3"), changes("jobs: try=1 try_limit=4")},
 	} {
 		f := NewFilter([]string{"public.Jobs.try"}, secret.Set{}.Hide)
+		f.Now = time.Now()
 		if _, suspect := f.Learn(c.first, c.second); suspect != "" {
 			t.Errorf("%s: %s", name, suspect)
 		}

@@ -180,10 +180,7 @@ func (q *Queue) learnMarks(item Item) {
 		if earlier := q.marks(state); !maps.Equal(earlier, end) {
 			maps.Copy(q.pending, earlier)
 			q.finished = maps.Clone(end)
-			maps.DeleteFunc(q.finished, func(m mark, _ bool) bool {
-				_, isTime := timeOf(m.value)
-				return earlier[m] || isTime
-			})
+			maps.DeleteFunc(q.finished, func(m mark, _ bool) bool { return earlier[m] || isTime(m.value) })
 		}
 	}
 	q.LearnEnd(item.End)

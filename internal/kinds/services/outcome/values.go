@@ -128,7 +128,7 @@ func valuesOf(c contents.Change) contents.Row {
 var unixTime = regexp.MustCompile(`^([12]\d{9})(?:\.(\d+)|(\d{3}|\d{6}|\d{9}))?$`)
 
 // timeOf reads a timestamp or a Unix time. One without a zone is in UTC or in local time, whichever is nearer to now.
-func timeOf(value string) (_ time.Time, ok bool) {
+func timeOf(value string, now time.Time) (_ time.Time, ok bool) {
 	if m := unixTime.FindStringSubmatch(value); m != nil {
 		seconds, _ := strconv.ParseFloat(m[1]+"."+m[2]+m[3], 64)
 		return time.UnixMilli(int64(seconds * 1e3)), true
@@ -139,16 +139,21 @@ func timeOf(value string) (_ time.Time, ok bool) {
 	}
 	const layout = "2006-01-02T15:04:05"
 	t, err := time.Parse(layout, value)
-	if local, _ := time.ParseInLocation(layout, value, time.Local); time.Until(local).Abs() < time.Until(t).Abs() {
+	if local, _ := time.ParseInLocation(layout, value, now.Location()); local.Sub(now).Abs() < t.Sub(now).Abs() {
 		t = local
 	}
 	return t, err == nil
 }
 
+func isTime(value string) bool {
+	_, ok := timeOf(value, time.Time{})
+	return ok
+}
+
 // OnlyTimes reports whether a change only moves timestamps in a row, as a heartbeat does.
 func OnlyTimes(c contents.Change) bool {
 	for name, value := range valuesOf(c) {
-		if _, isTime := timeOf(value); !isTime && !isKey(c, name) {
+		if !isTime(value) && !isKey(c, name) {
 			return false
 		}
 	}

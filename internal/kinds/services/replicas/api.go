@@ -36,7 +36,7 @@ type api struct {
 
 func (s *session) openAPI() {
 	s.api = &api{numbers: map[string]int{}}
-	for _, text := range s.config.Answers {
+	for _, text := range s.Config.Answers {
 		answer, err := request.ParseAnswer(text)
 		s.fail(err)
 		s.api.answers = append(s.api.answers, answer)
@@ -47,7 +47,8 @@ func (s *session) openAPI() {
 	}
 	server := &http.Server{Handler: s.api, ErrorLog: log.New(io.Discard, "", 0)}
 	go func() { _ = server.Serve(listener) }() // it ends when the server is closed
-	s.values[program.API], s.cleanups = "http://"+listener.Addr().String(), append(s.cleanups, server.Close)
+	s.rig.Values[program.API] = "http://" + listener.Addr().String()
+	s.rig.Defer(server.Close)
 }
 
 // keyName matches the headers and fields in which providers take an idempotency key.

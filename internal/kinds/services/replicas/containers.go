@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"slices"
 	"strings"
@@ -12,12 +13,13 @@ import (
 	"github.com/lockcheck/lockcheck/internal/config/compose"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/process"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/watch"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/stack"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
-	"github.com/lockcheck/lockcheck/nemesis"
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
 )
 
@@ -30,21 +32,26 @@ type containers struct {
 
 func (c *containers) startServers() {
 	var err error
+	if c.Beside != nil {
+		c.fail(errors.New("further programs cannot run beside a compose file"))
+		return
+	}
 	if c.images == nil {
-		if c.images, err = stack.Build(c.ctx, c.config); err != nil {
+		if c.images, err = stack.Build(c.ctx, c.Config); err != nil {
 			c.fail(err)
 			return
 		}
-		c.cleanups = append(c.cleanups, c.images.Close)
+		c.rig.Defer(c.images.Close)
 	}
 	c.findSecrets()
-	c.stack, err = c.images.Start(c.ctx, stack.Options{Copies: []string{First, Second}, API: strings.TrimPrefix(c.values[program.API], "http://"), Forward: c.forward})
+	c.stack, err = c.images.Start(c.ctx, stack.Options{Copies: []string{First, Second}, API: strings.TrimPrefix(c.rig.Values[program.API], "http://"), Forward: c.forward})
 	if c.fail(err); err != nil {
 		return
 	}
-	c.cleanups, c.siteVariables = append(c.cleanups, c.stack.Close), c.stack.Variables()
+	c.rig.Defer(c.stack.Close)
+	c.sender.variables = c.stack.Variables()
 	for _, server := range c.stack.Servers {
-		c.stage.AddServer(backends.Endpoint{Name: c.nodeOf(server.Service), Software: server.Software, URL: server.URL}, cmp.Or(server.Image, "built from the compose file"), server)
+		c.rig.Stage.AddServer(backends.Endpoint{Name: c.nodeOf(server.Service), Software: server.Software, URL: server.URL}, cmp.Or(server.Image, "built from the compose file"), server)
 	}
 }
 
@@ -63,45 +70,38 @@ func (c *containers) nodeOf(service string) string {
 }
 
 func (c *containers) forward(from, service, address string, accepted *net.TCPConn) error {
-	return c.stage.Forward(cmp.Or(from, proxy.Outsider), c.nodeOf(service), address, accepted)
+	return c.rig.Stage.Forward(cmp.Or(from, proxy.Outsider), c.nodeOf(service), address, accepted)
 }
 
-func (c *containers) startCopy(r *replica, onLine func(string) string) (*process.Process, error) {
-	x, err := c.stack.StartCopy(r.direct[program.Copy])
-	if err != nil {
-		return nil, err
+func (c *containers) place(r *replica) {
+	r.Launch = func(command process.Command) (*process.Process, error) {
+		x, err := c.stack.StartCopy(r.Direct[program.Copy])
+		if err != nil {
+			return nil, err
+		}
+		return process.Follow(x, x.Exited, x.Exited, x.Output, command), nil
 	}
-	return process.Follow(x, x.Exited, x.Exited, x.Output, onLine), nil
-}
-
-// Container implements nemesis.Contained.
-func (r *replica) Container() nemesis.Container {
-	if x := r.process.Load(); x != nil {
-		contained, _ := x.Family.(nemesis.Container)
-		return contained
-	}
-	return nil
 }
 
 func (c *containers) awaitStart(r *replica, signs startSigns) {
-	x := r.process.Load()
-	ctx, cancel := c.config.Limited(c.ctx)
+	x := r.Process()
+	ctx, cancel := c.Config.Limited(c.ctx)
 	defer cancel()
 	lack := c.lackOf(r, signs)
-	for pause := tick; lack != nil && r.runs() && sleep.For(ctx, pause); pause = min(pause*5/4, 5*moment) {
+	for pause := watch.Tick; lack != nil && r.Runs() && sleep.For(ctx, pause); pause = min(pause*5/4, 5*moment) {
 		lack = c.lackOf(r, signs)
 	}
 	if lack == nil {
-		if lack = x.Family.(*stack.Copy).AwaitHealth(ctx); lack == nil && r.runs() {
+		if lack = x.Family.(*stack.Copy).AwaitHealth(ctx); lack == nil && r.Runs() {
 			return
 		}
 		lack = fmt.Errorf("is not healthy (its check says: %w)", lack)
 	}
-	if !r.runs() {
+	if !r.Runs() {
 		_, _ = x.Wait(c.ctx) // for its last lines
-		lack = fmt.Errorf("has ended with %w", cmp.Or(x.Err(), errors.New(succeeded+": if it is a job, add --once")))
+		lack = fmt.Errorf("has ended with %w", cmp.Or(x.Err(), errors.New(model.Succeeded+": if it is a job, add --once")))
 	}
-	c.fail(fmt.Errorf("copy %s of the service %s %v%s", r.name, c.config.Subject, lack, stack.Excerpt(x.Said.String())))
+	c.fail(stack.LogError{Err: fmt.Errorf("copy %s of the service %s %v", r.name, c.Config.Subject, lack), Log: x.Said.String()})
 }
 
 // lackOf says why a copy is not ready yet, as the end of a sentence about it. It returns nil for a ready copy.
@@ -109,8 +109,8 @@ func (c *containers) lackOf(r *replica, signs startSigns) (err error) {
 	switch {
 	case !signs.saidReady():
 		err = errors.New("has printed no line that matches --ready")
-	case c.config.IsService():
-		r.address, err = c.stack.AddressOf(r.direct[program.Copy])
+	case c.Config.IsService():
+		r.address, err = c.stack.AddressOf(r.Direct[program.Copy])
 	case !signs.talked():
 		err = errors.New("has sent nothing to another service: if it takes requests, add --request")
 	}
@@ -120,7 +120,7 @@ func (c *containers) lackOf(r *replica, signs startSigns) (err error) {
 func (c *containers) complete() {
 	c.fail(c.stack.Complete(c.ctx))
 	for _, name := range c.images.Source().With(compose.Background) {
-		c.Untested = append(c.Untested, fmt.Sprintf("the service %s, which was stopped: test it with --service %[1]s", name))
+		c.seen.Untested = append(c.seen.Untested, fmt.Sprintf("the service %s, which was stopped: test it with --service %[1]s", name))
 	}
 }
 
@@ -131,12 +131,26 @@ func (c *containers) review() {
 	}
 	c.err = cmp.Or(c.stack.Escape(), c.err)
 	if to := c.stack.OutsideCall(); to != nil {
-		c.Untested = append(c.Untested, fmt.Sprintf("the calls to %v, outside the project: to compare them, send them to {api} with --env", to))
+		c.seen.Untested = append(c.seen.Untested, fmt.Sprintf("the calls to %v, outside the project: to compare them, send them to {api} with --env", to))
 	}
 }
 
-func (c *containers) findBypass(r *replica) { c.fail(c.stack.Bypass(r.direct[program.Copy])) }
+func (c *containers) findBypass(r *replica) { c.fail(c.stack.Bypass(r.Direct[program.Copy])) }
 
 func (c *containers) adjustSecrets(found secret.Set) secret.Set {
 	return c.images.Source().Secrets(found)
+}
+
+// isDatabase judges by the protocol where that tells, and otherwise by the image. A service that neither shows may be a database.
+func (c *containers) isDatabase(node string) bool {
+	source := c.images.Source()
+	for _, service := range slices.Sorted(maps.Keys(source.Services)) {
+		if c.nodeOf(service) != node {
+			continue
+		}
+		return source.RunsDatabase(service) || slices.ContainsFunc(c.model.Steps(), func(call *servicelog.Call) bool {
+			return call.Server == node && (call.IsSQL() || call.Protocol == "RESP" || call.Protocol == "" && !call.Encrypted && !source.RunsTool(service))
+		})
+	}
+	return true
 }

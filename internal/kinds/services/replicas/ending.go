@@ -7,9 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
-	"github.com/lockcheck/lockcheck/internal/record"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/watch"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
@@ -22,26 +23,26 @@ func (t *story) pending() []*flight {
 // finish lets all calls go on, and waits until the copies have finished all requests.
 func (t *story) finish() {
 	if t.gathers {
-		t.await(second+5*t.Requests[0].took, func() bool {
-			return !slices.ContainsFunc(t.pending(), func(f *flight) bool { return !f.arrived.Load() && (t.config.IsService() || !t.holds(f.Copy)) })
+		t.watch.Await(second+5*t.model.Requests[0].Took, func() bool {
+			return !slices.ContainsFunc(t.pending(), func(f *flight) bool { return !f.arrived.Load() && (t.Config.IsService() || !t.watch.Holds(f.Copy)) })
 		})
-		t.settle(moment)
-	} else if !t.interrupted {
+		t.watch.Settle(moment)
+	} else if !t.Interrupted {
 		t.takeTurns()
 	}
 	t.resume()
 	t.traffic.Release(Second)
-	if t.interrupted {
+	if t.Interrupted {
 		t.finishInterrupted()
 	}
-	if limit := t.hangLimit() * time.Duration(max(1, len(t.flights)/2)); !t.await(limit, func() bool { return len(t.pending()) == 0 }) {
-		t.stuck = fmt.Sprintf(t.config.Kind.Reword("a request still waited after %v, although nothing held it back"), limit.Round(time.Second))
+	if limit := t.hangLimit() * time.Duration(max(1, len(t.flights)/2)); !t.watch.Await(limit, func() bool { return len(t.pending()) == 0 }) {
+		t.Stuck = fmt.Sprintf(t.Config.Kind.Reword("a request still waited after %v, although nothing held it back"), limit.Round(time.Second))
 		t.hopeless = append(t.hopeless, t.hang())
 	}
 	for _, f := range t.flights {
 		f.abandon()
 	}
-	t.settle(t.quiet)
+	t.watch.Settle(t.model.Quiet)
 	for _, f := range t.flights {
 		f.Ended = cmp.Or(f.Ended, t.traffic.Now())
 	}
@@ -51,15 +52,15 @@ func (t *story) finish() {
 }
 
 // hang names the story's first request in model.hopeless.
-func (t *story) hang() string { return fmt.Sprint("hang ", t.flights[0].Index, t.interrupted) }
+func (t *story) hang() string { return fmt.Sprint("hang ", t.flights[0].Index, t.Interrupted) }
 
 // hangLimit is bound without its margin, if a fault on this request has led to a hang before. A wrong guess
 // then only repeats that finding.
 func (t *story) hangLimit() time.Duration {
-	if t.interrupted && slices.Contains(t.hopeless, t.hang()) {
-		return t.bound() - t.margin() + second
+	if t.Interrupted && slices.Contains(t.hopeless, t.hang()) {
+		return t.model.Bound() - t.model.Margin() + second
 	}
-	return t.bound()
+	return t.model.Bound()
 }
 
 // takeTurns lets each request that is held back go on alone, until it is answered or blocked. If both copies
@@ -71,7 +72,7 @@ func (t *story) takeTurns() {
 		return
 	}
 	for i, f := range both {
-		if other := both[1-i]; t.holds(f.Copy) && !other.landed() {
+		if other := both[1-i]; t.watch.Holds(f.Copy) && !other.landed() {
 			t.traffic.Hold(other.Copy, func(c *traffic.Call, reply bool) bool { return !reply && !c.Background })
 			t.thaw()
 			t.traffic.Release(f.Copy)
@@ -83,83 +84,81 @@ func (t *story) takeTurns() {
 // finishInterrupted ends the leases of a lock that nobody will release, so that no request waits for them.
 // It kills the first copy if that hangs after the fault, which says nothing about its lock.
 func (t *story) finishInterrupted() {
-	first, patience := t.flights[0], longestDelay+10*t.Requests[t.flights[0].Index].took
-	t.await(patience, func() bool { return len(t.pending()) < 2 })
+	first, patience := t.flights[0], longestDelay+10*t.model.Requests[t.flights[0].Index].Took
+	t.watch.Await(patience, func() bool { return len(t.pending()) < 2 })
 	for _, f := range t.pending() {
-		blocked := t.blocked(f)
-		if t.await(patience, func() bool { return f.landed() || blocked() }); len(t.pending()) == 1 && !t.await(t.quiet, f.landed) && t.traffic.Activity(f.Copy, 0).Denied {
+		r := t.watched(f)
+		r.Backoff = 0
+		if t.watch.Follow(r, watch.Answered|hindered, patience); len(t.pending()) == 1 && !t.watch.Await(t.model.Quiet, f.landed) && t.traffic.Activity(f.Copy, 0).Denied {
 			t.endLeases()
 		}
 	}
-	if !t.await(patience, first.landed) && !t.failed() {
+	if !t.watch.Await(patience, first.landed) && !t.failed() {
 		first.abandon()
-		t.retire(t.config.Kind.Reword("its request got no answer"))
+		t.retire(t.Config.Kind.Reword("its request got no answer"))
 		t.endLeases()
 	}
 }
 
 // retire kills the first copy, which has not recovered from a fault.
 func (t *story) retire(why string) {
-	if t.log.Fault() != Terminate && t.log.Fault() != Kill {
-		record.Remark(t.stage.Events, t.hide(fmt.Sprintf("a copy had to be started again after a fault (%s): %s", t.log.Fault(), why)))
+	if t.fault() != Terminate && t.fault() != Kill {
+		t.Remarks = append(t.Remarks, t.rig.Hide(fmt.Sprintf("a copy had to be started again after a fault (%s): %s", t.fault(), why)))
 	}
-	t.fail(t.a.stop())
+	t.fail(t.a.Stop())
 }
-
-// lateWork is how long a copy may be silent before it completes what it has begun.
-const lateWork = 300 * time.Millisecond
 
 // end reads the data, lets an interrupted request recover, checks the invariant, and tries a later request.
 // After a fault on the servers, the data cannot be restored for that request.
 func (service) end(t *story) {
 	resumed := t.traffic.Now()
 	t.finish()
-	finished := t.stuck == ""
+	finished := t.Stuck == ""
 	if finished {
 		t.do(t.noteFailures)
 	}
 	if t.outlasts() && t.flights[0].Outcome == servicelog.Unknown && !t.hadSuccess() { // the fault made all requests fail, so a client would retry
-		t.interrupted = true
+		t.Interrupted = true
 	}
 	if t.observe(); !t.failed() && !t.log.Unfinished() && !t.log.Explained() {
-		t.settle(lateWork + 2*t.quiet)
+		t.watch.Settle(lateWork + 2*t.model.Quiet)
 		t.observe()
 	}
-	if x := t.a.process.Load(); x != nil && t.log.Fault() != "" && (!t.a.runs() || t.log.Fault() == Terminate) {
+	if x := t.a.Process(); x != nil && t.fault() != "" && (!t.a.Runs() || t.fault() == Terminate) {
 		t.retire("it ended: " + x.Said.LastWords())
 	}
 	if finished {
 		t.do(t.completeOutcome)
 	}
 	if t.outage != nil {
-		answered := t.calls.Of(Second).Where(func(c *servicelog.Call) bool { return c.Sent < resumed && c.Answered != 0 && !c.Failed })
+		answered := t.log.Calls.Of(Second).Where(func(c *servicelog.Call) bool { return c.Sent < resumed && c.Answered != 0 && !c.Failed })
 		if len(answered) == 0 && t.log.Explained() {
-			t.doubt("%s: %s reached no server after the %s", Missed, Second, t.outage.Kind)
+			t.fail(model.Missed("%s reached no server after the %s", Second, t.outage.Kind))
 		}
-		t.record(finished, t.stuck != "")
+		t.Judged, t.TriedLater = finished, t.Stuck != ""
 		return
 	}
-	if t.log.Had(servicelog.Crashes) { // the crash may have left locks, and may have ended both copies
-		t.record(finished, false)
+	if t.had(servicelog.Crashes) { // the crash may have left locks, and may have ended both copies
+		t.Judged = finished
 		return
 	}
 	if finished {
 		t.do(t.findPooledLock, t.tryLater)
 	}
-	if t.stuck != "" { // the next story needs copies without locks
-		t.fail(errors.Join(t.a.stop(), t.b.stop()))
-		t.spent = t.config.Pooled()
+	if t.Stuck != "" { // the next story needs copies without locks
+		t.fail(errors.Join(t.a.Stop(), t.b.Stop()))
+		t.spent = t.Config.Pooled()
 	} else if t.compile(); !t.log.Explained() {
-		t.do(t.repeatSerially)
+		t.do(func() { t.repeatSerially(2) })
 	}
-	t.record(finished, true)
+	t.Judged, t.TriedLater = finished, true
 }
 
 // completeOutcome adds the retry of an interrupted request, and the invariant. A retry may overwrite damage, so the
 // data of a request that has made all its writes is judged first.
 func (t *story) completeOutcome() {
 	if !t.log.Unfinished() {
-		if t.checkWork(); !t.interrupted || t.log.Broken() || !t.log.Explained() || t.flights[0].Outcome == servicelog.Done {
+		if t.checkWork(); !t.Interrupted || t.broken() || !t.log.Explained() || t.flights[0].Outcome == servicelog.Done {
 			return
 		}
 	}
@@ -177,41 +176,39 @@ func (t *story) checkWork() {
 	}
 }
 
-// repeatSerially makes the serial runs of the story's requests again before the story counts as a failure.
-// Some noise shows only with time, such as a date.
-func (t *story) repeatSerially() {
-	order := sample{flights: t.flights}.order()
-	for range 2 {
+// repeatSerially makes the serial run of the story's requests again before the story counts as a failure, and then
+// that of the reverse order if times is 2.
+func (t *story) repeatSerially(times int) {
+	order := t.order()
+	for range times {
 		t.restore(everything)
-		for _, x := range t.inTurn(t.b, order...) {
-			t.confirm(x)
+		for _, run := range t.inTurn(t.b, order...) {
+			t.learn(model.Repeat{Run: run})
 		}
-		if slices.Reverse(order); !t.config.IsService() {
-			break
-		}
+		slices.Reverse(order)
 	}
 }
 
 // tryLater restores the data, but leaves the locks. After a fault, it ends those with a lease. Then a request
 // must do on each copy what it does alone. That also shows that the serial runs are still a model.
 func (t *story) tryLater() {
-	faulted := t.log.Fault() != ""
+	faulted := t.fault() != ""
 	for _, to := range []*replica{t.b, t.a} {
-		if t.stuck != "" || t.failed() || to.process.Load() == nil {
+		if t.Stuck != "" || t.failed() || to.Process() == nil {
 			return
 		}
 		switch f, locked := t.later(to); {
 		case errors.Is(t.err, contents.ErrLocked):
-			t.err, t.stuck = nil, contents.ErrLocked.Error()
+			t.err, t.Stuck = nil, contents.ErrLocked.Error()
 		case t.failed():
 		case f.Outcome == servicelog.Done && !locked:
-			t.confirm(sample{[]*flight{f}, t.changes()})
+			t.learn(model.Repeat{Run: t.snapshot(f)})
 		case to == t.a && faulted:
 			t.retire("a later request gets " + t.describe(f))
 		case locked || f.Outcome == servicelog.Unknown:
-			t.stuck = "with the data as at the start, a later request does not do its work, and gets " + t.describe(f)
+			t.Stuck = "with the data as at the start, a later request does not do its work, and gets " + t.describe(f)
 		default:
-			t.failsAfterRestore(f.Index, f)
+			t.failsAfterRestore(f)
 		}
 	}
 }
@@ -221,21 +218,20 @@ func (t *story) tryLater() {
 func (t *story) later(to *replica) (f *flight, locked bool) {
 	i, began, patience := t.flights[0].Index, time.Now(), time.Duration(0)
 	for try := 1; ; try++ {
-		left, unknownLease := false, t.unreadable && t.interrupted
+		left, unknownLease := false, t.model.Unreadable && t.Interrupted
 		t.restore(func(c contents.Change) bool {
-			lock := t.filter.Leftover(c)
-			stays := lock != outcome.NoLock && (lock != outcome.Leased || t.log.Fault() == "")
-			left, unknownLease = left || stays, unknownLease || lock == outcome.Stamped && t.interrupted
+			lock := t.model.Filter.Leftover(c)
+			stays := lock != outcome.NoLock && (lock != outcome.Leased || t.fault() == "")
+			left, unknownLease = left || stays, unknownLease || lock == outcome.Stamped && t.Interrupted
 			return !stays
 		})
-		f = t.send(t.requests[i], to, t.bound())
-		f.Index = i
-		worked := f.Outcome == servicelog.Done && (len(t.filter.Rows(t.changes())) > 0 || len(t.filter.Rows(t.sampleOf(i).changes)) == 0)
-		if locked = !worked && (left || unknownLease || len(t.traffic.Calls().With(servicelog.Denied)) > 0); locked {
+		f = t.ask(i, to, t.model.Bound())
+		worked := t.model.Worked(f.Request, t.changes())
+		if locked = !worked && (left || unknownLease || len(t.calls().With(servicelog.Denied)) > 0); locked {
 			patience = second
 		}
 		if unknownLease && to == t.b {
-			patience = cmp.Or(t.config.TTL*3/2, t.config.Timeout) + second
+			patience = cmp.Or(t.Config.TTL*3/2, t.Config.Timeout) + second
 		}
 		waited := time.Since(began)
 		if worked && unknownLease {

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
-	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/stage"
@@ -21,12 +21,12 @@ const longestDelay = 5500 * time.Millisecond
 
 func (t *story) delay() {
 	limit := longestDelay
-	if lease := t.Requests[t.flights[0].Index].Lease(); lease > 0 {
-		limit = min(limit, cmp.Or(t.filter.Lease(t.state()).Left, lease)/2)
+	if lease := t.model.Requests[t.flights[0].Index].Lease(); lease > 0 {
+		limit = min(limit, cmp.Or(t.model.Filter.Lease(t.state()).Left, lease)/2)
 	}
 	t.note(servicelog.Delay)
-	t.interrupted = true // its own calls may time out
-	t.await(limit, t.last().landed)
+	t.Interrupted = true // its own calls may time out
+	t.watch.Await(limit, t.last().landed)
 }
 
 // isolate keeps the first copy from the servers.
@@ -40,20 +40,20 @@ func (t *story) isolate(how string) {
 // outlast isolates the first copy until its leases have ended.
 func (t *story) outlast(how string) {
 	t.isolate(how)
-	t.settle(0)
-	lease := t.filter.Lease(t.state())
-	if lease.Left == 0 && t.config.TTL > 0 {
-		lease = outcome.Lease{Left: t.config.TTL*5/4 + second/2, InRow: true} // servers look for expired sessions only now and then
+	t.watch.Settle(0)
+	lease := t.model.Filter.Lease(t.state())
+	if lease.Left == 0 && t.Config.TTL > 0 {
+		lease = outcome.Lease{Left: t.Config.TTL*5/4 + second/2, InRow: true} // servers look for expired sessions only now and then
 	}
 	switch {
-	case t.hurry && !lease.InRow:
+	case t.Hurry && !lease.InRow:
 		t.endLeases()
 		t.note(servicelog.LeaseEndedEarly)
-	case lease.Left > t.longestLease():
+	case lease.Left > t.model.LongestLease():
 		t.needsLongerTimeout(lease.Left)
 	default:
 		sleep.For(t.ctx, lease.Left)
-		t.await(2*second, func() bool { return t.filter.Lease(t.state()).Left == 0 })
+		t.watch.Await(2*second, func() bool { return t.model.Filter.Lease(t.state()).Left == 0 })
 		t.note(servicelog.LeaseEnded)
 	}
 }
@@ -63,14 +63,14 @@ func (t *story) needsLongerTimeout(lease time.Duration) {
 }
 
 func (t *story) inject(kind string) *stage.Fault {
-	f, err := t.stage.Inject(t.ctx, kind, nil, []string{First})
+	f, err := t.rig.Stage.Inject(t.ctx, kind, nil, []string{First})
 	t.fail(err)
 	return f
 }
 
 func (t *story) heal(f *stage.Fault) {
 	if f != nil {
-		t.fail(t.stage.Heal(context.WithoutCancel(t.ctx), f))
+		t.fail(t.rig.Stage.Heal(context.WithoutCancel(t.ctx), f))
 	}
 }
 
@@ -78,7 +78,7 @@ func (t *story) heal(f *stage.Fault) {
 func (t *story) endConnection(place scenarios.Message) {
 	sent, kind := t.traffic.Sent(First, at(place)), worklog.Reset
 	if len(sent) == 0 {
-		t.doubt("%s: %s did not send %s", Missed, First, place.Command)
+		t.fail(model.Missed("%s did not send %s", First, place.Command))
 		return
 	}
 	if place.From != "" {
@@ -87,7 +87,7 @@ func (t *story) endConnection(place scenarios.Message) {
 		t.traffic.Hold(First, everyCall)
 	}
 	t.note(kind)
-	t.interrupted = true
+	t.Interrupted = true
 	t.fail(t.traffic.Reset(sent[0]))
 	t.awaitIdle(t.a, second) // the server needs a moment too, to free the session's locks
 }
@@ -96,11 +96,11 @@ func (t *story) endConnection(place scenarios.Message) {
 func (t *story) heldAPICall(fault string) *traffic.Call {
 	held := t.traffic.Held(First)
 	if len(held) == 0 || held[0].Server != servicelog.API {
-		t.doubt("%s: %s is not held back at a call to the API", Missed, First)
+		t.fail(model.Missed("%s is not held back at a call to the API", First))
 		return nil
 	}
 	t.note(fault)
-	t.interrupted = true
+	t.Interrupted = true
 	return held[0]
 }
 
@@ -110,7 +110,7 @@ func (t *story) failAPI() {
 	if c := t.heldAPICall(APIError); c != nil {
 		defer t.api.fail(!t.flights[0].landed())()
 		t.resume()
-		t.await(longestDelay, func() bool { return t.traffic.Read(c).Answered != 0 && t.flights[0].landed() })
+		t.watch.Await(longestDelay, func() bool { return t.traffic.Read(c).Answered != 0 && t.flights[0].landed() })
 	}
 }
 
@@ -122,23 +122,23 @@ func (t *story) silenceAPI() {
 		return
 	}
 	awaited := !t.flights[0].landed()
-	gaveUp := t.await(longestTimeout, func() bool {
-		return awaited && t.flights[0].landed() || slices.ContainsFunc(t.traffic.Calls(), func(later *servicelog.Call) bool {
-			return later.Sent > t.log.FaultTime() && (later.Server == servicelog.API || !awaited && t.Requests[t.flights[0].Index].Has(later))
+	gaveUp := t.watch.Await(longestTimeout, func() bool {
+		return awaited && t.flights[0].landed() || slices.ContainsFunc(t.calls(), func(later *servicelog.Call) bool {
+			return later.Sent > t.faultTime() && (later.Server == servicelog.API || !awaited && t.model.Requests[t.flights[0].Index].Has(later))
 		})
 	})
 	if !gaveUp {
-		record.Remark(t.stage.Events, "a copy waited for more than 10 s for the API, and lockcheck then ended the connection. To test the copy's own timeout, shorten it")
+		t.Remarks = append(t.Remarks, "a copy waited for more than 10 s for the API, and lockcheck then ended the connection. To test the copy's own timeout, shorten it")
 	}
 	t.fail(t.traffic.Reset(c))
 }
 
 func (t *story) signal(kind string) {
 	t.note(kind)
-	t.interrupted = true
+	t.Interrupted = true
 	t.heal(t.inject(kind))
 	t.awaitIdle(t.a, second)
-	if t.dropIfEnded() && !t.config.Kind.FindsWork() {
+	if t.dropIfEnded() && !t.Config.Kind.FindsWork() {
 		t.flights[0].abandon()
 		t.endLeases()
 	}
@@ -146,7 +146,7 @@ func (t *story) signal(kind string) {
 
 // dropIfEnded reports whether the first copy has ended. What it had not sent yet is then lost.
 func (t *story) dropIfEnded() bool {
-	if t.a.listProcesses(); len(t.a.pids) > 0 {
+	if len(t.a.Processes()) > 0 {
 		return false
 	}
 	for _, c := range t.traffic.Held(First) {
@@ -167,7 +167,7 @@ func (t *story) thaw() {
 // resume lets the first copy go on.
 func (t *story) resume() {
 	t.thaw()
-	if !t.a.runs() {
+	if !t.a.Runs() {
 		t.dropIfEnded()
 	}
 	t.traffic.Release(First)

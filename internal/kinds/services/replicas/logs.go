@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
 )
@@ -11,19 +12,19 @@ import (
 // Logs has the output of the copies and the commands, by the name of its file.
 type Logs map[string]string
 
-// Logs returns the output so far, under the current names of the copies. It hides secrets a second time,
-// because a copy may print a token before lockcheck knows that it is secret.
-func (p *Player) Logs() Logs {
+// Logs returns the output so far, under the current names of the copies. A story must have been played.
+func (p *Player) Logs() Logs { return p.session.logs() }
+
+// logs hides secrets a second time, because a copy may print a token before lockcheck knows that it is secret.
+func (s *session) logs() Logs {
 	const most = 1 << 20
 	all := Logs{}
-	for name, log := range p.logs {
-		for _, r := range []*replica{p.a, p.b} {
-			if r != nil && p.logs[r.log] == log {
-				name = "copy-" + r.name
-			}
+	for name, text := range s.rig.Tails(most) {
+		if i := slices.IndexFunc(s.copies, func(r *replica) bool { return r.LogName() == name }); i >= 0 {
+			name = "copy-" + s.copies[i].name
 		}
-		if text := log.End(most); text != "" {
-			all[name+".log"] = secret.HideFields(p.hide(text))
+		if text != "" {
+			all[name+".log"] = secret.HideFields(s.rig.Hide(text))
 		}
 	}
 	return all

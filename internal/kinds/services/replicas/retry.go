@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
@@ -25,13 +25,13 @@ type client struct {
 
 // retryInterrupted does what a client does after a fault. It sends the interrupted request to the second copy, on the
 // data as it is, until the request succeeds or the program has had its lease. It checks the invariant,
-// and sets t.stuck if no retry gets through.
+// and sets t.Stuck if no retry gets through.
 func (t *story) retryInterrupted() {
 	c := &client{story: t, try: t.flights[0], began: time.Now()}
 	if last := t.last(); t.isRetry(last.Index, last.Sent) {
 		c.try = last // the moves have sent the first retry
 	}
-	left := t.leftover()
+	left := t.model.Leftover(&t.Story)
 	var waited time.Duration // from c.began to the start of the latest attempt
 	for tries := 0; !t.failed() && !c.recovered(); tries++ {
 		if (tries >= fewestTries || waited > longestDelay) && waited > c.patience(left) {
@@ -42,14 +42,14 @@ func (t *story) retryInterrupted() {
 		waited = time.Since(c.began)
 		c.retry()
 	}
-	if left.stampedLock && left.lease == 0 {
+	if left.StampedLock && left.Lease == 0 {
 		t.checkLeaseIsKnown(time.Since(c.began))
 	}
 }
 
 // isRetry reports whether a request at some time repeats one that a fault has made fail.
 func (t *story) isRetry(i int, sent int64) bool {
-	if !t.interrupted || !t.flights[0].landed() {
+	if !t.Interrupted || !t.flights[0].landed() {
 		return false
 	}
 	first := t.flights[0]
@@ -77,7 +77,7 @@ func (c *client) recovered() bool {
 	asked := time.Now()
 	c.runInvariant()
 	c.began = c.began.Add(time.Since(asked))
-	return !c.log.Broken()
+	return !c.broken()
 }
 
 // retry sends the request unless it has succeeded, and reads the data. Leases that a server ends are ended early.
@@ -86,74 +86,48 @@ func (c *client) retry() {
 		c.observe()
 		return
 	}
-	i, before, denied := c.try.Index, c.log.Rows, wasDenied(c.callsOf(c.try))
+	i, before, denied := c.try.Index, c.log.Rows, c.calls().During(c.try.Request.Request).WasDenied()
 	if c.idle || !c.hasSerialRun(i) { // serial runs have only a few requests, so this attempt replaces the last one
 		c.flights = c.flights[:len(c.flights)-1]
 	}
-	c.undo(func(x contents.Change) bool { return c.filter.Expiring(x) || denied && c.isUnreleased(x, c.calls) })
-	c.try = c.send(c.flights[0].sent, c.b, c.hangLimit())
-	c.try.Index, c.try.Later, c.try.Ended, c.flights = i, true, c.traffic.Now(), append(c.flights, c.try)
+	unreleased := c.model.Unreleased(c.Calls)
+	c.undo(func(x contents.Change) bool { return c.model.Filter.Expiring(x) || denied && unreleased(x) })
+	c.try = c.land(c.dispatch(i, c.flights[0].sent, c.b), c.hangLimit())
+	c.try.Later, c.try.Ended, c.flights = true, c.traffic.Now(), append(c.flights, c.try)
 	c.observe()
 	c.idle = servicelog.Compare(before, c.log.Rows) == nil
 }
 
-func (c *client) giveUp(left leftover, waited time.Duration) {
-	if left.lease > c.longestLease() {
-		c.needsLongerTimeout(left.lease)
+func (c *client) giveUp(left model.Leftover, waited time.Duration) {
+	if left.Lease > c.model.LongestLease() {
+		c.needsLongerTimeout(left.Lease)
 	}
 	c.checkWork()
-	c.hopeless = append(c.hopeless, left.name)
+	c.hopeless = append(c.hopeless, left.Name)
 	connects := c.outage == nil || c.try.Outcome != servicelog.Unknown // a client library may not find the new primary
-	if !c.succeeded() && connects && (c.log.Explained() && !c.endsLikeSerialRun() || !c.log.IsUsual(c.try.Request)) {
-		c.stuck = "the retry of the interrupted request still gets " + c.describe(c.try)
+	if !c.succeeded() && connects && (c.log.Explained() && !c.endsLikeSerialRun() || !c.log.IsUsual(c.try.Request.Request)) {
+		c.Stuck = "the retry of the interrupted request still gets " + c.describe(c.try)
 		if waited > second {
-			c.stuck = fmt.Sprintf("after %v, %s", waited.Round(time.Second), c.stuck)
+			c.Stuck = fmt.Sprintf("after %v, %s", waited.Round(time.Second), c.Stuck)
 		}
 	}
 }
 
-// leftover describes the data after a fault.
-type leftover struct {
-	name        string        // equal for stories that leave equal data
-	lease       time.Duration // what is left of a lease in a row
-	stampedLock bool          // a lock may have a lease that cannot be read
-	stampedRow  bool          // a row of work in progress has a timestamp, which may be a lease
-	swept       bool          // idle copies poll the table of an unfinished row, so a sweeper may finish the work
-}
-
-func (t *story) leftover() leftover {
-	i := t.flights[0].Index
-	left, finished := leftover{name: fmt.Sprint(i, t.log.Rows), stampedLock: t.unreadable}, t.filter.Rows(t.sampleOf(i).changes)
-	if lease := t.filter.Lease(outcome.State{Changes: t.changed, Time: time.Now()}); lease.InRow {
-		left.lease = lease.Left
-	}
-	differences := servicelog.Compare(finished, t.log.Rows)
-	for _, c := range t.changed {
-		halfway := slices.ContainsFunc(differences, func(d servicelog.Difference) bool { return d.Table == c.Table && len(d.Extra) > 0 })
-		locked := slices.ContainsFunc(t.calls.With(servicelog.Locks), func(lock *servicelog.Call) bool { return !lock.UntilCommit && slices.Contains(lock.Objects, c.Table) })
-		left.name += " " + c.Table
-		left.stampedLock = left.stampedLock || t.filter.Leftover(c) == outcome.Stamped
-		left.stampedRow = left.stampedRow || (halfway || locked) && outcome.HasTime(c)
-		left.swept = left.swept || halfway && outcome.HasTime(c) && slices.ContainsFunc(t.polls, func(poll *servicelog.Call) bool { return slices.Contains(poll.Objects, c.Table) })
-	}
-	return left
-}
-
 // patience returns how long the program gets to recover. A timer in a copy may mend the data too.
-func (c *client) patience(left leftover) time.Duration {
-	lease := max(left.lease, c.config.TTL*3/2)
+func (c *client) patience(left model.Leftover) time.Duration {
+	lease := max(left.Lease, c.Config.TTL*3/2)
 	switch {
-	case left.lease > c.longestLease(), slices.Contains(c.hopeless, left.name):
+	case left.Lease > c.model.LongestLease(), slices.Contains(c.hopeless, left.Name):
 		return lateWork
-	case left.swept, !c.succeeded() && (left.stampedLock || left.stampedRow):
-		lease = cmp.Or(lease, c.config.Timeout)
+	case left.Swept, !c.succeeded() && (left.StampedLock || left.StampedRow):
+		lease = cmp.Or(lease, c.Config.Timeout)
 	}
-	return lease + second + 2*c.quiet
+	return lease + second + 2*c.model.Quiet
 }
 
 // checkLeaseIsKnown ends the test if a lock was free only after a wait. No story has outlasted such a lease.
 func (t *story) checkLeaseIsKnown(waited time.Duration) {
-	if t.config.TTL == 0 && waited > second+10*t.Requests[t.flights[0].Index].took+fewestTries*t.quiet {
+	if t.Config.TTL == 0 && waited > second+10*t.model.Requests[t.flights[0].Index].Took+fewestTries*t.model.Quiet {
 		t.doubt("the lock has a lease that lockcheck cannot read: it was free only %v after the fault. State the lease with --ttl", waited.Round(time.Second))
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/config/request"
 	"github.com/lockcheck/lockcheck/internal/config/request/destination"
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/process"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
@@ -30,26 +31,24 @@ import (
 // longestBody limits what is read of the output of a command, or of a call of the outside API.
 const longestBody = 1 << 20
 
-// noAnswer is the status of a request whose connection ended first.
-const noAnswer = "no answer"
-
 // flight is a request on its way. Its answer may be read once it has landed.
 type flight struct {
-	servicelog.Request
+	model.Request
 	sent    request.Request
 	to      *replica
 	arrived atomic.Bool // the copy has the request
 	cancel  context.CancelFunc
 	done    chan struct{}
 
-	hung  bool // it was abandoned at its time limit
-	code  int  // of HTTP, or 0
-	body  string
-	said  string // explains a failure better than the body, or is ""
-	stray string // the host outside the test that a shell command has tried to reach, or ""
+	stray    string           // the host outside the test that a shell command has tried to reach, or ""
+	response request.Response // of an HTTP request
+}
 
-	response   request.Response // of an HTTP request
-	retryAfter bool             // the last HTTP answer has the header Retry-After
+func requestsOf(flights []*flight) (all []model.Request) {
+	for _, f := range flights {
+		all = append(all, f.Request)
+	}
+	return all
 }
 
 func (f *flight) landed() bool {
@@ -67,68 +66,67 @@ func (f *flight) abandon() {
 	<-f.done
 }
 
-// usualRefusal matches the JSON in which services refuse a request with the status 200.
-var usualRefusal = regexp.MustCompile(`^\s*\{[^{}]*"(?:ok|success)"\s*:\s*false|^\s*\{\s*"errors?"\s*:\s*(?:"[^"]|\{\s*"|\[\s*[{"])`)
-
-// launch sends a request. The caller must wait until it has landed, or abandon it.
-func (s *session) launch(r request.Request, to *replica) *flight {
+// dispatch sends r as request i. The caller must wait until it has landed, or abandon it.
+func (s *session) dispatch(i int, r request.Request, to *replica) *flight {
 	ctx, cancel := context.WithCancel(s.ctx)
-	f := &flight{Request: servicelog.Request{Copy: to.name, Method: r.Method, Sent: s.traffic.Now()}, sent: r, to: to, cancel: cancel, done: make(chan struct{})}
+	f := &flight{sent: r, to: to, cancel: cancel, done: make(chan struct{})}
+	f.Index, f.Copy, f.Method, f.Sent = i, to.name, r.Method, s.traffic.Now()
 	go func() {
 		defer s.traffic.Wake()
 		defer close(f.done)
 		defer cancel()
-		send := s.sendHTTP
-		if r.Script != "" {
-			send = s.sendScript
-		} else if s.config.Kind == servicelog.Job {
-			send = s.sendRun
-		}
-		if err := send(ctx, r, f); err != nil {
-			f.Answer, f.said = servicelog.Answer{Outcome: servicelog.Unknown, Status: noAnswer}, err.Error()
-		} else if s.config.IsService() && s.refuses(f) {
-			f.Outcome, f.Status = servicelog.Refused, f.Status+" (refused)"
+		if err := s.driver.send(ctx, f); err != nil {
+			f.Reply.Lost, f.Reply.Said = true, err.Error()
 		}
 		f.Answered = s.traffic.Now()
+		s.model.Answer(&f.Request, s.calls()) // the model learns nothing while a request is on its way
 	}()
 	return f
 }
 
-func (s *session) refuses(f *flight) bool {
-	if s.config.Refused == "" {
-		return f.Outcome == servicelog.Done && usualRefusal.MatchString(f.body)
-	}
-	matches := func(text string) bool {
-		found, _ := regexp.MatchString(s.config.Refused, text) // program.Config.Check reports the error
-		return found
-	}
-	return f.Outcome != servicelog.Refused && (matches(strings.TrimSpace(f.body)) || matches(f.Status))
+// ask sends request i, and waits until the copies have finished it or some time has passed.
+func (s *session) ask(i int, to *replica, limit time.Duration) *flight {
+	return s.land(s.dispatch(i, s.sender.requests[i], to), limit)
 }
 
-func answerOf(code int) servicelog.Answer {
-	a := servicelog.Answer{Outcome: servicelog.Done, Status: strconv.Itoa(code)}
-	if code >= http.StatusInternalServerError || code == http.StatusRequestTimeout {
-		a.Outcome = servicelog.Unknown
-	} else if code >= http.StatusBadRequest {
-		a.Outcome = servicelog.Refused
+func (s *session) land(f *flight, limit time.Duration) *flight {
+	if !s.watch.Await(limit, f.landed) {
+		f.abandon()
+		f.Reply.Hung, f.Reply.Said = true, fmt.Sprintf("it still waited after %v", limit.Round(time.Second))
 	}
-	return a
+	s.watch.Settle(s.model.Quiet)
+	return f
 }
 
-func (s *session) sendHTTP(ctx context.Context, r request.Request, f *flight) error {
+// askWhenReady is ask for a copy that may not be ready yet, although its port is open.
+// Each request must go through it first, because it proves that a shell command reaches a copy.
+func (s *session) askWhenReady(i int, r request.Request, to *replica) *flight {
+	const patience = 5 * time.Second
+	for began := time.Now(); ; sleep.For(s.ctx, patience/25) {
+		f := s.land(s.dispatch(i, r, to), s.Config.Timeout)
+		if s.onTrial(r) {
+			s.proveReach(r, f)
+		}
+		if f.Reply.Code != http.StatusServiceUnavailable || time.Since(began) > patience || s.failed() {
+			return f
+		}
+	}
+}
+
+func (s *session) sendHTTP(ctx context.Context, f *flight) error {
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteRequest: func(httptrace.WroteRequestInfo) { f.arrived.Store(true) }})
-	answer, err := s.client.Send(ctx, r, f.to.address, s.variables(f.to.direct))
-	f.Answer, f.code, f.response = answerOf(answer.Status), answer.Status, answer
-	f.retryAfter = answer.Header["Retry-After"] != nil
-	if f.body = answer.Body; f.code/100 == 3 { // the target of a redirect tells how a form has fared
-		f.body = answer.Header.Get("Location")
+	answer, err := s.sender.Send(ctx, f.sent, f.to.address, s.variables(f.to.Direct))
+	f.response, f.Reply = answer, model.Reply{Code: answer.Status, Body: answer.Body, RetryAfter: answer.Header["Retry-After"] != nil}
+	if answer.Status/100 == 3 { // the target of a redirect tells how a form has fared
+		f.Reply.Body = answer.Header.Get("Location")
 	}
 	return err
 }
 
 // sendScript runs a shell command. Its {port1} is a proxy that reads the status of the answer, because
 // curl succeeds whatever that is.
-func (s *session) sendScript(ctx context.Context, r request.Request, f *flight) error {
+func (s *session) sendScript(ctx context.Context, f *flight) error {
+	r := f.sent
 	mesh, err := proxy.NewMesh()
 	if err != nil {
 		return err
@@ -140,10 +138,10 @@ func (s *session) sendScript(ctx context.Context, r request.Request, f *flight) 
 	if err != nil {
 		return err
 	}
-	values := maps.Clone(f.to.direct)
+	values := maps.Clone(f.to.Direct)
 	_, values[program.FreePort(1)], _ = net.SplitHostPort(address) // the mesh has made the address
 	var output strings.Builder
-	c := s.command(r.Script, values)
+	c := s.rig.Command(r.Script, values)
 	if s.onTrial(r) {
 		gate, err := destination.OpenGate(values)
 		if err != nil {
@@ -162,24 +160,20 @@ func (s *session) sendScript(ctx context.Context, r request.Request, f *flight) 
 	if err != nil {
 		return err
 	}
-	f.said, err = x.Wait(ctx)
+	f.Reply.Said, err = x.Wait(ctx)
 	if err = errors.Join(err, x.End()); err != nil {
 		return err
 	}
-	f.body = output.String()
+	f.Reply.Body = output.String()
 	if m := asked.Load(); m != nil {
 		f.Method, _, _ = strings.Cut(m.Name, " ")
 	}
 	if m := last.Load(); m != nil {
-		f.code, f.retryAfter = -1, m.RetryAfter
-		_, _ = fmt.Sscanf(m.Name, "%d", &f.code) // a request has no status
+		code, _ := strconv.Atoi(m.Reply.Code) // a request has no status
+		f.Reply.Code, f.Reply.RetryAfter = cmp.Or(code, -1), m.RetryAfter
 	}
-	if f.Answer = answerOf(f.code); x.Err() != nil && f.Outcome == servicelog.Done {
-		f.Answer = servicelog.Answer{Outcome: servicelog.Unknown, Status: x.Err().Error()}
-	} else if f.code == 0 {
-		f.Status = succeeded
-	} else if f.code < 0 { // as in a pipeline that hides the failure of curl
-		f.Answer = servicelog.Answer{Outcome: servicelog.Unknown, Status: noAnswer}
+	if x.Err() != nil {
+		f.Reply.Exit = x.Err().Error()
 	}
 	return nil
 }
@@ -206,38 +200,12 @@ func statusTap(f *flight, asked, last *atomic.Pointer[protocol.Message]) proxy.T
 	}
 }
 
-// send sends a request, and waits until the copies have finished it or some time has passed.
-func (s *session) send(r request.Request, to *replica, limit time.Duration) *flight {
-	f := s.launch(r, to)
-	if !s.await(limit, f.landed) {
-		f.abandon()
-		f.hung, f.said = true, fmt.Sprintf("it still waited after %v", limit.Round(time.Second))
-	}
-	s.settle(s.quiet)
-	return f
-}
-
-// sendWhenReady is send for a copy that may not be ready yet, although its port is open.
-// Each request must go through it first, because it proves that a shell command reaches a copy.
-func (s *session) sendWhenReady(r request.Request, to *replica) *flight {
-	const patience = 5 * time.Second
-	for began := time.Now(); ; sleep.For(s.ctx, patience/25) {
-		f := s.send(r, to, s.config.Timeout)
-		if s.onTrial(r) {
-			s.proveReach(r, f)
-		}
-		if f.code != http.StatusServiceUnavailable || time.Since(began) > patience || s.failed() {
-			return f
-		}
-	}
-}
-
 // describe says how a request has failed.
 func (s *session) describe(f *flight) string {
 	const longest = 200
-	text := []rune(strings.Join(strings.Fields(secret.HideFields(s.hide(cmp.Or(f.said, assignment.ReplaceAllString(f.body, ""))))), " "))
+	text := []rune(strings.Join(strings.Fields(secret.HideFields(s.rig.Hide(cmp.Or(f.Reply.Said, assignment.ReplaceAllString(f.Reply.Body, ""))))), " "))
 	words := strings.TrimSuffix(f.Status+": "+string(text[:min(len(text), longest)]), ": ")
-	if x := f.to.process.Load(); x != nil && f.Outcome == servicelog.Unknown && x.Said.LastWords() != "" {
+	if x := f.to.Process(); x != nil && f.Outcome == servicelog.Unknown && x.Said.LastWords() != "" {
 		words += fmt.Sprintf(" (copy-%s.log: %s)", f.Copy, secret.HideFields(x.Said.LastWords()))
 	}
 	return words

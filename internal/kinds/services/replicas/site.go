@@ -5,10 +5,14 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/process"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 )
@@ -17,8 +21,8 @@ import (
 type site interface {
 	// startServers starts the servers that the stage has not started.
 	startServers()
-	// startCopy starts a copy, and calls onLine with each line of its output.
-	startCopy(r *replica, onLine func(string) string) (*process.Process, error)
+	// place says how a copy starts, unless it runs as processes of this machine.
+	place(*replica)
 	// awaitStart waits until a copy is ready, and sets its address if it takes requests.
 	awaitStart(*replica, startSigns)
 	// complete starts whatever needs a ready copy.
@@ -40,53 +44,59 @@ type startSigns struct {
 }
 
 // local is the site of a program that runs as processes of this machine.
-type local struct{ *session }
+type local struct {
+	*session
+	ready time.Time // when the copies had started
+}
 
-func (local) startServers() {}
+func (*local) startServers() {}
 
-func (s local) complete() { s.ready = time.Now() }
+func (*local) place(*replica) {}
 
-func (s local) review() { s.do(s.findSQLite) }
+func (*local) isDatabase(string) bool { return true }
 
-func (local) adjustSecrets(found secret.Set) secret.Set { return found }
+func (s *local) complete() { s.ready = time.Now() }
 
-func (s local) startCopy(r *replica, onLine func(string) string) (*process.Process, error) {
-	return process.Start(process.Command{
-		Args: r.values.ExpandAll(s.config.Command), Dir: s.config.Dir, Env: s.copyEnvironment(r.values), Terminal: s.config.Ready != "", Line: onLine,
+// review notes the SQLite databases that the serial runs have written.
+func (s *local) review() {
+	s.do(func() {
+		s.seen.Unread = append(s.seen.Unread, s.Config.WrittenSQLite(s.ready, s.rig.Values[program.Dir], process.OpenFiles(s.a.Processes()))...)
 	})
 }
 
-func (s local) awaitStart(r *replica, signs startSigns) {
-	began, x, isUp := time.Now(), r.process.Load(), r.listens
-	if s.config.Kind.FindsWork() {
+func (*local) adjustSecrets(found secret.Set) secret.Set { return found }
+
+func (s *local) awaitStart(r *replica, signs startSigns) {
+	began, x, isUp := time.Now(), r.Process(), r.listens
+	if r.Config.Kind.FindsWork() {
 		isUp = signs.talked
 	}
-	for r.runs() && !(signs.saidReady() && isUp()) && time.Since(began) < s.config.Timeout && sleep.For(s.ctx, 10*time.Millisecond) {
+	for r.Runs() && !(signs.saidReady() && isUp()) && time.Since(began) < s.Config.Timeout && sleep.For(s.ctx, 10*time.Millisecond) {
 	}
 	switch {
-	case !r.runs() && s.config.Kind.FindsWork():
+	case !r.Runs() && r.Config.Kind.FindsWork():
 		failure, _ := x.Wait(s.ctx) // it has ended
 		s.fail(fmt.Errorf("copy %s has ended: %s. If the program is a job, add --once. A %s must stay in the foreground, and each copy needs its own ports and files: {port1}, {dir}, {copy}",
-			r.name, cmp.Or(failure, succeeded), s.config.Kind))
-	case !r.runs():
+			r.name, cmp.Or(failure, model.Succeeded), r.Config.Kind))
+	case !r.Runs():
 		failure, _ := x.Wait(s.ctx) // it has ended
 		s.fail(fmt.Errorf("copy %s ended before it opened its port: %s. A service must stay in the foreground, and each copy needs its own ports and files: {port1}, {port2}, {dir}, {copy}",
-			r.name, cmp.Or(failure, succeeded)))
+			r.name, cmp.Or(failure, model.Succeeded)))
 	case !signs.saidReady():
-		s.fail(fmt.Errorf("copy %s printed no line that matches --ready within %v (see copy-%[1]s.log)", r.name, s.config.Timeout))
+		s.fail(fmt.Errorf("copy %s printed no line that matches --ready within %v (see copy-%[1]s.log)", r.name, s.Config.Timeout))
 	case isUp():
-	case s.config.Kind.FindsWork():
-		s.lookForBypass(r)
-		s.doubt("copy %s sent nothing through its proxies within %v: give it {url}, in an argument or with --env. If it is a service, add --request", r.name, s.config.Timeout)
+	case r.Config.Kind.FindsWork():
+		s.site.findBypass(r)
+		s.doubt("copy %s sent nothing through its proxies within %v: give it {url}, in an argument or with --env. If it is a service, add --request", r.name, s.Config.Timeout)
 	default:
-		s.fail(fmt.Errorf("copy %s did not open its port within %v (see copy-%[1]s.log): let it listen on {port1} of 127.0.0.1. If it needs longer, raise --timeout", r.name, s.config.Timeout))
+		s.fail(fmt.Errorf("copy %s did not open its port within %v (see copy-%[1]s.log): let it listen on {port1} of 127.0.0.1. If it needs longer, raise --timeout", r.name, s.Config.Timeout))
 	}
 }
 
 // listens looks for the copy's port. A program that listens on "localhost" may have chosen either address.
 func (r *replica) listens() bool {
 	for _, host := range []string{"127.0.0.1", "::1"} {
-		address := net.JoinHostPort(host, r.direct[program.FreePort(1)])
+		address := net.JoinHostPort(host, r.Direct[program.FreePort(1)])
 		if accepts(address) {
 			r.address = address
 			return true
@@ -103,14 +113,22 @@ func accepts(address string) bool {
 // usualPorts has the ports to which clients connect if they get no address.
 var usualPorts = map[int]string{2379: "etcd", 3306: "MySQL", 5432: "PostgreSQL", 6379: "Redis"}
 
-func (s local) findBypass(r *replica) {
+// unreadPorts has the usual ports of the databases that lockcheck neither starts nor reads.
+var unreadPorts = map[int]string{1433: "mssql", 1521: "oracle", 7687: "neo4j", 9042: "cassandra", 9200: "elasticsearch", 26257: "cockroachdb", 27017: "mongodb"}
+
+func (s *local) findBypass(r *replica) {
 	direct := maps.Clone(usualPorts)
-	maps.Copy(direct, s.stage.Ports())
-	for _, port := range process.RemotePorts(r.pids) {
+	maps.Copy(direct, s.rig.Stage.Ports())
+	for _, port := range r.RemotePorts() {
 		if software := direct[port]; software != "" {
 			s.doubt("copy %s goes around the proxies: it is connected to %s on port %d. Give it only the addresses in the placeholders, such as {url} and {data.url}", r.name, software, port)
 		} else if software := unreadPorts[port]; software != "" && !r.wasGiven(port) {
-			s.noteUnread(software)
+			s.seen.Unread = append(s.seen.Unread, software)
 		}
 	}
+}
+
+// wasGiven reports whether a port is in one of the copy's placeholders. lockcheck may draw a usual port by chance.
+func (r *replica) wasGiven(port int) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(r.Values)), func(value string) bool { return strings.Contains(value, strconv.Itoa(port)) })
 }

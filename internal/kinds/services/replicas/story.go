@@ -9,8 +9,9 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/outage"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/watch"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
@@ -20,6 +21,7 @@ import (
 
 // Moves. Those that send a request have its number after a dash, counted from 1.
 const (
+	From    = "from"    // only as the first move; after a dash it names the data that the story starts from
 	Request = "request" // sends it, and waits until it is answered, held back at its message, or blocked
 	Gather  = "gather"  // sends it so that it begins at the same moment as the others
 	Retry   = "retry"   // sends the last request again if it has failed, unless the story has different ones
@@ -48,29 +50,26 @@ const (
 	Failover = worklog.Failover
 )
 
-// Missed begins the reason of a story that did not happen as planned.
-const Missed = "the story did not come about"
+const moment, lateWork, second = model.Moment, model.LateWork, model.LongSecond
 
 // story is one story in a session.
 type story struct {
 	*session
-	moves   []scenarios.Move
-	hurry   bool
-	log     servicelog.Log
-	flights []*flight
-	frozen  *stage.Fault
-	// interrupted means that a fault may have ended the first request halfway.
-	interrupted bool
+	Pace
+	model.Story                 // what it has shown so far
+	log         *servicelog.Log // as of the last compile
+	moves       []scenarios.Move
+	flights     []*flight
+	frozen      *stage.Fault
 	gathers     bool
-	stuck       string         // why a request that nothing held back got no answer, or ""
 	outage      *outage.Outage // nil unless the servers fail
-	missed      string         // how the story of a worker or a scheduler has left its plan, or ""; it still has its ending
 	starts      int            // of copies that had ended
+}
 
-	// The outcome, as it was read last.
-	changed outcome.Changes
-	calls   servicelog.Calls
-	rows    []servicelog.Row // for a scheduler, in place of changed
+func newStory(s *session, pace Pace, moves []scenarios.Move) *story {
+	t := &story{session: s, Pace: pace, moves: moves, log: &servicelog.Log{}}
+	t.Alone = t.has(Alone)
+	return t
 }
 
 // find returns the story's first move with a name, or the zero value.
@@ -83,31 +82,30 @@ func (t *story) find(name string) (m scenarios.Move) {
 
 func (t *story) has(move string) bool { return t.find(move).Name != "" }
 
-func (t *story) outlasts() bool { return t.log.Had(Cut, Freeze) }
+func (t *story) outlasts() bool { return t.had(Cut, Freeze) }
 
-// play plays the moves and the ending, and records the story.
-func (t *story) play() {
-	t.do(func() { t.driver.begin(t) }, t.planOutage)
-	record.Note(t.stage.Events, history.Event{F: servicelog.BeginEvent})
-	t.do(t.forgetOutput)
-	if !t.config.Kind.FindsWork() {
+// play plays the moves and the ending. It returns what they have shown, or nil if no request was sent.
+func (t *story) play() *model.Story {
+	t.do(func() { t.driver.begin(t) }, t.planOutage, t.forgetOutput)
+	record.Note(t.rig.Stage.Events, history.Event{F: servicelog.BeginEvent})
+	if _, asks := t.driver.(asker); asks { // the others do that when they offer work
 		t.prepareOutage()
 	}
 	for _, m := range t.moves {
-		if t.missed == "" {
+		if t.Missed == "" {
 			t.do(func() { t.make(m) })
 		}
 	}
-	if len(t.flights) > 0 {
-		t.driver.end(t)
+	if len(t.flights) == 0 {
+		return nil
 	}
+	t.driver.end(t)
+	t.Requests = requestsOf(t.flights)
+	return &t.Story
 }
 
 func (t *story) make(m scenarios.Move) {
-	on := t.a
-	if m.Client == Second {
-		on = t.b
-	}
+	on := t.copyOf(m.Client)
 	name, number, _ := strings.Cut(m.Name, "-")
 	i, err := strconv.Atoi(number) // 0 is no request
 	if err != nil {
@@ -115,10 +113,10 @@ func (t *story) make(m scenarios.Move) {
 	}
 	switch sends := name == Request || name == Gather; {
 	case (len(t.flights) > 0 || name == Work || name == Alone || name == Gather) && t.driver.move(t, m):
-	case sends && (i < 1 || i > len(t.requests)), !sends && len(t.flights) == 0:
+	case sends && (i < 1 || i > len(t.sender.requests)), !sends && len(t.flights) == 0:
 		t.fail(fmt.Errorf("the move %s has no request: a story begins with a move such as %s-1", m.Name, Request))
 	case sends && !t.hasModel(i-1):
-		t.fail(fmt.Errorf("the move %s is one too many: a story has two different requests, or up to %d equal ones", m.Name, Burst))
+		t.fail(fmt.Errorf("the move %s is one too many: a story has two different requests, or up to %d equal ones", m.Name, model.Burst))
 	case name == Request:
 		t.request(i-1, on, m.At.Message())
 	case name == Gather:
@@ -147,7 +145,7 @@ func (t *story) make(m scenarios.Move) {
 	case worklog.HitsServers(name):
 		t.strike()
 	default:
-		t.fail(fmt.Errorf("a %s has no move %q", t.config.Kind, m.Name))
+		t.fail(fmt.Errorf("a %s has no move %q", t.Config.Kind, m.Name))
 	}
 }
 
@@ -156,8 +154,8 @@ func (t *story) retry(on *replica) {
 	if !last.landed() || last.Outcome == servicelog.Done || !t.hasModel(last.Index) {
 		return
 	}
-	if t.outage != nil && t.config.IsService() && (!on.runs() || len(t.flights) > 2 && last.Outcome == servicelog.Unknown) { // it does not connect again
-		t.start(on)
+	if t.outage != nil && t.Config.IsService() && (!on.Runs() || len(t.flights) > 2 && last.Outcome == servicelog.Unknown) { // it does not connect again
+		t.launch(on)
 	}
 	t.request(last.Index, on, scenarios.Message{})
 }
@@ -169,13 +167,21 @@ func (t *story) hasModel(i int) bool {
 
 // hasSerialRun reports whether the serial runs cover the story with a further request.
 func (t *story) hasSerialRun(i int) bool {
-	return t.sampleOf(append(sample{flights: t.flights}.order(), i)...).flights != nil
+	return t.model.Serial(append(t.order(), i)...).Requests != nil
+}
+
+// order returns the indexes of the story's requests.
+func (t *story) order() (order []int) {
+	for _, f := range t.flights {
+		order = append(order, f.Index)
+	}
+	return order
 }
 
 func (t *story) last() *flight { return t.flights[len(t.flights)-1] }
 
 func (t *story) note(kind string) {
-	t.log.Incidents = append(t.log.Incidents, servicelog.Incident{Time: t.traffic.Now(), Copy: First, Kind: kind})
+	t.Incidents = append(t.Incidents, servicelog.Incident{Time: t.traffic.Now(), Copy: First, Kind: kind})
 }
 
 // at returns the rule that chooses one message.
@@ -188,13 +194,12 @@ func at(place scenarios.Message) traffic.Rule {
 func everyCall(_ *traffic.Call, reply bool) bool { return !reply }
 
 func (t *story) add(i int, to *replica) *flight {
-	r := t.requests[i].Pinned()
+	r := t.sender.requests[i].Pinned()
 	if t.isRetry(i, t.traffic.Now()) {
 		r = t.flights[0].sent
 	}
-	f := t.launch(r, to)
-	f.Index, t.flights = i, append(t.flights, f)
-	return f
+	t.flights = append(t.flights, t.dispatch(i, r, to))
+	return t.last()
 }
 
 // request sends a request, which is held back at a place unless that is the zero value.
@@ -203,24 +208,40 @@ func (t *story) request(i int, to *replica, place scenarios.Message) {
 	if holds {
 		t.traffic.Hold(to.name, at(place))
 	}
-	if t.follow(t.add(i, to), holds); holds && !t.holds(to.name) {
-		t.doubt("%s: %s did not send %s", Missed, to.name, place.Command)
+	if t.follow(t.add(i, to), holds); holds && !t.watch.Holds(to.name) {
+		t.fail(model.Missed("%s did not send %s", to.name, place.Command))
 	}
-	if f := t.last(); f.landed() && f.Failure != "" && len(t.callsOf(f)) == 0 {
+	if f := t.last(); f.landed() && f.Failure != "" && len(t.calls().During(f.Request.Request)) == 0 {
 		t.doubt("%s ended before it reached a server: %s. If two copies need the same port or file, give each its own with {port1}, {dir} and {copy}", f.Copy, f.Failure)
 	}
 }
 
-// follow waits until a request is finished or blocked. With holds, it also ends when a call is held back.
+// follow waits until a request is finished, or waits for another. With holds, it also ends when a call is held back.
 func (t *story) follow(f *flight, holds bool) {
-	held, blocked := func() bool { return holds && t.holds(f.Copy) }, t.blocked(f)
-	if t.log.Had(Restart, Failover) {
-		blocked = t.afterReconnect(f, blocked)
+	var held, waits watch.Progress
+	if holds {
+		held = watch.Held
 	}
-	t.await(t.bound(), func() bool { return held() || f.landed() || len(t.flights) > 1 && blocked() })
-	if f.landed() && t.lingers {
-		t.await(t.bound(), func() bool { return held() || blocked() })
+	if len(t.flights) > 1 {
+		waits = hindered
 	}
+	if t.watch.Follow(t.watched(f), held|waits|watch.Answered, t.model.Bound()); f.landed() && t.model.Lingers {
+		t.watch.Follow(t.watched(f), held|hindered, t.model.Bound())
+	}
+}
+
+const hindered = watch.Blocked | watch.Silent
+
+func (t *story) watched(f *flight) watch.Request {
+	const longestBackoff = 10 * second
+	r := watch.Request{To: f.to, Sent: f.Sent, Usual: t.model.Requests[f.Index], Landed: f.landed}
+	if !t.Config.Once {
+		r.Arrived = f.arrived.Load
+	}
+	if t.had(Restart, Failover) {
+		r.Backoff = longestBackoff
+	}
+	return r
 }
 
 // overlap is how long each statement of a burst takes at least.
@@ -242,6 +263,6 @@ func (t *story) collide() {
 	t.fail(t.data.Prolong(t.ctx, together))
 	t.resume()
 	t.traffic.Release(Second)
-	t.settle(moment)
+	t.watch.Settle(moment)
 	t.fail(t.data.Prolong(t.ctx, 0))
 }

@@ -1,63 +1,39 @@
 package replicas
 
 import (
-	"errors"
-	"slices"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
-	"github.com/lockcheck/lockcheck/internal/servers/contents"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
-
-// errGlobalLock means that a program with a load and evidence of work has not shown that it locks each item.
-var errGlobalLock = errors.New("only one copy works at a time")
 
 // worker is the driver of a program that takes items from a queue. Its request is an item.
 type worker struct {
 	daemon
-	item  outcome.Item    // the first one
-	idle  outcome.Changes // of an idle copy
-	queue *outcome.Queue
-	lead  time.Duration // from the load until the copy had begun with the latest serial item
-	// effectsStay means that nothing restores the effects, which only the invariant sees.
-	effectsStay bool
+	lead time.Duration // from the load until the copy had begun with the latest serial item
 }
 
-// restoreItems undoes what items have done. It leaves what the copies keep for themselves, such as a leader's lease.
-func (w *worker) restoreItems() {
-	ofItems, polled := slices.Concat(w.item.Loaded, w.item.End), w.polled()
-	w.restore(func(c contents.Change) bool {
-		inQueue := w.filter.IsQueue(c.Table) && !w.filter.IsBackground(c.Table)
-		if w.effectsStay && inQueue && c.Old != nil { // the ids of items must not begin again
-			return false
-		}
-		ofItem := slices.ContainsFunc(ofItems, func(other contents.Change) bool {
-			return other.Table == c.Table && !outcome.OnlyTimes(other) && !other.Expires
-		})
-		return ofItem || !w.filter.IsBackground(c.Table) && !(slices.Contains(polled, c.Table) && (c.Expires || c.Old != nil))
-	})
-}
+func (w *worker) restoreItems() { w.restore(w.model.BelongsToItems) }
 
-// begin stops a copy that has begun more items than it has finished. It might still write their effects.
 func (w *worker) begin(t *story) {
-	steps := w.Requests[0].Calls().With(servicelog.Reads, servicelog.Locks, servicelog.Writes, servicelog.Unlocks)
 	for _, r := range []*replica{w.a, w.b} {
-		rounds := func(step *servicelog.Call) float64 {
-			return float64(len(w.traffic.Calls().Of(r.name).Where(isLike(step)))) / float64(len(steps.Where(isLike(step))))
-		}
-		if len(steps) > 0 && rounds(steps.First()) > rounds(steps.Last()) {
-			w.fail(r.stop())
+		if w.model.IsHalfway(w.calls().Of(r.name)) {
+			w.fail(r.Stop())
 		}
 	}
 	w.do(w.restoreItems, func() { w.cast(t) }, w.traffic.Begin)
 }
 
+// takenBy returns the first call with which a copy has worked on an item since some time, or nil.
+func (w *worker) takenBy(name string, since int64) *servicelog.Call {
+	return w.model.Taken(w.calls().Of(name), since)
+}
+
 func (w *worker) load(t *story, to *replica) {
 	w.offered(t, to)
-	w.mustRun("load", w.config.Load)
+	w.mustRun("load", w.Config.Load)
 }
 
 func (w *worker) move(t *story, m scenarios.Move) (made bool) {
@@ -92,40 +68,32 @@ func (w *worker) first(t *story, place scenarios.Message) {
 
 // another queues a second item. A queue may merge it with the first, and then it need not have an effect.
 func (w *worker) another(t *story) {
-	before := len(w.queue.Pending(w.changes()))
+	before := len(w.model.Worker.Queue.Pending(w.changes()))
 	w.load(t, w.b)
-	grown := len(w.queue.Pending(w.changes())) > before
-	if !grown && !w.await(w.chance, func() bool { return w.takenBy(Second, t.last().Sent) != nil }) {
+	grown := len(w.model.Worker.Queue.Pending(w.changes())) > before
+	if !grown && !w.watch.Await(w.model.Chance, func() bool { return w.takenBy(Second, t.last().Sent) != nil }) {
 		t.last().Outcome = servicelog.Unknown
 	}
 }
 
-// takenBy returns the first call with which a copy has worked on an item since some time, or nil.
-func (w *worker) takenBy(name string, since int64) *servicelog.Call {
-	return w.traffic.Calls().Of(name).Where(func(c *servicelog.Call) bool {
-		idle := slices.Contains([]servicelog.Role{servicelog.Begins, servicelog.Commits, servicelog.Denied}, c.Role)
-		return max(c.Sent, c.Answered) >= since && !idle && w.isStep(c)
-	}).First()
-}
-
 // turn gives the second copy its chance to take an item while the first is held back.
 func (w *worker) turn(t *story, place scenarios.Message) {
-	since, claim := w.traffic.Now(), w.Requests[0].Steps[0]
-	limit, looked := w.turnLimit(t, w.chance), func() bool { return false }
-	if limit == w.chance && claim.Polled && len(w.polls.With(servicelog.Waits)) == 0 { // its next poll ends the wait
-		limit, looked = 3*w.chance, func() bool {
-			return len(w.traffic.Sent(Second, func(c *traffic.Call, _ bool) bool { return c.Text == claim.Text && c.Sent > since && c.Answered != 0 })) > 0
+	since, claim := w.traffic.Now(), w.model.Requests[0].Steps[0]
+	limit, looked := w.turnLimit(t, w.model.Chance), func() bool { return false }
+	if limit == w.model.Chance && claim.Polled && len(w.model.Polls.With(servicelog.Waits)) == 0 { // its next poll ends the wait
+		limit, looked = 3*w.model.Chance, func() bool {
+			return len(w.traffic.Sent(Second, func(c *traffic.Call, _ bool) bool { return c.Repeats(claim.Call) && c.Sent > since && c.Answered != 0 })) > 0
 		}
 	}
 	from := t.last().Sent
 	if t.outlasts() {
-		from = t.log.FaultTime()
-	} else if w.Lease > 0 && t.log.Fault() == "" && len(t.flights) == 1 { // other stories show what happens after the lease
-		limit = min(limit, w.Lease*2/3)
+		from = t.faultTime()
+	} else if w.model.Lease > 0 && t.fault() == "" && len(t.flights) == 1 { // other stories show what happens after the lease
+		limit = min(limit, w.model.Lease*2/3)
 	}
-	w.await(limit, func() bool {
+	w.watch.Await(limit, func() bool {
 		w.supervise(t, w.b)
-		return looked() || w.holds(Second) || w.takenBy(Second, from) != nil && !(t.outlasts() && w.onlyLooks(from))
+		return looked() || w.watch.Holds(Second) || w.takenBy(Second, from) != nil && !(t.outlasts() && model.OnlyLooks(w.calls().Of(Second), from))
 	})
 	w.awaitIdle(w.b, second)
 	w.noteTakeover(t)
@@ -134,54 +102,34 @@ func (w *worker) turn(t *story, place scenarios.Message) {
 }
 
 // noteLostLease records that A's lease has expired if B claimed or requeued the item while A was cut off or frozen.
-// Unlike noteExpiry, it need not know the length of the lease.
+// Unlike model.NoteExpiry, it need not know the length of the lease.
 func (w *worker) noteLostLease(t *story) {
-	if !t.outlasts() || !t.log.Had(servicelog.TakesOver) && !w.holds(Second) {
+	if !t.outlasts() || !t.had(servicelog.TakesOver) && !w.watch.Holds(Second) {
 		return
 	}
-	if c := w.traffic.Calls().Of(Second).Where(func(c *servicelog.Call) bool { return c.At() >= t.log.FaultTime() }).First(); c != nil {
-		t.log.Incidents = append(t.log.Incidents, servicelog.Incident{Time: c.Sent, Copy: First, Kind: servicelog.LeaseEnded})
+	if c := w.calls().Of(Second).Where(func(c *servicelog.Call) bool { return c.At() >= t.faultTime() }).First(); c != nil {
+		t.Incidents = append(t.Incidents, servicelog.Incident{Time: c.Sent, Copy: First, Kind: servicelog.LeaseEnded})
 	}
-}
-
-// onlyLooks reports whether the second copy has seen the item since some time, but has not got its lock.
-func (w *worker) onlyLooks(since int64) bool {
-	calls := w.traffic.Calls().Of(Second).Where(func(c *servicelog.Call) bool { return c.At() >= since })
-	return wasDenied(calls) || len(calls.With(servicelog.Locks, servicelog.Writes)) == 0
 }
 
 // noteTakeover notes when a copy took up the interrupted item, if one has.
 func (w *worker) noteTakeover(t *story) {
-	if t.log.Fault() == "" {
-		return
-	}
-	since, claim := t.log.FaultTime(), w.Requests[0].Steps[0]
-	if denied := w.traffic.Calls().With(servicelog.Denied).Last(); denied != nil {
-		since = max(since, denied.At())
-	}
-	c := w.takenBy(Second, since)
-	if c == nil || w.onlyLooks(since) && !w.holds(Second) {
-		own := w.traffic.Calls().Of(First)
-		c = own.Where(func(c *servicelog.Call) bool {
-			return c.Sent > since && c.Command == claim.Command && c.Text == claim.Text && c.Number > claim.Number && wrote(own.After(c))
-		}).First()
-	}
-	if c != nil {
-		t.noteTakeover(c.Copy, max(since, c.Sent))
+	if i, ok := w.model.Takeover(w.calls(), t.faultTime(), w.watch.Holds(Second)); ok && t.fault() != "" {
+		t.noteTakeover(i.Copy, i.Time)
 	}
 }
 
 // gather lets both copies ask for an item at the same moment.
 func (w *worker) gather(t *story) {
-	claim := w.Requests[0].Steps[0]
+	claim := w.model.Requests[0].Steps[0]
 	w.fail(w.data.Prolong(w.ctx, 4*overlap))
 	for _, name := range []string{First, Second} {
-		w.traffic.Hold(name, func(c *traffic.Call, reply bool) bool { return !reply && c.Text == claim.Text })
+		w.traffic.Hold(name, func(c *traffic.Call, reply bool) bool { return !reply && c.Repeats(claim.Call) })
 	}
-	w.await(3*w.chance, func() bool { return w.holds(First) && w.holds(Second) })
+	w.watch.Await(3*w.model.Chance, func() bool { return w.watch.Holds(First) && w.watch.Holds(Second) })
 	w.load(t, w.a)
 	w.traffic.Release(First)
 	w.traffic.Release(Second)
-	w.await(w.chance, func() bool { return len(w.traffic.Calls()) > 0 })
+	w.watch.Await(w.model.Chance, func() bool { return len(w.calls()) > 0 })
 	w.fail(w.data.Prolong(w.ctx, 0))
 }

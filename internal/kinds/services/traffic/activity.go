@@ -1,12 +1,12 @@
 package traffic
 
 import (
-	"regexp"
 	"slices"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
 // Activity is what a copy has done since some time, apart from its background.
@@ -31,16 +31,16 @@ func (t *Traffic) Activity(name string, since int64) (a Activity) {
 		if c.Copy != name || c.Background || c.At() < since && !open {
 			continue
 		}
-		repeats[c.shape]++
-		a.Last, a.Repeats = max(a.Last, c.At()), repeats[c.shape]
+		repeats[c.Shape]++
+		a.Last, a.Repeats = max(a.Last, c.At()), repeats[c.Shape]
 		if open && held[c.connection] {
 			a.Queued = true
 		} else if open {
 			a.Open++
 		}
-		if role := t.roles.apply(c).Role; !slices.Contains([]servicelog.Role{"", servicelog.Unlocks, servicelog.Begins, servicelog.Aborts, servicelog.Commits}, role) {
+		if role := t.roleOf(c.Call).Role; !slices.Contains([]servicelog.Role{"", servicelog.Unlocks, servicelog.Begins, servicelog.Aborts, servicelog.Commits}, role) {
 			if a.Denied = role == servicelog.Denied || role == servicelog.Waits; a.Denied {
-				a.Denials = repeats[c.shape]
+				a.Denials = repeats[c.Shape]
 			}
 		}
 	}
@@ -50,9 +50,6 @@ func (t *Traffic) Activity(name string, since int64) (a Activity) {
 	return a
 }
 
-// unanswered matches the messages to which servers do not reply.
-var unanswered = regexp.MustCompile(`(?i)^(?:quit|terminate|goaway|close |cancel|flush|send parameter|COPY data)`)
-
 // longestSetup is how long a silent connection keeps Activity.SetsUp true. A copy may open one and never use it.
 const longestSetup = time.Second
 
@@ -60,7 +57,7 @@ const longestSetup = time.Second
 // The caller must first pass each of the new messages to add.
 func (t *Traffic) followSetup(x *connection, messages []protocol.Message) {
 	delete(t.setups, x)
-	if len(x.open) == 0 && slices.ContainsFunc(messages, func(m protocol.Message) bool { return m.Request && !unanswered.MatchString(m.Name) }) {
+	if len(x.open) == 0 && slices.ContainsFunc(messages, func(m protocol.Message) bool { return m.Request && !m.Facts.Does.Any(fact.Unanswered) }) {
 		t.setups[x] = time.Now()
 	}
 }

@@ -5,12 +5,15 @@ import (
 	"testing/synctest"
 	"time"
 
+	"strings"
+
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
 )
 
 func TestACopyThatSetsUpAConnectionIsNotIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		all, link := New(), proxy.Link{Source: "A", Target: "postgres"}
+		all, link := New([]string{"A", "B"}, strings.Clone, func(c servicelog.Call) *servicelog.Call { return &c }), proxy.Link{Source: "A", Target: "postgres"}
 		tap := all.Tap(link)
 		send := func(up bool, data string) func() { return func() { tap(up, []byte(data)) } }
 		const ready = "Z\x00\x00\x00\x05I"

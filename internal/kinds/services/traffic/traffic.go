@@ -2,18 +2,15 @@
 package traffic
 
 import (
-	"cmp"
-	"errors"
 	"fmt"
-	"regexp"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/stream"
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
 )
@@ -21,9 +18,7 @@ import (
 // Call is a call in a story.
 type Call struct {
 	servicelog.Call
-	Background bool // idle copies send it too
 
-	shape      string
 	connection *connection
 	gate       chan struct{} // nil unless the call or its reply is to be held back
 	stopped    bool          // it has reached that gate
@@ -43,11 +38,10 @@ type Rule func(c *Call, reply bool) bool
 
 // Traffic is the traffic of all copies. Its methods may be called concurrently.
 type Traffic struct {
-	// Hide masks the secrets in the command of a call, because stories name that command. It may be nil,
-	// and must not change after the first connection.
-	Hide func(string) string
-
-	news chan struct{}
+	copies []string
+	hide   func(string) string
+	roleOf func(servicelog.Call) *servicelog.Call
+	news   chan struct{}
 
 	mu           sync.Mutex
 	began        time.Time
@@ -58,15 +52,19 @@ type Traffic struct {
 	background   background
 	followsPolls bool
 	swapped      bool
-	roles        roles
+	known        map[session]bool
 	scripts      map[string]string
 	connections  int
 	sessions     []*connection // those on which a copy has asked for the lock of a session
 }
 
-// New returns the traffic before the first connection. Pass its method Tap to the stage.
-func New() *Traffic {
-	t := &Traffic{news: make(chan struct{}, 1), rules: map[string]Rule{}, background: background{}, roles: roles{}, scripts: map[string]string{}}
+// New returns the traffic of some copies before their first connection. Pass its method Tap to the stage.
+// hide masks the secrets in a text. roleOf gives a call the role that was learnt for it; only Activity calls it.
+func New(copies []string, hide func(string) string, roleOf func(servicelog.Call) *servicelog.Call) *Traffic {
+	t := &Traffic{
+		copies: copies, hide: hide, roleOf: roleOf, news: make(chan struct{}, 1),
+		rules: map[string]Rule{}, background: background{}, known: map[session]bool{}, scripts: map[string]string{},
+	}
 	t.Begin()
 	return t
 }
@@ -100,7 +98,7 @@ func (t *Traffic) Wake() {
 
 // Tap returns the tap for a new connection, or nil if it is not a copy's.
 func (t *Traffic) Tap(l proxy.Link) proxy.Tap {
-	if l.Source != "A" && l.Source != "B" {
+	if !slices.Contains(t.copies, l.Source) {
 		return nil
 	}
 	t.mu.Lock()
@@ -142,9 +140,6 @@ func (t *Traffic) stop(c *Call, offset int) proxy.Stop {
 	}}
 }
 
-// plumbing matches the messages that drivers send around a statement. Some of them get no reply.
-var plumbing = regexp.MustCompile(`^(?:prepare |close |cancel|describe|bind|sync|flush|send parameter|reset statement|COPY data|DEALLOCATE|INFO|SCRIPT)`)
-
 // add returns the call that a message begins or answers, or nil.
 func (t *Traffic) add(x *connection, m protocol.Message) *Call {
 	if x.decoder.Unreadable() != "" {
@@ -153,23 +148,21 @@ func (t *Traffic) add(x *connection, m protocol.Message) *Call {
 	if !m.Request {
 		return t.answer(x, m)
 	}
-	if m.Kind != protocol.Work || plumbing.MatchString(m.Name) {
+	if m.Kind != protocol.Work || m.Facts.Does&^fact.Unanswered == fact.Plumbing {
 		return nil
 	}
-	c := &Call{shape: m.Shape, connection: x, Call: servicelog.Call{
+	c := &Call{connection: x, Call: servicelog.Call{
 		Copy: t.nameOf(x), Server: x.Target, Data: stage.IsData(x.Target), Connection: x.number,
-		Protocol: x.decoder.Protocol(), Encrypted: x.decoder.Unreadable() == stream.Encrypted,
-		Name: m.Name, Text: cmp.Or(m.Text, m.Name), Sent: t.now(),
+		Protocol: x.decoder.Protocol(), Encrypted: x.decoder.Unreadable() == stream.Encrypted, Sent: t.now(),
 	}}
-	if describe(&c.Call); t.Hide != nil {
-		c.Command = t.Hide(c.Command)
-	}
-	if c.Role == servicelog.Locks && c.Protocol != "RESP" && !c.UntilCommit && t.followsPolls && !slices.Contains(t.sessions, x) {
+	describe(&c.Call, m, t.hide)
+	t.known[x.session()] = true
+	if c.Role == servicelog.Locks && c.Does.Any(fact.Advisory) && !c.UntilCommit && t.followsPolls && !slices.Contains(t.sessions, x) {
 		t.sessions = append(t.sessions, x)
 	}
 	// Pollers use transactions too, so a commit belongs to whoever has used its connection last.
 	ends := c.Role == servicelog.Commits || c.Role == servicelog.Aborts
-	c.Background = t.background[c.shape] != nil && !(ends && x.working) || c.Name == "Lease/LeaseKeepAlive"
+	c.Background = t.background[c.Shape] != nil && !(ends && x.working) || c.Does.Any(fact.RenewsLease)
 	if x.working = !c.Background; x.working {
 		t.number(c)
 	}
@@ -186,14 +179,14 @@ func (t *Traffic) number(c *Call) {
 func (t *Traffic) answer(x *connection, m protocol.Message) (c *Call) {
 	// One chunk of an unknown protocol may answer several.
 	for c == nil || c.Protocol == "" {
-		i := slices.IndexFunc(x.open, func(c *Call) bool { return c.shape == m.Shape })
+		i := slices.IndexFunc(x.open, func(c *Call) bool { return c.Shape == m.Shape })
 		if i < 0 {
 			break
 		}
 		c = x.open[i]
 		c.Answered, c.Answer, x.open = t.now(), m.Name, slices.Delete(x.open, i, i+1)
-		readAnswer(&c.Call)
-		c.Failed = c.Failed || c.Server == servicelog.API && c.Protocol == "HTTP" && strings.HasPrefix(c.Answer, "5")
+		c.Says, c.Code, c.InTransaction = m.Reply.Says, m.Reply.Code, m.Reply.InTransaction
+		c.Interpret()
 		t.promote(c)
 	}
 	return c
@@ -274,33 +267,14 @@ func (t *Traffic) Reset(of *Call) error {
 	return err
 }
 
-// LocksSessions reports whether a worker or a scheduler has ever asked for a lock that ends with its connection.
-func (t *Traffic) LocksSessions() (locks bool) {
-	t.update(func() { locks = t.sessions != nil })
-	return locks
-}
-
-// ResetSessions ends the connections on which a copy has asked for such a lock, even before the story.
-func (t *Traffic) ResetSessions(name string) (err error) {
-	var own []*connection
-	t.update(func() {
-		own = slices.DeleteFunc(slices.Clone(t.sessions), func(x *connection) bool { return t.nameOf(x) != name })
-	})
-	for _, x := range own {
-		err = errors.Join(err, t.Reset(&Call{connection: x}))
-	}
-	return err
-}
-
-// Calls returns the calls so far, without the background.
-func (t *Traffic) Calls() (all servicelog.Calls) {
+// Calls returns copies of the calls so far, without any role that was learnt. It includes the background if that is asked for.
+func (t *Traffic) Calls(background bool) (all servicelog.Calls) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, c := range t.calls {
-		if !c.Background {
-			all = append(all, new(t.roles.apply(c)))
+		if background || !c.Background {
+			all = append(all, new(c.Call))
 		}
 	}
-	grantAfterWatch(all)
 	return all
 }

@@ -1,0 +1,87 @@
+package model
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+)
+
+// Knowledge is the part of a model from which the stories are planned.
+type Knowledge struct {
+	Requests      []Profile
+	Start         time.Duration // how long a copy takes to start
+	Untested      []string
+	Unread        []string      // the databases that the program uses, and that nothing checks
+	Lease         time.Duration // of a worker or a scheduler; 0 if it is not known
+	Period        time.Duration // of a scheduler
+	Repeatable    bool          // the load of a worker can queue a second item
+	LocksSessions bool          // a worker or a scheduler takes a lock that ends with its connection, perhaps when it starts
+	HasChildren   bool          // a job has more than one process
+}
+
+// Profile describes what a request does when it is alone.
+type Profile struct {
+	Title string
+	Steps []Step
+	Took  time.Duration
+	Pause time.Duration // the longest one between its calls
+
+	reads bool // it changes nothing, so the body of its answer counts
+}
+
+// Step is a call of a request, with the leases that the request holds before it.
+type Step struct {
+	*servicelog.Call
+	Holds outcome.Lease
+}
+
+// Lease returns the longest lease of the request, or 0.
+func (p Profile) Lease() (longest time.Duration) {
+	for _, step := range p.Steps {
+		longest = max(longest, step.Holds.Left)
+	}
+	return longest
+}
+
+// Has reports whether a call resembles one of the steps.
+func (p Profile) Has(c *servicelog.Call) bool {
+	return slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Resembles(c) })
+}
+
+// Calls returns the calls of the steps.
+func (p Profile) Calls() (all servicelog.Calls) {
+	for _, step := range p.Steps {
+		all = append(all, step.Call)
+	}
+	return all
+}
+
+// Steps returns the calls of all requests.
+func (k Knowledge) Steps() (all servicelog.Calls) {
+	for _, r := range k.Requests {
+		all = append(all, r.Calls()...)
+	}
+	return all
+}
+
+// profile completes the profile of a request from the calls with which the first copy has served it alone.
+// Pauses before from do not count.
+func (m *Model) profile(r Request, calls servicelog.Calls, from int64) {
+	p, last := &m.Requests[r.Index], from
+	p.Steps, p.Pause = nil, 0
+	for _, c := range m.Interpret(calls).Of(First) {
+		p.Pause, last = max(p.Pause, time.Duration(c.Sent-last)), c.At()
+		if state, traced := m.traces[r.Index].before(c); traced && c.Role != servicelog.Waits {
+			c.Name = m.hide(c.Name)
+			p.Steps = append(p.Steps, Step{c, m.Filter.Lease(state)})
+		}
+	}
+	p.Pause, p.Took = max(p.Pause, time.Duration(r.Answered-last)), time.Duration(max(last, r.Answered)-r.Sent)
+	if p.Lease() == 0 && m.config.TTL > 0 { // the stores do not show it
+		for n := 1; n < len(p.Steps); n++ {
+			p.Steps[n].Holds = outcome.Lease{Left: m.config.TTL, InRow: true}
+		}
+	}
+}

@@ -1,0 +1,44 @@
+package model
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+)
+
+// Leftover describes the data after a fault has interrupted a request.
+type Leftover struct {
+	Name        string        // equal for stories that leave equal data
+	Lease       time.Duration // what is left of a lease in a row
+	StampedLock bool          // a lock may have a lease that cannot be read
+	StampedRow  bool          // a row of work in progress has a timestamp, which may be a lease
+	Swept       bool          // idle copies poll the table of an unfinished row, so a sweeper may finish the work
+}
+
+// Leftover returns what a story has left so far.
+func (m *Model) Leftover(s *Story) Leftover {
+	i, l := s.Requests[0].Index, m.Log(s)
+	left := Leftover{Name: fmt.Sprint(i, l.Rows), StampedLock: m.Unreadable}
+	if lease := m.Filter.Lease(s.State); lease.InRow {
+		left.Lease = lease.Left
+	}
+	differences := servicelog.Compare(m.rowsOf(i), l.Rows)
+	for _, c := range s.Changes {
+		names := func(call *servicelog.Call) bool { return slices.Contains(call.Objects, c.Table) }
+		halfway := slices.ContainsFunc(differences, func(d servicelog.Difference) bool { return d.Table == c.Table && len(d.Extra) > 0 })
+		locked := slices.ContainsFunc(l.Calls.With(servicelog.Locks), func(lock *servicelog.Call) bool { return !lock.UntilCommit && names(lock) })
+		left.Name += " " + c.Table
+		left.StampedLock = left.StampedLock || m.Filter.Leftover(c) == outcome.Stamped
+		left.StampedRow = left.StampedRow || (halfway || locked) && outcome.HasTime(c)
+		left.Swept = left.Swept || halfway && outcome.HasTime(c) && slices.ContainsFunc(m.Polls, names)
+	}
+	return left
+}
+
+// Worked reports whether a request alone has done its work, given the changes afterwards.
+func (m *Model) Worked(r Request, changes outcome.Changes) bool {
+	return r.Outcome == servicelog.Done && (len(m.Filter.Rows(changes)) > 0 || len(m.rowsOf(r.Index)) == 0)
+}

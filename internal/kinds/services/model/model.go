@@ -1,0 +1,90 @@
+// Package model learns what one undisturbed copy of a program does, and judges stories by that. It touches no
+// process, server or clock: a model is a function of its observations, so a recording of those gives the same model again.
+package model
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/config/program"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
+	"github.com/lockcheck/lockcheck/internal/record"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+)
+
+// First and Second are the names of the copies of the program under test. Faults hit the first.
+const First, Second = "A", "B"
+
+const (
+	// Moment is how long a process must sleep before it counts as one that waits.
+	Moment = 20 * time.Millisecond
+	// LateWork is how long a copy may be silent before it completes what it has begun.
+	LateWork = 300 * time.Millisecond
+	// LongSecond is long enough to see most pollers, and to change a timestamp that has whole seconds.
+	LongSecond = 1050 * time.Millisecond
+)
+
+// Model is what the observations of one program have shown, from one starting state of its data.
+// Only Learn changes the exported fields. No method may be called concurrently with it.
+type Model struct {
+	Knowledge
+	Filter *outcome.Filter
+	Polls  servicelog.Calls // of the idle copies
+	// Quiet is the silence after which a copy has finished. Lingers means that a copy goes on working after its answer.
+	Quiet   time.Duration
+	Lingers bool
+	// Chance is the time within which an idle worker or scheduler notices work.
+	Chance     time.Duration
+	Reset      string // the shell command that restores other stores, or ""
+	Unreadable bool   // the program uses a server whose locks cannot be read
+	Worker     Worker
+	Ticks      *outcome.Ticks
+
+	config      *program.Config
+	kind        kind
+	hide        func(string) string
+	roles       roles
+	serial      serial
+	traces      []Trace // by request
+	processLock bool    // see servicelog.Model
+	notes       []string
+}
+
+// New returns a model that has learnt nothing. hide masks the secrets in a text.
+func New(c *program.Config, hide func(string) string) *Model {
+	filter := outcome.NewFilter(c.Ignore, hide)
+	return &Model{
+		Filter: filter, Ticks: outcome.NewTicks(filter), Reset: c.Reset,
+		config: c, kind: kinds[c.Kind], hide: hide, roles: roles{}, serial: serial{runs: map[string]Run{}},
+	}
+}
+
+// Learn adds an observation. After an error the model cannot judge stories.
+func (m *Model) Learn(o Observation) error {
+	if run, ok := o.(interface{ when() time.Time }); ok {
+		m.Filter.Now = run.when()
+	}
+	return o.teach(m)
+}
+
+// Notes says what a reader must know about the comparison.
+func (m *Model) Notes() []string { return slices.Concat(m.notes, m.Filter.Notes()) }
+
+// doubt returns the error of a test that can have no verdict.
+func doubt(format string, args ...any) error { return record.Inconclusive(fmt.Errorf(format, args...)) }
+
+// LongestLease returns the longest lease whose end a story waits for.
+func (m *Model) LongestLease() time.Duration { return max(5*time.Minute+time.Second, m.config.Timeout) }
+
+// Bound returns the time after which a request that nothing holds back counts as stuck. It is generous,
+// because a verdict depends on it.
+func (m *Model) Bound() (limit time.Duration) {
+	for _, r := range m.Requests {
+		limit = max(limit, 20*r.Took+min(r.Lease(), m.LongestLease()))
+	}
+	return limit + m.Margin()
+}
+
+// Margin is the part of Bound that allows for a busy machine.
+func (m *Model) Margin() time.Duration { return min(m.config.Timeout, 15*time.Second) }

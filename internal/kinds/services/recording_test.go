@@ -1,0 +1,177 @@
+package services
+
+import (
+	"cmp"
+	"compress/gzip"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
+	"github.com/lockcheck/lockcheck/internal/record"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/scenarios"
+)
+
+// A recording has a line of JSON for each observation and each story of one search, in gzip.
+type line struct {
+	Type  string
+	Value json.RawMessage
+}
+
+// ending is a story in a recording.
+type ending struct {
+	Moves                []scenarios.Move
+	Story                *model.Story
+	Failure              string `json:",omitempty"`
+	Inconclusive, Missed bool   `json:",omitempty"`
+}
+
+var lineTypes = []any{
+	ending{}, model.Begin{}, model.Trace{}, model.Servers{}, model.Copies{}, model.Repeat{},
+	model.Idle{}, model.FirstTry{}, model.InTurn{}, model.Counters{}, model.Unlocked{}, model.Alone{},
+	model.FirstRun{}, model.RunsInTurn{}, model.Advanced{},
+	model.NoItems{}, model.FirstItem{}, model.Joined{}, model.OneItem{}, model.SecondItem{}, model.Glimpse{}, model.Tick{},
+}
+
+// recorder is a replicas.Witness for one lane.
+type recorder struct{ lines []line }
+
+func (r *recorder) add(value any) {
+	r.lines = append(r.lines, line{reflect.TypeOf(value).Name(), record.Encode(value)})
+}
+
+func (r *recorder) Learnt(o model.Observation) { r.add(o) }
+
+func (r *recorder) Played(moves []scenarios.Move, story *model.Story, failure error) {
+	e := ending{Moves: moves, Story: story, Inconclusive: record.IsInconclusive(failure), Missed: errors.Is(failure, model.ErrMissed)}
+	if failure != nil {
+		e.Failure = failure.Error()
+	}
+	r.add(e)
+}
+
+func (r *recorder) save(path string) error {
+	root, _ := filepath.Abs("../../..") // the programs' error messages name their files
+	f, err := os.Create(path)
+	if err != nil {
+		return err
+	}
+	packed, _ := gzip.NewWriterLevel(f, gzip.BestCompression)
+	for _, l := range r.lines {
+		_, failure := fmt.Fprintln(packed, strings.ReplaceAll(string(record.Encode(l)), root+"/", ""))
+		err = errors.Join(err, failure)
+	}
+	return errors.Join(err, packed.Close(), f.Close())
+}
+
+// readRecording returns the observations and the endings in a recording.
+func readRecording(t testing.TB, path string) (all []any) {
+	f, err := os.Open(path)
+	if err != nil {
+		t.Fatalf("%v: make recordings writes it", err)
+	}
+	defer f.Close()
+	packed, err := gzip.NewReader(f)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for lines := json.NewDecoder(packed); lines.More(); {
+		var l line
+		err := lines.Decode(&l)
+		i := slices.IndexFunc(lineTypes, func(x any) bool { return reflect.TypeOf(x).Name() == l.Type })
+		if err != nil || i < 0 {
+			t.Fatalf("%s has a line of the type %q: %v", path, l.Type, err)
+		}
+		value := reflect.New(reflect.TypeOf(lineTypes[i]))
+		if err := json.Unmarshal(l.Value, value.Interface()); err != nil {
+			t.Fatal(err)
+		}
+		all = append(all, value.Elem().Interface())
+	}
+	return all
+}
+
+// rerun is a theatre whose stories come from a recording. Today's rules learn from its observations, and judge its stories.
+type rerun struct {
+	test    *explore.Test
+	stories []retold
+	played  []string // a line for each story that the search has asked for
+}
+
+type retold struct {
+	moves     []scenarios.Move
+	judgement *model.Judgement // nil if the story sent no request
+	failure   error
+	result    replicas.Result
+}
+
+func newRerun(test *explore.Test, recording []any) *rerun {
+	r, config := &rerun{test: test}, test.Subjects[0].Program
+	m, complete := model.New(config, strings.Clone), false
+	var refusal error // by the model, since the last story
+	for _, value := range recording {
+		if _, begins := value.(model.Begin); begins {
+			m, complete = model.New(config, strings.Clone), false
+		}
+		if o, ok := value.(model.Observation); ok && refusal == nil {
+			refusal = m.Learn(o)
+			_, last := o.(model.Copies)
+			complete = complete || last && refusal == nil
+		} else if e, ok := value.(ending); ok {
+			x := retold{moves: e.Moves, failure: cmp.Or(refusal, e.failure())}
+			if e.Story != nil && complete {
+				judgement, doubt := m.Judge(e.Story)
+				x.judgement, x.failure = judgement, cmp.Or(x.failure, doubt)
+			}
+			if x.result = (replicas.Result{Knowledge: m.Knowledge, Notes: m.Notes(), Missed: errors.Is(x.failure, model.ErrMissed)}); !complete {
+				x.result.Unlearnt = x.failure
+			}
+			r.stories, refusal = append(r.stories, x), nil
+		}
+	}
+	return r
+}
+
+func (e ending) failure() error {
+	switch {
+	case e.Missed:
+		return model.Missed("%s", strings.TrimPrefix(e.Failure, model.ErrMissed.Error()+": "))
+	case e.Inconclusive:
+		return record.Inconclusive(errors.New(e.Failure))
+	case e.Failure != "":
+		return errors.New(e.Failure)
+	}
+	return nil
+}
+
+func (*rerun) room() int { return 1 }
+
+func (r *rerun) play(c explore.Case, _ replicas.Pace) (*run.Played, replicas.Result, error) {
+	i := slices.IndexFunc(r.stories, func(x retold) bool { return slices.Equal(x.moves, c.Scenario.Moves) })
+	if i < 0 {
+		return nil, replicas.Result{}, fmt.Errorf("the recording lacks the story %q. If the search is right to play it, run make recordings", c.Scenario.Summary)
+	}
+	x := r.stories[i]
+	r.stories = slices.Delete(r.stories, i, i+1)
+	played, err := run.Retell(c.Scenario, r.test.Options(c), func(events *history.Recorder) error {
+		if record.Note(events, history.Event{F: servicelog.BeginEvent}); x.judgement != nil {
+			x.judgement.Record(events)
+		}
+		return x.failure
+	})
+	if err == nil {
+		r.played = append(r.played, fmt.Sprintf("%s: %s", verdictOf(played.Run), c.Scenario.Summary))
+	}
+	return played, x.result, err
+}

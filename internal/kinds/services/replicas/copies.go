@@ -1,0 +1,96 @@
+package replicas
+
+import (
+	"errors"
+	"regexp"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/config/program"
+	"github.com/lockcheck/lockcheck/internal/kinds/programs/rig"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+)
+
+// Names of the copies of the program under test.
+const First, Second = model.First, model.Second
+
+// CopyNames returns the names of all copies in a test with some further programs.
+func CopyNames(beside int) (names []string) {
+	for i := range 2 + beside {
+		names = append(names, string(rune('A'+i)))
+	}
+	return names
+}
+
+// replica is a copy in a session.
+type replica struct {
+	*rig.Copy
+	name    string // workers and schedulers exchange their names
+	address string // at which it listens
+}
+
+// Name implements watch.Copy.
+func (r *replica) Name() string { return r.name }
+
+func (s *session) newCopies() {
+	programs := slices.Concat([]*program.Config{s.Config, s.Config}, s.Beside)
+	for i, name := range CopyNames(len(s.Beside)) {
+		c, err := s.rig.NewCopy(name, programs[i])
+		if s.fail(err); err != nil {
+			return
+		}
+		c.Values[program.API], err = s.rig.Stage.Route(name, servicelog.API, s.rig.Values[program.API])
+		s.fail(err)
+		r := &replica{Copy: c, name: name}
+		s.site.place(r)
+		s.copies, s.watch.Copies = append(s.copies, r), append(s.watch.Copies, r)
+	}
+	s.a, s.b = s.copies[0], s.copies[1]
+}
+
+// copyOf returns the copy with a name. A move without one is for the first.
+func (s *session) copyOf(name string) *replica {
+	if i := slices.IndexFunc(s.copies, func(r *replica) bool { return r.name == name }); i >= 0 {
+		return s.copies[i]
+	}
+	return s.a
+}
+
+// launch starts a copy, and waits until it is ready: a service listens, and a worker or a scheduler talks to a server.
+func (s *session) launch(r *replica) {
+	var ready atomic.Bool
+	ready.Store(r.Config.Ready == "")
+	isReady, err := regexp.Compile(r.Config.Ready)
+	if s.fail(errors.Join(err, r.Stop())); s.failed() {
+		return
+	}
+	began, since := time.Now(), s.traffic.Now()
+	_, err = r.Start(func(line string) { ready.Store(ready.Load() || isReady.MatchString(line)) }, nil)
+	if s.fail(err); err != nil {
+		return
+	}
+	s.site.awaitStart(r, startSigns{ready.Load, func() bool {
+		return len(s.traffic.Sent(r.name, func(c *traffic.Call, _ bool) bool { return c.Sent > since })) > 0
+	}})
+	s.awaitIdle(r, s.Config.Timeout/4) // many servers open their port before they load the application
+	if r.Config == s.Config {
+		s.seen.Start = time.Since(began)
+	}
+}
+
+// complete starts whatever needs a ready copy of the program under test.
+func (s *session) complete() {
+	s.site.complete()
+	for _, r := range s.copies[2:] {
+		s.do(func() { s.launch(r) })
+	}
+}
+
+// awaitIdle waits until a copy sleeps. It looks for new processes first.
+func (s *session) awaitIdle(r *replica, limit time.Duration) {
+	r.Processes()
+	s.watch.AwaitIdle(r, limit)
+}

@@ -1,0 +1,84 @@
+package replicas
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/servers/contents"
+)
+
+// follow begins to follow the data in the servers.
+func (s *session) follow(open func(context.Context, []backends.Endpoint) (*contents.Data, error)) {
+	var err error
+	s.data, err = open(s.ctx, s.rig.Stage.Endpoints())
+	s.rig.Defer(s.data.Close)
+	s.fail(err)
+}
+
+// knowsServers reports whether all data in the servers can be read.
+func (s *session) knowsServers() bool {
+	return !slices.ContainsFunc(s.rig.Stage.Endpoints(), func(e backends.Endpoint) bool { return !contents.Known(e) })
+}
+
+// observeServers tells the model what the copies could reach.
+func (s *session) observeServers() {
+	var o model.Servers
+	for _, e := range s.rig.Stage.Endpoints() {
+		o.Started = append(o.Started, model.Server{Name: e.Name, Software: e.Software, Readable: contents.Readable(e)})
+	}
+	known := append(s.rig.Stage.Servers(), servicelog.API)
+	for _, c := range s.model.Steps() {
+		if !slices.Contains(known, c.Server) {
+			known, o.Others = append(known, c.Server), append(o.Others, model.Server{Name: c.Server, MayHaveData: s.site.isDatabase(c.Server)})
+		}
+	}
+	s.learn(o)
+}
+
+// changes returns what has changed in the stores since their mark, and the calls of the outside API.
+func (s *session) changes() outcome.Changes {
+	if s.failed() {
+		return nil
+	}
+	all, err := s.data.Changes(s.ctx)
+	s.fail(err)
+	return append(all, s.api.calls()...)
+}
+
+func (s *session) state() outcome.State { return outcome.State{Changes: s.changes(), Time: time.Now()} }
+
+// calls returns the calls so far, as the model interprets them.
+func (s *session) calls() servicelog.Calls { return s.model.Interpret(s.traffic.Calls(false)) }
+
+// snapshot returns what has happened since the last restore, given the requests, which must have landed.
+func (s *session) snapshot(flights ...*flight) model.Run {
+	return model.Run{Requests: requestsOf(flights), State: s.state(), Calls: s.traffic.Calls(true)}
+}
+
+func (s *session) waits() []contents.Wait {
+	all, err := s.data.Waits(s.ctx)
+	s.fail(err)
+	return all
+}
+
+func (s *session) undo(which func(contents.Change) bool) {
+	s.do(func() { s.fail(s.data.Undo(s.ctx, which)) })
+}
+
+func everything(contents.Change) bool { return true }
+
+// restore undoes some changes. It forgets the traffic and the calls of the outside API.
+func (s *session) restore(which func(contents.Change) bool) {
+	s.driver.rewind(which)
+	s.do(func() { s.mustRun("reset", s.model.Reset) })
+	s.api.forget()
+	s.traffic.Begin()
+}
+
+// endLeases removes the locks that would expire.
+func (s *session) endLeases() { s.undo(s.model.Filter.Expiring) }

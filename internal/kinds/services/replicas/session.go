@@ -1,0 +1,189 @@
+package replicas
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/lockcheck/lockcheck/internal/config/request"
+	"github.com/lockcheck/lockcheck/internal/kinds/programs/rig"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/watch"
+	"github.com/lockcheck/lockcheck/internal/record"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/servers/contents"
+	"github.com/lockcheck/lockcheck/internal/stage"
+	"github.com/lockcheck/lockcheck/scenarios"
+)
+
+// driver is what differs between the kinds of programs.
+type driver interface {
+	// experiment runs the set-up, and makes the observations for the model.
+	experiment()
+	// send makes a request, a run or nothing, and fills in its reply.
+	send(context.Context, *flight) error
+	// rewind undoes some changes to the data, or all.
+	rewind(which func(contents.Change) bool)
+	// begin prepares the copies and the data for a story.
+	begin(*story)
+	// move makes a move if the kind has its own form of it, and reports whether it has.
+	move(*story, scenarios.Move) (made bool)
+	// end lets the copies finish, and completes the story's observation.
+	end(*story)
+}
+
+var drivers = map[servicelog.Kind]func(*session) driver{
+	servicelog.Service:   func(s *session) driver { return service{s} },
+	servicelog.Job:       func(s *session) driver { return job{s} },
+	servicelog.Worker:    func(s *session) driver { return &worker{daemon: daemon{s}} },
+	servicelog.Scheduler: func(s *session) driver { return &scheduler{daemon: daemon{s}} },
+}
+
+// session is the life of the copies on one stage, with one starting state of the data.
+type session struct {
+	Setting
+	trouble
+	start  string // the name of that state
+	driver driver
+	site   site
+
+	rig     *rig.Rig
+	copies  []*replica
+	a, b    *replica // the copies of the program under test; faults hit a
+	traffic *traffic.Traffic
+	watch   *watch.Watcher
+	data    *contents.Data
+	api     *api
+	sender  sender
+
+	model    *model.Model
+	seen     model.Copies
+	unlearnt error // why there is no model, or nil
+
+	idleLocks int      // the advisory locks that stay after serial runs
+	hopeless  []string // the leftovers and hangs from which the program has not recovered, although it had its lease
+	spent     bool     // no further story can be played on this stage
+}
+
+// sender has what a session needs for its requests.
+type sender struct {
+	request.Client
+	requests  []request.Request
+	prepared  map[string]string // what Config.Prepare has handed over
+	variables []string          // that the site has for shell commands
+	proved    []string          // the shell commands that have reached a copy
+}
+
+// newSession starts the programs, and makes the experiments for the model.
+func newSession(ctx context.Context, setting Setting, on *stage.Stage, start string) *session {
+	s := &session{Setting: setting, trouble: trouble{ctx: ctx}, start: start}
+	s.rig = &rig.Rig{Config: s.Config, Stage: on, Variables: s.sender.environment}
+	s.model, s.driver = model.New(s.Config, s.rig.Hide), drivers[s.Config.Kind](s)
+	s.traffic = traffic.New(CopyNames(len(s.Beside)), s.rig.Hide, s.model.WithRole)
+	s.watch = &watch.Watcher{Traffic: s.traffic, Waits: s.waits, Over: s.failed}
+	if s.site = (&local{session: s}); s.Config.Contained() {
+		s.site = &containers{session: s, images: s.Images}
+	}
+	if s.Tried == nil {
+		s.Tried = func() {}
+	}
+	s.do(s.open, s.driver.experiment)
+	s.site.review()
+	s.seen.LocksSessions = s.traffic.LocksSessions()
+	s.learn(s.seen)
+	s.unlearnt = s.err
+	return s
+}
+
+// open prepares the servers, the proxies and the files of the copies.
+func (s *session) open() {
+	if _, known := s.Starts[s.start]; !known && s.start != "" {
+		s.fail(fmt.Errorf("the move %s-%s names data that this test does not have", From, s.start))
+	}
+	s.rig.Stage.Tap(s.traffic.Tap)
+	s.fail(s.rig.Open())
+	s.rig.Defer(func() error { return s.logs().Save(s.rig.Stage.Dir) })
+	var err error
+	s.sender.requests, err = s.Config.ParseRequests(s.Config.Requests...)
+	s.fail(err)
+	s.do(s.openAPI, s.site.startServers, func() {
+		_, err := s.rig.NameServers()
+		s.fail(err)
+	}, s.findSecrets, s.newCopies)
+}
+
+// learn passes an observation to the model.
+func (s *session) learn(o model.Observation) {
+	if s.failed() {
+		return
+	}
+	if s.Witness != nil {
+		s.Witness.Learnt(o)
+	}
+	s.err = s.model.Learn(o)
+	s.byModel = s.err != nil
+}
+
+// conclude lets the model judge a story, and records the result. observed is nil if the story has sent no request.
+func (s *session) conclude(moves []scenarios.Move, observed *model.Story) {
+	if s.failed() && observed != nil {
+		observed.Judged, observed.TriedLater = false, false
+	}
+	if failure := s.masked(s.err); s.Witness != nil {
+		if s.byModel {
+			failure = nil
+		}
+		s.Witness.Played(moves, observed, failure)
+	}
+	if observed != nil {
+		judgement, err := s.model.Judge(observed)
+		judgement.Record(s.rig.Stage.Events)
+		s.fail(err)
+	}
+}
+
+// masked returns an error without secrets. The stage does not know those of the preparation or of a compose file.
+func (s *session) masked(err error) error {
+	if err == nil {
+		return nil
+	}
+	return maskedError{s.rig.Hide(err.Error()), err}
+}
+
+type maskedError struct {
+	text  string
+	cause error
+}
+
+func (e maskedError) Error() string { return e.text }
+func (e maskedError) Unwrap() error { return e.cause }
+
+// trouble has the first failure of a story. After it, all waits end at once, and the stores are left alone.
+type trouble struct {
+	ctx     context.Context // of the story
+	err     error
+	byModel bool // err is the model's
+}
+
+// fail ends the story with an error, unless that is nil.
+func (t *trouble) fail(err error) { t.err = cmp.Or(t.err, context.Cause(t.ctx), err) }
+
+// doubt ends the story without a verdict.
+func (t *trouble) doubt(format string, args ...any) {
+	t.fail(record.Inconclusive(fmt.Errorf(format, args...)))
+}
+
+func (t *trouble) failed() bool {
+	t.fail(nil)
+	return t.err != nil
+}
+
+// do calls functions until one has failed.
+func (t *trouble) do(steps ...func()) {
+	for _, step := range steps {
+		if !t.failed() {
+			step()
+		}
+	}
+}

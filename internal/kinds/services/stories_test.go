@@ -1,0 +1,77 @@
+package services
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/lockcheck/lockcheck/internal/config/program"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
+	"github.com/lockcheck/lockcheck/reports"
+	"github.com/lockcheck/lockcheck/scenarios"
+)
+
+func storyOf(moves ...scenarios.Move) story {
+	return story{summary: "a test's own story", moves: moves}
+}
+
+func heldAt(m scenarios.Move, server, command string, number int) scenarios.Move {
+	return at(m, &servicelog.Call{Server: server, Command: command, Number: number})
+}
+
+// In these stories B returns the expired item to the queue, but cannot claim it before A goes on.
+func TestALeaseHasEndedWhenAnotherWorkerRequeuesTheItem(t *testing.T) {
+	serverstest.Long(t)
+	needServers(t)
+	t.Parallel()
+	spec := specOf(t, "cases", func(c *program.Config) { chooseScript(c, "requeued") })
+	work, cut, turn := move(replicas.Work, a), move(replicas.Cut, a), move(replicas.Turn, b)
+	for i, r := range playLive(t, replicas.Setting{}, []run.Spec{spec},
+		storyOf(heldAt(work, "postgres", "INSERT:job_locks", 1), cut, heldAt(turn, "postgres", "COMMIT", 1), move(replicas.Resume, a)),
+		storyOf(heldAt(work, "postgres", "COMMIT", 2), cut, turn), // B waits for A's transaction
+	) {
+		if r.Takes != reports.LongDelay.Takes() {
+			t.Errorf("story %d records no end of a lease: %s", i+1, reportOf(t, r))
+		}
+	}
+}
+
+// Two guesses at once exceed the limit only if one is left.
+func TestAStoryNamesTheDataThatItStartsFrom(t *testing.T) {
+	serverstest.Long(t)
+	needServers(t)
+	t.Parallel()
+	spec := specOf(t, "probe", func(c *program.Config) { chooseHandlers(c, "guesses") })
+	set := `psql -q "{data.url}" -c "UPDATE codes SET guesses = `
+	race := []scenarios.Move{heldAt(send(replicas.Request, 0, a), "data", "UPDATE:codes", 1), send(replicas.Request, 0, b)}
+	from := func(name string) story {
+		return storyOf(slices.Concat([]scenarios.Move{move(replicas.From+"-"+name, "")}, race)...)
+	}
+	setting := replicas.Setting{Starts: map[string]string{"far-from-the-limit": set + `-100"`, "one-left": set + `2"`}}
+	var got []reports.Status
+	for _, r := range playLive(t, setting, []run.Spec{spec}, from("far-from-the-limit"), from("one-left"), from("nowhere")) {
+		got = append(got, r.Status)
+	}
+	if want := []reports.Status{reports.Pass, reports.Violation, reports.Error}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+// The service only queues a mail. The sender, which is another program, calls the API.
+func TestAFurtherProgramRunsBesideTheCopies(t *testing.T) {
+	serverstest.Long(t)
+	needServers(t)
+	t.Parallel()
+	serverstest.Admit(t)
+	part := func(name string) run.Spec {
+		return specOf(t, "outbox", func(c *program.Config) {
+			if c.Command = append(c.Command, name); name == "service" {
+				c.Requests, c.Faults = []string{"POST /welcome"}, []string{onlyRaces}
+			}
+		})
+	}
+	x := instance{&family{}, subject{status: reports.Violation, want: `POST /mails was called 2 times instead of 1.*Takes no fault.*No lock`}}
+	x.check(t, runTest(t, false, Test, part("service"), part("sender")))
+}

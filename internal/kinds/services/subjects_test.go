@@ -1,0 +1,218 @@
+package services
+
+import (
+	"testing"
+
+	"github.com/lockcheck/lockcheck/internal/config/program"
+	"github.com/lockcheck/lockcheck/reports"
+)
+
+// subject is a program with the result that it must get.
+type subject struct {
+	name   string
+	faults string // as for --faults; "" means all
+	status reports.Status
+	want   string // a pattern for the report of the first finding, or for the notes
+}
+
+// family is the subjects that one folder has.
+type family struct {
+	name, folder string                               // the folder is relative to testdata
+	choose       func(c *program.Config, name string) // selects a subject
+	needs        func(*testing.T, *program.Config)    // skips a live test that cannot run here; it may be nil
+	goesOn       bool                                 // the search does not end at a finding, and subject.want matches the list of all
+	subjects     []subject
+}
+
+const (
+	examples = "../../../../examples/"
+	// onlyRaces is a value of --faults that gives a service with one process no fault.
+	onlyRaces = "kill-main"
+
+	twice, late = `debits has 2 added rows instead of 1.*`, `Takes a delay longer than the lease.*`
+	ordinary    = twice + `Takes an ordinary fault.*`
+)
+
+// whole has the subjects whose whole search is live in each run of the tests: a broken and a correct one of each kind.
+// Those other than services are long tests.
+var whole = []string{
+	"wallet/read-before-lock", "wallet/conditional", "nightly/two-steps", "nightly/locked-index",
+	"mailer/stream plain", "mailer/stream once", "clock/advances_late", "clock/due_row",
+}
+
+var families = []family{
+	{name: "wallet", folder: "wallet", choose: func(c *program.Config, name string) { chooseVariant(c, name+", LEASE=4") }, subjects: []subject{
+		{"conditional", "", reports.Pass, `debits.receipt \(values that differ.*lock:account:\* \(locks\).*add a second --request`},
+		{"token", "cut", reports.Pass, `token \(counters\)`},
+		{"advisory", "reset,kill", reports.Pass, `send nothing to redis`},
+		{"row-lock", "reset,sigterm", reports.Pass, `send nothing to redis`},
+		{"plain", "freeze", reports.Violation, twice + late + `LEASE ENDED [^E].*No fencing.*make the write conditional`},
+		{"token-on-write", "cut", reports.Violation, twice + late + `Token only on writes: after a lease had ended, B read.*Store the token in the row before`},
+		{"charge-first", "cut", reports.Violation, `POST /payouts was called 2 times.*` + late + `without an idempotency key.*no fencing token protects`},
+		{"read-before-lock", "", reports.Violation, twice + "Takes no fault.*Read before the lock: B sent `SELECT balance.*Take the lock first"},
+		{"release-before-commit", "", reports.Violation, twice + `Takes no fault.*Release before commit.*only after the write is committed`},
+		{"wrong-key", "", reports.Violation, twice + `Takes no fault.*Different keys.*Build the key`},
+		{"snapshot", "", reports.Violation, twice + `Takes no fault.*Snapshot older than the lock.*READ COMMITTED`},
+	}},
+	{name: "shop", folder: "shop", choose: chooseHandlers, subjects: []subject{
+		{"no_expiry", "kill", reports.Violation, `A killed at.*No later request succeeds.*Lock without an end`},
+		{"never_released", "cut", reports.Violation, `No fencing`},
+		{"row_lease", "cut", reports.Violation, "No fencing.*`WITH sold"},
+		{"sell", "", reports.Violation, `No lock: A read`},
+		{"process_lock", "", reports.Violation, `Lock in each process`},
+		{"autocommit", "", reports.Violation, `Lock outside a transaction`},
+		{"not_atomic", "", reports.Violation, `until B is at.*Lock not atomic`},
+		{"foreign_release", "", reports.Violation, `Release of another's lock`},
+		{"gives_up", "overtake", reports.Violation, `Refusal ignored`},
+		{"locked restock", "", reports.Violation, `items.stock is 0 instead of 1.*Request without the lock`},
+		{"second_connection", "reset", reports.Violation, `Takes an ordinary fault.*Lock lost with its connection`},
+		{"early_return", "", reports.Violation, `No later request succeeds.*Takes no fault.*Lock not released`},
+		{"pooled_lock", "", reports.Violation, `both requests on A.*Lock shared within a copy`},
+		{"one_statement", "", reports.Violation, `requests at once.*Race inside a statement`},
+		{"locked_statement", "cut", reports.Violation, `at the same moment.*orders has 2 added rows.*Race inside a statement: a lease ended.*unique index`},
+		{"locked_insert", "cut", reports.Violation, `No fencing.*lock a row that all these requests need`},
+		{"pay", "reset", reports.Violation, `losing the answer.*Retry of a write.*idempotency key`},
+		{"slow_commit", "", reports.Violation, `A held back at \[COMMIT\].*Release before commit`},
+		{"short_lease", "cut", reports.Violation, `Takes no fault.*Lease shorter than the work`},
+		{"shared_lock", "", reports.Violation, `Takes no fault.*Shared lock: .* lets several holders in`},
+		{"missing_row", "", reports.Violation, `orders has 2 added rows.*Lock on a missing row`},
+		{"early_write", "", reports.Violation, "Write before the lock: B was refused the lock, but its `INSERT"},
+		{"shared_basket", "", reports.Violation, `both requests on A.*State shared within a copy`},
+		{"transfer transfer_back", "", reports.Violation, `Takes no fault.*Deadlock.*Take locks in one order`},
+		{"locked hasty", "sigterm", reports.Violation, `A sent SIGTERM at.*Release on shutdown`},
+		{"audited", "", reports.Violation, "bookkeeping.*`--ignore audit_log`"},
+
+		{"noisy polling", "cut", reports.Pass, `next-order \(counters\); heartbeat.value \(changed by idle copies\)`},
+		{"outbox polling", "cut", reports.Pass, `audit_log.what`},
+		{"pay_with_key", "", reports.Pass, `serial run\? Yes`},
+		{"row_lock restock", "reset", reports.Pass, `orders.id`},
+		{"audited ignored", "cut", reports.Pass, `audit_log \(--ignore\)`},
+
+		{"missing", "", reports.Error, `POST /missing fails alone: 500`},
+		{"reads", "", reports.Inconclusive, `POST /reads changes nothing`},
+		{"direct", "", reports.Inconclusive, `around the proxies`},
+		{"cached", "", reports.Inconclusive, `serial runs disagree: items.stock is \d+ instead of \d+. A cache`},
+		{"remembers", "", reports.Inconclusive, `after the data was restored it gets 409. A cache`},
+	}},
+	{name: "probe", folder: "probe", choose: chooseHandlers, subjects: []subject{
+		{"narrow", "cut", reports.Violation, `at the same moment.*bookings has 2 added rows instead of 1.*Race inside a statement: a lease ended`},
+		{"wide", "cut", reports.Violation, `at the same moment.*bookings has 2 added rows instead of 1.*Race inside a statement: a lease ended`},
+		{"accent", "cut", reports.Violation, `at the same moment.*bookings has 2 added rows instead of 1.*Race inside a statement: a lease ended`},
+		{"guesses", "", reports.Violation, `codes.guesses is 4 instead of 3.*No lock`},
+	}},
+	{name: "bank", folder: "bank", choose: chooseRoutes, subjects: []subject{
+		{"transfer.1.2 transfer.2.1", onlyRaces, reports.Violation, `got 500.*ERROR 40P01 \(deadlock\).*Harm error.*Takes no fault.*Cause Deadlock`},
+		{"sign_up.close", onlyRaces, reports.Violation, `got no answer.*unique violation.*Harm error \(users\)`},
+		{"sign_up.crash", onlyRaces, reports.Violation, `copy A crashed without a fault: cannot go on \(exit status 3\).*Harm error`},
+		{"sign_up.later sign_up.own refused=^599$", onlyRaces, reports.Pass, `serial run\? Yes`},
+		{"busy", "overtake", reports.Pass, `POST /busy got 500 when it could not get its lock`},
+
+		{"pay accept=half-done", "kill", reports.Violation, `POST /charges was called 2 times instead of 1.*Harm damage.*the retry sent it again`},
+		{"pay.order-1", "", reports.Pass, `serial run\? Yes`},
+		{"buy.{{$uuid}}", "reset,kill", reports.Pass, `serial run\? Yes`},
+		{"half_transfer", "kill", reports.Violation, `accounts.balance is 0 instead of 70.*Harm half-done.*Work in several steps`},
+		{"half_transfer invariant accept=half-done", "reset", reports.Violation, `the invariant fails.*Harm damage`},
+		{"transfer_in_files files", "kill", reports.Violation, `A killed at.*the invariant fails.*Harm damage`},
+		{"keeps_lock.error", "api-error", reports.Violation, `retry .* gets 409.*Harm stuck.*Lock not released`},
+		{"keeps_lock.timeout", "reset,api-error,api-timeout", reports.Violation, `no answer from the API.*Harm stuck.*Lock not released`},
+		{"webhook", "reset", reports.Violation, "accounts.balance is 0 instead of 70; the answers were 500, 200.*Harm half-done.*after `SET seen:7"},
+		{"claim", "kill", reports.Violation, `retry .* gets 409.*Harm stuck.*Work left in progress`},
+		{"claim.3s", "kill,api-error", reports.Pass, `later request succeed\? Yes`},
+
+		{"in_sqlite", onlyRaces, reports.Inconclusive, `uses stock.db, which lockcheck cannot read.*--invariant.*--ignore stock.db`},
+		{"in_sqlite ignore=stock.db", onlyRaces, reports.Pass, `stock.db \(--ignore\)`},
+	}},
+	{name: "findings", folder: "bank", choose: chooseRoutes, goesOn: true, subjects: []subject{
+		{"visit_and_debit", "reset", reports.Violation, `^damage \(prefs\) by POST /visit_and_debit; damage \(accounts.balance\) by POST /visit_and_debit$`},
+		{"sign_up_with_bonus", "reset", reports.Violation, `^damage \(POST /charges\) by POST /sign_up_with_bonus; error \(users\) by POST /sign_up_with_bonus$`},
+		{"DELETE cancel", "reset", reports.Pass, `succeeded twice`},
+		{"curl=cancel", "reset", reports.Pass, `succeeded twice`},
+		{"DELETE cancel.70", "reset", reports.Violation, `^damage \(accounts.balance\) by DELETE /cancel/70$`},
+	}},
+	{name: "payments", folder: examples + "services/payments", choose: chooseLibrary, needs: modulesIn("services/payments"), subjects: []subject{
+		{"powertools", "", reports.Violation, `POST /charges was called 2 times.*Takes no fault.*Refusal ignored.*No token protects the outside call POST /charges`},
+		{"powertools-in-lambda", "reset", reports.Violation, `POST /charges was called 2 times.*Takes an ordinary fault`},
+		{"powertools-in-lambda IDEMPOTENT=1 TIMEOUT_MS=3000", "cut,kill", reports.Pass, `later request succeed\? Yes`},
+		{"node-idempotency", "cut,kill", reports.Violation, `A killed at.*still gets 409.*Harm stuck.*PX 86400000`},
+	}},
+	{name: "guide", folder: examples + "compose/local.yaml", choose: chooseInGuide, needs: builtWallet, subjects: variantsInGuide()},
+	{name: "cases", folder: "cases", choose: chooseScript, subjects: []subject{
+		{"flag_then_set", "", reports.Violation, `until B is at.*applied has \d added rows instead of 3.*Takes no fault.*Lock not atomic`},
+		{"flag_then_set ok", "", reports.Violation, `A killed at.*No later run succeeds.*refused the lock.*Lock without an end`},
+		{"old_snapshot", "", reports.Violation, `A run fails beside another.*could not serialize.*Takes no fault.*Snapshot older than the lock`},
+		{"old_snapshot ok", "reset,kill", reports.Pass, `Does a later run succeed without help\? Yes`},
+		{"requeued", "cut", reports.Violation, `invoices has \d added rows instead of.*Handler not idempotent: A's lease ended`},
+		{"requeued ok", "cut,kill", reports.Pass, `jobs \(the queue's bookkeeping\).*cut \d.*kill \d`},
+	}},
+	{name: "nightly", folder: "nightly", choose: chooseVariant, subjects: []subject{
+		{"index", "", reports.Violation, `schema has 2 added rows instead of 1.*invoices_number_idx1.*No lock`},
+		{"locked-index", "kill", reports.Pass, `like one after another\? Yes`},
+		{"two-steps", "kill", reports.Violation, `invoices has 2 added rows instead of 1.*Work in several steps: A was killed`},
+		{"gives-way", "reset", reports.Pass, `invoices.id \(values that differ`},
+		{"orphan", "kill-main", reports.Violation, `main process killed.*a later run is refused the lock, and ends with status 0.*child`},
+	}},
+	{name: "report", folder: "report", choose: chooseVariant, subjects: []subject{
+		{"plain", "kill", reports.Pass, `a run failed after a delay longer than its lease, so its story has no verdict.*the cleanup has failed`},
+		{"tidy", "kill", reports.Violation, `A run fails beside another.*no such key.*Takes no fault`},
+		{"resumes", "kill", reports.Pass, `Does a later run succeed without help\? Yes`},
+		{"waits", "kill", reports.Violation, `No later run succeeds.*the draft is still there`},
+	}},
+	{name: "migration", folder: "nightly", choose: chooseMigration, needs: installed("mariadb"), subjects: []subject{
+		{"index, backend=mariadb", "", reports.Violation, `schema has 2 added rows instead of 1.*invoices.number_2.*No lock`},
+	}},
+	{name: "symfony", folder: "symfony", choose: chooseVariant, needs: symfonyLock, subjects: []subject{
+		{"symfony", "reset", reports.Violation, `two invoices have the number 1.*Lock lost with its connection`},
+	}},
+	{name: "mailer", folder: "mailer", choose: chooseVariant, subjects: []subject{
+		{"select_then_mark plain, ttl=0", "", reports.Violation, `Takes no fault.*Claim not exclusive`},
+		{"subselect plain, ttl=0", "overtake", reports.Violation, `Takes no fault.*Claim not exclusive`},
+		{"transaction count, ttl=0", "", reports.Violation, `quota.mails is 99 instead of 98.*Data shared by items`},
+		{"transaction call, ttl=0", "kill", reports.Violation, `POST /mails was called 2 times.*Handler not idempotent: A was killed.*idempotency key`},
+		{"lease mark_first", "kill", reports.Violation, `sent has 0 added rows instead of 1.*Work in several steps`},
+		{"pop once, ttl=0", "kill", reports.Violation, `Nobody finishes the item.*Item given up before the work`},
+		{"stream plain", "kill", reports.Violation, `Handler not idempotent`},
+		{"stream once", "", reports.Pass, `stream \(the queue's bookkeeping\)`},
+		{"lease once, ttl=0", "", reports.Pass, `job_attempts, jobs \(the queue's bookkeeping\).*sent.worker.*cut \d`},
+		{"lease nothing", "", reports.Inconclusive, `an item changes nothing`},
+	}},
+	{name: "tasks", folder: "tasks", choose: chooseVariant, needs: pyMySQL, subjects: []subject{
+		{"stays", "kill", reports.Violation, `the next one is not finished.*Harm stuck.*Lock without an end: A was killed.*task_locks`},
+		{"cleans", "kill", reports.Pass, `Is each item finished\? Yes`},
+		{"crashes", "kill", reports.Violation, `crashed without a fault: RuntimeError: another worker has the task.*Harm error`},
+	}},
+	{name: "pg-boss", folder: examples + "workers/pg-boss", choose: chooseWithLogLines, needs: modulesIn("workers"), subjects: []subject{
+		{"pg-boss", "", reports.Violation, `sent has \d added rows instead of.*Handler not idempotent`},
+		{"pg-boss, STEP_MS=250, IDEMPOTENT=1", "", reports.Pass, `different items at once`},
+	}},
+	{name: "graphile", folder: examples + "workers/graphile", choose: chooseWithLogLines, needs: modulesIn("workers"), subjects: []subject{
+		{"graphile", "kill", reports.Violation, `Nobody finishes the item.*Claim without a timely end.*none under kill`},
+	}},
+	{name: "clock", folder: "clock", choose: chooseVariant, subjects: []subject{
+		{"own_timer", "", reports.Violation, `accounts.fees is moved by.*Timer in each copy`},
+		{"released", "", reports.Violation, `reports has 2 added rows instead of 1.*Takes no fault.*Lock forgets the tick`},
+		{"advances_late", "kill", reports.Violation, `Tick not idempotent: A was killed`},
+		{"leader_on_the_side", "reset", reports.Violation, `A lost its lock with a connection`},
+		{"leader_for_life", "kill", reports.Violation, `The ticks stop.*Lock without an end`},
+		{"key_per_tick", "", reports.Pass, `ticks every [\d.]+m?s, and changes reports`},
+		{"due_row", "kill", reports.Pass, `changes accounts.fees`},
+		{"leader, ttl=1s", "freeze", reports.Inconclusive, `no copy took over from one that was cut off or frozen`},
+	}},
+	{name: "wallet-outage", folder: "wallet", choose: func(c *program.Config, name string) { chooseVariant(c, name+", LEASE=30") }, needs: installed("pgbouncer"), subjects: []subject{
+		{"plain, backend=redis-replicated", "failover", reports.Violation, ordinary + `REPLICA LAGS.*FAILOVER.*Lock lost in a failover`},
+		{"conditional, backend=redis-replicated", "failover", reports.Pass, ``},
+		{"plain, backend=redis-cluster, CLUSTER=1", "failover", reports.Violation, ordinary + `Lock lost in a failover`}, // this client backs off for seconds
+		{"plain, backend=redis-sentinel", "failover", reports.Violation, ordinary + `Lock lost in a failover`},
+		{"plain, backend=redis-volatile", "restart", reports.Violation, ordinary + `Lock lost in a restart`},
+		{"token, backend=redis-volatile", "restart", reports.Violation, `both had the same token`},
+		{"advisory, data=postgres-replicated", "failover", reports.Pass, ``},
+		{"advisory, data=pgbouncer", "reset,kill", reports.Pass, ``},
+		{"session, data=pgbouncer", "", reports.Violation, `Session lock behind a pooler`},
+	}},
+	{name: "mailer-outage", folder: "mailer", choose: chooseVariant, subjects: []subject{
+		{"lease call, data=postgres-replicated, LEASE=20s, ttl=20s", "failover", reports.Violation, `Handler not idempotent: the server failed over`},
+		{"stream once, backend=redis-replicated", "failover", reports.Pass, `failover \d`},
+	}},
+	{name: "nightly-outage", folder: "nightly", choose: chooseVariant, subjects: []subject{
+		{"locked-index, backend=postgres-synchronous", "restart,failover", reports.Pass, `restart \d.*failover \d`},
+	}},
+}
