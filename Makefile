@@ -8,7 +8,7 @@ PLATFORMS   := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 TTL         ?= 1s
 
 .DEFAULT_GOAL := help
-.PHONY: help build image run service compose program verify servers kubernetes kubernetes-test kube-apiserver test quick modules compat gate race docker-test lint lint-clients cross fuzz soak vuln bench bench-locks matrix mutants track-record try-docs try-install screenshots docs man fmt clean
+.PHONY: help build image run service compose program verify servers kubernetes kubernetes-test kube-apiserver test quick compile modules compat api-diff compat-runs deciding gate recordings race docker-test lint lint-clients cross fuzz soak vuln bench bench-locks matrix mutants track-record try-docs try-install screenshots docs man fmt clean
 
 help: ## list all targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -65,10 +65,13 @@ kube-apiserver: ## get a Kubernetes API server unless there is one (without micr
 	@scripts/kube-apiserver
 
 # -s -w omits debug information, which halves the link time.
-# Tests often wait for leases, so -p 4 tests more packages at a time than there are processors.
+# Tests often wait for leases, so -p 4 tests more packages at a time than there are processors. serverstest.Admit limits the longest ones.
 TESTFLAGS := -ldflags='-s -w' -vet=off -p 4 -timeout 45m
+MODULES   := clients/node/node_modules examples/programs/node_modules examples/services/payments/node_modules examples/workers/node_modules
+# These packages have tests that call serverstest.Whole.
+WHOLE := ./internal/kinds/services ./cmd/lockcheck ./lab/mutants
 # Compilers, linkers and clients end soon, so they need not collect much garbage.
-test quick modules compat: export GOGC := 400
+build compile test quick modules api-diff compat-runs lint cross: export GOGC := 400
 # The slowest packages start first, so that none of them runs alone at the end.
 SLOWEST := ./cmd/lockcheck ./internal/run ./backends/conformance ./lab/... ./clients ./locktest/... ./internal/kinds/... ./internal/servers/... ./nemesis/...
 test: ## run the tests of the main module (LOCKCHECK_LONG_TESTS=1: the long ones too); first installs missing servers, if this user may
@@ -76,6 +79,12 @@ test: ## run the tests of the main module (LOCKCHECK_LONG_TESTS=1: the long ones
 	@echo "compiling and running the tests: the first results come after some minutes"
 	@mkdir -p bin/templates
 	TMPDIR=$$(scripts/test-tmpdir) LOCKCHECK_TEST_TEMPLATES=$$PWD/bin/templates $(GOTEST) $(TESTFLAGS) $(SLOWEST) ./...
+
+compile: ## compile all tests without running them
+	$(GO) list -export -test -tags compat,gate ./... >/dev/null
+	$(GO) list -export -test ./... >/dev/null
+	$(GO) list -export -test -race $(RACE) ./internal/kinds/services/... ./locktest >/dev/null
+	$(GO) -C clients/go list -export -test ./... >/dev/null
 
 QUICK := ./checker/... ./history ./scenarios ./reports ./reports/plot ./backends ./backends/memory ./nemesis/network/proxy \
 	./internal ./internal/explore ./internal/kinds/... ./internal/judge/... ./internal/record/... ./internal/config/... ./internal/logs/... ./internal/present/summary \
@@ -88,21 +97,41 @@ modules: ## build and test the nested Go modules
 	cd clients/go && $(GOTEST) $(TESTFLAGS) ./...
 	cd clients/kubernetes && $(GOTEST) $(TESTFLAGS) ./...
 
-compat: clients/node/node_modules ## check that programs and files of the releases still work: see docs/compatibility.md
-	@scripts/install-servers tests
+compat: api-diff compat-runs ## check that programs and files of the releases still work: see docs/compatibility.md
+
+api-diff:
 	scripts/api-diff
+
+compat-runs: clients/node/node_modules
+	@scripts/install-servers tests
 	$(GOTEST) $(TESTFLAGS) -count=1 -tags compat -run '^TestCompat' ./cmd/lockcheck ./locktest
 
+deciding: build ## check that each broken lock that we keep fails its deciding story, and that a correct one passes the suite ci
+	@scripts/install-servers tests
+	$(GOTEST) $(TESTFLAGS) -parallel 4 -count=1 -tags gate ./lab/gate
+
 # GATEFLAGS='-all -seeds 5' also plays the other correct locks, and compares all broken ones with --named.
-gate: build clients/node/node_modules ## check that the suite ci fails each broken lock that we keep, and passes a correct one
+# GATEFLAGS=-record replaces the deciding stories of the locks.
+gate recordings: export LOCKCHECK_LONG_TESTS := 1
+gate: export LOCKCHECK_WHOLE_SEARCHES := 1
+gate: build $(MODULES) ## play the whole search for each lock and each program that we keep, in real time
 	@scripts/install-servers tests
 	$(GOTEST) -vet=off -timeout 0 -parallel 2 -count=1 -tags gate ./lab/gate $(GATEFLAGS)
 	$(GOTEST) $(TESTFLAGS) -count=1 -tags gate -run TestStories ./lab/reported
+	$(GOTEST) $(TESTFLAGS) -count=1 -p 1 $(WHOLE)
 
-RACE := ./history ./checker ./internal/explore ./internal/judge/verdict ./internal/client ./internal/sys/guard ./nemesis/... ./backends/resource ./backends/memory
+SUBJECTS ?= .
+recordings: $(MODULES) ## record the test programs again (SUBJECTS=shop/sell: only these), and rewrite their expected results
+	@scripts/install-servers tests
+	$(GO) test $(TESTFLAGS) -count=1 ./internal/kinds/services -run 'TestWholeSearches/$(SUBJECTS)' -record
+	$(GO) test $(TESTFLAGS) -count=1 ./internal/kinds/services -run 'TestRecordings/$(SUBJECTS)' -update
+
+RACE := ./history ./checker ./internal/explore ./internal/judge/verdict ./internal/client ./internal/sys/guard ./nemesis/... ./backends/resource ./backends/memory \
+	./internal/kinds/services/traffic ./internal/kinds/services/watch
 race: ## run the tests of code whose goroutines share memory, with the race detector; needs a C compiler
 	$(GO) test -race -short -timeout 15m $(RACE)
 	$(GOTEST) -race -vet=off -tags gate -run 'TestADataRace|TestALockOn' ./locktest # whole runs and stories, through explore, run and servers
+	LOCKCHECK_LONG_TESTS=1 $(GOTEST) -race -vet=off -run 'TestWholeSearches/(wallet|nightly|mailer|clock)$$/(read|two|stream_plain|advances)' ./internal/kinds/services
 
 docker-test: ## run all tests with containers; starts a container engine if none is running, and stops it afterwards
 	@$(WITH_ENGINE) LOCKCHECK_DOCKER_TESTS=1 LOCKCHECK_LONG_TESTS=1 $(GO) test -timeout 40m -run 'Contain|Engine|Cleanup|Cleaned|Runtime|Compose' \
@@ -116,7 +145,7 @@ lint: vuln ## vet, staticcheck, govulncheck and gofmt
 lint-clients: clients/node/node_modules examples/services/payments/node_modules examples/workers/node_modules ## lint and type-check Python, JavaScript, shell and the nested Go modules
 	scripts/lint $(STATICCHECK)
 
-clients/node/node_modules examples/programs/node_modules examples/services/payments/node_modules examples/workers/node_modules: %/node_modules: %/package-lock.json
+$(MODULES): %/node_modules: %/package-lock.json
 	cd $* && npm ci --no-audit --no-fund
 
 cross: ## check that the code compiles for all platforms, without building it

@@ -28,6 +28,13 @@ import (
 
 const debit = "POST /accounts/42/debit/70"
 
+// beginLong begins a long test that runs beside others when the machine has room for it.
+func beginLong(t *testing.T) {
+	serverstest.Long(t)
+	t.Parallel()
+	serverstest.Admit(t)
+}
+
 // team is a folder with a compose file, and the variables of the commands in it.
 type team struct {
 	dir string
@@ -120,7 +127,7 @@ func objectsOf(t *testing.T, cmd *exec.Cmd) (all []string) {
 }
 
 func TestComposeExample(t *testing.T) {
-	serverstest.Long(t)
+	beginLong(t)
 	m := exampleTeam(t)
 	t.Run("the service fails in the GitHub Action, and again in a replay", func(t *testing.T) {
 		script, err := actionScript()
@@ -136,15 +143,16 @@ func TestComposeExample(t *testing.T) {
 		m.with("REPAIRED=1").program(t, exitOK, `\d\d planned stories.*Passed`, "compose.yaml", "--request", debit)
 	})
 	t.Run("the worker fails", func(t *testing.T) {
-		m.program(t, exitViolation, `mail replaced by \{api\}.*POST /mails was called 2 times instead of 1.*Claim not exclusive`, "worker.yaml", "--parallel", "1")
+		m.program(t, exitViolation, `mail replaced by \{api\}.*POST /mails was called 2 times instead of 1.*Claim not exclusive`, "worker.yaml", "--parallel", "1", "--fail-fast")
 	})
 	t.Run("the repaired worker passes", func(t *testing.T) {
+		serverstest.Whole(t)
 		m.with("REPAIRED=1").program(t, exitOK, `Played all \d\d .*Passed`, "worker.yaml")
 	})
 }
 
 func TestComposeJobBeginsWithTheMigratedData(t *testing.T) {
-	serverstest.Long(t)
+	beginLong(t)
 	m := newTeam(t)
 	m.add(t, "job")
 	args := []string{"--service", "interest", "--once", "--parallel", "1", "--faults", "kill,restart"}
@@ -153,7 +161,7 @@ func TestComposeJobBeginsWithTheMigratedData(t *testing.T) {
 }
 
 func TestComposeDoesNotPassOverMySQL(t *testing.T) {
-	serverstest.Long(t)
+	beginLong(t)
 	if os.Getenv("LOCKCHECK_TEST_MYSQLD") == "" {
 		t.Skip("needs the path of MySQL 8.4's mysqld in LOCKCHECK_TEST_MYSQLD")
 	}
@@ -166,7 +174,7 @@ func TestComposeDoesNotPassOverMySQL(t *testing.T) {
 }
 
 func TestComposeLeavesTheDevelopersStackAlone(t *testing.T) {
-	serverstest.Long(t)
+	beginLong(t)
 	ports, release, err := servers.ReservePorts(1)
 	if err != nil {
 		t.Fatal(err)
@@ -253,7 +261,7 @@ func killAndCleanUp(t *testing.T, m team) {
 }
 
 func TestComposeErrorsShowTheLog(t *testing.T) {
-	serverstest.Long(t)
+	beginLong(t)
 	const image = "image: '${LOCKCHECK_REDIS_IMAGE:-redis}:${LOCKCHECK_REDIS_VERSION:-7}'"
 	const app = image + `, command: [sh, -c, 'echo warming up; "redis-server" --port 80 --logfile /dev/null']`
 	const sick = `, healthcheck: {test: 'echo no index; false', interval: 1s, retries: 2}`

@@ -23,6 +23,7 @@ var update = flag.Bool("update", false, "rewrite the expected output in testdata
 
 func TestMain(m *testing.M) {
 	selfexec.Main() // the test binary also runs as the clients and servers of its runs
+	serverstest.UseAllPlaces()
 	testscript.Main(m, map[string]func(){"lockcheck": func() { os.Exit(runApp()) }, "hostile": hostile, "spoilt": spoilt})
 }
 
@@ -37,8 +38,10 @@ func TestMain(m *testing.M) {
 //	[npm-tools]                the packages of $EXAMPLES are installed
 //	[npm-clients]              the packages of $NODE_CLIENTS are installed
 //	[long]                     LOCKCHECK_LONG_TESTS is set
+//	[whole]                    LOCKCHECK_WHOLE_SEARCHES is set
 //	[root]                     these tests run as root
 func TestScripts(t *testing.T) {
+	t.Parallel()
 	goCache, err := exec.Command("go", "env", "GOCACHE").Output()
 	if err != nil {
 		t.Fatal(err)
@@ -48,6 +51,7 @@ func TestScripts(t *testing.T) {
 		UpdateScripts:       *update,
 		RequireExplicitExec: true,
 		Setup: func(e *testscript.Env) error {
+			serverstest.Admit(e.T().(testing.TB))
 			// Servers that do not run as root must be able to enter it.
 			e.Setenv("TMPDIR", os.TempDir())
 			for _, name := range []string{"GOGC", postgres.TemplatesVariable} { // set by make test
@@ -74,6 +78,8 @@ func TestScripts(t *testing.T) {
 				return err == nil, nil
 			case "long":
 				return serverstest.WantsLong(), nil
+			case "whole":
+				return serverstest.WantsWhole(), nil
 			case "root":
 				return os.Geteuid() == 0, nil
 			}

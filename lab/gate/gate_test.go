@@ -1,7 +1,8 @@
 //go:build gate
 
 // Package gate_test guards the suite ci: it must fail each broken lock that this project keeps, and pass a
-// correct one. The tests run bin/lockcheck in real time, and take long: `make gate` runs them.
+// correct one. The tests run bin/lockcheck in real time. `make gate` plays each whole search, which takes long.
+// `make deciding` plays a few of those, and of the others only the story that shows the flaw.
 package gate_test
 
 import (
@@ -17,12 +18,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
 var (
 	firstSeed  = flag.Int("seed", 1, "the first seed")
 	seeds      = flag.Int("seeds", 1, "how many seeds each lock gets")
+	records    = flag.Bool("record", false, "replace the stories in testdata/deciding")
 	everything = flag.Bool("all", false, "play all correct locks and all libraries, and run --named on all broken ones")
 )
 
@@ -50,11 +53,11 @@ func (l lock) run(t *testing.T, args ...string) (string, int) {
 	return string(out), cmd.ProcessState.ExitCode()
 }
 
-// search runs the suite ci until it reports the lock's flaw. It returns that run or nil, and what else
+// search runs a suite or a scenario until it reports the lock's flaw. It returns that run or nil, and what else
 // lockcheck has reported.
-func (l lock) search(t *testing.T, seed int) (found *reports.Run, others string) {
+func (l lock) search(t *testing.T, scenario string, flags ...string) (found *reports.Run, others string) {
 	t.Helper()
-	cmd := l.command(t, "run", "ci", "--json", "--seed", fmt.Sprint(seed))
+	cmd := l.command(t, append([]string{"run", scenario, "--json"}, flags...)...)
 	var log bytes.Buffer
 	cmd.Stderr = &log
 	out, err := cmd.StdoutPipe()
@@ -95,8 +98,15 @@ func eachSeed(t *testing.T, l lock, test func(t *testing.T, seed int)) {
 
 func TestBrokenLocksFail(t *testing.T) {
 	for _, l := range broken(t) {
+		if !serverstest.WantsWhole() && l.name != "dellock" || slices.Contains(outOfReach, l.name) && !*everything {
+			continue
+		}
 		eachSeed(t, l, func(t *testing.T, seed int) {
-			found, others := l.search(t, seed)
+			searched := l
+			if *records {
+				searched.flaw = func(r *reports.Run) bool { return l.flaw(r) && l.record(t, r) }
+			}
+			found, others := searched.search(t, "ci", "--seed", fmt.Sprint(seed))
 			if found != nil {
 				t.Logf("ci: %s; takes %s; moves: %s%s", found.Primary().Identity(), found.Takes, found.Summary, others)
 			} else if !slices.Contains(outOfReach, l.name) {
@@ -129,6 +139,7 @@ func TestCorrectLocksPassTheWholePlan(t *testing.T) {
 
 // A late grant is the defect of most locks on Redis, and must not hide a graver one.
 func TestFailFastEndsWithTheGravestFinding(t *testing.T) {
+	serverstest.Whole(t)
 	t.Parallel()
 	l := lock{backend: "redis", client: python + "testdata/dellock.py"}
 	out, status := l.run(t, "run", "ci", "--fail-fast", "--seed", "2932643641")

@@ -18,6 +18,7 @@ import (
 type lock struct {
 	name, backend, client string
 	flags                 []string
+	scenario              string                  // one that shows the flaw, or ""
 	flaw                  func(*reports.Run) bool // whether a violation shows the lock's own flaw
 }
 
@@ -75,7 +76,7 @@ func broken(t *testing.T) []lock {
 		all = append(all, slowLibraries...)
 	}
 	for _, m := range slices.Concat(mutants.All(), mutants.Published()) {
-		all = append(all, lock{name: m.Name, backend: m.Backend(), client: program + " mutant " + m.Name, flaw: anyFlaw})
+		all = append(all, lock{name: m.Name, backend: m.Backend(), client: program + " mutant " + m.Name, scenario: m.Scenario, flaw: anyFlaw})
 	}
 	stories, _ := filepath.Glob("../mutants/testdata/locks/*.yaml")
 	if len(stories) == 0 {

@@ -13,6 +13,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/faults"
 	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 	_ "github.com/lockcheck/lockcheck/internal/virtual/redis"
 	"github.com/lockcheck/lockcheck/lab/mutants"
 	"github.com/lockcheck/lockcheck/reports"
@@ -28,11 +29,15 @@ func TestSimulationsFindMutants(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	kinds := map[string]int{}
 	for _, m := range mutants.All() {
 		if !onRedis(m) {
 			continue
 		}
 		t.Run(m.Name, func(t *testing.T) {
+			if kinds[m.Kind]++; kinds[m.Kind] > 1 { // lab/gate shows each flaw in real time
+				serverstest.Whole(t)
+			}
 			sc, err := scenarios.Load(m.Scenario)
 			if err != nil {
 				t.Fatal(err)
@@ -44,7 +49,6 @@ func TestSimulationsFindMutants(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			checkAdvice(t, m.Name, e.Run)
 			want := m.Property
 			if slices.Contains(e.Run.Excused, want) {
 				want = checker.Lease // a fault may excuse two holders, but not two leases

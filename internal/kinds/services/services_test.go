@@ -25,12 +25,14 @@ import (
 )
 
 var (
-	allLive = flag.Bool("all", false, "play the whole search of every subject live")
-	records = flag.Bool("record", false, "like -all, and replace the recordings")
+	records = flag.Bool("record", false, "play the whole search of every subject, and replace the recordings")
 	updates = flag.Bool("update", false, "rewrite the expected plans, verdicts and causes of the recordings")
 )
 
-func TestMain(m *testing.M) { serverstest.Main(m) }
+func TestMain(m *testing.M) {
+	serverstest.UseAllPlaces()
+	serverstest.Main(m)
+}
 
 // instance is a subject in its family.
 type instance struct {
@@ -262,11 +264,12 @@ func playLive(t *testing.T, setting replicas.Setting, subjects []run.Spec, stori
 
 func TestWholeSearches(t *testing.T) {
 	t.Parallel()
-	eachSubject(t, func(x instance) bool { return *allLive || *records || slices.Contains(whole, x.String()) }, func(t *testing.T, x instance) {
-		spec, setting, witness := x.spec(t, true), replicas.Setting{}, &recorder{}
-		if !spec.Program.IsService() && !*allLive && !*records {
+	all := serverstest.WantsWhole() || *records
+	eachSubject(t, func(x instance) bool { return all || slices.Contains(whole, x.String()) }, func(t *testing.T, x instance) {
+		if x.family.name != "wallet" && !all {
 			serverstest.Long(t)
 		}
+		spec, setting, witness := x.spec(t, true), replicas.Setting{}, &recorder{}
 		if serverstest.Admit(t); *records {
 			spec.Program.Parallel, setting.Witness = 1, witness
 		}

@@ -1,9 +1,11 @@
 package services
 
 import (
+	"path/filepath"
 	"slices"
 	"testing"
 
+	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
@@ -29,10 +31,10 @@ func TestALeaseHasEndedWhenAnotherWorkerRequeuesTheItem(t *testing.T) {
 	spec := specOf(t, "cases", func(c *program.Config) { chooseScript(c, "requeued") })
 	work, cut, turn := move(replicas.Work, a), move(replicas.Cut, a), move(replicas.Turn, b)
 	for i, r := range playLive(t, replicas.Setting{}, []run.Spec{spec},
-		storyOf(heldAt(work, "postgres", "INSERT:job_locks", 1), cut, heldAt(turn, "postgres", "COMMIT", 1), move(replicas.Resume, a)),
+		storyOf(heldAt(work, "postgres", "SELECT:job_locks", 1), cut, heldAt(turn, "postgres", "COMMIT", 1), move(replicas.Resume, a)),
 		storyOf(heldAt(work, "postgres", "COMMIT", 2), cut, turn), // B waits for A's transaction
 	) {
-		if r.Takes != reports.LongDelay.Takes() {
+		if h, err := history.Open(filepath.Join(r.Dir, "history.jsonl"), history.ReadOptions{}); err != nil || !servicelog.Read(h.Other).Outlived() {
 			t.Errorf("story %d records no end of a lease: %s", i+1, reportOf(t, r))
 		}
 	}

@@ -34,10 +34,11 @@ const (
 )
 
 // whole has the subjects whose whole search is live in each run of the tests: a broken and a correct one of each kind.
-// Those other than services are long tests.
+// All but the first two are long tests.
 var whole = []string{
 	"wallet/read-before-lock", "wallet/conditional", "nightly/two-steps", "nightly/locked-index",
 	"mailer/stream plain", "mailer/stream once", "clock/advances_late", "clock/due_row",
+	"wallet-outage/session, data=pgbouncer", // the pooler decides which story fails
 }
 
 var families = []family{

@@ -1,0 +1,12 @@
+# {"can":["wait","token","lease","renew","check","lost"],"servers":["redis"],"faults":["partition","kill","restart on servers","pause","reset","clock","partition on servers","latency"]}
+name: stories
+summary: "A try, A keep"
+clients: [A, B, C]
+key: job-db719124a
+ttl: 400ms
+backends: [redis]
+resources: [fenced]
+violates: lease
+moves:
+  - {client: A, move: try}
+  - {client: A, move: keep}

@@ -1,0 +1,13 @@
+# {"can":["wait","token","lease","renew","check","lost","keepalive"],"servers":["redis"],"faults":["partition","kill","restart on servers","pause","reset","clock","partition on servers","latency"]}
+name: stories
+summary: "A try, A release (partition before the answer to GET on redis)"
+clients: [A, B, C]
+key: job-ccce592ba
+ttl: 400ms
+backends: [redis]
+resources: [fenced]
+assume: [keepalive]
+violates: lease
+moves:
+  - {client: A, move: try}
+  - {client: A, move: release, fault: partition, from: redis, command: GET}

@@ -1,0 +1,12 @@
+# {"can":["wait","token","lease","renew","check","lost","keepalive"],"servers":["redis"],"faults":["partition","kill","restart on servers","pause","reset","clock","partition on servers","latency"]}
+name: stories
+summary: "A try (reset before PEXPIRE on redis)"
+clients: [A, B, C]
+key: job-f6da47e2a
+ttl: 400ms
+backends: [redis]
+resources: [fenced]
+assume: [keepalive]
+violates: liveness
+moves:
+  - {client: A, move: try, fault: reset, to: redis, command: PEXPIRE}

@@ -1,0 +1,11 @@
+# {"can":["wait","renew","check","lost"],"servers":["postgres"],"faults":["partition","kill","restart on servers","pause","reset","clock","partition on servers","latency"]}
+name: stories
+summary: "A visit"
+clients: [A, B, C]
+key: job-27e59a35a
+ttl: 400ms
+backends: [postgres-session]
+resources: [fenced]
+violates: liveness
+moves:
+  - {client: A, move: visit}
