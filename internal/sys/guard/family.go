@@ -36,7 +36,7 @@ type news struct {
 
 const adopterRole = "adopter"
 
-func init() { selfexec.Register(adopterRole, adopt) }
+func init() { selfexec.RegisterEarly(adopterRole, adopt) }
 
 // StartFamily starts a command in the folder dir, with the environment env. The command has no
 // input and no controlling terminal, and both its outputs go to output. The caller must call Kill.

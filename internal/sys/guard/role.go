@@ -10,8 +10,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 	"golang.org/x/sys/unix"
+
+	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 )
 
 const role = "guard"
@@ -20,7 +21,7 @@ const role = "guard"
 const patience = 10 * time.Second
 
 func init() {
-	selfexec.Register(role, func([]string) int {
+	selfexec.RegisterEarly(role, func([]string) int {
 		// A signal to the harness, such as Ctrl-C, may also reach the guard, which must
 		// stay alive to clean up.
 		signal.Ignore(syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGTSTP)

@@ -25,6 +25,14 @@ func Register(name string, main func(args []string) int) {
 	roles[name] = main
 }
 
+// RegisterEarly is Register for a role that needs only the package that registers it. In a process for that role it runs
+// the role at once, and exits: to initialise all other packages would take several times as long as the rest of its start.
+func RegisterEarly(name string, main func(args []string) int) {
+	if Register(name, main); len(os.Args) > 1 && os.Args[1] == name {
+		Main()
+	}
+}
+
 // Describe sets the help of a role that people start themselves. Call it from init functions.
 func Describe(name, text string) { help[name] = text }
 
