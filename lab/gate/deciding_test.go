@@ -23,7 +23,7 @@ func (l lock) decidingFile() string { return filepath.Join("testdata", "deciding
 // first line of the file describes the lock, so that a test of package moves can look for the story in the plan.
 func (l lock) record(t *testing.T, found *reports.Run) bool {
 	source := filepath.Join(found.Dir, run.SourceFile)
-	for range 3 {
+	for range 5 {
 		if again, _ := l.search(t, source); again == nil || l.hasWrongRepair(again) {
 			return false
 		}
@@ -57,8 +57,8 @@ func TestDecidingStories(t *testing.T) {
 				if slices.Contains(outOfReach, l.name) {
 					story = l.scenario
 				}
-				// The suite itself asks for only two hits in three runs.
-				found, others := l.search(t, story, "--repeat", "3", "--parallel", "1")
+				// Some flaws need an order that a story cannot force, and show in half of its runs. The first hit ends the test.
+				found, others := l.search(t, story, "--repeat", "8", "--parallel", "1")
 				if found == nil && !slices.Contains(outOfReach, l.name) {
 					t.Fatalf("%s does not show the flaw:%s", story, others)
 				}

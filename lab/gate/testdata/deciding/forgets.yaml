@@ -2,7 +2,7 @@
 name: stories
 summary: "A try, A release (reset before POST)"
 clients: [A, B, C]
-key: job-9c030b34a
+key: job-62f745baa
 ttl: 1s
 backends: [etcd]
 resources: [fenced]

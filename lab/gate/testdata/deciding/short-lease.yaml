@@ -1,9 +1,9 @@
 # {"can":["wait","lease","renew"],"servers":["redis"],"faults":["partition","kill","restart on servers","pause","reset","clock","partition on servers","latency"]}
 name: stories
-summary: "A try, B wait, A keep, A release, B renew"
+summary: "A try, B wait, A keep, A release, B keep"
 clients: [A, B, C]
 key: job-03a5aeb3a
-ttl: 2.4s
+ttl: 1s
 backends: [redis]
 resources: [fenced]
 violates: mutex
@@ -12,4 +12,4 @@ moves:
   - {client: B, move: wait}
   - {client: A, move: keep}
   - {client: A, move: release}
-  - {client: B, move: renew}
+  - {client: B, move: keep}

@@ -1,8 +1,8 @@
 # {"can":["wait","token","lease","renew","check","lost","keepalive"],"servers":["redis"],"faults":["partition","kill","restart on servers","pause","reset","clock","partition on servers","latency"]}
 name: stories
-summary: "A try, B shut-down"
+summary: "A try, A release, outlast"
 clients: [A, B, C]
-key: job-22b132f6a
+key: job-42c6241da
 ttl: 400ms
 backends: [redis]
 resources: [fenced]
@@ -10,4 +10,5 @@ assume: [keepalive]
 violates: liveness
 moves:
   - {client: A, move: try}
-  - {client: B, move: shut-down}
+  - {client: A, move: release}
+  - {move: outlast}
