@@ -25,6 +25,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/scenario/player"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -166,7 +167,9 @@ func TestAdaptersInScenarios(t *testing.T) {
 	})
 	for _, a := range adapters() {
 		t.Run(a.name, func(t *testing.T) {
-			t.Parallel()
+			if t.Parallel(); !a.checked {
+				serverstest.Long(t)
+			}
 			b := find(t, a.backend)
 			command := append(a.command(t), a.args...)
 			run := func(scenario string, ttl time.Duration) *reports.Run {

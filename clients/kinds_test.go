@@ -9,6 +9,7 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/backends/conformance"
 	"github.com/lockcheck/lockcheck/internal/client/clienttest"
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 )
 
 func TestLibrariesServeAllKinds(t *testing.T) {
@@ -31,6 +32,7 @@ func TestLibrariesServeAllKinds(t *testing.T) {
 }
 
 func TestOtherKindsKeepToTheProtocol(t *testing.T) {
+	serverstest.Long(t)
 	for _, a := range []adapter{
 		{name: "node/redis-semaphore.js", backend: "redis", command: node("redis-semaphore.js"), args: []string{"semaphore", "2"}},
 		{name: "go/etcdrw", backend: "etcd", command: golang("etcdrw")},

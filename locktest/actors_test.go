@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest/logging"
 	"github.com/lockcheck/lockcheck/locktest"
 )
@@ -26,6 +27,7 @@ func (p pooledLock) Actor(string) locktest.Lock {
 
 // An actor's goroutine must end with its client, or virtual time would never stop.
 func TestSimulateWithActors(t *testing.T) {
+	serverstest.Long(t)
 	logging.Disable() // broken connections are the point
 	locktest.Simulate(t, locktest.Config{Lock: newPooledLock, Servers: locktest.Redis, TTL: 10 * time.Second})
 }

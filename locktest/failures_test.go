@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 	"github.com/lockcheck/lockcheck/locktest"
 )
 
@@ -230,6 +231,7 @@ func TestABrokenLockFailsTheTest(t *testing.T) {
 }
 
 func TestAViolationCanBeConfirmedOnRealServers(t *testing.T) {
+	serverstest.Long(t)
 	t.Parallel()
 	out, passed := runInner(t, "late-delete", "LOCKCHECK_REAL=1")
 	if strings.Contains(out, "cannot be repeated on real servers") {

@@ -82,8 +82,8 @@ func runOn(t *testing.T, name string, start func(*testing.T, backends.Backend, b
 	if why := exempt[name]; why != "" {
 		t.Skip("exempt:", why)
 	}
-	if name == "kubernetes" {
-		serverstest.Long(t) // client-go takes minutes to compile
+	if name == "kubernetes" || slices.Contains(brief, name) { // client-go takes minutes to compile
+		serverstest.Long(t)
 	}
 	b, err := backends.Find(name)
 	if err != nil {

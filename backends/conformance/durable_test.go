@@ -10,9 +10,11 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 )
 
 func TestDurableLocksSurviveACrashOfAllServers(t *testing.T) {
+	serverstest.Long(t)
 	for _, name := range backends.Names() {
 		if b, _ := backends.Find(name); b.Has(backends.Durable) {
 			t.Run(name, func(t *testing.T) {

@@ -72,7 +72,7 @@ func hostile() {
 			case "logs":
 				fmt.Fprintln(os.Stderr, "first words")
 				for range 2 * logfile.Largest >> 20 {
-					_, _ = os.Stderr.WriteString(strings.Repeat("DEBUG retrying the connection...\n", 1<<15))
+					_, _ = os.Stderr.WriteString(strings.Repeat("DEBUG retrying the connection"+strings.Repeat(".", 994)+"\n", 1<<10))
 				}
 				crash("cannot log in to redis://:sesame@127.0.0.1:1")
 			case "notices":

@@ -5,6 +5,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -13,6 +14,7 @@ import (
 // a client that is refused a lock with another name, and steps that wait for a fault
 // of the nemesis or for a new leader.
 func TestScenariosOfClaims(t *testing.T) {
+	serverstest.Long(t)
 	cache := servers.NewCache()
 	t.Cleanup(func() {
 		if err := cache.Close(); err != nil {

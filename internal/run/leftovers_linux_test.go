@@ -16,6 +16,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 	"github.com/lockcheck/lockcheck/nemesis"
 	"github.com/lockcheck/lockcheck/reports"
 )
@@ -28,6 +29,7 @@ const schedulesVariable = "LOCKCHECK_SCHEDULES"
 // with its toxics), goroutine, firewall rule, namespace, or control group. The
 // machine's clock must be unchanged.
 func TestRandomSchedulesLeaveNothing(t *testing.T) {
+	serverstest.Long(t)
 	n := 10
 	if text := os.Getenv(schedulesVariable); text != "" {
 		var err error

@@ -18,6 +18,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/scenario/player"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 	"github.com/lockcheck/lockcheck/internal/sys/guard/guardtest"
 	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 	"github.com/lockcheck/lockcheck/nemesis"
@@ -358,6 +359,7 @@ func TestAnInterruptHeals(t *testing.T) {
 // Every available fault must take effect and be healed. Then a lock must be granted.
 // These backends cover each software; `lockcheck faults --verify` tries all.
 func TestEveryFaultTakesEffect(t *testing.T) {
+	serverstest.Long(t)
 	for _, backend := range []string{"redis-sentinel", "etcd", "pgbouncer-transaction-xact"} {
 		t.Run(backend, func(t *testing.T) {
 			o := options(t, backend)

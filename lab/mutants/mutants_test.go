@@ -12,6 +12,7 @@ import (
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 	"github.com/lockcheck/lockcheck/internal/sys/guard/guardtest"
 	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 	"github.com/lockcheck/lockcheck/lab/mutants"
@@ -88,6 +89,7 @@ func TestMutantsOfOneReport(t *testing.T) {
 
 // Tests some mutants and their twins for real; `make mutants` runs all.
 func TestMutantsAreCaughtAndTheirTwinsAreNot(t *testing.T) {
+	serverstest.Long(t)
 	cache := servers.NewCache()
 	t.Cleanup(func() { cache.Close() })
 	for _, name := range []string{

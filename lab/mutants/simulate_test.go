@@ -77,6 +77,7 @@ func TestSimulationsFindMutants(t *testing.T) {
 // Of several faults, only those remain without which the violation would not return. The same
 // seed finds the same faults, and the saved file contains them.
 func TestSimulationsReduceFaults(t *testing.T) {
+	serverstest.Long(t)
 	logging.Disable()
 	m, err := mutants.Find("release-without-owner-check")
 	if err != nil {

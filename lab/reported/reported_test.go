@@ -9,6 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9/logging"
 
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 	"github.com/lockcheck/lockcheck/locktest"
 	"github.com/lockcheck/lockcheck/locktest/etcdtest"
 )
@@ -78,6 +79,7 @@ func TestLock(t *testing.T) {
 
 // A simulation finds each flaw, and nothing wrong with a correct lock.
 func TestReported(t *testing.T) {
+	serverstest.Long(t)
 	for name, lock := range locks {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

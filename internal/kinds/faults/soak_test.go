@@ -10,6 +10,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/scenario/player"
 	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 	"github.com/lockcheck/lockcheck/internal/wire"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -18,6 +19,7 @@ import (
 // Simulations leave no goroutine, no file and no memory behind. LOCKCHECK_SOAK is the number
 // of runs.
 func TestSimulationsLeaveNothing(t *testing.T) {
+	serverstest.Long(t)
 	runs, err := strconv.Atoi(os.Getenv("LOCKCHECK_SOAK"))
 	if err != nil {
 		runs = 200

@@ -20,6 +20,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/internal/kinds/scenario/player"
 	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest/logging"
 	_ "github.com/lockcheck/lockcheck/internal/virtual/redis"
 	"github.com/lockcheck/lockcheck/reports"
@@ -110,7 +111,7 @@ func TestStoriesFindShrinkAndSaveEachKindOfFlaw(t *testing.T) {
 func TestStoriesPassEachKindOfCorrectLock(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	kinds := []string{"shutdown", "actors", "reentrant", "semaphore", "shared"}
-	if testing.Short() {
+	if !serverstest.WantsLong() {
 		kinds = kinds[:1]
 	}
 	for _, kind := range kinds {
@@ -141,6 +142,7 @@ func TestAClientMayRefuseToHoldASecondLock(t *testing.T) {
 }
 
 func TestACauseIsReportedOnceAndIsKnownUnderAnotherSeed(t *testing.T) {
+	serverstest.Long(t)
 	s := virtualStories(t, "scripts", true)
 	s.Exhaustive = true
 	first := tell(t, s)
