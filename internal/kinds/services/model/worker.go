@@ -161,7 +161,9 @@ func (o SecondItem) teach(m *Model) error {
 	if err := m.confirm(once); err != nil {
 		return err
 	}
-	if m.Worker.effectsStay = !m.showsEffect() && m.Reset == ""; !m.showsEffect() && m.config.Invariant == "" {
+	invisible := !m.showsEffect()
+	m.Worker.effectsStay = invisible && m.Reset == ""
+	if invisible && m.config.Invariant == "" {
 		return m.provesNothing("an item", "Let the worker write to {url} or {data.url}, or call {api}")
 	}
 	return nil

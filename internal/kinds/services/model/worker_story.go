@@ -75,8 +75,9 @@ func (m *Model) compileWorker(s *Story, l *servicelog.Log) {
 	if l.Fault() != "" && !l.Had(worklog.FaultWord(worklog.Cut), worklog.FaultWord(worklog.Freeze)) {
 		return
 	}
-	for _, step := range m.Steps() {
-		if sent, usual := l.Calls.Where(step.Resembles), len(l.Requests)*len(m.Steps().Where(step.Resembles)); len(sent) > usual {
+	steps := m.Steps()
+	for _, step := range steps {
+		if sent, usual := l.Calls.Where(step.Resembles), len(l.Requests)*len(steps.Where(step.Resembles)); len(sent) > usual {
 			l.Incidents = m.NoteExpiry(l.Incidents, l.Calls, max(sent[usual].Sent, sent[usual].Answered))
 			return
 		}

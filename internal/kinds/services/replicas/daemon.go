@@ -21,8 +21,6 @@ func (d *daemon) send(context.Context, *flight) error {
 	return fmt.Errorf("a %s takes no requests", d.Config.Kind)
 }
 
-func (d *daemon) rewind(which func(contents.Change) bool) { d.undo(which) }
-
 // launchAlone runs the set-up and starts the first copy.
 func (d *daemon) launchAlone(title string) {
 	d.learn(model.Begin{Titles: []string{title}})

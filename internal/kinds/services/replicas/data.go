@@ -70,6 +70,9 @@ func (s *session) undo(which func(contents.Change) bool) {
 	s.do(func() { s.fail(s.data.Undo(s.ctx, which)) })
 }
 
+// rewind implements driver for all kinds but jobs.
+func (s *session) rewind(which func(contents.Change) bool) { s.undo(which) }
+
 func everything(contents.Change) bool { return true }
 
 // restore undoes some changes. It forgets the traffic and the calls of the outside API.

@@ -23,8 +23,6 @@ func (s service) send(ctx context.Context, f *flight) error {
 	return s.sendHTTP(ctx, f)
 }
 
-func (s service) rewind(which func(contents.Change) bool) { s.undo(which) }
-
 func (service) traces(*servicelog.Call) bool { return true }
 
 func (s service) checkAlone(f *flight, nth int) {
