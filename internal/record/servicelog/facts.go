@@ -7,7 +7,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
-// Facts are what the decoders have found in a call and its reply. Rules read these, and never the texts for display.
+// Facts describe what a call does and what its reply says. Rules must use the facts, not the display texts of the call.
 type Facts struct {
 	Does    fact.Does     `json:"does,omitempty"`
 	Written []string      `json:"written,omitempty"` // those of Call.Objects that it may change

@@ -1,5 +1,5 @@
-// Package rig runs the programs and shell commands of a user on a stage. It gives each copy of a program its ports
-// and proxies, keeps all output without secrets, and ends whatever it has started.
+// Package rig runs the programs and shell commands of a user on a stage. Each copy of a program gets its own ports
+// and proxies. The rig logs all output with secrets masked, and kills its processes when it is closed.
 package rig
 
 import (
@@ -27,7 +27,7 @@ import (
 )
 
 // Rig is the processes of one test. The caller sets Config and Stage, and must call Close even if Open fails.
-// Run, Hide and Log may be called concurrently.
+// The methods Run, Hide and Log are safe for concurrent use.
 type Rig struct {
 	Config *program.Config // of the program under test; the shell commands belong to it
 	Stage  *stage.Stage
@@ -124,7 +124,7 @@ func (r *Rig) Tails(most int64) map[string]string {
 	return all
 }
 
-// keep hides the secrets in a line, adds it to a log, and returns it.
+// keep masks the secrets in a line, writes the masked line to a log, and returns the masked line.
 func (r *Rig) keep(line string, log *logfile.File) string {
 	stamp := ""
 	if line = r.Hide(line); r.Stamp != nil {

@@ -154,7 +154,7 @@ func (m *Model) compileJob(s *Story, l *servicelog.Log) {
 	}
 }
 
-// reviewJob takes the verdict from a story in which a run outlasted its lease and failed, and nothing else went wrong.
+// reviewJob makes a story inconclusive if a run outlasted its lease and failed, and nothing else went wrong.
 // A pass would hide a job that fails for another reason.
 func (m *Model) reviewJob(_ *Story, j *Judgement) error {
 	r := j.Overdue()

@@ -26,7 +26,7 @@ const (
 )
 
 // Model is what the observations of one program have shown, from one starting state of its data.
-// Only Learn changes the exported fields. No method may be called concurrently with it.
+// Only Learn changes the exported fields, except that Log sets Filter.Now. No method may run concurrently with Learn.
 type Model struct {
 	Knowledge
 	Filter *outcome.Filter
@@ -51,7 +51,7 @@ type Model struct {
 	notes       []string
 }
 
-// New returns a model that has learnt nothing. hide masks the secrets in a text.
+// New returns an empty model. The model uses the function hide to mask secrets.
 func New(c *program.Config, hide func(string) string) *Model {
 	filter := outcome.NewFilter(c.Ignore, hide)
 	return &Model{

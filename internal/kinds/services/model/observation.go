@@ -61,7 +61,7 @@ func (o Begin) teach(m *Model) error {
 	return nil
 }
 
-// Copies is the last observation before the stories. It has what the processes themselves have shown.
+// Copies describes the processes of the program, such as their start time. It is the last observation before the stories.
 type Copies struct {
 	Start         time.Duration
 	LocksSessions bool

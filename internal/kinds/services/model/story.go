@@ -144,7 +144,7 @@ func (j *Judgement) Record(events *history.Recorder) {
 	j.Log.Record(events)
 }
 
-// reviewDaemon takes the verdict from a story that has left its plan, unless it shows harm all the same.
+// reviewDaemon makes a story inconclusive if the story has left its plan and shows no harm.
 func (m *Model) reviewDaemon(s *Story, j *Judgement) error {
 	if s.Missed != "" && j.isHarmless() {
 		return Missed("%s", s.Missed)

@@ -68,7 +68,7 @@ func (m *Model) NoteExpiry(incidents []servicelog.Incident, calls servicelog.Cal
 }
 
 // compileWorker notes an expired lease if an item was delivered again after the lease's end.
-// The first repeated step dates that delivery, because a queue may use a different call to claim an expired item.
+// The delivery counts from the first step that repeats, not from the claim: a queue may claim an expired item with another call.
 // Cuts and freezes count too, because A's open transaction can block the delivery until A resumes.
 func (m *Model) compileWorker(s *Story, l *servicelog.Log) {
 	l.Requests[0].Unfinished = s.Interrupted

@@ -19,7 +19,7 @@ import (
 
 // Setting is what all stories of a test have in common.
 type Setting struct {
-	Config *program.Config // of the program under test, which has the copies A and B
+	Config *program.Config // the program under test; it runs as the copies A and B
 	// Beside has further programs on the same servers. Each has one copy: C, D and so on.
 	Beside []*program.Config
 	// Starts has shell commands by name. Each leads from the data after the set-up to other data that a story may start from.

@@ -25,7 +25,7 @@ type client struct {
 
 // retryInterrupted does what a client does after a fault. It sends the interrupted request to the second copy, on the
 // data as it is, until the request succeeds or the program has had its lease. It checks the invariant,
-// and sets t.Stuck if no retry gets through.
+// and sets t.Stuck if every retry fails.
 func (t *story) retryInterrupted() {
 	c := &client{story: t, try: t.flights[0], began: time.Now()}
 	if last := t.last(); t.isRetry(last.Index, last.Sent) {

@@ -72,7 +72,7 @@ func (n Names) List() []string {
 	return strings.Split(string(n), separator)
 }
 
-// With returns the set with further names, as far as they fit.
+// With returns n plus the given names. It leaves out a name that would make the set longer than longestNames.
 func (n Names) With(names ...string) Names {
 	for _, name := range names {
 		if name != "" && !Names(name).overflows(n) && !slices.Contains(n.List(), name) {

@@ -11,7 +11,7 @@ type Does uint32
 // The flags of Does.
 const (
 	Reads   Does = 1 << iota
-	Writes       // or it may
+	Writes       // also set if the request only might write
 	Inserts      // rows
 	Deletes      // whole keys
 	Defines      // changes the schema
@@ -28,7 +28,7 @@ const (
 	Guarded  // the server writes only on a condition that no competitor can meet at the same time
 	Subquery // a write has a SELECT in it
 	Swaps    // it answers with the old value of what it writes
-	Unclear  // its reply does not tell whether it had an effect
+	Unclear  // the reply does not show whether the request changed anything
 
 	Begins
 	Commits

@@ -89,8 +89,8 @@ func (c command) option(word string) fact.Does {
 	return 0
 }
 
-// scriptFacts completes the facts of a request that runs a script, given those of the commands in it. Which of those
-// commands run is not known, and the script decides what it answers.
+// scriptFacts returns the facts of a Lua script: f has its keys, and commands has the Redis commands in its source.
+// The script may skip any command, so only the facts about reading and writing carry over.
 func scriptFacts(f fact.Request, commands []label.Label) fact.Request {
 	if commands == nil {
 		f.Does |= fact.Guarded | fact.Unknown
