@@ -149,8 +149,8 @@ func tail(path string) string {
 	return fmt.Sprintf("; the end of %s:\n    %s", path, strings.Join(lines, "\n    "))
 }
 
-// Output runs a program until it ends and returns its standard output and
-// error. The error includes them too.
+// Output runs a program until it ends, and returns its standard output and
+// error, also if it fails. The error includes them too.
 func Output(ctx context.Context, cmd *exec.Cmd) (string, error) {
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out
@@ -163,7 +163,7 @@ func Output(ctx context.Context, cmd *exec.Cmd) (string, error) {
 	select {
 	case err := <-done:
 		if err != nil {
-			return "", fmt.Errorf("%w: %s", err, strings.TrimSpace(out.String()))
+			return out.String(), fmt.Errorf("%w: %s", err, strings.TrimSpace(out.String()))
 		}
 		return out.String(), nil
 	case <-ctx.Done():

@@ -2,6 +2,7 @@ package stack
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -65,11 +66,10 @@ var buildStep = regexp.MustCompile(`(?m)^ ---> Running in ([0-9a-f]{12})$`)
 func (w workspace) compose(ctx context.Context, args ...string) error {
 	cmd := exec.Command("docker", slices.Concat([]string{"compose", "--ansi", "never"}, args)...)
 	cmd.Dir, cmd.Env = w.dir, append(os.Environ(), w.variables(projectFile)...)
-	if _, err := servers.Output(ctx, cmd); ctx.Err() != nil {
+	if output, err := servers.Output(ctx, cmd); ctx.Err() != nil {
 		return context.Cause(ctx)
 	} else if err != nil {
-		_, output, _ := strings.Cut(err.Error(), ": ") // after the exit status
-		err = LogError{fmt.Errorf("docker compose %s failed", args[0]), output}
+		err = LogError{fmt.Errorf("docker compose %s failed", args[0]), cmp.Or(strings.TrimSpace(output), err.Error())}
 		for _, step := range buildStep.FindAllStringSubmatch(output, -1) {
 			err = errors.Join(err, w.engine.Remove(ctx, step[1]))
 		}

@@ -24,7 +24,7 @@ func (c conversation) lastMessage() (last Message) {
 
 // summary lists what a request does, and its objects. Those that it may change have a plus.
 func summary(f fact.Request) string {
-	words := []string{f.Does.String() + ":"}
+	words := strings.Fields(f.Does.String() + ": " + f.Method)
 	for _, name := range f.Objects.List() {
 		if slices.Contains(f.Written.List(), name) {
 			name += "+"
@@ -79,7 +79,8 @@ func TestFactsOfRequests(t *testing.T) {
 		{txn(1, "lock/1"), "writes guarded: lock/1"},
 		{grpcCall("/etcdserverpb.KV/Range", field(1, "lock/")+field(2, "lock0")), "reads unknown: lock/*"},
 		{grpcCall("/etcdserverpb.KV/Put", field(1, "k")+"\x12\x90\x4e"+strings.Repeat("v", 10_000)), "writes unknown: k+"},
-		{httpRequest("GET /a"), "reads:"},
+		{httpRequest("GET /a"), "reads: GET"},
+		{httpRequest("DELETE /a"), "writes unknown: DELETE"},
 		{conversation{client("no protocol at all, and long enough")}, "writes unknown:"},
 	} {
 		if m := c.lastMessage(); summary(m.Facts) != c.want {

@@ -166,7 +166,7 @@ func (s *session) sendScript(ctx context.Context, f *flight) error {
 	}
 	f.Reply.Body = output.String()
 	if m := asked.Load(); m != nil {
-		f.Method, _, _ = strings.Cut(m.Name, " ")
+		f.Method = m.Facts.Method
 	}
 	if m := last.Load(); m != nil {
 		code, _ := strconv.Atoi(m.Reply.Code) // a request has no status

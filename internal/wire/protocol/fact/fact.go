@@ -17,6 +17,7 @@ type Request struct {
 	Below            Names         // the columns that a condition requires to be less than something
 	Counter          string        // the key that it increments, or ""
 	Lease            time.Duration // the longest expiry that it sets
+	Method           string        // of HTTP, or ""
 	// Form is a hash that is equal for requests which differ only in their values, keys and numbers.
 	Form uint64
 }
@@ -28,7 +29,7 @@ func (r Request) Then(next Request) Request {
 	}
 	return Request{
 		r.Does | next.Does, r.Objects.With(next.Objects.List()...), r.Written.With(next.Written.List()...), r.Below.With(next.Below.List()...),
-		cmp.Or(next.Counter, r.Counter), max(r.Lease, next.Lease), r.Form*31 + next.Form,
+		cmp.Or(next.Counter, r.Counter), max(r.Lease, next.Lease), r.Method, r.Form*31 + next.Form,
 	}
 }
 

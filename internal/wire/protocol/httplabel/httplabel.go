@@ -35,7 +35,8 @@ func Request(method, target string) label.Label {
 	case method == http.MethodGet, method == http.MethodHead, strings.HasSuffix(path, "/kv/range"):
 		does = fact.Reads
 	}
-	return l.Doing(does)
+	l.Facts = fact.Request{Does: does, Method: Method(method)}
+	return l
 }
 
 // pathLabel describes the path and query of a request. It shows only readable segments.

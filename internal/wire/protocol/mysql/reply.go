@@ -2,10 +2,9 @@ package mysql
 
 import (
 	"bytes"
+	"cmp"
 	"strconv"
 	"strings"
-
-	"cmp"
 
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/label"

@@ -1,13 +1,12 @@
 package postgres
 
 import (
+	"bytes"
 	"cmp"
 	"strconv"
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgproto3"
-
-	"bytes"
 
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/label"

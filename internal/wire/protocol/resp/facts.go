@@ -1,11 +1,10 @@
 package resp
 
 import (
+	"bytes"
 	"strconv"
 	"strings"
 	"time"
-
-	"bytes"
 
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/label"
