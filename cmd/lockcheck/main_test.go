@@ -38,7 +38,6 @@ func TestMain(m *testing.M) {
 //	[npm-tools]                the packages of $EXAMPLES are installed
 //	[npm-clients]              the packages of $NODE_CLIENTS are installed
 //	[long]                     LOCKCHECK_LONG_TESTS is set
-//	[whole]                    LOCKCHECK_WHOLE_SEARCHES is set
 //	[root]                     these tests run as root
 func TestScripts(t *testing.T) {
 	t.Parallel()
@@ -78,8 +77,6 @@ func TestScripts(t *testing.T) {
 				return err == nil, nil
 			case "long":
 				return serverstest.WantsLong(), nil
-			case "whole":
-				return serverstest.WantsWhole(), nil
 			case "root":
 				return os.Geteuid() == 0, nil
 			}

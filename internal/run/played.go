@@ -2,18 +2,16 @@ package run
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"os"
 	"path/filepath"
-
-	"context"
-
-	"github.com/lockcheck/lockcheck/scenarios"
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/reports"
+	"github.com/lockcheck/lockcheck/scenarios"
 )
 
 // Played is a run that has been judged. The caller must call one of its functions.

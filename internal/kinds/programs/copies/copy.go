@@ -1,9 +1,8 @@
 package copies
 
 import (
-	"time"
-
 	"context"
+	"time"
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/config/program"

@@ -32,7 +32,6 @@ func (m *Model) learnCounter(once Run, shifted Shifted) {
 		return
 	}
 	m.Filter.SkipCounter(shifted.Counter)
-	m.serial.filtered = nil
 	for _, c := range m.Interpret(shifted.Calls).With(servicelog.Writes) {
 		if c.Counter == shifted.Counter && len(c.Objects) == 1 {
 			m.roles.learn(shifted.Calls, c, servicelog.Counts, 0)

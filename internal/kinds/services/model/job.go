@@ -48,7 +48,6 @@ func (o Advanced) teach(m *Model) error {
 	for _, shifted := range o.Shifted {
 		m.learnCounter(m.Serial(0), shifted)
 	}
-	m.serial.filtered = nil
 	return nil
 }
 

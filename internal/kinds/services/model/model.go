@@ -65,6 +65,7 @@ func (m *Model) Learn(o Observation) error {
 	if run, ok := o.(interface{ when() time.Time }); ok {
 		m.Filter.Now = run.when()
 	}
+	m.serial.filtered = nil
 	return o.teach(m)
 }
 

@@ -15,7 +15,7 @@ const Burst = 6
 // serial has the runs whose requests did not overlap.
 type serial struct {
 	runs        map[string]Run      // the first of each order
-	filtered    []servicelog.Serial // those runs as of the filter; nil after the filter has changed
+	filtered    []servicelog.Serial // those runs as of the filter; nil after each observation
 	unconfirmed []Run               // the runs that wait for the filter to be complete
 }
 
@@ -31,7 +31,7 @@ func (o Repeat) teach(m *Model) error { return m.confirm(m.read(o.Run)) }
 func (m *Model) learnNoise(runs ...Run) error {
 	for _, x := range runs {
 		first, known := m.serial.runs[fmt.Sprint(x.Order())]
-		if m.serial.filtered = nil; !known {
+		if !known {
 			m.serial.runs[fmt.Sprint(x.Order())] = x
 			continue
 		}

@@ -113,7 +113,7 @@ func (o Alone) teach(m *Model) error {
 	m.profile(r, o.Calls, r.Sent)
 	p := &m.Requests[r.Index]
 	p.reads = len(p.Calls().With(servicelog.Writes)) == 0 && len(m.rowsOf(r.Index)) == 0 && m.config.Invariant == ""
-	if m.serial.filtered = nil; r.Index+1 < len(m.Requests) {
+	if r.Index+1 < len(m.Requests) {
 		return nil
 	}
 	if !m.Lingers {

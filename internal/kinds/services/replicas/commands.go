@@ -48,21 +48,32 @@ func (s *session) variables(v program.Values) request.Values {
 
 // run runs a shell command, if there is one, and says how it failed.
 func (s *session) run(name, script string) (failure string) {
-	var err error
-	switch {
-	case s.failed():
-	case name == "setup":
-		failure, err = s.rig.SetUp(s.ctx)
-	default:
-		failure, err = s.rig.Check(s.ctx, name, script)
+	if s.failed() {
+		return ""
 	}
+	failure, err := s.rig.Check(s.ctx, name, script)
 	if err != nil {
 		s.fail(fmt.Errorf("--%s: %w", name, err))
 	}
 	return failure
 }
 
-func (s *session) setUp() { s.mustRun("setup", s.Config.Setup) }
+func (s *session) setUp() {
+	if failure, err := s.rig.SetUp(s.ctx); err != nil {
+		s.fail(fmt.Errorf("--setup: %w", err))
+	} else if failure != "" {
+		s.fail(fmt.Errorf("--setup failed: %s", failure))
+	}
+}
+
+// reset restores the stores that lockcheck cannot read. The model may have chosen the set-up for that.
+func (s *session) reset() {
+	if s.Config.Reset != "" {
+		s.mustRun("reset", s.Config.Reset)
+	} else if failure := s.run("reset", s.model.Reset); failure != "" {
+		s.fail(fmt.Errorf("the requests change no data that lockcheck can restore, and --setup fails when it runs again: %s. Restore the data with --reset", failure))
+	}
+}
 
 // arrange leads from the data after the set-up to the data that the session's stories start from.
 func (s *session) arrange() { s.mustRun(From+"-"+s.start, s.Starts[s.start]) }
@@ -75,10 +86,7 @@ func (s *session) checkInvariant(after string) {
 }
 
 func (s *session) mustRun(name, script string) {
-	failure := s.run(name, script)
-	if failure != "" && name == "reset" && s.Config.Reset == "" {
-		s.fail(fmt.Errorf("the requests change no data that lockcheck can restore, and --setup fails when it runs again: %s. Restore the data with --reset", failure))
-	} else if failure != "" {
+	if failure := s.run(name, script); failure != "" {
 		s.fail(fmt.Errorf("--%s failed: %s", name, failure))
 	}
 }

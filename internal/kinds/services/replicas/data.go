@@ -78,7 +78,7 @@ func everything(contents.Change) bool { return true }
 // restore undoes some changes. It forgets the traffic and the calls of the outside API.
 func (s *session) restore(which func(contents.Change) bool) {
 	s.driver.rewind(which)
-	s.do(func() { s.mustRun("reset", s.model.Reset) })
+	s.reset()
 	s.api.forget()
 	s.traffic.Begin()
 }

@@ -1,11 +1,10 @@
 package traffic
 
 import (
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
