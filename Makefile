@@ -73,7 +73,7 @@ WHOLE := ./internal/kinds/services ./cmd/lockcheck ./lab/mutants
 # Compilers, linkers and clients end soon, so they need not collect much garbage.
 build compile test quick modules api-diff compat-runs lint cross: export GOGC := 400
 # The slowest packages start first, so that none of them runs alone at the end.
-SLOWEST := ./cmd/lockcheck ./internal/run ./backends/conformance ./lab/... ./clients ./locktest/... ./internal/kinds/... ./internal/servers/... ./nemesis/...
+SLOWEST := ./cmd/lockcheck ./internal/kinds/services ./internal/run ./backends/conformance ./lab/... ./clients ./locktest/... ./internal/kinds/... ./internal/servers/... ./nemesis/...
 test: ## run the tests of the main module (LOCKCHECK_LONG_TESTS=1: the long ones too); first installs missing servers, if this user may
 	@scripts/install-servers tests
 	@echo "compiling and running the tests: the first results come after some minutes"
@@ -83,7 +83,8 @@ test: ## run the tests of the main module (LOCKCHECK_LONG_TESTS=1: the long ones
 compile: ## compile all tests without running them
 	$(GO) list -export -test -tags compat,gate ./... >/dev/null
 	$(GO) list -export -test ./... >/dev/null
-	$(GO) list -export -test -race $(RACE) ./internal/kinds/services/... ./locktest >/dev/null
+	$(GO) list -export -test -race $(RACE) >/dev/null
+	$(GO) list -export -test -race -tags gate ./internal/kinds/services ./locktest >/dev/null
 	$(GO) -C clients/go list -export -test ./... >/dev/null
 
 QUICK := ./checker/... ./history ./scenarios ./reports ./reports/plot ./backends ./backends/memory ./nemesis/network/proxy \
@@ -126,12 +127,13 @@ recordings: $(MODULES) ## record the test programs again (SUBJECTS=shop/sell: on
 	$(GO) test $(TESTFLAGS) -count=1 ./internal/kinds/services -run 'TestWholeSearches/$(SUBJECTS)' -record
 	$(GO) test $(TESTFLAGS) -count=1 ./internal/kinds/services -run 'TestRecordings/$(SUBJECTS)' -update
 
-RACE := ./history ./checker ./internal/explore ./internal/judge/verdict ./internal/client ./internal/sys/guard ./nemesis/... ./backends/resource ./backends/memory \
+RACE := ./nemesis/... ./checker ./history ./internal/explore ./internal/judge/verdict ./internal/client ./internal/sys/guard ./backends/resource ./backends/memory \
 	./internal/kinds/services/traffic ./internal/kinds/services/watch
+# These are whole runs and stories, through explore, run and servers, and a search for each kind of program.
+RACE_WHOLE := TestADataRace|TestALockOn|TestWholeSearches/(wallet|nightly|mailer|clock)$$/(read|two|stream_plain|advances)
 race: ## run the tests of code whose goroutines share memory, with the race detector; needs a C compiler
-	$(GO) test -race -short -timeout 15m $(RACE)
-	$(GOTEST) -race -vet=off -tags gate -run 'TestADataRace|TestALockOn' ./locktest # whole runs and stories, through explore, run and servers
-	LOCKCHECK_LONG_TESTS=1 $(GOTEST) -race -vet=off -run 'TestWholeSearches/(wallet|nightly|mailer|clock)$$/(read|two|stream_plain|advances)' ./internal/kinds/services
+	$(GO) test -race -short -vet=off -p 4 -timeout 15m $(RACE)
+	LOCKCHECK_LONG_TESTS=1 $(GOTEST) -race -vet=off -tags gate -run '$(RACE_WHOLE)' ./locktest ./internal/kinds/services
 
 docker-test: ## run all tests with containers; starts a container engine if none is running, and stops it afterwards
 	@$(WITH_ENGINE) LOCKCHECK_DOCKER_TESTS=1 LOCKCHECK_LONG_TESTS=1 $(GO) test -timeout 40m -run 'Contain|Engine|Cleanup|Cleaned|Runtime|Compose' \
