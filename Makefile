@@ -129,7 +129,7 @@ recordings: $(MODULES) ## record the test programs again (SUBJECTS=shop/sell: on
 
 RACE := ./nemesis/... ./checker ./history ./internal/explore ./internal/judge/verdict ./internal/client ./internal/sys/guard ./backends/resource ./backends/memory \
 	./internal/kinds/services/traffic ./internal/kinds/services/watch
-# These are whole runs and stories, through explore, run and servers, and a search for each kind of program.
+# RACE_WHOLE selects end-to-end tests: runs and stories of locks, and one search for each kind of program.
 RACE_WHOLE := TestADataRace|TestALockOn|TestWholeSearches/(wallet|nightly|mailer|clock)$$/(read|two|stream_plain|advances)
 race: ## run the tests of code whose goroutines share memory, with the race detector; needs a C compiler
 	$(GO) test -race -short -vet=off -p 4 -timeout 15m $(RACE)

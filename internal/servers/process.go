@@ -149,8 +149,8 @@ func tail(path string) string {
 	return fmt.Sprintf("; the end of %s:\n    %s", path, strings.Join(lines, "\n    "))
 }
 
-// Output runs a program until it ends, and returns its standard output and
-// error, also if it fails. The error includes them too.
+// Output runs a program until it ends, and returns its stdout and stderr combined.
+// If the program fails, Output still returns that text, and the error includes it.
 func Output(ctx context.Context, cmd *exec.Cmd) (string, error) {
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out

@@ -61,7 +61,8 @@ func (o Begin) teach(m *Model) error {
 	return nil
 }
 
-// Copies describes the processes of the program, such as their start time. It is the last observation before the stories.
+// Copies has facts about the program's processes, such as how long they take to start.
+// The model gets this observation last, just before the stories.
 type Copies struct {
 	Start         time.Duration
 	LocksSessions bool

@@ -15,7 +15,7 @@ const Burst = 6
 // serial has the runs whose requests did not overlap.
 type serial struct {
 	runs        map[string]Run      // the first of each order
-	filtered    []servicelog.Serial // those runs as of the filter; nil after each observation
+	filtered    []servicelog.Serial // a cache of the runs without their noise; Learn clears it
 	unconfirmed []Run               // the runs that wait for the filter to be complete
 }
 

@@ -144,7 +144,7 @@ func (j *Judgement) Record(events *history.Recorder) {
 	j.Log.Record(events)
 }
 
-// reviewDaemon makes a story inconclusive if the story has left its plan and shows no harm.
+// reviewDaemon makes the story of a worker or a scheduler inconclusive if it did not go as planned and showed no harm.
 func (m *Model) reviewDaemon(s *Story, j *Judgement) error {
 	if s.Missed != "" && j.isHarmless() {
 		return Missed("%s", s.Missed)

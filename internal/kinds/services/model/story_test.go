@@ -8,7 +8,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 )
 
-// These tests have the rules on which no recording depends.
+// This file tests the rules that no recording covers.
 
 // answered returns the story of one request to a service, and a model that knows that request.
 func answered(p Profile, reply Reply) (*Model, *Story) {
@@ -22,7 +22,7 @@ func TestARefusalPromisesNothingIfAFaultHasInterruptedTheRequest(t *testing.T) {
 		m, story := answered(Profile{}, Reply{Code: 409})
 		story.Interrupted = interrupted
 		if got := m.Log(story).Requests[0].Outcome; got != want {
-			t.Errorf("interrupted: %v: the outcome is %v, want %v", interrupted, got, want)
+			t.Errorf("with Interrupted = %v, the outcome is %v, want %v", interrupted, got, want)
 		}
 	}
 }

@@ -66,7 +66,8 @@ func (s *session) setUp() {
 	}
 }
 
-// reset restores the stores that lockcheck cannot read. The model may have chosen the set-up for that.
+// reset runs --reset, which restores the stores that lockcheck cannot read.
+// Without that flag, reset runs --setup again if the model has found no data that lockcheck can restore.
 func (s *session) reset() {
 	if s.Config.Reset != "" {
 		s.mustRun("reset", s.Config.Reset)

@@ -70,7 +70,7 @@ func (s *session) undo(which func(contents.Change) bool) {
 	s.do(func() { s.fail(s.data.Undo(s.ctx, which)) })
 }
 
-// rewind implements driver for all kinds but jobs.
+// rewind is the default for driver.rewind. Only the driver of jobs has its own.
 func (s *session) rewind(which func(contents.Change) bool) { s.undo(which) }
 
 func everything(contents.Change) bool { return true }

@@ -51,7 +51,7 @@ func (t *story) finish() {
 	}
 }
 
-// hang names the story's first request in session.hopeless.
+// hang returns the key under which session.hopeless remembers that the story's first request has hung.
 func (t *story) hang() string { return fmt.Sprint("hang ", t.flights[0].Index, t.Interrupted) }
 
 // hangLimit is bound without its margin, if a fault on this request has led to a hang before. A wrong guess

@@ -88,8 +88,8 @@ func (c command) option(word string) fact.Does {
 	return 0
 }
 
-// scriptFacts returns the facts of a Lua script: f has its keys, and commands has the Redis commands in its source.
-// The script may skip any command, so only the facts about reading and writing carry over.
+// scriptFacts returns the facts of a Lua script. f has the script's keys, and commands has the Redis commands in its source.
+// A script may skip any of its commands. So the result says what the script may read and write, but not that it takes a lock.
 func scriptFacts(f fact.Request, commands []label.Label) fact.Request {
 	if commands == nil {
 		f.Does |= fact.Guarded | fact.Unknown
