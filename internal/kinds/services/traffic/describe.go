@@ -33,6 +33,7 @@ func describe(c *servicelog.Call, m protocol.Message, hide func(string) string) 
 	}
 	c.Objects, c.Shape = objects(f.Objects.List()), m.Shape
 	c.Facts = servicelog.Facts{Does: f.Does, Written: objects(f.Written.List()), Below: f.Below.List(), Counter: objectOf(f.Counter), Expiry: f.Lease, Form: uint32(f.Form>>32 ^ f.Form)}
+	c.Tested, c.Matched, c.Moved = f.Tested.List(), f.Matched.List(), f.Moved.List()
 	keys := string(f.Objects)
 	if c.Protocol == "gRPC" { // etcd's locks have a key for each contender
 		keys = strings.Join(c.Objects, " ")

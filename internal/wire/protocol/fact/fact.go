@@ -14,10 +14,13 @@ type Request struct {
 	Does Does
 	// Objects are the tables or keys that the request names, and Written those of them that it may change.
 	Objects, Written Names
-	Below            Names         // the columns that a condition requires to be less than something
-	Counter          string        // the key that it increments, or ""
-	Lease            time.Duration // the longest expiry that it sets
-	Method           string        // of HTTP, or ""
+	Below            Names // the columns that a condition requires to be less than something
+	// Tested are the words in the conditions of a statement that writes, and Matched those of them that must equal
+	// something. Moved are the columns that it changes by a step, as in "n = n + 1".
+	Tested, Matched, Moved Names
+	Counter                string        // the key that it increments, or ""
+	Lease                  time.Duration // the longest expiry that it sets
+	Method                 string        // of HTTP, or ""
 	// Form is a hash that is equal for requests which differ only in their values, keys and numbers.
 	Form uint64
 }
@@ -29,6 +32,7 @@ func (r Request) Then(next Request) Request {
 	}
 	return Request{
 		r.Does | next.Does, r.Objects.With(next.Objects.List()...), r.Written.With(next.Written.List()...), r.Below.With(next.Below.List()...),
+		r.Tested.With(next.Tested.List()...), r.Matched.With(next.Matched.List()...), r.Moved.With(next.Moved.List()...),
 		cmp.Or(next.Counter, r.Counter), max(r.Lease, next.Lease), r.Method, r.Form*31 + next.Form,
 	}
 }

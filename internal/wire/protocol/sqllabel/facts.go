@@ -3,6 +3,7 @@ package sqllabel
 import (
 	"bytes"
 	"slices"
+	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/label"
@@ -32,6 +33,7 @@ var (
 	rowLockModes  = scan.Words("UPDATE SHARE NO KEY")
 	snapshots     = scan.Words("REPEATABLE SERIALIZABLE")
 	choices       = scan.Words("WHERE CASE IF IFNULL COALESCE RETURNING")
+	operators     = scan.Words("AND OR IS NULL IN TRUE FALSE")
 	// rewordings may turn the yes of a locking function into a no.
 	rewordings = scan.Words("NOT CASE IF ! = < > IS")
 )
@@ -82,6 +84,8 @@ func factsOf(t []token) (f fact.Request) {
 func complete(f fact.Request, t []token) fact.Request {
 	if !f.Does.Any(fact.Writes) {
 		f.Does &^= fact.Subquery
+	} else {
+		addColumns(&f, t)
 	}
 	if update := slices.IndexFunc(t, func(t token) bool { return t.is("UPDATE") }); t[0].is("INSERT") &&
 		(update < 0 || slices.ContainsFunc(t[update:], func(t token) bool { return choices.Find(t.text) != "" })) {
@@ -94,6 +98,26 @@ func complete(f fact.Request, t []token) fact.Request {
 		f.Does = fact.Unknown
 	}
 	return f
+}
+
+// addColumns notes what a write does with its columns.
+func addColumns(f *fact.Request, t []token) {
+	conditions := false
+	for i := 1; i < len(t); i++ {
+		switch before, after := t[i-1], t[min(i+1, len(t)-1)]; {
+		case t[i].is("WHERE"), t[i].is("SET"), t[i].is("RETURNING"):
+			conditions = t[i].is("WHERE")
+		case conditions && t[i].kind == word && !after.is(".") && keywords.Find(t[i].text) == "" && operators.Find(t[i].text) == "":
+			if f.Tested = f.Tested.With(lastWord(t[:i+1])); after.is("=") {
+				f.Matched = f.Matched.With(lastWord(t[:i+1]))
+			}
+		case !conditions && t[i].is("=") && before.kind == word:
+			value, column := t[i+1:][:min(outside(t[i+1:], ","), outside(t[i+1:], "WHERE"))], lastWord(t[:i])
+			if slices.ContainsFunc(value, func(x token) bool { return x.kind == word && strings.EqualFold(lastWord([]token{x}), column) }) {
+				f.Moved = f.Moved.With(column)
+			}
+		}
+	}
 }
 
 // ending returns the facts of COMMIT, END or ROLLBACK. With a savepoint or a name, they leave the transaction open.
