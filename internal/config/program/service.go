@@ -1,12 +1,14 @@
 package program
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/lockcheck/lockcheck/internal/config/request"
 	"github.com/lockcheck/lockcheck/internal/config/request/destination"
@@ -18,14 +20,19 @@ import (
 
 // Service has the settings of a program that takes requests. [Config.Fields] explains them.
 type Service struct {
-	Requests []string `json:"requests,omitempty"`
-	Headers  []string `json:"headers,omitempty"`
-	Prepare  string   `json:"prepare,omitempty"`
-	Reset    string   `json:"reset,omitempty"`
-	Refused  string   `json:"refused,omitempty"`
-	Ignore   []string `json:"ignore,omitempty"`
-	Answers  []string `json:"api_answers,omitempty"`
+	Requests []string      `json:"requests,omitempty"`
+	Headers  []string      `json:"headers,omitempty"`
+	Prepare  string        `json:"prepare,omitempty"`
+	Reset    string        `json:"reset,omitempty"`
+	Refused  string        `json:"refused,omitempty"`
+	Ignore   []string      `json:"ignore,omitempty"`
+	Answers  []string      `json:"api_answers,omitempty"`
+	Linger   time.Duration `json:"linger_ns,omitempty"`
 }
+
+// Lingering returns how long lockcheck looks for work that follows the first answer to a request. The default
+// is a little longer than the most usual period of timers.
+func (s *Service) Lingering() time.Duration { return cmp.Or(s.Linger, 5250*time.Millisecond) }
 
 const (
 	requestField = "request"
@@ -38,8 +45,9 @@ func (s *Service) fields() []settings.Field {
 		{Name: "header", Doc: "header of all HTTP requests, as 'NAME: VALUE'; may be given several times", Value: settings.List{To: &s.Headers}},
 		{Name: prepareField, Doc: "request or shell command that runs once against a started copy, and hands values to the requests", Value: &s.Prepare},
 		{Name: "refused", Doc: "regular expression for the answers that refuse a request, although their status says success or an error; for a job, its last words when it is refused the lock", Value: &s.Refused},
-		{Name: "ignore", Doc: "data that may differ from a serial run, as TABLE or TABLE.COLUMN; * matches any text", Value: settings.List{To: &s.Ignore, Split: words}},
+		{Name: "ignore", Doc: "data that may differ from a serial run, as TABLE, TABLE.COLUMN or answer.FIELD; * matches any text", Value: settings.List{To: &s.Ignore, Split: words}},
 		{Name: "api-answer", Doc: "answer of {api}, as '[METHOD] [PATH] STATUS [BODY]'; may be given several times", Value: settings.List{To: &s.Answers}},
+		{Name: "linger", Doc: "how long to look for work that a service does after its answer (default 5.25s)", Value: &s.Linger},
 		{Name: "reset", Doc: "shell command that restores the data in stores that lockcheck cannot read", Value: &s.Reset, Command: true},
 	}
 }
@@ -125,7 +133,7 @@ func (c *Config) checkService(wrong func(field string, err error)) {
 		for _, f := range c.Service.fields() {
 			switch {
 			case !f.IsSet():
-			case f.Name == "header" || f.Name == prepareField || f.Name == "refused" && c.Kind != servicelog.Job:
+			case f.Name == "header" || f.Name == "linger" || f.Name == prepareField || f.Name == "refused" && c.Kind != servicelog.Job:
 				wrong(f.Name, errors.New("it is for a service: add a request with --request"))
 			case !c.ByData():
 				wrong(f.Name, errNotByData)

@@ -3,9 +3,9 @@ package services
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/reports"
@@ -131,9 +131,6 @@ func (g *agenda) untested() (lines []string) {
 	return lines
 }
 
-// slowStart is the time from which damage makes it too dear to start a copy again.
-const slowStart = 5 * time.Second
-
 // isPointless reports whether damage by a story's requests leaves no reason to play it. After a race, each fault
 // would show the same flaw, and be blamed for it. Lesser harm, and harm by other requests, leave out nothing.
 func (g *agenda) isPointless(x story) bool {
@@ -153,7 +150,7 @@ func (g agenda) repeatsInService(x story, d damage) bool {
 		return x.theme != overtake || !changes(g.plan.Requests[x.pair[0]].Steps[x.step].Call)
 	}
 	restarts := x.theme == replicas.Kill || x.theme == replicas.Terminate
-	return x.theme == d.theme || x.outlasts() && d.outlasts() || restarts && g.plan.Start > slowStart && g.test.Budget == 0
+	return x.theme == d.theme || x.outlasts() && d.outlasts() || restarts && g.plan.Start > model.SlowStart && g.test.Budget == 0
 }
 
 func (g agenda) repeatsInJob(x story, d damage) bool {

@@ -88,6 +88,22 @@ func chooseRoutes(c *program.Config, name string) {
 	}
 }
 
+// chooseCase takes the name of a file or a folder, and then any requests, entries of --ignore and variables.
+func chooseCase(c *program.Config, name string) {
+	for _, word := range strings.Fields(name)[1:] {
+		if ignored, ok := strings.CutPrefix(word, "ignore="); ok {
+			c.Ignore = strings.Split(ignored, ",")
+		} else if strings.Contains(word, "=") {
+			c.Env = append(c.Env, word)
+		} else {
+			c.Requests = []string{"POST /" + word}
+		}
+	}
+	if !c.IsService() {
+		c.Parallel = 2
+	}
+}
+
 func chooseLibrary(c *program.Config, name string) {
 	c.Env = append(c.Env, strings.Fields("LIBRARY="+name)...)
 }

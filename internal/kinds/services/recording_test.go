@@ -39,7 +39,7 @@ type ending struct {
 
 var lineTypes = []any{
 	ending{}, model.Begin{}, model.Trace{}, model.Servers{}, model.Copies{}, model.Repeat{},
-	model.Idle{}, model.FirstTry{}, model.InTurn{}, model.Counters{}, model.Unlocked{}, model.Alone{},
+	model.Idle{}, model.FirstTry{}, model.InTurn{}, model.Counters{}, model.Unlocked{}, model.Alone{}, model.Restarted{}, model.Apart{}, model.Remembers{},
 	model.FirstRun{}, model.RunsInTurn{}, model.Advanced{},
 	model.NoItems{}, model.FirstItem{}, model.Joined{}, model.OneItem{}, model.SecondItem{}, model.Glimpse{}, model.Tick{},
 }
@@ -75,8 +75,8 @@ func (r *recorder) save(path string) error {
 	return errors.Join(err, packed.Close(), f.Close())
 }
 
-// readRecording returns the observations and the endings in a recording.
-func readRecording(t testing.TB, path string) (all []any) {
+// readRecording returns the observations and the endings in a recording. edit may change the JSON of each.
+func readRecording(t testing.TB, path string, edit func(json.RawMessage) json.RawMessage) (all []any) {
 	f, err := os.Open(path)
 	if err != nil {
 		t.Fatalf("%v: make recordings writes it", err)
@@ -94,7 +94,7 @@ func readRecording(t testing.TB, path string) (all []any) {
 			t.Fatalf("%s has a line of the type %q: %v", path, l.Type, err)
 		}
 		value := reflect.New(reflect.TypeOf(lineTypes[i]))
-		if err := json.Unmarshal(l.Value, value.Interface()); err != nil {
+		if err := json.Unmarshal(edit(l.Value), value.Interface()); err != nil {
 			t.Fatal(err)
 		}
 		all = append(all, value.Elem().Interface())
@@ -122,7 +122,13 @@ func newRerun(test *explore.Test, recording []any) *rerun {
 	var refusal error // by the model, since the last story
 	for _, value := range recording {
 		if _, begins := value.(model.Begin); begins {
-			m, complete = model.New(config, strings.Clone), false
+			complete = false
+		}
+		if _, refreshes := value.(model.Remembers); refreshes {
+			refusal = nil
+			if n := len(r.stories); n > 0 && complete { // the player repeats the last story
+				r.stories[n-1].failure, r.stories[n-1].result.Missed = model.Missed("%s", value.(model.Remembers).Difference), true
+			}
 		}
 		if o, ok := value.(model.Observation); ok && refusal == nil {
 			refusal = m.Learn(o)

@@ -218,7 +218,7 @@ func (s *search) assess(t *explore.Trial) {
 
 func (s *search) assessViolation(t *explore.Trial, story story, log *servicelog.Log) {
 	switch {
-	case log.Had(servicelog.LeaseEndedEarly), log.Kind == servicelog.Service && mayBeBackground(log), log.Kind == servicelog.Scheduler && onlyCounted(log):
+	case log.Had(servicelog.LeaseEndedEarly), log.Kind != servicelog.Scheduler && mayBeBackground(log), mayBeChance(log), log.Kind == servicelog.Scheduler && onlyCounted(log):
 		t.Certain, t.Needs = false, explore.Never
 	case log.Broken() && log.Explained(): // it counts even if it does not return, and the repeats give its rate
 		t.Certain = false
@@ -235,6 +235,14 @@ func mayBeBackground(l *servicelog.Log) bool {
 	return len(without.Rows) < len(l.Rows) && without.Explained() && !l.Broken()
 }
 
+// mayBeChance reports whether a story differs only in generated values.
+func mayBeChance(l *servicelog.Log) bool {
+	nearest, answersFit := l.Nearest()
+	differences := servicelog.Compare(nearest.Rows, l.Rows)
+	repeated := slices.ContainsFunc(l.Requests, func(r servicelog.Request) bool { return strings.Contains(r.Body, servicelog.Varies+"[repeated]") })
+	return l.Read != nil && !l.Broken() && !l.Explained() && (answersFit || repeated) && !slices.ContainsFunc(differences, func(d servicelog.Difference) bool { return !d.MayBeChance() })
+}
+
 // onlyCounted reports whether a scheduler had too many effects for its time, but no two of them name the same tick.
 // A slow machine may have moved ticks into the story.
 func onlyCounted(l *servicelog.Log) bool {
@@ -249,10 +257,13 @@ func (s *search) learn(t *explore.Trial) {
 	log := logOf(t)
 	violated := t.Fate == explore.Failed && t.Run.Status == reports.Violation
 	damaged := violated && t.Run.Harm().Kind == servicelog.Damage
-	if s.findings.add(t); t.Fate == explore.Passed || violated && (!damaged || s.test.Exhaustive) {
+	if s.findings.add(t); t.Fate == explore.Passed || violated && (!damaged || s.test.Exhaustive || mayBeHarmless(log)) {
 		s.add(s.plan.sequels(story, log))
 	}
-	if damaged {
+	if violated {
+		s.ignorable = append(s.ignorable, log.Ignorable()...)
+	}
+	if damaged && !mayBeHarmless(log) {
 		s.damage = append(s.damage, damage{story, log.Fault() == ""})
 		// The stories in progress would wait for their leases only to show the same.
 		t.Fatal = log.Kind.FindsWork() && !s.test.Exhaustive && s.spec.Program.ServerFaults() == nil && t.Finding != nil
@@ -264,6 +275,10 @@ func (s *search) learn(t *explore.Trial) {
 		s.plan.learnLease(s.takeover)
 	}
 }
+
+// mayBeHarmless reports whether the user may ignore the damage in a story. The search then goes on, so that one
+// test finds all such data, and the harm behind it.
+func mayBeHarmless(log *servicelog.Log) bool { return log.Ignorable() != nil }
 
 func (s *search) conclude(t *explore.Total) {
 	for s.advance() { // the search has ended before these themes

@@ -2,6 +2,7 @@ package services
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	_ "github.com/lockcheck/lockcheck/backends/all"
 	"github.com/lockcheck/lockcheck/internal/config/program"
@@ -63,9 +65,13 @@ func (x instance) file() string {
 
 // spec describes the subject. It skips a live test that cannot run here.
 func (x instance) spec(t *testing.T, live bool) run.Spec {
-	return specOf(t, x.folder, func(c *program.Config) {
+	folder := strings.Replace(x.folder, "*", strings.FieldsFunc(x.subject.name, func(r rune) bool { return r == ' ' || r == ',' })[0], 1)
+	return specOf(t, folder, func(c *program.Config) {
 		if x.choose(c, x.subject.name); x.faults != "" {
 			c.Faults = strings.Split(x.faults, ",")
+		}
+		if c.IsService() && !strings.Contains(x.subject.name, "202") { // only these work seconds after their answer
+			c.Linger = time.Second
 		}
 		if live {
 			needServers(t)
@@ -128,6 +134,9 @@ func (x instance) check(t *testing.T, result *explore.Result) {
 			harms = append(harms, fmt.Sprint(f.Run.Harm()))
 		}
 		text = strings.Join(harms, "; ")
+		if i := slices.IndexFunc(result.Notes, func(note string) bool { return strings.Contains(note, "ignore: ") }); i >= 0 && x.family.name == "harmless" {
+			text += "; " + result.Notes[i]
+		}
 	default:
 		text = reportOf(t, result.Findings[0].Run) + fmt.Sprint(result.Answers)
 	}
@@ -165,13 +174,17 @@ func causeOf(r *reports.Run) string {
 
 // rerun makes the subject's search on its recording. It also returns the plan, the verdicts and the causes as a text.
 func (x instance) rerun(t *testing.T) (*explore.Result, string) {
+	return x.rerunAs(t, x.spec(t, false), slices.Clone)
+}
+
+func (x instance) rerunAs(t *testing.T, spec run.Spec, edit func(json.RawMessage) json.RawMessage) (*explore.Result, string) {
 	var s *search
 	var recorded *rerun
 	result := runTest(t, x.goesOn, func(ctx context.Context, test *explore.Test) error {
-		s, recorded = newSearch(test), newRerun(test, readRecording(t, x.file()+".jsonl.gz"))
+		s, recorded = newSearch(test), newRerun(test, readRecording(t, x.file()+".jsonl.gz", edit))
 		s.theatre = recorded
 		return s.run(ctx)
-	}, x.spec(t, false))
+	}, spec)
 	lines := []string{"# plan"}
 	if len(recorded.played) > 1 {
 		for _, planned := range s.plan.stories() {
@@ -273,7 +286,7 @@ func TestWholeSearches(t *testing.T) {
 		if serverstest.Admit(t); *records {
 			spec.Program.Parallel, setting.Witness = 1, witness
 		}
-		x.check(t, runTest(t, x.goesOn, func(ctx context.Context, test *explore.Test) error {
+		defer x.check(t, runTest(t, x.goesOn, func(ctx context.Context, test *explore.Test) error {
 			s := newSearch(test)
 			return s.onLanes(ctx, setting, func() error { return s.run(ctx) })
 		}, spec))

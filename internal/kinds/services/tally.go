@@ -2,6 +2,7 @@ package services
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
@@ -28,12 +30,14 @@ type tally struct {
 	held       map[string]int      // by property: in how many stories
 	causes     map[string][]string // by property: of its violations
 	remarks    map[string]string   // the first of each kind
+	excuses    map[string]string   // the first for each table
+	ignorable  []string            // the entries of --ignore that would accept findings
 	repeat     *reports.Run        // the latest run that tried to confirm a failure
 	doubt      string              // why a pass would be wrong, or ""
 }
 
 func newTally(c *program.Config) tally {
-	return tally{config: c, takeovers: worklog.Takeovers{}, grid: reports.Grid{}, held: map[string]int{}, causes: map[string][]string{}, remarks: map[string]string{}}
+	return tally{config: c, takeovers: worklog.Takeovers{}, grid: reports.Grid{}, held: map[string]int{}, causes: map[string][]string{}, remarks: map[string]string{}, excuses: map[string]string{}}
 }
 
 // count counts the last trial of a story.
@@ -41,6 +45,11 @@ func (t *tally) count(trial *explore.Trial, s story, log *servicelog.Log) {
 	r, cell := trial.Run, reports.Cell{Move: s.theme}
 	remark := func(kind, text string) { t.remarks[kind] = cmp.Or(t.remarks[kind], text) }
 	for _, text := range r.Remarks {
+		if rest, isExcuse := strings.CutPrefix(text, model.ExcusePrefix); isExcuse {
+			data, difference, _ := strings.Cut(rest, ", ")
+			t.excuses[data] = cmp.Or(t.excuses[data], difference)
+			continue
+		}
 		kind, _, _ := strings.Cut(strings.ReplaceAll(text, "(", ":"), ":")
 		remark(kind, text)
 	}
@@ -64,10 +73,12 @@ func (t *tally) count(trial *explore.Trial, s story, log *servicelog.Log) {
 			remark("error", seen+". That did not happen again, so an earlier story may have caused it")
 		case log.Kind == servicelog.Scheduler:
 			t.doubt = cmp.Or(t.doubt, seen+". That did not happen again, and late ticks may explain it: write the scheduled time of the tick into its row")
+		case mayBeChance(log) && !log.Had(servicelog.LeaseEndedEarly):
+			t.doubt = cmp.Or(t.doubt, seen+". That did not happen again, and random values may be equal by chance: if these are, name them with --ignore")
 		case s.outlasts():
 			remark("lease", seen+". That did not happen when the story waited for the real end of the lease")
 		default:
-			remark("timer", seen+". That did not happen again, so a timer in the service may have written those rows")
+			remark("timer", seen+". That did not happen again, so a timer in the program may have written those rows")
 		}
 		trial.Fate = explore.Unproved
 		return
@@ -113,7 +124,17 @@ func (t *tally) countTakeover(r *reports.Run, log *servicelog.Log) {
 	}
 }
 
-func (t *tally) notes() []string { return slices.Sorted(maps.Values(t.remarks)) }
+func (t *tally) notes() []string {
+	notes := slices.Sorted(maps.Values(t.remarks))
+	if len(t.excuses) > 0 {
+		notes = append(notes, "excused: "+strings.Join(slices.Sorted(maps.Values(t.excuses)), "; "))
+	}
+	if names := slices.Compact(slices.Sorted(slices.Values(slices.Concat(t.config.Ignore, t.ignorable)))); t.ignorable != nil {
+		list, _ := json.Marshal(names) // it is valid YAML too
+		notes = append(notes, "if the differences in this data do no harm, put this line into lockcheck.yaml: ignore: "+strings.ReplaceAll(string(list), `","`, `", "`))
+	}
+	return notes
+}
 
 // conclude adds the coverage to the total, and why the stories prove too little.
 func (t *tally) conclude(total *explore.Total, gate, unread []string) {

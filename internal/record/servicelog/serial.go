@@ -64,6 +64,20 @@ func (l *Log) hasRowsOf(s Serial) bool { return Compare(s.Rows, l.Rows) == nil }
 // Explained reports whether a serial run has the answers and the data of the story.
 func (l *Log) Explained() bool { return l.leadsTo(l.hasRowsOf, asUsual) }
 
+// Explanation returns such a run, if there is one. It prefers one that needs no excuse, and then the longest.
+func (l *Log) Explanation() (best Serial, found bool) {
+	exact := false
+	for _, s := range l.Serial {
+		if !l.leadsTo(func(end Serial) bool { return slices.Equal(end.Order, s.Order) }, asUsual) || !l.hasRowsOf(s) {
+			continue
+		}
+		if isExact := Excused(s.Rows, l.Rows) == nil; isExact && !exact || isExact == exact && len(s.Order) >= len(best.Order) {
+			best, exact, found = s, isExact, true
+		}
+	}
+	return best, found
+}
+
 // TookPlace is like Explained, but the story's nth request must be part of the serial run. So a retry may be
 // refused, or may fail, only if that happens to one request after another too.
 func (l *Log) TookPlace(n int) bool {

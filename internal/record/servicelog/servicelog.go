@@ -36,6 +36,7 @@ type Model struct {
 	Data        string        `json:"data,omitempty"`         // software of the second server
 	Took        time.Duration `json:"took_ns"`                // for the story's first request alone
 	ProcessLock bool          `json:"process_lock,omitempty"` // requests exclude each other within a copy, without a server
+	Remembers   bool          `json:"remembers,omitempty"`    // two copies in turn end differently from one, because each remembers its own requests
 	Pooled      bool          `json:"pooled,omitempty"`       // a pooler gives each transaction whichever session is free
 }
 
@@ -59,12 +60,23 @@ const (
 // Answer is the answer to a request.
 type Answer struct {
 	Outcome Outcome `json:"outcome"`
-	Status  string  `json:"status"`         // such as "201", "exit status 1" or "no answer"
-	Body    string  `json:"body,omitempty"` // only for a request that reads, and changes nothing
+	Status  string  `json:"status"` // such as "201", "exit status 1" or "no answer"
+	// Body has a line NAME=VALUE for each field of a successful answer, unless all serial runs have that line.
+	Body string `json:"body,omitempty"`
 }
 
+// AnswerTable stands for the answers where a table is named, and StatusField for the status among their fields.
+const AnswerTable, StatusField = "answer", "http_status"
+
 // String returns the status, and the body if it counts.
-func (a Answer) String() string { return strings.TrimSpace(a.Status + " " + a.Body) }
+func (a Answer) String() string {
+	const most = 4
+	fields := slices.DeleteFunc(strings.Split(a.Body, "\n"), func(line string) bool { return strings.HasPrefix(line, StatusField+"=") })
+	if len(fields) > most {
+		fields = append(fields[:most], Varies)
+	}
+	return strings.TrimSpace(a.Status + " " + strings.Join(fields, " "))
+}
 
 // Request is a request to a copy.
 type Request struct {
@@ -246,6 +258,16 @@ func (l *Log) Takeover() (_ time.Duration, ok bool) {
 		return 0, false
 	}
 	return time.Duration(l.Incidents[i].Time - l.FaultTime()), true
+}
+
+// Overlaps reports whether a request began before an earlier one had ended.
+func (l *Log) Overlaps() bool {
+	for i := 1; i < len(l.Requests); i++ {
+		if l.Requests[i].Sent < l.Requests[i-1].Ended {
+			return true
+		}
+	}
+	return false
 }
 
 // Unfinished reports whether a fault kept a request from some of its writes.

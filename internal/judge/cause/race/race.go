@@ -43,7 +43,7 @@ type evidence struct {
 // rules are tried in order, each with both copies. Those about the story's fault come first, because the
 // search has tried the same story without it.
 var rules = []func(*evidence) *finding{
-	pooledSession, unhandledError, collided, sentTwice, sharedByItems, repeatedEffect, lostWithServer, repeatedCall, halfDone, claimedTwice, tickForgotten, failedRun,
+	pooledSession, stateInProcess, unhandledError, collided, sentTwice, sharedByItems, repeatedEffect, lostWithServer, repeatedCall, halfDone, claimedTwice, tickForgotten, failedRun,
 	shortLease, unkeyedCallAfterFault, tokenOnlyOnWrites, noFencing, lostConnection, releasedOnShutdown,
 	sharedByRequests, refusalWithEffect, foreignRelease, ignoredRefusal, lockEndsAtOnce, processLock, notAtomic, differentKeys, oneSidedLock,
 	releaseBeforeCommit, oldSnapshot, readBeforeLock, unkeyedCall, insideStatement, noLock, bothWrote,
@@ -61,7 +61,7 @@ func Explain(l *servicelog.Log, property string) *reports.Diagnosis {
 		nearest, _ := l.Nearest()
 		e.differences = servicelog.Compare(nearest.Rows, l.Rows)
 		f = e.find()
-		advice := slices.DeleteFunc([]string{f.repair, e.outsideAdvice(f), e.bookkeeping()}, func(s string) bool { return s == "" })
+		advice := slices.DeleteFunc([]string{f.repair, e.outsideAdvice(f), e.ignoreAdvice()}, func(s string) bool { return s == "" })
 		f.repair = cmp.Or(strings.Join(advice, " "), "The calls do not show the cause. Check that all requests take one lock before their first read, and keep it until their last write is committed.")
 	}
 	d.Cause, d.Repair = l.Kind.Reword(f.cause), l.Kind.Reword(f.repair)
@@ -147,23 +147,21 @@ func (e *evidence) outsideAdvice(f *finding) string {
 	return ""
 }
 
-var bookkeepingName = regexp.MustCompile(`(?i)(^|[^a-z])(audit|log|history|event|metric|stat|trace|attempt|retry|retries|tries|hit|version|updated|seen)s?($|[^a-z])`)
+// stateInProcess explains a service whose copies disagree even when they get their requests in turn.
+func stateInProcess(e *evidence) *finding {
+	if !e.Remembers || e.Fault() != "" {
+		return nil
+	}
+	return &finding{
+		"State in each process: a copy remembers its own requests, but not those of the other. Two copies go wrong even without overlap.",
+		"Keep that state in the database or in Redis, and check it in the statement or the transaction that writes.", calls{e.lateWrite()},
+	}
+}
 
-// bookkeeping suggests --ignore if the answers are right, and all differences look harmless.
-func (e *evidence) bookkeeping() string {
-	var names []string
-	for _, d := range e.differences {
-		name := d.Table
-		if columns := d.Columns(); len(columns) == 1 {
-			name += "." + columns[0]
-		}
-		if d.Outside() || !bookkeepingName.MatchString(name) && e.Touches(d.Table) {
-			return ""
-		}
-		names = append(names, name)
+// ignoreAdvice says how to accept a difference that leaves the other effects as they should be.
+func (e *evidence) ignoreAdvice() string {
+	if names := e.Ignorable(); names != nil {
+		return "If the difference does no harm, add `--ignore " + shell.Quote(strings.Join(names, ",")) + "`."
 	}
-	if _, answersFit := e.Nearest(); names == nil || !answersFit {
-		return ""
-	}
-	return "The difference looks like bookkeeping. If it does no harm, add `--ignore " + shell.Quote(strings.Join(names, ",")) + "`."
+	return ""
 }

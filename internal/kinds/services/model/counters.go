@@ -2,9 +2,7 @@ package model
 
 import (
 	"slices"
-	"strconv"
 
-	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 )
@@ -12,30 +10,27 @@ import (
 // Shifted is a request alone, after a counter has been moved from where it usually begins.
 type Shifted struct {
 	Run
-	Counter string // its table
+	Counter contents.Change
 }
 
-// CountersIn returns the keys that a run has incremented by one.
-func CountersIn(run Run) outcome.Changes {
-	return slices.DeleteFunc(slices.Clone(run.Changes), func(c contents.Change) bool {
-		old, _ := strconv.Atoi(c.Old[contents.ValueColumn]) // a missing key counts as 0
-		return c.New[contents.ValueColumn] != strconv.Itoa(old+1) ||
-			!slices.ContainsFunc(run.Calls, func(call *servicelog.Call) bool { return call.Counter == c.Table && !call.Background })
-	})
-}
-
-// learnCounter compares a run with one in which a counter began elsewhere. If that has changed other
-// values, the key hands out tokens or ids, and neither it nor those values count.
-func (m *Model) learnCounter(once Run, shifted Shifted) {
-	others := slices.DeleteFunc(slices.Clone(shifted.Changes), func(c contents.Change) bool { return c.Table == shifted.Counter })
-	if learnt, _ := m.Filter.Learn(once.Changes, others); !learnt {
-		return
-	}
-	m.Filter.SkipCounter(shifted.Counter)
-	for _, c := range m.Interpret(shifted.Calls).With(servicelog.Writes) {
-		if c.Counter == shifted.Counter && len(c.Objects) == 1 {
-			m.roles.learn(shifted.Calls, c, servicelog.Counts, 0)
+// learnCounters compares a run with those in which a counter began elsewhere.
+func (m *Model) learnCounters(once Run, all []Shifted) {
+	for _, shifted := range all {
+		if !m.Filter.LearnCounter(once.State, shifted.State, shifted.Counter) {
+			continue
 		}
+		for _, c := range m.Interpret(shifted.Calls).With(servicelog.Writes) {
+			if c.Counter == shifted.Counter.Table && len(c.Objects) == 1 {
+				m.roles.learn(shifted.Calls, c, servicelog.Counts, 0)
+			}
+		}
+	}
+}
+
+// learnTokens finds the fencing tokens in the rows that a request changes.
+func (m *Model) learnTokens(i int) {
+	if twice := m.Serial(i, i); twice.Requests != nil {
+		m.Filter.LearnTokens(m.Interpret(m.Serial(i).Calls), twice.State, len(twice.Requests))
 	}
 }
 

@@ -2,12 +2,10 @@ package model
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
-	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
 // MostRuns is the largest number of runs of a job in one story.
@@ -19,7 +17,8 @@ type FirstRun struct{ Run }
 
 func (o FirstRun) teach(m *Model) error {
 	m.learnLeases(o.Run)
-	return m.learnNoise(m.read(o.Run))
+	m.learnNoise(m.read(o.Run))
+	return nil
 }
 
 // RunsInTurn is MostRuns runs of a job one after another, and then two that begin with the first copy. It has the state after each run.
@@ -29,25 +28,21 @@ func (o RunsInTurn) teach(m *Model) error {
 	all, alone := m.readAll(slices.Concat(o.Many, o.Two)), o.Two[0]
 	// The start of a process is no pause.
 	m.profile(alone.Requests[0], alone.Calls, cmp.Or(alone.Calls.First(), &servicelog.Call{Sent: alone.Requests[0].Sent}).Sent)
-	if err := m.learnNoise(append(all, all[0].with(m.traces[0].Changes))...); err != nil {
-		return err
-	}
-	m.Filter.ChooseExpiring(m.Serial(0).Changes, m.Serial(0, 0).Changes, nil)
+	m.learnNoise(append(all, all[0].with(m.traces[0].State))...)
+	m.learnTokens(0)
 	return m.confirm(all...)
 }
 
-// Advanced is a job after all sequences have been moved, and then after each of [CountersIn]. A run that is refused or
-// rolled back may use up their numbers, so the values that change then do not count.
+// Advanced is a job after all sequences have been moved, and then after each of its counters. A run that is refused or
+// rolled back may use up their numbers, so the values that change then are generated.
 type Advanced struct {
 	Run
 	Shifted []Shifted
 }
 
 func (o Advanced) teach(m *Model) error {
-	m.Filter.Learn(m.Serial(0).Changes, o.Changes)
-	for _, shifted := range o.Shifted {
-		m.learnCounter(m.Serial(0), shifted)
-	}
+	m.Filter.Learn(m.Serial(0).State, o.State, true)
+	m.learnCounters(m.Serial(0), o.Shifted)
 	return nil
 }
 
@@ -55,14 +50,16 @@ func (m *Model) finishJob() error {
 	if len(m.rowsOf(0)) == 0 && m.config.Invariant == "" {
 		return doubt("a run changes nothing that lockcheck compares. Give it work with --setup; for data in other stores, add --invariant")
 	}
-	m.Filter.Confine(m.Serial(0).Changes, m.Serial(make([]int, MostRuns)...).Changes)
+	if servicelog.Compare(m.rowsOf(0), m.rowsOf(0, 0)) != nil {
+		m.notes = append(m.notes, "a second run in turn repeats the work, so that counts as right. If the job must work once when two machines start it, check that with --invariant")
+	}
 	return nil
 }
 
 func (m *Model) answerOfRun(r *Request, all servicelog.Calls) {
 	r.Answer, r.Failure = servicelog.Answer{Outcome: servicelog.Refused, Status: cmp.Or(r.Reply.Exit, Succeeded)}, ""
 	switch {
-	case r.Reply.Exit == "" && m.didTheWork(all.During(r.Request)):
+	case r.Reply.Exit == "" && m.didTheWork(0, all.During(r.Request)):
 		r.Outcome = servicelog.Done
 	case r.Reply.Exit == "":
 	case m.wasRefused(r, all):
@@ -76,20 +73,17 @@ func (m *Model) answerOfRun(r *Request, all servicelog.Calls) {
 
 // didTheWork reports whether a run has made all writes of an undisturbed one. Exit status 0 does not tell that,
 // because most jobs also end with it when they skip their work.
-func (m *Model) didTheWork(calls servicelog.Calls) bool {
-	alone := m.Requests[0].Calls()
+func (m *Model) didTheWork(i int, calls servicelog.Calls) bool {
+	alone := m.Requests[i].Calls()
 	effective := calls.Where(func(c *servicelog.Call) bool {
 		return !c.HadNoEffect() || slices.ContainsFunc(alone, func(usual *servicelog.Call) bool { return usual.Command == c.Command && usual.Gist() == c.Gist() })
 	})
 	return alone == nil || covers(effective, alone) && (len(alone.With(servicelog.Writes)) > 0 || len(calls.With(servicelog.Locks)) > 0)
 }
 
-// refusalWords matches what jobs say when they give way to another run.
-var refusalWords = regexp.MustCompile(`(?i)(^|[^a-z])(lock|lease|busy|skip)|already running|in progress|another (run|instance|process|copy|migration)`)
-
 // wasRefused reports whether a run has failed because it did not get the lock.
 func (m *Model) wasRefused(r *Request, all servicelog.Calls) bool {
-	calls, saysSo := all.During(r.Request), refusalWords.MatchString(r.Reply.Said)
+	calls := all.During(r.Request)
 	if m.isNamedRefusal(r.Reply.Said) || calls.WasDenied() {
 		return true
 	}
@@ -97,11 +91,11 @@ func (m *Model) wasRefused(r *Request, all servicelog.Calls) bool {
 		return true
 	}
 	if failed := calls.Where(func(c *servicelog.Call) bool { return c.Failed && !m.failsAlone(c) }).First(); failed != nil {
-		return failed.ServerError() == servicelog.LockNotAvailable || !calls.Wrote() && failed.Does.Any(fact.Inserts) && saysSo
+		return failed.ServerError() == servicelog.LockNotAvailable
 	}
 	lastWrite := calls.With(servicelog.Writes).Last()
 	rivalHolds := slices.ContainsFunc(all.Holds(), func(h servicelog.Hold) bool { return h.Copy != r.Copy && h.From <= r.Answered })
-	return lastWrite != nil && lastWrite.HadNoEffect() || saysSo || !calls.Wrote() && rivalHolds && len(calls.With(servicelog.Unlocks)) == 0
+	return lastWrite != nil && lastWrite.HadNoEffect() || !calls.Wrote() && rivalHolds && len(calls.With(servicelog.Unlocks)) == 0
 }
 
 // failsAlone reports whether an undisturbed run gets an error for such a call too, or tries it in another form.
@@ -134,7 +128,7 @@ func (m *Model) WhyStuck(s *Story) string {
 		return ""
 	}
 	// The run has skipped its work. That is right only if the work is done.
-	rows := m.Filter.Rows(later.Changes)
+	rows := m.Filter.Rows(later.State)
 	differences := servicelog.Compare(m.rowsOf(0), rows)
 	undone := slices.ContainsFunc(differences, func(d servicelog.Difference) bool { return len(d.Now) < len(d.Serial) })
 	claimed := slices.ContainsFunc(differences, func(d servicelog.Difference) bool { return d.Columns() != nil })

@@ -15,7 +15,7 @@ type kind struct {
 }
 
 var kinds = map[servicelog.Kind]kind{
-	servicelog.Service:   {(*Model).answerOfService, nothingToCheck, (*Model).compileService, noDoubt},
+	servicelog.Service:   {(*Model).answerOfService, nothingToCheck, (*Model).compileService, (*Model).reviewService},
 	servicelog.Job:       {(*Model).answerOfRun, (*Model).finishJob, (*Model).compileJob, (*Model).reviewJob},
 	servicelog.Worker:    {asOffered, nothingToCheck, (*Model).compileWorker, (*Model).reviewDaemon},
 	servicelog.Scheduler: {asOffered, nothingToCheck, (*Model).compileScheduler, (*Model).reviewScheduler},
@@ -25,5 +25,3 @@ var kinds = map[servicelog.Kind]kind{
 func asOffered(*Model, *Request, servicelog.Calls) {}
 
 func nothingToCheck(*Model) error { return nil }
-
-func noDoubt(*Model, *Story, *Judgement) error { return nil }

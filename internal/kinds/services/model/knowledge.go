@@ -27,8 +27,6 @@ type Profile struct {
 	Steps []Step
 	Took  time.Duration
 	Pause time.Duration // the longest one between its calls
-
-	reads bool // it changes nothing, so the body of its answer counts
 }
 
 // Step is a call of a request, with the leases that the request holds before it.

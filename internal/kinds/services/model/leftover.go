@@ -1,6 +1,7 @@
 package model
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"slices"
 	"time"
@@ -21,24 +22,35 @@ type Leftover struct {
 // Leftover returns what a story has left so far.
 func (m *Model) Leftover(s *Story) Leftover {
 	i, l := s.Requests[0].Index, m.Log(s)
-	left := Leftover{Name: fmt.Sprint(i, l.Rows), StampedLock: m.Unreadable}
+	left := Leftover{StampedLock: m.Unreadable}
 	if lease := m.Filter.Lease(s.State); lease.InRow {
 		left.Lease = lease.Left
 	}
+	name := sha256.New()
+	fmt.Fprint(name, i)
+	for _, r := range l.Rows {
+		fmt.Fprint(name, r.Table, r.Change, r.Values)
+	}
 	differences := servicelog.Compare(m.rowsOf(i), l.Rows)
+	isHalfway := map[string]bool{}
+	for _, d := range differences {
+		isHalfway[d.Table] = len(d.Extra) > 0
+	}
+	locks := l.Calls.With(servicelog.Locks)
 	for _, c := range s.Changes {
 		names := func(call *servicelog.Call) bool { return slices.Contains(call.Objects, c.Table) }
-		halfway := slices.ContainsFunc(differences, func(d servicelog.Difference) bool { return d.Table == c.Table && len(d.Extra) > 0 })
-		locked := slices.ContainsFunc(l.Calls.With(servicelog.Locks), func(lock *servicelog.Call) bool { return !lock.UntilCommit && names(lock) })
-		left.Name += " " + c.Table
+		halfway := isHalfway[c.Table]
+		locked := slices.ContainsFunc(locks, func(lock *servicelog.Call) bool { return !lock.UntilCommit && names(lock) })
+		fmt.Fprint(name, c.Table)
 		left.StampedLock = left.StampedLock || m.Filter.Leftover(c) == outcome.Stamped
 		left.StampedRow = left.StampedRow || (halfway || locked) && outcome.HasTime(c)
 		left.Swept = left.Swept || halfway && outcome.HasTime(c) && slices.ContainsFunc(m.Polls, names)
 	}
+	left.Name = string(name.Sum(nil))
 	return left
 }
 
 // Worked reports whether a request alone has done its work, given the changes afterwards.
 func (m *Model) Worked(r Request, changes outcome.Changes) bool {
-	return r.Outcome == servicelog.Done && (len(m.Filter.Rows(changes)) > 0 || len(m.rowsOf(r.Index)) == 0)
+	return r.Outcome == servicelog.Done && (m.Filter.Counts(changes...) || len(m.rowsOf(r.Index)) == 0)
 }

@@ -21,19 +21,20 @@ const (
 	Moment = 20 * time.Millisecond
 	// LateWork is how long a copy may be silent before it completes what it has begun.
 	LateWork = 300 * time.Millisecond
+	// SlowStart is the time from which it is too dear to start a copy again for many stories.
+	SlowStart = 5 * time.Second
 	// LongSecond is long enough to see most pollers, and to change a timestamp that has whole seconds.
 	LongSecond = 1050 * time.Millisecond
 )
 
 // Model is what the observations of one program have shown, from one starting state of its data.
-// Only Learn changes the exported fields, except that Log sets Filter.Now. No method may run concurrently with Learn.
+// Only Learn changes the exported fields. No method may run concurrently with Learn.
 type Model struct {
 	Knowledge
 	Filter *outcome.Filter
 	Polls  servicelog.Calls // of the idle copies
-	// Quiet is the silence after which a copy has finished. Lingers means that a copy goes on working after its answer.
-	Quiet   time.Duration
-	Lingers bool
+	LateWorks
+	Memory
 	// Chance is the time within which an idle worker or scheduler notices work.
 	Chance     time.Duration
 	Reset      string // the shell command that restores other stores, or ""
@@ -46,8 +47,9 @@ type Model struct {
 	hide        func(string) string
 	roles       roles
 	serial      serial
-	traces      []Trace // by request
-	processLock bool    // see servicelog.Model
+	answers     []answers // by request
+	traces      []Trace   // by request
+	processLock bool      // see servicelog.Model
 	notes       []string
 }
 
@@ -57,16 +59,20 @@ func New(c *program.Config, hide func(string) string) *Model {
 	return &Model{
 		Filter: filter, Ticks: outcome.NewTicks(filter), Reset: c.Reset,
 		config: c, kind: kinds[c.Kind], hide: hide, roles: roles{}, serial: serial{runs: map[string]Run{}},
+		LateWorks: LateWorks{last: map[int]*servicelog.Call{}},
 	}
 }
 
 // Learn adds an observation. After an error the model cannot judge stories.
 func (m *Model) Learn(o Observation) error {
-	if run, ok := o.(interface{ when() time.Time }); ok {
-		m.Filter.Now = run.when()
+	if _, isRepeat := o.(Repeat); !isRepeat {
+		m.serial.views = nil
 	}
-	m.serial.filtered = nil
-	return o.teach(m)
+	if err := o.teach(m); err != nil {
+		return err
+	}
+	m.update()
+	return nil
 }
 
 // Notes says what a reader must know about the comparison.

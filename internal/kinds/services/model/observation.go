@@ -22,8 +22,6 @@ type Run struct {
 	outcome.State
 }
 
-func (r Run) when() time.Time { return r.Time }
-
 // Order returns the indexes of the run's requests.
 func (r Run) Order() (order []int) {
 	for _, request := range r.Requests {
@@ -51,10 +49,15 @@ type Reply struct {
 	Said       string `json:",omitempty"` // explains a failure better than the body
 }
 
-// Begin is the first observation. It has the titles of the requests.
-type Begin struct{ Titles []string }
+// Begin is the first observation. The model forgets all earlier ones.
+type Begin struct {
+	Titles []string // of the requests
+	Fresh  bool     `json:",omitempty"` // see Memory
+}
 
 func (o Begin) teach(m *Model) error {
+	*m = *New(m.config, m.hide)
+	m.Fresh = o.Fresh
 	for _, title := range o.Titles {
 		m.Requests = append(m.Requests, Profile{Title: title})
 	}
@@ -79,6 +82,7 @@ func (o Copies) teach(m *Model) error {
 	for _, name := range o.Unread {
 		m.noteUnread(name)
 	}
+	m.Filter.ForgetNotes()
 	return m.kind.finish(m)
 }
 

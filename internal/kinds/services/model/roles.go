@@ -27,7 +27,7 @@ type Stop struct {
 func (o Trace) teach(m *Model) error {
 	m.traces, m.Lingers = append(m.traces, o), m.Lingers || o.Lingers
 	m.learnRoles(o)
-	return nil
+	return m.compareWithFirstTry(o.Run)
 }
 
 // before returns the state before a call. ok is false if the trace has no call at that place.
@@ -44,13 +44,18 @@ func (o Trace) before(c *servicelog.Call) (_ outcome.State, ok bool) {
 func (m *Model) learnRoles(t Trace) {
 	var calls servicelog.Calls
 	var around []outcome.State // before each call, and at the end
-	var locks []int
 	for _, c := range m.Interpret(t.Calls).Of(First).ByEffect() {
 		if state, traced := t.before(c); traced && c.HeldUntil != 0 {
-			calls, around, locks = append(calls, c), append(around, state), append(locks, m.Filter.LearnLocks(state, t.Changes))
+			calls, around = append(calls, c), append(around, state)
 		}
 	}
-	around, locks = append(around, t.State), append(locks, 0)
+	m.Filter.LearnCalls(m.Interpret(t.Calls))
+	locks := append(m.Filter.LearnLocks(around, t.State), 0)
+	around = append(around, t.State)
+	rows := make([]int, len(around))
+	for i, state := range around {
+		rows[i] = len(m.Filter.Rows(state))
+	}
 	onLocks := func(c *servicelog.Call) bool { return slices.ContainsFunc(c.Objects, m.Filter.IsLockTable) }
 	for i, c := range calls {
 		if c.Role == servicelog.Commits {
@@ -59,7 +64,7 @@ func (m *Model) learnRoles(t Trace) {
 		}
 		lease := m.Filter.Lease(around[i])
 		expired := lease.Left > 0 && !lease.InRow && lease.Left < around[i+1].Time.Sub(around[i].Time)
-		writes := len(m.Filter.Rows(around[i+1].Changes)) > len(m.Filter.Rows(around[i].Changes))
+		writes := rows[i+1] > rows[i]
 		switch {
 		case m.Worker.Queue != nil && locks[i+1] != locks[i] && c.Says.Any(fact.Items):
 			// A list does not tell a granted claim from a refused one, so the call counts as a write.

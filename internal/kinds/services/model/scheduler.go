@@ -17,7 +17,7 @@ type Glimpse struct{ outcome.State }
 
 func (o Glimpse) teach(m *Model) error {
 	const shortest = 150 * time.Millisecond
-	if m.Filter.Now = o.Time; !m.Ticks.Observe(o.State) {
+	if !m.Ticks.Observe(o.State) {
 		return nil
 	}
 	if m.Period, m.Chance, m.notes = m.Ticks.Period, m.Ticks.Period, append(m.notes, m.Ticks.String()); m.Period < shortest {
@@ -48,11 +48,21 @@ func (o Tick) teach(m *Model) error {
 	if len(calls) == 0 {
 		return doubt("the ticks go around the proxies: give the program only the addresses in the placeholders")
 	}
+	for _, c := range o.Calls {
+		for _, table := range c.Objects {
+			m.Ticks.DropLibrary(table)
+		}
+	}
 	for _, lock := range calls.With(servicelog.Locks) {
 		if release := calls.After(lock).With(servicelog.Writes).Where(lock.Shares).Last(); release != nil && release.Does.Any(fact.Deletes) {
 			m.roles.learn(o.Calls, release, servicelog.Unlocks, 0)
 		}
 		m.Lease = max(m.Lease, lock.Lease)
+		if !lock.UntilCommit && !lock.Does.Any(fact.Inserts) {
+			for _, table := range lock.Written {
+				m.Ticks.DropLock(table)
+			}
+		}
 	}
 	for i, c := range m.Interpret(o.Calls) {
 		c.Name = m.hide(c.Name)

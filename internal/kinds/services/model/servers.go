@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 	"github.com/lockcheck/lockcheck/internal/stage"
@@ -62,7 +61,7 @@ func (m *Model) usage(isOne func(server string) bool) (used, changed bool) {
 		calls = append(calls, m.Interpret(t.Calls).Where(func(c *servicelog.Call) bool { return c.Copy != First && c.Copy != Second })...)
 		for _, stop := range append(slices.Clone(t.Stops), Stop{State: t.State}) {
 			changed = changed || slices.ContainsFunc(stop.Changes, func(c contents.Change) bool {
-				return isOne(c.Server) && (m.Filter.IsLockTable(c.Table) || len(m.Filter.Rows(outcome.Changes{c})) > 0)
+				return isOne(c.Server) && (m.Filter.IsLockTable(c.Table) || m.Filter.Counts(c))
 			})
 		}
 	}

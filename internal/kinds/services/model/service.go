@@ -2,93 +2,76 @@ package model
 
 import (
 	"cmp"
-	"net/http"
-	"regexp"
+	"fmt"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
+	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
+	"github.com/lockcheck/lockcheck/internal/sys/secret"
 )
 
 // Idle is the copies of a service without any request.
 type Idle struct{ Run }
 
 func (o Idle) teach(m *Model) error {
-	m.Polls, m.Quiet = m.Interpret(o.Calls), Moment
-	m.Filter.SkipBackground(o.Changes)
+	m.Polls, m.Quiet = append(m.Polls, m.Interpret(o.Calls)...), max(m.Quiet, Moment)
+	m.Filter.LearnTimers(o.State)
 	return nil
 }
 
-// FirstTry is a request alone for the first time, until the copies have been silent for a second.
+// Limits of one request. Each story keeps the rows of up to 21 requests, and the trace reads the data at each call.
+const MostRows, MostCalls = 20_000, 2_000
+
+// FirstTry is a request alone for the first time, until its work has ended.
 type FirstTry struct{ Run }
 
 func (o FirstTry) teach(m *Model) error {
-	m.Quiet = max(m.Quiet, m.PollInterval(o.Calls)*5/4)
-	last := o.Requests[0].Answered
-	for _, c := range m.Interpret(o.Calls) {
-		if c.Sent > last {
-			m.Lingers, m.Quiet, last = true, max(m.Quiet, Moment+time.Duration(c.Sent-last)*3/2), c.At()
-		}
-	}
+	m.learnLateWork(o.Run)
 	stored := slices.ContainsFunc(o.Changes, func(c contents.Change) bool { return c.Server != servicelog.API && !c.Expires })
 	if o.Requests[0].Index == 0 && !stored && m.config.Invariant != "" {
 		m.Reset = cmp.Or(m.Reset, m.config.Setup)
 	}
-	m.serial.unconfirmed = append(m.serial.unconfirmed, o.Run)
+	m.serial.firstTries = append(m.serial.firstTries, o.Run)
 	return nil
 }
 
-// PollInterval returns how often an idle copy looks at a table that some calls have written, as
-// the sender of an outbox does, or 0.
-func (m *Model) PollInterval(calls servicelog.Calls) (longest time.Duration) {
-	written := m.Interpret(calls).With(servicelog.Writes).Where(func(c *servicelog.Call) bool { return c.Objects != nil })
-	for _, poll := range m.Polls {
-		next := m.Polls.After(poll).Of(poll.Copy).Where(poll.Repeats).First()
-		if next != nil && slices.ContainsFunc(written, func(w *servicelog.Call) bool { return w.Affects(poll) }) {
-			longest = max(longest, time.Duration(next.Sent-poll.Sent))
-		}
+// CheckSize returns an error if a request alone is too large to be tested.
+func (m *Model) CheckSize(run Run) error {
+	if calls := len(m.Interpret(run.Calls)); len(run.Changes) > MostRows || calls > MostCalls {
+		return doubt("the request %s changes %d rows with %d calls, and the limits are %d and %d: test it with less data",
+			m.Requests[run.Requests[0].Index].Title, len(run.Changes), calls, MostRows, MostCalls)
 	}
-	return longest
+	return nil
 }
 
 // InTurn is each pair of requests one after another, beginning with either copy. It has the run after each request.
 type InTurn struct{ Runs []Run }
 
 func (o InTurn) teach(m *Model) error {
-	firstTries := m.serial.unconfirmed
 	m.serial.unconfirmed = m.readAll(o.Runs)
-	err := m.learnNoise(m.serial.unconfirmed...)
-	for i, first := range firstTries {
-		err = cmp.Or(err, m.learnNoise(m.Serial(i).with(first.Changes), m.Serial(i).with(m.traces[i].Changes)))
+	m.learnNoise(m.serial.unconfirmed...)
+	for _, run := range m.serial.unconfirmed {
+		m.learnLateRefusals(run)
 	}
-	return err
+	for i := range m.Requests {
+		m.learnNoise(m.serial.firstTries[i], m.traces[i].Run)
+		m.learnTokens(i)
+	}
+	return nil
 }
 
-func (m *Model) readAll(runs []Run) (all []Run) {
-	for _, run := range runs {
-		all = append(all, m.read(run))
-	}
-	return all
-}
-
-// Counters is a request alone, and then again for each of [CountersIn].
+// Counters is a request alone, and then again for each of its counters.
 type Counters struct {
 	Run
 	Shifted []Shifted
 }
 
 func (o Counters) teach(m *Model) error {
-	var tables []string
-	for _, shifted := range o.Shifted {
-		if tables = append(tables, shifted.Counter); m.read(shifted.Run).Requests[0].Outcome == servicelog.Done { // else it counts toward a limit
-			m.learnCounter(o.Run, shifted)
-		}
-	}
-	i := o.Requests[0].Index
-	m.Filter.ChooseExpiring(m.Serial(i).Changes, m.Serial(i, i).Changes, tables)
+	m.learnCounters(o.Run, slices.DeleteFunc(slices.Clone(o.Shifted), func(shifted Shifted) bool {
+		return m.read(shifted.Run).Requests[0].Outcome != servicelog.Done // then it counts toward a limit
+	}))
 	return nil
 }
 
@@ -99,7 +82,14 @@ type Unlocked struct{ Once, Next Run }
 func (o Unlocked) teach(m *Model) error {
 	both := o.Next
 	both.Requests = slices.Concat(o.Once.Requests, o.Next.Requests)
-	if m.difference(m.Serial(both.Order()...), m.read(both)) == "" {
+	m.update()
+	first, now, isKey := m.serialView(both.Order()...), m.viewOf(m.read(both), outcome.Disturbance{}), m.Unreleased(o.Once.Calls)
+	for _, v := range []*view{&first, &now} {
+		v.Rows = slices.DeleteFunc(slices.Clone(v.Rows), func(r servicelog.Row) bool {
+			return slices.ContainsFunc(o.Once.Changes, func(c contents.Change) bool { return c.Table == r.Table && isKey(c) })
+		})
+	}
+	if m.differenceOf(first, now) == "" {
 		m.learnLeases(o.Once)
 	}
 	return nil
@@ -110,28 +100,31 @@ type Alone struct{ Run }
 
 func (o Alone) teach(m *Model) error {
 	r := o.Requests[0]
-	m.profile(r, o.Calls, r.Sent)
-	p := &m.Requests[r.Index]
-	p.reads = len(p.Calls().With(servicelog.Writes)) == 0 && len(m.rowsOf(r.Index)) == 0 && m.config.Invariant == ""
-	if r.Index+1 < len(m.Requests) {
+	if m.profile(r, o.Calls, r.Sent); r.Index+1 < len(m.Requests) {
 		return nil
 	}
 	if !m.Lingers {
 		m.Quiet = 0
 	}
-	return cmp.Or(m.confirm(m.serial.unconfirmed...), m.checkEffects())
+	runs := m.serial.unconfirmed
+	m.serial.unconfirmed = nil
+	if err := m.confirm(runs...); err != nil {
+		return err
+	}
+	return m.checkEffects()
 }
 
 // checkEffects returns an error if nothing could show a flaw of a request.
 func (m *Model) checkEffects() error {
 	for i, r := range m.Requests {
-		alone := m.filtered(m.Serial(i))
+		alone := m.serialView(i)
 		shows := len(alone.Rows) > 0 || m.config.Invariant != ""
 		for j := range m.Requests {
-			shows = shows || m.compared(m.Serial(j, i).Requests[1]) != alone.Answers[0]
+			shows = shows || m.serialView(j, i).Answers[1] != alone.Answers[0]
 		}
 		if !shows {
-			return m.provesNothing("the request "+r.Title, "Choose a request that writes, and give the program {url} or {data.url}")
+			return m.provesNothing(fmt.Sprintf("the request %s answers %s, and", r.Title, m.quote(m.Serial(i).Requests[0])),
+				fmt.Sprintf("Choose a request that writes, and give the program {url} or {data.url}. If its work comes more than %v after its answer, raise --linger", m.config.Lingering()))
 		}
 	}
 	return nil
@@ -142,33 +135,11 @@ func (m *Model) provesNothing(subject, advice string) error {
 		strings.Join(append([]string{advice + ". For data in other stores, add --invariant"}, m.Filter.Notes()...), "; "))
 }
 
-// usualRefusal matches the JSON in which services refuse a request with the status 200.
-var usualRefusal = regexp.MustCompile(`^\s*\{[^{}]*"(?:ok|success)"\s*:\s*false|^\s*\{\s*"errors?"\s*:\s*(?:"[^"]|\{\s*"|\[\s*[{"])`)
-
-func (m *Model) answerOfService(r *Request, _ servicelog.Calls) {
-	r.Answer = servicelog.Answer{Outcome: servicelog.Done, Status: strconv.Itoa(r.Reply.Code)}
-	switch code := r.Reply.Code; {
-	case code >= http.StatusInternalServerError, code == http.StatusRequestTimeout:
-		r.Outcome = servicelog.Unknown
-	case code >= http.StatusBadRequest:
-		r.Outcome = servicelog.Refused
-	case r.Reply.Exit != "":
-		r.Answer = servicelog.Answer{Outcome: servicelog.Unknown, Status: r.Reply.Exit}
-	case code == 0:
-		r.Status = Succeeded
-	case code < 0: // as in a pipeline that hides the failure of curl
-		r.Answer = noAnswer
-	}
-	usual := m.config.Refused == "" && r.Outcome == servicelog.Done && usualRefusal.MatchString(r.Reply.Body)
-	if usual || r.Outcome != servicelog.Refused && (m.isNamedRefusal(strings.TrimSpace(r.Reply.Body)) || m.isNamedRefusal(r.Status)) {
-		r.Outcome, r.Status = servicelog.Refused, r.Status+" (refused)"
-	}
-}
-
-// isNamedRefusal reports whether a text matches --refused.
-func (m *Model) isNamedRefusal(text string) bool {
-	found, _ := regexp.MatchString(m.config.Refused, text) // program.Config.Check reports the error
-	return found && m.config.Refused != ""
+// quote returns the status and the beginning of an answer, without secrets.
+func (m *Model) quote(r Request) string {
+	const longest = 120
+	body := []rune(strings.Join(strings.Fields(secret.HideFields(m.hide(r.Reply.Body))), " "))
+	return strings.TrimSpace(m.byStatus(r.Reply).Status + " " + string(body[:min(len(body), longest)]))
 }
 
 func (m *Model) compileService(s *Story, l *servicelog.Log) {
@@ -178,4 +149,14 @@ func (m *Model) compileService(s *Story, l *servicelog.Log) {
 		}
 	}
 	m.markUnfinished(s, l)
+}
+
+// reviewService gives no verdict on the data of a story without overlap or fault, because that story is a serial run itself.
+func (m *Model) reviewService(_ *Story, j *Judgement) error {
+	if j.Read == nil || j.Fault() != "" || j.Overlaps() || j.Explained() {
+		return nil
+	}
+	why := j.Harm().Why
+	j.Read, j.Recovery, j.Invariant = nil, nil, nil
+	return m.Disagree(why)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
@@ -44,17 +45,24 @@ func Missed(format string, args ...any) error {
 
 // Log returns the history of a story so far: its answers and its data as they count, and the serial runs to compare them with.
 func (m *Model) Log(s *Story) *servicelog.Log {
-	if !s.Time.IsZero() {
-		m.Filter.Now = s.Time
+	l, _ := m.logOf(s)
+	return l
+}
+
+// logOf is Log. It also returns the rows that do not count, by the reason.
+func (m *Model) logOf(s *Story) (*servicelog.Log, map[string][]servicelog.Row) {
+	l := &servicelog.Log{Model: m.specification(s.Order()), Calls: m.Interpret(s.Calls), Incidents: slices.Clone(s.Incidents), Invariant: s.Invariant, StillQueued: s.StillQueued}
+	run := m.read(s.Run)
+	if !s.Interrupted {
+		m.insist(run, l.Calls)
 	}
-	l := &servicelog.Log{
-		Model: m.specification(s.Order()), Calls: m.Interpret(s.Calls), Incidents: slices.Clone(s.Incidents),
-		Rows: m.Filter.Rows(s.Changes), Invariant: s.Invariant, StillQueued: s.StillQueued,
-	}
-	for _, r := range m.read(s.Run).Requests {
-		r.Answer, r.Ended = m.compared(r), max(r.Ended, r.Sent)
+	failures := l.Fault() != "" || slices.ContainsFunc(run.Requests, func(r Request) bool { return r.Outcome != servicelog.Done })
+	v := m.viewOf(run, outcome.Disturbance{Failures: failures, IsLeased: m.Unreleased(s.Calls)})
+	for i, r := range run.Requests {
+		r.Answer, r.Ended = v.Answers[i], max(r.Ended, r.Sent)
 		l.Requests = append(l.Requests, r.Request)
 	}
+	l.Rows = v.Rows
 	if s.Judged {
 		l.Read = &worklog.Check{}
 	}
@@ -62,7 +70,7 @@ func (m *Model) Log(s *Story) *servicelog.Log {
 		l.Recovery = &worklog.Check{Failure: s.Stuck}
 	}
 	m.kind.compile(m, s, l)
-	return l
+	return l, v.excused
 }
 
 // markUnfinished notes whether a fault has kept the first request from some of its writes.
@@ -82,7 +90,7 @@ func (m *Model) missedRelease(i int, calls servicelog.Calls) bool {
 	return slices.ContainsFunc(m.Requests[i].Calls().With(servicelog.Unlocks), func(release *servicelog.Call) bool {
 		made := slices.ContainsFunc(calls, func(c *servicelog.Call) bool { return release.Resembles(c) && c.Answered != 0 })
 		before, _ := m.traces[i].before(release)
-		return !made && servicelog.Compare(m.Filter.Rows(m.traces[i].Changes), m.Filter.Rows(before.Changes)) != nil
+		return !made && servicelog.Compare(m.Filter.Rows(m.traces[i].State), m.Filter.Rows(before)) != nil
 	})
 }
 
@@ -109,13 +117,18 @@ type Judgement struct {
 
 // Judge returns the history of a story that has ended, without secrets. The error says why the story has no verdict.
 func (m *Model) Judge(s *Story) (*Judgement, error) {
-	j := &Judgement{m.Log(s), slices.Clone(s.Remarks)}
+	l, excused := m.logOf(s)
+	j := &Judgement{l, slices.Clone(s.Remarks)}
 	err := m.kind.review(m, s, j)
+	if j.Read != nil && j.Kind != servicelog.Scheduler {
+		j.Remarks = append(j.Remarks, m.excuses(s, l, excused)...)
+	}
 	if j.Recovery != nil {
 		j.Recovery.Failure = m.hide(j.Recovery.Failure)
 	}
 	for _, c := range j.Calls {
 		c.Name, c.Text, c.Command, c.Counter, c.Shape = m.hide(c.Name), m.hide(c.Text), m.hide(c.Command), m.hide(c.Counter), ""
+		c.Tested, c.Matched, c.Moved = nil, nil, nil // only the model needs them
 		for _, names := range []*[]string{&c.Objects, &c.Written, &c.Below} {
 			if *names != nil {
 				*names = strings.Split(m.hide(strings.Join(*names, "\n")), "\n")

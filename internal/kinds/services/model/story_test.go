@@ -1,11 +1,15 @@
 package model
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/lockcheck/lockcheck/internal/config/program"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/servers/contents"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
 // This file tests the rules that no recording covers.
@@ -27,15 +31,49 @@ func TestARefusalPromisesNothingIfAFaultHasInterruptedTheRequest(t *testing.T) {
 	}
 }
 
-func TestTheBodyCountsOnlyForASuccessfulRequestThatChangesNothing(t *testing.T) {
-	for _, c := range []struct {
-		reads bool
-		code  int
-		want  string
-	}{{true, 200, "total=90"}, {true, 404, ""}, {false, 200, ""}} {
-		m, story := answered(Profile{reads: c.reads}, Reply{Code: c.code, Body: `{"total": 90}`})
-		if got := m.Log(story).Requests[0].Body; got != c.want {
-			t.Errorf("%+v: the body that counts is %q", c, got)
+// debit is a run whose requests have each sent one write, and got some bodies. Its data shows n debits.
+func debit(n int, says fact.Says, bodies ...string) (run Run) {
+	for i, body := range bodies {
+		at := int64(10 * (i + 1))
+		run.Requests = append(run.Requests, Request{Request: servicelog.Request{Copy: []string{First, Second}[i%2], Sent: at, Answered: at + 2, Ended: 99}, Reply: Reply{Code: 200, Body: body}})
+		run.Calls = append(run.Calls, &servicelog.Call{Copy: run.Requests[i].Copy, Command: "UPDATE", Sent: at + 1, Answered: at + 1, Facts: servicelog.Facts{Does: fact.Writes, Says: fact.Positive}})
+	}
+	run.Calls.Last().Says = says
+	run.Changes = slices.Repeat(outcome.Changes{{Table: "debits", New: contents.Row{"amount": "70"}}}, n)
+	return run
+}
+
+func TestAnAnswerRefusesOnlyIfItsRequestHasNotWritten(t *testing.T) {
+	const first, second, unusual = `{"ok": true, "n": 1}`, `{"ok": true, "n": 2}`, `{"ok": true, "note": "stale"}`
+	m := New(&program.Config{Kind: servicelog.Service}, strings.Clone)
+	once := debit(1, fact.Positive, first)
+	m.Requests = []Profile{{Steps: []Step{{Call: m.Interpret(once.Calls)[0]}}}}
+	m.learnNoise(once, debit(2, fact.Positive, first, second))
+	m.update()
+	for name, c := range map[string]struct {
+		run       Run
+		explained bool
+	}{
+		"in the other order":               {debit(2, fact.Positive, second, first), true},
+		"one number for both":              {debit(2, fact.Positive, second, second), false},
+		"an unusual answer without effect": {debit(1, fact.Zero, first, unusual), true},
+		"one that hides a lost write":      {debit(1, fact.Positive, first, unusual), false},
+		"a success without effect":         {debit(1, fact.Zero, first, second), false},
+	} {
+		if got := m.Log(&Story{Run: c.run}).Explained(); got != c.explained {
+			t.Errorf("%s: explained is %v", name, got)
 		}
+	}
+}
+
+func TestAStoryWithoutOverlapOrFaultIsNoViolation(t *testing.T) {
+	m := New(&program.Config{Kind: servicelog.Service}, strings.Clone)
+	m.Requests = []Profile{{}}
+	m.learnNoise(debit(1, fact.Positive, ""), debit(2, fact.Positive, "", ""))
+	m.update()
+	story := &Story{Run: debit(3, fact.Positive, "", ""), Judged: true}
+	story.Requests[0].Ended = story.Requests[0].Answered
+	if j, err := m.Judge(story); j.Harm() != nil || !strings.Contains(DifferenceIn(err), "debits has 3 added rows instead of 2") {
+		t.Errorf("the harm is %v, and the doubt %v", j.Harm(), err)
 	}
 }

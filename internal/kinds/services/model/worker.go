@@ -18,7 +18,7 @@ var ErrGlobalLock = errors.New("only one copy works at a time")
 type Worker struct {
 	Queue *outcome.Queue // nil for other kinds, and before the first item
 	item  outcome.Item   // the first one
-	idle  outcome.Changes
+	idle  outcome.State
 	// effectsStay means that nothing restores the effects, which only the invariant sees.
 	effectsStay bool
 }
@@ -48,8 +48,8 @@ func (o NoItems) teach(m *Model) error {
 			m.Chance, last = max(m.Chance, time.Duration(c.Sent-last)), c.Sent
 		}
 	}
-	m.Worker.idle = o.Changes
-	m.Filter.SkipBackground(o.Changes)
+	m.Worker.idle = o.State
+	m.Filter.LearnTimers(o.State)
 	return nil
 }
 
@@ -61,7 +61,10 @@ type FirstItem struct {
 }
 
 func (m *Model) itemOf(o FirstItem) outcome.Item {
-	item := outcome.Item{Loaded: o.Loaded, During: o.During, End: o.Changes}
+	item := outcome.Item{Loaded: o.Loaded, During: o.During, End: o.Changes, Time: o.Time}
+	if first := m.Interpret(o.Calls).Where(func(c *servicelog.Call) bool { return c.Objects != nil }).First(); first != nil {
+		item.Taken = first.Objects
+	}
 	for _, c := range m.Polls {
 		item.Polled = append(item.Polled, c.Objects...)
 	}
@@ -70,24 +73,27 @@ func (m *Model) itemOf(o FirstItem) outcome.Item {
 
 func (o FirstItem) teach(m *Model) error {
 	m.traces, m.Worker.item = []Trace{o.Trace}, m.itemOf(o)
-	m.Filter.LearnLocks(outcome.State{Changes: o.Loaded}, o.Changes)
+	states := []outcome.State{o.With(o.Loaded...)}
 	for _, stop := range o.Stops {
-		m.Filter.LearnLocks(stop.State, o.Changes)
+		states = append(states, stop.State)
 	}
+	m.Filter.LearnCalls(m.Interpret(o.Calls))
+	m.Filter.LearnLocks(states, o.State)
 	m.Worker.Queue = m.Filter.LearnQueue(m.Worker.item)
 	m.learnRoles(o.Trace)
 	m.profileItem(o.Calls)
-	return m.learnNoise(Items(1, o.Run))
+	m.learnNoise(Items(1, o.Run))
+	return nil
 }
 
 // SilenceAfter returns how long a copy must be silent before the first item counts as finished. A handler may
 // take seconds, so only a call that completes an item with an effect makes that time short.
 func (m *Model) SilenceAfter(sofar FirstItem) time.Duration {
 	item, trial := m.itemOf(sofar), outcome.NewFilter(m.config.Ignore, m.hide)
-	trial.Now = sofar.Time
-	trial.SkipBackground(m.Worker.idle)
-	for _, state := range item.During {
-		trial.LearnLocks(outcome.State{Changes: state}, item.End)
+	trial.LearnTimers(m.Worker.idle)
+	trial.LearnCalls(m.Interpret(sofar.Calls))
+	for _, changes := range item.During {
+		trial.LearnLocks([]outcome.State{sofar.With(changes...)}, sofar.State)
 	}
 	queue := trial.LearnQueue(item)
 	switch {
@@ -121,7 +127,7 @@ func Items(n int, run Run) Run {
 type Joined struct{ Run }
 
 func (o Joined) teach(m *Model) error {
-	m.Filter.SkipBackground(o.Changes)
+	m.Filter.LearnTimers(o.State)
 	return nil
 }
 
@@ -132,7 +138,8 @@ func (o OneItem) teach(m *Model) error {
 	m.profileItem(o.Calls)
 	m.Worker.Queue.LearnEnd(o.Changes)
 	m.serial.unconfirmed = []Run{Items(1, o.Run)}
-	return m.learnNoise(m.serial.unconfirmed...)
+	m.learnNoise(m.serial.unconfirmed...)
+	return nil
 }
 
 // SecondItem is the next item after OneItem. A load need not be able to queue one.
@@ -143,21 +150,19 @@ type SecondItem struct {
 }
 
 func (o SecondItem) teach(m *Model) error {
-	once, twice := m.serial.unconfirmed[0], o.Changes
+	once := m.serial.unconfirmed[0]
 	if m.Repeatable = o.Finished; !o.Finished {
-		twice, m.Untested = once.Changes, append(m.Untested, "two items at once, and a later item after a fault, because --load cannot queue a second one: give each item its own id")
-	} else if err := m.learnNoise(Items(2, o.Run)); err != nil {
-		return err
-	} else if p, calls := &m.Requests[0], m.Interpret(o.Calls); len(m.Filter.Rows(twice)) >= 2*len(m.Filter.Rows(once.Changes)) {
-		// The second item had as many effects as the first, so the steps that it did not need belong to a timer.
-		p.Steps = slices.DeleteFunc(p.Steps, func(s Step) bool { return !slices.ContainsFunc(calls, s.Resembles) })
+		m.Untested = append(m.Untested, "two items at once, and a later item after a fault, because --load cannot queue a second one: give each item its own id")
+	} else {
+		m.learnNoise(Items(2, o.Run))
+		m.Filter.Learn(o.State, o.State, true) // it has no equal, but it shows which generated values two items share
+		m.learnTokens(0)
+		if p, calls := &m.Requests[0], m.Interpret(o.Calls); len(m.Filter.Rows(o.State)) >= 2*len(m.Filter.Rows(once.State)) {
+			// The second item had as many effects as the first, so the steps that it did not need belong to a timer.
+			p.Steps = slices.DeleteFunc(p.Steps, func(s Step) bool { return !slices.ContainsFunc(calls, s.Resembles) })
+		}
 	}
 	m.Chance = max(m.Chance, min(o.Lead, 10*LongSecond))*5/4 + 3*Moment
-	m.Filter.ChooseExpiring(once.Changes, twice, nil)
-	// A table that only one of two equal runs has changed belongs to a rare timer.
-	m.Filter.Confine(slices.DeleteFunc(slices.Clone(once.Changes), func(c contents.Change) bool {
-		return !slices.ContainsFunc(m.Worker.item.End, func(first contents.Change) bool { return first.Table == c.Table })
-	}))
 	if err := m.confirm(once); err != nil {
 		return err
 	}

@@ -2,8 +2,6 @@ package outcome
 
 import (
 	"maps"
-	"regexp"
-	"strings"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
@@ -20,30 +18,20 @@ func kindOf(c contents.Change) kind { return kind{c.Table, c.Expires} }
 
 // locks has what requests write while they work, and take back before they end.
 type locks struct {
-	tables    map[kind]bool
-	removed   map[kind]bool // the tables in which a release leaves nothing behind
-	columns   map[column]bool
+	passing   map[kind]bool            // rows come and go there
+	lasting   map[kind]bool            // a request leaves rows there
+	columns   map[column]bool          // are set and set back; true if a call uses the column as a lock
+	locked    map[column]bool          // the tables of those columns, spelt as by asCalled
 	leases    map[string]time.Duration // by table: the expiry of keys that stand for work in progress
-	deadlines map[column]bool          // timestamps that end a lease
+	deadlines map[column]bool          // timestamps that end a lease; true unless a request leaves a later one there
 }
 
 func newLocks() locks {
-	return locks{map[kind]bool{}, map[kind]bool{}, map[column]bool{}, map[string]time.Duration{}, map[column]bool{}}
+	return locks{map[kind]bool{}, map[kind]bool{}, map[column]bool{}, map[column]bool{}, map[string]time.Duration{}, map[column]bool{}}
 }
-
-var (
-	lockTable  = regexp.MustCompile(`(?i)(^|[^bc])locks?($|[^a-z])|(^|[^e])lease|mutex`)
-	lockColumn = regexp.MustCompile(`(?i)(^|[^bc])lock|(^|[^e])lease|owner|holder|busy|progress|processing|running|claim|expire|until`)
-)
 
 // longestDeadline tells the end of a lease from other times in the future.
 const longestDeadline = time.Hour
-
-// State is the changes at one moment of a request.
-type State struct {
-	Changes Changes
-	Time    time.Time
-}
 
 // Lease is what is left of the leases that a request holds.
 type Lease struct {
@@ -51,62 +39,83 @@ type Lease struct {
 	InRow bool // one is a timestamp, which only real time can end
 }
 
-// LearnLocks compares a state in the middle of a request with the changes at its end. It returns the
-// number of locks in that state.
-func (l locks) LearnLocks(middle State, end Changes) (held int) {
+// LearnLocks compares the states in the middle of a request with the one at its end. It returns the
+// number of locks in each of them. The filter must have learnt the request's calls.
+func (f *Filter) LearnLocks(middles []State, end State) (held []int) {
 	finals, lasting := map[string]contents.Change{}, map[kind]bool{}
-	for _, c := range flatten(end) {
+	for _, c := range flatten(end.Changes) {
 		finals[identity(c)], lasting[kindOf(c)] = c, true
+		// A cache comes and goes in a request that reads and then writes, but it stays in one that only reads.
+		if f.lasting[kindOf(c)] = c.New != nil && !f.does(c, "", claims); f.lasting[kindOf(c)] && f.passing[kindOf(c)] {
+			delete(f.leases, c.Table)
+		}
 	}
-	for _, c := range flatten(middle.Changes) {
-		final, changed := finals[identity(c)]
-		if !changed {
-			final.New = c.Old
-		}
-		if c.New == nil || c.Server == servicelog.API || c.Table == contents.Schema || maps.Equal(c.New, final.New) {
-			continue
-		}
-		lasts := lasting[kindOf(c)]
-		isLock := c.Old == nil && !lasts || lockTable.MatchString(c.Table)
-		l.tables[kindOf(c)] = l.tables[kindOf(c)] || isLock
-		l.removed[kindOf(c)] = l.removed[kindOf(c)] || isLock && !lasts
-		if c.Left > 0 && (!final.Expires || final.Left > 2*c.Left) {
-			l.leases[c.Table] = max(l.leases[c.Table], c.Left)
-		}
-		for name, value := range valuesOf(c) {
-			if value == final.New[name] || c.Expires {
+	for _, middle := range middles {
+		n := 0
+		for _, c := range flatten(middle.Changes) {
+			final, changed := finals[identity(c)]
+			if !changed {
+				final.New = c.Old
+			}
+			if c.New == nil || c.Server == servicelog.API || c.Table == contents.Schema || maps.Equal(c.New, final.New) {
 				continue
 			}
-			t, _ := timeOf(value, middle.Time)
-			if left := t.Sub(middle.Time); left > 0 && left < longestDeadline && (isLock || lockColumn.MatchString(name)) {
-				l.deadlines[columnOf(c, name)] = true
+			passes := c.Old == nil && !lasting[kindOf(c)] && !f.lasting[kindOf(c)]
+			f.passing[kindOf(c)] = f.passing[kindOf(c)] || passes
+			if c.Left > 0 && (!final.Expires && !f.lasting[kindOf(c)] || final.Left > 2*c.Left) {
+				f.leases[c.Table] = max(f.leases[c.Table], c.Left)
 			}
-			if isUpdate(c) && final.New[name] == c.Old[name] && lockColumn.MatchString(name) {
-				l.columns[columnOf(c, name)], isLock = true, true
+			if !c.Expires && f.learnColumns(c, final.New, middle.Time, end.Time) || passes {
+				n++
 			}
 		}
-		if isLock {
-			held++
-		}
+		held = append(held, n)
 	}
 	return held
 }
 
-// identity is the same for all changes of one row.
-func identity(c contents.Change) string {
-	parts, values := []string{c.Server, c.Table}, valuesOf(c)
-	for _, name := range c.Key {
-		parts = append(parts, values[name])
+// learnColumns finds the columns of a row that a request sets and takes back, and reports whether there are any.
+func (f *Filter) learnColumns(c contents.Change, final contents.Row, now, end time.Time) (found bool) {
+	var flags []column
+	timed := false
+	for name, value := range valuesOf(c) {
+		at := columnOf(c, name)
+		t, isTime := timeOf(value, now)
+		last, _ := timeOf(final[name], end)
+		switch left := t.Sub(now); {
+		case value == final[name] || isKey(c, name) || f.does(c, name, moves) && !isTime:
+		case left > 0 && left < longestDeadline && last.Sub(t).Abs() > left/2:
+			f.deadlines[at], timed = last.Before(t), true
+			found = found || last.Before(t) && final != nil
+		case isUpdate(c) && final[name] == c.Old[name], c.Old == nil && final != nil && final[name] == "":
+			flags, timed = append(flags, at), timed || isTime
+		}
 	}
-	return strings.Join(parts, "\x00")
+	for _, at := range flags {
+		if isLock := timed || f.does(c, at.name, tests); isLock || !isNumber(c.New[at.name]) {
+			f.columns[at], found = f.columns[at] || isLock, true
+		}
+	}
+	f.locked[asCalled(c.Table, "")] = f.locked[asCalled(c.Table, "")] || found
+	return found
 }
+
+// isLock reports whether a column of a row is a lock. The name "" asks about the whole row.
+func (l locks) isLock(c contents.Change, name string) bool {
+	if name == "" {
+		return l.isPassing(kindOf(c)) || l.Expiring(c)
+	}
+	return l.columns[columnOf(c, name)] || l.deadlines[columnOf(c, name)]
+}
+
+func (l locks) isPassing(k kind) bool { return l.passing[k] && !l.lasting[k] }
 
 // LearnLease takes a key that is never released for a lock.
 func (l locks) LearnLease(c contents.Change) { l.leases[c.Table] = max(l.leases[c.Table], c.Left) }
 
 // IsLockTable reports whether a table has nothing but locks.
 func (l locks) IsLockTable(table string) bool {
-	return l.tables[kind{table, true}] || l.tables[kind{table, false}]
+	return l.isPassing(kind{table, true}) || l.isPassing(kind{table, false})
 }
 
 // Expiring reports whether a change is a lease that the server ends.
@@ -119,11 +128,11 @@ func (l locks) Lease(s State) (lease Lease) {
 			lease.Left = max(lease.Left, c.Left)
 		}
 		for name, value := range c.New {
-			if !l.deadlines[columnOf(c, name)] {
+			if _, isDeadline := l.deadlines[columnOf(c, name)]; !isDeadline {
 				continue
 			}
 			// The extra second is for code that compares whole seconds.
-			if t, _ := timeOf(value, s.Time); t.After(s.Time) {
+			if t, _ := timeOf(value, s.Time); t.After(s.Time) && t.Sub(s.Time) < longestDeadline {
 				lease = Lease{max(lease.Left, t.Sub(s.Time)+time.Second), true}
 			}
 		}
@@ -134,7 +143,7 @@ func (l locks) Lease(s State) (lease Lease) {
 // IsTaken reports whether a change is a lock that is taken, perhaps in a row that has data too.
 func (l locks) IsTaken(c contents.Change) bool {
 	for name := range valuesOf(c) {
-		if c.New != nil && (l.removed[kindOf(c)] || l.columns[columnOf(c, name)]) {
+		if c.New != nil && (l.isPassing(kindOf(c)) || l.columns[columnOf(c, name)]) {
 			return true
 		}
 	}
@@ -154,7 +163,7 @@ const (
 
 // Leftover returns what a change is after all requests have ended. A row that has data too is NoLock.
 func (f *Filter) Leftover(c contents.Change) Leftover {
-	isLock, end := f.removed[kindOf(c)], Endless
+	isLock, end := f.isPassing(kindOf(c)), Endless
 	for name, value := range valuesOf(flatten(Changes{c})[0]) {
 		if c.Expires || f.deadlines[columnOf(c, name)] {
 			end = Leased
@@ -163,27 +172,8 @@ func (f *Filter) Leftover(c contents.Change) Leftover {
 		}
 		isLock = isLock || f.columns[columnOf(c, name)]
 	}
-	if !isLock || c.New == nil || len(f.Rows(Changes{c})) > 0 {
+	if !isLock || c.New == nil || f.Counts(c) {
 		return NoLock
 	}
 	return end
-}
-
-// HasTime reports whether a change has written a timestamp, from which a service may count a lease.
-func HasTime(c contents.Change) bool {
-	for _, value := range valuesOf(flatten(Changes{c})[0]) {
-		if isTime(value) {
-			return true
-		}
-	}
-	return false
-}
-
-// Ignores reports whether --ignore names a whole database, and remembers that for Notes.
-func (f *Filter) Ignores(database string) bool {
-	f.skips(contents.Change{Table: database}, "")
-	if f.left[database] != isIgnored {
-		delete(f.left, database)
-	}
-	return f.left[database] == isIgnored
 }

@@ -2,9 +2,8 @@ package outcome
 
 import (
 	"maps"
-	"regexp"
 	"slices"
-	"strings"
+	"time"
 
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
@@ -15,7 +14,9 @@ type Item struct {
 	Loaded Changes   // after the load
 	During []Changes // before each call of the worker
 	End    Changes
-	Polled []string // the tables and keys that an idle worker names
+	Time   time.Time // of the end
+	Polled []string  // the tables and keys that an idle worker names
+	Taken  []string  // those that its first call for the item names
 }
 
 // mark is a fact about some changes: a table has a new row, a column has a value, or it has a certain one.
@@ -42,53 +43,50 @@ type Queue struct {
 	finished map[mark]bool // only finished items have them
 }
 
-var (
-	queueName = regexp.MustCompile(`(?i)job|queue|task|outbox|inbox|message`)
-	// recordName matches the tables in which workers write about themselves.
-	recordName = regexp.MustCompile(`(?i)(^|[^a-z])(attempt|retry|retries|heartbeat|offset|cursor|checkpoint|(job|task|worker|queue)_?(log|history|event|execution|stat))s?($|[^a-z])|^stat:`)
-	// outputName matches those of them that are the work if a worker changes nothing else.
-	outputName = regexp.MustCompile(`(?i)log|history|event|execution|result|stats`)
-	// libraryKey matches the same among the keys that share their prefix with a queue.
-	libraryKey  = regexp.MustCompile(`(?i):(completed|finished|succeeded|failed|events|results?|stats?|metrics|meta|workers?|stall\w*|marker|wip)($|:)`)
-	stateColumn = regexp.MustCompile(`(?i)stat(e|us)|done|finished|complete|processed`)
-	queueNumber = regexp.MustCompile(`(?i)attempt|tries|retr|deliver|fail|error|progress|priority|score`)
-)
-
-// sameLibrary reports whether a table seems to belong to the library of a queue, by its schema or its prefix.
-func sameLibrary(table, queue string) bool {
-	if prefix, _, isKey := strings.Cut(queue, ":"); isKey {
-		return strings.HasPrefix(table, prefix+":") && libraryKey.MatchString(table)
-	}
-	schema, _, hasSchema := strings.Cut(queue, ".")
-	return hasSchema && strings.HasPrefix(table, schema+".") && queueName.MatchString(table)
+// bookkeeping is what a queue records about its items.
+type bookkeeping struct {
+	queues  map[place]map[string]bool // each with the only columns that count
+	presets []preset
 }
 
-// LearnQueue makes the filter leave out the bookkeeping of a queue. It must have learnt the locks.
+// excuse returns why a column of a row is bookkeeping, or "". The name "" asks about the whole row.
+func (b bookkeeping) excuse(c contents.Change, name string) string {
+	for _, p := range b.presets {
+		if p.owns(c.Table) {
+			return "preset " + p.Library
+		}
+	}
+	if work, inQueue := b.queues[placeOf(c)]; inQueue && (len(work) == 0 || name != "" && !work[columnOf(c, name).name] && !isKey(c, name)) {
+		return isQueue
+	}
+	return ""
+}
+
+const isQueue = "the queue's bookkeeping"
+
+// LearnQueue makes the filter leave out the bookkeeping of a queue. The queue is where the load puts
+// the item and the worker looks for it. The filter must have learnt the locks.
 func (f *Filter) LearnQueue(item Item) *Queue {
-	f.amounts, f.queues = map[string][]string{}, map[place]bool{}
+	f.books = bookkeeping{queues: map[place]map[string]bool{}}
 	q := &Queue{map[string]bool{}, map[mark]bool{}, map[mark]bool{}}
+	named := slices.Concat(item.Polled, item.Taken)
 	for _, c := range item.Loaded {
-		if placeOf(c).isKey || queueName.MatchString(c.Table) || slices.Contains(item.Polled, c.Table[strings.LastIndex(c.Table, ".")+1:]) {
-			q.tables[c.Table], f.amounts[c.Table], f.queues[placeOf(c)] = true, nil, true
+		isNamed := slices.ContainsFunc(named, func(name string) bool { return asCalled(name, "") == asCalled(c.Table, "") })
+		isUsedUp := c.Old == nil && !slices.ContainsFunc(item.End, func(end contents.Change) bool { return SameRow(c, end) })
+		if isNamed || isUsedUp {
+			q.tables[c.Table], f.books.queues[placeOf(c)] = true, nil
 		}
 	}
-	var records []string
-	for _, c := range item.End {
-		ofLibrary := slices.ContainsFunc(slices.AppendSeq(slices.Clone(item.Polled), maps.Keys(q.tables)), func(queue string) bool { return sameLibrary(c.Table, queue) })
-		if !q.tables[c.Table] && c.Server != servicelog.API && (ofLibrary || recordName.MatchString(c.Table)) {
-			records, f.amounts[c.Table], f.queues[placeOf(c)] = append(records, c.Table), nil, true
-		}
+	for _, c := range item.Loaded {
+		named = append(named, c.Table)
 	}
-	f.learnAmounts(item, q.claimed(item))
-	if !f.HasEffect(item) { // then a count in the item's own row is the work, even if it comes first
-		f.learnAmounts(item, nil)
+	f.LearnPresets(named)
+	for _, c := range slices.Concat(item.Loaded, item.End) {
+		q.tables[c.Table] = q.tables[c.Table] || f.books.excuse(c, "") != ""
 	}
-	nothingElse := !f.HasEffect(item)
-	for _, table := range records {
-		if q.tables[table] = !nothingElse || !outputName.MatchString(table); !q.tables[table] {
-			delete(f.amounts, table)
-			delete(f.left, table)
-		}
+	// A count in the item's own row is the work only if nothing else is.
+	if f.learnWork(item, q.claimed(item), false); !f.HasEffect(item) {
+		f.learnWork(item, nil, true)
 	}
 	for _, c := range slices.Concat(item.During...) {
 		if f.IsLockTable(c.Table) && !f.IsBackground(c.Table) {
@@ -101,13 +99,15 @@ func (f *Filter) LearnQueue(item Item) *Queue {
 
 // IsQueue reports whether a table belongs to the queue.
 func (f *Filter) IsQueue(table string) bool {
-	_, ok := f.amounts[table]
-	return ok
+	_, isTable := f.books.queues[place{table, false}]
+	_, isKey := f.books.queues[place{table, true}]
+	return isTable || isKey || f.books.excuse(contents.Change{Table: table}, "") != ""
 }
 
 // HasEffect reports whether the worker has changed anything that counts.
 func (f *Filter) HasEffect(item Item) bool {
-	return servicelog.Compare(f.Rows(item.End), f.Rows(item.Loaded)) != nil
+	end, loaded := f.Rows(State{Changes: item.End}), f.Rows(State{Changes: item.Loaded})
+	return servicelog.Excused(end, loaded) != nil
 }
 
 // claimed returns the first state in which the worker has changed the queue, or nil if that is the end.
@@ -120,43 +120,27 @@ func (q *Queue) claimed(item Item) Changes {
 	return nil
 }
 
-// learnAmounts finds the numbers in the rows of the queue that the work itself changes, as when the orders
-// are their own queue. Those that have changed with the claim count attempts.
-func (f *Filter) learnAmounts(item Item, claimed Changes) {
+// learnWork finds the amounts and the future times in the queue's rows that the work changes, as when orders are their
+// own queue. What the claim changes is bookkeeping, and so is a number that rises by one, unless counts is set.
+func (f *Filter) learnWork(item Item, claimed Changes, counts bool) {
 	rowIn := func(all Changes, like contents.Change, otherwise contents.Row) contents.Row {
-		if i := slices.IndexFunc(all, func(c contents.Change) bool { return identity(c) == identity(like) }); i >= 0 {
-			return all[i].New
+		if i := slices.IndexFunc(all, func(c contents.Change) bool { return SameRow(c, like) }); i >= 0 {
+			return flattenRow(all[i].New)
 		}
 		return otherwise
 	}
-	for _, c := range item.End {
-		if _, inQueue := f.amounts[c.Table]; !inQueue || recordName.MatchString(c.Table) || libraryKey.MatchString(c.Table) {
-			continue
-		}
+	for _, c := range flatten(item.End) {
+		work, isQueue := f.books.queues[placeOf(c)]
 		loaded := rowIn(item.Loaded, c, c.Old)
 		for name, value := range c.New {
-			byWork := loaded[name] != value && rowIn(claimed, c, loaded)[name] == loaded[name]
-			if byWork && isAmount(name, loaded[name]) && isAmount(name, value) && !queueNumber.MatchString(name) && !stateColumn.MatchString(name) {
-				f.amounts[c.Table] = append(f.amounts[c.Table], name)
+			byWork := isQueue && loaded[name] != value && rowIn(claimed, c, loaded)[name] == loaded[name]
+			isAmount := isNumber(loaded[name]) && isNumber(value) && (counts || rise(contents.Change{Old: loaded, New: c.New}, name) != 1)
+			if t, _ := timeOf(value, item.Time); byWork && (isAmount || t.Sub(item.Time) > longestDeadline) {
+				work = with(work, columnOf(c, name).name, true)
+				f.books.queues[placeOf(c)] = work
 			}
 		}
 	}
-}
-
-// withoutBookkeeping returns a change of a queue with only its amounts. ok is false if it has none.
-func (f *Filter) withoutBookkeeping(c contents.Change) (_ contents.Change, ok bool) {
-	amounts, inQueue := f.amounts[c.Table]
-	if !inQueue || !f.queues[placeOf(c)] { // a rare timer in a worker may move a timestamp at any moment
-		return c, f.amounts == nil || !OnlyTimes(c)
-	}
-	if amounts == nil {
-		f.left[c.Table] = isQueue
-	}
-	for _, row := range []*contents.Row{&c.Old, &c.New} {
-		*row = maps.Clone(*row)
-		maps.DeleteFunc(*row, func(name, _ string) bool { return !slices.Contains(amounts, name) })
-	}
-	return c, len(c.New) > 0
 }
 
 func (q *Queue) marks(changes Changes) map[mark]bool {
@@ -166,7 +150,7 @@ func (q *Queue) marks(changes Changes) map[mark]bool {
 			continue
 		}
 		for name, value := range valuesOf(c) {
-			if all[mark{columnOf(c, name), ""}] = true; value == "true" || value == "false" || stateColumn.MatchString(name) && len(value) < 2*longID {
+			if all[mark{columnOf(c, name), ""}] = true; !isKey(c, name) && !isTime(value) && len(value) < 2*longID {
 				all[mark{columnOf(c, name), value}] = true
 			}
 		}
@@ -180,7 +164,7 @@ func (q *Queue) learnMarks(item Item) {
 		if earlier := q.marks(state); !maps.Equal(earlier, end) {
 			maps.Copy(q.pending, earlier)
 			q.finished = maps.Clone(end)
-			maps.DeleteFunc(q.finished, func(m mark, _ bool) bool { return earlier[m] || isTime(m.value) })
+			maps.DeleteFunc(q.finished, func(m mark, _ bool) bool { return earlier[m] })
 		}
 	}
 	q.LearnEnd(item.End)

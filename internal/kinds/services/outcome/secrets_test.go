@@ -22,7 +22,7 @@ func TestMasksHideNoDamage(t *testing.T) {
 		},
 	} {
 		f := NewFilter(nil, known.Hide)
-		first, second, again := f.Rows(Changes{change(one)}), f.Rows(Changes{change(two)}), f.Rows(Changes{change(one)})
+		first, second, again := f.Rows(stateOf(Changes{change(one)})), f.Rows(stateOf(Changes{change(two)})), f.Rows(stateOf(Changes{change(one)}))
 		if servicelog.Compare(first, second) == nil || servicelog.Compare(first, again) != nil || strings.Contains(fmt.Sprint(first, second), "private") {
 			t.Errorf("secrets in a %s become %v, %v and %v", place, first, second, again)
 		}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -42,13 +41,11 @@ func NewTicks(f *Filter) *Ticks {
 	return &Ticks{filter: f, growth: map[column][]growth{}, effects: map[column]effect{}}
 }
 
-var scheduleColumn = regexp.MustCompile(`(?i)last|next|slot|score|term$`)
-
 // sizes returns the number of new rows in each table, and how far each amount has moved.
 func (t *Ticks) sizes(changes Changes) map[column]float64 {
 	all := map[column]float64{}
 	for _, c := range flatten(changes) {
-		if c.New == nil || lockTable.MatchString(c.Table) || recordName.MatchString(c.Table) && !outputName.MatchString(c.Table) || t.filter.skips(c, "") {
+		if c.New == nil || c.Expires || t.filter.excuse(c, "") != "" {
 			continue
 		}
 		if c.Old == nil {
@@ -59,7 +56,7 @@ func (t *Ticks) sizes(changes Changes) map[column]float64 {
 		}
 		for name, value := range valuesOf(c) {
 			at := columnOf(c, name)
-			if isAmount(name, value) && !isKey(c, name) && !isCounterColumn(c, name) && !scheduleColumn.MatchString(at.String()) && !t.filter.skips(c, name) {
+			if isNumber(value) && !isKey(c, name) && t.filter.excuse(c, name) == "" {
 				now, _ := strconv.ParseFloat(value, 64)
 				old, _ := strconv.ParseFloat(c.Old[name], 64)
 				all[at] += math.Abs(now - old)
@@ -85,12 +82,10 @@ func (t *Ticks) Observe(s State) (enough bool) {
 	}
 	clear(t.effects)
 	var longest time.Duration
-	hasOthers := slices.ContainsFunc(slices.Collect(maps.Keys(t.growth)), func(at column) bool { return !recordName.MatchString(at.table) })
 	for at, seen := range t.growth {
 		ends := endsOfTicks(seen, s.Time)
 		n, watched := len(ends), s.Time.Sub(seen[0].Time)
 		switch {
-		case hasOthers && recordName.MatchString(at.table): // a copy that skips a tick may log that too
 		case n >= FewestTicks && watched >= shortestWatch:
 			if e, steady := effectOf(at, ends); steady {
 				t.effects[at], longest = e, max(longest, e.period)
@@ -136,7 +131,7 @@ func effectOf(at column, ends []growth) (e effect, steady bool) {
 	for name, counts := range valueCounts(at.table, ends[n-1].Changes) {
 		returns := slices.ContainsFunc(slices.Collect(maps.Keys(earlier[name])), func(value string) bool { return counts[value] != earlier[name][value] })
 		most := slices.Max(slices.Collect(maps.Values(counts)))
-		if !returns && len(counts) >= n && float64(most) <= e.perTick && namesTick(name, slices.Collect(maps.Keys(counts))) {
+		if !returns && len(counts) >= n && float64(most) <= e.perTick && namesTick(slices.Collect(maps.Keys(counts))) {
 			e.names[name] = int(e.perTick)
 		}
 	}
@@ -160,11 +155,8 @@ func valueCounts(table string, changes Changes) map[string]map[string]int {
 	return all
 }
 
-// timeOfWrite matches the columns that say when a row was written. A late row may share its second with the next tick's.
-var timeOfWrite = regexp.MustCompile(`(?i)^(at|ts|now|time|timestamp)$|(creat|updat|insert|start|finish|record)ed|(sent|ran|taken)_?at`)
-
 // namesTick reports whether two ticks cannot have the same value in a column by chance: its values are long, or they count up.
-func namesTick(name string, values []string) bool {
+func namesTick(values []string) bool {
 	const long = 6
 	var numbers []int
 	for _, value := range values {
@@ -173,7 +165,7 @@ func namesTick(name string, values []string) bool {
 		}
 	}
 	countsUp := len(numbers) == len(values) && slices.Max(numbers)-slices.Min(numbers) < len(numbers)
-	return !timeOfWrite.MatchString(name) && (countsUp || !slices.ContainsFunc(values, func(value string) bool { return len(value) < long }))
+	return countsUp || !slices.ContainsFunc(values, func(value string) bool { return len(value) < long })
 }
 
 // Ticked reports whether each effect has grown from some changes to later ones.
@@ -193,7 +185,7 @@ func (t *Ticks) Rows(changes Changes, span time.Duration, spare int) (serial, no
 			row.Change = servicelog.Called
 		}
 		allowed := float64(t.mostTicks(e, span)+spare) * e.perTick
-		name, value, count := e.repeated(valueCounts(at.table, changes))
+		name, value, count := e.repeated(valueCounts(at.table, changes), span)
 		switch {
 		case count > 0:
 			row.Values = map[string]string{t.filter.hide(name): t.filter.show(contents.Change{Table: at.table}, name, value)}
@@ -212,15 +204,54 @@ func (t *Ticks) Rows(changes Changes, span time.Duration, spare int) (serial, no
 }
 
 // repeated returns a value that more rows have than one tick writes. count is 0 if there is none.
-func (e effect) repeated(counts map[string]map[string]int) (name, value string, count int) {
+func (e effect) repeated(counts map[string]map[string]int, span time.Duration) (name, value string, count int) {
 	for _, name := range slices.Sorted(maps.Keys(e.names)) {
 		for _, value := range slices.Sorted(maps.Keys(counts[name])) {
-			if counts[name][value] > e.names[name] {
+			if counts[name][value] > e.names[name] && !e.hasLateRows(counts[name], value, span) {
 				return name, value, counts[name][value]
 			}
 		}
 	}
 	return "", "", 0
+}
+
+// hasLateRows reports whether the surplus of rows with a time is missing from the ticks before it. The column may
+// then say when a row was written, and a late row shares its second with the next tick's.
+func (e effect) hasLateRows(counts map[string]int, value string, span time.Duration) bool {
+	at, isTime := timeOf(value, time.Time{})
+	rows, after := 0, time.Duration(0)
+	for other, n := range counts {
+		if t, _ := timeOf(other, time.Time{}); t.After(at) {
+			after = max(after, t.Sub(at))
+		} else {
+			rows += n
+		}
+	}
+	return isTime && float64(rows) <= math.Round(float64(span-after)/float64(e.period))*e.perTick
+}
+
+// DropLock forgets the effects in a table that a lock writes, unless there are no others.
+func (t *Ticks) DropLock(table string) {
+	t.drop(func(at column) bool { return at.table == table }, isLock)
+}
+
+// DropLibrary does the same for the bookkeeping of a library, if a table is its sign.
+func (t *Ticks) DropLibrary(table string) {
+	for _, p := range presets() {
+		if p.sign.MatchString(table) {
+			t.drop(func(at column) bool { return p.owns(at.table) }, "preset "+p.Library)
+		}
+	}
+}
+
+func (t *Ticks) drop(chosen func(column) bool, why string) {
+	all := slices.Collect(maps.Keys(t.effects))
+	for _, at := range all {
+		if chosen(at) && slices.ContainsFunc(all, func(other column) bool { return !chosen(other) }) {
+			delete(t.effects, at)
+			t.filter.left[at.String()] = why
+		}
+	}
 }
 
 // Jitter is the part of a period by which a tick may be early or late.

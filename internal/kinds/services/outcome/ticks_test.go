@@ -18,7 +18,7 @@ func observed(t *testing.T, row func(tick, customer int) contents.Change) *Ticks
 		if ms%1000 < 100 {
 			changes = append(changes, row(ms/1000, ms%1000/50))
 		}
-		if ticks.Observe(State{changes, began.Add(time.Duration(ms) * time.Millisecond)}) {
+		if ticks.Observe(State{Changes: changes, Time: began.Add(time.Duration(ms) * time.Millisecond)}) {
 			break
 		}
 	}
@@ -40,10 +40,12 @@ func TestWhichTicksCountAsRepeated(t *testing.T) {
 		{"one is lost and one repeated", "due", []int{7, 7, 9}, 1, true},
 		{"a late row shares its second", "created_at", []int{8, 8, 9}, 0, false},
 		{"more than fit into the time", "created_at", []int{7, 8, 8, 9}, 0, true},
-		{"a new leader ticks at once", "created_at", []int{7, 8, 8, 9}, 1, false},
+		{"a new leader ticks at once", "", []int{7, 8, 8, 9}, 1, false},
 	} {
 		row := func(tick, customer int) contents.Change {
-			return contents.Change{Table: "fees", New: contents.Row{"customer": strconv.Itoa(customer), c.column: strconv.Itoa(1_800_000_000 + tick)}}
+			values := contents.Row{c.column: strconv.Itoa(1_800_000_000 + tick), "customer": strconv.Itoa(customer)}
+			delete(values, "")
+			return contents.Change{Table: "fees", New: values}
 		}
 		var changes Changes
 		for _, tick := range c.ticks {

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
@@ -19,6 +18,9 @@ const null = "NULL"
 
 // flatten returns the changes with a column for each value inside JSON, such as "cart.items[0].price".
 func flatten(changes Changes) Changes {
+	if !slices.ContainsFunc(changes, func(c contents.Change) bool { return hasJSON(c.Old) || hasJSON(c.New) }) {
+		return changes
+	}
 	all := slices.Clone(changes)
 	for i, c := range all {
 		all[i].Old, all[i].New = flattenRow(c.Old), flattenRow(c.New)
@@ -26,9 +28,20 @@ func flatten(changes Changes) Changes {
 	return all
 }
 
+func hasJSON(row contents.Row) bool {
+	for _, text := range row {
+		if mayBeJSON(text) {
+			return true
+		}
+	}
+	return false
+}
+
+func mayBeJSON(text string) bool { return text != "" && (text[0] == '{' || text[0] == '[') }
+
 func flattenRow(row contents.Row) contents.Row {
-	if row == nil {
-		return nil
+	if !hasJSON(row) {
+		return row
 	}
 	flat := contents.Row{}
 	for name, text := range row {
@@ -48,7 +61,7 @@ func Fields(object string) map[string]string {
 	return fields
 }
 
-// longID is the length from which a generated value does not occur twice by chance.
+// longID is the length from which a name with digits is taken for a generated one.
 const longID = 10
 
 func addValue(row contents.Row, name string, value any) {
@@ -67,7 +80,7 @@ func addValue(row contents.Row, name string, value any) {
 			addValue(row, fmt.Sprintf("%s[%d]", name, i), item)
 		}
 	case string:
-		if strings.IndexAny(v, "{[") != 0 || !json.Valid([]byte(v)) {
+		if !mayBeJSON(v) || !json.Valid([]byte(v)) {
 			row[name] = v
 			return
 		}
@@ -113,6 +126,8 @@ func changeOf(c contents.Change) string {
 func valuesOf(c contents.Change) contents.Row {
 	if c.New == nil {
 		return c.Old
+	} else if c.Old == nil {
+		return c.New
 	}
 	values := maps.Clone(c.New)
 	for name, old := range c.Old {
@@ -125,37 +140,39 @@ func valuesOf(c contents.Change) contents.Row {
 	return values
 }
 
-var unixTime = regexp.MustCompile(`^([12]\d{9})(?:\.(\d+)|(\d{3}|\d{6}|\d{9}))?$`)
-
-// timeOf reads a timestamp or a Unix time. One without a zone is in UTC or in local time, whichever is nearer to now.
-func timeOf(value string, now time.Time) (_ time.Time, ok bool) {
-	if m := unixTime.FindStringSubmatch(value); m != nil {
-		seconds, _ := strconv.ParseFloat(m[1]+"."+m[2]+m[3], 64)
-		return time.UnixMilli(int64(seconds * 1e3)), true
+// wholeOf returns all values of a row: the new ones, unless it was removed.
+func wholeOf(c contents.Change) contents.Row {
+	if c.New == nil {
+		return c.Old
 	}
-	value = strings.Replace(value, " ", "T", 1)
-	if t, err := time.Parse(time.RFC3339, value); err == nil {
-		return t, true
-	}
-	const layout = "2006-01-02T15:04:05"
-	t, err := time.Parse(layout, value)
-	if local, _ := time.ParseInLocation(layout, value, now.Location()); local.Sub(now).Abs() < t.Sub(now).Abs() {
-		t = local
-	}
-	return t, err == nil
+	return c.New
 }
 
-func isTime(value string) bool {
-	_, ok := timeOf(value, time.Time{})
-	return ok
+// identity is the same for all changes of one row.
+func identity(c contents.Change) string {
+	parts := []string{c.Server, c.Table}
+	for _, name := range c.Key {
+		parts = append(parts, wholeOf(c)[name])
+	}
+	return strings.Join(parts, "\x00")
 }
 
-// OnlyTimes reports whether a change only moves timestamps in a row, as a heartbeat does.
-func OnlyTimes(c contents.Change) bool {
-	for name, value := range valuesOf(c) {
-		if !isTime(value) && !isKey(c, name) {
-			return false
-		}
+// SameRow reports whether two changes concern the same row.
+func SameRow(a, b contents.Change) bool { return identity(a) == identity(b) }
+
+func hasDigit(text string) bool { return strings.ContainsAny(text, "0123456789") }
+
+// isNumber reports whether a value is a number, and no time.
+func isNumber(value string) bool {
+	_, err := strconv.ParseFloat(value, 64)
+	return err == nil && hasDigit(value) && !isTime(value)
+}
+
+// rise returns by how much a column has grown, or 0 if it has no whole number. What did not exist was 0.
+func rise(c contents.Change, name string) int {
+	old, _ := strconv.Atoi(c.Old[name])
+	if now, err := strconv.Atoi(c.New[name]); err == nil {
+		return now - old
 	}
-	return isUpdate(c)
+	return 0
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/lockcheck/lockcheck/internal/config/request"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
-	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 	"github.com/lockcheck/lockcheck/internal/sys/shell"
 )
@@ -118,7 +117,7 @@ func (s *session) prepare() {
 			s.sender.prepared[m[1]] = m[2]
 		}
 		maps.Copy(s.sender.prepared, f.response.Exported)
-		if s.findSecrets(); f.Outcome != servicelog.Done {
+		if s.findSecrets(); s.model.FailsAlone(f.Request) {
 			s.fail(fmt.Errorf("--prepare failed: %s", s.describe(f)))
 		}
 	}

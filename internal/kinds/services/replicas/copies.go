@@ -30,6 +30,7 @@ type replica struct {
 	*rig.Copy
 	name    string // workers and schedulers exchange their names
 	address string // at which it listens
+	used    bool   // it has had a request since its start
 }
 
 // Name implements watch.Copy.
@@ -68,6 +69,7 @@ func (s *session) launch(r *replica) {
 		return
 	}
 	began, since := time.Now(), s.traffic.Now()
+	r.used = false
 	_, err = r.Start(func(line string) { ready.Store(ready.Load() || isReady.MatchString(line)) }, nil)
 	if s.fail(err); err != nil {
 		return

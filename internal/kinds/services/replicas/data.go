@@ -50,7 +50,9 @@ func (s *session) changes() outcome.Changes {
 	return append(all, s.api.calls()...)
 }
 
-func (s *session) state() outcome.State { return outcome.State{Changes: s.changes(), Time: time.Now()} }
+func (s *session) state() outcome.State {
+	return outcome.State{Changes: s.changes(), Time: time.Now(), Age: time.Since(s.restored)}
+}
 
 // calls returns the calls so far, as the model interprets them.
 func (s *session) calls() servicelog.Calls { return s.model.Interpret(s.traffic.Calls(false)) }
@@ -76,8 +78,17 @@ func (s *session) rewind(which func(contents.Change) bool) { s.undo(which) }
 func everything(contents.Change) bool { return true }
 
 // restore undoes some changes. It forgets the traffic and the calls of the outside API.
-func (s *session) restore(which func(contents.Change) bool) {
+func (s *session) restore(which func(contents.Change) bool) { s.restoreFor(s.copies[:2], which) }
+
+// restoreFor is restore. If the copies remember their requests, it replaces only some of them.
+func (s *session) restoreFor(copies []*replica, which func(contents.Change) bool) {
+	s.restored = time.Now()
 	s.driver.rewind(which)
+	for _, r := range copies {
+		if s.fresh && r.used && r.Runs() {
+			s.do(func() { s.launch(r) }, func() { s.undo(which) })
+		}
+	}
 	s.reset()
 	s.api.forget()
 	s.traffic.Begin()

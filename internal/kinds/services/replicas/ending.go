@@ -42,7 +42,7 @@ func (t *story) finish() {
 	for _, f := range t.flights {
 		f.abandon()
 	}
-	t.watch.Settle(t.model.Quiet)
+	t.awaitLateWork(t.flights...)
 	for _, f := range t.flights {
 		f.Ended = cmp.Or(f.Ended, t.traffic.Now())
 	}
@@ -219,7 +219,7 @@ func (t *story) later(to *replica) (f *flight, locked bool) {
 	i, began, patience := t.flights[0].Index, time.Now(), time.Duration(0)
 	for try := 1; ; try++ {
 		left, unknownLease := false, t.model.Unreadable && t.Interrupted
-		t.restore(func(c contents.Change) bool {
+		t.restoreFor([]*replica{to}, func(c contents.Change) bool {
 			lock := t.model.Filter.Leftover(c)
 			stays := lock != outcome.NoLock && (lock != outcome.Leased || t.fault() == "")
 			left, unknownLease = left || stays, unknownLease || lock == outcome.Stamped && t.Interrupted

@@ -92,8 +92,10 @@ func (j job) advanceNumbers() {
 		return j.inTurn(j.a, 0)[0]
 	}
 	o := model.Advanced{Run: advanced()}
-	for _, c := range model.CountersIn(j.model.Serial(0)) {
-		o.Shifted = append(o.Shifted, model.Shifted{Run: advanced(c), Counter: c.Table})
+	for _, c := range j.model.Filter.Counters(j.model.Serial(0).State) {
+		if slices.Contains(c.Key, contents.KeyColumn) { // only a key can be moved
+			o.Shifted = append(o.Shifted, model.Shifted{Run: advanced(c), Counter: c})
+		}
 	}
 	j.learn(o)
 }

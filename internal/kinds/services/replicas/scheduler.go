@@ -107,7 +107,7 @@ func (s *scheduler) begin(t *story) {
 		s.spent = true
 	}
 	s.do(func() { s.fail(s.data.Mark(s.ctx)) }, s.api.forget, s.traffic.Begin)
-	s.began = s.last
+	s.began, s.restored = s.last, time.Now()
 }
 
 func (s *scheduler) move(t *story, m scenarios.Move) (made bool) {

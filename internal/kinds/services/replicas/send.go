@@ -70,7 +70,7 @@ func (f *flight) abandon() {
 func (s *session) dispatch(i int, r request.Request, to *replica) *flight {
 	ctx, cancel := context.WithCancel(s.ctx)
 	f := &flight{sent: r, to: to, cancel: cancel, done: make(chan struct{})}
-	f.Index, f.Copy, f.Method, f.Sent = i, to.name, r.Method, s.traffic.Now()
+	f.Index, f.Copy, f.Method, f.Sent, to.used = i, to.name, r.Method, s.traffic.Now(), true
 	go func() {
 		defer s.traffic.Wake()
 		defer close(f.done)
@@ -94,8 +94,15 @@ func (s *session) land(f *flight, limit time.Duration) *flight {
 		f.abandon()
 		f.Reply.Hung, f.Reply.Said = true, fmt.Sprintf("it still waited after %v", limit.Round(time.Second))
 	}
-	s.watch.Settle(s.model.Quiet)
+	s.awaitLateWork(f)
 	return f
+}
+
+// awaitLateWork waits until the copies have done what follows the answers to some requests, which must have landed.
+func (s *session) awaitLateWork(flights ...*flight) {
+	s.watch.SettleSooner(s.model.Quiet, func() time.Duration {
+		return s.model.QuietAfter(requestsOf(flights), s.traffic.Calls(false).Where(func(c *servicelog.Call) bool { return c.Sent >= flights[0].Sent }))
+	})
 }
 
 // askWhenReady is ask for a copy that may not be ready yet, although its port is open.

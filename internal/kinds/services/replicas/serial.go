@@ -26,9 +26,11 @@ func (s *session) inTurn(first *replica, order ...int) (all []model.Run) {
 		s.endLeases() // a lock that was not released must not make a refusal the specification
 		flights = append(flights, s.ask(i, first, s.Config.Timeout))
 		s.driver.(asker).checkAlone(flights[len(flights)-1], len(flights))
-		if all = append(all, s.snapshot(flights...)); first == s.a || !s.a.Runs() {
+		switch all = append(all, s.snapshot(flights...)); {
+		case s.model.Fresh: // what one copy does is the specification
+		case first == s.a || !s.a.Runs():
 			first = s.b
-		} else {
+		default:
 			first = s.a
 		}
 	}
@@ -86,10 +88,10 @@ func (s *session) stepThrough(i int, keepsLeases bool) (f *flight, o model.Trace
 		s.traffic.Pass(c)
 	}
 	s.traffic.Release(First)
-	s.watch.Settle(s.model.Quiet)
+	s.watch.Settle(min(s.model.Quiet, lateWork))
 	return f, o
 }
 
 func (s *session) failsAfterRestore(f *flight) {
-	s.fail(model.Disagree(fmt.Sprintf("%s succeeded at first, and after the data was restored it gets %s", s.model.Requests[f.Index].Title, s.describe(f))))
+	s.fail(s.model.Disagree(fmt.Sprintf("%s succeeded at first, and after the data was restored it gets %s", s.model.Requests[f.Index].Title, s.describe(f))))
 }

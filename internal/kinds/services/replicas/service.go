@@ -4,12 +4,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
-	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -47,13 +46,16 @@ func (service) move(*story, scenarios.Move) (made bool) { return false }
 func (s service) experiment() {
 	s.do(s.setUp, func() { s.launch(s.a) }, func() { s.launch(s.b) }) // in turn, because each may migrate the schema
 	s.do(s.complete, s.arrange, s.prepare, func() { s.follow(contents.Open) })
-	s.do(s.watchIdle, s.tryAlone, func() { s.warm(s.b) })
-	for i := range s.model.Requests {
-		s.do(func() { s.trace(i) })
-	}
-	s.do(s.runPairs)
-	for i := range s.model.Requests {
-		s.do(func() { s.shiftCounters(i) }, func() { s.removeUnreleased(i) }, func() { s.learn(model.Alone{Run: s.alone(i)}) })
+	if s.study(); s.mayRefresh() {
+		difference := s.refresh()
+		var titles []string
+		for _, r := range s.model.Requests {
+			titles = append(titles, r.Title)
+		}
+		s.learn(model.Begin{Titles: titles, Fresh: true})
+		s.learn(model.Remembers{Difference: difference})
+		s.restore(everything)
+		s.study()
 	}
 	s.do(s.observeServers, s.findProcessLock, func() {
 		n, err := s.data.IdleLocks(s.ctx)
@@ -62,44 +64,30 @@ func (s service) experiment() {
 	})
 }
 
-// watchIdle watches the idle copies. If they do anything, it looks again, because that may have
-// been the end of their start.
-func (s service) watchIdle() {
-	var idle model.Run
-	for _, span := range []time.Duration{second, 2 * second} {
-		s.fail(s.data.Mark(s.ctx))
-		s.api.forget()
-		s.traffic.Begin()
-		sleep.For(s.ctx, span)
-		if idle = s.snapshot(); len(idle.Changes)+len(s.calls()) == 0 {
-			break
+// study makes the serial runs.
+func (s service) study() {
+	s.do(func() { s.watchIdle(second, 2*second) })
+	each := func(steps ...func(i int)) {
+		for i := range s.model.Requests {
+			for _, step := range steps {
+				s.do(func() { step(i) })
+			}
 		}
 	}
-	s.traffic.MarkBackground(func(*servicelog.Call) bool { return true })
-	s.learn(model.Idle{Run: idle})
-	s.site.findBypass(s.a)
-	s.fail(s.data.Mark(s.ctx))
-}
-
-// tryAlone sends each request for the first time, and watches how long the copies go on after its answer.
-func (s service) tryAlone() {
-	for i, r := range s.model.Requests {
-		s.restore(everything)
-		f := s.askWhenReady(i, s.sender.requests[i], s.a)
-		if s.site.findBypass(s.a); f.Outcome != servicelog.Done {
-			s.fail(fmt.Errorf("the request %s fails alone: %s. Correct it, or create what it needs with --setup or --prepare", r.Title, s.describe(f)))
-		}
-		s.watch.Settle(max(second, s.model.Quiet, s.model.PollInterval(s.traffic.Calls(false))*5/4))
-		s.do(func() { s.fail(s.data.Discover(s.ctx)) })
-		s.learn(model.FirstTry{Run: s.snapshot(f)})
-		s.checkInvariant("the request " + r.Title + " alone")
+	each(s.tryFirst)
+	s.do(func() { s.fail(s.data.Advance(s.ctx)) }, func() { s.warm(s.b) })
+	each(s.trace)
+	s.do(s.runPairs)
+	each(s.restartIfDrifting, s.shiftCounters, s.removeUnreleased, func(i int) { s.learn(model.Alone{Run: s.alone(i)}) })
+	if s.fresh {
+		each(s.tryApart)
 	}
 }
 
 // warm sends each request to a new copy of the service, which fills its pools and loads its scripts.
 func (s service) warm(to *replica) {
 	for i, r := range s.sender.requests {
-		if s.restore(everything); to.Config == s.Config {
+		if s.restore(everything); to.Config == s.Config && !s.fresh {
 			s.askWhenReady(i, r, to)
 		}
 	}
@@ -125,20 +113,28 @@ func (s service) runPairs() {
 	s.learn(o)
 }
 
-// shiftCounters lets each key that a request increments begin elsewhere.
+// mostShifted limits the experiments with the counters of a request. A batch may raise thousands.
+const mostShifted = 4
+
+// shiftCounters lets each number that a request raises by one begin elsewhere.
 func (s service) shiftCounters(i int) {
+	counters := s.model.Filter.Counters(s.model.Serial(i).State)
+	if len(counters) == 0 {
+		return
+	}
 	o := model.Counters{Run: s.alone(i)}
-	for _, counter := range model.CountersIn(o.Run) {
-		s.restore(func(c contents.Change) bool { return c.Table != counter.Table })
-		o.Shifted = append(o.Shifted, model.Shifted{Run: s.inTurn(s.a, i)[0], Counter: counter.Table})
+	for _, counter := range counters[:min(len(counters), mostShifted)] {
+		s.alone(i)
+		s.restore(func(c contents.Change) bool { return !outcome.SameRow(c, counter) })
+		o.Shifted = append(o.Shifted, model.Shifted{Run: s.inTurn(s.a, i)[0], Counter: counter})
 	}
 	s.learn(o)
 }
 
 // removeUnreleased tries what a request does without the keys that an earlier one has left to expire.
 func (s service) removeUnreleased(i int) {
-	once := s.alone(i)
-	if unreleased := s.model.Unreleased(once.Calls); slices.ContainsFunc(once.Changes, unreleased) {
+	if unreleased := s.model.Unreleased(s.model.Serial(i).Calls); slices.ContainsFunc(s.model.Serial(i).Changes, unreleased) {
+		once := s.alone(i)
 		s.undo(unreleased)
 		s.learn(model.Unlocked{Once: once, Next: s.inTurn(s.b, i)[0]})
 	}

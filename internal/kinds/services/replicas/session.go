@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/lockcheck/lockcheck/internal/config/request"
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/rig"
@@ -61,9 +62,11 @@ type session struct {
 	seen     model.Copies
 	unlearnt error // why there is no model, or nil
 
-	idleLocks int      // the advisory locks that stay after serial runs
-	hopeless  []string // the leftovers and hangs from which the program has not recovered, although it had its lease
-	spent     bool     // no further story can be played on this stage
+	restored  time.Time // when the latest restore began
+	fresh     bool      // the copies remember their requests, so each restore replaces them
+	idleLocks int       // the advisory locks that stay after serial runs
+	hopeless  []string  // the leftovers and hangs from which the program has not recovered, although it had its lease
+	spent     bool      // no further story can be played on this stage
 }
 
 // sender has what a session needs for its requests.
@@ -77,7 +80,7 @@ type sender struct {
 
 // newSession starts the programs, and makes the experiments for the model.
 func newSession(ctx context.Context, setting Setting, on *stage.Stage, start string) *session {
-	s := &session{Setting: setting, trouble: trouble{ctx: ctx}, start: start}
+	s := &session{Setting: setting, trouble: trouble{ctx: ctx}, start: start, restored: time.Now()}
 	s.rig = &rig.Rig{Config: s.Config, Stage: on, Variables: s.sender.environment}
 	s.model, s.driver = model.New(s.Config, s.rig.Hide), drivers[s.Config.Kind](s)
 	s.traffic = traffic.New(CopyNames(len(s.Beside)), s.rig.Hide, s.model.WithRole)
@@ -140,6 +143,9 @@ func (s *session) conclude(moves []scenarios.Move, observed *model.Story) {
 		judgement, err := s.model.Judge(observed)
 		judgement.Record(s.rig.Stage.Events)
 		s.fail(err)
+	}
+	if s.unlearnt == nil && observed != nil {
+		s.suspectMemory(observed.Requests[0].Index)
 	}
 }
 

@@ -205,6 +205,9 @@ func (t *story) add(i int, to *replica) *flight {
 // request sends a request, which is held back at a place unless that is the zero value.
 func (t *story) request(i int, to *replica, place scenarios.Message) {
 	holds := place != scenarios.Message{}
+	if t.model.Split && t.fault() == "" && len(t.flights) > 0 && t.last().Ended != 0 { // a story without overlap must be a serial run
+		to = t.a
+	}
 	if holds {
 		t.traffic.Hold(to.name, at(place))
 	}
@@ -225,8 +228,12 @@ func (t *story) follow(f *flight, holds bool) {
 	if len(t.flights) > 1 {
 		waits = hindered
 	}
-	if t.watch.Follow(t.watched(f), held|waits|watch.Answered, t.model.Bound()); f.landed() && t.model.Lingers {
+	if t.watch.Follow(t.watched(f), held|waits|watch.Answered, t.model.Bound()); !f.landed() || !t.model.Lingers {
+		return
+	} else if holds {
 		t.watch.Follow(t.watched(f), held|hindered, t.model.Bound())
+	} else {
+		t.awaitLateWork(f)
 	}
 }
 

@@ -83,11 +83,17 @@ func (w *Watcher) AwaitIdle(c Copy, limit time.Duration) {
 }
 
 // Settle waits until all copies have sent nothing for some time. They may go on working after an answer.
-func (w *Watcher) Settle(quiet time.Duration) {
+func (w *Watcher) Settle(quiet time.Duration) { w.SettleSooner(quiet, nil) }
+
+// SettleSooner is like Settle, but a function may shorten a long silence as the copies go on.
+func (w *Watcher) SettleSooner(longest time.Duration, sooner func() time.Duration) {
 	const lost = time.Second // a call that is open for longer has lost its connection, or waits for news
 	since, copies := w.Traffic.Now(), make([]idleness, len(w.Copies))
-	w.Await(2*time.Second+3*quiet, func() bool {
-		settled := true
+	w.Await(2*time.Second+3*longest, func() bool {
+		settled, quiet := true, longest
+		if sooner != nil && longest > 3*model.Moment {
+			quiet = sooner()
+		}
 		for i, c := range w.Copies {
 			a := w.Traffic.Activity(c.Name(), 0)
 			if copies[i].of = c; w.Since(a.Last) > lost || !c.Runs() {

@@ -2,6 +2,7 @@ backend: redis
 data: postgres
 ttl: 1s
 timeout: 20s
+ignore: job_attempts # it logs each try, and looks like any other effect
 program: [/usr/bin/python3, mailer.py]
 env: {API_URL: "{api}"}
 setup: |

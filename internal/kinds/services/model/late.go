@@ -1,0 +1,88 @@
+package model
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+)
+
+// LateWorks is what the copies of a service do after they have answered.
+type LateWorks struct {
+	// Quiet is the silence after which a copy has finished. Lingers means that a copy goes on working after its answer.
+	Quiet   time.Duration
+	Lingers bool
+
+	last     map[int]*servicelog.Call // by request: the call after its last long pause
+	tail     time.Duration            // the silence after which a copy has finished once that call has come
+	refusals bool                     // a request that is refused has such a call too
+}
+
+// learnLateWork takes a request alone, until the copies have been silent for long.
+func (m *Model) learnLateWork(run Run) {
+	const long = 100 * time.Millisecond
+	m.Quiet, m.tail = max(m.Quiet, m.PollInterval(run.Calls)*5/4), max(m.tail, 2*Moment)
+	r, last := run.Requests[0], run.Requests[0].Answered
+	for _, c := range m.Interpret(run.Calls) {
+		if c.Sent <= last {
+			continue
+		}
+		pause := time.Duration(c.Sent - last)
+		if m.Lingers, m.Quiet = true, max(m.Quiet, Moment+pause*3/2); pause > long || last == r.Answered {
+			m.last[r.Index] = c
+		} else {
+			m.tail = max(m.tail, Moment+pause*3/2)
+		}
+		last = c.At()
+	}
+}
+
+// PollInterval returns how often an idle copy looks at a table that some calls have written, as
+// the sender of an outbox does, or 0.
+func (m *Model) PollInterval(calls servicelog.Calls) (longest time.Duration) {
+	written := m.Interpret(calls).With(servicelog.Writes).Where(func(c *servicelog.Call) bool { return c.Objects != nil })
+	for _, poll := range m.Polls {
+		next := m.Polls.After(poll).Of(poll.Copy).Where(poll.Repeats).First()
+		if next != nil && slices.ContainsFunc(written, func(w *servicelog.Call) bool { return w.Affects(poll) }) {
+			longest = max(longest, time.Duration(next.Sent-poll.Sent))
+		}
+	}
+	return longest
+}
+
+// lateCalls returns how many of some calls are the late work of a request, and how many it has when it is alone.
+func (m *Model) lateCalls(i int, calls servicelog.Calls) (now, alone int) {
+	isLate := func(c *servicelog.Call) bool { return !c.Background && c.Resembles(m.last[i]) && c.Answered != 0 }
+	return len(calls.Where(isLate)), max(1, len(m.serial.firstTries[i].Calls.Where(isLate)))
+}
+
+// QuietAfter returns the silence after which some requests are finished, given the calls since the first. That
+// silence is short once the late work of each has come.
+func (m *Model) QuietAfter(requests []Request, calls servicelog.Calls) time.Duration {
+	due := map[int]int{}
+	for _, r := range requests {
+		if m.last[r.Index] == nil || r.Outcome == servicelog.Refused && len(requests) == 1 {
+			return m.Quiet
+		} else if r.Outcome != servicelog.Refused || m.refusals {
+			due[r.Index]++
+		}
+	}
+	for i, n := range due {
+		for other, more := range due {
+			if other != i && m.last[other].Resembles(m.last[i]) {
+				n += more
+			}
+		}
+		if now, alone := m.lateCalls(i, calls); now < n*alone {
+			return m.Quiet
+		}
+	}
+	return min(m.Quiet, m.tail)
+}
+
+// learnLateRefusals takes a serial run.
+func (m *Model) learnLateRefusals(run Run) {
+	if r := run.Requests[len(run.Requests)-1]; r.Outcome == servicelog.Refused && m.last[r.Index] != nil {
+		m.refusals = m.refusals || slices.ContainsFunc(m.Interpret(run.Calls), func(c *servicelog.Call) bool { return c.Sent > r.Answered })
+	}
+}

@@ -1,0 +1,7 @@
+backend: redis
+program: [/usr/bin/python3, -B, app.py]
+request: POST /oauth
+env:
+  PORT: "{port1}"
+  DB: "{url}"
+  API: "{api}"

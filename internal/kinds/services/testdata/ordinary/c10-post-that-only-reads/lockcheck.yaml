@@ -1,0 +1,5 @@
+backend: postgres
+program: [/usr/bin/python3, -B, ../harness.py, serve]
+env: {DB: "{url}", PORT: "{port1}", API: "{api}"}
+setup: /usr/bin/python3 -B ../harness.py setup
+request: [POST /checkout]

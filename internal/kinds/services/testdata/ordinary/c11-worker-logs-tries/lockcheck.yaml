@@ -1,0 +1,6 @@
+backend: postgres
+program: [/usr/bin/python3, -B, ../harness.py, work]
+env: {DB: "{url}", API: "{api}"}
+setup: /usr/bin/python3 -B ../harness.py setup
+load: /usr/bin/python3 -B ../harness.py load
+ttl: 1s

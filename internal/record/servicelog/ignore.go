@@ -1,0 +1,66 @@
+package servicelog
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+var (
+	method    = regexp.MustCompile(`^[A-Z]+ /`)
+	separator = regexp.MustCompile(`[\s,]+`)
+)
+
+// Ignorable returns the entries of --ignore with which a serial run would explain the story. It returns nil
+// if there are none, or if they would leave no effect to compare.
+func (l *Log) Ignorable() (names []string) {
+	nearest, answersFit := l.Nearest()
+	if l.Read == nil || l.Broken() || l.Kind == Scheduler || l.Explained() {
+		return nil
+	}
+	differing := map[string]bool{}
+	for _, d := range Compare(nearest.Rows, l.Rows) {
+		for _, name := range d.names() {
+			differing[name] = true
+		}
+	}
+	hasEffect := func(r Row) bool {
+		return !differing[r.Table] && (r.Change != Changed || slices.ContainsFunc(slices.Collect(maps.Keys(r.Was)), func(column string) bool { return !differing[r.Table+"."+column] }))
+	}
+	if !answersFit {
+		maps.Copy(differing, l.differingFields(nearest))
+		answersFit = l.leadsTo(func(end Serial) bool { return slices.Equal(end.Order, nearest.Order) }, func(op *operation) {
+			op.fits = func(serial Answer) bool { return op.Outcome == Unknown || op.Outcome == serial.Outcome }
+		})
+	}
+	if !answersFit || !slices.ContainsFunc(nearest.Rows, hasEffect) {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(differing)) {
+		names = append(names, separator.ReplaceAllString(method.ReplaceAllString(name, "/"), "*"))
+	}
+	return names
+}
+
+// differingFields returns the fields, as answer.NAME, in which the story's answers are not those of a serial run.
+func (l *Log) differingFields(serial Serial) map[string]bool {
+	surplus, names := map[string]int{}, map[string]bool{}
+	count := func(a Answer, n int) {
+		for line := range strings.Lines(a.Body) {
+			surplus[strings.TrimSpace(line)] += n
+		}
+	}
+	for _, r := range l.Requests {
+		count(r.Answer, 1)
+	}
+	for _, a := range serial.Answers {
+		count(a, -1)
+	}
+	for line, n := range surplus {
+		if end := strings.IndexAny(line, "=["); n != 0 && end >= 0 {
+			names[strings.TrimSuffix(AnswerTable+"."+line[:end], ".")] = true
+		}
+	}
+	return names
+}
