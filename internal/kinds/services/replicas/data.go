@@ -47,7 +47,7 @@ func (s *session) changes() outcome.Changes {
 	}
 	all, err := s.data.Changes(s.ctx)
 	s.fail(err)
-	return append(all, s.api.calls()...)
+	return append(all, s.api.Calls()...)
 }
 
 func (s *session) state() outcome.State {
@@ -90,7 +90,7 @@ func (s *session) restoreFor(copies []*replica, which func(contents.Change) bool
 		}
 	}
 	s.reset()
-	s.api.forget()
+	s.api.Forget()
 	s.traffic.Begin()
 }
 

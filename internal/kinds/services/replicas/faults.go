@@ -108,7 +108,7 @@ func (t *story) heldAPICall(fault string) *traffic.Call {
 // or the retries of a client library would keep the error from the program.
 func (t *story) failAPI() {
 	if c := t.heldAPICall(APIError); c != nil {
-		defer t.api.fail(!t.flights[0].landed())()
+		defer t.api.Fail(!t.flights[0].landed())()
 		t.resume()
 		t.watch.Await(longestDelay, func() bool { return t.traffic.Read(c).Answered != 0 && t.flights[0].landed() })
 	}

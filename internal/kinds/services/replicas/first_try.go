@@ -17,7 +17,7 @@ func (s service) watchIdle(spans ...time.Duration) {
 	var idle model.Run
 	for _, span := range spans {
 		s.fail(s.data.Mark(s.ctx))
-		s.api.forget()
+		s.api.Forget()
 		s.traffic.Begin()
 		s.restored = time.Now()
 		sleep.For(s.ctx, span)

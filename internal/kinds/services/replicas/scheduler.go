@@ -106,7 +106,7 @@ func (s *scheduler) begin(t *story) {
 		s.fail(model.Missed("the ticks had stopped before it began"))
 		s.spent = true
 	}
-	s.do(func() { s.fail(s.data.Mark(s.ctx)) }, s.api.forget, s.traffic.Begin)
+	s.do(func() { s.fail(s.data.Mark(s.ctx)) }, s.api.Forget, s.traffic.Begin)
 	s.began, s.restored = s.last, time.Now()
 }
 

@@ -28,7 +28,7 @@ import (
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
 )
 
-// longestBody limits what is read of the output of a command, or of a call of the outside API.
+// longestBody limits what is read of the output of a command.
 const longestBody = 1 << 20
 
 // flight is a request on its way. Its answer may be read once it has landed.

@@ -9,6 +9,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/config/request"
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/rig"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/provider"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/watch"
 	"github.com/lockcheck/lockcheck/internal/record"
@@ -55,7 +56,7 @@ type session struct {
 	traffic *traffic.Traffic
 	watch   *watch.Watcher
 	data    *contents.Data
-	api     *api
+	api     provider.API
 	sender  sender
 
 	model    *model.Model

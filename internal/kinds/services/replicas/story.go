@@ -100,6 +100,7 @@ func (t *story) play() *model.Story {
 		return nil
 	}
 	t.driver.end(t)
+	t.remarkOnKeys()
 	t.Requests = requestsOf(t.flights)
 	return &t.Story
 }

@@ -43,7 +43,7 @@ func (w *worker) watchIdle() {
 		}) {
 			break
 		}
-		w.api.forget()
+		w.api.Forget()
 		w.fail(w.data.Mark(w.ctx))
 		o.Began = w.traffic.Now()
 	}
@@ -59,7 +59,7 @@ func (w *worker) watchIdle() {
 
 // traceItem takes the first item from call to call.
 func (w *worker) traceItem() {
-	w.api.forget()
+	w.api.Forget()
 	w.traffic.Begin()
 	w.restored = time.Now()
 	w.traffic.Hold(First, func(c *traffic.Call, reply bool) bool { return !reply || c.Polled })
