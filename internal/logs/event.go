@@ -124,7 +124,8 @@ func (r *reader) add(f *file, row *rows.Row) error {
 	return r.keep(e)
 }
 
-var errNoClient = errors.New("the line does not say which client wrote it: give one file for each client, keep the prefix of kubectl logs --prefix or docker compose logs, or mark the host in each pattern, as in --value 'acquired=[{process}] * got lock {key}'")
+var errNoClient = errors.New("the line does not say which client wrote it, and the log of one client cannot show an overlap: add the files of the other clients. " +
+	"If this file has several clients, keep the prefix of kubectl logs --prefix or docker compose logs, or mark the host in each pattern, as in --value 'acquired=[{process}] * got lock {key}'")
 
 // hasProcesses reports whether the last event of the current file names its process.
 func (r *reader) hasProcesses(f *file) bool {

@@ -175,7 +175,7 @@ func TestMessagesPassOnlyIfTheyShowEnough(t *testing.T) {
 		{"a silent file", nil, []string{a, later, said("2.1 working")}, inconclusive, "c has no known line"},
 		{"one client", []string{"value ignore=*"}, []string{a, said("2.1 working")}, inconclusive, `only "a" logs anything`},
 		{"a client that waits", []string{"value waiting=standing by"}, []string{a, said("2.1 standing by")}, pass, ""},
-		{"no client", nil, []string{a}, refused, "a:1: the line does not say which client"},
+		{"no client", nil, []string{a}, refused, "a:1: the line does not say which client wrote it, and the log of one client cannot show an overlap: add the files"},
 		{"a client in the message", []string{"value acquired={process} got {key}.", "value released={process} freed {key}"}, []string{said("1.1 w1 got job.", "2.1 w2 got job.", "3.1 w1 freed job!")}, violation, ""},
 		{"two processes of a host", nil, []string{syslog}, inconclusive, "process=@host+"},
 		{"their ids", []string{"field process=@host+@pid"}, []string{syslog}, violation, ""},
