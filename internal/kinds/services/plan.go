@@ -196,6 +196,28 @@ func addAPIFaults(add func(theme, fault, summary string, moves ...scenarios.Move
 	}
 }
 
+// keyConflicts returns the stories in which a call with an idempotency key is repeated while it is in progress. They follow
+// from the story in which that call was overtaken, because only the data shows which calls have a key.
+func (p plan) keyConflicts(s story, log *servicelog.Log) []story {
+	if s.theme != overtake || s.pair[0] != s.pair[1] || p.config.Kind.FindsWork() || !p.config.Tries(worklog.APIConflict) {
+		return nil
+	}
+	c := p.Requests[s.pair[0]].Steps[s.step].Call
+	if c.Server != servicelog.API || !slices.ContainsFunc(log.Rows, func(r servicelog.Row) bool {
+		route, cut := strings.CutSuffix(c.Command, "*") // the name of a call may lack the end of its path
+		table := strings.ReplaceAll(r.Table, " ", ":")
+		return r.Values[servicelog.KeyedColumn] != "" && (table == route || cut && strings.HasPrefix(table, route))
+	}) {
+		return nil
+	}
+	hold, prolong, other := atAnswer(send(replicas.Request, s.pair[0], a), c), move(replicas.APIConflict, a), send(replicas.Request, s.pair[1], b)
+	summary := fmt.Sprintf("%s at [%s]", worklog.Tell(worklog.APIConflict, a, ""), c.Name)
+	return []story{
+		{replicas.APIConflict, s.pair, s.step, summary, []scenarios.Move{hold, prolong, other}, s.extra},
+		{replicas.APIConflict, s.pair, s.step, summary + " after its connection ended", []scenarios.Move{hold, atAnswer(prolong, c), other}, s.extra},
+	}
+}
+
 // dataFailsOver reports whether the second server has a replica. A failover after its first write would lose
 // confirmed data, which no lock prevents.
 func (p plan) dataFailsOver() bool {

@@ -259,6 +259,7 @@ func (s *search) learn(t *explore.Trial) {
 	damaged := violated && t.Run.Harm().Kind == servicelog.Damage
 	if s.findings.add(t); t.Fate == explore.Passed || violated && (!damaged || s.test.Exhaustive || mayBeHarmless(log)) {
 		s.add(s.plan.sequels(story, log))
+		s.add(s.plan.keyConflicts(story, log))
 	}
 	if violated {
 		s.ignorable = append(s.ignorable, log.Ignorable()...)

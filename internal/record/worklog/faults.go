@@ -27,8 +27,9 @@ const (
 
 // Kinds of the faults of the outside API.
 const (
-	APIError   = "api-error"   // it answers with 500, and does nothing
-	APITimeout = "api-timeout" // it carries out a call, and never answers
+	APIError    = "api-error"    // it answers with 500, and does nothing
+	APITimeout  = "api-timeout"  // it carries out a call, and never answers
+	APIConflict = "api-conflict" // a call stays in progress, so that its repeats get 409
 )
 
 // HitsServers reports whether a kind of fault is Restart or Failover.
@@ -52,6 +53,7 @@ var faultNames = []faultName{
 	{Failover, "failover", "a failover under %s"},
 	{APIError, "api-error", "%s getting an error from the API"},
 	{APITimeout, "api-timeout", "%s getting no answer from the API"},
+	{APIConflict, "api-conflict", "%s's call still in progress in the API"},
 }
 
 func nameOf(kind string) faultName {

@@ -3,7 +3,6 @@ package race
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"time"
 
@@ -39,6 +38,23 @@ func sentTwice(e *evidence) *finding {
 		f.repair = sendKey
 	}
 	return f
+}
+
+// conflictAsFailure applies if a copy went on to write after the API had said that the same call was still in progress.
+func conflictAsFailure(e *evidence) *finding {
+	isRefused := func(c *call) bool { return c.Server == servicelog.API && c.Code == "409" }
+	refused := e.Calls.Where(isRefused).First()
+	if refused == nil || !e.Had(worklog.APIConflict) {
+		return nil
+	}
+	next := e.Calls.After(refused).Of(refused.Copy).With(servicelog.Writes).Where(func(c *call) bool { return !isRefused(c) }).First()
+	if next == nil {
+		return nil
+	}
+	return &finding{
+		fmt.Sprintf("Call in progress taken for a failure: %s got 409 for %s, and went on with %s. But the first call with that key took effect.", refused.Copy, quote(refused), quote(next)),
+		"After a 409, send the call again later with the same key, or fail and leave the work open for a retry.", calls{refused, next},
+	}
 }
 
 func shortLease(e *evidence) *finding {
@@ -83,14 +99,14 @@ func unkeyedCall(e *evidence) *finding {
 	return &finding{cause + "both requests sent `" + row.Table + "`.", sendKey, outside}
 }
 
-// tokenColumn matches the names of the columns that hold a fencing token.
-var tokenColumn = regexp.MustCompile(`(?i)token|fenc|epoch`)
+// drawsToken reports whether a call can have returned a fencing token. It has advanced a counter, or has taken a lock in
+// a server that numbers its changes, as etcd and ZooKeeper do.
+func drawsToken(c *call) bool {
+	return c.Role == servicelog.Counts || c.Counter != "" || c.Does.Any(fact.Counts) || c.Role == servicelog.Locks && c.Protocol != "RESP" && !c.IsSQL()
+}
 
 func tokenOnlyOnWrites(e *evidence) *finding {
-	counted := len(e.own.With(servicelog.Counts)) > 0
-	checked := e.own.writes.Where(func(c *call) bool {
-		return slices.ContainsFunc(c.Below, tokenColumn.MatchString) || counted && c.Below != nil
-	}).First()
+	checked := e.own.writes.Where(func(c *call) bool { return c.Below != nil && slices.ContainsFunc(e.own.Before(c), drawsToken) }).First()
 	read := e.staleReads().First()
 	if !e.Outlived() || checked == nil || read == nil || checked.Sent < read.Sent || e.missed(read, read.From()).At() > checked.At() {
 		return nil
@@ -194,7 +210,7 @@ func stuck(e *evidence) *finding {
 		return cmp.Or(unlockOnAnotherConnection(e), &finding{repair: "The calls do not show the cause. Check that every path out of a request releases its locks and ends its transaction."})
 	case lock.Copy != rival.Copy && e.Fault() == "":
 		return &finding{"Deadlock: each request holds a lock, and waits for that of the other.", "Take locks in one order everywhere, such as by id.", kept}
-	case e.Fault() == "", e.Had(worklog.APIError, worklog.APITimeout):
+	case e.Fault() == "", e.Had(worklog.APIError, worklog.APITimeout, worklog.APIConflict):
 		return &finding{fmt.Sprintf("Lock not released: %s never freed the lock from %s.", lock.Copy, quote(lock)), "Release the lock on every path out of the request, in a finally or defer.", calls{lock}}
 	}
 	return &finding{

@@ -43,7 +43,7 @@ type evidence struct {
 // rules are tried in order, each with both copies. Those about the story's fault come first, because the
 // search has tried the same story without it.
 var rules = []func(*evidence) *finding{
-	pooledSession, stateInProcess, unhandledError, collided, sentTwice, sharedByItems, repeatedEffect, lostWithServer, repeatedCall, halfDone, claimedTwice, tickForgotten, failedRun,
+	pooledSession, stateInProcess, conflictAsFailure, unhandledError, collided, sentTwice, sharedByItems, repeatedEffect, lostWithServer, repeatedCall, halfDone, claimedTwice, tickForgotten, failedRun,
 	shortLease, unkeyedCallAfterFault, tokenOnlyOnWrites, noFencing, lostConnection, releasedOnShutdown,
 	sharedByRequests, refusalWithEffect, foreignRelease, ignoredRefusal, lockEndsAtOnce, processLock, notAtomic, differentKeys, oneSidedLock,
 	releaseBeforeCommit, oldSnapshot, readBeforeLock, unkeyedCall, insideStatement, noLock, bothWrote,
@@ -56,7 +56,7 @@ func Explain(l *servicelog.Log, property string) *reports.Diagnosis {
 		return side{name, own, own.With(servicelog.Locks), own.With(servicelog.Writes)}
 	}
 	e, d := &evidence{Log: l, own: sideOf("A"), other: sideOf("B")}, &reports.Diagnosis{}
-	f := cmp.Or(pooledSession(e), leftBehind(e), unfinishedItem(e), spoiltForLaterRuns(e), stuck(e))
+	f := cmp.Or(pooledSession(e), conflictAsFailure(e), leftBehind(e), unfinishedItem(e), spoiltForLaterRuns(e), stuck(e))
 	if property == checker.State {
 		nearest, _ := l.Nearest()
 		e.differences = servicelog.Compare(nearest.Rows, l.Rows)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
@@ -37,6 +38,64 @@ func TestAReadMayMissACommitThatOverlapsIt(t *testing.T) {
 				t.Errorf("the cause is %q", cause)
 			}
 		})
+	}
+}
+
+// callsInTurn numbers the times of some calls, so that each is answered before the next is sent.
+func callsInTurn(all ...*call) calls {
+	for i, c := range all {
+		c.Sent, c.Answered = int64(10*i+1), int64(10*i+2)
+	}
+	return all
+}
+
+func statement(from string, role servicelog.Role, table string) *call {
+	return &call{Copy: from, Server: "postgres", Protocol: "PostgreSQL", Role: role, Objects: []string{table}, Text: string(role) + " " + table}
+}
+
+func causeOf(all calls, incidents ...string) string {
+	l := &servicelog.Log{Requests: []servicelog.Request{{Copy: "A"}, {Copy: "B"}}, Calls: all}
+	for _, kind := range incidents {
+		l.Incidents = append(l.Incidents, servicelog.Incident{Copy: "A", Kind: kind})
+	}
+	return Explain(l, checker.State).Cause
+}
+
+func TestOfTwoPipelinedReadsTheStaleOneIsBlamed(t *testing.T) {
+	all := callsInTurn(statement("A", servicelog.Reads, "accounts"), statement("A", servicelog.Reads, "rates"),
+		statement("B", servicelog.Writes, "accounts"), statement("A", servicelog.Writes, "accounts"))
+	all[1].Sent, all[0].Answered = all[0].Sent, all[1].Answered
+	if cause := causeOf(all); !strings.HasPrefix(cause, "No lock: A read with `reads accounts`") {
+		t.Errorf("the cause is %q", cause)
+	}
+}
+
+func TestATokenIsKnownByItsSource(t *testing.T) {
+	for _, tt := range []struct {
+		protocol, counter, column, want string
+	}{
+		{"RESP", "next", "turn", "Token only on writes"},
+		{"gRPC", "", "turn", "Token only on writes"},
+		{"RESP", "", "tokens", "No fencing"},
+	} {
+		lock, write := &call{Copy: "A", Protocol: tt.protocol, Role: servicelog.Locks}, statement("A", servicelog.Writes, "accounts")
+		lock.Counter, write.Below = tt.counter, []string{tt.column}
+		all := callsInTurn(lock, statement("A", servicelog.Reads, "accounts"), statement("B", servicelog.Writes, "accounts"), write)
+		if cause := causeOf(all, "cut", servicelog.LeaseEnded); !strings.HasPrefix(cause, tt.want) {
+			t.Errorf("%v: the cause is %q", tt, cause)
+		}
+	}
+}
+
+func TestAConflictIsBlamedOnlyIfAWriteFollows(t *testing.T) {
+	for role, blamed := range map[servicelog.Role]bool{servicelog.Writes: true, servicelog.Aborts: false} {
+		refused := func() *call {
+			return &call{Copy: "B", Server: servicelog.API, Role: servicelog.Writes, Facts: servicelog.Facts{Code: "409"}}
+		}
+		cause := causeOf(callsInTurn(refused(), refused(), statement("B", role, "orders")), worklog.APIConflict)
+		if strings.HasPrefix(cause, "Call in progress") != blamed {
+			t.Errorf("after a call that %s, the cause is %q", role, cause)
+		}
 	}
 }
 

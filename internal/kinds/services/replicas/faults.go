@@ -133,6 +133,20 @@ func (t *story) silenceAPI() {
 	t.fail(t.traffic.Reset(c))
 }
 
+// prolongAPI keeps the call whose answer is held back in progress, until the first copy is resumed. With hangUp, that copy
+// loses the connection. It then gives up its locks or tries again, so a repeat reaches the API in any program.
+func (t *story) prolongAPI(hangUp bool) {
+	c := t.heldAPICall(APIConflict)
+	if c == nil {
+		return
+	}
+	t.api.Prolong()
+	if t.Interrupted = hangUp; hangUp {
+		t.fail(t.traffic.Reset(c))
+		t.watch.Await(longestDelay, t.flights[0].landed)
+	}
+}
+
 func (t *story) signal(kind string) {
 	t.note(kind)
 	t.Interrupted = true
@@ -166,6 +180,7 @@ func (t *story) thaw() {
 
 // resume lets the first copy go on.
 func (t *story) resume() {
+	t.api.Complete()
 	t.thaw()
 	if !t.a.Runs() {
 		t.dropIfEnded()

@@ -43,8 +43,9 @@ const (
 	KillMain    = worklog.KillMain
 	EndSessions = "end-sessions" // ends the connections on which a worker or a scheduler has taken the lock of a session
 	// These faults hit the call to the outside API that is held back.
-	APIError   = worklog.APIError
-	APITimeout = worklog.APITimeout
+	APIError    = worklog.APIError
+	APITimeout  = worklog.APITimeout
+	APIConflict = worklog.APIConflict // with a message, it also ends the connection of that call
 	// These faults hit the servers.
 	Restart  = worklog.Restart
 	Failover = worklog.Failover
@@ -143,6 +144,8 @@ func (t *story) make(m scenarios.Move) {
 		t.failAPI()
 	case name == APITimeout:
 		t.silenceAPI()
+	case name == APIConflict:
+		t.prolongAPI(m.At.Message() != scenarios.Message{})
 	case worklog.HitsServers(name):
 		t.strike()
 	default:

@@ -84,6 +84,24 @@ def pay(key=None):
     return 201
 
 
+def pay_or(reaction):
+    """Takes the 409 for a call in progress as a failure. It charges again with a new key, or gives the order up."""
+    with transaction():
+        if sql("SELECT status FROM orders FOR UPDATE") != "open":
+            return 409
+        try:
+            charge("order-1")
+        except urllib.error.HTTPError as e:
+            if e.code != 409:
+                raise
+            if reaction == "give_up":
+                sql("UPDATE orders SET status = 'failed'")
+                return 402
+            charge("order-1-again")
+        sql("UPDATE orders SET status = 'paid'")
+    return 201
+
+
 def buy(key):
     """Each purchase has a key of its own, which a retry repeats."""
     charge(key)
