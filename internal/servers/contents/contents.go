@@ -1,5 +1,5 @@
-// Package contents follows the changes to the data in servers, and undoes them. Except with [OpenWhole], its cost
-// grows with the changes, and not with the amount of data. It must be used only on servers that lockcheck has started.
+// Package contents follows the changes to the data in servers, and undoes them. With [Open], only a mark and a proof
+// read all data; the cost of the rest grows with the changes. It must be used only on servers that lockcheck has started.
 package contents
 
 import (
@@ -20,6 +20,7 @@ import (
 type Row map[string]string
 
 // Change is a row that differs from the mark. In a key-value store, each key, field or member is a row.
+// If only the expiry of a key has been set anew, Old and New both have nothing but [KeyColumn].
 type Change struct {
 	Server   string
 	Table    string   // for a key, its [Pattern]
@@ -27,9 +28,11 @@ type Change struct {
 	Old, New Row      // nil if the row did not exist, or does not
 
 	Expires bool          // the server removes the row by itself
-	Left    time.Duration // until then
+	Left    time.Duration // until then; 0 if it is gone
 
-	source any // what the store needs to undo the change
+	source any  // what the store needs to undo the change
+	hidden bool // no row shows the change, so only Undo gets it
+	stuck  bool // the store knows that no other client has written the row since the previous call of changes
 }
 
 // Columns of the rows in key-value stores.
@@ -42,6 +45,7 @@ const (
 type store interface {
 	// mark makes the current data the base of all later changes.
 	mark(context.Context) error
+	// changes returns equal changes in the same order.
 	changes(context.Context) ([]Change, error)
 	// undo takes some results of the latest call of changes.
 	undo(context.Context, []Change) error
@@ -53,7 +57,8 @@ type opener func(ctx context.Context, url string) ([]store, error)
 
 // openers has the software whose data can be read.
 var openers = map[string]opener{
-	"postgres": openPostgres, "mariadb": openMariaDB, "redis": openRedis, "redis-cluster": openRedis, "etcd": openEtcd,
+	"postgres": openPostgres, "mariadb": openMariaDB, "mysql": openMariaDB,
+	"redis": openRedis, "redis-cluster": openRedis, "etcd": openEtcd,
 }
 
 // ErrLocked means that a change cannot be undone, because a transaction still locks its row.
@@ -147,16 +152,6 @@ func (d *Data) Mark(ctx context.Context) error {
 	return d.each("follow", func(s namedStore) error { return s.mark(ctx) })
 }
 
-// Discover follows the tables that were created after the mark. Their rows count as changes.
-func (d *Data) Discover(ctx context.Context) error {
-	return d.each("follow", func(s namedStore) error {
-		if l, ok := s.store.(*ledger); ok {
-			return l.watch(ctx, true)
-		}
-		return nil
-	})
-}
-
 // Prolong makes each statement that writes to PostgreSQL last for some time before it can commit, so that
 // simultaneous statements do overlap. 0 ends that.
 func (d *Data) Prolong(ctx context.Context, to time.Duration) error {
@@ -169,40 +164,18 @@ func (d *Data) Postpone(ctx context.Context, by time.Duration) error {
 	return eachAble(d, "change", func(r *redisStore) error { return r.postpone(ctx, by) })
 }
 
-// Changes returns the committed changes since the mark.
+// Changes returns the committed changes since the mark, in an order that depends only on the data.
 func (d *Data) Changes(ctx context.Context) (all []Change, err error) {
 	err = d.each("read", func(s namedStore) error {
 		some, err := s.changes(ctx)
 		for _, c := range some {
-			c.Server = s.server
-			all = append(all, c)
+			if c.Server = s.server; !c.hidden {
+				all = append(all, c)
+			}
 		}
 		return err
 	})
 	return all, err
-}
-
-// Undo undoes the changes for which a function returns true. It leaves sequences as they are, because
-// clients may have reserved their values.
-func (d *Data) Undo(ctx context.Context, which func(Change) bool) error {
-	return d.each("restore", func(s namedStore) error {
-		if _, isWhole := s.store.(*snapshot); isWhole {
-			return nil
-		}
-		// The user's own triggers may react to an undo, and a timer in a copy may change a row just before it.
-		const rounds = 4
-		var failure error
-		for range rounds {
-			all, err := s.changes(ctx)
-			if all = slices.DeleteFunc(all, func(c Change) bool { return !which(c) }); err != nil || len(all) == 0 {
-				return err
-			}
-			if failure = s.undo(ctx, all); errors.Is(failure, ErrLocked) {
-				break
-			}
-		}
-		return failure
-	})
 }
 
 // Wait is a session that a database keeps waiting for a lock.
@@ -305,32 +278,48 @@ func Remains(secret string) (forms []string) {
 	return forms
 }
 
-// pair returns the changes between two lists of rows. like has all their other fields.
-func pair(like Change, before, after []Row) (all []Change) {
-	identity := func(r Row) string {
+// match calls f for each item, together with an item of the other list that has the same key, or else with the zero value.
+func match[T any](key []string, before, after []T, rowOf func(T) Row, f func(was, now T)) {
+	identity := func(item T) string {
 		var values []string
-		for _, column := range like.Key {
-			values = append(values, r[column])
+		for _, column := range key {
+			values = append(values, rowOf(item)[column])
 		}
 		return strings.Join(values, "\x00")
 	}
-	old := map[string][]Row{}
-	for _, r := range before {
-		old[identity(r)] = append(old[identity(r)], r)
+	var none T
+	old := map[string][]T{}
+	for _, was := range before {
+		id := identity(was)
+		old[id] = append(old[id], was)
 	}
-	for _, r := range after {
-		c, id := like, identity(r)
-		if c.New = r; len(old[id]) > 0 {
-			c.Old, old[id] = old[id][0], old[id][1:]
-		}
-		if c.Old == nil || !maps.Equal(c.Old, c.New) {
-			all = append(all, c)
+	for _, now := range after {
+		if id := identity(now); len(old[id]) > 0 {
+			f(old[id][0], now)
+			old[id] = old[id][1:]
+		} else {
+			f(none, now)
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(old)) {
-		for _, like.Old = range old[id] {
-			all = append(all, like)
+		for _, was := range old[id] {
+			f(was, none)
 		}
 	}
+}
+
+// pair returns the changes between two lists of rows. like has all their other fields.
+func pair(like Change, before, after []Row) (all []Change) {
+	match(like.Key, before, after, func(r Row) Row { return r }, func(was, now Row) {
+		if like.Old, like.New = was, now; was == nil || now == nil || !maps.Equal(was, now) {
+			all = append(all, like)
+		}
+	})
 	return all
+}
+
+// ofKey returns the change as one that concerns a key as a whole, and none of its values.
+func (c Change) ofKey(name string) Change {
+	c.Old, c.New = Row{KeyColumn: name}, Row{KeyColumn: name}
+	return c
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net/url"
 	"slices"
@@ -39,32 +40,39 @@ func must(t *testing.T, errs ...error) {
 	}
 }
 
-// roundTrip changes the data and undoes that, twice. want has "+", "-" or "~" and the table of each change.
+// summary returns "+", "-" or "~" and the table of each change.
+func summary(t *testing.T, d *Data) string {
+	t.Helper()
+	all, err1 := d.Changes(t.Context())
+	again, err2 := d.Changes(t.Context())
+	if must(t, err1, err2); !slices.EqualFunc(all, again, func(a, b Change) bool { return maps.Equal(a.Old, b.Old) && maps.Equal(a.New, b.New) }) {
+		t.Errorf("the changes %v come as %v the next time", all, again)
+	}
+	var got []string
+	for _, c := range all {
+		sign := map[[2]bool]string{{true, false}: "+", {false, true}: "-", {false, false}: "~"}[[2]bool{c.Old == nil, c.New == nil}]
+		if c.Left > 0 {
+			c.Table += "(expires)"
+		}
+		got = append(got, sign+c.Table)
+	}
+	slices.Sort(got)
+	return strings.Join(got, " ")
+}
+
+// roundTrip changes the data and undoes that, twice. want is the summary of the changes.
 func roundTrip(t *testing.T, e backends.Endpoint, change func(), dump func() string, want string) *Data {
 	t.Helper()
-	d, err := Open(t.Context(), []backends.Endpoint{e})
-	t.Cleanup(func() { must(t, d.Close()) })
-	must(t, err)
-	before := dump()
+	d, before := follow(t, e), dump()
 	for range 2 {
 		change()
 		must(t, d.Discover(t.Context()))
-		all, err := d.Changes(t.Context())
-		must(t, err)
-		var got []string
-		for _, c := range all {
-			sign := map[[2]bool]string{{true, false}: "+", {false, true}: "-", {false, false}: "~"}[[2]bool{c.Old == nil, c.New == nil}]
-			if c.Left > 0 {
-				c.Table += "(expires)"
-			}
-			got = append(got, sign+c.Table)
+		if got := summary(t, d); got != want || dump() == before {
+			t.Errorf("the changes are %s, want %s", got, want)
 		}
-		if slices.Sort(got); strings.Join(got, " ") != want || dump() == before {
-			t.Errorf("the changes are %v, want %s", got, want)
-		}
-		must(t, d.Undo(t.Context(), func(Change) bool { return true }))
-		if left, err := d.Changes(t.Context()); dump() != before || left != nil || err != nil {
-			t.Fatalf("%v, %v: the data was\n%s\nand is now\n%s", left, err, before, dump())
+		must(t, d.Undo(t.Context(), everything))
+		if left := summary(t, d); dump() != before || left != "" {
+			t.Fatalf("%s: the data was\n%s\nand is now\n%s", left, before, dump())
 		}
 	}
 	return d
@@ -109,8 +117,10 @@ func TestPostgres(t *testing.T) {
 	must(t, waiter.Close())
 }
 
-func TestMariaDB(t *testing.T) {
-	e := start(t, "mariadb")
+func TestMariaDB(t *testing.T) { testMariaDB(t, start(t, "mariadb")) }
+func TestMySQL(t *testing.T)   { testMariaDB(t, start(t, "mysql")) }
+
+func testMariaDB(t *testing.T, e backends.Endpoint) {
 	u, err := url.Parse(e.URL)
 	must(t, err)
 	db, err := sql.Open("mysql", fmt.Sprintf("%s@tcp(%s)%s?multiStatements=true&time_zone='-03:00'&sql_mode=ANSI_QUOTES", u.User, u.Host, u.Path))
@@ -150,19 +160,8 @@ func TestMariaDB(t *testing.T) {
 
 func TestRedis(t *testing.T) {
 	e := start(t, "redis")
-	c := serverstest.RedisClient(t, e.URL+"/3")
-	run := func(commands string) (answers string) {
-		for command := range strings.SplitSeq(commands, "; ") {
-			var args []any
-			for word := range strings.FieldsSeq(command) {
-				args = append(args, word)
-			}
-			answer, err := c.Do(t.Context(), args...).Result()
-			must(t, err)
-			answers += fmt.Sprintln(answer)
-		}
-		return answers
-	}
+	c := connect(t, e)
+	run := func(commands string) string { return c.run(t, commands) }
 	run("SET stock 1; HSET user:1 name ada credit 5; RPUSH queue a; SADD seats 1 2; ZADD rank 1 a")
 	roundTrip(t, e, func() {
 		run("DECR stock; HINCRBY user:1 credit 1; RPUSH queue a; SREM seats 1; ZINCRBY rank 1 a; XADD events * what sold; SET lock:7 me EX 600; SET gone 1; DEL gone")
@@ -195,18 +194,18 @@ func TestEtcd(t *testing.T) {
 	}
 	lease, err := c.Grant(t.Context(), 600)
 	must(t, err)
-	run(clientv3.OpPut("stock", "1"), clientv3.OpPut("cart", "x"))
+	run(clientv3.OpPut("stock", "1"), clientv3.OpPut("cart", "x"), clientv3.OpPut("leader", "a"))
 	roundTrip(t, e, func() {
-		run(clientv3.OpPut("stock", "2"))
+		run(clientv3.OpPut("stock", "2"), clientv3.OpPut("leader", "a", clientv3.WithLease(lease.ID)))
 		run(clientv3.OpPut("stock", "0"), clientv3.OpDelete("cart"), clientv3.OpPut("lock/7", "", clientv3.WithLease(lease.ID)))
 	}, func() (text string) {
 		all, err := c.Get(t.Context(), "", clientv3.WithPrefix())
 		must(t, err)
 		for _, kv := range all.Kvs {
-			text += fmt.Sprintf("%s=%s ", kv.Key, kv.Value)
+			text += fmt.Sprintf("%s=%s,%d ", kv.Key, kv.Value, kv.Lease)
 		}
 		return text
-	}, "+lock/*(expires) -cart ~stock")
+	}, "+lock/*(expires) -cart ~leader(expires) ~stock")
 }
 
 func TestServersOfTheUserAreLeftAlone(t *testing.T) {

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -79,7 +81,8 @@ func (e *etcdStore) changes(ctx context.Context) (all []Change, err error) {
 	if err := e.listen(ctx); err != nil {
 		return nil, err
 	}
-	for name, key := range e.touched {
+	for _, name := range slices.Sorted(maps.Keys(e.touched)) {
+		key := e.touched[name]
 		like := Change{Table: Pattern(name), Key: []string{KeyColumn}, Expires: key.was.GetLease() != 0, source: name}
 		if id := key.now.GetLease(); id != 0 {
 			lease, err := e.client.TimeToLive(ctx, clientv3.LeaseID(id))
@@ -89,6 +92,9 @@ func (e *etcdStore) changes(ctx context.Context) (all []Change, err error) {
 			like.Expires, like.Left = true, time.Duration(max(lease.TTL, 0)+1)*time.Second // etcd rounds down
 		}
 		changed := pair(like, etcdRows(key.was), etcdRows(key.now))
+		if changed == nil && key.was.GetLease() != key.now.GetLease() {
+			changed = []Change{like.ofKey(name)}
+		}
 		if all = append(all, changed...); changed == nil {
 			delete(e.touched, name)
 		}

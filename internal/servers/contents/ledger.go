@@ -2,9 +2,10 @@ package contents
 
 import (
 	"context"
-	"fmt"
+	"errors"
 	"maps"
 	"slices"
+	"strings"
 )
 
 // database is an SQL database whose triggers log each row that comes or goes. An update is one of each.
@@ -13,8 +14,14 @@ type database interface {
 	watch(ctx context.Context, logRows bool) error
 	// drain returns the committed part of the log, and removes it.
 	drain(context.Context) ([]version, error)
-	// replace deletes some rows and inserts others, in one transaction.
-	replace(ctx context.Context, remove, add []*version) error
+	// row returns the values of a version.
+	row(*version) Row
+	// replace makes some edits in one transaction.
+	replace(context.Context, []*edit) error
+	// verify compares all tables with what the log says about them. Later drains make up for what the log has
+	// missed. If they cannot, verify returns an error, unless the present data is to become the mark.
+	verify(ctx context.Context, marks bool) (missed bool, err error)
+	sequencer
 	close() error
 }
 
@@ -22,6 +29,7 @@ type table struct {
 	name   string // for people
 	quoted string // for statements
 	key    []string
+	unique bool // the key finds at most one row
 	// Columns without those that the server computes. For MariaDB only.
 	columns []column
 	list    string // of those columns, for an INSERT
@@ -30,17 +38,46 @@ type table struct {
 // version is a row with one set of values.
 type version struct {
 	table  *table
-	text   string // the values in a form that the database can read again
-	row    Row
+	text   string   // the values in a form that the database can read again
 	count  int      // how many more such rows there are than at the mark
+	own    bool     // no other client is known to have written it
+	row    Row      // nil until it is needed
+	fields []byte   // PostgreSQL's JSON of the row
 	places []string // PostgreSQL's addresses of the rows that came
 }
+
+// edit is what an undo does to one table. If the table's key is unique, it deletes whatever has the key of one of
+// the rows, because a timer may have changed that meanwhile.
+type edit struct {
+	table       *table
+	remove, add []string // the texts of rows
+	places      []string // where PostgreSQL may have those to remove
+}
+
+// catchUp makes the edit also undo some entries of the log, which has the count of each text. That is for
+// a table without a key in which a timer has changed a row that was to be deleted.
+func (e *edit) catchUp(log map[string]int) {
+	for _, text := range e.remove {
+		log[text]++
+	}
+	for _, text := range e.add {
+		log[text]--
+	}
+	e.remove, e.add = nil, nil
+	for text, n := range log {
+		e.remove, e.add = append(e.remove, slices.Repeat([]string{text}, max(0, n))...), append(e.add, slices.Repeat([]string{text}, max(0, -n))...)
+	}
+}
+
+// errMoved is the error of an edit of a table without a key.
+var errMoved = errors.New("a row that is to be deleted is not there")
 
 // ledger is the store of an SQL database. It adds up the log, so that a change and its undo cancel out.
 type ledger struct {
 	database
 	versions map[*table]map[string]*version
 	saved    map[*table]map[string]*version // the versions at the checkpoint
+	unused   map[string]string              // where each sequence stood at the first mark
 }
 
 func (l *ledger) checkpoint(ctx context.Context) error {
@@ -57,8 +94,20 @@ func (l *ledger) mark(ctx context.Context) error {
 	if err := l.watch(ctx, false); err != nil {
 		return err
 	}
-	_, err := l.drain(ctx)
-	return err
+	if _, err := l.verify(ctx, true); err != nil {
+		return err
+	}
+	if _, err := l.drain(ctx); err != nil || l.unused != nil {
+		return err
+	}
+	return l.noteSequences(ctx)
+}
+
+func (l *ledger) prove(ctx context.Context) (missed bool, err error) {
+	if err := l.watch(ctx, true); err != nil {
+		return false, err
+	}
+	return l.verify(ctx, false)
 }
 
 func (l *ledger) add(v version) {
@@ -67,51 +116,85 @@ func (l *ledger) add(v version) {
 	}
 	all := l.versions[v.table]
 	if was := all[v.text]; was != nil {
-		v.count, v.places = v.count+was.count, append(v.places, was.places...)
+		v.count, v.row, v.places = v.count+was.count, was.row, append(was.places, v.places...)
 	}
 	if all[v.text] = &v; v.count == 0 {
 		delete(all, v.text)
 	}
 }
 
+// rowChange is the source of a [Change] in a ledger. One of its versions may be nil.
+type rowChange struct {
+	table    *table
+	was, now *version
+}
+
 func (l *ledger) changes(ctx context.Context) (all []Change, err error) {
+	type written struct {
+		table *table
+		text  string
+	}
+	byOthers := map[written]bool{}
 	logged, err := l.drain(ctx)
 	// An update may leave a row as it was. Its new place must be known before its old one cancels it out.
-	slices.SortStableFunc(logged, func(a, b version) int { return b.count - a.count })
-	for _, v := range logged {
-		l.add(v)
-	}
-	for t, versions := range l.versions {
-		var before, after []Row
-		for _, text := range slices.Sorted(maps.Keys(versions)) {
-			v := versions[text]
-			before = append(before, slices.Repeat([]Row{v.row}, max(0, -v.count))...)
-			after = append(after, slices.Repeat([]Row{v.row}, max(0, v.count))...)
+	for _, came := range []bool{true, false} {
+		for _, v := range logged {
+			if v.count > 0 != came {
+				continue
+			}
+			if l.add(v); !v.own {
+				byOthers[written{v.table, v.text}] = true
+			}
 		}
-		all = append(all, pair(Change{Table: t.name, Key: t.key, source: t}, before, after)...)
+	}
+	rowOf := func(v *version) Row {
+		if v == nil {
+			return nil
+		} else if v.row == nil {
+			v.row, v.fields = l.row(v), nil
+		}
+		return v.row
+	}
+	isFresh := func(v *version) bool { return v != nil && byOthers[written{v.table, v.text}] }
+	for _, t := range slices.SortedFunc(maps.Keys(l.versions), func(a, b *table) int { return strings.Compare(a.quoted, b.quoted) }) {
+		var before, after []*version
+		for _, text := range slices.Sorted(maps.Keys(l.versions[t])) {
+			v := l.versions[t][text]
+			for range -v.count {
+				before = append(before, v)
+			}
+			for range v.count {
+				after = append(after, v)
+			}
+		}
+		all = slices.Grow(all, max(len(before), len(after)))
+		match(t.key, before, after, rowOf, func(was, now *version) {
+			c := Change{Table: t.name, Key: t.key, Old: rowOf(was), New: rowOf(now), source: rowChange{t, was, now}, stuck: !isFresh(was) && !isFresh(now)}
+			c.hidden = was != nil && now != nil && maps.Equal(c.Old, c.New) // as with NULL and JSON's null
+			all = append(all, c)
+		})
 	}
 	return all, err
 }
 
 func (l *ledger) undo(ctx context.Context, changes []Change) error {
-	type place struct {
-		table *table
-		row   string
-	}
-	known := map[place]*version{}
-	for t, versions := range l.versions {
-		for _, v := range versions {
-			known[place{t, fmt.Sprintf("%q", v.row)}] = v
-		}
-	}
-	var remove, add []*version
+	var edits []*edit
+	placed := map[*version]bool{}
 	for _, c := range changes {
-		if c.New != nil {
-			remove = append(remove, known[place{c.source.(*table), fmt.Sprintf("%q", c.New)}])
+		row := c.source.(rowChange)
+		if len(edits) == 0 || edits[len(edits)-1].table != row.table {
+			edits = append(edits, &edit{table: row.table})
 		}
-		if c.Old != nil {
-			add = append(add, known[place{c.source.(*table), fmt.Sprintf("%q", c.Old)}])
+		e := edits[len(edits)-1]
+		if row.now != nil {
+			e.remove = append(e.remove, row.now.text)
+		}
+		if row.now != nil && !row.table.unique && !placed[row.now] {
+			e.places, placed[row.now] = append(e.places, row.now.places...), true
+		}
+		if row.was != nil {
+			e.add = append(e.add, row.was.text)
 		}
 	}
-	return l.replace(ctx, remove, add)
+	return l.replace(ctx, edits)
 }

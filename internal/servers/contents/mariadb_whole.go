@@ -3,14 +3,13 @@ package contents
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 )
 
 // notOfMariaDB is the condition on the name of a database that does not belong to the server.
 const notOfMariaDB = ` NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema', 'lockcheck_log')`
 
-// wholeMariaDB is all databases of a MariaDB server.
+// wholeMariaDB is all databases of a MariaDB or MySQL server.
 type wholeMariaDB struct {
 	*mariaDB
 	databases, users []string // those of the new server
@@ -32,12 +31,6 @@ func openWholeMariaDB(ctx context.Context, address string) (_ []store, err error
 	return []store{&snapshot{dumper: m}}, err
 }
 
-func (m *wholeMariaDB) texts(ctx context.Context, query string) (all []string, err error) {
-	var text string
-	err = m.each(ctx, query, []any{&text}, func() { all = append(all, text) })
-	return all, err
-}
-
 func (m *wholeMariaDB) dump(ctx context.Context) (dump, error) {
 	d, tables := dump{}, map[string]*table{}
 	var schema, name, definition string
@@ -55,7 +48,7 @@ func (m *wholeMariaDB) dump(ctx context.Context) (dump, error) {
 			if tables[name] == nil {
 				tables[name], d[name] = &table{quoted: quoted}, &dumpedTable{first: c.name}
 			}
-			tables[name].columns = append(tables[name].columns, c)
+			tables[name].columns = append(tables[name].columns, c.typed())
 			if isKey {
 				d[name].key = append(d[name].key, c.name)
 			}
@@ -70,10 +63,9 @@ func (m *wholeMariaDB) dump(ctx context.Context) (dump, error) {
 		UNION ALL SELECT CONCAT('constraint ', table_name, '.', constraint_name), constraint_type
 		FROM information_schema.table_constraints WHERE table_schema`+notOfMariaDB, []any{&name, &definition}, func() { d.define(name, definition) }))
 	for name, t := range tables {
-		lines, failure := m.texts(ctx, "SET STATEMENT lock_wait_timeout = 0 FOR SELECT "+encode(t, "")+" FROM "+t.quoted)
+		lines, failure := m.texts(ctx, either("SET STATEMENT lock_wait_timeout = 0 FOR", "")+" SELECT /*+ SET_VAR(lock_wait_timeout = 1) */ "+encode(t, "")+" FROM "+t.quoted)
 		for _, line := range lines {
-			row, _ := decode(t, line)
-			d[name].rows = append(d[name].rows, row)
+			d[name].rows = append(d[name].rows, decode(t, line))
 		}
 		err = errors.Join(err, failure)
 	}
@@ -81,7 +73,7 @@ func (m *wholeMariaDB) dump(ctx context.Context) (dump, error) {
 }
 
 func (m *wholeMariaDB) wipe(ctx context.Context) error {
-	sessions, err1 := m.texts(ctx, `SELECT id FROM information_schema.processlist WHERE id <> CONNECTION_ID() AND user <> 'system user'`)
+	sessions, err1 := m.texts(ctx, `SELECT id FROM information_schema.processlist WHERE id <> CONNECTION_ID() AND user NOT IN ('system user', 'event_scheduler')`)
 	databases, err2 := m.texts(ctx, listDatabases)
 	users, err3 := m.texts(ctx, listUsers)
 	for _, id := range sessions {
@@ -100,15 +92,4 @@ func (m *wholeMariaDB) wipe(ctx context.Context) error {
 		}
 	}
 	return errors.Join(err1, err2, err3, m.run(ctx, statements...))
-}
-
-func (m *wholeMariaDB) advance(ctx context.Context, _ []Change) error {
-	var schema, name string
-	var next uint64
-	var statements []string
-	err := m.each(ctx, `SELECT table_schema, table_name, auto_increment FROM information_schema.tables WHERE auto_increment > 0 AND table_schema`+notOfMariaDB,
-		[]any{&schema, &name, &next}, func() {
-			statements = append(statements, fmt.Sprintf("ALTER TABLE %s.%s AUTO_INCREMENT = %d", backquote(schema), backquote(name), next+1))
-		})
-	return errors.Join(err, m.run(ctx, statements...))
 }

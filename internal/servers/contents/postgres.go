@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -20,6 +21,10 @@ var postgresSchema string
 type postgres struct {
 	conn   *pgx.Conn
 	tables map[uint32]*table
+	// published has the replica identity of the tables from which a publication forbids to delete.
+	published map[*table]string
+	sums      map[uint32]checksum // at the mark
+	drained   map[uint32]int64    // what the log has added to each sum since then
 }
 
 func postgresConfig(url string) (*pgx.ConnConfig, error) {
@@ -29,6 +34,7 @@ func postgresConfig(url string) (*pgx.ConnConfig, error) {
 	}
 	maps.Copy(config.RuntimeParams, map[string]string{
 		"session_replication_role": "replica", // an undo passes by foreign keys and the user's triggers
+		"lockcheck.own":            "on",      // for the log
 		"lock_timeout":             lockTimeout + "s", "timezone": "UTC", "datestyle": "ISO", "default_transaction_isolation": "read committed",
 	})
 	return config, nil
@@ -45,7 +51,7 @@ func openPostgres(ctx context.Context, url string) (all []store, err error) {
 		if err != nil {
 			return all, err
 		}
-		all = append(all, &ledger{database: &postgres{conn, map[uint32]*table{}}})
+		all = append(all, &ledger{database: &postgres{conn: conn, tables: map[uint32]*table{}, published: map[*table]string{}, drained: map[uint32]int64{}}})
 		if _, err = conn.Exec(ctx, postgresSchema); err == nil && len(all) == 1 {
 			err = conn.QueryRow(ctx, `SELECT array_agg(datname::text ORDER BY datname <> current_database()) FROM pg_database WHERE NOT datistemplate`).Scan(&names)
 		}
@@ -75,37 +81,50 @@ func (p *postgres) describe(ctx context.Context, id uint32) (*table, error) {
 		return t, nil
 	}
 	t := &table{}
+	var identity string
 	err := p.conn.QueryRow(ctx, `
 		SELECT replace(coalesce(pg_partition_root(attrelid), attrelid::regclass)::text, '"', ''),
 			(pg_identify_object('pg_class'::regclass, attrelid, 0)).identity,
 			string_agg(quote_ident(attname), ', ') FILTER (WHERE attgenerated = ''),
-			array_agg(attname::text) FILTER (WHERE attnum = ANY (coalesce(conkey, '{1}')))
+			array_agg(attname::text) FILTER (WHERE attnum = ANY (coalesce(conkey, '{1}'))), bool_or(conkey IS NOT NULL),
+			coalesce((SELECT CASE relreplident WHEN 'd' THEN 'DEFAULT' WHEN 'n' THEN 'NOTHING' END FROM pg_class
+				WHERE oid = attrelid AND pg_get_replica_identity_index(oid) IS NULL AND EXISTS (SELECT FROM pg_publication)), '')
 		FROM pg_attribute LEFT JOIN pg_constraint ON conrelid = attrelid AND contype = 'p'
-		WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped GROUP BY attrelid`, id).Scan(&t.name, &t.quoted, &t.list, &t.key)
+		WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped GROUP BY attrelid`, id).Scan(&t.name, &t.quoted, &t.list, &t.key, &t.unique, &identity)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil
 	}
-	p.tables[id] = t
+	p.tables[id], p.published[t] = t, identity
 	return t, err
 }
 
 func (p *postgres) drain(ctx context.Context) (all []version, err error) {
-	rows, _ := p.conn.Query(ctx, `DELETE FROM lockcheck_log.log RETURNING relation, count, place, line, fields`) // CollectRows returns the error
-	logged, err := pgx.CollectRows(rows, pgx.RowToStructByPos[struct {
-		Relation    uint32
-		Count       int
-		Place, Line string
-		Fields      map[string]json.RawMessage
-	}])
-	for _, entry := range logged {
-		v := version{text: entry.Line, row: rowOf(entry.Fields), count: entry.Count, places: []string{entry.Place}}
-		if v.table, err = p.describe(ctx, entry.Relation); err != nil {
-			return nil, err
-		} else if v.table != nil {
-			all = append(all, v)
+	var relations []uint32
+	var relation uint32
+	var hash int64
+	var place string
+	var v version
+	rows, _ := p.conn.Query(ctx, `DELETE FROM lockcheck_log.log RETURNING relation, count, place, line, fields, own, hashtext(line)`) // ForEachRow returns the error
+	_, err = pgx.ForEachRow(rows, []any{&relation, &v.count, &place, &v.text, &v.fields, &v.own, &hash}, func() error {
+		v.places = []string{place}
+		all, relations = append(all, v), append(relations, relation)
+		p.drained[relation] += int64(v.count) * hash
+		return nil
+	})
+	dropped := map[uint32]bool{}
+	for i, relation := range relations {
+		if err == nil && !dropped[relation] {
+			all[i].table, err = p.describe(ctx, relation)
+			dropped[relation] = all[i].table == nil
 		}
 	}
-	return all, err
+	return slices.DeleteFunc(all, func(v version) bool { return v.table == nil }), err
+}
+
+func (*postgres) row(v *version) Row {
+	var fields map[string]json.RawMessage
+	_ = json.Unmarshal(v.fields, &fields) // the server has made it
+	return rowOf(fields)
 }
 
 func rowOf(fields map[string]json.RawMessage) Row {
@@ -117,18 +136,6 @@ func rowOf(fields map[string]json.RawMessage) Row {
 		}
 	}
 	return row
-}
-
-func (p *postgres) replace(ctx context.Context, remove, add []*version) error {
-	var batch pgx.Batch
-	for _, v := range remove {
-		batch.Queue(fmt.Sprintf(`DELETE FROM ONLY %[1]s WHERE ctid = (
-			SELECT ctid FROM ONLY %[1]s r WHERE ctid = ANY ($1::text[]::tid[]) AND (r.*)::text = $2 LIMIT 1)`, v.table.quoted), v.places, v.text)
-	}
-	for _, v := range add {
-		batch.Queue(fmt.Sprintf(`INSERT INTO %[1]s (%[2]s) OVERRIDING SYSTEM VALUE SELECT %[2]s FROM (SELECT ($1::text::%[1]s).*) r`, v.table.quoted, v.table.list), v.text)
-	}
-	return postgresError(p.conn.SendBatch(ctx, &batch).Close())
 }
 
 func (p *postgres) prolong(ctx context.Context, to time.Duration) error {

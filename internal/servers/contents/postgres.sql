@@ -1,6 +1,7 @@
 -- A schema with the name of the user would come first in the search path of the service.
 CREATE SCHEMA lockcheck_log;
-CREATE UNLOGGED TABLE lockcheck_log.log (relation oid, count int, place text, line text, fields json);
+CREATE UNLOGGED TABLE lockcheck_log.log (relation oid, count int, place text, line text, fields json,
+	own bool DEFAULT (current_setting('lockcheck.own', true) IS NOT NULL));
 CREATE FUNCTION lockcheck_log.pause() RETURNS void LANGUAGE sql AS '';
 
 -- The settings make the text of a row the same in every session.
@@ -36,9 +37,30 @@ BEGIN
 		EXECUTE format('
 			CREATE TRIGGER lockcheck_rows AFTER INSERT OR UPDATE OR DELETE ON %1$s FOR EACH ROW EXECUTE FUNCTION lockcheck_log.log();
 			CREATE TRIGGER lockcheck_all BEFORE TRUNCATE ON %1$s EXECUTE FUNCTION lockcheck_log.log();
-			ALTER TABLE %1$s ENABLE ALWAYS TRIGGER lockcheck_rows', t);
+			ALTER TABLE %1$s ENABLE ALWAYS TRIGGER lockcheck_rows, ENABLE ALWAYS TRIGGER lockcheck_all', t);
 		IF log_rows THEN
 			PERFORM lockcheck_log.log_all(t, 1);
 		END IF;
+	END LOOP;
+END $$;
+
+-- The checksum of all that has data, less what the log has about it. One statement reads both, so writers do not disturb it.
+CREATE FUNCTION lockcheck_log.sums() RETURNS TABLE (id oid, title text, shape text, total bigint) LANGUAGE plpgsql
+SET TimeZone = 'UTC' SET DateStyle = 'ISO' SET IntervalStyle = 'postgres' SET extra_float_digits = 1 SET bytea_output = 'hex' SET jit = off AS $$
+DECLARE
+	readable bool;
+BEGIN
+	FOR id, title, shape, readable IN SELECT oid,
+			CASE WHEN relkind = 'm' THEN 'the materialized view ' || oid::regclass WHEN oid < 16384 THEN 'a large object' ELSE 'the table ' || oid::regclass END,
+			(SELECT concat(array_agg((attnum, atttypid, atttypmod) ORDER BY attnum)) FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0), relispopulated
+		FROM pg_class c WHERE oid IN ('pg_largeobject'::regclass, 'pg_largeobject_metadata'::regclass)
+			OR relkind = 'm' OR oid IN (SELECT tgrelid FROM pg_trigger WHERE tgname = 'lockcheck_rows')
+	LOOP
+		total := 0;
+		IF readable THEN
+			EXECUTE format('SELECT (SELECT coalesce(sum(hashtext((r.*)::text)), 0) FROM ONLY %s r)
+				- (SELECT coalesce(sum(count::bigint * hashtext(line)), 0) FROM lockcheck_log.log WHERE relation = $1)', id::regclass) INTO total USING id;
+		END IF;
+		RETURN NEXT;
 	END LOOP;
 END $$;

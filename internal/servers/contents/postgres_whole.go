@@ -115,9 +115,6 @@ func (p *wholePostgres) wipe(ctx context.Context) error {
 	return err
 }
 
-func (p *wholePostgres) advance(ctx context.Context, _ []Change) error {
-	return p.eachDatabase(ctx, func(c *pgx.Conn, _ string) error {
-		_, err := c.Exec(ctx, `SELECT nextval(seqrelid) FROM pg_sequence`)
-		return err
-	})
+func (p *wholePostgres) sequences(ctx context.Context, f func(sequence) (step int64)) error {
+	return p.eachDatabase(ctx, func(c *pgx.Conn, _ string) error { return (&postgres{conn: c}).sequences(ctx, f) })
 }

@@ -39,12 +39,7 @@ func (r *redisStore) save(context.Context) (wipeFunc, error) {
 	saved := maps.Clone(r.marked)
 	return func(ctx context.Context) error {
 		err := r.wipe(ctx)
-		for key, v := range saved {
-			if v.dump != "" {
-				err = errors.Join(err, r.client(key.db).RestoreReplace(ctx, key.name, v.left, v.dump).Err())
-			}
-		}
-		return err
+		return errors.Join(err, r.write(ctx, maps.Clone(saved), nil))
 	}, nil
 }
 
@@ -107,10 +102,10 @@ func (m *wholeMariaDB) save(ctx context.Context) (wipeFunc, error) {
 	err := m.each(ctx, `SELECT kind, place, name, columns FROM (
 		SELECT 0 AS turn, 'DATABASE' AS kind, schema_name AS place, '' AS name, '' AS columns FROM information_schema.schemata
 		UNION ALL SELECT 1, routine_type, routine_schema, routine_name, '' FROM information_schema.routines
-		UNION ALL SELECT FIELD(table_type, '', 'SEQUENCE', 'BASE TABLE', 'VIEW'), IF(table_type = 'VIEW', 'VIEW', 'TABLE'), table_schema, table_name,
+		UNION ALL SELECT CASE table_type WHEN 'SEQUENCE' THEN 2 WHEN 'VIEW' THEN 4 ELSE 3 END, IF(table_type = 'VIEW', 'VIEW', 'TABLE'), table_schema, table_name,
 			GROUP_CONCAT(CHAR(96 USING utf8), column_name, CHAR(96 USING utf8) ORDER BY ordinal_position)
 		FROM information_schema.tables JOIN information_schema.columns USING (table_schema, table_name)
-		WHERE is_generated = 'NEVER' GROUP BY table_type, table_schema, table_name
+		WHERE `+isStored+` GROUP BY table_type, table_schema, table_name
 		UNION ALL SELECT 5, 'TRIGGER', trigger_schema, trigger_name, '' FROM information_schema.triggers
 	) o WHERE place`+notOfMariaDB+` ORDER BY turn, kind, name`, []any{&o.kind, &o.schema, &o.name, &o.columns}, func() { all = append(all, o) })
 	copies, creations := []string{"CREATE DATABASE lockcheck_log"}, []string(nil)
@@ -145,7 +140,7 @@ func (m *wholeMariaDB) createViews(ctx context.Context, statements []string) err
 }
 
 // definition returns the statement that creates an object. Its column differs between the kinds of objects.
-func (m *wholeMariaDB) definition(ctx context.Context, object string) (string, error) {
+func (m *mariaDB) definition(ctx context.Context, object string) (string, error) {
 	rows, err := m.db.QueryContext(ctx, "SHOW CREATE "+object)
 	if err != nil {
 		return "", err

@@ -36,7 +36,7 @@ type dumper interface {
 	// dump returns ErrLocked while a transaction changes the schema.
 	dump(context.Context) (dump, error)
 	wiper
-	advancer
+	sequencer
 	close() error
 }
 
@@ -61,7 +61,8 @@ func (s *snapshot) changes(ctx context.Context) (all []Change, _ error) {
 	}
 	tables := maps.Clone(s.marked)
 	maps.Copy(tables, s.latest)
-	for name, t := range tables {
+	for _, name := range slices.Sorted(maps.Keys(tables)) {
+		t := tables[name]
 		before, after := cmp.Or(s.marked[name], &dumpedTable{}).rows, cmp.Or(s.latest[name], &dumpedTable{}).rows
 		key := t.key
 		if key == nil && len(before) != 1 { // a single row of settings needs no key
@@ -86,20 +87,25 @@ func withoutColumns(rows []Row, columns []string) (all []Row) {
 	return all
 }
 
-// subtract returns the rows that have no equal among others.
+// subtract returns the rows that have no equal among others, sorted.
 func subtract(rows, others []Row) (left []Row) {
 	if slices.EqualFunc(rows, others, maps.Equal) {
 		return nil
 	}
-	counts := map[string]int{}
-	for _, r := range others {
-		counts[fmt.Sprintf("%q", r)]++
-	}
+	surplus := map[string][]Row{}
 	for _, r := range rows {
 		text := fmt.Sprintf("%q", r)
-		if counts[text]--; counts[text] < 0 {
-			left = append(left, r)
+		surplus[text] = append(surplus[text], r)
+	}
+	for _, r := range others {
+		if text := fmt.Sprintf("%q", r); len(surplus[text]) > 1 {
+			surplus[text] = surplus[text][1:]
+		} else {
+			delete(surplus, text)
 		}
+	}
+	for _, text := range slices.Sorted(maps.Keys(surplus)) {
+		left = append(left, surplus[text]...)
 	}
 	return left
 }
@@ -112,7 +118,7 @@ func OpenWhole(ctx context.Context, servers []backends.Endpoint) (*Data, error) 
 
 func wholeOpeners() map[string]opener {
 	whole := maps.Clone(openers)
-	whole["postgres"], whole["mariadb"] = openWholePostgres, openWholeMariaDB
+	whole["postgres"], whole["mariadb"], whole["mysql"] = openWholePostgres, openWholeMariaDB, openWholeMariaDB
 	return whole
 }
 
@@ -127,14 +133,4 @@ func (d *Data) Wipe(ctx context.Context) error {
 		}
 		return w.wipe(ctx)
 	})
-}
-
-type advancer interface {
-	advance(ctx context.Context, counters []Change) error
-}
-
-// Advance uses up a number of each sequence, and of the counters in Redis that some changes name.
-// d must be from [OpenWhole].
-func (d *Data) Advance(ctx context.Context, counters ...Change) error {
-	return eachAble(d, "change", func(a advancer) error { return a.advance(ctx, counters) })
 }

@@ -1,0 +1,157 @@
+package contents
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// ownSession is the variable that only lockcheck's sessions have.
+const ownSession = "@lockcheck_session"
+
+// watched is a table of MariaDB, with what is known about its rows.
+type watched struct {
+	table
+	schema     string
+	relation   int      // its number in the log
+	referenced []string // the columns to which a foreign key with an action refers
+	cascaded   bool     // such a key may change its rows, which fires no trigger
+	slow       bool     // its log is incomplete, so each drain checks it
+	dropped    bool
+
+	sum    int64          // the checksum of the rows that it should have
+	known  map[string]int // those rows, less its copy in lockcheck_log.base unless that is loaded
+	loaded bool
+}
+
+// note adds rows to those that the table should have.
+func (w *watched) note(text string, count int) {
+	w.sum += int64(count) * int64(crc32.ChecksumIEEE([]byte(text)))
+	if w.known[text] += count; w.known[text] == 0 {
+		delete(w.known, text)
+	}
+}
+
+// catalogue returns the user's tables by their quoted names.
+func (m *mariaDB) catalogue(ctx context.Context) (map[string]*watched, error) {
+	all := map[string]*watched{}
+	var schema, name, parentSchema, parent string
+	var c column
+	var flag, stored bool
+	quoted := func(schema, name string) string { return backquote(schema) + "." + backquote(name) }
+	find := func(schema, name string) *watched { return cmp.Or(all[quoted(schema, name)], &watched{}) }
+	// A rollback removes the log of a write to an engine without transactions, but not the write.
+	return all, errors.Join(m.each(ctx, `
+		SELECT table_schema, table_name, coalesce(engine, '') NOT IN (SELECT engine FROM information_schema.engines WHERE transactions = 'YES')
+		FROM information_schema.tables WHERE table_type IN ('BASE TABLE', 'SYSTEM VERSIONED') AND table_schema`+notOfMariaDB, []any{&schema, &name, &flag}, func() {
+		all[quoted(schema, name)] = &watched{table: table{name: name, quoted: quoted(schema, name), unique: true}, schema: schema, slow: flag, known: map[string]int{}}
+	}), m.each(ctx, `
+		SELECT table_schema, table_name, column_name, data_type, column_key = 'PRI', `+isStored+`
+		FROM information_schema.columns WHERE table_schema`+notOfMariaDB+` ORDER BY ordinal_position`, []any{&schema, &name, &c.name, &c.kind, &flag, &stored}, func() {
+		w := find(schema, name)
+		if flag && (!stored || c.kind == "float" || c.kind == "bit") { // no literal finds such a value
+			w.unique = false
+		}
+		if stored {
+			w.columns, w.list = append(w.columns, c.typed()), strings.TrimPrefix(w.list+", "+backquote(c.name), ", ")
+		}
+		if stored && flag {
+			w.key = append(w.key, c.name)
+		}
+	}), m.each(ctx, `
+		SELECT table_schema, table_name, referenced_table_schema, referenced_table_name, referenced_column_name
+		FROM information_schema.key_column_usage WHERE referenced_table_name IS NOT NULL AND table_schema`+notOfMariaDB+` AND (table_schema, constraint_name) IN (
+			SELECT constraint_schema, constraint_name FROM information_schema.referential_constraints
+			WHERE delete_rule IN ('CASCADE', 'SET NULL') OR update_rule IN ('CASCADE', 'SET NULL'))`, []any{&schema, &name, &parentSchema, &parent, &c.name}, func() {
+		w := find(parentSchema, parent)
+		if find(schema, name).cascaded = true; !slices.Contains(w.referenced, c.name) {
+			w.referenced = append(w.referenced, c.name)
+		}
+	}))
+}
+
+func (m *mariaDB) watch(ctx context.Context, logRows bool) error {
+	found, err1 := m.catalogue(ctx)
+	logged, err2 := m.guardTriggers(ctx)
+	if err := errors.Join(err1, err2); err != nil {
+		return err
+	}
+	for _, w := range m.tables {
+		now := found[w.quoted]
+		switch {
+		case w.dropped:
+		case now == nil || !logged[w.quoted] && !slices.Equal(now.columns, w.columns):
+			if w.dropped = true; logRows && w.sum != 0 {
+				return fmt.Errorf("the table %s was dropped with its rows, so lockcheck cannot restore it. Turn that work off for the test", w.name)
+			}
+		default:
+			delete(found, w.quoted)
+			if w.cascaded = now.cascaded; !logged[w.quoted] {
+				w.slow, m.renewed = true, m.renewed || !w.slow
+				err1 = errors.Join(err1, m.addTriggers(ctx, w))
+			}
+		}
+	}
+	for _, quoted := range slices.Sorted(maps.Keys(found)) {
+		w := found[quoted]
+		if w.relation, m.tables = len(m.tables), append(m.tables, w); w.key == nil {
+			w.key, w.unique = []string{w.columns[0].name}, false
+		}
+		if err := m.addTriggers(ctx, w); err != nil {
+			return err
+		}
+		if w.loaded = logRows; logRows {
+			err1 = errors.Join(err1, m.reconcile(ctx, w))
+		} else {
+			err1 = errors.Join(err1, m.copyBase(ctx, w))
+		}
+	}
+	return err1
+}
+
+func (m *mariaDB) addTriggers(ctx context.Context, w *watched) error {
+	deletes, updates := "false", "false"
+	for _, name := range w.referenced {
+		deletes, updates = "true", fmt.Sprintf("%s OR NOT CAST(OLD.%[2]s AS BINARY) <=> CAST(NEW.%[2]s AS BINARY)", updates, backquote(name))
+	}
+	entry := func(count int, row, cascades string) string {
+		return fmt.Sprintf("(UUID_SHORT(), %d, %d, %s, %s IS NOT NULL, %s)", w.relation, count, encode(&w.table, row), ownSession, cascades)
+	}
+	m.triggers++
+	var statements []string
+	came := entry(1, "NEW.", "false")
+	for verb, rows := range map[string]string{"INSERT": came, "UPDATE": entry(-1, "OLD.", updates) + ", " + came, "DELETE": entry(-1, "OLD.", deletes)} {
+		statements = append(statements, fmt.Sprintf("CREATE TRIGGER %s.lockcheck_%d_%s AFTER %[3]s ON %s FOR EACH ROW INSERT INTO lockcheck_log.log VALUES %s",
+			backquote(w.schema), m.triggers, verb, w.quoted, rows))
+	}
+	return m.run(ctx, statements...)
+}
+
+func (m *mariaDB) drain(ctx context.Context) (all []version, err error) {
+	var id string
+	var ids, deletions []string
+	var relation int
+	var v version
+	var cascades, cascaded bool
+	err = m.each(ctx, "SELECT * FROM lockcheck_log.log", []any{&id, &relation, &v.count, &v.text, &v.own, &cascades}, func() {
+		ids, cascaded = append(ids, id), cascaded || cascades && !v.own // an undo has foreign keys turned off
+		if w := m.tables[relation]; !w.dropped {
+			w.note(v.text, v.count)
+			v.table = &w.table
+			all = append(all, v)
+		}
+	})
+	for _, some := range batches(ids) {
+		deletions = append(deletions, "DELETE lockcheck_log.log FROM lockcheck_log.log FORCE INDEX (PRIMARY) WHERE id IN ("+strings.Join(some, ",")+")")
+	}
+	if err = errors.Join(err, m.run(ctx, deletions...)); err == nil {
+		_, err = m.check(ctx, func(w *watched) bool { return w.slow || w.cascaded && cascaded })
+	}
+	all, m.missed = append(all, m.missed...), nil
+	return all, err
+}

@@ -1,0 +1,46 @@
+package contents
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+)
+
+// triggerParts matches the head and the body of a trigger's definition.
+var triggerParts = regexp.MustCompile(`(?is)^(.*?\bFOR\s+EACH\s+ROW\b)(?:\s+(?:FOLLOWS|PRECEDES)\s+\S+)?(.*?)[;\s]*$`)
+
+// guardTriggers makes the user's triggers do nothing in lockcheck's sessions, because a session cannot turn them
+// off. It returns the quoted names of the tables that have lockcheck's own triggers.
+func (m *mariaDB) guardTriggers(ctx context.Context) (logged map[string]bool, err error) {
+	type trigger struct{ schema, name, table, mode, collation string }
+	var unguarded []trigger
+	var t trigger
+	var guarded bool
+	logged = map[string]bool{}
+	err = m.each(ctx, `
+		SELECT trigger_schema, trigger_name, event_object_table, sql_mode, collation_connection, action_statement LIKE '%`+ownSession+`%'
+		FROM information_schema.triggers WHERE trigger_schema`+notOfMariaDB+` ORDER BY action_order`, []any{&t.schema, &t.name, &t.table, &t.mode, &t.collation, &guarded}, func() {
+		if !guarded {
+			unguarded = append(unguarded, t)
+		} else if strings.HasPrefix(t.name, "lockcheck_") {
+			logged[backquote(t.schema)+"."+backquote(t.table)] = true
+		}
+	})
+	for _, t := range unguarded { // each comes last when it is created, so they end up in their old order
+		quoted := backquote(t.schema) + "." + backquote(t.name)
+		definition, err := m.definition(ctx, "TRIGGER "+quoted)
+		parts := triggerParts.FindStringSubmatch(definition)
+		if err == nil && parts != nil {
+			err = errors.Join(m.run(ctx, "USE "+backquote(t.schema), "LOCK TABLES "+backquote(t.table)+" WRITE", "DROP TRIGGER "+quoted,
+				fmt.Sprintf("SET sql_mode = '%s', collation_connection = '%s'", t.mode, t.collation),
+				fmt.Sprintf("%s BEGIN IF %s IS NULL THEN %s\n; END IF; END", parts[1], ownSession, parts[2])),
+				m.run(ctx, "UNLOCK TABLES", "SET NAMES utf8mb4, sql_mode = "+sqlMode))
+		}
+		if err != nil {
+			return nil, fmt.Errorf("keep the trigger %s out of the restore: %w", t.name, err)
+		}
+	}
+	return logged, err
+}
