@@ -54,6 +54,16 @@ func (s *session) state() outcome.State {
 	return outcome.State{Changes: s.changes(), Time: time.Now(), Age: time.Since(s.restored)}
 }
 
+// prove makes sure that the stores show all changes from now on, and reports whether they had not.
+func (s *session) prove() (missed bool) {
+	s.do(func() {
+		var err error
+		missed, err = s.data.Prove(s.ctx)
+		s.fail(err)
+	})
+	return missed
+}
+
 // calls returns the calls so far, as the model interprets them.
 func (s *session) calls() servicelog.Calls { return s.model.Interpret(s.traffic.Calls(false)) }
 

@@ -52,7 +52,7 @@ func (s service) tryFirst(i int) {
 // afterSilence returns the run of a request when the copies have been silent for some time, or for a poll of what it wrote.
 func (s service) afterSilence(f *flight, quiet time.Duration) model.Run {
 	s.watch.Settle(max(quiet, s.model.PollInterval(s.traffic.Calls(false))*5/4))
-	s.do(func() { s.fail(s.data.Discover(s.ctx)) })
+	s.prove()
 	return s.snapshot(f)
 }
 

@@ -94,9 +94,17 @@ func (s service) warm(to *replica) {
 	to.Processes()
 }
 
-// runPairs runs each pair of requests twice, beginning with either copy.
+// runPairs learns from the serial runs. It repeats them if the restore between them was incomplete.
 func (s service) runPairs() {
-	var o model.InTurn
+	o := s.pairs()
+	if s.prove() {
+		o = s.pairs()
+	}
+	s.learn(o)
+}
+
+// pairs runs each pair of requests twice, beginning with either copy.
+func (s service) pairs() (o model.InTurn) {
 	for i := range s.model.Requests {
 		for j := range s.model.Requests {
 			orders := [][]int{{i, j, i}, {i, j, j}} // the third request is a retry
@@ -110,7 +118,7 @@ func (s service) runPairs() {
 			s.checkInvariant(fmt.Sprint(len(orders[0]), " requests that did not overlap"))
 		}
 	}
-	s.learn(o)
+	return o
 }
 
 // mostShifted limits the experiments with the counters of a request. A batch may raise thousands.
