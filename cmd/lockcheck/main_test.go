@@ -14,7 +14,6 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/lockcheck/lockcheck/internal/servers"
-	"github.com/lockcheck/lockcheck/internal/servers/postgres"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 )
@@ -53,7 +52,7 @@ func TestScripts(t *testing.T) {
 			serverstest.Admit(e.T().(testing.TB))
 			// Servers that do not run as root must be able to enter it.
 			e.Setenv("TMPDIR", os.TempDir())
-			for _, name := range []string{"GOGC", postgres.TemplatesVariable} { // set by make test
+			for _, name := range []string{"GOGC", servers.TemplatesVariable} { // set by make test
 				e.Setenv(name, os.Getenv(name))
 			}
 			e.Setenv("GOCACHE", strings.TrimSpace(string(goCache))) // scripts have no home, and init-go builds

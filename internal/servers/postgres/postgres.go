@@ -142,13 +142,8 @@ func (p *postgres) Prepare(ctx context.Context, _ bool) error {
 	if p.primary != nil {
 		return p.clone(ctx)
 	}
-	t, err := servers.Cached(p.cache, "template of "+p.templateOf(), func() (*template, error) { return p.sharedTemplate(ctx) })
-	if err != nil {
+	if err := p.copyTemplate(ctx); err != nil {
 		return err
-	}
-	p.password = t.password
-	if err := p.copyTree(t.data, p.dir); err != nil {
-		return fmt.Errorf("copy an initialised cluster: %w", err)
 	}
 	var conf strings.Builder
 	// Files in the data folder are removed with it, unlike those in /dev/shm.

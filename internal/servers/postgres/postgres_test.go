@@ -76,13 +76,13 @@ func TestPostgresTemplateIsMadeOnce(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	t.Setenv(TemplatesVariable, "")
+	t.Setenv(servers.TemplatesVariable, "")
 	wantOneTemplate(t, cache)
 }
 
 func TestPostgresTemplateIsShared(t *testing.T) {
 	serverstest.Need(t, "postgres")
-	t.Setenv(TemplatesVariable, t.TempDir())
+	t.Setenv(servers.TemplatesVariable, t.TempDir())
 	wantOneTemplate(t, nil)
 }
 
