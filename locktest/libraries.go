@@ -23,6 +23,7 @@ var knownLibraries = map[string][]string{
 	"postgres":  {"github.com/jackc/pgx/v5", "github.com/jackc/pgx/v4", "github.com/lib/pq"},
 	"etcd":      {"go.etcd.io/etcd/client/v3"},
 	"mariadb":   {"github.com/go-sql-driver/mysql"},
+	"mysql":     {"github.com/go-sql-driver/mysql"},
 	"nats":      {"github.com/nats-io/nats.go"},
 	"zookeeper": {"github.com/go-zookeeper/zk"},
 }

@@ -47,7 +47,7 @@ var fails = map[string]string{
 // brief lists locks that are tested in full on other servers or with other settings.
 // With LOCKCHECK_ALL set, they are tested in full too.
 var brief = []string{
-	"redis-aof-everysec", "redis-aof-always", "redis-replicated", "redis-wait", "redis-cluster", "nats-default",
+	"redis-aof-everysec", "redis-aof-always", "redis-replicated", "redis-wait", "redis-cluster", "nats-default", "mysql-session",
 	"postgres-synchronous-lease", "postgres-async-commit-lease",
 	"postgres-session-bigint", "postgres-session-hashtext", "postgres-replicated-lease", "postgres-replicated-xact", "postgres-replicated-session",
 	"pgbouncer-transaction-xact", "pgbouncer-small-xact", "pgbouncer-session-xact", "pgbouncer-session-session",

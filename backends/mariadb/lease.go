@@ -16,7 +16,7 @@ func init() {
 	backends.Register(backends.Backend{
 		Name:    "mariadb-lease",
 		Summary: "a row in MariaDB with its owner, a lease by the server's clock, and a fencing token (also in MySQL)",
-		Servers: servers,
+		Servers: serverOf("mariadb"),
 		Open:    openLease,
 		Observe: observe,
 		MinTTL:  func(backends.Options) time.Duration { return time.Millisecond },

@@ -17,16 +17,19 @@ import (
 	_ "github.com/lockcheck/lockcheck/internal/servers/mariadb" // registers the software
 )
 
-func servers(backends.Options) []backends.Server {
-	return []backends.Server{{Name: "mariadb", Software: "mariadb"}}
+// serverOf returns a function for Backend.Servers.
+func serverOf(software string) func(backends.Options) []backends.Server {
+	return func(backends.Options) []backends.Server {
+		return []backends.Server{{Name: software, Software: software}}
+	}
 }
 
 // connect returns a pool of connections on which the given system variables are set.
 func connect(ctx context.Context, c backends.Config, variables map[string]string) (*sql.DB, error) {
 	c = c.WithOrigins()
-	urls := c.URLs("mariadb")
+	urls := append(c.URLs("mariadb"), c.URLs("mysql")...)
 	if len(urls) == 0 {
-		return nil, errors.New("the MariaDB lock needs a MariaDB server, got none")
+		return nil, errors.New("the MariaDB lock needs a MariaDB or MySQL server, got none")
 	}
 	u, err := address.Parse(urls[0])
 	if err != nil {

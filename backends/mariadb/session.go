@@ -15,15 +15,21 @@ import (
 )
 
 func init() {
-	backends.Register(backends.Backend{
+	b := backends.Backend{
 		Name:    "mariadb-session",
 		Summary: "MariaDB's GET_LOCK, which belongs to a session (also in MySQL)",
-		Servers: servers,
+		Servers: serverOf("mariadb"),
 		Open:    openSession,
 		MinTTL:  func(backends.Options) time.Duration { return time.Second },
 		Traits:  []string{backends.Session},
-	})
-	backends.RegisterAlias("mariadb", "mariadb-session")
+	}
+	backends.Register(b)
+	backends.RegisterAlias("mariadb", b.Name)
+
+	b.Name, b.Summary, b.Servers = "mysql-session", "MySQL's GET_LOCK, which belongs to a session", serverOf("mysql")
+	b.Apart = "it is the lock of mariadb-session, on a server that starts more slowly"
+	backends.Register(b)
+	backends.RegisterAlias("mysql", b.Name)
 }
 
 // sessionClient uses GET_LOCK. Each grant has a connection of its own. The server closes

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -46,6 +47,14 @@ func (s Software) Find(ctx context.Context, path string) (Binary, error) {
 	if path == Embedded && built {
 		return inside, nil
 	}
+	if path == "" && s.Namesake {
+		for candidate := range candidates(s.Program, s.Places) {
+			if b, err := s.identify(ctx, candidate); err == nil {
+				return b, nil
+			}
+		}
+		return Binary{}, fmt.Errorf("no %s of %s on PATH, nor in the usual places: %w", s.Program, s.Name, exec.ErrNotFound)
+	}
 	found, err := Locate(path, s.Program, s.Places...)
 	for _, f := range s.Forks {
 		if other, missing := Locate("", f.Program); path == "" && err != nil && missing == nil {
@@ -75,22 +84,32 @@ func Locate(path, name string, patterns ...string) (string, error) {
 		}
 		return p, nil
 	}
-	if p, err := exec.LookPath(name); err == nil {
+	for p := range candidates(name, patterns) {
 		return p, nil
 	}
-	for _, pattern := range slices.Concat(patterns, usualPlaces(name)) {
-		matches, err := filepath.Glob(pattern)
-		if err != nil {
-			return "", err
+	return "", fmt.Errorf("no %s on PATH, nor in the usual places: %w", name, exec.ErrNotFound)
+}
+
+// candidates yields the programs of a name, in the order in which [Locate] prefers them.
+func candidates(name string, patterns []string) iter.Seq[string] {
+	var paths []string
+	for _, dir := range filepath.SplitList(os.Getenv("PATH")) {
+		if filepath.IsAbs(dir) { // as in exec.LookPath, the working folder does not count
+			paths = append(paths, filepath.Join(dir, name))
 		}
+	}
+	for _, pattern := range slices.Concat(patterns, usualPlaces(name)) {
+		matches, _ := filepath.Glob(pattern) // a malformed pattern matches nothing
 		slices.SortFunc(matches, func(a, b string) int { return -CompareNumbers(a, b) })
-		for _, m := range matches {
-			if p, err := exec.LookPath(m); err == nil {
-				return p, nil
+		paths = append(paths, matches...)
+	}
+	return func(yield func(string) bool) {
+		for _, path := range paths {
+			if p, err := exec.LookPath(path); err == nil && !yield(p) {
+				return
 			}
 		}
 	}
-	return "", fmt.Errorf("no %s on PATH, nor in the usual places: %w", name, exec.ErrNotFound)
 }
 
 // usualPlaces returns the places where package managers put a program, besides

@@ -29,6 +29,7 @@ type Software struct {
 	// name.
 	Binary     string
 	Program    string                  // name on PATH and in the image: "redis-server"
+	Namesake   bool                    // other software has a program of that name, whose output does not match Version
 	Forks      []Fork                  // other products whose programs can take its place
 	Places     []string                // patterns of paths where it may be, besides the usual ones
 	Complete   func(path string) error // returns an error if other required files are missing; may be nil

@@ -136,7 +136,7 @@ func software(name string) servers.Software {
 // speaks reports whether the needed software uses the same URLs as the other.
 func speaks(needed, other string) bool {
 	s := software(needed)
-	return slices.Contains([]string{needed, s.Fronts, s.StandbyOf}, other)
+	return slices.Contains([]string{needed, s.Fronts, s.StandbyOf}, other) || len(s.Schemes) > 0 && slices.Contains(software(other).Schemes, s.Schemes[0])
 }
 
 func rename(given []backends.Endpoint, as []backends.Server) []backends.Endpoint {

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// ServerError is the meaning of an error code of PostgreSQL or MariaDB.
+// ServerError is the meaning of an error code of PostgreSQL, MariaDB or MySQL.
 type ServerError string
 
 // Errors that overlapping requests get.
@@ -26,8 +26,8 @@ var serverErrors = map[string]ServerError{
 	"40001": SerializationFailure, "1020": SerializationFailure,
 	"55P03": LockNotAvailable, "1205": LockNotAvailable, "3572": LockNotAvailable,
 	"23503": foreignKeyViolation, "1451": foreignKeyViolation, "1452": foreignKeyViolation,
-	"23514": checkViolation, "4025": checkViolation,
-	"57014": statementTimeout, "1969": statementTimeout,
+	"23514": checkViolation, "4025": checkViolation, "3819": checkViolation,
+	"57014": statementTimeout, "1969": statementTimeout, "3024": statementTimeout,
 }
 
 // ServerError returns the meaning of the call's error code, or "".

@@ -25,7 +25,9 @@ func TestMain(m *testing.M) { serverstest.Main(m) }
 
 func start(t *testing.T, software string) backends.Endpoint {
 	t.Helper()
-	serverstest.Need(t, software)
+	if serverstest.Need(t, software); software == "mysql" { // it takes seconds to start
+		serverstest.Long(t)
+	}
 	wanted := serverstest.One(software)
 	if software == "etcd" {
 		wanted = serverstest.Etcds(1)

@@ -9,7 +9,7 @@ import (
 )
 
 // triggerParts matches the head and the body of a trigger's definition.
-var triggerParts = regexp.MustCompile(`(?is)^(.*?\bFOR\s+EACH\s+ROW\b)(?:\s+(?:FOLLOWS|PRECEDES)\s+\S+)?(.*?)[;\s]*$`)
+var triggerParts = regexp.MustCompile(`(?is)^(.*?\bFOR\s+EACH\s+ROW\b)(?:\s+(?:FOLLOWS|PRECEDES)\s+\S+)?(.*)`)
 
 // guardTriggers makes the user's triggers do nothing in lockcheck's sessions, because a session cannot turn them
 // off. It returns the quoted names of the tables that have lockcheck's own triggers.

@@ -156,5 +156,5 @@ func (m *mariaDB) definition(ctx context.Context, object string) (string, error)
 	}
 	rows.Next() // Scan returns the error
 	err = errors.Join(err, rows.Scan(into...))
-	return statement, err
+	return strings.TrimRight(statement, "; \n"), err // MySQL may keep the semicolon
 }

@@ -41,7 +41,12 @@ func TestPreparedPostgres(t *testing.T) {
 }
 
 func TestPreparedMariaDB(t *testing.T) {
-	e := start(t, "mariadb")
+	testPrepared(t, start(t, "mariadb"), "CREATE SEQUENCE numbers;", "nextval(shop.numbers)")
+}
+
+func TestPreparedMySQL(t *testing.T) { testPrepared(t, start(t, "mysql"), "", "1") }
+
+func testPrepared(t *testing.T, e backends.Endpoint, sequence, next string) {
 	run := func(statements string) (seen string) {
 		m, err := connectMariaDB(e.URL)
 		must(t, err)
@@ -49,12 +54,12 @@ func TestPreparedMariaDB(t *testing.T) {
 		must(t, m.run(t.Context(), statements), m.db.QueryRow(`SELECT total FROM shop.all_totals`).Scan(&seen))
 		return seen
 	}
-	run("CREATE DATABASE shop; USE shop; CREATE SEQUENCE numbers; CREATE TABLE `order` (id serial, `key` int, twice int AS (`key` * 2));" +
-		"CREATE TABLE items (parent bigint unsigned REFERENCES `order` (id)); CREATE FUNCTION one() RETURNS int DETERMINISTIC RETURN 1;" +
-		"CREATE TRIGGER more BEFORE INSERT ON `order` FOR EACH ROW BEGIN SET NEW.key = NEW.key + one(); END;" +
+	run("CREATE DATABASE shop; USE shop;" + sequence + "CREATE TABLE `order` (id serial, `key` int, twice int AS (`key` * 2));" +
+		"CREATE TABLE items (parent bigint unsigned REFERENCES `order` (id)); CREATE FUNCTION unit() RETURNS int DETERMINISTIC RETURN 1;" +
+		"CREATE TRIGGER more BEFORE INSERT ON `order` FOR EACH ROW BEGIN SET NEW.key = NEW.key + unit(); END;" +
 		"CREATE VIEW totals AS SELECT sum(id + twice) total FROM `order`; CREATE VIEW all_totals AS SELECT * FROM totals; INSERT INTO `order` (`key`) VALUES (10)")
 	returnsTo(t, e, "29", func() string {
-		return run("ALTER TABLE shop.order ADD note text; INSERT INTO shop.order (`key`) VALUES (nextval(shop.numbers))")
+		return run("ALTER TABLE shop.order ADD note text; INSERT INTO shop.order (`key`) VALUES (" + next + ")")
 	})
 }
 

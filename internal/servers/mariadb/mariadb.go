@@ -1,4 +1,4 @@
-// Package mariadb describes how to run a MariaDB server.
+// Package mariadb describes how to run a MariaDB or a MySQL server.
 package mariadb
 
 import (
@@ -36,21 +36,25 @@ func init() {
 			Packages: map[string]string{"apt-get": "mariadb-server", "dnf": "mariadb-server", "apk": "mariadb", "brew": "mariadb"},
 			Hint:     "install MariaDB 10.5 or later",
 		}},
-		Programs: func(s servers.Site) ([]servers.Program, error) {
-			var all []servers.Program
-			for i, server := range s.Servers {
-				if err := servers.CheckOptions(server, regexp.MustCompile(`^$`)); err != nil {
-					return nil, err
-				}
-				port, err := s.Port()
-				if err != nil {
-					return nil, err
-				}
-				all = append(all, &mariadb{bin: s.Bin, dir: s.Dirs[i], port: port, password: rand.Text(), syncs: s.LosesPower})
-			}
-			return all, nil
-		},
+		Programs: programs(func(_ servers.Site, m *mariadb) servers.Program { return m }),
 	})
+}
+
+// programs returns a function for Software.Programs. wrap makes the program of one server.
+func programs(wrap func(servers.Site, *mariadb) servers.Program) func(servers.Site) ([]servers.Program, error) {
+	return func(s servers.Site) (all []servers.Program, _ error) {
+		for i, server := range s.Servers {
+			if err := servers.CheckOptions(server, regexp.MustCompile(`^$`)); err != nil {
+				return nil, err
+			}
+			port, err := s.Port()
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, wrap(s, &mariadb{bin: s.Bin, dir: s.Dirs[i], port: port, password: rand.Text(), syncs: s.LosesPower}))
+		}
+		return all, nil
+	}
 }
 
 // mariadbInstall is the program that creates the system tables. The server does not start
@@ -75,22 +79,30 @@ type mariadb struct {
 	syncs    bool
 }
 
-// arguments returns the arguments that the server and mariadbInstall share.
-func (m *mariadb) arguments() []string {
+// commonArguments returns the arguments with which either server keeps its files in a folder.
+func commonArguments(dir string) []string {
 	username := ""
 	if u, err := user.Current(); err == nil {
 		username = u.Username // the server runs as root only if it is told to
 	}
-	return []string{"--no-defaults", "--datadir=" + m.data(), "--tmpdir=" + m.dir, "--user=" + username, "--skip-name-resolve", "--innodb-log-file-size=16M"}
+	return []string{"--no-defaults", "--datadir=" + filepath.Join(dir, "data"), "--tmpdir=" + dir, "--user=" + username, "--skip-name-resolve"}
 }
 
-func (m *mariadb) data() string    { return filepath.Join(m.dir, "data") }
+// arguments returns the arguments that the server and mariadbInstall share.
+func (m *mariadb) arguments() []string {
+	return append(commonArguments(m.dir), "--innodb-log-file-size=16M")
+}
+
 func (m *mariadb) users() string   { return filepath.Join(m.dir, "users.sql") }
 func (m *mariadb) pidFile() string { return filepath.Join(m.dir, "pid") }
 
+// writeUsers writes the statements that the server runs at each start: those of createUser, and some more.
+func (m *mariadb) writeUsers(more string) error {
+	return os.WriteFile(m.users(), []byte(fmt.Sprintf(createUser, superuser, m.password)+more), 0o600)
+}
+
 func (m *mariadb) Prepare(ctx context.Context, _ bool) error {
-	users := fmt.Sprintf(createUser, superuser, m.password)
-	if err := errors.Join(os.Mkdir(m.dir, 0o700), os.WriteFile(m.users(), []byte(users), 0o600)); err != nil {
+	if err := errors.Join(os.Mkdir(m.dir, 0o700), m.writeUsers("")); err != nil {
 		return err
 	}
 	_, err := servers.Output(ctx, exec.Command(mariadbInstall, append(m.arguments(), "--skip-test-db", "--auth-root-authentication-method=socket")...))
@@ -98,20 +110,24 @@ func (m *mariadb) Prepare(ctx context.Context, _ bool) error {
 }
 
 func (m *mariadb) Command() (*exec.Cmd, error) {
+	return m.command(append(m.arguments(), "--skip-ssl")), nil // from 11.4 on, TLS is on by default, and would hide the messages from the proxies
+}
+
+// command returns the command of either server, which begins with its own arguments.
+func (m *mariadb) command(arguments []string) *exec.Cmd {
 	flush := "2" // commits write the log but do not sync it, which is enough if the server is only killed
 	if m.syncs {
 		flush = "1"
 	}
-	return exec.Command(m.bin.Path, append(m.arguments(),
+	return exec.Command(m.bin.Path, append(arguments,
 		"--init-file="+m.users(),
 		"--port="+strconv.Itoa(m.port),
 		"--bind-address=127.0.0.1",
 		"--socket=", // no Unix socket: its path could be too long
 		"--pid-file="+m.pidFile(),
 		"--innodb-flush-log-at-trx-commit="+flush,
-		"--skip-ssl",                // from 11.4 on, TLS is on by default, and would hide the messages from the proxies
 		"--innodb-use-native-aio=0", // a power failure cannot follow io_uring
-	)...), nil
+	)...)
 }
 
 // greetingVersion is the first byte of a server's greeting. A refusal begins with 0xff.

@@ -3,8 +3,10 @@ package mariadb
 import (
 	"database/sql"
 	"net/url"
+	"os"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	_ "github.com/go-sql-driver/mysql"
@@ -15,7 +17,32 @@ import (
 
 func TestMain(m *testing.M) { serverstest.Main(m) }
 
-func TestMariaDB(t *testing.T) {
+func TestMariaDB(t *testing.T) { testLifecycle(t, "mariadb") }
+
+func TestMySQL(t *testing.T) {
+	serverstest.Long(t)
+	testLifecycle(t, "mysql")
+}
+
+func TestMySQLIsNotMariaDBUnderItsName(t *testing.T) {
+	var dirs []string
+	for _, version := range []string{"10.11.19-MariaDB-0+deb12u1", "8.4.2-0ubuntu1"} {
+		dirs = append(dirs, t.TempDir())
+		if err := os.WriteFile(dirs[len(dirs)-1]+"/mysqld", []byte("#!/bin/sh\necho mysqld Ver "+version+" for Linux"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("PATH", strings.Join(dirs, ":"))
+	if got, err := servers.Find(t.Context(), "mysql", ""); got.Version != "8.4.2" {
+		t.Errorf("got %v, %v", got, err)
+	}
+	if got, err := servers.Find(t.Context(), "mysql", dirs[0]+"/mysqld"); err == nil {
+		t.Errorf("MariaDB is taken for MySQL %s", got.Version)
+	}
+}
+
+func testLifecycle(t *testing.T, software string) {
+	serverstest.Need(t, software)
 	open := func(at string) *sql.DB {
 		u, err := url.Parse(at)
 		if err != nil {
@@ -29,7 +56,7 @@ func TestMariaDB(t *testing.T) {
 		return db
 	}
 	l := serverstest.NewLocal(t, nil)
-	n := serverstest.Start(t, l, serverstest.One("mariadb"))[0]
+	n := serverstest.Start(t, l, serverstest.One(software))[0]
 	serverstest.Lifecycle(t, l, n, func(url string) error {
 		_, err := open(url).Exec("CREATE TABLE IF NOT EXISTS k (k int)")
 		return err
