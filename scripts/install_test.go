@@ -124,6 +124,15 @@ func TestLargeServersAreInstalledIfTheyAreNamed(t *testing.T) {
 	}
 }
 
+func TestMySQLComesFromCondaForge(t *testing.T) {
+	for version, installs := range map[string]bool{"10.11.19-MariaDB": true, "8.4.2": false} {
+		root := machine(t, map[string]string{"id": "echo 0", "conda": logs, "mysqld": "echo Ver " + version})
+		if out := installOn(t, root, "install-servers mysql"); strings.Contains(out, "-c conda-forge mysql-server=8.4") != installs {
+			t.Errorf("beside mysqld %s:\n%s", version, out)
+		}
+	}
+}
+
 func TestAServerOutsideOfPathIsNotMissing(t *testing.T) {
 	for path, server := range map[string]string{
 		"/usr/lib/postgresql/15/bin/postgres": "postgres", "/usr/pgsql-17/bin/postgres": "postgres", "/usr/libexec/postgresql17/postgres": "postgres",
