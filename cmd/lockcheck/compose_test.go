@@ -160,17 +160,23 @@ func TestComposeJobBeginsWithTheMigratedData(t *testing.T) {
 	m.with("CONDITION=WHERE NOT paid").program(t, exitOK, `Played all .*Passed`, args...)
 }
 
-func TestComposeDoesNotPassOverMySQL(t *testing.T) {
+func TestComposeWithMySQL(t *testing.T) {
 	beginLong(t)
-	if os.Getenv("LOCKCHECK_TEST_MYSQLD") == "" {
-		t.Skip("needs the path of MySQL 8.4's mysqld in LOCKCHECK_TEST_MYSQLD")
+	mysqld, err := servers.Find(t.Context(), "mysql", "")
+	if err != nil {
+		t.Skip("needs MySQL:", err)
 	}
-	m := newTeam(t).with("IMAGE=lockcheck-test/" + strings.ToLower(rand.Text()[:8]))
+	m := newTeam(t).with("IMAGE=lockcheck-test/"+strings.ToLower(rand.Text()[:8]), "MYSQLD="+mysqld.Path)
 	m.add(t, "mysql")
 	m.expect(t, exec.Command("sh", "-e", "image.sh"), 0, "")
-	defer m.expect(t, exec.Command("sh", "-c", "docker rmi $IMAGE"), 0, "")
-	m.program(t, exitInconclusive, `serial run\? not known.*Inconclusive.*uses db, which lockcheck cannot read.*--invariant.*--ignore db`,
-		"--service", "stock", "--request", "POST /deliveries", "--faults", "kill-main")
+	defer m.expect(t, exec.Command("sh", "-c", "docker rmi $IMAGE $IMAGE/mysql:8.4"), 0, "")
+	args := []string{"--service", "stock", "--request", "POST /deliveries", "--faults"}
+	m.program(t, exitViolation, `stock.units is 5 instead of 10`, append(args, "overtake")...)
+	m.with("REPAIRED=1").program(t, exitOK, `Passed`, append(args, "overtake")...)
+	t.Run("a database that is not read gives no pass", func(t *testing.T) {
+		m.program(t, exitInconclusive, `serial run\? not known.*Inconclusive.*uses db, which lockcheck cannot read.*--invariant.*--ignore db`,
+			append(args, "kill-main", "compose.yaml", "hidden.yaml")...)
+	})
 }
 
 func TestComposeLeavesTheDevelopersStackAlone(t *testing.T) {

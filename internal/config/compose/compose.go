@@ -29,7 +29,7 @@ type Project struct {
 type Server struct{ Service, Software string }
 
 // IsSQL reports whether the server is a relational database.
-func (s Server) IsSQL() bool { return s.Software == Postgres || s.Software == MariaDB }
+func (s Server) IsSQL() bool { return slices.Contains([]string{Postgres, MariaDB, MySQL}, s.Software) }
 
 // Read reads the compose files of a description, applies its command and its variables to the service under
 // test, and works out the roles. The caller must call [Project.Check] before it starts anything.
@@ -77,7 +77,7 @@ func Describe(ctx context.Context, c *program.Config) (*Project, error) {
 			c.Data = p.Servers[n-1].Software
 		}
 	} else if c.Invariant == "" && !c.Uses(program.API) {
-		err = fmt.Errorf("%s has no image of Redis, Valkey, PostgreSQL, MariaDB or etcd, so lockcheck can read no data. "+
+		err = fmt.Errorf("%s has no image of Redis, Valkey, PostgreSQL, MariaDB, MySQL or etcd, so lockcheck can read no data. "+
 			"Enable the server with --profile, name it as in --store db=postgres, or check the data with --invariant", p.place())
 	}
 	return p, errors.Join(p.Check(), err)

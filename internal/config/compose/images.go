@@ -10,10 +10,10 @@ import (
 )
 
 // The software whose data lockcheck can read.
-const Redis, Postgres, MariaDB, Etcd = "redis", "postgres", "mariadb", "etcd"
+const Redis, Postgres, MariaDB, MySQL, Etcd = "redis", "postgres", "mariadb", "mysql", "etcd"
 
 // allSoftware has the usual servers of locks first.
-var allSoftware = []string{Redis, Etcd, MariaDB, Postgres}
+var allSoftware = []string{Redis, Etcd, MariaDB, MySQL, Postgres}
 
 func serverImage(names string) *regexp.Regexp {
 	return regexp.MustCompile(`(?:^|[-_])(?:` + names + `)(?:[-_]?(?:server|stack|alpine|ha|[\d.]+))*$`)
@@ -31,11 +31,15 @@ var knownServers = []struct {
 	{Redis, serverImage(`redis|valkey`), serverCommand(`(?:redis|valkey)(?:-stack)?-server`), "redis-cli"},
 	{Postgres, serverImage(`postgres(?:ql)?|postgis|pgvector|pgvecto-rs|timescaledb|paradedb|pgautoupgrade`), serverCommand(`postgres`), "pg_isready"},
 	{MariaDB, serverImage(`mariadb`), serverCommand(`mariadbd`), "mariadb-admin"},
+	{MySQL, serverImage(`mysql`), serverCommand(`mysqld`), "mysqladmin"}, // after MariaDB, whose image has these programs too
 	{Etcd, serverImage(`etcd`), serverCommand(`etcd`), "etcdctl"},
 }
 
 var (
 	clientWords = wordPattern(`psql|pg_dump\w*|pg_restore|\w+-cli|etcdctl`)
+	sqlClient   = serverCommand(`mysql(?:dump|admin|sh)?|mariadb(?:-dump)?`)
+	// oldMySQL matches the images of a version whose data lockcheck cannot read.
+	oldMySQL = regexp.MustCompile(`(?:mysql|percona)[\w-]*:5\b`)
 	// followerWords matches the names of servers that have no data of their own.
 	followerWords = wordPattern(`replica|slave|standby|sentinel`)
 	// toolImage matches the published images that teams run beside their own code.
@@ -83,7 +87,7 @@ func (p *Project) RunsDatabase(service string) bool {
 // softwareOf returns the readable server that a service runs, or "". Scripts use the images of servers too,
 // for the clients in them.
 func softwareOf(s types.ServiceConfig) string {
-	if followerWords.MatchString(s.Name) {
+	if followerWords.MatchString(s.Name) || oldMySQL.MatchString(s.Image+" "+dockerfileOf(s)) {
 		return ""
 	}
 	args := slices.Concat(s.Entrypoint, s.Command)
@@ -92,7 +96,7 @@ func softwareOf(s types.ServiceConfig) string {
 		command = strings.Join(args[i+1:], " ")
 	}
 	ownCode := s.Build != nil || command != "" && command[0] != '-'
-	isClient := clientWords.MatchString(command) || ownCode && len(s.DependsOn) > 0
+	isClient := clientWords.MatchString(command) || sqlClient.MatchString(command) || ownCode && len(s.DependsOn) > 0
 	for _, known := range knownServers {
 		isChecked := s.HealthCheck != nil && strings.Contains(strings.Join(s.HealthCheck.Test, " "), known.client)
 		isVariant := len(s.DependsOn) == 0 && !isTool(s) && (isChecked || strings.HasPrefix(imageOf(s), known.software+"-")) // such as postgres-partman

@@ -34,7 +34,7 @@ func (c *Compose) fields() []settings.Field {
 		{Name: "profile", Doc: "profiles of the compose file to enable", Value: settings.List{To: &c.Profiles, Split: words}},
 		{Name: SubjectField, Doc: "service of the compose file to test (default: the only one that fits)", Value: &c.Subject},
 		{Name: "port", Doc: "port at which that service takes requests, inside its container (default: its only one)", Value: &c.Port},
-		{Name: StoreField, Doc: "servers of the compose file whose images do not tell their software, as SERVICE=redis, postgres, mariadb or etcd", Value: settings.List{To: &c.Stores, Split: words}},
+		{Name: StoreField, Doc: "servers of the compose file whose images do not tell their software, as SERVICE=redis, postgres, mariadb, mysql or etcd", Value: settings.List{To: &c.Stores, Split: words}},
 		{Name: API, Doc: "services of the compose file that {api} replaces", Value: settings.List{To: &c.Replaced, Split: words}},
 	}
 }

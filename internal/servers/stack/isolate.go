@@ -94,6 +94,9 @@ func (s *Stack) unshare(name string, c types.ServiceConfig) (types.ServiceConfig
 			c.Environment[prefix+"ROOT_PASSWORD"] = cmp.Or(c.Environment[prefix+"ROOT_PASSWORD"], new(rand.Text()))
 		}
 	}
+	if slices.Contains(s.source.Servers, compose.Server{Service: name, Software: compose.MySQL}) { // Oracle's image admits root only from localhost
+		c.Environment = types.MappingWithEquals{}.OverrideBy(c.Environment).OverrideBy(types.MappingWithEquals{"MYSQL_ROOT_HOST": new("%")})
+	}
 	for host, addresses := range c.ExtraHosts {
 		if slices.Contains(addresses, "host-gateway") {
 			c.ExtraHosts[host] = []string{s.unused.String()}

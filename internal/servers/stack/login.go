@@ -20,11 +20,10 @@ var (
 	secretPath  = regexp.MustCompile(`/run/secrets/[\w.-]+`)
 )
 
-// loginsOf returns the URLs, without hosts, with which the administrator of a server may get in. They follow
-// the official images and those of Bitnami. readFile returns a file in the server's container, or "".
-func loginsOf(software string, c *container.Config, readFile func(path string) string) (all []url.URL) {
+// variablesOf returns a function for the first of some variables of a container that has a value, or names a file with one.
+func variablesOf(c *container.Config, readFile func(path string) string) func(names ...string) string {
 	variables := types.NewMapping(c.Env)
-	get := func(names ...string) (value string) {
+	return func(names ...string) (value string) {
 		for _, name := range names {
 			if value = cmp.Or(value, variables[name]); value == "" && variables[name+"_FILE"] != "" {
 				value = readFile(variables[name+"_FILE"])
@@ -32,6 +31,13 @@ func loginsOf(software string, c *container.Config, readFile func(path string) s
 		}
 		return value
 	}
+}
+
+// loginsOf returns the URLs, without hosts, with which the administrator of a server may get in. They follow
+// the official images and those of Bitnami. readFile returns a file in the server's container, or "".
+func loginsOf(software string, c *container.Config, readFile func(path string) string) (all []url.URL) {
+	variables := types.NewMapping(c.Env)
+	get := variablesOf(c, readFile)
 	switch software {
 	case compose.Postgres:
 		user := cmp.Or(get("POSTGRES_USER", "POSTGRESQL_USERNAME"), "postgres")
@@ -44,7 +50,7 @@ func loginsOf(software string, c *container.Config, readFile func(path string) s
 			all = append(all, login)
 		}
 		return all
-	case compose.MariaDB:
+	case compose.MariaDB, compose.MySQL:
 		return []url.URL{{Scheme: "mysql", User: url.UserPassword("root", get("MARIADB_ROOT_PASSWORD", "MYSQL_ROOT_PASSWORD")), Path: "/" + get("MARIADB_DATABASE", "MYSQL_DATABASE")}}
 	case compose.Etcd:
 		return []url.URL{{Scheme: "http"}}

@@ -27,7 +27,8 @@ type Server struct {
 	URL   string // at which this process reaches it, as its administrator
 
 	stack     *Stack
-	logins    []url.URL // the credentials to try; they have no host
+	logins    []url.URL     // the credentials to try; they have no host
+	user      *url.Userinfo // of the application, in MySQL
 	addresses []netip.Addr
 }
 
@@ -42,7 +43,9 @@ func (s *Stack) logIn(ctx context.Context, described compose.Server) (*Server, e
 	for _, network := range c.NetworkSettings.Networks {
 		server.addresses = append(server.addresses, network.IPAddress)
 	}
-	server.logins = loginsOf(described.Software, c.Config, func(path string) string { return s.readFile(ctx, name, path) })
+	readFile := func(path string) string { return s.readFile(ctx, name, path) }
+	get := variablesOf(c.Config, readFile)
+	server.logins, server.user = loginsOf(described.Software, c.Config, readFile), url.UserPassword(get("MYSQL_USER"), get("MYSQL_PASSWORD"))
 	return server, server.await(ctx)
 }
 
@@ -61,7 +64,10 @@ func (r *Server) await(ctx context.Context) error {
 		for _, at := range slices.SortedFunc(slices.Values(reachable(c.State.Pid, s.addresses[r.Service])), netip.AddrPort.Compare) {
 			for _, login := range r.logins {
 				login.Host = at.String()
-				if refusal = contents.Ping(ctx, r.Software, login.String()); refusal == nil {
+				if refusal = contents.Ping(ctx, r.Software, login.String()); refusal == nil && r.Software == compose.MySQL {
+					refusal = withoutTLS(ctx, login, r.user)
+				}
+				if refusal == nil {
 					r.URL = login.String()
 					return s.listenFor(r.Service, at.Port(), login.Host)
 				}
