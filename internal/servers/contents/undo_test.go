@@ -142,7 +142,7 @@ func TestHardCasesOfMariaDB(t *testing.T) {
 			name: "cascades",
 			setup: `CREATE TABLE carts (id int PRIMARY KEY); INSERT INTO carts VALUES (1), (2);
 				CREATE TABLE items (cart int PRIMARY KEY, FOREIGN KEY (cart) REFERENCES carts (id) ON DELETE CASCADE); INSERT INTO items VALUES (1)`,
-			change: "REPLACE INTO carts VALUES (1)", read: "SELECT * FROM items", want: "-items",
+			change: "DELETE FROM carts WHERE id = 1; INSERT INTO carts VALUES (3)", read: "SELECT * FROM items", want: "+carts -carts -items",
 		},
 		{
 			name: "on update",
