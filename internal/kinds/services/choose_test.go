@@ -104,6 +104,8 @@ func chooseCase(c *program.Config, name string) {
 	}
 }
 
+func chooseOnMySQL(c *program.Config, _ string) { c.Backend = "mysql" }
+
 func chooseLibrary(c *program.Config, name string) {
 	c.Env = append(c.Env, strings.Fields("LIBRARY="+name)...)
 }

@@ -152,6 +152,9 @@ func (s *search) caseOf(story story) explore.Case {
 func (s *search) playControl(ctx context.Context, t *explore.Trial) (*run.Played, error) {
 	c := *s.spec.Program
 	played, result, err := s.theatre.play(t.Case, replicas.Pace{})
+	if err == nil && result.Missed && c.IsService() { // the player has turned to new copies
+		played, result, err = s.theatre.play(t.Case, replicas.Pace{})
+	}
 	s.agenda = newAgenda(s.test, plan{result.Knowledge, s.spec.Program}, s.grid)
 	if log, ok := errors.AsType[stack.LogError](result.Unlearnt); ok && strings.TrimSpace(log.Log) != "" { // a report would join its lines
 		return nil, result.Unlearnt

@@ -151,6 +151,10 @@ var families = []family{
 		{"gzip", onlyRaces, reports.Pass, `"ok": false} counts as a refusal`},
 		{"redirect", "", reports.Pass, `303 /form\?error=conflict counts as a refusal`},
 	}},
+	{name: "mysql", folder: "inputs/*.yaml", choose: chooseOnMySQL, needs: installed("mysql"), subjects: []subject{
+		{"maria-cascade", "", reports.Violation, `accounts.balance is 200 instead of 150.*No lock`},
+		{"maria-append-only", "reset,kill", reports.Pass, `serial run\? Yes`},
+	}},
 	{name: "myisam", folder: "reduced/myisam.yaml", choose: chooseCase, needs: pyMySQL, subjects: []subject{
 		{"rolled-back fresh", "reset", reports.Pass, `serial run\? Yes`},
 	}},

@@ -52,7 +52,7 @@ func connectMariaDB(address string) (*mariaDB, error) {
 	c.Net, c.Addr, c.User, c.MultiStatements, c.Logger = "tcp", u.Host, u.User.Username(), true, &mysql.NopLogger{}
 	c.Passwd, _ = u.User.Password()
 	c.Params = map[string]string{
-		"foreign_key_checks": "0", "sql_mode": sqlMode, ownSession: "1", "time_zone": "'+00:00'",
+		"foreign_key_checks": "0", "sql_mode": sqlMode, markSetting: markValue, "time_zone": "'+00:00'",
 		"lock_wait_timeout": lockTimeout, "innodb_lock_wait_timeout": lockTimeout,
 		either("tx_isolation", "transaction_isolation"):                              "'READ-COMMITTED'",  // so copying a table locks none of its rows
 		either("system_versioning_alter_history", "information_schema_stats_expiry"): either("KEEP", "0"), // for AUTO_INCREMENT

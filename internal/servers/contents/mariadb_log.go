@@ -11,8 +11,12 @@ import (
 	"strings"
 )
 
-// ownSession is the variable that only lockcheck's sessions have.
-const ownSession = "@lockcheck_session"
+// Only lockcheck's sessions give this setting this value. A user variable would not do, because a trigger
+// that MySQL has cached may read the one of the session that ran it before.
+const (
+	markSetting, markValue = "max_error_count", "61021"
+	ownSession             = "@@" + markSetting + " = " + markValue
+)
 
 // watched is a table of MariaDB, with what is known about its rows.
 type watched struct {
@@ -120,7 +124,7 @@ func (m *mariaDB) addTriggers(ctx context.Context, w *watched) error {
 		deletes, updates = "true", fmt.Sprintf("%s OR NOT CAST(OLD.%[2]s AS BINARY) <=> CAST(NEW.%[2]s AS BINARY)", updates, backquote(name))
 	}
 	entry := func(count int, row, cascades string) string {
-		return fmt.Sprintf("(UUID_SHORT(), %d, %d, %s, %s IS NOT NULL, %s)", w.relation, count, encode(&w.table, row), ownSession, cascades)
+		return fmt.Sprintf("(UUID_SHORT(), %d, %d, %s, %s, %s)", w.relation, count, encode(&w.table, row), ownSession, cascades)
 	}
 	m.triggers++
 	var statements []string

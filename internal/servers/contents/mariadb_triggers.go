@@ -35,7 +35,7 @@ func (m *mariaDB) guardTriggers(ctx context.Context) (logged map[string]bool, er
 		if err == nil && parts != nil {
 			err = errors.Join(m.run(ctx, "USE "+backquote(t.schema), "LOCK TABLES "+backquote(t.table)+" WRITE", "DROP TRIGGER "+quoted,
 				fmt.Sprintf("SET sql_mode = '%s', collation_connection = '%s'", t.mode, t.collation),
-				fmt.Sprintf("%s BEGIN IF %s IS NULL THEN %s\n; END IF; END", parts[1], ownSession, parts[2])),
+				fmt.Sprintf("%s BEGIN IF NOT (%s) THEN %s\n; END IF; END", parts[1], ownSession, parts[2])),
 				m.run(ctx, "UNLOCK TABLES", "SET NAMES utf8mb4, sql_mode = "+sqlMode))
 		}
 		if err != nil {

@@ -13,19 +13,24 @@ type Memory struct {
 	Fresh bool
 	// Split means that two copies in turn end differently from one.
 	Split bool
+
+	earlier []Run // the first tries from before Fresh was set
 }
 
 // compareWithFirstTry returns an error if a request does less, or something else, than it did the first time.
+// New copies must bring back that first time, or else the obstacle is not their memory.
 func (m *Model) compareWithFirstTry(x Run) error {
-	if len(x.Requests) == 0 || x.Requests[0].Index >= len(m.serial.firstTries) {
-		return nil
-	}
-	first := m.serial.firstTries[x.Requests[0].Index]
-	m.Filter.Learn(m.withAnswers(first), m.withAnswers(x), false)
-	a, b := view{}, view{}
-	a.Rows, b.Rows = m.Filter.Rows(first.State), m.Filter.Rows(x.State)
-	if difference := m.differenceOf(a, b); difference != "" {
-		return m.Disagree(fmt.Sprintf("when %s is sent again after a restore, it answers %s, and %s", m.Requests[x.Requests[0].Index].Title, m.quote(x.Requests[0]), difference))
+	for _, tries := range [][]Run{m.earlier, m.serial.firstTries} {
+		if len(x.Requests) == 0 || x.Requests[0].Index >= len(tries) {
+			continue
+		}
+		r, first := x.Requests[0], tries[x.Requests[0].Index]
+		m.Filter.Learn(m.withAnswers(first), m.withAnswers(x), false)
+		a, b := view{}, view{}
+		a.Rows, b.Rows = m.Filter.Rows(first.State), m.Filter.Rows(x.State)
+		if difference := m.differenceOf(a, b); difference != "" {
+			return m.Disagree(fmt.Sprintf("when %s is sent again after a restore, it answers %s, and %s", m.Requests[r.Index].Title, m.quote(r), difference))
+		}
 	}
 	return nil
 }

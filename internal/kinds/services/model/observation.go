@@ -56,8 +56,10 @@ type Begin struct {
 }
 
 func (o Begin) teach(m *Model) error {
-	*m = *New(m.config, m.hide)
-	m.Fresh = o.Fresh
+	earlier := m.serial.firstTries
+	if *m = *New(m.config, m.hide); o.Fresh {
+		m.Fresh, m.earlier = true, earlier
+	}
 	for _, title := range o.Titles {
 		m.Requests = append(m.Requests, Profile{Title: title})
 	}

@@ -100,6 +100,7 @@ type Alone struct{ Run }
 
 func (o Alone) teach(m *Model) error {
 	r := o.Requests[0]
+	m.serial.unconfirmed = append(m.serial.unconfirmed, o.Run)
 	if m.profile(r, o.Calls, r.Sent); r.Index+1 < len(m.Requests) {
 		return nil
 	}

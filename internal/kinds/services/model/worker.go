@@ -9,6 +9,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
 // ErrGlobalLock means that a program with a load and evidence of work has not shown that it locks each item.
@@ -63,7 +64,7 @@ type FirstItem struct {
 func (m *Model) itemOf(o FirstItem) outcome.Item {
 	item := outcome.Item{Loaded: o.Loaded, During: o.During, End: o.Changes, Time: o.Time}
 	if first := m.Interpret(o.Calls).Where(func(c *servicelog.Call) bool { return c.Objects != nil }).First(); first != nil {
-		item.Taken = first.Objects
+		item.Taken, item.Claims = first.Objects, first.Does.Any(fact.Writes)
 	}
 	for _, c := range m.Polls {
 		item.Polled = append(item.Polled, c.Objects...)

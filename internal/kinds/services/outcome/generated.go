@@ -81,7 +81,8 @@ type generated struct {
 	varying    map[field]bool // for the columns as a whole
 	variations map[field]*variation
 	symbols    map[spot]*usage
-	stale      bool // a pair was added since the fields above were made
+	excuses    func(c contents.Change, name string) string // see Filter.excuse
+	stale      bool                                        // a pair was added since the fields above were made
 }
 
 // Learn takes two runs of the same requests. shifted says that a sequence or a counter began elsewhere in one of them.

@@ -46,6 +46,7 @@ type ignore struct {
 // NewFilter returns a filter that has learnt nothing. hide masks the secrets in a text.
 func NewFilter(ignored []string, hide func(string) string) *Filter {
 	f := &Filter{uses: uses{}, locks: newLocks(), timers: newTimers(), masks: newMasks(hide), sources: map[string]bool{}, tokens: map[column]bool{}, left: map[string]string{}}
+	f.excuses = f.excuse
 	for _, text := range ignored {
 		name := wildcard(strings.ToValidUTF8(strings.TrimPrefix(strings.TrimSpace(text), "public."), "?"))
 		f.ignored = append(f.ignored, &ignore{text: text, pattern: regexp.MustCompile(`(?i)^(?:\w+[. ])?` + name + `(?:$|\.)`)})

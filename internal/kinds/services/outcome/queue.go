@@ -17,6 +17,7 @@ type Item struct {
 	Time   time.Time // of the end
 	Polled []string  // the tables and keys that an idle worker names
 	Taken  []string  // those that its first call for the item names
+	Claims bool      // that call writes
 }
 
 // mark is a fact about some changes: a table has a new row, a column has a value, or it has a certain one.
@@ -84,9 +85,13 @@ func (f *Filter) LearnQueue(item Item) *Queue {
 	for _, c := range slices.Concat(item.Loaded, item.End) {
 		q.tables[c.Table] = q.tables[c.Table] || f.books.excuse(c, "") != ""
 	}
-	// A count in the item's own row is the work only if nothing else is.
-	if f.learnWork(item, q.claimed(item), false); !f.HasEffect(item) {
-		f.learnWork(item, nil, true)
+	// A count in the item's own row is the work only if nothing else is. A worker that only reads its queue has no claim.
+	claimed := q.claimed(item)
+	if f.learnWork(item, claimed, false); !f.HasEffect(item) {
+		if !item.Claims {
+			claimed = nil
+		}
+		f.learnWork(item, claimed, true)
 	}
 	for _, c := range slices.Concat(item.During...) {
 		if f.IsLockTable(c.Table) && !f.IsBackground(c.Table) {

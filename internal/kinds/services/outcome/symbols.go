@@ -20,8 +20,9 @@ type spot struct {
 // usage is how all serial runs use the generated values in a spot.
 type usage struct {
 	// unique means that each value is new, and occurs once. The name of a copy and a duration are not.
-	unique bool
-	isKey  bool
+	unique  bool
+	isKey   bool
+	excused bool // its rows may differ from a serial run
 	// home is the unique spot that has all its values too, or nil.
 	home  *spot
 	homes []spot // the candidates
@@ -68,8 +69,12 @@ func (g *generated) link() {
 			for at, values := range all {
 				u := cmp.Or(g.symbols[at], &usage{unique: true, homes: slices.Collect(maps.Keys(all))})
 				g.symbols[at] = u
+				sampled := false
 				for value, o := range values {
-					u.unique, u.isKey = u.unique && o.count == 1, isKey(p.runs[run].Changes[o.first], at.name)
+					if c := p.runs[run].Changes[o.first]; !sampled {
+						u.isKey, u.excused, sampled = isKey(c, at.name), u.excused || g.excuses(c, "")+g.excuses(c, at.name) != "", true
+					}
+					u.unique = u.unique && o.count == 1
 					u.homes = slices.DeleteFunc(u.homes, func(home spot) bool { return all[home][value].count == 0 })
 					u.recurs = u.recurs || !p.shifted && found[1-run][at][value].count > 0
 				}
@@ -85,7 +90,7 @@ func (g *generated) link() {
 		for _, home := range u.homes {
 			// Of two spots with the same values, only one refers to the other.
 			mutual := u.unique && slices.Contains(g.symbols[home].homes, at) && g.rank(at, home) <= 0
-			if g.symbols[home].unique && home.table != servicelog.AnswerTable && !mutual && (u.home == nil || g.rank(home, *u.home) < 0) {
+			if g.symbols[home].unique && !g.symbols[home].excused && home.table != servicelog.AnswerTable && !mutual && (u.home == nil || g.rank(home, *u.home) < 0) {
 				u.home = &home
 			}
 		}
