@@ -79,6 +79,7 @@ runs:
         for server in mariadb zookeeper; do
           if [[ $text == *$server* || " ${words[*]} " =~ [\ =,]all[\ ,] ]]; then servers+=("$server"); fi
         done
+        if [[ $text =~ (backend|data)[\ =:\"\']+mysql ]]; then servers+=(mysql); fi
         "$INSTALL" "${servers[@]}"
     - name: Run
       shell: bash

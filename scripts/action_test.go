@@ -38,3 +38,12 @@ func TestTheActionInstallsNoServersForTheComposeFileOfAFolder(t *testing.T) {
 		}
 	}
 }
+
+func TestTheActionInstallsMySQLOnlyIfItIsNamedAsAServer(t *testing.T) {
+	for text, want := range map[string]string{"backend: mysql": "mysql\n", `data: "mysql"`: "mysql\n", "backend: mariadb\nenv: {DB: 'mysql://{address}'}": "mariadb\n"} {
+		env := []string{"PATH=" + os.Getenv("PATH"), "INSTALL=./install", "INPUTS=redis", "PROGRAM=."}
+		if got := run(t, folder(t, map[string]string{"install": `echo "$*"`, "lockcheck.yaml": text}), env, step(t, "Install servers")...); got != want {
+			t.Errorf("with %q, the action installs %q", text, got)
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"runtime/debug"
 	"slices"
 	"testing"
 	"time"
@@ -26,38 +27,47 @@ func correctWallet(t testing.TB, otherRows int) run.Spec {
 	})
 }
 
-// resident returns the resident memory of this process and its descendants, in MB. Shared pages count each time.
-func resident() (mb float64) {
-	pids, _ := guard.Tree(os.Getpid())
-	for _, pid := range pids {
-		var size, pages float64
-		text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/statm", pid))
-		_, _ = fmt.Sscan(string(text), &size, &pages)
-		mb += pages * float64(os.Getpagesize()) / (1 << 20)
-	}
-	return mb
-}
-
-// BenchmarkVerdict measures the whole test, with the start of the servers.
-func BenchmarkVerdict(bench *testing.B) {
+// peakOf calls a function, and returns the most resident memory of some processes meanwhile, in MB. Without
+// ids, those are this process and its descendants. Shared pages count each time.
+func peakOf(bench *testing.B, ids []int, f func()) float64 {
 	ctx, stop := context.WithCancel(bench.Context())
 	peak := make(chan float64, 1)
 	go func() {
 		most := 0.0
-		for sleep.For(ctx, 200*time.Millisecond) {
-			most = max(most, resident())
+		for pids := ids; sleep.For(ctx, 100*time.Millisecond); {
+			if ids == nil {
+				pids, _ = guard.Tree(os.Getpid())
+			}
+			mb := 0.0
+			for _, pid := range pids {
+				var size, pages float64
+				text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/statm", pid))
+				_, _ = fmt.Sscan(string(text), &size, &pages)
+				mb += pages * float64(os.Getpagesize()) / (1 << 20)
+			}
+			most = max(most, mb)
 		}
 		peak <- most
 	}()
-	for bench.Loop() {
-		result := runTest(bench, false, Test, correctWallet(bench, 0))
-		if result.Status() != reports.Pass {
-			bench.Fatal(result.Status(), result.Notes)
-		}
-		bench.ReportMetric(float64(result.Totals[0].Stories), "stories")
-	}
+	debug.FreeOSMemory()
+	f()
 	stop()
-	bench.ReportMetric(<-peak, "MB")
+	return <-peak
+}
+
+func mustPass(bench *testing.B, spec run.Spec) {
+	result := runTest(bench, false, Test, spec)
+	if result.Status() != reports.Pass {
+		bench.Fatal(result.Status(), result.Notes)
+	}
+	bench.ReportMetric(float64(result.Totals[0].Stories), "stories")
+}
+
+// BenchmarkVerdict measures the whole test, with the start of the servers.
+func BenchmarkVerdict(bench *testing.B) {
+	for bench.Loop() {
+		bench.ReportMetric(peakOf(bench, nil, func() { mustPass(bench, correctWallet(bench, 0)) }), "MB")
+	}
 }
 
 // BenchmarkHolds plays the stories that hold a request at each message, in a small database and in a large one.
@@ -112,6 +122,27 @@ func BenchmarkPgBoss(bench *testing.B) {
 				output, err := other.CombinedOutput()
 				bench.Logf("%s(%v after %v)", output, err, time.Since(began))
 				bench.ReportMetric(bench.Elapsed().Seconds()/float64(bench.N)/time.Since(began).Seconds(), "times-as-long")
+			}
+		})
+	}
+}
+
+// BenchmarkGrowth measures the whole test of a correct request with some changed rows or calls, and with ten times as many.
+func BenchmarkGrowth(bench *testing.B) {
+	for name, few := range map[string]int{"rows": 1000, "statements": 50} {
+		bench.Run(name, func(bench *testing.B) {
+			for bench.Loop() {
+				var took [2]time.Duration
+				var most float64
+				for i, n := range []int{few, 10 * few} {
+					spec := specOf(bench, "inputs/size-"+name+".yaml", func(c *program.Config) { c.Env = append(c.Env, fmt.Sprint("N=", n)) })
+					began := time.Now()
+					most = peakOf(bench, []int{os.Getpid()}, func() { mustPass(bench, spec) })
+					took[i] = time.Since(began)
+				}
+				bench.ReportMetric(took[0].Seconds(), "s-for-few")
+				bench.ReportMetric(float64(took[1])/float64(took[0]), "times-as-long")
+				bench.ReportMetric(most, "MB")
 			}
 		})
 	}

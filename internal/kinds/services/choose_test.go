@@ -184,3 +184,9 @@ func pyMySQL(t *testing.T, _ *program.Config) {
 		t.Skip("needs PyMySQL")
 	}
 }
+
+func expiringFields(t *testing.T, _ *program.Config) {
+	if out, _ := exec.Command("redis-server", "--version").Output(); !regexp.MustCompile(`v=(7\.[4-9]|[89]\.)`).Match(out) {
+		t.Skip("needs Redis 7.4")
+	}
+}

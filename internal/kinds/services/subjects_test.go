@@ -108,6 +108,7 @@ var families = []family{
 		{"b03-stale-cache", "", reports.Violation, `(price:\*.value|products.price) is \d0 instead of \d0`},
 		{"b07-extended-twice", "", reports.Violation, `tickets.expires_at is now \+ 8 h instead of now \+ 4 h`},
 		{"b08-work-after-202", "", reports.Violation, `POST /mail was called 2 times instead of 1.*Takes no fault`},
+		{"b10-coupon-to-two RENAME=10:10000", onlyRaces, reports.Pass, `different rows of coupons, so two requests meet in one row only by chance`},
 		{"b17-worker-renews-twice", "kill", reports.Violation, `subscriptions.expires_at is 2040-03-01\S* instead of 2040-01-31`},
 		{"b18-cron-on-both", "kill", reports.Pass, `a second run in turn repeats the work`},
 		{"c02-outbox", "kill", reports.Pass, `serial run\? Yes`},
@@ -151,8 +152,11 @@ var families = []family{
 		{"gzip", onlyRaces, reports.Pass, `"ok": false} counts as a refusal`},
 		{"redirect", "", reports.Pass, `303 /form\?error=conflict counts as a refusal`},
 	}},
+	{name: "redis-8", folder: "inputs/*.yaml", choose: chooseCase, needs: expiringFields, subjects: []subject{
+		{"redis-field-lease", "cut,kill", reports.Violation, `balance.value is 10 instead of 20.*No fencing`},
+	}},
 	{name: "mysql", folder: "inputs/*.yaml", choose: chooseOnMySQL, needs: installed("mysql"), subjects: []subject{
-		{"maria-cascade", "", reports.Violation, `accounts.balance is 200 instead of 150.*No lock`},
+		{"maria-cascade", "", reports.Violation, `accounts.balance is 200 instead of 150`},
 		{"maria-append-only", "reset,kill", reports.Pass, `serial run\? Yes`},
 	}},
 	{name: "myisam", folder: "reduced/myisam.yaml", choose: chooseCase, needs: pyMySQL, subjects: []subject{

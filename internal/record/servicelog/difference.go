@@ -29,6 +29,9 @@ func Compare(serial, now []Row) (all []Difference) {
 // Excused returns the differences that Compare lets pass: tokens that are ahead, and keys that have expired.
 func Excused(serial, now []Row) []Difference {
 	exact := func(rows []Row) (all []Row) {
+		if !slices.ContainsFunc(rows, Row.isLenient) {
+			return rows
+		}
 		for _, r := range rows {
 			if len(r.Counters) > 0 {
 				r.Values = maps.Clone(r.Values)
@@ -56,11 +59,11 @@ func pairRows(serial, now []Row) (all []Difference) {
 	now = lowestFirst(now)
 	unpaired, paired := map[uint64][]int{}, make([]bool, len(now))
 	for i, r := range now {
-		d, h := of(r), r.hash()
+		d, h := of(r), r.Hash()
 		d.Now, unpaired[h] = append(d.Now, r), append(unpaired[h], i)
 	}
 	for _, r := range lowestFirst(serial) {
-		d, h := of(r), r.hash()
+		d, h := of(r), r.Hash()
 		d.Serial = append(d.Serial, r)
 		if like := unpaired[h]; !slices.ContainsFunc(like, func(i int) bool { return now[i].matches(r) }) {
 			d.Missing = append(d.Missing, r)
@@ -84,8 +87,8 @@ func pairRows(serial, now []Row) (all []Difference) {
 
 var seed = maphash.MakeSeed()
 
-// hash is equal for rows that may match.
-func (r Row) hash() uint64 {
+// Hash is equal for rows that may match.
+func (r Row) Hash() uint64 {
 	h := maphash.Comparable(seed, [2]string{r.Table, r.Change})
 	for column, value := range r.Values {
 		h += maphash.Comparable(seed, [2]string{column, value})

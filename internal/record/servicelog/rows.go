@@ -1,8 +1,10 @@
 package servicelog
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -67,6 +69,8 @@ func (r Row) matches(serial Row) bool {
 	return r.Table == serial.Table && r.Change == serial.Change && maps.Equal(r.Values, serial.Values) && maps.EqualFunc(r.Ahead, serial.Ahead, Distance.Meets)
 }
 
+func (r Row) isLenient() bool { return r.Spare || r.Expires || len(r.Counters) > 0 }
+
 func (r Row) value(column string) string {
 	if n, ok := r.Counters[column]; ok {
 		return strconv.FormatInt(n, 10)
@@ -93,4 +97,41 @@ func (r Row) describe(first []string) string {
 		values = append(values[:most], Varies)
 	}
 	return strings.TrimSuffix(r.Change+": "+strings.Join(values, ", "), ": ")
+}
+
+// Rows is a list of rows. In JSON, equal rows of a long list are one entry with a count.
+type Rows []Row
+
+type countedRow struct {
+	Row
+	More int `json:"more,omitempty"`
+}
+
+// MarshalJSON implements json.Marshaler.
+func (all Rows) MarshalJSON() ([]byte, error) {
+	const long = 100
+	counted := []countedRow{}
+	first := map[uint64]int{}
+	for _, r := range all {
+		if i, seen := first[r.Hash()]; seen && len(all) > long && reflect.DeepEqual(counted[i].Row, r) {
+			counted[i].More++
+		} else {
+			first[r.Hash()], counted = len(counted), append(counted, countedRow{Row: r})
+		}
+	}
+	return json.Marshal(counted)
+}
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (all *Rows) UnmarshalJSON(text []byte) error {
+	const most = 1 << 22 // a damaged count must not use up the memory
+	var counted []countedRow
+	err := json.Unmarshal(text, &counted)
+	for _, c := range counted {
+		if c.More < 0 || c.More > most-len(*all) {
+			return fmt.Errorf("a row has %d more", c.More)
+		}
+		*all = append(*all, slices.Repeat(Rows{c.Row}, 1+c.More)...)
+	}
+	return err
 }

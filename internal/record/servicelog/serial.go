@@ -59,7 +59,10 @@ func (l *Log) leadsTo(final func(Serial) bool, adjust func(*operation)) bool {
 	return find(nil) >= 0 && porcupine.CheckOperations(model.ToModel(), operations)
 }
 
-func (l *Log) hasRowsOf(s Serial) bool { return Compare(s.Rows, l.Rows) == nil }
+func (l *Log) hasRowsOf(s Serial) bool {
+	mayMatch := len(s.Rows) == len(l.Rows) || slices.ContainsFunc(s.Rows, Row.isLenient) || slices.ContainsFunc(l.Rows, Row.isLenient)
+	return mayMatch && Compare(s.Rows, l.Rows) == nil
+}
 
 // Explained reports whether a serial run has the answers and the data of the story.
 func (l *Log) Explained() bool { return l.leadsTo(l.hasRowsOf, asUsual) }

@@ -44,7 +44,7 @@ type Model struct {
 type Serial struct {
 	Order   []int    `json:"order"` // indexes in Model.Titles
 	Answers []Answer `json:"answers"`
-	Rows    []Row    `json:"rows"`
+	Rows    Rows     `json:"rows"`
 }
 
 // Outcome says what an answer promises.
@@ -150,7 +150,7 @@ func (l *Log) Record(events *history.Recorder) {
 		note(incidentEvent, i)
 	}
 	if l.Read != nil {
-		note(dataEvent, append([]Row{}, l.Rows...))
+		note(dataEvent, Rows(l.Rows))
 	}
 	if l.Invariant != nil {
 		record.Note(events, history.Event{F: worklog.InvariantEvent, Error: l.Invariant.Failure})
@@ -219,7 +219,7 @@ func (l *Log) readNote(e history.Event, origin int64) (ok bool) {
 		ok = decode(&i, &i.Time)
 		l.Incidents = append(l.Incidents, i)
 	case dataEvent:
-		ok, l.Read = decode(&l.Rows), check
+		ok, l.Read = decode((*Rows)(&l.Rows)), check
 	case worklog.InvariantEvent:
 		l.Invariant = check
 	case worklog.RecoveryEvent:

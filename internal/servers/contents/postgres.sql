@@ -44,6 +44,10 @@ BEGIN
 	END LOOP;
 END $$;
 
+-- The large objects as of the mark. Newer ones need no restore, because no restored row refers to them.
+CREATE TABLE lockcheck_log.objects (loid oid PRIMARY KEY);
+CREATE VIEW lockcheck_log.large_objects AS SELECT l.* FROM pg_largeobject l JOIN lockcheck_log.objects USING (loid);
+
 -- The checksum of all that has data, less what the log has about it. One statement reads both, so writers do not disturb it.
 CREATE FUNCTION lockcheck_log.sums() RETURNS TABLE (id oid, title text, shape text, total bigint) LANGUAGE plpgsql
 SET TimeZone = 'UTC' SET DateStyle = 'ISO' SET IntervalStyle = 'postgres' SET extra_float_digits = 1 SET bytea_output = 'hex' SET jit = off AS $$
@@ -51,9 +55,9 @@ DECLARE
 	readable bool;
 BEGIN
 	FOR id, title, shape, readable IN SELECT oid,
-			CASE WHEN relkind = 'm' THEN 'the materialized view ' || oid::regclass WHEN oid < 16384 THEN 'a large object' ELSE 'the table ' || oid::regclass END,
+			CASE WHEN relkind = 'm' THEN 'the materialized view ' || oid::regclass WHEN relkind = 'v' THEN 'a large object' ELSE 'the table ' || oid::regclass END,
 			(SELECT concat(array_agg((attnum, atttypid, atttypmod) ORDER BY attnum)) FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0), relispopulated
-		FROM pg_class c WHERE oid IN ('pg_largeobject'::regclass, 'pg_largeobject_metadata'::regclass)
+		FROM pg_class c WHERE oid = 'lockcheck_log.large_objects'::regclass
 			OR relkind = 'm' OR oid IN (SELECT tgrelid FROM pg_trigger WHERE tgname = 'lockcheck_rows')
 	LOOP
 		total := 0;

@@ -20,6 +20,11 @@ type checksum struct {
 // verify has no way to make up for a missed change: nobody can write to a materialized view, and triggers see all
 // rows of a table unless it is dropped or they are turned off.
 func (p *postgres) verify(ctx context.Context, marks bool) (bool, error) {
+	if marks {
+		if _, err := p.conn.Exec(ctx, `INSERT INTO lockcheck_log.objects SELECT oid FROM pg_largeobject_metadata ON CONFLICT DO NOTHING`); err != nil {
+			return false, err
+		}
+	}
 	rows, _ := p.conn.Query(ctx, `SELECT * FROM lockcheck_log.sums()`) // CollectRows returns the error
 	all, err := pgx.CollectRows(rows, pgx.RowToStructByPos[checksum])
 	if err != nil {

@@ -246,13 +246,16 @@ func TestWhatCannotBeRestoredIsNamed(t *testing.T) {
 	e := start(t, "postgres")
 	c := connect(t, e)
 	c.run(t, `CREATE TABLE sales (id int PRIMARY KEY, n int); INSERT INTO sales VALUES (1, 1); CREATE MATERIALIZED VIEW totals AS SELECT random();
-		CREATE TABLE quiet AS SELECT 1 n; CREATE TABLE old AS SELECT 1 n;
+		CREATE TABLE quiet AS SELECT 1 n; CREATE TABLE old AS SELECT 1 n; SELECT lo_from_bytea(7000, 'a');
 		CREATE FUNCTION stamp() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.n = txid_current(); RETURN NEW; END';
 		CREATE TRIGGER stamp BEFORE INSERT ON sales FOR EACH ROW EXECUTE FUNCTION stamp(); ALTER TABLE sales ENABLE ALWAYS TRIGGER stamp`)
 	d := follow(t, e)
+	c.run(t, "SELECT lo_from_bytea(0, 'a new one')")
+	_, err := d.Prove(t.Context())
+	must(t, err)
 	for change, want := range map[string]string{
 		"REFRESH MATERIALIZED VIEW totals":                         "the materialized view totals",
-		"SELECT lo_from_bytea(0, 'a')":                             "a large object",
+		"SELECT lo_put(7000, 0, 'b')":                              "a large object",
 		"ALTER TABLE quiet DISABLE TRIGGER ALL; DELETE FROM quiet": "the table quiet",
 		"DROP TABLE old":                                           "the table old",
 		"UPDATE sales SET n = 0":                                   "the table sales",

@@ -74,12 +74,11 @@ func (m *Model) hasFields(r Request) bool {
 	return m.config.Kind.Answers() && m.byStatus(r.Reply).Outcome == servicelog.Done
 }
 
-// withAnswers returns the state of a run, with the answers among its changes.
+// withAnswers returns the state of a run, with its answers.
 func (m *Model) withAnswers(x Run) outcome.State {
-	x.Changes = slices.Clip(x.Changes)
 	for _, r := range x.Requests {
 		if m.hasFields(r) {
-			x.Changes = append(x.Changes, m.changeOf(r))
+			x.Answers = append(x.Answers, m.changeOf(r))
 		}
 	}
 	return x.State
@@ -129,7 +128,8 @@ func (m *Model) update() {
 		v, last := m.Filter.View(m.withAnswers(x), outcome.Disturbance{}), x.Requests[len(x.Requests)-1]
 		views[name], rows[name] = v, v.Rows
 		if m.hasFields(last) {
-			worked := servicelog.Excused(rows[fmt.Sprint(x.Order()[:len(x.Requests)-1])], v.Rows) != nil
+			before := rows[fmt.Sprint(x.Order()[:len(x.Requests)-1])]
+			worked := len(before) != len(v.Rows) || servicelog.Excused(before, v.Rows) != nil
 			all[last.Index].add(m.outlineOf(last), v.Answers[len(v.Answers)-1], worked)
 		}
 	}

@@ -65,7 +65,9 @@ func New(c *program.Config, hide func(string) string) *Model {
 
 // Learn adds an observation. After an error the model cannot judge stories.
 func (m *Model) Learn(o Observation) error {
-	if _, isRepeat := o.(Repeat); !isRepeat {
+	switch o.(type) {
+	case Repeat, Alone, Restarted, Apart, Remembers, Servers, Copies: // these change the filter only through learnNoise
+	default:
 		m.serial.views = nil
 	}
 	if err := o.teach(m); err != nil {

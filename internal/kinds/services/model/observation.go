@@ -84,7 +84,6 @@ func (o Copies) teach(m *Model) error {
 	for _, name := range o.Unread {
 		m.noteUnread(name)
 	}
-	m.Filter.ForgetNotes()
 	return m.kind.finish(m)
 }
 

@@ -33,6 +33,9 @@ func (m *Model) Serial(order ...int) Run { return m.serial.runs[fmt.Sprint(order
 type Repeat struct{ Run }
 
 func (o Repeat) teach(m *Model) error {
+	if m.Serial(o.Order()...).Requests != nil && m.difference(o.Run) == "" {
+		return nil
+	}
 	known := m.Filter.Drifting(o.State)
 	if err := m.confirm(m.read(o.Run)); err != nil {
 		return err

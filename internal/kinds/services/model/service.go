@@ -91,6 +91,7 @@ func (o Unlocked) teach(m *Model) error {
 	}
 	if m.differenceOf(first, now) == "" {
 		m.learnLeases(o.Once)
+		m.serial.views = nil
 	}
 	return nil
 }

@@ -71,6 +71,7 @@ type nature int
 const (
 	fixed  nature = iota
 	stamp         // a time that does not lie ahead, or at no steady distance: not at all
+	noise         // a symbol for which the serial runs have no rule, or a stamp far ahead: not at all, with a note
 	ahead         // a time in the future: by its distance
 	symbol        // anything else: by where it recurs
 )
@@ -82,6 +83,7 @@ type generated struct {
 	variations map[field]*variation
 	symbols    map[spot]*usage
 	excuses    func(c contents.Change, name string) string // see Filter.excuse
+	noise      map[string]bool                             // the columns with words that no comparison has seen, for Notes
 	stale      bool                                        // a pair was added since the fields above were made
 }
 
@@ -95,7 +97,7 @@ func (g *generated) Learn(a, b State, shifted bool) {
 func (p pair) gather(fields func(c contents.Change) func(name string) []field) map[field]*[2][]string {
 	all := map[field]*[2][]string{}
 	for i, run := range p.runs {
-		for _, c := range run.Changes {
+		for _, c := range run.all {
 			of := fields(c)
 			for name, value := range wholeOf(c) {
 				for _, at := range of(name) {
@@ -124,7 +126,7 @@ func (g *generated) update() {
 	if !g.stale {
 		return
 	}
-	g.stale, g.varying, g.variations = false, map[field]bool{}, map[field]*variation{}
+	g.stale, g.varying, g.variations, g.noise = false, map[field]bool{}, map[field]*variation{}, map[string]bool{}
 	for _, p := range g.pairs {
 		for at, values := range p.gather(func(c contents.Change) func(string) []field {
 			return func(name string) []field { return []field{fieldOf(c, name, "")} }

@@ -17,10 +17,14 @@ type masks struct {
 	aliases   map[string]int      // numbers for the values that cannot be shown
 	namesakes map[string][]string // the names that have the same masked form
 	names     map[string]string   // a cache of showName
+	plain     map[[3]string]bool  // the values that show has left as they are, with their tables and columns
 }
 
+// mostCached limits the caches for rows and values.
+const mostCached = 100_000
+
 func newMasks(hide func(string) string) masks {
-	return masks{hide, map[string]int{}, map[string][]string{}, map[string]string{}}
+	return masks{hide, map[string]int{}, map[string][]string{}, map[string]string{}, map[[3]string]bool{}}
 }
 
 // showName returns the name of a table or a column as reports may have it.
@@ -53,6 +57,10 @@ func isSecret(c contents.Change, name, value string) bool {
 // show returns a value as reports may have it.
 func (m masks) show(c contents.Change, name, value string) string {
 	const longest = 60
+	at := [3]string{c.Table, name, value}
+	if m.plain[at] && m.hide(value) == value { // secrets may become known later
+		return value
+	}
 	shown := strings.ToValidUTF8(secret.HideFields(m.hide(value)), "?")
 	if isSecret(c, name, value) {
 		shown = secret.Mask
@@ -60,6 +68,9 @@ func (m masks) show(c contents.Change, name, value string) string {
 		shown = string(runes[:longest]) + "..."
 	}
 	if shown == value {
+		if len(m.plain) < mostCached {
+			m.plain[at] = true
+		}
 		return value
 	}
 	m.aliases[value] = cmp.Or(m.aliases[value], len(m.aliases)+1)

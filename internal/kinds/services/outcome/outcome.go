@@ -30,10 +30,11 @@ type Filter struct {
 	timers
 	masks
 	ignored []*ignore
-	sources map[string]bool   // the keys that hand out ids or tokens
-	tokens  map[column]bool   // the columns that do
-	books   bookkeeping       // of a queue
-	left    map[string]string // why each name was left out, for Notes
+	sources map[string]bool              // the keys that hand out ids or tokens
+	tokens  map[column]bool              // the columns that do
+	books   bookkeeping                  // of a queue
+	shared  map[uint64]map[string]string // see share
+	left    map[string]string            // why each name was left out, for Notes
 }
 
 // ignore is an entry of --ignore.
@@ -45,7 +46,7 @@ type ignore struct {
 
 // NewFilter returns a filter that has learnt nothing. hide masks the secrets in a text.
 func NewFilter(ignored []string, hide func(string) string) *Filter {
-	f := &Filter{uses: uses{}, locks: newLocks(), timers: newTimers(), masks: newMasks(hide), sources: map[string]bool{}, tokens: map[column]bool{}, left: map[string]string{}}
+	f := &Filter{uses: uses{}, locks: newLocks(), timers: newTimers(), masks: newMasks(hide), sources: map[string]bool{}, tokens: map[column]bool{}, shared: map[uint64]map[string]string{}, left: map[string]string{}}
 	f.excuses = f.excuse
 	for _, text := range ignored {
 		name := wildcard(strings.ToValidUTF8(strings.TrimPrefix(strings.TrimSpace(text), "public."), "?"))
@@ -107,6 +108,9 @@ func (f *Filter) Ignores(database string) bool {
 func (f *Filter) Notes() (notes []string) {
 	const most = 8
 	byReason := map[string][]string{}
+	if len(f.noise) > 0 {
+		byReason[isNoise] = slices.Sorted(maps.Keys(f.noise))
+	}
 	for _, name := range slices.Sorted(maps.Keys(f.left)) {
 		byReason[f.left[name]] = append(byReason[f.left[name]], name)
 	}
@@ -121,15 +125,13 @@ func (f *Filter) Notes() (notes []string) {
 	if parts != nil {
 		notes = append(notes, "not compared: "+strings.Join(parts, "; "))
 	}
+	if tables := f.pickedAtRandom(); tables != nil {
+		notes = append(notes, fmt.Sprintf("equal runs change different rows of %s, so two requests meet in one row only by chance: test with a single such row", f.hide(strings.Join(tables, ", "))))
+	}
 	for _, i := range f.ignored {
 		if !i.used {
 			notes = append(notes, fmt.Sprintf("--ignore %s matched nothing that changed", i.text))
 		}
 	}
 	return notes
-}
-
-// ForgetNotes forgets what the filter has left out while it was still learning.
-func (f *Filter) ForgetNotes() {
-	maps.DeleteFunc(f.left, func(_, why string) bool { return why == isNoise })
 }

@@ -33,11 +33,11 @@ type usage struct {
 // occurrences has the rows in which each generated value occurs, by its spot.
 type occurrences map[spot]map[string]occurrence
 
-type occurrence struct{ first, count int32 } // first is an index into the changes
+type occurrence struct{ first, count int32 } // first is an index for State.at
 
-func (g *generated) occurrencesIn(changes Changes) occurrences {
+func (g *generated) occurrencesIn(s State) occurrences {
 	all := occurrences{}
-	for i, c := range changes {
+	for i, c := range s.all {
 		form := g.formOf(c)
 		for name, value := range valuesOf(c) {
 			_, words := g.wordsOf(c, form, name, value)
@@ -64,14 +64,14 @@ func (g *generated) occurrencesIn(changes Changes) occurrences {
 func (g *generated) link() {
 	g.symbols = map[spot]*usage{}
 	for _, p := range g.pairs {
-		found := [2]occurrences{g.occurrencesIn(p.runs[0].Changes), g.occurrencesIn(p.runs[1].Changes)}
+		found := [2]occurrences{g.occurrencesIn(p.runs[0]), g.occurrencesIn(p.runs[1])}
 		for run, all := range found {
 			for at, values := range all {
 				u := cmp.Or(g.symbols[at], &usage{unique: true, homes: slices.Collect(maps.Keys(all))})
 				g.symbols[at] = u
 				sampled := false
 				for value, o := range values {
-					if c := p.runs[run].Changes[o.first]; !sampled {
+					if c := p.runs[run].at(int(o.first)); !sampled {
 						u.isKey, u.excused, sampled = isKey(c, at.name), u.excused || g.excuses(c, "")+g.excuses(c, at.name) != "", true
 					}
 					u.unique = u.unique && o.count == 1
@@ -107,6 +107,16 @@ func (g *generated) rank(a, b spot) int {
 func (g *generated) isLinked(at spot) bool {
 	u := g.symbols[at]
 	return u != nil && (u.unique || u.home != nil)
+}
+
+// pickedAtRandom returns the tables in which equal runs have changed different old rows.
+func (g *generated) pickedAtRandom() (tables []string) {
+	for at, u := range g.symbols {
+		if at.oldKey && !u.excused && u.changes {
+			tables = append(tables, at.table)
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(tables)))
 }
 
 // Drifting returns the numbers in old rows that differ between equal runs, and that refer to nothing. Such a

@@ -185,7 +185,9 @@ func (t *Ticks) Rows(changes Changes, span time.Duration, spare int) (serial, no
 			row.Change = servicelog.Called
 		}
 		allowed := float64(t.mostTicks(e, span)+spare) * e.perTick
-		name, value, count := e.repeated(valueCounts(at.table, changes), span)
+		name, value, count := e.repeated(valueCounts(at.table, changes), span, func(name string) {
+			t.filter.left[column{at.table, name}.String()] = "a late row had the time of the next tick"
+		})
 		switch {
 		case count > 0:
 			row.Values = map[string]string{t.filter.hide(name): t.filter.show(contents.Change{Table: at.table}, name, value)}
@@ -203,13 +205,16 @@ func (t *Ticks) Rows(changes Changes, span time.Duration, spare int) (serial, no
 	return serial, now
 }
 
-// repeated returns a value that more rows have than one tick writes. count is 0 if there is none.
-func (e effect) repeated(counts map[string]map[string]int, span time.Duration) (name, value string, count int) {
+// repeated returns a value that more rows have than one tick writes. count is 0 if there is none. It tells excuse of a column with late rows.
+func (e effect) repeated(counts map[string]map[string]int, span time.Duration, excuse func(name string)) (name, value string, count int) {
 	for _, name := range slices.Sorted(maps.Keys(e.names)) {
 		for _, value := range slices.Sorted(maps.Keys(counts[name])) {
-			if counts[name][value] > e.names[name] && !e.hasLateRows(counts[name], value, span) {
+			if counts[name][value] <= e.names[name] {
+				continue
+			} else if !e.hasLateRows(counts[name], value, span) {
 				return name, value, counts[name][value]
 			}
+			excuse(name)
 		}
 	}
 	return "", "", 0

@@ -16,6 +16,7 @@ import (
 type State struct {
 	Changes Changes
 	Time    time.Time
+	Answers Changes       `json:"-"`          // from OfAnswer
 	Age     time.Duration `json:",omitempty"` // since the data was restored
 }
 
@@ -23,6 +24,22 @@ type State struct {
 func (s State) With(changes ...contents.Change) State {
 	s.Changes = changes
 	return s
+}
+
+// all returns the changes, and then the answers.
+func (s State) all(yield func(int, contents.Change) bool) {
+	for i := range len(s.Changes) + len(s.Answers) {
+		if !yield(i, s.at(i)) {
+			return
+		}
+	}
+}
+
+func (s State) at(i int) contents.Change {
+	if i < len(s.Changes) {
+		return s.Changes[i]
+	}
+	return s.Answers[i-len(s.Changes)]
 }
 
 // distance returns how far a time may have lain ahead when it was written. Programs round times to whole seconds.

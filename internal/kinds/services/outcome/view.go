@@ -45,9 +45,9 @@ type Disturbance struct {
 func (f *Filter) View(s State, d Disturbance) View {
 	f.update()
 	v := viewer{Filter: f, State: s.With(s.columned()...), descriptions: map[int32]string{}}
-	v.found = f.occurrencesIn(v.Changes)
+	v.found = f.occurrencesIn(v.State)
 	view := View{Excused: map[string][]servicelog.Row{}}
-	for _, c := range v.Changes {
+	for _, c := range v.all {
 		whole := f.excuse(c, "")
 		if whole != "" {
 			f.left[c.Table] = whole
@@ -63,7 +63,7 @@ func (f *Filter) View(s State, d Disturbance) View {
 		}
 		for why, r := range parts {
 			if why == "" {
-				view.Rows = append(view.Rows, r)
+				view.Rows = append(view.Rows, f.share(r))
 			} else {
 				view.Excused[why] = append(view.Excused[why], r)
 			}
@@ -76,6 +76,16 @@ func (f *Filter) View(s State, d Disturbance) View {
 		}
 	}
 	return view
+}
+
+// share lets equal rows have one map of values, because the serial runs repeat most rows many times.
+func (f *Filter) share(r servicelog.Row) servicelog.Row {
+	if known := f.shared[r.Hash()]; known != nil && maps.Equal(known, r.Values) {
+		r.Values = known
+	} else if len(f.shared) < mostCached {
+		f.shared[r.Hash()] = r.Values
+	}
+	return r
 }
 
 // rowsOf returns the part of a change that counts under the reason "", and the other parts under theirs. whole is
@@ -99,11 +109,14 @@ func (v viewer) rowsOf(c contents.Change, whole string, links bool) map[string]s
 				v.left[columnOf(c, name).String()] = why
 			}
 		}
+		if why == "" && is == noise {
+			v.noise[columnOf(c, name).String()] = true
+		}
 		old, was := c.Old[name]
 		if isUpdate(c) && isKey(c, name) {
 			keys[shownName] = v.show(c, name, text)
 			continue
-		} else if isUpdate(c) && was && text == servicelog.Varies && is == stamp { // the new value may be the old one by chance
+		} else if isUpdate(c) && was && text == servicelog.Varies && is <= noise { // the new value may be the old one by chance
 			continue
 		}
 		r := part(why)
@@ -135,7 +148,7 @@ func with[V any](m map[string]V, key string, value V) map[string]V {
 }
 
 // normal returns a value with servicelog.Varies for each generated word. If a word lies ahead, it returns the
-// sum of the distances. is says how the value is compared; that is stamp for one that nothing constrains.
+// sum of the distances. is says how the value is compared; that is stamp or noise for one that nothing constrains.
 func (v viewer) normal(c contents.Change, form, name, value string, links bool) (text string, distance servicelog.Distance, is nature) {
 	shape, words := v.wordsOf(c, form, name, value)
 	if words == nil && (v.isPresent(value) || name == expiryColumn && c.Left > 0) {
@@ -156,10 +169,12 @@ func (v viewer) normal(c contents.Change, form, name, value string, links bool) 
 		case w.is == ahead:
 			d := v.distance(t)
 			distance, is = servicelog.Distance{distance[0] + d[0], distance[1] + d[1]}, ahead
-		case w.is == symbol && v.isLinked(w.at) && is != ahead:
-			is = symbol
-		case w.is == symbol && !v.isLinked(w.at), w.is == stamp && !v.Time.IsZero() && t.Sub(v.Time) > time.Minute:
-			v.left[w.at.String()] = isNoise
+		case w.is == symbol && v.isLinked(w.at):
+			if is != ahead {
+				is = symbol
+			}
+		case w.is == symbol, w.is == stamp && !v.Time.IsZero() && t.Sub(v.Time) > time.Minute:
+			is = max(is, noise)
 		}
 		if b.WriteString(servicelog.Varies); w.is == symbol && links {
 			b.WriteString(v.links(w))
@@ -187,7 +202,7 @@ func (v viewer) links(w word) (text string) {
 		return text + "[in " + table + "]"
 	}
 	if _, known := v.descriptions[home.first]; !known {
-		target := v.Changes[home.first]
+		target := v.at(int(home.first))
 		v.descriptions[home.first] = list(v.rowsOf(target, v.excuse(target, ""), false)[""].Values)
 	}
 	return text + "[" + strings.TrimSuffix(table+": "+v.descriptions[home.first], ": ") + "]"

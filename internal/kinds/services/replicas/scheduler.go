@@ -23,7 +23,7 @@ type scheduler struct {
 }
 
 func (s *scheduler) experiment() {
-	s.do(func() { s.launchAlone("the next tick is due") }, s.watchTicks, s.Tried, s.watchOneTick)
+	s.do(func() { s.launchAlone("the next tick is due") }, s.watchTicks, func() { s.prove() }, s.Tried, s.watchOneTick)
 }
 
 // watchTicks shows the model the data of one copy until it knows the period and the effects.

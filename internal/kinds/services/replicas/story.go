@@ -255,14 +255,14 @@ func (t *story) watched(f *flight) watch.Request {
 	return r
 }
 
-// overlap is how long each statement of a burst takes at least.
+// overlap is how long each statement of a burst takes at least, unless a request would then take more than a second.
 const overlap = 15 * time.Millisecond
 
 // gather sends a request, and holds back its first call until the story finishes.
 func (t *story) gather(i int, to *replica) {
 	if !t.gathers {
 		t.gathers = true
-		t.fail(t.data.Prolong(t.ctx, overlap))
+		t.fail(t.data.Prolong(t.ctx, min(overlap, second/time.Duration(1+len(t.model.Requests[i].Steps)))))
 	}
 	t.traffic.Hold(to.name, everyCall)
 	t.add(i, to)
