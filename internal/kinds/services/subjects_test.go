@@ -111,10 +111,12 @@ var families = []family{
 		{"b10-coupon-to-two RENAME=10:10000", onlyRaces, reports.Pass, `different rows of coupons, so two requests meet in one row only by chance`},
 		{"b17-worker-renews-twice", "kill", reports.Violation, `subscriptions.expires_at is 2040-03-01\S* instead of 2040-01-31`},
 		{"b18-cron-on-both", "kill", reports.Pass, `a second run in turn repeats the work`},
+		{"ids-in-step", onlyRaces, reports.Pass, `effect of one run\? Yes`},
 		{"c02-outbox", "kill", reports.Pass, `serial run\? Yes`},
 		{"c03-cache-in-process", "", reports.Pass, `new copies`},
 		{"c04-rate-limiter", "", reports.Pass, `new copies`},
 		{"c05-number-from-sequence", "", reports.Pass, `serial run\? Yes`},
+		// With api-error it fails, rightly: nobody repeats a request that got 202, so the mail is lost.
 		{"c13-timer-after-202", "kill", reports.Pass, `serial run\? Yes`},
 		{"c01-audit-of-refusals ignore=audit_log", "", reports.Pass, `excused: audit_log.* instead of \d+ \(--ignore\)`},
 		{"c06-retry-counter ignore=entries.retry_count", "", reports.Pass, `serial run\? Yes`},

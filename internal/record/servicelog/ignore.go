@@ -13,7 +13,7 @@ var (
 )
 
 // Ignorable returns the entries of --ignore with which a serial run would explain the story. It returns nil
-// if there are none, if they would leave no effect to compare, or if they would hide that rows are missing which the program reads.
+// if there are none, if they would leave no effect to compare, or if they would hide a missing call, or missing rows that the program reads.
 func (l *Log) Ignorable() (names []string) {
 	if l.Read == nil || l.Broken() || l.Kind == Scheduler || l.Explained() {
 		return nil
@@ -22,7 +22,7 @@ func (l *Log) Ignorable() (names []string) {
 	differing := map[string]bool{}
 	for _, d := range Compare(nearest.Rows, l.Rows) {
 		isRead := slices.ContainsFunc(l.Calls.With(Reads), func(c *Call) bool { return slices.Contains(c.Objects, d.Table[strings.LastIndex(d.Table, ".")+1:]) })
-		if isRead && len(d.Now) < len(d.Serial) { // the program needs what is missing
+		if (isRead || d.Outside()) && len(d.Now) < len(d.Serial) { // somebody needs what is missing
 			return nil
 		}
 		for _, name := range d.names() {

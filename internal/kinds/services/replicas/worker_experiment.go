@@ -22,7 +22,7 @@ func (w *worker) experiment() {
 	w.do(func() { w.launchAlone("an item is queued") }, w.watchIdle, w.traceItem, w.Tried)
 	w.do(func() { w.fail(w.a.Stop()) }, w.restoreItems, w.swap, func() { w.startIdle(w.a) }, func() { w.learn(model.Joined{Run: w.snapshot()}) })
 	w.traffic.MarkBackground(func(*servicelog.Call) bool { return true }) // there is no item, so a step among these calls was a timer
-	w.do(w.runItems, func() { w.prove() }, w.observeServers)
+	w.do(func() { w.fail(w.data.Advance(w.ctx)) }, w.runItems, func() { w.prove() }, w.observeServers)
 	if w.Config.ByWork() {
 		w.do(w.findGlobalLock)
 	}
