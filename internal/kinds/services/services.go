@@ -6,6 +6,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -155,6 +157,9 @@ func (s *search) playControl(ctx context.Context, t *explore.Trial) (*run.Played
 	if err == nil && result.Missed && c.IsService() { // the player has turned to new copies
 		played, result, err = s.theatre.play(t.Case, replicas.Pace{})
 	}
+	if ctx.Err() != nil && len(result.Logs) > 0 {
+		s.keepLogs(result.Logs)
+	}
 	s.agenda = newAgenda(s.test, plan{result.Knowledge, s.spec.Program}, s.grid)
 	if log, ok := errors.AsType[stack.LogError](result.Unlearnt); ok && strings.TrimSpace(log.Log) != "" { // a report would join its lines
 		return nil, result.Unlearnt
@@ -167,6 +172,14 @@ func (s *search) playControl(ctx context.Context, t *explore.Trial) (*run.Played
 	}
 	c.Kind, s.test.Subjects[0].Program = "", &c
 	return nil, ErrByWork
+}
+
+// keepLogs saves the logs of serial runs that were cut off. Their run gets no folder.
+func (s *search) keepLogs(logs replicas.Logs) {
+	dir := filepath.Join(s.test.Out, "serial-runs")
+	if s.test.Out != "" && errors.Join(os.MkdirAll(dir, 0o755), logs.Save(dir)) == nil {
+		s.test.Result.Doubts = append(s.test.Result.Doubts, "the test ended while the copies started or made their serial runs: see the logs in "+dir)
+	}
 }
 
 func (s *search) next(explore.Moment) (explore.Case, bool) {

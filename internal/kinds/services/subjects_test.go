@@ -83,7 +83,7 @@ var families = []family{
 		{"locked hasty", "sigterm", reports.Violation, `A sent SIGTERM at.*Release on shutdown`},
 		{"audited", "", reports.Violation, "does no harm, add `--ignore audit_log`"},
 		{"cached", "", reports.Violation, `items.stock is 2 instead of 3.*State in each process`},
-		{"remembers", "", reports.Violation, `orders has 2 added rows instead of 1.*State in each process`},
+		{"remembers", "", reports.Violation, `orders has 2 added rows instead of 1.*in each process`},
 
 		{"noisy polling", "cut", reports.Pass, `heartbeat.value \(rows that idle copies change\).*next-order \(counters\)`},
 		{"outbox polling", "cut", reports.Pass, `serial run\? Yes`},
@@ -147,7 +147,7 @@ var families = []family{
 		{"pg-publication", onlyRaces, reports.Pass, `serial run\? Yes`},
 		{"redis-readgroup", "overtake", reports.Pass, `serial run\? Yes`},
 		{"redis-flushdb", "overtake", reports.Pass, `serial run\? Yes`},
-		{"api-key-reused", onlyRaces, reports.Pass, `parameters`},
+		{"api-key-reused", onlyRaces, reports.Violation, `charges.amount is 140 instead of 70.*400 Bad Request`},
 		{"api-oauth", "", reports.Pass, `serial run\? Yes`},
 		{"graphql-data-first", "", reports.Pass, `"errors".* counts as a refusal`},
 		{"graphql-error", "reset", reports.Pass, `serial run\? Yes`},

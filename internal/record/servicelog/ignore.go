@@ -12,8 +12,8 @@ var (
 	separator = regexp.MustCompile(`[\s,]+`)
 )
 
-// Ignorable returns the entries of --ignore with which a serial run would explain the story. It returns nil
-// if there are none, if they would leave no effect to compare, or if they would hide a missing call, or missing rows that the program reads.
+// Ignorable returns the entries of --ignore with which a serial run would explain the story. It returns nil if they would
+// leave no effect to compare, or if they would hide missing work, other than new rows that the program never reads.
 func (l *Log) Ignorable() (names []string) {
 	if l.Read == nil || l.Broken() || l.Kind == Scheduler || l.Explained() {
 		return nil
@@ -22,7 +22,7 @@ func (l *Log) Ignorable() (names []string) {
 	differing := map[string]bool{}
 	for _, d := range Compare(nearest.Rows, l.Rows) {
 		isRead := slices.ContainsFunc(l.Calls.With(Reads), func(c *Call) bool { return slices.Contains(c.Objects, d.Table[strings.LastIndex(d.Table, ".")+1:]) })
-		if (isRead || d.Outside()) && len(d.Now) < len(d.Serial) { // somebody needs what is missing
+		if len(d.Now) < len(d.Serial) && (isRead || d.Missing[0].Change != Added) {
 			return nil
 		}
 		for _, name := range d.names() {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
 // LateWorks is what the copies of a service do after they have answered.
@@ -21,14 +22,17 @@ type LateWorks struct {
 // learnLateWork takes a request alone, until the copies have been silent for long.
 func (m *Model) learnLateWork(run Run) {
 	const long = 100 * time.Millisecond
-	m.Quiet, m.tail = max(m.Quiet, m.PollInterval(run.Calls)*5/4), max(m.tail, 2*Moment)
+	m.tail = max(m.tail, 2*Moment)
 	r, last := run.Requests[0], run.Requests[0].Answered
 	for _, c := range m.Interpret(run.Calls) {
-		if c.Sent <= last {
+		pause := time.Duration(c.Sent - last)
+		if pause <= 0 || pause > long && c.Objects == nil && !c.Does.Any(fact.Writes|fact.Locks|fact.Unknown) { // a pool may look after its connections
 			continue
 		}
-		pause := time.Duration(c.Sent - last)
-		if m.Lingers, m.Quiet = true, max(m.Quiet, Moment+pause*3/2); pause > long || last == r.Answered {
+		if slices.ContainsFunc(run.Calls, func(poll *servicelog.Call) bool { return poll.Background && last < poll.Sent && poll.Sent < c.Sent }) {
+			m.Quiet = max(m.Quiet, m.PollInterval(run.Calls)*5/4) // the next time, that poll may come later
+		}
+		if m.Lingers, m.Quiet = true, max(m.Quiet, Moment+pause*3/2); pause > long || m.last[r.Index] == nil {
 			m.last[r.Index] = c
 		} else {
 			m.tail = max(m.tail, Moment+pause*3/2)

@@ -114,6 +114,7 @@ func TestACounterIsExcusedOnlyIfItHandsOutNumbers(t *testing.T) {
 		"orders: id=%d":                          true,
 		"orders: id=1 number=%d was id=1":        true,
 		"posts: id=1 fence=%d was id=1 fence=0":  true,
+		"charges: amount=%d0":                    false,
 		"posts: id=1 likes=%d was id=1 likes=0":  false,
 		"posts: id=1 seen=yes%.0s was id=1 a=no": false,
 	} {

@@ -42,6 +42,10 @@ func (f *Filter) LearnCounter(once, shifted State, counter contents.Change) (isS
 			if old, was := d.Missing[0].Was[name]; was && isNumber(old) && !f.does(contents.Change{Table: d.Table}, name, tests) {
 				return false // that column is a copy of an amount
 			}
+			step := rise(contents.Change{Old: d.Missing[0].Values, New: d.Extra[0].Values}, name)
+			if isNumber(d.Missing[0].Values[name]) && step != 1 {
+				return false // that column is an amount, such as the count times a price
+			}
 		}
 	}
 	if differences != nil {

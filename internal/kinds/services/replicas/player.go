@@ -114,12 +114,17 @@ type Result struct {
 	Notes    []string // see [model.Model.Notes]
 	Unlearnt error    // why there is no model, or nil
 	Missed   bool     // see [model.ErrMissed]
+	Logs     Logs     // only if there is no model
 }
 
 // Result returns the result of the last story.
 func (p *Player) Result() Result {
 	s := p.session
-	return Result{s.model.Knowledge, s.model.Notes(), s.masked(s.unlearnt), errors.Is(s.err, model.ErrMissed)}
+	r := Result{Knowledge: s.model.Knowledge, Notes: s.model.Notes(), Unlearnt: s.masked(s.unlearnt), Missed: errors.Is(s.err, model.ErrMissed)}
+	if r.Unlearnt != nil {
+		r.Logs = s.logs()
+	}
+	return r
 }
 
 // Close ends the copies, and writes their logs into the stage's folder. A further story starts new copies.
