@@ -312,5 +312,5 @@ func (s *search) conclude(t *explore.Total) {
 	if s.damage != nil && !s.test.Exhaustive {
 		result.Notes = append(result.Notes, "after damage, the stories that would mostly repeat it are left out: repair it, or accept it in a baseline")
 	}
-	s.tally.conclude(t, s.spec.Gate, s.plan.Unread)
+	s.tally.conclude(t, s.spec.Gate, s.plan.Unread, s.test.Budget > 0 && s.test.Left() < time.Second)
 }

@@ -137,7 +137,7 @@ func (t *tally) notes() []string {
 }
 
 // conclude adds the coverage to the total, and why the stories prove too little.
-func (t *tally) conclude(total *explore.Total, gate, unread []string) {
+func (t *tally) conclude(total *explore.Total, gate, unread []string, outOfTime bool) {
 	maps.DeleteFunc(t.grid, func(_ reports.Cell, s reports.Share) bool { return s.Planned == 0 })
 	themes := themesOf(t.config.Kind)
 	total.Grid, total.Missing, total.ByStory = t.grid, map[string]int{}, true
@@ -169,6 +169,8 @@ func (t *tally) conclude(total *explore.Total, gate, unread []string) {
 		reason = "no story tested a property of --gate: a " + t.config.Kind.String() + " has state and liveness"
 	case t.takeovers.Unmoved(t.config.TTL) != "" && t.causes[checker.Liveness] == nil:
 		reason = t.takeovers.Unmoved(t.config.TTL)
+	case never != nil && outOfTime:
+		reason = "the budget ended before a story of these kinds had a verdict: " + strings.Join(never, "; ")
 	case never != nil:
 		reason = "no story of these kinds proved anything: " + strings.Join(never, "; ")
 	}

@@ -11,7 +11,6 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
-	"github.com/lockcheck/lockcheck/internal/servers/contents"
 )
 
 // answers is what the serial runs have shown about the answers to one request.
@@ -62,12 +61,6 @@ func (m *Model) answerOfService(r *Request, _ servicelog.Calls) {
 		}
 	}
 }
-
-func (m *Model) changeOf(r Request) contents.Change {
-	return outcome.OfAnswer(r.Index, m.byStatus(r.Reply).Status, r.Reply.Body)
-}
-
-func (m *Model) outlineOf(r Request) string { return m.Filter.Outline(m.changeOf(r)) }
 
 // hasFields reports whether a request has an answer whose status says success.
 func (m *Model) hasFields(r Request) bool {
@@ -123,6 +116,7 @@ func (m *Model) update() {
 	}
 	all, rows := make([]answers, len(m.Requests)), map[string][]servicelog.Row{}
 	views := map[string]outcome.View{}
+	m.parsed.outlines = nil
 	for _, name := range slices.SortedFunc(maps.Keys(m.serial.runs), func(a, b string) int { return len(a) - len(b) }) {
 		x := m.serial.runs[name]
 		v, last := m.Filter.View(m.withAnswers(x), outcome.Disturbance{}), x.Requests[len(x.Requests)-1]

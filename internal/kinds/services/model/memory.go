@@ -26,8 +26,9 @@ func (m *Model) compareWithFirstTry(x Run) error {
 		}
 		r, first := x.Requests[0], tries[x.Requests[0].Index]
 		m.Filter.Learn(m.withAnswers(first), m.withAnswers(x), false)
-		a, b := view{}, view{}
-		a.Rows, b.Rows = m.Filter.Rows(first.State), m.Filter.Rows(x.State)
+		a, b, later := view{}, view{}, x.State
+		later.Age = x.Time.Sub(first.Time) + first.Age // a time from the set-up may still have looked like the present at first
+		a.Rows, b.Rows = m.Filter.Rows(first.State), m.Filter.Rows(later)
 		if difference := m.differenceOf(a, b); difference != "" {
 			return m.Disagree(fmt.Sprintf("when %s is sent again after a restore, it answers %s, and %s", m.Requests[r.Index].Title, m.quote(r), difference))
 		}

@@ -48,8 +48,9 @@ type Model struct {
 	roles       roles
 	serial      serial
 	answers     []answers // by request
-	traces      []Trace   // by request
-	processLock bool      // see servicelog.Model
+	parsed      *parsed
+	traces      []Trace // by request
+	processLock bool    // see servicelog.Model
 	notes       []string
 }
 
@@ -58,7 +59,7 @@ func New(c *program.Config, hide func(string) string) *Model {
 	filter := outcome.NewFilter(c.Ignore, hide)
 	return &Model{
 		Filter: filter, Ticks: outcome.NewTicks(filter), Reset: c.Reset,
-		config: c, kind: kinds[c.Kind], hide: hide, roles: roles{}, serial: serial{runs: map[string]Run{}},
+		config: c, kind: kinds[c.Kind], hide: hide, roles: roles{}, parsed: &parsed{}, serial: serial{runs: map[string]Run{}},
 		LateWorks: LateWorks{last: map[int]*servicelog.Call{}},
 	}
 }

@@ -51,8 +51,11 @@ type InTurn struct{ Runs []Run }
 
 func (o InTurn) teach(m *Model) error {
 	m.serial.unconfirmed = m.readAll(o.Runs)
-	m.learnNoise(m.serial.unconfirmed...)
 	for _, run := range m.serial.unconfirmed {
+		// The filter keeps what it learns from. A large run rarely shows more than its beginning, and confirm notices if it does.
+		if isLarge := len(run.Requests) > 2 && len(run.Changes) > MostRows; !isLarge || m.Serial(run.Order()...).Requests == nil {
+			m.learnNoise(run)
+		}
 		m.learnLateRefusals(run)
 	}
 	for i := range m.Requests {

@@ -32,7 +32,9 @@ const hole = "\x00"
 
 // cut returns the words of a text, and its shape.
 func cut(text string, grain int) (shape string, words []string) {
-	if text != "" && strings.Trim(text, "0123456789abcdefghijklmnopqrstuvwxyz") == "" {
+	const lower = "0123456789abcdefghijklmnopqrstuvwxyz"
+	isUUID := len(text) == 36 && strings.Count(text, "-") == 4 && text[8] == '-' && text[23] == '-' && strings.Trim(text, lower[:16]+"-") == ""
+	if isUUID || text != "" && strings.Trim(text, lower) == "" { // the usual values need no search
 		return hole, []string{text}
 	}
 	shape = grains[grain].ReplaceAllStringFunc(strings.ReplaceAll(text, hole, "\x01"), func(word string) string {

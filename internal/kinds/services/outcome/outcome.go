@@ -70,12 +70,12 @@ const (
 // excuse returns why a column of a row does not count, or "". The name "" asks about the whole row.
 func (f *Filter) excuse(c contents.Change, name string) string {
 	switch {
-	case f.isLock(c, name):
-		return isLock
 	case f.isIgnored(c, name):
 		return isIgnored
 	case f.books.excuse(c, name) != "":
 		return f.books.excuse(c, name)
+	case f.isLock(c, name):
+		return isLock
 	case f.sources[c.Table] && placeOf(c).isKey:
 		return isCounter
 	case f.isTimer(c, name):

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -94,13 +93,17 @@ func addValue(row contents.Row, name string, value any) {
 	}
 }
 
-var index = regexp.MustCompile(`\[\d+\]`)
-
+// columnOf returns the column of a value, which is its path without the indexes.
 func columnOf(c contents.Change, name string) column {
-	if strings.Contains(name, "[") {
-		name = index.ReplaceAllString(name, "")
+	plain := ""
+	for {
+		before, rest, _ := strings.Cut(name, "[")
+		after, isIndex := strings.CutPrefix(strings.TrimLeft(rest, "0123456789"), "]")
+		if !isIndex {
+			return column{c.Table, plain + name}
+		}
+		plain, name = plain+before, after
 	}
-	return column{c.Table, name}
 }
 
 func isKey(c contents.Change, name string) bool {

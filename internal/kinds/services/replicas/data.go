@@ -47,7 +47,7 @@ func (s *session) changes() outcome.Changes {
 	}
 	all, err := s.data.Changes(s.ctx)
 	s.fail(err)
-	return append(all, s.api.Calls()...)
+	return slices.Concat(all, s.api.Calls()) // it has no spare room, and the model keeps many such lists
 }
 
 func (s *session) state() outcome.State {

@@ -41,6 +41,12 @@ func (s service) tryFirst(i int) {
 	}
 	first := s.afterSilence(f, second)
 	s.fail(s.model.CheckSize(first))
+	if !s.idleSeen && slices.ContainsFunc(s.calls(), func(c *servicelog.Call) bool { return c.Copy != f.Copy || c.Sent > f.Answered || c.Sent < f.Sent }) {
+		s.idleSeen = true
+		state := first.State
+		f, first = s.afterIdle(f, second, second, 2*second)
+		first.State = state
+	}
 	seen := len(s.calls())
 	if s.watch.Await(s.Config.Lingering()-s.watch.Since(f.Answered), func() bool { return len(s.calls()) > seen }) {
 		first = s.confirmLateWork(f, first)
@@ -56,6 +62,15 @@ func (s service) afterSilence(f *flight, quiet time.Duration) model.Run {
 	return s.snapshot(f)
 }
 
+// afterIdle watches the idle copies for some spans, and then sends a request again. It returns what afterSilence does.
+func (s service) afterIdle(f *flight, quiet time.Duration, spans ...time.Duration) (*flight, model.Run) {
+	s.restore(everything)
+	s.do(func() { s.watchIdle(spans...) })
+	s.restore(everything)
+	next := s.ask(f.Index, s.a, s.Config.Timeout)
+	return next, s.afterSilence(next, quiet)
+}
+
 // confirmLateWork finds out whether the calls that came seconds after an answer belong to the request, or to a rare timer.
 // Its work comes again with the next request, but not without one. It returns the first try with that work, or else early.
 func (s service) confirmLateWork(f *flight, early model.Run) model.Run {
@@ -64,11 +79,7 @@ func (s service) confirmLateWork(f *flight, early model.Run) model.Run {
 		since = last.Sent
 	}
 	late := s.afterSilence(f, long)
-	s.restore(everything)
-	s.watchIdle(2 * long)
-	s.restore(everything)
-	next := s.ask(f.Index, s.a, s.Config.Timeout)
-	again := s.afterSilence(next, long)
+	next, again := s.afterIdle(f, long, 2*long)
 	recurs := func(c *servicelog.Call) bool {
 		return slices.ContainsFunc(late.Calls, func(first *servicelog.Call) bool { return first.Sent > max(since, f.Answered) && first.Resembles(c) })
 	}

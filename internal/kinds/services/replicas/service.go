@@ -66,7 +66,11 @@ func (s service) experiment() {
 
 // study makes the serial runs.
 func (s service) study() {
-	s.do(func() { s.watchIdle(second, 2*second) })
+	if s.idleSeen = len(s.calls()) > 0 || s.fresh; s.idleSeen { // else the first try shows whether the copies have timers
+		s.do(func() { s.watchIdle(second, 2*second) })
+	} else {
+		s.learn(model.Idle{})
+	}
 	each := func(steps ...func(i int)) {
 		for i := range s.model.Requests {
 			for _, step := range steps {

@@ -65,6 +65,7 @@ type session struct {
 
 	restored  time.Time // when the latest restore began
 	fresh     bool      // the copies remember their requests, so each restore replaces them
+	idleSeen  bool      // the copies of a service have been watched without a request
 	idleLocks int       // the advisory locks that stay after serial runs
 	hopeless  []string  // the leftovers and hangs from which the program has not recovered, although it had its lease
 	spent     bool      // no further story can be played on this stage
