@@ -5,12 +5,12 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
-
-	driver "github.com/go-sql-driver/mysql"
+	"slices"
 
 	"github.com/lockcheck/lockcheck/internal/servers"
 )
@@ -72,16 +72,14 @@ func (m *mysql) Command() (*exec.Cmd, error) {
 }
 
 // Ready logs in. From then on the server knows the password, so clients need neither TLS nor its public key.
+// It uses the driver only if the program has it, or that driver would enter the go.mod of everyone who imports locktest.
 func (m *mysql) Ready(ctx context.Context, pid int) error {
-	if err := m.mariadb.Ready(ctx, pid); err != nil {
+	if err := m.mariadb.Ready(ctx, pid); err != nil || !slices.Contains(sql.Drivers(), "mysql") {
 		return err
 	}
-	c := driver.NewConfig()
-	c.Net, c.Addr, c.User, c.Passwd, c.Logger = "tcp", servers.Address(m.port), superuser, m.password, &driver.NopLogger{}
-	connector, err := driver.NewConnector(c)
+	db, err := sql.Open("mysql", fmt.Sprintf("%s:%s@tcp(%s)/", superuser, m.password, servers.Address(m.port)))
 	if err != nil {
 		return err
 	}
-	db := sql.OpenDB(connector)
 	return errors.Join(db.PingContext(ctx), db.Close())
 }
