@@ -19,7 +19,7 @@ import (
 var telling = strings.Fields(`token leases lock mutex fence epoch version attempts retries owner busy expires_at jobs queue outbox
 	job_attempts heartbeat cursor audit_log history status done last_seen created_at duration user_id`)
 
-// renaming gives each word in the names of tables, columns and keys another, and no two the same.
+// renaming replaces each word in the names of tables, columns and keys with a random word. Different words stay different.
 type renaming struct {
 	random *rand.Rand
 	words  map[string]string

@@ -273,14 +273,16 @@ func (s *search) learn(t *explore.Trial) {
 	log := logOf(t)
 	violated := t.Fate == explore.Failed && t.Run.Status == reports.Violation
 	damaged := violated && t.Run.Harm().Kind == servicelog.Damage
-	if s.findings.add(t); t.Fate == explore.Passed || violated && (!damaged || s.test.Exhaustive || mayBeHarmless(log)) {
+	mayBeHarmless := false // if the user may ignore the damage, the search goes on to find the harm behind it
+	if violated {
+		ignorable := log.Ignorable()
+		s.ignorable, mayBeHarmless = append(s.ignorable, ignorable...), ignorable != nil
+	}
+	if s.findings.add(t); t.Fate == explore.Passed || violated && (!damaged || s.test.Exhaustive || mayBeHarmless) {
 		s.add(s.plan.sequels(story, log))
 		s.add(s.plan.keyConflicts(story, log))
 	}
-	if violated {
-		s.ignorable = append(s.ignorable, log.Ignorable()...)
-	}
-	if damaged && !mayBeHarmless(log) {
+	if damaged && !mayBeHarmless {
 		s.damage = append(s.damage, damage{story, log.Fault() == ""})
 		// The stories in progress would wait for their leases only to show the same.
 		t.Fatal = log.Kind.FindsWork() && !s.test.Exhaustive && s.spec.Program.ServerFaults() == nil && t.Finding != nil
@@ -292,10 +294,6 @@ func (s *search) learn(t *explore.Trial) {
 		s.plan.learnLease(s.takeover)
 	}
 }
-
-// mayBeHarmless reports whether the user may ignore the damage in a story. The search then goes on, so that one
-// test finds all such data, and the harm behind it.
-func mayBeHarmless(log *servicelog.Log) bool { return log.Ignorable() != nil }
 
 func (s *search) conclude(t *explore.Total) {
 	for s.advance() { // the search has ended before these themes

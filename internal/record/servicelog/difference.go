@@ -26,8 +26,8 @@ func Compare(serial, now []Row) (all []Difference) {
 	return all
 }
 
-// Excused returns the differences that Compare lets pass: tokens that are ahead, and keys that have expired.
-func Excused(serial, now []Row) []Difference {
+// CompareExactly is like Compare, but also reports tokens that are ahead and keys that have expired.
+func CompareExactly(serial, now []Row) []Difference {
 	exact := func(rows []Row) (all []Row) {
 		if !slices.ContainsFunc(rows, Row.isLenient) {
 			return rows
@@ -65,14 +65,15 @@ func pairRows(serial, now []Row) (all []Difference) {
 	for _, r := range lowestFirst(serial) {
 		d, h := of(r), r.Hash()
 		d.Serial = append(d.Serial, r)
-		if like := unpaired[h]; !slices.ContainsFunc(like, func(i int) bool { return now[i].matches(r) }) {
+		like := unpaired[h]
+		n := slices.IndexFunc(like, func(i int) bool { return now[i].matches(r) })
+		if n < 0 {
 			d.Missing = append(d.Missing, r)
-		} else {
-			n := slices.IndexFunc(like, func(i int) bool { return now[i].matches(r) })
-			paired[like[n]] = true
-			copy(like[1:], like[:n])
-			unpaired[h] = like[1:]
+			continue
 		}
+		paired[like[n]] = true
+		copy(like[1:], like[:n])
+		unpaired[h] = like[1:]
 	}
 	for i, r := range now {
 		if !paired[i] {

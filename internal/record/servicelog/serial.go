@@ -74,7 +74,7 @@ func (l *Log) Explanation() (best Serial, found bool) {
 		if !l.leadsTo(func(end Serial) bool { return slices.Equal(end.Order, s.Order) }, asUsual) || !l.hasRowsOf(s) {
 			continue
 		}
-		if isExact := Excused(s.Rows, l.Rows) == nil; isExact && !exact || isExact == exact && len(s.Order) >= len(best.Order) {
+		if isExact := CompareExactly(s.Rows, l.Rows) == nil; isExact && !exact || isExact == exact && len(s.Order) >= len(best.Order) {
 			best, exact, found = s, isExact, true
 		}
 	}

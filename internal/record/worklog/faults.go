@@ -27,8 +27,8 @@ const (
 
 // Kinds of the faults of the outside API.
 const (
-	APIError    = "api-error"    // it answers with 500, and does nothing
-	APITimeout  = "api-timeout"  // it carries out a call, and never answers
+	APIError    = "api-error"    // the API answers with 500, and does nothing
+	APITimeout  = "api-timeout"  // the call takes effect, but the API never answers
 	APIConflict = "api-conflict" // a call stays in progress, so that its repeats get 409
 )
 

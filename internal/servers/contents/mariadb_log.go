@@ -151,6 +151,7 @@ func (m *mariaDB) drain(ctx context.Context) (all []version, err error) {
 		}
 	})
 	for _, some := range batches(ids) {
+		// Without FORCE INDEX the server may scan the table, and then waits for the log rows of open transactions.
 		deletions = append(deletions, "DELETE lockcheck_log.log FROM lockcheck_log.log FORCE INDEX (PRIMARY) WHERE id IN ("+strings.Join(some, ",")+")")
 	}
 	if err = errors.Join(err, m.run(ctx, deletions...)); err == nil {

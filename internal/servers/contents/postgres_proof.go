@@ -13,7 +13,7 @@ import (
 type checksum struct {
 	ID    uint32
 	Title string
-	Shape string // of the columns; sums of different shapes cannot be compared
+	Shape string // describes the columns; two totals are comparable only if their shapes are equal
 	Total int64
 }
 

@@ -10,7 +10,8 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// replace deletes before it inserts, because a row may have moved between partitions.
+// replace applies the edits in one transaction. All deletes run before the first insert, because a row that
+// has moved to another partition would otherwise exist twice.
 func (p *postgres) replace(ctx context.Context, edits []*edit) error {
 	return postgresError(pgx.BeginFunc(ctx, p.conn, func(tx pgx.Tx) error {
 		for _, step := range []func(context.Context, pgx.Tx, *edit) error{p.remove, insertRows} {

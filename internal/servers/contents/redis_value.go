@@ -78,7 +78,7 @@ func parseValue(f []any) redisValue {
 	return v
 }
 
-// since returns the changes that have led to the value of a key.
+// since compares v with was, the earlier value of the same key, and returns the changes.
 func (v redisValue) since(was redisValue, key redisKey) (all []Change) {
 	like := Change{Table: Pattern(key.name), Key: []string{KeyColumn, memberColumn}, Expires: v.left+was.left > 0, Left: v.left, source: key}
 	match(like.Key, was.rows(key.name), v.rows(key.name), func(r Row) Row { return r }, func(before, after Row) {

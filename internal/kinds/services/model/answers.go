@@ -47,7 +47,7 @@ func refusal(a servicelog.Answer) servicelog.Answer {
 	return servicelog.Answer{Outcome: servicelog.Refused, Status: a.Status + " (refused)"}
 }
 
-// isNamedRefusal reports whether a text matches --refused.
+// isNamedRefusal reports whether text matches the pattern that the user gave with --refused.
 func (m *Model) isNamedRefusal(text string) bool {
 	found, _ := regexp.MatchString(m.config.Refused, text) // program.Config.Check reports the error
 	return found && m.config.Refused != ""
@@ -109,7 +109,7 @@ func (a answers) bodyOf(fields map[string]string) string {
 	return strings.Join(lines, "\n")
 }
 
-// update derives what the serial runs show about the answers, unless nothing was learnt since the last time.
+// update works out from the serial runs how answers are compared. The result is cached until the model learns more.
 func (m *Model) update() {
 	if m.serial.views != nil || !m.config.Kind.Answers() || len(m.serial.runs) == 0 {
 		return
@@ -123,7 +123,7 @@ func (m *Model) update() {
 		views[name], rows[name] = v, v.Rows
 		if m.hasFields(last) {
 			before := rows[fmt.Sprint(x.Order()[:len(x.Requests)-1])]
-			worked := len(before) != len(v.Rows) || servicelog.Excused(before, v.Rows) != nil
+			worked := len(before) != len(v.Rows) || servicelog.CompareExactly(before, v.Rows) != nil
 			all[last.Index].add(m.outlineOf(last), v.Answers[len(v.Answers)-1], worked)
 		}
 	}

@@ -22,7 +22,7 @@ func (m *Model) excuses(s *Story, l *servicelog.Log, excused map[string][]servic
 			remarks = append(remarks, fmt.Sprintf("%s%s, %s (%s)", ExcusePrefix, d.Table, d, why))
 		}
 	}
-	for _, d := range servicelog.Excused(serial.Rows, l.Rows) {
+	for _, d := range servicelog.CompareExactly(serial.Rows, l.Rows) {
 		if slices.ContainsFunc(slices.Concat(d.Missing, d.Extra), func(r servicelog.Row) bool { return r.Expires }) {
 			add("a key that expires may be absent", []servicelog.Difference{d})
 		} else {
@@ -32,7 +32,7 @@ func (m *Model) excuses(s *Story, l *servicelog.Log, excused map[string][]servic
 	usual := m.serialView(serial.Order...).excused
 	reasons := slices.Concat(slices.Collect(maps.Keys(usual)), slices.Collect(maps.Keys(excused)))
 	for _, why := range slices.Compact(slices.Sorted(slices.Values(reasons))) {
-		add(why, servicelog.Excused(usual[why], excused[why]))
+		add(why, servicelog.CompareExactly(usual[why], excused[why]))
 	}
 	for i, r := range m.read(s.Run).Requests {
 		if l.Requests[i].Outcome != servicelog.Done && m.isUnusual(r) {

@@ -72,10 +72,10 @@ type nature int
 
 const (
 	fixed  nature = iota
-	stamp         // a time that does not lie ahead, or at no steady distance: not at all
-	noise         // a symbol for which the serial runs have no rule, or a stamp far ahead: not at all, with a note
-	ahead         // a time in the future: by its distance
-	symbol        // anything else: by where it recurs
+	stamp         // a past or present time, or a future time whose distance varies; not compared
+	noise         // a symbol for which the serial runs have no rule, or a stamp far ahead; not compared, and the report says so
+	ahead         // a future time; compared by how far it lies ahead
+	symbol        // any other generated value; compared by the places where it recurs
 )
 
 // generated is what equal runs have shown about the values that differ between them.

@@ -64,7 +64,7 @@ func TestGeneratedValuesHideNoDamage(t *testing.T) {
 	for name, c := range map[string]struct{ first, second, same, damaged Changes }{
 		"money goes to the wrong new account": {changes(payment, 1, 2, 1), changes(payment, 3, 4, 3), changes(payment, 9, 7, 9), changes(payment, 5, 6, 6)},
 		"a reference leads nowhere":           {changes(payment, 1, 2, 1), changes(payment, 3, 4, 3), changes(payment, 9, 7, 9), changes(payment, 5, 6, 4)},
-		"a total beside a time in JSON":       {changes(cart, t0, 5), changes(cart, t0-1, 5), changes(cart, t0-9, 5), changes(cart, t0, 6)},
+		"a total differs in JSON with a time": {changes(cart, t0, 5), changes(cart, t0-1, 5), changes(cart, t0-9, 5), changes(cart, t0, 6)},
 		"a minute is added twice":             {changes(plan, t0+60), changes(plan, t0+59), changes(plan, t0+61), changes(plan, t0+120)},
 		"two hours are added twice":           {changes(plan, t0+2*hour), changes(plan, t0+2*hour-1), changes(plan, t0+2*hour), changes(plan, t0+4*hour)},
 		"a fixed time moves twice":            {nil, changes(renewed, "2040-01-31T00:00:00Z"), changes(renewed, "2040-01-31T00:00:00Z"), changes(renewed, "2040-03-01T00:00:00Z")},

@@ -34,7 +34,7 @@ var presets = sync.OnceValue(func() (all []preset) {
 
 func (p preset) owns(table string) bool { return p.names.MatchString(table) }
 
-// LearnPresets leaves out the bookkeeping of the libraries that have some tables or keys as their queue.
-func (f *Filter) LearnPresets(queues []string) {
+// learnPresets leaves out the bookkeeping of the libraries that have some tables or keys as their queue.
+func (f *Filter) learnPresets(queues []string) {
 	f.books.presets = slices.DeleteFunc(slices.Clone(presets()), func(p preset) bool { return !slices.ContainsFunc(queues, p.sign.MatchString) })
 }

@@ -81,7 +81,7 @@ func (f *Filter) LearnQueue(item Item) *Queue {
 	for _, c := range item.Loaded {
 		named = append(named, c.Table)
 	}
-	f.LearnPresets(named)
+	f.learnPresets(named)
 	for _, c := range slices.Concat(item.Loaded, item.End) {
 		q.tables[c.Table] = q.tables[c.Table] || f.books.excuse(c, "") != ""
 	}
@@ -112,7 +112,7 @@ func (f *Filter) IsQueue(table string) bool {
 // HasEffect reports whether the worker has changed anything that counts.
 func (f *Filter) HasEffect(item Item) bool {
 	end, loaded := f.Rows(State{Changes: item.End}), f.Rows(State{Changes: item.Loaded})
-	return servicelog.Excused(end, loaded) != nil
+	return servicelog.CompareExactly(end, loaded) != nil
 }
 
 // claimed returns the first state in which the worker has changed the queue, or nil if that is the end.

@@ -12,7 +12,7 @@ type timers struct {
 	updated map[string]map[string]bool // the columns, by the likeness of their row
 	// made has, for each table in which rows come or go, the values that all those rows have.
 	made map[string]contents.Row
-	rows map[string]int // how many there were; 0 for a table with only updates
+	rows map[string]int // the number of new rows by table; 0 if rows were only updated
 }
 
 func newTimers() timers {

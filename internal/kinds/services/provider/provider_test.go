@@ -84,7 +84,7 @@ func TestRepeatOfACallInProgress(t *testing.T) {
 			t.Errorf("%s: the repeat gets %s, and another key %s", call, got, other)
 		}
 		if a.Complete(); want == "409" && (send(a, call) != first || len(a.Calls()) != 2) {
-			t.Errorf("%s: the later repeat differs from the first call, or the effects are %v", call, a.Calls())
+			t.Errorf("%s: want the first answer again and 2 recorded calls once the first call is complete; the calls are %v", call, a.Calls())
 		}
 	}
 }

@@ -89,7 +89,7 @@ func (c command) option(word string) fact.Does {
 }
 
 // scriptFacts returns the facts of a Lua script. f has the script's keys, and commands has the Redis commands in its source.
-// A script may skip any of its commands. So the result says what the script may read and write, but not that it takes a lock.
+// The result lists possible reads and writes. It never reports a lock, because the script may skip the command that takes one.
 func scriptFacts(f fact.Request, commands []label.Label) fact.Request {
 	if commands == nil {
 		f.Does |= fact.Guarded | fact.Unknown
