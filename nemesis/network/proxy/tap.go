@@ -10,7 +10,7 @@ type Tap func(up bool, data []byte) (stops []Stop, handshake bool)
 type Stop struct {
 	Offset int // of the first byte to hold back
 	// During is called in its own goroutine when all earlier data has been forwarded. It may inject
-	// faults, which then affect the held data. It is not called if the data is lost before.
+	// faults, which then affect the held data, and it may overwrite that data. It is not called if the data is lost before.
 	During func(*Scope)
 }
 

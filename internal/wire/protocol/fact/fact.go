@@ -18,12 +18,19 @@ type Request struct {
 	// Tested are the words in the conditions of a statement that writes, and Matched those of them that must equal
 	// something. Moved are the columns that it changes by a step, as in "n = n + 1".
 	Tested, Matched, Moved Names
-	Counter                string        // the key that it increments, or ""
-	Lease                  time.Duration // the longest expiry that it sets
-	Method                 string        // of HTTP, or ""
+	// Sought has the conditions of a statement: each column that must equal a value, such as "id" or "lower(email)",
+	// and each column that must be empty, followed by IsNull. Further stands for all other conditions.
+	Sought  Names
+	Origin  string        // the FILE:LINE that a comment in the statement names, or ""
+	Counter string        // the key that it increments, or ""
+	Lease   time.Duration // the longest expiry that it sets
+	Method  string        // of HTTP, or ""
 	// Form is a hash that is equal for requests which differ only in their values, keys and numbers.
 	Form uint64
 }
+
+// Parts of Request.Sought.
+const IsNull, Further = " IS NULL", "…"
 
 // Then returns the facts of a request that consists of r and next.
 func (r Request) Then(next Request) Request {
@@ -33,7 +40,7 @@ func (r Request) Then(next Request) Request {
 	return Request{
 		r.Does | next.Does, r.Objects.With(next.Objects.List()...), r.Written.With(next.Written.List()...), r.Below.With(next.Below.List()...),
 		r.Tested.With(next.Tested.List()...), r.Matched.With(next.Matched.List()...), r.Moved.With(next.Moved.List()...),
-		cmp.Or(next.Counter, r.Counter), max(r.Lease, next.Lease), r.Method, r.Form*31 + next.Form,
+		r.Sought.With(next.Sought.List()...), cmp.Or(r.Origin, next.Origin), cmp.Or(next.Counter, r.Counter), max(r.Lease, next.Lease), r.Method, r.Form*31 + next.Form,
 	}
 }
 

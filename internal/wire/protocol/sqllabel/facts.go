@@ -82,6 +82,9 @@ func factsOf(t []token) (f fact.Request) {
 
 // complete adds the facts that depend on the whole statement.
 func complete(f fact.Request, t []token) fact.Request {
+	if dataVerbs.Find(t[0].text) != "" {
+		f.Sought = soughtBy(t)
+	}
 	if !f.Does.Any(fact.Writes) {
 		f.Does &^= fact.Subquery
 	} else {

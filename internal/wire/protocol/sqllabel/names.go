@@ -44,6 +44,7 @@ func (d Dialect) Label(sql []byte) (l label.Label) {
 		}
 		tokens = tokens[max(n, 1):]
 	}
+	l.Facts.Origin = d.originOf(sql)
 	const lostInFrame = 256 // at most, to the fields before the statement
 	switch {
 	case l.Name != "" && len(sql) > stream.MaxBody-lostInFrame:
