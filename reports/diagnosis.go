@@ -2,6 +2,7 @@ package reports
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -14,6 +15,31 @@ type Diagnosis struct {
 	Repair string            `json:"repair,omitempty" jsonschema:"what to change; missing if the evidence does not tell it"`
 	Wire   []Exchange        `json:"wire,omitempty" jsonschema:"the requests that mattered, ordered by time"`
 	Tables []TableDifference `json:"tables,omitempty" jsonschema:"for a service: the rows that differ from the nearest serial run"`
+
+	Anomaly    string      `json:"anomaly,omitempty" jsonschema:"for a service: the usual word for the harm, such as Lost update; missing if none fits"`
+	Headline   string      `json:"headline,omitempty" jsonschema:"for a service: the requests and their harm, in a sentence"`
+	Flaw       string      `json:"flaw,omitempty" jsonschema:"for a service: the name of the cause, such as Read before the lock"`
+	Statements []Statement `json:"statements,omitempty" jsonschema:"for a service: the statements to blame, in their order"`
+	Between    string      `json:"between,omitempty" jsonschema:"what happens between the two statements; missing unless further stories have measured that"`
+}
+
+// Statement is a call to blame, with the line that sends it.
+type Statement struct {
+	Role      string   `json:"role" jsonschema:"read, write, lock, unlock, commit or call"`
+	Client    string   `json:"client"`
+	Text      string   `json:"text" jsonschema:"the call without its values; a long one is shortened"`
+	File      string   `json:"file,omitempty" jsonschema:"relative to the root of the checkout, if it is in there; missing if the line is not known"`
+	Line      int      `json:"line,omitempty"`
+	FirstLine int      `json:"first_line,omitempty" jsonschema:"the number of the first line in source"`
+	Source    []string `json:"source,omitempty" jsonschema:"the lines around that line, with secrets masked"`
+}
+
+// Place returns FILE:LINE, or "" if the line is not known.
+func (s Statement) Place() string {
+	if s.File == "" {
+		return ""
+	}
+	return fmt.Sprintf("%s:%d", s.File, s.Line)
 }
 
 // TableDifference describes the rows of one table, a line for each kind of row.

@@ -149,6 +149,7 @@ type mark struct {
 	lost     bool // the message was lost: the arrow ends on the way, with the label behind it
 	sign     rune // drawn on the lifeline, 0 for none
 	wide     bool // the note may cover other lifelines
+	whole    bool // no label may be cut: if none fits on the arrow, the label stands at the sender, across other lanes
 	wire     bool // a request on the wire; the labels are the request and its answer
 }
 

@@ -202,6 +202,9 @@ func (d *programDiagram) thin() {
 	var others []int // indexes in shown
 	for i := range d.moments {
 		m := &d.moments[i]
+		if m.hidden {
+			continue
+		}
 		if last := len(shown) - 1; m.request && last >= 0 && shown[last].from == m.from && slices.Equal(shown[last].labels, m.labels) {
 			m.hidden = true
 			continue

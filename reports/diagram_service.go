@@ -8,22 +8,26 @@ import (
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 )
 
+// mostUnfolded is the number of calls up to which the diagram of a finding shows all of them.
+const mostUnfolded = 10
+
 // serviceDiagram builds the sequence diagram of a service's run. It has the lanes of a program, and one
-// for the outside API.
+// for the outside API. With a diagnosis, it folds the calls that the diagnosis does not name.
 type serviceDiagram struct {
 	*programDiagram
 	story *servicelog.Log
 	holds []servicelog.Hold
+	held  map[string]bool // the copies whose first hold is drawn
 }
 
 func buildServiceDiagram(l *servicelog.Log, rep *checker.Report, o Options) *diagram {
-	d := serviceDiagram{newProgramDiagram(l.Data, rep, o), l, l.Calls.Holds()}
+	d := serviceDiagram{newProgramDiagram(l.Data, rep, o), l, l.Calls.Holds(), map[string]bool{}}
 	d.ofService = true
 	if slices.ContainsFunc(l.Calls, func(c *servicelog.Call) bool { return c.Server == servicelog.API }) {
 		d.lanes = append(d.lanes, "API")
 	}
 	for _, r := range l.Requests {
-		d.wideNote(r.Sent, r.Copy, plain, l.Titles[r.Index])
+		d.wideNote(r.Sent, r.Copy, plain, l.Label(r.Index))
 		if word := map[servicelog.Kind]string{servicelog.Service: "answer: ", servicelog.Job: "ends: "}[l.Kind]; word != "" {
 			d.wideNote(r.Answered, r.Copy, map[servicelog.Outcome]style{servicelog.Done: good, servicelog.Unknown: cold}[r.Outcome], word+r.String())
 		}
@@ -48,49 +52,54 @@ func (d serviceDiagram) wideNote(time int64, name string, s style, text string) 
 var roleWords = map[servicelog.Role]string{servicelog.Locks: "lock granted", servicelog.Denied: "lock refused", servicelog.Unlocks: "unlock"}
 
 func (d serviceDiagram) addCall(c *servicelog.Call) {
-	name := d.o.sanitize(d.plainEllipses(c.Name))
-	m := moment{time: c.At(), request: true, mark: mark{from: d.lane[c.Copy], to: service, labels: []string{name}, unknown: c.Lost || c.Answered == 0}}
-	switch word := roleWords[c.Role]; {
-	case word != "" && !c.Failed && c.Answered != 0:
-		m.labels, m.request = []string{word + ": " + name, word}, c.Role == servicelog.Denied
-	case c.Answer != "" && c.Answer != "response" && !strings.HasPrefix(c.Name, c.Answer):
-		m.labels = []string{name + ": " + d.o.sanitize(c.Answer), name}
-	}
+	m := moment{time: c.At(), request: true, mark: mark{from: d.lane[c.Copy], to: service, unknown: c.Lost || c.Answered == 0, whole: true}}
+	m.labels = d.labelsOf(c)
 	if c.Server == servicelog.API {
 		m.to = len(d.lanes) - 1
 	} else if c.Data && d.resourceLane >= 0 {
 		m.to = d.resourceLane
 	}
-	if c.HeldUntil != 0 {
-		if m.style, m.request = cold, false; c.From() == c.HeldUntil {
-			d.wideNote(c.Sent, c.Copy, cold, "held back: "+c.Name)
+	var named []Exchange
+	if d.o.Diagnosis != nil {
+		named = d.o.Diagnosis.Wire
+	}
+	i := slices.IndexFunc(named, func(x Exchange) bool { return x.Time == c.At() && x.Request == c.Text })
+	switch {
+	case i >= 0 && named[i].Harmful:
+		m.style, m.request = bad, false
+	case i >= 0, c.Failed && c.ServerError() != "":
+		m.request = false
+	case named != nil && len(d.story.Calls) > mostUnfolded:
+		m.hidden = true
+	}
+	if c.HeldUntil != 0 && !d.held[c.Copy] { // later holds only keep the order, or follow from a fault
+		if d.held[c.Copy] = true; c.From() == c.HeldUntil {
+			d.wideNote(c.Sent, c.Copy, cold, "held back: "+c.Short())
 		} else {
-			d.wideNote(c.Answered, c.Copy, cold, "answer held back: "+c.Name)
+			d.wideNote(c.Answered, c.Copy, cold, "answer held back: "+c.Short())
 		}
 	}
-	guilty := d.o.Diagnosis != nil && slices.ContainsFunc(d.o.Diagnosis.Wire, func(x Exchange) bool { return x.Time == c.At() && x.Request == c.Text })
-	if guilty {
-		m.style, m.request = bad, false
-	}
-	if d.moments = append(d.moments, m); guilty {
-		d.unfold(c)
-	}
+	d.moments = append(d.moments, m)
 }
 
-// unfold writes a whole statement below its arrow.
-func (d serviceDiagram) unfold(c *servicelog.Call) {
-	const mostLines = 4
-	lines := wrap(d.o.sanitize(d.plainEllipses(c.Text)), d.o.width()-firstLane-rightSide)
-	if len(lines) > mostLines { // the conditions are at the end
-		lines = slices.Concat([]string{lines[0], d.glyphs.ellipsis}, lines[len(lines)-2:])
-	}
-	for _, line := range lines {
-		m := moment{time: c.At(), continued: true, mark: mark{labels: []string{line, ""}, style: bad, wire: true}}
-		if len(lines) == 1 {
-			m.from, m.to = d.lane[c.Copy], d.lane[c.Copy]
+// labelsOf returns the texts for the arrow of a call. Even the shortest has its table or key, and its answer.
+func (d serviceDiagram) labelsOf(c *servicelog.Call) (labels []string) {
+	before, after := "", ""
+	switch word := roleWords[c.Role]; {
+	case c.ServerError() != "":
+		after = ": " + string(c.ServerError())
+	case word != "" && !c.Failed && c.Answered != 0:
+		before = word + ": "
+	case c.Answer != "" && c.Answer != "response" && !strings.HasPrefix(c.Name, c.Answer):
+		after = ": " + c.Answer
+		if verb, _, _ := strings.Cut(c.Name, " "); c.IsSQL() && strings.HasPrefix(c.Answer, verb+" ") && c.Role == servicelog.Writes { // such as "INSERT 0 1"
+			after = ": " + c.Answer[strings.LastIndex(c.Answer, " ")+1:] + " changed"
 		}
-		d.moments = append(d.moments, m)
 	}
+	for _, text := range []string{c.Brief(), c.Short(), strings.NewReplacer("SELECT … FROM", "SELECT", "INSERT INTO", "INSERT").Replace(c.Short())} {
+		labels = append(labels, d.o.sanitize(d.plainEllipses(before+text+after)))
+	}
+	return labels
 }
 
 // livesAt returns the state of each lane, and whether both copies rely on a lock.

@@ -40,6 +40,7 @@ const (
 	margin    = 9  // column of the mark for two holders
 	firstLane = 13 // lifeline of the first client
 	rightSide = 4  // columns right of the last lifeline
+	arrowEnds = 6  // columns of an arrow beside its label: a lifeline, a dash and a space on each side, and the head
 )
 
 func (d *diagram) x(lane int) int {
@@ -143,6 +144,8 @@ func (d *diagram) renderRow(r row) canvas {
 			d.drawLostArrow(c, r, m)
 		case m.from == m.to:
 			d.drawNote(c, m)
+		case m.overflows(max(d.x(m.to)-d.x(m.from), d.x(m.from)-d.x(m.to)) - arrowEnds):
+			d.drawAtSender(c, r, m)
 		default:
 			d.drawArrow(c, r, m)
 		}
@@ -159,14 +162,7 @@ func idleRow(before, after row) row {
 // drawOmission draws a note about n operations omitted before the row.
 func (d *diagram) drawOmission(w *bufio.Writer, n int, r row) {
 	c := newCanvas(d.o.width())
-	what := "operations"
-	if n == 1 {
-		what = "operation"
-	}
-	text := fmt.Sprintf("%s %d %s %s", d.glyphs.ellipsis, n, what, d.glyphs.ellipsis)
-	if n <= 0 {
-		text = d.glyphs.ellipsis
-	}
+	text := d.plainEllipses(d.omission(n))
 	for lane := range r.lives {
 		c.text(d.x(lane), ".", faint)
 	}
@@ -202,7 +198,7 @@ func (d *diagram) drawArrow(c canvas, r row, m mark) {
 			c.set(x, g.cross[l], m.style)
 		}
 	}
-	room := hi - lo - 1 - 5 // minus a dash on each side, the spaces and the arrowhead
+	room := hi - lo - arrowEnds
 	if room < 1 {
 		room = 1
 	}
@@ -218,13 +214,36 @@ func (d *diagram) drawArrow(c canvas, r row, m mark) {
 	}
 }
 
+// overflows reports whether a mark needs a whole label, and has none of at most n columns.
+func (m mark) overflows(n int) bool { return m.whole && textWidth(m.labels[len(m.labels)-1]) > n }
+
+// drawAtSender writes the label of an arrow beside its sender, across the other lanes.
+func (d *diagram) drawAtSender(c canvas, r row, m mark) {
+	x, line := d.x(m.from), string(d.glyphs.line)
+	if m.unknown {
+		line = string(d.glyphs.dotted)
+	}
+	if m.from == 0 {
+		c.set(x, d.glyphs.right[r.lives[m.from]], plain)
+		c.text(x+1, line+" "+d.fitLabel(m.labels, d.o.width()-x-4)+" ", m.style)
+		return
+	}
+	text := " " + d.fitLabel(m.labels, x-d.x(0)-4) + " " + line
+	c.set(x, d.glyphs.left[r.lives[m.from]], plain)
+	c.text(x-textWidth(text), text, m.style)
+}
+
 // drawNote writes text at a lane: to its right, or to the left of the last lane.
 func (d *diagram) drawNote(c canvas, m mark) {
 	x := d.x(m.from)
 	if m.sign != 0 {
 		c.set(x, m.sign, m.style)
 	}
-	if m.from == len(d.lanes)-1 && m.from > 0 {
+	if last := m.from == len(d.lanes)-1 && m.from > 0; d.ofService && m.from > 0 && (last || textWidth(m.labels[0]) > d.o.width()-x-2) {
+		label := " " + d.fitLabel(m.labels, x-d.x(0)-3)
+		c.text(x-1-textWidth(label), label, m.style)
+		return
+	} else if last {
 		label := d.fitLabel(m.labels, x-d.x(m.from-1)-3)
 		c.text(x-1-textWidth(label), label, m.style)
 		return

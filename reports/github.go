@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"path/filepath"
 	"strings"
 )
 
@@ -40,13 +41,29 @@ func GitHubAnnotations(w io.Writer, cases []Case) error {
 				break
 			}
 			message := c.Message
+			if c.annotatedLine() != "" { // the reader has the code at hand
+				message += "\nRepair: " + Printable(c.Run.Diagnosis.Repair)
+			}
 			if c.Run != nil && c.Run.Replay != "" {
 				message += "\nAgain: " + Printable(c.Run.Replay)
 			}
-			fmt.Fprintf(out, "::%s title=%s::%s\n", kind.command, escapeProperty("lockcheck: "+c.title()), escapeData(message))
+			fmt.Fprintf(out, "::%s %stitle=%s::%s\n", kind.command, c.annotatedLine(), escapeProperty("lockcheck: "+c.title()), escapeData(message))
 		}
 	}
 	return out.Flush()
+}
+
+// annotatedLine returns the properties that put an annotation on the first line to blame in the checkout, or "".
+func (c Case) annotatedLine() string {
+	if c.Run == nil || c.Run.Diagnosis == nil {
+		return ""
+	}
+	for _, s := range c.Run.Diagnosis.Statements {
+		if filepath.IsLocal(s.File) {
+			return fmt.Sprintf("file=%s,line=%d,", escapeProperty(Printable(s.File)), s.Line)
+		}
+	}
+	return ""
 }
 
 // escapeData escapes the message of a workflow command.

@@ -4,6 +4,7 @@
 package reports
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -206,7 +207,7 @@ func (r *Run) Outline() string {
 	case len(violated) > 0 && r.Status == Pass:
 		return "not counted: " + strings.Join(violated, ", ")
 	case len(violated) > 0:
-		title := r.Report().Story(r.Primary(), r.counts).Title
+		title := cmp.Or(cmp.Or(r.Diagnosis, &Diagnosis{}).Anomaly, r.Report().Story(r.Primary(), r.counts).Title)
 		return strings.ToLower(title[:1]) + title[1:]
 	case len(unknown) > 0:
 		return strings.Join(unknown, ", ") + " unknown"

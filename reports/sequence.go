@@ -6,10 +6,14 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
 )
+
+// longPause is the shortest time without events that the diagram of a service mentions.
+const longPause = int64(500 * time.Millisecond)
 
 // step is a row that is shown, and what is missing before it.
 type step struct {
@@ -42,7 +46,7 @@ func (d *diagram) steps() (all []step, rest int) {
 			s.omitted = -1
 		}
 		if prev >= 0 && s.omitted == 0 && r.time >= 0 && d.rows[prev].time >= 0 && span > 0 {
-			if idle := r.time - max(d.rows[prev].time, d.rows[prev].until); idle > span/10 {
+			if idle := r.time - max(d.rows[prev].time, d.rows[prev].until); idle > span/10 && (!d.ofService || idle > longPause) {
 				s.idle = idle
 			}
 		}
@@ -93,7 +97,7 @@ func Mermaid(w io.Writer, events []history.Event, rep *checker.Report, o Options
 	both := false
 	for _, s := range steps {
 		if s.omitted != 0 {
-			fmt.Fprintf(out, "    Note over L0,L%d: %s\n", last, mermaidText(omission(s.omitted)))
+			fmt.Fprintf(out, "    Note over L0,L%d: %s\n", last, mermaidText(d.omission(s.omitted)))
 		}
 		if s.twoHolders != both {
 			both = s.twoHolders
@@ -122,7 +126,7 @@ func Mermaid(w io.Writer, events []history.Event, rep *checker.Report, o Options
 		fmt.Fprintln(out, "    end")
 	}
 	if rest > 0 {
-		fmt.Fprintf(out, "    Note over L0,L%d: %s\n", last, mermaidText(omission(rest)))
+		fmt.Fprintf(out, "    Note over L0,L%d: %s\n", last, mermaidText(d.omission(rest)))
 	}
 	return out.Flush()
 }
@@ -142,9 +146,11 @@ func (d *diagram) title(lane int) string {
 	return d.lanes[lane] + " (" + what + ")"
 }
 
-func omission(n int) string {
-	if n < 0 {
+func (d *diagram) omission(n int) string {
+	if n <= 0 {
 		return "…"
+	} else if d.ofService {
+		return "… " + Counted(n, "call") + " …"
 	}
 	return "… " + Counted(n, "operation") + " …"
 }

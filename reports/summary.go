@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,8 +21,7 @@ func (r *Run) Story() checker.Story {
 	case Violation:
 		if p := r.Primary(); p != nil && r.Diagnosis != nil && (r.OfProgram() || r.ofService()) { // the harm comes before its cause
 			s = r.Report().Story(p, r.counts)
-			s.Reason, s.Advice = r.Diagnosis.Cause, r.Diagnosis.Repair
-			return s
+			return checker.Story{Title: cmp.Or(r.Diagnosis.Anomaly, s.Title), Text: cmp.Or(r.Diagnosis.Headline, s.Text), Reason: r.Diagnosis.Cause, Advice: r.Diagnosis.Repair}
 		} else if p != nil {
 			return r.Diagnosis.explain(r.Report().Story(p, r.counts))
 		}

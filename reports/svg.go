@@ -144,7 +144,7 @@ func (p *picture) drawOmission(y float64, n int, r row) {
 	for lane := range r.lives {
 		p.printf(`<line x1="%d" y1="%.1f" x2="%d" y2="%.1f" stroke="%s" stroke-dasharray="2 4"/>`+"\n", p.x(lane), y, p.x(lane), y+svgRow, svgStyles[faint])
 	}
-	p.text(float64(p.x(0)+12), y+svgRow/2+4, "start", faint, false, omission(n))
+	p.text(float64(p.x(0)+12), y+svgRow/2+4, "start", faint, false, p.omission(n))
 }
 
 func (p *picture) drawLifelines(y float64, r row) {
@@ -202,7 +202,11 @@ func (p *picture) drawMarks(y float64, r row) {
 			if dir < 0 {
 				anchor = "end"
 			}
-			p.text(x1+14*dir, mid, anchor, m.style, bold, p.fitLabel(m.labels, int((max(x1, x2)-min(x1, x2)-30)/svgGlyph)))
+			room := int((max(x1, x2) - min(x1, x2) - 30) / svgGlyph)
+			if m.overflows(room) { // it goes on above the next lane
+				room = min(textWidth(m.labels[len(m.labels)-1]), 2*room)
+			}
+			p.text(x1+14*dir, mid, anchor, m.style, bold, p.fitLabel(m.labels, room))
 		}
 	}
 }

@@ -56,9 +56,11 @@ type textReport struct {
 	o Options
 }
 
+// indent is the width of the heads of paragraphs.
+const indent = 10
+
 // writeParagraph writes wrapped text, with a head before its first line.
 func (t *textReport) writeParagraph(head, text string) {
-	const indent = 10
 	for i, line := range wrap(t.sentence(text), t.o.width()-indent) {
 		if i > 0 {
 			head = ""

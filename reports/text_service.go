@@ -2,9 +2,13 @@ package reports
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 )
+
+// mostTables limits the tables whose rows a short report lists.
+const mostTables = 2
 
 // ofService reports whether the run is one of a service, and has its events.
 func (r *Run) ofService() bool { return servicelog.In(r.Events) }
@@ -13,20 +17,30 @@ func (r *Run) ofService() bool { return servicelog.In(r.Events) }
 func (t *textReport) writeHarm() {
 	t.writeHeadline()
 	if d := t.r.Diagnosis; d != nil {
-		for _, table := range d.Tables {
+		for i, table := range d.Tables {
+			if i == mostTables && !t.o.Verbose {
+				t.writeParagraph("Data", fmt.Sprintf("and %s: see the page", Counted(len(d.Tables)-i, "more table")))
+				break
+			}
 			t.writeParagraph("Data", table.Table)
-			for _, line := range table.Serial {
-				t.writeParagraph("  serial", line)
-			}
-			for _, line := range table.Now {
-				t.writeParagraph("  now", line)
-			}
+			t.writeRows("  serial", table.Serial)
+			t.writeRows("  now", table.Now)
 		}
 	}
 	if h := t.r.Harm(); h != nil {
 		t.writeParagraph("Harm", h.String())
 	}
 	t.writeTakes()
+}
+
+// writeRows writes the descriptions of some rows. A short report gives each only one line.
+func (t *textReport) writeRows(head string, lines []string) {
+	for _, line := range lines {
+		if !t.o.Verbose {
+			line = t.o.truncate(line, t.o.width()-indent)
+		}
+		t.writeParagraph(head, line)
+	}
 }
 
 // writeCause writes what comes after that diagram.
@@ -36,8 +50,28 @@ func (t *textReport) writeCause() {
 	if story.Reason != "" {
 		t.writeParagraph("Cause", story.Reason)
 	}
+	if d := t.r.Diagnosis; d != nil {
+		for i, s := range d.Statements {
+			if i > 0 && d.Between != "" {
+				fmt.Fprintf(t.w, "%*s%s\n", indent, "", t.o.paint(faint, t.o.sanitize(d.Between)))
+			}
+			t.writeStatement(s)
+		}
+	}
 	if story.Advice != "" {
 		t.writeParagraph("Repair", story.Advice)
 	}
 	t.writeRemarks()
+}
+
+// writeStatement writes a statement, and its place beside it or else below it. The place is not wrapped, so that a terminal can open it.
+func (t *textReport) writeStatement(s Statement) {
+	text, place := t.sentence(s.Text), noCommand(t.o.sanitize(s.Place()))
+	if room := t.o.width() - indent - textWidth(text) - textWidth(place); place != "" && room >= 2 {
+		fmt.Fprintf(t.w, "%-*s%s%s%s\n", indent, "  "+t.o.sanitize(s.Role), text, strings.Repeat(" ", room), place)
+		return
+	}
+	if t.writeParagraph("  "+t.o.sanitize(s.Role), s.Text); place != "" {
+		fmt.Fprintf(t.w, "%*s%s\n", indent+2, "", place)
+	}
 }

@@ -19,6 +19,7 @@ func (o *output) endProgram(page string) error {
 		return nil // the first control has failed
 	}
 	if hasReport {
+		o.sum.Printed = o.shown.Dir
 		fmt.Fprintln(o.stdout)
 	}
 	table := tabwriter.NewWriter(o.stdout, 0, 0, 2, ' ', 0)

@@ -59,7 +59,7 @@ func (a *app) replay(ctx context.Context, dir string, p explore.Test, asJSON boo
 	if err := a.buildIfOf(ctx, here.Lock, rec.Spec.Client); err != nil {
 		return err
 	}
-	p = scenario.Replaying(p, dir, rec, kinds.PlayerOf(rec.Spec))
+	p = scenario.Replaying(p, dir, rec, kinds.PlayerOf(rec.Spec, dir))
 	var runs, returns, failed int
 	var printing, unsaved error
 	p.GoOnUnsaved = true

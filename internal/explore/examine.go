@@ -44,7 +44,7 @@ func (s *search) examine(ctx context.Context, t *Trial) {
 			s.rare = slices.Delete(s.rare, i, i+1)
 		}
 		f.Group = t.Group
-		s.found(t, f)
+		s.found(ctx, t, f)
 	case stands && i < 0:
 		t.held, s.rare = true, append(s.rare, &rarity{Finding: &Finding{Trial: t, Rate: again}})
 	case stands && len(t.Scenario.Moves) < len(s.rare[i].Scenario.Moves):
@@ -65,11 +65,11 @@ func (s *search) release(r *rarity) {
 }
 
 // reportRare makes findings of the rarities, as they happened.
-func (s *search) reportRare() {
+func (s *search) reportRare(ctx context.Context) {
 	for _, r := range s.rare {
 		r.Run.Seen = &reports.Rate{Hits: 1 + r.Hits, Runs: 1 + r.Runs}
 		r.Case = s.standalone(r.Trial)
-		s.found(r.Trial, r.Finding)
+		s.found(ctx, r.Trial, r.Finding)
 	}
 }
 

@@ -40,6 +40,9 @@ type Kind struct {
 	Assess func(*Trial)
 	// Notice is called with each trial that counts, before a failure is examined.
 	Notice func(*Trial)
+	// Explain is called with the trial of each finding before its folder is written. It may play further
+	// runs, which do not count, and add what they show with [Trial.Note].
+	Explain func(context.Context, *Trial)
 	// Learn is called with the last trial of each case, before it is counted.
 	Learn func(*Trial)
 
@@ -109,7 +112,7 @@ func (t *Test) Search(ctx context.Context, kind Kind) (*Outcome, error) {
 		case trial.Fate != Failed:
 		case kind.EachRun || s.hasFinding(trial):
 		case trial.Certain || kind.Confirm.Runs == 0:
-			s.found(trial, &Finding{Trial: trial})
+			s.found(ctx, trial, &Finding{Trial: trial})
 		default:
 			s.examine(ctx, trial) // repeat, shrink, confirm
 		}
@@ -139,7 +142,10 @@ func (s *search) hasFinding(t *Trial) bool {
 }
 
 // found adds the finding that a trial has led to.
-func (s *search) found(t *Trial, f *Finding) {
+func (s *search) found(ctx context.Context, t *Trial, f *Finding) {
+	if s.Explain != nil && f.Run.Status == reports.Violation {
+		s.Explain(ctx, f.Trial)
+	}
 	if err := f.Keep(); err != nil {
 		s.fail(err)
 		return
@@ -214,9 +220,9 @@ func (s *search) stopAfter(t *Trial) {
 
 // conclude reports what had to wait for the end, and adds the outcome to the result.
 func (s *search) conclude(ctx context.Context) {
-	s.reportRare()
+	s.reportRare(ctx)
 	if s.Fallback != nil && !slices.ContainsFunc(s.Findings, func(f *Finding) bool { return f.Symptom != Inconclusive }) {
-		s.found(s.Fallback, &Finding{Trial: s.Fallback})
+		s.found(ctx, s.Fallback, &Finding{Trial: s.Fallback})
 	}
 	slices.SortStableFunc(s.Findings, func(a, b *Finding) int { return reports.WorstFirst(a.Run, b.Run) })
 	for _, f := range s.Findings {

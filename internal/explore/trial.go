@@ -145,6 +145,9 @@ func (t *Trial) hasVerdict() bool {
 // Observe shows an event in the display of progress. It is for a Kind.Play whose runs do not do that themselves.
 func (t *Trial) Observe(e history.Event) { t.progress.Observe(e) }
 
+// Note adds an event to the history of a trial that has no folder yet. See [run.Played].
+func (t *Trial) Note(name string, value any) { t.played.Note(name, value) }
+
 // Keep writes the run's folder, and replaces Run with the run as it is stored. It does so only once.
 func (t *Trial) Keep() error {
 	if t.kept {

@@ -14,6 +14,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/services"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/kinds/stories"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/run"
 )
 
@@ -37,12 +38,25 @@ func OfProgram(ctx context.Context, t *explore.Test) error {
 	return services.Test(ctx, t)
 }
 
-// PlayerOf returns the player of a stored run.
-func PlayerOf(spec run.Spec) run.Player {
+// PlayerOf returns the player of a run that is stored in a folder.
+func PlayerOf(spec run.Spec, dir string) run.Player {
 	if spec.Program != nil && spec.Program.ByData() {
-		return &replicas.Player{Setting: replicas.Setting{Config: spec.Program}}
+		return &replicas.Player{Setting: replicas.Setting{Config: spec.Program, Inquiry: inquiryIn(dir)}}
 	} else if spec.Program != nil {
 		return programs.PlanOf(spec)
 	}
 	return player.Player{}
+}
+
+// inquiryIn returns what was measured for the finding in a folder, or nil. It lacks the lines, because the source may have changed.
+func inquiryIn(dir string) *servicelog.Inquiry {
+	r, err := run.CheckRun(dir, run.CheckOptions{})
+	if err != nil { // a replay needs no history
+		return nil
+	}
+	log := servicelog.Read(r.History.Other)
+	if log == nil || log.Window == nil {
+		return nil
+	}
+	return &servicelog.Inquiry{Lead: log.Lead, Window: log.Window, Tables: log.Tables}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -21,6 +22,8 @@ type Played struct {
 	Keep func() (*reports.Run, error)
 	// Discard removes what the run has written.
 	Discard func() error
+	// Note adds an event of the harness to the history that Keep will store. It is nil if the run has its folder already.
+	Note func(name string, value any)
 }
 
 // played returns the journal's run, which save stores.
@@ -54,7 +57,12 @@ func (r *journal) judge(text []byte) (*Played, error) {
 		return nil, err
 	}
 	verdict.Judge(&r.summary, h, checker.Options{})
-	return r.played(func() (*reports.Run, error) { return r.saveWith(text) }), nil
+	played, next := r.played(func() (*reports.Run, error) { return r.saveWith(text) }), h.Events
+	played.Note = func(name string, value any) {
+		e := history.Event{Index: next, Time: h.End(), Process: history.Harness, Type: history.Info, F: name, Value: record.Encode(value)}
+		text, next = append(text, e.String()+"\n"...), next+1
+	}
+	return played, nil
 }
 
 // saveWith is save for a run that has no folder yet.

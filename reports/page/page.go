@@ -49,7 +49,7 @@ var script string
 var head, tail = func() (head, tail *template.Template) {
 	before, after, _ := strings.Cut(source, "@@history@@")
 	parse := func(name, text string) *template.Template {
-		return template.Must(template.New(name).Funcs(template.FuncMap{"upper": strings.ToUpper, "prose": theme.Prose}).Parse(text))
+		return template.Must(theme.Template(name).Funcs(template.FuncMap{"upper": strings.ToUpper}).Parse(text))
 	}
 	return parse("head", before), parse("tail", after)
 }()

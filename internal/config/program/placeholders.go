@@ -93,3 +93,17 @@ func (c *Config) Uses(name string) bool {
 func (c *Config) Environment(v Values) []string {
 	return slices.Concat(os.Environ(), []string{"PWD=" + c.Dir}, v.Variables(), v.ExpandAll(c.Env))
 }
+
+// WithLongTraces returns the variables of a copy, which let Node print more than ten frames of a stack trace.
+// A driver and an ORM use up those ten, and the line of a finding is in a later one. The user's own options come last, so they win.
+func WithLongTraces(variables []string) []string {
+	const name = "NODE_OPTIONS="
+	options := ""
+	for _, variable := range variables {
+		if own, ok := strings.CutPrefix(variable, name); ok {
+			options = " " + own
+		}
+	}
+	others := slices.DeleteFunc(slices.Clone(variables), func(variable string) bool { return strings.HasPrefix(variable, name) })
+	return append(others, name+"--stack-trace-limit=50"+options)
+}

@@ -1,6 +1,7 @@
 package request
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"regexp"
@@ -23,6 +24,24 @@ var (
 	operationName    = regexp.MustCompile(`(?m)^\s*(?:query|mutation|subscription)\s+(\w+)`)
 	variablesObject  = regexp.MustCompile(`\n\s*\{\s*["}]`)
 )
+
+// namedOperation matches the beginning of an operation. Its groups are its name, which it need not have, and its first field.
+var namedOperation = regexp.MustCompile(`(?:^|["'=\n])` + gap + `*(?:query|mutation|subscription)\b` + gap + `*(\w*)[^{}"]*\{` + gap + `*(?:\w+` + gap + `*:` + gap + `*)?(\w+)`)
+
+// chosenOperation matches the field that chooses among the operations of a document.
+var chosenOperation = regexp.MustCompile(`operationName\\?"\s*:\s*\\?"(\w+)`)
+
+// Operation returns the name of the request's GraphQL operation, or else its first field. It returns "" for other requests.
+func (r Request) Operation() string {
+	text := r.Body + r.Script
+	m := namedOperation.FindStringSubmatch(text)
+	if m == nil {
+		return ""
+	} else if chosen := chosenOperation.FindStringSubmatch(text); chosen != nil {
+		return chosen[1]
+	}
+	return cmp.Or(m[1], m[2])
+}
 
 // ofGraphQL returns the offsets at which $name is a declared variable of GraphQL, or {name} a selection.
 // The text may be a query, JSON, a URL or a shell command.

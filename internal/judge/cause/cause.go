@@ -50,7 +50,7 @@ func Find(r *reports.Run) *reports.Diagnosis {
 		return nil
 	}
 	if l := servicelog.Read(r.History.Other); l != nil {
-		return race.Explain(l, r.Primary().Name)
+		return withStoredCause(race.Explain(l, r.Primary()), r.Diagnosis)
 	} else if r.OfProgram() {
 		return nil
 	}
@@ -73,6 +73,15 @@ func Find(r *reports.Run) *reports.Diagnosis {
 		return f.diagnosis()
 	}
 	return nil
+}
+
+// withStoredCause keeps the cause that an earlier release has stored with a run, if its history has no window to
+// derive one from. stored may be nil.
+func withStoredCause(d, stored *reports.Diagnosis) *reports.Diagnosis {
+	if d.Cause == "" && stored != nil && stored.Cause != "" && stored.Headline == "" {
+		d.Cause, d.Repair, d.Wire, d.Statements = stored.Cause, stored.Repair, stored.Wire, nil
+	}
+	return d
 }
 
 // unexplained shows the requests of the witness, so that the reader can look for the cause.

@@ -20,6 +20,7 @@ type agenda struct {
 	planned map[string][]story // by theme
 	themes  []explore.Term     // those that have not begun
 	waiting []story            // of the current theme
+	urgent  []story            // they have shown new harm in the search for a window
 	playing map[string]int     // by theme: the stories that have not ended
 	extra   []story            // beyond the usual plan
 	damage  []damage
@@ -47,6 +48,11 @@ func (g *agenda) add(stories []story) {
 
 // take returns the next story. ok is false if there is none, or if others must end first.
 func (g *agenda) take() (next story, ok bool) {
+	if len(g.urgent) > 0 {
+		next, g.urgent = g.urgent[0], g.urgent[1:]
+		g.playing[next.theme]++
+		return next, true
+	}
 	for {
 		if g.waiting = slices.DeleteFunc(g.waiting, g.isPointless); len(g.waiting) > 0 {
 			next, g.waiting = g.waiting[0], g.waiting[1:]
@@ -57,6 +63,20 @@ func (g *agenda) take() (next story, ok bool) {
 			return story{}, false
 		}
 	}
+}
+
+// asPlanned returns the planned story with the moves of another, or else that other one.
+func (g *agenda) asPlanned(x story) story {
+	if i := slices.IndexFunc(g.planned[x.theme], x.hasMovesOf); i >= 0 {
+		return g.planned[x.theme][i]
+	}
+	return x
+}
+
+// urge lets a story come next, even if damage has made it pointless. It counts as one beyond the plan unless it was waiting.
+func (g *agenda) urge(x story) {
+	x.extra = !slices.ContainsFunc(g.waiting, x.hasMovesOf)
+	g.waiting, g.extra, g.urgent = slices.DeleteFunc(g.waiting, x.hasMovesOf), slices.DeleteFunc(g.extra, x.hasMovesOf), append(g.urgent, x)
 }
 
 // mustWait reports whether the next theme depends on a story in progress. A fault must wait for all races,

@@ -147,3 +147,22 @@ func BenchmarkGrowth(bench *testing.B) {
 		})
 	}
 }
+
+// BenchmarkExplain counts the further stories that the window of a finding takes, in a request of 100 calls. The
+// read and the write that decide are the calls with the numbers in its name.
+func BenchmarkExplain(bench *testing.B) {
+	for _, numbers := range [][2]int{{1, 100}, {37, 100}, {20, 50}, {2, 3}} {
+		bench.Run(fmt.Sprintf("%d-%d", numbers[0], numbers[1]), func(bench *testing.B) {
+			for bench.Loop() {
+				result := runTest(bench, false, Test, specOf(bench, "causes", func(c *program.Config) {
+					chooseCauses(c, fmt.Sprintf("long.%d.%d", numbers[0], numbers[1]))
+				}))
+				inquiry := logOf(result.Findings[0].Trial).Inquiry
+				if w := inquiry.Window; w == nil || w.Opens.Number != numbers[0] || w.Closes.Command != "UPDATE:teams" || len(inquiry.Origins) != 2 {
+					bench.Fatalf("%+v", inquiry)
+				}
+				bench.ReportMetric(float64(inquiry.Stories), "stories")
+			}
+		})
+	}
+}

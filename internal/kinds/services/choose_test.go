@@ -104,6 +104,23 @@ func chooseCase(c *program.Config, name string) {
 	}
 }
 
+// chooseCauses takes a name that lists paths, with "." for "/", and any settings. A path in capitals is an operation of GraphQL too.
+func chooseCauses(c *program.Config, name string) {
+	c.Requests = nil
+	for word := range strings.FieldsSeq(name) {
+		switch path := "POST /" + strings.ReplaceAll(strings.ToLower(word), ".", "/"); {
+		case word == "repaired":
+			c.Env = append(c.Env, "REPAIRED=1")
+		case word == "mariadb":
+			c.Backend = word
+		case word == strings.ToUpper(word):
+			c.Requests = append(c.Requests, path+` {"query": "mutation { `+strings.ToLower(word)+`Order { id } }"}`)
+		default:
+			c.Requests = append(c.Requests, path)
+		}
+	}
+}
+
 func chooseOnMySQL(c *program.Config, _ string) { c.Backend = "mysql" }
 
 func chooseLibrary(c *program.Config, name string) {

@@ -7,6 +7,7 @@ import (
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -33,6 +34,23 @@ func (f *findings) group(t *explore.Trial) {
 	} else if harms != nil {
 		t.Group = f.last
 	}
+}
+
+// newPart returns a harm with only one of its data: the most telling one that no finding has yet.
+func (f *findings) newPart(h checker.Harm, log *servicelog.Log) checker.Harm {
+	var names []string
+	if h.Kind != servicelog.Stuck {
+		for _, d := range log.Differences() {
+			names = append(names, d.Names()...)
+		}
+	}
+	for _, name := range append(names, h.Data...) {
+		part := h
+		if part.Data = []string{name}; slices.Contains(h.Data, name) && !part.CoveredBy(f.harms...) {
+			return part
+		}
+	}
+	return h
 }
 
 // add notes the finding that a trial has led to, if there is one.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/reports"
 )
@@ -77,6 +78,16 @@ func (l *lanes) play(c explore.Case, pace replicas.Pace) (*run.Played, replicas.
 		return nil, replicas.Result{}, err
 	}
 	return played, one.player.Result(), nil
+}
+
+// locate lets an idle lane find the lines of some calls.
+func (l *lanes) locate(ctx context.Context, calls []replicas.Blamed) []servicelog.Origin {
+	one := <-l.idle
+	defer func() { l.idle <- one }()
+	if one.Lane == nil { // it could not be opened
+		return nil
+	}
+	return one.player.Locate(ctx, calls...)
 }
 
 func (l *lanes) playOn(one *lane, c explore.Case, pace replicas.Pace) (_ *run.Played, err error) {

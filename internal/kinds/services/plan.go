@@ -35,6 +35,8 @@ func (s story) hasRequestsOf(other story) bool {
 	return s.pair == other.pair || s.pair == [2]int{other.pair[1], other.pair[0]}
 }
 
+func (s story) hasMovesOf(other story) bool { return slices.Equal(s.moves, other.moves) }
+
 // isRace reports whether the story only chooses the order of messages.
 func (s story) isRace() bool {
 	return slices.Contains([]string{inTurn, overtake, halfway, oneCopy, twoItems, burst}, s.theme)

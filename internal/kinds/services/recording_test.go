@@ -3,6 +3,7 @@ package services
 import (
 	"cmp"
 	"compress/gzip"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -160,6 +161,8 @@ func (e ending) failure() error {
 	}
 	return nil
 }
+
+func (*rerun) locate(context.Context, []replicas.Blamed) []servicelog.Origin { return nil }
 
 func (*rerun) room() int { return 1 }
 

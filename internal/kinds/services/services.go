@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/explore"
@@ -33,6 +34,8 @@ var ErrByWork = errors.New("the program cannot be judged by its data")
 // theatre plays stories. Its methods may be called concurrently.
 type theatre interface {
 	play(explore.Case, replicas.Pace) (*run.Played, replicas.Result, error)
+	// locate returns the lines that send some calls, as far as it finds them.
+	locate(context.Context, []replicas.Blamed) []servicelog.Origin
 	// room returns how many stories it can play at a time now.
 	room() int
 }
@@ -47,15 +50,20 @@ type search struct {
 	agenda
 	tally
 	findings findings
+	harms    map[string][]checker.Harm // of each story that was played, by keyOf
 
 	mu       sync.Mutex    // guards the fields below, which the lanes use too
 	compared []string      // the notes of a player
 	takeover time.Duration // see replicas.Pace
 	missed   map[*explore.Trial]bool
+	probes   map[string]probe // by keyOf
 }
 
 func newSearch(t *explore.Test) *search {
-	return &search{test: t, spec: t.Subjects[0], tally: newTally(t.Subjects[0].Program), missed: map[*explore.Trial]bool{}}
+	return &search{
+		test: t, spec: t.Subjects[0], tally: newTally(t.Subjects[0].Program),
+		harms: map[string][]checker.Harm{}, missed: map[*explore.Trial]bool{}, probes: map[string]probe{},
+	}
 }
 
 // Test is the part of a test whose first subject is such a program. The programs of further subjects run beside it.
@@ -106,7 +114,7 @@ func (s *search) run(ctx context.Context) error {
 			Retries: []explore.Retry{{For: explore.ProvedLittle}},
 			Confirm: explore.Quorum{Runs: 2, Hits: 1, Enough: true, Alone: true},
 		},
-		Next: s.next, Play: s.play, Room: s.theatre.room, Roomier: s.roomier, Assess: s.assess, Notice: s.findings.group, Learn: s.learn, Conclude: s.conclude,
+		Next: s.next, Play: s.play, Room: s.theatre.room, Roomier: s.roomier, Assess: s.assess, Notice: s.findings.group, Explain: s.explain, Learn: s.learn, Conclude: s.conclude,
 	})
 	return err
 }
@@ -192,10 +200,7 @@ func (s *search) play(ctx context.Context, t *explore.Trial) (*run.Played, error
 	if t.Fresh {
 		t.Observe(history.Event{Process: history.Harness, F: worklog.LaunchEvent}) // the copies run already
 	}
-	s.mu.Lock()
-	pace := replicas.Pace{Hurry: !t.Fresh, Takeover: s.takeover, Abort: ctx.Done()}
-	s.mu.Unlock()
-	played, result, err := s.theatre.play(t.Case, pace)
+	played, result, err := s.playOrRecall(ctx, t)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if result.Missed {
@@ -205,6 +210,23 @@ func (s *search) play(ctx context.Context, t *explore.Trial) (*run.Played, error
 		s.compared = result.Notes
 	}
 	return played, err
+}
+
+func (s *search) playOrRecall(ctx context.Context, t *explore.Trial) (*run.Played, replicas.Result, error) {
+	s.mu.Lock()
+	p, probed := s.probes[keyOf(t.Scenario.Moves)]
+	delete(s.probes, keyOf(t.Scenario.Moves))
+	s.mu.Unlock()
+	if probed && !t.Fresh {
+		return p.played, p.result, nil
+	}
+	return s.theatre.play(t.Case, s.pace(ctx, !t.Fresh))
+}
+
+func (s *search) pace(ctx context.Context, hurry bool) replicas.Pace {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return replicas.Pace{Hurry: hurry, Takeover: s.takeover, Abort: ctx.Done()}
 }
 
 // wasMissed reports whether a trial's story did not come about. It can tell that only once.
@@ -269,6 +291,9 @@ func (s *search) learn(t *explore.Trial) {
 	story := t.Data.(story)
 	if s.playing[story.theme]--; t.Fate == explore.Dropped {
 		return
+	}
+	if t.Fate == explore.Passed || t.Fate == explore.Failed && t.Run.Status == reports.Violation {
+		s.remember(story, t.Run)
 	}
 	log := logOf(t)
 	violated := t.Fate == explore.Failed && t.Run.Status == reports.Violation

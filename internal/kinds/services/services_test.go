@@ -193,7 +193,13 @@ func (x instance) rerunAs(t *testing.T, spec run.Spec, edit func(json.RawMessage
 	}
 	lines = slices.Concat(lines, []string{"# verdicts"}, recorded.played, []string{"# result: " + string(result.Status())})
 	for _, f := range result.Findings {
-		lines = append(lines, f.Run.Story().Text, causeOf(f.Run))
+		lines = append(lines, f.Run.Story().String(), causeOf(f.Run))
+		if d := f.Run.Diagnosis; d != nil {
+			for _, s := range d.Statements {
+				lines = append(lines, fmt.Sprintf("  %s of %s: %s", s.Role, s.Client, s.Text))
+			}
+			lines = append(lines, d.Between, d.Repair)
+		}
 	}
 	return result, strings.Join(slices.DeleteFunc(append(lines, result.Notes...), func(l string) bool { return l == "" }), "\n") + "\n"
 }
@@ -217,17 +223,26 @@ func TestRecordings(t *testing.T) {
 	})
 }
 
-// checkWithoutFacts checks that a run keeps its verdict and its cause in the form in which earlier releases stored it.
+// checkWithoutFacts checks that a run keeps its harm and its flaw in the form in which earlier releases stored it.
 func checkWithoutFacts(t *testing.T, found *reports.Run) {
-	path := filepath.Join(found.Dir, "history.jsonl")
-	text, err := os.ReadFile(path)
-	facts := regexp.MustCompile(`"facts":\{.*\},("sent")|,"value":\{("still_queued":true)?\}`)
-	if err = errors.Join(err, os.WriteFile(path, facts.ReplaceAll(text, []byte("$1")), 0o600)); err != nil {
-		t.Fatal(err)
+	for name, newer := range map[string]string{
+		"history.jsonl": `"facts":\{.*\},("sent")|,"value":\{("still_queued":true)?\}|.*"f":"inquiry".*\n`,
+		"run.json":      `"headline": ?"(?:[^"\\]|\\.)*",`,
+	} {
+		path := filepath.Join(found.Dir, name)
+		text, err := os.ReadFile(path)
+		if err = errors.Join(err, os.WriteFile(path, regexp.MustCompile(newer).ReplaceAll(text, []byte("$1")), 0o600)); err != nil {
+			t.Fatal(err)
+		}
 	}
-	if old, err := run.CheckRun(found.Dir, run.CheckOptions{}); err != nil || old.Story() != found.Story() || causeOf(old) != causeOf(found) {
+	if old, err := run.CheckRun(found.Dir, run.CheckOptions{}); err != nil || verdictOf(old) != verdictOf(found) || flawOf(old) != flawOf(found) {
 		t.Errorf("without facts, the cause is %q instead of %q: %v", causeOf(old), causeOf(found), err)
 	}
+}
+
+func flawOf(r *reports.Run) string {
+	name, _, _ := strings.Cut(causeOf(r), ":")
+	return name
 }
 
 // TestRecordings shows that the search gets to the story of each finding. This test shows that the story still fails on real servers.
@@ -240,10 +255,9 @@ func TestDecidingStories(t *testing.T) {
 			return
 		}
 		want := recorded.Findings[0]
-		got := playLive(t, replicas.Setting{}, []run.Spec{x.spec(t, true)}, want.Data.(story))[0]
-		flaw := func(r *reports.Run) string { name, _, _ := strings.Cut(causeOf(r), ":"); return name }
-		if verdictOf(got) != verdictOf(want.Run) || flaw(got) != flaw(want.Run) {
-			t.Errorf("want %s (%s): %s", verdictOf(want.Run), flaw(want.Run), reportOf(t, got))
+		got := playLive(t, replicas.Setting{Inquiry: &logOf(want.Trial).Inquiry}, []run.Spec{x.spec(t, true)}, want.Data.(story))[0]
+		if verdictOf(got) != verdictOf(want.Run) || flawOf(got) != flawOf(want.Run) {
+			t.Errorf("want %s (%s): %s", verdictOf(want.Run), flawOf(want.Run), reportOf(t, got))
 		}
 	})
 }

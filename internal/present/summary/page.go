@@ -36,7 +36,7 @@ var (
 	script string
 
 	style  = theme.Style + ownStyle
-	layout = template.Must(template.New(PageFile).Funcs(template.FuncMap{"prose": theme.Prose}).Parse(source))
+	layout = template.Must(theme.Template(PageFile).Parse(source))
 )
 
 // IsPage reports whether a file is the page of a suite.

@@ -25,6 +25,8 @@ type Summary struct {
 	Answers  []explore.Answer // about a whole program
 	Untested []string         // scenarios, faults and moves that were left out
 	Notes    []string
+	// Printed is the folder of the run whose whole report stands above the text of the summary, or "".
+	Printed string
 
 	legend   explore.Legend
 	counts   counts

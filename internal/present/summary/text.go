@@ -49,7 +49,11 @@ func (s *Summary) Text(page string) string {
 			lines = append(lines, fmt.Sprintf("and %d more", len(s.findings)-i))
 			break
 		}
-		lines = append(lines, f.lines()...)
+		if r := f.run; r.Harm() != nil && r.Dir == s.Printed && r.Dir != "" && len(f.more) == 0 {
+			lines = append(lines, r.Story().Title+" (see above): "+r.Harm().String())
+		} else {
+			lines = append(lines, f.lines()...)
+		}
 	}
 	return b.String() + block(fixHeading, lines) + block(acceptedHeading, s.acceptedLines()) + block(limitsHeading, s.limitSentences()) + block(untestedHeading, s.untested())
 }
@@ -85,6 +89,11 @@ func (f *finding) lines() []string {
 	}
 	if r.OfProgram() {
 		add("cause:", r.Story().Reason)
+	}
+	for _, s := range cmp.Or(r.Diagnosis, &reports.Diagnosis{}).Statements {
+		if s.File != "" {
+			add(s.Role+":", s.Place())
+		}
 	}
 	add("repair:", r.Story().Advice)
 	add("takes:", r.Takes)

@@ -1,5 +1,5 @@
 // Package theme has what all offline pages share: their colours, light and dark, their content
-// security policy, and how they show commands.
+// security policy, and how they show commands and source code.
 package theme
 
 import (
@@ -23,6 +23,14 @@ func Policy(script, style string) string {
 		return "'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
 	}
 	return "default-src 'none'; script-src " + hash(script) + "; style-src " + hash(style) + "; base-uri 'none'; form-action 'none'"
+}
+
+//go:embed statements.html
+var statements string
+
+// Template returns an empty template that has the function "prose", and the template "statements" for a *reports.Diagnosis.
+func Template(name string) *template.Template {
+	return template.Must(template.New(name).Funcs(template.FuncMap{"prose": Prose, "add": func(a, b int) int { return a + b }}).Parse(statements))
 }
 
 var quoted = regexp.MustCompile("`([^`]+)`")

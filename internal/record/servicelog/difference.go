@@ -158,8 +158,8 @@ func (d Difference) Columns() []string {
 	})
 }
 
-// names returns the columns that differ, as TABLE.COLUMN. If the number of added or removed rows differs, it returns the table.
-func (d Difference) names() (names []string) {
+// Names returns the columns that differ, as TABLE.COLUMN. If the number of added or removed rows differs, it returns the table.
+func (d Difference) Names() (names []string) {
 	odd, asMany, columns := slices.Concat(d.Missing, d.Extra), len(d.Missing) == len(d.Extra), map[string]string{}
 	for _, r := range odd {
 		if maps.Copy(columns, r.Was); r.Change != Changed && asMany {

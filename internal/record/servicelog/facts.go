@@ -11,10 +11,12 @@ import (
 type Facts struct {
 	Does    fact.Does     `json:"does,omitempty"`
 	Written []string      `json:"written,omitempty"` // those of Call.Objects that it may change
-	Below   []string      `json:"below,omitempty"`   // see fact.Request for this list and the next three
+	Below   []string      `json:"below,omitempty"`   // see fact.Request for this list and the next five fields
 	Tested  []string      `json:"tested,omitempty"`
 	Matched []string      `json:"matched,omitempty"`
 	Moved   []string      `json:"moved,omitempty"`
+	Sought  []string      `json:"sought,omitempty"`
+	Origin  string        `json:"origin,omitempty"`
 	Counter string        `json:"counter,omitempty"` // the one of Call.Objects that it increments
 	Expiry  time.Duration `json:"expiry_ns,omitempty"`
 	// Form is a hash of the call without its values and keys, and Keys one of its exact keys.

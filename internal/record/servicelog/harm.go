@@ -57,7 +57,7 @@ func (l *Log) Harm() *Harm {
 // deviation returns how an unexplained story differs from the nearest serial run.
 func (l *Log) deviation() Harm {
 	nearest, answersFit := l.Nearest()
-	differences := Compare(nearest.Rows, l.Rows)
+	differences := l.ordered(Compare(nearest.Rows, l.Rows))
 	h := Harm{Kind: Damage, Why: l.tell(differences, nearest, answersFit)}
 	if l.leadsTo(l.hasRowsOf, func(op *operation) { op.fits = anyAnswer }) {
 		h.Kind, differences = WrongAnswers, Compare(nil, l.Rows)
@@ -65,7 +65,7 @@ func (l *Log) deviation() Harm {
 		h.Kind = HalfDone
 	}
 	for _, d := range differences {
-		h.Data = append(h.Data, d.names()...)
+		h.Data = append(h.Data, d.Names()...)
 	}
 	return h
 }
@@ -145,6 +145,14 @@ func (m Model) Name(index int) string {
 		return fmt.Sprintf("%s (%d)", title, n+1)
 	}
 	return title
+}
+
+// Label returns what people call a request: its GraphQL operation, or else its title.
+func (m Model) Label(index int) string {
+	if index < len(m.Operations) && m.Operations[index] != "" {
+		return m.Operations[index]
+	}
+	return m.Titles[index]
 }
 
 // Culprits returns the names of the requests that some kind of harm belongs to, sorted. What a fault leaves of a

@@ -25,7 +25,7 @@ func (l *Log) Ignorable() (names []string) {
 		if len(d.Now) < len(d.Serial) && (isRead || d.Missing[0].Change != Added) {
 			return nil
 		}
-		for _, name := range d.names() {
+		for _, name := range d.Names() {
 			differing[name] = true
 		}
 	}

@@ -25,13 +25,16 @@ const (
 	callEvent     = "call"        // a Call
 	incidentEvent = "incident"    // an Incident
 	dataEvent     = "data"        // a list of Row
+	InquiryEvent  = "inquiry"     // an Inquiry
 )
 
 // Model is what a service does for one request after another.
 type Model struct {
 	Kind   Kind     `json:"kind,omitempty"`
 	Titles []string `json:"requests"`
-	Serial []Serial `json:"runs"` // with each run, its beginnings are here too
+	// Operations has the GraphQL operation of each request, or "". It is nil if no request has one.
+	Operations []string `json:"operations,omitempty"`
+	Serial     []Serial `json:"runs"` // with each run, its beginnings are here too
 
 	Data        string        `json:"data,omitempty"`         // software of the second server
 	Took        time.Duration `json:"took_ns"`                // for the story's first request alone
@@ -134,6 +137,8 @@ type Log struct {
 	Recovery  *worklog.Check
 	// StillQueued means that Recovery has failed because the queue still has an item that nobody finishes.
 	StillQueued bool
+
+	Inquiry // the zero value unless the story is a finding
 }
 
 // Record appends the log to a history that has its BeginEvent.
@@ -220,6 +225,8 @@ func (l *Log) readNote(e history.Event, origin int64) (ok bool) {
 		l.Incidents = append(l.Incidents, i)
 	case dataEvent:
 		ok, l.Read = decode((*Rows)(&l.Rows)), check
+	case InquiryEvent:
+		_ = decode(&l.Inquiry) // the verdict does not depend on it
 	case worklog.InvariantEvent:
 		l.Invariant = check
 	case worklog.RecoveryEvent:

@@ -47,7 +47,7 @@ func (s *Stack) describeCopy(name string) client.ContainerCreateOptions {
 			c.Env[i], _ = values.Expand(variable)
 		}
 	}
-	if len(chosen.Command) > 0 {
+	if c.Env = program.WithLongTraces(c.Env); len(chosen.Command) > 0 {
 		c.Cmd = values.ExpandAll(chosen.Command)
 	}
 	host.NetworkMode, host.RestartPolicy, host.LogConfig = container.NetworkMode(s.networkOf(s.copies[name])), container.RestartPolicy{}, container.LogConfig{Type: "none"}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/netip"
 	"net/url"
+	"path"
 	"slices"
 	"strings"
 
@@ -94,8 +95,20 @@ func (r *Server) Restart(ctx context.Context, keepData bool) error {
 	return r.await(ctx)
 }
 
-// readFile returns a small file in a container, or "".
+// ReadSource returns a small file as the copies see it when they start, or "". A relative path begins at their working folder.
+func (s *Stack) ReadSource(ctx context.Context, file string) string {
+	if !path.IsAbs(file) {
+		file = path.Join("/", s.pattern.Config.WorkingDir, file)
+	}
+	return s.readWhole(ctx, s.pattern.ID, file)
+}
+
+// readFile returns a small file in a container without the white space around its text, or "".
 func (s *Stack) readFile(ctx context.Context, name, path string) string {
+	return strings.TrimSpace(s.readWhole(ctx, name, path))
+}
+
+func (s *Stack) readWhole(ctx context.Context, name, path string) string {
 	const longest = 1 << 20
 	copied, err := s.engine.CopyFromContainer(ctx, name, client.CopyFromContainerOptions{SourcePath: path})
 	if err != nil {
@@ -105,5 +118,5 @@ func (s *Stack) readFile(ctx context.Context, name, path string) string {
 	archive := tar.NewReader(copied.Content)
 	_, _ = archive.Next() // after an error, the text is empty
 	text, _ := io.ReadAll(io.LimitReader(archive, longest))
-	return strings.TrimSpace(string(text))
+	return string(text)
 }

@@ -2,38 +2,43 @@ package race
 
 import (
 	"cmp"
-	"fmt"
 
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 )
 
-const deliberate = "If the answer is a deliberate refusal, give it the header Retry-After, or name it with --refused."
-
-var errorRepairs = map[servicelog.ServerError]string{
-	servicelog.UniqueViolation:      "Catch the error, and go on as after a check that has found the row. Or insert with `ON CONFLICT DO NOTHING` or `INSERT IGNORE`, and look at the result.",
-	servicelog.SerializationFailure: "Retry the whole transaction after this error.",
-}
-
-// unhandledError explains a request or a copy that fails although the data is right. failedRun does that for a job.
-func unhandledError(e *evidence) *finding {
+// blameError explains a request or a copy that fails although the data is right. blameFailedRun does that for a job.
+func blameError(e *evidence) *cause {
 	if h := e.Harm(); e.Kind == servicelog.Job || h == nil || h.Kind != servicelog.Error {
 		return nil
 	}
 	failure := e.Failure()
-	switch c := failure.Rejected; {
-	case c == nil && failure.Crashed:
-		return &finding{repair: fmt.Sprintf("The calls do not show the cause: see copy-%s.log.", failure.Copy)}
-	case c == nil:
-		return &finding{repair: fmt.Sprintf("The calls do not show the cause: see copy-%s.log. %s", failure.Copy, deliberate)}
-	case c.ServerError() == servicelog.Deadlock:
-		return &finding{
-			fmt.Sprintf("Deadlock: each transaction waited for a lock of the other, so the server ended %s's %s.", c.Copy, quote(c)),
-			"Lock rows in one order everywhere, such as by id, or retry the transaction after a deadlock.", calls{c},
-		}
-	default:
-		return &finding{
-			fmt.Sprintf("Error not handled: the server protected the data by rejecting %s's %s, and %[1]s failed on that.", c.Copy, quote(c)),
-			cmp.Or(errorRepairs[c.ServerError()], "Catch the error, and retry or refuse the request."), calls{c},
-		}
+	c := &cause{flaw: unknownError, own: failure.Copy, second: failure.Rejected}
+	if c.second == nil {
+		return cmp.Or(blameWindow(e), c)
 	}
+	c.flaw = cmp.Or(map[servicelog.ServerError]*flaw{
+		servicelog.Deadlock: deadlockInServer, servicelog.UniqueViolation: uniqueViolation, servicelog.SerializationFailure: serializationFailure,
+	}[c.second.ServerError()], otherRejection)
+	return c
+}
+
+// blameFailedRun explains a job that fails beside another one. It leaves a failure under a lock to the window.
+func blameFailedRun(e *evidence) *cause {
+	crashed := e.Failure()
+	if e.Kind != servicelog.Job || crashed == nil || crashed.Copy != e.own.name || e.differences != nil || e.Broken() {
+		return nil
+	}
+	failed := e.own.Where(func(c *call) bool { return c.Failed && !c.LacksScript() })
+	guilty := cmp.Or(failed.Where(func(c *call) bool { return c.Role == servicelog.Writes }).First(), failed.First())
+	switch {
+	case guilty == nil:
+		return &cause{flaw: unfinishedWorkSeen, first: e.own.Last()}
+	case guilty.ServerError() == servicelog.Deadlock:
+		return &cause{flaw: deadlockInServer, second: guilty}
+	case len(e.own.Before(guilty).With(servicelog.Locks)) == 0:
+		return &cause{flaw: rejectedWithoutLock, second: guilty}
+	case guilty.ServerError() == servicelog.SerializationFailure:
+		return &cause{flaw: rejectedSnapshot, first: e.own.locks.First(), second: guilty}
+	}
+	return nil
 }

@@ -1,17 +1,15 @@
-// Package race explains why two copies of a program did not behave like a serial run. Each rule names
-// one flaw, and applies only if the calls of the copies show it.
+// Package race explains why two copies of a program did not behave like a serial run. The cause of a race follows
+// from its measured window, and from the locks that cover that window. The cause of any other harm follows from the
+// fault, or from an error or a refusal on the wire. Without such evidence, there is no cause.
 package race
 
 import (
 	"cmp"
-	"fmt"
-	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
-	"github.com/lockcheck/lockcheck/internal/sys/shell"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -19,12 +17,6 @@ type (
 	call  = servicelog.Call
 	calls = servicelog.Calls
 )
-
-// finding is what a rule has found.
-type finding struct {
-	cause, repair string
-	guilty        calls // may contain nil
-}
 
 // side is what one copy did.
 type side struct {
@@ -38,35 +30,32 @@ type evidence struct {
 	*servicelog.Log
 	differences []servicelog.Difference
 	own, other  side
+	window      // of A's request
 }
 
 // rules are tried in order, each with both copies. Those about the story's fault come first, because the
 // search has tried the same story without it.
-var rules = []func(*evidence) *finding{
-	pooledSession, stateInProcess, conflictAsFailure, unhandledError, collided, sentTwice, sharedByItems, repeatedEffect, lostWithServer, repeatedCall, halfDone, claimedTwice, tickForgotten, failedRun,
-	shortLease, unkeyedCallAfterFault, tokenOnlyOnWrites, noFencing, lostConnection, releasedOnShutdown,
-	sharedByRequests, refusalWithEffect, foreignRelease, ignoredRefusal, lockEndsAtOnce, processLock, notAtomic, differentKeys, oneSidedLock,
-	releaseBeforeCommit, oldSnapshot, readBeforeLock, unkeyedCall, insideStatement, noLock, bothWrote,
+var rules = []func(*evidence) *cause{
+	blamePooler, blameMemory, blameConflict, blameError, blameCollision, blameRetry, blameRedelivery, blameServer, blameRepeatedCall, blameSteps, blameFailedRun,
+	blameShortLease, blameCallAfterFault, blameToken, blameLateWrite, blameConnection, blameShutdown,
+	blameSharedProcess, blameRefusedRequest, blameForeignRelease, blameIgnoredRefusal, blameEarlyCommit, blameCall,
+	blameWindow, blameTimer, blameStatement,
 }
 
-// Explain returns the diagnosis for the violation of a property.
-func Explain(l *servicelog.Log, property string) *reports.Diagnosis {
-	sideOf := func(name string) side {
-		own := l.Calls.Of(name)
-		return side{name, own, own.With(servicelog.Locks), own.With(servicelog.Writes)}
+// Explain returns the diagnosis for a violated property.
+func Explain(l *servicelog.Log, p *checker.Property) *reports.Diagnosis {
+	e, c := investigate(l, p.Name)
+	d := &reports.Diagnosis{}
+	d.Anomaly, d.Headline = e.headline(p, c)
+	d.Flaw, d.Cause, d.Repair = e.words(c)
+	blamed, between := e.blamed(c)
+	for _, one := range blamed {
+		d.Statements = append(d.Statements, e.statementOf(one))
 	}
-	e, d := &evidence{Log: l, own: sideOf("A"), other: sideOf("B")}, &reports.Diagnosis{}
-	f := cmp.Or(pooledSession(e), conflictAsFailure(e), leftBehind(e), unfinishedItem(e), spoiltForLaterRuns(e), stuck(e))
-	if property == checker.State {
-		nearest, _ := l.Nearest()
-		e.differences = servicelog.Compare(nearest.Rows, l.Rows)
-		f = e.find()
-		advice := slices.DeleteFunc([]string{f.repair, e.outsideAdvice(f), e.ignoreAdvice()}, func(s string) bool { return s == "" })
-		f.repair = cmp.Or(strings.Join(advice, " "), "The calls do not show the cause. Check that all requests take one lock before their first read, and keep it until their last write is committed.")
-	}
-	d.Cause, d.Repair = l.Kind.Reword(f.cause), l.Kind.Reword(f.repair)
-	for _, c := range slices.Compact(f.guilty.Where(func(c *call) bool { return c != nil }).ByEffect()) {
-		d.Wire = append(d.Wire, reports.Exchange{Time: c.At(), Client: c.Copy, Request: c.Text, Answer: c.Answer, Harmful: true})
+	d.Between = between
+	harmful := slices.Concat(blamed, calls{c.first, c.second})
+	for _, one := range slices.Compact(present(slices.Concat(harmful, e.context(c))...).ByEffect()) {
+		d.Wire = append(d.Wire, reports.Exchange{Time: one.At(), Client: one.Copy, Request: one.Text, Answer: one.Answer, Harmful: slices.Contains(harmful, one)})
 	}
 	for _, difference := range e.differences {
 		serial, now := difference.Lines()
@@ -75,35 +64,125 @@ func Explain(l *servicelog.Log, property string) *reports.Diagnosis {
 	return d
 }
 
-func (e *evidence) find() *finding {
-	mirrored := *e
-	mirrored.own, mirrored.other = e.other, e.own
-	for _, rule := range rules {
-		if f := cmp.Or(rule(e), rule(&mirrored)); f != nil {
-			return f
-		}
-	}
-	return &finding{guilty: calls{e.lateWrite()}}
+// Blamed returns the calls that Explain shows with their lines.
+func Blamed(l *servicelog.Log, property string) servicelog.Calls {
+	e, c := investigate(l, property)
+	blamed, _ := e.blamed(c)
+	return blamed
 }
 
-var selectList = regexp.MustCompile(`(?i)^(SELECT) .{30,}? (FROM) `)
-
-// quote returns a call for a sentence. The diagram has it in full.
-func quote(c *call) string {
-	const most = 90
-	text := []rune(selectList.ReplaceAllString(c.Text, "$1 … $2 "))
-	if len(text) > most {
-		return "`" + c.Name + "`"
+func investigate(l *servicelog.Log, property string) (*evidence, *cause) {
+	sideOf := func(name string) side {
+		own := l.Calls.Of(name)
+		return side{name, own, own.With(servicelog.Locks), own.With(servicelog.Writes)}
 	}
-	return "`" + string(text) + "`"
+	e := &evidence{Log: l, own: sideOf("A"), other: sideOf("B")}
+	if property != checker.State {
+		e.window = e.findWindow()
+		return e, e.by(cmp.Or(blamePooler(e), blameConflict(e), blameLeftover(e), blameLostItem(e), blameSpoiltData(e), blameKeptLock(e)))
+	}
+	e.differences = l.Differences()
+	e.window = e.findWindow()
+	mirrored := e.mirrored()
+	for _, rule := range rules {
+		for _, view := range []*evidence{e, mirrored} {
+			if c := rule(view); c != nil {
+				return e, view.by(c)
+			}
+		}
+	}
+	if e.hasFault() {
+		return e, e.by(&cause{flaw: unknownAfterFault})
+	}
+	return e, e.by(&cause{flaw: unknown})
+}
+
+// hasFault reports whether the story has done more than to hold back calls.
+func (e *evidence) hasFault() bool { return e.Fault() != "" && e.Fault() != servicelog.Delay }
+
+// mirrored returns the view of the other copy, which has no window.
+func (e *evidence) mirrored() *evidence {
+	return &evidence{Log: e.Log, differences: e.differences, own: e.other, other: e.own}
+}
+
+// by completes a cause with the copy that this view suspects, unless the cause has one.
+func (e *evidence) by(c *cause) *cause {
+	c.own = cmp.Or(c.own, e.own.name)
+	return c
+}
+
+// blamed returns the statements to show, and what happens between them. Those are the edges of the window, unless the
+// flaw lies elsewhere.
+func (e *evidence) blamed(c *cause) (_ calls, between string) {
+	switch edges := present(e.first, e.second); {
+	case c.first != nil && (c.flaw.ownEdges || c.own != e.own.name), len(edges) < 2 && cmp.Or(c.first, c.second) != nil:
+		return present(c.first, c.second), ""
+	case len(edges) < 2:
+		return present(cmp.Or(e.second, e.first, e.held())), ""
+	case e.hasFault():
+		return edges, "between these two, " + e.mishap()
+	case e.Kind != servicelog.Service:
+		return edges, "the other copy runs here"
+	default:
+		return edges, "the other request runs here"
+	}
+}
+
+// context returns the calls that help to understand a cause: its locks, the ends of the transactions of the blamed
+// calls, and what the other copy did with the same data.
+func (e *evidence) context(c *cause) (all calls) {
+	blamed, _ := e.blamed(c)
+	for _, lock := range present(c.lock, c.rival) {
+		all = append(all, lock, e.Calls.Release(lock))
+	}
+	for _, one := range blamed {
+		twin := e.Calls.Where(func(x *call) bool { return x.Copy != one.Copy && x.Resembles(one) })
+		twins := present(cmp.Or(twin.At(one.Place()), twin.First()))
+		if one.Role == servicelog.Reads && one.Copy == e.own.name {
+			twins = append(twins, present(e.missed(one))...)
+		}
+		for _, x := range append(twins, one) {
+			if all = append(all, x); x.Role == servicelog.Writes {
+				all = append(all, e.Calls.End(x))
+			}
+		}
+	}
+	return all
+}
+
+func (e *evidence) statementOf(c *call) reports.Statement {
+	roles := map[servicelog.Role]string{
+		servicelog.Reads: "read", servicelog.Writes: "write", servicelog.Counts: "write", servicelog.Locks: "lock", servicelog.Denied: "lock",
+		servicelog.Unlocks: "unlock", servicelog.Commits: "commit",
+	}
+	if roles[""] = "call"; c.Does.Any(fact.Writes) { // a call on the table of a lock has no role
+		roles[""] = "write"
+	} else if c.Does.Any(fact.Reads) {
+		roles[""] = "read"
+	}
+	s := reports.Statement{Role: cmp.Or(roles[c.Role], "call"), Client: c.Copy, Text: c.Brief()}
+	if i := slices.IndexFunc(e.Origins, func(o servicelog.Origin) bool { return o.Copy == c.Copy && o.Place == c.Place() }); i >= 0 {
+		o := e.Origins[i]
+		s.File, s.Line, s.FirstLine, s.Source = o.File, o.Number, o.First, o.Around
+	}
+	return s
+}
+
+// present returns the calls that are not nil, each once.
+func present(some ...*call) (all calls) {
+	for _, c := range some {
+		if c != nil && !slices.Contains(all, c) {
+			all = append(all, c)
+		}
+	}
+	return all
 }
 
 // damaged returns the calls that name a table which differs, or all of them if there are none.
 func (e *evidence) damaged(all calls) calls {
 	some := all.Where(func(c *call) bool {
 		return slices.ContainsFunc(e.differences, func(d servicelog.Difference) bool {
-			return slices.Contains(c.Objects, d.Table) || slices.Contains(c.Objects, d.Table[strings.LastIndex(d.Table, ".")+1:]) ||
-				e.Kind != servicelog.Service && d.Outside() && c.Server == servicelog.API
+			return d.IsWrittenBy(c) && (!d.Outside() || e.Kind != servicelog.Service)
 		})
 	})
 	if len(some) == 0 {
@@ -115,17 +194,23 @@ func (e *evidence) damaged(all calls) calls {
 // staleReads returns the suspect's reads that may have missed a write of the other copy, and that a write of its own followed.
 func (e *evidence) staleReads() calls {
 	return e.own.With(servicelog.Reads).Where(func(read *call) bool {
-		return e.missed(read, read.From()) != nil && len(e.own.After(read).With(servicelog.Writes)) > 0
+		return e.missed(read) != nil && len(e.own.After(read).With(servicelog.Writes)) > 0
 	})
 }
 
-// missed returns a write of the other copy that a read concerns, and that was not committed at some time.
-func (e *evidence) missed(read *call, at int64) *call {
+// missed returns the first write of the other copy that a read concerns, and that was not committed before the read.
+func (e *evidence) missed(read *call) *call { return e.missedAt(read, read.From()) }
+
+func (e *evidence) missedAt(read *call, at int64) *call {
 	return e.other.writes.Where(func(w *call) bool { return w.Affects(read) && e.other.End(w).At() > at }).First()
 }
 
-// lateWrite returns the suspect's first write that took effect after the other copy had begun, or nil.
+// lateWrite returns the write that closes the window. Without a window, it returns the suspect's first write that
+// took effect after the other copy had begun, or nil.
 func (e *evidence) lateWrite() *call {
+	if e.second != nil && e.second.Role == servicelog.Writes {
+		return e.second
+	}
 	late := e.own.writes.Where(func(w *call) bool { return len(e.other.calls) == 0 || e.own.End(w).At() > e.other.First().Sent })
 	return cmp.Or(late.Where(func(w *call) bool { return w.Server != servicelog.API }).First(), late.First())
 }
@@ -140,28 +225,7 @@ func (e *evidence) extraCall() *servicelog.Row {
 	return nil
 }
 
-func (e *evidence) outsideAdvice(f *finding) string {
-	if row := e.extraCall(); row != nil && f.repair != sendKey && row.Values[servicelog.KeyedColumn] == "" {
-		return fmt.Sprintf("No token protects the outside call %s: give it an idempotency key too.", row.Table)
-	}
-	return ""
-}
-
-// stateInProcess explains a service whose copies disagree even when they get their requests in turn.
-func stateInProcess(e *evidence) *finding {
-	if !e.Remembers || e.Fault() != "" {
-		return nil
-	}
-	return &finding{
-		"State in each process: a copy remembers its own requests, but not those of the other. Two copies go wrong even without overlap.",
-		"Keep that state in the database or in Redis, and check it in the statement or the transaction that writes.", calls{e.lateWrite()},
-	}
-}
-
-// ignoreAdvice says how to accept a difference that leaves the other effects as they should be.
-func (e *evidence) ignoreAdvice() string {
-	if names := e.Ignorable(); names != nil {
-		return "If the difference does no harm, add `--ignore " + shell.Quote(strings.Join(names, ",")) + "`."
-	}
-	return ""
+// outsideWrites returns the calls of both copies that change something in the outside API.
+func (e *evidence) outsideWrites() calls {
+	return e.Calls.With(servicelog.Writes).Where(func(c *call) bool { return c.Server == servicelog.API })
 }

@@ -5,41 +5,11 @@ import (
 	"testing"
 
 	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/record/schema"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
-
-// In a burst, the calls of both copies are under way together, and their replies come in any order.
-func TestAReadMayMissACommitThatOverlapsIt(t *testing.T) {
-	const commitSent, commitAnswered = 50, 70
-	for _, c := range []struct {
-		name           string
-		sent, answered int64
-		blamed         bool
-	}{
-		{"the read is answered first", 60, commitAnswered - 1, true},
-		{"the commit is answered first", 60, commitAnswered + 1, true},
-		{"the read follows the commit", commitAnswered + 1, commitAnswered + 2, false},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			l := &servicelog.Log{Requests: []servicelog.Request{{Copy: "A"}, {Copy: "B"}}}
-			add := func(from, server string, connection int, role servicelog.Role, sent, answered int64) {
-				l.Calls = append(l.Calls, &call{Copy: from, Server: server, Connection: connection, Role: role, Sent: sent, Answered: answered})
-			}
-			add("A", "redis", 1, servicelog.Locks, 10, 11)
-			add("A", "postgres", 2, servicelog.Writes, 20, 21)
-			add("A", "redis", 1, servicelog.Unlocks, 30, 31)
-			add("B", "redis", 3, servicelog.Locks, 40, 41)
-			add("A", "postgres", 2, servicelog.Commits, commitSent, commitAnswered)
-			add("B", "postgres", 4, servicelog.Reads, c.sent, c.answered)
-			add("B", "postgres", 4, servicelog.Writes, 80, 81)
-			if cause := Explain(l, checker.State).Cause; strings.HasPrefix(cause, "Release before commit: A") != c.blamed {
-				t.Errorf("the cause is %q", cause)
-			}
-		})
-	}
-}
 
 // callsInTurn numbers the times of some calls, so that each is answered before the next is sent.
 func callsInTurn(all ...*call) calls {
@@ -50,22 +20,76 @@ func callsInTurn(all ...*call) calls {
 }
 
 func statement(from string, role servicelog.Role, table string) *call {
-	return &call{Copy: from, Server: "postgres", Protocol: "PostgreSQL", Role: role, Objects: []string{table}, Text: string(role) + " " + table}
+	text := string(role) + " " + table
+	return &call{Copy: from, Server: "postgres", Protocol: "PostgreSQL", Role: role, Objects: []string{table}, Name: text, Text: text, Command: text, Number: 1}
 }
 
-func causeOf(all calls, incidents ...string) string {
-	l := &servicelog.Log{Requests: []servicelog.Request{{Copy: "A"}, {Copy: "B"}}, Calls: all}
+func logOf(all calls, incidents ...string) *servicelog.Log {
+	l := &servicelog.Log{Model: servicelog.Model{Titles: []string{"POST /a"}}, Requests: []servicelog.Request{{Copy: "A"}, {Copy: "B"}}, Calls: all}
 	for _, kind := range incidents {
 		l.Incidents = append(l.Incidents, servicelog.Incident{Copy: "A", Kind: kind})
 	}
-	return Explain(l, checker.State).Cause
+	return l
 }
 
-func TestOfTwoPipelinedReadsTheStaleOneIsBlamed(t *testing.T) {
-	all := callsInTurn(statement("A", servicelog.Reads, "accounts"), statement("A", servicelog.Reads, "rates"),
-		statement("B", servicelog.Writes, "accounts"), statement("A", servicelog.Writes, "accounts"))
-	all[1].Sent, all[0].Answered = all[0].Sent, all[1].Answered
-	if cause := causeOf(all); !strings.HasPrefix(cause, "No lock: A read with `reads accounts`") {
+var violatedState = &checker.Property{Name: checker.State}
+
+func causeOf(all calls, incidents ...string) string {
+	return Explain(logOf(all, incidents...), violatedState).Cause
+}
+
+func TestARaceWithoutAWindowHasNoCause(t *testing.T) {
+	all := callsInTurn(statement("A", servicelog.Reads, "accounts"), statement("B", servicelog.Writes, "accounts"), statement("A", servicelog.Writes, "accounts"))
+	all[2].HeldUntil = all[2].Sent
+	if d := Explain(logOf(all), violatedState); d.Cause != "" || d.Between != "" || len(d.Statements) != 1 || d.Statements[0].Text != "writes accounts" {
+		t.Errorf("got %+v", d)
+	}
+}
+
+// A hold at one of several simultaneous reads lets the others pass, so the window seems to open before all of them.
+func TestOfSimultaneousReadsTheStaleOneIsBlamed(t *testing.T) {
+	for together, want := range map[bool]string{true: "reads accounts", false: "reads views"} {
+		all := callsInTurn(statement("A", servicelog.Reads, "views"), statement("A", servicelog.Reads, "rates"), statement("A", servicelog.Reads, "accounts"),
+			statement("B", servicelog.Writes, "accounts"), statement("A", servicelog.Writes, "accounts"))
+		if together {
+			all[2].Sent, all[2].Connection = all[1].Sent, 1
+		}
+		l := logOf(all)
+		l.Window = &servicelog.Window{Opens: all[0].Place(), Closes: all[4].Place()}
+		if d := Explain(l, violatedState); d.Flaw != "No lock" || d.Statements[0].Text != want {
+			t.Errorf("want %s: %+v", want, d)
+		}
+	}
+}
+
+func TestAnIndexIsAdvisedOnlyIfItStatesTheCheckAndIsMissing(t *testing.T) {
+	for _, c := range []struct {
+		sought  []string
+		unique  [][]string
+		advised bool
+	}{
+		{[]string{"email", "team"}, [][]string{{"id"}, {"email", "name"}}, true},
+		{[]string{"email", "team"}, [][]string{{"id"}, {"email"}}, false},
+		{[]string{"lower(email)"}, [][]string{{"lower(email::text)"}}, false},
+		{[]string{"email", fact.Further}, nil, false},
+		{[]string{"alias"}, nil, false},
+	} {
+		all := callsInTurn(statement("A", servicelog.Reads, "users"), statement("B", servicelog.Writes, "users"), statement("A", servicelog.Writes, "users"))
+		all[0].Sought, all[0].Says, all[1].Does, all[1].Written = c.sought, fact.Rows|fact.Empty, fact.Inserts, all[1].Objects
+		l := logOf(all)
+		l.Window, l.Rows = &servicelog.Window{Opens: all[0].Place(), Closes: all[2].Place()}, []servicelog.Row{{Table: "users", Change: servicelog.Added}}
+		l.Tables = schema.Tables{{Name: "users", Columns: []string{"id", "email", "name", "team"}, Unique: c.unique}}
+		if repair := Explain(l, violatedState).Repair; strings.Contains(repair, "CREATE UNIQUE INDEX") != c.advised {
+			t.Errorf("%v: %s", c, repair)
+		}
+	}
+}
+
+func TestAStatementStaysTextInTheWordsOfACause(t *testing.T) {
+	all := callsInTurn(statement("A", servicelog.Reads, "{second}"), statement("A", servicelog.Writes, "request"))
+	l := logOf(all)
+	l.Kind, l.Window = servicelog.Job, &servicelog.Window{Opens: all[0].Place(), Closes: all[1].Place()}
+	if cause := Explain(l, violatedState).Cause; !strings.Contains(cause, "`reads {second}` and its `writes request`") {
 		t.Errorf("the cause is %q", cause)
 	}
 }
@@ -104,7 +128,7 @@ func TestASessionLockMustBeReleasedOnItsConnection(t *testing.T) {
 		d := Explain(&servicelog.Log{Calls: calls{
 			{Copy: "A", Connection: 1, Protocol: "PostgreSQL", Role: servicelog.Locks, Facts: servicelog.Facts{Does: fact.Advisory}, Sent: 1, Answered: 2},
 			{Copy: "A", Connection: connection, Protocol: "PostgreSQL", Role: servicelog.Unlocks, Text: "SELECT pg_advisory_unlock(…)", Sent: 3, Answered: 4},
-		}}, checker.Liveness)
+		}}, &checker.Property{Name: checker.Liveness})
 		if strings.HasPrefix(d.Cause, "Unlock on another connection") != blamed || d.Repair == "" {
 			t.Errorf("with the unlock on connection %d, the cause is %q, and the repair %q", connection, d.Cause, d.Repair)
 		}

@@ -1,16 +1,22 @@
 package race
 
 import (
-	"fmt"
+	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
-	"github.com/lockcheck/lockcheck/internal/sys/shell"
+	"github.com/lockcheck/lockcheck/internal/record/worklog"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
-// lastStep returns the suspect's last write that took effect before the fault, or else its last lock. It may return nil.
+// This file has the rules for what an interrupted request leaves behind.
+
+// lastStep returns the write that opens the window. Without one, it returns the suspect's last write that took effect
+// before the fault, or else its last lock. It may return nil.
 func (e *evidence) lastStep() *call {
+	if e.first != nil && e.first.Role == servicelog.Writes {
+		return e.first
+	}
 	for _, steps := range []calls{e.own.writes, e.own.locks} {
 		if done := steps.Where(func(c *call) bool {
 			end := e.own.End(c)
@@ -22,64 +28,75 @@ func (e *evidence) lastStep() *call {
 	return nil
 }
 
-// repeatedCall explains a service whose retry repeats an outside call.
-func repeatedCall(e *evidence) *finding {
-	row, outside := e.extraCall(), e.Calls.With(servicelog.Writes).Where(func(c *call) bool { return c.Server == servicelog.API })
-	if e.Kind != servicelog.Service || !e.Unfinished() || row == nil || len(outside.Of(e.own.name)) == 0 {
+// blameRepeatedCall explains a service whose retry repeats an outside call.
+func blameRepeatedCall(e *evidence) *cause {
+	row, outside := e.extraCall(), e.outsideWrites().Of(e.own.name)
+	if e.Kind != servicelog.Service || !e.Unfinished() || row == nil || len(outside) == 0 {
 		return nil
+	} else if row.Values[servicelog.KeyedColumn] != "" {
+		return &cause{flaw: retryWithNewKey, first: outside[0]}
 	}
-	return &finding{fmt.Sprintf("%s%s after `%s` had taken effect, and the retry sent it again.", keyFlaw(row), e.mishap(), row.Table), sendKey, outside}
+	return &cause{flaw: retryWithoutKey, first: outside[0]}
 }
 
-// halfDone explains data that a retry, a later run or a second delivery has not mended.
-func halfDone(e *evidence) *finding {
+// blameSteps explains data that a retry, a later run or a second delivery has not mended.
+func blameSteps(e *evidence) *cause {
 	done, interrupted := e.lastStep(), e.Unfinished()
 	if e.Kind == servicelog.Worker {
 		interrupted = e.lacksRows()
 	}
-	if done == nil || !interrupted {
+	if done == nil || !interrupted || e.Fault() == "" {
 		return nil
 	}
-	f := &finding{
-		fmt.Sprintf("Work in several steps: %s after %s, and the next attempt did not go on from there.", e.mishap(), quote(done)),
-		"Commit the work in one transaction with the record that it is done, or make each step safe to repeat.", calls{done},
-	}
-	if names := e.uncleared(); names != nil {
-		f.repair += " If the values that are left do no harm, like those of an expired lease, add `--ignore " + shell.Quote(strings.Join(names, ",")) + "`."
-	} else if e.Kind == servicelog.Service {
-		f.repair += " If a timer finishes such work later, state its delay with --ttl."
-	}
-	return f
+	return &cause{flaw: severalSteps, first: done}
 }
 
-// uncleared returns the columns that differ, if a serial run leaves all of them empty. Otherwise it returns nil.
-func (e *evidence) uncleared() (names []string) {
-	for _, d := range e.differences {
-		columns := d.Columns()
-		if len(columns) == 0 || slices.ContainsFunc(columns, func(column string) bool { return d.Missing[0].Values[column] != "" }) {
-			return nil
-		}
-		for _, column := range columns {
-			names = append(names, d.Table+"."+column)
-		}
-	}
-	return names
-}
-
-// leftBehind explains a retry or a later item that a row keeps out.
-func leftBehind(e *evidence) *finding {
+// blameLeftover explains a retry or a later item that a row keeps out.
+func blameLeftover(e *evidence) *cause {
 	if !slices.ContainsFunc(e.Requests, func(r servicelog.Request) bool { return r.Later }) {
 		return nil
 	}
 	kept, done := e.own.locks.Where(func(c *call) bool { return !c.UntilCommit && e.keeps(c) }).Last(), e.lastStep()
 	switch {
 	case kept != nil && e.Kind == servicelog.Worker:
-		return &finding{fmt.Sprintf("Lock without an end: %s, and nothing ends its lock from %s.", e.mishap(), quote(kept)), giveExpiry, calls{kept}}
+		return &cause{flaw: lockOfDeadCopy, first: kept}
 	case kept != nil || done == nil:
 		return nil
 	}
-	return &finding{
-		fmt.Sprintf("Work left in progress: %s after %s, and nothing undoes or finishes that work.", e.mishap(), quote(done)),
-		"Commit the work in one transaction, or give the state in progress a lease. If it has a lease that lockcheck cannot read, state that with --ttl.", calls{done},
+	return &cause{flaw: leftInProgress, first: done}
+}
+
+// keeps reports whether a lock was granted and never freed.
+func (e *evidence) keeps(lock *call) bool {
+	release := e.Calls.Release(lock)
+	return lock.Answered != 0 && (release == nil || release == lock || release.Lost || release.Failed || release.Objects != nil && e.Calls.End(release).Answered == 0)
+}
+
+// blameKeptLock explains why no later request succeeds. It never returns nil.
+func blameKeptLock(e *evidence) *cause {
+	kept := e.Calls.With(servicelog.Locks).Where(e.keeps)
+	lock, rival := kept.First(), kept.Last()
+	switch {
+	case lock == nil && e.Kind == servicelog.Scheduler:
+		return &cause{flaw: leadWithoutEnd}
+	case lock == nil:
+		return cmp.Or(blameUnlock(e), &cause{flaw: unknownStuck})
+	case e.Fault() == worklog.KillMain && lock.Does.Any(fact.Advisory):
+		return &cause{flaw: lockKeptByChild, first: lock}
+	case lock.Copy != rival.Copy && e.Fault() == "":
+		return &cause{flaw: deadlock, lock: kept.Of("A").First(), rival: kept.Of("B").First()}
+	case e.Fault() == "", e.Had(worklog.APIError, worklog.APITimeout, worklog.APIConflict):
+		return &cause{flaw: lockNotReleased, own: lock.Copy, first: lock}
 	}
+	return &cause{flaw: lockWithoutEnd, own: lock.Copy, first: lock}
+}
+
+func blameUnlock(e *evidence) *cause {
+	for _, lock := range e.Calls.With(servicelog.Locks) {
+		release, ofSession := e.Calls.Release(lock), lock.Does.Any(fact.Advisory)
+		if ofSession && release != nil && e.Calls.Beside(lock).Release(lock) == nil {
+			return &cause{flaw: unlockElsewhere, own: lock.Copy, first: lock, second: release}
+		}
+	}
+	return nil
 }

@@ -43,6 +43,16 @@ func OpenFiles(pids []int) (paths []string) {
 	return paths
 }
 
+// WorkingFolders returns the working folders of some processes.
+func WorkingFolders(pids []int) (dirs []string) {
+	for _, pid := range pids {
+		if dir, err := os.Readlink(fmt.Sprintf("/proc/%d/cwd", pid)); err == nil {
+			dirs = append(dirs, dir)
+		}
+	}
+	return dirs
+}
+
 // Runnable reports whether any thread of some processes is running, or waits for a processor or a disk.
 func Runnable(pids []int) bool {
 	for _, pid := range pids {

@@ -10,3 +10,6 @@ func OpenFiles([]int) []string { return nil }
 
 // Runnable sees no threads on this system, so a silent process counts as one that waits.
 func Runnable([]int) bool { return false }
+
+// WorkingFolders returns nothing, because only Linux tells them.
+func WorkingFolders([]int) []string { return nil }

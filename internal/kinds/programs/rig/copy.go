@@ -67,7 +67,7 @@ func (c *Copy) Start(see func(line string), done func()) (*process.Process, erro
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	x, err := c.Launch(process.Command{
-		Args: c.Values.ExpandAll(c.Config.Command), Dir: c.Config.Dir, Env: environmentOf(c.Config, c.Values),
+		Args: c.Values.ExpandAll(c.Config.Command), Dir: c.Config.Dir, Env: program.WithLongTraces(environmentOf(c.Config, c.Values)),
 		Terminal: c.Config.Ready != "" || c.Config.Work != "" && !c.Config.ByData(), Done: done,
 		Line: func(line string) string {
 			see(line)

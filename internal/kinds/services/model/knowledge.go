@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
+	"github.com/lockcheck/lockcheck/internal/record/schema"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 )
 
@@ -19,6 +20,7 @@ type Knowledge struct {
 	Repeatable    bool          // the load of a worker can queue a second item
 	LocksSessions bool          // a worker or a scheduler takes a lock that ends with its connection, perhaps when it starts
 	HasChildren   bool          // a job has more than one process
+	Tables        schema.Tables // those that the calls of the requests name
 }
 
 // Profile describes what a request does when it is alone.

@@ -49,8 +49,9 @@ type Model struct {
 	serial      serial
 	answers     []answers // by request
 	parsed      *parsed
-	traces      []Trace // by request
-	processLock bool    // see servicelog.Model
+	traces      []Trace  // by request
+	processLock bool     // see servicelog.Model
+	operations  []string // likewise
 	notes       []string
 }
 

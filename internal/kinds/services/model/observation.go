@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
+	"github.com/lockcheck/lockcheck/internal/record/schema"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -51,8 +52,9 @@ type Reply struct {
 
 // Begin is the first observation. The model forgets all earlier ones.
 type Begin struct {
-	Titles []string // of the requests
-	Fresh  bool     `json:",omitempty"` // see Memory
+	Titles     []string // of the requests
+	Operations []string `json:",omitempty"` // see servicelog.Model
+	Fresh      bool     `json:",omitempty"` // see Memory
 }
 
 func (o Begin) teach(m *Model) error {
@@ -60,6 +62,7 @@ func (o Begin) teach(m *Model) error {
 	if *m = *New(m.config, m.hide); o.Fresh {
 		m.Fresh, m.earlier = true, earlier
 	}
+	m.operations = o.Operations
 	for _, title := range o.Titles {
 		m.Requests = append(m.Requests, Profile{Title: title})
 	}
@@ -76,11 +79,12 @@ type Copies struct {
 	Unread        []string // the databases that the copies use, and that lockcheck does not know
 	Untested      []string
 	Notes         []string
+	Tables        schema.Tables `json:",omitempty"`
 }
 
 func (o Copies) teach(m *Model) error {
 	m.Start, m.LocksSessions, m.HasChildren, m.processLock = o.Start, o.LocksSessions, o.HasChildren, o.ProcessLock
-	m.Untested, m.notes = append(m.Untested, o.Untested...), append(m.notes, o.Notes...)
+	m.Untested, m.notes, m.Tables = append(m.Untested, o.Untested...), append(m.notes, o.Notes...), o.Tables
 	for _, name := range o.Unread {
 		m.noteUnread(name)
 	}

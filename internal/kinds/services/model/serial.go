@@ -130,7 +130,7 @@ func (m *Model) serialView(order ...int) view {
 func (m *Model) specification(order []int) servicelog.Model {
 	spec := servicelog.Model{
 		Kind: m.config.Kind, Pooled: m.config.Pooled(), Data: m.config.Data, Took: m.Requests[order[0]].Took, ProcessLock: m.processLock,
-		Remembers: m.Split, Serial: []servicelog.Serial{{}},
+		Remembers: m.Split, Operations: m.operations, Serial: []servicelog.Serial{{}},
 	}
 	for _, r := range m.Requests {
 		spec.Titles = append(spec.Titles, r.Title)

@@ -121,10 +121,20 @@ func (s *session) prepare() {
 			s.fail(fmt.Errorf("--prepare failed: %s", s.describe(f)))
 		}
 	}
-	var titles []string
 	for _, r := range s.sender.requests {
-		titles = append(titles, s.rig.Secrets().HideScript(r.Title()))
 		s.fail(s.sender.Check(r, s.variables(s.a.Direct)))
 	}
-	s.learn(model.Begin{Titles: titles})
+	s.learn(s.beginning(false))
+}
+
+// beginning returns the first observation of a service, which names its requests.
+func (s *session) beginning(fresh bool) model.Begin {
+	o := model.Begin{Fresh: fresh}
+	for _, r := range s.sender.requests {
+		o.Titles, o.Operations = append(o.Titles, s.rig.Secrets().HideScript(r.Title())), append(o.Operations, s.rig.Hide(r.Operation()))
+	}
+	if cmp.Or(o.Operations...) == "" {
+		o.Operations = nil
+	}
+	return o
 }

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/compose-spec/compose-go/v2/types"
+
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/config/compose"
 	"github.com/lockcheck/lockcheck/internal/config/program"
@@ -136,6 +138,25 @@ func (c *containers) review() {
 }
 
 func (c *containers) findBypass(r *replica) { c.fail(c.stack.Bypass(r.Direct[program.Copy])) }
+
+// folders returns the folder of the compose file, and those from which the service is built or mounted.
+func (c *containers) folders() []string {
+	source := c.images.Source()
+	service, all := source.Services[source.Subject], []string{source.WorkingDir}
+	if service.Build != nil {
+		all = append(all, service.Build.Context)
+	}
+	for _, v := range service.Volumes {
+		if v.Type == types.VolumeTypeBind {
+			all = append(all, v.Source)
+		}
+	}
+	return all
+}
+
+func (c *containers) openSource(path string) (text, local string) {
+	return c.stack.ReadSource(c.ctx, path), ""
+}
 
 func (c *containers) adjustSecrets(found secret.Set) secret.Set {
 	return c.images.Source().Secrets(found)

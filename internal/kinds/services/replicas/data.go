@@ -40,6 +40,12 @@ func (s *session) observeServers() {
 	s.learn(o)
 }
 
+// readSchema notes the tables that the requests use. Only repairs need them, so an error ends no test.
+func (s *session) readSchema() {
+	tables, _ := s.data.Tables(s.ctx)
+	s.seen.Tables = tables.Only(s.model.Steps().Objects())
+}
+
 // changes returns what has changed in the stores since their mark, and the calls of the outside API.
 func (s *session) changes() outcome.Changes {
 	if s.failed() {

@@ -9,8 +9,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/record"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/servers/stack"
 	"github.com/lockcheck/lockcheck/internal/stage"
@@ -28,6 +31,8 @@ type Setting struct {
 	Images *stack.Images
 	// Tried is called when the program has shown which files it writes, perhaps more than once. It may be nil.
 	Tried func()
+	// Inquiry goes into the history of each story, unless it is nil. It is for the replay of a finding.
+	Inquiry *servicelog.Inquiry
 	// Witness may be nil.
 	Witness Witness
 }
@@ -91,6 +96,9 @@ func (p *Player) Play(ctx context.Context, on *stage.Stage, sc *scenarios.Scenar
 		moves[i].At.Command = s.rig.Hide(moves[i].At.Command)
 	}
 	s.conclude(sc.Moves, newStory(s, p.Pace, moves).play())
+	if p.Inquiry != nil {
+		record.Note(on.Events, history.Event{F: servicelog.InquiryEvent, Value: record.Encode(p.Inquiry)})
+	}
 	return s.masked(s.err)
 }
 

@@ -48,11 +48,7 @@ func (s service) experiment() {
 	s.do(s.complete, s.arrange, s.prepare, func() { s.follow(contents.Open) })
 	if s.study(); s.mayRefresh() {
 		difference := s.refresh()
-		var titles []string
-		for _, r := range s.model.Requests {
-			titles = append(titles, r.Title)
-		}
-		s.learn(model.Begin{Titles: titles, Fresh: true})
+		s.learn(s.beginning(true))
 		s.learn(model.Remembers{Difference: difference})
 		s.restore(everything)
 		s.study()

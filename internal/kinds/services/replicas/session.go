@@ -93,7 +93,7 @@ func newSession(ctx context.Context, setting Setting, on *stage.Stage, start str
 	if s.Tried == nil {
 		s.Tried = func() {}
 	}
-	s.do(s.open, s.driver.experiment)
+	s.do(s.open, s.driver.experiment, s.readSchema)
 	s.site.review()
 	s.seen.LocksSessions = s.traffic.LocksSessions()
 	s.learn(s.seen)

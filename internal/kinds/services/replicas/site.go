@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/process"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/origin"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 )
@@ -35,6 +37,9 @@ type site interface {
 	findBypass(*replica)
 	// isDatabase reports whether another service of a compose file may have the program's data.
 	isDatabase(node string) bool
+	// folders and openSource are the fields Folders and Open of origin.Checkout.
+	folders() []string
+	openSource(path string) (text, local string)
 }
 
 // startSigns tell how far the start of a copy has come.
@@ -54,6 +59,21 @@ func (*local) startServers() {}
 func (*local) place(*replica) {}
 
 func (*local) isDatabase(string) bool { return true }
+
+func (s *local) folders() []string { return []string{s.Config.Dir} }
+
+// openSource looks for a relative path in the program's folder, and in the working folders of its processes.
+func (s *local) openSource(path string) (text, local string) {
+	for _, dir := range append(s.folders(), process.WorkingFolders(s.b.Processes())...) {
+		if local = path; !filepath.IsAbs(path) {
+			local = filepath.Join(dir, path)
+		}
+		if text = origin.ReadFile(local); text != "" {
+			return text, local
+		}
+	}
+	return "", ""
+}
 
 func (s *local) complete() { s.ready = time.Now() }
 

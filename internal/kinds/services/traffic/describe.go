@@ -10,6 +10,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/label"
 )
 
 // cutOff matches the end of a key that a script computes, or that a name has lost.
@@ -34,8 +35,10 @@ func describe(c *servicelog.Call, m protocol.Message, hide func(string) string) 
 	c.Objects, c.Shape = objects(f.Objects.List()), m.Shape
 	c.Facts = servicelog.Facts{Does: f.Does, Written: objects(f.Written.List()), Below: f.Below.List(), Counter: objectOf(f.Counter), Expiry: f.Lease, Form: uint32(f.Form>>32 ^ f.Form)}
 	c.Tested, c.Matched, c.Moved = f.Tested.List(), f.Matched.List(), f.Moved.List()
+	c.Sought, c.Origin = f.Sought.List(), f.Origin
 	keys := string(f.Objects)
 	if c.Protocol == "gRPC" { // etcd's locks have a key for each contender
+		m.Text = label.NameOf([]byte(strings.Join(append([]string{m.Name}, c.Objects...), " ")))
 		keys = strings.Join(c.Objects, " ")
 	} else if c.Protocol == "HTTP" {
 		keys = m.Name

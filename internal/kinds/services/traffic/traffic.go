@@ -22,6 +22,7 @@ type Call struct {
 	connection *connection
 	gate       chan struct{} // nil unless the call or its reply is to be held back
 	stopped    bool          // it has reached that gate
+	held       []byte        // the data from its beginning on, while it is stopped
 }
 
 type connection struct {
@@ -116,7 +117,7 @@ func (t *Traffic) Tap(l proxy.Link) proxy.Tap {
 		messages := x.decoder.Feed(up, data)
 		for _, m := range messages {
 			if c, rule := t.add(x, m), t.rules[t.nameOf(x)]; c != nil && rule != nil && c.gate == nil && rule(c, !up) {
-				stops = append(stops, t.stop(c, m.Start))
+				stops = append(stops, t.stop(c, data, m.Start))
 			}
 		}
 		t.followSetup(x, messages)
@@ -130,11 +131,11 @@ func (t *Traffic) update(change func()) {
 	change()
 }
 
-func (t *Traffic) stop(c *Call, offset int) proxy.Stop {
+func (t *Traffic) stop(c *Call, data []byte, offset int) proxy.Stop {
 	gate := make(chan struct{})
 	c.gate, c.stopped = gate, false
 	return proxy.Stop{Offset: offset, During: func(*proxy.Scope) {
-		t.update(func() { c.stopped = true })
+		t.update(func() { c.stopped, c.held = true, data[offset:] })
 		t.Wake()
 		<-gate
 	}}
@@ -229,13 +230,19 @@ func (t *Traffic) Reconsider() {
 	}
 }
 
+// Spoil changes a call that is stopped, so that its server will reject it. It reports whether that is possible.
+func (t *Traffic) Spoil(c *Call) (ok bool) {
+	t.update(func() { ok = c.gate != nil && c.Answered == 0 && protocol.Spoil(c.Protocol, c.held) })
+	return ok
+}
+
 // Pass lets one call go on.
 func (t *Traffic) Pass(c *Call) { t.update(func() { t.pass(c) }) }
 
 func (t *Traffic) pass(c *Call) {
 	if c.gate != nil {
 		close(c.gate)
-		c.gate, c.HeldUntil = nil, t.now()
+		c.gate, c.held, c.HeldUntil = nil, nil, t.now()
 	}
 }
 

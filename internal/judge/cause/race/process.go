@@ -1,0 +1,42 @@
+package race
+
+import (
+	"slices"
+
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+)
+
+// This file has the rules for state in the process of a copy.
+
+// blameMemory explains a service whose copies disagree even when they get their requests in turn.
+func blameMemory(e *evidence) *cause {
+	if !e.Remembers || e.Fault() != "" {
+		return nil
+	}
+	return &cause{flaw: stateInProcess, first: e.lateWrite()}
+}
+
+// blameSharedProcess applies if all requests went to one copy. The search has tried them on two before.
+func blameSharedProcess(e *evidence) *cause {
+	if e.Kind != servicelog.Service || slices.ContainsFunc(e.Requests, func(r servicelog.Request) bool { return r.Copy != e.own.name }) {
+		return nil
+	}
+	if lock, again := grantedTwice(e.own.ByEffect()); lock != nil {
+		return &cause{flaw: lockWithinCopy, first: lock, lock: lock, rival: again}
+	}
+	return &cause{flaw: stateWithinCopy, first: e.lateWrite()}
+}
+
+// grantedTwice returns two grants of one lock without a release between them, or nil. The calls must be
+// ordered by effect.
+func grantedTwice(all calls) (first, second *call) {
+	for _, lock := range all.With(servicelog.Locks) {
+		// Equal statements on two sessions may name different locks.
+		same := func(c *call) bool { return c.Repeats(lock) && (lock.Lease > 0 || c.Connection == lock.Connection) }
+		again, release := all.After(lock).With(servicelog.Locks).Where(same).First(), all.Release(lock)
+		if again != nil && (release == nil || release.From() > again.At()) {
+			return lock, again
+		}
+	}
+	return nil, nil
+}
