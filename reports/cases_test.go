@@ -210,3 +210,14 @@ func TestRunSchema(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAnnotationSitsOnTheFirstLineInTheCheckout(t *testing.T) {
+	r := &reports.Run{Scenario: "shop", Backend: "postgres", Diagnosis: &reports.Diagnosis{Repair: "Lock it.", Statements: []reports.Statement{{File: "/usr/lib/orm.py", Line: 3}, {File: "src/a,b.py", Line: 12}}}}
+	var out strings.Builder
+	if err := reports.GitHubAnnotations(&out, []reports.Case{{Run: r, Outcome: reports.Failed, Message: "Lost update"}}); err != nil {
+		t.Fatal(err)
+	}
+	if want := "::error file=src/a%2Cb.py,line=12,title=lockcheck%3A shop on postgres::Lost update%0ARepair: Lock it.\n"; out.String() != want {
+		t.Errorf("got %q, want %q", out.String(), want)
+	}
+}

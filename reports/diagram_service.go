@@ -79,7 +79,9 @@ func (d serviceDiagram) addCall(c *servicelog.Call) {
 			d.wideNote(c.Answered, c.Copy, cold, "answer held back: "+c.Short())
 		}
 	}
-	d.moments = append(d.moments, m)
+	if !m.hidden || c.Role != servicelog.Begins { // its COMMIT says enough, and a fold would take a line too
+		d.moments = append(d.moments, m)
+	}
 }
 
 // labelsOf returns the texts for the arrow of a call. Even the shortest has its table or key, and its answer.

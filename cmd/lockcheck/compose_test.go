@@ -135,7 +135,7 @@ func TestComposeExample(t *testing.T) {
 			t.Fatal(err)
 		}
 		out := m.with("LOCKCHECK="+lockcheck(t).Path, "PROGRAM=compose.yaml", "REQUESTS="+debit).expect(t, exec.Command("bash", "-eo", "pipefail", "-c", script),
-			exitViolation, `wallet under test: two copies, on port 8080.*balance is -40 instead of 30.*Cause Read before the lock`)
+			exitViolation, `wallet under test: two copies, on port 8080.*balance is -40 instead of 30.*Cause Read before the lock.* examples/compose/service.go:\d+`)
 		run := regexp.MustCompile(`lockcheck replay (\S+)`).FindStringSubmatch(out)[1]
 		m.expect(t, lockcheck(t, "replay", run), exitOK, `returned in 1 of 1 runs`)
 	})

@@ -50,7 +50,7 @@ func (s *Summary) Text(page string) string {
 			break
 		}
 		if r := f.run; r.Harm() != nil && r.Dir == s.Printed && r.Dir != "" && len(f.more) == 0 {
-			lines = append(lines, r.Story().Title+" (see above): "+r.Harm().String())
+			lines = append(lines, r.Story().Title+": see above.", "  harm: "+r.Harm().String())
 		} else {
 			lines = append(lines, f.lines()...)
 		}

@@ -20,7 +20,7 @@ var lists = []*regexp.Regexp{
 
 // Brief returns the call in at most about one line, with its table and its conditions.
 func (c *Call) Brief() string {
-	const longest = 88
+	const longest, longestMade = 88, 120 // the second is for a text that is made from facts
 	text := c.Text
 	for i, list := range lists {
 		if m := list.FindStringSubmatch(text); m != nil && strings.Count(m[2], "(") == strings.Count(m[2], ")") && (i == 0 || utf8.RuneCountInString(text) > longest) {
@@ -35,22 +35,17 @@ func (c *Call) Brief() string {
 	case c.Does.Any(fact.Inserts):
 		return c.Short() + " …"
 	}
-	const most = 4
-	var terms []string
-	for _, term := range c.Sought {
-		if term != fact.Further && !strings.HasSuffix(term, fact.IsNull) && len(terms) < most {
-			terms = append(terms, term+" = …")
-		}
-	}
-	text = c.Short()
-	if strings.HasPrefix(text, "UPDATE ") {
+	if text = c.Short(); strings.HasPrefix(text, "UPDATE ") {
 		text += " SET …"
 	}
-	if terms != nil {
-		text += " WHERE " + strings.Join(terms, " AND ")
+	shown, joint := 0, " WHERE "
+	for _, term := range c.Sought {
+		if more := joint + term + " = …"; term != fact.Further && !strings.HasSuffix(term, fact.IsNull) && utf8.RuneCountInString(text+more) <= longestMade {
+			text, shown, joint = text+more, shown+1, " AND "
+		}
 	}
-	if len(terms) < len(c.Sought) && terms != nil {
-		text += " AND …"
+	if shown < len(c.Sought) {
+		text += joint + "…"
 	}
 	if c.Does.Any(fact.RowLock) && !c.Does.Any(fact.Writes) {
 		text += map[bool]string{false: " FOR UPDATE", true: " FOR SHARE"}[c.Does.Any(fact.Shared)]

@@ -21,12 +21,12 @@ func Spoil(name string, data []byte) bool {
 	case "RESP":
 		return spoilAt(commandName, data, 'x')
 	case "HTTP":
-		return spoilAt(methodName, data, '(')
+		return spoilAt(pathStart, data, '%')
 	}
 	return false
 }
 
-var commandName, methodName = regexp.MustCompile(`^\*\d+\r\n\$\d+\r\n(\w+)`), regexp.MustCompile(`^([A-Z]+) \S+ HTTP/1`)
+var commandName, pathStart = regexp.MustCompile(`^\*\d+\r\n\$\d+\r\n(\w+)`), regexp.MustCompile(`^[A-Z]+ (/)\S* HTTP/1`)
 
 func spoilAt(name *regexp.Regexp, data []byte, filler byte) bool {
 	at := name.FindSubmatchIndex(data)

@@ -36,7 +36,7 @@ func TestSpoilChangesOnlyTheFirstRequest(t *testing.T) {
 		{"MySQL", "\x09\x00\x00\x00\x03\x00\x01COMMIT", "\x09\x00\x00\x00\x03\x00\x01lockch"},
 		{"MySQL", "\x0a\x00\x00\x00\x17\x01\x00\x00\x00\x00\x01\x00\x00\x00", "\x0a\x00\x00\x00\x17\xfe\xff\xff\x7f\x00\x01\x00\x00\x00"},
 		{"RESP", "*2\r\n$3\r\nGET\r\n$1\r\nk\r\n", "*2\r\n$3\r\nxxx\r\n$1\r\nk\r\n"},
-		{"HTTP", "POST /a HTTP/1.1\r\n\r\n", "(((( /a HTTP/1.1\r\n\r\n"},
+		{"HTTP", "POST /a HTTP/1.1\r\n\r\n", "POST %a HTTP/1.1\r\n\r\n"},
 		// The rest of a request whose beginning has been forwarded stays as it is.
 		{"PostgreSQL", "Quite a long text'\x00", ""},
 		{"MySQL", "the end of a long statement", ""},

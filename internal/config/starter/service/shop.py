@@ -6,6 +6,7 @@ To test your own service, name it under "program" in lockcheck.yaml, and delete 
 import base64
 import json
 import os
+import traceback
 import urllib.request
 import uuid
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -67,6 +68,7 @@ class Handler(BaseHTTPRequestHandler):
         try:
             self.send_response(sell(order["customer"]))
         except OSError:
+            traceback.print_exc()  # lockcheck finds the lines of a finding in such traces
             self.send_response(500)
         self.end_headers()
 

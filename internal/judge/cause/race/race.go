@@ -128,20 +128,24 @@ func (e *evidence) blamed(c *cause) (_ calls, between string) {
 	}
 }
 
-// context returns the calls that help to understand a cause: its locks, the ends of the transactions of the blamed
-// calls, and what the other copy did with the same data.
+// context returns the calls that help to understand a cause: its locks, the first writes to what differs, the other
+// copy's form of each blamed call, the writes to what a blamed read has seen, and the commits of all those.
 func (e *evidence) context(c *cause) (all calls) {
 	blamed, _ := e.blamed(c)
 	for _, lock := range present(c.lock, c.rival) {
 		all = append(all, lock, e.Calls.Release(lock))
 	}
+	if e.differences != nil {
+		all = append(all, e.own.writes.Where(e.differences[0].IsWrittenBy).First(), e.other.writes.Where(e.differences[0].IsWrittenBy).First())
+	}
 	for _, one := range blamed {
 		twin := e.Calls.Where(func(x *call) bool { return x.Copy != one.Copy && x.Resembles(one) })
-		twins := present(cmp.Or(twin.At(one.Place()), twin.First()))
+		related := present(one, cmp.Or(twin.At(one.Place()), twin.First()))
 		if one.Role == servicelog.Reads && one.Copy == e.own.name {
-			twins = append(twins, present(e.missed(one))...)
+			relying := e.own.After(one).With(servicelog.Writes).Where(func(w *call) bool { return w.Affects(one) })
+			related = append(related, present(e.missed(one), relying.First())...)
 		}
-		for _, x := range append(twins, one) {
+		for _, x := range related {
 			if all = append(all, x); x.Role == servicelog.Writes {
 				all = append(all, e.Calls.End(x))
 			}

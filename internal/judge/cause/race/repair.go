@@ -21,6 +21,8 @@ func (e *evidence) protection(c *cause) string {
 	switch {
 	case first == nil || second == nil:
 		return guardWrite
+	case c.lock != nil && first.Role == servicelog.Writes: // a lock exists, and has not been enough
+		return guardWrite
 	case second.Does.Any(fact.Defines):
 		return lockFirst
 	case first.Role == servicelog.Writes && second.Role == servicelog.Reads && first.Affects(second):
@@ -31,6 +33,8 @@ func (e *evidence) protection(c *cause) string {
 		return fmt.Sprintf("Send %s and %s in one Lua script.", quote(first), quote(second))
 	case first.Protocol == "gRPC" && second.Server == first.Server:
 		return fmt.Sprintf("Write in a `Txn` that compares the `mod_revision` of the key with the one that %s got.", quote(first))
+	case !first.IsSQL() && c.lock != nil:
+		return fmt.Sprintf("Let the server carry out %s only if the data is still as %s has read it.", quote(second), quote(first))
 	case !first.IsSQL() || first.Role == servicelog.Writes:
 		return fmt.Sprintf("Hold one lock from %s to %s, in every request that changes this data.", quote(first), quote(second))
 	}

@@ -90,6 +90,8 @@ func (e *evidence) decidingWrite(w window) *call {
 		return rest.With(servicelog.Writes).Where(func(c *call) bool { return c.Affects(w.first) }).First()
 	case !isRead || w.closes.Role != servicelog.Writes || w.closes.Affects(w.first):
 		return nil
+	case !slices.ContainsFunc(e.differences, func(d servicelog.Difference) bool { return d.IsWrittenBy(w.closes) }) && slices.Contains(e.own.After(w.closes), e.own.End(w.first)):
+		end = e.own.End(w.first) // a write beside the transaction, such as to a cache, has told the other request first
 	}
 	return e.mainWrite(rest.Where(func(c *call) bool { return e.own.End(c) == end }), w.first)
 }
@@ -162,7 +164,8 @@ func (e *evidence) wasRefused(w *call) bool {
 }
 
 // guard returns the suspect's lock that is meant to protect the writes in the window, or nil. That lock comes before
-// all of them, lasts until the window closes, and concerns their data. One that covers the whole window is preferred.
+// all of them, lasts until the window closes, and concerns their data. If it lies inside the window, the other copy must ask for it too.
+// One that covers the whole window is preferred.
 func (e *evidence) guard() *call {
 	if e.opens == nil {
 		return nil
@@ -176,8 +179,8 @@ func (e *evidence) guard() *call {
 		if !lasts || !checked || release == lock || slices.Contains(e.own.After(e.closes), lock) || !e.concernsWindow(lock) {
 			return false
 		}
-		rival := e.rivalOf(lock)
-		return !slices.Contains(inside, lock) || len(inside.Before(lock).With(servicelog.Writes)) == 0 && rival != nil && rival.Repeats(lock)
+		common := slices.ContainsFunc(e.other.With(servicelog.Locks, servicelog.Denied), lock.Repeats)
+		return !slices.Contains(inside, lock) || common && len(inside.Before(lock).With(servicelog.Writes)) == 0
 	})
 	return cmp.Or(guards.Where(func(lock *call) bool { return !slices.Contains(inside, lock) }).Last(), guards.First())
 }

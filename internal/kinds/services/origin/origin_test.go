@@ -53,6 +53,8 @@ func TestTracesPartAtTheCodeThatHasBothStatements(t *testing.T) {
     at async Object.find (file:///app/node_modules/@shop/core/db.mjs:1%[1]d:5)
     at async file:///app/node_modules/shop/routes.mjs:%[1]d:21
     at async Server.<anonymous> (file:///app/src/server.js:32:5)`, "/app/node_modules/shop/routes.mjs"},
+		"Node's frames as objects": {`{"stack":[{"columnNumber":2,"fileName":"/app/node_modules/knex/a.js","functionName":null,"lineNumber":3%[1]d},` +
+			`{"fileName":"node:internal/queues","lineNumber":95},{"file":"/app/src/db.js","function":"accept","line":%[1]d}]}`, "src/db.js"},
 		"Python": {`Traceback (most recent call last):
   File "/usr/lib/python3.11/site-packages/sqlalchemy/engine/base.py", line 19%[1]d, in _exec_single_context
 psycopg2.errors.SyntaxError: syntax error
@@ -71,7 +73,7 @@ During handling of the above exception, another exception occurred:
 Traceback (most recent call last):
   File "/app/shop.py", line 3%[1]d, in accept`, "shop.py"},
 		"Ruby":  {"/app/shop.rb:5:in `exec_params': ERROR:  syntax error (PG::SyntaxError)\n\tfrom /usr/lib/ruby/vendor_ruby/pg/connection.rb:2%[1]d:in `transaction'\n\tfrom /app/shop.rb:%[1]d:in 'Shop#accept'", "shop.rb"},
-		"Rails": {"[0f3a] activerecord (7.1.3) lib/active_record/base.rb:1%[1]d:in `exec'\n[0f3a] shop.rb:%[1]d:in `create'\n[0f3a] actionpack (7.1.3) lib/metal.rb:61:in `dispatch'", "shop.rb"},
+		"Rails": {"[0f3a] ActiveRecord::StatementInvalid (PG::SyntaxError: ERROR:  syntax error):\n[0f3a] activerecord (7.1.3) lib/active_record/base.rb:1%[1]d:in `exec'\n[0f3a] shop.rb:%[1]d:in `create'\n[0f3a] actionpack (7.1.3) lib/metal.rb:61:in `dispatch'", "shop.rb"},
 		"PHP": {`PHP Fatal error:  Uncaught PDOException: SQLSTATE[42601] in /var/www/vendor/doctrine/dbal/Statement.php:1%[1]d
 Stack trace:
 #0 /var/www/shop.php(6): PDOStatement->execute()
@@ -104,7 +106,9 @@ Caused by: org.postgresql.util.PSQLException: ERROR: syntax error
 
 func TestEqualTracesGiveALineUnlessAHandlerOfErrorsHasMadeThem(t *testing.T) {
 	for trace, want := range map[string]string{
-		"app/controllers/versions_controller.rb:98:in `create'\nlib/sudo_mode.rb:61:in `sudo_mode'":                                                   "app/controllers/versions_controller.rb:98 app/controllers/versions_controller.rb:98",
+		"PG::SyntaxError: syntax error\napp/controllers/versions_controller.rb:98:in `create'\nlib/sudo_mode.rb:61:in `sudo_mode'":                    "app/controllers/versions_controller.rb:98 app/controllers/versions_controller.rb:98",
+		"database error: syntax error\nPHP Fatal error:  Uncaught TypeError: null given in /app/users.php:56\n#0 /app/index.php(8): show()":           "",
+		"syntax error, going on\nTraceback (most recent call last):\n  File \"/app/shop.py\", line 9, in show\nKeyError: 'user'":                      "",
 		"main.logError\n\t/build/main.go:12\nmain.handle\n\t/build/main.go:40":                                                                        "",
 		"error: syntax error\n    at parse (/app/node_modules/pg-protocol/parser.js:287:98)\nError: internal\n    at sanitize (/app/errors.js:27:10)": "",
 	} {

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/lockcheck/lockcheck/internal/wire/protocol"
 )
 
 // frame is a line in a stack trace.
@@ -42,9 +44,10 @@ type format struct {
 
 var formats = []format{
 	{frame: regexp.MustCompile(`\bat (?:async )?(?:[^(\n]*\()?(?:file://)?(?P<file>[^():\n]+\.[cm]?[jt]sx?):(?P<line>\d+):\d+`), between: regexp.MustCompile(`(?m)^[ \t]*(?:[^a\s]|a[^t]|at\S)`)},
+	{frame: regexp.MustCompile(`"file(?:Name)?": ?"(?:file://)?(?P<file>[^"\n]+\.[cm]?[jt]sx?)"[^{}]*"line(?:Number)?": ?(?P<line>\d+)`)}, // Node's frames as objects
 	{frame: regexp.MustCompile(`File "(?P<file>[^"<\n]+\.py)", line (?P<line>\d+)`), between: regexp.MustCompile(`Traceback \(most`), outermostFirst: true},
 	{frame: regexp.MustCompile(`(?:(?P<gem>[\w-]+) \([\w.]+\) )?(?P<file>[^\s:"'\[(]+\.rb):(?P<line>\d+):in `)},
-	{frame: regexp.MustCompile(`(?:#\d+ | in | at )(?P<file>/[^\n:()]+?\.php)[(:](?P<line>\d+)`), between: regexp.MustCompile(`\nNext `)},
+	{frame: regexp.MustCompile(`(?:#\d+ | in | at )(?P<file>/[^\n:()]+?\.php)[(:](?P<line>\d+)`), between: regexp.MustCompile(`\nNext |PHP (?:Fatal error|Warning|Notice|Deprecated):`)},
 	{frame: regexp.MustCompile(`\bat (?:[\w.@/-]*/)?(?P<class>[\w.$]+)\.[\w$<>-]+\((?P<file>\w+\.(?:java|kt|scala|groovy)):(?P<line>\d+)\)`), between: regexp.MustCompile(`Caused by: `)},
 	{frame: regexp.MustCompile(`\n\t(?P<file>[^\s:][^\n:]*\.go):(?P<line>\d+)`)},
 }
@@ -52,7 +55,8 @@ var formats = []format{
 // unescape undoes the escapes of a log in JSON, and the line breaks of an error page.
 var unescape = strings.NewReplacer(`\\`, `\`, `\n`, "\n", `\t`, "\t", `\"`, `"`, `\/`, "/", "<br>", "\n").Replace
 
-// readTrace returns the frames in the output of a program, without their owners.
+// readTrace returns the frames in the output of a program, without their owners. Where a driver has no frames, an
+// exception must quote the server. A program that swallows the error may fail later, in another place.
 func readTrace(output string) (t trace) {
 	output = html.UnescapeString(unescape(output))
 	for _, f := range formats {
@@ -60,10 +64,16 @@ func readTrace(output string) (t trace) {
 		if f.between != nil {
 			exceptions = f.between.Split(output, -1)
 		}
+		var found trace
+		related := false
 		for _, text := range exceptions {
 			if frames := f.read(text); frames != nil {
-				t = append(t, frames)
+				found = append(found, frames)
+				related = related || !inNativeCode.MatchString(frames[0].path) || protocol.Rejection.MatchString(text)
 			}
+		}
+		if related {
+			t = append(t, found...)
 		}
 	}
 	return t
