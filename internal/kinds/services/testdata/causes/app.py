@@ -116,6 +116,20 @@ def pay():
     return 200 if pending else 400
 
 
+def caches():
+    """A second connection writes a cache just before the commit. The window ends there."""
+    if find("stock", "sold = 1"):
+        return 400
+    sql("BEGIN")
+    if find("members", "name = 'bob'"):
+        return 400
+    add("members", "name", "bob")
+    cache = connect()
+    cache.cursor().execute("UPDATE stock SET sold = 1")
+    cache.close()
+    sql("COMMIT")
+
+
 def ignores():
     if find("invitations", "id = 1")[0][1] != "pending":
         return 400
