@@ -7,14 +7,15 @@ import (
 
 func TestConditionsOfStatements(t *testing.T) {
 	for sql, want := range map[string]string{
-		`SELECT 1 FROM users WHERE "users"."email" = $1 AND org IN (1, 2) LIMIT 1`:                        "email,org",
-		`SELECT 1 FROM users WHERE LOWER("users"."login") = LOWER($1) AND deleted_at IS NULL ORDER BY a`:  "lower(login),deleted_at IS NULL",
-		`select "p".* from (select * from "member" where "member"."organizationId" = $1) as "p" limit $2`: "organizationId",
-		`SELECT * FROM a JOIN b ON b.kind = 1, c WHERE a.id = c.a_id AND (a.name = 'x')`:                  "name",
-		`SELECT 1 FROM users WHERE name = $1 OR email = $2`:                                               "name,…,email",
-		`SELECT 1 FROM bookings WHERE room = 1 AND ends >= $1 AND id != 3 AND kind NOT IN (1) FOR UPDATE`: "room,…",
-		`UPDATE a SET state = 'done' WHERE id = 1 RETURNING state = 'x'`:                                  "id",
-		`ALTER ROLE a PASSWORD 'x' WHERE secret = 1`:                                                      "",
+		`SELECT 1 FROM users WHERE "users"."email" = $1 AND org IN (1, 2) LIMIT 1`:                              "email,org",
+		`SELECT 1 FROM users WHERE LOWER("users"."login") = LOWER($1) AND deleted_at IS NULL ORDER BY a`:        "lower(login),deleted_at IS NULL",
+		`select "p".* from (select * from "member" where "member"."organizationId" = $1) as "p" limit $2`:       "organizationId",
+		`SELECT * FROM a JOIN b ON b.kind = 1, c WHERE a.id = c.a_id AND (a.name = 'x')`:                        "name",
+		`SELECT 1 FROM users WHERE name = $1 OR email = $2`:                                                     "…",
+		`SELECT 1 FROM a WHERE org = 1 AND (lower(ip) = $1 OR (mail = $2 AND b = 1)) AND NOT (c = 1) AND d = 1`: "org,…,d",
+		`SELECT 1 FROM bookings WHERE room = 1 AND ends >= $1 AND id != 3 AND kind NOT IN (1) FOR UPDATE`:       "room,…",
+		`UPDATE a SET state = 'done' WHERE id = 1 RETURNING state = 'x'`:                                        "id",
+		`ALTER ROLE a PASSWORD 'x' WHERE secret = 1`:                                                            "",
 	} {
 		if got := strings.Join(pgQuery(sql).lastMessage().Facts.Sought.List(), ","); got != want {
 			t.Errorf("%s: got %q, want %q", sql, got, want)

@@ -139,7 +139,7 @@ func (e *evidence) rowLock(read, write *call) string {
 	parent := slices.IndexFunc(table.Parents, func(r schema.Reference) bool {
 		return slices.Contains(terms, r.Column+" = …") && e.agreeIn(table, r.Column)
 	})
-	what, lock := "Take an advisory lock", "SELECT pg_advisory_xact_lock(…)"
+	what, lock := "Take an advisory lock", fmt.Sprintf("SELECT pg_advisory_xact_lock(hashtext('%s'))", table.Name)
 	switch exists := !e.adds(table) && !read.Says.Any(fact.Empty) && table.Columns != nil; {
 	case parent >= 0 && (!exists || !strings.HasPrefix(read.Answer, "1 row")):
 		what, lock = "Lock the parent row", fmt.Sprintf("SELECT 1 FROM %s WHERE %s = … FOR UPDATE", table.Parents[parent].Table, table.Parents[parent].Key)
@@ -148,7 +148,8 @@ func (e *evidence) rowLock(read, write *call) string {
 	case exists:
 		what, lock = "Lock the row", fmt.Sprintf("SELECT 1 FROM %s WHERE %s FOR UPDATE", table.Name, strings.Join(terms, " AND "))
 	case read.Protocol == "MySQL":
-		return fmt.Sprintf("Take a named lock: send `SELECT GET_LOCK(…)` before the read and its transaction, and `RELEASE_LOCK` after `%s` is committed.", write.Short())
+		return fmt.Sprintf("Take a named lock: send `SELECT GET_LOCK('%s', 10)` before the read and its transaction, and go on only if that returns 1. "+
+			"Release it after `%s` is committed.", table.Name, write.Short())
 	}
 	where := "before the read, in a transaction that"
 	if read.Protocol == "MySQL" { // an earlier read would take the snapshot

@@ -11,17 +11,29 @@ import (
 var (
 	clauses = scan.Words("SELECT FROM JOIN GROUP HAVING ORDER LIMIT OFFSET FOR LOCK UNION RETURNING")
 	// loosenings are the parts of conditions that do not require a column to have one value.
-	loosenings = scan.Words("OR NOT LIKE ILIKE BETWEEN < > ! & @ ~")
+	loosenings = scan.Words("NOT LIKE ILIKE BETWEEN < > ! & @ ~")
 )
 
 // soughtBy returns the conditions after each WHERE of a statement. See fact.Request.Sought.
 func soughtBy(t []token) (terms fact.Names) {
 	conditions := false
+	outer := []fact.Names{""} // the terms before the statement, and before each open parenthesis
+	optional := 0             // the length of outer in a part that requires none of its terms, or 0
 	for i := 1; i+1 < len(t); i++ {
 		switch before, after := t[i-1], t[i+1]; {
 		case t[i].is("WHERE"), clauses.Find(t[i].text) != "":
 			conditions = t[i].is("WHERE")
-		case !conditions:
+		case t[i].is("("):
+			if outer = append(outer, terms); optional == 0 && before.is("NOT") {
+				optional = len(outer)
+			}
+		case t[i].is(")"):
+			if outer = outer[:max(1, len(outer)-1)]; len(outer) < optional {
+				optional = 0
+			}
+		case conditions && t[i].is("OR") && (optional == 0 || optional == len(outer)):
+			terms, optional = outer[len(outer)-1].With(fact.Further), len(outer)
+		case !conditions, optional > 0:
 		case loosenings.Find(t[i].text) != "":
 			terms = terms.With(fact.Further)
 		case t[i].is("IS") && after.is("NULL") && before.kind == word:
