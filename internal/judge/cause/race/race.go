@@ -159,12 +159,13 @@ func (e *evidence) statementOf(c *call) reports.Statement {
 		servicelog.Reads: "read", servicelog.Writes: "write", servicelog.Counts: "write", servicelog.Locks: "lock", servicelog.Denied: "lock",
 		servicelog.Unlocks: "unlock", servicelog.Commits: "commit",
 	}
-	if roles[""] = "call"; c.Does.Any(fact.Writes) { // a call on the table of a lock has no role
-		roles[""] = "write"
-	} else if c.Does.Any(fact.Reads) {
-		roles[""] = "read"
+	role := roles[c.Role]
+	if c.Role == "" && c.Does.Any(fact.Writes) { // a call on the table of a lock has no role
+		role = "write"
+	} else if c.Role == "" && c.Does.Any(fact.Reads) {
+		role = "read"
 	}
-	s := reports.Statement{Role: cmp.Or(roles[c.Role], "call"), Client: c.Copy, Text: c.Brief()}
+	s := reports.Statement{Role: cmp.Or(role, "call"), Client: c.Copy, Text: c.Brief()}
 	if i := slices.IndexFunc(e.Origins, func(o servicelog.Origin) bool { return o.Copy == c.Copy && o.Place == c.Place() }); i >= 0 {
 		o := e.Origins[i]
 		s.File, s.Line, s.FirstLine, s.Source = o.File, o.Number, o.First, o.Around

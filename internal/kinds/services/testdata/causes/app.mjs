@@ -1,5 +1,6 @@
 // A lost update in statements that are prepared once, and that do not stand in the source.
 import http from "node:http";
+import { URL } from "node:url";
 import { createRequire } from "node:module";
 
 const pg = createRequire(new URL("../../../../../examples/workers/", import.meta.url))("pg");
