@@ -53,6 +53,12 @@ func WorkingFolders(pids []int) (dirs []string) {
 	return dirs
 }
 
+// HasEnded reports whether a process is gone, or is a zombie.
+func HasEnded(pid int) bool {
+	state, _, err := guard.State(pid)
+	return err != nil || state == 'Z'
+}
+
 // Runnable reports whether any thread of some processes is running, or waits for a processor or a disk.
 func Runnable(pids []int) bool {
 	for _, pid := range pids {

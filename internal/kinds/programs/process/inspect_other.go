@@ -8,6 +8,9 @@ func RemotePorts([]int) []int { return nil }
 // OpenFiles sees no files on this system.
 func OpenFiles([]int) []string { return nil }
 
+// HasEnded sees no processes on this system.
+func HasEnded(int) bool { return false }
+
 // Runnable sees no threads on this system, so a silent process counts as one that waits.
 func Runnable([]int) bool { return false }
 

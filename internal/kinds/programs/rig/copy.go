@@ -143,8 +143,9 @@ func (c *Copy) Processes() []int {
 	return pids
 }
 
-// Runnable reports whether any thread of the copy is running, or waits for a processor or a disk. It lists
-// the processes only now and then, because that takes too long to be done at each message.
+// Runnable reports whether any thread of the copy is running, or waits for a processor or a disk. It is also true
+// between the end of the main process and the news of that. It lists the processes only now and then, because that takes
+// too long to be done at each message.
 func (c *Copy) Runnable() bool {
 	const often, seldom = 20 * time.Millisecond, 250 * time.Millisecond
 	main, err := c.MainPID()
@@ -154,7 +155,7 @@ func (c *Copy) Runnable() bool {
 	if err == nil && !slices.Contains(pids, main) || age > seldom || c.Forks && age > often {
 		pids = c.Processes()
 	}
-	return process.Runnable(pids)
+	return process.Runnable(pids) || err == nil && process.HasEnded(main)
 }
 
 // RemotePorts returns the ports to which the copy has connections. One to a server's own port passes no proxy, so no fault reaches it.

@@ -14,6 +14,8 @@ func (w *worker) end(t *story) {
 	w.release(t)
 	if w.awaitItems(t); t.Stuck == "" {
 		w.watch.Settle(moment)
+		w.supervise(t, w.a) // a copy may have crashed after its last call
+		w.supervise(t, w.b)
 		damaged := t.read()
 		if !damaged && t.log.Fault() != "" && t.outage == nil && w.model.Repeatable && len(t.flights) == 1 && (t.Interrupted || !w.model.Worker.Queue.Finished(t.Changes)) {
 			w.queueLater(t)
