@@ -54,7 +54,7 @@ func newTeam(t testing.TB) team {
 func exampleTeam(t testing.TB) team {
 	const example = "../../examples/compose"
 	m := newTeam(t)
-	for _, name := range []string{"compose.yaml", "worker.yaml", "Dockerfile"} {
+	for _, name := range []string{"compose.yaml", "worker.yaml", "Dockerfile", "service.go"} {
 		text, err := os.ReadFile(filepath.Join(example, name))
 		if err != nil {
 			t.Fatal(err)
@@ -135,7 +135,7 @@ func TestComposeExample(t *testing.T) {
 			t.Fatal(err)
 		}
 		out := m.with("LOCKCHECK="+lockcheck(t).Path, "PROGRAM=compose.yaml", "REQUESTS="+debit).expect(t, exec.Command("bash", "-eo", "pipefail", "-c", script),
-			exitViolation, `wallet under test: two copies, on port 8080.*balance is -40 instead of 30.*Cause Read before the lock.* examples/compose/service.go:\d+`)
+			exitViolation, `wallet under test: two copies, on port 8080.*balance is -40 instead of 30.*Cause Read before the lock.* service.go:\d+`)
 		run := regexp.MustCompile(`lockcheck replay (\S+)`).FindStringSubmatch(out)[1]
 		m.expect(t, lockcheck(t, "replay", run), exitOK, `returned in 1 of 1 runs`)
 	})
