@@ -48,7 +48,10 @@ func (c *Call) Brief() string {
 		text += joint + "…"
 	}
 	if c.Does.Any(fact.RowLock) && !c.Does.Any(fact.Writes) {
-		text += map[bool]string{false: " FOR UPDATE", true: " FOR SHARE"}[c.Does.Any(fact.Shared)]
+		if c.Does.Any(fact.Shared) {
+			return text + " FOR SHARE"
+		}
+		return text + " FOR UPDATE"
 	}
 	return text
 }

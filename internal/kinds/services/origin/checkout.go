@@ -21,7 +21,9 @@ type Checkout struct {
 	Open func(path string) (text, local string)
 	Hide func(string) string // masks the known secrets
 
-	files []string // in the folders and in the rest of the repository; nil until they are needed
+	// sources fills these two at its first call.
+	realFolders []string // Folders with their links resolved
+	files       []string // the source files in Folders and in the rest of the repository
 }
 
 const (
@@ -65,9 +67,12 @@ func (c *Checkout) sources() []string {
 		return c.files
 	}
 	c.files = []string{}
-	for _, folder := range append(slices.Clone(c.Folders), c.root()) {
+	for _, folder := range c.Folders {
+		c.realFolders = append(c.realFolders, realPath(folder))
+	}
+	for _, folder := range append(slices.Clone(c.realFolders), c.root()) {
 		seen := 0
-		_ = filepath.WalkDir(realPath(folder), func(path string, entry fs.DirEntry, err error) error { // it returns no error
+		_ = filepath.WalkDir(folder, func(path string, entry fs.DirEntry, err error) error { // it returns no error
 			switch seen++; {
 			case seen > mostEntries:
 				return fs.SkipAll
@@ -96,8 +101,8 @@ func (c *Checkout) match(path, text string) (best string) {
 		for common < min(len(parts), len(own)) && parts[len(parts)-1-common] == own[len(own)-1-common] {
 			common++
 		}
-		whole := common == len(own) || slices.ContainsFunc(c.Folders, func(folder string) bool {
-			return strings.HasPrefix(file, realPath(folder)+"/") && strings.HasSuffix(path, strings.TrimPrefix(file, realPath(folder)))
+		whole := common == len(own) || slices.ContainsFunc(c.realFolders, func(folder string) bool {
+			return strings.HasPrefix(file, folder+"/") && strings.HasSuffix(path, strings.TrimPrefix(file, folder))
 		})
 		if text == "" && !whole || text != "" && ReadFile(file) != text || common < longest {
 			continue

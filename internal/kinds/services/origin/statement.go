@@ -43,7 +43,7 @@ func (c *Checkout) findStatement(call *servicelog.Call) (found frame) {
 		return frame{}
 	}
 	for _, file := range c.sources() {
-		if !slices.ContainsFunc(c.Folders, func(folder string) bool { return strings.HasPrefix(file, realPath(folder)+"/") }) {
+		if !slices.ContainsFunc(c.realFolders, func(folder string) bool { return strings.HasPrefix(file, folder+"/") }) {
 			continue
 		}
 		text := ReadFile(file)
