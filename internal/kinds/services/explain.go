@@ -16,8 +16,8 @@ import (
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
-// How long the stories for one window may take. Only the cause of a race depends on its window. The stories of
-// other findings may wait for a lease or for a new copy each.
+// These limit the time for measuring one window. A race gets more, because its cause depends on the window. Other
+// findings get less, because each of their stories may wait for a lease to end or for a copy to start.
 const raceAllowance, otherAllowance = 3 * time.Minute, 20 * time.Second
 
 // explain measures the window of a finding, and finds the lines of its edges.
@@ -73,8 +73,9 @@ func (s *search) holdsOf(ctx context.Context, t *explore.Trial, harm checker.Har
 	return h
 }
 
-// probe plays a story for a window, and notes its harm if it gets a verdict or does not come about. The search takes the
-// run from there if it wants the same story. It always does if the story shows more harm than the findings and some other harm.
+// probe plays one story to measure a window. It records the story's harm if the story got a verdict, or if its hold was
+// never reached. It keeps a run with a verdict, so that the search need not play that story again. If the story shows
+// harm that neither a finding nor other has, probe puts it first on the agenda, where it becomes a finding of its own.
 func (s *search) probe(ctx context.Context, x story, other checker.Harm) {
 	x = s.asPlanned(x)
 	played, result, err := s.theatre.play(s.caseOf(x), s.pace(ctx, true))

@@ -36,7 +36,8 @@ func (f *findings) group(t *explore.Trial) {
 	}
 }
 
-// newPart returns a harm with only one of its data: the most telling one that no finding has yet.
+// newPart narrows a harm to one table or column: the first in the headline that no earlier finding covers. If there is
+// none, it returns the harm unchanged.
 func (f *findings) newPart(h checker.Harm, log *servicelog.Log) checker.Harm {
 	var names []string
 	if h.Kind != servicelog.Stuck {

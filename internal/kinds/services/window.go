@@ -8,7 +8,7 @@ import (
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
-// holds is the places at which a story can hold its first request back, by the steps of that request.
+// holds measures the window of a story, by moving the hold of its first request from call to call. A step is an index in calls.
 type holds struct {
 	story
 	calls servicelog.Calls
@@ -68,8 +68,8 @@ func (h holds) window() *servicelog.Window {
 	return w
 }
 
-// edge returns the last step toward a limit whose hold gives the harm. The limit is just outside the request. It begins
-// with the stories that are known, then tries some guesses, and then bisects.
+// edge moves the hold toward limit, which is -1 or len(calls), and returns the farthest step that still gives the harm.
+// It first uses the stories that were already played, then tries the guesses, and then bisects.
 func (h holds) edge(limit int, guesses ...int) (_ int, ok bool) {
 	inside, outside := h.step, limit
 	direction := min(max(limit-inside, -1), 1)

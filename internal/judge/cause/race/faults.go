@@ -23,7 +23,8 @@ func blameRetry(e *evidence) *cause {
 	return &cause{flaw: writeRetried, first: lost, rival: again}
 }
 
-// blameConflict applies if a copy went on to write after the API had said that the same call was still in progress.
+// blameConflict applies if the API answered a call with 409, because an earlier attempt was still running, and the copy
+// then wrote as if the call had failed.
 func blameConflict(e *evidence) *cause {
 	isRefused := func(c *call) bool { return c.Server == servicelog.API && c.Code == "409" }
 	refused := e.Calls.Where(isRefused).First()

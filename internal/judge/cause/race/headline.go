@@ -97,13 +97,14 @@ func hasAnotherRow(d servicelog.Difference) bool {
 	return hasSurplus(d) && !slices.ContainsFunc(d.Serial, func(r servicelog.Row) bool { return r.Hash() == d.Extra[0].Hash() })
 }
 
-// addsWhatItSought reports whether the new rows agree in the columns by which a read has looked for them.
+// addsWhatItSought reports whether the new rows have equal values in every column of the read's WHERE clause. Both
+// requests have then checked for the same row, and both have inserted it.
 func (e *evidence) addsWhatItSought(read *call) bool {
 	table := e.Tables.Find(cmp.Or(read.Objects...))
 	return !slices.ContainsFunc(read.Sought, func(column string) bool { return !e.agreeIn(table, column) })
 }
 
-// losesUpdate reports whether the leading table is as a serial run leaves it that lacks one of the requests, although all have succeeded.
+// losesUpdate reports whether all requests have succeeded, but the first table that differs looks as if one of them had never run.
 func (e *evidence) losesUpdate() bool {
 	nearest, answersFit := e.Nearest()
 	if e.differences == nil || !answersFit || hasSurplus(e.differences[0]) {

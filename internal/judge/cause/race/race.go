@@ -1,6 +1,8 @@
-// Package race explains why two copies of a program did not behave like a serial run. The cause of a race follows
-// from its measured window, and from the locks that cover that window. The cause of any other harm follows from the
-// fault, or from an error or a refusal on the wire. Without such evidence, there is no cause.
+// Package race explains why two copies of a program did not behave like a serial run.
+//
+// For a race, it starts from the measured window: the part of a request in which a hold gives the harm. The locks that
+// cover the window then decide the cause. For other harm, it looks at the injected fault, and at the errors and refusals
+// that the servers sent. Without such evidence, it names no cause.
 package race
 
 import (
@@ -128,8 +130,12 @@ func (e *evidence) blamed(c *cause) (_ calls, between string) {
 	}
 }
 
-// context returns the calls that help to understand a cause: its locks, the first writes to what differs, the other
-// copy's form of each blamed call, the writes to what a blamed read has seen, and the commits of all those.
+// context returns the calls that the diagram shows beside the blamed ones:
+//   - the locks of the cause, and their releases;
+//   - each copy's first write to the table that differs;
+//   - the other copy's counterpart of each blamed call;
+//   - for a blamed read, the write that it missed and the write that relied on it;
+//   - the commits of the counterparts, of those two writes and of the blamed writes.
 func (e *evidence) context(c *cause) (all calls) {
 	blamed, _ := e.blamed(c)
 	for _, lock := range present(c.lock, c.rival) {
@@ -203,7 +209,7 @@ func (e *evidence) staleReads() calls {
 	})
 }
 
-// missed returns the first write of the other copy that a read concerns, and that was not committed before the read.
+// missed returns the other copy's first write that affects a read, but was committed too late for the read to see it.
 func (e *evidence) missed(read *call) *call { return e.missedAt(read, read.From()) }
 
 func (e *evidence) missedAt(read *call, at int64) *call {

@@ -66,7 +66,7 @@ func blameLeftover(e *evidence) *cause {
 	return &cause{flaw: leftInProgress, first: done}
 }
 
-// keeps reports whether a lock was granted and never freed.
+// keeps reports whether a lock is still held: the server answered the call that took it, and no release has succeeded.
 func (e *evidence) keeps(lock *call) bool {
 	release := e.Calls.Release(lock)
 	return lock.Answered != 0 && (release == nil || release == lock || release.Lost || release.Failed || release.Objects != nil && e.Calls.End(release).Answered == 0)

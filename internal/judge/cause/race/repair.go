@@ -26,7 +26,7 @@ func (e *evidence) protection(c *cause) string {
 	case second.Does.Any(fact.Defines):
 		return lockFirst
 	case first.Role == servicelog.Writes && second.Role == servicelog.Reads && first.Affects(second):
-		return fmt.Sprintf("Drop %s, and take the value from the reply to %s. In SQL, `RETURNING` asks for it.", quote(second), quote(first))
+		return fmt.Sprintf("Remove %s, and use the value that %s returns. In SQL, add `RETURNING` to that write.", quote(second), quote(first))
 	case first.Role == servicelog.Writes && first.IsSQL() && second.Server == first.Server:
 		return fmt.Sprintf("Send %s and %s in one transaction.", quote(first), quote(second))
 	case first.Protocol == "RESP" && second.Server == first.Server:
@@ -80,12 +80,13 @@ func (e *evidence) uniqueIndex(read, write *call) string {
 
 func isInsert(c *call) bool { return c.Does.Any(fact.Inserts) }
 
-// adds reports whether the other copy has inserted into a table. Of the tables in one statement, that is taken to be the first.
+// adds reports whether the other copy has inserted into a table. If a statement writes several tables, only its first counts.
 func (e *evidence) adds(table schema.Table) bool {
 	return slices.ContainsFunc(e.other.writes, func(w *call) bool { return isInsert(w) && schema.Same(cmp.Or(w.Written...), table.Name) })
 }
 
-// agreeIn reports whether the changed rows of a table have the same value in a column, apart from its case, as far as they show it.
+// agreeIn reports whether all changed rows of a table have the same value in a column. It ignores upper and lower case,
+// and rows whose record lacks that column.
 func (e *evidence) agreeIn(table schema.Table, column string) bool {
 	values := map[string]bool{}
 	for _, row := range e.Rows {

@@ -53,8 +53,9 @@ func (e *evidence) between(after, last *call) calls {
 	return rest
 }
 
-// decidingRead returns the call that opens a window, unless that has missed nothing and only fixes the moment of a later
-// read. That is so if it takes the snapshot of a transaction, or if the request sends several reads at once.
+// decidingRead returns the read to blame. Usually that is the call that opens the window. But that call may only fix the
+// moment at which a later read sees the data: it takes the snapshot of their transaction, or the request sends both at
+// once. If the later read is the one that missed a write, decidingRead returns it.
 func (e *evidence) decidingRead(w window) *call {
 	if w.opens == nil || w.opens.Role == servicelog.Writes || w.opens.Role == servicelog.Reads && e.missed(w.opens) != nil {
 		return w.opens
@@ -75,9 +76,9 @@ func (e *evidence) inOneTransaction(one, other *call) bool {
 	return one != nil && other != nil && one.Connection == other.Connection && e.Calls.End(one) != one && (e.Calls.End(one) == e.Calls.End(other) || e.Calls.End(one) == other)
 }
 
-// decidingWrite returns the write that the end of a window stands for, or nil if that end is no such stand-in. A
-// COMMIT stands for a write in its transaction, and so does any earlier write at which the other request has to wait.
-// A second read stands for the write that relies on both reads.
+// decidingWrite returns the write to blame in place of the call that closes the window, or nil to blame that call itself.
+// If the window closes at a COMMIT, or at a write that does not affect the read, it returns the main write of the
+// transaction. If the window closes at a second read, it returns the first write that affects the first read.
 func (e *evidence) decidingWrite(w window) *call {
 	if w.closes == nil || w.closes.Failed {
 		return nil
@@ -96,8 +97,8 @@ func (e *evidence) decidingWrite(w window) *call {
 	return e.mainWrite(rest.Where(func(c *call) bool { return e.own.End(c) == end }), w.first)
 }
 
-// mainWrite returns the write among some calls that matters most, or nil: one that has failed, or that changes the main
-// table of a read, or any of its tables, or else what differs. read may be nil.
+// mainWrite picks one write among some calls, or returns nil. In this order, it prefers a write that has failed, one to
+// the read's first table, one to any table of the read, and one to a table that differs. read may be nil.
 func (e *evidence) mainWrite(some calls, read *call) *call {
 	all := some.Where(func(c *call) bool { return c.Role == servicelog.Writes })
 	seen := all.Where(func(c *call) bool { return read != nil && c.Affects(read) })
@@ -163,9 +164,9 @@ func (e *evidence) wasRefused(w *call) bool {
 		slices.ContainsFunc(e.other.calls, func(c *call) bool { return c.Does.Any(fact.Writes) && c.Affects(w) && !c.HadNoEffect() })
 }
 
-// guard returns the suspect's lock that is meant to protect the writes in the window, or nil. That lock comes before
-// all of them, lasts until the window closes, and concerns their data. If it lies inside the window, the other copy must ask for it too.
-// One that covers the whole window is preferred.
+// guard returns the suspect's lock that is meant to protect the writes in the window, or nil. Such a lock is taken before
+// those writes, lasts until the window closes, and concerns their data. A lock that is taken inside the window counts
+// only if the other copy asks for it too. guard prefers a lock that covers the whole window.
 func (e *evidence) guard() *call {
 	if e.opens == nil {
 		return nil

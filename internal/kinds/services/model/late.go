@@ -16,7 +16,7 @@ type LateWorks struct {
 
 	last     map[int]*servicelog.Call // by request: the call after its last long pause
 	tail     time.Duration            // the silence after which a copy has finished once that call has come
-	refusals bool                     // the late call also follows requests that the service refuses
+	refusals bool                     // the service makes the late call even after a request that it has refused
 }
 
 // learnLateWork takes a request alone, until the copies have been silent for long.

@@ -47,9 +47,9 @@ func tagged(origin string) frame {
 	return frame{path: path, line: line}
 }
 
-// part returns the frames at which two traces part, or zero values. Frames that both have belong to the callers of
-// that code, to a helper that sends all statements, or to a handler of errors. It prefers the application's frames, and
-// an exception to those that wrap it.
+// part returns the frames at which two stack traces diverge, or zero values. It skips the frames that the traces share:
+// those belong to a common caller, to a helper that sends all statements, or to an error handler. It prefers the
+// application's frames to those of a package, and the original exception to one that wraps it.
 func part(a, b trace) (frame, frame) {
 	for n := 1; n <= max(len(a), len(b)); n++ {
 		one, other := a.first(n), b.first(n)
@@ -63,7 +63,8 @@ func part(a, b trace) (frame, frame) {
 	return frame{}, frame{}
 }
 
-// partWithin is part for two lists of frames, the innermost first. It takes the outermost two that are in one file.
+// partWithin finds where two lists of frames diverge. Both lists begin with the innermost frame. Among the frames that only
+// one list has, it prefers the outermost pair in the same file.
 func partWithin(a, b []frame) (x, y frame, ok bool) {
 	onlyA := slices.DeleteFunc(slices.Clone(a), func(f frame) bool { return slices.Contains(b, f) })
 	onlyB := slices.DeleteFunc(slices.Clone(b), func(f frame) bool { return slices.Contains(a, f) })
@@ -91,8 +92,8 @@ func ownedBy(owner string, frames []frame) []frame {
 	return slices.DeleteFunc(slices.Clone(frames), func(f frame) bool { return f.owner != owner })
 }
 
-// productOf returns the innermost installed package among some frames that is no plumbing, or "". The application itself
-// may be such a package.
+// productOf returns the name of the innermost installed package in some frames, or "". It skips drivers, ORMs and web
+// frameworks. An application such as Vendure is itself installed as a package, so its lines are found there.
 func productOf(frames []frame) string {
 	i := slices.IndexFunc(frames, func(f frame) bool { return f.owner != application && f.owner != plumbing })
 	if i < 0 {

@@ -11,7 +11,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 )
 
-// checkoutWith returns a checkout with some files. The program runs elsewhere, where its files cannot be read.
+// checkoutWith writes files into a temporary checkout. Its Open finds no file, as if the program ran in a container.
 func checkoutWith(t *testing.T, files map[string]string) *Checkout {
 	dir := t.TempDir()
 	for name, text := range files {

@@ -19,7 +19,7 @@ import (
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
-// Blamed is a call of a request, whose line is wanted.
+// Blamed is a call whose source line Locate should find. Request is the index of the request that sends it.
 type Blamed struct {
 	*servicelog.Call
 	Request int
