@@ -43,8 +43,10 @@ const (
 
 // store is the data of one server, or of one database in it.
 type store interface {
-	// mark makes the current data the base of all later changes.
-	mark(context.Context) error
+	// takeStock reads all data, so that the next cut includes what has changed unnoticed.
+	takeStock(context.Context) error
+	// cut makes the current data the base of all later changes. It returns how that differs from the old base, or nil.
+	cut(context.Context) (difference, error)
 	// changes returns equal changes in the same order.
 	changes(context.Context) ([]Change, error)
 	// undo takes some results of the latest call of changes.
@@ -69,7 +71,11 @@ const lockTimeout = "10"
 
 // Data is the data of some servers. Its methods must not be called concurrently.
 type Data struct {
+	// Generalize may replace further words in the [Pattern] of a key by *. It may be nil.
+	Generalize func(pattern string) string
+
 	stores    []namedStore
+	at        *Point           // the mark; nil before the first call of Save
 	restorers map[any]wipeFunc // by client; see OpenPrepared
 }
 
@@ -149,7 +155,29 @@ func eachAble[T any](d *Data, doing string, f func(T) error) error {
 
 // Mark makes the current data the base of all later changes.
 func (d *Data) Mark(ctx context.Context) error {
-	return d.each("follow", func(s namedStore) error { return s.mark(ctx) })
+	saves := d.at != nil
+	err := d.each("follow", func(s namedStore) error { return s.takeStock(ctx) })
+	if err == nil {
+		_, err = d.Save(ctx)
+	}
+	if !saves { // nobody can return to this point, so it need not be kept
+		d.at = nil
+	}
+	return err
+}
+
+// complete returns a change of a store as callers see it.
+func (d *Data) complete(c Change, s namedStore) Change {
+	if c.Server = s.server; d.Generalize != nil && c.IsKey() {
+		c.Table = d.Generalize(c.Table)
+	}
+	return c
+}
+
+// IsKey reports whether the change is in a key-value store.
+func (c Change) IsKey() bool {
+	_, inTable := c.source.(rowChange)
+	return c.source != nil && !inTable
 }
 
 // Prolong makes each statement that writes to PostgreSQL last for some time before it can commit, so that
@@ -169,8 +197,8 @@ func (d *Data) Changes(ctx context.Context) (all []Change, err error) {
 	err = d.each("read", func(s namedStore) error {
 		some, err := s.changes(ctx)
 		for _, c := range some {
-			if c.Server = s.server; !c.hidden {
-				all = append(all, c)
+			if !c.hidden {
+				all = append(all, d.complete(c, s))
 			}
 		}
 		return err

@@ -65,10 +65,8 @@ func (e *etcdStore) listen(ctx context.Context) error {
 	return err
 }
 
-func (e *etcdStore) mark(ctx context.Context) error {
-	defer clear(e.touched)
-	return e.listen(ctx)
-}
+// takeStock has nothing to do, because the watch misses no change.
+func (*etcdStore) takeStock(context.Context) error { return nil }
 
 func etcdRows(kv *mvccpb.KeyValue) []Row {
 	if kv == nil {

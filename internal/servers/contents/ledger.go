@@ -89,17 +89,14 @@ func (l *ledger) checkpoint(ctx context.Context) error {
 	return err
 }
 
-func (l *ledger) mark(ctx context.Context) error {
-	l.versions = map[*table]map[string]*version{}
+func (l *ledger) takeStock(ctx context.Context) error {
 	if err := l.watch(ctx, false); err != nil {
 		return err
 	}
-	if _, err := l.verify(ctx, true); err != nil {
+	if _, err := l.verify(ctx, true); err != nil || l.unused != nil {
 		return err
 	}
-	if _, err := l.drain(ctx); err != nil || l.unused != nil {
-		return err
-	}
+	l.versions = map[*table]map[string]*version{}
 	return l.noteSequences(ctx)
 }
 
@@ -116,7 +113,9 @@ func (l *ledger) add(v version) {
 	}
 	all := l.versions[v.table]
 	if was := all[v.text]; was != nil {
-		v.count, v.row, v.places = v.count+was.count, was.row, append(was.places, v.places...)
+		if v.count, v.places = v.count+was.count, append(was.places, v.places...); v.row == nil {
+			v.row = was.row
+		}
 	}
 	if all[v.text] = &v; v.count == 0 {
 		delete(all, v.text)
@@ -129,12 +128,20 @@ type rowChange struct {
 	was, now *version
 }
 
-func (l *ledger) changes(ctx context.Context) (all []Change, err error) {
-	type written struct {
-		table *table
-		text  string
-	}
-	byOthers := map[written]bool{}
+// written identifies a version.
+type written struct {
+	table *table
+	text  string
+}
+
+func (l *ledger) changes(ctx context.Context) ([]Change, error) {
+	byOthers, err := l.readLog(ctx)
+	return l.pairVersions(byOthers), err
+}
+
+// readLog adds up the new entries of the log. It returns the versions that other clients have written.
+func (l *ledger) readLog(ctx context.Context) (byOthers map[written]bool, _ error) {
+	byOthers = map[written]bool{}
 	logged, err := l.drain(ctx)
 	// An update may leave a row as it was. Its new place must be known before its old one cancels it out.
 	for _, came := range []bool{true, false} {
@@ -147,6 +154,11 @@ func (l *ledger) changes(ctx context.Context) (all []Change, err error) {
 			}
 		}
 	}
+	return byOthers, err
+}
+
+// pairVersions returns a change for each row whose versions differ from the mark.
+func (l *ledger) pairVersions(byOthers map[written]bool) (all []Change) {
 	rowOf := func(v *version) Row {
 		if v == nil {
 			return nil
@@ -174,7 +186,7 @@ func (l *ledger) changes(ctx context.Context) (all []Change, err error) {
 			all = append(all, c)
 		})
 	}
-	return all, err
+	return all
 }
 
 func (l *ledger) undo(ctx context.Context, changes []Change) error {

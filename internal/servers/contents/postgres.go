@@ -25,6 +25,7 @@ type postgres struct {
 	published map[*table]string
 	sums      map[uint32]checksum // at the mark
 	drained   map[uint32]int64    // what the log has added to each sum since then
+	dead      int                 // the rows that have left the log since its last vacuum
 }
 
 func postgresConfig(url string) (*pgx.ConnConfig, error) {
@@ -111,6 +112,12 @@ func (p *postgres) drain(ctx context.Context) (all []version, err error) {
 		p.drained[relation] += int64(v.count) * hash
 		return nil
 	})
+	// Each drain scans the dead rows too, and the server removes those only once a minute.
+	const mostDead = 500
+	if p.dead += len(all); p.dead > mostDead && err == nil {
+		_, err = p.conn.Exec(ctx, `VACUUM (TRUNCATE false, SKIP_LOCKED) lockcheck_log.log`)
+		p.dead = 0
+	}
 	dropped := map[uint32]bool{}
 	for i, relation := range relations {
 		if err == nil && !dropped[relation] {

@@ -101,13 +101,8 @@ func (r *redisStore) read(ctx context.Context) (map[redisKey]redisValue, error) 
 	return values, nil
 }
 
-func (r *redisStore) mark(ctx context.Context) error {
-	if _, err := r.survey(ctx); err != nil {
-		return err
-	}
-	values, err := r.read(ctx)
-	maps.Copy(r.marked, values)
-	clear(r.touched)
+func (r *redisStore) takeStock(ctx context.Context) error {
+	_, err := r.survey(ctx)
 	return err
 }
 

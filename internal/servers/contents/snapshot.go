@@ -46,10 +46,14 @@ type snapshot struct {
 	marked, latest dump
 }
 
-func (s *snapshot) mark(ctx context.Context) (err error) {
-	s.marked, err = s.dump(ctx)
-	s.latest = s.marked
+func (s *snapshot) takeStock(ctx context.Context) (err error) {
+	s.latest, err = s.dump(ctx)
 	return err
+}
+
+func (s *snapshot) cut(context.Context) (difference, error) {
+	s.marked = s.latest
+	return nil, nil
 }
 
 // changes returns those of the previous call while a transaction keeps readers out.

@@ -49,10 +49,7 @@ func (d *Data) Undo(ctx context.Context, which func(Change) bool) error {
 		if _, isWhole := s.store.(*snapshot); isWhole {
 			return nil
 		}
-		return restore(ctx, s.store, func(c Change) bool {
-			c.Server = s.server
-			return which(c)
-		})
+		return restore(ctx, s.store, func(c Change) bool { return which(d.complete(c, s)) })
 	})
 }
 
