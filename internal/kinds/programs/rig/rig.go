@@ -40,6 +40,9 @@ type Rig struct {
 	Private string         // a folder for lockcheck's own files
 	Values  program.Values // for commands that reach the servers directly
 
+	// Recorded has the secrets in recorded requests and their answers. Hide masks them too.
+	Recorded secret.Collection
+
 	secrets  atomic.Pointer[secret.Set]
 	cleanups []func() error
 	setup    *process.Process // what it has started in the background runs until EndSetup
@@ -97,7 +100,7 @@ func (r *Rig) AddSecrets(found secret.Set) {
 func (r *Rig) Secrets() secret.Set { return *cmp.Or(r.secrets.Load(), &r.Stage.Secrets) }
 
 // Hide masks the secrets in a text.
-func (r *Rig) Hide(text string) string { return r.Secrets().Hide(text) }
+func (r *Rig) Hide(text string) string { return r.Recorded.With(r.Secrets(), text).Hide(text) }
 
 // Log returns the log with a name, and creates it if need be.
 func (r *Rig) Log(name string) (_ *logfile.File, err error) {
