@@ -14,17 +14,17 @@ import (
 // masks gives names and values the form that reports may have. What differs stays different.
 type masks struct {
 	hide      func(string) string
-	aliases   map[string]int      // numbers for the values that cannot be shown
-	namesakes map[string][]string // the names that have the same masked form
-	names     map[string]string   // a cache of showName
-	plain     map[[3]string]bool  // the values that show has left as they are, with their tables and columns
+	aliases   map[string]int       // numbers for the values that cannot be shown
+	namesakes map[string][]string  // the names that have the same masked form
+	names     map[string]string    // a cache of showName
+	values    map[[3]string]string // a cache of show, by table, column and value
 }
 
 // mostCached limits the caches for rows and values.
 const mostCached = 100_000
 
 func newMasks(hide func(string) string) masks {
-	return masks{hide, map[string]int{}, map[string][]string{}, map[string]string{}, map[[3]string]bool{}}
+	return masks{hide, map[string]int{}, map[string][]string{}, map[string]string{}, map[[3]string]string{}}
 }
 
 // showName returns the name of a table or a column as reports may have it.
@@ -58,8 +58,8 @@ func isSecret(c contents.Change, name, value string) bool {
 func (m masks) show(c contents.Change, name, value string) string {
 	const longest = 60
 	at := [3]string{c.Table, name, value}
-	if m.plain[at] && m.hide(value) == value { // secrets may become known later
-		return value
+	if shown, known := m.values[at]; known {
+		return shown
 	}
 	shown := strings.ToValidUTF8(secret.HideFields(m.hide(value)), "?")
 	if isSecret(c, name, value) {
@@ -67,12 +67,12 @@ func (m masks) show(c contents.Change, name, value string) string {
 	} else if runes := []rune(shown); len(runes) > longest {
 		shown = string(runes[:longest]) + "..."
 	}
-	if shown == value {
-		if len(m.plain) < mostCached {
-			m.plain[at] = true
-		}
-		return value
+	if shown != value {
+		m.aliases[value] = cmp.Or(m.aliases[value], len(m.aliases)+1)
+		shown = fmt.Sprintf("%s#%d", shown, m.aliases[value])
 	}
-	m.aliases[value] = cmp.Or(m.aliases[value], len(m.aliases)+1)
-	return fmt.Sprintf("%s#%d", shown, m.aliases[value])
+	if len(m.values) < mostCached {
+		m.values[at] = shown
+	}
+	return shown
 }

@@ -44,7 +44,7 @@ type ignore struct {
 	used    bool
 }
 
-// NewFilter returns a filter that has learnt nothing. hide masks the secrets in a text.
+// NewFilter returns a filter that has learnt nothing. hide masks the secrets in a text, and must know all of them by the first view.
 func NewFilter(ignored []string, hide func(string) string) *Filter {
 	f := &Filter{uses: uses{}, locks: newLocks(), timers: newTimers(), masks: newMasks(hide), sources: map[string]bool{}, tokens: map[column]bool{}, shared: map[uint64]map[string]string{}, left: map[string]string{}}
 	f.excuses = f.excuse
