@@ -43,6 +43,8 @@ type live struct {
 	bad         int       // ended runs that count, see liveOptions.counts
 	unproved    int       // ended runs that proved nothing
 	wrote       time.Time // when the last permanent line was written
+	step        string    // see Step
+	expected    time.Time // when the search may end, by its latest step
 	active      []*activity
 	drawn       []string // what is on the terminal now
 	interrupted bool
@@ -144,6 +146,13 @@ func (l *live) Follow(c explore.Case, place int) explore.Follower { return l.beg
 
 // Shrunk implements explore.Progress.
 func (*live) Shrunk(explore.Case) {}
+
+// Step implements explore.Progress.
+func (l *live) Step(words string, left time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.step, l.expected = words, l.now().Add(left)
+}
 
 // begin reports that a run begins. place is its number, from 1; 0 is not shown.
 func (l *live) begin(title string, place int) *activity {
@@ -310,6 +319,9 @@ func (l *live) picture(now time.Time) []string {
 // summary returns the results so far and the time left.
 func (l *live) summary(now time.Time) string {
 	var parts []string
+	if l.step != "" {
+		parts = append(parts, l.step)
+	}
 	switch {
 	case l.made > 0 && l.counts == "":
 		parts = append(parts, reports.Counted(l.made, "run")+" so far")
@@ -328,6 +340,9 @@ func (l *live) summary(now time.Time) string {
 // left returns the remaining time: until the deadline, or else estimated from the
 // runs so far. 0 means unknown.
 func (l *live) left(now time.Time) time.Duration {
+	if l.step != "" && (l.deadline.IsZero() || l.expected.Before(l.deadline)) {
+		return l.expected.Sub(now)
+	}
 	if !l.deadline.IsZero() {
 		return l.deadline.Sub(now)
 	}

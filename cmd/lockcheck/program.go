@@ -32,7 +32,10 @@ func (a *app) programCommand() *cobra.Command {
 		Long: `Start the servers and two copies of an unchanged program, and disturb one copy.
 
 What one undisturbed copy does to the data is the specification:
-  --request   a service, on {port1}: requests must end like one after another
+  --tests     a service, on {port1}: the requests of its own tests must end like one
+              after another; they get its address in BASE_URL
+  --browse    the same, with the requests of your clicks
+  --request   the same, with requests that you name
   --load      a worker: each queued item must be finished, with the effect of one run
   --once      a job or a migration: runs must end like one after another
   (none)      a scheduler: no tick may have its effect twice
@@ -49,13 +52,15 @@ The command, --env and the shell commands may contain placeholders:
   {dir}        a folder for files; it is empty whenever --setup begins
   {copy}       A or B
   {port1}      a free port of this copy; there are nine
+  {base.url} {base.port}   the address for --tests and --browse
 Shell commands also get the server's address in LOCKCHECK_URL.
 
 FILE has the same settings as the flags (see "lockcheck schema program"), or it is your
 compose file. That runs as a separate project with new volumes, and needs no command,
 backend or placeholder. Without a command and a file, lockcheck reads ` + settings.FileName + `,
 or else the compose file of this folder. The exit statuses are those of run.`,
-		Example: `  lockcheck program compose.yaml --request 'POST /accounts/42/debit/70'
+		Example: `  lockcheck program compose.yaml --tests 'npx playwright test'
+  lockcheck program compose.yaml --request 'POST /accounts/42/debit/70'
   lockcheck program --backend redis --env PORT={port1} --env REDIS_URL={url} --request 'POST /orders' -- ./shop
   lockcheck program --backend etcd --ttl 5s -- etcdctl --endpoints {address} lock --ttl 5 job -- {payload}
   lockcheck program --backend postgres --once --env DB={url} -- knex migrate:latest

@@ -180,6 +180,8 @@ type Progress interface {
 	Follow(c Case, place int) Follower
 	// Shrunk is called with each smaller case that still fails.
 	Shrunk(Case)
+	// Step says how far the search has come, and how long the rest may take. left is 0 if that is not known.
+	Step(words string, left time.Duration)
 }
 
 // Follower shows a run while it is in progress.
@@ -199,6 +201,7 @@ type unfollowed struct{}
 func (unfollowed) Begin(int, time.Time, bool) {}
 func (unfollowed) Follow(Case, int) Follower  { return unfollowed{} }
 func (unfollowed) Shrunk(Case)                {}
+func (unfollowed) Step(string, time.Duration) {}
 func (unfollowed) Observe(history.Event)      {}
 func (unfollowed) Leave(string)               {}
 func (unfollowed) End(string, bool, bool)     {}

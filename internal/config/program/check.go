@@ -56,6 +56,7 @@ func (c *Config) Check() error {
 	wrong(DataField, c.completeData())
 	c.chooseKind()
 	c.checkService(wrong)
+	c.checkSuite(wrong)
 	if errors.Join(errs...) == nil && slices.Contains(c.Faults, worklog.Failover) && c.Pairs() == nil {
 		wrong(FaultsField, errors.New("a failover needs a replica: choose a backend such as redis-replicated or postgres-replicated"))
 	}
@@ -86,7 +87,7 @@ func (c *Config) Check() error {
 	case sources > 1:
 		errs = append(errs, errors.New("choose one of {payload}, --probe and --work to show that a copy works"))
 	case sources == 0 && !c.Once && !c.ByData() && errors.Join(errs...) == nil:
-		errs = append(errs, errors.New("nothing would show that a copy works: let the program run {payload} under its lock, or add --probe or --work. If it does its job and ends, add --once. If it is a service, add --request. A worker or a scheduler needs a server for its data"))
+		errs = append(errs, errors.New("nothing would show that a copy works: let the program run {payload} under its lock, or add --probe or --work. If it does its job and ends, add --once. If it is a service, add --tests or --request. A worker or a scheduler needs a server for its data"))
 	}
 	return errors.Join(errs...)
 }
@@ -178,6 +179,12 @@ func (c *Config) checkPlaceholders(field string, texts ...string) error {
 			return fmt.Errorf("{%s} is for an SQL server beside Redis or etcd: write {%s}", name, strings.TrimPrefix(name, dataPrefix))
 		case slices.Contains(ofData, name) && c.Data == "":
 			return fmt.Errorf("{%s} needs a second server: choose it with --data", name)
+		case name == BaseURL || name == BasePort:
+			if !c.Records() {
+				return fmt.Errorf("{%s} is the address at which lockcheck records requests: add --tests or --browse", name)
+			}
+		case slices.Contains(ofCopy, name) && field == testsField:
+			return fmt.Errorf("{%s} belongs to one copy: let the tests send their requests to {%s}", name, BaseURL)
 		case name == Payload && !ofProgram:
 			return fmt.Errorf("only the program can run {%s}: pass it in an argument or in --env", name)
 		case name == API && !c.ByData():
@@ -187,7 +194,7 @@ func (c *Config) checkPlaceholders(field string, texts ...string) error {
 		case !slices.Contains(slices.Concat(ofLock, ofData, ofCopy, []string{Dir, Payload, API}), name):
 			known := slices.Concat([]string{Payload, Dir, Copy, FreePort(1)}, ofLock)
 			if strings.Contains(name, ".") {
-				known = ofData
+				known = append(ofData, BaseURL, BasePort)
 			}
 			return settings.UnknownPlaceholder(name, known)
 		}

@@ -46,6 +46,7 @@ type Config struct {
 	Ready     string `json:"ready,omitempty"`
 
 	Service
+	Suite
 	Compose
 
 	Accept   []string      `json:"accept,omitempty"` // kinds of harm
@@ -106,7 +107,7 @@ func (c *Config) Fields() []settings.Field {
 		{Name: AcceptField, Doc: "kinds of harm that do not fail the test: " + strings.Join(servicelog.HarmKinds(), ", "), Value: settings.List{To: &c.Accept, Split: words}},
 		{Name: "timeout", Doc: "time limit of each command, for a daemon to begin its work, and for a takeover", Value: &c.Timeout},
 		{Name: "parallel", Doc: "number of stories at the same time (default: by the kind of program and the processors)", Value: &c.Parallel},
-	}, slices.Concat(c.Service.fields(), c.Compose.fields())...)
+	}, slices.Concat(c.Suite.fields(), c.Service.fields(), c.Compose.fields())...)
 }
 
 func words(text string) ([]string, error) {
@@ -136,7 +137,7 @@ func (c *Config) Tries(kind string) bool {
 
 // scripts returns the shell commands, by field.
 func (c *Config) scripts() map[string]*string {
-	return map[string]*string{"setup": &c.Setup, "invariant": &c.Invariant, "load": &c.Load, "probe": &c.Probe, "reset": &c.Reset}
+	return map[string]*string{"setup": &c.Setup, "invariant": &c.Invariant, "load": &c.Load, "probe": &c.Probe, "reset": &c.Reset, testsField: &c.Tests}
 }
 
 // Texts returns the arguments of all commands, which may contain placeholders and secrets.

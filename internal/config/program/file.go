@@ -3,6 +3,7 @@ package program
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"github.com/lockcheck/lockcheck/internal/config/settings"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
@@ -25,6 +26,12 @@ func (c *Config) Read(path string, given func(field string) bool) error {
 	c.places, err = m.Set(c.Fields(), func(field string) bool {
 		if field == BackendField || field == custom.Field { // a flag for either replaces both
 			return given(BackendField) || given(custom.Field)
+		}
+		// A flag that chooses the requests replaces the file's way to get them.
+		ofSuite := slices.ContainsFunc(c.Suite.fields(), func(f settings.Field) bool { return f.Name == field })
+		ofRequests := slices.Contains([]string{requestField, "header", testsField, browseField}, field)
+		if ofSuite && given(requestField) || ofRequests && (given(testsField) || given(browseField)) {
+			return true
 		}
 		return given(field) && field != EnvField
 	})

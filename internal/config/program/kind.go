@@ -6,7 +6,7 @@ import (
 )
 
 // IsService reports whether the program is judged by its requests.
-func (c *Config) IsService() bool { return len(c.Requests) > 0 }
+func (c *Config) IsService() bool { return len(c.Requests) > 0 || c.Records() }
 
 // ByData reports whether the program is judged by comparing its data with serial runs.
 func (c *Config) ByData() bool { return c.IsService() || c.Kind != servicelog.Service }

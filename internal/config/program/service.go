@@ -150,7 +150,7 @@ func (c *Config) checkService(wrong func(field string, err error)) {
 		wrong(CommandField, errors.New("a service is judged by its requests and its data: leave out {payload}, or --request"))
 	}
 	if !c.Contained() && !usesPort(slices.Concat(c.Command, c.Env)...) {
-		wrong(requestField, errors.New("each copy must listen on its own port: pass {port1} to the program, for example with --env PORT={port1}"))
+		wrong(c.requestSource(), errors.New("each copy must listen on its own port: pass {port1} to the program, for example with --env PORT={port1}"))
 	}
 	for _, text := range c.Requests {
 		wrong(requestField, c.checkRequest(text, false))

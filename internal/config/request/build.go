@@ -42,6 +42,9 @@ func (m message) to(ctx context.Context, host string) (*http.Request, error) {
 
 // build puts the values into a request, and encodes it as an editor does. It returns a message even with an error.
 func (c *Client) build(r Request, v Values) (message, error) {
+	if r.recorded != nil {
+		return *r.recorded, nil
+	}
 	e := &expansion{Values: v, client: c, source: r.source, pinned: r.pinned, lenient: r.Prepares}
 	path, _, _ := strings.Cut(r.Path, "?")
 	m := message{method: r.Method, target: escapeURL(e.basePath(r.origin, path) + e.data(r.Path[len(path):])), header: http.Header{}}

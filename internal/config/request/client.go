@@ -85,7 +85,7 @@ func (c *Client) exchange(ctx context.Context, r Request, host string, m message
 	if err != nil {
 		return Response{}, err
 	}
-	if c.jar != nil && !r.has("no-cookie-jar") {
+	if c.jar != nil && !r.has("no-cookie-jar") && r.recorded == nil {
 		for _, cookie := range c.jar.Cookies(site(built.URL.Path)) {
 			if _, err := built.Cookie(cookie.Name); err != nil {
 				built.AddCookie(cookie)

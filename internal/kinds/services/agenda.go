@@ -7,6 +7,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/reports"
 )
@@ -23,6 +24,7 @@ type agenda struct {
 	urgent  []story            // they have shown new harm in the search for a window
 	playing map[string]int     // by theme: the stories that have not ended
 	extra   []story            // beyond the usual plan
+	extends bool               // those stories follow the usual plan
 	damage  []damage
 }
 
@@ -33,7 +35,7 @@ type damage struct {
 }
 
 func newAgenda(t *explore.Test, p plan, counts reports.Grid) agenda {
-	return agenda{test: t, plan: p, counts: counts, planned: map[string][]story{}, themes: themesOf(p.config.Kind), playing: map[string]int{}}
+	return agenda{test: t, plan: p, counts: counts, planned: map[string][]story{}, themes: themesOf(p.config.Kind), playing: map[string]int{}, extends: t.Budget > 0}
 }
 
 func (g *agenda) add(stories []story) {
@@ -124,27 +126,57 @@ func (g *agenda) advance() bool {
 		story.extra = true
 		g.extra = append(g.extra, story)
 	}
-	g.waiting, g.counts[reports.Cell{Move: theme}] = g.waiting[:usual], reports.Share{Planned: planned}
+	g.waiting = g.waiting[:usual]
+	g.countPlanned(theme, planned)
 	return true
 }
 
-// extend chooses the next story beyond the usual plan, and reports whether there is one. That takes a budget.
+func (g *agenda) countPlanned(theme string, more int) {
+	share := g.counts[reports.Cell{Move: theme}]
+	share.Planned += more
+	g.counts[reports.Cell{Move: theme}] = share
+}
+
+// leaveOut removes the stories of the current theme that need not be played. Stories beyond the usual plan take their places.
+func (g *agenda) leaveOut(needless func(story) bool) {
+	g.extra = slices.DeleteFunc(g.extra, needless)
+	for _, x := range slices.Clone(g.waiting) {
+		if !needless(x) {
+			continue
+		}
+		g.waiting = slices.DeleteFunc(g.waiting, x.hasMovesOf)
+		if i := slices.IndexFunc(g.extra, func(other story) bool { return other.theme == x.theme }); i >= 0 && !x.extra {
+			g.extra[i].extra = false
+			g.waiting, g.extra = append(g.waiting, g.extra[i]), slices.Delete(g.extra, i, i+1)
+		} else if !x.extra {
+			g.countPlanned(x.theme, -1)
+		}
+	}
+}
+
+// giveUp ends the agenda. Its stories stay in the count of the plan.
+func (g *agenda) giveUp() { g.themes, g.waiting, g.urgent, g.extra = nil, nil, nil, nil }
+
+// extend chooses the next story beyond the usual plan, and reports whether there is one.
 func (g *agenda) extend() bool {
-	if g.test.Budget == 0 || len(g.extra) == 0 {
+	if !g.extends || len(g.extra) == 0 {
 		return false
 	}
 	g.waiting, g.extra = []story{g.extra[0]}, g.extra[1:]
 	return true
 }
 
-// untested counts the stories beyond the usual plan that were not played, by theme.
-func (g *agenda) untested() (lines []string) {
+// unplayed returns the stories beyond the usual plan that are left.
+func (g *agenda) unplayed() []story { return slices.DeleteFunc(slices.Clone(g.extra), g.isPointless) }
+
+// untested counts some stories beyond the usual plan, by theme.
+func untested(t *explore.Test, kind servicelog.Kind, stories []story) (lines []string) {
 	remedy := "--budget"
-	if g.test.Budget > 0 {
+	if t.Budget > 0 {
 		remedy = "a longer --budget"
 	}
-	for _, theme := range themesOf(g.plan.config.Kind) {
-		if left := slices.DeleteFunc(slices.Clone(g.extra), func(x story) bool { return x.theme != theme.Name || g.isPointless(x) }); len(left) > 0 {
+	for _, theme := range themesOf(kind) {
+		if left := slices.DeleteFunc(slices.Clone(stories), func(x story) bool { return x.theme != theme.Name }); len(left) > 0 {
 			lines = append(lines, fmt.Sprintf("%d more stories of the kind %q (%s tries them)", len(left), theme.Name, remedy))
 		}
 	}
@@ -166,7 +198,9 @@ func (g *agenda) isPointless(x story) bool {
 }
 
 func (g agenda) repeatsInService(x story, d damage) bool {
-	if d.isRace() { // a race at another write may damage other data
+	if d.isRace() && g.plan.isLarge() {
+		return true
+	} else if d.isRace() { // a race at another write may damage other data
 		return x.theme != overtake || !changes(g.plan.Requests[x.pair[0]].Steps[x.step].Call)
 	}
 	restarts := x.theme == replicas.Kill || x.theme == replicas.Terminate

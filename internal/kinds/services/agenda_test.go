@@ -21,7 +21,7 @@ func takeAll(budget time.Duration, found ...damage) (all []story, g agenda) {
 	for n := range 4 {
 		profile.Steps = append(profile.Steps, model.Step{Call: &servicelog.Call{Server: servicelog.API, Role: servicelog.Writes, Number: n + 1}})
 	}
-	p := plan{model.Knowledge{Requests: []model.Profile{profile, profile}, Start: 10 * time.Second}, &program.Config{Service: program.Service{Requests: []string{"POST /"}}}}
+	p := plan{Knowledge: model.Knowledge{Requests: []model.Profile{profile, profile}, Start: 10 * time.Second}, config: &program.Config{Service: program.Service{Requests: []string{"POST /"}}}}
 	g = newAgenda(&explore.Test{Subjects: []run.Spec{{}}, Budget: budget}, p, reports.Grid{})
 	g.add(p.stories())
 	g.damage = found
@@ -38,8 +38,8 @@ func TestABudgetPlaysTheUsualPlanFirst(t *testing.T) {
 	if len(all) != len(with.plan.stories()) || len(usual) >= len(all) || !reflect.DeepEqual(all[:len(usual)], usual) {
 		t.Errorf("the %d stories with a budget must be all, and must begin with the %d usual ones", len(all), len(usual))
 	}
-	if !reflect.DeepEqual(with.counts, without.counts) || with.untested() != nil || len(without.untested()) != 2 {
-		t.Errorf("with a budget: %v %q; without: %v %q", with.counts, with.untested(), without.counts, without.untested())
+	if !reflect.DeepEqual(with.counts, without.counts) || len(with.unplayed()) > 0 || len(untested(without.test, servicelog.Service, without.unplayed())) != 2 {
+		t.Errorf("with a budget: %v %v; without: %v %v", with.counts, with.unplayed(), without.counts, without.unplayed())
 	}
 }
 

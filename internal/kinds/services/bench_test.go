@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime/debug"
 	"slices"
 	"testing"
@@ -95,7 +96,7 @@ func holdsPerSecond(bench *testing.B, otherRows int) float64 {
 		}
 	}
 	play(control)
-	holds := slices.DeleteFunc(plan{player.Result().Knowledge, s.spec.Program}.stories(), func(x story) bool { return x.theme != overtake && x.theme != replicas.Cut })
+	holds := slices.DeleteFunc(plan{Knowledge: player.Result().Knowledge, config: s.spec.Program}.stories(), func(x story) bool { return x.theme != overtake && x.theme != replicas.Cut })
 	holds, began := slices.Repeat(holds, 10), time.Now()
 	for _, x := range holds {
 		play(x)
@@ -164,5 +165,36 @@ func BenchmarkExplain(bench *testing.B) {
 				bench.ReportMetric(float64(inquiry.Stories), "stories")
 			}
 		})
+	}
+}
+
+// BenchmarkRecording measures how much the recording slows down serial tests of a quick service. It also measures
+// the whole test with 1,000 requests, and with ten times as many.
+func BenchmarkRecording(bench *testing.B) {
+	if out, err := buildWallet(); err != nil {
+		bench.Fatalf("%v: %s", err, out)
+	}
+	wallet, _ := filepath.Abs("../../../bin/example-wallet")
+	for bench.Loop() {
+		var whole, direct, recorded [2]float64
+		var most float64
+		for i, n := range []int{1000, 10_000} {
+			times := filepath.Join(bench.TempDir(), "times")
+			spec := specOf(bench, "debits", func(c *program.Config) {
+				c.Env = append(c.Env, fmt.Sprint("N=", n), "TIMES="+times, "WALLET="+wallet)
+			})
+			began := time.Now()
+			most = peakOf(bench, []int{os.Getpid()}, func() { mustPass(bench, spec) })
+			text, _ := os.ReadFile(times)
+			if _, err := fmt.Sscan(string(text), &direct[i], &recorded[i]); err != nil {
+				bench.Fatal(err)
+			}
+			whole[i] = time.Since(began).Seconds() - direct[i]
+		}
+		bench.ReportMetric(1000*direct[1]/10_000, "ms/request-without")
+		bench.ReportMetric(recorded[1]/direct[1], "times-as-long-recorded")
+		bench.ReportMetric(recorded[1]/recorded[0], "recording-of-10k/1k")
+		bench.ReportMetric(whole[1]/whole[0], "whole-test-of-10k/1k")
+		bench.ReportMetric(most, "MB")
 	}
 }

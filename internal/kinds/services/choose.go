@@ -18,7 +18,31 @@ func (p plan) most(like story) int {
 	if worklog.HitsServers(like.theme) { // each needs new servers and copies
 		return 2 * len(p.Requests)
 	}
+	if p.config.Records() {
+		return min(p.mostOfMeeting(like), p.strategy().most(p, like))
+	}
 	return p.strategy().most(p, like)
+}
+
+// isLarge reports whether the plan is for recorded requests with so many calls that one finding must do.
+func (p plan) isLarge() bool {
+	return p.config.Records() && slices.ContainsFunc(p.Requests, func(r model.Profile) bool { return len(r.Steps) > model.ManyCalls })
+}
+
+// mostOfMeeting gives each theme of a meeting some calls to spend, so that small requests get all their stories. It
+// counts calls and not time, or a busy machine would play another plan.
+func (p plan) mostOfMeeting(like story) int {
+	const forRaces, forOthers, fewestRaces = 2000, 150, 8
+	calls := max(1, 2*len(p.Steps())/len(p.Requests))
+	switch like.theme {
+	case overtake:
+		return max(fewestRaces, forRaces/calls)
+	case replicas.Terminate, replicas.Kill:
+		if p.Start > model.SlowStart {
+			return 0
+		}
+	}
+	return max(1, forOthers/calls)
 }
 
 func (p plan) mostOfQuick(like story) int {
@@ -67,14 +91,21 @@ func (p plan) realWait(s story) time.Duration {
 	return 0
 }
 
-// bisect orders the stories with a fault so that the last comes first, then the middle one, and so on.
-// A fault matters most between two writes.
+// bisect spreads the stories with a fault, because a fault matters most between two writes.
 func (p plan) bisect(all []story) {
 	if len(all) == 0 || all[0].outlasts() || all[0].theme == halfway || worklog.HitsServers(all[0].theme) {
 		p.writesFirst(all)
 		return
 	}
 	if all[0].isRace() {
+		return
+	}
+	spread(all)
+}
+
+// spread orders some stories so that the last comes first, then the middle one, and so on.
+func spread(all []story) {
+	if len(all) == 0 {
 		return
 	}
 	var ordered []story
@@ -99,4 +130,9 @@ func (p plan) writesFirst(all []story) {
 		return 1
 	}
 	slices.SortStableFunc(all, func(x, y story) int { return rank(x) - rank(y) })
+	if p.isLarge() { // only a few stories fit, so they must not all be at the beginning of the request
+		writes := len(slices.DeleteFunc(slices.Clone(all), func(x story) bool { return rank(x) > 0 }))
+		spread(all[:writes])
+		spread(all[writes:])
+	}
 }

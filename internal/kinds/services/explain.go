@@ -61,6 +61,9 @@ func (s *search) holdsOf(ctx context.Context, t *explore.Trial, harm checker.Har
 	h := holds{story: found, calls: s.plan.Requests[found.pair[0]].Calls()}
 	h.known = func(x story) (harmful, ok bool) {
 		harms, ok := s.harms[keyOf(x.moves)]
+		if i := slices.IndexFunc(s.classes, func(c class) bool { return c.has(x) }); !ok && i >= 0 {
+			harms, ok = s.classes[i].harms, true
+		}
 		return harm.CoveredBy(harms...), ok
 	}
 	h.harms = func(x story) (harmful, ok bool) {
@@ -106,5 +109,13 @@ func (s *search) remember(x story, r *reports.Run) {
 	for _, p := range verdict.Flaws(r) {
 		harms = append(harms, *p.Harm)
 	}
-	s.harms[keyOf(x.moves)] = harms
+	if s.harms[keyOf(x.moves)] = harms; x.theme == overtake && s.plan.isLarge() && r.Status.Conclusive() {
+		s.classes = append(s.classes, class{s.plan.sameAs(x, servicelog.Read(r.History.Other)), harms})
+	}
+}
+
+// class is the stories that would end like one that has been played. The window of a large request needs only one of each.
+type class struct {
+	has   func(story) bool
+	harms []checker.Harm
 }

@@ -91,7 +91,7 @@ func (l *lanes) locate(ctx context.Context, calls []replicas.Blamed) []servicelo
 }
 
 func (l *lanes) playOn(one *lane, c explore.Case, pace replicas.Pace) (_ *run.Played, err error) {
-	if one.Lane != nil && !one.player.CanPlay(c.Scenario) {
+	if one.Lane != nil && !one.player.CanPlay() {
 		l.shut(one)
 	}
 	if one.Lane == nil {
@@ -110,7 +110,7 @@ func (l *lanes) playOn(one *lane, c explore.Case, pace replicas.Pace) (_ *run.Pl
 	played.Keep = func() (*reports.Run, error) {
 		r, err := keep()
 		if err == nil && r.Unsaved == nil {
-			r.Unsaved = logs.Save(r.Dir)
+			r.Unsaved = logs().Save(r.Dir)
 		}
 		return r, err
 	}

@@ -73,7 +73,12 @@ func holding(m scenarios.Move, c *servicelog.Call) scenarios.Move {
 type plan struct {
 	model.Knowledge
 	config *program.Config
+	whole  bool // it keeps the stories that cannot differ from others; tests compare the two plans
 }
+
+// isReduced reports whether the plan leaves out the stories that cannot differ from others. That is only for services,
+// because the other programs share too much that no call shows, such as their timers and their files.
+func (p plan) isReduced() bool { return !p.whole && p.config.IsService() }
 
 // stories returns all stories that need no earlier one.
 func (p plan) stories() []story { return p.strategy().stories(p) }
@@ -111,20 +116,6 @@ func firstEffect(calls servicelog.Calls) *servicelog.Call {
 	return cmp.Or(writes.Where(func(c *servicelog.Call) bool { return c.Data || c.Server == servicelog.API }).First(), writes.First(), calls.Last())
 }
 
-// changes reports whether a call changes data or a lock.
-func changes(c *servicelog.Call) bool {
-	return slices.Contains([]servicelog.Role{servicelog.Locks, servicelog.Unlocks, servicelog.Writes, servicelog.Commits, servicelog.Counts}, c.Role)
-}
-
-// conflicts reports whether the order of a call and some others can matter. What is not known can.
-func conflicts(c *servicelog.Call, others servicelog.Calls) bool {
-	return slices.ContainsFunc(others, func(other *servicelog.Call) bool {
-		commits := c.Server == other.Server && (c.Role == servicelog.Commits || other.Role == servicelog.Commits && changes(c))
-		touches := c.Role != "" && c.Role != servicelog.Begins && c.Role != servicelog.Aborts || c.Does.Any(fact.Unknown)
-		return commits || touches && c.MayShare(other) && (changes(c) || changes(other))
-	})
-}
-
 // areUnrelated reports whether no call of one request conflicts with those of the other.
 func (p plan) areUnrelated(pair [2]int) bool {
 	others := p.Requests[pair[1]].Calls()
@@ -141,11 +132,13 @@ func (p plan) atStep(pair [2]int, n int) (all []story) {
 			all = append(all, story{theme, pair, n, fmt.Sprintf("%s [%s]", summary, step.Name), moves, false})
 		}
 	}
-	add(overtake, "", "A held back at", hold, other, retry)
+	if !p.isReduced() || canRace(calls, n, p.Requests[pair[1]].Calls()) {
+		add(overtake, "", "A held back at", hold, other, retry)
+	}
 	outlasting := worklog.Cut
-	if p.config.IsService() {
+	if p.config.IsService() && (!p.isReduced() || !isPreamble(step.Call)) { // no call shows what two requests share in a process
 		add(oneCopy, "", "both requests on A, one held back at", hold, send(replicas.Request, pair[1], a))
-	} else if p.config.Tries(worklog.Overtaking) { // a job is overtaken even if that takes a lease
+	} else if !p.config.IsService() && p.config.Tries(worklog.Overtaking) { // a job is overtaken even if that takes a lease
 		outlasting = worklog.Overtaking
 	}
 	if step.Holds.Left > 0 && (!step.Holds.InRow || changes(step.Call)) {
@@ -159,7 +152,7 @@ func (p plan) atStep(pair [2]int, n int) (all []story) {
 	}
 	// A write under the lock may check a token that the server has forgotten, so a write to another server counts too.
 	if first := firstEffect(calls); same && (step.Call == first || step.Server == servicelog.API || step.Role == servicelog.Writes && step.Data && step.Sent > first.Sent && !p.dataFailsOver()) {
-		for _, kind := range p.config.ServerFaults() {
+		for _, kind := range p.serverFaults() {
 			add(kind, kind, worklog.Tell(kind, a, "")+" at", hold, move(kind, a), other, retry, retry, retry)
 		}
 	}
@@ -173,6 +166,9 @@ func (p plan) atStep(pair [2]int, n int) (all []story) {
 	if lock := calls.With(servicelog.Locks).First(); lock != nil && step.Call == calls.After(lock).With(servicelog.Writes).First() {
 		add(replicas.Delay, worklog.Overtaking, "A held back for seconds at", hold, other, move(replicas.Delay, a), retry)
 	}
+	if p.isReduced() && p.isAtomic(pair[0]) && p.config.Faults == nil {
+		return all
+	}
 	if n > 0 {
 		add(replicas.Terminate, worklog.Terminate, "A sent SIGTERM at", hold, move(replicas.Terminate, a), other, retry)
 	}
@@ -185,6 +181,14 @@ func (p plan) atStep(pair [2]int, n int) (all []story) {
 		add(replicas.Kill, worklog.Kill, "A killed at", hold, move(replicas.Kill, a))
 	}
 	return all
+}
+
+// serverFaults returns the faults for the servers. Recorded requests get none, because their data would be lost.
+func (p plan) serverFaults() []string {
+	if p.config.Records() {
+		return nil
+	}
+	return p.config.ServerFaults()
 }
 
 // addAPIFaults passes to add the stories in which the outside API fails a call. begin is their first move.
@@ -244,6 +248,8 @@ func (p plan) bursts(i, j int) (all []story) {
 	casts := []string{"AB", "BA"}
 	if !p.config.IsService() {
 		casts = casts[:1]
+	} else if i == j && p.config.Records() { // its last unit has a meeting of its own
+		casts = []string{"AB", "AA"}
 	} else if i == j {
 		casts = []string{"AB", "AA", "ABAB", strings.Repeat("AB", model.Burst/2)}
 	}

@@ -47,10 +47,13 @@ type search struct {
 	theatre theatre
 	roomier <-chan struct{} // see explore.Kind
 	shared  string          // the file that keeps the test to one lane, or ""
+	from    string          // the meeting that the stories belong to, or ""
+	whole   bool            // see plan
 	agenda
 	tally
 	findings findings
 	harms    map[string][]checker.Harm // of each story that was played, by keyOf
+	classes  []class
 
 	mu       sync.Mutex    // guards the fields below, which the lanes use too
 	compared []string      // the notes of a player
@@ -70,7 +73,12 @@ func newSearch(t *explore.Test) *search {
 // A budget ends the test early, or adds stories after the usual plan.
 func Test(ctx context.Context, t *explore.Test) error {
 	s := newSearch(t)
-	return s.onLanes(ctx, replicas.Setting{}, func() error { return s.run(ctx) })
+	return s.onLanes(ctx, replicas.Setting{Tell: s.tell}, func() error {
+		if s.spec.Program.Records() {
+			return s.runApplication(ctx)
+		}
+		return s.run(ctx)
+	})
 }
 
 // onLanes calls a function while the search has real servers to play on. It completes the setting.
@@ -108,15 +116,19 @@ func (s *search) run(ctx context.Context) error {
 		t.Result.Notes = append(t.Result.Notes, program.SharedFileNote(s.shared))
 	}
 	s.add(s.plan.stories())
-	_, err = t.Search(ctx, explore.Kind{
+	_, err = t.Search(ctx, s.kind())
+	return err
+}
+
+func (s *search) kind() explore.Kind {
+	return explore.Kind{
 		Rules: explore.Rules{
-			Time: t.Left(), Least: explore.FewestVerdicts, Order: explore.AsTheyEnd, Brief: true,
+			Time: s.test.Left(), Least: explore.FewestVerdicts, Order: explore.AsTheyEnd, Brief: true,
 			Retries: []explore.Retry{{For: explore.ProvedLittle}},
 			Confirm: explore.Quorum{Runs: 2, Hits: 1, Enough: true, Alone: true},
 		},
 		Next: s.next, Play: s.play, Room: s.theatre.room, Roomier: s.roomier, Assess: s.assess, Notice: s.findings.group, Explain: s.explain, Learn: s.learn, Conclude: s.conclude,
-	})
-	return err
+	}
 }
 
 // growWhenTried opens the further lanes as soon as the first has shown that they would share no file.
@@ -155,6 +167,9 @@ func (s *search) caseOf(story story) explore.Case {
 		Name: s.spec.Program.Title(), Summary: story.summary, Clients: replicas.CopyNames(len(s.test.Subjects) - 1), Key: scenarios.DefaultKey,
 		TTL: scenarios.Duration{Time: cmp.Or(s.spec.TTL, program.DefaultLease)}, Moves: story.moves,
 	}
+	if s.from != "" {
+		sc.Moves = slices.Concat([]scenarios.Move{s.fromMove()}, sc.Moves)
+	}
 	return explore.Case{Scenario: sc, Spec: s.spec, Title: sc.Name + " with " + sc.Summary, Generated: true, Data: story}
 }
 
@@ -168,8 +183,8 @@ func (s *search) playControl(ctx context.Context, t *explore.Trial) (*run.Played
 	if ctx.Err() != nil && len(result.Logs) > 0 {
 		s.keepLogs(result.Logs)
 	}
-	s.agenda = newAgenda(s.test, plan{result.Knowledge, s.spec.Program}, s.grid)
-	if log, ok := errors.AsType[stack.LogError](result.Unlearnt); ok && strings.TrimSpace(log.Log) != "" { // a report would join its lines
+	s.agenda = newAgenda(s.test, plan{Knowledge: result.Knowledge, config: s.spec.Program, whole: s.whole}, s.grid)
+	if hasLog(result.Unlearnt) {
 		return nil, result.Unlearnt
 	}
 	if !c.ByWork() || ctx.Err() != nil || err == nil && played.Status == reports.Pass {
@@ -180,6 +195,12 @@ func (s *search) playControl(ctx context.Context, t *explore.Trial) (*run.Played
 	}
 	c.Kind, s.test.Subjects[0].Program = "", &c
 	return nil, ErrByWork
+}
+
+// hasLog reports whether an error quotes the log of a container. A report would join its lines.
+func hasLog(err error) bool {
+	log, ok := errors.AsType[stack.LogError](err)
+	return ok && strings.TrimSpace(log.Log) != ""
 }
 
 // keepLogs saves the logs of serial runs that were cut off. Their run gets no folder.
@@ -214,8 +235,9 @@ func (s *search) play(ctx context.Context, t *explore.Trial) (*run.Played, error
 
 func (s *search) playOrRecall(ctx context.Context, t *explore.Trial) (*run.Played, replicas.Result, error) {
 	s.mu.Lock()
-	p, probed := s.probes[keyOf(t.Scenario.Moves)]
-	delete(s.probes, keyOf(t.Scenario.Moves))
+	key := keyOf(t.Data.(story).moves)
+	p, probed := s.probes[key]
+	delete(s.probes, key)
 	s.mu.Unlock()
 	if probed && !t.Fresh {
 		return p.played, p.result, nil
@@ -307,6 +329,9 @@ func (s *search) learn(t *explore.Trial) {
 		s.add(s.plan.sequels(story, log))
 		s.add(s.plan.keyConflicts(story, log))
 	}
+	if (t.Fate == explore.Passed || violated) && story.theme == overtake && s.plan.isReduced() {
+		s.leaveOut(s.plan.sameAs(story, log))
+	}
 	if damaged && !mayBeHarmless {
 		s.damage = append(s.damage, damage{story, log.Fault() == ""})
 		// The stories in progress would wait for their leases only to show the same.
@@ -320,12 +345,14 @@ func (s *search) learn(t *explore.Trial) {
 	}
 }
 
+const afterDamage = "after damage, the stories that would mostly repeat it are left out: repair it, or accept it in a baseline"
+
 func (s *search) conclude(t *explore.Total) {
 	for s.advance() { // the search has ended before these themes
 	}
 	result, c := &s.test.Result, s.spec.Program
 	t.Spec, result.Answers = s.spec, s.answers(s.plan.Unread)
-	result.Notes, result.Untested = slices.Concat(result.Notes, s.compared, s.notes()), slices.Concat(result.Untested, s.untested(), s.plan.Untested, c.UntestedServerFaults())
+	result.Notes, result.Untested = slices.Concat(result.Notes, s.compared, s.notes()), slices.Concat(result.Untested, untested(s.test, c.Kind, s.unplayed()), s.plan.Untested, c.UntestedServerFaults())
 	if c.IsService() && len(s.plan.Requests) == 1 && t.Failed == 0 {
 		result.Untested = slices.Insert(result.Untested, 0, "different requests for the same data, such as those of two users (add a second --request)")
 	}
@@ -333,7 +360,7 @@ func (s *search) conclude(t *explore.Total) {
 		result.Answers[len(result.Answers)-1].Answer += ": no story waited for the lease after a kill"
 	}
 	if s.damage != nil && !s.test.Exhaustive {
-		result.Notes = append(result.Notes, "after damage, the stories that would mostly repeat it are left out: repair it, or accept it in a baseline")
+		result.Notes = append(result.Notes, afterDamage)
 	}
 	s.tally.conclude(t, s.spec.Gate, s.plan.Unread, s.test.Budget > 0 && s.test.Left() < time.Second)
 }

@@ -302,6 +302,7 @@ func TestWholeSearches(t *testing.T) {
 		}
 		defer x.check(t, runTest(t, x.goesOn, func(ctx context.Context, test *explore.Test) error {
 			s := newSearch(test)
+			s.whole = *records
 			return s.onLanes(ctx, setting, func() error { return s.run(ctx) })
 		}, spec))
 		if *records {

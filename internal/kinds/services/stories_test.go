@@ -2,7 +2,6 @@ package services
 
 import (
 	"path/filepath"
-	"slices"
 	"testing"
 
 	"github.com/lockcheck/lockcheck/history"
@@ -37,27 +36,6 @@ func TestALeaseHasEndedWhenAnotherWorkerRequeuesTheItem(t *testing.T) {
 		if h, err := history.Open(filepath.Join(r.Dir, "history.jsonl"), history.ReadOptions{}); err != nil || !servicelog.Read(h.Other).Outlived() {
 			t.Errorf("story %d records no end of a lease: %s", i+1, reportOf(t, r))
 		}
-	}
-}
-
-// Two guesses at once exceed the limit only if one is left.
-func TestAStoryNamesTheDataThatItStartsFrom(t *testing.T) {
-	serverstest.Long(t)
-	needServers(t)
-	t.Parallel()
-	spec := specOf(t, "probe", func(c *program.Config) { chooseHandlers(c, "guesses") })
-	set := `psql -q "{data.url}" -c "UPDATE codes SET guesses = `
-	race := []scenarios.Move{heldAt(send(replicas.Request, 0, a), "data", "UPDATE:codes", 1), send(replicas.Request, 0, b)}
-	from := func(name string) story {
-		return storyOf(slices.Concat([]scenarios.Move{move(replicas.From+"-"+name, "")}, race)...)
-	}
-	setting := replicas.Setting{Starts: map[string]string{"far-from-the-limit": set + `-100"`, "one-left": set + `2"`}}
-	var got []reports.Status
-	for _, r := range playLive(t, setting, []run.Spec{spec}, from("far-from-the-limit"), from("one-left"), from("nowhere")) {
-		got = append(got, r.Status)
-	}
-	if want := []reports.Status{reports.Pass, reports.Violation, reports.Error}; !slices.Equal(got, want) {
-		t.Errorf("got %v, want %v", got, want)
 	}
 }
 

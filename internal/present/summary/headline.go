@@ -28,7 +28,8 @@ func (s *Summary) verdict() (word, meaning string) {
 	case s.known && part != "":
 		return "Passed in part, with known violations", strings.TrimSuffix(part+"; "+s.acceptedKinds(), "; ")
 	case s.accepted != nil:
-		return "Passed, with known violations", s.acceptedKinds()
+		routes, _ := s.routesTested()
+		return "Passed, with known violations", strings.TrimPrefix(routes+"; "+s.acceptedKinds(), "; ")
 	case s.known:
 		word, meaning = "Passed, with known violations", "not "+meaning
 	case part != "":
@@ -37,7 +38,7 @@ func (s *Summary) verdict() (word, meaning string) {
 		meaning = "no problem found with using it to " + s.Purpose
 	}
 	if s.Purpose == "" {
-		return word, ""
+		meaning, _ = s.routesTested()
 	}
 	return word, meaning
 }
@@ -65,6 +66,9 @@ func (s *Summary) partTested() string {
 	var sum reports.Coverage
 	for _, c := range s.Coverage {
 		sum.Covered, sum.Planned = sum.Covered+c.Covered, sum.Planned+c.Planned
+	}
+	if text, whole := s.routesTested(); !whole {
+		return "only " + text
 	}
 	if !slices.ContainsFunc(s.Coverage, reports.Coverage.Partial) {
 		return ""

@@ -86,10 +86,11 @@ type view struct {
 
 	Findings                                    []findingView
 	Answers                                     []explore.Answer
+	Routes                                      []routeView
 	Grids                                       []grid
 	Accepted, Limits, Untested, Notes, Versions []string
 
-	FixHeading, AcceptedHeading, LimitsHeading, UntestedHeading string
+	RoutesHeading, FixHeading, AcceptedHeading, LimitsHeading, UntestedHeading string
 }
 
 type findingView struct {
@@ -110,8 +111,8 @@ func (s *Summary) Page() (string, error) {
 	v := view{
 		Policy: theme.Policy(script, style), Style: template.CSS(style), Script: template.JS(script),
 		Lock: strings.Join(s.locks, ", "), Class: string(s.Status), Tally: s.tally(),
-		Answers: s.Answers, Grids: s.grids(), Accepted: s.acceptedLines(), Limits: s.limitSentences(), Untested: s.untested(), Notes: s.notes(),
-		FixHeading: fixHeading, AcceptedHeading: acceptedHeading, LimitsHeading: limitsHeading, UntestedHeading: untestedHeading,
+		Answers: s.Answers, Routes: s.routeViews(), Grids: s.grids(), Accepted: s.acceptedLines(), Limits: s.limitSentences(), Untested: s.untested(), Notes: s.notes(),
+		RoutesHeading: routesHeading, FixHeading: fixHeading, AcceptedHeading: acceptedHeading, LimitsHeading: limitsHeading, UntestedHeading: untestedHeading,
 	}
 	if s.Program != "" {
 		v.Lock = s.Program + " on " + v.Lock

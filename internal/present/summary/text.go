@@ -55,7 +55,7 @@ func (s *Summary) Text(page string) string {
 			lines = append(lines, f.lines()...)
 		}
 	}
-	return b.String() + block(fixHeading, lines) + block(acceptedHeading, s.acceptedLines()) + block(limitsHeading, s.limitSentences()) + block(untestedHeading, s.untested())
+	return b.String() + block(routesHeading, s.routeLines()) + block(fixHeading, lines) + block(acceptedHeading, s.acceptedLines()) + block(limitsHeading, s.limitSentences()) + block(untestedHeading, s.untested())
 }
 
 func block(heading string, lines []string) string {

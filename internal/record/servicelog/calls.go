@@ -3,6 +3,7 @@ package servicelog
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
@@ -59,6 +60,22 @@ type Call struct {
 	Sent      int64 `json:"sent"`
 	HeldUntil int64 `json:"held_until,omitempty"` // 0 unless the proxy held it back
 	Answered  int64 `json:"answered,omitempty"`
+}
+
+// Generalize applies a function to the patterns of the keys that the call names.
+func (c *Call) Generalize(f func(pattern string) string) {
+	if c.IsSQL() || c.Protocol == "HTTP" {
+		return
+	}
+	c.Objects, c.Written, c.Counter = slices.Clone(c.Objects), slices.Clone(c.Written), f(c.Counter)
+	for _, patterns := range [][]string{c.Objects, c.Written} {
+		for i, pattern := range patterns {
+			patterns[i] = f(pattern)
+		}
+	}
+	if verb, key, named := strings.Cut(c.Command, ":"); named {
+		c.Command = verb + ":" + f(key)
+	}
 }
 
 // From returns the earliest time at which the call can have had its effect.

@@ -97,4 +97,5 @@ type following func(explore.Case, int) explore.Follower
 
 func (f following) Follow(c explore.Case, place int) explore.Follower { return f(c, place) }
 func (following) Begin(int, time.Time, bool)                          {}
+func (following) Step(string, time.Duration)                          {}
 func (following) Shrunk(explore.Case)                                 {}

@@ -30,7 +30,7 @@ func (m *Model) byStatus(reply Reply) servicelog.Answer {
 		a = noAnswer
 	case code >= http.StatusInternalServerError, code == http.StatusRequestTimeout:
 		a.Outcome = servicelog.Unknown
-	case code >= http.StatusBadRequest:
+	case code >= http.StatusBadRequest && !reply.Usual:
 		a.Outcome = servicelog.Refused
 	case reply.Exit != "":
 		a = servicelog.Answer{Outcome: servicelog.Unknown, Status: reply.Exit}
@@ -187,5 +187,5 @@ var errorBody = regexp.MustCompile(`^\s*\{[^{}]*"(?:ok|success)"\s*:\s*false|^\s
 // FailsAlone reports whether a first try or a preparation has failed. No serial run can tell that yet, so an answer
 // that reads like an error ends the test too. That never leads to a pass.
 func (m *Model) FailsAlone(r Request) bool {
-	return m.byStatus(r.Reply).Outcome != servicelog.Done || m.config.Refused == "" && errorBody.MatchString(r.Reply.Body)
+	return m.byStatus(r.Reply).Outcome != servicelog.Done || m.config.Refused == "" && !r.Reply.Usual && errorBody.MatchString(r.Reply.Body)
 }

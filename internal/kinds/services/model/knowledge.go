@@ -29,6 +29,9 @@ type Profile struct {
 	Steps []Step
 	Took  time.Duration
 	Pause time.Duration // the longest one between its calls
+	// Lingers means that it sends calls after its answer.
+	Lingers bool
+	Rows    []servicelog.Row // those that it changes; only for a service
 }
 
 // Step is a call of a request, with the leases that the request holds before it.
@@ -79,6 +82,7 @@ func (m *Model) profile(r Request, calls servicelog.Calls, from int64) {
 		}
 	}
 	p.Pause, p.Took = max(p.Pause, time.Duration(r.Answered-last)), time.Duration(max(last, r.Answered)-r.Sent)
+	p.Lingers = last > r.Answered
 	if p.Lease() == 0 && m.config.TTL > 0 { // the stores do not show it
 		for n := 1; n < len(p.Steps); n++ {
 			p.Steps[n].Holds = outcome.Lease{Left: m.config.TTL, InRow: true}

@@ -46,6 +46,7 @@ type Reply struct {
 	Lost       bool   `json:",omitempty"` // the connection ended, or the sender gave up
 	Hung       bool   `json:",omitempty"` // the sender gave up at its time limit
 	RetryAfter bool   `json:",omitempty"` // the last HTTP answer has that header
+	Usual      bool   `json:",omitempty"` // the request does its work with this status, although that is one of 400 or more
 	Body       string `json:",omitempty"`
 	Said       string `json:",omitempty"` // explains a failure better than the body
 }

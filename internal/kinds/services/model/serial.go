@@ -102,7 +102,9 @@ func (d disagreement) Error() string { return "serial runs disagree: " + d.diffe
 // Disagree returns the error for serial runs that differ.
 func (m *Model) Disagree(difference string) error {
 	obstacle := "The program decides at random or by the time, or it keeps state that lockcheck does not restore, such as a file"
-	if m.config.IsService() && !m.Fresh {
+	if m.config.Records() {
+		obstacle = "Each copy may keep a cache, a rate limit or its sessions in memory, or the request decides at random or by the time"
+	} else if m.config.IsService() && !m.Fresh {
 		obstacle = "The copies may remember earlier requests, as a cache or a rate limit does, and they start too slowly to be replaced for each story"
 	}
 	return doubt("%w. %s. Turn that off, clear it with --reset, or name the data with --ignore", disagreement{difference}, obstacle)

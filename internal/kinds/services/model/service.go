@@ -24,13 +24,16 @@ func (o Idle) teach(m *Model) error {
 // Limits of one request. Each story keeps the rows of up to 21 requests, and the trace reads the data at each call.
 const MostRows, MostCalls = 20_000, 2_000
 
+// ManyCalls is the number of calls beyond which a recorded request is too dear for all its stories.
+const ManyCalls = 30
+
 // FirstTry is a request alone for the first time, until its work has ended.
 type FirstTry struct{ Run }
 
 func (o FirstTry) teach(m *Model) error {
 	m.learnLateWork(o.Run)
 	stored := slices.ContainsFunc(o.Changes, func(c contents.Change) bool { return c.Server != servicelog.API && !c.Expires })
-	if o.Requests[0].Index == 0 && !stored && m.config.Invariant != "" {
+	if o.Requests[0].Index == 0 && !stored && m.config.Invariant != "" && !m.config.Records() {
 		m.Reset = cmp.Or(m.Reset, m.config.Setup)
 	}
 	m.serial.firstTries = append(m.serial.firstTries, o.Run)
@@ -116,6 +119,9 @@ func (o Alone) teach(m *Model) error {
 	if err := m.confirm(runs...); err != nil {
 		return err
 	}
+	for i := range m.Requests {
+		m.Requests[i].Rows = m.rowsOf(i)
+	}
 	return m.checkEffects()
 }
 
@@ -125,9 +131,11 @@ func (m *Model) checkEffects() error {
 		alone := m.serialView(i)
 		shows := len(alone.Rows) > 0 || m.config.Invariant != ""
 		for j := range m.Requests {
-			shows = shows || m.serialView(j, i).Answers[1] != alone.Answers[0]
+			shows = shows || m.Serial(j, i).Requests != nil && m.serialView(j, i).Answers[1] != alone.Answers[0]
 		}
-		if !shows {
+		if !shows && m.config.Records() {
+			return doubt("it answers %s, and changes nothing that lockcheck compares", m.quote(m.Serial(i).Requests[0]))
+		} else if !shows {
 			return m.provesNothing(fmt.Sprintf("the request %s answers %s, and", r.Title, m.quote(m.Serial(i).Requests[0])),
 				fmt.Sprintf("Choose a request that writes, and give the program {url} or {data.url}. If its work comes more than %v after its answer, raise --linger", m.config.Lingering()))
 		}

@@ -75,9 +75,6 @@ func (s *session) reset() {
 	}
 }
 
-// arrange leads from the data after the set-up to the data that the session's stories start from.
-func (s *session) arrange() { s.mustRun(From+"-"+s.start, s.Starts[s.start]) }
-
 // checkInvariant ends the test if the invariant fails after some work that nothing has disturbed.
 func (s *session) checkInvariant(after string) {
 	if broken := s.run("invariant", s.Config.Invariant); broken != "" {

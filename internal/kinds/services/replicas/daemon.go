@@ -29,7 +29,7 @@ func (d *daemon) launchAlone(title string) {
 	if d.Config.Invariant == "" { // nothing else would look at the files that the copies write
 		d.do(d.Tried)
 	}
-	d.do(func() { d.launch(d.a) }, d.complete, d.arrange, func() { d.follow(contents.Open) })
+	d.do(func() { d.launch(d.a) }, d.complete, func() { d.follow(contents.Open) })
 }
 
 func (d *daemon) isStep(c *servicelog.Call) bool { return d.model.Requests[0].Has(c) }

@@ -142,7 +142,8 @@ func (service) end(t *story) {
 		t.Judged = finished
 		return
 	}
-	if finished {
+	triesLater := !finished || !t.Config.Records() || !t.leftNothing()
+	if finished && triesLater {
 		t.do(t.findPooledLock, t.tryLater)
 	}
 	if t.Stuck != "" { // the next story needs copies without locks
@@ -151,7 +152,7 @@ func (service) end(t *story) {
 	} else if t.compile(); !t.log.Explained() {
 		t.do(func() { t.repeatSerially(2) })
 	}
-	t.Judged, t.TriedLater = finished, true
+	t.Judged, t.TriedLater = finished, triesLater
 }
 
 // completeOutcome adds the retry of an interrupted request, and the invariant. A retry may overwrite damage, so the
@@ -179,7 +180,16 @@ func (t *story) checkWork() {
 // repeatSerially makes the serial run of the story's requests again before the story counts as a failure, and then
 // that of the reverse order if times is 2.
 func (t *story) repeatSerially(times int) {
+	const lately = 20 * time.Second // the search for a window fails a dozen stories in a row
 	order := t.order()
+	if t.Config.Records() && len(order) == 2 {
+		if time.Since(t.repeated) < lately {
+			return
+		}
+		if t.repeated = time.Now(); order[0] == order[1] {
+			times = 1
+		}
+	}
 	for range times {
 		t.restore(everything)
 		for _, run := range t.inTurn(t.b, order...) {

@@ -26,7 +26,8 @@ func (s service) watchIdle(spans ...time.Duration) {
 		}
 	}
 	s.traffic.MarkBackground(func(*servicelog.Call) bool { return true })
-	s.learn(model.Idle{Run: idle})
+	s.idle = model.Idle{Run: idle}
+	s.learn(s.idle)
 	s.site.findBypass(s.a)
 	s.fail(s.data.Mark(s.ctx))
 }

@@ -40,7 +40,6 @@ func (j job) rewind(func(contents.Change) bool) {
 		func() { j.fail(errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700), j.data.Wipe(j.ctx))) },
 		j.setUp,
 		func() { j.mustRun("load", j.Config.Load) },
-		j.arrange,
 		func() { j.fail(j.data.Mark(j.ctx)) },
 	)
 }

@@ -32,16 +32,32 @@ func (p *Player) Locate(ctx context.Context, calls ...Blamed) []servicelog.Origi
 	s := p.session
 	suspects, provoked := make([]origin.Suspect, len(calls)), false
 	for i, c := range calls {
-		if suspects[i].Call = c.Call; c.Origin == "" && !s.spent && s.unlearnt == nil && s.model.Requests[c.Request].Has(c.Call) {
-			s.trouble = trouble{ctx: ctx}
-			suspects[i].Output, provoked = newStory(s, Pace{}, nil).provoke(c), true
-			s.spent = s.failed() && !errors.Is(s.err, model.ErrMissed)
+		if suspects[i].Call = c.Call; c.Origin == "" && p.CanPlay() && s.model.Requests[c.Request].Has(c.Call) {
+			sender := sentBy{s.model.Requests[c.Request].Title, model.PlaceOf(c.Call), c.Form}
+			if _, known := s.provoked[sender]; !known {
+				s.trouble = trouble{ctx: ctx}
+				s.provoked[sender], provoked = newStory(s, Pace{}, nil).provoke(c), true
+				s.spent = s.failed() && !errors.Is(s.err, model.ErrMissed)
+			}
+			suspects[i].Output = s.provoked[sender]
 		}
 	}
 	origins := (&origin.Checkout{Folders: s.site.folders(), Open: s.site.openSource, Hide: s.rig.Hide}).Locate(suspects...)
+	if provoked && s.Config.Records() && s.seen.Start > model.SlowStart && s.a.Runs() { // an application may have dozens of findings
+		s.trouble = trouble{ctx: ctx}
+		s.learn(model.Repeat{Run: s.alone(0)})
+		provoked = s.failed()
+	}
 	// A worker may have left its item anywhere, so only new servers are safe.
 	s.spent = provoked && (s.a.Stop() != nil || s.Config.Kind.FindsWork()) || s.spent
 	return origins
+}
+
+// sentBy identifies a call of a request. Several findings may blame it, and it need fail only once.
+type sentBy struct {
+	request string
+	place   scenarios.Message
+	form    uint32
 }
 
 // provocation is the line with which a copy's log tells of a call that was made to fail.

@@ -10,7 +10,7 @@ import (
 
 // mayRefresh reports whether serial runs have disagreed, and whether new copies for each run are worth a try.
 func (s *session) mayRefresh() bool {
-	return model.DifferenceIn(s.err) != "" && s.Config.IsService() && !s.fresh && s.seen.Start < model.SlowStart
+	return model.DifferenceIn(s.err) != "" && s.Config.IsService() && !s.Config.Records() && !s.fresh && s.seen.Start < model.SlowStart
 }
 
 // refresh takes back the disagreement that mayRefresh has seen, and returns it. Each run then gets new copies.

@@ -5,6 +5,7 @@ package replicas
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -25,8 +26,8 @@ type Setting struct {
 	Config *program.Config // the program under test; it runs as the copies A and B
 	// Beside has further programs on the same servers. Each has one copy: C, D and so on.
 	Beside []*program.Config
-	// Starts has shell commands by name. Each leads from the data after the set-up to other data that a story may start from.
-	Starts map[string]string
+	// Tell shows a line to the user. If it is nil, the line goes to standard error.
+	Tell func(line string)
 	// Images are those of the compose file in Config. If it is nil, the player builds them when it needs them.
 	Images *stack.Images
 	// Tried is called when the program has shown which files it writes, perhaps more than once. It may be nil.
@@ -85,13 +86,18 @@ func (p *Player) Play(ctx context.Context, on *stage.Stage, sc *scenarios.Scenar
 		case <-ctx.Done():
 		}
 	}(p.Abort)
-	start, moves := splitStart(sc.Moves)
+	meeting, moves := splitMeeting(sc.Moves)
 	if p.session == nil {
-		p.session = newSession(ctx, p.Setting, on, start)
+		p.session = newSession(ctx, p.Setting, on)
 	} else {
 		p.session.trouble = trouble{ctx: ctx}
 	}
 	s := p.session
+	if app, records := s.driver.(*application); records && meeting != "" {
+		app.meet(meeting)
+	} else if meeting != "" {
+		s.fail(fmt.Errorf("the move %s-%s names recorded requests, and this test has none", From, meeting))
+	}
 	for i := range moves { // the traffic has masked commands, and a stored story may not
 		moves[i].At.Command = s.rig.Hide(moves[i].At.Command)
 	}
@@ -102,18 +108,18 @@ func (p *Player) Play(ctx context.Context, on *stage.Stage, sc *scenarios.Scenar
 	return s.masked(s.err)
 }
 
-// splitStart returns the name of the data that a story starts from, and its other moves. "" is the data after the set-up.
-func splitStart(moves []scenarios.Move) (start string, rest []scenarios.Move) {
+// splitMeeting returns the name of the meeting that a story belongs to, or "", and its other moves.
+func splitMeeting(moves []scenarios.Move) (meeting string, rest []scenarios.Move) {
 	if len(moves) > 0 && strings.HasPrefix(moves[0].Name, From+"-") {
-		start, moves = strings.TrimPrefix(moves[0].Name, From+"-"), moves[1:]
+		meeting, moves = strings.TrimPrefix(moves[0].Name, From+"-"), moves[1:]
 	}
-	return start, slices.Clone(moves)
+	return meeting, slices.Clone(moves)
 }
 
 // CanPlay reports whether a story can follow the last one on the same stage. A story must have been played.
-func (p *Player) CanPlay(sc *scenarios.Scenario) bool {
-	start, _ := splitStart(sc.Moves)
-	return !p.session.spent && p.session.unlearnt == nil && start == p.session.start
+// A stage with recorded requests is never given up, because only it has their data.
+func (p *Player) CanPlay() bool {
+	return (!p.session.spent || p.Config.Records()) && p.session.unlearnt == nil
 }
 
 // Result is what a player knows after a story.
@@ -122,14 +128,21 @@ type Result struct {
 	Notes    []string // see [model.Model.Notes]
 	Unlearnt error    // why there is no model, or nil
 	Missed   bool     // see [model.ErrMissed]
-	Logs     Logs     // only if there is no model
+	Failure  error    // why the story has not reached its end, or nil
+	Logs     Logs     // only if there is no model, or before the first meeting
+	// Itinerary is the zero value unless the requests are recorded.
+	Itinerary Itinerary
 }
 
 // Result returns the result of the last story.
 func (p *Player) Result() Result {
 	s := p.session
 	r := Result{Knowledge: s.model.Knowledge, Notes: s.model.Notes(), Unlearnt: s.masked(s.unlearnt), Missed: errors.Is(s.err, model.ErrMissed)}
-	if r.Unlearnt != nil {
+	app, records := s.driver.(*application)
+	if r.Failure = s.masked(s.err); records {
+		r.Itinerary, r.Unread = app.Itinerary, slices.Concat(r.Unread, app.unread())
+	}
+	if r.Unlearnt != nil || records && !app.hasMet {
 		r.Logs = s.logs()
 	}
 	return r

@@ -71,6 +71,7 @@ func (s *session) dispatch(i int, r request.Request, to *replica) *flight {
 	ctx, cancel := context.WithCancel(s.ctx)
 	f := &flight{sent: r, to: to, cancel: cancel, done: make(chan struct{})}
 	f.Index, f.Copy, f.Method, f.Sent, to.used = i, to.name, r.Method, s.traffic.Now(), true
+	s.asked.Store(to)
 	go func() {
 		defer s.traffic.Wake()
 		defer close(f.done)
@@ -124,6 +125,7 @@ func (s *session) sendHTTP(ctx context.Context, f *flight) error {
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteRequest: func(httptrace.WroteRequestInfo) { f.arrived.Store(true) }})
 	answer, err := s.sender.Send(ctx, f.sent, f.to.address, s.variables(f.to.Direct))
 	f.response, f.Reply = answer, model.Reply{Code: answer.Status, Body: answer.Body, RetryAfter: answer.Header["Retry-After"] != nil}
+	f.Reply.Usual = answer.Status != 0 && answer.Status == s.sender.usual
 	if answer.Status/100 == 3 { // the target of a redirect tells how a form has fared
 		f.Reply.Body = answer.Header.Get("Location")
 	}

@@ -43,9 +43,14 @@ func (s service) begin(*story) {
 
 func (service) move(*story, scenarios.Move) (made bool) { return false }
 
-func (s service) experiment() {
+// start runs the set-up, the copies and the preparation.
+func (s service) start() {
 	s.do(s.setUp, func() { s.launch(s.a) }, func() { s.launch(s.b) }) // in turn, because each may migrate the schema
-	s.do(s.complete, s.arrange, s.prepare, func() { s.follow(contents.Open) })
+	s.do(s.complete, s.prepare)
+}
+
+func (s service) experiment() {
+	s.do(s.start, func() { s.follow(contents.Open) })
 	if s.study(); s.mayRefresh() {
 		difference := s.refresh()
 		s.learn(s.beginning(true))
@@ -53,11 +58,22 @@ func (s service) experiment() {
 		s.restore(everything)
 		s.study()
 	}
-	s.do(s.observeServers, s.findProcessLock, func() {
-		n, err := s.data.IdleLocks(s.ctx)
-		s.idleLocks = n
-		s.fail(err)
-	})
+	s.do(s.observeServers, s.findProcessLock, s.countIdleLocks)
+}
+
+func (s service) countIdleLocks() {
+	var err error
+	s.idleLocks, err = s.data.IdleLocks(s.ctx)
+	s.fail(err)
+}
+
+// eachRequest makes some steps with one request after another.
+func (s service) eachRequest(steps ...func(i int)) {
+	for i := range s.model.Requests {
+		for _, step := range steps {
+			s.do(func() { step(i) })
+		}
+	}
 }
 
 // study makes the serial runs.
@@ -67,20 +83,13 @@ func (s service) study() {
 	} else {
 		s.learn(model.Idle{})
 	}
-	each := func(steps ...func(i int)) {
-		for i := range s.model.Requests {
-			for _, step := range steps {
-				s.do(func() { step(i) })
-			}
-		}
-	}
-	each(s.tryFirst)
+	s.eachRequest(s.tryFirst)
 	s.do(func() { s.fail(s.data.Advance(s.ctx)) }, func() { s.warm(s.b) })
-	each(s.trace)
+	s.eachRequest(s.trace)
 	s.do(s.runPairs)
-	each(s.restartIfDrifting, s.shiftCounters, s.removeUnreleased, func(i int) { s.learn(model.Alone{Run: s.alone(i)}) })
+	s.eachRequest(s.restartIfDrifting, s.shiftCounters, s.removeUnreleased, func(i int) { s.learn(model.Alone{Run: s.alone(i)}) })
 	if s.fresh {
-		each(s.tryApart)
+		s.eachRequest(s.tryApart)
 	}
 }
 

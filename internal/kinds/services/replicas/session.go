@@ -4,10 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"os"
+	"sync/atomic"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/config/request"
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/rig"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/front"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/provider"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
@@ -42,11 +45,10 @@ var drivers = map[servicelog.Kind]func(*session) driver{
 	servicelog.Scheduler: func(s *session) driver { return &scheduler{daemon: daemon{s}} },
 }
 
-// session is the life of the copies on one stage, with one starting state of the data.
+// session is the life of the copies on one stage.
 type session struct {
 	Setting
 	trouble
-	start  string // the name of that state
 	driver driver
 	site   site
 
@@ -58,17 +60,22 @@ type session struct {
 	data    *contents.Data
 	api     provider.API
 	sender  sender
+	front   *front.Proxy            // nil unless the requests are recorded
+	asked   atomic.Pointer[replica] // the copy that has got the latest request
 
 	model    *model.Model
 	seen     model.Copies
-	unlearnt error // why there is no model, or nil
+	idle     model.Idle // the latest such observation of a service
+	unlearnt error      // why there is no model, or nil
 
-	restored  time.Time // when the latest restore began
-	fresh     bool      // the copies remember their requests, so each restore replaces them
-	idleSeen  bool      // the copies of a service have been watched without a request
-	idleLocks int       // the advisory locks that stay after serial runs
-	hopeless  []string  // the leftovers and hangs from which the program has not recovered, although it had its lease
-	spent     bool      // no further story can be played on this stage
+	restored  time.Time         // when the latest restore began
+	repeated  time.Time         // when the serial runs of a meeting were last made again
+	fresh     bool              // the copies remember their requests, so each restore replaces them
+	idleSeen  bool              // the copies of a service have been watched without a request
+	idleLocks int               // the advisory locks that stay after serial runs
+	hopeless  []string          // the leftovers and hangs from which the program has not recovered, although it had its lease
+	provoked  map[sentBy]string // what the program has said when a call failed
+	spent     bool              // no further story can be played on this stage
 }
 
 // sender has what a session needs for its requests.
@@ -77,14 +84,18 @@ type sender struct {
 	requests  []request.Request
 	prepared  map[string]string // what Config.Prepare has handed over
 	variables []string          // that the site has for shell commands
+	usual     int               // the status with which the requests do their work, if it is 400 or more
 	proved    []string          // the shell commands that have reached a copy
 }
 
 // newSession starts the programs, and makes the experiments for the model.
-func newSession(ctx context.Context, setting Setting, on *stage.Stage, start string) *session {
-	s := &session{Setting: setting, trouble: trouble{ctx: ctx}, start: start, restored: time.Now()}
+func newSession(ctx context.Context, setting Setting, on *stage.Stage) *session {
+	s := &session{Setting: setting, trouble: trouble{ctx: ctx}, restored: time.Now(), provoked: map[sentBy]string{}}
 	s.rig = &rig.Rig{Config: s.Config, Stage: on, Variables: s.sender.environment}
 	s.model, s.driver = model.New(s.Config, s.rig.Hide), drivers[s.Config.Kind](s)
+	if s.Config.Records() {
+		s.driver = &application{service: service{s}}
+	}
 	s.traffic = traffic.New(CopyNames(len(s.Beside)), s.rig.Hide, s.model.WithRole)
 	s.watch = &watch.Watcher{Traffic: s.traffic, Waits: s.waits, Over: s.failed}
 	if s.site = (&local{session: s}); s.Config.Contained() {
@@ -93,25 +104,35 @@ func newSession(ctx context.Context, setting Setting, on *stage.Stage, start str
 	if s.Tried == nil {
 		s.Tried = func() {}
 	}
-	s.do(s.open, s.driver.experiment, s.readSchema)
-	s.site.review()
-	s.seen.LocksSessions = s.traffic.LocksSessions()
-	s.learn(s.seen)
+	if s.Tell == nil {
+		s.Tell = func(line string) { fmt.Fprintln(os.Stderr, line) }
+	}
+	s.do(s.open, s.driver.experiment)
+	if s.site.review(); !s.Config.Records() {
+		s.learnCopies()
+	}
 	s.unlearnt = s.err
 	return s
 }
 
+// learnCopies completes the model.
+func (s *session) learnCopies() {
+	s.do(s.readSchema)
+	s.seen.LocksSessions = s.traffic.LocksSessions()
+	s.learn(s.seen)
+}
+
 // open prepares the servers, the proxies and the files of the copies.
 func (s *session) open() {
-	if _, known := s.Starts[s.start]; !known && s.start != "" {
-		s.fail(fmt.Errorf("the move %s-%s names data that this test does not have", From, s.start))
-	}
 	s.rig.Stage.Tap(s.traffic.Tap)
 	s.fail(s.rig.Open())
 	s.rig.Defer(func() error { return s.logs().Save(s.rig.Stage.Dir) })
 	var err error
 	s.sender.requests, err = s.Config.ParseRequests(s.Config.Requests...)
 	s.fail(err)
+	if s.Config.Records() {
+		s.do(s.openFront)
+	}
 	s.do(s.openAPI, s.site.startServers, func() {
 		_, err := s.rig.NameServers()
 		s.fail(err)

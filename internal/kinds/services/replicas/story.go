@@ -21,7 +21,7 @@ import (
 
 // Moves. Those that send a request have its number after a dash, counted from 1.
 const (
-	From    = "from"    // only as the first move; after a dash it names the data that the story starts from
+	From    = "from"    // only as the first move; after a dash it names the meeting of recorded requests that the story belongs to
 	Request = "request" // sends it, and waits until it is answered, held back at its message, or blocked
 	Gather  = "gather"  // sends it so that it begins at the same moment as the others
 	Retry   = "retry"   // sends the last request again if it has failed, unless the story has different ones

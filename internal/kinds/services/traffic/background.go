@@ -24,6 +24,12 @@ func (t *Traffic) MarkBackground(chosen func(*servicelog.Call) bool) {
 	}
 }
 
+// IsBackground reports whether idle copies send calls like one.
+func (t *Traffic) IsBackground(c *servicelog.Call) (is bool) {
+	t.update(func() { is = t.background[c.Shape] != nil })
+	return is
+}
+
 // FollowPolls makes a call of the background count if it gets an answer that idle copies do not get.
 // That is how a worker finds an item.
 func (t *Traffic) FollowPolls() { t.update(func() { t.followsPolls = true }) }

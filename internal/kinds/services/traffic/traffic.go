@@ -50,6 +50,7 @@ type Traffic struct {
 	counts       map[[3]string]int         // by copy, server and command
 	setups       map[*connection]time.Time // when each connection began to wait for its server; see Activity.SetsUp
 	rules        map[string]Rule           // by copy
+	generalize   func(string) string       // see Generalize
 	background   background
 	followsPolls bool
 	swapped      bool
@@ -71,11 +72,25 @@ func New(copies []string, hide func(string) string, roleOf func(servicelog.Call)
 }
 
 // Begin forgets the calls so far, and sets the time to 0. No call may be held back.
-func (t *Traffic) Begin() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+func (t *Traffic) Begin() { t.update(t.begin) }
+
+func (t *Traffic) begin() {
 	t.began, t.calls, t.counts, t.setups = time.Now(), nil, map[[3]string]int{}, map[*connection]time.Time{}
 }
+
+// Take returns copies of the calls so far, and begins anew without missing one.
+func (t *Traffic) Take() (all servicelog.Calls) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, c := range t.calls {
+		all = append(all, new(c.Call))
+	}
+	t.begin()
+	return all
+}
+
+// Generalize sets a function for [servicelog.Call.Generalize], which all further calls get.
+func (t *Traffic) Generalize(f func(pattern string) string) { t.update(func() { t.generalize = f }) }
 
 // Now returns the time of the story, in nanoseconds.
 func (t *Traffic) Now() int64 {
@@ -156,7 +171,9 @@ func (t *Traffic) add(x *connection, m protocol.Message) *Call {
 		Copy: t.nameOf(x), Server: x.Target, Data: stage.IsData(x.Target), Connection: x.number,
 		Protocol: x.decoder.Protocol(), Encrypted: x.decoder.Unreadable() == stream.Encrypted, Sent: t.now(),
 	}}
-	describe(&c.Call, m, t.hide)
+	if describe(&c.Call, m, t.hide); t.generalize != nil {
+		c.Generalize(t.generalize)
+	}
 	t.known[x.session()] = true
 	if c.Role == servicelog.Locks && c.Does.Any(fact.Advisory) && !c.UntilCommit && t.followsPolls && !slices.Contains(t.sessions, x) {
 		t.sessions = append(t.sessions, x)

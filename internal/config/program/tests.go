@@ -1,0 +1,117 @@
+package program
+
+import (
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/lockcheck/lockcheck/internal/config/settings"
+)
+
+// Suite has the settings of a service whose requests come from its own tests, or from a person's clicks.
+// [Config.Fields] explains them.
+type Suite struct {
+	Tests    string   `json:"tests,omitempty"`
+	Browse   bool     `json:"browse,omitempty"`
+	BasePort int      `json:"base_port,omitempty"`
+	Only     []string `json:"only,omitempty"`
+	Skip     []string `json:"skip,omitempty"`
+	Shard    string   `json:"shard,omitempty"`
+}
+
+// BaseURL and BasePort are the placeholders of the address at which lockcheck records requests.
+const BaseURL, BasePort = "base.url", "base.port"
+
+const testsField, browseField = "tests", "browse"
+
+func (s *Suite) fields() []settings.Field {
+	return []settings.Field{
+		{Name: testsField, Doc: "shell command that runs the service's own tests against BASE_URL; lockcheck races the requests that they send", Value: &s.Tests, Command: true},
+		{Name: browseField, Doc: "print an address, and race the requests that you send to it until you press Enter", Value: &s.Browse},
+		{Name: "base-port", Doc: "port of the address for --tests or --browse (default: a free one)", Value: &s.BasePort},
+		{Name: "only", Doc: "test only the routes that contain this text, such as 'POST /orders/*/pay'; may be given several times", Value: settings.List{To: &s.Only}},
+		{Name: "skip", Doc: "leave out the routes that contain this text; may be given several times", Value: settings.List{To: &s.Skip}},
+		{Name: "shard", Doc: "test one part of the routes, such as 2/4 for the second of four jobs", Value: &s.Shard},
+	}
+}
+
+// Records reports whether the requests are recorded.
+func (s *Suite) Records() bool { return s.Tests != "" || s.Browse }
+
+// Chooses reports whether --only and --skip let a route take part.
+func (s *Suite) Chooses(route string) bool {
+	matches := func(pattern string) bool { return MatchesRoute(pattern, route) }
+	return (len(s.Only) == 0 || slices.ContainsFunc(s.Only, matches)) && !slices.ContainsFunc(s.Skip, matches)
+}
+
+// routeGap matches the parts of a quoted pattern that stand for any text: a star, and a parameter such as {id} or :id.
+var routeGap = regexp.MustCompile(`\\\*|\\\{\w*\\\}|\B:\w+`)
+
+// MatchesRoute reports whether a route contains an entry of --only or --skip. Case does not count.
+func MatchesRoute(pattern, route string) bool {
+	quoted := regexp.QuoteMeta(strings.ToValidUTF8(strings.Join(strings.Fields(pattern), " "), "?"))
+	return regexp.MustCompile("(?i)" + routeGap.ReplaceAllString(quoted, ".*")).MatchString(route)
+}
+
+// Owns reports whether a route belongs to the shard. That depends only on its name, so no route falls between
+// two jobs whose tests have sent different requests.
+func (s *Suite) Owns(route string) bool {
+	n, of := s.shard()
+	return of == 0 || int(crc32.ChecksumIEEE([]byte(route))%uint32(of)) == n-1
+}
+
+// shard returns the numbers in Shard, or zeros.
+func (s *Suite) shard() (n, of int) {
+	first, second, _ := strings.Cut(s.Shard, "/")
+	n, _ = strconv.Atoi(strings.TrimSpace(first))
+	of, _ = strconv.Atoi(strings.TrimSpace(second))
+	if n < 1 || n > of || of > math.MaxInt32 {
+		return 0, 0
+	}
+	return n, of
+}
+
+// checkSuite passes the mistakes in the settings of recorded requests to wrong.
+func (c *Config) checkSuite(wrong func(field string, err error)) {
+	if !c.Records() {
+		for _, f := range c.Suite.fields() {
+			if f.IsSet() {
+				wrong(f.Name, errors.New("it is for recorded requests: add --tests or --browse"))
+			}
+		}
+		return
+	}
+	if len(c.Requests) > 0 || c.Tests != "" && c.Browse {
+		wrong(c.requestSource(), errors.New("choose one of --request, --tests and --browse"))
+	}
+	if len(c.Headers) > 0 {
+		wrong("header", errors.New("recorded requests keep their own headers: leave this out"))
+	}
+	if c.BasePort < 0 || c.BasePort > math.MaxUint16 {
+		wrong("base-port", errors.New("must be between 1 and 65535"))
+	}
+	if _, of := c.shard(); of == 0 && c.Shard != "" {
+		wrong("shard", fmt.Errorf("%q is no shard: write the number of this job and the number of all jobs, from 1/4 to 4/4", c.Shard))
+	}
+	for field, patterns := range map[string][]string{"only": c.Only, "skip": c.Skip} {
+		if slices.ContainsFunc(patterns, func(pattern string) bool { return strings.TrimSpace(pattern) == "" }) {
+			wrong(field, errors.New("an entry is empty: write a part of a route, such as /orders"))
+		}
+	}
+}
+
+// requestSource returns the field from which a service gets its requests.
+func (c *Config) requestSource() string {
+	switch {
+	case c.Browse:
+		return browseField
+	case c.Tests != "":
+		return testsField
+	}
+	return requestField
+}
