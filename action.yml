@@ -17,6 +17,18 @@ inputs:
   program:
     description: Compose file or lockcheck.yaml of a whole program to test, or its folder; scenarios, backend and client are then ignored
     default: ""
+  tests:
+    description: Shell command that runs that program's own tests against BASE_URL; lockcheck races the requests that they send
+    default: ""
+  only:
+    description: Routes of those requests to test, such as POST /orders, one in each line; empty for all
+    default: ""
+  skip:
+    description: Routes to leave out, one in each line
+    default: ""
+  shard:
+    description: This job's part of the routes, such as 2/4; each job of the matrix needs its own artifact
+    default: ""
   request:
     description: Requests to that program, such as POST /orders; each begins a line, and its headers and body may follow. Lines with three number signs also separate them
     default: ""
@@ -88,6 +100,10 @@ runs:
         BACKEND: ${{ inputs.backend }}
         CLIENT: ${{ inputs.client }}
         PROGRAM: ${{ inputs.program }}
+        TESTS: ${{ inputs.tests }}
+        ONLY: ${{ inputs.only }}
+        SKIP: ${{ inputs.skip }}
+        SHARD: ${{ inputs.shard }}
         REQUESTS: ${{ inputs.request }}
         HEADERS: ${{ inputs.header }}
         GATE: ${{ inputs.gate }}
@@ -137,6 +153,11 @@ runs:
           done <<<"${REQUESTS//$'\r'/}"
           add --request "$request"
           while read -r line; do add --header "$line"; done <<<"$HEADERS"
+          while read -r line; do add --only "$line"; done <<<"${ONLY//$'\r'/}"
+          while read -r line; do add --skip "$line"; done <<<"${SKIP//$'\r'/}"
+          add --tests "$TESTS"
+          add --shard "$SHARD"
+          unset TESTS ONLY SKIP SHARD # test runners read variables with such names
         else
           command=(run "${scenarios[@]}" --backend "$BACKEND")
           [ -z "$CLIENT" ] || args+=(--client "$CLIENT")

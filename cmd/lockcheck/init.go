@@ -30,7 +30,8 @@ the etcd that is built into lockcheck, and needs no library. "init service" writ
 service instead, and "init program" a job. Both are tested unchanged.
 
 In a folder with a compose file, "init" without an argument writes only the lines of
-lockcheck.yaml that are missing to test its service.
+lockcheck.yaml that are missing to test its service, with your tests if they use
+Playwright or Cypress.
 
 Nothing is overwritten: if a file is in the way, none is written.`,
 		Example: `  lockcheck init python
@@ -72,7 +73,8 @@ func (a *app) initCompose(ctx context.Context, chosen program.Compose) error {
 	if err != nil {
 		return usage(err)
 	}
-	if _, err := starter.ForCompose(chosen.Files[0], p.Subject, p.Port).Write(dir); errors.As(err, new(starter.InTheWayError)) {
+	tests := starter.FindTests(dir)
+	if _, err := starter.ForCompose(chosen.Files[0], p.Subject, p.Port, tests).Write(dir); errors.As(err, new(starter.InTheWayError)) {
 		return usagef("%w. Move that away, or add the line \"compose: %s\" to it", err, chosen.Files[0])
 	} else if err != nil {
 		return environment(err)
@@ -81,7 +83,11 @@ func (a *app) initCompose(ctx context.Context, chosen program.Compose) error {
 	if err := p.Check(); err != nil {
 		fmt.Fprintf(a.stdout, "%v\n\n", err)
 	}
-	fmt.Fprint(a.stdout, "Its comments say what is missing, such as one of your requests. Then:\n\n  lockcheck run\n")
+	advice := "Its comments say what is missing, such as the command of your tests."
+	if tests != "" {
+		advice = "It runs your tests with \"" + tests + "\". Check that they use the address in BASE_URL."
+	}
+	fmt.Fprintln(a.stdout, advice, "Then:\n\n  lockcheck run")
 	return nil
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/config/compose"
 	"github.com/lockcheck/lockcheck/internal/config/program"
+	"github.com/lockcheck/lockcheck/internal/config/settings"
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds"
 	"github.com/lockcheck/lockcheck/internal/record"
@@ -52,7 +53,7 @@ without --client, that means lockcheck's own lock.`,
 		ValidArgsFunction: completeScenarios,
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			if len(args) > 0 && compose.IsFile(args[0]) {
-				return usagef("%s is a compose file: test its service with lockcheck program %s --request 'POST /orders'", args[0], shell.Quote(args[0]))
+				return usagef("%s is a compose file: test its service with lockcheck program %s --tests COMMAND, or with --request 'POST /orders'", args[0], shell.Quote(args[0]))
 			}
 			if namesScenarios(args) {
 				if args, err = a.useLockIn(c, args, true); err != nil {
@@ -70,6 +71,11 @@ without --client, that means lockcheck's own lock.`,
 					return err
 				}
 				args = file.Lock.Scenarios
+			}
+			for _, name := range []string{"only", "skip", "shard"} {
+				if c.Flags().Changed(name) {
+					return usagef("--%s chooses among the routes of an application: add the field tests to its %s", name, settings.FileName)
+				}
 			}
 			if c.Flags().Changed(program.AcceptField) {
 				return usagef("--accept is for a service, a job or a worker: accept the violations of a lock with --baseline")
@@ -114,6 +120,9 @@ without --client, that means lockcheck's own lock.`,
 	c.MarkFlagsMutuallyExclusive("budget", "repeat")
 	c.Flags().StringSliceVar(&faults, "faults", nil, "inject random faults of these kinds, with optional weights: pause,clock:0.2")
 	c.Flags().StringSlice(program.AcceptField, nil, "for the lockcheck.yaml of a program: kinds of harm that do not fail the test")
+	c.Flags().StringArray("only", nil, "for a lockcheck.yaml with tests: test only the routes that contain this text")
+	c.Flags().StringArray("skip", nil, "for a lockcheck.yaml with tests: leave out the routes that contain this text")
+	c.Flags().String("shard", "", "for a lockcheck.yaml with tests: test one part of the routes, such as 2/4")
 	c.Flags().BoolVar(&named, "named", false, "run the named scenarios of a suite such as ci, instead of generated stories")
 	return c
 }
