@@ -8,7 +8,7 @@ PLATFORMS   := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 TTL         ?= 1s
 
 .DEFAULT_GOAL := help
-.PHONY: help build image run service compose program verify servers kubernetes kubernetes-test kube-apiserver test quick compile modules compat api-diff compat-runs deciding gate recordings race docker-test lint lint-clients cross fuzz soak vuln bench bench-locks matrix mutants track-record try-docs try-install screenshots docs man fmt clean
+.PHONY: help build image run application service compose program verify servers kubernetes kubernetes-test kube-apiserver test quick compile modules compat api-diff compat-runs deciding gate recordings race docker-test lint lint-clients cross fuzz soak vuln bench bench-locks matrix mutants track-record try-docs try-install screenshots docs man fmt clean
 
 help: ## list all targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -25,6 +25,12 @@ run: build ## watch two clients hold one lock: data is overwritten, then saved b
 	@command -v redis-server >/dev/null || echo "Redis is not installed, so etcd without tokens takes its place (make servers installs Redis)."
 	@$(BIN) reproduce gc-pause --resource unfenced --backend $$(command -v redis-server >/dev/null && echo redis || echo etcd) --ttl $(TTL)
 	@echo; $(BIN) reproduce gc-pause --resource fenced --backend etcd --ttl $(TTL)
+
+application: build ## watch an ordinary test reveal three races in a shop for tickets, and then the repaired shop pass
+	$(GO) build -o bin/ ./examples/services/boxoffice
+	$(BIN) program examples/services/boxoffice; test $$? = 1
+	@echo; echo "The same shop, which now checks each rule inside its transaction:"
+	$(BIN) program examples/services/boxoffice --env REPAIRED=1
 
 service: build ## watch two copies of a service spend the same money, and then the repaired service pass
 	$(GO) build -o bin/ ./examples/services/wallet
@@ -67,7 +73,7 @@ kube-apiserver: ## get a Kubernetes API server unless there is one (without micr
 # -s -w omits debug information, which halves the link time.
 # Tests often wait for leases, so -p 4 tests more packages at a time than there are processors. serverstest.Admit limits the longest ones.
 TESTFLAGS := -ldflags='-s -w' -vet=off -p 4 -timeout 45m
-MODULES   := clients/node/node_modules examples/programs/node_modules examples/services/payments/node_modules examples/workers/node_modules
+MODULES   := clients/node/node_modules examples/programs/node_modules examples/services/boxoffice/node_modules examples/services/payments/node_modules examples/workers/node_modules
 # These packages have tests that call serverstest.Whole.
 WHOLE := ./internal/kinds/services ./cmd/lockcheck ./lab/mutants
 # Compilers, linkers and clients end soon, so they need not collect much garbage.
@@ -140,11 +146,11 @@ docker-test: ## run all tests with containers; starts a container engine if none
 		./internal/servers/... ./backends/conformance ./cmd/lockcheck
 
 lint: vuln ## vet, staticcheck, govulncheck and gofmt
-	$(GO) vet -tags compat,gate ./...
-	$(GO) run $(STATICCHECK) -tags compat,gate ./...
+	$(GO) vet -tags compat,gate,e2e ./...
+	$(GO) run $(STATICCHECK) -tags compat,gate,e2e ./...
 	@test -z "$$(gofmt -l .)" || { gofmt -l . ; echo "these files are not formatted: run make fmt"; exit 1; }
 
-lint-clients: clients/node/node_modules examples/services/payments/node_modules examples/workers/node_modules ## lint and type-check Python, JavaScript, shell and the nested Go modules
+lint-clients: clients/node/node_modules examples/services/boxoffice/node_modules examples/services/payments/node_modules examples/workers/node_modules ## lint and type-check Python, JavaScript, shell and the nested Go modules
 	scripts/lint $(STATICCHECK)
 
 $(MODULES): %/node_modules: %/package-lock.json
@@ -207,7 +213,7 @@ track-record: ## repeat public reports of lock failures, RUNS times each, for do
 
 try-docs: build examples/workers/node_modules ## run the commands of the documentation, and compare their output
 	CGO_ENABLED=0 $(GO) build -o examples/compose/wallet ./examples/compose
-	$(GO) build -o bin/ ./examples/programs/scheduler
+	$(GO) build -o bin/ ./examples/programs/scheduler ./examples/services/boxoffice
 	scripts/try-docs $(BIN)
 
 try-install: build ## install from an archive and from git, and try init and run with Python and Node

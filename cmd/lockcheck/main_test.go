@@ -74,6 +74,9 @@ func TestScripts(t *testing.T) {
 			case "npm-clients":
 				_, err := os.Stat("../../clients/node/node_modules/mongodb-lock")
 				return err == nil, nil
+			case "playwright":
+				_, err := os.Stat("../../examples/services/boxoffice/node_modules/@playwright/test")
+				return err == nil, nil
 			case "long":
 				return serverstest.WantsLong(), nil
 			case "root":
