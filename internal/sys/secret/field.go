@@ -53,6 +53,17 @@ func InFields(text string) (values []string) {
 // HideFields masks the values of the secret fields in a text.
 func HideFields(text string) string { return replaceInFields(text, mask) }
 
+// HideFieldsAtStart is HideFields for a text of which only the first n characters will be shown. It may drop the rest.
+func HideFieldsAtStart(text string, n int) string {
+	const shortestField = len("a=b")
+	if enough := n/shortestField + 1; len(text) > 16*n {
+		if fields := field.FindAllStringIndex(text, enough); len(fields) == enough {
+			text = text[:fields[enough-1][1]]
+		}
+	}
+	return HideFields(text)
+}
+
 // numbering matches the names under which a number is an id or a fencing token.
 var numbering = regexp.MustCompile(`(?i)(?:token|id|session)\W*$`)
 

@@ -18,3 +18,17 @@ func TestFieldsAreSecretByTheirNames(t *testing.T) {
 		}
 	}
 }
+
+func TestTheStartOfALongTextIsMaskedLikeTheWholeText(t *testing.T) {
+	const shown = 60
+	long := strings.Repeat("made-up-", 500)
+	for _, text := range []string{
+		`{"password": "` + long + `", ` + strings.Repeat(`"a": "b", `, 500) + `}`,
+		strings.Repeat("a=b&", 500) + "password=" + long,
+		strings.Repeat("pin=123456789012345678901234567890&", 500),
+	} {
+		if got, want := HideFieldsAtStart(text, shown), HideFields(text); len(got) <= shown || len(got) >= len(want) || !strings.HasPrefix(want, got) {
+			t.Errorf("got %d characters %.80q, and the whole text has %d: %.80q", len(got), got, len(want), want)
+		}
+	}
+}

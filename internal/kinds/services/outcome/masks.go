@@ -61,7 +61,7 @@ func (m masks) show(c contents.Change, name, value string) string {
 	if shown, known := m.values[at]; known {
 		return shown
 	}
-	shown := strings.ToValidUTF8(secret.HideFields(m.hide(value)), "?")
+	shown := strings.ToValidUTF8(secret.HideFieldsAtStart(m.hide(value), longest), "?")
 	if isSecret(c, name, value) {
 		shown = secret.Mask
 	} else if runes := []rune(shown); len(runes) > longest {
