@@ -30,7 +30,7 @@ type application struct {
 	later  []visit // they have the stories beyond the usual plan, and take a budget
 	visit  visit   // the current one
 	began  time.Time
-	made   int // visits
+	spent  int // the sum of the costs of the visits so far
 
 	damaged      bool
 	gaps, unread []string // Knowledge.Untested and Knowledge.Unread of all meetings
@@ -50,6 +50,14 @@ func (v visit) name() string {
 	return v.Name
 }
 
+// cost is a guess at how long a visit takes. Most pairs and last units turn out to need no story.
+func (v visit) cost() int {
+	if v.Stage == tour.Itself || v.faults || v.extra != nil {
+		return 4
+	}
+	return 1
+}
+
 // runApplication records the requests, and then races them.
 func (s *search) runApplication(ctx context.Context) error {
 	s.test.Progress.Step("starting the copies, and recording requests", 0)
@@ -66,7 +74,8 @@ func (s *search) runApplication(ctx context.Context) error {
 		return err
 	}
 	kind := s.kind()
-	kind.Next, kind.Assess, kind.Explain, kind.Learn, kind.Conclude = func(explore.Moment) (explore.Case, bool) { return app.next(ctx) }, app.assess, app.explain, app.learn, app.conclude
+	kind.Next = func(explore.Moment) (explore.Case, bool) { return app.next(ctx) }
+	kind.Assess, kind.Explain, kind.Learn, kind.Conclude = app.assess, app.explain, app.learn, app.conclude
 	o, err := s.test.Search(ctx, kind)
 	if o.Stories == 0 && ctx.Err() == nil {
 		s.test.Result.Doubts = append(s.test.Result.Doubts, app.routes.whyNone(app.Recording, result.Unread))
@@ -147,7 +156,7 @@ func (app *application) next(ctx context.Context) (explore.Case, bool) {
 		}
 		v := app.visits[0]
 		app.showProgress(v)
-		app.visits, app.made = app.visits[1:], app.made+1
+		app.visits, app.spent = app.visits[1:], app.spent+v.cost()
 		app.enter(ctx, v)
 	}
 	return explore.Case{}, false
@@ -159,8 +168,8 @@ func (app *application) showProgress(v visit) {
 		stage = ", now with faults"
 	}
 	var left time.Duration
-	if app.made > 0 {
-		left = time.Since(app.began) / time.Duration(app.made) * time.Duration(len(app.visits))
+	for _, waiting := range app.visits {
+		left += time.Since(app.began) / time.Duration(max(1, app.spent)) * time.Duration(waiting.cost())
 	}
 	done, all := app.routes.progress()
 	app.test.Progress.Step(fmt.Sprintf("%d of %s done%s", done, reports.Counted(all, "route"), stage), left)
@@ -172,13 +181,16 @@ func (app *application) enter(ctx context.Context, v visit) {
 		app.routes.hinder(v, v.Obstacle)
 		return
 	}
-	if (v.Stage == tour.LastUnit || v.faults) && app.routes.needsNoMore(v, app.test.Exhaustive) {
+	if !v.isMain() && app.routes.needsNoMore(v, app.test.Exhaustive) {
 		return
 	}
 	app.from = v.name()
 	_, result, err := app.theatre.play(app.caseOf(story{}), app.pace(ctx, true))
 	switch err = cmp.Or(err, result.Failure); {
-	case ctx.Err() != nil, errors.Is(err, tour.ErrNoRace):
+	case ctx.Err() != nil:
+		return
+	case errors.Is(err, tour.ErrNoRace):
+		app.routes.dismiss(v)
 		return
 	case err != nil:
 		app.routes.hinder(v, err.Error())
@@ -269,8 +281,8 @@ func (app *application) conclude(total *explore.Total) {
 		extra = append(extra, v.extra...)
 	}
 	app.visits = slices.DeleteFunc(app.visits, func(v visit) bool { return v.extra != nil })
-	if left := len(app.visits); left > 0 {
-		result.Untested = append(result.Untested, fmt.Sprintf("%s of requests, because the test ended early", reports.Counted(left, "more meeting")))
+	if total.Unmet = len(app.visits); total.Unmet > 0 {
+		result.Untested = append(result.Untested, fmt.Sprintf("%s of requests, because the test ended early", reports.Counted(total.Unmet, "more meeting")))
 	}
 	app.doubt = ""
 	total.Spec, result.Answers = app.spec, app.answers(app.unread)

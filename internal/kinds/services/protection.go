@@ -55,7 +55,9 @@ func protectionBy(c *servicelog.Call, r model.Profile, tables schema.Tables) str
 // uniqueIndexOf names an index that can reject the row which a rival adds. An index on a generated value cannot.
 func uniqueIndexOf(t schema.Table, rows []servicelog.Row) string {
 	for _, columns := range t.Unique {
-		if slices.ContainsFunc(rows, func(r servicelog.Row) bool { return schema.Same(r.Table, t.Name) && !isGenerated(r, columns) }) {
+		if slices.ContainsFunc(rows, func(r servicelog.Row) bool {
+			return r.Change == servicelog.Added && schema.Same(r.Table, t.Name) && !isGenerated(r, columns)
+		}) {
 			return fmt.Sprintf("a unique index on %s (%s)", t.Name, strings.Join(columns, ", "))
 		}
 	}
@@ -67,7 +69,7 @@ func isGenerated(r servicelog.Row, columns []string) bool {
 	return slices.ContainsFunc(columns, func(column string) bool {
 		for name, value := range r.Values {
 			if schema.Same(name, strings.Trim(column[strings.LastIndex(column, "(")+1:], ")")) || strings.Contains(column, "("+name+"::") {
-				return strings.Contains(value, servicelog.Varies) || strings.HasPrefix(value, secret.Mask)
+				return value == "" || strings.Contains(value, servicelog.Varies) || strings.HasPrefix(value, secret.Mask)
 			}
 		}
 		return true

@@ -20,7 +20,8 @@ type routes struct {
 	all      []*route
 	changing int                 // how many of them change data
 	stories  map[*tour.Kind]int  // those without a fault that came to a verdict
-	failed   map[*tour.Kind]bool // a kind has met itself, and has shown damage or an obstacle
+	damaged  map[*tour.Kind]bool // it has shown damage in a race with itself
+	barren   map[*tour.Kind]bool // that race had an obstacle, or could show nothing
 	hindered []string            // the obstacles that do not cost a whole route
 }
 
@@ -33,14 +34,14 @@ type route struct {
 }
 
 func newRoutes(c *program.Config, t *tour.Tour) routes {
-	all := routes{stories: map[*tour.Kind]int{}, failed: map[*tour.Kind]bool{}}
+	all := routes{stories: map[*tour.Kind]int{}, damaged: map[*tour.Kind]bool{}, barren: map[*tour.Kind]bool{}}
 	for _, name := range t.Routes() {
 		r := &route{Route: reports.Route{Name: name, Result: reports.RouteReads}, owned: c.Chooses(name) && c.Owns(name)}
 		kinds := slices.DeleteFunc(slices.Clone(t.Kinds), func(k *tour.Kind) bool { return k.Route != name })
 		if r.open = len(slices.DeleteFunc(slices.Clone(kinds), func(k *tour.Kind) bool { return !k.Changed })); r.open > 0 {
 			all.changing++
 		} else if !slices.ContainsFunc(kinds, func(k *tour.Kind) bool { return !k.Refused() || !k.MayChange() }) {
-			r.Reason = "each of its requests in the tests was refused"
+			r.Reason = "each of its requests in the tests was refused, or failed"
 		}
 		all.all = append(all.all, r)
 	}
@@ -80,7 +81,7 @@ func (v visit) isMain() bool { return v.Stage == tour.Itself && !v.faults && v.e
 func (all *routes) hinder(v visit, reason string) {
 	r := all.find(v.Routes()[0])
 	if v.isMain() {
-		r.Reason, all.failed[v.Kinds[0]] = cmp.Or(r.Reason, reason), true
+		r.Reason, all.barren[v.Kinds[0]] = cmp.Or(r.Reason, reason), true
 		return
 	}
 	what := strings.Join(v.Routes(), " with ") + map[tour.Stage]string{tour.LastUnit: " at its last unit"}[v.Stage]
@@ -93,9 +94,18 @@ func (all *routes) hinder(v visit, reason string) {
 	r.unsure = true
 }
 
-// needsNoMore reports whether the request of a visit has shown an obstacle already, or damage that would only repeat.
+// dismiss ends a visit whose requests cannot race.
+func (all *routes) dismiss(v visit) {
+	if v.isMain() {
+		all.find(v.Kinds[0].Route).open--
+		all.barren[v.Kinds[0]] = true
+	}
+}
+
+// needsNoMore reports whether an earlier visit has made one pointless: its request has no effect or an obstacle,
+// or would only repeat its damage. A pair has other data than its requests had alone, so it is always tried.
 func (all *routes) needsNoMore(v visit, exhaustive bool) bool {
-	return slices.ContainsFunc(v.Kinds, func(k *tour.Kind) bool { return all.failed[k] && (!exhaustive || all.find(k.Route).Reason != "") })
+	return (v.Stage != tour.Pair || v.faults) && slices.ContainsFunc(v.Kinds, func(k *tour.Kind) bool { return all.barren[k] || all.damaged[k] && !exhaustive })
 }
 
 func (all *routes) begin(v visit, p plan) {
@@ -118,7 +128,7 @@ func (all *routes) count(v visit, t *explore.Trial) {
 	for _, p := range verdict.Flaws(t.Run) {
 		accepted := slices.Contains(t.Run.Known, p.Name)
 		if !accepted && !v.faults && v.Stage != tour.Pair && p.Harm.Kind == servicelog.Damage && logOf(t).Ignorable() == nil {
-			all.failed[v.Kinds[0]] = true
+			all.damaged[v.Kinds[0]] = true
 		}
 		for _, name := range v.Routes() {
 			if r := all.find(name); !slices.Contains(p.Harm.Requests, name) && len(v.Routes()) > 1 {

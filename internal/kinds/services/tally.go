@@ -150,7 +150,8 @@ func (t *tally) conclude(total *explore.Total, gate, unread []string, outOfTime 
 			total.Missing[theme.Name] = share.Planned - share.Covered
 		}
 		// What a worker or a scheduler sent in one story, it need not send in the sequel.
-		optional := t.config.Kind.FindsWork() && (theme.Name == halfway || theme.Name == lateHalf)
+		// In an application, stories without a verdict cost only their route.
+		optional := t.config.Kind.FindsWork() && (theme.Name == halfway || theme.Name == lateHalf) || t.config.Records()
 		if share.Covered == 0 && share.Planned > 0 && !optional {
 			never = append(never, theme.Name)
 		}

@@ -2,6 +2,7 @@ package model
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -125,6 +126,9 @@ func (o Alone) teach(m *Model) error {
 	return m.checkEffects()
 }
 
+// ErrNoEffect is in the error for a recorded request whose race could show nothing.
+var ErrNoEffect = errors.New("changes nothing that lockcheck compares")
+
 // checkEffects returns an error if nothing could show a flaw of a request.
 func (m *Model) checkEffects() error {
 	for i, r := range m.Requests {
@@ -134,7 +138,7 @@ func (m *Model) checkEffects() error {
 			shows = shows || m.Serial(j, i).Requests != nil && m.serialView(j, i).Answers[1] != alone.Answers[0]
 		}
 		if !shows && m.config.Records() {
-			return doubt("it answers %s, and changes nothing that lockcheck compares", m.quote(m.Serial(i).Requests[0]))
+			return doubt("it answers %s, and %w", m.quote(m.Serial(i).Requests[0]), ErrNoEffect)
 		} else if !shows {
 			return m.provesNothing(fmt.Sprintf("the request %s answers %s, and", r.Title, m.quote(m.Serial(i).Requests[0])),
 				fmt.Sprintf("Choose a request that writes, and give the program {url} or {data.url}. If its work comes more than %v after its answer, raise --linger", m.config.Lingering()))

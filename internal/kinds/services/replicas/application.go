@@ -33,7 +33,7 @@ type application struct {
 	met       string            // the meeting that the model is for, or ""
 	found     map[string]found  // by the name of the meeting
 	hasMet    bool              // a meeting has begun
-	rested    bool              // no work of an earlier look is still to come
+	rested    bool              // the survey has waited for the work of its hasty looks
 	restarted int               // how many times in a row new copies have not removed an obstacle
 }
 
@@ -46,7 +46,6 @@ type found struct {
 func (a *application) experiment() {
 	r := &recorder{session: a.session}
 	a.start()
-	a.asked.Store(a.a)
 	a.do(r.record, r.finish, a.revive, func() {
 		a.Recording, a.points, a.found = r.Recording, r.points, map[string]found{}
 		a.Tour = tour.New(r.exchanges, func(text string) string { return a.rig.Recorded.With(a.rig.Secrets(), text).HideScript(text) })
@@ -64,21 +63,17 @@ func (a *application) survey() {
 }
 
 // look sends a request again in its own data. A failure costs only this sighting, because the meeting will report it.
-func (a *application) look(e *tour.Exchange, patient bool) tour.Sighting {
-	quiet := 3 * moment
-	if patient {
-		quiet = a.Config.Lingering()
+func (a *application) look(e *tour.Exchange, silence time.Duration) tour.Sighting {
+	if silence > 0 && !a.rested { // the hasty looks may have left work behind
+		a.rested = true
+		a.watch.Settle(a.Config.Lingering())
 	}
-	if patient && !a.rested { // the hasty looks may have left work behind
-		a.watch.Settle(quiet)
-	}
-	a.rested = patient
 	if a.enter(found{tour.Cast{Requests: []*tour.Exchange{e}}, a.points[e.Place()]}); a.failed() {
 		a.err = nil
 		return tour.Sighting{}
 	}
 	f := a.ask(0, a.a, a.Config.Timeout)
-	a.watch.Settle(max(quiet, a.model.PollInterval(a.traffic.Calls(false))*5/4))
+	a.watch.Settle(max(3*moment, silence, a.model.PollInterval(a.traffic.Calls(false))*5/4))
 	s := tour.Sighting{Status: f.Reply.Code, Calls: a.calls(), Answered: f.Answered}
 	for _, c := range a.changes() {
 		if a.model.Filter.Counts(c) {
@@ -162,7 +157,7 @@ func (a *application) meet(name string) {
 // tryCasts makes the model with the first cast that allows it.
 func (a *application) tryCasts(m tour.Meeting, name string) {
 	if f, known := a.found[m.Name]; known {
-		a.do(func() { a.enter(f) }, func() { a.studyCast(f.Cast, name != m.Name) })
+		a.do(func() { a.enter(f) }, func() { a.studyCast(f, name != m.Name) })
 		return
 	}
 	var first error
@@ -174,7 +169,7 @@ func (a *application) tryCasts(m tour.Meeting, name string) {
 		if a.enter(f); m.Stage == tour.LastUnit {
 			a.do(func() { f.data = a.findLastUnit(f.Requests[0]) }, func() { a.enter(f) })
 		}
-		if a.do(func() { a.studyCast(f.Cast, name != m.Name) }); !a.failed() {
+		if a.do(func() { a.studyCast(f, name != m.Name) }); !a.failed() {
 			a.found[m.Name] = f
 			return
 		}

@@ -4,18 +4,21 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/tour"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/servers/contents"
 )
 
 // This file makes the serial runs of recorded requests. An application has hundreds of meetings, so each gets as few as it needs.
 
 // studyCast is service.study for the requests of a meeting, in the data that is now the mark.
-func (a *application) studyCast(c tour.Cast, withFaults bool) {
+func (a *application) studyCast(c found, withFaults bool) {
+	isOwnData := c.data == a.points[c.Requests[0].Place()]
 	tries := make([]model.Run, len(c.Requests))
 	for i, e := range slices.Backward(c.Requests) { // the later request is the more likely to fail
-		a.do(func() { tries[i] = a.tryRecorded(i, e, i > 0 || c.Undone) })
+		a.do(func() { tries[i] = a.tryRecorded(i, e, i > 0 || !isOwnData) })
 	}
 	for _, try := range tries {
 		a.learn(model.FirstTry{Run: try})
@@ -54,6 +57,13 @@ func (a *application) studyCast(c tour.Cast, withFaults bool) {
 		alone := slices.IndexFunc(runs, func(r model.Run) bool { return slices.Equal(r.Order(), []int{i}) && r.Requests[0].Copy == First })
 		a.learn(model.Alone{Run: runs[alone]})
 	})
+	// A request that only renews a timestamp cannot race. One that uses another store may have its effect there.
+	isRead := func(c *servicelog.Call) bool {
+		return slices.ContainsFunc(a.rig.Stage.Endpoints(), func(e backends.Endpoint) bool { return e.Name == c.Server && contents.Known(e) })
+	}
+	if errors.Is(a.err, model.ErrNoEffect) && a.seen.Unread == nil && len(a.model.Steps().Where(isRead)) == len(a.model.Steps()) {
+		a.err = tour.ErrNoRace
+	}
 	if a.seen.ProcessLock = false; !isPair && !isLarge {
 		a.do(a.findProcessLock)
 	}

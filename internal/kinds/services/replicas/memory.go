@@ -26,7 +26,8 @@ func (s *session) refresh() (difference string) {
 func (s *session) suspectMemory(i int) {
 	if missed := s.err; errors.Is(missed, model.ErrMissed) && s.Config.IsService() && !s.fresh && !s.spent && s.a.Runs() {
 		s.err = nil
-		if s.learn(model.Repeat{Run: s.alone(i)}); !s.mayRefresh() {
+		s.learn(model.Repeat{Run: s.alone(i)})
+		if isObstacle := s.Config.Records() && s.failed(); !isObstacle && !s.mayRefresh() {
 			s.err = missed
 		}
 	}

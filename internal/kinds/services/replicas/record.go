@@ -78,11 +78,15 @@ func (s *session) openFront() {
 // record runs the tests, or waits for the user's clicks.
 func (r *recorder) record() {
 	r.sorts = map[callSort]*servicelog.Call{}
+	r.asked.Store(new(r.a.address))
 	r.front.Serve(r.observe)
 	began := time.Now()
 	failure, err := r.runTests()
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if x := r.a.Process(); x != nil && !r.a.Runs() {
+		failure = strings.TrimPrefix(failure+"; copy A had ended: "+x.Said.LastWords(), "; ")
+	}
 	r.over, r.Took, r.Failure = true, time.Since(began), secret.HideFields(r.rig.Hide(failure))
 	if r.fail(err); r.Requests == 0 {
 		r.fail(r.nothingSent())
@@ -125,7 +129,7 @@ func (r *recorder) observe(sent request.Recorded, whole bool) (address string, e
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.over { // a request that is sent again may call its own service
-		return r.asked.Load().address, func(front.Answer) {}
+		return *r.asked.Load(), func(front.Answer) {}
 	}
 	r.Requests++
 	if r.Requests > mostRecorded || r.bytes > mostRecordedBytes {

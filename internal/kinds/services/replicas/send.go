@@ -71,7 +71,7 @@ func (s *session) dispatch(i int, r request.Request, to *replica) *flight {
 	ctx, cancel := context.WithCancel(s.ctx)
 	f := &flight{sent: r, to: to, cancel: cancel, done: make(chan struct{})}
 	f.Index, f.Copy, f.Method, f.Sent, to.used = i, to.name, r.Method, s.traffic.Now(), true
-	s.asked.Store(to)
+	s.asked.Store(new(to.address))
 	go func() {
 		defer s.traffic.Wake()
 		defer close(f.done)

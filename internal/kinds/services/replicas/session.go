@@ -60,8 +60,8 @@ type session struct {
 	data    *contents.Data
 	api     provider.API
 	sender  sender
-	front   *front.Proxy            // nil unless the requests are recorded
-	asked   atomic.Pointer[replica] // the copy that has got the latest request
+	front   *front.Proxy           // nil unless the requests are recorded
+	asked   atomic.Pointer[string] // the address of the copy that has got the latest request
 
 	model    *model.Model
 	seen     model.Copies

@@ -24,7 +24,9 @@ var (
 	sentValue = regexp.MustCompile(`":\s*\[?\s*"([\w@.+ -]{1,100})"|(?:^|[?&])[\w%.\[\]-]+=([\w%@.+-]{1,100})`)
 	// wordWithDigit matches the fixed segments of paths that have a digit, such as v2, v1beta1, 2fa and oauth2.
 	wordWithDigit = regexp.MustCompile(`^(?:v\d[a-z\d.]{0,7}|2fa|oauth\d|[sS]3)$`)
-	extension     = regexp.MustCompile(`\.[a-z]{2,5}$`)
+	// pathInQuery matches the target of a service with a single script, such as /index.php?route=/orders.
+	pathInQuery = regexp.MustCompile(`^((?:/[^?]*\.php|/)\?)(?:[^#]*?&)?(\w+=/[^&]*)`)
+	extension   = regexp.MustCompile(`\.[a-z]{2,5}$`)
 )
 
 // looksGenerated reports whether a segment of a path has a digit, an address or a token.
@@ -36,22 +38,25 @@ func looksGenerated(segment string) bool {
 type reader struct {
 	stored map[string][]string // the tables of the values in new rows
 	fixed  map[string]bool     // the segments that a path had before any row did
+	taken  map[string]bool     // the beginnings of paths whose last segment is a parameter
 	made   map[string]int      // the ids that the service has generated, with the places of their requests
 	inKeys map[string]bool     // the words that keys have had
 	ids    words
 }
 
 func newReader(ids words) *reader {
-	return &reader{stored: map[string][]string{}, fixed: map[string]bool{}, made: map[string]int{}, inKeys: map[string]bool{}, ids: ids}
+	return &reader{stored: map[string][]string{}, fixed: map[string]bool{}, taken: map[string]bool{}, made: map[string]int{}, inKeys: map[string]bool{}, ids: ids}
 }
 
 // read completes an exchange. It must be called with each in turn.
 func (r *reader) read(e *Exchange) {
-	changes, calls := e.Changes(), e.Calls
-	e.changed = len(effectsOf(calls)) > 0 && (changes != nil || slices.ContainsFunc(calls, func(c *servicelog.Call) bool { return c.Server == servicelog.API || c.Protocol == "" }))
+	changes := e.Changes()
+	e.changed = changes != nil || slices.ContainsFunc(e.Calls, func(c *servicelog.Call) bool { return c.Server == servicelog.API || c.Protocol == "" })
 	for _, c := range changes { // a PUT names its new row itself
-		if e.Method == http.MethodPut && !c.IsKey() && c.Old == nil && len(c.Key) == 1 {
-			r.store(c.New[c.Key[0]], c.Table)
+		for column, text := range c.New {
+			if e.Method == http.MethodPut && !c.IsKey() && c.Old == nil && (e.Status == http.StatusCreated || slices.Contains(c.Key, column)) {
+				r.store(text, c.Table)
+			}
 		}
 	}
 	r.readPath(e)
@@ -84,6 +89,9 @@ const mostNames = 50
 // readPath takes a segment for a parameter if it looks generated, or if it came from data that the request uses.
 func (r *reader) readPath(e *Exchange) {
 	path, _, _ := strings.Cut(e.Target, "?")
+	if m := pathInQuery.FindStringSubmatch(strings.ReplaceAll(e.Target, "%2F", "/")); m != nil {
+		path = m[1] + m[2]
+	}
 	segments := strings.Split(path, "/")
 	for i, segment := range segments {
 		segment, _ = url.PathUnescape(segment) // the proxy has parsed the path
@@ -95,7 +103,8 @@ func (r *reader) readPath(e *Exchange) {
 		isData := func(text string) bool {
 			return !r.fixed[text] && slices.ContainsFunc(e.Calls.Objects(), func(name string) bool { return slices.Contains(r.stored[text], bare(name)) })
 		}
-		if looksGenerated(id) || isData(id) || isData(segment) {
+		if place := strings.Join(segments[:i], "/") + "/" + id; r.taken[place] || looksGenerated(id) || isData(id) || isData(segment) {
+			r.taken[place] = true
 			segments[i], e.names = Parameter+ending, append(e.names, id)
 		} else if r.stored[segment] == nil {
 			r.fixed[segment] = true

@@ -1,6 +1,7 @@
 package tour
 
 import (
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -25,30 +26,40 @@ func (s Sighting) late() servicelog.Calls {
 	return s.Calls.Where(func(c *servicelog.Call) bool { return c.Sent > s.Answered })
 }
 
-// Survey corrects what the recording says about some kinds. look sends a request again. With patient, it waits for
-// linger after the answer. That is needed only if a request does not show a write that was recorded with it.
-func (t *Tour) Survey(kinds []*Kind, linger time.Duration, look func(e *Exchange, patient bool) Sighting) {
+// Survey corrects what the recording says about some kinds. look sends a request again, and waits until the copies have
+// been silent for some time. That time is 0 unless a request does not show a write that was recorded with it.
+func (t *Tour) Survey(kinds []*Kind, linger time.Duration, look func(e *Exchange, silence time.Duration) Sighting) {
 	kinds = slices.DeleteFunc(slices.Clone(kinds), func(k *Kind) bool { return !k.MayChange() || k.samples() == nil })
 	seen := map[*Kind]Sighting{}
-	for _, k := range slices.Backward(kinds) { // in the order of the tests, late work could meet the same request again
-		seen[k] = look(k.samples()[0], false)
+	lookAt := func(k *Kind, silence time.Duration) {
+		seen[k] = t.routine.ownSighting(k.samples()[0], look(k.samples()[0], silence))
 	}
-	late, waitedFor := map[string]bool{}, map[*Kind]bool{}
+	for _, k := range slices.Backward(kinds) { // in the order of the tests, late work could meet the same request again
+		lookAt(k, 0)
+	}
+	late, waited := map[string]bool{}, map[*Kind]time.Duration{}
 	isExplained := func(k *Kind) bool {
 		return !slices.ContainsFunc(k.lacking(seen[k].Calls), func(command string) bool { return !late[command] })
 	}
-	for _, k := range kinds {
-		for _, suspect := range t.before(k.samples()[0], linger) {
-			if seen[k].Status == k.samples()[0].Status && !isExplained(k) && !waitedFor[suspect] && slices.Contains(kinds, suspect) {
-				seen[suspect], waitedFor[suspect] = look(suspect.samples()[0], true), true
-				maps.Copy(late, effectsOf(seen[suspect].late()))
+	for _, patient := range []bool{false, true} {
+		for _, k := range kinds {
+			for suspect, delay := range t.before(k.samples()[0], linger) {
+				// The recording says how late the work can be. A request that shows no other effect gets all the time.
+				if delay = min(linger, delay*3/2); patient && len(seen[suspect].Changes) == 0 {
+					delay = linger
+				}
+				if seen[k].Status == k.samples()[0].Status && !isExplained(k) && waited[suspect] < delay*2/3 && slices.Contains(kinds, suspect) {
+					waited[suspect] = delay
+					lookAt(suspect, delay)
+					maps.Copy(late, effectsOf(seen[suspect].late()))
+				}
 			}
 		}
 	}
 	isLate := func(c *servicelog.Call) bool { return late[c.Command] }
 	for _, k := range kinds {
-		if !waitedFor[k] && slices.ContainsFunc(seen[k].Calls, isLate) { // that work may be another's
-			seen[k] = look(k.samples()[0], true)
+		if waited[k] == 0 && slices.ContainsFunc(seen[k].Calls, isLate) { // that work may be another's
+			lookAt(k, slices.Max(slices.Collect(maps.Values(waited))))
 		}
 		k.learn(seen[k], isExplained(k))
 		maps.DeleteFunc(k.effects, func(command string, _ bool) bool { return late[command] })
@@ -57,13 +68,15 @@ func (t *Tour) Survey(kinds []*Kind, linger time.Duration, look func(e *Exchange
 
 // learn takes a sighting. explained says that it has all writes of the recording that are not those of others.
 func (k *Kind) learn(s Sighting, explained bool) {
-	k.add(s.Calls)
-	for _, c := range s.Changes {
-		k.write(c.Table)
-	}
 	unreadable := slices.ContainsFunc(s.Calls, func(c *servicelog.Call) bool { return c.Protocol == "" })
 	if s.Status == k.samples()[0].Status { // otherwise its meeting will report the obstacle
-		k.Changed = s.Changes != nil || k.Changed && (unreadable || !explained)
+		k.Changed = len(s.Changes) > 0 || k.Changed && (unreadable || !explained)
+		// In many services, each request renews a timestamp of its session. That must not make a pair of any two.
+		clear(k.written)
+	}
+	k.add(s.Calls.Where(func(c *servicelog.Call) bool { return !c.IsSQL() || c.Written == nil || c.HadNoEffect() }))
+	for _, c := range s.Changes {
+		k.write(c.Table)
 	}
 	last := s.Answered
 	for _, c := range s.late() {
@@ -86,15 +99,20 @@ func (k *Kind) Lacks(calls servicelog.Calls) string {
 	return ""
 }
 
-// before returns the kinds of a request and of those that were sent within some time before it, the latest first.
-func (t *Tour) before(e *Exchange, span time.Duration) (kinds []*Kind) {
-	for _, earlier := range slices.Backward(t.exchanges[:e.place+1]) {
-		if e.Sent.Sub(earlier.Sent) > span {
-			break
-		}
-		if !slices.Contains(kinds, earlier.kind) {
-			kinds = append(kinds, earlier.kind)
+// before yields the kinds of a request and of those that were sent within some time before it, the latest first. Each
+// comes with the time from its request to the end of the first one's turn.
+func (t *Tour) before(e *Exchange, span time.Duration) iter.Seq2[*Kind, time.Duration] {
+	end := e.Sent.Add(span)
+	if e.place+1 < len(t.exchanges) {
+		end = t.exchanges[e.place+1].Sent
+	}
+	return func(yield func(*Kind, time.Duration) bool) {
+		kinds := map[*Kind]bool{}
+		for _, earlier := range slices.Backward(t.exchanges[:e.place+1]) {
+			if e.Sent.Sub(earlier.Sent) > span || !kinds[earlier.kind] && !yield(earlier.kind, end.Sub(earlier.Sent)) {
+				return
+			}
+			kinds[earlier.kind] = true
 		}
 	}
-	return kinds
 }

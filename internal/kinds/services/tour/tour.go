@@ -32,7 +32,7 @@ type Exchange struct {
 
 	place   int // in the recording
 	kind    *Kind
-	changed bool     // it has had an effect
+	changed bool     // it has changed data, or has called a server whose data cannot be read
 	rows    []string // the rows that it has changed
 	names   []string // the ids and values that it mentions
 	needs   int      // the place of the last request that has made an id which it mentions, or -1
@@ -69,6 +69,7 @@ type Tour struct {
 
 	exchanges []*Exchange
 	ids       words
+	routine   routine
 }
 
 // New sorts the requests of a recording into kinds. hide masks the secrets in a route.
@@ -81,7 +82,7 @@ func New(exchanges []*Exchange, hide func(string) string) *Tour {
 		e.Path = hide(e.Path)
 		e.Route = strings.TrimSpace(e.Method + " " + e.Path + " " + hide(e.Operation()))
 	}
-	kinds, general := map[string]*Kind{}, map[*servicelog.Call]*servicelog.Call{}
+	general := map[*servicelog.Call]*servicelog.Call{}
 	for _, e := range exchanges {
 		for i, c := range e.Calls {
 			if general[c] == nil {
@@ -90,18 +91,30 @@ func New(exchanges []*Exchange, hide func(string) string) *Tour {
 			}
 			e.Calls[i] = general[c]
 		}
+	}
+	t.routine = routineOf(exchanges)
+	t.sort()
+	return t
+}
+
+// sort gives each request that may have used data its kind.
+func (t *Tour) sort() {
+	kinds := map[string]*Kind{}
+	for _, e := range t.exchanges {
 		if e.Status == http.StatusSwitchingProtocols || len(e.Calls) == 0 && (isSafe(e.Method) || e.Status >= http.StatusBadRequest) {
 			continue
 		}
-		effects := effectsOf(e.Calls)
-		signature := fmt.Sprintf("%s\n%t %d %q", e.Route, !e.changed, e.Status/100, slices.Sorted(maps.Keys(effects)))
+		calls := t.routine.own(e, e.Calls)
+		effects := effectsOf(calls)
+		changed := e.changed && len(effects) > 0
+		signature := fmt.Sprintf("%s\n%t %d %q", e.Route, !changed, e.Status/100, slices.Sorted(maps.Keys(effects)))
 		if kinds[signature] == nil {
-			kinds[signature] = &Kind{Route: e.Route, Changed: e.changed, effects: effects, footprint: newFootprint()}
+			kinds[signature] = &Kind{Route: e.Route, Changed: changed, effects: effects, footprint: newFootprint()}
 			t.Kinds = append(t.Kinds, kinds[signature])
 		}
 		e.kind = kinds[signature]
 		e.kind.Exchanges = append(e.kind.Exchanges, e)
-		e.kind.add(e.Calls)
+		e.kind.add(calls)
 	}
 	taken := map[string]int{}
 	for _, signature := range slices.Sorted(maps.Keys(kinds)) { // parallel tests have another order each time
@@ -111,7 +124,6 @@ func New(exchanges []*Exchange, hide func(string) string) *Tour {
 			k.name += fmt.Sprint(".", taken[k.name])
 		}
 	}
-	return t
 }
 
 // Generalize replaces the ids that the tests have made in the pattern of a key by *. [contents.Pattern] alone
@@ -123,13 +135,16 @@ func (t *Tour) HasWebSockets() bool {
 	return slices.ContainsFunc(t.exchanges, func(e *Exchange) bool { return e.Status == http.StatusSwitchingProtocols })
 }
 
+// hasEffect reports whether a call may have changed data.
+func hasEffect(c *servicelog.Call) bool {
+	return !c.Failed && (c.Role == servicelog.Writes || c.Does.Any(fact.Writes)) && !c.HadNoEffect() || c.Does.Any(fact.Unknown)
+}
+
 // effectsOf returns the commands of the calls that may have changed data.
 func effectsOf(calls servicelog.Calls) map[string]bool {
 	effects := map[string]bool{}
-	for _, c := range calls {
-		if !c.Failed && (c.Role == servicelog.Writes || c.Does.Any(fact.Writes)) && !c.HadNoEffect() || c.Does.Any(fact.Unknown) {
-			effects[c.Command] = true
-		}
+	for _, c := range calls.Where(hasEffect) {
+		effects[c.Command] = true
 	}
 	return effects
 }

@@ -53,17 +53,19 @@ func tourOf(lines ...string) *Tour {
 
 func TestRoutesKeepTheirNamesWhenTheTestsMakeOtherIDs(t *testing.T) {
 	want := []string{
-		"POST /admin/users", "PUT /docs/{id}", "POST /graphql pay", "POST /orders/{id}/cancel", "POST /users/{id}/follow", "PATCH /v2/oauth2/{id}/{id}.json",
+		"POST /?rest_route=/posts/{id}", "POST /admin/users", "PUT /docs/{id}", "POST /graphql pay", "POST /orders/{id}/cancel", "POST /users/{id}/follow", "POST /users/{id}/poke", "PATCH /v2/oauth2/{id}/{id}.json",
 	}
 	for _, ids := range [][]any{{"ada", "17", "intro", "a@b.c"}, {"kqzabc", "order_01HX5ZZKBKACTAV9WEVGEMMVRZ", "x-y", "bob%40example.com"}} {
 		got := tourOf(strings.Split(fmt.Sprintf(`- POST /admin/users {"name": "%[1]s", "role": "admin"} | 201 | +users:1,%[1]s +roles:1,admin
 			- POST /admin/users {"name": "eve"} | 201 | roles +users:2,eve
 			- POST /users/%[1]s/follow | 200 | users +follows:1
+			- POST /users/%[1]s/poke | 200 | +pokes:1
 			- POST /orders/%[2]s/cancel?why=none | 200 | +audit:1,cancel
 			- POST /orders/%[2]s/cancel | 200 | +audit:2,cancel
 			- PUT /docs/%[3]s | 201 | +docs:%[3]s
 			- PATCH /v2/oauth2/%[4]s/%[2]s.json | 200 | ~orders:1
 			- POST /graphql {"query": "mutation { pay(id: 1) { id } }"} | 200 | ~orders:1
+			- POST /?lang=en&rest_route=%%2Fposts%%2F%[2]s&force=1 | 200 | +posts:1
 			- GET /logo.png | 200 |`, ids...), "\n")...).Routes()
 		if !slices.Equal(got, want) {
 			t.Errorf("with %v: got %q", ids, got)
@@ -115,6 +117,12 @@ func TestWhoMeets(t *testing.T) {
 		"a request does not meet the one that has made its id": {[]string{
 			"- POST /orders | 201 | orders +orders:order-1234567890", "- POST /orders/order-1234567890/pay | 200 | ~orders:order-1234567890",
 		}, []string{"post-orders 0", "post-orders-id-pay 1"}},
+		"a write that all routes make is raced once, and makes no pair": {[]string{
+			"- GET /a | 200 | ~sessions:1", "- GET /b | 200 | ~sessions:1", "- POST /c | 201 | ~sessions:1 +c:1", "- POST /d | 201 | ~sessions:1 +d:1",
+		}, []string{"get-a 0", "post-c 2", "post-d 3"}},
+		"that rule does not hide a route whose only write it is": {[]string{
+			"- GET /a | 200 | ~options:1", "- GET /b | 200 | ~options:1", "- GET /c | 200 | ~options:1", "- POST /settings | 200 | ~options:2",
+		}, []string{"get-a 0", "post-settings 3", "get-a+post-settings 0 3"}},
 		"a shared row links requests that parallel tests have sent far apart": {slices.Concat(
 			[]string{"- POST /pay/1 | 200 | ~orders:1"}, slices.Repeat([]string{"- POST /pay/2 | 200 | ~orders:2"}, 20), []string{"- POST /ship | 200 | ~orders:1"},
 		), []string{"post-pay-id 0", "post-ship 21", "post-pay-id+post-ship 0 21", "post-pay-id+post-pay-id 0 1"}},
@@ -128,7 +136,8 @@ func TestWhoMeets(t *testing.T) {
 func TestASurveyGivesLateWorkToItsRequest(t *testing.T) {
 	tour := tourOf("- POST /name | 200 | ~users:1", "- POST /welcome | 202 | users", "- GET /health | 200 | +mails:1")
 	var patientLooks []string
-	tour.Survey(tour.Kinds, 1500*time.Millisecond, func(e *Exchange, patient bool) Sighting {
+	tour.Survey(tour.Kinds, 1500*time.Millisecond, func(e *Exchange, silence time.Duration) Sighting {
+		patient := silence > time.Second
 		words := map[string]string{"/name": "~users:1"}[e.Target]
 		if patient {
 			patientLooks, words = append(patientLooks, e.Target), map[string]string{"/welcome": "+mails:1"}[e.Target]
@@ -147,7 +156,7 @@ func TestASurveyGivesLateWorkToItsRequest(t *testing.T) {
 // A copy that remembers the request answers as before, and writes nothing. That route must not pass as one that only reads.
 func TestASurveyKeepsAKindWhoseWriteNobodyShows(t *testing.T) {
 	tour := tourOf("- POST /webhook | 200 | ~accounts:1")
-	tour.Survey(tour.Kinds, time.Second, func(e *Exchange, _ bool) Sighting { return Sighting{Status: e.Status} })
+	tour.Survey(tour.Kinds, time.Second, func(e *Exchange, _ time.Duration) Sighting { return Sighting{Status: e.Status} })
 	if k := tour.Kinds[0]; !k.Changed || k.Lacks(nil) != "WRITE accounts" {
 		t.Errorf("changed: %v; it lacks %q", k.Changed, k.Lacks(nil))
 	}

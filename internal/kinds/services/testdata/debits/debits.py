@@ -12,7 +12,7 @@ url, wallet = os.environ.get("BASE_URL"), None
 if len(sys.argv) > 1:
     with socket.create_server(("127.0.0.1", 0)) as free:
         address = free.getsockname()
-    url = "http://%s:%d" % address
+    url = f"http://{address[0]}:{address[1]}"
     wallet = subprocess.Popen([sys.argv[1], "serve"], env={**os.environ, "LISTEN": url.removeprefix("http://")})
     while socket.socket().connect_ex(address):
         time.sleep(0.01)
