@@ -33,6 +33,7 @@ type Coverage struct {
 	Requests []string       `json:"requests,omitempty" jsonschema:"for a program that is judged by its data: the requests that were tested"`
 	Harms    []checker.Harm `json:"harms,omitempty" jsonschema:"for such a program: its findings, accepted ones included"`
 	Routes   []Route        `json:"routes,omitempty" jsonschema:"for an application that is tested with --tests or --browse: the result of each route"`
+	Unmet    int            `json:"unmet,omitempty" jsonschema:"for such an application: planned meetings of requests for which no time was left"`
 }
 
 // Grid splits the coverage by move, and by the fault at one of the move's messages.
@@ -79,7 +80,7 @@ func (c Coverage) String() string {
 		text = fmt.Sprintf("Played %s planned stories", share)
 	}
 	if c.Beyond > 0 && c.ByStory {
-		text += fmt.Sprintf(", and %d more within the budget", c.Beyond)
+		text += fmt.Sprintf(", and %d more", c.Beyond)
 	} else if c.Beyond > 0 {
 		text += fmt.Sprintf(", and %d in more unusual situations", c.Beyond)
 	}

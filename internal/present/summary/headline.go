@@ -68,7 +68,7 @@ func (s *Summary) partTested() string {
 		sum.Covered, sum.Planned = sum.Covered+c.Covered, sum.Planned+c.Planned
 	}
 	if text, whole := s.routesTested(); !whole {
-		return "only " + text
+		return text
 	}
 	if !slices.ContainsFunc(s.Coverage, reports.Coverage.Partial) {
 		return ""

@@ -29,10 +29,19 @@ func (s *Summary) routesTested() (text string, whole bool) {
 	}
 	tested, all := s.Coverage[i].RoutesTested()
 	text = fmt.Sprintf("%d of %s tested", tested, reports.Counted(all, "route"))
+	if tested < all && s.Status == reports.Pass {
+		text = "only " + text
+	}
+	if n := s.countRoutes(reports.RouteFailed); n > 0 {
+		text += fmt.Sprintf(", %d with a finding", n)
+	}
+	if n := s.Coverage[i].Unmet; n > 0 {
+		text += ", " + reports.Counted(n, "meeting") + " not reached"
+	}
 	if n := s.countRoutes(reports.RouteLeftOut); n > 0 {
 		text += fmt.Sprintf(", %d more left out", n)
 	}
-	return text, tested == all
+	return text, tested == all && s.Coverage[i].Unmet == 0
 }
 
 // routes returns the routes of an application, the gravest first.
