@@ -147,8 +147,8 @@ func (l *live) Follow(c explore.Case, place int) explore.Follower { return l.beg
 // Shrunk implements explore.Progress.
 func (*live) Shrunk(explore.Case) {}
 
-// Step implements explore.Progress.
-func (l *live) Step(words string, left time.Duration) {
+// showStep is explore.Test.OnStep.
+func (l *live) showStep(words string, left time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.step, l.expected = words, l.now().Add(left)

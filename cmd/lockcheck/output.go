@@ -170,6 +170,7 @@ func (a *app) runTest(ctx context.Context, t explore.Test, o liveOptions, parts 
 	l := a.live(ctx, o)
 	defer l.close()
 	t.Progress, t.OnRun, t.OnTotal, t.OnNews = l, printing(l, t.OnRun), printing(l, t.OnTotal), printing(l, t.OnNews)
+	t.OnStep = l.showStep
 	result, err := t.Run(ctx, parts...)
 	if _, unclear := errors.AsType[programs.UnclearError](err); unclear {
 		return result, usage(err)

@@ -50,6 +50,8 @@ type Test struct {
 	OnRun    func(*Trial)      // a run that counts by itself; it has its folder
 	OnTotal  func(*Total)      // the trials of a search that passed
 	OnNews   func(line string) // a failure has been seen, or has not been confirmed
+	// OnStep says how far the search has come, and how long the rest may take. left is 0 if that is not known.
+	OnStep func(words string, left time.Duration)
 
 	Result    Result
 	until     time.Time // when the budget is used up, or zero
@@ -180,8 +182,6 @@ type Progress interface {
 	Follow(c Case, place int) Follower
 	// Shrunk is called with each smaller case that still fails.
 	Shrunk(Case)
-	// Step says how far the search has come, and how long the rest may take. left is 0 if that is not known.
-	Step(words string, left time.Duration)
 }
 
 // Follower shows a run while it is in progress.
@@ -201,7 +201,6 @@ type unfollowed struct{}
 func (unfollowed) Begin(int, time.Time, bool) {}
 func (unfollowed) Follow(Case, int) Follower  { return unfollowed{} }
 func (unfollowed) Shrunk(Case)                {}
-func (unfollowed) Step(string, time.Duration) {}
 func (unfollowed) Observe(history.Event)      {}
 func (unfollowed) Leave(string)               {}
 func (unfollowed) End(string, bool, bool)     {}

@@ -60,7 +60,7 @@ func (v visit) cost() int {
 
 // runApplication records the requests, and then races them.
 func (s *search) runApplication(ctx context.Context) error {
-	s.test.Progress.Step("starting the copies, and recording requests", 0)
+	s.showStep("starting the copies, and recording requests", 0)
 	played, result, err := s.theatre.play(s.caseOf(story{summary: "its tests"}), s.pace(ctx, false))
 	if err != nil {
 		return err
@@ -139,6 +139,12 @@ func (s *search) tell(line string) {
 	}
 }
 
+func (s *search) showStep(words string, left time.Duration) {
+	if s.test.OnStep != nil {
+		s.test.OnStep(words, left)
+	}
+}
+
 // next returns the next story. The test has one lane, so the earlier stories have all been counted.
 func (app *application) next(ctx context.Context) (explore.Case, bool) {
 	for ctx.Err() == nil {
@@ -172,7 +178,7 @@ func (app *application) showProgress(v visit) {
 		left += time.Since(app.began) / time.Duration(max(1, app.spent)) * time.Duration(waiting.cost())
 	}
 	done, all := app.routes.progress()
-	app.test.Progress.Step(fmt.Sprintf("%d of %s done%s", done, reports.Counted(all, "route"), stage), left)
+	app.showStep(fmt.Sprintf("%d of %s done%s", done, reports.Counted(all, "route"), stage), left)
 }
 
 // enter lets the player make the model of a meeting, and plans its stories. It does nothing if the meeting has none.
