@@ -139,7 +139,7 @@ func (r *recorder) observe(sent request.Recorded, whole bool) (address string, e
 	}
 	r.awaitTurn()
 	r.save()
-	e, status := &tour.Exchange{Recorded: sent, Sent: time.Now()}, &atomic.Int64{}
+	e, status := &tour.Exchange{Recorded: sent, Sent: time.Now(), Pending: r.pending()}, &atomic.Int64{}
 	status.Store(unanswered)
 	if !whole {
 		e.Body, e.Obstacle = "", fmt.Sprintf("its body has more than %d MiB", front.LongestBody>>20)
@@ -152,6 +152,17 @@ func (r *recorder) observe(sent request.Recorded, whole bool) (address string, e
 		status.Store(int64(a.Status))
 		r.traffic.Wake()
 	}
+}
+
+// pending returns the recent requests that have no answer yet. Older ones are streams or long polls.
+func (r *recorder) pending() (open []*tour.Exchange) {
+	const recent = 16
+	for i := max(0, len(r.exchanges)-recent); i < len(r.exchanges); i++ {
+		if r.statuses[i].Load() == unanswered {
+			open = append(open, r.exchanges[i])
+		}
+	}
+	return open
 }
 
 // findSecretsIn makes the rig hide the passwords and sessions in some texts from now on.

@@ -24,6 +24,7 @@ type Exchange struct {
 	Sent    time.Time
 	Calls   servicelog.Calls         // one of each sort, without the background
 	Changes func() []contents.Change // they include what the tests have written themselves
+	Pending []*Exchange              // the latest of the earlier requests that had no answer yet
 	// Obstacle says why the request cannot be sent again in its data, or is "".
 	Obstacle string
 
@@ -92,6 +93,7 @@ func New(exchanges []*Exchange, hide func(string) string) *Tour {
 			e.Calls[i] = general[c]
 		}
 	}
+	returnWrites(exchanges)
 	t.routine = routineOf(exchanges)
 	t.sort()
 	return t

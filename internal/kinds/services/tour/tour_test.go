@@ -35,6 +35,7 @@ func callsOf(words string) (calls servicelog.Calls, changes []contents.Change) {
 }
 
 // tourOf reads lines of the form "USER METHOD TARGET [BODY] | STATUS | CALLS". They are sent a second apart.
+// A status that ends with "early" means that the last request had no answer yet.
 func tourOf(lines ...string) *Tour {
 	var all []*Exchange
 	for i, line := range lines {
@@ -46,6 +47,9 @@ func tourOf(lines ...string) *Tour {
 			Sent:     time.Unix(int64(i), 0), Calls: calls, Changes: func() []contents.Change { return changes },
 		}
 		fmt.Sscan(parts[1], &e.Status)
+		if strings.Contains(parts[1], "early") {
+			e.Pending = all[i-1 : i]
+		}
 		all = append(all, e)
 	}
 	return New(all, strings.Clone)
@@ -159,5 +163,22 @@ func TestASurveyKeepsAKindWhoseWriteNobodyShows(t *testing.T) {
 	tour.Survey(tour.Kinds, time.Second, func(e *Exchange, _ time.Duration) Sighting { return Sighting{Status: e.Status} })
 	if k := tour.Kinds[0]; !k.Changed || k.Lacks(nil) != "WRITE accounts" {
 		t.Errorf("changed: %v; it lacks %q", k.Changed, k.Lacks(nil))
+	}
+}
+
+func TestTheWritesOfASlowRequestDoNotCountForTheNextOne(t *testing.T) {
+	var got []string
+	for _, k := range tourOf(
+		"- POST /signup | 201 | +users:1 +sessions:1",
+		"- POST /signup | 201 | +users:2",
+		"- POST /deposit | 200 early | +sessions:2 ~accounts:1",
+		"- POST /deposit | 200 | ~accounts:1",
+		"- POST /signup | 201 | +users:3",
+		"- GET /visit | 200 early | +sessions:3",
+	).Kinds {
+		got = append(got, fmt.Sprint(k.Route, " ", len(k.Exchanges), " ", len(k.effects)))
+	}
+	if want := []string{"POST /signup 2 2", "POST /deposit 2 1", "POST /signup 1 1", "GET /visit 1 1"}; !slices.Equal(got, want) {
+		t.Errorf("got the kinds %q, want %q", got, want)
 	}
 }
