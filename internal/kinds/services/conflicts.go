@@ -63,13 +63,16 @@ func interferes(calls servicelog.Calls, c, rival *servicelog.Call, waits bool) b
 	return (writes(c) || writes(rival) && !waits) && touchSameData(c, rival)
 }
 
+// interferesWithAny reports whether c interferes with one of rivals, none of which waits.
+func interferesWithAny(calls servicelog.Calls, c *servicelog.Call, rivals servicelog.Calls) bool {
+	return slices.ContainsFunc(rivals, func(rival *servicelog.Call) bool { return interferes(calls, c, rival, false) })
+}
+
 // canRace reports whether a request that is held back at its nth call can end differently from one request after
 // another. That takes a conflict before the hold, and one after it. A first conflict counts if it writes, because
 // the check for it may have used no server.
 func canRace(calls servicelog.Calls, n int, rivals servicelog.Calls) bool {
-	conflict := func(c *servicelog.Call) bool {
-		return slices.ContainsFunc(rivals, func(rival *servicelog.Call) bool { return interferes(calls, c, rival, false) })
-	}
+	conflict := func(c *servicelog.Call) bool { return interferesWithAny(calls, c, rivals) }
 	if !slices.ContainsFunc(calls, conflict) { // the requests may still share a file or a cache
 		return calls[n] == firstEffect(calls)
 	}
@@ -87,9 +90,7 @@ func (p plan) sameAs(played story, log *servicelog.Log) func(story) bool {
 	rivals := log.Calls.Of(b).Where(func(c *servicelog.Call) bool { return c.Sent < held.HeldUntil })
 	waiting := rivals.Where(func(c *servicelog.Call) bool { return c.Answered == 0 || c.Answered > held.HeldUntil })
 	// Unless a server shows what has stopped the second request, it may get further at another hold.
-	if !slices.ContainsFunc(calls[:played.step], func(c *servicelog.Call) bool {
-		return changes(c) && slices.ContainsFunc(rivals, func(rival *servicelog.Call) bool { return interferes(calls, c, rival, false) })
-	}) {
+	if !slices.ContainsFunc(calls[:played.step], func(c *servicelog.Call) bool { return changes(c) && interferesWithAny(calls, c, rivals) }) {
 		rivals = append(rivals, p.Requests[played.pair[1]].Calls()...)
 	}
 	return func(x story) bool {

@@ -17,8 +17,8 @@ import (
 // protectionOf lists what the calls of a request and the indexes of its tables do against a rival. It does not say that this is enough.
 func protectionOf(r model.Profile, tables schema.Tables) (all []string) {
 	for _, c := range r.Calls().With(servicelog.Locks, servicelog.Writes, servicelog.Begins, "") {
-		if text := protectionBy(c, r, tables); text != "" && !slices.Contains(all, text) {
-			all = append(all, text)
+		if text := protectionBy(c, r, tables); text != "" {
+			all = withNew(all, text)
 		}
 	}
 	isLock := func(text string) bool { return strings.HasPrefix(text, "the lock") }
