@@ -25,7 +25,7 @@ func conflicts(c *servicelog.Call, others servicelog.Calls) bool {
 	})
 }
 
-// touchSameData reports whether two calls may use the same table or key. Of Redis the exact keys are known.
+// touchSameData reports whether two calls may use the same table or key. Calls to Redis are compared by their exact keys.
 func touchSameData(c, other *servicelog.Call) bool {
 	isMasked := func(name string) bool { return strings.Contains(name, secret.Mask) }
 	switch {

@@ -78,7 +78,8 @@ func (s *search) holdsOf(ctx context.Context, t *explore.Trial, harm checker.Har
 
 // probe plays one story to measure a window. It records the story's harm if the story got a verdict, or if its hold was
 // never reached. It keeps a run with a verdict, so that the search need not play that story again. If the story shows
-// harm that neither a finding nor other has, probe puts it first on the agenda, where it becomes a finding of its own.
+// new harm, probe puts it first on the agenda, where it becomes a finding of its own. Harm is new if it differs from
+// the argument other and from all findings.
 func (s *search) probe(ctx context.Context, x story, other checker.Harm) {
 	x = s.asPlanned(x)
 	played, result, err := s.theatre.play(s.caseOf(x), s.pace(ctx, true))

@@ -64,7 +64,7 @@ func uniqueIndexOf(t schema.Table, rows []servicelog.Row) string {
 	return ""
 }
 
-// isGenerated reports whether a row has a generated value, or none at all, in one of some columns or expressions.
+// isGenerated reports whether any column of an index is generated or empty in r. A column may be an expression, such as lower(name).
 func isGenerated(r servicelog.Row, columns []string) bool {
 	return slices.ContainsFunc(columns, func(column string) bool {
 		for name, value := range r.Values {

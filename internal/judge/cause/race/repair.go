@@ -80,7 +80,7 @@ func (e *evidence) uniqueIndex(read, write *call) string {
 
 func isInsert(c *call) bool { return c.Does.Any(fact.Inserts) }
 
-// adds reports whether the other copy has inserted into a table. If a statement writes several tables, only its first counts.
+// adds reports whether the other copy has inserted into a table. A statement that writes several tables counts only for the first of them.
 func (e *evidence) adds(table schema.Table) bool {
 	return slices.ContainsFunc(e.other.writes, func(w *call) bool { return isInsert(w) && schema.Same(cmp.Or(w.Written...), table.Name) })
 }

@@ -35,7 +35,7 @@ type Answer struct {
 // is false if the body is too long. ended is called once: after the answer, or when a WebSocket has been accepted.
 type Observer func(r request.Recorded, whole bool) (address string, ended func(Answer))
 
-// Proxy is such a proxy.
+// Proxy passes the requests that arrive at one loopback port to a service.
 type Proxy struct {
 	Port      string
 	listeners []net.Listener

@@ -19,7 +19,7 @@ func Independent(c *program.Config, idle Idle, alone, inTurn []Run) bool {
 	_ = idle.teach(m) // it never fails
 	m.learnNoise(slices.Concat(inTurn, alone)...)
 	m.update()
-	// Both may renew the same timestamp, such as that of their session.
+	// Updates of a timestamp alone do not count, because two unrelated requests may both renew their session.
 	telling := func(rows []servicelog.Row) []servicelog.Row {
 		return slices.DeleteFunc(slices.Clone(rows), func(r servicelog.Row) bool { return r.Spare && r.Change == servicelog.Changed })
 	}

@@ -17,7 +17,7 @@ import (
 func (a *application) studyCast(c found, withFaults bool) {
 	isOwnData := c.data == a.points[c.Requests[0].Place()]
 	tries := make([]model.Run, len(c.Requests))
-	for i, e := range slices.Backward(c.Requests) { // the later request is the more likely to fail
+	for i, e := range slices.Backward(c.Requests) { // the second request fails more often, so trying it first saves time
 		a.do(func() { tries[i] = a.tryRecorded(i, e, i > 0 || !isOwnData) })
 	}
 	for _, try := range tries {
@@ -71,7 +71,8 @@ func (a *application) studyCast(c found, withFaults bool) {
 	a.learnCopies()
 }
 
-// errUnfollowed means that the serial runs have changed data without a trace. That data is followed from now on.
+// errUnfollowed means that the serial runs changed data which lockcheck was not tracking, such as a new table.
+// lockcheck now tracks that data, so the meeting can be tried again.
 var errUnfollowed = errors.New("the requests change data without a notification or a trigger")
 
 // sendAlone sends a recorded request to the first copy, and waits for the work that follows its answer.

@@ -71,7 +71,7 @@ type session struct {
 	restored  time.Time         // when the latest restore began
 	repeated  time.Time         // when the serial runs of a meeting were last made again
 	fresh     bool              // the copies remember their requests, so each restore replaces them
-	idleSeen  bool              // the copies of a service have been watched without a request
+	idleSeen  bool              // lockcheck has already observed what the idle copies send
 	idleLocks int               // the advisory locks that stay after serial runs
 	hopeless  []string          // the leftovers and hangs from which the program has not recovered, although it had its lease
 	provoked  map[sentBy]string // what the program has said when a call failed

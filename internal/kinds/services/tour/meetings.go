@@ -90,7 +90,7 @@ func (t *Tour) pairs(kinds []*Kind) (all []Meeting) {
 	for _, k := range kinds {
 		chosen[k] = true
 	}
-	// These have the earlier requests that have changed data.
+	// recent and the three indexes hold the earlier requests that changed data.
 	var recent []*Exchange
 	byRow, byName, byKind := map[string][]*Exchange{}, map[string][]*Exchange{}, map[*Kind]*Exchange{}
 	lastWriters := map[string]*Exchange{}

@@ -38,7 +38,7 @@ func looksGenerated(segment string) bool {
 type reader struct {
 	stored map[string][]string // the tables of the values in new rows
 	fixed  map[string]bool     // the segments that a path had before any row did
-	taken  map[string]bool     // the beginnings of paths whose last segment is a parameter
+	taken  map[string]bool     // the path prefixes that are known to end in a parameter
 	made   map[string]int      // the ids that the service has generated, with the places of their requests
 	inKeys map[string]bool     // the words that keys have had
 	ids    words

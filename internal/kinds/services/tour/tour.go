@@ -64,7 +64,7 @@ func isSafe(method string) bool {
 	return method == http.MethodGet || method == http.MethodHead || method == http.MethodOptions
 }
 
-// Tour is what a recording has shown.
+// Tour holds the recorded requests of an application, grouped into kinds.
 type Tour struct {
 	Kinds []*Kind // in the order of their first requests
 

@@ -14,8 +14,8 @@ import (
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
-// callsOf reads words such as "users" for a read, and "+users:7" or "~users:7" for a row that is added or changed.
-// Further values of a new row follow after commas.
+// callsOf parses a list of database calls. "users" reads that table, "+users:7" inserts the row with the id 7,
+// and "~users:7" updates that row. "+users:7,ada" also gives the row the value "ada".
 func callsOf(words string) (calls servicelog.Calls, changes []contents.Change) {
 	for word := range strings.FieldsSeq(words) {
 		table, values, writes := strings.Cut(strings.TrimLeft(word, "+~"), ":")
