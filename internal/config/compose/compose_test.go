@@ -42,7 +42,7 @@ func TestRoles(t *testing.T) {
 	for text, want := range map[string]string{
 		web + ` | gui: {image: adminer, ports: [8080], depends_on: [db]}`:                       `web under test: two copies, on port 8000 .* gui runs as`,
 		web + ` | frontend: {image: site, ports: [3000], environment: [DB_HOST=db]}`:            `web under test`,
-		web + ` | tasks: {image: shop, command: celery -A shop worker, expose: [9100]}`:         `tasks stops`,
+		web + ` | tasks: {image: shop, command: celery -A shop worker, expose: [9100]}`:         `tasks takes part`,
 		web + ` | schema: {image: shop, command: ./manage.py migrate, depends_on: [db]}`:        `schema runs once`,
 		web + ` | cache: {image: "example.org:5000/bitnami/valkey:8"}`:                          `cache server .*\(redis\)`,
 		web + ` | sql: {image: "mysql:8.4", command: --mysql-native-password=ON}`:               `sql server .*\(mysql\)`,

@@ -19,12 +19,13 @@ type Role int
 // The roles, in the order in which they are printed.
 const (
 	UnderTest Role = iota + 1
+	// Companion is a further service with the team's own code that uses the data, such as a worker. It runs as one copy.
+	Companion
 	Readable
 	Replaced
 	OneShot
 	Plain
-	// Background is a worker or a scheduler that the service under test does not need. Its writes would come
-	// at any moment, so no two runs would have the same data.
+	// Background is a service that the user has left out, or a worker beside a program that takes no requests.
 	Background
 	// Controller has the socket of the engine, with which it could reach the developer's containers.
 	Controller
@@ -32,11 +33,12 @@ const (
 
 var roleTexts = map[Role]string{
 	UnderTest:  "under test: two copies",
+	Companion:  "takes part, through its own proxies",
 	Readable:   "server whose data is compared",
 	Replaced:   "replaced by {api}",
 	OneShot:    "runs once",
 	Plain:      "runs as the file says",
-	Background: "stops before the stories, because it would change their data",
+	Background: "stops before the stories, and takes no part",
 	Controller: "left out, because it controls the container engine",
 }
 
@@ -113,11 +115,33 @@ func (p *Project) assignRoles(c *program.Config) (err error) {
 		switch {
 		case slices.ContainsFunc(s.Volumes, IsEngineSocket) || s.UseAPISocket:
 			p.Roles[name] = Controller
-		case p.Roles[name] == Plain && p.worksInBackground(s):
+		case p.Roles[name] != Plain:
+		case slices.Contains(c.Without, name):
+			p.Roles[name] = Background
+		case c.IsService() && p.canAccompany(s):
+			p.Roles[name] = Companion
+		case p.worksInBackground(s):
 			p.Roles[name] = Background
 		}
 	}
+	for _, name := range c.Without {
+		if err := registry.OneOf("service", name, p.ServiceNames()); err != nil {
+			return fmt.Errorf("%s: %w", c.Place(program.WithoutField), err)
+		} else if p.Roles[name] != Background {
+			return fmt.Errorf("%s: %s has another role (%s): name a worker, or another service with your own code", c.Place(program.WithoutField), name, roleTexts[p.Roles[name]])
+		}
+	}
 	return nil
+}
+
+// canAccompany reports whether a service may use the data, and can start as late as the copies do.
+func (p *Project) canAccompany(s types.ServiceConfig) bool {
+	subject := p.Services[p.Subject]
+	isNeededEarlier := slices.ContainsFunc(p.With(Readable, OneShot), func(other string) bool { return p.Needs(other, s.Name) })
+	if isTool(s) || isNeededEarlier || strings.HasPrefix(s.NetworkMode, types.ServicePrefix) || s.NetworkMode == "none" {
+		return false
+	}
+	return p.usesServer(s) || p.worksInBackground(s) || hasWord(s, workerWords) && s.Image == subject.Image
 }
 
 // statedServers returns the software that the user has stated, by service.

@@ -57,6 +57,7 @@ func (c *Config) Check() error {
 	c.chooseKind()
 	c.checkService(wrong)
 	c.checkSuite(wrong)
+	c.checkCompanions(wrong)
 	if errors.Join(errs...) == nil && slices.Contains(c.Faults, worklog.Failover) && c.Pairs() == nil {
 		wrong(FaultsField, errors.New("a failover needs a replica: choose a backend such as redis-replicated or postgres-replicated"))
 	}

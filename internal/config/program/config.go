@@ -48,6 +48,7 @@ type Config struct {
 	Service
 	Suite
 	Compose
+	Companions
 
 	Accept   []string      `json:"accept,omitempty"` // kinds of harm
 	Faults   []string      `json:"faults,omitempty"` // nil means all
@@ -107,7 +108,7 @@ func (c *Config) Fields() []settings.Field {
 		{Name: AcceptField, Doc: "kinds of harm that do not fail the test: " + strings.Join(servicelog.HarmKinds(), ", "), Value: settings.List{To: &c.Accept, Split: words}},
 		{Name: "timeout", Doc: "time limit of each command, for a daemon to begin its work, and for a takeover", Value: &c.Timeout},
 		{Name: "parallel", Doc: "number of stories at the same time (default: by the kind of program and the processors)", Value: &c.Parallel},
-	}, slices.Concat(c.Suite.fields(), c.Service.fields(), c.Compose.fields())...)
+	}, slices.Concat(c.Suite.fields(), c.Service.fields(), c.Compose.fields(), c.Companions.fields())...)
 }
 
 func words(text string) ([]string, error) {
@@ -146,7 +147,7 @@ func (c *Config) Texts() []string {
 	for _, name := range slices.Sorted(maps.Keys(c.scripts())) {
 		all = append(all, shell.Script(*c.scripts()[name])...)
 	}
-	for _, text := range c.Service.texts() {
+	for _, text := range slices.Concat(c.Service.texts(), c.besideScripts()) {
 		all = append(all, shell.Script(text)...)
 	}
 	return append(all, request.Credentials(c.Service.texts()...)...)
@@ -156,7 +157,11 @@ func (c *Config) Texts() []string {
 func (c *Config) Masked(known secret.Set) *Config {
 	masked := *c
 	masked.Command, masked.Env = known.HideArgs(c.Command), known.HideArgs(c.Env)
-	masked.Service = c.Service.masked(known)
+	masked.Service, masked.Beside = c.Service.masked(known), nil
+	for _, entry := range c.Beside {
+		name, script, _ := strings.Cut(entry, "=")
+		masked.Beside = append(masked.Beside, name+"="+known.HideScript(script))
+	}
 	if c.DataServer != nil {
 		masked.DataServer = c.DataServer.Masked(known)
 	}

@@ -69,7 +69,7 @@ func newSearch(t *explore.Test) *search {
 	}
 }
 
-// Test is the part of a test whose first subject is such a program. The programs of further subjects run beside it.
+// Test is the part of a test whose first subject is such a program.
 // A budget ends the test early, or adds stories after the usual plan.
 func Test(ctx context.Context, t *explore.Test) error {
 	s := newSearch(t)
@@ -84,9 +84,6 @@ func Test(ctx context.Context, t *explore.Test) error {
 // onLanes calls a function while the search has real servers to play on. It completes the setting.
 func (s *search) onLanes(ctx context.Context, setting replicas.Setting, f func() error) (err error) {
 	setting.Config = s.spec.Program
-	for _, other := range s.test.Subjects[1:] {
-		setting.Beside = append(setting.Beside, other.Program)
-	}
 	if setting.Config.Contained() {
 		if setting.Images, err = stack.Build(ctx, setting.Config); err == nil {
 			defer func() { err = errors.Join(err, setting.Images.Close()) }()
@@ -164,7 +161,7 @@ func lanesFor(c *program.Config) int {
 
 func (s *search) caseOf(story story) explore.Case {
 	sc := &scenarios.Scenario{
-		Name: s.spec.Program.Title(), Summary: story.summary, Clients: replicas.CopyNames(len(s.test.Subjects) - 1), Key: scenarios.DefaultKey,
+		Name: s.spec.Program.Title(), Summary: story.summary, Clients: []string{a, b}, Key: scenarios.DefaultKey,
 		TTL: scenarios.Duration{Time: cmp.Or(s.spec.TTL, program.DefaultLease)}, Moves: story.moves,
 	}
 	if s.from != "" {

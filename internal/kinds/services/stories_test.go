@@ -2,6 +2,7 @@ package services
 
 import (
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/lockcheck/lockcheck/history"
@@ -10,6 +11,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
+	"github.com/lockcheck/lockcheck/internal/sys/shell"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -45,13 +47,10 @@ func TestAFurtherProgramRunsBesideTheCopies(t *testing.T) {
 	needServers(t)
 	t.Parallel()
 	serverstest.Admit(t)
-	part := func(name string) run.Spec {
-		return specOf(t, "outbox", func(c *program.Config) {
-			if c.Command = append(c.Command, name); name == "service" {
-				c.Requests, c.Faults = []string{"POST /welcome"}, []string{onlyRaces}
-			}
-		})
-	}
+	spec := specOf(t, "outbox", func(c *program.Config) {
+		c.Beside = []string{"sender=" + shell.Join(append(slices.Clone(c.Command), "sender")...)}
+		c.Command, c.Requests, c.Faults = append(c.Command, "service"), []string{"POST /welcome"}, []string{onlyRaces}
+	})
 	x := instance{&family{}, subject{status: reports.Violation, want: `POST /mails was called 2 times instead of 1.*Takes no fault.*No lock`}}
-	x.check(t, runTest(t, false, Test, part("service"), part("sender")))
+	x.check(t, runTest(t, false, Test, spec))
 }

@@ -22,6 +22,13 @@ import (
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
 )
 
+// pattern is the idle container of a service that runs as copies. Each copy gets its settings.
+type pattern struct {
+	container.InspectResponse
+	service string
+	health  container.HealthConfig
+}
+
 // Copy is one life of a copy: a new container in that copy's pod. Its methods may be called concurrently.
 type Copy struct {
 	*docker.Container
@@ -29,6 +36,7 @@ type Copy struct {
 	Exited <-chan struct{} // is closed when the container has ended
 
 	stack *Stack
+	like  *pattern
 	name  string // of the container
 	pid   int    // 0 if it had ended before the engine was asked
 	start int64  // of that process
@@ -37,9 +45,13 @@ type Copy struct {
 
 // describeCopy returns the pattern with the service's own program, in the pod of a copy.
 func (s *Stack) describeCopy(name string) client.ContainerCreateOptions {
-	service, chosen := s.source.Services[s.source.Subject], s.images.config
+	like, chosen := s.patterns[s.options.Copies[name]], *s.images.config
+	service := s.source.Services[like.service]
+	if like.service != s.source.Subject {
+		chosen.Command, chosen.Ready = nil, ""
+	}
 	values := program.Values{program.API: "http://" + apiHost, program.Copy: name}
-	c, host := *s.pattern.Config, *s.pattern.HostConfig
+	c, host := *like.Config, *like.HostConfig
 	c.Entrypoint, c.Cmd, c.Hostname, c.Domainname, c.ExposedPorts, c.Labels = service.Entrypoint, service.Command, "", "", nil, s.engine.Labels
 	c.Env, c.Tty = slices.Clone(c.Env), c.Tty || chosen.Ready != ""
 	for i, variable := range c.Env {
@@ -52,12 +64,12 @@ func (s *Stack) describeCopy(name string) client.ContainerCreateOptions {
 	}
 	host.NetworkMode, host.RestartPolicy, host.LogConfig = container.NetworkMode(s.networkOf(s.copies[name])), container.RestartPolicy{}, container.LogConfig{Type: "none"}
 	// The pattern's volumes are shared, because the engine would fill each new anonymous one from the image.
-	host.VolumesFrom, host.Binds, host.AutoRemove = []string{s.pattern.ID}, nil, true
+	host.VolumesFrom, host.Binds, host.AutoRemove = []string{like.ID}, nil, true
 	host.Mounts = slices.DeleteFunc(slices.Clone(host.Mounts), func(m mount.Mount) bool { return m.Type != mount.TypeTmpfs })
-	return client.ContainerCreateOptions{Name: s.engine.Name + "-" + s.source.Subject + "-" + strings.ToLower(rand.Text()[:8]), Config: &c, HostConfig: &host}
+	return client.ContainerCreateOptions{Name: s.engine.Name + "-" + like.service + "-" + strings.ToLower(rand.Text()[:8]), Config: &c, HostConfig: &host}
 }
 
-// StartCopy starts the service under test in the pod of a copy. The caller must kill the result unless there is an error.
+// StartCopy starts a copy's service in the pod of that copy. The caller must kill the result unless there is an error.
 func (s *Stack) StartCopy(name string) (*Copy, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), engineLimit) // the engine would go on with a cancelled start
 	defer cancel()
@@ -80,7 +92,7 @@ func (s *Stack) StartCopy(name string) (*Copy, error) {
 		defer attached.Close()
 		copyOutput(sink, attached.Reader, described.Config.Tty)
 	}()
-	x := &Copy{Container: s.engine.Container(described.Name), Output: output, stack: s, name: described.Name}
+	x := &Copy{Container: s.engine.Container(described.Name), Output: output, stack: s, like: s.patterns[s.options.Copies[name]], name: described.Name}
 	if err := errors.Join(s.mirrorPorts(), x.run(ctx)); err != nil {
 		return nil, errors.Join(err, output.Close(), s.engine.Remove(ctx, x.name))
 	}
@@ -123,7 +135,7 @@ func (x *Copy) run(ctx context.Context) error {
 	}
 	x.pid = c.State.Pid
 	_, x.start, _ = guard.State(x.pid) // MainPID notices if it has ended
-	for _, hook := range x.stack.source.Services[x.stack.source.Subject].PostStart {
+	for _, hook := range x.stack.source.Services[x.like.service].PostStart {
 		o := client.ExecCreateOptions{Cmd: hook.Command, User: hook.User, Privileged: hook.Privileged, WorkingDir: hook.WorkingDir, Env: hook.Environment.ToMapping().Values()}
 		if err := x.exec(ctx, o); err != nil {
 			return fmt.Errorf("post_start: %w", err)
@@ -179,7 +191,7 @@ func (x *Copy) Kill(ctx context.Context) (err error) {
 
 // AskToStop sends the container its stop signal, as a deployment does.
 func (x *Copy) AskToStop(ctx context.Context) (proof string, err error) {
-	signal := cmp.Or(x.stack.pattern.Config.StopSignal, "SIGTERM")
+	signal := cmp.Or(x.like.Config.StopSignal, "SIGTERM")
 	_, err = x.stack.engine.ContainerKill(ctx, x.name, client.ContainerKillOptions{Signal: signal})
 	return fmt.Sprintf("the engine has sent %s to container %s", signal, x.name), err
 }

@@ -40,7 +40,7 @@ func (s *Stack) healthOf(ctx context.Context, service string) (h container.Healt
 // AwaitHealth repeats the service's health check until it passes, or the engine would give up. It returns the
 // last failure. The engine does not check a copy, because those calls would mix with the calls of a story.
 func (x *Copy) AwaitHealth(ctx context.Context) (failure error) {
-	h := x.stack.health
+	h := x.like.health
 	if h.Test == nil {
 		return nil
 	}

@@ -63,7 +63,7 @@ func (s *Stack) isolate(ctx context.Context) (err error) {
 		Internal: true, Labels: s.engine.Labels,
 		Ipam: types.IPAMConfig{Config: []*types.IPAMPool{{Subnet: s.subnet.String(), Gateway: gateway.String()}}},
 	}
-	if s.connect(s.options.Copies); !s.subnet.Contains(s.nextAddress()) {
+	if s.connect(); !s.subnet.Contains(s.nextAddress()) {
 		return fmt.Errorf("%d services are too many: put those that %s does not need into a profile", len(s.images.built.Services), s.source.Subject)
 	}
 	return s.write(projectFile, s.project)
@@ -117,27 +117,33 @@ func (s *Stack) writeForCommands() error {
 	return s.write(commandsFile, p)
 }
 
-// connect gives a pod to each copy, and to each service that is no server. The container of the service under
-// test stays idle: it is the pattern for the copies, and the place for "docker compose exec".
-func (s *Stack) connect(copies []string) {
+// connect gives a pod to each copy, and to each service that is no server. The container of a service that runs
+// as copies stays idle: it is their pattern, and the place for "docker compose exec".
+func (s *Stack) connect() {
 	all, names := s.project.Services, s.project.ServiceNames()
 	toAPI := types.HostsList{apiHost: {s.fronts[apiHost].String()}}
 	for _, name := range s.source.With(compose.Replaced) {
 		maps.Copy(toAPI, s.hostsOf(name, s.fronts[apiHost]))
 	}
 	toFronts := maps.Clone(toAPI)
-	for _, name := range s.source.With(compose.Readable, compose.Plain) {
+	for _, name := range s.source.With(compose.Readable, compose.Plain, compose.Companion) {
 		if all[name].NetworkMode == "" {
 			s.fronts[name] = s.nextAddress()
 			maps.Copy(toFronts, s.hostsOf(name, s.fronts[name]))
 		}
 	}
-	for _, name := range copies {
-		s.copies[name] = s.addPod("lockcheck-copy-"+name, "copy "+name, all[s.source.Subject], toFronts)
+	var copies []string // of the service under test
+	for _, name := range slices.Sorted(maps.Keys(s.options.Copies)) {
+		if s.options.Copies[name] == s.source.Subject {
+			copies, s.copies[name] = append(copies, name), s.addPod("lockcheck-copy-"+name, "copy "+name, all[s.source.Subject], toFronts)
+		}
 	}
 	for _, name := range names {
-		c := all[name]
+		c, hosts := all[name], toAPI
 		switch {
+		case s.source.Roles[name] == compose.Companion:
+			c, hosts = s.asHolder(c), maps.Clone(toFronts)
+			maps.DeleteFunc(hosts, func(host string, _ []string) bool { return slices.Contains(s.source.HostNames(name), host) })
 		case name == s.source.Subject:
 			c = s.asHolder(c)
 			for network := range c.Networks {
@@ -150,12 +156,17 @@ func (s *Stack) connect(copies []string) {
 			s.addresses[name] = s.nextAddress()
 			c.Networks[ownNetwork] = &types.ServiceNetworkConfig{Ipv4Address: s.addresses[name].String()}
 		} else if c.NetworkMode == "" {
-			p := s.addPod("lockcheck-pod-"+name, "the service "+name, c, toAPI)
+			p := s.addPod("lockcheck-pod-"+name, "the service "+name, c, hosts)
 			s.pods[name] = p
 			c.NetworkMode, c.Networks, c.ExtraHosts, c.Hostname, c.DomainName = s.networkOf(p), nil, nil, "", ""
 			c.DNS, c.DNSOpts, c.DNSSearch, c.Sysctls = nil, nil, nil, nil
 		}
 		all[name] = c
+	}
+	for name, service := range s.options.Copies {
+		if service != s.source.Subject { // other services reach a companion in its own pod
+			s.copies[name] = s.pods[service]
+		}
 	}
 }
 

@@ -95,12 +95,13 @@ func (r *Server) Restart(ctx context.Context, keepData bool) error {
 	return r.await(ctx)
 }
 
-// ReadSource returns a small file as the copies see it when they start, or "". A relative path begins at their working folder.
-func (s *Stack) ReadSource(ctx context.Context, file string) string {
+// ReadSource returns a small file as a copy sees it when it starts, or "". A relative path begins at its working folder.
+func (s *Stack) ReadSource(ctx context.Context, copyName, file string) string {
+	like := s.patterns[s.options.Copies[copyName]]
 	if !path.IsAbs(file) {
-		file = path.Join("/", s.pattern.Config.WorkingDir, file)
+		file = path.Join("/", like.Config.WorkingDir, file)
 	}
-	return s.readWhole(ctx, s.pattern.ID, file)
+	return s.readWhole(ctx, like.ID, file)
 }
 
 // readFile returns a small file in a container without the white space around its text, or "".

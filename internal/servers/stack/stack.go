@@ -15,7 +15,6 @@ import (
 	"sync"
 
 	"github.com/compose-spec/compose-go/v2/types"
-	"github.com/moby/moby/api/types/container"
 
 	"github.com/lockcheck/lockcheck/internal/config/compose"
 	"github.com/lockcheck/lockcheck/internal/servers/keeper"
@@ -23,8 +22,8 @@ import (
 
 // Options say how the copies are connected.
 type Options struct {
-	Copies []string // their names
-	API    string   // the address of the stand-in for outside APIs
+	Copies map[string]string // the service of each, by its name: the one under test, or a companion
+	API    string            // the address of the stand-in for outside APIs
 	// Forward takes over a connection to a service that listens at address. from names a copy, or is "" for
 	// another container. service is "" for the stand-in. After an error, the stack closes the connection.
 	Forward func(from, service, address string, c *net.TCPConn) error
@@ -35,16 +34,15 @@ type Stack struct {
 	Servers []*Server
 
 	workspace
-	options Options
-	images  *Images
-	source  *compose.Project
-	project *types.Project         // as Docker Compose gets it
-	layers  map[string]fs.FileInfo // the folder below each overlay
-	pods    map[string]*pod        // by service
-	copies  map[string]*pod
-	started []string
-	pattern container.InspectResponse // the idle container of the service under test; each copy gets its settings
-	health  container.HealthConfig    // the health check of that service
+	options  Options
+	images   *Images
+	source   *compose.Project
+	project  *types.Project         // as Docker Compose gets it
+	layers   map[string]fs.FileInfo // the folder below each overlay
+	pods     map[string]*pod        // by service
+	copies   map[string]*pod
+	started  []string
+	patterns map[string]*pattern // by service, for those that run as copies
 
 	subnet      netip.Prefix
 	lastAddress netip.Addr
@@ -63,7 +61,7 @@ type Stack struct {
 func (i *Images) Start(ctx context.Context, o Options) (_ *Stack, err error) {
 	s := &Stack{
 		options: o, images: i, source: i.source, layers: map[string]fs.FileInfo{}, pods: map[string]*pod{}, copies: map[string]*pod{},
-		addresses: map[string]netip.Addr{}, fronts: map[string]netip.Addr{},
+		patterns: map[string]*pattern{}, addresses: map[string]netip.Addr{}, fronts: map[string]netip.Addr{},
 	}
 	if s.workspace, err = openWorkspace(ctx); err != nil {
 		return nil, err
@@ -77,7 +75,13 @@ func (i *Images) Start(ctx context.Context, o Options) (_ *Stack, err error) {
 }
 
 func (s *Stack) allPods() []*pod {
-	return slices.AppendSeq(slices.Collect(maps.Values(s.copies)), maps.Values(s.pods))
+	all := slices.Collect(maps.Values(s.pods))
+	for _, p := range s.copies {
+		if !slices.Contains(all, p) {
+			all = append(all, p)
+		}
+	}
+	return all
 }
 
 func (s *Stack) startPods(ctx context.Context) error {
@@ -88,7 +92,7 @@ func (s *Stack) startPods(ctx context.Context) error {
 		names = append(names, p.name)
 	}
 	sockets := map[string]*keeper.Listener{}
-	for _, name := range append([]string{s.source.Subject}, names...) {
+	for _, name := range append(s.source.With(compose.UnderTest, compose.Companion), names...) {
 		l, err := keeper.Listen(s.socketOf(name))
 		if err != nil {
 			return err
@@ -151,7 +155,7 @@ func (s *Stack) startServers(ctx context.Context) error {
 	return nil
 }
 
-func (s *Stack) startOthers(ctx context.Context) (err error) {
+func (s *Stack) startOthers(ctx context.Context) error {
 	subject := s.source.Subject
 	names := s.unstarted(func(name string) bool { return !s.source.Needs(name, subject) })
 	needed := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
@@ -160,12 +164,21 @@ func (s *Stack) startOthers(ctx context.Context) (err error) {
 	if err := s.startAndAwait(ctx, names, needed); err != nil {
 		return err
 	}
-	s.health = s.healthOf(ctx, subject)
-	s.pattern, err = s.engine.Inspect(ctx, s.containerOf(subject))
-	return err
+	companions := s.unstarted(func(name string) bool { return s.source.Roles[name] == compose.Companion })
+	if err := s.startAndAwait(ctx, companions, nil); err != nil { // their containers are idle
+		return err
+	}
+	for _, name := range s.source.With(compose.UnderTest, compose.Companion) {
+		idle, err := s.engine.Inspect(ctx, s.containerOf(name))
+		if err != nil {
+			return err
+		}
+		s.patterns[name] = &pattern{idle, name, s.healthOf(ctx, name)}
+	}
+	return nil
 }
 
-// Complete starts the services that depend on the one under test, and stops the background workers.
+// Complete starts the services that depend on the one under test, and stops those that take no part.
 // A copy must be ready first. For a job, Complete starts nothing and needs no copy.
 func (s *Stack) Complete(ctx context.Context) error {
 	names := s.unstarted(func(string) bool { return !s.images.config.Once })

@@ -35,9 +35,6 @@ func (s *session) findSecrets() {
 		texts = append(texts, request.Credentials(fmt.Sprintf("%q: %q", name, value))...)
 	}
 	s.rig.AddSecrets(s.site.adjustSecrets(s.rig.FindSecrets(s.Config, texts...)).With(contents.Remains))
-	for _, other := range s.Beside {
-		s.rig.AddSecrets(s.rig.FindSecrets(other).With(contents.Remains))
-	}
 }
 
 // variables returns the values for an HTTP request: those of the environment, and the placeholders.

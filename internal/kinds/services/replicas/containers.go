@@ -9,8 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/compose-spec/compose-go/v2/types"
-
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/config/compose"
 	"github.com/lockcheck/lockcheck/internal/config/program"
@@ -34,10 +32,6 @@ type containers struct {
 
 func (c *containers) startServers() {
 	var err error
-	if c.Beside != nil {
-		c.fail(errors.New("further programs cannot run beside a compose file"))
-		return
-	}
 	if c.images == nil {
 		if c.images, err = stack.Build(c.ctx, c.Config); err != nil {
 			c.fail(err)
@@ -46,7 +40,7 @@ func (c *containers) startServers() {
 		c.rig.Defer(c.images.Close)
 	}
 	c.findSecrets()
-	c.stack, err = c.images.Start(c.ctx, stack.Options{Copies: []string{First, Second}, API: strings.TrimPrefix(c.rig.Values[program.API], "http://"), Forward: c.forward})
+	c.stack, err = c.images.Start(c.ctx, stack.Options{Copies: c.enlistCompanions(), API: strings.TrimPrefix(c.rig.Values[program.API], "http://"), Forward: c.forward})
 	if c.fail(err); err != nil {
 		return
 	}
@@ -86,6 +80,10 @@ func (c *containers) place(r *replica) {
 }
 
 func (c *containers) awaitStart(r *replica, signs startSigns) {
+	if r.isCompanion() {
+		c.awaitCompanion(r, signs)
+		return
+	}
 	x := r.Process()
 	ctx, cancel := c.Config.Limited(c.ctx)
 	defer cancel()
@@ -138,25 +136,6 @@ func (c *containers) review() {
 }
 
 func (c *containers) findBypass(r *replica) { c.fail(c.stack.Bypass(r.Direct[program.Copy])) }
-
-// folders returns the folder of the compose file, and those from which the service is built or mounted.
-func (c *containers) folders() []string {
-	source := c.images.Source()
-	service, all := source.Services[source.Subject], []string{source.WorkingDir}
-	if service.Build != nil {
-		all = append(all, service.Build.Context)
-	}
-	for _, v := range service.Volumes {
-		if v.Type == types.VolumeTypeBind {
-			all = append(all, v.Source)
-		}
-	}
-	return all
-}
-
-func (c *containers) openSource(path string) (text, local string) {
-	return c.stack.ReadSource(c.ctx, path), ""
-}
 
 func (c *containers) adjustSecrets(found secret.Set) secret.Set {
 	return c.images.Source().Secrets(found)

@@ -17,35 +17,33 @@ import (
 // Names of the copies of the program under test.
 const First, Second = model.First, model.Second
 
-// CopyNames returns the names of all copies in a test with some further programs.
-func CopyNames(beside int) (names []string) {
-	for i := range 2 + beside {
-		names = append(names, string(rune('A'+i)))
-	}
-	return names
-}
-
 // replica is a copy in a session.
 type replica struct {
 	*rig.Copy
 	name    string // workers and schedulers exchange their names
 	address string // at which it listens
 	used    bool   // it has had a request since its start
+	early   bool   // see companion
 }
 
 // Name implements watch.Copy.
 func (r *replica) Name() string { return r.name }
 
 func (s *session) newCopies() {
-	programs := slices.Concat([]*program.Config{s.Config, s.Config}, s.Beside)
-	for i, name := range CopyNames(len(s.Beside)) {
-		c, err := s.rig.NewCopy(name, programs[i])
+	for i, p := range append([]companion{{Config: s.Config}, {Config: s.Config}}, s.companions...) {
+		name := s.nameOf(p)
+		if i < 2 {
+			name = []string{First, Second}[i]
+		} else {
+			s.traffic.Join(name)
+		}
+		c, err := s.rig.NewCopy(name, p.Config)
 		if s.fail(err); err != nil {
 			return
 		}
 		c.Values[program.API], err = s.rig.Stage.Route(name, servicelog.API, s.rig.Values[program.API])
 		s.fail(err)
-		r := &replica{Copy: c, name: name}
+		r := &replica{Copy: c, name: name, early: p.early}
 		s.site.place(r)
 		s.copies, s.watch.Copies = append(s.copies, r), append(s.watch.Copies, r)
 	}
@@ -86,9 +84,7 @@ func (s *session) launch(r *replica) {
 // complete starts whatever needs a ready copy of the program under test.
 func (s *session) complete() {
 	s.site.complete()
-	for _, r := range s.copies[2:] {
-		s.do(func() { s.launch(r) })
-	}
+	s.launchCompanions(false)
 }
 
 // awaitIdle waits until a copy sleeps. It looks for new processes first.

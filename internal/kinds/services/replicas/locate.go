@@ -42,7 +42,8 @@ func (p *Player) Locate(ctx context.Context, calls ...Blamed) []servicelog.Origi
 			suspects[i].Output = s.provoked[sender]
 		}
 	}
-	origins := (&origin.Checkout{Folders: s.site.folders(), Open: s.site.openSource, Hide: s.rig.Hide}).Locate(suspects...)
+	open := func(path string) (text, local string) { return s.site.openSource(s.b, path) }
+	origins := (&origin.Checkout{Folders: s.site.folders(), Open: open, Hide: s.rig.Hide}).Locate(suspects...)
 	if provoked && s.Config.Records() && s.seen.Start > model.SlowStart && s.a.Runs() { // an application may have dozens of findings
 		s.trouble = trouble{ctx: ctx}
 		s.learn(model.Repeat{Run: s.alone(0)})

@@ -24,8 +24,6 @@ import (
 // Setting is what all stories of a test have in common.
 type Setting struct {
 	Config *program.Config // the program under test; it runs as the copies A and B
-	// Beside has further programs on the same servers. Each has one copy: C, D and so on.
-	Beside []*program.Config
 	// Tell shows a line to the user. If it is nil, the line goes to standard error.
 	Tell func(line string)
 	// Images are those of the compose file in Config. If it is nil, the player builds them when it needs them.

@@ -45,7 +45,7 @@ func (service) move(*story, scenarios.Move) (made bool) { return false }
 
 // start runs the set-up, the copies and the preparation.
 func (s service) start() {
-	s.do(s.setUp, func() { s.launch(s.a) }, func() { s.launch(s.b) }) // in turn, because each may migrate the schema
+	s.do(s.setUp, func() { s.launchCompanions(true) }, func() { s.launch(s.a) }, func() { s.launch(s.b) }) // in turn, because each may migrate the schema
 	s.do(s.complete, s.prepare)
 }
 

@@ -52,16 +52,17 @@ type session struct {
 	driver driver
 	site   site
 
-	rig     *rig.Rig
-	copies  []*replica
-	a, b    *replica // the copies of the program under test; faults hit a
-	traffic *traffic.Traffic
-	watch   *watch.Watcher
-	data    *contents.Data
-	api     provider.API
-	sender  sender
-	front   *front.Proxy           // nil unless the requests are recorded
-	asked   atomic.Pointer[string] // the address of the copy that has got the latest request
+	rig        *rig.Rig
+	companions []companion
+	copies     []*replica // A, B, and those of the companions
+	a, b       *replica   // the copies of the program under test; faults hit a
+	traffic    *traffic.Traffic
+	watch      *watch.Watcher
+	data       *contents.Data
+	api        provider.API
+	sender     sender
+	front      *front.Proxy           // nil unless the requests are recorded
+	asked      atomic.Pointer[string] // the address of the copy that has got the latest request
 
 	model    *model.Model
 	seen     model.Copies
@@ -96,7 +97,10 @@ func newSession(ctx context.Context, setting Setting, on *stage.Stage) *session 
 	if s.Config.Records() {
 		s.driver = &application{service: service{s}}
 	}
-	s.traffic = traffic.New(CopyNames(len(s.Beside)), s.rig.Hide, s.model.WithRole)
+	s.traffic = traffic.New([]string{First, Second}, s.rig.Hide, s.model.WithRole)
+	for _, c := range s.Config.LocalCompanions() {
+		s.companions = append(s.companions, companion{Config: c})
+	}
 	s.watch = &watch.Watcher{Traffic: s.traffic, Waits: s.waits, Over: s.failed}
 	if s.site = (&local{session: s}); s.Config.Contained() {
 		s.site = &containers{session: s, images: s.Images}

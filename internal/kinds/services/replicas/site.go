@@ -39,7 +39,7 @@ type site interface {
 	isDatabase(node string) bool
 	// folders and openSource are the fields Folders and Open of origin.Checkout.
 	folders() []string
-	openSource(path string) (text, local string)
+	openSource(of *replica, path string) (text, local string)
 }
 
 // startSigns tell how far the start of a copy has come.
@@ -63,8 +63,8 @@ func (*local) isDatabase(string) bool { return true }
 func (s *local) folders() []string { return []string{s.Config.Dir} }
 
 // openSource looks for a relative path in the program's folder, and in the working folders of its processes.
-func (s *local) openSource(path string) (text, local string) {
-	for _, dir := range append(s.folders(), process.WorkingFolders(s.b.Processes())...) {
+func (s *local) openSource(of *replica, path string) (text, local string) {
+	for _, dir := range append(s.folders(), process.WorkingFolders(of.Processes())...) {
 		if local = path; !filepath.IsAbs(path) {
 			local = filepath.Join(dir, path)
 		}
@@ -88,6 +88,13 @@ func (*local) adjustSecrets(found secret.Set) secret.Set { return found }
 
 func (s *local) awaitStart(r *replica, signs startSigns) {
 	began, x, isUp := time.Now(), r.Process(), r.listens
+	if r.isCompanion() {
+		if s.awaitSigns(r, signs); !r.Runs() {
+			failure, _ := x.Wait(s.ctx) // it has ended
+			s.fail(fmt.Errorf("%s: the program %s has ended: %s. It must stay in the foreground", s.Config.Place(program.BesideField), r.name, cmp.Or(failure, model.Succeeded)))
+		}
+		return
+	}
 	if r.Config.Kind.FindsWork() {
 		isUp = signs.talked
 	}

@@ -71,6 +71,9 @@ func New(copies []string, hide func(string) string, roleOf func(servicelog.Call)
 	return t
 }
 
+// Join adds a copy before its first connection.
+func (t *Traffic) Join(name string) { t.update(func() { t.copies = append(t.copies, name) }) }
+
 // Begin forgets the calls so far, and sets the time to 0. No call may be held back.
 func (t *Traffic) Begin() { t.update(t.begin) }
 
@@ -114,11 +117,11 @@ func (t *Traffic) Wake() {
 
 // Tap returns the tap for a new connection, or nil if it is not a copy's.
 func (t *Traffic) Tap(l proxy.Link) proxy.Tap {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	if !slices.Contains(t.copies, l.Source) {
 		return nil
 	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
 	t.connections++
 	x, first := &connection{Link: l, number: t.connections, decoder: protocol.NewDecoder()}, true
 	x.decoder.Remember(t.scripts)

@@ -78,8 +78,13 @@ func (i *idleness) look(a traffic.Activity) time.Duration {
 
 // AwaitIdle waits until the processes of a copy sleep, or have ended.
 func (w *Watcher) AwaitIdle(c Copy, limit time.Duration) {
+	w.AwaitSleep(c, model.Moment, limit, func() bool { return false })
+}
+
+// AwaitSleep waits until the processes of a copy have slept for some time or have ended, or until a condition holds.
+func (w *Watcher) AwaitSleep(c Copy, span, limit time.Duration, condition func() bool) {
 	idle := idleness{of: c}
-	w.Await(limit, func() bool { return !c.Runs() || idle.look(traffic.Activity{}) >= model.Moment })
+	w.Await(limit, func() bool { return !c.Runs() || condition() || idle.look(traffic.Activity{}) >= span })
 }
 
 // Settle waits until all copies have sent nothing for some time. They may go on working after an answer.

@@ -1,0 +1,68 @@
+package replicas
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/compose-spec/compose-go/v2/types"
+
+	"github.com/lockcheck/lockcheck/internal/config/compose"
+	"github.com/lockcheck/lockcheck/internal/config/program"
+	"github.com/lockcheck/lockcheck/internal/servers/stack"
+)
+
+// enlistCompanions adds the companions of the compose file to the session. It returns the service of each copy.
+func (c *containers) enlistCompanions() map[string]string {
+	source := c.images.Source()
+	services := map[string]string{First: source.Subject, Second: source.Subject}
+	for _, service := range source.With(compose.Companion) {
+		services[c.nodeOf(service)] = service
+		c.companions = append(c.companions, companion{c.Config.Companion(c.nodeOf(service), nil), source.Needs(source.Subject, service)})
+	}
+	return services
+}
+
+// awaitCompanion waits until a companion has started. The test goes on without one that fails at its first start, unless the
+// service depends on it: a compose file often has workers that need more than a developer's machine offers.
+func (c *containers) awaitCompanion(r *replica, signs startSigns) {
+	x := r.Process()
+	ctx, cancel := c.Config.Limited(c.ctx)
+	defer cancel()
+	c.awaitSigns(r, signs)
+	lack := x.Family.(*stack.Copy).AwaitHealth(ctx)
+	if !r.Runs() {
+		_, _ = x.Wait(c.ctx) // for its last lines
+		lack = fmt.Errorf("has ended with %w", cmp.Or(x.Err(), errEndsAtOnce))
+	} else if lack != nil {
+		lack = fmt.Errorf("is not healthy (its check says: %w)", lack)
+	}
+	switch {
+	case lack == nil:
+	case r.early || c.data != nil:
+		c.fail(stack.LogError{Err: fmt.Errorf("the service %s %v", r.name, lack), Log: x.Said.String()})
+	default:
+		c.dismiss(r, fmt.Sprintf("%v at its start (see copy-%s.log)", lack, r.name))
+	}
+}
+
+// folders returns the folder of the compose file, and those from which the copies are built or mounted.
+func (c *containers) folders() []string {
+	source := c.images.Source()
+	all := []string{source.WorkingDir}
+	for _, name := range append([]string{source.Subject}, source.With(compose.Companion)...) {
+		service := source.Services[name]
+		if service.Build != nil {
+			all = append(all, service.Build.Context)
+		}
+		for _, v := range service.Volumes {
+			if v.Type == types.VolumeTypeBind {
+				all = append(all, v.Source)
+			}
+		}
+	}
+	return all
+}
+
+func (c *containers) openSource(of *replica, path string) (text, local string) {
+	return c.stack.ReadSource(c.ctx, of.Direct[program.Copy], path), ""
+}
