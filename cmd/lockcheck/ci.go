@@ -13,6 +13,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
+	"github.com/lockcheck/lockcheck/internal/sys/home"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -40,7 +41,7 @@ type ci struct {
 }
 
 type ciOutput struct {
-	file  *os.File
+	file  io.WriteCloser
 	write func(io.Writer, []reports.Case) error
 }
 
@@ -61,7 +62,7 @@ func (a *app) openCI(name string, f runFlags) (*ci, error) {
 		if !o.use {
 			continue
 		}
-		file, err := os.OpenFile(o.path, os.O_CREATE|os.O_WRONLY|o.how, 0o644)
+		file, err := home.OpenFile(o.path, os.O_CREATE|os.O_WRONLY|o.how, 0o644)
 		if err != nil {
 			return nil, environment(errors.Join(err, c.close()))
 		}

@@ -18,6 +18,8 @@ import (
 
 	_ "github.com/lockcheck/lockcheck/backends/all"          // registers all backends
 	_ "github.com/lockcheck/lockcheck/internal/client/agent" // registers the command agent
+	"github.com/lockcheck/lockcheck/internal/config/program"
+	"github.com/lockcheck/lockcheck/internal/sys/home"
 	"github.com/lockcheck/lockcheck/internal/sys/registry"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
 	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
@@ -43,6 +45,8 @@ type app struct {
 	args           []string // of the command line
 	quiet          bool     // show no progress
 	verbose        bool     // show the details of reports
+	// described is the program as the user's machine has read it. It is nil except in an outpost.
+	described *program.Config
 }
 
 // execute runs the command in args and returns the exit status.
@@ -139,6 +143,9 @@ Glossary: https://github.com/lockcheck/lockcheck/blob/main/docs/glossary.md`,
 
 // terminal reports whether w is a terminal, and its width in columns.
 func terminal(w io.Writer) (width int, ok bool) {
+	if c, isUsers := w.(home.Console); isUsers {
+		return c.Columns()
+	}
 	f, isFile := w.(*os.File)
 	if !isFile || !term.IsTerminal(int(f.Fd())) {
 		return 0, false

@@ -72,7 +72,9 @@ or else the compose file of this folder. The exit statuses are those of run.`,
 			} else if len(chosen) == 1 {
 				config.Backend = chosen[0]
 			}
-			if err := a.describeProgram(c, config, args, server); err != nil {
+			if a.described != nil {
+				config = a.described
+			} else if err := a.describeProgram(c, config, args, server); err != nil {
 				return usage(err)
 			}
 			g, err := newGate(gated)
@@ -89,6 +91,9 @@ or else the compose file of this folder. The exit statuses are those of run.`,
 			spec, err := programSpec(f.Spec, config)
 			if err != nil {
 				return withInstallation(err, config.Backend, config.Data)
+			}
+			if moved, err := a.moveToEngine(c.Context(), errand{Args: a.args, Config: config, Out: f.out, Read: gated.baseline, Written: gated.writeBaseline}); moved {
+				return err
 			}
 			p := &plan{command: "program", flags: f, Test: explore.Test{Subjects: []run.Spec{spec}, FailFast: f.failFast, Out: f.out}}
 			return a.gated(p, g, answering, config.Title()).run(c.Context(), kinds.OfProgram)

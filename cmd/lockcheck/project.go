@@ -214,6 +214,7 @@ func (a *app) runAsProgram(c *cobra.Command, file project.File) error {
 	if err != nil {
 		return err
 	}
-	root.SetArgs(append([]string{program.Name()}, args...))
+	a.args = append([]string{program.Name()}, args...)
+	root.SetArgs(a.args)
 	return root.ExecuteContext(c.Context())
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
@@ -54,6 +55,10 @@ func (a *app) replay(ctx context.Context, dir string, p explore.Test, asJSON boo
 	}
 	if err := rec.Spec.Available(); err != nil {
 		return environment(fmt.Errorf("backend %s: %w", rec.Spec.Backend.Name, err))
+	}
+	args := []string{"replay", "--repeat", strconv.Itoa(p.Repeats), "--out", p.Out, fmt.Sprint("--json=", asJSON), fmt.Sprint("--quiet=", a.quiet), "--", dir}
+	if moved, err := a.moveToEngine(ctx, errand{Args: args, Config: rec.Spec.Program, Out: p.Out, Read: dir}); moved {
+		return err
 	}
 	here, _ := project.Here() // a run has all that it needs, so a mistake in the file does not matter
 	if err := a.buildIfOf(ctx, here.Lock, rec.Spec.Client); err != nil {

@@ -62,8 +62,8 @@ func readText(path string) ([]byte, error) {
 // files are the paths of compose files. Later ones override earlier ones.
 type files []string
 
-// load reads the files as Docker Compose does. The default file of a folder brings its override file.
-func load(ctx context.Context, c *program.Compose) (*types.Project, error) {
+// loadHere reads the files as Docker Compose does. The default file of a folder brings its override file.
+func loadHere(ctx context.Context, c *program.Compose) (*types.Project, error) {
 	named, dir := c.Files, filepath.Dir(c.Files[0])
 	if usual, _ := In(dir); len(named) == 1 && named[0] == usual {
 		named = nil

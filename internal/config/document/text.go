@@ -11,6 +11,8 @@ import (
 	"io"
 	"os"
 	"unicode/utf16"
+
+	"github.com/lockcheck/lockcheck/internal/sys/home"
 )
 
 // MaxSize is the size of the largest file, in bytes. It also limits a YAML document whose aliases
@@ -52,9 +54,11 @@ func Place(file string, err error) string {
 	return file
 }
 
-// ReadFile returns the bytes of a file for [Text]. Of a file that is too large, it reads only enough
+// ReadFile returns the bytes of a file of the user's machine for [Text]. Of a file that is too large, it reads only enough
 // for Text to refuse it.
-func ReadFile(path string) ([]byte, error) {
+var ReadFile = home.Func(readFile)
+
+func readFile(path string) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err

@@ -4,12 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/lockcheck/lockcheck/internal/sys/home"
 )
 
 var (
@@ -39,7 +40,7 @@ func withoutComments(lines []string) []string {
 // isFile reports whether a text is the name of a .http file, and no command that ends with one.
 func isFile(text, dir string) bool {
 	ending := strings.ToLower(filepath.Ext(text))
-	_, err := os.Stat(inFolder(dir, text))
+	_, err := home.Mode(inFolder(dir, text))
 	return (ending == ".http" || ending == ".rest") && (err == nil || !strings.Contains(text, " "))
 }
 
@@ -176,7 +177,7 @@ func (r *Request) include(lines []string, defined definitions) error {
 		if m == nil {
 			continue
 		}
-		file, err := os.ReadFile(inFolder(r.source.dir, m[2]))
+		file, err := home.ReadFile(inFolder(r.source.dir, m[2]))
 		switch text := string(file); {
 		case err != nil:
 			return r.source.mistake(line, fmt.Errorf("%w: name a file from the folder of %s", err, filepath.Base(r.source.file)))

@@ -246,12 +246,17 @@ func (c *Containers) remove(ctx context.Context) error {
 	return nil
 }
 
-// sweepOwn removes everything with the labels of the run. It keeps trying for sweepLimit, even if ctx has ended.
+// sweepOwn removes everything with the labels of the run.
 func (c *Containers) sweepOwn(ctx context.Context) error {
+	return c.sweepPatiently(ctx, func(labels map[string]string) bool { return labels[runLabel] == c.project })
+}
+
+// sweepPatiently is sweep, but keeps trying for sweepLimit, even if ctx has ended.
+func (c *Containers) sweepPatiently(ctx context.Context, chosen func(labels map[string]string) bool) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), sweepLimit)
 	defer cancel()
 	for {
-		_, swept := sweep(ctx, c.engine, func(labels map[string]string) bool { return labels[runLabel] == c.project })
+		_, swept := sweep(ctx, c.engine, chosen)
 		if swept == nil {
 			return nil
 		}

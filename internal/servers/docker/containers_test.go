@@ -330,7 +330,7 @@ func TestNoEngine(t *testing.T) {
 	for host, want := range map[string]string{
 		"unix://" + filepath.Join(t.TempDir(), "none.sock"): "start one",
 		"tcp://127.0.0.1:1": "start one",
-		"ssh://there":       "forward its socket",
+		"ssh://127.0.0.1:1": "start one",
 	} {
 		t.Setenv("DOCKER_HOST", host)
 		err := servers.CheckContainers(t.Context(), nil, "redis")

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/sys/home"
 )
 
 func init() { servers.RegisterEngine(runner{}) }
@@ -36,8 +37,10 @@ func open(ctx context.Context, o servers.ContainerOptions) (*Containers, error) 
 	}
 	// Remove the remains of killed runs. Some objects can be removed only after the
 	// engine restarts. They do not disturb this run, and Cleanup reports them.
-	_, _ = sweep(ctx, e, dead)
-	owner, err := self()
+	if !home.Away() {
+		_, _ = sweep(ctx, e, abandoned(ctx, e))
+	}
+	owner, err := findOwner(struct{}{})
 	if err != nil {
 		return nil, errors.Join(err, e.Close())
 	}
@@ -82,13 +85,16 @@ func (runner) Here(ctx context.Context) (bool, error) {
 // checkOS returns an error if the engine cannot run the servers' images.
 func checkOS(e *Engine) error {
 	if e.OS != "linux" {
-		return fmt.Errorf("the engine at %s runs %s containers, but the servers need linux", e.DaemonHost(), e.OS)
+		return fmt.Errorf("the engine at %s runs %s containers, but the servers need linux", e.Address, e.OS)
 	}
 	return nil
 }
 
 // checkCompose returns an error if the docker command has no compose.
 func checkCompose(ctx context.Context) error {
+	if home.Away() {
+		return nil // the command runs on the user's machine, which has checked it
+	}
 	_, err := composeVersion(ctx)
 	return err
 }

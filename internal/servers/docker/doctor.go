@@ -47,7 +47,7 @@ func containerEngine(ctx context.Context) (servers.Binary, error) {
 	if err := checkOS(e); err != nil {
 		return servers.Binary{}, err
 	}
-	b := servers.Binary{Path: e.DaemonHost(), Version: e.Version}
+	b := servers.Binary{Path: e.Address, Version: e.Version}
 	if e.Podman {
 		b.Version = "Podman " + b.Version
 	}

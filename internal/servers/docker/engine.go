@@ -1,14 +1,12 @@
 package docker
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net"
-	"os"
-	"path/filepath"
+	"net/url"
 	"runtime"
 	"slices"
 	"strconv"
@@ -19,6 +17,8 @@ import (
 	"github.com/moby/moby/api/pkg/stdcopy"
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
+
+	"github.com/lockcheck/lockcheck/internal/sys/home"
 )
 
 // Engine is a connection to a container engine: Docker, or one with the same API,
@@ -26,8 +26,10 @@ import (
 // behaviour on Podman, and advice in errors. Its methods may be called concurrently.
 type Engine struct {
 	*client.Client
+	endpoint
 	Version string // "20.10.24"
 	OS      string // operating system of its containers: "linux"
+	Arch    string // their processor, as Go names it
 	Podman  bool
 	host    string // name or address of its machine; "" if it is this one
 }
@@ -35,24 +37,18 @@ type Engine struct {
 // ErrNone means that no engine answers.
 var ErrNone = errors.New("no container engine answers")
 
-// Connect connects to the engine at DOCKER_HOST, or else to the engine of this machine.
-// The error wraps [ErrNone] if the engine does not answer. The caller must close the
-// engine.
+// Connect connects to the engine that the docker command uses: the one at DOCKER_HOST, or else that of the current context.
+// The error wraps [ErrNone] if the engine does not answer. The caller must close the engine.
 func Connect(ctx context.Context) (*Engine, error) {
-	at := cmp.Or(os.Getenv(client.EnvOverrideHost), client.DefaultDockerHost)
-	u, err := client.ParseHostURL(at)
+	chosen, err := findEndpoint(ctx, struct{}{})
 	if err != nil {
+		return nil, err
+	}
+	at := chosen.Address
+	if _, err := client.ParseHostURL(at); err != nil {
 		return nil, fmt.Errorf("DOCKER_HOST: %w", err)
 	}
-	if u.Scheme == "ssh" {
-		return nil, fmt.Errorf("DOCKER_HOST %s: lockcheck cannot reach an engine over ssh: forward its socket, for example with ssh -L /tmp/engine.sock:/var/run/docker.sock HOST, and set DOCKER_HOST=unix:///tmp/engine.sock", at)
-	}
-	options := []client.Opt{client.FromEnv}
-	if home, err := os.UserHomeDir(); err == nil && os.Getenv(client.EnvTLSVerify) != "" && os.Getenv(client.EnvOverrideCertPath) == "" {
-		file := func(name string) string { return filepath.Join(home, ".docker", name) } // as the docker command does
-		options = append(options, client.WithTLSClientConfig(file("ca.pem"), file("cert.pem"), file("key.pem")))
-	}
-	c, err := client.New(options...)
+	c, err := chosen.client()
 	if err != nil {
 		return nil, fmt.Errorf("connect to the engine at %s: %w", at, err)
 	}
@@ -62,14 +58,23 @@ func Connect(ctx context.Context) (*Engine, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("%w at %s (start one, or set DOCKER_HOST to its address): %w", ErrNone, at, err), c.Close())
 	}
-	e := &Engine{Client: c, Version: v.Version, OS: v.Os}
+	e := &Engine{Client: c, endpoint: chosen, Version: v.Version, OS: v.Os, Arch: v.Arch}
 	for _, component := range v.Components {
 		e.Podman = e.Podman || strings.HasPrefix(component.Name, "Podman")
 	}
-	if ip := net.ParseIP(u.Hostname()); u.Scheme != "unix" && u.Hostname() != "localhost" && (ip == nil || !ip.IsLoopback()) {
-		e.host = u.Hostname()
+	if !home.Away() {
+		e.host = machineOf(at)
 	}
 	return e, nil
+}
+
+// machineOf returns the host in an engine's address, or "" for this machine. ssh to this machine may lead into a virtual one.
+func machineOf(address string) string {
+	u, err := url.Parse(address)
+	if err != nil || u.Scheme == "unix" || u.Scheme != "ssh" && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback()) {
+		return ""
+	}
+	return u.Hostname()
 }
 
 // Host returns the name of the engine's machine, or "" if it is this one.

@@ -50,37 +50,60 @@ func findKeeper(ctx context.Context, here bool) (*keeperSetup, error) {
 
 // findSelf finds the files with which this program runs in any image.
 func findSelf(ctx context.Context) (*keeperSetup, error) {
-	exe, err := os.Executable()
+	exe, err := ownFile()
 	if err != nil {
-		return nil, fmt.Errorf("find this program, to mount it into containers: %w", err)
-	}
-	if exe, err = filepath.EvalSymlinks(exe); err != nil {
-		return nil, fmt.Errorf("find this program, to mount it into containers: %w", err)
+		return nil, err
 	}
 	k := &keeperSetup{argv: []string{keeperProgram}, mounts: map[string]string{keeperProgram: exe}}
-	loader, err := interpreter(exe)
-	if err != nil || loader == "" {
+	libraries, err := librariesOf(ctx, exe)
+	if err != nil || libraries == nil {
 		return k, err
 	}
 	// This program is dynamically linked, and images may lack its libraries. So
 	// containers get this machine's libraries and dynamic linker.
 	k.argv = []string{keeperLoader, "--library-path", keeperLibs, keeperProgram}
-	k.mounts[keeperLoader] = loader
-	list, err := servers.Output(ctx, exec.Command(loader, "--list", exe))
-	if err != nil {
-		return nil, fmt.Errorf("find the libraries of this program, to mount them into containers: %w", err)
-	}
-	for line := range strings.Lines(list) {
-		// libc.so.6 => /lib/x86_64-linux-gnu/libc.so.6 (0x00007f0000000000)
-		f := strings.Fields(line)
-		if len(f) < 3 || f[1] != "=>" || !filepath.IsAbs(f[2]) {
-			continue
+	for i, library := range libraries {
+		at := path.Join(keeperLibs, path.Base(library))
+		if i == 0 {
+			at = keeperLoader
 		}
-		if k.mounts[path.Join(keeperLibs, f[0])], err = filepath.EvalSymlinks(f[2]); err != nil {
+		if k.mounts[at], err = filepath.EvalSymlinks(library); err != nil {
 			return nil, fmt.Errorf("find the libraries of this program: %w", err)
 		}
 	}
 	return k, nil
+}
+
+// ownFile returns the path of this program, without links.
+func ownFile() (string, error) {
+	exe, err := os.Executable()
+	if err == nil {
+		exe, err = filepath.EvalSymlinks(exe)
+	}
+	if err != nil {
+		return "", fmt.Errorf("find this program, to run it in containers: %w", err)
+	}
+	return exe, nil
+}
+
+// librariesOf returns the paths of a program's dynamic linker and then of its libraries, or nil for a static program.
+func librariesOf(ctx context.Context, program string) ([]string, error) {
+	loader, err := interpreter(program)
+	if err != nil || loader == "" {
+		return nil, err
+	}
+	list, err := servers.Output(ctx, exec.Command(loader, "--list", program))
+	if err != nil {
+		return nil, fmt.Errorf("find the libraries of this program, to mount them into containers: %w", err)
+	}
+	all := []string{loader}
+	for line := range strings.Lines(list) {
+		// libc.so.6 => /lib/x86_64-linux-gnu/libc.so.6 (0x00007f0000000000)
+		if f := strings.Fields(line); len(f) >= 3 && f[1] == "=>" && filepath.IsAbs(f[2]) {
+			all = append(all, f[2])
+		}
+	}
+	return all, nil
 }
 
 // interpreter returns the dynamic linker of a program, or "" if it has none.
@@ -98,7 +121,7 @@ func interpreter(program string) (string, error) {
 		if err != nil {
 			return "", fmt.Errorf("find out how this program is linked: %w", err)
 		}
-		return filepath.EvalSymlinks(strings.TrimRight(string(b), "\x00"))
+		return strings.TrimRight(string(b), "\x00"), nil
 	}
 	return "", nil
 }

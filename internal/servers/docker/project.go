@@ -1,16 +1,17 @@
 package docker
 
 import (
+	"archive/tar"
 	"context"
 	"errors"
 	"fmt"
 	"net/netip"
-	"slices"
-	"strings"
+	"os"
 
 	"github.com/moby/moby/client"
 
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/sys/home"
 )
 
 // Project is a compose project that the caller describes. Whatever has its labels is removed by Close, or by
@@ -44,13 +45,39 @@ func OpenProject(ctx context.Context) (*Project, error) {
 }
 
 func checkNative(ctx context.Context, e *Engine) error {
-	about, err := e.Info(ctx, client.InfoOptions{})
-	if err == nil && (!e.Here() || strings.Contains(about.Info.OperatingSystem, "Desktop") || slices.Contains(about.Info.SecurityOptions, "name=rootless")) {
-		return fmt.Errorf("the engine at %s is remote, rootless or in a virtual machine, so lockcheck cannot reach its containers: "+
-			"run lockcheck on a Linux machine with Docker Engine, or give it the program's command and --backend", e.DaemonHost())
+	sign, err := e.Foreign(ctx)
+	if sign != "" {
+		return fmt.Errorf("the engine at %s %s, so this process cannot reach its containers: test the compose file with lockcheck program", e.Address, sign)
 	}
 	return err
 }
+
+// Fetch copies a file or a folder of the user's machine to a path of this process, which must be an outpost's.
+// The copy has the owners and the modes that the engine would show in a mount.
+func (p *Project) Fetch(ctx context.Context, from, to string) error {
+	about, err := p.Info(ctx, client.InfoOptions{})
+	if err != nil {
+		return err
+	}
+	user, err := usersID(struct{}{})
+	if err != nil {
+		return err
+	}
+	return home.Fetch(ctx, from, to, func(h *tar.Header) {
+		if isRootless(about.Info) && h.Uid == user {
+			h.Uid, h.Gid = 0, 0
+		}
+		if isDesktop(about.Info) { // it lets any user in a container use them, but MySQL ignores a file that anybody may write
+			if h.Mode |= (h.Mode >> 6 & 0o5) * 0o11; h.Typeflag == tar.TypeDir {
+				h.Mode |= 0o777
+			}
+		}
+	})
+}
+
+var usersID = home.Func(ownID)
+
+func ownID(struct{}) (int, error) { return os.Getuid(), nil }
 
 // Subnet returns a network that nothing else on this machine uses until Close.
 func (p *Project) Subnet(ctx context.Context) (netip.Prefix, error) {

@@ -9,9 +9,11 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
+	"github.com/lockcheck/lockcheck/internal/sys/home"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 )
 
@@ -32,9 +34,19 @@ func self() (string, error) {
 	return fmt.Sprintf("%s/%d/%s", machine, os.Getpid(), startTime(os.Getpid())), nil
 }
 
-// machine returns an identifier of this machine that changes when it boots.
+// findOwner returns the owner of what this process creates. That of an outpost is the lockcheck on the user's machine.
+var findOwner = home.Func(ownerOfRuns)
+
+func ownerOfRuns(struct{}) (string, error) { return self() }
+
+// machine returns an identifier of this machine that changes when it boots. A container with its own process ids counts as another machine.
 func machine() (string, error) {
 	if b, err := os.ReadFile("/proc/sys/kernel/random/boot_id"); err == nil {
+		const first = "4026531836"                  // the kernel's number for the namespace that is no container's
+		link, _ := os.Readlink("/proc/self/ns/pid") // a kernel without namespaces has none
+		if space := strings.Trim(link, "pid:[]"); space != first && space != "" {
+			return strings.TrimSpace(string(b)) + "+" + space, nil
+		}
 		return strings.TrimSpace(string(b)), nil
 	}
 	name, err := os.Hostname()
@@ -72,6 +84,14 @@ func dead(labels map[string]string) bool {
 	return startTime(pid) != parts[2]
 }
 
+// abandoned returns a function that is like dead, but is also true for the runs of any machine whose outpost has ended.
+func abandoned(ctx context.Context, e *Engine) func(labels map[string]string) bool {
+	ended, _ := e.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: Labelled(outpostLabel).Add("status", "exited")}) // a sweep reports the error
+	return func(labels map[string]string) bool {
+		return dead(labels) || slices.ContainsFunc(ended.Items, func(c container.Summary) bool { return c.Labels[ownerLabel] == labels[ownerLabel] })
+	}
+}
+
 // Remains lists what runs have created in an engine, whether it is left over or still in
 // use.
 type Remains struct {
@@ -95,8 +115,9 @@ func Cleanup(ctx context.Context, all bool) (Remains, error) {
 	// A removal can fail once because another process removes the same object, or a run dies during the sweep.
 	const attempts = 3
 	var r Remains
+	isLeft := abandoned(ctx, e)
 	for attempt := 1; ; attempt++ {
-		more, err := sweep(ctx, e, func(labels map[string]string) bool { return all || dead(labels) })
+		more, err := sweep(ctx, e, func(labels map[string]string) bool { return all || isLeft(labels) })
 		r = Remains{append(r.Containers, more.Containers...), append(r.Networks, more.Networks...), append(r.Volumes, more.Volumes...), append(r.Images, more.Images...)}
 		if err == nil || attempt == attempts || !sleep.For(ctx, sweepInterval) {
 			return r, err

@@ -3,12 +3,14 @@ package stack
 import (
 	"archive/tar"
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 
@@ -16,6 +18,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/lockcheck/lockcheck/internal/config/compose"
+	"github.com/lockcheck/lockcheck/internal/sys/home"
 )
 
 // The volume that takes the writes to the developer's folders, and its place in the pods.
@@ -44,7 +47,7 @@ func (s *Stack) isolateMounts(ctx context.Context) error {
 			if options := declared[v.Source].DriverOpts; v.Type == types.VolumeTypeVolume && strings.Contains(options["o"], "bind") {
 				c.Volumes[i] = types.ServiceVolumeConfig{Type: types.VolumeTypeBind, Source: options["device"], Target: v.Target, ReadOnly: v.ReadOnly}
 			}
-			if err := m.replace(name, c.Volumes[i]); err != nil {
+			if err := m.replace(ctx, name, c.Volumes[i]); err != nil {
 				return fmt.Errorf("the service %s mounts %s: %w", name, v.Source, err)
 			}
 		}
@@ -52,36 +55,43 @@ func (s *Stack) isolateMounts(ctx context.Context) error {
 	for _, c := range s.project.Services {
 		for i, v := range c.Volumes {
 			if with, ok := m.replaced[v.Source]; ok {
-				with.Target, with.ReadOnly = v.Target, v.ReadOnly
+				with.Target, with.ReadOnly = v.Target, v.ReadOnly || with.ReadOnly
 				c.Volumes[i] = with
 			}
 		}
 	}
-	return nil
+	return m.fetchTexts(ctx)
 }
 
 // replace chooses what takes the place of a mount's source, if anything does.
-func (m mounts) replace(service string, v types.ServiceVolumeConfig) error {
+func (m mounts) replace(ctx context.Context, service string, v types.ServiceVolumeConfig) error {
 	if v.Type != types.VolumeTypeBind {
 		return nil
 	}
 	name := fmt.Sprint("lockcheck-", len(m.project.Volumes), "-", len(m.replaced))
 	with := types.ServiceVolumeConfig{Type: types.VolumeTypeVolume, Source: name}
 	_, known := m.replaced[v.Source]
-	info, err := os.Stat(v.Source)
-	switch isFile := err == nil && info.Mode().IsRegular(); {
-	case compose.IsEngineSocket(v) || err == nil && info.Mode().Type() == fs.ModeSocket:
+	mode, err := home.Mode(v.Source)
+	switch isFile := err == nil && mode.IsRegular(); {
+	case home.Away() && strings.HasPrefix(v.Source, m.dir+"/"): // it is lockcheck's own
+		return nil
+	case compose.IsEngineSocket(v) || mode.Type() == fs.ModeSocket:
 		with, err = types.ServiceVolumeConfig{Type: types.VolumeTypeBind, Source: os.DevNull}, nil
+	case home.Away() && m.isOfSystem(v.Source):
+		with, err = types.ServiceVolumeConfig{Type: types.VolumeTypeBind, Source: v.Source, ReadOnly: true, Bind: v.Bind}, nil
 	case errors.Is(err, fs.ErrNotExist), !isFile && m.source.IsDataFolder(service, v):
 		m.project.Volumes[name], err = types.VolumeConfig{Labels: m.engine.Labels}, nil
-	case known || v.ReadOnly:
+	case known || v.ReadOnly && !home.Away():
 		return nil
 	case err != nil:
+	case home.Away() && (isFile || mode.IsDir()): // the engine has none of the user's files
+		with = types.ServiceVolumeConfig{Type: types.VolumeTypeBind, Source: filepath.Join(m.dir, name)}
+		err = m.engine.Fetch(ctx, v.Source, with.Source)
 	case isFile:
 		with = types.ServiceVolumeConfig{Type: types.VolumeTypeBind, Source: filepath.Join(m.dir, name)}
-		err = copyFile(with.Source, v.Source, info)
-	case info.IsDir():
-		with.Volume, err = &types.ServiceVolumeVolume{NoCopy: true}, m.addOverlay(name, v.Source, info)
+		err = copyFile(with.Source, v.Source)
+	case mode.IsDir():
+		with.Volume, err = &types.ServiceVolumeVolume{NoCopy: true}, m.addOverlay(name, v.Source)
 	default:
 		return nil // a device
 	}
@@ -89,9 +99,35 @@ func (m mounts) replace(service string, v types.ServiceVolumeConfig) error {
 	return err
 }
 
-func copyFile(to, from string, info fs.FileInfo) error {
+// systemPath matches the paths with which a service looks at the machine that it runs on.
+var systemPath = regexp.MustCompile(`^/(?:dev|etc|usr|var|(?:proc|sys|(?:var/)?run|var/lib/docker|var/log|lib/modules)(?:/.*)?)?$`)
+
+func (m mounts) isOfSystem(path string) bool {
+	return systemPath.MatchString(path) && !strings.HasPrefix(path+"/", m.source.WorkingDir+"/")
+}
+
+// fetchTexts copies the files of the secrets and the configs to the engine's machine, if that is not the user's.
+func (m mounts) fetchTexts(ctx context.Context) (err error) {
+	fetch := func(name string, o types.FileObjectConfig) types.FileObjectConfig {
+		if from := o.File; home.Away() && from != "" {
+			o.File = filepath.Join(m.dir, name)
+			err = errors.Join(err, m.engine.Fetch(ctx, from, o.File))
+		}
+		return o
+	}
+	for name, o := range m.project.Secrets {
+		m.project.Secrets[name] = types.SecretConfig(fetch("secret-"+name, types.FileObjectConfig(o)))
+	}
+	for name, o := range m.project.Configs {
+		m.project.Configs[name] = types.ConfigObjConfig(fetch("config-"+name, types.FileObjectConfig(o)))
+	}
+	return err
+}
+
+func copyFile(to, from string) error {
+	info, missing := os.Stat(from)
 	text, err := os.ReadFile(from)
-	if err != nil {
+	if err := cmp.Or(missing, err); err != nil {
 		return err
 	}
 	err = errors.Join(os.WriteFile(to, text, 0o600), os.Chmod(to, info.Mode()))
@@ -101,7 +137,11 @@ func copyFile(to, from string, info fs.FileInfo) error {
 }
 
 // addOverlay adds a volume that shows a folder, and keeps all writes in a layer of its own.
-func (m mounts) addOverlay(name, folder string, info fs.FileInfo) error {
+func (m mounts) addOverlay(name, folder string) error {
+	info, err := os.Stat(folder)
+	if err != nil {
+		return err
+	}
 	lower, upper := filepath.Join(m.dir, name), filepath.Join(m.layersAt, name)
 	m.layers[name] = info
 	m.project.Volumes[name] = types.VolumeConfig{Labels: m.engine.Labels, DriverOpts: types.Options{

@@ -18,12 +18,14 @@ import (
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/servers/docker"
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
+	"github.com/lockcheck/lockcheck/internal/sys/home"
 )
 
 // workspace is a project of lockcheck's in the engine, with a private folder for its files.
 type workspace struct {
 	engine *docker.Project
 	dir    string
+	twin   string // the folder for the files that Docker Compose reads; it runs on the user's machine
 }
 
 const projectFile = "compose.yaml"
@@ -34,6 +36,9 @@ func openWorkspace(ctx context.Context) (w workspace, err error) {
 	}
 	if w.dir, err = guard.TempDir(); err != nil {
 		return w, errors.Join(err, w.engine.Close())
+	}
+	if w.twin, err = home.Twin(w.dir); err != nil {
+		return w, errors.Join(err, w.close())
 	}
 	return w, nil
 }
@@ -47,16 +52,15 @@ func (w workspace) write(name string, p *types.Project) error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(w.dir, name), bytes.ReplaceAll(text, []byte("$"), []byte("$$")), 0o600)
+	return home.WriteFile(filepath.Join(w.twin, name), bytes.ReplaceAll(text, []byte("$"), []byte("$$")), 0o600)
 }
 
 // variables returns the environment that leads Docker Compose to a file of the workspace, and to its engine.
 func (w workspace) variables(file string) []string {
-	return []string{
-		"COMPOSE_FILE=" + filepath.Join(w.dir, file), "COMPOSE_PROJECT_NAME=" + w.engine.Name,
+	return append(w.engine.Variables(),
+		"COMPOSE_FILE="+filepath.Join(w.twin, file), "COMPOSE_PROJECT_NAME="+w.engine.Name,
 		"COMPOSE_IGNORE_ORPHANS=true", "COMPOSE_REMOVE_ORPHANS=false", "COMPOSE_COMPATIBILITY=false", "COMPOSE_ENV_FILES=",
-		"DOCKER_HOST=" + w.engine.DaemonHost(), "DOCKER_CONTEXT=",
-	}
+	)
 }
 
 // buildStep matches the container of a step in a build without BuildKit. That of a failed step stays, and has no labels.
@@ -64,9 +68,7 @@ var buildStep = regexp.MustCompile(`(?m)^ ---> Running in ([0-9a-f]{12})$`)
 
 // compose runs Docker Compose on the project file. The error has the end of its output.
 func (w workspace) compose(ctx context.Context, args ...string) error {
-	cmd := exec.Command("docker", slices.Concat([]string{"compose", "--ansi", "never"}, args)...)
-	cmd.Dir, cmd.Env = w.dir, append(os.Environ(), w.variables(projectFile)...)
-	if output, err := servers.Output(ctx, cmd); ctx.Err() != nil {
+	if output, err := runCompose(ctx, composeCall{args, w.variables(projectFile), w.twin}); ctx.Err() != nil {
 		return context.Cause(ctx)
 	} else if err != nil {
 		err = LogError{fmt.Errorf("docker compose %s failed", args[0]), cmp.Or(strings.TrimSpace(output), err.Error())}
@@ -77,6 +79,18 @@ func (w workspace) compose(ctx context.Context, args ...string) error {
 	}
 	return nil
 }
+
+type composeCall struct {
+	Args, Variables []string
+	Dir             string
+}
+
+// runCompose runs Docker Compose on the user's machine, which has the logins and the folders to build from.
+var runCompose = home.FuncContext(func(ctx context.Context, c composeCall) (output string, _ error) {
+	cmd := exec.Command("docker", slices.Concat([]string{"compose", "--ansi", "never"}, c.Args)...)
+	cmd.Dir, cmd.Env = c.Dir, append(os.Environ(), c.Variables...)
+	return servers.Output(ctx, cmd)
+})
 
 const excerptLines = 12
 
@@ -106,8 +120,8 @@ func (w workspace) storeTexts(p *types.Project) (err error) {
 		if o.Environment != "" {
 			o.Content = p.Environment[o.Environment]
 		}
-		path := filepath.Join(w.dir, name)
-		err = errors.Join(err, os.WriteFile(path, []byte(o.Content), 0o600), os.Chmod(path, 0o755)) // for any user in a container
+		path := filepath.Join(w.twin, name)
+		err = errors.Join(err, home.WriteFile(path, []byte(o.Content), 0o755)) // for any user in a container
 		return types.FileObjectConfig{File: path}
 	}
 	for name, o := range p.Secrets {

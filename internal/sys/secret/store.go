@@ -5,11 +5,18 @@ import (
 	"crypto/rand"
 	"os"
 	"path/filepath"
+
+	"github.com/lockcheck/lockcheck/internal/sys/home"
 )
 
-// Keep stores data in a file that only this user can read, and returns the name for Load. The
+// Keep stores data in a file that only the user can read, and returns the name for Load. The
 // name says nothing about the data. Runs with the same data share a file.
-func Keep(data []byte) (name string, err error) {
+var Keep = home.Func(keep)
+
+// Load returns the data that Keep stored under a name.
+var Load = home.Func(load)
+
+func keep(data []byte) (name string, err error) {
 	dir, err := storeDir()
 	if err != nil {
 		return "", err
@@ -22,7 +29,7 @@ func Keep(data []byte) (name string, err error) {
 		return "", err
 	}
 	for _, f := range files {
-		if kept, err := Load(f.Name()); err == nil && bytes.Equal(kept, data) {
+		if kept, err := load(f.Name()); err == nil && bytes.Equal(kept, data) {
 			return f.Name(), nil
 		}
 	}
@@ -30,8 +37,7 @@ func Keep(data []byte) (name string, err error) {
 	return name, os.WriteFile(filepath.Join(dir, name), data, 0o600)
 }
 
-// Load returns the data that Keep stored under a name.
-func Load(name string) ([]byte, error) {
+func load(name string) ([]byte, error) {
 	dir, err := storeDir()
 	if err != nil {
 		return nil, err

@@ -15,6 +15,8 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+
+	"github.com/lockcheck/lockcheck/internal/sys/home"
 )
 
 // Gate is a proxy for plain HTTP that lets a command reach only the addresses of the test. It finds the
@@ -29,7 +31,7 @@ type Gate struct {
 
 // OpenGate opens a gate for the ports and URLs among the values of some placeholders. The caller must close it.
 func OpenGate(placeholders map[string]string) (*Gate, error) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := home.Listen("127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}
@@ -44,6 +46,10 @@ func OpenGate(placeholders map[string]string) (*Gate, error) {
 			}
 		}
 	}
+	if err := g.learnTunnels(placeholders); err != nil {
+		g.Close()
+		return nil, err
+	}
 	g.serving.Go(func() {
 		for {
 			client, err := listener.Accept()
@@ -54,6 +60,27 @@ func OpenGate(placeholders map[string]string) (*Gate, error) {
 		}
 	})
 	return g, nil
+}
+
+// learnTunnels adds the ports at which the command knows the addresses, if this process is away from the user's machine.
+func (g *Gate) learnTunnels(placeholders map[string]string) error {
+	if !home.Away() {
+		return nil
+	}
+	for name, value := range placeholders {
+		address := "127.0.0.1:" + value
+		if u, err := url.Parse(value); err == nil && u.Port() != "" && !strings.HasPrefix(name, "base.") {
+			address = u.Host
+		} else if name != "port1" {
+			continue
+		}
+		exposed, err := home.Expose(address)
+		if err != nil {
+			return err
+		}
+		g.own[exposed[strings.LastIndex(exposed, ":")+1:]] = address
+	}
+	return nil
 }
 
 // Variables returns the environment variables that lead a script through the gate.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
+	"github.com/lockcheck/lockcheck/internal/sys/home"
 )
 
 // Command says what to start.
@@ -19,6 +20,10 @@ type Command struct {
 	// Line is called with each line of the output, and returns it as messages may quote it.
 	Line func(string) string
 	Done func() // is called after the last line; it may be nil
+	// Ended is called at the end of [Process.End]; it may be nil.
+	Ended func()
+	// Obstacle says why the command cannot start, or is nil.
+	Obstacle error
 }
 
 // Family is a main process with all its children: a [guard.Family], or a container.
@@ -38,25 +43,39 @@ type Process struct {
 
 	output io.Closer
 	read   chan struct{}
+	ended  func()
 }
 
-// Start starts a command. The caller must call End unless there is an error.
+// Start starts a command on the user's machine. The caller must call End unless there is an error.
 func Start(c Command) (*Process, error) {
-	output, sink, err := newOutput(c.Terminal)
+	if c.Obstacle != nil {
+		return nil, c.Obstacle
+	} else if home.Away() {
+		return startAtHome(c)
+	}
+	f, output, err := start(launch{c.Args, c.Env, c.Dir, c.Terminal})
 	if err != nil {
 		return nil, err
-	}
-	defer sink.Close()
-	f, err := guard.StartFamily(c.Args, c.Dir, c.Env, sink)
-	if err != nil {
-		return nil, errors.Join(err, output.Close())
 	}
 	return Follow(f, f.Exited, f.Gone, output, c), nil
 }
 
+func start(l launch) (*guard.Family, io.ReadCloser, error) {
+	output, sink, err := newOutput(l.Terminal)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer sink.Close()
+	f, err := guard.StartFamily(l.Args, l.Dir, l.Env, sink)
+	if err != nil {
+		return nil, nil, errors.Join(err, output.Close())
+	}
+	return f, output, nil
+}
+
 // Follow is Start for a family that runs already. It uses only the functions of the command.
 func Follow(f Family, exited, gone <-chan struct{}, output io.ReadCloser, c Command) *Process {
-	p := &Process{Family: f, Exited: exited, Gone: gone, output: output, read: make(chan struct{})}
+	p := &Process{Family: f, Exited: exited, Gone: gone, output: output, read: make(chan struct{}), ended: c.Ended}
 	go func() {
 		defer close(p.read)
 		eachLine(output, func(line string) { p.Said.Add(c.Line(line)) })
@@ -85,7 +104,9 @@ func (p *Process) End() error {
 	err := p.Kill(ctx)
 	awaitOutput(p.read)
 	err = errors.Join(err, p.output.Close()) // in case a process has escaped with it
-	<-p.read
+	if <-p.read; p.ended != nil {
+		p.ended()
+	}
 	return err
 }
 

@@ -21,6 +21,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/process"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
+	"github.com/lockcheck/lockcheck/internal/sys/home"
 	"github.com/lockcheck/lockcheck/internal/sys/logfile"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
 	"github.com/lockcheck/lockcheck/internal/sys/shell"
@@ -45,6 +46,7 @@ type Rig struct {
 
 	secrets  atomic.Pointer[secret.Set]
 	cleanups []func() error
+	files    string           // {dir} on the user's machine
 	setup    *process.Process // what it has started in the background runs until EndSetup
 
 	mu   sync.Mutex
@@ -64,7 +66,8 @@ func (r *Rig) Open() (err error) {
 		return errors.Join(err, guard.RemoveDir(r.Private))
 	})
 	r.Defer(r.EndSetup)
-	return os.Mkdir(r.Values[program.Dir], 0o700)
+	r.files, err = home.Twin(r.Values[program.Dir])
+	return errors.Join(err, os.Mkdir(r.Values[program.Dir], 0o700))
 }
 
 // Defer adds a function for Close to call. The latest comes first.
@@ -153,8 +156,9 @@ func (r *Rig) Environment(v program.Values) []string {
 
 // Command returns a shell command of the user's, which has no function for its lines yet.
 func (r *Rig) Command(script string, v program.Values) process.Command {
+	v, done, err := r.forUser(v)
 	script, _ = v.Expand(script) // program.Config.Check reports placeholders without a value
-	return process.Command{Args: shell.Script(script), Dir: r.Config.Dir, Env: r.Environment(v)}
+	return process.Command{Args: shell.Script(script), Dir: r.Config.Dir, Env: r.Environment(v), Ended: done, Obstacle: err}
 }
 
 // start runs a shell command until its main process ends, or its time is over. The caller must end the process unless it is nil.
@@ -196,6 +200,9 @@ func (r *Rig) Check(ctx context.Context, name, script string) (failure string, e
 func (r *Rig) SetUp(ctx context.Context) (failure string, err error) {
 	if r.Config.Setup == "" {
 		return "", nil
+	}
+	if _, err := home.Twin(r.Values[program.Dir]); err != nil { // the caller can empty only the folder of this process
+		return "", err
 	}
 	ctx, cancel := r.Config.Limited(ctx)
 	defer cancel()

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/config/request"
+	"github.com/lockcheck/lockcheck/internal/sys/home"
 )
 
 // LongestBody limits the body of a request that is recorded. A longer one is only passed on.
@@ -43,14 +44,14 @@ type Proxy struct {
 	transport http.Transport
 }
 
-// Listen opens a port, or a free one for 0. Requests wait until Serve is called. The caller must close the proxy.
+// Listen opens a port of the user's machine, or a free one for 0. Requests wait until Serve is called. The caller must close the proxy.
 func Listen(port int) (*Proxy, error) {
-	l, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port))
+	l, err := home.Listen(fmt.Sprint("127.0.0.1:", port))
 	if err != nil {
 		return nil, err
 	}
 	p := &Proxy{Port: strconv.Itoa(l.Addr().(*net.TCPAddr).Port), listeners: []net.Listener{l}}
-	if l, err := net.Listen("tcp", "[::1]:"+p.Port); err == nil { // some clients take this address for "localhost"
+	if l, err := home.Listen("[::1]:" + p.Port); err == nil { // some clients take this address for "localhost"
 		p.listeners = append(p.listeners, l)
 	}
 	// An idle connection must end here first, or a request would meet one that the service is just closing.

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/sys/home"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
 )
 
@@ -37,19 +38,26 @@ var (
 	foreignFolder = regexp.MustCompile(`^(?:\..+|node_modules|site-packages|dist-packages|vendor|__pycache__)$`)
 )
 
-// ReadFile returns the text of a regular file of source code on this machine, or "".
+// The checkout is on the user's machine.
+var readSource, listSources, resolveLinks = home.Func(sourceAt), home.Func(sourcesIn), home.Func(filepath.EvalSymlinks)
+
+// ReadFile returns the text of a regular file of source code on the user's machine, or "".
 func ReadFile(path string) string {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() > longestFile || !sourceFile.MatchString(path) {
-		return ""
-	}
-	text, _ := os.ReadFile(path) // after an error, there are no lines to show
+	text, _ := readSource(path) // after an error, there are no lines to show
 	return string(text)
+}
+
+func sourceAt(path string) ([]byte, error) {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() > longestFile || !sourceFile.MatchString(path) {
+		return nil, err
+	}
+	return os.ReadFile(path)
 }
 
 // root returns the root of the repository that has the program's description, or else the folder of that.
 func (c *Checkout) root() string {
 	for dir := realPath(c.Folders[0]); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
-		if _, err := os.Stat(filepath.Join(dir, ".git")); err == nil {
+		if _, err := home.Mode(filepath.Join(dir, ".git")); err == nil {
 			return dir
 		}
 	}
@@ -58,7 +66,7 @@ func (c *Checkout) root() string {
 
 // realPath resolves the links in a path, if it can.
 func realPath(path string) string {
-	resolved, _ := filepath.EvalSymlinks(path) // "" after an error
+	resolved, _ := resolveLinks(path) // "" after an error
 	return cmp.Or(resolved, path)
 }
 
@@ -71,22 +79,28 @@ func (c *Checkout) sources() []string {
 		c.realFolders = append(c.realFolders, realPath(folder))
 	}
 	for _, folder := range append(slices.Clone(c.realFolders), c.root()) {
-		seen := 0
-		_ = filepath.WalkDir(folder, func(path string, entry fs.DirEntry, err error) error { // it returns no error
-			switch seen++; {
-			case seen > mostEntries:
-				return fs.SkipAll
-			case err == nil && entry.IsDir() && seen > 1 && foreignFolder.MatchString(entry.Name()):
-				return fs.SkipDir
-			case err == nil && sourceFile.MatchString(path):
-				c.files = append(c.files, path)
-			}
-			return nil
-		})
+		files, _ := listSources(folder) // what cannot be listed is not searched
+		c.files = append(c.files, files...)
 	}
 	slices.Sort(c.files)
 	c.files = slices.Compact(c.files)
 	return c.files
+}
+
+func sourcesIn(folder string) (files []string, err error) {
+	seen := 0
+	err = filepath.WalkDir(folder, func(path string, entry fs.DirEntry, err error) error {
+		switch seen++; {
+		case seen > mostEntries:
+			return fs.SkipAll
+		case err == nil && entry.IsDir() && seen > 1 && foreignFolder.MatchString(entry.Name()):
+			return fs.SkipDir
+		case err == nil && sourceFile.MatchString(path):
+			files = append(files, path)
+		}
+		return nil
+	})
+	return files, err
 }
 
 // match returns the file in the checkout that a program knows by another path, as in a container, or "". If the text of

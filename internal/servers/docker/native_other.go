@@ -1,0 +1,7 @@
+//go:build !linux
+
+package docker
+
+import "net"
+
+func peerIsHidden(*net.UnixConn) bool { return true }
