@@ -72,6 +72,14 @@ func (o *Outpost) create(interruptible context.Context, program, argument string
 	if err := o.importImage(ctx, links); err != nil {
 		return err
 	}
+	about, err := e.Info(ctx, client.InfoOptions{})
+	if err != nil {
+		return err
+	}
+	mounts := []mount.Mount{{Type: mount.TypeVolume, Source: o.name, Target: dir}}
+	if isRootless(about.Info) { // it cannot mount a new /proc for processes outside its user namespace
+		mounts = append(mounts, mount.Mount{Type: mount.TypeBind, Source: "/proc", Target: "/proc"})
+	}
 	labels[outpostLabel] = "true"
 	_, err = e.ContainerCreate(ctx, client.ContainerCreateOptions{
 		Name: o.name,
@@ -81,7 +89,7 @@ func (o *Outpost) create(interruptible context.Context, program, argument string
 		},
 		HostConfig: &container.HostConfig{
 			NetworkMode: "host", PidMode: "host", UsernsMode: "host", SecurityOpt: []string{"label=disable"}, LogConfig: container.LogConfig{Type: "none"},
-			Mounts: []mount.Mount{{Type: mount.TypeVolume, Source: o.name, Target: dir}},
+			Mounts: mounts,
 		},
 	})
 	if err != nil {
