@@ -5,6 +5,7 @@ project_name: lockcheck
 before:
   hooks:
     - make man
+    - make linux VERSION={{ .Version }}
 
 builds:
   - id: lockcheck
@@ -34,6 +35,7 @@ archives:
       - README.md
       - CHANGELOG.md
       - docs
+      - {src: bin/lockcheck-linux-*, dst: ., strip_parent: true} # for engines on another system or processor
       - {src: bin/man/*, dst: man, strip_parent: true}
       - {src: bin/completions/*, dst: completions, strip_parent: true}
 

@@ -6,9 +6,10 @@ BIN         := bin/lockcheck
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 PLATFORMS   := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 TTL         ?= 1s
+VERSION     :=
 
 .DEFAULT_GOAL := help
-.PHONY: help build image run application service compose program verify servers kubernetes kubernetes-test kube-apiserver test quick compile modules compat api-diff compat-runs deciding gate recordings race docker-test lint lint-clients cross fuzz soak vuln bench bench-locks matrix mutants track-record try-docs try-install screenshots docs man fmt clean
+.PHONY: help build linux image run application service compose program verify servers kubernetes kubernetes-test kube-apiserver test quick compile modules compat api-diff compat-runs deciding gate recordings race docker-test lint lint-clients cross fuzz soak vuln bench bench-locks matrix mutants track-record try-docs try-install screenshots docs man fmt clean
 
 help: ## list all targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -16,6 +17,12 @@ help: ## list all targets
 # build omits -trimpath, so that the tests can reuse its compiled packages.
 build: ## build bin/lockcheck
 	$(GO) build -o $(BIN) ./cmd/lockcheck
+
+# lockcheck looks for these files beside itself when the engine has another system or processor.
+linux: ## build bin/lockcheck-linux-amd64 and -arm64, which run on the side of an engine (VERSION: that of a release)
+	for arch in amd64 arm64; do \
+		CGO_ENABLED=0 GOOS=linux GOARCH=$$arch $(GO) build -trimpath -ldflags='-s -w -X main.version=$(VERSION)' -o $(BIN)-linux-$$arch ./cmd/lockcheck || exit 1; \
+	done
 
 image: ## build the container image lockcheck, which holds nothing but the program
 	CGO_ENABLED=0 $(GO) build -trimpath -ldflags='-s -w' -o dist/image/lockcheck ./cmd/lockcheck
@@ -96,7 +103,7 @@ compile: ## compile all tests without running them
 QUICK := ./checker/... ./history ./scenarios ./reports ./reports/plot ./backends ./backends/memory ./nemesis/network/proxy \
 	./internal ./internal/explore ./internal/kinds/... ./internal/judge/... ./internal/record/... ./internal/config/... ./internal/logs/... ./internal/present/summary \
 	./internal/client ./internal/client/agent ./internal/servers/address ./internal/servers/custom ./internal/stage/... ./internal/virtual/... ./internal/wire/... \
-	./internal/sys/guard ./internal/sys/registry ./internal/sys/secret ./internal/sys/shell
+	./internal/sys/guard ./internal/sys/home ./internal/sys/registry ./internal/sys/secret ./internal/sys/shell
 quick: ## run the tests of packages that need no server
 	$(GO) test $(TESTFLAGS) -short $(QUICK)
 
@@ -133,7 +140,7 @@ recordings: $(MODULES) ## record the test programs again (SUBJECTS=shop/sell: on
 	$(GO) test $(TESTFLAGS) -count=1 ./internal/kinds/services -run 'TestWholeSearches/$(SUBJECTS)' -record
 	$(GO) test $(TESTFLAGS) -count=1 ./internal/kinds/services -run 'TestRecordings/$(SUBJECTS)' -update
 
-RACE := ./nemesis/... ./checker ./history ./internal/explore ./internal/judge/verdict ./internal/client ./internal/sys/guard ./backends/resource ./backends/memory \
+RACE := ./nemesis/... ./checker ./history ./internal/explore ./internal/judge/verdict ./internal/client ./internal/sys/guard ./internal/sys/home ./backends/resource ./backends/memory \
 	./internal/kinds/services/traffic ./internal/kinds/services/watch
 # RACE_WHOLE selects end-to-end tests: runs and stories of locks, and one search for each kind of program.
 RACE_WHOLE := TestADataRace|TestALockOn|TestWholeSearches/(wallet|nightly|mailer|clock)$$/(read|two|stream_plain|advances)
@@ -189,7 +196,7 @@ bench: build examples/workers/node_modules ## measure checkers, readers, simulat
 	$(GO) test ./internal/wire -run '^$$' -bench RoundTrip
 	$(GO) test ./internal/kinds/services -run '^$$' -bench . -benchtime 1x
 	scripts/bench-gate $(BIN)
-	@$(WITH_ENGINE) $(GO) test ./cmd/lockcheck -run '^$$' -bench Compose -benchtime 3x
+	@$(WITH_ENGINE) $(GO) test ./cmd/lockcheck -run '^$$' -bench Compose -benchtime 3x -timeout 0
 
 bench-locks: build ## measure what locks cost, for the table in docs/performance.md
 	$(BIN) bench --format markdown

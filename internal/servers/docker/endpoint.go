@@ -59,7 +59,7 @@ func usersFile(name string) string {
 // Variables returns the environment with which a docker command keeps to this engine, even if the user chooses another meanwhile.
 func (e endpoint) Variables() []string {
 	if e.Context != "" {
-		return []string{"DOCKER_HOST=", "DOCKER_CONTEXT=" + e.Context}
+		return []string{"DOCKER_CONTEXT=" + e.Context} // for older commands, even an empty DOCKER_HOST means the default context
 	}
 	return []string{"DOCKER_HOST=" + e.Address, "DOCKER_CONTEXT="}
 }
@@ -132,7 +132,7 @@ func (e endpoint) dialByCommand(context.Context) (net.Conn, error) {
 		return nil, err
 	}
 	var said strings.Builder
-	cmd := exec.Command("docker", "system", "dial-stdio")
+	cmd := exec.Command("docker", "--context", cmp.Or(e.Context, "default"), "system", "dial-stdio")
 	cmd.Env, cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = append(os.Environ(), e.Variables()...), theirs, theirs, &said, time.Second
 	if err := guard.Start(cmd); err != nil {
 		socket.Close()

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -30,6 +31,9 @@ type Container struct {
 // processes as frozen. It returns a sentence that says what was reported.
 func (x *Container) Freeze(ctx context.Context) (string, error) {
 	if _, err := x.run.engine.ContainerPause(ctx, x.name, client.ContainerPauseOptions{}); err != nil {
+		if strings.Contains(err.Error(), "cgroups not configured") {
+			err = fmt.Errorf("%w (a rootless engine needs cgroup v2 and systemd for that; otherwise list the other faults with --faults)", err)
+		}
 		return "", err
 	}
 	d, err := x.run.engine.Inspect(ctx, x.name)

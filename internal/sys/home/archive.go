@@ -12,7 +12,7 @@ import (
 )
 
 // pack writes a file or a folder as a tar archive, in which "." names it. It leaves out special files, those that it may
-// not read, and those for which wanted returns false. The archive is complete even after an error in a file's name or type.
+// not read, and those for which wanted returns false.
 func pack(w io.Writer, root string, wanted func(path string, info fs.FileInfo) bool) error {
 	archive := tar.NewWriter(w)
 	real, err := filepath.EvalSymlinks(root)

@@ -1,0 +1,80 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lockcheck/lockcheck/reports"
+)
+
+// enterLaptop moves the team's folder into memory that the engine cannot see, and hides the engine's files.
+// The function left lists what the lockchecks of this namespace have in the engine.
+const enterLaptop = `ip link set lo up
+mount -t tmpfs tmpfs "$(docker info --format '{{.DockerRootDir}}')"
+mount -t tmpfs tmpfs "$LAPTOP"
+mkdir "$LAPTOP/tmp" && cp -a . "$LAPTOP/project" && cd "$LAPTOP/project"
+export TMPDIR="$LAPTOP/tmp" XDG_STATE_HOME="$LAPTOP/state" OWNER="+$(readlink /proc/self/ns/pid | tr -dc 0-9)/"
+left() {
+	for list in 'ps -a' 'network ls' 'volume ls'; do docker $list --format '{{.Labels}}'; done
+	docker images -q --filter label=org.lockcheck.owner | xargs -r docker inspect --format '{{.Config.Labels}}' 2>/dev/null || true
+}
+`
+
+// leaveLaptop fails if anything is left in the engine.
+const leaveLaptop = `
+if left | grep -F "$OWNER"; then exit 99; fi`
+
+// onLaptop returns a shell script whose lockcheck shares no network, processes or files with the engine.
+func onLaptop(t testing.TB, script string) *exec.Cmd {
+	unshare := []string{"--net", "--pid", "--mount-proc", "--kill-child"}
+	if out, err := exec.Command("unshare", append(unshare, "ip", "link")...).CombinedOutput(); err != nil {
+		t.Skipf("needs unshare, ip and the rights of root: %v: %s", err, out)
+	}
+	path := `PATH="` + filepath.Dir(lockcheck(t).Path) + `:$PATH"; `
+	return exec.Command("unshare", append(unshare, "env", "LAPTOP="+t.TempDir(), "sh", "-ec", path+enterLaptop+script+leaveLaptop)...)
+}
+
+func TestComposeOnAForeignEngine(t *testing.T) {
+	beginLong(t)
+	m := exampleTeam(t)
+	m.add(t, "laptop")
+	for name, want := range map[string]string{
+		"request": `lockcheck runs there.*balance is -70 instead of 0.*Cause Read before the lock.* service.go:\d+.*Page file://\S+/project/lockcheck-runs/.*returned in 1 of 1 runs`,
+		"tests":   `balance is -40 instead of 30.*Failed: 1 of 1 route tested`,
+		"ctrl-c":  `interrupted.*status 130`,
+		"kill":    `status 137`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			if out := m.expect(t, onLaptop(t, ". ./"+name+".sh"), exitOK, want); strings.Contains(out, "correct-horse") {
+				t.Errorf("the output has a password:\n%s", out)
+			}
+		})
+	}
+}
+
+// BenchmarkComposeOnAForeignEngine plays all stories of the example's repaired service, from an outpost and directly.
+func BenchmarkComposeOnAForeignEngine(b *testing.B) {
+	const command = `program compose.yaml --json --request '` + debit + `'`
+	m := exampleTeam(b).with("REPAIRED=1")
+	var story, whole [2]time.Duration
+	for b.Loop() {
+		for i, cmd := range []*exec.Cmd{onLaptop(b, "lockcheck "+command), exec.Command("sh", "-c", `"$0" `+command, lockcheck(b).Path)} {
+			began := time.Now()
+			out, err := m.here(cmd).Output()
+			var total reports.Run
+			if err := errors.Join(err, json.NewDecoder(bytes.NewReader(out)).Decode(&total)); err != nil {
+				b.Fatalf("%v: %s", err, out)
+			}
+			story[i], whole[i] = story[i]+total.Duration/time.Duration(total.Coverage.Stories), whole[i]+time.Since(began)
+		}
+	}
+	b.ReportMetric(story[0].Seconds()*1000/float64(b.N), "ms/story")
+	b.ReportMetric(float64(story[0])/float64(story[1]), "times-as-long/story")
+	b.ReportMetric(float64(whole[0])/float64(whole[1]), "times-as-long/test")
+}
