@@ -23,6 +23,7 @@ type serviceDiagram struct {
 func buildServiceDiagram(l *servicelog.Log, rep *checker.Report, o Options) *diagram {
 	d := serviceDiagram{newProgramDiagram(l.Data, rep, o), l, l.Calls.Holds(), map[string]bool{}}
 	d.ofService = true
+	d.addCompanions()
 	if slices.ContainsFunc(l.Calls, func(c *servicelog.Call) bool { return c.Server == servicelog.API }) {
 		d.lanes = append(d.lanes, "API")
 	}
@@ -33,15 +34,50 @@ func buildServiceDiagram(l *servicelog.Log, rep *checker.Report, o Options) *dia
 		}
 	}
 	for _, c := range l.Calls {
-		if _, hasLane := d.lane[c.Copy]; hasLane { // the copies of further programs have none
-			d.addCall(c)
-		}
+		d.addCall(c)
 	}
 	for _, i := range l.Incidents {
 		d.wideNote(i.Time, i.Copy, cold, strings.ToUpper(i.Kind))
 	}
 	d.sortMoments()
 	return d.finish(d.livesAt)
+}
+
+// addCompanions adds a lane for each companion that has sent a call. All lanes then have the names of their services.
+func (d serviceDiagram) addCompanions() {
+	for _, name := range d.story.Calls.Companions() {
+		d.lane[name], d.lanes = len(d.lanes), append(d.lanes, d.o.sanitize(name))
+	}
+	if d.story.Service == "" {
+		return
+	}
+	for _, name := range []string{"A", "B"} {
+		d.lanes[d.lane[name]] = d.o.sanitize(d.story.Service + " " + name)
+	}
+	servers := map[int][]string{}
+	for _, c := range d.story.Calls {
+		if _, isCompanion := d.lane[c.Server]; !isCompanion && c.Server != servicelog.API && !slices.Contains(servers[d.laneOf(c)], c.Server) {
+			servers[d.laneOf(c)] = append(servers[d.laneOf(c)], c.Server)
+		}
+	}
+	for lane, names := range servers {
+		if len(names) == 1 {
+			d.lanes[lane] = d.o.sanitize(strings.TrimPrefix(names[0], "data-"))
+		}
+	}
+}
+
+// laneOf returns the lane of a call's server.
+func (d serviceDiagram) laneOf(c *servicelog.Call) int {
+	switch lane, isCompanion := d.lane[c.Server]; {
+	case c.Server == servicelog.API:
+		return len(d.lanes) - 1
+	case isCompanion:
+		return lane
+	case c.Data && d.resourceLane >= 0:
+		return d.resourceLane
+	}
+	return service
 }
 
 func (d serviceDiagram) wideNote(time int64, name string, s style, text string) {
@@ -52,13 +88,8 @@ func (d serviceDiagram) wideNote(time int64, name string, s style, text string) 
 var roleWords = map[servicelog.Role]string{servicelog.Locks: "lock granted", servicelog.Denied: "lock refused", servicelog.Unlocks: "unlock"}
 
 func (d serviceDiagram) addCall(c *servicelog.Call) {
-	m := moment{time: c.At(), request: true, mark: mark{from: d.lane[c.Copy], to: service, unknown: c.Lost || c.Answered == 0, whole: true}}
+	m := moment{time: c.At(), request: true, mark: mark{from: d.lane[c.Copy], to: d.laneOf(c), unknown: c.Lost || c.Answered == 0, whole: true}}
 	m.labels = d.labelsOf(c)
-	if c.Server == servicelog.API {
-		m.to = len(d.lanes) - 1
-	} else if c.Data && d.resourceLane >= 0 {
-		m.to = d.resourceLane
-	}
 	var named []Exchange
 	if d.o.Diagnosis != nil {
 		named = d.o.Diagnosis.Wire

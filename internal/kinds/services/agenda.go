@@ -48,6 +48,12 @@ func (g *agenda) add(stories []story) {
 	}
 }
 
+// repeatTheme plans the stories of a theme again, and lets them follow the current theme.
+func (g *agenda) repeatTheme(theme string) {
+	g.planned[theme] = slices.DeleteFunc(g.plan.stories(), func(x story) bool { return x.theme != theme })
+	g.themes = slices.Insert(slices.DeleteFunc(g.themes, func(t explore.Term) bool { return t.Name == theme }), 0, explore.Term{Name: theme})
+}
+
 // take returns the next story. ok is false if there is none, or if others must end first.
 func (g *agenda) take() (next story, ok bool) {
 	if len(g.urgent) > 0 {

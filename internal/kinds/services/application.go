@@ -209,7 +209,7 @@ func (app *application) enter(ctx context.Context, v visit) {
 	clear(app.harms)
 	clear(app.probes)
 	if app.extends = v.extra != nil; app.extends { // a request may have fewer calls this time
-		app.add(slices.DeleteFunc(v.extra, func(x story) bool { return x.step >= len(p.Requests[x.pair[0]].Steps) }))
+		app.add(slices.DeleteFunc(v.extra, func(x story) bool { return x.step >= len(p.Requests[x.pair[0]].All()) }))
 	} else {
 		app.add(slices.DeleteFunc(p.stories(), func(x story) bool {
 			return v.Stage == tour.Pair && (x.pair[0] == x.pair[1] || v.faults && !x.outlasts())

@@ -124,7 +124,7 @@ func (p plan) writesFirst(all []story) {
 		if s.moves[len(s.moves)-1].Name == replicas.Collide { // first, because no other story can replace them
 			return -1
 		}
-		if s.theme != burst && p.Requests[s.pair[0]].Steps[s.step].Role == servicelog.Writes {
+		if s.holdIndex() >= 0 && p.Requests[s.pair[0]].All()[s.step].Role == servicelog.Writes {
 			return 0
 		}
 		return 1

@@ -83,7 +83,7 @@ func canRace(calls servicelog.Calls, n int, rivals servicelog.Calls) bool {
 // so if the calls between the two holds do not interfere with what the second request has sent during the hold.
 func (p plan) sameAs(played story, log *servicelog.Log) func(story) bool {
 	calls := p.Requests[played.pair[0]].Calls()
-	held := log.Calls.Where(func(c *servicelog.Call) bool { return c.HeldUntil != 0 }).First()
+	held := log.Calls.Held()
 	if held == nil || log.Fault() != "" {
 		return func(story) bool { return false }
 	}

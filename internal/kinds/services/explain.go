@@ -13,7 +13,6 @@ import (
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/reports"
-	"github.com/lockcheck/lockcheck/scenarios"
 )
 
 // These limit the time for measuring one window. A race gets more, because its cause depends on the window. Other
@@ -31,13 +30,13 @@ func (s *search) explain(ctx context.Context, t *explore.Trial) {
 	if len(harm.Data) > 0 {
 		log.Lead = harm.Data[0]
 	}
-	if len(story.moves) > 0 && story.moves[0].At != (scenarios.At{}) {
+	if story.holdIndex() == 0 || story.holdIndex() > 0 && story.theme == queuedWork {
 		log.Window = s.holdsOf(ctx, t, harm, &log.Stories).window()
 	}
 	var blamed []replicas.Blamed
 	for _, c := range race.Blamed(log, property.Name) {
 		request := story.pair[0]
-		if c.Copy == b {
+		if c.Copy == b || !s.plan.Requests[request].Has(c) {
 			request = story.pair[1]
 		}
 		blamed = append(blamed, replicas.Blamed{Call: c, Request: request})
@@ -58,7 +57,9 @@ func (s *search) holdsOf(ctx context.Context, t *explore.Trial, harm checker.Har
 		allowance = min(allowance, s.test.Left())
 	}
 	until := time.Now().Add(allowance - t.Run.Duration)
-	h := holds{story: found, calls: s.plan.Requests[found.pair[0]].Calls()}
+	h := holds{story: found}
+	h.calls, h.offset = s.plan.stretchOf(found)
+	h.step -= h.offset
 	h.known = func(x story) (harmful, ok bool) {
 		harms, ok := s.harms[keyOf(x.moves)]
 		if i := slices.IndexFunc(s.classes, func(c class) bool { return c.has(x) }); !ok && i >= 0 {

@@ -29,7 +29,7 @@ func strategyOf(kind servicelog.Kind) strategy {
 		return strategy{
 			control: story{theme: inTurn, summary: "one request after another", moves: []scenarios.Move{first, move(replicas.Finish, ""), send(replicas.Request, 0, b)}},
 			// A slow burst can make a request give up its wait too, but the delay shows that cause more clearly, and every time.
-			races:   []string{overtake, halfway, oneCopy, replicas.Delay, burst},
+			races:   []string{queuedWork, overtake, halfway, oneCopy, replicas.Delay, burst},
 			faults:  []string{lostAnswer, replicas.Reset, replicas.Cut, replicas.Freeze, lateHalf, replicas.Terminate, replicas.Kill, replicas.KillMain},
 			stories: plan.requestStories, most: plan.mostOfQuick, order: plan.writesFirst, repeats: agenda.repeatsInService,
 			lanes: 1, // its stories are short, and its copies may be large

@@ -35,11 +35,16 @@ func (s story) hasRequestsOf(other story) bool {
 	return s.pair == other.pair || s.pair == [2]int{other.pair[1], other.pair[0]}
 }
 
+// holdIndex returns the index of the story's first move that concerns a message, or -1.
+func (s story) holdIndex() int {
+	return slices.IndexFunc(s.moves, func(m scenarios.Move) bool { return m.At != scenarios.At{} })
+}
+
 func (s story) hasMovesOf(other story) bool { return slices.Equal(s.moves, other.moves) }
 
 // isRace reports whether the story only chooses the order of messages.
 func (s story) isRace() bool {
-	return slices.Contains([]string{inTurn, overtake, halfway, oneCopy, twoItems, burst}, s.theme)
+	return slices.Contains([]string{inTurn, queuedWork, overtake, halfway, oneCopy, twoItems, burst}, s.theme)
 }
 
 const a, b = replicas.First, replicas.Second
@@ -48,8 +53,9 @@ func move(name, client string) scenarios.Move { return scenarios.Move{Name: name
 
 func send(how string, i int, to string) scenarios.Move { return move(fmt.Sprint(how, "-", i+1), to) }
 
-// at returns a move that concerns a call.
+// at returns a move that concerns a call. Its client is the companion that sends the call, if there is one.
 func at(m scenarios.Move, c *servicelog.Call) scenarios.Move {
+	m.Client = cmp.Or(c.Place().By, m.Client)
 	m.At = scenarios.At{Fault: worklog.Overtaking, To: c.Server, Command: c.Command, Number: c.Number}
 	return m
 }
@@ -88,21 +94,21 @@ func (p plan) requestStories() (all []story) {
 	for i, r := range p.Requests {
 		for j := range p.Requests {
 			for n := range r.Steps {
-				if !isRepetition(r, n) && (p.config.IsService() || !isPreamble(r.Steps[n].Call)) {
+				if !isRepetition(r.Calls(), n) && (p.config.IsService() || !isPreamble(r.Steps[n].Call)) {
 					all = append(all, p.atStep([2]int{i, j}, n)...)
 				}
 			}
-			all = append(all, p.bursts(i, j)...)
+			all = slices.Concat(all, p.bursts(i, j), p.workStories(i, j))
 		}
 	}
 	return all
 }
 
-// isRepetition reports whether a step is in the middle of a long loop.
-func isRepetition(r model.Profile, n int) bool {
+// isRepetition reports whether the nth call is in the middle of a long loop.
+func isRepetition(calls servicelog.Calls, n int) bool {
 	const ends = 5
-	c := r.Steps[n]
-	return c.Number > ends && len(r.Calls()[n:].Where(func(later *servicelog.Call) bool { return later.Command == c.Command })) > ends
+	c := calls[n]
+	return c.Number > ends && len(calls[n:].Where(func(later *servicelog.Call) bool { return later.Command == c.Command })) > ends
 }
 
 // isPreamble reports whether a call only prepares the next one, so that a story at that one shows the same.
@@ -126,14 +132,17 @@ func (p plan) areUnrelated(pair [2]int) bool {
 func (p plan) atStep(pair [2]int, n int) (all []story) {
 	calls, step, same := p.Requests[pair[0]].Calls(), p.Requests[pair[0]].Steps[n], pair[0] == pair[1]
 	first, other := send(replicas.Request, pair[0], a), send(replicas.Request, pair[1], b)
-	hold, retry := at(first, step.Call), move(replicas.Retry, b)
+	hold, retry := holding(first, step.Call), move(replicas.Retry, b)
 	add := func(theme, fault, summary string, moves ...scenarios.Move) {
 		if fault == "" || p.config.Tries(fault) {
 			all = append(all, story{theme, pair, n, fmt.Sprintf("%s [%s]", summary, step.Name), moves, false})
 		}
 	}
-	if !p.isReduced() || canRace(calls, n, p.Requests[pair[1]].Calls()) {
-		add(overtake, "", "A held back at", hold, other, retry)
+	if p.mayRace(calls, n, p.Requests[pair[1]].Calls()) {
+		add(overtake, "", step.Copy+" held back at", hold, other, retry)
+	}
+	if p.config.IsService() && slices.Contains(calls.Work(), step.Call) { // faults hit only the calls that a request sends itself
+		return all
 	}
 	outlasting := worklog.Cut
 	if p.config.IsService() && (!p.isReduced() || !isPreamble(step.Call)) { // no call shows what two requests share in a process
@@ -236,7 +245,7 @@ func connections(calls servicelog.Calls, n int) (chosen servicelog.Calls) {
 	if !changes(calls[n]) {
 		return nil
 	}
-	for _, c := range slices.Backward(calls[:n+1]) {
+	for _, c := range slices.Backward(calls[:n+1].Of(a)) {
 		if session := c.Role == servicelog.Locks && c.Lease == 0 || c.Protocol == ""; (session || c == calls[n]) && len(chosen.Beside(c)) == 0 {
 			chosen = append(chosen, c)
 		}
@@ -267,11 +276,15 @@ func (p plan) bursts(i, j int) (all []story) {
 // far as it could, because only that shows which calls B sends there.
 func (p plan) sequels(s story, log *servicelog.Log) (all []story) {
 	theme := map[string]string{overtake: halfway, replicas.Cut: lateHalf}[s.theme]
-	held := log.Calls.Where(func(c *servicelog.Call) bool { return c.HeldUntil != 0 }).First()
+	if s.theme == queuedWork && s.step >= len(p.Requests[s.pair[0]].Steps) && s.moves[len(s.moves)-1] == send(replicas.Request, s.pair[1], b) {
+		theme = halfway
+	}
+	held := log.Calls.Held()
 	if theme == "" || theme == halfway && log.Fault() != "" || held == nil || s.step == 0 && !p.config.Kind.FindsWork() || !conflicts(held, p.Requests[s.pair[1]].Calls()) {
 		return nil
 	}
-	rest := p.Requests[s.pair[0]].Calls()[s.step:]
+	calls, offset := p.stretchOf(s)
+	rest := calls[s.step-offset:]
 	before := s.moves[:slices.IndexFunc(s.moves, func(m scenarios.Move) bool { return m.Client == b })]
 	second := send(replicas.Request, s.pair[1], b)
 	if p.config.Kind.FindsWork() {

@@ -15,7 +15,7 @@ import (
 func (p plan) daemonStories() (all []story) {
 	r := p.Requests[0]
 	for n := range r.Steps {
-		if !isRepetition(r, n) && !isPreamble(r.Steps[n].Call) {
+		if !isRepetition(r.Calls(), n) && !isPreamble(r.Steps[n].Call) {
 			all = append(all, p.atDaemonStep(n)...)
 		}
 	}

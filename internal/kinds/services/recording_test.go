@@ -40,7 +40,7 @@ type ending struct {
 
 var lineTypes = []any{
 	ending{}, model.Begin{}, model.Trace{}, model.Servers{}, model.Copies{}, model.Repeat{},
-	model.Idle{}, model.FirstTry{}, model.InTurn{}, model.Counters{}, model.Unlocked{}, model.Alone{}, model.Restarted{}, model.Apart{}, model.Remembers{},
+	model.Idle{}, model.FirstTry{}, model.InTurn{}, model.Counters{}, model.Unlocked{}, model.Alone{}, model.Restarted{}, model.Apart{}, model.Deferred{}, model.Remembers{},
 	model.FirstRun{}, model.RunsInTurn{}, model.Advanced{},
 	model.NoItems{}, model.FirstItem{}, model.Joined{}, model.OneItem{}, model.SecondItem{}, model.Glimpse{}, model.Tick{},
 }
@@ -123,7 +123,7 @@ func newRerun(test *explore.Test, recording []any) *rerun {
 	var refusal error // by the model, since the last story
 	for _, value := range recording {
 		if _, begins := value.(model.Begin); begins {
-			complete = false
+			complete, refusal = false, nil
 		}
 		if _, refreshes := value.(model.Remembers); refreshes {
 			refusal = nil

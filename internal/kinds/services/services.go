@@ -17,6 +17,7 @@ import (
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
@@ -60,6 +61,7 @@ type search struct {
 	takeover time.Duration // see replicas.Pace
 	missed   map[*explore.Trial]bool
 	probes   map[string]probe // by keyOf
+	relearnt *model.Knowledge // the player has found a further timer, and the plan lacks its work; otherwise nil
 }
 
 func newSearch(t *explore.Test) *search {
@@ -164,6 +166,9 @@ func (s *search) caseOf(story story) explore.Case {
 		Name: s.spec.Program.Title(), Summary: story.summary, Clients: []string{a, b}, Key: scenarios.DefaultKey,
 		TTL: scenarios.Duration{Time: cmp.Or(s.spec.TTL, program.DefaultLease)}, Moves: story.moves,
 	}
+	for _, m := range story.moves {
+		sc.Clients = withNew(sc.Clients, cmp.Or(m.Client, a))
+	}
 	if s.from != "" {
 		sc.Moves = slices.Concat([]scenarios.Move{s.fromMove()}, sc.Moves)
 	}
@@ -224,6 +229,9 @@ func (s *search) play(ctx context.Context, t *explore.Trial) (*run.Played, error
 	if result.Missed {
 		s.missed[t] = true
 	}
+	if err == nil && result.Unlearnt == nil && len(result.Steps().Work()) > len(s.plan.Steps().Work()) {
+		s.relearnt = &result.Knowledge
+	}
 	if err == nil && result.Unlearnt == nil && (len(result.Notes) > 0 || s.compared == nil) {
 		s.compared = result.Notes
 	}
@@ -275,7 +283,7 @@ func (s *search) assess(t *explore.Trial) {
 
 func (s *search) assessViolation(t *explore.Trial, story story, log *servicelog.Log) {
 	switch {
-	case log.Had(servicelog.LeaseEndedEarly), log.Kind != servicelog.Scheduler && mayBeBackground(log), mayBeChance(log), log.Kind == servicelog.Scheduler && onlyCounted(log):
+	case log.Had(servicelog.LeaseEndedEarly), log.Kind != servicelog.Scheduler && mayBeBackground(log), usesBroker(log), mayBeChance(log), log.Kind == servicelog.Scheduler && onlyCounted(log):
 		t.Certain, t.Needs = false, explore.Never
 	case log.Broken() && log.Explained(): // it counts even if it does not return, and the repeats give its rate
 		t.Certain = false
@@ -290,6 +298,11 @@ func mayBeBackground(l *servicelog.Log) bool {
 	without := *l
 	without.Rows = slices.DeleteFunc(slices.Clone(l.Rows), func(r servicelog.Row) bool { return !l.Touches(r.Table) })
 	return len(without.Rows) < len(l.Rows) && without.Explained() && !l.Broken()
+}
+
+// usesBroker reports whether a companion may have got a message from a server that nothing restores. An earlier story may have left it there.
+func usesBroker(l *servicelog.Log) bool {
+	return l.Calls.Companions() != nil && slices.ContainsFunc(l.Calls, func(c *servicelog.Call) bool { return c.Protocol == "" })
 }
 
 // mayBeChance reports whether a story differs only in generated values.
@@ -314,6 +327,7 @@ func (s *search) learn(t *explore.Trial) {
 	if t.Fate == explore.Passed || t.Fate == explore.Failed && t.Run.Status == reports.Violation {
 		s.remember(story, t.Run)
 	}
+	s.planNewWork()
 	log := logOf(t)
 	violated := t.Fate == explore.Failed && t.Run.Status == reports.Violation
 	damaged := violated && t.Run.Harm().Kind == servicelog.Damage
@@ -339,6 +353,16 @@ func (s *search) learn(t *explore.Trial) {
 		defer s.mu.Unlock()
 		s.takeover = s.takeovers.Longest(replicas.Kill)
 		s.plan.learnLease(s.takeover)
+	}
+}
+
+// planNewWork adds the stories for a timer that the player has found during a story.
+func (s *search) planNewWork() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.relearnt != nil {
+		s.plan.Knowledge, s.relearnt = *s.relearnt, nil
+		s.repeatTheme(queuedWork)
 	}
 }
 

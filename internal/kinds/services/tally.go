@@ -75,6 +75,8 @@ func (t *tally) count(trial *explore.Trial, s story, log *servicelog.Log) {
 			t.doubt = cmp.Or(t.doubt, seen+". That did not happen again, and late ticks may explain it: write the scheduled time of the tick into its row")
 		case mayBeChance(log) && !log.Had(servicelog.LeaseEndedEarly):
 			t.doubt = cmp.Or(t.doubt, seen+". That did not happen again, and random values may be equal by chance: if these are, name them with --ignore")
+		case usesBroker(log):
+			t.doubt = cmp.Or(t.doubt, seen+". That did not happen again, so a broker may have kept a message from an earlier story: drain it with --reset")
 		case s.outlasts():
 			remark("lease", seen+". That did not happen when the story waited for the real end of the lease")
 		default:

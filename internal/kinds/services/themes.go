@@ -11,6 +11,7 @@ import (
 // Themes of stories, as the coverage names them. The others have the names of their faults.
 const (
 	inTurn     = "one after another"
+	queuedWork = "queued work"
 	overtake   = "overtake"
 	halfway    = "halfway"
 	oneCopy    = "one copy"
@@ -21,6 +22,7 @@ const (
 )
 
 var meanings = map[string]string{
+	queuedWork:           "the work that a request has queued overlaps with a request, or with other work",
 	overtake:             "A is held back at a message while B runs",
 	halfway:              "A goes on while B is held back too",
 	oneCopy:              "both requests go to A",

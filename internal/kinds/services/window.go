@@ -11,7 +11,8 @@ import (
 // holds measures the window of a story, by moving the hold of its first request from call to call. A step is an index in calls.
 type holds struct {
 	story
-	calls servicelog.Calls
+	calls  servicelog.Calls
+	offset int // of calls among all those of the request
 	// harms plays a story, or recalls it, and reports whether it gives the harm. ok is false if there is no time for it.
 	harms func(story) (harmful, ok bool)
 	// known is harms for the stories that need not be played.
@@ -20,15 +21,16 @@ type holds struct {
 
 // movedTo returns the story with its hold at another step. A fault that hits the held call moves with it.
 func (h holds) movedTo(step int) story {
-	from, to := h.moves[0].At, h.calls[step]
+	from, to := h.moves[h.holdIndex()].At, h.calls[step]
 	moved := h.story
-	moved.step, moved.moves, moved.summary = step, slices.Clone(h.moves), h.summary+", moved to ["+to.Name+"]"
+	moved.step, moved.moves, moved.summary = h.offset+step, slices.Clone(h.moves), h.summary+", moved to ["+to.Name+"]"
 	for i, m := range moved.moves {
-		switch {
-		case m.At != from || m.Client != a:
-		case h.isAtAnswer(step):
+		if m.At != from || m.Client == b {
+			continue
+		}
+		if m.Client = a; h.isAtAnswer(step) {
 			moved.moves[i] = atAnswer(m, to)
-		default:
+		} else {
 			moved.moves[i] = at(m, to)
 		}
 	}
@@ -37,7 +39,7 @@ func (h holds) movedTo(step int) story {
 
 // isAtAnswer reports whether the hold at a step comes only after that call has had its effect.
 func (h holds) isAtAnswer(step int) bool {
-	return h.calls[step].Polled || h.moves[0].At.From != "" && !h.calls[h.step].Polled
+	return h.calls[step].Polled || h.moves[h.holdIndex()].At.From != "" && !h.calls[h.step].Polled
 }
 
 // window finds the first and the last hold that give the harm of the story. It returns nil if there is no time for that.

@@ -188,6 +188,3 @@ func (all Calls) Holds() (holds []Hold) {
 	}
 	return holds
 }
-
-// IsCopy reports whether a name is that of a copy of the program under test. Any other name is that of a companion, such as a worker.
-func IsCopy(name string) bool { return name == "A" || name == "B" }

@@ -29,10 +29,17 @@ type Place struct {
 	Server  string `json:"server"`
 	Command string `json:"command"`
 	Number  int    `json:"message"`
+	By      string `json:"by,omitempty"` // the companion that sends it, or ""
 }
 
 // Place returns the place of the call.
-func (c *Call) Place() Place { return Place{c.Server, c.Command, c.Number} }
+func (c *Call) Place() Place {
+	p := Place{Server: c.Server, Command: c.Command, Number: c.Number}
+	if c.Copy != "" && !IsCopy(c.Copy) {
+		p.By = c.Copy
+	}
+	return p
+}
 
 // At returns the first call at a place, or nil.
 func (all Calls) At(p Place) *Call {

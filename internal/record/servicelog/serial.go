@@ -29,11 +29,9 @@ func asUsual(*operation) {}
 // leadsTo asks porcupine whether the requests are linearizable so that they end in a run for which final
 // returns true. adjust may change the rule of each request. A state is the index of a serial run.
 func (l *Log) leadsTo(final func(Serial) bool, adjust func(*operation)) bool {
-	find := func(order []int) int {
-		return slices.IndexFunc(l.Serial, func(s Serial) bool { return slices.Equal(s.Order, order) })
-	}
+	start := slices.IndexFunc(l.Serial, func(s Serial) bool { return len(s.Order) == 0 })
 	model := porcupine.NondeterministicModel{
-		Init:  func() []any { return []any{find(nil)} },
+		Init:  func() []any { return []any{start} },
 		Equal: func(a, b any) bool { return a == b },
 		Step: func(state, input, _ any) (next []any) {
 			run := l.Serial[state.(int)]
@@ -41,8 +39,10 @@ func (l *Log) leadsTo(final func(Serial) bool, adjust func(*operation)) bool {
 			if r.optional || !isRequest && final(run) {
 				next = append(next, state)
 			}
-			if i := find(append(slices.Clone(run.Order), r.Index)); isRequest && i >= 0 && r.fits(l.Serial[i].Answers[len(run.Order)]) {
-				next = append(next, i)
+			for i, longer := range l.Serial {
+				if isRequest && longer.continues(run, r.Index) && r.fits(longer.Answers[len(run.Order)]) {
+					next = append(next, i)
+				}
 			}
 			return next
 		},
@@ -56,7 +56,19 @@ func (l *Log) leadsTo(final func(Serial) bool, adjust func(*operation)) bool {
 		}
 		operations = append(operations, porcupine.Operation{Input: *op, Call: r.Sent, Return: r.Ended})
 	}
-	return find(nil) >= 0 && porcupine.CheckOperations(model.ToModel(), operations)
+	return start >= 0 && porcupine.CheckOperations(model.ToModel(), operations)
+}
+
+// continues reports whether a run is another one with a further request. Runs with the same order differ in when their
+// queued work began, and so perhaps in their earlier answers.
+func (s Serial) continues(shorter Serial, request int) bool {
+	n := len(shorter.Order)
+	return len(s.Order) == n+1 && s.Order[n] == request && slices.Equal(s.Order[:n], shorter.Order) &&
+		(s.Deferred+shorter.Deferred == 0 || slices.EqualFunc(s.Answers[:n], shorter.Answers, func(a, b Answer) bool { return a.Outcome == b.Outcome }))
+}
+
+func (s Serial) is(other Serial) bool {
+	return s.Deferred == other.Deferred && slices.Equal(s.Order, other.Order)
 }
 
 func (l *Log) hasRowsOf(s Serial) bool {
@@ -71,7 +83,7 @@ func (l *Log) Explained() bool { return l.leadsTo(l.hasRowsOf, asUsual) }
 func (l *Log) Explanation() (best Serial, found bool) {
 	exact := false
 	for _, s := range l.Serial {
-		if !l.leadsTo(func(end Serial) bool { return slices.Equal(end.Order, s.Order) }, asUsual) || !l.hasRowsOf(s) {
+		if !l.leadsTo(s.is, asUsual) || !l.hasRowsOf(s) {
 			continue
 		}
 		if isExact := CompareExactly(s.Rows, l.Rows) == nil; isExact && !exact || isExact == exact && len(s.Order) >= len(best.Order) {
@@ -121,7 +133,7 @@ func (l *Log) Nearest() (nearest Serial, answersFit bool) {
 			rows += len(d.Missing) + len(d.Extra)
 		}
 		distance := []int{1, absent, rows}
-		fit := l.leadsTo(func(end Serial) bool { return slices.Equal(end.Order, s.Order) }, asUsual)
+		fit := l.leadsTo(s.is, asUsual)
 		if fit {
 			distance = []int{0, rows, absent}
 		}

@@ -36,6 +36,7 @@ type Model struct {
 	Operations []string `json:"operations,omitempty"`
 	Serial     []Serial `json:"runs"` // with each run, its beginnings are here too
 
+	Service     string        `json:"service,omitempty"`      // the name of the program, if it has companions
 	Data        string        `json:"data,omitempty"`         // software of the second server
 	Took        time.Duration `json:"took_ns"`                // for the story's first request alone
 	ProcessLock bool          `json:"process_lock,omitempty"` // requests exclude each other within a copy, without a server
@@ -48,6 +49,9 @@ type Serial struct {
 	Order   []int    `json:"order"` // indexes in Model.Titles
 	Answers []Answer `json:"answers"`
 	Rows    Rows     `json:"rows"`
+	// Deferred is the number of requests that had their answers before any queued work began. If it is 0, the work of
+	// each request has ended before the next request.
+	Deferred int `json:"deferred,omitempty"`
 }
 
 // Outcome says what an answer promises.
@@ -114,6 +118,7 @@ const (
 	Crashes     = "crashes"
 	StartsAgain = "starts again"
 	TakesOver   = "takes over"
+	WorkRuns    = "queued work runs" // while a call is held back
 )
 
 // Incident is something that happened to a copy.
@@ -245,7 +250,7 @@ func (l *Log) Had(kinds ...string) bool {
 // fault returns the story's fault, or the zero value.
 func (l *Log) fault() Incident {
 	for _, i := range l.Incidents {
-		if !slices.Contains([]string{ReplicaLags, Crashes, StartsAgain, TakesOver}, i.Kind) {
+		if !slices.Contains([]string{ReplicaLags, Crashes, StartsAgain, TakesOver, WorkRuns}, i.Kind) {
 			return i
 		}
 	}
@@ -267,14 +272,14 @@ func (l *Log) Takeover() (_ time.Duration, ok bool) {
 	return time.Duration(l.Incidents[i].Time - l.FaultTime()), true
 }
 
-// Overlaps reports whether a request began before an earlier one had ended.
+// Overlaps reports whether a request began before an earlier one had ended, or whether queued work has run during a hold.
 func (l *Log) Overlaps() bool {
 	for i := 1; i < len(l.Requests); i++ {
 		if l.Requests[i].Sent < l.Requests[i-1].Ended {
 			return true
 		}
 	}
-	return false
+	return l.Had(WorkRuns)
 }
 
 // Unfinished reports whether a fault kept a request from some of its writes.

@@ -28,9 +28,9 @@ type flaw struct {
 
 // words returns the name of the flaw, the cause as a sentence, and the repair.
 func (e *evidence) words(c *cause) (name, text, repair string) {
-	other, outside, keyed := "B", "", false
+	other, outside, keyed := e.other.name, "", false
 	if c.own == other {
-		other = "A"
+		other = e.own.name
 	}
 	if row := e.extraCall(); row != nil {
 		outside, keyed = row.Table, row.Values[servicelog.KeyedColumn] != ""

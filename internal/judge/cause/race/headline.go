@@ -33,7 +33,7 @@ func (e *evidence) headline(p *checker.Property, c *cause) (anomaly, text string
 	if e.Kind != servicelog.Service || len(e.Requests) == 0 {
 		return anomaly, p.Why + "."
 	}
-	return anomaly, e.occasion() + joint + p.Why + "."
+	return anomaly, cmp.Or(e.occasionOfWork(), e.occasion()) + joint + p.Why + "."
 }
 
 // occasion says in a clause what has happened to which requests.

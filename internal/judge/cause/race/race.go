@@ -38,7 +38,7 @@ type evidence struct {
 // rules are tried in order, each with both copies. Those about the story's fault come first, because the
 // search has tried the same story without it.
 var rules = []func(*evidence) *cause{
-	blamePooler, blameMemory, blameConflict, blameError, blameCollision, blameRetry, blameRedelivery, blameServer, blameRepeatedCall, blameSteps, blameFailedRun,
+	blamePooler, blameBacklog, blameMemory, blameConflict, blameError, blameCollision, blameRetry, blameRedelivery, blameServer, blameRepeatedCall, blameSteps, blameFailedRun,
 	blameShortLease, blameCallAfterFault, blameToken, blameLateWrite, blameConnection, blameShutdown,
 	blameSharedProcess, blameRefusedRequest, blameForeignRelease, blameIgnoredRefusal, blameEarlyCommit, blameCall,
 	blameWindow, blameTimer, blameStatement,
@@ -74,11 +74,8 @@ func Blamed(l *servicelog.Log, property string) servicelog.Calls {
 }
 
 func investigate(l *servicelog.Log, property string) (*evidence, *cause) {
-	sideOf := func(name string) side {
-		own := l.Calls.Of(name)
-		return side{name, own, own.With(servicelog.Locks), own.With(servicelog.Writes)}
-	}
-	e := &evidence{Log: l, own: sideOf("A"), other: sideOf("B")}
+	e := &evidence{Log: l}
+	e.own, e.other = sidesOf(l)
 	if property != checker.State {
 		e.window = e.findWindow()
 		return e, e.by(cmp.Or(blamePooler(e), blameConflict(e), blameLeftover(e), blameLostItem(e), blameSpoiltData(e), blameKeptLock(e)))
@@ -125,6 +122,8 @@ func (e *evidence) blamed(c *cause) (_ calls, between string) {
 		return edges, "between these two, " + e.mishap()
 	case e.Kind != servicelog.Service:
 		return edges, "the other copy runs here"
+	case e.Had(servicelog.WorkRuns):
+		return edges, "the queued work runs here"
 	default:
 		return edges, "the other request runs here"
 	}

@@ -40,9 +40,7 @@ func (e *evidence) findWindow() (w window) {
 }
 
 // held returns the first call that the story has held back, or nil.
-func (e *evidence) held() *call {
-	return e.Calls.Where(func(c *call) bool { return c.HeldUntil != 0 }).First()
-}
+func (e *evidence) held() *call { return e.Calls.Held() }
 
 // between returns the suspect's calls after one and up to another, which may be nil.
 func (e *evidence) between(after, last *call) calls {

@@ -30,6 +30,9 @@ func (m *Model) excuses(s *Story, l *servicelog.Log, excused map[string][]servic
 		}
 	}
 	usual := m.serialView(serial.Order...).excused
+	if serial.Deferred > 0 {
+		usual = m.deferredView(m.serial.deferred[deferralOf(serial.Order, serial.Deferred)]).excused
+	}
 	reasons := slices.Concat(slices.Collect(maps.Keys(usual)), slices.Collect(maps.Keys(excused)))
 	for _, why := range slices.Compact(slices.Sorted(slices.Values(reasons))) {
 		add(why, servicelog.CompareExactly(usual[why], excused[why]))

@@ -20,15 +20,21 @@ type Knowledge struct {
 	Repeatable    bool          // the load of a worker can queue a second item
 	LocksSessions bool          // a worker or a scheduler takes a lock that ends with its connection, perhaps when it starts
 	HasChildren   bool          // a job has more than one process
-	Tables        schema.Tables // those that the calls of the requests name
+	// Multiplied has the pairs of requests whose work does more if the second comes before the work of the first.
+	Multiplied [][2]int
+	Tables     schema.Tables // those that the calls of the requests name
 }
 
 // Profile describes what a request does when it is alone.
 type Profile struct {
 	Title string
-	Steps []Step
-	Took  time.Duration
-	Pause time.Duration // the longest one between its calls
+	Steps []Step // those of a companion are among them if the request waits for it
+	// Work has the calls of the work that the request queues for a companion or a timer.
+	Work servicelog.Calls
+	// Follows has the steps that the request sends while the work of an earlier one is still queued, by the index of that one.
+	Follows map[int]servicelog.Calls
+	Took    time.Duration
+	Pause   time.Duration // the longest one between its calls
 	// Lingers means that it sends calls after its answer.
 	Lingers bool
 	Rows    []servicelog.Row // those that it changes; only for a service
@@ -48,10 +54,11 @@ func (p Profile) Lease() (longest time.Duration) {
 	return longest
 }
 
-// Has reports whether a call resembles one of the steps.
-func (p Profile) Has(c *servicelog.Call) bool {
-	return slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Resembles(c) })
-}
+// Has reports whether a call resembles one of the steps, or a call of the queued work.
+func (p Profile) Has(c *servicelog.Call) bool { return slices.ContainsFunc(p.All(), c.Resembles) }
+
+// All returns the calls of the steps, and then those of the queued work.
+func (p Profile) All() servicelog.Calls { return append(p.Calls(), p.Work...) }
 
 // Calls returns the calls of the steps.
 func (p Profile) Calls() (all servicelog.Calls) {
@@ -61,10 +68,10 @@ func (p Profile) Calls() (all servicelog.Calls) {
 	return all
 }
 
-// Steps returns the calls of all requests.
+// Steps returns the calls of all requests, with their queued work.
 func (k Knowledge) Steps() (all servicelog.Calls) {
 	for _, r := range k.Requests {
-		all = append(all, r.Calls()...)
+		all = append(all, r.All()...)
 	}
 	return all
 }
@@ -73,12 +80,20 @@ func (k Knowledge) Steps() (all servicelog.Calls) {
 // Pauses before from do not count.
 func (m *Model) profile(r Request, calls servicelog.Calls, from int64) {
 	p, last := &m.Requests[r.Index], from
-	p.Steps, p.Pause = nil, 0
-	for _, c := range m.Interpret(calls).Of(First) {
-		p.Pause, last = max(p.Pause, time.Duration(c.Sent-last)), c.At()
-		if state, traced := m.traces[r.Index].before(c); traced && c.Role != servicelog.Waits {
-			c.Name = m.hide(c.Name)
-			p.Steps = append(p.Steps, Step{c, m.Filter.Lease(state)})
+	p.Steps, p.Work, p.Pause = nil, nil, 0
+	all := m.Interpret(calls).Where(isTraced)
+	work := all.Work()
+	for _, c := range all {
+		stop, traced := m.traces[r.Index].before(c)
+		if c.Name = m.hide(c.Name); !m.config.IsService() || c.Sent < r.Answered || !slices.Contains(work, c) {
+			p.Pause, last = max(p.Pause, time.Duration(c.Sent-last)), c.At()
+		}
+		switch {
+		case !traced || c.Role == servicelog.Waits:
+		case stop.Queued:
+			p.Work = append(p.Work, c)
+		default:
+			p.Steps = append(p.Steps, Step{c, m.Filter.Lease(stop.State)})
 		}
 	}
 	p.Pause, p.Took = max(p.Pause, time.Duration(r.Answered-last)), time.Duration(max(last, r.Answered)-r.Sent)

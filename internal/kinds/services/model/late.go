@@ -24,13 +24,13 @@ func (m *Model) learnLateWork(run Run) {
 	const long = 100 * time.Millisecond
 	m.tail = max(m.tail, 2*Moment)
 	r, last := run.Requests[0], run.Requests[0].Answered
-	for _, c := range m.Interpret(run.Calls) {
+	for _, c := range m.Interpret(m.learnWork(run)) {
 		pause := time.Duration(c.Sent - last)
-		if pause <= 0 || pause > long && c.Objects == nil && !c.Does.Any(fact.Writes|fact.Locks|fact.Unknown) { // a pool may look after its connections
+		if pause <= 0 || pause > long && isUpkeep(c) {
 			continue
 		}
 		if slices.ContainsFunc(run.Calls, func(poll *servicelog.Call) bool { return poll.Background && last < poll.Sent && poll.Sent < c.Sent }) {
-			m.Quiet = max(m.Quiet, m.PollInterval(run.Calls)*5/4) // the next time, that poll may come later
+			m.Quiet = max(m.Quiet, m.PollInterval(run)*5/4) // the next time, that poll may come later
 		}
 		if m.Lingers, m.Quiet = true, max(m.Quiet, Moment+pause*3/2); pause > long || m.last[r.Index] == nil {
 			m.last[r.Index] = c
@@ -41,17 +41,9 @@ func (m *Model) learnLateWork(run Run) {
 	}
 }
 
-// PollInterval returns how often an idle copy looks at a table that some calls have written, as
-// the sender of an outbox does, or 0.
-func (m *Model) PollInterval(calls servicelog.Calls) (longest time.Duration) {
-	written := m.Interpret(calls).With(servicelog.Writes).Where(func(c *servicelog.Call) bool { return c.Objects != nil })
-	for _, poll := range m.Polls {
-		next := m.Polls.After(poll).Of(poll.Copy).Where(poll.Repeats).First()
-		if next != nil && slices.ContainsFunc(written, func(w *servicelog.Call) bool { return w.Affects(poll) }) {
-			longest = max(longest, time.Duration(next.Sent-poll.Sent))
-		}
-	}
-	return longest
+// isUpkeep reports whether a call touches no data. A pool may look after its connections at any time.
+func isUpkeep(c *servicelog.Call) bool {
+	return c.Objects == nil && !c.Does.Any(fact.Writes|fact.Locks|fact.Unknown)
 }
 
 // lateCalls returns how many of some calls are the late work of a request, and how many it has when it is alone.

@@ -34,6 +34,7 @@ type Model struct {
 	Filter *outcome.Filter
 	Polls  servicelog.Calls // of the idle copies
 	LateWorks
+	Backlog
 	Memory
 	// Chance is the time within which an idle worker or scheduler notices work.
 	Chance     time.Duration
@@ -60,7 +61,7 @@ func New(c *program.Config, hide func(string) string) *Model {
 	filter := outcome.NewFilter(c.Ignore, hide)
 	return &Model{
 		Filter: filter, Ticks: outcome.NewTicks(filter), Reset: c.Reset,
-		config: c, kind: kinds[c.Kind], hide: hide, roles: roles{}, parsed: &parsed{}, serial: serial{runs: map[string]Run{}},
+		config: c, kind: kinds[c.Kind], hide: hide, roles: roles{}, parsed: &parsed{}, serial: serial{runs: map[string]Run{}, deferred: map[string]Deferred{}},
 		LateWorks: LateWorks{last: map[int]*servicelog.Call{}},
 	}
 }
@@ -68,7 +69,7 @@ func New(c *program.Config, hide func(string) string) *Model {
 // Learn adds an observation. After an error the model cannot judge stories.
 func (m *Model) Learn(o Observation) error {
 	switch o.(type) {
-	case Repeat, Alone, Restarted, Apart, Remembers, Servers, Copies: // these change the filter only through learnNoise
+	case Repeat, Alone, Deferred, Restarted, Apart, Remembers, Servers, Copies: // these change the filter only through learnNoise
 	default:
 		m.serial.views = nil
 	}

@@ -94,7 +94,7 @@ func (o Copies) teach(m *Model) error {
 
 // PlaceOf returns the place of a call among those of its copy.
 func PlaceOf(c *servicelog.Call) scenarios.Message {
-	return scenarios.Message{To: c.Server, Command: c.Command, Number: c.Number}
+	return scenarios.Message{Client: c.Place().By, To: c.Server, Command: c.Command, Number: c.Number}
 }
 
 // HoldOf returns the place at which a story can hold a copy back for a call. For a poll that is its answer,

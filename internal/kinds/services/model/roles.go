@@ -16,11 +16,14 @@ type Trace struct {
 	Run
 	Stops   []Stop
 	Lingers bool // the copy sent a call after its answer
+	// Queued is the state before the queued work of a service began. It is nil if there was none.
+	Queued *outcome.State `json:",omitempty"`
 }
 
 // Stop is the state of the stores just before a call had its effect.
 type Stop struct {
-	Place scenarios.Message
+	Place  scenarios.Message
+	Queued bool `json:",omitempty"` // the call belongs to the queued work
 	outcome.State
 }
 
@@ -30,28 +33,41 @@ func (o Trace) teach(m *Model) error {
 	return m.compareWithFirstTry(o.Run)
 }
 
-// before returns the state before a call. ok is false if the trace has no call at that place.
-func (o Trace) before(c *servicelog.Call) (_ outcome.State, ok bool) {
+// isTraced reports whether a trace stops at a call. The second copy has no part in it.
+func isTraced(c *servicelog.Call) bool { return c.Copy != Second }
+
+// before returns the stop before a call. ok is false if the trace has no call at that place.
+func (o Trace) before(c *servicelog.Call) (_ Stop, ok bool) {
 	for _, stop := range slices.Backward(o.Stops) {
 		if stop.Place == PlaceOf(c) {
-			return stop.State, true
+			return stop, true
 		}
 	}
-	return outcome.State{}, false
+	return Stop{}, false
 }
 
 // learnRoles finds the calls after which a lock or a change appears in the stores, or a lock is gone.
 func (m *Model) learnRoles(t Trace) {
+	m.Filter.LearnCalls(m.Interpret(t.Calls))
+	if m.learnRolesIn(t, false, *cmp.Or(t.Queued, &t.State)); t.Queued != nil {
+		m.learnRolesIn(t, true, t.State)
+	}
+}
+
+// learnRolesIn is learnRoles for the queued work, or for the other calls. end is the state after them.
+func (m *Model) learnRolesIn(t Trace, queued bool, end outcome.State) {
 	var calls servicelog.Calls
-	var around []outcome.State // before each call, and at the end
-	for _, c := range m.Interpret(t.Calls).Of(First).ByEffect() {
-		if state, traced := t.before(c); traced && c.HeldUntil != 0 {
-			calls, around = append(calls, c), append(around, state)
+	var around, middles []outcome.State // before each call; the first also has the end
+	for _, c := range m.Interpret(t.Calls).Where(isTraced).ByEffect() {
+		if stop, traced := t.before(c); traced && c.HeldUntil != 0 && stop.Queued == queued {
+			if calls, around = append(calls, c), append(around, stop.State); queued {
+				stop.State = withoutQueued(stop.State, *t.Queued)
+			}
+			middles = append(middles, stop.State)
 		}
 	}
-	m.Filter.LearnCalls(m.Interpret(t.Calls))
-	locks := append(m.Filter.LearnLocks(around, t.State), 0)
-	around = append(around, t.State)
+	locks := append(m.Filter.LearnLocks(middles, end), 0)
+	around = append(around, end)
 	rows := make([]int, len(around))
 	for i, state := range around {
 		rows[i] = len(m.Filter.Rows(state))

@@ -14,10 +14,11 @@ const Burst = 6
 
 // serial has the runs whose requests did not overlap.
 type serial struct {
-	runs        map[string]Run  // the first of each order
-	views       map[string]view // a cache; learning clears it
-	firstTries  []Run           // by request
-	unconfirmed []Run           // the runs that wait for the filter to be complete
+	runs        map[string]Run      // the first of each order
+	deferred    map[string]Deferred // by deferralOf; only those that differ from the runs above
+	views       map[string]view     // a cache; learning clears it
+	firstTries  []Run               // by request
+	unconfirmed []Run               // the runs that wait for the filter to be complete
 }
 
 // view is a run in the form in which it is compared.
@@ -102,7 +103,9 @@ func (d disagreement) Error() string { return "serial runs disagree: " + d.diffe
 // Disagree returns the error for serial runs that differ.
 func (m *Model) Disagree(difference string) error {
 	obstacle := "The program decides at random or by the time, or it keeps state that lockcheck does not restore, such as a file"
-	if m.config.Records() {
+	if broker := m.broker(); broker != "" {
+		return doubt("%w. The obstacle may be %s: lockcheck cannot read or restore its messages, so one from an earlier run can arrive late. Drain it with --reset", disagreement{difference}, broker)
+	} else if m.config.Records() {
 		obstacle = "Each copy may keep a cache, a rate limit or its sessions in memory, or the request decides at random or by the time"
 	} else if m.config.IsService() && !m.Fresh {
 		obstacle = "The copies may remember earlier requests, as a cache or a rate limit does, and they start too slowly to be replaced for each story"
@@ -137,10 +140,21 @@ func (m *Model) specification(order []int) servicelog.Model {
 	for _, r := range m.Requests {
 		spec.Titles = append(spec.Titles, r.Title)
 	}
+	isNeeded := func(other []int) bool {
+		return len(other) <= len(order) && !slices.ContainsFunc(other, func(i int) bool { return !slices.Contains(order, i) })
+	}
 	for _, name := range slices.Sorted(maps.Keys(m.serial.runs)) {
-		if other := m.serial.runs[name].Order(); len(other) <= len(order) && !slices.ContainsFunc(other, func(i int) bool { return !slices.Contains(order, i) }) {
+		if other := m.serial.runs[name].Order(); isNeeded(other) {
 			spec.Serial = append(spec.Serial, m.serialView(other...).Serial)
 		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(m.serial.deferred)) {
+		if o := m.serial.deferred[name]; isNeeded(o.Order()) {
+			spec.Serial = append(spec.Serial, m.deferredView(o).Serial)
+		}
+	}
+	if m.Steps().Companions() != nil {
+		spec.Service = m.config.Title()
 	}
 	return spec
 }

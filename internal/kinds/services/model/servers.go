@@ -58,7 +58,6 @@ func (m *Model) usage(isOne func(server string) bool) (used, changed bool) {
 		calls = append(calls, m.Polls...)
 	}
 	for _, t := range m.traces {
-		calls = append(calls, m.Interpret(t.Calls).Where(func(c *servicelog.Call) bool { return c.Copy != First && c.Copy != Second })...)
 		for _, stop := range append(slices.Clone(t.Stops), Stop{State: t.State}) {
 			changed = changed || slices.ContainsFunc(stop.Changes, func(c contents.Change) bool {
 				return isOne(c.Server) && (m.Filter.IsLockTable(c.Table) || m.Filter.Counts(c))

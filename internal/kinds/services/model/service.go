@@ -17,7 +17,10 @@ import (
 type Idle struct{ Run }
 
 func (o Idle) teach(m *Model) error {
-	m.Polls, m.Quiet = append(m.Polls, m.Interpret(o.Calls)...), max(m.Quiet, Moment)
+	for _, c := range o.Calls {
+		m.Polls = append(m.Polls, m.WithRole(*c))
+	}
+	m.Quiet = max(m.Quiet, Moment)
 	m.Filter.LearnTimers(o.State)
 	return nil
 }
@@ -109,6 +112,7 @@ type Alone struct{ Run }
 func (o Alone) teach(m *Model) error {
 	r := o.Requests[0]
 	m.serial.unconfirmed = append(m.serial.unconfirmed, o.Run)
+	m.learnAwaited(o.Run)
 	if m.profile(r, o.Calls, r.Sent); r.Index+1 < len(m.Requests) {
 		return nil
 	}

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -82,15 +83,15 @@ func (m *Model) markUnfinished(s *Story, l *servicelog.Log) {
 	if first.Outcome == servicelog.Refused { // a request whose call has failed cannot know what that call did, whatever it answers
 		first.Outcome = servicelog.Unknown
 	}
-	first.Unfinished = !covers(calls, m.Requests[first.Index].Calls()) || m.missedRelease(first.Index, calls)
+	first.Unfinished = !covers(calls, m.Requests[first.Index].Calls().Of(First)) || m.missedRelease(first.Index, calls)
 }
 
 // missedRelease reports whether some calls lack a release that writes data too, such as the last change of a status.
 func (m *Model) missedRelease(i int, calls servicelog.Calls) bool {
-	return slices.ContainsFunc(m.Requests[i].Calls().With(servicelog.Unlocks), func(release *servicelog.Call) bool {
+	return slices.ContainsFunc(m.Requests[i].Calls().Of(First).With(servicelog.Unlocks), func(release *servicelog.Call) bool {
 		made := slices.ContainsFunc(calls, func(c *servicelog.Call) bool { return release.Resembles(c) && c.Answered != 0 })
 		before, _ := m.traces[i].before(release)
-		return !made && servicelog.Compare(m.Filter.Rows(m.traces[i].State), m.Filter.Rows(before)) != nil
+		return !made && servicelog.Compare(m.Filter.Rows(*cmp.Or(m.traces[i].Queued, &m.traces[i].State)), m.Filter.Rows(before.State)) != nil
 	})
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/config/request"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/tour"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
 )
@@ -46,7 +47,7 @@ type found struct {
 func (a *application) experiment() {
 	r := &recorder{session: a.session}
 	a.start()
-	a.do(r.record, r.finish, a.revive, func() {
+	a.do(a.watchAtFirst, r.record, r.finish, a.revive, func() {
 		a.Recording, a.points, a.found = r.Recording, r.points, map[string]found{}
 		a.Tour = tour.New(r.exchanges, func(text string) string { return a.rig.Recorded.With(a.rig.Secrets(), text).HideScript(text) })
 		a.data.Generalize = a.Generalize
@@ -73,7 +74,7 @@ func (a *application) look(e *tour.Exchange, silence time.Duration) tour.Sightin
 		return tour.Sighting{}
 	}
 	f := a.ask(0, a.a, a.Config.Timeout)
-	a.watch.Settle(max(3*moment, silence, a.model.PollInterval(a.traffic.Calls(false))*5/4))
+	a.awaitUnknownWork(max(3*moment, silence))
 	s := tour.Sighting{Status: f.Reply.Code, Calls: a.calls(), Answered: f.Answered}
 	for _, c := range a.changes() {
 		if a.model.Filter.Counts(c) {
@@ -139,7 +140,7 @@ func (a *application) meet(name string) {
 		return
 	}
 	isObstacle := func() bool { return a.failed() && a.ctx.Err() == nil && !errors.Is(a.err, tour.ErrNoRace) }
-	if a.tryCasts(a.Meetings[i], name); errors.Is(a.err, errUnfollowed) {
+	if a.tryCasts(a.Meetings[i], name); a.findTimer() || errors.Is(a.err, errUnfollowed) {
 		a.err = nil
 		a.tryCasts(a.Meetings[i], name)
 	}
@@ -187,7 +188,7 @@ var errIndependent = fmt.Errorf("%w, because neither changes what the other does
 // findLastUnit repeats a request until it is refused, and returns the data in which it has last succeeded.
 // It fails with tour.ErrNoRace if that is the data in which it began, or if the request is never refused.
 func (a *application) findLastUnit(e *tour.Exchange) (last *contents.Point) {
-	const fewestRepeats, mostRepeats, allowedCalls = 5, 250, 750
+	const fewestRepeats, mostRepeats, allowedCalls, pollInCalls = 5, 250, 750, 50
 	var usual map[string]bool // the tables that the last repeat has changed
 	for n, calls := 0, 0; n < fewestRepeats || n < mostRepeats && calls < allowedCalls; n++ {
 		before, err := a.data.Save(a.ctx)
@@ -200,6 +201,9 @@ func (a *application) findLastUnit(e *tour.Exchange) (last *contents.Point) {
 			tables[c.Table] = true
 		}
 		calls += len(run.Calls)
+		if slices.ContainsFunc(run.Calls, func(c *servicelog.Call) bool { return c.Polled && !c.Waited() }) {
+			calls += pollInCalls
+		}
 		// The first request may create what the others find.
 		doesLess := n > 1 && slices.ContainsFunc(slices.Collect(maps.Keys(usual)), func(table string) bool { return !tables[table] })
 		if a.failed() || a.model.FailsAlone(run.Requests[0]) || len(tables) == 0 || doesLess {

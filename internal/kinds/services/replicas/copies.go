@@ -63,9 +63,10 @@ func (s *session) launch(r *replica) {
 	var ready atomic.Bool
 	ready.Store(r.Config.Ready == "")
 	isReady, err := regexp.Compile(r.Config.Ready)
-	if s.fail(errors.Join(err, r.Stop())); s.failed() {
+	if s.fail(errors.Join(err, r.Stop(), s.traffic.Drop(r.name))); s.failed() {
 		return
 	}
+	s.traffic.Admit(r.name)
 	began, since := time.Now(), s.traffic.Now()
 	r.used = false
 	_, err = r.Start(func(line string) { ready.Store(ready.Load() || isReady.MatchString(line)) }, nil)
@@ -76,7 +77,7 @@ func (s *session) launch(r *replica) {
 		return len(s.traffic.Sent(r.name, func(c *traffic.Call, _ bool) bool { return c.Sent > since })) > 0
 	}})
 	s.awaitIdle(r, s.Config.Timeout/4) // many servers open their port before they load the application
-	if r.Config == s.Config {
+	if s.noteStart(); r.Config == s.Config {
 		s.seen.Start = time.Since(began)
 	}
 }

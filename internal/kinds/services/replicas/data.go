@@ -31,7 +31,7 @@ func (s *session) observeServers() {
 	for _, e := range s.rig.Stage.Endpoints() {
 		o.Started = append(o.Started, model.Server{Name: e.Name, Software: e.Software, Readable: contents.Readable(e)})
 	}
-	known := append(s.rig.Stage.Servers(), servicelog.API)
+	known := slices.Concat(s.rig.Stage.Servers(), []string{servicelog.API}, namesOf(s.copies))
 	for _, c := range s.model.Steps() {
 		if !slices.Contains(known, c.Server) {
 			known, o.Others = append(known, c.Server), append(o.Others, model.Server{Name: c.Server, MayHaveData: s.site.isDatabase(c.Server)})
@@ -48,7 +48,7 @@ func (s *session) readSchema() {
 
 // changes returns what has changed in the stores since their mark, and the calls of the outside API.
 func (s *session) changes() outcome.Changes {
-	if s.failed() {
+	if s.failed() || s.data == nil {
 		return nil
 	}
 	all, err := s.data.Changes(s.ctx)
@@ -98,6 +98,7 @@ func (s *session) restore(which func(contents.Change) bool) { s.restoreFor(s.cop
 
 // restoreFor is restore. If the copies remember their requests, it replaces only some of them.
 func (s *session) restoreFor(copies []*replica, which func(contents.Change) bool) {
+	defer s.finishBacklog()()
 	s.restored = time.Now()
 	s.driver.rewind(which)
 	for _, r := range copies {

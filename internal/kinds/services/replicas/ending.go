@@ -43,6 +43,7 @@ func (t *story) finish() {
 		f.abandon()
 	}
 	t.awaitLateWork(t.flights...)
+	t.finishWork()
 	for _, f := range t.flights {
 		f.Ended = cmp.Or(f.Ended, t.traffic.Now())
 	}
@@ -122,6 +123,7 @@ func (service) end(t *story) {
 	}
 	if t.observe(); !t.failed() && !t.log.Unfinished() && !t.log.Explained() {
 		t.watch.Settle(lateWork + 2*t.model.Quiet)
+		t.drain(shift{rest: func() { t.watch.Settle(lateWork + 2*t.workQuiet()) }})
 		t.observe()
 	}
 	if x := t.a.Process(); x != nil && t.fault() != "" && (!t.a.Runs() || t.fault() == Terminate) {
@@ -142,7 +144,7 @@ func (service) end(t *story) {
 		t.Judged = finished
 		return
 	}
-	triesLater := !finished || !t.Config.Records() || !t.leftNothing()
+	triesLater := !finished || !t.Config.Records() && !t.model.AwaitsPolls() || !t.leftNothing()
 	if finished && triesLater {
 		t.do(t.findPooledLock, t.tryLater)
 	}
@@ -211,6 +213,7 @@ func (t *story) tryLater() {
 		case errors.Is(t.err, contents.ErrLocked):
 			t.err, t.Stuck = nil, contents.ErrLocked.Error()
 		case t.failed():
+		case f.Outcome == servicelog.Done && !locked && t.skipsWork():
 		case f.Outcome == servicelog.Done && !locked:
 			t.learn(model.Repeat{Run: t.snapshot(f)})
 		case to == t.a && faulted:
@@ -222,6 +225,10 @@ func (t *story) tryLater() {
 		}
 	}
 }
+
+// skipsWork reports whether a later request does without its queued work. That would cost a further poll, and a story
+// that has not disturbed the work cannot have left its locks behind.
+func (t *story) skipsWork() bool { return t.model.AwaitsPolls() && !t.holdsWork && !t.has(Work) }
 
 // later sends the story's first request until it does its work. A pool may need a try to notice a dead
 // connection. locked means that a lock has kept out the last try.
@@ -235,7 +242,11 @@ func (t *story) later(to *replica) (f *flight, locked bool) {
 			left, unknownLease = left || stays, unknownLease || lock == outcome.Stamped && t.Interrupted
 			return !stays
 		})
-		f = t.ask(i, to, t.model.Bound())
+		if f = t.dispatch(i, t.sender.requests[i], to); t.skipsWork() {
+			t.await(f, t.model.Bound())
+		} else {
+			t.land(f, t.model.Bound())
+		}
 		worked := t.model.Worked(f.Request, t.changes())
 		if locked = !worked && (left || unknownLease || len(t.calls().With(servicelog.Denied)) > 0); locked {
 			patience = second

@@ -185,5 +185,8 @@ func (t *story) resume() {
 	if !t.a.Runs() {
 		t.dropIfEnded()
 	}
-	t.traffic.Release(First)
+	if t.traffic.Release(First); t.holder != nil {
+		t.traffic.Admit(t.holder.name)
+		t.traffic.Release(t.holder.name)
+	}
 }

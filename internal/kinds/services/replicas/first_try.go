@@ -14,22 +14,53 @@ import (
 
 // watchIdle watches the idle copies for each of some times, until they do nothing. The first look may show the end of their start.
 func (s service) watchIdle(spans ...time.Duration) {
-	var idle model.Run
-	for _, span := range spans {
-		s.fail(s.data.Mark(s.ctx))
-		s.api.Forget()
-		s.traffic.Begin()
-		s.restored = time.Now()
-		sleep.For(s.ctx, span)
-		if idle = s.snapshot(); len(idle.Changes)+len(s.calls()) == 0 {
-			break
+	s.lookAtIdle(func() {
+		for i, span := range spans {
+			if i > 0 {
+				s.beginIdle()
+			}
+			if sleep.For(s.ctx, span); len(s.changes())+len(s.calls()) == 0 {
+				break
+			}
 		}
-	}
+	})
+}
+
+// lookAtIdle lets the model learn what the idle copies do while a function waits. Their calls are background from then on.
+func (s service) lookAtIdle(wait func()) {
+	s.beginIdle()
+	wait()
+	s.idle = model.Idle{Run: s.snapshot()}
 	s.traffic.MarkBackground(func(*servicelog.Call) bool { return true })
-	s.idle = model.Idle{Run: idle}
 	s.learn(s.idle)
 	s.site.findBypass(s.a)
-	s.fail(s.data.Mark(s.ctx))
+	s.mark()
+}
+
+func (s service) beginIdle() {
+	s.admitAll()
+	s.mark()
+	s.api.Forget()
+	s.traffic.Begin()
+	s.restored = time.Now()
+}
+
+// mark takes the data as it is for the initial data. Before a recording, nothing follows the data yet.
+func (s *session) mark() {
+	if s.data != nil {
+		s.fail(s.data.Mark(s.ctx))
+	}
+}
+
+// watchAtFirst is the first look at the idle copies. Nearly all companions have timers, so their silence does not end it.
+func (s service) watchAtFirst() {
+	if len(s.copies) == 2 {
+		s.watchIdle(second, 2*second)
+		return
+	}
+	s.admitAll()
+	sleep.For(s.ctx, second)
+	s.watchIdle(2 * s.Config.Lingering())
 }
 
 // tryFirst sends a request for the first time, and watches what the copies do after its answer.
@@ -58,9 +89,29 @@ func (s service) tryFirst(i int) {
 
 // afterSilence returns the run of a request when the copies have been silent for some time, or for a poll of what it wrote.
 func (s service) afterSilence(f *flight, quiet time.Duration) model.Run {
-	s.watch.Settle(max(quiet, s.model.PollInterval(s.traffic.Calls(false))*5/4))
+	s.awaitUnknownWork(quiet)
 	s.prove()
 	return s.snapshot(f)
+}
+
+// awaitUnknownWork lets all copies work until they have been silent for some time, and have polled the data that has changed.
+func (s *session) awaitUnknownWork(quiet time.Duration) {
+	s.admitAll()
+	run := s.snapshot()
+	interval := s.model.PollInterval(run)
+	if interval > 2*second {
+		s.awaitPolls(run, interval*5/4)
+		interval = 0
+	}
+	s.watch.Settle(max(quiet, interval*5/4)) // several loops may send the same poll, so the first one tells too little
+}
+
+// awaitPolls waits until each poll that looks at the changes of a run has come, for at most some time.
+func (s *session) awaitPolls(run model.Run, limit time.Duration) {
+	s.watch.Await(limit, func() bool {
+		run.Calls = s.traffic.Calls(true)
+		return !s.model.Unpolled(run)
+	})
 }
 
 // afterIdle watches the idle copies for some spans, and then sends a request again. It returns what afterSilence does.
@@ -85,7 +136,7 @@ func (s service) confirmLateWork(f *flight, early model.Run) model.Run {
 		return slices.ContainsFunc(late.Calls, func(first *servicelog.Call) bool { return first.Sent > max(since, f.Answered) && first.Resembles(c) })
 	}
 	isLate := func(c *servicelog.Call) bool { return c.Sent > next.Answered+int64(lateWork) && !c.Background }
-	if len(s.calls().With(servicelog.Writes).Where(isLate).Where(recurs)) == 0 {
+	if len(s.calls().With(servicelog.Writes).Where(isLate).Where(recurs)) == 0 && len(s.calls().Work()) == 0 {
 		return early
 	}
 	again.State = late.State

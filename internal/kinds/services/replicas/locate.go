@@ -42,7 +42,14 @@ func (p *Player) Locate(ctx context.Context, calls ...Blamed) []servicelog.Origi
 			suspects[i].Output = s.provoked[sender]
 		}
 	}
-	open := func(path string) (text, local string) { return s.site.openSource(s.b, path) }
+	open := func(path string) (text, local string) {
+		for _, r := range s.copies[1:] {
+			if text, local = s.site.openSource(r, path); text != "" {
+				break
+			}
+		}
+		return text, local
+	}
 	origins := (&origin.Checkout{Folders: s.site.folders(), Open: open, Hide: s.rig.Hide}).Locate(suspects...)
 	if provoked && s.Config.Records() && s.seen.Start > model.SlowStart && s.a.Runs() { // an application may have dozens of findings
 		s.trouble = trouble{ctx: ctx}
@@ -50,9 +57,14 @@ func (p *Player) Locate(ctx context.Context, calls ...Blamed) []servicelog.Origi
 		provoked = s.failed()
 	}
 	// A worker may have left its item anywhere, so only new servers are safe.
-	s.spent = provoked && (s.a.Stop() != nil || s.Config.Kind.FindsWork()) || s.spent
+	for _, c := range calls {
+		s.spent = provoked && (s.senderOf(c.Call).Stop() != nil || s.Config.Kind.FindsWork()) || s.spent
+	}
 	return origins
 }
+
+// senderOf returns the copy that sends a call when the first copy gets a request.
+func (s *session) senderOf(c *servicelog.Call) *replica { return s.copyOf(c.Place().By) }
 
 // sentBy identifies a call of a request. Several findings may blame it, and it need fail only once.
 type sentBy struct {
@@ -70,15 +82,17 @@ func (t *story) provoke(c Blamed) (output string) {
 	const patience = 750 * time.Millisecond
 	defer t.letGo()
 	t.do(func() { t.driver.begin(t) }, func() { t.reach(c) })
-	held := t.traffic.Held(First)
+	sender := t.senderOf(c.Call)
+	held := t.traffic.Held(sender.name)
 	if t.failed() || len(held) == 0 || !t.traffic.Spoil(held[0]) {
 		return ""
 	}
-	said := t.listen(t.a)
-	t.traffic.Release(First)
+	said := t.listen(sender)
+	t.traffic.Admit(sender.name)
+	t.traffic.Release(sender.name)
 	t.watch.Await(t.model.Bound(), func() bool { return t.traffic.Read(held[0]).Answered != 0 && len(t.pending()) == 0 })
 	t.watch.Await(patience, func() bool { return protocol.Rejection.MatchString(said()) })
-	t.awaitIdle(t.a, patience)
+	t.awaitIdle(sender, patience)
 	for output != said() { // the rest of the trace may still be in a pipe
 		output = said()
 		t.watch.Settle(2 * moment)
@@ -95,21 +109,23 @@ func (t *story) provoke(c Blamed) (output string) {
 // reach starts a request, and holds it back before a call.
 func (t *story) reach(c Blamed) {
 	m := scenarios.Move{Name: Work, Client: First, At: scenarios.At{To: c.Server, Command: c.Command, Number: c.Number}}
-	switch {
+	switch sender := t.senderOf(c.Call); {
 	case c.Polled: // each poll comes from the same line
-		t.traffic.Hold(First, func(poll *traffic.Call, reply bool) bool { return !reply && poll.Repeats(c.Call) })
-		t.watch.Await(3*t.model.Chance, func() bool { return t.watch.Holds(First) })
+		t.traffic.Hold(sender.name, func(poll *traffic.Call, reply bool) bool { return !reply && poll.Repeats(c.Call) })
+		t.traffic.Admit(sender.name)
+		t.watch.Await(max(3*t.model.Chance, t.model.PollInterval(t.model.Serial(c.Request))*5/4), func() bool { return t.watch.Holds(sender.name) })
 	case t.Config.Kind.FindsWork():
 		t.make(m)
 	default:
-		t.request(c.Request, t.a, m.At.Message())
+		t.request(c.Request, sender, m.At.Message())
 	}
 }
 
 // letGo ends all holds and requests.
 func (t *story) letGo() {
-	t.traffic.Release(First)
-	t.traffic.Release(Second)
+	for _, r := range t.copies {
+		t.traffic.Release(r.name)
+	}
 	for _, f := range t.flights {
 		f.abandon()
 	}

@@ -57,6 +57,7 @@ func (a *application) studyCast(c found, withFaults bool) {
 		alone := slices.IndexFunc(runs, func(r model.Run) bool { return slices.Equal(r.Order(), []int{i}) && r.Requests[0].Copy == First })
 		a.learn(model.Alone{Run: runs[alone]})
 	})
+	a.do(a.runDeferred)
 	// A request that only renews a timestamp cannot race. One that uses another store may have its effect there.
 	isRead := func(c *servicelog.Call) bool {
 		return slices.ContainsFunc(a.rig.Stage.Endpoints(), func(e backends.Endpoint) bool { return e.Name == c.Server && contents.Known(e) })
@@ -79,7 +80,7 @@ var errUnfollowed = errors.New("the requests change data without a notification 
 func (a *application) sendAlone(i int, e *tour.Exchange) (*flight, model.Run) {
 	f := a.land(a.dispatch(i, a.sender.requests[i], a.a), a.Config.Timeout)
 	if pause := e.Kind().Pause; pause > 0 {
-		a.watch.Settle(max(moment+pause*3/2, a.model.PollInterval(a.traffic.Calls(false))*5/4))
+		a.awaitUnknownWork(moment + pause*3/2)
 	}
 	return f, a.snapshot(f)
 }
@@ -129,5 +130,5 @@ func (t *story) leftNothing() bool {
 			held[c.Copy]++
 		}
 	}
-	return held[First] <= 0 && held[Second] <= 0
+	return !slices.ContainsFunc(t.copies, func(r *replica) bool { return held[r.name] > 0 })
 }

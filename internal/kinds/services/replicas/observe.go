@@ -80,7 +80,7 @@ func (t *story) noteFailures() {
 			f.Failure = t.describe(f)
 		}
 	}
-	for _, r := range []*replica{t.a, t.b} {
+	for _, r := range t.copies {
 		if t.noteCrash(r) {
 			t.fail(r.Stop())
 		}

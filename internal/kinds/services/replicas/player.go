@@ -99,7 +99,11 @@ func (p *Player) Play(ctx context.Context, on *stage.Stage, sc *scenarios.Scenar
 	for i := range moves { // the traffic has masked commands, and a stored story may not
 		moves[i].At.Command = s.rig.Hide(moves[i].At.Command)
 	}
-	s.conclude(sc.Moves, newStory(s, p.Pace, moves).play())
+	observed := newStory(s, p.Pace, moves).play()
+	if observed != nil {
+		s.suspectTimer()
+	}
+	s.conclude(sc.Moves, observed)
 	if p.Inquiry != nil {
 		record.Note(on.Events, history.Event{F: servicelog.InquiryEvent, Value: record.Encode(p.Inquiry)})
 	}

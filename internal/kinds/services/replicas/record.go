@@ -14,6 +14,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/config/request"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/front"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/tour"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
@@ -138,6 +139,7 @@ func (r *recorder) observe(sent request.Recorded, whole bool) (address string, e
 		return r.a.address, func(a front.Answer) { r.findSecretsIn(request.HeaderLines(a.Header)...) }
 	}
 	r.awaitTurn()
+	r.awaitWork()
 	r.save()
 	e, status := &tour.Exchange{Recorded: sent, Sent: time.Now(), Pending: r.pending()}, &atomic.Int64{}
 	status.Store(unanswered)
@@ -190,6 +192,19 @@ func (r *recorder) awaitTurn() {
 	})
 }
 
+// awaitWork waits for the work that the last request may have queued. Otherwise the data of the next request would have
+// its item, and that work would come again after each restore.
+func (r *recorder) awaitWork() {
+	run := model.Run{Calls: r.traffic.Calls(true)}
+	polled := r.model.PollInterval(run) > 0 && r.model.PollInterval(run) <= r.Config.Lingering()
+	if polled {
+		r.awaitPolls(run, r.Config.Lingering())
+	}
+	if polled || len(r.copies) > 2 && slices.ContainsFunc(r.calls(), func(c *servicelog.Call) bool { return c.Role == servicelog.Writes || c.Protocol == "" }) {
+		r.watch.Settle(3 * moment)
+	}
+}
+
 // save gives the last exchange its calls and its changes, and saves the data for the next one.
 func (r *recorder) save() {
 	calls := r.traffic.Take()
@@ -240,7 +255,7 @@ func (r *recorder) finish() {
 	sleep.For(r.ctx, r.Config.Lingering())
 	restless := slices.ContainsFunc(r.traffic.Calls(false), func(c *servicelog.Call) bool { return c.Sent > ended+int64(lateWork) })
 	r.nextProof = time.Time{}
-	if r.save(); restless {
+	if r.save(); restless || r.idle.Calls != nil {
 		r.do(func() { service{r.session}.watchIdle(2 * r.Config.Lingering()) })
 	}
 	for i, e := range r.exchanges {

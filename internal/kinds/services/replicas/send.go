@@ -72,6 +72,10 @@ func (s *session) dispatch(i int, r request.Request, to *replica) *flight {
 	f := &flight{sent: r, to: to, cancel: cancel, done: make(chan struct{})}
 	f.Index, f.Copy, f.Method, f.Sent, to.used = i, to.name, r.Method, s.traffic.Now(), true
 	s.asked.Store(new(to.address))
+	if s.data != nil { // before that, the work of a preparation belongs to the initial data
+		s.traffic.Park()
+	}
+	answered := s.traffic.Asked(to.name)
 	go func() {
 		defer s.traffic.Wake()
 		defer close(f.done)
@@ -79,6 +83,7 @@ func (s *session) dispatch(i int, r request.Request, to *replica) *flight {
 		if err := s.driver.send(ctx, f); err != nil {
 			f.Reply.Lost, f.Reply.Said = true, err.Error()
 		}
+		answered()
 		f.Answered = s.traffic.Now()
 		s.model.Answer(&f.Request, s.calls()) // the model learns nothing while a request is on its way
 	}()
@@ -90,7 +95,18 @@ func (s *session) ask(i int, to *replica, limit time.Duration) *flight {
 	return s.land(s.dispatch(i, s.sender.requests[i], to), limit)
 }
 
+// land waits until the copies have finished a request with its queued work, or until some time has passed without an answer.
 func (s *session) land(f *flight, limit time.Duration) *flight {
+	how := shift{}
+	if s.await(f, limit); f.to == s.a && s.traffic.Calls(false).Where(func(c *servicelog.Call) bool { return c.Sent < f.Sent }).First() == nil {
+		how.first = s.a // the profile of a request comes from the first copy alone
+	}
+	s.drain(how)
+	return f
+}
+
+// await is land without the queued work.
+func (s *session) await(f *flight, limit time.Duration) *flight {
 	if !s.watch.Await(limit, f.landed) {
 		f.abandon()
 		f.Reply.Hung, f.Reply.Said = true, fmt.Sprintf("it still waited after %v", limit.Round(time.Second))

@@ -2,6 +2,7 @@ package replicas
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
@@ -64,30 +65,45 @@ const mostTraced = 50
 // If keepsLeases is set, leases in Redis are extended by the time that each call was held back.
 func (s *session) stepThrough(i int, keepsLeases bool) (f *flight, o model.Trace) {
 	s.restore(everything)
-	s.traffic.Hold(First, func(c *traffic.Call, reply bool) bool {
-		return !reply && !c.Background && s.driver.(asker).traces(&c.Call)
-	})
+	traced := slices.DeleteFunc(namesOf(s.copies), func(name string) bool { return name == Second })
+	for _, name := range traced {
+		s.traffic.Hold(name, func(c *traffic.Call, reply bool) bool {
+			return reply == c.Polled && !c.Background && s.driver.(asker).traces(&c.Call)
+		})
+	}
 	f = s.dispatch(i, s.sender.requests[i], s.a)
 	defer f.abandon()
-	holds := func() bool { return s.watch.Holds(First) }
-	for began := time.Now(); time.Since(began) < s.Config.Timeout && !s.failed(); {
-		if s.watch.Await(s.Config.Timeout, func() bool { return holds() || f.landed() }); !s.watch.Await(s.model.Quiet, holds) {
-			break
-		}
+	holds := func() bool { return slices.ContainsFunc(traced, s.watch.Holds) }
+	began := time.Now()
+	step := func() (goesOn bool) {
 		sleep.For(s.ctx, watch.Tick) // so a duration that the service stores differs from that of other runs
 		s.watch.Settle(0)
-		c := s.traffic.Held(First)[0]
+		c := s.traffic.Held(traced[slices.IndexFunc(traced, s.watch.Holds)])[0]
 		if s.Config.Once && c.Number == 1 { // a run shows its processes and connections only now
 			s.site.findBypass(s.a)
 			s.seen.HasChildren = s.seen.HasChildren || len(s.a.Processes()) > 1
 		}
-		o.Stops, o.Lingers = append(o.Stops, model.Stop{Place: model.PlaceOf(&c.Call), State: s.state()}), o.Lingers || f.landed()
-		if keepsLeases {
+		o.Stops = append(o.Stops, model.Stop{Place: model.PlaceOf(&c.Call), Queued: o.Queued != nil, State: s.state()})
+		if o.Lingers = o.Lingers || f.landed() && o.Queued == nil; keepsLeases {
 			s.fail(s.data.Postpone(s.ctx, s.watch.Since(c.Sent)))
 		}
 		s.traffic.Pass(c)
+		return time.Since(began) < s.Config.Timeout && !s.failed()
 	}
-	s.traffic.Release(First)
+	for goesOn := true; goesOn; {
+		s.watch.Await(s.Config.Timeout, func() bool { return holds() || f.landed() })
+		goesOn = s.watch.Await(s.model.Quiet, holds) && step()
+	}
+	if s.model.WorkQuiet > 0 {
+		o.Queued = new(s.state())
+		s.drain(shift{first: s.a, rest: func() {
+			for s.watch.SettleOrHold(s.workQuiet(), traced...) && step() {
+			}
+		}})
+	}
+	for _, name := range traced {
+		s.traffic.Release(name)
+	}
 	s.watch.Settle(min(s.model.Quiet, lateWork))
 	return f, o
 }

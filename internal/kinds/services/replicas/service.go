@@ -51,7 +51,15 @@ func (s service) start() {
 
 func (s service) experiment() {
 	s.do(s.start, func() { s.follow(contents.Open) })
-	if s.study(); s.mayRefresh() {
+	s.learnAll()
+}
+
+// learnAll makes the experiments for the model. It repeats them if it has found a further timer, or state in the copies.
+func (s service) learnAll() {
+	for s.study(); s.findTimer(); s.study() {
+		s.learn(s.beginning(s.fresh))
+	}
+	if s.mayRefresh() {
 		difference := s.refresh()
 		s.learn(s.beginning(true))
 		s.learn(model.Remembers{Difference: difference})
@@ -78,17 +86,22 @@ func (s service) eachRequest(steps ...func(i int)) {
 
 // study makes the serial runs.
 func (s service) study() {
-	if s.idleSeen = len(s.calls()) > 0 || s.fresh; s.idleSeen { // else the first try shows whether the copies have timers
-		s.do(func() { s.watchIdle(second, 2*second) })
-	} else {
+	switch s.idleSeen = len(s.calls()) > 0 || s.fresh || len(s.copies) > 2 || s.idle.Calls != nil; {
+	case s.idle.Calls != nil:
+		s.learn(s.idle)
+	case s.idleSeen:
+		s.do(s.watchAtFirst)
+	default: // the first try shows whether the copies have timers
 		s.learn(model.Idle{})
 	}
-	s.eachRequest(s.tryFirst)
+	if s.eachRequest(s.tryFirst); !s.fresh {
+		s.do(s.awaitTimers)
+	}
 	s.do(func() { s.fail(s.data.Advance(s.ctx)) }, func() { s.warm(s.b) })
 	s.eachRequest(s.trace)
 	s.do(s.runPairs)
 	s.eachRequest(s.restartIfDrifting, s.shiftCounters, s.removeUnreleased, func(i int) { s.learn(model.Alone{Run: s.alone(i)}) })
-	if s.fresh {
+	if s.do(s.runDeferred); s.fresh {
 		s.eachRequest(s.tryApart)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -67,7 +68,8 @@ type session struct {
 	model    *model.Model
 	seen     model.Copies
 	idle     model.Idle // the latest such observation of a service
-	unlearnt error      // why there is no model, or nil
+	timers   timers
+	unlearnt error // why there is no model, or nil
 
 	restored  time.Time         // when the latest restore began
 	repeated  time.Time         // when the serial runs of a meeting were last made again
@@ -91,7 +93,7 @@ type sender struct {
 
 // newSession starts the programs, and makes the experiments for the model.
 func newSession(ctx context.Context, setting Setting, on *stage.Stage) *session {
-	s := &session{Setting: setting, trouble: trouble{ctx: ctx}, restored: time.Now(), provoked: map[sentBy]string{}}
+	s := &session{Setting: setting, trouble: trouble{ctx: ctx}, restored: time.Now(), provoked: map[sentBy]string{}, timers: timers{examined: map[string]bool{}}}
 	s.rig = &rig.Rig{Config: s.Config, Stage: on, Variables: s.sender.environment}
 	s.model, s.driver = model.New(s.Config, s.rig.Hide), drivers[s.Config.Kind](s)
 	if s.Config.Records() {
@@ -101,6 +103,7 @@ func newSession(ctx context.Context, setting Setting, on *stage.Stage) *session 
 	for _, c := range s.Config.LocalCompanions() {
 		s.companions = append(s.companions, companion{Config: c})
 	}
+	s.traffic.FollowQueues(s.model.Queues())
 	s.watch = &watch.Watcher{Traffic: s.traffic, Waits: s.waits, Over: s.failed}
 	if s.site = (&local{session: s}); s.Config.Contained() {
 		s.site = &containers{session: s, images: s.Images}
@@ -122,6 +125,11 @@ func newSession(ctx context.Context, setting Setting, on *stage.Stage) *session 
 // learnCopies completes the model.
 func (s *session) learnCopies() {
 	s.do(s.readSchema)
+	for _, name := range s.model.Steps().Companions() {
+		if line := fmt.Sprintf("faults in %s, which only had its calls held back: test it by itself, as a worker or a service", name); !slices.Contains(s.seen.Untested, line) {
+			s.seen.Untested = append(s.seen.Untested, line)
+		}
+	}
 	s.seen.LocksSessions = s.traffic.LocksSessions()
 	s.learn(s.seen)
 }
@@ -153,6 +161,7 @@ func (s *session) learn(o model.Observation) {
 	}
 	s.err = s.model.Learn(o)
 	s.byModel = s.err != nil
+	s.traffic.FollowQueues(s.model.Queues())
 }
 
 // conclude lets the model judge a story, and records the result. observed is nil if the story has sent no request.

@@ -29,7 +29,7 @@ const (
 	Collide = "collide" // lets the calls that are held back in both copies overlap in the server
 	Finish  = "finish"  // waits for all answers
 	Delay   = "delay"   // waits until the last request gives up its wait for the lock
-	// These are for workers and schedulers.
+	// These are for workers and schedulers. In a service, Work lets the queued work run while a call is held back.
 	Work    = "work"    // queues an item or waits for a tick, and holds back the copy that gets to its message
 	Alone   = "alone"   // the same with only one copy
 	Another = "another" // queues a second item
@@ -61,6 +61,8 @@ type story struct {
 	log         *servicelog.Log // as of the last compile
 	moves       []scenarios.Move
 	flights     []*flight
+	holder      *replica // the companion that the story holds back, or nil
+	holdsWork   bool     // it holds back queued work, and not a request
 	frozen      *stage.Fault
 	gathers     bool
 	outage      *outage.Outage // nil unless the servers fail
@@ -117,6 +119,8 @@ func (t *story) make(m scenarios.Move) {
 	case (len(t.flights) > 0 || name == Work || name == Alone || name == Gather) && t.driver.move(t, m):
 	case sends && (i < 1 || i > len(t.sender.requests)), !sends && len(t.flights) == 0:
 		t.fail(fmt.Errorf("the move %s has no request: a story begins with a move such as %s-1", m.Name, Request))
+	case m.Client != "" && on.name != m.Client:
+		t.fail(fmt.Errorf("the move %s names %s, which takes no part in this test", m.Name, m.Client))
 	case sends && !t.hasModel(i-1):
 		t.fail(fmt.Errorf("the move %s is one too many: a story has two different requests, or up to %d equal ones", m.Name, model.Burst))
 	case name == Request:
@@ -126,8 +130,12 @@ func (t *story) make(m scenarios.Move) {
 	case name == Retry:
 		t.retry(on)
 	case name == Resume:
-		t.resume()
+		if t.resume(); t.holdsWork {
+			t.watch.Settle(t.workQuiet())
+		}
 		t.follow(t.flights[0], false)
+	case name == Work && t.Config.IsService():
+		t.letWork()
 	case name == Collide:
 		t.collide()
 	case name == Finish:
@@ -206,17 +214,24 @@ func (t *story) add(i int, to *replica) *flight {
 	return t.last()
 }
 
-// request sends a request, which is held back at a place unless that is the zero value.
+// request sends a request, which is held back at a place unless that is the zero value. The place may be in its
+// queued work. If to is a companion, the place is that companion's, and the first copy gets the request.
 func (t *story) request(i int, to *replica, place scenarios.Message) {
-	holds := place != scenarios.Message{}
+	holds, holder := place != scenarios.Message{}, to
+	if to.isCompanion() {
+		t.holder, to = to, t.a
+	}
 	if t.model.Split && t.fault() == "" && len(t.flights) > 0 && t.last().Ended != 0 { // a story without overlap must be a serial run
 		to = t.a
 	}
 	if holds {
-		t.traffic.Hold(to.name, at(place))
+		t.traffic.Hold(holder.name, at(place))
 	}
-	if t.follow(t.add(i, to), holds); holds && !t.watch.Holds(to.name) {
-		t.fail(model.Missed("%s did not send %s", to.name, place.Command))
+	if t.follow(t.add(i, to), holds); holds && holder != t.b && !t.watch.Holds(holder.name) && t.last().landed() && t.model.Requests[i].Work != nil {
+		t.reachWork(holder)
+	}
+	if holds && !t.watch.Holds(holder.name) {
+		t.fail(model.Missed("%s did not send %s", holder.name, place.Command))
 	}
 	if f := t.last(); f.landed() && f.Failure != "" && len(t.calls().During(f.Request.Request)) == 0 {
 		t.doubt("%s ended before it reached a server: %s. If two copies need the same port or file, give each its own with {port1}, {dir} and {copy}", f.Copy, f.Failure)
@@ -246,6 +261,9 @@ const hindered = watch.Blocked | watch.Silent
 func (t *story) watched(f *flight) watch.Request {
 	const longestBackoff = 10 * second
 	r := watch.Request{To: f.to, Sent: f.Sent, Usual: t.model.Requests[f.Index], Landed: f.landed}
+	if t.holder != nil && f == t.flights[0] {
+		r.Via = t.holder.name
+	}
 	if !t.Config.Once {
 		r.Arrived = f.arrived.Load
 	}

@@ -80,6 +80,9 @@ func (k *Kind) learn(s Sighting, explained bool) {
 	}
 	last := s.Answered
 	for _, c := range s.late() {
+		if c.Polled && !c.Waited() { // the model knows when a poll comes
+			last = c.Sent
+		}
 		k.Pause, last = max(k.Pause, time.Duration(c.Sent-last), 1), c.At()
 	}
 }

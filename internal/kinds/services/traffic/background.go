@@ -37,7 +37,10 @@ func (t *Traffic) FollowPolls() { t.update(func() { t.followsPolls = true }) }
 // promote takes a call that has just been answered out of the background, if it has found work.
 func (t *Traffic) promote(c *Call) {
 	isPoll := c.Role != servicelog.Begins && c.Role != servicelog.Commits && c.Role != servicelog.Aborts && t.background[c.Shape] != nil
-	if !t.followsPolls || !c.Background || !isPoll || c.Failed || c.FoundNothing() || t.background[c.Shape][c.Gist()] {
+	if !c.Background || !isPoll || c.Failed || c.FoundNothing() {
+		return
+	}
+	if isUnusual := !t.background[c.Shape][c.Gist()]; !(t.followsPolls && isUnusual) && !t.findsWork(c, isUnusual) {
 		return
 	}
 	if c.Role == servicelog.Waits || !slices.Contains(t.calls, c) { // it may have waited since an earlier story

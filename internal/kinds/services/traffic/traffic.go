@@ -53,11 +53,12 @@ type Traffic struct {
 	generalize   func(string) string       // see Generalize
 	background   background
 	followsPolls bool
-	swapped      bool
-	known        map[session]bool
-	scripts      map[string]string
-	connections  int
-	sessions     []*connection // those on which a copy has asked for the lock of a session
+	backlog
+	swapped     bool
+	known       map[session]bool
+	scripts     map[string]string
+	connections int
+	sessions    []*connection // those on which a copy has asked for the lock of a session
 }
 
 // New returns the traffic of some copies before their first connection. Pass its method Tap to the stage.
@@ -66,6 +67,7 @@ func New(copies []string, hide func(string) string, roleOf func(servicelog.Call)
 	t := &Traffic{
 		copies: copies, hide: hide, roleOf: roleOf, news: make(chan struct{}, 1),
 		rules: map[string]Rule{}, background: background{}, known: map[session]bool{}, scripts: map[string]string{},
+		backlog: backlog{closed: map[string]bool{}, asked: map[string]int{}, seen: map[string]bool{}},
 	}
 	t.Begin()
 	return t
@@ -134,7 +136,12 @@ func (t *Traffic) Tap(l proxy.Link) proxy.Tap {
 		}
 		messages := x.decoder.Feed(up, data)
 		for _, m := range messages {
-			if c, rule := t.add(x, m), t.rules[t.nameOf(x)]; c != nil && rule != nil && c.gate == nil && rule(c, !up) {
+			switch c, rule := t.add(x, m), t.rules[t.nameOf(x)]; {
+			case c == nil || c.gate != nil:
+			case t.parks(c, !up):
+				stops = append(stops, t.stop(c, data, m.Start))
+				t.park(c)
+			case rule != nil && rule(c, !up):
 				stops = append(stops, t.stop(c, data, m.Start))
 			}
 		}
@@ -177,7 +184,9 @@ func (t *Traffic) add(x *connection, m protocol.Message) *Call {
 	if describe(&c.Call, m, t.hide); t.generalize != nil {
 		c.Generalize(t.generalize)
 	}
-	t.known[x.session()] = true
+	if t.known[x.session()] = true; t.queues.Followed {
+		t.followWork(c)
+	}
 	if c.Role == servicelog.Locks && c.Does.Any(fact.Advisory) && !c.UntilCommit && t.followsPolls && !slices.Contains(t.sessions, x) {
 		t.sessions = append(t.sessions, x)
 	}

@@ -90,11 +90,28 @@ func (w *Watcher) AwaitSleep(c Copy, span, limit time.Duration, condition func()
 // Settle waits until all copies have sent nothing for some time. They may go on working after an answer.
 func (w *Watcher) Settle(quiet time.Duration) { w.SettleSooner(quiet, nil) }
 
+// SettleOrHold is like Settle, but it also ends when a call of one of some copies is held back. It reports whether one is.
+func (w *Watcher) SettleOrHold(quiet time.Duration, names ...string) (held bool) {
+	settled := w.settling(quiet, nil)
+	w.Await(settleLimit(quiet), func() bool {
+		held = slices.ContainsFunc(names, w.Holds)
+		return held || settled()
+	})
+	return held
+}
+
 // SettleSooner is like Settle, but a function may shorten a long silence as the copies go on.
 func (w *Watcher) SettleSooner(longest time.Duration, sooner func() time.Duration) {
+	w.Await(settleLimit(longest), w.settling(longest, sooner))
+}
+
+func settleLimit(quiet time.Duration) time.Duration { return 2*time.Second + 3*quiet }
+
+// settling returns the condition on which SettleSooner ends.
+func (w *Watcher) settling(longest time.Duration, sooner func() time.Duration) func() bool {
 	const lost = time.Second // a call that is open for longer has lost its connection, or waits for news
 	since, copies := w.Traffic.Now(), make([]idleness, len(w.Copies))
-	w.Await(2*time.Second+3*longest, func() bool {
+	return func() bool {
 		settled, quiet := true, longest
 		if sooner != nil && longest > 3*model.Moment {
 			quiet = sooner()
@@ -107,7 +124,7 @@ func (w *Watcher) SettleSooner(longest time.Duration, sooner func() time.Duratio
 			settled = copies[i].look(a) >= min(quiet, model.Moment) && a.Open == 0 && w.Since(max(since, a.Last)) >= quiet && settled
 		}
 		return settled
-	})
+	}
 }
 
 // Progress is a set of states of a request.
@@ -124,6 +141,7 @@ const (
 // Request is a request on its way.
 type Request struct {
 	To    Copy
+	Via   string // the companion in which a story holds it back, or ""
 	Sent  int64
 	Usual model.Profile
 	// Landed reports whether it has its answer. Arrived reports whether the copy has it; that is nil for the run of
@@ -138,7 +156,7 @@ func (w *Watcher) Follow(r Request, until Progress, limit time.Duration) (state 
 	since, idle := w.Traffic.Now(), &idleness{of: r.To}
 	w.Await(limit, func() bool {
 		switch {
-		case until&Held != 0 && w.Holds(r.To.Name()):
+		case until&Held != 0 && (w.Holds(r.To.Name()) || w.Holds(r.Via)):
 			state = Held
 		case until&Answered != 0 && r.Landed():
 			state = Answered
@@ -173,11 +191,14 @@ func (w *Watcher) hindrance(r Request, since int64, idle *idleness) Progress {
 }
 
 // isBlocked asks the databases whether an open call of a copy waits for a lock that a copy holds. A session that
-// no copy has opened, as behind a pooler, may serve any copy.
+// no copy has opened, as behind a pooler, may serve any copy. So may that of a companion.
 func (w *Watcher) isBlocked(c Copy) bool {
 	return slices.ContainsFunc(w.Waits(), func(wait contents.Wait) bool {
 		isCopy := func(session int) bool { return w.Traffic.Knows(wait.Server, session) }
-		return !isCopy(wait.Session) || w.Traffic.WaitsOn(c.Name(), wait.Server, wait.Session) && (wait.Blockers == nil || slices.ContainsFunc(wait.Blockers, isCopy))
+		waits := slices.ContainsFunc(w.Copies, func(other Copy) bool {
+			return (other.Name() == c.Name() || !servicelog.IsCopy(other.Name())) && w.Traffic.WaitsOn(other.Name(), wait.Server, wait.Session)
+		})
+		return !isCopy(wait.Session) || waits && (wait.Blockers == nil || slices.ContainsFunc(wait.Blockers, isCopy))
 	})
 }
 

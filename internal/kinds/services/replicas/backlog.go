@@ -1,0 +1,191 @@
+package replicas
+
+import (
+	"slices"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+)
+
+// This file lets the companions and the timers of a service do the work that its requests have queued. The traffic parks
+// that work at all other times.
+
+func namesOf(copies []*replica) (names []string) {
+	for _, r := range copies {
+		names = append(names, r.name)
+	}
+	return names
+}
+
+// admitAll lets the copies work as they like, until the next request.
+func (s *session) admitAll() { s.traffic.Admit(namesOf(s.copies)...) }
+
+func (s *session) hasParkedWork() bool {
+	return slices.ContainsFunc(s.copies, func(r *replica) bool { return s.traffic.Parked(r.name, true) })
+}
+
+// shift says how queued work is done.
+type shift struct {
+	// first is the copy whose timers get the first turn, or nil for whichever asks first.
+	first *replica
+	// enough reports whether the work may end, although a poll is due. It may be nil.
+	enough func() bool
+	// rest waits until the admitted work has come to rest. If it is nil, that is after the usual silence.
+	rest func()
+	// brief means that the poll may never come, because its worker is held back.
+	brief bool
+}
+
+func (s *session) workQuiet() time.Duration { return max(s.model.WorkQuiet, 2*moment) }
+
+// drain lets the queued work run until no poll finds any more. The timers of the two copies take turns.
+func (s *session) drain(how shift) {
+	if s.dropEnded(); s.model.WorkQuiet == 0 && !s.hasParkedWork() {
+		return
+	}
+	if how.rest == nil {
+		how.rest = func() { s.watch.Settle(s.workQuiet()) }
+	}
+	defer s.traffic.Pin()()
+	defer s.traffic.Park()
+	began, companions, timers := s.traffic.Now(), namesOf(s.copies[2:]), s.copies[:2]
+	if how.first != nil && s.model.HasTimer(how.first.name) {
+		timers = []*replica{how.first}
+	}
+	for s.traffic.Admit(companions...); !s.failed(); {
+		how.rest()
+		s.traffic.Park()
+		s.traffic.Admit(companions...)
+		worked, due := s.worksSince(began), s.model.Due(s.traffic.Calls(true))
+		if worked {
+			timers = s.copies[:2]
+		}
+		if !s.hasParkedWork() && due == 0 || worked && how.enough != nil && how.enough() {
+			return
+		}
+		patience := 2*due + second
+		if how.brief {
+			patience = due * 5 / 4
+		}
+		if s.watch.Since(began) > s.Config.Timeout {
+			s.doubt("the queued work has not ended within %v: if it needs longer, raise --timeout", s.Config.Timeout)
+		} else if !s.awaitPoll(timers, patience) {
+			return
+		}
+	}
+}
+
+// worksSince reports whether a copy has sent a call since some time that idle copies do not send.
+func (s *session) worksSince(since int64) bool {
+	return slices.ContainsFunc(s.traffic.Calls(false), func(c *servicelog.Call) bool { return c.Sent >= since })
+}
+
+// awaitPoll waits until one of some copies asks for work, and admits it. It also ends when a companion has found work,
+// or when no poll is due any more. It reports whether any of that has happened in time.
+func (s *session) awaitPoll(timers []*replica, limit time.Duration) bool {
+	since := s.traffic.Now()
+	return s.watch.Await(limit, func() bool {
+		if i := slices.IndexFunc(timers, func(r *replica) bool { return s.traffic.Parked(r.name, false) && !s.watch.Holds(r.name) }); i >= 0 {
+			s.traffic.Admit(timers[i].name)
+			return true
+		}
+		return s.worksSince(since) || s.model.Due(s.traffic.Calls(true)) == 0
+	})
+}
+
+// dropEnded forgets the parked calls of the copies that have ended.
+func (s *session) dropEnded() {
+	for _, r := range s.copies {
+		if s.traffic.Parked(r.name, false) && !r.Runs() {
+			s.fail(s.traffic.Drop(r.name))
+		}
+	}
+}
+
+// finishBacklog ends the work that has begun, so that the data can be restored. No further work begins until unpin is called.
+func (s *session) finishBacklog() (unpin func()) {
+	unpin = s.traffic.Pin()
+	if s.dropEnded(); s.traffic.Park() || s.hasParkedWork() {
+		s.admitAll()
+		s.watch.Settle(s.workQuiet())
+		s.traffic.Park()
+	}
+	return unpin
+}
+
+// runDeferred makes the serial runs in which requests come before the queued work of earlier ones. Longer runs are needed
+// only if that matters for two requests.
+func (s *session) runDeferred() {
+	for _, order := range s.model.Deferrals() {
+		switch {
+		case len(order) == 2:
+			if s.deferring(order, 2); s.model.DeferralMatters(order...) {
+				s.deferring(order, 2) // the repeat shows which values are generated
+			}
+		case !s.model.DeferralMatters():
+		case len(order) == 3: // the retry after a fault may follow the work
+			s.deferring(order, 2)
+			fallthrough
+		default:
+			s.deferring(order, len(order))
+		}
+	}
+}
+
+// deferring sends some requests in turn, and parks their work until the first of them have their answers.
+func (s *session) deferring(order []int, waiting int) {
+	if s.restore(everything); s.failed() {
+		return
+	}
+	o := model.Deferred{Waiting: waiting}
+	var flights []*flight
+	for n, i := range order {
+		to := s.copies[n%2]
+		if s.model.Fresh {
+			to = s.a
+		}
+		s.endLeases()
+		flights = append(flights, s.await(s.dispatch(i, s.sender.requests[i], to), s.Config.Timeout))
+		if s.driver.(asker).checkAlone(flights[n], n+1); n+1 == waiting {
+			o.Queued = s.state()
+		}
+		if n+1 >= waiting {
+			s.drain(shift{})
+		}
+	}
+	o.Run = s.snapshot(flights...)
+	s.learn(o)
+}
+
+// reachWork lets the queued work run until a call of a copy is held back.
+func (t *story) reachWork(holder *replica) {
+	t.holdsWork = true
+	t.drain(shift{
+		first:  t.a,
+		enough: func() bool { return t.watch.Holds(holder.name) },
+		rest:   func() { t.watch.SettleOrHold(t.workQuiet(), holder.name) },
+	})
+}
+
+// letWork gives the queued work one turn while a call is held back. The timers of the first copy get none.
+func (t *story) letWork() {
+	worker := append(t.model.Steps().Companions(), Second)[0]
+	t.Incidents = append(t.Incidents, servicelog.Incident{Time: t.traffic.Now(), Copy: worker, Kind: servicelog.WorkRuns})
+	t.drain(shift{first: t.b, enough: func() bool { return true }, brief: t.holder != nil})
+}
+
+// finishWork lets the queued work of a story run. A story whose data is complete need not wait for a further poll.
+func (t *story) finishWork() {
+	t.drain(shift{enough: func() bool {
+		if !t.model.AwaitsPolls() {
+			return false
+		}
+		sofar := t.Story
+		sofar.Run = t.snapshot(t.flights...)
+		for i := range sofar.Requests {
+			sofar.Requests[i].Ended = max(sofar.Requests[i].Ended, t.traffic.Now())
+		}
+		return !t.failed() && t.model.IsDrained(&sofar)
+	}})
+}

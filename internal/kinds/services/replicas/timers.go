@@ -1,0 +1,91 @@
+package replicas
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+)
+
+// This file finds the timers that were too slow for the look at the idle copies. Such a timer shows later, by a call that
+// no request has caused. The serial runs are then made again, with its work.
+
+// timers has the calls that may be those of a timer.
+type timers struct {
+	started  time.Time        // the latest start of a copy
+	atStart  servicelog.Calls // what the copies have sent during their starts
+	suspects servicelog.Calls
+	examined map[string]bool // by shape
+}
+
+// errTimer ends the serial runs early, because they may have to be made again.
+var errTimer = errors.New("a timer has sent a call")
+
+// noteStart takes the calls of a copy that has just started. Most of them never come again.
+func (s *session) noteStart() {
+	s.timers.started, s.timers.atStart = time.Now(), append(s.timers.atStart, s.traffic.TakeUnasked()...)
+}
+
+// suspectsTimer reports whether a copy has looked at the data of the requests, without a request and for no known reason.
+func (s *session) suspectsTimer() bool {
+	for _, c := range s.traffic.TakeUnasked() {
+		if !s.timers.examined[c.Shape] && s.model.MayBeTimer(c) {
+			s.timers.examined[c.Shape], s.timers.suspects = true, append(s.timers.suspects, c)
+		}
+	}
+	return s.timers.suspects != nil
+}
+
+// awaitTimers follows the first tries. Many timers first run when their copy starts, so a read of the requests' data
+// at that time gets a while to come again.
+func (s service) awaitTimers() {
+	if slices.ContainsFunc(s.timers.atStart.With(servicelog.Reads, servicelog.Locks), s.model.MayBeTimer) {
+		s.restore(everything)
+		s.watch.Await(2*s.Config.Lingering()+second-time.Since(s.timers.started), s.suspectsTimer)
+	}
+	if s.suspectsTimer() {
+		s.fail(errTimer)
+	}
+}
+
+// findTimer watches the idle copies if a timer is suspected, and reports whether it has. The model is then incomplete.
+// Any failure that the timer may have caused is taken back.
+func (s service) findTimer() bool {
+	if !s.suspectsTimer() || s.spent || s.ctx.Err() != nil {
+		return false
+	}
+	suspects, earlier := s.timers.suspects, s.idle
+	s.timers.suspects, s.err = nil, nil
+	s.begin(nil)
+	sent := func(like *servicelog.Call) bool {
+		return slices.ContainsFunc(s.traffic.Calls(true), func(c *servicelog.Call) bool { return c.Shape == like.Shape })
+	}
+	s.lookAtIdle(func() {
+		s.watch.Await(s.model.SlowestPoll(), func() bool { return sent(suspects[0]) })
+		s.watch.Await(second, func() bool { return false }) // for the rest of its tick, and for the other copy
+	})
+	s.idle.Calls = slices.Concat(earlier.Calls, s.idle.Calls)
+	if !sent(suspects[0]) {
+		s.seen.Untested = append(s.seen.Untested, s.rig.Hide(model.SlowTimer(suspects[0], s.model.SlowestPoll())))
+	}
+	s.traffic.TakeUnasked()
+	return true
+}
+
+// suspectTimer lets a story be played again, if a timer that the model does not know may have worked during it.
+func (s *session) suspectTimer() {
+	if !s.Config.IsService() || s.unlearnt != nil || !(service{s}).findTimer() {
+		return
+	}
+	if app, records := s.driver.(*application); records {
+		app.met = ""
+	} else {
+		s.learn(s.beginning(s.fresh))
+		service{s}.learnAll()
+		s.learnCopies()
+		s.unlearnt = s.err
+	}
+	s.fail(model.Missed("%v", errTimer))
+}
