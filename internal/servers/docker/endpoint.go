@@ -74,7 +74,7 @@ func (e endpoint) client() (*client.Client, error) {
 
 func through(dial func(context.Context) (net.Conn, error)) []client.Opt {
 	return []client.Opt{
-		client.WithHost(client.DefaultDockerHost), client.WithAPIVersionFromEnv(),
+		client.WithHost("unix://engine"), client.WithAPIVersionFromEnv(), // the host is only a name for messages
 		client.WithDialContext(func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) }),
 	}
 }

@@ -16,6 +16,7 @@ func Dialer(dial func(ctx context.Context, address string) (net.Conn, error)) fu
 	connect := offer(nameOf(dial), func(ctx context.Context, address string, s *Stream) {
 		c, err := dial(ctx, address)
 		if Reply(s, true, err); err == nil {
+			defer context.AfterFunc(ctx, func() { c.Close() })()
 			splice(s, c)
 		}
 	})
@@ -109,7 +110,8 @@ func forward(l net.Listener, dial func() (net.Conn, error)) {
 // splice copies in both directions until both have ended, and closes the connections.
 func splice(a, b net.Conn) {
 	var both sync.WaitGroup
-	for from, to := range map[net.Conn]net.Conn{a: b, b: a} {
+	for _, pair := range [][2]net.Conn{{a, b}, {b, a}} {
+		from, to := pair[0], pair[1]
 		both.Go(func() {
 			_, err := io.Copy(to, from)
 			if half, ok := to.(interface{ CloseWrite() error }); !ok || err != nil || half.CloseWrite() != nil {
