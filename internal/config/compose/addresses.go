@@ -104,8 +104,8 @@ func (p *Project) PortsInSettings(service string) (ports []int) {
 	return ports
 }
 
-// PossiblePorts returns all ports at which the service under test may expect a service that does not run.
-func (p *Project) PossiblePorts(service string) []int {
+// possiblePorts returns all ports at which the service under test may expect a service that does not run.
+func (p *Project) possiblePorts(service string) []int {
 	s := p.Services[service]
 	return slices.Concat([]int{80, 3000, 5000, 8000, 8080}, declaredPorts(s), p.PortsInSettings(service),
 		numbers(exposeLine, dockerfileOf(s)), numbers(anyPort, settingsOf(p.Services[p.Subject])...))
@@ -121,6 +121,13 @@ func checkedPorts(s types.ServiceConfig) []int {
 // listens reports whether the file shows that a service has a port.
 func (p *Project) listens(s types.ServiceConfig) bool {
 	return len(declaredPorts(s))+len(checkedPorts(s))+len(p.PortsInSettings(s.Name)) > 0
+}
+
+// ServesNames reports whether the file shows that a service has the port of DNS.
+func (p *Project) ServesNames(service string) bool {
+	s := p.Services[service]
+	return slices.ContainsFunc(s.Ports, func(port types.ServicePortConfig) bool { return port.Target == 53 }) ||
+		slices.ContainsFunc(s.Expose, func(port string) bool { return port == "53" || strings.HasPrefix(port, "53/") })
 }
 
 // findPort returns the port of the service under test, or 0 if nothing names one. Each source narrows the

@@ -23,6 +23,7 @@ type Project struct {
 	Port    int    // at which it takes requests; 0 if the file does not tell
 	Roles   map[string]Role
 	Servers []Server // those for locks come before SQL servers
+	Providers
 }
 
 // Server is a service whose data lockcheck can read.
@@ -126,6 +127,9 @@ func (p *Project) String() string {
 		for _, name := range p.With(role) {
 			fmt.Fprintf(table, "  %s\t%s%s\n", name, roleTexts[role], details[name])
 		}
+	}
+	for _, host := range p.Hosts {
+		fmt.Fprintf(table, "  %s\toutside host, %s\n", host, roleTexts[Replaced])
 	}
 	_ = table.Flush() // a strings.Builder never fails
 	return text.String()

@@ -23,6 +23,8 @@ const (
 	Companion
 	Readable
 	Replaced
+	// Mock is replaced too, but it runs, and answers the calls that the stand-in passes on.
+	Mock
 	OneShot
 	Plain
 	// Background is a service that the user has left out, or a worker beside a program that takes no requests.
@@ -36,6 +38,7 @@ var roleTexts = map[Role]string{
 	Companion:  "takes part, through its own proxies",
 	Readable:   "server whose data is compared",
 	Replaced:   "replaced by {api}",
+	Mock:       "answers the calls that {api} passes on",
 	OneShot:    "runs once",
 	Plain:      "runs as the file says",
 	Background: "stops before the stories, and takes no part",
@@ -82,14 +85,13 @@ func IsEngineSocket(v types.ServiceVolumeConfig) bool {
 
 func (p *Project) assignRoles(c *program.Config) (err error) {
 	stated, err := p.statedServers(c)
-	if err != nil {
+	if err = cmp.Or(err, p.findProviders(c)); err != nil {
 		return err
 	}
 	for _, name := range p.ServiceNames() {
 		s := p.Services[name]
 		switch software := cmp.Or(stated[name], softwareOf(s)); {
-		case slices.Contains(c.Replaced, name):
-			p.Roles[name] = Replaced
+		case p.Roles[name] != 0:
 		case p.runsOnce(s) && stated[name] == "":
 			p.Roles[name] = OneShot
 		case software != "":
@@ -101,11 +103,6 @@ func (p *Project) assignRoles(c *program.Config) (err error) {
 	slices.SortStableFunc(p.Servers, func(a, b Server) int {
 		return slices.Index(allSoftware, a.Software) - slices.Index(allSoftware, b.Software)
 	})
-	for _, name := range c.Replaced {
-		if err := registry.OneOf("service", name, p.ServiceNames()); err != nil {
-			return fmt.Errorf("%s: %w", c.Place(program.API), err)
-		}
-	}
 	if p.Subject, err = p.chooseSubject(c); err != nil {
 		return err
 	}
@@ -166,7 +163,7 @@ func (p *Project) worksInBackground(s types.ServiceConfig) bool {
 
 // chooseSubject returns the service under test. Each sign narrows the candidates, unless none of them has it.
 func (p *Project) chooseSubject(c *program.Config) (string, error) {
-	if role := p.Roles[c.Subject]; role == Readable || role == Replaced {
+	if role := p.Roles[c.Subject]; role == Readable || role == Replaced || role == Mock {
 		return "", fmt.Errorf("%s: %s has another role (%s): name the service with your own code", c.Place(program.SubjectField), c.Subject, roleTexts[role])
 	} else if c.Subject != "" {
 		if err := registry.OneOf("service", c.Subject, slices.Concat(p.ServiceNames(), p.DisabledServiceNames())); err != nil {

@@ -188,14 +188,14 @@ func (c *Config) checkPlaceholders(field string, texts ...string) error {
 			return fmt.Errorf("{%s} belongs to one copy: let the tests send their requests to {%s}", name, BaseURL)
 		case name == Payload && !ofProgram:
 			return fmt.Errorf("only the program can run {%s}: pass it in an argument or in --env", name)
-		case name == API && !c.ByData():
+		case slices.Contains(standIns, name) && !c.ByData():
 			return fmt.Errorf("{%s}: %w", name, errNotByData)
 		case slices.Contains(ofCopy, name) && !ofProgram && field != "probe" && field != requestField:
 			return fmt.Errorf("{%s} belongs to one copy, but this command runs once for both: name the copies as A and B", name)
-		case !slices.Contains(slices.Concat(ofLock, ofData, ofCopy, []string{Dir, Payload, API}), name):
+		case !slices.Contains(slices.Concat(ofLock, ofData, ofCopy, standIns, []string{Dir, Payload}), name):
 			known := slices.Concat([]string{Payload, Dir, Copy, FreePort(1)}, ofLock)
 			if strings.Contains(name, ".") {
-				known = append(ofData, BaseURL, BasePort)
+				known = append(ofData, BaseURL, BasePort, SMTPURL, SMTPHost, SMTPPort)
 			}
 			return settings.UnknownPlaceholder(name, known)
 		}

@@ -22,6 +22,7 @@ type Compose struct {
 	Port     int      `json:"port,omitempty"`
 	Stores   []string `json:"stores,omitempty"`
 	Replaced []string `json:"api,omitempty"`
+	Allowed  []string `json:"allow_hosts,omitempty"`
 }
 
 // Names of fields.
@@ -35,7 +36,8 @@ func (c *Compose) fields() []settings.Field {
 		{Name: SubjectField, Doc: "service of the compose file to test (default: the only one that fits)", Value: &c.Subject},
 		{Name: "port", Doc: "port at which that service takes requests, inside its container (default: its only one)", Value: &c.Port},
 		{Name: StoreField, Doc: "servers of the compose file whose images do not tell their software, as SERVICE=redis, postgres, mariadb, mysql or etcd", Value: settings.List{To: &c.Stores, Split: words}},
-		{Name: API, Doc: "services of the compose file that {api} replaces", Value: settings.List{To: &c.Replaced, Split: words}},
+		{Name: API, Doc: "services of the compose file, or hosts such as api.stripe.com, that {api} replaces", Value: settings.List{To: &c.Replaced, Split: words}},
+		{Name: AllowField, Doc: "hosts outside the project that containers may call, as HOST for HTTP and HTTPS, or HOST:PORT", Value: settings.List{To: &c.Allowed, Split: words}},
 	}
 }
 
@@ -65,8 +67,8 @@ func (c *Config) CheckCompose() error {
 			wrong(f.Name, `this command would reach your own containers: write "docker compose exec SERVICE", without -f and -p, to reach those of the test`)
 		}
 		for _, name := range settings.Placeholders(map[string][]string{CommandField: c.Command, EnvField: c.Env}[f.Name]...) {
-			if name != API && name != Copy {
-				wrong(f.Name, "a container gets only {api} and {copy}, and not {"+name+"}: it reaches the services under their names")
+			if !slices.Contains(standIns, name) && name != Copy {
+				wrong(f.Name, "a container gets only {api}, {smtp.url} and {copy}, and not {"+name+"}: it reaches the services under their names")
 			}
 		}
 	}

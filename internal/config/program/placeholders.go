@@ -84,9 +84,13 @@ func (v Values) ExpandAll(texts []string) (all []string) {
 	return all
 }
 
-// Uses reports whether a placeholder occurs anywhere. A replaced service stands for {api}.
+// Uses reports whether a placeholder occurs anywhere. Whatever else leads to the stand-in counts as {api}.
 func (c *Config) Uses(name string) bool {
-	return name == API && len(c.Replaced) > 0 || slices.Contains(settings.Placeholders(slices.Concat(c.Texts(), c.Env)...), name)
+	all := settings.Placeholders(slices.Concat(c.Texts(), c.Env)...)
+	if name != API {
+		return slices.Contains(all, name)
+	}
+	return len(c.Replaced) > 0 || c.Contained() && len(c.Mocks) > 0 || slices.ContainsFunc(all, func(one string) bool { return slices.Contains(standIns, one) })
 }
 
 // Environment returns the variables of a command. It leaves out those that need a missing value.

@@ -27,6 +27,7 @@ type Service struct {
 	Refused  string        `json:"refused,omitempty"`
 	Ignore   []string      `json:"ignore,omitempty"`
 	Answers  []string      `json:"api_answers,omitempty"`
+	Mocks    []string      `json:"api_mocks,omitempty"`
 	Linger   time.Duration `json:"linger_ns,omitempty"`
 }
 
@@ -47,6 +48,7 @@ func (s *Service) fields() []settings.Field {
 		{Name: "refused", Doc: "regular expression for the answers that refuse a request, although their status says success or an error; for a job, its last words when it is refused the lock", Value: &s.Refused},
 		{Name: "ignore", Doc: "data that may differ from a serial run, as TABLE, TABLE.COLUMN or answer.FIELD; * matches any text", Value: settings.List{To: &s.Ignore, Split: words}},
 		{Name: "api-answer", Doc: "answer of {api}, as '[METHOD] [PATH] STATUS [BODY]'; may be given several times", Value: settings.List{To: &s.Answers}},
+		{Name: MockField, Doc: "mock to which {api} passes on its calls: a URL, or [HOST=]SERVICE[:PORT] in a compose file", Value: settings.List{To: &s.Mocks}},
 		{Name: "linger", Doc: "how long to look for work that a service does after its answer (default 5.25s)", Value: &s.Linger},
 		{Name: "reset", Doc: "shell command that restores the data in stores that lockcheck cannot read", Value: &s.Reset, Command: true},
 	}
@@ -125,10 +127,11 @@ func (c *Config) checkService(wrong func(field string, err error)) {
 	for _, text := range c.Answers {
 		_, err := request.ParseAnswer(text)
 		if err == nil && !c.Uses(API) {
-			err = errors.New("the program does not get {api}: pass it, for example with --env API_URL={api}")
+			err = errNoAPI
 		}
 		wrong("api-answer", err)
 	}
+	c.checkProviders(wrong)
 	if !c.IsService() {
 		for _, f := range c.Service.fields() {
 			switch {

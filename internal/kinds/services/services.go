@@ -88,7 +88,11 @@ func (s *search) onLanes(ctx context.Context, setting replicas.Setting, f func()
 	setting.Config = s.spec.Program
 	if setting.Config.Contained() {
 		if setting.Images, err = stack.Build(ctx, setting.Config); err == nil {
-			defer func() { err = errors.Join(err, setting.Images.Close()) }()
+			defer func() {
+				calls, hosts := setting.Images.Unseen()
+				s.test.Result.Untested, s.test.Result.Unseen = append(calls, s.test.Result.Untested...), hosts
+				err = errors.Join(err, setting.Images.Close())
+			}()
 		} else if ctx.Err() == nil { // the search reports an interrupt, or the end of the budget
 			return err
 		}

@@ -1,6 +1,7 @@
 package summary
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -61,8 +62,21 @@ func (s *Summary) onlyNarrow() bool {
 	return !s.Stopped && !s.known && len(s.findings) > 0 && !slices.ContainsFunc(s.findings, other)
 }
 
-// partTested says how little the stories have covered, or returns "" if they left out little.
+// partTested says what keeps a pass from being whole, or returns "".
 func (s *Summary) partTested() string {
+	const most = 3
+	hosts := strings.Join(s.unseen[:min(most, len(s.unseen))], ", ")
+	if len(s.unseen) > most {
+		hosts += fmt.Sprintf(" and %d more", len(s.unseen)-most)
+	} else if hosts == "" {
+		return s.partCovered()
+	}
+	routes, _ := s.routesTested()
+	return strings.TrimPrefix(cmp.Or(s.partCovered(), routes)+"; the calls to "+hosts+" were not seen", "; ")
+}
+
+// partCovered says how little the stories have covered, or returns "" if they left out little.
+func (s *Summary) partCovered() string {
 	var sum reports.Coverage
 	for _, c := range s.Coverage {
 		sum.Covered, sum.Planned = sum.Covered+c.Covered, sum.Planned+c.Planned

@@ -53,11 +53,12 @@ Not tested
 
 func TestOnlyAWholePassIsCalledSafe(t *testing.T) {
 	for want, change := range map[string]func(*Summary, *reports.Run){
-		"Passed: safe to work.":                            func(*Summary, *reports.Run) {},
-		"Passed: no problem found with using it to work.":  func(s *Summary, _ *reports.Run) { s.Untested = []string{"x"} },
-		"violated, but not counted because of --gate":      func(_ *Summary, r *reports.Run) { r.Gate = []string{checker.Token} },
-		"Passed, with known violations: not safe to work.": func(_ *Summary, r *reports.Run) { r.Excused, r.Known = nil, r.Excused },
-		"Not finished: not shown to be safe to work.":      func(s *Summary, _ *reports.Run) { s.Stopped = true },
+		"Passed: safe to work.":                              func(*Summary, *reports.Run) {},
+		"Passed: no problem found with using it to work.":    func(s *Summary, _ *reports.Run) { s.Untested = []string{"x"} },
+		"violated, but not counted because of --gate":        func(_ *Summary, r *reports.Run) { r.Gate = []string{checker.Token} },
+		"Passed, with known violations: not safe to work.":   func(_ *Summary, r *reports.Run) { r.Excused, r.Known = nil, r.Excused },
+		"Not finished: not shown to be safe to work.":        func(s *Summary, _ *reports.Run) { s.Stopped = true },
+		"Passed in part: the calls to a.test were not seen.": func(s *Summary, _ *reports.Run) { s.unseen = []string{"a.test"} },
 	} {
 		s, r := &Summary{Status: reports.Pass, Purpose: "work"}, runOf("a", reports.Pass, checker.Mutex)
 		r.Excused = []string{checker.Mutex}

@@ -1,7 +1,6 @@
 package keeper
 
 import (
-	"errors"
 	"net/netip"
 
 	"github.com/vishvananda/netlink"
@@ -19,25 +18,4 @@ func addAddress(ip netip.Addr) error {
 		return err
 	}
 	return netlink.AddrAdd(link, &netlink.Addr{IPNet: netlink.NewIPNet(ip.AsSlice())})
-}
-
-// confine implements Holder.Confine with policy routing; see ip-rule(8).
-func confine(unused netip.Addr) error {
-	const deadEnd = 100 // a routing table
-	var rules []*netlink.Rule
-	lookUp := func(table int) *netlink.Rule {
-		r := netlink.NewRule()
-		r.Table, r.Priority, rules = table, len(rules)+1, append(rules, r)
-		return r
-	}
-	lookUp(unix.RT_TABLE_MAIN).SuppressPrefixlen = 0 // all routes but the default one
-	for _, port := range OpenPorts {
-		lookUp(unix.RT_TABLE_MAIN).Dport = netlink.NewRulePortRange(port, port)
-	}
-	lookUp(deadEnd)
-	err := netlink.RouteAdd(&netlink.Route{Table: deadEnd, Gw: unused.AsSlice()})
-	for _, r := range rules {
-		err = errors.Join(err, netlink.RuleAdd(r))
-	}
-	return err
 }

@@ -8,5 +8,3 @@ import (
 )
 
 func addAddress(netip.Addr) error { return errors.ErrUnsupported }
-
-func confine(netip.Addr) error { return errors.ErrUnsupported }

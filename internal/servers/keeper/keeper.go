@@ -19,6 +19,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/lockcheck/lockcheck/internal/servers/border"
 	"github.com/lockcheck/lockcheck/internal/sys/execstop"
 	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 )
@@ -55,6 +56,8 @@ type report struct {
 	Failed  string `json:"failed,omitempty"` // why the server did not start
 	// Ended says how the server ended. By then, all its processes are gone.
 	Ended string `json:"ended,omitempty"`
+	// Calls is the answer of a holder to [Holder.Calls].
+	Calls []border.Call `json:"calls,omitempty"`
 }
 
 const (

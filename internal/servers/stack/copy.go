@@ -50,7 +50,8 @@ func (s *Stack) describeCopy(name string) client.ContainerCreateOptions {
 	if like.service != s.source.Subject {
 		chosen.Command, chosen.Ready = nil, ""
 	}
-	values := program.Values{program.API: "http://" + apiHost, program.Copy: name}
+	values := standInValues()
+	values[program.Copy] = name
 	c, host := *like.Config, *like.HostConfig
 	c.Entrypoint, c.Cmd, c.Hostname, c.Domainname, c.ExposedPorts, c.Labels = service.Entrypoint, service.Command, "", "", nil, s.engine.Labels
 	c.Env, c.Tty = slices.Clone(c.Env), c.Tty || chosen.Ready != ""

@@ -16,6 +16,8 @@ import (
 
 // Images has the images of a compose file. Several stacks can start from them at the same time.
 type Images struct {
+	Outside Outside
+
 	workspace workspace
 	config    *program.Config
 	source    *compose.Project

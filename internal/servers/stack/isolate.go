@@ -17,12 +17,15 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/lockcheck/lockcheck/internal/config/compose"
+	"github.com/lockcheck/lockcheck/internal/servers/border"
 	"github.com/lockcheck/lockcheck/internal/servers/keeper"
 )
 
 const (
 	// ownNetwork joins all containers, beside the networks of the file.
 	ownNetwork = "lockcheck"
+	// exitNetwork leads to the allowed hosts, when all others are internal.
+	exitNetwork = "lockcheck-exit"
 	// commandsFile describes the project for the user's shell commands.
 	commandsFile = "commands.yaml"
 	holderSocket = "/lockcheck/socket"
@@ -32,6 +35,7 @@ const (
 // before the program starts, and it keeps its address and its table of sockets when the program ends.
 type pod struct {
 	name    string // among the services
+	service string // that runs in it
 	owner   string // for messages: "copy A"
 	address netip.Addr
 	holder  *keeper.Holder
@@ -51,12 +55,15 @@ func (s *Stack) isolate(ctx context.Context) (err error) {
 	if s.project, err = s.images.built.WithServicesTransform(s.unshare); err != nil {
 		return err
 	}
-	networks := types.Networks{"default": {Labels: s.engine.Labels}}
+	networks := types.Networks{"default": {Internal: s.isClosed(), Labels: s.engine.Labels}}
 	for name, n := range s.project.Networks {
-		networks[name] = types.NetworkConfig{Internal: n.Internal, Labels: s.engine.Labels}
+		networks[name] = types.NetworkConfig{Internal: n.Internal || s.isClosed(), Labels: s.engine.Labels}
 	}
 	s.project.Networks = networks
-	if err := errors.Join(s.isolateMounts(ctx), s.writeForCommands()); err != nil {
+	if err := s.isolateMounts(ctx); err != nil {
+		return err
+	}
+	if s.commands, err = s.project.WithServicesTransform(independent); err != nil {
 		return err
 	}
 	networks[ownNetwork] = types.NetworkConfig{
@@ -66,7 +73,7 @@ func (s *Stack) isolate(ctx context.Context) (err error) {
 	if s.connect(); !s.subnet.Contains(s.nextAddress()) {
 		return fmt.Errorf("%d services are too many: put those that %s does not need into a profile", len(s.images.built.Services), s.source.Subject)
 	}
-	return s.write(projectFile, s.project)
+	return s.writeFiles()
 }
 
 func (s *Stack) nextAddress() netip.Addr {
@@ -98,33 +105,32 @@ func (s *Stack) unshare(name string, c types.ServiceConfig) (types.ServiceConfig
 		c.Environment = types.MappingWithEquals{}.OverrideBy(c.Environment).OverrideBy(types.MappingWithEquals{"MYSQL_ROOT_HOST": new("%")})
 	}
 	for host, addresses := range c.ExtraHosts {
-		if slices.Contains(addresses, "host-gateway") {
+		isAllowed := func(p border.Passage) bool { return border.Matches(p.Host, host) }
+		if slices.ContainsFunc(s.source.Hosts, func(pattern string) bool { return border.Matches(pattern, host) }) {
+			c.ExtraHosts[host] = []string{s.fronts[apiHost].String()}
+		} else if slices.Contains(addresses, "host-gateway") && !slices.ContainsFunc(s.passages(), isAllowed) {
 			c.ExtraHosts[host] = []string{s.unused.String()}
 		}
 	}
 	return c, nil
 }
 
-// writeForCommands writes a file with which "docker compose run" starts no other service again.
-func (s *Stack) writeForCommands() error {
-	p, err := s.project.WithServicesTransform(func(_ string, c types.ServiceConfig) (types.ServiceConfig, error) {
-		c.DependsOn = nil
-		return c, nil
-	})
-	if err != nil {
-		return err
-	}
-	return s.write(commandsFile, p)
+// writeFiles writes the project, and the file for the user's shell commands.
+func (s *Stack) writeFiles() error {
+	return errors.Join(s.write(projectFile, s.project), s.write(commandsFile, s.commands))
+}
+
+// independent keeps "docker compose run" from starting other services again.
+func independent(_ string, c types.ServiceConfig) (types.ServiceConfig, error) {
+	c.DependsOn = nil
+	return c, nil
 }
 
 // connect gives a pod to each copy, and to each service that is no server. The container of a service that runs
 // as copies stays idle: it is their pattern, and the place for "docker compose exec".
 func (s *Stack) connect() {
 	all, names := s.project.Services, s.project.ServiceNames()
-	toAPI := types.HostsList{apiHost: {s.fronts[apiHost].String()}}
-	for _, name := range s.source.With(compose.Replaced) {
-		maps.Copy(toAPI, s.hostsOf(name, s.fronts[apiHost]))
-	}
+	toAPI := s.standInHosts()
 	toFronts := maps.Clone(toAPI)
 	for _, name := range s.source.With(compose.Readable, compose.Plain, compose.Companion) {
 		if all[name].NetworkMode == "" {
@@ -139,11 +145,10 @@ func (s *Stack) connect() {
 		}
 	}
 	for _, name := range names {
-		c, hosts := all[name], toAPI
+		c, hosts := all[name], maps.Clone(toAPI)
 		switch {
 		case s.source.Roles[name] == compose.Companion:
 			c, hosts = s.asHolder(c), maps.Clone(toFronts)
-			maps.DeleteFunc(hosts, func(host string, _ []string) bool { return slices.Contains(s.source.HostNames(name), host) })
 		case name == s.source.Subject:
 			c = s.asHolder(c)
 			for network := range c.Networks {
@@ -156,10 +161,11 @@ func (s *Stack) connect() {
 			s.addresses[name] = s.nextAddress()
 			c.Networks[ownNetwork] = &types.ServiceNetworkConfig{Ipv4Address: s.addresses[name].String()}
 		} else if c.NetworkMode == "" {
-			p := s.addPod("lockcheck-pod-"+name, "the service "+name, c, hosts)
-			s.pods[name] = p
-			c.NetworkMode, c.Networks, c.ExtraHosts, c.Hostname, c.DomainName = s.networkOf(p), nil, nil, "", ""
-			c.DNS, c.DNSOpts, c.DNSSearch, c.Sysctls = nil, nil, nil, nil
+			maps.DeleteFunc(hosts, func(host string, _ []string) bool { return slices.Contains(s.source.HostNames(name), host) })
+			s.pods[name] = s.addPod("lockcheck-pod-"+name, "the service "+name, c, hosts)
+			if c = s.inPod(c); s.isClosed() || s.source.Hosts != nil { // "docker compose run" must not reach a real provider either
+				s.commands.Services[name] = s.inPod(s.commands.Services[name])
+			}
 		}
 		all[name] = c
 	}
@@ -168,6 +174,13 @@ func (s *Stack) connect() {
 			s.copies[name] = s.pods[service]
 		}
 	}
+}
+
+// inPod returns a service that has the network of its pod.
+func (s *Stack) inPod(c types.ServiceConfig) types.ServiceConfig {
+	c.NetworkMode, c.Networks, c.ExtraHosts, c.Hostname, c.DomainName = s.networkOf(s.pods[c.Name]), nil, nil, "", ""
+	c.DNS, c.DNSOpts, c.DNSSearch, c.Sysctls = nil, nil, nil, nil
+	return c
 }
 
 func (s *Stack) hostsOf(service string, address netip.Addr) types.HostsList {
@@ -185,14 +198,18 @@ func (s *Stack) networkOf(p *pod) string { return types.ContainerPrefix + s.cont
 
 // addPod adds a pod with the network settings of a service, and with further entries in /etc/hosts.
 func (s *Stack) addPod(name, owner string, like types.ServiceConfig, hosts types.HostsList) *pod {
-	p := &pod{name: strings.ToLower(name), owner: owner, address: s.nextAddress(), spare: make(chan client.ContainerCreateOptions, 1)}
+	p := &pod{name: strings.ToLower(name), service: like.Name, owner: owner, address: s.nextAddress(), spare: make(chan client.ContainerCreateOptions, 1)}
 	c := types.ServiceConfig{Name: p.name, ContainerSpec: types.ContainerSpec{
-		Image: like.Image, Platform: like.Platform, PullPolicy: like.PullPolicy, Labels: like.Labels, User: "0:0", CapAdd: []string{"NET_ADMIN"},
+		Image: like.Image, Platform: like.Platform, PullPolicy: like.PullPolicy, Labels: like.Labels, User: "0:0", CapAdd: []string{"NET_ADMIN", "NET_RAW"},
 		Hostname: like.Hostname, DomainName: like.DomainName, DNS: like.DNS, DNSOpts: like.DNSOpts, DNSSearch: like.DNSSearch, Sysctls: like.Sysctls,
 		Networks: maps.Clone(like.Networks), ExtraHosts: maps.Clone(hosts),
 		Volumes: []types.ServiceVolumeConfig{{Type: types.VolumeTypeVolume, Source: layersVolume, Target: layersDir}},
 	}}
 	c.Networks[ownNetwork] = &types.ServiceNetworkConfig{Ipv4Address: p.address.String()}
+	hasExit := func(network string) bool { return !bool(s.source.Networks[network].Internal) }
+	if s.isClosed() && s.passages() != nil && slices.ContainsFunc(slices.Collect(maps.Keys(like.Networks)), hasExit) {
+		c.Networks[exitNetwork], s.project.Networks[exitNetwork] = nil, types.NetworkConfig{Labels: s.engine.Labels}
+	}
 	maps.Copy(c.ExtraHosts, like.ExtraHosts)
 	s.project.Services[p.name] = s.asHolder(c)
 	return p

@@ -8,15 +8,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/config/compose"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 	"github.com/lockcheck/lockcheck/internal/sys/sockets"
 )
 
-// apiHost is the name under which containers reach the stand-in for outside APIs.
-const apiHost = "lockcheck-api"
-
-// watchInterval must stay below 3 s, because a blocked connection leaves the socket table after that time.
+// watchInterval is the longest time for which a port of a service is open without its front.
 const watchInterval = 500 * time.Millisecond
 
 // relay has the listeners to which the names of the services lead in a copy. They are sockets of this process,
@@ -33,16 +29,10 @@ func (s *Stack) openRelay() error {
 	s.cleanups = append(s.cleanups, func() error { stop(); return s.closeListeners() })
 	s.background.Go(func() {
 		for sleep.For(ctx, watchInterval) {
-			_, _ = s.Escape(), s.mirrorPorts() // later calls return the same errors
+			_ = s.mirrorPorts() // later calls return the same error
 		}
 	})
-	err := s.listenFor(apiHost, 80, s.options.API)
-	for _, name := range s.source.With(compose.Replaced) {
-		for _, port := range s.source.PossiblePorts(name) {
-			err = errors.Join(err, s.listenFor(apiHost, uint16(port), s.options.API))
-		}
-	}
-	return err
+	return s.openStandIn(ctx)
 }
 
 // mirrorPorts listens on the ports that the other services have opened. A copy that waits for such a port thus
@@ -72,6 +62,14 @@ func reachable(pid int, own netip.Addr) (all []netip.AddrPort) {
 
 // listenFor forwards a port of a service's front to an address, unless it does so already.
 func (s *Stack) listenFor(service string, port uint16, address string) error {
+	return s.listen(service, port, func(from netip.Addr, c *net.TCPConn) error {
+		return s.options.Forward(s.copyAt(from), service, address, c)
+	})
+}
+
+// listen passes the connections to a port of a service's front to a function, unless that port has one already.
+// It closes a connection if the function returns an error.
+func (s *Stack) listen(service string, port uint16, take func(from netip.Addr, c *net.TCPConn) error) error {
 	s.listening.Lock()
 	defer s.listening.Unlock()
 	front := netip.AddrPortFrom(s.fronts[service], port)
@@ -82,13 +80,10 @@ func (s *Stack) listenFor(service string, port uint16, address string) error {
 	if err != nil {
 		return err
 	}
-	if s.listeners[front] = l; service == apiHost {
-		service = ""
-	}
+	s.listeners[front] = l
 	s.background.Go(func() {
 		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
-			from := s.copyAt(c.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap())
-			if s.options.Forward(from, service, address, c.(*net.TCPConn)) != nil {
+			if take(c.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap(), c.(*net.TCPConn)) != nil {
 				c.Close()
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"maps"
 	"net"
 	"net/netip"
+	"net/url"
 	"slices"
 	"sync"
 
@@ -23,9 +24,12 @@ import (
 // Options say how the copies are connected.
 type Options struct {
 	Copies map[string]string // the service of each, by its name: the one under test, or a companion
-	API    string            // the address of the stand-in for outside APIs
+	// StandIn returns the address at which a copy reaches the stand-in for outside APIs. from is as for Forward.
+	StandIn func(from string) (address string, err error)
+	// UseMocks gets a function that returns the address of the mock for a host, or nil. It is called only if there are mocks.
+	UseMocks func(func(ctx context.Context, host string) (*url.URL, error))
 	// Forward takes over a connection to a service that listens at address. from names a copy, or is "" for
-	// another container. service is "" for the stand-in. After an error, the stack closes the connection.
+	// another container. After an error, the stack closes the connection.
 	Forward func(from, service, address string, c *net.TCPConn) error
 }
 
@@ -38,6 +42,7 @@ type Stack struct {
 	images   *Images
 	source   *compose.Project
 	project  *types.Project         // as Docker Compose gets it
+	commands *types.Project         // as the user's shell commands get it
 	layers   map[string]fs.FileInfo // the folder below each overlay
 	pods     map[string]*pod        // by service
 	copies   map[string]*pod
@@ -50,6 +55,7 @@ type Stack struct {
 	addresses   map[string]netip.Addr // the real address of each server
 	fronts      map[string]netip.Addr // the address to which each service's name resolves in a copy; the relay listens there
 	relay
+	providers
 	escapes
 
 	cleanups   []func() error
@@ -66,7 +72,7 @@ func (i *Images) Start(ctx context.Context, o Options) (_ *Stack, err error) {
 	if s.workspace, err = openWorkspace(ctx); err != nil {
 		return nil, err
 	}
-	for _, step := range []func(context.Context) error{s.isolate, s.startPods, s.startServers, s.startOthers} {
+	for _, step := range []func(context.Context) error{s.isolate, s.startPods, s.installAuthority, s.startServers, s.startOthers} {
 		if err := step(ctx); err != nil {
 			return nil, errors.Join(cmp.Or(s.Escape(), err), s.Close())
 		}
@@ -123,10 +129,11 @@ func (s *Stack) meet(ctx context.Context, p *pod, socket *keeper.Listener) error
 		return err
 	}
 	p.pid, s.cleanups = c.State.Pid, append(s.cleanups, p.holder.Close)
+	var networks []netip.Prefix
 	for _, network := range c.NetworkSettings.Networks {
-		s.inside = append(s.inside, netip.PrefixFrom(network.IPAddress, network.IPPrefixLen).Masked())
+		networks = append(networks, netip.PrefixFrom(network.IPAddress, network.IPPrefixLen).Masked())
 	}
-	return p.holder.Confine(s.unused)
+	return p.holder.Confine(s.rulesFor(p, networks))
 }
 
 // unstarted returns the services that have not been started, and for which a function returns true.
@@ -182,7 +189,7 @@ func (s *Stack) startOthers(ctx context.Context) error {
 // A copy must be ready first. For a job, Complete starts nothing and needs no copy.
 func (s *Stack) Complete(ctx context.Context) error {
 	names := s.unstarted(func(string) bool { return !s.images.config.Once })
-	awaited := s.source.With(compose.Plain, compose.OneShot)
+	awaited := s.source.With(compose.Plain, compose.Mock, compose.OneShot)
 	err := s.startAndAwait(ctx, names, awaited)
 	for _, name := range s.source.With(compose.Background) {
 		err = errors.Join(err, s.engine.Remove(ctx, s.containerOf(name)))
@@ -195,6 +202,7 @@ func (s *Stack) Variables() []string { return s.variables(commandsFile) }
 
 // Close removes the containers, the networks and the volumes. The copies must have been killed.
 func (s *Stack) Close() (err error) {
+	_, _ = s.collect(true), s.Refusal() // they complete Images.Outside
 	for _, cleanup := range slices.Backward(s.cleanups) {
 		err = errors.Join(err, cleanup())
 	}

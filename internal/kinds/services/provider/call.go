@@ -14,8 +14,8 @@ import (
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 )
 
-// longestBody limits what is read of a call.
-const longestBody = 1 << 20
+// The limits of what is compared of a call, and of what is exchanged with a mock.
+const longestBody, longestUpload = 1 << 20, 64 << 20
 
 // call is what an HTTP request asks for.
 type call struct {
@@ -23,16 +23,17 @@ type call struct {
 	route  string       // the method, and the path with * for its ids
 	fields contents.Row // of the query and the body, without the key
 	key    string       // the idempotency key, or ""
+	body   []byte       // only until it is answered
 	policy
 }
 
 func readCall(r *http.Request) (call, error) {
-	data, err := io.ReadAll(io.LimitReader(r.Body, longestBody))
-	body := string(data)
+	data, err := io.ReadAll(io.LimitReader(r.Body, longestUpload))
+	body := string(data[:min(len(data), longestBody)])
 	if _, options, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); options["boundary"] != "" { // each attempt draws a new one
 		body = strings.ReplaceAll(body, "--"+options["boundary"], "--")
 	}
-	c := call{method: r.Method, route: r.Method + " " + contents.Pattern(r.URL.Path), fields: outcome.Fields(body)}
+	c := call{body: data, method: r.Method, route: r.Method + " " + contents.Pattern(r.URL.Path), fields: outcome.Fields(body)}
 	form := r.URL.Query()
 	if fields, err := url.ParseQuery(body); err == nil && len(c.fields) == 0 && strings.Contains(body, "=") && !strings.ContainsAny(body, " \n") {
 		maps.Copy(form, fields)

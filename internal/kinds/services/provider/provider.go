@@ -37,12 +37,25 @@ type API struct {
 	fails   func(route string) bool // chooses the calls that get an error; nil outside that fault
 	latest  *effect                 // of the last call that was carried out or repeated
 	running *effect                 // see Prolong
+	epoch   int                     // counts the calls of Forget
+
+	mocks      Mocks                    // may be nil
+	consulting map[string]chan struct{} // by route and key; each is closed when the mock has answered
+	trouble    error
 }
 
 // effect is a call that was carried out.
 type effect struct {
 	call
-	id int
+	id     int
+	mocked *reply // the answer of a mock, or nil
+}
+
+// reply is the answer to a call.
+type reply struct {
+	status int
+	header http.Header // nil unless it is a mock's
+	body   string
 }
 
 // ServeHTTP implements http.Handler.
@@ -51,12 +64,13 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		return // the call has not arrived
 	}
-	status, text := a.answer(r, c)
-	if json.Valid([]byte(text)) {
+	answer := a.answer(r, c)
+	if maps.Copy(w.Header(), answer.header); answer.header == nil && json.Valid([]byte(answer.body)) {
 		w.Header().Set("Content-Type", "application/json")
 	}
-	w.WriteHeader(status)
-	_, _ = io.WriteString(w, text) // a story may have ended the connection
+	w.Header().Set("Content-Length", cmp.Or(answer.header.Get("Content-Length"), strconv.Itoa(len(answer.body)))) // each chunk would be a message
+	w.WriteHeader(answer.status)
+	_, _ = io.WriteString(w, answer.body) // a story may have ended the connection
 }
 
 // The errors have the form of Stripe's, whose libraries choose an exception by the type.
@@ -66,35 +80,40 @@ const (
 	keyChanged = `{"error": {"type": "idempotency_error", "message": "this key was used with other parameters"}}`
 )
 
-func (a *API) answer(r *http.Request, c call) (status int, text string) {
+func (a *API) answer(r *http.Request, c call) reply {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.fails != nil && a.fails(r.Method+" "+r.URL.Path) {
-		return http.StatusInternalServerError, injected
+		return reply{status: http.StatusInternalServerError, body: injected}
 	}
 	answer, id := request.Answer{Status: http.StatusOK, Body: c.defaultAnswer()}, 0
+	var mocked *reply
+	epoch := a.epoch
 	if i := slices.IndexFunc(a.Answers, func(answer request.Answer) bool { return answer.Matches(r) }); i >= 0 {
 		answer = a.Answers[i]
+	} else if mocked = a.consult(r, c); mocked != nil {
+		answer.Status = mocked.status
 	}
-	if c.hasEffect() && answer.Status < http.StatusBadRequest {
+	if c.body = nil; c.hasEffect() && answer.Status < http.StatusBadRequest && a.epoch == epoch { // a slow mock may outlast its story
 		first := a.firstOf(c)
 		if first == nil {
 			first = a.carryOut(c)
+			first.mocked = mocked
 		}
 		if first == a.running && c.refusesOverlap {
-			return http.StatusConflict, keyInUse
+			return reply{status: http.StatusConflict, body: keyInUse}
 		}
 		if changed := differing(first.fields, c.fields); changed != nil {
 			const note = "one idempotency key had two sets of parameters: they differ in %s of %s, so {api} %s"
 			if c.refusesChange {
 				a.note(note, strings.Join(changed, ", "), c.route, "refused the second call with 400")
-				return http.StatusBadRequest, keyChanged
+				return reply{status: http.StatusBadRequest, body: keyChanged}
 			}
 			a.note(note, strings.Join(changed, ", "), c.route, "accepted the second call, and did not carry it out")
 		}
 		a.latest, id = first, first.id
 	}
-	return answer.Status, strings.ReplaceAll(answer.Body, "{id}", strconv.Itoa(id))
+	return *cmp.Or(mocked, &reply{status: answer.Status, body: strings.ReplaceAll(answer.Body, "{id}", strconv.Itoa(id))})
 }
 
 // firstOf returns the effect that a call repeats, or nil.
@@ -108,7 +127,7 @@ func (a *API) firstOf(c call) *effect {
 }
 
 func (a *API) carryOut(c call) *effect {
-	e := &effect{c, firstID + a.count}
+	e := &effect{call: c, id: firstID + a.count}
 	a.count, a.effects = a.count+1, append(a.effects, e)
 	if others := a.byKey[c.identity()]; others != nil && c.key != "" && c.refusesChange {
 		a.note("one idempotency key went to two endpoints: %s and %s. {api} carried out both, but Stripe and some other providers refuse the second", others[0].route, c.route)
@@ -191,5 +210,5 @@ func (a *API) Calls() (all []contents.Change) {
 
 // Forget forgets the calls and their keys.
 func (a *API) Forget() {
-	a.update(func() { a.effects, a.byKey, a.latest, a.running = nil, nil, nil, nil })
+	a.update(func() { a.effects, a.byKey, a.latest, a.running, a.epoch = nil, nil, nil, nil, a.epoch+1 })
 }

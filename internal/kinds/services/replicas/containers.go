@@ -40,7 +40,7 @@ func (c *containers) startServers() {
 		c.rig.Defer(c.images.Close)
 	}
 	c.findSecrets()
-	c.stack, err = c.images.Start(c.ctx, stack.Options{Copies: c.enlistCompanions(), API: strings.TrimPrefix(c.rig.Values[program.API], "http://"), Forward: c.forward})
+	c.stack, err = c.images.Start(c.ctx, stack.Options{Copies: c.enlistCompanions(), StandIn: c.standIn, UseMocks: c.api.UseMocks, Forward: c.forward})
 	if c.fail(err); err != nil {
 		return
 	}
@@ -55,8 +55,6 @@ func (c *containers) startServers() {
 func (c *containers) nodeOf(service string) string {
 	source := c.images.Source()
 	switch service = source.BehindPooler(service); {
-	case service == "":
-		return servicelog.API
 	case slices.ContainsFunc(source.Servers, func(s compose.Server) bool { return s.Service == service && source.HoldsOnlyData(s) }):
 		return stage.DataServer + "-" + service
 	case stage.IsData(service) || slices.Contains([]string{servicelog.API, First, Second}, service):
@@ -67,6 +65,11 @@ func (c *containers) nodeOf(service string) string {
 
 func (c *containers) forward(from, service, address string, accepted *net.TCPConn) error {
 	return c.rig.Stage.Forward(cmp.Or(from, proxy.Outsider), c.nodeOf(service), address, accepted)
+}
+
+func (c *containers) standIn(from string) (string, error) {
+	address, err := c.rig.Stage.Route(cmp.Or(from, proxy.Outsider), servicelog.API, c.rig.Values[program.API])
+	return strings.TrimPrefix(address, "http://"), err
 }
 
 func (c *containers) place(r *replica) {
@@ -124,18 +127,28 @@ func (c *containers) complete() {
 	}
 }
 
-// review reports a connection out of the project in place of any failure, because that is its likely cause.
+// review reports a connection out of the project, or a refused certificate, in place of any failure, because that is its likely cause.
 func (c *containers) review() {
-	if c.stack == nil {
-		return
+	if c.stack != nil {
+		c.err = cmp.Or(c.stack.Escape(), c.stack.Refusal(), c.err)
 	}
-	c.err = cmp.Or(c.stack.Escape(), c.err)
-	if to := c.stack.OutsideCall(); to != nil {
-		c.seen.Untested = append(c.seen.Untested, fmt.Sprintf("the calls to %v, outside the project: to compare them, send them to {api} with --env", to))
-	}
+	c.tellUnseen()
 }
 
-func (c *containers) findBypass(r *replica) { c.fail(c.stack.Bypass(r.Direct[program.Copy])) }
+func (c *containers) findBypass(r *replica) {
+	c.fail(c.stack.Bypass(r.Direct[program.Copy]))
+	c.tellUnseen()
+}
+
+// tellUnseen names the hosts outside the project as soon as they are known, so that the user can stop the test.
+func (c *containers) tellUnseen() {
+	if c.images == nil {
+		return
+	}
+	for _, u := range c.images.Outside.News() {
+		c.Tell(c.rig.Hide("not seen: " + u.String()))
+	}
+}
 
 func (c *containers) adjustSecrets(found secret.Set) secret.Set {
 	return c.images.Source().Secrets(found)

@@ -7,11 +7,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/rig"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
-	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 )
 
 // Names of the copies of the program under test.
@@ -41,8 +39,7 @@ func (s *session) newCopies() {
 		if s.fail(err); err != nil {
 			return
 		}
-		c.Values[program.API], err = s.rig.Stage.Route(name, servicelog.API, s.rig.Values[program.API])
-		s.fail(err)
+		s.connectAPI(name, c.Values)
 		r := &replica{Copy: c, name: name, early: p.early}
 		s.site.place(r)
 		s.copies, s.watch.Copies = append(s.copies, r), append(s.watch.Copies, r)

@@ -115,6 +115,7 @@ func newSession(ctx context.Context, setting Setting, on *stage.Stage) *session 
 		s.Tell = func(line string) { fmt.Fprintln(os.Stderr, line) }
 	}
 	s.do(s.open, s.driver.experiment)
+	s.err = cmp.Or(s.api.Trouble(), s.err) // it explains any other failure
 	if s.site.review(); !s.Config.Records() {
 		s.learnCopies()
 	}
