@@ -121,7 +121,8 @@ func spread(all []story) {
 // service looks at its clock, so the real wait that confirms it is not in vain.
 func (p plan) writesFirst(all []story) {
 	rank := func(s story) int {
-		if s.moves[len(s.moves)-1].Name == replicas.Collide { // first, because no other story can replace them
+		// No other story can replace a collision. Harm that needs no hold in queued work would be blamed on any such hold.
+		if s.moves[len(s.moves)-1].Name == replicas.Collide || s.theme == queuedWork && s.holdIndex() < 0 {
 			return -1
 		}
 		if s.holdIndex() >= 0 && p.Requests[s.pair[0]].All()[s.step].Role == servicelog.Writes {

@@ -88,6 +88,22 @@ func chooseRoutes(c *program.Config, name string) {
 	}
 }
 
+// chooseWork takes a name that lists paths, variables and the backend.
+func chooseWork(c *program.Config, name string) {
+	for word := range strings.FieldsSeq(name) {
+		switch field, value, isSetting := strings.Cut(word, "="); {
+		case field == "backend":
+			c.Backend = value
+		case field == "TIMER":
+			c.Env, c.Beside = append(c.Env, word), nil
+		case isSetting:
+			c.Env = append(c.Env, word)
+		default:
+			c.Requests = append(c.Requests, "POST /"+word)
+		}
+	}
+}
+
 // chooseCase takes the name of a file or a folder, and then any requests, entries of --ignore and variables.
 func chooseCase(c *program.Config, name string) {
 	for _, word := range strings.Fields(name)[1:] {

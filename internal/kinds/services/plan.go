@@ -245,7 +245,7 @@ func connections(calls servicelog.Calls, n int) (chosen servicelog.Calls) {
 	if !changes(calls[n]) {
 		return nil
 	}
-	for _, c := range slices.Backward(calls[:n+1].Of(a)) {
+	for _, c := range slices.Backward(calls[:n+1].Where(func(c *servicelog.Call) bool { return !servicelog.IsCompanion(c.Copy) })) {
 		if session := c.Role == servicelog.Locks && c.Lease == 0 || c.Protocol == ""; (session || c == calls[n]) && len(chosen.Beside(c)) == 0 {
 			chosen = append(chosen, c)
 		}

@@ -33,11 +33,11 @@ func (p plan) workStories(i, j int) (all []story) {
 		if p.mayRace(work, n, rival.Calls()) {
 			add([2]int{i, j}, step, summary, hold, other)
 		}
-		if rival.Work != nil && p.mayRace(work, n, rival.Work) {
-			add([2]int{i, j}, step, summary+" while that of a second request runs", hold, other, run)
-		}
 		if i == j && c.Copy == a && p.mayRace(work, n, work) {
 			add([2]int{i, i}, step, summary+" while the timer of B runs", hold, run)
+		}
+		if rival.Work != nil && p.mayRace(work, n, rival.Work) {
+			add([2]int{i, j}, step, summary+" while that of a second request runs", hold, other, run)
 		}
 	}
 	// A request is held back while work runs: that of an earlier request, or its own.

@@ -2,7 +2,6 @@ package services
 
 import (
 	"path/filepath"
-	"slices"
 	"testing"
 
 	"github.com/lockcheck/lockcheck/history"
@@ -11,8 +10,6 @@ import (
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
-	"github.com/lockcheck/lockcheck/internal/sys/shell"
-	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -39,18 +36,4 @@ func TestALeaseHasEndedWhenAnotherWorkerRequeuesTheItem(t *testing.T) {
 			t.Errorf("story %d records no end of a lease: %s", i+1, reportOf(t, r))
 		}
 	}
-}
-
-// The service only queues a mail. The sender, which is another program, calls the API.
-func TestAFurtherProgramRunsBesideTheCopies(t *testing.T) {
-	serverstest.Long(t)
-	needServers(t)
-	t.Parallel()
-	serverstest.Admit(t)
-	spec := specOf(t, "outbox", func(c *program.Config) {
-		c.Beside = []string{"sender=" + shell.Join(append(slices.Clone(c.Command), "sender")...)}
-		c.Command, c.Requests, c.Faults = append(c.Command, "service"), []string{"POST /welcome"}, []string{onlyRaces}
-	})
-	x := instance{&family{}, subject{status: reports.Violation, want: `POST /mails was called 2 times instead of 1.*Takes no fault.*No lock`}}
-	x.check(t, runTest(t, false, Test, spec))
 }

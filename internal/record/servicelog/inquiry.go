@@ -35,7 +35,7 @@ type Place struct {
 // Place returns the place of the call.
 func (c *Call) Place() Place {
 	p := Place{Server: c.Server, Command: c.Command, Number: c.Number}
-	if c.Copy != "" && !IsCopy(c.Copy) {
+	if IsCompanion(c.Copy) {
 		p.By = c.Copy
 	}
 	return p

@@ -7,8 +7,8 @@ import (
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
-// IsCopy reports whether a name is that of a copy of the program under test. Any other name is that of a companion, such as a worker.
-func IsCopy(name string) bool { return name == "A" || name == "B" }
+// IsCompanion reports whether a name in [Call.Copy] is that of a further program beside the service, such as its worker.
+func IsCompanion(name string) bool { return name != "A" && name != "B" && name != "" }
 
 // LongestParking is how long queued work may have to wait. It is below the time after which clients give up on a call.
 const LongestParking = 2 * time.Second
@@ -35,14 +35,14 @@ func (all Calls) Work() Calls {
 	polled := map[string]bool{}
 	return all.Where(func(c *Call) bool {
 		polled[c.Copy] = polled[c.Copy] || c.Polled
-		return !IsCopy(c.Copy) || polled[c.Copy]
+		return IsCompanion(c.Copy) || polled[c.Copy]
 	})
 }
 
 // Companions returns the names of the companions that have sent some calls, in the order of their first calls.
 func (all Calls) Companions() (names []string) {
 	for _, c := range all {
-		if !IsCopy(c.Copy) && !slices.Contains(names, c.Copy) {
+		if IsCompanion(c.Copy) && !slices.Contains(names, c.Copy) {
 			names = append(names, c.Copy)
 		}
 	}

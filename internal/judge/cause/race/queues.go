@@ -27,7 +27,7 @@ func sidesOf(l *servicelog.Log) (own, other side) {
 	}
 	holder := cmp.Or(held.Place().By, "A")
 	isRival := func(c *call) bool {
-		return c.Copy == "B" || !servicelog.IsCopy(c.Copy) && c != held && held.Sent < c.Sent && c.Sent < held.HeldUntil
+		return c.Copy == "B" || servicelog.IsCompanion(c.Copy) && c != held && held.Sent < c.Sent && c.Sent < held.HeldUntil
 	}
 	awaited := l.Requests[0].Answered > held.HeldUntil // the companion works for A's request, as if it were part of A
 	rivals, name := l.Calls.Where(isRival), "B"

@@ -208,7 +208,7 @@ func (m *Model) learnWork(run Run) (own servicelog.Calls) {
 	last := r.Answered
 	for _, c := range run.Calls {
 		isPoll := polls[c.Shape] && !c.FoundNothing() && c.Sent > r.Sent
-		working[c.Copy] = working[c.Copy] || isPoll || c.Polled && c.Waited() || !servicelog.IsCopy(c.Copy)
+		working[c.Copy] = working[c.Copy] || isPoll || c.Polled && c.Waited() || servicelog.IsCompanion(c.Copy)
 		switch {
 		case c.Polled && !working[c.Copy]: // it has only read what the request has written
 		case !working[c.Copy]:

@@ -17,7 +17,7 @@ type companion struct {
 	early bool // the service depends on it, so it starts first
 }
 
-func (r *replica) isCompanion() bool { return !servicelog.IsCopy(r.name) }
+func (r *replica) isCompanion() bool { return servicelog.IsCompanion(r.name) }
 
 var errEndsAtOnce = errors.New(model.Succeeded)
 

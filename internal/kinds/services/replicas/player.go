@@ -91,23 +91,31 @@ func (p *Player) Play(ctx context.Context, on *stage.Stage, sc *scenarios.Scenar
 		p.session.trouble = trouble{ctx: ctx}
 	}
 	s := p.session
-	if app, records := s.driver.(*application); records && meeting != "" {
-		app.meet(meeting)
-	} else if meeting != "" {
-		s.fail(fmt.Errorf("the move %s-%s names recorded requests, and this test has none", From, meeting))
-	}
+	s.turnTo(meeting)
 	for i := range moves { // the traffic has masked commands, and a stored story may not
 		moves[i].At.Command = s.rig.Hide(moves[i].At.Command)
 	}
+	if s.awaitTimerOf(moves) {
+		s.turnTo(meeting)
+	}
 	observed := newStory(s, p.Pace, moves).play()
-	if observed != nil {
-		s.suspectTimer()
+	if observed != nil && s.learnTimer() { // that timer may have worked during the story
+		s.fail(model.Missed("%v", errTimer))
 	}
 	s.conclude(sc.Moves, observed)
 	if p.Inquiry != nil {
 		record.Note(on.Events, history.Event{F: servicelog.InquiryEvent, Value: record.Encode(p.Inquiry)})
 	}
 	return s.masked(s.err)
+}
+
+// turnTo makes the model of a meeting, unless its name is "".
+func (s *session) turnTo(meeting string) {
+	if app, records := s.driver.(*application); records && meeting != "" {
+		app.meet(meeting)
+	} else if meeting != "" {
+		s.fail(fmt.Errorf("the move %s-%s names recorded requests, and this test has none", From, meeting))
+	}
 }
 
 // splitMeeting returns the name of the meeting that a story belongs to, or "", and its other moves.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/scenarios"
 )
 
 // This file finds the timers that were too slow for the look at the idle copies. Such a timer shows later, by a call that
@@ -74,18 +75,32 @@ func (s service) findTimer() bool {
 	return true
 }
 
-// suspectTimer lets a story be played again, if a timer that the model does not know may have worked during it.
-func (s *session) suspectTimer() {
+// learnTimer makes the model again if a suspected timer is one that it does not know, and reports whether it has.
+// The model of recorded requests is only given up, until their meeting is entered again.
+func (s *session) learnTimer() bool {
 	if !s.Config.IsService() || s.unlearnt != nil || !(service{s}).findTimer() {
-		return
+		return false
 	}
 	if app, records := s.driver.(*application); records {
 		app.met = ""
-	} else {
-		s.learn(s.beginning(s.fresh))
-		service{s}.learnAll()
-		s.learnCopies()
-		s.unlearnt = s.err
+		return true
 	}
-	s.fail(model.Missed("%v", errTimer))
+	s.learn(s.beginning(s.fresh))
+	service{s}.learnAll()
+	s.learnCopies()
+	s.unlearnt = s.err
+	return true
+}
+
+// awaitTimerOf waits for a timer if the first move of a story holds back a call that the model does not know. The story is then
+// from an earlier test, which ran long enough to find that timer. It returns what learnTimer does.
+func (s *session) awaitTimerOf(moves []scenarios.Move) bool {
+	if len(moves) == 0 || moves[0].At.Command == "" || s.failed() || !s.Config.IsService() ||
+		slices.ContainsFunc(s.model.Steps(), func(c *servicelog.Call) bool {
+			return c.Command == moves[0].At.Command && c.Number == moves[0].At.Number
+		}) {
+		return false
+	}
+	s.watch.Await(s.model.SlowestPoll()-time.Since(s.timers.started), s.suspectsTimer)
+	return s.learnTimer()
 }

@@ -123,7 +123,7 @@ func (t *Traffic) parks(c *Call, reply bool) bool {
 	}
 	isCalled := func(other *Call) bool { return other.Server == c.Copy && other.Answered == 0 && !other.Lost }
 	// Chunks of an unknown protocol may be the heartbeats of a broker.
-	return !servicelog.IsCopy(c.Copy) && c.Protocol != "" && !slices.ContainsFunc(t.calls, isCalled)
+	return servicelog.IsCompanion(c.Copy) && c.Protocol != "" && !slices.ContainsFunc(t.calls, isCalled)
 }
 
 // park takes a call that is stopped out of the story. Its copy is admitted before a client would give up on it.
@@ -159,14 +159,14 @@ func (t *Traffic) followWork(c *Call) {
 	const mostUnasked = 100
 	works := func(other *Call) bool { return other.Copy == c.Copy && !other.Background && other.Objects != nil }
 	if t.asked[c.Copy] == 0 && len(t.unasked) < mostUnasked && !slices.ContainsFunc(t.unasked, func(other *Call) bool { return other.Shape == c.Shape }) &&
-		(servicelog.IsCopy(c.Copy) || !slices.ContainsFunc(t.calls, works)) {
+		(!servicelog.IsCompanion(c.Copy) || !slices.ContainsFunc(t.calls, works)) {
 		t.unasked = append(t.unasked, c)
 	}
 	if c.Does.Any(fact.Writes | fact.Unknown) {
 		clear(t.seen)
 	}
 	// The requests of a copy may share one connection with its timers.
-	if servicelog.IsCopy(c.Copy) && slices.ContainsFunc(t.parked, func(other *Call) bool { return other.connection == c.connection }) {
+	if !servicelog.IsCompanion(c.Copy) && slices.ContainsFunc(t.parked, func(other *Call) bool { return other.connection == c.connection }) {
 		t.overdue = true
 		t.admit(c.Copy)
 	}

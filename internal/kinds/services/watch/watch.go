@@ -196,7 +196,7 @@ func (w *Watcher) isBlocked(c Copy) bool {
 	return slices.ContainsFunc(w.Waits(), func(wait contents.Wait) bool {
 		isCopy := func(session int) bool { return w.Traffic.Knows(wait.Server, session) }
 		waits := slices.ContainsFunc(w.Copies, func(other Copy) bool {
-			return (other.Name() == c.Name() || !servicelog.IsCopy(other.Name())) && w.Traffic.WaitsOn(other.Name(), wait.Server, wait.Session)
+			return (other.Name() == c.Name() || servicelog.IsCompanion(other.Name())) && w.Traffic.WaitsOn(other.Name(), wait.Server, wait.Session)
 		})
 		return !isCopy(wait.Session) || waits && (wait.Blockers == nil || slices.ContainsFunc(wait.Blockers, isCopy))
 	})
