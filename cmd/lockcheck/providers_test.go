@@ -37,6 +37,9 @@ func TestComposeChargeOverHTTPS(t *testing.T) {
 	m.program(t, exitViolation, `POST /v1/charges was called 2 times instead of 1.*Cause Outside call without an idempotency key`, args...)
 	m.with("REPAIRED=1").program(t, exitOK, `Played all .*Passed[.:]`, args...)
 	m.expect(t, exec.Command("cmp", "cert.pem", "before"), 0, "")
+	t.Run("on a foreign engine", func(t *testing.T) {
+		m.expect(t, onLaptop(t, "lockcheck program '"+strings.Join(args, "' '")+"' || true"), exitOK, `lockcheck runs there.*POST /v1/charges was called 2 times`)
+	})
 }
 
 func TestComposeWithTheClientOfStripe(t *testing.T) {

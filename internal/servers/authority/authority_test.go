@@ -38,7 +38,7 @@ func TestTheFilesOfClientsGetTheAuthority(t *testing.T) {
 		_ = os.MkdirAll(filepath.Dir(filepath.Join(dir, path)), 0o755) // the write fails too
 		must(0, os.WriteFile(filepath.Join(dir, path), text, 0o644))
 	}
-	files, amended := Find(dir, "proc"), []string{}
+	files, amended := Parse(Read(dir, "proc")), []string{}
 	vouches := Vouching(files, func(name string) bool { return name == "payments" })
 	for _, f := range files {
 		if !f.IsBundle() && !vouches(f) {
@@ -61,7 +61,7 @@ func TestTheFilesOfClientsGetTheAuthority(t *testing.T) {
 	if n := len(parse("", a.WithRoots(files)).certificates); n != 4 {
 		t.Errorf("the roots have %d certificates, want the three of the bundles and the authority", n)
 	}
-	if single := Find(filepath.Join(dir, "saml.pem")); len(single) != 1 || single[0].Path != "." {
+	if single := Parse(Read(filepath.Join(dir, "saml.pem"))); len(single) != 1 || single[0].Path != "." {
 		t.Errorf("a mounted file is found as %v", single)
 	}
 }

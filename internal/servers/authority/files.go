@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -22,17 +23,15 @@ type File struct {
 
 var usualName = regexp.MustCompile(`(?i)\.(?:pem|ce?rt|cer)$|ca-?(?:cert|bundle)`)
 
-// Find returns the files with certificates in a folder, or the file at that path. It follows no link below the
-// root, and leaves out what it cannot read and the folders with some paths.
-func Find(root string, without ...string) (all []File) {
+// Read returns the files in a folder that may have certificates, or the file at that path. It follows no link below
+// the root, and leaves out what it cannot read and the folders with some paths.
+func Read(root string, without ...string) map[string][]byte {
 	const longest = 4 << 20
+	texts := map[string][]byte{}
 	read := func(path string) {
 		name := filepath.Join(root, path)
 		if info, err := os.Stat(name); err == nil && info.Mode().IsRegular() && info.Size() <= longest {
-			text, _ := os.ReadFile(name) // an empty text has no certificates
-			if f := parse(path, text); f.certificates != nil {
-				all = append(all, f)
-			}
+			texts[path], _ = os.ReadFile(name) // an empty text has no certificates
 		}
 	}
 	read(".")
@@ -46,6 +45,16 @@ func Find(root string, without ...string) (all []File) {
 		}
 		return nil
 	})
+	return texts
+}
+
+// Parse returns those results of Read that have certificates, sorted by their paths.
+func Parse(texts map[string][]byte) (all []File) {
+	for _, path := range slices.Sorted(maps.Keys(texts)) {
+		if f := parse(path, texts[path]); f.certificates != nil {
+			all = append(all, f)
+		}
+	}
 	return all
 }
 

@@ -20,6 +20,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/servers/authority"
 	"github.com/lockcheck/lockcheck/internal/servers/border"
+	"github.com/lockcheck/lockcheck/internal/sys/home"
 )
 
 // The files that each image gets. update-ca-certificates keeps the first in the system's bundle. The second also has the image's own roots.
@@ -51,7 +52,11 @@ func (s *Stack) installAuthority(ctx context.Context) error {
 	for name := range s.source.Services { // the certificate of a replaced service shows which authority its clients trust
 		for _, v := range t.bindsOf(name) {
 			if _, known := t.found[v.Source]; !known {
-				t.found[v.Source] = authority.Find(v.Source, ".git")
+				texts, err := readMount(v.Source)
+				if err != nil {
+					return fmt.Errorf("look for the certificates in %s: %w", v.Source, err)
+				}
+				t.found[v.Source] = authority.Parse(texts)
 			}
 		}
 	}
@@ -83,7 +88,9 @@ func (s *Stack) installAuthority(ctx context.Context) error {
 	return s.writeFiles()
 }
 
-// bindsOf returns the files and folders of this machine that the compose file gives to a service.
+var readMount = home.Func(func(source string) (map[string][]byte, error) { return authority.Read(source, ".git"), nil })
+
+// bindsOf returns the files and folders of the user's machine that the compose file gives to a service.
 func (t *trust) bindsOf(service string) (all []types.ServiceVolumeConfig) {
 	c := t.source.Services[service]
 	addFile := func(source, folder string, r types.FileReferenceConfig) {
@@ -100,7 +107,7 @@ func (t *trust) bindsOf(service string) (all []types.ServiceVolumeConfig) {
 		addFile(t.images.built.Configs[r.Source].File, "/", types.FileReferenceConfig(r))
 	}
 	for _, v := range c.Volumes {
-		if v.Type == types.VolumeTypeBind && !t.source.IsDataFolder(service, v) {
+		if v.Type == types.VolumeTypeBind && !t.source.IsDataFolder(service, v) && !(mounts{Stack: t.Stack}).isOfSystem(v.Source) {
 			all = append(all, v)
 		}
 	}
@@ -115,7 +122,7 @@ func (t *trust) survey(ctx context.Context, c types.ServiceConfig, p *pod) (type
 			return nil, err
 		}
 		defer root.Close()
-		t.found[c.Image] = authority.Find(fmt.Sprint("/proc/self/fd/", root.Fd()), "proc", "sys", "dev", "lockcheck")
+		t.found[c.Image] = authority.Parse(authority.Read(fmt.Sprint("/proc/self/fd/", root.Fd()), "proc", "sys", "dev", "lockcheck"))
 	}
 	image, err := t.engine.ImageInspect(ctx, c.Image)
 	if err != nil {
