@@ -47,7 +47,7 @@ type found struct {
 func (a *application) experiment() {
 	r := &recorder{session: a.session}
 	a.start()
-	a.do(a.watchAtFirst, r.record, r.finish, a.revive, func() {
+	a.do(a.watchAtFirst, r.record, r.finish, a.forgetUnasked, a.revive, func() {
 		a.Recording, a.points, a.found = r.Recording, r.points, map[string]found{}
 		a.Tour = tour.New(r.exchanges, func(text string) string { return a.rig.Recorded.With(a.rig.Secrets(), text).HideScript(text) })
 		a.data.Generalize = a.Generalize
@@ -113,6 +113,7 @@ func (a *application) enter(f found) {
 	}
 	a.fail(err)
 	a.revive()
+	a.forgetUnasked() // the late work of other requests is unknown to the new model
 	begin := model.Begin{}
 	a.sender.requests, a.sender.usual, a.repeated = nil, 0, time.Time{}
 	for _, e := range f.Requests {

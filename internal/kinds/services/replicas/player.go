@@ -99,6 +99,9 @@ func (p *Player) Play(ctx context.Context, on *stage.Stage, sc *scenarios.Scenar
 		s.turnTo(meeting)
 	}
 	observed := newStory(s, p.Pace, moves).play()
+	if observed != nil && observed.Incidents != nil {
+		s.forgetUnasked()
+	}
 	if observed != nil && s.learnTimer() { // that timer may have worked during the story
 		s.fail(model.Missed("%v", errTimer))
 	}

@@ -29,14 +29,22 @@ func (s *session) noteStart() {
 	s.timers.started, s.timers.atStart = time.Now(), append(s.timers.atStart, s.traffic.TakeUnasked()...)
 }
 
+// forgetUnasked keeps the calls of all copies but the second from counting as those of a timer. The first copy goes on
+// with a request that a story has given up, and the tests send their requests past the session.
+func (s *session) forgetUnasked() { s.suspect(s.traffic.TakeUnasked().Of(Second)) }
+
 // suspectsTimer reports whether a copy has looked at the data of the requests, without a request and for no known reason.
 func (s *session) suspectsTimer() bool {
-	for _, c := range s.traffic.TakeUnasked() {
+	s.suspect(s.traffic.TakeUnasked())
+	return s.timers.suspects != nil
+}
+
+func (s *session) suspect(unasked servicelog.Calls) {
+	for _, c := range unasked {
 		if !s.timers.examined[c.Shape] && s.model.MayBeTimer(c) {
 			s.timers.examined[c.Shape], s.timers.suspects = true, append(s.timers.suspects, c)
 		}
 	}
-	return s.timers.suspects != nil
 }
 
 // awaitTimers follows the first tries. Many timers first run when their copy starts, so a read of the requests' data
