@@ -65,12 +65,12 @@ func (b *Border) isForeign(host string) bool {
 }
 
 // decoy returns an address that stands for a blocked host. So a call shows the name even if there is no name server,
-// and a passage to another host at the same real address is of no use to it. RFC 2544 reserves these addresses for tests.
+// and a passage to another host at the same real address is of no use to it. No network has these reserved addresses.
 func (b *Border) decoy(host string) netip.Addr {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if n := len(b.decoys) + 1; !b.decoys[host].IsValid() {
-		b.decoys[host] = netip.AddrFrom4([4]byte{198, 19, byte(n >> 8), byte(n)})
+		b.decoys[host] = netip.AddrFrom4([4]byte{240, 0, byte(n >> 8), byte(n)})
 	}
 	b.names[b.decoys[host]] = host
 	return b.decoys[host]

@@ -61,7 +61,7 @@ func (s *Stack) collect(isLate bool) error {
 			s.noteEscape("the calls of %s are not known: %v", p.owner, err)
 		}
 		for _, c := range calls {
-			if host, fate := s.fateOf(c); fate != "" || isLate {
+			if host, fate := s.fateOf(p, c); fate != "" || isLate {
 				s.images.Outside.add(Unseen{p.service, host, cmp.Or(fate, "which is outside the project and may be a database"), s.source.Roles[p.service] != compose.OneShot})
 			} else {
 				s.noteEscape("%s connects to %s, which is outside the project and may be a database with real data. "+
@@ -76,7 +76,7 @@ func (s *Stack) collect(isLate bool) error {
 }
 
 // fateOf names the host of a call, and says what has become of that call. fate is "" if the call ends the test.
-func (s *Stack) fateOf(c border.Call) (host, fate string) {
+func (s *Stack) fateOf(p *pod, c border.Call) (host, fate string) {
 	isWeb := c.Port == 0 || slices.Contains(border.WebPorts, c.Port)
 	if host = cmp.Or(c.Host, c.Address.String()); !isWeb {
 		host = fmt.Sprint(host, ":", c.Port)
@@ -86,13 +86,15 @@ func (s *Stack) fateOf(c border.Call) (host, fate string) {
 		advice = "send them to {api} with --env"
 	}
 	switch {
+	case s.isClosed() && c.Blocked && !c.Allowed && !p.hasExit:
+		return host, "which are blocked: " + advice
 	case s.isClosed() && c.Blocked && !c.Allowed:
 		return host, "which are blocked: " + advice + ", or let them out with --allow-host " + host
 	case c.Address == s.unused:
 		return fmt.Sprintf("port %d of this machine", c.Port), ""
 	case !isWeb && !c.Allowed:
 		return host, ""
-	case c.Blocked:
+	case c.Blocked || !p.hasExit:
 		return host, "which find no way out of the project: " + advice
 	}
 	return host, "which go out of the project, and may do so in each story: " + advice

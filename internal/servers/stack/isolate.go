@@ -38,6 +38,7 @@ type pod struct {
 	service string // that runs in it
 	owner   string // for messages: "copy A"
 	address netip.Addr
+	hasExit bool // its service has a network that is not internal
 	holder  *keeper.Holder
 	spare   chan client.ContainerCreateOptions // has the created container for the next start of a copy, if there is one
 	pid     int
@@ -206,8 +207,10 @@ func (s *Stack) addPod(name, owner string, like types.ServiceConfig, hosts types
 		Volumes: []types.ServiceVolumeConfig{{Type: types.VolumeTypeVolume, Source: layersVolume, Target: layersDir}},
 	}}
 	c.Networks[ownNetwork] = &types.ServiceNetworkConfig{Ipv4Address: p.address.String()}
-	hasExit := func(network string) bool { return !bool(s.source.Networks[network].Internal) }
-	if s.isClosed() && s.passages() != nil && slices.ContainsFunc(slices.Collect(maps.Keys(like.Networks)), hasExit) {
+	for network := range like.Networks {
+		p.hasExit = p.hasExit || !bool(s.source.Networks[network].Internal)
+	}
+	if s.isClosed() && s.passages() != nil && p.hasExit {
 		c.Networks[exitNetwork], s.project.Networks[exitNetwork] = nil, types.NetworkConfig{Labels: s.engine.Labels}
 	}
 	maps.Copy(c.ExtraHosts, like.ExtraHosts)
