@@ -38,6 +38,9 @@ func (r *Rig) forUser(own program.Values) (v program.Values, done func(), err er
 	if address, ok := strings.CutPrefix(own[program.API], "http://"); ok {
 		v[program.API] = "http://" + expose(address)
 	}
+	if address, ok := strings.CutPrefix(own[program.SMTPURL], "smtp://"); ok {
+		maps.Copy(v, program.MailValues(expose(address)))
+	}
 	if port := own[program.FreePort(1)]; port != "" {
 		_, v[program.FreePort(1)], _ = net.SplitHostPort(expose("127.0.0.1:" + port))
 		done = func() { home.Conceal("127.0.0.1:" + port) }
