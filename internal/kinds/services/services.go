@@ -61,7 +61,7 @@ type search struct {
 	takeover time.Duration // see replicas.Pace
 	missed   map[*explore.Trial]bool
 	probes   map[string]probe // by keyOf
-	relearnt *model.Knowledge // the player has found a further timer, and the plan lacks its work; otherwise nil
+	relearnt *model.Knowledge // the player has found a further timer, which the plan does not know; otherwise nil
 }
 
 func newSearch(t *explore.Test) *search {
@@ -233,7 +233,7 @@ func (s *search) play(ctx context.Context, t *explore.Trial) (*run.Played, error
 	if result.Missed {
 		s.missed[t] = true
 	}
-	if err == nil && result.Unlearnt == nil && len(result.Steps().Work()) > len(s.plan.Steps().Work()) {
+	if err == nil && result.Unlearnt == nil && s.plan.config.IsService() && len(result.Steps().Work())+len(result.Untested) > len(s.plan.Steps().Work())+len(s.plan.Untested) {
 		s.relearnt = &result.Knowledge
 	}
 	if err == nil && result.Unlearnt == nil && (len(result.Notes) > 0 || s.compared == nil) {
@@ -364,8 +364,11 @@ func (s *search) learn(t *explore.Trial) {
 func (s *search) planNewWork() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.relearnt != nil {
-		s.plan.Knowledge, s.relearnt = *s.relearnt, nil
+	if s.relearnt == nil {
+		return
+	}
+	grown := len(s.relearnt.Steps().Work()) > len(s.plan.Steps().Work())
+	if s.plan.Knowledge, s.relearnt = *s.relearnt, nil; grown {
 		s.repeatTheme(queuedWork)
 	}
 }

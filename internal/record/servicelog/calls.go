@@ -53,7 +53,9 @@ type Call struct {
 	Polled      bool          `json:"polled,omitempty"`       // idle copies send it too, but this time it has found work
 
 	Facts `json:"facts,omitzero"`
-	// Shape is that of protocol.Message, and Background means that idle copies send the call too. Histories have neither.
+	// Shape is that of protocol.Message, Digest a hash of the call's bytes, and Background means that idle copies send the
+	// call too. Histories have none of them.
+	Digest     uint32 `json:"digest,omitempty"`
 	Shape      string `json:"shape,omitempty"`
 	Background bool   `json:"background,omitempty"`
 

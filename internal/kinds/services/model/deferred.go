@@ -61,10 +61,16 @@ func (m *Model) Deferrals() (orders [][]int) {
 	return orders
 }
 
-// DeferralMatters reports whether a run with deferred work is part of the specification. Without an order, any run counts.
-func (m *Model) DeferralMatters(order ...int) bool {
-	_, kept := m.serial.deferred[deferralOf(order, len(order))]
-	return kept || order == nil && len(m.serial.deferred) > 0
+// DeferralMatters reports whether two of some requests, in their order, have a run with deferred work in the specification.
+func (m *Model) DeferralMatters(order []int) bool {
+	for n, i := range order {
+		for _, j := range order[n+1:] {
+			if _, kept := m.serial.deferred[deferralOf([]int{i, j}, 2)]; kept {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // multiplies reports whether deferred work has done more than it does in any serial run without a backlog: it has added

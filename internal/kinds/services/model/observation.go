@@ -85,7 +85,8 @@ type Copies struct {
 
 func (o Copies) teach(m *Model) error {
 	m.Start, m.LocksSessions, m.HasChildren, m.processLock = o.Start, o.LocksSessions, o.HasChildren, o.ProcessLock
-	m.Untested, m.notes, m.Tables = append(m.Untested, o.Untested...), append(m.notes, o.Notes...), o.Tables
+	isKnown := func(line string) bool { return slices.Contains(m.Untested, line) }
+	m.Untested, m.notes, m.Tables = append(m.Untested, slices.DeleteFunc(slices.Clone(o.Untested), isKnown)...), append(m.notes, o.Notes...), o.Tables
 	for _, name := range o.Unread {
 		m.noteUnread(name)
 	}

@@ -29,9 +29,10 @@ type Backlog struct {
 // workPoll is a poll that has found the work of a request.
 type workPoll struct {
 	*servicelog.Call
-	// interval is the longest time between two such polls of one copy. Several loops may send the same poll, each for
-	// its own queue. So a poll that finds nothing tells about all of them only if it comes at least cycle after a write.
-	interval, cycle time.Duration
+	// Several loops may send polls of one shape, each for its own queue. exact means that the bytes tell this loop from
+	// the others. Otherwise a poll that finds nothing tells about all of them only if it comes at least cycle after a write.
+	exact           bool
+	interval, cycle time.Duration    // interval is the longest time between two such polls of one copy
 	prompted        bool             // news from the server leads to it, so nobody need wait for it
 	feeders         servicelog.Calls // the writes that lead to work without naming its table, as through a trigger
 }
@@ -73,11 +74,28 @@ func (m *Model) SlowestPoll() time.Duration {
 	return max(10*time.Second+LongSecond, 2*m.config.Lingering())
 }
 
+func (p workPoll) is(c *servicelog.Call) bool {
+	return c.Shape == p.Shape && (!p.exact || c.Digest == p.Digest)
+}
+
+// pollOf returns the loop that has sent a poll.
+func (m *Model) pollOf(c *servicelog.Call) workPoll {
+	p := workPoll{Call: c, exact: c.Digest != 0}
+	if p.exact = p.exact && len(m.Polls.Where(p.is)) > 1; !p.exact {
+		if shortest, longest := m.intervals(p); shortest < longest/2 {
+			p.cycle = min(3*longest, longest+time.Second)
+		}
+	}
+	_, p.interval = m.intervals(p)
+	p.interval = min(cmp.Or(p.interval, m.SlowestPoll()), m.SlowestPoll())
+	return p
+}
+
 // intervals returns the shortest and the longest time between two polls like one, from the same idle copy. Both are 0 if no copy has sent two.
-func (m *Model) intervals(like *servicelog.Call) (shortest, longest time.Duration) {
+func (m *Model) intervals(like workPoll) (shortest, longest time.Duration) {
 	last := map[string]int64{}
 	for _, poll := range m.Polls {
-		if poll.Shape != like.Shape {
+		if !like.is(poll) {
 			continue
 		}
 		if gap := time.Duration(poll.Sent - last[poll.Copy]); last[poll.Copy] != 0 && gap > 0 { // each look begins at the time 0
@@ -104,31 +122,37 @@ func mayQueue(c *servicelog.Call) bool {
 
 // PollInterval returns the longest time until the idle copies have looked at the data that a run has changed, or 0.
 func (m *Model) PollInterval(run Run) (longest time.Duration) {
-	seen := map[string]bool{}
-	for _, poll := range m.Polls {
-		if !seen[poll.Shape] && m.mayFind(poll, run) {
-			_, interval := m.intervals(poll)
-			longest = max(longest, min(cmp.Or(interval, m.SlowestPoll()), m.SlowestPoll()))
-		}
-		seen[poll.Shape] = true
+	for _, p := range m.loopsOver(run) {
+		longest = max(longest, p.interval)
 	}
 	return longest
+}
+
+// loopsOver returns the loops of the idle copies that look at data which a run has changed.
+func (m *Model) loopsOver(run Run) (all []workPoll) {
+	looks := map[string]bool{} // by shape
+	for _, poll := range m.Polls {
+		if _, known := looks[poll.Shape]; !known {
+			looks[poll.Shape] = m.mayFind(poll, run)
+		}
+		if looks[poll.Shape] && !slices.ContainsFunc(all, func(p workPoll) bool { return p.is(poll) }) {
+			all = append(all, m.pollOf(poll))
+		}
+	}
+	return all
 }
 
 // Unpolled reports whether a run has changed data that a timer polls, and no such poll has come since the last write.
 func (m *Model) Unpolled(run Run) bool { return m.unpolled(run) != nil }
 
 func (m *Model) unpolled(run Run) *servicelog.Call {
-	calls, seen := m.Interpret(run.Calls), map[string]bool{}
-	own := calls.Where(func(c *servicelog.Call) bool { return mayQueue(c) && !slices.Contains(calls.Work(), c) }).Last()
-	for _, c := range run.Calls {
-		seen[c.Shape] = seen[c.Shape] || own == nil || c.Answered != 0 && c.From() > calls.End(own).At()
-	}
-	for _, poll := range m.Polls {
-		if !seen[poll.Shape] && m.mayFind(poll, run) {
-			return poll
+	calls := m.Interpret(run.Calls)
+	work := calls.Work()
+	own := calls.Where(func(c *servicelog.Call) bool { return mayQueue(c) && !slices.Contains(work, c) }).Last()
+	for _, p := range m.loopsOver(run) {
+		if own != nil && !slices.ContainsFunc(run.Calls, func(c *servicelog.Call) bool { return p.is(c) && c.Answered != 0 && c.From() > calls.End(own).At() }) {
+			return p.Call
 		}
-		seen[poll.Shape] = true
 	}
 	return nil
 }
@@ -149,17 +173,14 @@ func SlowTimer(poll *servicelog.Call, waited time.Duration) string {
 func (m *Model) learnPolls(run Run) {
 	r := run.Requests[0]
 	for _, poll := range run.Calls {
-		known := slices.ContainsFunc(m.polls, func(p workPoll) bool { return p.Shape == poll.Shape })
+		known := slices.ContainsFunc(m.polls, func(p workPoll) bool { return p.is(poll) })
 		leads := poll.Polled && mayQueue(poll) ||
 			(poll.Polled || poll.Background && !poll.FoundNothing() && (poll.Sent > r.Answered || poll.Copy != r.Copy)) && ledToWork(run.Calls, poll)
 		if known || !leads || poll.Sent < r.Sent || !m.mayFind(poll, run) {
 			continue
 		}
-		p := workPoll{Call: poll, prompted: slices.ContainsFunc(run.Calls.Before(poll).Of(poll.Copy), func(c *servicelog.Call) bool { return c.Polled && c.Waited() })}
-		shortest, longest := m.intervals(poll)
-		if p.interval = cmp.Or(longest, m.SlowestPoll()); shortest < longest/2 {
-			p.cycle = min(3*longest, longest+time.Second)
-		}
+		p := m.pollOf(poll)
+		p.prompted = slices.ContainsFunc(run.Calls.Before(poll).Of(poll.Copy), func(c *servicelog.Call) bool { return c.Polled && c.Waited() })
 		if writes := run.Calls.Before(poll).Where(func(c *servicelog.Call) bool { return !c.Background && mayQueue(c) }); !slices.ContainsFunc(writes, p.isFedBy) {
 			p.feeders = writes
 		}
@@ -209,12 +230,18 @@ func (m *Model) learnWork(run Run) (own servicelog.Calls) {
 	for _, c := range run.Calls {
 		isPoll := polls[c.Shape] && !c.FoundNothing() && c.Sent > r.Sent
 		working[c.Copy] = working[c.Copy] || isPoll || c.Polled && c.Waited() || servicelog.IsCompanion(c.Copy)
+		loop := workPoll{Call: c}
+		if isPoll {
+			loop = m.pollOf(c)
+		}
 		switch {
 		case c.Polled && !working[c.Copy]: // it has only read what the request has written
 		case !working[c.Copy]:
 			own = append(own, c)
 		case c.Background && !isPoll, isUpkeep(c) && time.Duration(c.Sent-last) > LateWork:
-		case isPoll && !slices.ContainsFunc(run.Calls.Before(c), func(vain *servicelog.Call) bool { return polls[vain.Shape] && vain.Sent > last+int64(m.cycleOf(c)) }):
+		case isPoll && !slices.ContainsFunc(run.Calls.Before(c), func(vain *servicelog.Call) bool {
+			return loop.is(vain) && vain.Sent > last+int64(loop.cycle)
+		}):
 			m.WorkQuiet, last = max(m.WorkQuiet, 2*Moment), c.At() // Due tells how long to wait for it
 		default:
 			m.WorkQuiet, last = max(m.WorkQuiet, 2*Moment, Moment+time.Duration(c.Sent-last)*3/2), max(last, c.At())
@@ -224,10 +251,6 @@ func (m *Model) learnWork(run Run) (own servicelog.Calls) {
 		}
 	}
 	return own
-}
-
-func (m *Model) cycleOf(poll *servicelog.Call) time.Duration {
-	return m.polls[slices.IndexFunc(m.polls, func(p workPoll) bool { return p.Shape == poll.Shape })].cycle
 }
 
 // learnAwaited takes a request alone, and notes whether its answer came only after its work was admitted.
@@ -243,7 +266,7 @@ func (m *Model) Due(calls servicelog.Calls) (within time.Duration) {
 	for _, p := range m.polls {
 		fed := int64(0) // when a write has last become visible that no poll has seen
 		for _, c := range calls {
-			switch isPoll := c.Shape == p.Shape; {
+			switch isPoll := p.is(c); {
 			case !c.Background && p.isFedBy(c), isPoll && c.Polled && ledToWork(calls, c): // it may have left further items
 				fed = max(fed, calls.End(c).At())
 			case isPoll && c.Answered != 0 && c.From() >= fed+int64(p.cycle):
@@ -255,6 +278,33 @@ func (m *Model) Due(calls servicelog.Calls) (within time.Duration) {
 		}
 	}
 	return within
+}
+
+// IsServed reports whether polls have found work as often for each write as in the first tries. A further poll would then
+// only confirm that the queues are empty. calls has the background too.
+func (m *Model) IsServed(calls servicelog.Calls) bool {
+	for _, p := range m.polls {
+		rounds, feeds := p.count(calls)
+		for _, first := range m.serial.firstTries {
+			if usualRounds, usualFeeds := p.count(first.Calls); rounds*max(1, usualFeeds) < feeds*usualRounds {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// count returns how many times a poll has found work, and how many writes of requests may have given it some.
+func (p workPoll) count(calls servicelog.Calls) (rounds, feeds int) {
+	work := calls.Work()
+	for _, c := range calls {
+		if p.is(c) && (c.Polled || !c.FoundNothing() && ledToWork(calls, c)) {
+			rounds++
+		} else if !c.Background && p.isFedBy(c) && !slices.Contains(work, c) {
+			feeds++
+		}
+	}
+	return rounds, feeds
 }
 
 // ledToWork reports whether the next call of a poll's copy is one that idle copies do not send.

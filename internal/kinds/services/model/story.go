@@ -129,7 +129,7 @@ func (m *Model) Judge(s *Story) (*Judgement, error) {
 	}
 	for _, c := range j.Calls {
 		c.Name, c.Text, c.Command, c.Counter, c.Shape = m.hide(c.Name), m.hide(c.Text), m.hide(c.Command), m.hide(c.Counter), ""
-		c.Tested, c.Matched, c.Moved, c.Origin = nil, nil, nil, m.hide(c.Origin) // only the model needs the first three
+		c.Tested, c.Matched, c.Moved, c.Digest, c.Origin = nil, nil, nil, 0, m.hide(c.Origin) // only the model needs the first four
 		for _, names := range []*[]string{&c.Objects, &c.Written, &c.Below, &c.Sought} {
 			if *names != nil {
 				*names = strings.Split(m.hide(strings.Join(*names, "\n")), "\n")

@@ -29,10 +29,12 @@ func (s *session) hasParkedWork() bool {
 type shift struct {
 	// first is the copy whose timers get the first turn, or nil for whichever asks first.
 	first *replica
-	// enough reports whether the work may end, although a poll is due. It may be nil.
+	// enough reports whether the work may end, although a poll is due. If it is nil, the model's IsServed decides.
 	enough func() bool
 	// rest waits until the admitted work has come to rest. If it is nil, that is after the usual silence.
 	rest func()
+	// since is the time before which all queued work is known to be done.
+	since int64
 	// brief means that the poll may never come, because its worker is held back.
 	brief bool
 }
@@ -47,6 +49,9 @@ func (s *session) drain(how shift) {
 	if how.rest == nil {
 		how.rest = func() { s.watch.Settle(s.workQuiet()) }
 	}
+	if how.enough == nil {
+		how.enough = func() bool { return s.isServed(how.since) }
+	}
 	defer s.traffic.Pin()()
 	defer s.traffic.Park()
 	began, companions, timers := s.traffic.Now(), namesOf(s.copies[2:]), s.copies[:2]
@@ -57,11 +62,11 @@ func (s *session) drain(how shift) {
 		how.rest()
 		s.traffic.Park()
 		s.traffic.Admit(companions...)
-		worked, due := s.worksSince(began), s.model.Due(s.traffic.Calls(true))
-		if worked {
+		due := s.model.Due(s.callsSince(how.since))
+		if s.worksSince(began) {
 			timers = s.copies[:2]
 		}
-		if !s.hasParkedWork() && due == 0 || worked && how.enough != nil && how.enough() {
+		if !s.hasParkedWork() && due == 0 || how.enough() {
 			return
 		}
 		patience := 2*due + second
@@ -70,10 +75,19 @@ func (s *session) drain(how shift) {
 		}
 		if s.watch.Since(began) > s.Config.Timeout {
 			s.doubt("the queued work has not ended within %v: if it needs longer, raise --timeout", s.Config.Timeout)
-		} else if !s.awaitPoll(timers, patience) {
+		} else if !s.awaitPoll(timers, how.since, patience) {
 			return
 		}
 	}
+}
+
+func (s *session) isServed(since int64) bool {
+	return !s.hasParkedWork() && s.model.IsServed(s.callsSince(since))
+}
+
+// callsSince returns the calls since some time, with the background.
+func (s *session) callsSince(since int64) servicelog.Calls {
+	return s.traffic.Calls(true).Where(func(c *servicelog.Call) bool { return c.Sent >= since })
 }
 
 // worksSince reports whether a copy has sent a call since some time that idle copies do not send.
@@ -83,14 +97,14 @@ func (s *session) worksSince(since int64) bool {
 
 // awaitPoll waits until one of some copies asks for work, and admits it. It also ends when a companion has found work,
 // or when no poll is due any more. It reports whether any of that has happened in time.
-func (s *session) awaitPoll(timers []*replica, limit time.Duration) bool {
+func (s *session) awaitPoll(timers []*replica, from int64, limit time.Duration) bool {
 	since := s.traffic.Now()
 	return s.watch.Await(limit, func() bool {
 		if i := slices.IndexFunc(timers, func(r *replica) bool { return s.traffic.Parked(r.name, false) && !s.watch.Holds(r.name) }); i >= 0 {
 			s.traffic.Admit(timers[i].name)
 			return true
 		}
-		return s.worksSince(since) || s.model.Due(s.traffic.Calls(true)) == 0
+		return s.worksSince(since) || s.model.Due(s.callsSince(from)) == 0
 	})
 }
 
@@ -120,10 +134,10 @@ func (s *session) runDeferred() {
 	for _, order := range s.model.Deferrals() {
 		switch {
 		case len(order) == 2:
-			if s.deferring(order, 2); s.model.DeferralMatters(order...) {
+			if s.deferring(order, 2); s.model.DeferralMatters(order) {
 				s.deferring(order, 2) // the repeat shows which values are generated
 			}
-		case !s.model.DeferralMatters():
+		case !s.model.DeferralMatters(order):
 		case len(order) == 3: // the retry after a fault may follow the work
 			s.deferring(order, 2)
 			fallthrough
@@ -138,7 +152,7 @@ func (s *session) deferring(order []int, waiting int) {
 	if s.restore(everything); s.failed() {
 		return
 	}
-	o := model.Deferred{Waiting: waiting}
+	o, since := model.Deferred{Waiting: waiting}, int64(0)
 	var flights []*flight
 	for n, i := range order {
 		to := s.copies[n%2]
@@ -151,7 +165,8 @@ func (s *session) deferring(order []int, waiting int) {
 			o.Queued = s.state()
 		}
 		if n+1 >= waiting {
-			s.drain(shift{})
+			s.drain(shift{since: since})
+			since = s.traffic.Now()
 		}
 	}
 	o.Run = s.snapshot(flights...)
@@ -172,13 +187,14 @@ func (t *story) reachWork(holder *replica) {
 func (t *story) letWork() {
 	worker := append(t.model.Steps().Companions(), Second)[0]
 	t.Incidents = append(t.Incidents, servicelog.Incident{Time: t.traffic.Now(), Copy: worker, Kind: servicelog.WorkRuns})
-	t.drain(shift{first: t.b, enough: func() bool { return true }, brief: t.holder != nil})
+	since := t.traffic.Now()
+	t.drain(shift{first: t.b, enough: func() bool { return t.worksSince(since) }, brief: t.holder != nil})
 }
 
 // finishWork lets the queued work of a story run. A story whose data is complete need not wait for a further poll.
 func (t *story) finishWork() {
 	t.drain(shift{enough: func() bool {
-		if !t.model.AwaitsPolls() {
+		if !t.model.AwaitsPolls() || !t.isServed(0) {
 			return false
 		}
 		sofar := t.Story

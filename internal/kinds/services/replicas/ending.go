@@ -123,7 +123,7 @@ func (service) end(t *story) {
 	}
 	if t.observe(); !t.failed() && !t.log.Unfinished() && !t.log.Explained() {
 		t.watch.Settle(lateWork + 2*t.model.Quiet)
-		t.drain(shift{rest: func() { t.watch.Settle(lateWork + 2*t.workQuiet()) }})
+		t.drain(shift{enough: func() bool { return false }, rest: func() { t.watch.Settle(lateWork + 2*t.workQuiet()) }})
 		t.observe()
 	}
 	if x := t.a.Process(); x != nil && t.fault() != "" && (!t.a.Runs() || t.fault() == Terminate) {

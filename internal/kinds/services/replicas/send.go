@@ -97,7 +97,7 @@ func (s *session) ask(i int, to *replica, limit time.Duration) *flight {
 
 // land waits until the copies have finished a request with its queued work, or until some time has passed without an answer.
 func (s *session) land(f *flight, limit time.Duration) *flight {
-	how := shift{}
+	how := shift{since: f.Sent}
 	if s.await(f, limit); f.to == s.a && s.traffic.Calls(false).Where(func(c *servicelog.Call) bool { return c.Sent < f.Sent }).First() == nil {
 		how.first = s.a // the profile of a request comes from the first copy alone
 	}

@@ -18,6 +18,7 @@ type timers struct {
 	started  time.Time        // the latest start of a copy
 	atStart  servicelog.Calls // what the copies have sent during their starts
 	suspects servicelog.Calls
+	recurred bool            // the latest suspect has come again
 	examined map[string]bool // by shape
 }
 
@@ -59,8 +60,8 @@ func (s service) awaitTimers() {
 	}
 }
 
-// findTimer watches the idle copies if a timer is suspected, and reports whether it has. The model is then incomplete.
-// Any failure that the timer may have caused is taken back.
+// findTimer watches the idle copies if a timer is suspected, and reports whether it has. Any failure that the timer may have
+// caused is taken back. If the timer has run again, the model is incomplete.
 func (s service) findTimer() bool {
 	if !s.suspectsTimer() || s.spent || s.ctx.Err() != nil {
 		return false
@@ -76,7 +77,7 @@ func (s service) findTimer() bool {
 		s.watch.Await(second, func() bool { return false }) // for the rest of its tick, and for the other copy
 	})
 	s.idle.Calls = slices.Concat(earlier.Calls, s.idle.Calls)
-	if !sent(suspects[0]) {
+	if s.timers.recurred = sent(suspects[0]); !s.timers.recurred {
 		s.seen.Untested = append(s.seen.Untested, s.rig.Hide(model.SlowTimer(suspects[0], s.model.SlowestPoll())))
 	}
 	s.traffic.TakeUnasked()
@@ -91,12 +92,14 @@ func (s *session) learnTimer() bool {
 	}
 	if app, records := s.driver.(*application); records {
 		app.met = ""
-		return true
+	} else if s.timers.recurred {
+		s.learn(s.beginning(s.fresh))
+		service{s}.learnAll()
+		s.learnCopies()
+		s.unlearnt = s.err
+	} else {
+		s.learnCopies()
 	}
-	s.learn(s.beginning(s.fresh))
-	service{s}.learnAll()
-	s.learnCopies()
-	s.unlearnt = s.err
 	return true
 }
 

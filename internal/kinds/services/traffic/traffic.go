@@ -3,6 +3,7 @@ package traffic
 
 import (
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"sync"
 	"time"
@@ -136,7 +137,11 @@ func (t *Traffic) Tap(l proxy.Link) proxy.Tap {
 		}
 		messages := x.decoder.Feed(up, data)
 		for _, m := range messages {
-			switch c, rule := t.add(x, m), t.rules[t.nameOf(x)]; {
+			c := t.add(x, m)
+			if c != nil && up && t.queues.Followed {
+				c.Digest = crc32.ChecksumIEEE(data[m.Start:])
+			}
+			switch rule := t.rules[t.nameOf(x)]; {
 			case c == nil || c.gate != nil:
 			case t.parks(c, !up):
 				stops = append(stops, t.stop(c, data, m.Start))
