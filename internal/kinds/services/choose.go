@@ -26,7 +26,7 @@ func (p plan) most(like story) int {
 
 // isLarge reports whether the plan is for recorded requests with so many calls that one finding must do.
 func (p plan) isLarge() bool {
-	return p.config.Records() && slices.ContainsFunc(p.Requests, func(r model.Profile) bool { return len(r.Steps) > model.ManyCalls })
+	return p.config.Records() && slices.ContainsFunc(p.Requests, func(r model.Profile) bool { return len(r.All()) > model.ManyCalls })
 }
 
 // mostOfMeeting gives each theme of a meeting some calls to spend, so that small requests get all their stories. It
@@ -35,7 +35,7 @@ func (p plan) mostOfMeeting(like story) int {
 	const forRaces, forOthers, fewestRaces = 2000, 150, 8
 	calls := max(1, 2*len(p.Steps())/len(p.Requests))
 	switch like.theme {
-	case overtake:
+	case overtake, queuedWork:
 		return max(fewestRaces, forRaces/calls)
 	case replicas.Terminate, replicas.Kill:
 		if p.Start > model.SlowStart {
@@ -125,7 +125,13 @@ func (p plan) writesFirst(all []story) {
 		if s.moves[len(s.moves)-1].Name == replicas.Collide || s.theme == queuedWork && s.holdIndex() < 0 {
 			return -1
 		}
-		if s.holdIndex() >= 0 && p.Requests[s.pair[0]].All()[s.step].Role == servicelog.Writes {
+		if s.holdIndex() < 0 {
+			return 1
+		}
+		r := p.Requests[s.pair[0]]
+		c := r.All()[s.step]
+		onlyQueue := s.theme == queuedWork && slices.ContainsFunc(r.Work, func(poll *servicelog.Call) bool { return poll.Polled && c.Affects(poll) })
+		if c.Role == servicelog.Writes && !onlyQueue {
 			return 0
 		}
 		return 1

@@ -47,6 +47,9 @@ func interferes(calls servicelog.Calls, c, rival *servicelog.Call, waits bool) b
 	writes := func(c *servicelog.Call) bool {
 		return changes(c) || c.Does.Any(fact.Unknown|fact.Writes) && c.Role != servicelog.Denied
 	}
+	if !writes(c) && !writes(rival) && !endsTransaction(c) { // most pairs end here, before the search for the transaction
+		return false
+	}
 	own := calls.Beside(c)
 	begin := own.Before(c).With(servicelog.Begins, servicelog.Commits, servicelog.Aborts).Last()
 	switch {
@@ -68,15 +71,25 @@ func interferesWithAny(calls servicelog.Calls, c *servicelog.Call, rivals servic
 	return slices.ContainsFunc(rivals, func(rival *servicelog.Call) bool { return interferes(calls, c, rival, false) })
 }
 
-// canRace reports whether a request that is held back at its nth call can end differently from one request after
+// canRace reports for each call of a request whether a hold there can end differently from one request after
 // another. That takes a conflict before the hold, and one after it. A first conflict counts if it writes, because
 // the check for it may have used no server.
-func canRace(calls servicelog.Calls, n int, rivals servicelog.Calls) bool {
-	conflict := func(c *servicelog.Call) bool { return interferesWithAny(calls, c, rivals) }
-	if !slices.ContainsFunc(calls, conflict) { // the requests may still share a file or a cache
-		return calls[n] == firstEffect(calls)
+func (p plan) canRace(calls, rivals servicelog.Calls) []bool {
+	if !p.isReduced() {
+		return slices.Repeat([]bool{true}, len(calls))
 	}
-	return slices.ContainsFunc(calls[n:], conflict) && (slices.ContainsFunc(calls[:n], conflict) || changes(calls[n]) && conflict(calls[n]))
+	races, conflict := make([]bool, len(calls)), make([]bool, len(calls))
+	for n, c := range calls {
+		conflict[n] = interferesWithAny(calls, c, rivals)
+	}
+	if !slices.Contains(conflict, true) && len(calls) > 0 { // the requests may still share a file or a cache
+		races[slices.Index(calls, firstEffect(calls))] = true
+		return races
+	}
+	for n, c := range calls {
+		races[n] = slices.Contains(conflict[n:], true) && (slices.Contains(conflict[:n], true) || changes(c) && conflict[n])
+	}
+	return races
 }
 
 // sameAs returns a function that reports whether a story would end like an overtaking that has been played. That is

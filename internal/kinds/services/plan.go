@@ -93,9 +93,10 @@ func (p plan) stories() []story { return p.strategy().stories(p) }
 func (p plan) requestStories() (all []story) {
 	for i, r := range p.Requests {
 		for j := range p.Requests {
+			races := p.canRace(r.Calls(), p.Requests[j].Calls())
 			for n := range r.Steps {
 				if !isRepetition(r.Calls(), n) && (p.config.IsService() || !isPreamble(r.Steps[n].Call)) {
-					all = append(all, p.atStep([2]int{i, j}, n)...)
+					all = append(all, p.atStep([2]int{i, j}, n, races[n])...)
 				}
 			}
 			all = slices.Concat(all, p.bursts(i, j), p.workStories(i, j))
@@ -128,8 +129,8 @@ func (p plan) areUnrelated(pair [2]int) bool {
 	return !slices.ContainsFunc(p.Requests[pair[0]].Calls(), func(c *servicelog.Call) bool { return conflicts(c, others) })
 }
 
-// atStep returns the stories in which the first request of a pair is held back at its nth step.
-func (p plan) atStep(pair [2]int, n int) (all []story) {
+// atStep returns the stories in which the first request of a pair is held back at its nth step. races is from canRace.
+func (p plan) atStep(pair [2]int, n int, races bool) (all []story) {
 	calls, step, same := p.Requests[pair[0]].Calls(), p.Requests[pair[0]].Steps[n], pair[0] == pair[1]
 	first, other := send(replicas.Request, pair[0], a), send(replicas.Request, pair[1], b)
 	hold, retry := holding(first, step.Call), move(replicas.Retry, b)
@@ -138,7 +139,7 @@ func (p plan) atStep(pair [2]int, n int) (all []story) {
 			all = append(all, story{theme, pair, n, fmt.Sprintf("%s [%s]", summary, step.Name), moves, false})
 		}
 	}
-	if p.mayRace(calls, n, p.Requests[pair[1]].Calls()) {
+	if races {
 		add(overtake, "", step.Copy+" held back at", hold, other, retry)
 	}
 	if p.config.IsService() && slices.Contains(calls.Work(), step.Call) { // faults hit only the calls that a request sends itself

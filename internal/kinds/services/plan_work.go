@@ -24,26 +24,28 @@ func (p plan) workStories(i, j int) (all []story) {
 		add([2]int{i, j}, 0, "a second request before the queued work of the first", first, other)
 	}
 	// Work is held back while a request runs, or while other work does.
+	withRequest, withWork := p.canRace(work, rival.Calls()), p.canRace(work, rival.Work)
 	for n, c := range work {
 		if isRepetition(work, n) || c.Polled && n+1 < len(work) { // a hold at the next call shows the same as one at the answer
 			continue
 		}
 		hold, step := holding(first, c), len(p.Requests[i].Steps)+n
 		summary := fmt.Sprintf("the work of %s held back at [%s]", c.Copy, c.Name)
-		if p.mayRace(work, n, rival.Calls()) {
+		if withRequest[n] {
 			add([2]int{i, j}, step, summary, hold, other)
 		}
-		if i == j && c.Copy == a && p.mayRace(work, n, work) {
+		if i == j && c.Copy == a && withWork[n] {
 			add([2]int{i, i}, step, summary+" while the timer of B runs", hold, run)
 		}
-		if rival.Work != nil && p.mayRace(work, n, rival.Work) {
+		if rival.Work != nil && withWork[n] {
 			add([2]int{i, j}, step, summary+" while that of a second request runs", hold, other, run)
 		}
 	}
 	// A request is held back while work runs: that of an earlier request, or its own.
 	calls := rival.Calls()
+	races := p.canRace(calls, work)
 	for n, c := range calls {
-		if isRepetition(calls, n) || !p.mayRace(calls, n, work) {
+		if isRepetition(calls, n) || !races[n] {
 			continue
 		}
 		hold, summary := holding(send(replicas.Request, j, a), c), fmt.Sprintf("%s held back at [%s]", c.Copy, c.Name)
@@ -55,11 +57,6 @@ func (p plan) workStories(i, j int) (all []story) {
 		}
 	}
 	return all
-}
-
-// mayRace is canRace, unless the plan keeps all stories.
-func (p plan) mayRace(calls servicelog.Calls, n int, rivals servicelog.Calls) bool {
-	return !p.isReduced() || canRace(calls, n, rivals)
 }
 
 // stretchOf returns the calls among which a story has its hold: the steps of its first request, or the queued work of
