@@ -20,6 +20,7 @@ type Result struct {
 
 	Covered  []string // what searches without a total have tried, a line each
 	Untested []string
+	Absent   []string // the services of a compose file that should have taken part, and have not started
 	Unseen   []string // the hosts that a program has called without a proxy; Untested describes those calls
 	Notes    []string
 	Doubts   []string // why a pass would prove nothing, although no run says so

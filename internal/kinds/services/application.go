@@ -291,7 +291,7 @@ func (app *application) conclude(total *explore.Total) {
 		result.Untested = append(result.Untested, fmt.Sprintf("%s of requests, because the test ended early", reports.Counted(total.Unmet, "more meeting")))
 	}
 	app.doubt = ""
-	total.Spec, result.Answers = app.spec, app.answers(app.unread)
+	total.Spec, result.Answers, result.Absent = app.spec, app.answers(app.unread), app.plan.Absent
 	result.Notes = slices.Concat(result.Notes, app.notes())
 	result.Untested = slices.Concat(app.routes.obstacles(), result.Untested, untested(app.test, c.Kind, extra), app.gaps)
 	if c.ServerFaults() != nil {

@@ -13,12 +13,14 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 	"github.com/lockcheck/lockcheck/reports"
+	"github.com/lockcheck/lockcheck/scenarios"
 )
 
 // correctWallet has a lease of 30 s, and some rows beside those of its request.
@@ -102,6 +104,35 @@ func holdsPerSecond(bench *testing.B, otherRows int) float64 {
 		play(x)
 	}
 	return float64(len(holds)) / time.Since(began).Seconds()
+}
+
+// stopwatch is a replicas.Witness that notes when each story has ended.
+type stopwatch []time.Time
+
+func (*stopwatch) Learnt(model.Observation) {}
+
+func (w *stopwatch) Played([]scenarios.Move, *model.Story, error) { *w = append(*w, time.Now()) }
+
+// BenchmarkPolls plays the usual plan of a shop whose worker polls each second, and of one whose worker hardly waits. It
+// reports how many polls the first costs a story.
+func BenchmarkPolls(bench *testing.B) {
+	const interval = time.Second
+	storyTime := func(poll time.Duration) time.Duration {
+		var ends stopwatch
+		result := runTest(bench, false, func(ctx context.Context, test *explore.Test) error {
+			s := newSearch(test)
+			return s.onLanes(ctx, replicas.Setting{Witness: &ends}, func() error { return s.run(ctx) })
+		}, specOf(bench, "queues", func(c *program.Config) {
+			chooseWork(c, fmt.Sprint("release cancel LOCKS=1 QUEUE=table POLL=", poll.Seconds()))
+		}))
+		if result.Status() != reports.Pass {
+			bench.Fatal(result.Status(), result.Notes)
+		}
+		return ends[len(ends)-1].Sub(ends[0]) / time.Duration(len(ends)-1)
+	}
+	for bench.Loop() {
+		bench.ReportMetric(float64(storyTime(interval)-storyTime(interval/50))/float64(interval), "polls/story")
+	}
 }
 
 // BenchmarkPgBoss measures the whole test of a worker, with a handler that is not idempotent and with one that is.

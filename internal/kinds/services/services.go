@@ -379,7 +379,7 @@ func (s *search) conclude(t *explore.Total) {
 	for s.advance() { // the search has ended before these themes
 	}
 	result, c := &s.test.Result, s.spec.Program
-	t.Spec, result.Answers = s.spec, s.answers(s.plan.Unread)
+	t.Spec, result.Answers, result.Absent = s.spec, s.answers(s.plan.Unread), s.plan.Absent
 	result.Notes, result.Untested = slices.Concat(result.Notes, s.compared, s.notes()), slices.Concat(result.Untested, untested(s.test, c.Kind, s.unplayed()), s.plan.Untested, c.UntestedServerFaults())
 	if c.IsService() && len(s.plan.Requests) == 1 && t.Failed == 0 {
 		result.Untested = slices.Insert(result.Untested, 0, "different requests for the same data, such as those of two users (add a second --request)")

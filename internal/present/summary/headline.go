@@ -65,14 +65,22 @@ func (s *Summary) onlyNarrow() bool {
 // partTested says what keeps a pass from being whole, or returns "".
 func (s *Summary) partTested() string {
 	const most = 3
+	var gaps []string
+	if s.absent != nil {
+		gaps = append(gaps, strings.Join(s.absent, ", ")+" did not start")
+	}
 	hosts := strings.Join(s.unseen[:min(most, len(s.unseen))], ", ")
 	if len(s.unseen) > most {
 		hosts += fmt.Sprintf(" and %d more", len(s.unseen)-most)
-	} else if hosts == "" {
+	}
+	if hosts != "" {
+		gaps = append(gaps, "the calls to "+hosts+" were not seen")
+	}
+	if gaps == nil {
 		return s.partCovered()
 	}
 	routes, _ := s.routesTested()
-	return strings.TrimPrefix(cmp.Or(s.partCovered(), routes)+"; the calls to "+hosts+" were not seen", "; ")
+	return strings.TrimPrefix(cmp.Or(s.partCovered(), routes)+"; "+strings.Join(gaps, "; "), "; ")
 }
 
 // partCovered says how little the stories have covered, or returns "" if they left out little.

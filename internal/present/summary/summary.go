@@ -37,6 +37,7 @@ type Summary struct {
 	known    bool           // a violation of the baseline occurred
 	skipped  []string       // what the runs could not test
 	unseen   []string       // see explore.Result
+	absent   []string       // see explore.Result
 	locks    []string
 	versions map[string]string
 	rows     []*row
@@ -93,7 +94,7 @@ func (s *Summary) Add(r *reports.Run) {
 // Conclude adds what a result has beside its runs. Its notes come before those that the caller has set.
 func (s *Summary) Conclude(r *explore.Result) {
 	s.Status, s.Answers, s.Untested = r.Status(), r.Answers, append(s.Untested, r.Untested...)
-	s.unseen = r.Unseen
+	s.unseen, s.absent = r.Unseen, r.Absent
 	s.Count(reports.Pass, r.Passed)
 	s.Count(reports.Violation, r.Alike)
 	notes := r.Covered

@@ -14,6 +14,7 @@ type Knowledge struct {
 	Requests      []Profile
 	Start         time.Duration // how long a copy takes to start
 	Untested      []string
+	Absent        []string      // the companions that have not started
 	Unread        []string      // the databases that the program uses, and that nothing checks
 	Lease         time.Duration // of a worker or a scheduler; 0 if it is not known
 	Period        time.Duration // of a scheduler

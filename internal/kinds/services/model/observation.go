@@ -79,12 +79,14 @@ type Copies struct {
 	ProcessLock   bool
 	Unread        []string // the databases that the copies use, and that lockcheck does not know
 	Untested      []string
+	Absent        []string `json:",omitempty"` // see Knowledge
 	Notes         []string
 	Tables        schema.Tables `json:",omitempty"`
 }
 
 func (o Copies) teach(m *Model) error {
 	m.Start, m.LocksSessions, m.HasChildren, m.processLock = o.Start, o.LocksSessions, o.HasChildren, o.ProcessLock
+	m.Absent = o.Absent
 	isKnown := func(line string) bool { return slices.Contains(m.Untested, line) }
 	m.Untested, m.notes, m.Tables = append(m.Untested, slices.DeleteFunc(slices.Clone(o.Untested), isKnown)...), append(m.notes, o.Notes...), o.Tables
 	for _, name := range o.Unread {

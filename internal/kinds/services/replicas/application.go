@@ -31,6 +31,7 @@ type application struct {
 	service
 	Itinerary
 	points    []*contents.Point // see recorder
+	worked    servicelog.Calls  // what the companions have sent during the recording
 	met       string            // the meeting that the model is for, or ""
 	found     map[string]found  // by the name of the meeting
 	hasMet    bool              // a meeting has begun
@@ -49,6 +50,11 @@ func (a *application) experiment() {
 	a.start()
 	a.do(a.watchAtFirst, r.record, r.finish, a.forgetUnasked, a.revive, func() {
 		a.Recording, a.points, a.found = r.Recording, r.points, map[string]found{}
+		for _, c := range r.sorts {
+			if servicelog.IsCompanion(c.Copy) && !a.traffic.IsBackground(c) {
+				a.worked = append(a.worked, c)
+			}
+		}
 		a.Tour = tour.New(r.exchanges, func(text string) string { return a.rig.Recorded.With(a.rig.Secrets(), text).HideScript(text) })
 		a.data.Generalize = a.Generalize
 		a.traffic.Generalize(a.Generalize)

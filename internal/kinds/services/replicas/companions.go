@@ -47,5 +47,23 @@ func (s *session) awaitSigns(r *replica, signs startSigns) {
 func (s *session) dismiss(r *replica, why string) {
 	s.fail(r.Stop())
 	s.copies = slices.DeleteFunc(s.copies, func(other *replica) bool { return other == r })
+	s.seen.Absent = append(s.seen.Absent, r.name)
 	s.seen.Untested = append(s.seen.Untested, s.rig.Hide(fmt.Sprintf("the service %s, which %s", r.name, why)))
+}
+
+// noteCompanions says what the stories leave out of each companion. Of recorded requests, any may have given it work.
+func (s *session) noteCompanions() {
+	calls := s.model.Steps()
+	if app, records := s.driver.(*application); records {
+		calls = append(calls, app.worked...)
+	}
+	for _, r := range s.copies[min(2, len(s.copies)):] {
+		line := fmt.Sprintf("faults in %s, which only had its calls held back: test it by itself, as a worker or a service", r.name)
+		if len(calls.Of(r.name)) == 0 {
+			line = fmt.Sprintf("the service %s, which did no work for these requests. If its work comes more than %v later, raise --linger", r.name, s.Config.Lingering())
+		}
+		if !slices.Contains(s.seen.Untested, line) {
+			s.seen.Untested = append(s.seen.Untested, line)
+		}
+	}
 }

@@ -60,6 +60,7 @@ const unanswered = -1
 
 // callSort is equal for the calls that a plan need not tell apart.
 type callSort struct {
+	by      string // the companion that sends it, or ""
 	command string
 	form    uint32
 	gist    servicelog.Gist
@@ -223,7 +224,7 @@ func (r *recorder) save() {
 	e := r.exchanges[len(r.exchanges)-1]
 	e.Changes = point.Changes
 	for _, c := range calls {
-		sort := callSort{c.Command, c.Form, c.Gist()}
+		sort := callSort{c.Place().By, c.Command, c.Form, c.Gist()}
 		if r.sorts[sort] == nil {
 			r.sorts[sort] = c
 		}

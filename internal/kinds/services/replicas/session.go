@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -126,11 +125,7 @@ func newSession(ctx context.Context, setting Setting, on *stage.Stage) *session 
 // learnCopies completes the model.
 func (s *session) learnCopies() {
 	s.do(s.readSchema)
-	for _, name := range s.model.Steps().Companions() {
-		if line := fmt.Sprintf("faults in %s, which only had its calls held back: test it by itself, as a worker or a service", name); !slices.Contains(s.seen.Untested, line) {
-			s.seen.Untested = append(s.seen.Untested, line)
-		}
-	}
+	s.noteCompanions()
 	s.seen.LocksSessions = s.traffic.LocksSessions()
 	s.learn(s.seen)
 }
