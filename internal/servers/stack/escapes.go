@@ -62,7 +62,7 @@ func (s *Stack) collect(isLate bool) error {
 		}
 		for _, c := range calls {
 			if host, fate := s.fateOf(p, c); fate != "" || isLate {
-				s.images.Outside.add(Unseen{p.service, host, cmp.Or(fate, "which is outside the project and may be a database"), s.source.Roles[p.service] != compose.OneShot})
+				s.images.Outside.Add(Unseen{p.service, host, cmp.Or(fate, "which is outside the project and may be a database"), s.source.Roles[p.service] != compose.OneShot})
 			} else {
 				s.noteEscape("%s connects to %s, which is outside the project and may be a database with real data. "+
 					"Point it to a service of the compose file, or to {api}", p.owner, host)

@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// Unseen describes the calls of a service to a host that have passed no proxy.
+// Unseen describes the calls of a service to a host that no proxy has read.
 type Unseen struct {
 	Service, Host string
 	Fate          string // a relative clause about the calls, with advice
@@ -22,7 +22,8 @@ type Outside struct {
 	told int
 }
 
-func (o *Outside) add(u Unseen) {
+// Add notes some calls, unless they are known.
+func (o *Outside) Add(u Unseen) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if !slices.Contains(o.all, u) {

@@ -126,7 +126,7 @@ func (s *Stack) Refusal() (err error) {
 		if s.copyAt(c.address) != "" {
 			err = fmt.Errorf("the service %s refuses the certificate with which {api} answers for %s: %s", c.service, c.host, advice)
 		}
-		s.images.Outside.add(Unseen{c.service, c.host, "which have failed, because it refuses the certificate of {api}: " + advice, true})
+		s.images.Outside.Add(Unseen{c.service, c.host, "which have failed, because it refuses the certificate of {api}: " + advice, true})
 	}
 	return err
 }

@@ -140,10 +140,20 @@ func (c *containers) findBypass(r *replica) {
 	c.tellUnseen()
 }
 
-// tellUnseen names the hosts outside the project as soon as they are known, so that the user can stop the test.
+// tellUnseen names the hosts whose calls no proxy reads as soon as they are known, so that the user can stop the test.
 func (c *containers) tellUnseen() {
 	if c.images == nil {
 		return
+	}
+	source := c.images.Source()
+	for _, call := range c.traffic.Calls(false) {
+		if call.Encrypted && source.Roles[call.Server] == compose.Plain && !source.RunsDatabase(call.Server) {
+			caller := call.Copy // a companion has the name of its service
+			if caller == First || caller == Second {
+				caller = source.Subject
+			}
+			c.images.Outside.Add(stack.Unseen{Service: caller, Host: call.Server, Fate: "which are encrypted: if it is a provider, add --api " + call.Server, Counts: true})
+		}
 	}
 	for _, u := range c.images.Outside.News() {
 		c.Tell(c.rig.Hide("not seen: " + u.String()))
