@@ -70,7 +70,7 @@ func TestComposeCallsToTheOutside(t *testing.T) {
 	internet(t, "up", "--wait")
 	called := func(t *testing.T) (paths string) {
 		log := internet(t, "logs")
-		for _, path := range []string{"/fixed", "/pay", "/rates", "/run"} {
+		for _, path := range []string{"/fixed", "/pay", "/rates", "/run", "/track"} {
 			if strings.Contains(log, "CALLED "+path) {
 				paths += path
 			}
@@ -93,9 +93,10 @@ func TestComposeCallsToTheOutside(t *testing.T) {
 			t.Errorf("the calls to %s have arrived, want all three of the request", got)
 		}
 	})
-	t.Run("a worker sends a mail twice", func(t *testing.T) {
-		out := m.program(t, exitViolation, `POST /smtp/mail was called 2 times instead of 1.*subject=Your receipt`, briefly("--request", "POST /receipt", "--api", "*.example.test")...)
-		if strings.Contains(out, "not seen") {
+	t.Run("a worker sends a mail twice, and reaches no other host", func(t *testing.T) {
+		out := m.program(t, exitViolation, `the calls of worker to track.other.test, which are blocked.*POST /smtp/mail was called 2 times instead of 1.*subject=Your receipt`,
+			briefly("--request", "POST /receipt", "--api", "*.example.test")...)
+		if strings.Contains(out, "example.test, which") || strings.Contains(called(t), "/track") {
 			t.Errorf("a call has left the project:\n%s", out)
 		}
 	})

@@ -13,11 +13,11 @@ const withProviders = `web: {image: shop, ports: [8000], depends_on: [db], envir
 
 func TestProvidersByTheirNames(t *testing.T) {
 	for flags, want := range map[string]string{
-		"api API.Stripe.com":                      `api.stripe.com outside host, replaced`,
-		"api *.example.com:8444":                  `\*.example.com outside host`,
-		"api pay.local":                           `payments replaced`,
-		"api bank":                                `bank outside host`,
-		"api paymnets":                            `--api: .*"paymnets".*payments.*whole name`,
+		"api API.Stripe.com":     `api.stripe.com outside host, replaced`,
+		"api *.example.com:8444": `\*.example.com outside host`,
+		"api pay.local":          `payments replaced`,
+		"api bank":               `bank outside host`,
+		"api paymnets":           `--api: .*"paymnets".*payments.*whole name`,
 		"api https://app:hunter2@api.stripe.com/": `--api: expected a host without a scheme`,
 		"api api.stripe.com:70000":                `--api: the port must be`,
 		"api 192.0.2.1":                           `cannot answer at 192.0.2.1`,

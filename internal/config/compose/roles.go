@@ -154,6 +154,11 @@ func (p *Project) statedServers(c *program.Config) (map[string]string, error) {
 	return stated, nil
 }
 
+// IsWorker reports whether a service is a companion that the service under test neither needs nor calls.
+func (p *Project) IsWorker(service string) bool {
+	return p.Roles[service] == Companion && p.worksInBackground(p.Services[service])
+}
+
 func (p *Project) worksInBackground(s types.ServiceConfig) bool {
 	if isTool(s) || p.Needs(p.Subject, s.Name) || p.PortsInSettings(s.Name) != nil {
 		return false

@@ -20,7 +20,7 @@ func (p plan) workStories(i, j int) (all []story) {
 		all = append(all, story{theme: queuedWork, pair: pair, step: step, summary: summary, moves: moves})
 	}
 	first, other, run := send(replicas.Request, i, a), send(replicas.Request, j, b), move(replicas.Work, b)
-	if slices.Contains(p.Multiplied, [2]int{i, j}) {
+	if slices.Contains(p.Backlogs, [2]int{i, j}) {
 		add([2]int{i, j}, 0, "a second request before the queued work of the first", first, other)
 	}
 	// Work is held back while a request runs, or while other work does.

@@ -208,7 +208,7 @@ func (x instance) rerunAs(t *testing.T, spec run.Spec, edit func(json.RawMessage
 func TestRecordings(t *testing.T) {
 	eachSubject(t, func(instance) bool { return true }, func(t *testing.T, x instance) {
 		result, got := x.rerun(t)
-		if x.check(t, result); x.family.name != "probe" && x.faults != "api-conflict" { // earlier releases lost the text of those statements, and lacked this fault
+		if x.check(t, result); x.family.name != "probe" && x.family.name != "queues" && x.faults != "api-conflict" { // earlier releases lost the text of those statements, and lacked companions and this fault
 			for _, f := range result.Findings {
 				checkWithoutFacts(t, f.Run)
 			}

@@ -138,6 +138,7 @@ var families = []family{
 		{"release_before_commit LOCKS=1 QUEUE=blocking", onlyRaces, reports.Violation, `overlapped with the work that it had queued.*shipments has 0 added rows instead of 1`},
 		{"spend", "", reports.Violation, `came before the work.*accounts.balance is -40 instead of 30.*Checked before the queue`},
 		{"spend LOCKS=1", onlyRaces, reports.Pass, `serial run\? Yes`},
+		{"top_up TIMER=credit", "", reports.Violation, `came before the work.*meters.billed is 10 instead of 20.*Item lost in the queue`},
 		{"welcome", onlyRaces, reports.Violation, `POST /mails was called 2 times instead of 1.*Checked before the queue`},
 		{"comment TIMER=digest", "", reports.Pass, `serial run\? Yes`},
 		{"quote QUEUE=blocking", onlyRaces, reports.Pass, `serial run\? Yes`},

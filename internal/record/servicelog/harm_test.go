@@ -29,7 +29,7 @@ func stock(n string) Row {
 func sale(first, second Answer) *Log {
 	sold := []Row{charge, order, stock("0")}
 	l := &Log{
-		Model:    Model{Titles: []string{"POST /buy"}, Serial: []Serial{{}, {[]int{0}, []Answer{created}, sold}, {[]int{0, 0}, []Answer{created, gone}, sold}}},
+		Model:    Model{Titles: []string{"POST /buy"}, Serial: []Serial{{}, {Order: []int{0}, Answers: []Answer{created}, Rows: sold}, {Order: []int{0, 0}, Answers: []Answer{created, gone}, Rows: sold}}},
 		Requests: []Request{{Copy: "A", Answer: first, Sent: 1, Answered: 90, Ended: 99}, {Copy: "B", Answer: second, Sent: 10, Answered: 50, Ended: 99}},
 		Rows:     sold, Read: &worklog.Check{},
 	}
@@ -60,7 +60,7 @@ func TestKindsOfHarm(t *testing.T) {
 	broken := func(l *Log) { l.Invariant = &worklog.Check{Failure: "money is missing"} }
 	put := func(l *Log) { l.Requests[0].Method, l.Requests[1].Method = "PUT", "PUT" }
 	addsUp := func(l *Log) {
-		l.Serial[2] = Serial{[]int{0, 0}, []Answer{created, created}, []Row{charge, order, order, stock("0")}}
+		l.Serial[2] = Serial{Order: []int{0, 0}, Answers: []Answer{created, created}, Rows: []Row{charge, order, order, stock("0")}}
 	}
 	twoUsers := func(l *Log) {
 		l.Titles, l.Requests[1].Index, l.Serial[2].Order = append(l.Titles, l.Titles...), 1, []int{0, 1}

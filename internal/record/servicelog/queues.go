@@ -24,6 +24,9 @@ type Queues struct {
 	// Openers has the shapes of the calls with which a timer begins to look for work: its lock, or else its poll.
 	// The value says whether requests send such a call too.
 	Openers map[string]bool
+	// Probes has the shapes of the reads that the second copy may not send during a first try. Nobody knows yet which of
+	// them find work, and the timers of both copies often run at the same moment.
+	Probes map[string]bool
 }
 
 // Waited reports whether a call waits in the server for news, such as BLPOP.

@@ -19,11 +19,11 @@ func debits(n int, token int64) []Row {
 // wallet has money for one debit. Its second request reads the balance.
 var wallet = Model{Titles: []string{"debit", "balance"}, Serial: []Serial{
 	{},
-	{[]int{0}, []Answer{{Outcome: Done}}, debits(1, 2)},
-	{[]int{0, 0}, []Answer{{Outcome: Done}, {Outcome: Refused}}, debits(1, 2)},
-	{[]int{1}, []Answer{{Outcome: Done, Body: "100"}}, nil},
-	{[]int{1, 0}, []Answer{{Outcome: Done, Body: "100"}, {Outcome: Done}}, debits(1, 2)},
-	{[]int{0, 1}, []Answer{{Outcome: Done}, {Outcome: Done, Body: "30"}}, debits(1, 2)},
+	{Order: []int{0}, Answers: []Answer{{Outcome: Done}}, Rows: debits(1, 2)},
+	{Order: []int{0, 0}, Answers: []Answer{{Outcome: Done}, {Outcome: Refused}}, Rows: debits(1, 2)},
+	{Order: []int{1}, Answers: []Answer{{Outcome: Done, Body: "100"}}, Rows: nil},
+	{Order: []int{1, 0}, Answers: []Answer{{Outcome: Done, Body: "100"}, {Outcome: Done}}, Rows: debits(1, 2)},
+	{Order: []int{0, 1}, Answers: []Answer{{Outcome: Done}, {Outcome: Done, Body: "30"}}, Rows: debits(1, 2)},
 }}
 
 func TestSerialRunsExplainAStory(t *testing.T) {
@@ -51,6 +51,31 @@ func TestSerialRunsExplainAStory(t *testing.T) {
 		l := &Log{Model: wallet, Requests: []Request{c.first, c.second}, Rows: c.rows}
 		if l.Explained() != c.want {
 			t.Errorf("%s: explained is %t", name, !c.want)
+		}
+	}
+}
+
+// Two debits that are only queued both succeed, and the worker then makes one. Each run keeps its own answers.
+func TestARunWithDeferredWorkExplainsOnlyItsOwnAnswers(t *testing.T) {
+	done, refused := Answer{Outcome: Done}, Answer{Outcome: Refused}
+	m := Model{Titles: []string{"debit"}, Serial: []Serial{
+		{},
+		{Order: []int{0}, Answers: []Answer{done}, Rows: debits(1, 0)},
+		{Order: []int{0, 0}, Answers: []Answer{done, refused}, Rows: debits(1, 0)},
+		{Order: []int{0, 0}, Answers: []Answer{done, done}, Rows: debits(1, 0), Deferred: 2},
+		{Order: []int{0, 0, 0}, Answers: []Answer{done, refused, done}, Rows: debits(2, 0)},
+	}}
+	for _, c := range []struct {
+		answers []Answer
+		debits  int
+		want    bool
+	}{{[]Answer{done, done}, 1, true}, {[]Answer{done, refused, done}, 2, true}, {[]Answer{done, done, done}, 2, false}} {
+		l := &Log{Model: m, Rows: debits(c.debits, 0)}
+		for _, a := range c.answers {
+			l.Requests = append(l.Requests, Request{Answer: a, Sent: 1, Ended: 5})
+		}
+		if l.Explained() != c.want {
+			t.Errorf("%v with %d debits: explained is %t", c.answers, c.debits, !c.want)
 		}
 	}
 }

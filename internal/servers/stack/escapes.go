@@ -20,6 +20,9 @@ type escapes struct{ first atomic.Pointer[error] }
 // isClosed reports whether calls to the web are blocked too. Recorded requests may reach any provider, which the user may not expect.
 func (s *Stack) isClosed() bool { return s.images.config.Records() }
 
+// confines is isClosed for one pod. A user who names a request does not expect the calls of a worker either.
+func (s *Stack) confines(p *pod) bool { return s.isClosed() || s.source.IsWorker(p.service) }
+
 // passages returns the ways out that the user has allowed.
 func (s *Stack) passages() (all []border.Passage) {
 	for _, text := range s.images.config.Allowed {
@@ -37,7 +40,7 @@ func (s *Stack) passages() (all []border.Passage) {
 
 // rulesFor returns the rules for a pod with some networks.
 func (s *Stack) rulesFor(p *pod, networks []netip.Prefix) border.Rules {
-	r := border.Rules{Inside: networks, Unused: s.unused, Closed: s.isClosed(), Allowed: s.passages(), StandIn: s.fronts[apiHost], Resolves: !s.source.ServesNames(p.service)}
+	r := border.Rules{Inside: networks, Unused: s.unused, Closed: s.confines(p), Allowed: s.passages(), StandIn: s.fronts[apiHost], Resolves: !s.source.ServesNames(p.service)}
 	r.Replaced = slices.DeleteFunc(s.source.ProviderNames(), func(name string) bool { return slices.Contains(s.source.HostNames(p.service), name) })
 	for _, name := range s.source.ServiceNames() {
 		r.Services = append(r.Services, s.source.HostNames(name)...)
@@ -86,9 +89,9 @@ func (s *Stack) fateOf(p *pod, c border.Call) (host, fate string) {
 		advice = "send them to {api} with --env"
 	}
 	switch {
-	case s.isClosed() && c.Blocked && !c.Allowed && !p.hasExit:
+	case s.confines(p) && c.Blocked && !c.Allowed && !p.hasExit:
 		return host, "which are blocked: " + advice
-	case s.isClosed() && c.Blocked && !c.Allowed:
+	case s.confines(p) && c.Blocked && !c.Allowed:
 		return host, "which are blocked: " + advice + ", or let them out with --allow-host " + host
 	case c.Address == s.unused:
 		return fmt.Sprintf("port %d of this machine", c.Port), ""

@@ -9,10 +9,13 @@ import (
 
 // This file is about the work that the requests of a service queue for its companions and its timers.
 
-var checkedBeforeQueue = &flaw{
-	name: "Checked before the queue", text: "both requests were accepted before their queued work began, and that work sends {first} for each.",
-	repair: "Check again in the work, in the transaction that writes. Or let the request record its claim, so that the next request is refused.", ownEdges: true,
-}
+// Flaws that need only a second request before the work of the first.
+var (
+	checkedBeforeQueue = &flaw{name: "Checked before the queue", text: "both requests were accepted before their queued work began, and that work sent {first} for each.",
+		repair: "Check again in the work, in the transaction that writes. Or let the request record its claim, so that the next request is refused.", ownEdges: true}
+	itemReplaced = &flaw{name: "Item lost in the queue", text: "both requests queued work before it began, and that work sent {first} for only one.",
+		repair: "Give each request an item of its own, or add to the item that is waiting instead of replacing it.", ownEdges: true}
+)
 
 func newSide(name string, own calls) side {
 	return side{name, own, own.With(servicelog.Locks), own.With(servicelog.Writes)}
@@ -34,7 +37,9 @@ func sidesOf(l *servicelog.Log) (own, other side) {
 	if last := rivals.With(servicelog.Writes).Where(func(c *call) bool { return held.Sent < c.Sent && c.Sent < held.HeldUntil }).Last(); last != nil && last.Copy != holder {
 		name = last.Copy
 	}
-	return newSide(holder, l.Calls.Where(func(c *call) bool { return !isRival(c) && (c.Copy == holder || awaited && c.Sent < l.Requests[0].Answered) })), newSide(name, rivals)
+	return newSide(holder, l.Calls.Where(func(c *call) bool {
+		return !isRival(c) && (c.Copy == holder || awaited && c.Sent < l.Requests[0].Answered)
+	})), newSide(name, rivals)
 }
 
 // isBacklog reports whether two requests came one after another, and all queued work only after both.
@@ -49,11 +54,15 @@ func blameBacklog(e *evidence) *cause {
 	if !e.isBacklog() {
 		return nil
 	}
-	write := e.damaged(e.Calls.Work().With(servicelog.Writes).Where(func(c *call) bool { return !c.Polled })).Last()
-	if write == nil {
+	writes := e.damaged(e.Calls.Work().With(servicelog.Writes).Where(func(c *call) bool { return !c.Polled }))
+	switch write := writes.Last(); {
+	case write == nil:
 		return nil
+	case len(writes.Where(write.Resembles)) == 1:
+		return &cause{flaw: itemReplaced, own: write.Copy, first: write}
+	default:
+		return &cause{flaw: checkedBeforeQueue, own: write.Copy, first: write}
 	}
-	return &cause{flaw: checkedBeforeQueue, own: write.Copy, first: write}
 }
 
 // occasionOfWork is occasion for a story whose queued work is part of the race. It returns "" for any other.

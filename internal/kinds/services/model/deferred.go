@@ -40,9 +40,9 @@ func (o Deferred) teach(m *Model) error {
 	}
 	switch {
 	case m.difference(run) == "":
-	case m.multiplies(o):
+	case m.isHarmful(o):
 		if len(order) == 2 {
-			m.Multiplied = append(m.Multiplied, [2]int(order))
+			m.Backlogs = append(m.Backlogs, [2]int(order))
 		}
 	default:
 		m.serial.deferred[name] = o
@@ -73,32 +73,44 @@ func (m *Model) DeferralMatters(order []int) bool {
 	return false
 }
 
-// multiplies reports whether deferred work has done more than it does in any serial run without a backlog: it has added
-// more rows or outside calls, or has moved a number further. A backlog may drop or merge effects, but a check that only
-// the request makes lets both requests through. A queue in Redis counts each item in keys of its own, so its server is left out.
-func (m *Model) multiplies(o Deferred) bool {
-	queued, now := m.Filter.Rows(o.Queued), m.deferredView(o).Rows
+// isHarmful reports whether deferred work has done what no backlog excuses. A backlog may merge the effects of two requests,
+// and one request may call off the work of another. But a check that only the request makes lets both requests through,
+// and a queue with one place loses an item. A queue in Redis counts its items in keys of its own, so its server is left out.
+func (m *Model) isHarmful(o Deferred) bool {
+	order, queued, now := o.Order(), m.Filter.Rows(o.Queued), m.deferredView(o).Rows
 	var usual [][]servicelog.Row
-	for _, s := range m.specification(o.Order()).Serial {
+	for _, s := range m.specification(order).Serial {
 		if s.Deferred == 0 {
 			usual = append(usual, s.Rows)
 		}
 	}
-	for _, d := range servicelog.Compare(queued, now) {
-		if slices.ContainsFunc(o.Changes, func(c contents.Change) bool {
+	for _, d := range servicelog.Compare(queued, now) { // what the work has changed
+		isQueue := slices.ContainsFunc(o.Changes, func(c contents.Change) bool {
 			return c.Table == d.Table && slices.ContainsFunc(o.Calls, func(poll *servicelog.Call) bool { return poll.Polled && !poll.IsSQL() && poll.Server == c.Server })
-		}) {
-			continue
-		}
-		most := 0
-		for _, rows := range usual {
-			most = max(most, countNew(rows, d.Table))
-		}
-		if n := countNew(now, d.Table); n > most && n > countNew(queued, d.Table) || slices.ContainsFunc(d.Extra, func(r servicelog.Row) bool { return overshoots(r, d.Missing, usual) }) {
+		})
+		if !isQueue && (multiplies(d, usual) || len(order) == 2 && order[0] == order[1] && m.losesOne(d, order[0])) {
 			return true
 		}
 	}
 	return false
+}
+
+// multiplies reports whether work has added more rows or outside calls than in any of some serial runs, or has moved a number further.
+func multiplies(work servicelog.Difference, usual [][]servicelog.Row) bool {
+	most := countNew(work.Serial, work.Table)
+	for _, rows := range usual {
+		most = max(most, countNew(rows, work.Table))
+	}
+	return countNew(work.Now, work.Table) > most || slices.ContainsFunc(work.Extra, func(r servicelog.Row) bool { return overshoots(r, work.Missing, usual) })
+}
+
+// losesOne reports whether the work of two equal requests has left a table as one request does, although two in turn do more.
+// A table to which the requests add rows themselves may be the queue, which is free to merge items.
+func (m *Model) losesOne(work servicelog.Difference, i int) bool {
+	isAsAfter := func(order ...int) bool {
+		return servicelog.Compare(slices.DeleteFunc(slices.Clone(m.rowsOf(order...)), func(r servicelog.Row) bool { return r.Table != work.Table }), work.Now) == nil
+	}
+	return countNew(work.Serial, work.Table) == 0 && isAsAfter(i) && !isAsAfter(i, i)
 }
 
 func countNew(rows []servicelog.Row, table string) (n int) {

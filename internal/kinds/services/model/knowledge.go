@@ -21,9 +21,9 @@ type Knowledge struct {
 	Repeatable    bool          // the load of a worker can queue a second item
 	LocksSessions bool          // a worker or a scheduler takes a lock that ends with its connection, perhaps when it starts
 	HasChildren   bool          // a job has more than one process
-	// Multiplied has the pairs of requests whose work does more if the second comes before the work of the first.
-	Multiplied [][2]int
-	Tables     schema.Tables // those that the calls of the requests name
+	// Backlogs has the pairs of requests that do harm if the second comes before the queued work of the first.
+	Backlogs [][2]int
+	Tables   schema.Tables // those that the calls of the requests name
 }
 
 // Profile describes what a request does when it is alone.

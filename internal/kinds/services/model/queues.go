@@ -41,10 +41,13 @@ type workPoll struct {
 func (m *Model) Queues() servicelog.Queues {
 	q := servicelog.Queues{
 		Followed: m.config.IsService(), AnyPoll: len(m.serial.firstTries) < max(1, len(m.Requests)), Polls: map[string]bool{},
-		Defers: m.config.IsService() && !m.awaited, Openers: maps.Clone(m.openers),
+		Defers: m.config.IsService() && !m.awaited, Openers: maps.Clone(m.openers), Probes: map[string]bool{},
 	}
 	for _, p := range m.polls {
 		q.Polls[p.Shape] = true
+	}
+	for _, poll := range m.Polls {
+		q.Probes[poll.Shape] = q.AnyPoll && poll.Role == servicelog.Reads && poll.Objects != nil
 	}
 	return q
 }

@@ -95,8 +95,9 @@ func (s service) afterSilence(f *flight, quiet time.Duration) model.Run {
 }
 
 // awaitUnknownWork lets all copies work until they have been silent for some time, and have polled the data that has changed.
+// The timers of the second copy come last.
 func (s *session) awaitUnknownWork(quiet time.Duration) {
-	s.admitAll()
+	s.traffic.Admit(append(namesOf(s.copies[2:]), First)...)
 	run := s.snapshot()
 	interval := s.model.PollInterval(run)
 	if interval > 2*second {
@@ -104,6 +105,11 @@ func (s *session) awaitUnknownWork(quiet time.Duration) {
 		interval = 0
 	}
 	s.watch.Settle(max(quiet, interval*5/4)) // several loops may send the same poll, so the first one tells too little
+	if s.traffic.Parked(Second, false) {
+		s.admitAll()
+		s.watch.Settle(min(quiet, lateWork))
+	}
+	s.admitAll()
 }
 
 // awaitPolls waits until each poll that looks at the changes of a run has come, for at most some time.

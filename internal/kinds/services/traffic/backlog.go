@@ -119,7 +119,7 @@ func (t *Traffic) parks(c *Call, reply bool) bool {
 		return false
 	case c.Background:
 		shared, opens := t.queues.Openers[c.Shape]
-		return opens && !(shared && t.asked[c.Copy] > 0)
+		return opens && !(shared && t.asked[c.Copy] > 0) || t.queues.Probes[c.Shape] && c.Copy == t.copies[1] && t.asked[c.Copy] == 0
 	}
 	isCalled := func(other *Call) bool { return other.Server == c.Copy && other.Answered == 0 && !other.Lost }
 	// Chunks of an unknown protocol may be the heartbeats of a broker.

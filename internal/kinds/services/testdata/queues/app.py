@@ -164,6 +164,17 @@ def use():
     return 201
 
 
+def top_up():
+    sql("UPDATE meters SET pending = 10")
+    return 202
+
+
+def credit():
+    with tx():
+        if pending := one("SELECT pending FROM meters WHERE pending > 0 FOR UPDATE"):
+            sql("UPDATE meters SET billed = billed + %s, pending = 0", pending)
+
+
 def sweep():
     with tx():
         if LOCKS:
