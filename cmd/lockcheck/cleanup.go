@@ -19,7 +19,8 @@ func (a *app) cleanupCommand() *cobra.Command {
 		Use:   "cleanup",
 		Short: "Remove containers that killed runs left behind",
 		Long: `Remove the containers, networks, volumes and built images of runs whose process was
-killed on this machine. Every run with --runtime docker or a compose file does this first.
+killed on this machine, or whose outpost has ended. Every run with --runtime docker or
+a compose file does this first.
 With --all, remove everything that has the labels of a run. That includes runs in
 progress, and runs that other machines start in this engine.
 

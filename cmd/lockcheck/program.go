@@ -49,6 +49,7 @@ The command, --env and the shell commands may contain placeholders:
   {data.url} {data.address} and so on                          the server of --data
   {payload}    a command of lockcheck's, for the program to run under its lock
   {api}        a stand-in for an outside API; its calls count as data
+  {smtp.url} {smtp.host} {smtp.port}   the same, as a mail server
   {dir}        a folder for files; it is empty whenever --setup begins
   {copy}       A or B
   {port1}      a free port of this copy; there are nine
