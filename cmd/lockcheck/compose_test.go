@@ -301,11 +301,12 @@ func TestComposeErrorsShowTheLog(t *testing.T) {
 }
 
 // BenchmarkCompose plays all stories of the example's repaired service, in containers and as local processes.
+// The worker is left out, because its polls would hide the difference.
 func BenchmarkCompose(b *testing.B) {
 	m := exampleTeam(b).with("REPAIRED=1")
 	var story, whole [2]time.Duration
 	for b.Loop() {
-		for i, args := range [][]string{{"compose.yaml"}, {
+		for i, args := range [][]string{{"compose.yaml", "--without", "worker"}, {
 			"--backend", "redis", "--data", "postgres", "--setup", "./wallet migrate", "--env", "LISTEN=127.0.0.1:{port1}",
 			"--env", "REDIS_URL={url}", "--env", "DATABASE_URL={data.url}", "--", "./wallet", "serve",
 		}} {

@@ -59,8 +59,9 @@ func TestComposeOnAForeignEngine(t *testing.T) {
 }
 
 // BenchmarkComposeOnAForeignEngine plays all stories of the example's repaired service, from an outpost and directly.
+// The worker is left out, because its polls would hide the difference.
 func BenchmarkComposeOnAForeignEngine(b *testing.B) {
-	const command = `program compose.yaml --json --request '` + debit + `'`
+	const command = `program compose.yaml --without worker --json --request '` + debit + `'`
 	m := exampleTeam(b).with("REPAIRED=1")
 	var story, whole [2]time.Duration
 	for b.Loop() {

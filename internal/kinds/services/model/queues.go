@@ -1,17 +1,13 @@
 package model
 
 import (
-	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
-	"github.com/lockcheck/lockcheck/internal/record/schema"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
-	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
 // This file learns how the companions and the timers of a service find the work that its requests have queued.
@@ -24,17 +20,6 @@ type Backlog struct {
 	polls   []workPoll
 	openers map[string]bool // see servicelog.Queues
 	awaited bool            // a request gets its answer only after the work that it has queued
-}
-
-// workPoll is a poll that has found the work of a request.
-type workPoll struct {
-	*servicelog.Call
-	// Several loops may send polls of one shape, each for its own queue. exact means that the bytes tell this loop from
-	// the others. Otherwise a poll that finds nothing tells about all of them only if it comes at least cycle after a write.
-	exact           bool
-	interval, cycle time.Duration    // interval is the longest time between two such polls of one copy
-	prompted        bool             // news from the server leads to it, so nobody need wait for it
-	feeders         servicelog.Calls // the writes that lead to work without naming its table, as through a trigger
 }
 
 // Queues returns what the traffic needs to follow queued work.
@@ -59,7 +44,8 @@ func (m *Model) AwaitsPolls() bool {
 
 // HasTimer reports whether a copy polls for queued work when it is idle.
 func (m *Model) HasTimer(name string) bool {
-	return slices.ContainsFunc(m.Polls.Of(name), func(c *servicelog.Call) bool { return m.Queues().Polls[c.Shape] })
+	polls := m.Queues().Polls
+	return slices.ContainsFunc(m.Polls.Of(name), func(c *servicelog.Call) bool { return polls[c.Shape] })
 }
 
 // broker returns a server whose protocol is unknown, and through which a request has reached a companion, or "".
@@ -70,106 +56,6 @@ func (m *Model) broker() string {
 		}
 	}
 	return ""
-}
-
-// SlowestPoll is the longest interval of a timer whose work is awaited.
-func (m *Model) SlowestPoll() time.Duration {
-	return max(10*time.Second+LongSecond, 2*m.config.Lingering())
-}
-
-func (p workPoll) is(c *servicelog.Call) bool {
-	return c.Shape == p.Shape && (!p.exact || c.Digest == p.Digest)
-}
-
-// pollOf returns the loop that has sent a poll.
-func (m *Model) pollOf(c *servicelog.Call) workPoll {
-	p := workPoll{Call: c, exact: c.Digest != 0}
-	if p.exact = p.exact && len(m.Polls.Where(p.is)) > 1; !p.exact {
-		if shortest, longest := m.intervals(p); shortest < longest/2 {
-			p.cycle = min(3*longest, longest+time.Second)
-		}
-	}
-	_, p.interval = m.intervals(p)
-	p.interval = min(cmp.Or(p.interval, m.SlowestPoll()), m.SlowestPoll())
-	return p
-}
-
-// intervals returns the shortest and the longest time between two polls like one, from the same idle copy. Both are 0 if no copy has sent two.
-func (m *Model) intervals(like workPoll) (shortest, longest time.Duration) {
-	last := map[string]int64{}
-	for _, poll := range m.Polls {
-		if !like.is(poll) {
-			continue
-		}
-		if gap := time.Duration(poll.Sent - last[poll.Copy]); last[poll.Copy] != 0 && gap > 0 { // each look begins at the time 0
-			shortest, longest = min(cmp.Or(shortest, gap), gap), max(longest, gap)
-		}
-		last[poll.Copy] = poll.Sent
-	}
-	return shortest, longest
-}
-
-// mayFind reports whether a poll looks at data that a run has changed.
-func (m *Model) mayFind(poll *servicelog.Call, run Run) bool {
-	looks := !poll.Waited() && (poll.Objects != nil && (poll.Role == servicelog.Reads || poll.Role == servicelog.Writes || poll.Does.Any(fact.RowLock)) ||
-		poll.Protocol != "" && poll.Does.Any(fact.Unknown))
-	return looks && (slices.ContainsFunc(m.Interpret(run.Calls), func(w *servicelog.Call) bool { return mayQueue(w) && w.Affects(poll) }) ||
-		slices.ContainsFunc(run.Changes, func(c contents.Change) bool {
-			return slices.ContainsFunc(poll.Objects, func(name string) bool { return schema.Same(name, c.Table) })
-		}))
-}
-
-func mayQueue(c *servicelog.Call) bool {
-	return c.Protocol != "" && c.Server != servicelog.API && c.Does.Any(fact.Writes|fact.Unknown) && !c.Failed && !c.HadNoEffect()
-}
-
-// PollInterval returns the longest time until the idle copies have looked at the data that a run has changed, or 0.
-func (m *Model) PollInterval(run Run) (longest time.Duration) {
-	for _, p := range m.loopsOver(run) {
-		longest = max(longest, p.interval)
-	}
-	return longest
-}
-
-// loopsOver returns the loops of the idle copies that look at data which a run has changed.
-func (m *Model) loopsOver(run Run) (all []workPoll) {
-	looks := map[string]bool{} // by shape
-	for _, poll := range m.Polls {
-		if _, known := looks[poll.Shape]; !known {
-			looks[poll.Shape] = m.mayFind(poll, run)
-		}
-		if looks[poll.Shape] && !slices.ContainsFunc(all, func(p workPoll) bool { return p.is(poll) }) {
-			all = append(all, m.pollOf(poll))
-		}
-	}
-	return all
-}
-
-// Unpolled reports whether a run has changed data that a timer polls, and no such poll has come since the last write.
-func (m *Model) Unpolled(run Run) bool { return m.unpolled(run) != nil }
-
-func (m *Model) unpolled(run Run) *servicelog.Call {
-	calls := m.Interpret(run.Calls)
-	work := calls.Work()
-	own := calls.Where(func(c *servicelog.Call) bool { return mayQueue(c) && !slices.Contains(work, c) }).Last()
-	for _, p := range m.loopsOver(run) {
-		if own != nil && !slices.ContainsFunc(run.Calls, func(c *servicelog.Call) bool { return p.is(c) && c.Answered != 0 && c.From() > calls.End(own).At() }) {
-			return p.Call
-		}
-	}
-	return nil
-}
-
-// MayBeTimer reports whether a call looks at data that the requests change, although no request or poll is known to send it.
-func (m *Model) MayBeTimer(c *servicelog.Call) bool {
-	isLike := func(other *servicelog.Call) bool { return other.Shape == c.Shape }
-	return c.Objects != nil && !slices.ContainsFunc(m.Polls, isLike) && !slices.ContainsFunc(m.serial.firstTries, func(r Run) bool { return slices.ContainsFunc(r.Calls, isLike) }) &&
-		!c.Does.Any(fact.Inserts) && slices.ContainsFunc(m.serial.firstTries, func(r Run) bool { return m.mayFind(c, r) })
-}
-
-// SlowTimer returns the line of Knowledge.Untested for a timer that has not run again within some time.
-func SlowTimer(poll *servicelog.Call, waited time.Duration) string {
-	return fmt.Sprintf("the timer that sends [%s], which did not run again within %v: shorten its interval for the test, or raise --linger", poll.Short(), waited.Round(time.Second))
 }
 
 // learnPolls takes the first try of a request, and finds the polls that have led to work.
@@ -225,9 +111,6 @@ func (m *Model) openerOf(poll *servicelog.Call) *servicelog.Call {
 func (m *Model) learnWork(run Run) (own servicelog.Calls) {
 	m.learnPolls(run)
 	m.learnAwaited(run)
-	if poll := m.unpolled(run); poll != nil && m.PollInterval(run) == m.SlowestPoll() && !slices.Contains(m.Untested, m.hide(SlowTimer(poll, m.SlowestPoll()))) {
-		m.Untested = append(m.Untested, m.hide(SlowTimer(poll, m.SlowestPoll())))
-	}
 	r, polls, working := run.Requests[0], m.Queues().Polls, map[string]bool{}
 	last := r.Answered
 	for _, c := range run.Calls {

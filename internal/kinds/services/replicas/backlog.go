@@ -39,6 +39,7 @@ type shift struct {
 	brief bool
 }
 
+// workQuiet returns the silence after which queued work has ended.
 func (s *session) workQuiet() time.Duration { return max(s.model.WorkQuiet, 2*moment) }
 
 // drain lets the queued work run until no poll finds any more. The timers of the two copies take turns.

@@ -101,7 +101,9 @@ func (s *session) awaitUnknownWork(quiet time.Duration) {
 	run := s.snapshot()
 	interval := s.model.PollInterval(run)
 	if interval > 2*second {
-		s.awaitPolls(run, interval*5/4)
+		if poll := s.awaitPolls(run, interval*5/4); poll != nil && interval == s.model.SlowestPoll() {
+			s.giveUpTimer(poll)
+		}
 		interval = 0
 	}
 	s.watch.Settle(max(quiet, interval*5/4)) // several loops may send the same poll, so the first one tells too little
@@ -112,12 +114,15 @@ func (s *session) awaitUnknownWork(quiet time.Duration) {
 	s.admitAll()
 }
 
-// awaitPolls waits until each poll that looks at the changes of a run has come, for at most some time.
-func (s *session) awaitPolls(run model.Run, limit time.Duration) {
+// awaitPolls waits until each poll that looks at the changes of a run has come, for at most some time. It returns one that
+// has not come, or nil.
+func (s *session) awaitPolls(run model.Run, limit time.Duration) (missing *servicelog.Call) {
 	s.watch.Await(limit, func() bool {
 		run.Calls = s.traffic.Calls(true)
-		return !s.model.Unpolled(run)
+		missing = s.model.Unpolled(run)
+		return missing == nil
 	})
+	return missing
 }
 
 // afterIdle watches the idle copies for some spans, and then sends a request again. It returns what afterSilence does.

@@ -134,6 +134,7 @@ func (s *session) learnCopies() {
 func (s *session) open() {
 	s.rig.Stage.Tap(s.traffic.Tap)
 	s.fail(s.rig.Open())
+	s.rig.Defer(func() error { s.admitAll(); return nil }) // after the copies have ended, no call may stay parked
 	s.rig.Defer(func() error { return s.logs().Save(s.rig.Stage.Dir) })
 	var err error
 	s.sender.requests, err = s.Config.ParseRequests(s.Config.Requests...)

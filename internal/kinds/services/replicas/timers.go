@@ -78,10 +78,18 @@ func (s service) findTimer() bool {
 	})
 	s.idle.Calls = slices.Concat(earlier.Calls, s.idle.Calls)
 	if s.timers.recurred = sent(suspects[0]); !s.timers.recurred {
-		s.seen.Untested = append(s.seen.Untested, s.rig.Hide(model.SlowTimer(suspects[0], s.model.SlowestPoll())))
+		s.giveUpTimer(suspects[0])
 	}
 	s.traffic.TakeUnasked()
 	return true
+}
+
+// giveUpTimer notes a timer that is too slow to wait for. Later models do not know it.
+func (s *session) giveUpTimer(poll *servicelog.Call) {
+	if line := s.rig.Hide(model.SlowTimer(poll, s.model.SlowestPoll())); !s.failed() && !slices.Contains(s.seen.Untested, line) {
+		s.seen.Untested = append(s.seen.Untested, line)
+	}
+	s.idle.Calls = s.idle.Calls.Where(func(c *servicelog.Call) bool { return c.Shape != poll.Shape })
 }
 
 // learnTimer makes the model again if a suspected timer is one that it does not know, and reports whether it has.
