@@ -45,7 +45,7 @@ func TestATimerInsideACopyLosesUsage(t *testing.T) {
 	const cases = "../../internal/kinds/services/testdata/ordinary"
 	beginLong(t)
 	serverstest.Need(t, "postgres")
-	m := team{dir: t.TempDir(), env: []string{"PATH=/usr/bin:" + os.Getenv("PATH")}}
+	m := team{dir: t.TempDir()}
 	for _, name := range []string{"harness.py", "b09-sweeper/app.py", "b09-sweeper/lockcheck.yaml"} {
 		text, err := os.ReadFile(filepath.Join(cases, name))
 		if err != nil {

@@ -133,12 +133,18 @@ func (p *Project) assignRoles(c *program.Config) (err error) {
 
 // canAccompany reports whether a service may use the data, and can start as late as the copies do.
 func (p *Project) canAccompany(s types.ServiceConfig) bool {
-	subject := p.Services[p.Subject]
-	isNeededEarlier := slices.ContainsFunc(p.With(Readable, OneShot), func(other string) bool { return p.Needs(other, s.Name) })
-	if isTool(s) || isNeededEarlier || strings.HasPrefix(s.NetworkMode, types.ServicePrefix) || s.NetworkMode == "none" {
+	return p.mayUseData(s) && !slices.ContainsFunc(p.With(Readable, OneShot, Plain), func(other string) bool {
+		startsLate := p.Roles[other] == Plain && (p.Needs(other, p.Subject) || p.mayUseData(p.Services[other]))
+		return p.Needs(other, s.Name) && !startsLate
+	})
+}
+
+// mayUseData reports whether a service runs the team's own code with a server, in a network of its own.
+func (p *Project) mayUseData(s types.ServiceConfig) bool {
+	if isTool(s) || strings.HasPrefix(s.NetworkMode, types.ServicePrefix) || s.NetworkMode == "none" {
 		return false
 	}
-	return p.usesServer(s) || p.worksInBackground(s) || hasWord(s, workerWords) && s.Image == subject.Image
+	return p.usesServer(s) || p.worksInBackground(s) || hasWord(s, workerWords) && s.Image == p.Services[p.Subject].Image
 }
 
 // statedServers returns the software that the user has stated, by service.

@@ -27,7 +27,7 @@ func LinuxBuild(ctx context.Context, arch, dir string, building func()) (string,
 	cmd := exec.Command("go", "build", "-ldflags=-s -w", "-o", filepath.Join(dir, name), "./cmd/lockcheck")
 	cmd.Dir, cmd.Env = checkout, append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+arch)
 	if _, err := os.Stat(filepath.Join(checkout, "go.mod")); err != nil || !filepath.IsAbs(checkout) || cmd.Err != nil {
-		return "", fmt.Errorf("the engine needs a build of lockcheck for linux/%s: put %s beside %s. Release archives have that file, and make linux builds it", arch, name, exe)
+		return "", fmt.Errorf("the engine needs a build of lockcheck for linux/%s: put %s beside %s. Release archives have that file", arch, name, exe)
 	}
 	building()
 	if _, err := servers.Output(ctx, cmd); err != nil {

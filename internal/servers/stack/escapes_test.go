@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"testing"
 
+	"github.com/lockcheck/lockcheck/internal/config/compose"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/servers/border"
 )
@@ -27,7 +28,7 @@ func TestFatesOfCallsToTheOutside(t *testing.T) {
 		{true, true, border.Call{Host: "a.test", Address: far, Port: 443, Blocked: true}, `^a.test\|which are blocked.*--api a.test$`},
 		{true, false, border.Call{Address: far, Port: 5432}, `^192.0.2.7:5432\|$`},
 	} {
-		s := &Stack{unused: machine, images: &Images{config: &program.Config{Suite: program.Suite{Browse: c.browse}}}}
+		s := &Stack{unused: machine, source: &compose.Project{}, images: &Images{config: &program.Config{Suite: program.Suite{Browse: c.browse}}}}
 		if host, fate := s.fateOf(&pod{hasExit: !c.internal}, c.call); !regexp.MustCompile(c.want).MatchString(host + "|" + fate) {
 			t.Errorf("%+v: got %s, %s", c, host, fate)
 		}

@@ -87,6 +87,8 @@ func (s *Stack) nextAddress() netip.Addr {
 func (s *Stack) unshare(name string, c types.ServiceConfig) (types.ServiceConfig, error) {
 	c.ContainerName, c.MacAddress, c.Labels, c.LabelFiles, c.Ports, c.Expose = "", "", s.engine.Labels, nil, nil, nil
 	c.Build, c.Develop, c.PullPolicy, c.Logging, c.UseAPISocket, c.VolumeDriver = nil, nil, types.PullPolicyNever, nil, false, ""
+	// Compose starts only the idle container of a companion, which never becomes healthy.
+	maps.DeleteFunc(c.DependsOn, func(other string, _ types.ServiceDependency) bool { return s.source.Roles[other] == compose.Companion })
 	if c.GetScale() > 1 || name == s.source.Subject {
 		c.SetScale(1)
 	}

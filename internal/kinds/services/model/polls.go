@@ -112,9 +112,11 @@ func (m *Model) Unpolled(run Run) *servicelog.Call {
 }
 
 // MayBeTimer reports whether a call looks at data that the requests change, although no request or poll is known to send it.
+// A first try may have met the timer by chance, so it does not count for a call that is marked as background.
 func (m *Model) MayBeTimer(c *servicelog.Call) bool {
 	isLike := func(other *servicelog.Call) bool { return other.Shape == c.Shape }
-	return c.Objects != nil && !slices.ContainsFunc(m.Polls, isLike) && !slices.ContainsFunc(m.serial.firstTries, func(r Run) bool { return slices.ContainsFunc(r.Calls, isLike) }) &&
+	return c.Objects != nil && !slices.ContainsFunc(m.Polls, isLike) &&
+		(c.Background || !slices.ContainsFunc(m.serial.firstTries, func(r Run) bool { return slices.ContainsFunc(r.Calls, isLike) })) &&
 		!c.Does.Any(fact.Inserts) && slices.ContainsFunc(m.serial.firstTries, func(r Run) bool { return m.mayFind(c, r) })
 }
 

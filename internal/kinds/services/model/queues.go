@@ -42,10 +42,12 @@ func (m *Model) AwaitsPolls() bool {
 	return slices.ContainsFunc(m.polls, func(p workPoll) bool { return !p.prompted })
 }
 
-// HasTimer reports whether a copy polls for queued work when it is idle.
+// HasTimer reports whether a copy polls for queued work when it is idle. A short look may have shown the timer of only
+// one copy, so a copy lacks it only if the other has polled several times meanwhile.
 func (m *Model) HasTimer(name string) bool {
-	polls := m.Queues().Polls
-	return slices.ContainsFunc(m.Polls.Of(name), func(c *servicelog.Call) bool { return polls[c.Shape] })
+	shapes := m.Queues().Polls
+	polls := m.Polls.Where(func(c *servicelog.Call) bool { return shapes[c.Shape] && !servicelog.IsCompanion(c.Copy) })
+	return len(polls.Of(name)) > 0 || len(polls) == 1
 }
 
 // broker returns a server whose protocol is unknown, and through which a request has reached a companion, or "".
@@ -170,9 +172,9 @@ func (m *Model) Due(calls servicelog.Calls) (within time.Duration) {
 // only confirm that the queues are empty. calls has the background too.
 func (m *Model) IsServed(calls servicelog.Calls) bool {
 	for _, p := range m.polls {
-		rounds, feeds := p.count(calls)
+		rounds, feeds := p.count(calls, false)
 		for _, first := range m.serial.firstTries {
-			if usualRounds, usualFeeds := p.count(first.Calls); rounds*max(1, usualFeeds) < feeds*usualRounds {
+			if usualRounds, usualFeeds := p.count(first.Calls, true); rounds*max(1, usualFeeds) < feeds*usualRounds {
 				return false
 			}
 		}
@@ -181,10 +183,11 @@ func (m *Model) IsServed(calls servicelog.Calls) bool {
 }
 
 // count returns how many times a poll has found work, and how many writes of requests may have given it some.
-func (p workPoll) count(calls servicelog.Calls) (rounds, feeds int) {
+// In a first try, the traffic does not know the poll yet, and may not have marked it.
+func (p workPoll) count(calls servicelog.Calls, isFirstTry bool) (rounds, feeds int) {
 	work := calls.Work()
 	for _, c := range calls {
-		if p.is(c) && (c.Polled || !c.FoundNothing() && ledToWork(calls, c)) {
+		if p.is(c) && (c.Polled || isFirstTry && !c.FoundNothing()) && (mayQueue(c) || ledToWork(calls, c)) { // some polls get rows without finding work
 			rounds++
 		} else if !c.Background && p.isFedBy(c) && !slices.Contains(work, c) {
 			feeds++

@@ -3,6 +3,7 @@ package replicas
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/compose-spec/compose-go/v2/types"
 
@@ -15,7 +16,11 @@ import (
 func (c *containers) enlistCompanions() map[string]string {
 	source := c.images.Source()
 	services := map[string]string{First: source.Subject, Second: source.Subject}
-	for _, service := range source.With(compose.Companion) {
+	all := source.With(compose.Companion)
+	needs := func(service string) int {
+		return len(slices.DeleteFunc(slices.Clone(all), func(other string) bool { return !source.Needs(service, other) }))
+	}
+	for _, service := range slices.SortedStableFunc(slices.Values(all), func(a, b string) int { return needs(a) - needs(b) }) { // each starts after those that it needs
 		services[c.nodeOf(service)] = service
 		c.companions = append(c.companions, companion{c.Config.Companion(c.nodeOf(service), nil), source.Needs(source.Subject, service)})
 	}

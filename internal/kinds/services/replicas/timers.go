@@ -51,7 +51,7 @@ func (s *session) suspect(unasked servicelog.Calls) {
 // awaitTimers follows the first tries. Many timers first run when their copy starts, so a read of the requests' data
 // at that time gets a while to come again.
 func (s service) awaitTimers() {
-	if slices.ContainsFunc(s.timers.atStart.With(servicelog.Reads, servicelog.Locks), s.model.MayBeTimer) {
+	if slices.ContainsFunc(s.timers.atStart.With(servicelog.Reads, servicelog.Locks).Where(func(c *servicelog.Call) bool { return c.Copy != Second }), s.model.MayBeTimer) {
 		s.restore(everything)
 		s.watch.Await(2*s.Config.Lingering()+second-time.Since(s.timers.started), s.suspectsTimer)
 	}

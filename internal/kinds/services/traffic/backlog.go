@@ -14,14 +14,16 @@ import (
 
 // backlog has the parked calls.
 type backlog struct {
-	queues  servicelog.Queues
-	closed  map[string]bool // the copies whose work is parked
-	pins    int             // while there are any, no parking ends by itself
-	overdue bool            // a parking has ended by itself since Park
-	parked  []*Call
-	asked   map[string]int  // by copy: its requests that have no answer yet
-	seen    map[string]bool // the shapes of the polls that have come since the last write
-	unasked []*Call         // see TakeUnasked
+	queues    servicelog.Queues
+	closed    map[string]bool // the copies whose work is parked
+	pins      int             // while there are any, no parking ends by itself
+	overdue   bool            // a parking has ended by itself since Park
+	parked    []*Call
+	asked     map[string]int  // by copy: its requests that have no answer yet
+	seen      map[string]bool // the shapes of the polls that have come since the last write
+	lastAsked time.Time
+	served    map[string]bool  // the copies that have had a request since Begin
+	unasked   servicelog.Calls // see TakeUnasked
 }
 
 // FollowQueues says where the queued work of a service begins.
@@ -29,23 +31,20 @@ func (t *Traffic) FollowQueues(q servicelog.Queues) { t.update(func() { t.queues
 
 // Asked notes that a copy has a request, until answered is called.
 func (t *Traffic) Asked(name string) (answered func()) {
-	t.update(func() { t.asked[name]++ })
+	t.update(func() { t.asked[name], t.served[name], t.lastAsked = t.asked[name]+1, true, time.Now() })
 	return func() { t.update(func() { t.asked[name]-- }) }
 }
 
-// TakeUnasked returns a call of each shape that a copy has sent without a request, since it was last called.
-// Of a companion, only the first call since Begin counts, because the others are the work that it has found.
+// TakeUnasked returns a call of each shape that each copy has sent without a request, since it was last called.
+// Work does not count: that is what follows a poll which has found some, or the first call of a companion since Begin.
+// A call of the second copy is marked as background if no request to that copy has come before it since Begin.
 func (t *Traffic) TakeUnasked() (all servicelog.Calls) {
-	t.update(func() {
-		for _, c := range t.unasked {
-			all = append(all, new(c.Call))
-		}
-		t.unasked = nil
-	})
+	t.update(func() { all, t.unasked = t.unasked, nil })
 	return all
 }
 
-// Park parks the queued work of all copies from now on. It reports whether work has begun by itself since the last call.
+// Park parks the queued work of all copies from now on. It reports whether work has begun by itself since the last call,
+// or whether a call has had half of its parking.
 func (t *Traffic) Park() (overdue bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -53,7 +52,7 @@ func (t *Traffic) Park() (overdue bool) {
 		t.closed[name] = true
 	}
 	overdue, t.overdue = t.overdue, false
-	return overdue
+	return overdue || slices.ContainsFunc(t.parked, func(c *Call) bool { return time.Since(c.parkedAt) > servicelog.LongestParking/2 })
 }
 
 // Pin keeps parked work from beginning by itself, until unpin is called.
@@ -128,11 +127,14 @@ func (t *Traffic) parks(c *Call, reply bool) bool {
 
 // park takes a call that is stopped out of the story. Its copy is admitted before a client would give up on it.
 func (t *Traffic) park(c *Call) {
+	c.parkedAt = time.Now()
 	t.parked, t.calls = append(t.parked, c), slices.DeleteFunc(t.calls, func(other *Call) bool { return other == c })
 	var expire func()
 	expire = func() {
 		t.update(func() {
-			if isParked := slices.Contains(t.parked, c); isParked && t.pins > 0 {
+			// A poll from before a request must not slip in between that request and the next.
+			waits := t.pins > 0 || c.Background && time.Since(t.lastAsked) < servicelog.LongestParking
+			if isParked := slices.Contains(t.parked, c); isParked && waits {
 				time.AfterFunc(servicelog.LongestParking/10, expire)
 			} else if isParked {
 				t.overdue = true
@@ -157,10 +159,13 @@ func (t *Traffic) followWork(c *Call) {
 		return
 	}
 	const mostUnasked = 100
-	works := func(other *Call) bool { return other.Copy == c.Copy && !other.Background && other.Objects != nil }
-	if t.asked[c.Copy] == 0 && len(t.unasked) < mostUnasked && !slices.ContainsFunc(t.unasked, func(other *Call) bool { return other.Shape == c.Shape }) &&
-		(!servicelog.IsCompanion(c.Copy) || !slices.ContainsFunc(t.calls, works)) {
-		t.unasked = append(t.unasked, c)
+	works := func(other *Call) bool {
+		return other.Copy == c.Copy && (other.Polled || servicelog.IsCompanion(c.Copy) && !other.Background && other.Objects != nil)
+	}
+	isKnown := func(other *servicelog.Call) bool { return other.Shape == c.Shape && other.Copy == c.Copy }
+	if t.asked[c.Copy] == 0 && len(t.unasked) < mostUnasked && !slices.ContainsFunc(t.unasked, isKnown) && !slices.ContainsFunc(t.calls, works) {
+		t.unasked = append(t.unasked, new(c.Call))
+		t.unasked.Last().Background = c.Copy == t.copies[1] && !t.served[c.Copy]
 	}
 	if c.Does.Any(fact.Writes | fact.Unknown) {
 		clear(t.seen)
@@ -173,12 +178,12 @@ func (t *Traffic) followWork(c *Call) {
 }
 
 // findsWork reports whether a poll of a service, which has got some rows or items, has found work.
-// Some polls always get rows, so the first one after a write counts too.
+// Some polls always get rows, so the first one after a write counts too, unless its copy has a request whose calls would look like work.
 func (t *Traffic) findsWork(c *Call, isUnusual bool) bool {
 	if !t.queues.Polls[c.Shape] {
 		return t.queues.Followed && (c.Waited() && c.Protocol == "RESP" || t.queues.AnyPoll && isUnusual)
 	}
-	isFirst := !t.seen[c.Shape] && slices.ContainsFunc(t.calls, func(other *Call) bool { return !other.Background })
+	isFirst := !t.seen[c.Shape] && t.asked[c.Copy] == 0 && slices.ContainsFunc(t.calls, func(other *Call) bool { return !other.Background })
 	t.seen[c.Shape] = true
 	return isUnusual || isFirst
 }

@@ -23,7 +23,8 @@ type Call struct {
 	connection *connection
 	gate       chan struct{} // nil unless the call or its reply is to be held back
 	stopped    bool          // it has reached that gate
-	held       []byte        // the data from its beginning on, while it is stopped
+	parkedAt   time.Time
+	held       []byte // the data from its beginning on, while it is stopped
 }
 
 type connection struct {
@@ -82,6 +83,7 @@ func (t *Traffic) Begin() { t.update(t.begin) }
 
 func (t *Traffic) begin() {
 	t.began, t.calls, t.counts, t.setups = time.Now(), nil, map[[3]string]int{}, map[*connection]time.Time{}
+	t.served = map[string]bool{}
 }
 
 // Take returns copies of the calls so far, and begins anew without missing one.
