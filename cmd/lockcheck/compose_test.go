@@ -303,15 +303,25 @@ func TestComposeErrorsShowTheLog(t *testing.T) {
 // BenchmarkCompose plays all stories of the example's repaired service, in containers and as local processes.
 // The worker is left out, because its polls would hide the difference.
 func BenchmarkCompose(b *testing.B) {
+	withArguments := func(args ...string) func() *exec.Cmd {
+		return func() *exec.Cmd {
+			return lockcheck(b, append([]string{"program", "--json", "--request", debit}, args...)...)
+		}
+	}
+	compareWholeTests(b, withArguments("compose.yaml", "--without", "worker"), withArguments(
+		"--backend", "redis", "--data", "postgres", "--setup", "./wallet migrate", "--env", "LISTEN=127.0.0.1:{port1}",
+		"--env", "REDIS_URL={url}", "--env", "DATABASE_URL={data.url}", "--", "./wallet", "serve",
+	))
+}
+
+// compareWholeTests runs two commands that test the repaired example with --json. It reports how much longer the first one takes.
+func compareWholeTests(b *testing.B, measured, reference func() *exec.Cmd) {
 	m := exampleTeam(b).with("REPAIRED=1")
 	var story, whole [2]time.Duration
 	for b.Loop() {
-		for i, args := range [][]string{{"compose.yaml", "--without", "worker"}, {
-			"--backend", "redis", "--data", "postgres", "--setup", "./wallet migrate", "--env", "LISTEN=127.0.0.1:{port1}",
-			"--env", "REDIS_URL={url}", "--env", "DATABASE_URL={data.url}", "--", "./wallet", "serve",
-		}} {
+		for i, cmd := range []*exec.Cmd{measured(), reference()} {
 			began := time.Now()
-			out, err := m.here(lockcheck(b, append([]string{"program", "--json", "--request", debit}, args...)...)).Output()
+			out, err := m.here(cmd).Output()
 			var total reports.Run
 			if err := errors.Join(err, json.NewDecoder(bytes.NewReader(out)).Decode(&total)); err != nil {
 				b.Fatalf("%v: %s", err, out)

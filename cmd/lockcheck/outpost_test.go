@@ -1,16 +1,10 @@
 package main
 
 import (
-	"bytes"
-	"encoding/json"
-	"errors"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/lockcheck/lockcheck/reports"
 )
 
 // enterLaptop moves the team's folder into memory that the engine cannot see, and hides the engine's files.
@@ -62,20 +56,7 @@ func TestComposeOnAForeignEngine(t *testing.T) {
 // The worker is left out, because its polls would hide the difference.
 func BenchmarkComposeOnAForeignEngine(b *testing.B) {
 	const command = `program compose.yaml --without worker --json --request '` + debit + `'`
-	m := exampleTeam(b).with("REPAIRED=1")
-	var story, whole [2]time.Duration
-	for b.Loop() {
-		for i, cmd := range []*exec.Cmd{onLaptop(b, "lockcheck "+command), exec.Command("sh", "-c", `"$0" `+command, lockcheck(b).Path)} {
-			began := time.Now()
-			out, err := m.here(cmd).Output()
-			var total reports.Run
-			if err := errors.Join(err, json.NewDecoder(bytes.NewReader(out)).Decode(&total)); err != nil {
-				b.Fatalf("%v: %s", err, out)
-			}
-			story[i], whole[i] = story[i]+total.Duration/time.Duration(total.Coverage.Stories), whole[i]+time.Since(began)
-		}
-	}
-	b.ReportMetric(story[0].Seconds()*1000/float64(b.N), "ms/story")
-	b.ReportMetric(float64(story[0])/float64(story[1]), "times-as-long/story")
-	b.ReportMetric(float64(whole[0])/float64(whole[1]), "times-as-long/test")
+	compareWholeTests(b,
+		func() *exec.Cmd { return onLaptop(b, "lockcheck "+command) },
+		func() *exec.Cmd { return exec.Command("sh", "-c", `"$0" `+command, lockcheck(b).Path) })
 }

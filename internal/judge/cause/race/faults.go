@@ -10,7 +10,7 @@ import (
 
 // blameRetry applies if a copy has lost the answer to a write, and has sent the write again.
 func blameRetry(e *evidence) *cause {
-	lost := e.own.writes.Where(func(c *call) bool { return c.HeldUntil != 0 }).First()
+	lost := e.own.writes.Held()
 	if lost == nil || !e.Had(servicelog.LostAnswer, servicelog.Delay, worklog.APITimeout) {
 		return nil
 	}

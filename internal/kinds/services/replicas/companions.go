@@ -1,12 +1,10 @@
 package replicas
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/lockcheck/lockcheck/internal/config/program"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/stage"
 )
@@ -18,8 +16,6 @@ type companion struct {
 }
 
 func (r *replica) isCompanion() bool { return servicelog.IsCompanion(r.name) }
-
-var errEndsAtOnce = errors.New(model.Succeeded)
 
 // nameOf returns the name of a companion on the stage. It avoids the names of the copies and the servers.
 func (s *session) nameOf(c companion) string {
@@ -48,7 +44,7 @@ func (s *session) dismiss(r *replica, why string) {
 	s.fail(r.Stop())
 	s.copies = slices.DeleteFunc(s.copies, func(other *replica) bool { return other == r })
 	s.seen.Absent = append(s.seen.Absent, r.name)
-	s.seen.Untested = append(s.seen.Untested, s.rig.Hide(fmt.Sprintf("the service %s, which %s", r.name, why)))
+	s.noteUntested(s.rig.Hide(fmt.Sprintf("the service %s, which %s", r.name, why)))
 }
 
 // noteCompanions says what the stories leave out of each companion. Of recorded requests, any may have given it work.
@@ -62,8 +58,6 @@ func (s *session) noteCompanions() {
 		if len(calls.Of(r.name)) == 0 {
 			line = fmt.Sprintf("the service %s, which did no work for these requests. If its work comes more than %v later, raise --linger", r.name, s.Config.Lingering())
 		}
-		if !slices.Contains(s.seen.Untested, line) {
-			s.seen.Untested = append(s.seen.Untested, line)
-		}
+		s.noteUntested(line)
 	}
 }

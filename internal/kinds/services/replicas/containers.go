@@ -101,10 +101,16 @@ func (c *containers) awaitStart(r *replica, signs startSigns) {
 		lack = fmt.Errorf("is not healthy (its check says: %w)", lack)
 	}
 	if !r.Runs() {
-		_, _ = x.Wait(c.ctx) // for its last lines
-		lack = fmt.Errorf("has ended with %w", cmp.Or(x.Err(), errors.New(model.Succeeded+": if it is a job, add --once")))
+		lack = c.endOf(x, ": if it is a job, add --once")
 	}
 	c.fail(stack.LogError{Err: fmt.Errorf("copy %s of the service %s %v", r.name, c.Config.Subject, lack), Log: x.Said.String()})
+}
+
+// endOf waits for the last output of a container that has ended, and describes that end as lackOf would.
+// The text advice is added if the exit status is 0.
+func (c *containers) endOf(x *process.Process, advice string) error {
+	_, _ = x.Wait(c.ctx) // x.Err has the status
+	return fmt.Errorf("has ended with %w", cmp.Or(x.Err(), errors.New(model.Succeeded+advice)))
 }
 
 // lackOf says why a copy is not ready yet, as the end of a sentence about it. It returns nil for a ready copy.

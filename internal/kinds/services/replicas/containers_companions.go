@@ -1,7 +1,6 @@
 package replicas
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -36,8 +35,7 @@ func (c *containers) awaitCompanion(r *replica, signs startSigns) {
 	c.awaitSigns(r, signs)
 	lack := x.Family.(*stack.Copy).AwaitHealth(ctx)
 	if !r.Runs() {
-		_, _ = x.Wait(c.ctx) // for its last lines
-		lack = fmt.Errorf("has ended with %w", cmp.Or(x.Err(), errEndsAtOnce))
+		lack = c.endOf(x, "")
 	} else if lack != nil {
 		lack = fmt.Errorf("is not healthy (its check says: %w)", lack)
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -128,6 +129,13 @@ func (s *session) learnCopies() {
 	s.noteCompanions()
 	s.seen.LocksSessions = s.traffic.LocksSessions()
 	s.learn(s.seen)
+}
+
+// noteUntested adds a line to the list "Not tested", unless the list has it.
+func (s *session) noteUntested(line string) {
+	if !slices.Contains(s.seen.Untested, line) {
+		s.seen.Untested = append(s.seen.Untested, line)
+	}
 }
 
 // open prepares the servers, the proxies and the files of the copies.

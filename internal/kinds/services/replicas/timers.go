@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -74,7 +75,7 @@ func (s service) findTimer() bool {
 	}
 	s.lookAtIdle(func() {
 		s.watch.Await(s.model.SlowestPoll(), func() bool { return sent(suspects[0]) })
-		s.watch.Await(second, func() bool { return false }) // for the rest of its tick, and for the other copy
+		sleep.For(s.ctx, second) // for the rest of its tick, and for the other copy
 	})
 	s.idle.Calls = slices.Concat(earlier.Calls, s.idle.Calls)
 	if s.timers.recurred = sent(suspects[0]); !s.timers.recurred {
@@ -86,8 +87,8 @@ func (s service) findTimer() bool {
 
 // giveUpTimer notes a timer that is too slow to wait for. Later models do not know it.
 func (s *session) giveUpTimer(poll *servicelog.Call) {
-	if line := s.rig.Hide(model.SlowTimer(poll, s.model.SlowestPoll())); !s.failed() && !slices.Contains(s.seen.Untested, line) {
-		s.seen.Untested = append(s.seen.Untested, line)
+	if !s.failed() {
+		s.noteUntested(s.rig.Hide(model.SlowTimer(poll, s.model.SlowestPoll())))
 	}
 	s.idle.Calls = s.idle.Calls.Where(func(c *servicelog.Call) bool { return c.Shape != poll.Shape })
 }
