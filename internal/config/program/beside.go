@@ -11,8 +11,8 @@ import (
 	"github.com/lockcheck/lockcheck/internal/sys/shell"
 )
 
-// Companions has the settings of the programs that use the data of a service, such as its workers.
-// [Config.Fields] explains them.
+// Companions holds the settings for a service's companions: the other programs that use its data, such as its workers.
+// [Config.Fields] explains each setting.
 type Companions struct {
 	Beside  []string `json:"beside,omitempty"` // NAME=COMMAND
 	Without []string `json:"without,omitempty"`

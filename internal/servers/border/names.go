@@ -28,7 +28,7 @@ func (b *Border) redirect(text string) (changed string, server netip.Addr) {
 	return "nameserver " + ownServer.Addr().String() + "\n" + changed, server
 }
 
-// resolve returns the answer to a query, or nil if there is none. ask gets the answer of the engine's name server.
+// resolve returns the answer to a DNS query, or nil if there is none. It calls ask to forward a query to the engine's name server.
 func (b *Border) resolve(query []byte, ask func([]byte) []byte) []byte {
 	var m dnsmessage.Message
 	if m.Unpack(query) != nil || len(m.Questions) != 1 || m.Questions[0].Type != dnsmessage.TypeA && m.Questions[0].Type != dnsmessage.TypeAAAA {

@@ -64,7 +64,7 @@ func (e endpoint) Variables() []string {
 	return []string{"DOCKER_HOST=" + e.Address, "DOCKER_CONTEXT="}
 }
 
-// client returns a client for the engine.
+// client returns an API client for the engine. In an outpost, its calls go through the user's machine.
 func (e endpoint) client() (*client.Client, error) {
 	if home.Away() {
 		return client.New(through(func(ctx context.Context) (net.Conn, error) { return dialFromHome(ctx, "") })...)
@@ -156,7 +156,7 @@ func commandEnd(cmd *exec.Cmd, said fmt.Stringer) func() error {
 	}
 }
 
-// commandConn is a connection whose other end is a command, which ends when the connection is closed.
+// commandConn is a connection to the input and output of a command. Closing the connection ends the command.
 type commandConn struct {
 	net.Conn
 	failure func() error

@@ -157,7 +157,7 @@ func (s *Stack) locate(ctx context.Context, mock url.URL) (*url.URL, error) {
 		if ports := slices.Sorted(maps.Keys(open)); port == 0 && ports != nil {
 			only, several := compose.OnlyPort(ports)
 			if port = cmp.Or(only, ports[0]); several != nil {
-				return nil, fmt.Errorf("%s has the ports %v, so it needs one as in %s:%d", p.owner, ports, p.service, port)
+				return nil, fmt.Errorf("%s has the ports %v: choose one, as in --api-mock %s:%d", p.owner, ports, p.service, port)
 			}
 		}
 		if at, ok := open[port]; ok {

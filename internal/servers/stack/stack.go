@@ -185,7 +185,7 @@ func (s *Stack) startOthers(ctx context.Context) error {
 	return nil
 }
 
-// Complete starts the services that depend on the one under test, and stops those that take no part.
+// Complete starts the services that depend on the one under test, and stops the services with the role Background.
 // A copy must be ready first. For a job, Complete starts nothing and needs no copy.
 func (s *Stack) Complete(ctx context.Context) error {
 	names := s.unstarted(func(string) bool { return !s.images.config.Once })

@@ -61,7 +61,7 @@ func (m *Model) Deferrals() (orders [][]int) {
 	return orders
 }
 
-// DeferralMatters reports whether two of some requests, in their order, have a run with deferred work in the specification.
+// DeferralMatters reports whether the specification has a deferred run for any two requests of order, taken in that order.
 func (m *Model) DeferralMatters(order []int) bool {
 	for n, i := range order {
 		for _, j := range order[n+1:] {
@@ -150,7 +150,7 @@ func (m *Model) deferredView(o Deferred) view {
 	return v
 }
 
-// follow notes which of its steps a request sends while the work of an earlier one is queued, given its calls.
+// follow sets Follows[earlier]. calls is what this request sent while the work of request earlier was still queued.
 func (p *Profile) follow(earlier int, calls servicelog.Calls) {
 	if p.Follows == nil {
 		p.Follows = map[int]servicelog.Calls{}

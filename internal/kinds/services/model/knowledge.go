@@ -32,7 +32,7 @@ type Profile struct {
 	Steps []Step // those of a companion are among them if the request waits for it
 	// Work has the calls of the work that the request queues for a companion or a timer.
 	Work servicelog.Calls
-	// Follows has the steps that the request sends while the work of an earlier one is still queued, by the index of that one.
+	// Follows[i] lists the steps that this request still sends when request i has come first and its work is still queued.
 	Follows map[int]servicelog.Calls
 	Took    time.Duration
 	Pause   time.Duration // the longest one between its calls

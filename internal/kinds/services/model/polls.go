@@ -17,8 +17,8 @@ import (
 // workPoll is a poll that an idle copy sends again and again.
 type workPoll struct {
 	*servicelog.Call
-	// Several loops may send polls of one shape, each for its own queue. exact means that the bytes tell this loop from
-	// the others. Otherwise a poll that finds nothing tells about all of them only if it comes at least cycle after a write.
+	// Several loops may send polls of one shape, each for its own queue. If exact is set, the bytes of a poll identify its loop.
+	// Otherwise an empty poll proves that all queues are empty only if it comes at least cycle after the last write.
 	exact           bool
 	interval, cycle time.Duration    // interval is the longest time between two such polls of one copy
 	prompted        bool             // news from the server leads to it, so nobody need wait for it
@@ -111,8 +111,9 @@ func (m *Model) Unpolled(run Run) *servicelog.Call {
 	return nil
 }
 
-// MayBeTimer reports whether a call looks at data that the requests change, although no request or poll is known to send it.
-// A first try may have met the timer by chance, so it does not count for a call that is marked as background.
+// MayBeTimer reports whether a call may come from an unknown timer: it uses data that the requests change, and it is
+// neither a known poll nor a call of a first try. A first try may contain a timer's call by chance, so the first tries
+// are not checked if c is marked as background.
 func (m *Model) MayBeTimer(c *servicelog.Call) bool {
 	isLike := func(other *servicelog.Call) bool { return other.Shape == c.Shape }
 	return c.Objects != nil && !slices.ContainsFunc(m.Polls, isLike) &&

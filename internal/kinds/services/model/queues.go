@@ -14,7 +14,7 @@ import (
 
 // Backlog is what the first tries have shown about queued work.
 type Backlog struct {
-	// WorkQuiet is the silence after which queued work has ended. It is 0 if no request queues any.
+	// WorkQuiet is how long the copies must be silent before queued work counts as finished. It is 0 if no request queues work.
 	WorkQuiet time.Duration
 
 	polls   []workPoll
@@ -148,8 +148,8 @@ func (m *Model) learnAwaited(run Run) {
 		slices.ContainsFunc(m.Interpret(run.Calls).Work(), func(c *servicelog.Call) bool { return c.Sent < r.Answered })
 }
 
-// Due returns the time within which a poll should come that has not yet seen all writes, or 0 if there is none.
-// calls has the background too.
+// Due returns how long the next poll may take, if a write in calls has not been followed by a poll. Otherwise it returns 0.
+// calls must include the background calls.
 func (m *Model) Due(calls servicelog.Calls) (within time.Duration) {
 	for _, p := range m.polls {
 		fed := int64(0) // when a write has last become visible that no poll has seen
@@ -168,8 +168,8 @@ func (m *Model) Due(calls servicelog.Calls) (within time.Duration) {
 	return within
 }
 
-// IsServed reports whether polls have found work as often for each write as in the first tries. A further poll would then
-// only confirm that the queues are empty. calls has the background too.
+// IsServed reports whether the polls in calls have found as much work per write as they did in the first tries.
+// A further poll would then only confirm that the queues are empty. calls must include the background calls.
 func (m *Model) IsServed(calls servicelog.Calls) bool {
 	for _, p := range m.polls {
 		rounds, feeds := p.count(calls, false)

@@ -25,7 +25,7 @@ func (s *session) nameOf(c companion) string {
 	return c.Name
 }
 
-// launchCompanions starts those that the service depends on, or else the others.
+// launchCompanions starts the companions that the service depends on if early is true, and all others if it is false.
 func (s *session) launchCompanions(early bool) {
 	for _, r := range slices.Clone(s.copies[2:]) {
 		if r.early == early {
@@ -34,7 +34,7 @@ func (s *session) launchCompanions(early bool) {
 	}
 }
 
-// awaitSigns waits until a companion has called a server. One that only takes requests calls none, so sleep counts too.
+// awaitSigns waits until a companion has called a server, or has slept for two seconds. A companion that only serves requests calls no server.
 func (s *session) awaitSigns(r *replica, signs startSigns) {
 	s.watch.AwaitSleep(r, 2*second, s.Config.Timeout, signs.talked)
 }
@@ -47,7 +47,8 @@ func (s *session) dismiss(r *replica, why string) {
 	s.noteUntested(s.rig.Hide(fmt.Sprintf("the service %s, which %s", r.name, why)))
 }
 
-// noteCompanions says what the stories leave out of each companion. Of recorded requests, any may have given it work.
+// noteCompanions adds a line to "Not tested" for each companion. In a test with recorded requests, a companion counts as
+// having worked if it did so for any of them.
 func (s *session) noteCompanions() {
 	calls := s.model.Steps()
 	if app, records := s.driver.(*application); records {

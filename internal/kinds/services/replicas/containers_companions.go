@@ -26,8 +26,8 @@ func (c *containers) enlistCompanions() map[string]string {
 	return services
 }
 
-// awaitCompanion waits until a companion has started. The test goes on without one that fails at its first start, unless the
-// service depends on it: a compose file often has workers that need more than a developer's machine offers.
+// awaitCompanion waits until a companion has started. If its first start fails, the test continues without it, because many
+// workers cannot run on a developer's machine. The test fails if the service depends on the companion, or if a later start fails.
 func (c *containers) awaitCompanion(r *replica, signs startSigns) {
 	x := r.Process()
 	ctx, cancel := c.Config.Limited(c.ctx)

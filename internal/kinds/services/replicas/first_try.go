@@ -26,7 +26,8 @@ func (s service) watchIdle(spans ...time.Duration) {
 	})
 }
 
-// lookAtIdle lets the model learn what the idle copies do while a function waits. Their calls are background from then on.
+// lookAtIdle records what the idle copies do until wait returns, and passes that to the model.
+// From then on, calls like the recorded ones count as background.
 func (s service) lookAtIdle(wait func()) {
 	s.beginIdle()
 	wait()
@@ -45,14 +46,14 @@ func (s service) beginIdle() {
 	s.restored = time.Now()
 }
 
-// mark takes the data as it is for the initial data. Before a recording, nothing follows the data yet.
+// mark makes the current data the initial data. It does nothing before a recording, when no data is tracked yet.
 func (s *session) mark() {
 	if s.data != nil {
 		s.fail(s.data.Mark(s.ctx))
 	}
 }
 
-// watchAtFirst is the first look at the idle copies. Nearly all companions have timers, so their silence does not end it.
+// watchAtFirst watches the idle copies for the first time. With companions it never stops early, because nearly all of them have timers.
 func (s service) watchAtFirst() {
 	if len(s.copies) == 2 {
 		s.watchIdle(second, 2*second)

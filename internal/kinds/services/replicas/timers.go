@@ -31,8 +31,8 @@ func (s *session) noteStart() {
 	s.timers.started, s.timers.atStart = time.Now(), append(s.timers.atStart, s.traffic.TakeUnasked()...)
 }
 
-// forgetUnasked keeps the calls of all copies but the second from counting as those of a timer. The first copy goes on
-// with a request that a story has given up, and the tests send their requests past the session.
+// forgetUnasked discards the unasked calls of every copy but the second, so that they do not count as a timer's. The others
+// may be working on a request that the session does not track: one that a story has abandoned, or one from the tests.
 func (s *session) forgetUnasked() { s.suspect(s.traffic.TakeUnasked().Of(Second)) }
 
 // suspectsTimer reports whether a copy has looked at the data of the requests, without a request and for no known reason.
@@ -49,8 +49,8 @@ func (s *session) suspect(unasked servicelog.Calls) {
 	}
 }
 
-// awaitTimers follows the first tries. Many timers first run when their copy starts, so a read of the requests' data
-// at that time gets a while to come again.
+// awaitTimers runs after the first tries, and ends the serial runs if it suspects a timer. Many timers first run when their
+// copy starts. So if a copy read the requests' data at its start, awaitTimers waits a while for that read to come again.
 func (s service) awaitTimers() {
 	if slices.ContainsFunc(s.timers.atStart.With(servicelog.Reads, servicelog.Locks).Where(func(c *servicelog.Call) bool { return c.Copy != Second }), s.model.MayBeTimer) {
 		s.restore(everything)

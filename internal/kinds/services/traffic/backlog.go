@@ -29,22 +29,22 @@ type backlog struct {
 // FollowQueues says where the queued work of a service begins.
 func (t *Traffic) FollowQueues(q servicelog.Queues) { t.update(func() { t.queues = q }) }
 
-// Asked notes that a copy has a request, until answered is called.
+// Asked records that a copy is serving a request. The caller must call answered when that request has ended.
 func (t *Traffic) Asked(name string) (answered func()) {
 	t.update(func() { t.asked[name], t.served[name], t.lastAsked = t.asked[name]+1, true, time.Now() })
 	return func() { t.update(func() { t.asked[name]-- }) }
 }
 
-// TakeUnasked returns a call of each shape that each copy has sent without a request, since it was last called.
-// Work does not count: that is what follows a poll which has found some, or the first call of a companion since Begin.
-// A call of the second copy is marked as background if no request to that copy has come before it since Begin.
+// TakeUnasked returns and forgets the calls that copies have sent while they served no request, one for each copy and shape.
+// It leaves out queued work: the calls after a poll that has found work, and a companion's calls after its first since Begin.
+// A call of the second copy is marked as background if that copy has had no request since Begin.
 func (t *Traffic) TakeUnasked() (all servicelog.Calls) {
 	t.update(func() { all, t.unasked = t.unasked, nil })
 	return all
 }
 
-// Park parks the queued work of all copies from now on. It reports whether work has begun by itself since the last call,
-// or whether a call has had half of its parking.
+// Park parks the queued work of all copies from now on. overdue is true if parked work has been admitted automatically
+// since the last Park, or if a call has been parked for more than half of LongestParking.
 func (t *Traffic) Park() (overdue bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
