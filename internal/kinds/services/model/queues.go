@@ -202,6 +202,25 @@ func ledToWork(calls servicelog.Calls, poll *servicelog.Call) bool {
 	return next != nil && !next.Background && next.Shape != poll.Shape
 }
 
+// HasItem reports whether one copy has taken an item, and has not asked for the next. own must have only the calls of that
+// copy, with the background. The next poll may be far away, so the last call of the work in a first try also ends an item.
+func (m *Model) HasItem(own servicelog.Calls) bool {
+	taken, work := m.lastItem(own)
+	return taken != nil && (taken.Waited() || !slices.ContainsFunc(m.serial.firstTries, func(first Run) bool {
+		_, usual := m.lastItem(first.Calls.Where(func(c *servicelog.Call) bool { return !c.Background }))
+		return len(usual) > 0 && len(work.Where(usual.Last().Resembles)) >= len(usual.Where(usual.Last().Resembles))
+	}))
+}
+
+// lastItem returns the last call that has asked for work, and the later calls of its copy. Both are nil if that call has got no item.
+func (m *Model) lastItem(calls servicelog.Calls) (taken *servicelog.Call, work servicelog.Calls) {
+	polls := m.Queues().Polls
+	if taken = calls.Where(func(c *servicelog.Call) bool { return c.Waited() || polls[c.Shape] }).Last(); taken == nil || !taken.Polled {
+		return nil, nil
+	}
+	return taken, calls.After(taken).Of(taken.Copy).Where(func(c *servicelog.Call) bool { return !c.Background })
+}
+
 // IsDrained reports whether a story has exactly the changes of a serial run, so that no queue can have a further item.
 func (m *Model) IsDrained(s *Story) bool {
 	serial, explained := m.Log(s).Explanation()

@@ -61,13 +61,14 @@ func (s *session) drain(how shift) {
 	}
 	for s.traffic.Admit(companions...); !s.failed(); {
 		how.rest()
+		resumes := s.awaitPausedWork(how.since)
 		s.traffic.Park()
 		s.traffic.Admit(companions...)
 		due := s.model.Due(s.callsSince(how.since))
 		if s.worksSince(began) {
 			timers = s.copies[:2]
 		}
-		if !s.hasParkedWork() && due == 0 || how.enough() {
+		if !resumes && (!s.hasParkedWork() && due == 0 || how.enough()) {
 			return
 		}
 		patience := 2*due + second
@@ -76,10 +77,25 @@ func (s *session) drain(how shift) {
 		}
 		if s.watch.Since(began) > s.Config.Timeout {
 			s.doubt("the queued work has not ended within %v: if it needs longer, raise --timeout", s.Config.Timeout)
-		} else if !s.awaitPoll(timers, how.since, patience) {
+		} else if !resumes && !s.awaitPoll(timers, how.since, patience) {
 			return
 		}
 	}
+}
+
+// awaitPausedWork waits while a silent copy is in the middle of an item, and reports whether a copy has sent a further call.
+// Otherwise that call would count for the next run. It does not wait while a call is held back, which may be the cause of the silence.
+func (s *session) awaitPausedWork(from int64) (resumes bool) {
+	since := s.traffic.Now()
+	isPaused := func(r *replica) bool {
+		return !s.traffic.Parked(r.name, false) && s.model.HasItem(s.callsSince(from).Of(r.name)) && r.Runs() &&
+			s.watch.Since(s.traffic.Activity(r.name, from).Last) < s.model.SlowestPoll()
+	}
+	s.watch.Await(s.model.SlowestPoll(), func() bool {
+		resumes = s.worksSince(since)
+		return resumes || slices.ContainsFunc(namesOf(s.copies), s.watch.Holds) || !slices.ContainsFunc(s.copies, isPaused)
+	})
+	return resumes
 }
 
 func (s *session) isServed(since int64) bool {

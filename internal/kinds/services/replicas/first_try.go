@@ -61,7 +61,7 @@ func (s service) watchAtFirst() {
 	}
 	s.admitAll()
 	sleep.For(s.ctx, second)
-	s.watchIdle(2 * s.Config.Lingering())
+	s.watchIdle(2 * max(second, s.Config.Lingering()))
 }
 
 // tryFirst sends a request for the first time, and watches what the copies do after its answer.

@@ -1,4 +1,5 @@
 """Requests that queue work for a worker or a timer. QUEUE chooses how the worker gets it, and LOCKS repairs that work."""
+import itertools
 import os
 import socket
 import sys
@@ -9,6 +10,7 @@ import redis as redis_py
 QUEUE, LOCKS, TIMER = os.getenv("QUEUE", "list"), os.getenv("LOCKS"), os.getenv("TIMER")
 HOST, PORT = os.environ["BROKER"].split(":")
 kv = redis_py.Redis(HOST, PORT, decode_responses=True)
+taken = itertools.count(1)
 
 SCHEMA = """
 CREATE TABLE orders (id int PRIMARY KEY, status text); INSERT INTO orders VALUES (1, 'paid');
@@ -41,13 +43,17 @@ def enqueue(name):
         kv.rpush("jobs", name)
 
 
+def dawdle():
+    """With DELAYS, some items take much longer than the first ones."""
+    if os.getenv("DELAYS") and next(taken) % 4 == 0:
+        time.sleep(1.5)
+
+
 def items():
     if QUEUE == "nats":
         lines = nats("SUB jobs 1")
-        for n, _ in enumerate(line for line in lines if line.startswith("MSG")):
-            name = next(lines).strip()
-            time.sleep(1.5 if os.getenv("DELAYS") and n % 4 == 3 else 0)
-            yield name
+        for _ in (line for line in lines if line.startswith("MSG")):
+            yield next(lines).strip()
     while QUEUE == "blocking":
         yield kv.blpop("jobs")[1]
     while True:
@@ -180,6 +186,7 @@ def sweep():
         if LOCKS:
             sql("SELECT pg_advisory_xact_lock(1)")
         if pending := one("SELECT pending FROM meters"):
+            dawdle()
             sql("UPDATE meters SET billed = billed + %s, pending = 0", pending)
 
 
@@ -192,4 +199,5 @@ elif sys.argv[1] == "work":
     @every(1)
     def work():
         for name in items():
+            dawdle()
             guarded(globals()[name])
