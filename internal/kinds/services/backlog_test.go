@@ -12,7 +12,7 @@ import (
 	"github.com/lockcheck/lockcheck/reports"
 )
 
-// Every fourth item is silent for much longer than the first. If a serial run ended in that silence, the next would get its calls.
+// Later items are silent for much longer than the first. If a serial run ended in that silence, the next would get its calls.
 func TestASlowItemCountsForItsOwnRun(t *testing.T) {
 	serverstest.Long(t)
 	needServers(t)

@@ -52,7 +52,7 @@ func (m *Model) HasTimer(name string) bool {
 
 // broker returns a server whose protocol is unknown, and through which a request has reached a companion, or "".
 func (m *Model) broker() string {
-	for _, run := range m.serial.firstTries {
+	for _, run := range slices.Concat(m.serial.firstTries, m.earlier) {
 		if c := m.Interpret(run.Calls).Where(func(c *servicelog.Call) bool { return c.Protocol == "" }).First(); c != nil && run.Calls.Companions() != nil {
 			return c.Server
 		}

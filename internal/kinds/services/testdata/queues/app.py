@@ -44,8 +44,8 @@ def enqueue(name):
 
 
 def dawdle():
-    """With DELAYS, some items take much longer than the first ones."""
-    if os.getenv("DELAYS") and next(taken) % 4 == 0:
+    """With DELAYS, all items but the first two take much longer."""
+    if os.getenv("DELAYS") and next(taken) > 2:
         time.sleep(1.5)
 
 
