@@ -36,7 +36,8 @@ func TestComposeChargeOverHTTPS(t *testing.T) {
 	args := briefly("compose.yaml", "--request", "POST /invoices/1/pay", "--api", "payments")
 	m.program(t, exitViolation, `POST /v1/charges was called 2 times instead of 1.*Cause Outside call without an idempotency key`, args...)
 	m.with("REPAIRED=1").program(t, exitOK, `Played all .*Passed[.:]`, args...)
-	m.program(t, exitOK, `not seen: the calls of billing to payments, which are encrypted.*Passed in part: the calls to payments were not seen`, briefly(args[:3:3]...)...)
+	// Timing decides how many chunks an encrypted call has. So a story may miss its chunk, which the result names first.
+	m.program(t, exitOK, `not seen: the calls of billing to payments, which are encrypted.*Passed in part: (only \d+ of \d+ planned stories were tested; )?the calls to payments were not seen`, briefly(args[:3:3]...)...)
 	m.expect(t, exec.Command("cmp", "cert.pem", "before"), 0, "")
 	t.Run("on a foreign engine", func(t *testing.T) {
 		m.expect(t, onLaptop(t, "lockcheck program '"+strings.Join(args, "' '")+"' || true"), exitOK, `lockcheck runs there.*POST /v1/charges was called 2 times`)
