@@ -202,8 +202,8 @@ func ledToWork(calls servicelog.Calls, poll *servicelog.Call) bool {
 	return next != nil && !next.Background && next.Shape != poll.Shape
 }
 
-// HasItem reports whether one copy has taken an item, and has not asked for the next. own must have only the calls of that
-// copy, with the background. The next poll may be far away, so the last call of the work in a first try also ends an item.
+// HasItem reports whether a copy is in the middle of an item, given its own calls with the background. An item ends when the copy
+// asks for the next. A poll may be seconds away, so a polled item also ends with the call that ended the work of a first try.
 func (m *Model) HasItem(own servicelog.Calls) bool {
 	taken, work := m.lastItem(own)
 	return taken != nil && (taken.Waited() || !slices.ContainsFunc(m.serial.firstTries, func(first Run) bool {

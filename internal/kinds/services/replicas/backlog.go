@@ -83,8 +83,8 @@ func (s *session) drain(how shift) {
 	}
 }
 
-// awaitPausedWork waits while a silent copy is in the middle of an item, and reports whether a copy has sent a further call.
-// Otherwise that call would count for the next run. It does not wait while a call is held back, which may be the cause of the silence.
+// awaitPausedWork waits while a copy is silent in the middle of an item, so that its next call does not count for the next run.
+// It reports whether a further call has come. It does not wait while a call is held back, because the hold may cause the silence.
 func (s *session) awaitPausedWork(from int64) (resumes bool) {
 	since := s.traffic.Now()
 	isPaused := func(r *replica) bool {
