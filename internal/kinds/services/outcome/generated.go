@@ -21,11 +21,19 @@ type pair struct {
 // grains are the ways to cut a text into words, from the finest to the whole text. A column gets the finest
 // with which equal runs have the same text between the words.
 var grains = []*regexp.Regexp{
-	regexp.MustCompile(`\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d(?::?\d\d)?)?|\w{3}, \d\d \w{3} \d{4} [\d:]{8} GMT|` +
-		`[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}|[\w+/-]*[a-z\d][A-Z][\w+/-]*=*|\d+\.\d+[\pL\pN]*|[\pL\pN]+`),
+	finest(`[a-z\d][A-Z]`),
 	regexp.MustCompile(`[\pL\pN_+/=.-]+`),
 	regexp.MustCompile(`(?s).+`),
 }
+
+// finest returns the pattern of times, UUIDs, numbers, plain words, and ids such as "payouts/W3MC". sign matches what marks such an id.
+func finest(sign string) *regexp.Regexp {
+	return regexp.MustCompile(`\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d(?::?\d\d)?)?|\w{3}, \d\d \w{3} \d{4} [\d:]{8} GMT|` +
+		`[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}|[\w+/-]*` + sign + `[\w+/-]*=*|\d+\.\d+[\pL\pN]*|[\pL\pN]+`)
+}
+
+// capitals is the finest grain for a long id that lacks the usual sign. A short id lacks it so often that its column gets a coarser grain.
+var capitals = finest(`(?:[a-z\d][A-Z]|[A-Z]{8})`)
 
 // hole stands for a word in the shape of a text.
 const hole = "\x00"
@@ -37,7 +45,11 @@ func cut(text string, grain int) (shape string, words []string) {
 	if isUUID || text != "" && strings.Trim(text, lower) == "" { // the usual values need no search
 		return hole, []string{text}
 	}
-	shape = grains[grain].ReplaceAllStringFunc(strings.ReplaceAll(text, hole, "\x01"), func(word string) string {
+	return cutAt(text, grains[grain])
+}
+
+func cutAt(text string, pattern *regexp.Regexp) (shape string, words []string) {
+	shape = pattern.ReplaceAllStringFunc(strings.ReplaceAll(text, hole, "\x01"), func(word string) string {
 		words = append(words, word)
 		return hole
 	})
@@ -253,6 +265,20 @@ type word struct {
 	at   spot
 }
 
+// cut returns the shape and the words of a value. A random id may have only capitals by chance. It is then still one word,
+// if that gives the value a shape that the serial runs have had.
+func (v *variation) cut(value string) (shape string, words []string) {
+	isGenerated := func(shape string) bool {
+		return slices.ContainsFunc(slices.Collect(maps.Keys(v.words)), func(at position) bool { return at.shape == shape })
+	}
+	if shape, words = cut(value, v.grain); v.grain == 0 && !isGenerated(shape) {
+		if joined, ids := cutAt(value, capitals); isGenerated(joined) {
+			return joined, ids
+		}
+	}
+	return shape, words
+}
+
 // wordsOf returns the shape and the words of a value in a row of some form. words is nil if none of them is generated.
 func (g *generated) wordsOf(c contents.Change, form, name, value string) (shape string, words []word) {
 	v := g.variations[fieldOf(c, name, form)]
@@ -262,7 +288,7 @@ func (g *generated) wordsOf(c contents.Change, form, name, value string) (shape 
 	if v == nil || len(v.words) == 0 || value == null {
 		return "", nil
 	}
-	shape, texts := cut(value, v.grain)
+	shape, texts := v.cut(value)
 	for n, text := range texts {
 		at := position{shape, n}
 		words = append(words, word{text, v.words[at], spot{fieldOf(c, name, ""), at}})

@@ -60,6 +60,7 @@ func TestGeneratedValuesHideNoDamage(t *testing.T) {
 	const numbers, log = "invoices: number=%d\ninvoices: number=%d", "log: text=order/%d/costs/%d"
 	const renewed = "plans: id=1 until=%s was id=1 until=2040-01-01T00:00:00Z"
 	const workers = "sent: by=%s\nsent: by=%s\nsent: by=%s n=%d"
+	const payout, numbered = "payouts: text=payouts/%s,cents:%d", "invoices: number=INV-%s\ninvoices: number=INV-%s"
 	t0, hour := now.Unix(), int64(3600)
 	for name, c := range map[string]struct{ first, second, same, damaged Changes }{
 		"money goes to the wrong new account": {changes(payment, 1, 2, 1), changes(payment, 3, 4, 3), changes(payment, 9, 7, 9), changes(payment, 5, 6, 6)},
@@ -71,6 +72,9 @@ func TestGeneratedValuesHideNoDamage(t *testing.T) {
 		"a column has ids and amounts":        {changes(settings, 71, 5), changes(settings, 72, 5), changes(settings, 5, 5), changes(settings, 73, 6)},
 		"a text loses an id":                  {changes(pins, "1", "2", "1,2,"), changes(pins, "3", "4", "3,4,"), changes(pins, "6", "5", "5,6,"), changes(pins, "7", "8", "8,")},
 		"ids with dashes of their own":        {changes(pins, "a-1", "b2", "a-1,b2,"), changes(pins, "c3", "d4", "c3,d4,"), changes(pins, "e5", "f-6", "e5,f-6,"), changes(pins, "g7", "h8", "h8,")},
+		"an id has no digit by chance":        {changes(payout, "W3MC", 70), changes(payout, "K7QZ", 70), changes(payout, "WMCZFDGV", 70), changes(payout, "WMCZFDGV", 140)},
+		"an id without a digit is used twice": {changes(numbered, "W3MC", "A2BC"), changes(numbered, "K7QZ", "D4EF"), changes(numbered, "WMCZFDGV", "G5HJ"), changes(numbered, "WMCZFDGV", "WMCZFDGV")},
+		"a word replaces an id":               {changes(payout, "W3MC", 70), changes(payout, "K7QZ", 70), changes(payout, "WMCZFDGV", 70), changes(payout, "NONE", 70)},
 		"an amount beside an id in a text":    {changes(log, 1, 70), changes(log, 2, 70), changes(log, 70, 70), changes(log, 3, 140)},
 		"a number is handed out twice":        {changes(numbers, 1, 2), changes(numbers, 3, 4), changes(numbers, 9, 7), changes(numbers, 5, 5)},
 		"the names of copies are no ids":      {changes(workers, "A", "B", "A", 1), changes(workers, "B", "A", "B", 1), changes(workers, "A", "A", "A", 1), changes(workers, "A", "B", "A", 2)},
