@@ -214,8 +214,10 @@ func (m *Model) HasItem(own servicelog.Calls) bool {
 
 // lastItem returns the last call that has asked for work, and the later calls of its copy. Both are nil if that call has got no item.
 func (m *Model) lastItem(calls servicelog.Calls) (taken *servicelog.Call, work servicelog.Calls) {
-	polls := m.Queues().Polls
-	if taken = calls.Where(func(c *servicelog.Call) bool { return c.Waited() || polls[c.Shape] }).Last(); taken == nil || !taken.Polled {
+	asksForWork := func(c *servicelog.Call) bool {
+		return c.Waited() || slices.ContainsFunc(m.polls, func(p workPoll) bool { return p.Shape == c.Shape })
+	}
+	if taken = calls.Where(asksForWork).Last(); taken == nil || !taken.Polled {
 		return nil, nil
 	}
 	return taken, calls.After(taken).Of(taken.Copy).Where(func(c *servicelog.Call) bool { return !c.Background })

@@ -268,15 +268,22 @@ type word struct {
 // cut returns the shape and the words of a value. A random id may have only capitals by chance. It is then still one word,
 // if that gives the value a shape that the serial runs have had.
 func (v *variation) cut(value string) (shape string, words []string) {
-	isGenerated := func(shape string) bool {
-		return slices.ContainsFunc(slices.Collect(maps.Keys(v.words)), func(at position) bool { return at.shape == shape })
-	}
-	if shape, words = cut(value, v.grain); v.grain == 0 && !isGenerated(shape) {
-		if joined, ids := cutAt(value, capitals); isGenerated(joined) {
+	if shape, words = cut(value, v.grain); v.grain == 0 && !v.hasShape(shape) {
+		if joined, ids := cutAt(value, capitals); v.hasShape(joined) {
 			return joined, ids
 		}
 	}
 	return shape, words
+}
+
+// hasShape reports whether the serial runs have had a generated word in a value with some shape.
+func (v *variation) hasShape(shape string) bool {
+	for at := range v.words {
+		if at.shape == shape {
+			return true
+		}
+	}
+	return false
 }
 
 // wordsOf returns the shape and the words of a value in a row of some form. words is nil if none of them is generated.
