@@ -139,7 +139,8 @@ func (p *Project) canAccompany(s types.ServiceConfig) bool {
 	})
 }
 
-// mayUseData reports whether a service runs the team's own code with a server, in a network of its own.
+// mayUseData reports whether a service uses a server or looks like a worker. It is false for tools, and for services
+// without a network namespace of their own or without a network.
 func (p *Project) mayUseData(s types.ServiceConfig) bool {
 	if isTool(s) || strings.HasPrefix(s.NetworkMode, types.ServicePrefix) || s.NetworkMode == "none" {
 		return false

@@ -49,7 +49,8 @@ func (s *Stack) installAuthority(ctx context.Context) error {
 		return nil
 	}
 	t, variables := &trust{Stack: s, found: map[string][]authority.File{}, derived: map[string]string{}}, map[string]types.MappingWithEquals{}
-	for name := range s.source.Services { // replaced services too, because the clients of one trust the issuer of its certificate
+	// The services that {api} replaces are searched too: their certificates show which authority their clients trust.
+	for name := range s.source.Services {
 		for _, v := range t.bindsOf(name) {
 			if _, known := t.found[v.Source]; !known {
 				texts, err := readMount(v.Source)

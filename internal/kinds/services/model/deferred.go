@@ -61,7 +61,8 @@ func (m *Model) Deferrals() (orders [][]int) {
 	return orders
 }
 
-// DeferralMatters reports whether the specification has a deferred run for any two requests of order, taken in that order.
+// DeferralMatters reports whether order has two requests that give another accepted result if the second is sent
+// before the queued work of the first has run.
 func (m *Model) DeferralMatters(order []int) bool {
 	for n, i := range order {
 		for _, j := range order[n+1:] {

@@ -42,8 +42,8 @@ func (m *Model) AwaitsPolls() bool {
 	return slices.ContainsFunc(m.polls, func(p workPoll) bool { return !p.prompted })
 }
 
-// HasTimer reports whether a copy polls for queued work when it is idle. A short look may have shown the timer of only
-// one copy, so a copy lacks it only if the other has polled several times meanwhile.
+// HasTimer reports whether a copy polls for queued work when it is idle. If only one poll was seen in all, the idle copies
+// were watched too briefly to show both timers, so HasTimer assumes that each copy has one.
 func (m *Model) HasTimer(name string) bool {
 	shapes := m.Queues().Polls
 	polls := m.Polls.Where(func(c *servicelog.Call) bool { return shapes[c.Shape] && !servicelog.IsCompanion(c.Copy) })
@@ -168,8 +168,8 @@ func (m *Model) Due(calls servicelog.Calls) (within time.Duration) {
 	return within
 }
 
-// IsServed reports whether the polls in calls have found as much work per write as they did in the first tries.
-// A further poll would then only confirm that the queues are empty. calls must include the background calls.
+// IsServed reports whether the polls have found as many items per write as in the first tries. If so, the queues count as
+// empty, and a story need not wait for another poll. The list calls must include the background calls.
 func (m *Model) IsServed(calls servicelog.Calls) bool {
 	for _, p := range m.polls {
 		rounds, feeds := p.count(calls, false)
@@ -183,7 +183,7 @@ func (m *Model) IsServed(calls servicelog.Calls) bool {
 }
 
 // count returns how many times a poll has found work, and how many writes of requests may have given it some.
-// In a first try, the traffic does not know the poll yet, and may not have marked it.
+// During a first try, Call.Polled may not be set yet. So with isFirstTry, any poll that has returned rows is considered.
 func (p workPoll) count(calls servicelog.Calls, isFirstTry bool) (rounds, feeds int) {
 	work := calls.Work()
 	for _, c := range calls {
@@ -202,8 +202,9 @@ func ledToWork(calls servicelog.Calls, poll *servicelog.Call) bool {
 	return next != nil && !next.Background && next.Shape != poll.Shape
 }
 
-// HasItem reports whether a copy is in the middle of an item, given its own calls with the background. An item ends when the copy
-// asks for the next. A poll may be seconds away, so a polled item also ends with the call that ended the work of a first try.
+// HasItem reports whether a copy is still working on an item from a queue. own must be all calls of that copy, including
+// the background calls. The work has ended once the copy asks for another item. A copy that polls may not ask for seconds,
+// so its work has also ended once it has sent the call that came last in a first try.
 func (m *Model) HasItem(own servicelog.Calls) bool {
 	taken, work := m.lastItem(own)
 	return taken != nil && (taken.Waited() || !slices.ContainsFunc(m.serial.firstTries, func(first Run) bool {

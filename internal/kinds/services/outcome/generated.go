@@ -26,13 +26,15 @@ var grains = []*regexp.Regexp{
 	regexp.MustCompile(`(?s).+`),
 }
 
-// finest returns the pattern of times, UUIDs, numbers, plain words, and ids such as "payouts/W3MC". sign matches what marks such an id.
+// finest returns a pattern that matches one word: a time, a UUID, a random id, a number, or a plain word.
+// A random id, such as "payouts/W3MC", may contain slashes and dashes. A text counts as such an id if it contains a match of sign.
 func finest(sign string) *regexp.Regexp {
 	return regexp.MustCompile(`\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d(?::?\d\d)?)?|\w{3}, \d\d \w{3} \d{4} [\d:]{8} GMT|` +
 		`[[:xdigit:]]{8}(?:-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}|[\w+/-]*` + sign + `[\w+/-]*=*|\d+\.\d+[\pL\pN]*|[\pL\pN]+`)
 }
 
-// capitals is the finest grain for a long id that lacks the usual sign. A short id lacks it so often that its column gets a coarser grain.
+// capitals is like grains[0], but eight capitals in a row also mark a random id. Short ids need no such help:
+// they lack a digit so often that their column gets a coarser grain.
 var capitals = finest(`(?:[a-z\d][A-Z]|[A-Z]{8})`)
 
 // hole stands for a word in the shape of a text.
@@ -265,8 +267,8 @@ type word struct {
 	at   spot
 }
 
-// cut returns the shape and the words of a value. A random id may have only capitals by chance. It is then still one word,
-// if that gives the value a shape that the serial runs have had.
+// cut returns the shape and the words of a value. grains[0] splits a random id that has no digit by chance, such as
+// "payouts/WMCZFDGV". So if the serial runs have not had the resulting shape, cut tries again with the pattern capitals.
 func (v *variation) cut(value string) (shape string, words []string) {
 	if shape, words = cut(value, v.grain); v.grain == 0 && !v.hasShape(shape) {
 		if joined, ids := cutAt(value, capitals); v.hasShape(joined) {

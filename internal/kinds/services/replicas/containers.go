@@ -106,8 +106,8 @@ func (c *containers) awaitStart(r *replica, signs startSigns) {
 	c.fail(stack.LogError{Err: fmt.Errorf("copy %s of the service %s %v", r.name, c.Config.Subject, lack), Log: x.Said.String()})
 }
 
-// endOf waits for the last output of a container that has ended, and describes that end as lackOf would.
-// The text advice is added if the exit status is 0.
+// endOf waits for the last output of a container that has ended, and returns an error such as "has ended with exit status 1".
+// If the container has exited with status 0, endOf appends advice to that message.
 func (c *containers) endOf(x *process.Process, advice string) error {
 	_, _ = x.Wait(c.ctx) // x.Err has the status
 	return fmt.Errorf("has ended with %w", cmp.Or(x.Err(), errors.New(model.Succeeded+advice)))

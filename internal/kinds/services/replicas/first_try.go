@@ -27,7 +27,7 @@ func (s service) watchIdle(spans ...time.Duration) {
 }
 
 // lookAtIdle records what the idle copies do until wait returns, and passes that to the model.
-// From then on, calls like the recorded ones count as background.
+// Afterwards, the traffic marks every call with the shape of a recorded call as background.
 func (s service) lookAtIdle(wait func()) {
 	s.beginIdle()
 	wait()

@@ -131,7 +131,7 @@ func (s *session) learnCopies() {
 	s.learn(s.seen)
 }
 
-// noteUntested adds a line to the list "Not tested", unless the list has it.
+// noteUntested adds a line to the report's section "Not tested". It skips duplicates.
 func (s *session) noteUntested(line string) {
 	if !slices.Contains(s.seen.Untested, line) {
 		s.seen.Untested = append(s.seen.Untested, line)

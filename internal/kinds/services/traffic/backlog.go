@@ -20,7 +20,7 @@ type backlog struct {
 	overdue   bool            // a parking has ended by itself since Park
 	parked    []*Call
 	asked     map[string]int  // by copy: its requests that have no answer yet
-	seen      map[string]bool // the shapes of the polls that have come since the last write
+	seen      map[string]bool // by shape: whether a copy has sent that poll since the last write
 	lastAsked time.Time
 	served    map[string]bool  // the copies that have had a request since Begin
 	unasked   servicelog.Calls // see TakeUnasked
