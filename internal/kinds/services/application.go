@@ -260,6 +260,7 @@ func (app *application) explain(ctx context.Context, t *explore.Trial) {
 	}
 }
 
+// fromMove returns the first move of a story. It names the meeting for a replay, as in from-post-orders-id-pay+last-unit.
 func (s *search) fromMove() scenarios.Move { return move(replicas.From+"-"+s.from, "") }
 
 func (app *application) learn(t *explore.Trial) {
