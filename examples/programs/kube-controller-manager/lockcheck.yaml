@@ -1,4 +1,7 @@
 # yaml-language-server: $schema=../../../docs/program.schema.json
+# Needs kube-controller-manager (from conda-forge) on PATH.
+# Finding (1.34.3, fault freeze): it works for about nine seconds beside its successor. After a cut, it stops in time.
+# docs/findings.md has the cause, which is in client-go.
 name: kube-controller-manager
 backend: kubernetes
 ttl: 15s # its default

@@ -1,5 +1,10 @@
 # yaml-language-server: $schema=../../../docs/program.schema.json
 # PostgreSQL does not run as root, so neither does this test. Its programs must be on PATH.
+# Needs Debian's patroni.
+# Finding (3.0.2, fault freeze): a frozen primary takes the lock back from its successor, because _update_leader for etcd 3
+# gets a new lease and overwrites the leader key unconditionally.
+# With the fault kill-main, only Patroni is killed, and its PostgreSQL accepts writes beside the new primary. Patroni offers a
+# watchdog against this.
 name: patroni
 backend: etcd
 ttl: 20s # the least that Patroni accepts

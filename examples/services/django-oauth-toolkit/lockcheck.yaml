@@ -1,4 +1,6 @@
 # Needs django-admin with django-oauth-toolkit and psycopg2 on PATH.
+# Finding (3.0.1): it reads the grant of an authorization code without a lock, and deletes it only after it has stored the
+# tokens. The slower request gets 400, but its tokens stay in the database.
 name: django-oauth-toolkit
 backend: postgres
 program: [django-admin, runserver, --noreload, "127.0.0.1:{port1}"]

@@ -1,4 +1,6 @@
 # Needs gitea on PATH, and a user other than root.
+# Finding (1.25.5): the second request for a stopwatch should get 409. Gitea reads and then inserts, without a lock or a unique
+# index.
 name: gitea
 backend: redis
 data: postgres

@@ -1,4 +1,7 @@
 # yaml-language-server: $schema=../../../docs/program.schema.json
+# Run npm ci in examples/workers first.
+# Finding: an interrupted job is delivered again, so a handler that is not idempotent has its effect twice. With --env
+# IDEMPOTENT=1, it passes (1 run).
 backend: redis
 data: postgres
 ttl: 2s # stallInterval; a stalled job returns at the second check
