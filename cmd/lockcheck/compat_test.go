@@ -19,7 +19,30 @@ import (
 	"github.com/lockcheck/lockcheck/reports"
 )
 
-// These tests use what the releases stored in compat/testdata. See docs/compatibility.md.
+// These tests check the promises of docs/compatibility.md. Each release has a folder compat/testdata/COMMIT:
+//
+//	api-exceptions.txt     apidiff and scripts/exposed find no other incompatible change. An exposed internal
+//	                       type may move to another internal package, but must keep its members.
+//	names.txt              each command, flag, backend, resource, scenario, fault, parameter and field exists
+//	runs/                  run.json and options.json lose no value; check and replay give the same status
+//	rejudged/              these runs lose no value either, but may get another status
+//	flawed/                programs with one race each: their runs are checked as in runs/, and lockcheck run
+//	                       fails, but passes with the baseline. A compose file is run only if there is an engine.
+//	logs/                  with the file of phrases, check passes one log and fails the other
+//	baseline.json          it accepts the run that wrote it
+//	baseline-stories.json  it accepts the story in runs/stories, but not if its causes are changed
+//	projects/              lockcheck run passes with the lockcheck.yaml that init wrote
+//	scenarios/             each file loads with its faults; a fault at a message hits the same one
+//	clients/               the adapters pass protocol-check and two scenarios, and reproduce gc-pause
+//	programs/              the locktest examples and a user of Trials.Batch pass, on a PATH without etcd
+//
+// The stored adapters and the tests of internal/present/serve check the routes.
+//
+// For a new release, add a folder, and copy the examples and adapters there in which a file has changed. Make a
+// symbolic link for a file that an older release has. Add runs, baselines and projects that the release's binary
+// wrote. In run.json, replace the run's folder with "run", and in options.json, a program's folder with ".". Then run
+//
+//	go test -tags compat -run TestCompatNames ./cmd/lockcheck -write-names "$PWD/compat/testdata/COMMIT/names.txt"
 
 func TestCompatRunFolders(t *testing.T) {
 	eachStored(t, "runs/*", func(t *testing.T, stored string) {
