@@ -1,5 +1,28 @@
 // Package kinds lists the kinds of test. Each folder below it has one: it proposes cases and plays them, and
-// package explore does the rest.
+// package explore does the rest: progress, the budget, folders, findings and the status.
+//
+// A new kind is a function that calls Search. This one runs the workload contention with each of three leases:
+//
+//	func Test(ctx context.Context, t *explore.Test) error {
+//		sc, err := scenarios.Load("contention")
+//		if err != nil {
+//			return err
+//		}
+//		var cases []explore.Case
+//		for _, spec := range t.Subjects { // the locks that the user has chosen for the suite ci
+//			for _, spec.TTL = range []time.Duration{time.Second, 2 * time.Second, 3 * time.Second} {
+//				cases = append(cases, explore.Case{Scenario: sc, Spec: spec, Player: player.Player{}})
+//			}
+//		}
+//		_, err = t.Search(ctx, explore.Kind{
+//			Rules: explore.Rules{Time: t.Left(), Retries: explore.Patiently, Confirm: explore.Quorum{Runs: 3, Hits: 2}},
+//			Next:  explore.Each(cases...),
+//		})
+//		return err
+//	}
+//
+// Add it to [OfLocks] before the stories, which use up the budget. [player.Player] plays whatever a scenario
+// file can have; other cases need a [run.Player] of their own.
 package kinds
 
 import (

@@ -2,6 +2,10 @@
 // process, built from toxiproxy's pipelines. Each link, an ordered pair of
 // nodes, can be cut or slowed down in one or both directions.
 //
+// Three things look at bytes instead of messages: a partition's match, the count of answers, and
+// greetings that go beyond a protocol's handshake, which are recognised by their sizes. Once the wire
+// has listed enough messages and no fault waits, it stops reading, and handshakes are recognised so too.
+//
 // A userspace proxy has limits. connect() succeeds even if the link is cut. And the
 // kernel exchanges keepalives and retransmissions with the proxy, not with the other end.
 // Package netns has no such limits, since it drops packets.
