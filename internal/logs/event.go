@@ -101,10 +101,13 @@ func (r *reader) add(f *file, row *rows.Row) error {
 	}
 	if len(process) == 0 {
 		if (row.Text || r.match.found()) && c.clientFields() == "" {
-			return errNoClient
+			return errors.New(noClient + "keep the prefix of kubectl logs --prefix or docker compose logs, or mark the host in each pattern, as in --value 'acquired=[{process}] * got lock {key}'")
 		}
-		if len(r.files) == 1 || r.hasProcesses(f) || slices.ContainsFunc(c.unread, (*column).mayNameClient) {
+		if r.hasProcesses(f) || slices.ContainsFunc(c.unread, (*column).mayNameClient) {
 			return errors.New(c.lacks(fieldProcess))
+		}
+		if len(r.files) == 1 {
+			return errors.New(noClient + "name their field with " + fieldFlag(fieldProcess, "NAME"))
 		}
 		process = []byte(f.client)
 	}
@@ -124,8 +127,9 @@ func (r *reader) add(f *file, row *rows.Row) error {
 	return r.keep(e)
 }
 
-var errNoClient = errors.New("the line does not say which client wrote it, and the log of one client cannot show an overlap: add the files of the other clients. " +
-	"If this file has several clients, keep the prefix of kubectl logs --prefix or docker compose logs, or mark the host in each pattern, as in --value 'acquired=[{process}] * got lock {key}'")
+// noClient begins the error for a single file that names no client. Advice for its format completes it.
+const noClient = "the line does not say which client wrote it, and the log of one client cannot show an overlap: add the files of the other clients. " +
+	"If this file has several clients, "
 
 // hasProcesses reports whether the last event of the current file names its process.
 func (r *reader) hasProcesses(f *file) bool {

@@ -128,6 +128,7 @@ func (r *reader) merge() (*Log, error) {
 	if err := r.setClock(); err != nil {
 		return nil, err
 	}
+	r.doubtOneClient()
 	r.findStandalone()
 	if r.reading.OnlyMutex && r.Checker.Model == models.Lease {
 		return nil, fmt.Errorf("%w: --model %s needs the times of requests, which the logs lack", ErrOption, models.Lease)

@@ -255,12 +255,12 @@ func TestWhatIsAmbiguousIsAsked(t *testing.T) {
 	}{
 		{"a hidden outcome", []string{marks(",success", "1.1 A acquired job true", "2.1 B acquired job false", "4.1 A released job true")}, refused, "a:3: there is no \"type\", and lockcheck does not know the field \"success\"", []string{"field type=success"}, pass},
 		{"a hidden mode", []string{marks(",mode", "1.1 A acquired job read", "2.1 B acquired job read", "3.1 B released job", "4.1 A released job")}, refused, "--field value=mode --model rwlock", []string{"field value=mode", "model rwlock"}, pass},
-		{"a hidden token", []string{marks(",fence", "1.1 A acquired job 7")}, refused, "--field token=fence", []string{"ignore fence"}, pass},
+		{"a hidden token", []string{marks(",fence", "1.1 A acquired job 7", "2.1 B refused job")}, refused, "--field token=fence", []string{"ignore fence"}, pass},
 		{"a key with an odd name", []string{strings.Replace(marks("", "1.1 A acquired x", "2.1 B acquired y"), "key", "order", 1)}, refused, "--field key=order", []string{"field key=order"}, pass},
 		{"a key with another name in one file", []string{marks("", "1.1 A acquired job", "4.1 A released job"), strings.Replace(marks("", "2.1 B acquired job"), "key", "lock", 1)}, refused, "b:2:", []string{"field key=lock"}, violation},
 		{"a nested key", []string{strings.ReplaceAll(jsonLines(slices.Concat(a, b), millis), `"key":"job"`, `"ctx":{"lock":"job"}`)}, refused, "--field key=ctx.lock", []string{"field key=ctx.lock"}, violation},
 		{"a grant without a key", []string{strings.Replace(double, "B,acquired,job", "B,acquired,", 1)}, inconclusive, `a:3: this grant has no "key"`, nil, ""},
-		{"a token that is text", []string{marks(",token", "1.1 A acquired job f00-b4")}, refused, "--ignore token", []string{"ignore token"}, pass},
+		{"a token that is text", []string{marks(",token", "1.1 A acquired job f00-b4", "2.1 B refused job")}, refused, "--ignore token", []string{"ignore token"}, pass},
 		{"an unknown release", []string{strings.Replace(orderly, "A,released", "A,freed", 1)}, inconclusive, `a:3: the operation "freed" is unknown`, []string{"value released=FREE*"}, pass},
 		{"an unknown grant", []string{strings.Replace(double, "B,acquired", "B,took", 1)}, inconclusive, "--value WORD=took", []string{"value acquired=took"}, violation},
 		{"a negated word", []string{strings.Replace(double, "B,acquired", "B,lock not acquired", 1)}, inconclusive, "is unknown", nil, ""},
@@ -274,7 +274,7 @@ func TestWhatIsAmbiguousIsAsked(t *testing.T) {
 		{"keys in two cases", []string{strings.NewReplacer("B,acquired,job", "B,acquired,JOB", "B,released,job", "B,released,JOB").Replace(double)}, refused, "--name-case", []string{"name-case same"}, violation},
 		{"one name on two hosts", []string{marks("", "1.1 1 acquired job", "4.1 1 released job"), marks("", "2.1 1 acquired job", "3.1 1 released job")}, inconclusive, "process=@file+process", []string{"field process=@file+process"}, violation},
 		{"two threads of a host", []string{marks(",thread", "1.1 A acquired job 1", "2.1 A acquired job 2", "3.1 A released job 2", "4.1 A released job 1")}, inconclusive, "a:3: \"A\" gets a lock that it already holds", []string{"field process=process+thread"}, violation},
-		{"a reentrant lock", []string{marks("", "1.1 A acquired job", "2.1 A acquired job", "3.1 A released job", "4.1 A released job")}, inconclusive, "--model reentrant-mutex", []string{"model reentrant-mutex"}, pass},
+		{"a reentrant lock", []string{marks("", "1.1 A acquired job", "2.1 A acquired job", "3.1 A released job", "4.1 A released job", "5.1 B acquired job")}, inconclusive, "--model reentrant-mutex", []string{"model reentrant-mutex"}, pass},
 		{"a crash", []string{marks("", "1.1 A acquired job", "40.1 B acquired job", "41.1 B released job")}, inconclusive, "a:2: \"A\" never logs that it releases", []string{"ttl 30s"}, pass},
 		{"a crash and a restart", []string{marks("", "1.1 A acquired job", "40.1 B acquired job", "41.1 B released job", "42.1 A acquired job", "43.1 A released job")}, inconclusive, "never logs", []string{"ttl 30s"}, pass},
 		{"a pause beyond the lease", []string{double}, violation, "only mutex is judged", []string{"ttl 500ms"}, violation},
@@ -286,7 +286,7 @@ func TestWhatIsAmbiguousIsAsked(t *testing.T) {
 		{"one file without zones", []string{marks("", "1.1 A acquired job", "4.1 A released job"), "time,process,f,key\n2026-09-21 16:13:22.1,B,acquired,job\n"}, refused, "b:2: this time has no zone", []string{"zone +02:00"}, violation},
 		{"hosts that may be in two zones", []string{"time,f\n2026-09-21 14:13:21,acquired\n2026-09-21 14:13:29,released\n", "time,f\n2026-09-21 16:13:22,acquired\n"}, inconclusive, "b begins 2h0m0s after the end of a", []string{"zone UTC"}, pass},
 		{"the name of a zone", []string{"time,process,f\n2026-09-21 16:13:22 CST,B,acquired\n"}, refused, "write its offset", nil, ""},
-		{"day or month", []string{"time,process,f\n01/02/2026 16:13:22,B,acquired\n"}, refused, "--date-order", []string{"date-order dmy"}, pass},
+		{"day or month", []string{"time,process,f\n01/02/2026 16:13:22,B,acquired\n01/02/2026 16:13:29,A,refused\n"}, refused, "--date-order", []string{"date-order dmy"}, pass},
 		{"fractions of an unknown unit", []string{strings.ReplaceAll(small, "00,", ".5,")}, refused, "--time-unit", []string{"time-unit s"}, violation},
 		{"a time of zero", []string{strings.Replace(table(slices.Concat(a, b), millis), "1790000005000", "0", 1)}, refused, "a:4: this time is no date", nil, ""},
 		{"a missing time", []string{strings.Replace(table(a, millis), "1790000005000", "", 1)}, refused, `a:4: there is no "time"`, nil, ""},
@@ -315,7 +315,7 @@ func TestAnHourThatOccursTwiceIsRefused(t *testing.T) {
 		t.Skip("needs the database of time zones")
 	}
 	for at, want := range map[string]reports.Status{"01:59:00": reports.Pass, "02:30:00": refused, "03:00:00": reports.Pass} {
-		if r, text := judge(t, with("zone Europe/Berlin"), "time,process,f\n2026-10-25 "+at+",A,acquired\n"); r.Status != want {
+		if r, text := judge(t, with("zone Europe/Berlin"), "time,process,f\n2026-10-25 "+at+",A,acquired\n2026-10-25 04:00:00,B,refused\n"); r.Status != want {
 			t.Errorf("%s: %s: %s", at, r.Status, text)
 		}
 	}
@@ -414,7 +414,7 @@ func TestNothingThatMattersIsLeftOut(t *testing.T) {
 		status reports.Status
 		says   string
 	}{
-		{"other lines", []string{"value ignore=*"}, []string{a + `{"f":"blocked on disk"}` + "\n" + `{"x":1}`}, pass, "left out lines such as a:5 (2 such"},
+		{"other lines", []string{"value ignore=*"}, []string{a + `{"f":"blocked on disk"}` + "\n" + `{"x":1}`, jsonLines(calls("B", 6100, 7000), millis)}, pass, "left out lines such as a:5 (2 such"},
 		{"another word for a grant", []string{"value ignore=*"}, []string{a, strings.ReplaceAll(b, `"acquire"`, `"got lock"`)}, inconclusive, "keeps lines about locks"},
 		{"another name for f", []string{"value ignore=*"}, []string{a, strings.ReplaceAll(b, `"f"`, `"event"`)}, inconclusive, "--field f=event"},
 		{"a prefix", []string{"value ignore=*"}, []string{a + strings.ReplaceAll(b, "{", "stdout F {")}, violation, "a:5, a:6"},
@@ -422,7 +422,7 @@ func TestNothingThatMattersIsLeftOut(t *testing.T) {
 		{"marked names in messages", []string{"value acquired=got lock {key}"}, []string{messages}, pass, ""},
 		{"names in quotes", []string{"value acquired=got {key}*", "value released=freed {key}"}, []string{"time,process,f\n1790000001100,A,got 'job'; ttl 30s\n1790000002100,B,got job\n1790000003100,A,freed job\n"}, violation, ""},
 		{"a key as a float", nil, []string{strings.ReplaceAll(a, `"job"`, "42"), strings.ReplaceAll(b, `"job"`, "42.0")}, violation, ""},
-		{"a column of row numbers", nil, []string{",time,process,f\n0,1790000001100,A,acquired\n1,1790000002100,A,released\n"}, pass, ""},
+		{"a column of row numbers", nil, []string{",time,process,f\n0,1790000001100,A,acquired\n1,1790000002100,A,released\n2,1790000003100,B,acquired\n"}, pass, ""},
 		{"a list of events", nil, []string{`{"events": [ {"f":"acquired"}]}`}, refused, "jq -c '.events[]'"},
 		{"a level as the type", nil, []string{marks(",type", "1.1 A acquired job INFO")}, refused, "--ignore type"},
 		{"a release under another name", []string{"ttl 1s"}, []string{marks("", "0.1 A acquired job"), marks("", "5.1 a2 released job"), marks("", "2.1 B acquired job", "3.1 B released job")}, inconclusive, "no line grants it"},
@@ -441,6 +441,35 @@ func TestNothingThatMattersIsLeftOut(t *testing.T) {
 			t.Errorf("%s: %s: %s\nwant %s: %s", c.name, r.Status, text, c.status, c.says)
 		}
 	}
+}
+
+func TestTheLogOfOneHostAsksForTheOthers(t *testing.T) {
+	const (
+		pass, violation, inconclusive = reports.Pass, reports.Violation, reports.Inconclusive
+		addFiles                      = "the log of one client cannot show an overlap: add the files of the other clients"
+		addLogs                       = `only "A" logs anything about the lock: add the logs of the other clients`
+	)
+	hold, later := calls("A", 1100, 2000), calls("A", 3100, 4000)
+	sinceBegin := func(at time.Time) any { return int64(at.Sub(begin)) }
+	checkCases(t, nil, []logCase{
+		{"a table without names", nil, []string{strings.NewReplacer("process,", "", "A,", "").Replace(table(hold, millis))}, refused, addFiles},
+		{"JSON without names", nil, []string{strings.ReplaceAll(jsonLines(hold, millis), `"process":"A",`, "")}, refused, addFiles},
+		{"logfmt without names", nil, []string{"time=2026-09-21T14:13:21Z f=acquired key=job\n"}, refused, addFiles},
+		{"names in an unknown field", nil, []string{strings.Replace(table(hold, millis), "process", "pod", 1)}, refused, "--field process=pod"},
+		{"a table", nil, []string{marks("", "1.1 A acquired job", "2.1 A released job")}, inconclusive, addLogs},
+		{"JSON with requests", nil, []string{jsonLines(hold, millis)}, inconclusive, addLogs},
+		{"logfmt", nil, []string{"time=2026-09-21T14:13:21Z process=A f=acquired key=job\n"}, inconclusive, addLogs},
+		{"text", shopRules, []string{"A | 10:00:01 got lock job\nA | 10:00:02 freed lock job\n"}, inconclusive, addLogs},
+		{"several files", nil, []string{table(hold, millis), zipped(jsonLines(later, millis))}, inconclusive, addLogs},
+		{"a violation of its own", nil, []string{"time,process,type,f,token\n" + each(slices.Concat(hold, later), func(l line) string {
+			return fmt.Sprintf("%v,A,%s,%s,7", millis(l.time()), l.typ, l.f)
+		})}, violation, ""},
+		{"a history without dates", nil, []string{table(hold, sinceBegin)}, pass, ""},
+		{"a history of Jepsen", []string{"value ignore=*"}, []string{each(hold, func(l line) string {
+			return fmt.Sprintf("{:type :%s, :f :%s, :process 0, :time %d}", l.typ, l.f, l.time().UnixNano())
+		})}, pass, ""},
+		{"a register", nil, []string{"time,process,type,f,value\n1790000001100,A,invoke,write,1\n1790000001200,A,ok,write,1\n1790000001300,A,invoke,read,\n1790000001400,A,ok,read,1\n"}, pass, ""},
+	})
 }
 
 func TestRotatedLogsAreOneClient(t *testing.T) {

@@ -66,14 +66,36 @@ func (r *reader) settleSources() {
 	}
 }
 
+// doubtOneClient keeps the logs of a single client from passing, because they cannot show an overlap.
+// A history is complete even with one client. Events count as one if lockcheck or Jepsen recorded them,
+// or if they are not messages and lack the dates by which other logs could be merged with them.
+func (r *reader) doubtOneClient() {
+	if !r.inWords && (!r.wall || r.recorded || r.format != "") {
+		return
+	}
+	var only *event
+	usesLock := r.inWords
+	for i := range r.events {
+		e := &r.events[i]
+		if e.op == noOperation {
+			continue
+		}
+		if only = cmp.Or(only, e); e.process != only.process {
+			return
+		}
+		usesLock = usesLock || e.op <= lost
+	}
+	if only != nil && usesLock {
+		r.reading.Gaps = slices.Insert(r.reading.Gaps, 0,
+			fmt.Sprintf("only %s logs anything about the lock: add the logs of the other clients, from before they asked for it. %s", r.nameOf(only), r.shareAdvice()))
+	}
+}
+
 // replicaSuffix matches the part of a name that tells replicas apart.
 var replicaSuffix = regexp.MustCompile(`[-_.][a-z\d]+$|\d+$`)
 
 // doubtSilence records the files and the replicas that say nothing about the lock.
 func (r *reader) doubtSilence() {
-	if len(r.processes.all) == 2 {
-		r.reading.Gaps = append(r.reading.Gaps, fmt.Sprintf("only %s logs anything about the lock: add the logs of the other clients, from before they asked for it. %s", r.nameOf(&r.events[0]), r.shareAdvice()))
-	}
 	if r.Words.ignoresRest() {
 		return
 	}
