@@ -87,7 +87,9 @@ func (cs *claims) judgeAll(quick []quickResult) []judged {
 func (cs *claims) verdicts(js []judged) (all []Property) {
 	for _, d := range definitions() {
 		if d.verdict != nil {
-			all = append(all, d.verdict(cs, js))
+			p := d.verdict(cs, js)
+			cs.addOtherLock(&p)
+			all = append(all, p)
 		}
 	}
 	return all

@@ -331,7 +331,7 @@ func (d *diagram) addEvent(e history.Event) {
 		if e.Type == history.Invoke && (e.F != history.Check || d.clients[e.Process] == nil) {
 			d.ops++
 		}
-		if c := d.clients[e.Process]; c != nil && (e.Key == "" || e.Key == d.shownKey) {
+		if c := d.clients[e.Process]; c != nil && (!d.isElsewhere(e) || d.witness[e.Index]) {
 			d.addClientEvent(c, e)
 		}
 	}
@@ -449,6 +449,8 @@ func (d *diagram) addRequest(op *operation, e history.Event, time int64) {
 	m := mark{from: op.client.lane, to: service, labels: []string{f}}
 	if isObjectOperation(op.F) {
 		m.to = d.resourceLane
+	} else if d.isElsewhere(op.Event) {
+		m.labels = []string{f + " " + d.o.sanitize(op.Key), f + " another lock", f + " other"}
 	}
 	switch v := d.formatValue(op.Value); {
 	case op.F == history.Write && op.token != nil:
@@ -460,6 +462,9 @@ func (d *diagram) addRequest(op *operation, e history.Event, time int64) {
 	d.addRow(e, time, m)
 	d.rows[len(d.rows)-1].op = op
 }
+
+// isElsewhere reports whether an event concerns another lock than the one that is shown.
+func (d *diagram) isElsewhere(e history.Event) bool { return e.Key != "" && e.Key != d.shownKey }
 
 // formatValue formats a written or read value.
 func (d *diagram) formatValue(raw json.RawMessage) string {
@@ -487,7 +492,7 @@ func (d *diagram) addCompletion(op *operation, e history.Event) {
 		}
 		d.addRequest(op, e, -1)
 	}
-	if e.Type == history.OK && (e.F == history.Acquire || e.F == history.Renew) {
+	if e.Type == history.OK && (e.F == history.Acquire || e.F == history.Renew) && !d.isElsewhere(e) {
 		d.recordGrant(c, e)
 	}
 	reply := mark{from: service, to: c.lane, style: d.outcomeStyle(e.Type), unknown: e.Type == history.Info}

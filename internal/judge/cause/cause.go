@@ -34,7 +34,7 @@ type finding struct {
 // rules are tried in order, and each returns nil unless it applies. Those that point at one command
 // come before those that argue from a fault.
 var rules = []func(*evidence) *finding{
-	grantedWithoutAnswer, grantedByMinority, differentNames, differentNumbers, lockedAsReader, endedWithTransaction,
+	grantedWithoutAnswer, grantedByMinority, differentNames, differentNumbers, lockedAsReader, freedWithOtherLock, endedWithTransaction,
 	renewsAfterRelease, renewsAfterFailedAcquire, removedByOther, removedByOldRelease, freedByInnerRelease,
 	renewedBlindly, overwritten, mistookForOwn, trustedCount, grantedDespiteRefusal, shortLease, renewalRefused,
 	threadsShareOwner, sharedExpiry, releasedLate,

@@ -18,6 +18,7 @@ const (
 	compareOwn   = "The condition of the release also fits the grants of others. Compare the stored value with the one that your own grant wrote."
 	deleteAtOnce = "Check and delete in one atomic step: make the deletion depend on the value that you have read, in a script or in the WHERE clause."
 	leaveAlone   = "Do not remove the lock of another client before its lease has ended. Leave the expiry to the server."
+	keepApart    = "Free only the lock that is named. If a lock ends with its transaction, session or lease, give each lock its own."
 	commitFirst  = "Commit the protected transaction before you release the lock."
 )
 
@@ -155,6 +156,25 @@ func freedByInnerRelease(e *evidence) *finding {
 		return nil
 	}
 	return &finding{cause: fmt.Sprintf("%s's %v removed its lock at the inner release.", a.Process, gone), harmful: calls{gone}}
+}
+
+// freedWithOtherLock applies if the witness has an operation on another lock, and one of its requests may have
+// freed this one.
+func freedWithOtherLock(e *evidence) *finding {
+	a, b, ok := e.overlap()
+	i := slices.IndexFunc(e.witnessed, func(op *history.Op) bool { return op.Key != e.key })
+	if !ok || i < 0 {
+		return nil
+	}
+	op := e.witnessed[i]
+	gone := e.all.last(func(c *call) bool { return c.op == op && c.Any(effect.Deletes|effect.Ends|effect.Opaque) })
+	if gone == nil {
+		return nil
+	}
+	return &finding{
+		cause:  fmt.Sprintf("%s's %v was meant for the lock %q, and freed %s's lock %q too.", e.name(op), gone, e.h.Keys[op.Key], a.Process, e.Witness.Key),
+		repair: keepApart, harmful: calls{gone}, context: calls{a.took, b.took},
+	}
 }
 
 // committedAfterRelease applies if a client's write took effect after its release, in a run without faults.
