@@ -37,7 +37,7 @@ func (cs *claims) liveness(k *lock, bound int64) livenessResult {
 		r.stuck = cs.refusedReaders(k, held, bound)
 	}
 	if cs.watched {
-		for _, w := range slices.Concat(cs.starved(k, held, bound), cs.keptAfterHandback(k, held)) {
+		for _, w := range slices.Concat(cs.starved(k, held, bound), cs.keptAfterHandback(k, held), cs.keptForTheDead(k, held, bound)) {
 			// All rules see a lock that is refused for long.
 			same := func(x window) bool { return w.from <= x.to && (x.from <= w.to || w.cause == NotReleased) }
 			if w.cause == KeptAtExit || !slices.ContainsFunc(r.stuck, same) {
@@ -272,6 +272,10 @@ func (cs *claims) describeWindow(k *lock, low *bounds, w window, bound int64) vi
 		v.time = w.to
 		v.why = fmt.Sprintf("%s was refused %s at %s, although the release of its holder %s had been answered ok at %s, and no fault had disturbed them", who, name, to, holder, from)
 		v.story = fmt.Sprintf("%s was still refused the lock %s after %s had released it", who, long, holder)
+	case KeptForDead:
+		holder := cs.processName(k.holds[w.last].process)
+		v.why = fmt.Sprintf("%s was refused %s at %s, although only %s can have been in its way, which had ended, and whose lease was over at %s: %s", who, name, to, holder, from, limit)
+		v.story = fmt.Sprintf("%s was still refused the lock %s after the lease of the dead holder %s had ended", who, long, holder)
 	case ReaderRefused:
 		v.why = fmt.Sprintf("%s was refused %s as a reader at %s, although no writer can have held it or waited for it since %s: %s", who, name, to, from, limit)
 		v.story = fmt.Sprintf("%s could not join the readers, although no writer had come for %s", who, long)
@@ -285,6 +289,9 @@ func (cs *claims) describeWindow(k *lock, low *bounds, w window, bound int64) vi
 		h := &k.holds[w.last]
 		holds = append(holds, cs.describe(h, low.low[w.last]))
 		events = append(events, cs.events(h))
+	}
+	if n := k.confirmedBefore(op.Call) - 1; w.cause == KeptForDead && n >= 0 && n != w.last { // the holder that lived on
+		holds, events = append(holds, cs.describe(&k.holds[n], low.low[n])), append(events, cs.events(&k.holds[n]))
 	}
 	v.witness = cs.witness(k, v.why, holds, events...)
 	return v

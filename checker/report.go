@@ -95,24 +95,25 @@ const (
 	LateAnswer     = "late answer"    // a client relied on a grant whose answer came after its lease had ended
 	StaleWrite     = "stale write"    // the resource accepted a write of an older grant
 
-	TwoHolders    = "two holders"              // a lock without a lease was granted although nothing had disturbed its holder
-	LostSession   = "lost session"             // a fault ended the session of a holder without a lease
-	LeaseOver     = "lease over"               // either OutlivedLease or LateAnswer
-	NotRenewed    = "not renewed"              // a client that renews in the background lost its lock without a fault
-	LateDeadline  = "deadline after lease"     // a client's own deadline came after the end of its lease
-	UnnoticedLoss = "unnoticed loss"           // a client claimed a lost lock although it had had time to learn of the loss
-	ExpiredGrant  = "expired on arrival"       // a client accepted a grant after its own deadline for that grant
-	InnerRelease  = "freed by inner release"   // the release of a nested acquire freed the lock
-	LostRenewed   = "lost lock renewed"        // the service confirmed a renewal during another client's lease
-	TooMany       = "too many holders"         // a semaphore had more holders than permits
-	WriterShared  = "writer not alone"         // a read-write lock had a writer and another holder
-	StillTaken    = "refused after release"    // the service refused a lock whose last holder had released it
-	EndlessErrors = "endless errors"           // acquires of a free lock kept ending in errors
-	KeptAtExit    = "not released at shutdown" // a lock stayed taken after a holder that declares "shutdown" had shut down
-	ReaderRefused = "reader refused"           // a reader was refused although only readers held the lock
-	HeldWhileCut  = "held on while cut off"    // a client that reports losses was cut off, and did not stop before another got the lock
-	UsedUp        = "lease used up by waiting" // a waiter's grant had less than half a lease left
-	NotReleased   = "not freed by release"     // a lock stayed taken after an undisturbed release that was answered ok
+	TwoHolders    = "two holders"                  // a lock without a lease was granted although nothing had disturbed its holder
+	LostSession   = "lost session"                 // a fault ended the session of a holder without a lease
+	LeaseOver     = "lease over"                   // either OutlivedLease or LateAnswer
+	NotRenewed    = "not renewed"                  // a client that renews in the background lost its lock without a fault
+	LateDeadline  = "deadline after lease"         // a client's own deadline came after the end of its lease
+	UnnoticedLoss = "unnoticed loss"               // a client claimed a lost lock although it had had time to learn of the loss
+	ExpiredGrant  = "expired on arrival"           // a client accepted a grant after its own deadline for that grant
+	InnerRelease  = "freed by inner release"       // the release of a nested acquire freed the lock
+	LostRenewed   = "lost lock renewed"            // the service confirmed a renewal during another client's lease
+	TooMany       = "too many holders"             // a semaphore had more holders than permits
+	WriterShared  = "writer not alone"             // a read-write lock had a writer and another holder
+	StillTaken    = "refused after release"        // the service refused a lock whose last holder had released it
+	EndlessErrors = "endless errors"               // acquires of a free lock kept ending in errors
+	KeptAtExit    = "not released at shutdown"     // a lock stayed taken after a holder that declares "shutdown" had shut down
+	ReaderRefused = "reader refused"               // a reader was refused although only readers held the lock
+	HeldWhileCut  = "held on while cut off"        // a client that reports losses was cut off, and did not stop before another got the lock
+	UsedUp        = "lease used up by waiting"     // a waiter's grant had less than half a lease left
+	NotReleased   = "not freed by release"         // a lock stayed taken after an undisturbed release that was answered ok
+	KeptForDead   = "dead holder's lease extended" // the holders that live kept the share of one that had ended
 )
 
 // Identity names a violation in a way that is the same in other runs: "property: cause".

@@ -46,6 +46,7 @@ var causeTitles = map[string]string{
 	HeldWhileCut:  "Cut-off holder did not stop",
 	UsedUp:        "Lease used up by waiting",
 	NotReleased:   "Lock not freed by its release",
+	KeptForDead:   "Dead holder kept the lock",
 }
 
 // reasonFor says, by cause, who is to blame for a violation. %s stands for the culprit's name.
@@ -68,6 +69,7 @@ var advice = map[string]string{
 	HeldWhileCut:  "Keep a deadline on the client: one lease after the last confirmed renewal was sent, less a margin. Report the loss then, even if a request still hangs.",
 	UsedUp:        "Give a waiter a whole lease when it gets the lock, or renew the lease before the acquire returns.",
 	InnerRelease:  "Count the acquires of the holder, and free the lock only at the last release.",
+	KeptForDead:   "Give each holder its own expiry, and let an acquire or a renewal extend only that of its own client.",
 	KeptAtExit:    "Release all locks before the client ends, and wait for the answers.",
 }
 

@@ -402,6 +402,7 @@ func TestMayHideStuckLock(t *testing.T) {
 		"no background renewals":  {"lease", left + slowly + freed, false},
 		"only a holder refuses":   {keeper, used + freed + "800 stall 100", false},
 		"only a fault refuses":    {keeper, used + "21-23 reset A; 20-22 A acquire fail error=EOF;" + freed + "800 stall 100", false},
+		"a client that recovers":  {keeper, used + "20-30 partition B; 31-420 B acquire fail error=timeout;" + freed, false},
 		"a holder of another key": {keeper, left + "18 D acquire ok key=other; 600 D release ok key=other;" + slowly + freed, true},
 	} {
 		if r := judgeMoves(t, c.can, c.story); r.Status != reports.Pass || MayHideStuckLock(r.History) != c.want {

@@ -73,7 +73,7 @@ func (f *facts) slownessExplains(p *checker.Property, delay int64) bool {
 	case checker.HeldWhileCut:
 		// The client's timer may have waited longer than anything that lockcheck measures.
 		return 4*delay >= min(f.lease, p.Witness.Holds[0].To-p.Witness.Holds[len(p.Witness.Holds)-1].From)
-	case checker.NotReleased:
+	case checker.NotReleased, checker.KeptForDead:
 		return delay >= f.lease/8 // a library may release in the background
 	case checker.NeverFreed, checker.StillTaken:
 		return f.mayShiftExpiry(delay) && slices.ContainsFunc(f.h.Ops, func(op history.Op) bool {
@@ -105,9 +105,11 @@ func MayHideStuckLock(h *history.History) bool {
 func (f *facts) mayShiftExpiry(delay int64) bool { return max(delay, f.refusalDelay()) >= f.lease/4 }
 
 // refusedWithoutHolder reports whether an operation is an undisturbed acquire that failed while no client held its lock.
+// A client that is recovering from a fault fails in that way with any lease, so it does not count.
 func (f *facts) refusedWithoutHolder(op *history.Op) bool {
 	holds := func(s *section) bool { return s.grant.Key == op.Key && s.grant.Call <= op.Ret && op.Call <= s.end }
-	return f.undisturbedRefusal(op) && !slices.ContainsFunc(f.sections, holds)
+	recovering := f.exposed(f.h.Processes[op.Process], op.Call-int64(checker.Recovery), op.Call)
+	return f.undisturbedRefusal(op) && !recovering && !slices.ContainsFunc(f.sections, holds)
 }
 
 // undisturbedRefusal reports whether an operation is a failed acquire that no fault can have affected.
