@@ -29,6 +29,11 @@ func cause(name string) func(*reports.Run) bool {
 	return func(r *reports.Run) bool { return r.Primary().Cause == name }
 }
 
+// violated accepts a violation of a property.
+func violated(property string) func(*reports.Run) bool {
+	return func(r *reports.Run) bool { return r.Primary().Name == property }
+}
+
 // anyFlaw is for a lock that differs from a correct one only in its flaw.
 func anyFlaw(*reports.Run) bool { return true }
 
@@ -42,6 +47,8 @@ var cases = []lock{
 	{name: "dellock", backend: "redis", client: python + "testdata/dellock.py", flaw: cause(checker.ForeignRelease)},
 	{name: "wipes-at-start", backend: "redis", client: python + "testdata/wipes_at_start.py", flaw: cause(checker.GrantedTwice)},
 	{name: "miscounts", backend: "redis", client: python + "testdata/miscounts.py", flaw: cause(checker.NotRenewed)},
+	{name: "shared-buckets", backend: "redis", client: python + "testdata/shared_buckets.py", flaw: violated(checker.Liveness)},
+	{name: "renews-dead-readers", backend: "redis", client: python + "testdata/renews_dead_readers.py", flaw: cause(checker.KeptForDead)},
 }
 
 // correct has the locks that must pass. CI plays the first.
@@ -49,6 +56,8 @@ var correct = []lock{
 	{name: "starts-without-server", backend: "redis", client: python + "testdata/starts_without_server.py ok"},
 	{name: "short-lease", backend: "redis", client: python + "testdata/short_lease.py ok"},
 	{name: "release-frees-nothing", backend: "redis", client: python + "testdata/release_frees_nothing.py ok"},
+	{name: "shared-buckets", backend: "redis", client: python + "testdata/shared_buckets.py ok"},
+	{name: "renews-dead-readers", backend: "redis", client: python + "testdata/renews_dead_readers.py ok"},
 	{name: "etcd-lock", backend: "etcd", client: python + "testdata/etcd_lock.py ok"},
 	{name: "python-starter", backend: "etcd", client: python + "../../clients/python/my_lock.py"},
 	{name: "redis", backend: "redis"},
@@ -88,8 +97,7 @@ func broken(t *testing.T) []lock {
 			t.Fatal(err)
 		}
 		stem := strings.TrimSuffix(file, ".yaml")
-		violates := func(r *reports.Run) bool { return r.Primary().Name == sc.Violates }
-		all = append(all, lock{name: filepath.Base(stem), backend: sc.For.Backends[0], client: python + stem + ".py", flaw: violates})
+		all = append(all, lock{name: filepath.Base(stem), backend: sc.For.Backends[0], client: python + stem + ".py", flaw: violated(sc.Violates)})
 	}
 	return all
 }

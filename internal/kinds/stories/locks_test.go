@@ -49,6 +49,9 @@ if ARGV[4] == 'blind' then inside = writers end
 if inside >= tonumber(ARGV[3]) then return 0 end
 if ARGV[4] == 'look' then return 1 end
 redis.call('hset', KEYS[1], ARGV[1], string.format('%d', now + ARGV[2] + 1))
+if ARGV[4] == 'all' then
+  for _, field in ipairs(redis.call('hkeys', KEYS[1])) do redis.call('hset', KEYS[1], field, string.format('%d', now + ARGV[2] + 1)) end
+end
 if ARGV[4] == 'first' and inside == 0 then redis.call('pexpire', KEYS[1], ARGV[2] + 1) end
 return 1`
 
@@ -79,8 +82,10 @@ func (l *testLock) take(ctx context.Context, key, mode string) (backends.Grant, 
 		how = "look"
 	case l.has("semaphore"):
 		how = "first"
+	case l.has("dead reader"), l.has("dead permit"):
+		how = "all"
 	}
-	if l.kind == "semaphore" {
+	if l.kind == "semaphore" || l.kind == "dead permit" {
 		permits = 2
 	}
 	args := []any{g.field, l.ttl.Milliseconds(), permits, how}
@@ -113,6 +118,14 @@ func (l *testLock) Release(ctx context.Context, key string) error {
 		return nil
 	}
 	delete(l.mine, key)
+	if l.has("one of hundreds") && strings.HasSuffix(key, "17") {
+		return nil
+	}
+	if l.has("frees all") {
+		for other, g := range l.mine {
+			l.HDel(ctx, other, g.field)
+		}
+	}
 	return l.HDel(ctx, key, g.field).Err()
 }
 
@@ -164,6 +177,7 @@ func testBackend(kind string, flawed bool) backends.Backend {
 		l.sha, err = rdb.ScriptLoad(ctx, enter).Result()
 		if special, ok := map[string]backends.Client{
 			"actors": withActors{l}, "shared": withReaders{l}, "semaphore": withPermits{l}, "shutdown": withShutdown{l},
+			"dead reader": withReaders{l}, "dead permit": withPermits{l},
 		}[kind]; ok {
 			return special, err
 		}

@@ -1,6 +1,7 @@
 package stories
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -14,11 +15,13 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
+	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/internal/kinds/scenario/player"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest/logging"
@@ -105,6 +108,67 @@ func TestStoriesFindShrinkAndSaveEachKindOfFlaw(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestNoSeedHidesAFlaw(t *testing.T) {
+	for kind, want := range map[string]string{
+		"dead reader": checker.KeptForDead, "dead permit": checker.KeptForDead, "one of hundreds": checker.NotReleased,
+	} {
+		for seed := range int64(3) {
+			s := virtualStories(t, kind, true)
+			s.Spec.Seed, s.FailFast = seed, true
+			if found := tell(t, s).Findings; len(found) != 1 || found[0].Run.Primary().Cause != want {
+				t.Errorf("%s, seed %d: want only %q, got %d findings", kind, seed, want, len(found))
+				for _, f := range found {
+					t.Logf("%s\n%s", f.Run.Headline(), f.Source())
+				}
+			}
+		}
+	}
+}
+
+func TestAWitnessHasTheReleaseOfAnotherLock(t *testing.T) {
+	s := virtualStories(t, "frees all", true)
+	s.FailFast = true
+	r := tell(t, s).Findings[0].Run
+	report, err := os.ReadFile(filepath.Join(r.Dir, "report.txt"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := strings.Join(strings.Fields(string(report)), " ")
+	for _, want := range []string{"─ release job-", "A had sent a release for the lock", "was meant for the lock", "Free only the lock that is named"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("the report lacks %q:\n%s", want, report)
+		}
+	}
+}
+
+func TestTheSlowEndingComesOnceForEachExperience(t *testing.T) {
+	const lost = "{client: A, move: try}, {client: A, move: cut}, {move: outlast}, {client: A, move: mend}"
+	endings, s := new(moves.Endings), virtualStories(t, "plain", false)
+	var first *scenarios.Scenario
+	took := func(story string) time.Duration {
+		sc, err := scenarios.Parse("story.yaml", []byte("name: x\nclients: [A, B, C]\nmoves: ["+story+"]"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		r, err := run.Play(t.Context(), sc, run.Options{Spec: s.Spec, Serve: s.Serve, Player: player.Player{Endings: endings}})
+		if err != nil || r.Status != reports.Pass {
+			t.Fatal(err, r.Headline())
+		}
+		first = cmp.Or(first, sc)
+		return time.Duration(r.History.End()).Round(run.VirtualLease / 4)
+	}
+	whole := took(lost)
+	if again := took(lost); again >= whole {
+		t.Errorf("the story took %v, and %v when it came again", whole, again)
+	}
+	if other := took(lost + ", {client: B, move: visit}"); other != whole {
+		t.Errorf("a new experience took %v, want %v", other, whole)
+	}
+	if endings.Forget(first); took(lost) != whole {
+		t.Error("no story examines the experience of a forgotten one")
 	}
 }
 

@@ -9,7 +9,9 @@ import (
 )
 
 // Player plays what a scenario file can have: steps, a workload or moves.
-type Player struct{}
+type Player struct {
+	Endings *moves.Endings // of the other stories of a search; may be nil
+}
 
 // Faults implements run.Player.
 func (Player) Faults(sc *scenarios.Scenario) []scenarios.FaultUse {
@@ -20,9 +22,9 @@ func (Player) Faults(sc *scenarios.Scenario) []scenarios.FaultUse {
 }
 
 // Play implements run.Player.
-func (Player) Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario) error {
+func (p Player) Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario) error {
 	if len(sc.Moves) > 0 {
-		return moves.Play(ctx, s, sc)
+		return moves.Play(ctx, s, sc, p.Endings)
 	}
 	in := Setting{Stage: s, Scenario: sc, Lease: s.Lease, Bound: s.Bound, Seed: s.Seed, Events: s.Events}
 	for _, a := range s.Clients() {

@@ -15,6 +15,9 @@ const Name = record.Stories
 // MostPermits is the largest semaphore that stories can fill.
 const MostPermits = 10
 
+// LongLease is long enough for a small machine to take or to renew hundreds of locks, or to start a process.
+const LongLease = 2 * time.Second
+
 // roommate is the client that shares the process of A.
 const roommate = "A2"
 
@@ -57,8 +60,8 @@ func (p *Plan) Scenario(s *Story) *scenarios.Scenario {
 		if e.at.Doing != "" {
 			m.At.By = sc.Clients[e.rival]
 		}
-		if e.move.strains && p.lock.can(client.CanKeep) && !p.lock.Virtual {
-			sc.TTL.Time = 1600 * time.Millisecond // a shorter lease means more renewals than a small machine can serve
+		if e.move.strains && !p.lock.Virtual {
+			sc.TTL.Time = LongLease
 		}
 		sc.Moves = append(sc.Moves, m)
 	}
@@ -69,6 +72,14 @@ func (p *Plan) Scenario(s *Story) *scenarios.Scenario {
 // one member is as good as several.
 func NeedsCluster(sc *scenarios.Scenario) bool {
 	return slices.ContainsFunc(sc.Moves, func(m scenarios.Move) bool { return find(m.Name).divides })
+}
+
+// NeedsOwnServers reports whether a story would disturb other stories on the same servers.
+func (l *Lock) NeedsOwnServers(sc *scenarios.Scenario) bool {
+	return slices.ContainsFunc(sc.Moves, func(made scenarios.Move) bool {
+		m := find(made.Name)
+		return m.fault.onServers || m.strains || m.divides && l.Quorum
+	})
 }
 
 // WithFaults returns the lock with only some kinds of faults; nil means all.

@@ -116,9 +116,9 @@ func (p *player) prolongCut(i int) {
 }
 
 // finish ends each story the same way: it heals the faults, asks who still believes that it holds
-// the lock, lets everybody release, and gives everybody a turn.
+// the lock, lets everybody release, tries the further locks again, and gives everybody a turn.
 func (p *player) finish() {
-	for _, part := range []func(){p.strand, p.recover, p.question, p.vacate, p.takeTurns} {
+	for _, part := range []func(){p.strand, p.recover, p.question, p.vacate, p.tryFreed, p.takeTurns} {
 		if !p.stopped() {
 			part()
 		}
@@ -155,7 +155,7 @@ func (p *player) recover() {
 // holder what it believes.
 func (p *player) question() {
 	for i := range p.seats {
-		if a := p.seats[i]; a.grip.stands() && p.cast[i].mayLose && p.can(client.CanKeep) {
+		if a := p.seats[i]; a.grip.stands() && p.cast[i].mayLose && !p.cast[i].familiar && p.can(client.CanKeep) {
 			p.pass(2) // it may have stopped renewing
 			break
 		}
@@ -170,9 +170,11 @@ func (p *player) question() {
 		if !believes(nil, p.seats[i]) {
 			continue
 		}
-		if p.can(client.CanCheck) {
+		switch {
+		case p.cast[i].familiar:
+		case p.can(client.CanCheck):
 			p.check(i)
-		} else if p.can(client.CanNotify) {
+		case p.can(client.CanNotify):
 			p.letLearn(i)
 		}
 		if p.can(client.CanRenew) && p.seats[i].grip.lost() {
@@ -223,7 +225,7 @@ func (p *player) useTurn(i int, slowly bool) {
 		p.check(i)
 	}
 	p.probe()
-	if p.cast[i].hasLost && p.can(client.CanKeep) {
+	if p.cast[i].hasLost && !p.cast[i].familiar && p.can(client.CanKeep) {
 		p.pass(2)
 		p.probe()
 	} else if slowly {
@@ -245,7 +247,7 @@ func (p *player) takeTurns() {
 		if !p.take(i, false, within) && p.seats[i].health != down {
 			p.fail(record.Inconclusive(fmt.Errorf("%s did not get the free lock within %v", p.cast[i].name, within)))
 		}
-		p.useTurn(i, n == players-1 && p.broken)
+		p.useTurn(i, n == players-1 && p.broken && !p.allFamiliar())
 		p.vacate()
 	}
 	for i, a := range p.seats {

@@ -12,7 +12,7 @@ import (
 
 // newKey makes the story go on with a lock that nobody has used.
 func (p *player) newKey() {
-	p.keys++
+	p.keys, p.freed = p.keys+1, nil
 	p.key = fmt.Sprintf("%s-%da", p.stem, p.keys)
 }
 
@@ -57,10 +57,7 @@ func (p *player) takeMore(i int, keys []string) {
 }
 
 func (p *player) takeHundreds(i int) {
-	var keys []string
-	for n := 0; n < 200 && !p.rehearsing(); n++ {
-		keys = append(keys, fmt.Sprintf("%s-no%d", p.key, n))
-	}
+	keys := p.manyKeys("no", 200)
 	p.takeMore(i, keys)
 	lapses := p.lapses(p.seats[i])
 	if !lapses {
@@ -74,7 +71,20 @@ func (p *player) takeHundreds(i int) {
 	if lapses {
 		p.pass(2)
 	}
+	if lapses && !p.rehearsing() { // only a release within the lease shows whether it frees the lock
+		expired := len(p.cast[i].others)
+		p.takeMore(i, p.manyKeys("fresh", 20))
+		p.releaseAllBut(i, expired)
+		p.tryFreed()
+	}
 	p.unknown = true
+}
+
+func (p *player) manyKeys(word string, n int) (keys []string) {
+	for len(keys) < n && !p.rehearsing() {
+		keys = append(keys, fmt.Sprintf("%s-%s%d", p.key, word, len(keys)))
+	}
+	return keys
 }
 
 // sample returns the first and the last of a client's further locks.
@@ -112,19 +122,48 @@ func (p *player) visitOthers(i int) {
 	}
 }
 
-// releaseOthers releases a client's other locks. It ends the story rather than wait for hundreds of timeouts.
-func (p *player) releaseOthers(i int) {
+// release is the release of a further lock.
+type release struct {
+	key string
+	by  int
+}
+
+// releaseOthers releases a client's other locks.
+func (p *player) releaseOthers(i int) { p.releaseAllBut(i, 0) }
+
+// releaseAllBut releases a client's other locks, except the first n. It ends the story rather than wait for
+// hundreds of timeouts.
+func (p *player) releaseAllBut(i, n int) {
 	m, answered := p.cast[i], time.Now()
-	for len(m.others) > 0 && m.open == nil && !p.stopped() {
+	for len(m.others) > n && m.open == nil && !p.stopped() {
 		if time.Since(answered) > answerTimeout {
 			p.fail(record.Inconclusive(fmt.Errorf("no release by %s had a known outcome in the last %v", m.name, answerTimeout)))
 		}
-		key := m.others[0]
-		m.others = m.others[1:]
+		key := m.others[n]
+		m.others, p.freed = slices.Delete(m.others, n, n+1), append(p.freed, release{key, i})
 		p.ask(i, history.Release, key, func(answer history.Event) {
 			if answer.Type != history.Info {
 				answered = time.Now()
 			}
 		})
+	}
+}
+
+// tryFreed lets another client take and release each further lock that has been released. A flaw may keep
+// any one of them taken.
+func (p *player) tryFreed() {
+	for ; len(p.freed) > 0 && !p.stopped(); p.freed = p.freed[1:] {
+		r, granted, within := p.freed[0], false, p.patience()
+		rivals := slices.DeleteFunc(p.askers(), func(i int) bool { return i == r.by })
+		if len(rivals) == 0 || slices.ContainsFunc(p.cast, func(m *member) bool { return slices.Contains(m.others, r.key) }) {
+			continue
+		}
+		i := rivals[0]
+		p.begin(i, p.repeat(acquire(r.key, false, 0), within), func(answer history.Event) { granted = answer.Type == history.OK })
+		if p.await(i, within); granted {
+			p.ask(i, history.Release, r.key, ignore)
+		} else if p.seats[i].health != down {
+			p.fail(record.Inconclusive(fmt.Errorf("%s did not get the free lock %s within %v", p.cast[i].name, r.key, within)))
+		}
 	}
 }

@@ -13,7 +13,6 @@ import (
 const (
 	gateWeight = 3 // the gate covers the situations up to this weight
 	mostWeight = 6 // a longer search goes up to this one
-	mostMoves  = 8 // in a story, unless it takes more to reach its situation
 )
 
 // Plan generates stories until they have covered every reachable pair of situation and move. It
@@ -303,8 +302,18 @@ func (a rank) before(b rank) bool {
 	return a.better(b.path)
 }
 
+// mostMoves limits a story, unless it takes more to reach its situation. Longer stories mean fewer, but the
+// moves must fit into a lease that nothing renews.
+func (l *Lock) mostMoves() int {
+	if l.can(client.CanLease) && !l.can(client.CanKeep) {
+		return 8
+	}
+	return 12
+}
+
 // extend adds untried moves to a story. If a situation has none, it looks one quick move further.
 func (p *Plan) extend(s *Story) {
+	mostMoves := p.lock.mostMoves()
 	for last := s.edges[len(s.edges)-1]; last.leads() && len(s.edges) < mostMoves; {
 		n := last.to
 		if n.calm() && slices.ContainsFunc(s.edges, (*edge).injects) {
@@ -416,6 +425,19 @@ type Coverage struct {
 	Missing          map[string]int // the difference, by move
 	Unreachable      int            // further pairs of an ideal lock, which did not come about with this one
 	Grid             reports.Grid
+}
+
+// Missing counts the pairs that are not covered, and that take less than limit.
+func (p *Plan) Missing(limit reports.Gravity) int {
+	missing := map[*pair]bool{}
+	for _, n := range p.reach() {
+		for _, e := range n.edges {
+			if e.path().takes < limit && !e.pair.covered && e.pair.possible() {
+				missing[e.pair] = true
+			}
+		}
+	}
+	return len(missing)
 }
 
 // Coverage counts the pairs.

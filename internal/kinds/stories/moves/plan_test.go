@@ -45,7 +45,7 @@ func playAll(t *testing.T, p *Plan, play func(*Story) *Trace) (all []*scenarios.
 	return all
 }
 
-func TestOnlyHundredsOfWatchdogsInRealTimeNeedALongLease(t *testing.T) {
+func TestOnlyHundredsOfLocksInRealTimeNeedALongLease(t *testing.T) {
 	virtual := lockWith("lease keepalive")
 	virtual.Virtual = true
 	for i, l := range []Lock{lockWith("lease keepalive"), lockWith("lease renew"), virtual} {
@@ -55,7 +55,7 @@ func TestOnlyHundredsOfWatchdogsInRealTimeNeedALongLease(t *testing.T) {
 			if many {
 				hundreds++
 			}
-			if (sc.TTL.Time > 0) != (many && i == 0) {
+			if (sc.TTL.Time > 0) != (many && !l.Virtual) {
 				t.Fatalf("lock %d: wrong minimum lease %v for the moves %v", i, sc.TTL.Time, sc.Moves)
 			}
 		}

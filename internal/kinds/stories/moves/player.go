@@ -31,6 +31,7 @@ type player struct {
 	stem    string    // of all keys
 	key     string
 	keys    int           // number of keys so far
+	freed   []release     // of further locks, which have not been tried since
 	lease   time.Duration // as requested, or as the lock states it if that is longer
 	calls   sync.WaitGroup
 	written atomic.Int64
@@ -62,11 +63,15 @@ type member struct {
 	hasLost bool                      // it has released a lock that it had lost
 	learns  time.Time                 // since when it can have known that it has lost the lock
 	others  []string                  // further locks that it holds
+
+	experience string // see Endings
+	sees       string // the end of its experience
+	familiar   bool   // another story examines that experience
 }
 
 // Play plays a scenario with moves, and records its [Trace]. It injects only the faults that the
-// stage was set up for. An inconclusive error means that the story proves nothing.
-func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario) error {
+// stage was set up for. An inconclusive error means that the story proves nothing. endings may be nil.
+func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario, endings *Endings) error {
 	running, cancel := context.WithCancel(ctx)
 	p := &player{stage: s, ctx: running, stem: sc.Key, key: sc.Key, lease: s.Lease}
 	defer p.calls.Wait()
@@ -74,7 +79,7 @@ func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario) error {
 	for _, name := range sc.Clients {
 		p.cast = append(p.cast, &member{name: name})
 	}
-	p.Lock, p.together = describeLock(s, sc.Clients[0]), s.NodeOf(sc.Clients[0]) == s.NodeOf(sc.Clients[1])
+	p.Lock, p.together = DescribeLock(s, sc.Clients[0]), s.NodeOf(sc.Clients[0]) == s.NodeOf(sc.Clients[1])
 	p.byHand = sc.Source != nil
 	trace := Trace{Lock: *p.Lock}
 	p.noteTakes()
@@ -87,6 +92,7 @@ func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario) error {
 	}
 	trace.Outlived = p.outlived
 	record.Note(s.Events, history.Event{F: traceEvent, Value: record.Encode(trace)})
+	p.claimExperiences(endings, sc)
 	p.finish()
 	return cmp.Or(context.Cause(ctx), p.err)
 }
@@ -128,6 +134,7 @@ func (p *player) make(m scenarios.Move) (made Made) {
 	}
 	p.probe()
 	p.noteLapses()
+	p.noteExperiences(m)
 	return made
 }
 

@@ -2,10 +2,12 @@ package moves
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 )
 
 // This file has the moves that end and start the processes of clients.
@@ -55,6 +57,35 @@ func (p *player) shutDown(i int) {
 	p.left = seat{}
 	if others := p.askers(); len(others) > 0 && p.admits(false) && !p.some(isWaiting) {
 		p.visit(others[0])
+	}
+}
+
+func (p *player) dieSharing(i int) {
+	p.die(i)
+	if p.unknown = true; !p.rehearsing() && len(p.fitHolders()) > 0 {
+		p.outlive(p.fitHolders()[0])
+	}
+}
+
+// outlive keeps a lock in use until the grant of a dead client must be gone. The use must not have extended
+// that grant, so other clients must then get the permits that are left, or a writer the lock.
+func (p *player) outlive(i int) {
+	end, shared := time.Now().Add(verdict.Patience(p.lease, false)), p.seats[i].shared
+	for last := false; !last && p.seats[i].grip.stands() && !p.stopped(); last = time.Now().After(end) {
+		p.idle(p.leases(renewPause), nil)
+		if p.mustRenew(p.seats[i]) {
+			p.renew(i)
+		} else if p.lapses(p.seats[i]) {
+			p.release(i)
+			p.try(i, shared)
+		}
+	}
+	if p.Permits > 1 {
+		return // the probe after each move takes all free permits
+	}
+	p.release(i)
+	if rivals := slices.DeleteFunc(p.askers(), func(other int) bool { return other == i }); len(rivals) > 0 {
+		p.try(rivals[0], false)
 	}
 }
 

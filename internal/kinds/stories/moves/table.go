@@ -131,7 +131,7 @@ func init() {
 			do:   func(p *player, i int) { p.takeMore(i, p.similarKeys()) },
 		}, {
 			name: "take-hundreds", summary: "takes up to 200 more locks, keeps them for a while, and ends the story", cost: 2, strains: true,
-			when: func(m *ideal, a seat) bool { return a.grip == holds && a.health == up },
+			when: func(_ *ideal, a seat) bool { return isFit(a) },
 			do:   (*player).takeHundreds,
 		}, {
 			name: "visit-others", summary: "takes and releases locks with similar names, while this one is held", cost: 1, inProcess: true,
@@ -175,6 +175,11 @@ func init() {
 			when: func(m *ideal, a seat) bool { return engaged(m, a) || a == seat{} && m.weight() <= 1 },
 			also: func(_ *ideal, a seat) bool { return a.health != down },
 			do:   (*player).die,
+		}, {
+			name: "die-sharing", summary: "is killed while it shares the lock; another holder stays until that lease is long over, and the story ends",
+			needs: client.CanLease, fault: kill, cost: 1,
+			when: func(m *ideal, a seat) bool { return isFit(a) && len(m.fitHolders()) > 1 },
+			do:   (*player).dieSharing,
 		}, {
 			name: "start", summary: "starts again, whoever holds the lock",
 			when: hasEnded,
@@ -263,6 +268,7 @@ func unharmed(_ *ideal, a seat) bool { return a.health == up || a.health == shak
 func asks(_ *ideal, a seat) bool     { return a.grip.free() && a.health.connected() }
 func believes(_ *ideal, a seat) bool { return a.grants > 0 && a.health <= apart }
 func engaged(_ *ideal, a seat) bool  { return a.health == up && (a.grip.stands() || a.grip == waits) }
+func isFit(a seat) bool              { return a.grip == holds && a.health == up }
 func hasSeveral(a seat) bool         { return a.past == several }
 func isWaiting(a seat) bool          { return a.grip == waits }
 func isApart(a seat) bool            { return a.health == apart }
@@ -272,6 +278,16 @@ func isHarmed(a seat) bool           { return a.health != up }
 func (m *ideal) askers() (all []int) {
 	for i, a := range m.seats {
 		if asks(m, a) {
+			all = append(all, i)
+		}
+	}
+	return all
+}
+
+// fitHolders returns the clients that are early in their lease, and that no fault has hit.
+func (m *ideal) fitHolders() (all []int) {
+	for i, a := range m.seats {
+		if isFit(a) {
 			all = append(all, i)
 		}
 	}

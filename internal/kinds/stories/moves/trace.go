@@ -51,8 +51,8 @@ func TraceOf(h *history.History) (t *Trace) {
 // pairName names a pair of situation and move.
 func pairName(s state, m *move, who int) string { return m.name + " when " + s.situation(who) }
 
-// describeLock asks the stage what the lock declares, and which of its faults can hit the lock.
-func describeLock(s *stage.Stage, who string) *Lock {
+// DescribeLock asks the stage what the lock declares, and which of its faults can hit the lock.
+func DescribeLock(s *stage.Stage, who string) *Lock {
 	a, servers := s.Client(who), s.Endpoints()
 	l := &Lock{Can: a.Declared(), Permits: a.Permits(), Servers: s.Servers(), Borrowed: len(s.Given) > 0, Virtual: !s.RealTime()}
 	l.Quorum = len(servers) >= 3 && !slices.ContainsFunc(servers, func(e backends.Endpoint) bool { return e.Software != servers[0].Software })

@@ -1,0 +1,71 @@
+package moves
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/lockcheck/lockcheck/scenarios"
+)
+
+// This file keeps stories from repeating the slow parts of their ending. Those parts wait for what a client
+// does in the background, which depends on the client's experience: its own moves, its faults, and what became
+// of the lock meanwhile. Many stories differ only in what the other clients do.
+
+// Endings knows which story examines each experience at its end. Its methods may be called concurrently.
+// The zero value is ready for use, and a nil pointer lets each story have its whole ending.
+type Endings struct {
+	examiners sync.Map // *scenarios.Scenario by experience
+}
+
+// claim reports whether a story must examine an experience, because no other story does.
+func (e *Endings) claim(experience string, sc *scenarios.Scenario) bool {
+	if e == nil {
+		return true
+	}
+	examiner, _ := e.examiners.LoadOrStore(experience, sc)
+	return examiner == sc
+}
+
+// Forget leaves the experiences of a story to later ones. Call it for each story that did not clearly pass.
+func (e *Endings) Forget(sc *scenarios.Scenario) {
+	for experience := range e.examiners.Range {
+		e.examiners.CompareAndDelete(experience, sc)
+	}
+}
+
+// ForgetAll is Forget for all stories.
+func (e *Endings) ForgetAll() { e.examiners.Clear() }
+
+// noteExperiences adds a move that has been made to the experience of each player.
+func (p *player) noteExperiences(m scenarios.Move) {
+	for i, a := range p.seats {
+		c := p.cast[i]
+		var moved string
+		switch by := p.index(m.At.By); {
+		case m.Client == "" || p.shareProcess(i, p.index(m.Client)):
+			moved = m.String()
+		case by >= 0 && p.shareProcess(i, by):
+			moved = "overtakes with " + m.At.Doing
+		}
+		others := p.state
+		others.seats[i] = seat{}
+		rivals := ideal{state: others}
+		sees := fmt.Sprintf("%v, taken %t, awaited %t, together %t", a, rivals.taken(), rivals.some(isWaiting), p.together)
+		if moved != "" || sees != c.sees {
+			c.sees, c.experience = sees, c.experience+moved+": "+sees+"; "
+		}
+	}
+}
+
+// claimExperiences decides which players get the slow parts of the ending.
+func (p *player) claimExperiences(e *Endings, sc *scenarios.Scenario) {
+	for _, c := range p.cast[:players] {
+		c.familiar = !e.claim(c.experience, sc)
+	}
+}
+
+// allFamiliar reports whether other stories examine the experiences of all players.
+func (p *player) allFamiliar() bool {
+	return !slices.ContainsFunc(p.cast[:players], func(c *member) bool { return !c.familiar })
+}
