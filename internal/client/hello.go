@@ -42,6 +42,7 @@ type OpenOptions struct {
 	Servers     []backends.Endpoint
 	TTL         time.Duration // lease to request
 	ResourceDSN string        // database of the resource, if it is in Postgres
+	Suffix      string        // added to the name that the client is told; histories do not contain it
 }
 
 // Open connects the client to the servers. The history does not record it.
@@ -60,7 +61,7 @@ func (c *Conversation) greet(ctx context.Context, o OpenOptions) (Hello, error) 
 	n, err := c.send(ctx, Request{
 		F:           "open",
 		Protocol:    Version,
-		Process:     c.process,
+		Process:     c.process + o.Suffix,
 		Servers:     o.Servers,
 		TTL:         o.TTL.Milliseconds(),
 		ResourceDSN: o.ResourceDSN,

@@ -81,6 +81,13 @@ func (s *search) reduce(ctx context.Context, t *Trial, withPast bool) (_ *Findin
 	if t.Doubts&Slow == 0 {
 		s.test.Announce(t)
 	}
+	if s.ShrinkTime > 0 && t.Run.Duration > s.ShrinkTime { // one run would use up the time for shrinking
+		f, r := s.confirm(ctx, t, t.Symptom)
+		if count(r); f != nil {
+			s.test.Announce(t)
+			return f, again
+		}
+	}
 	whole := t
 	if s.Repeat.Runs > 0 {
 		r := s.repeat(ctx, s.Repeat, t.Symptom, false, t.Case)[0]
@@ -97,15 +104,25 @@ func (s *search) reduce(ctx context.Context, t *Trial, withPast bool) (_ *Findin
 	// A candidate that is not confirmed was accepted by luck, so go back halfway to the whole case.
 	trail := s.shrink(ctx, whole)
 	for at := len(trail) - 1; ; at /= 2 {
-		r := s.repeat(ctx, s.Confirm, t.Symptom, true, s.standalone(trail[at]))[0]
-		if r.Hits >= s.Confirm.Hits && r.shown != nil {
-			return &Finding{Trial: r.shown, Rate: r.Rate, Confirmed: true}, again
+		f, r := s.confirm(ctx, trail[at], t.Symptom)
+		if f != nil {
+			return f, again
 		}
-		if s.fail(r.shown.Discard()); at == 0 {
+		if at == 0 {
 			count(r)
 			return nil, again
 		}
 	}
+}
+
+// confirm repeats a trial as users get it. It returns a finding if enough runs have the symptom, or else nil.
+func (s *search) confirm(ctx context.Context, t *Trial, symptom string) (*Finding, repeats) {
+	r := s.repeat(ctx, s.Confirm, symptom, true, s.standalone(t))[0]
+	if r.Hits >= s.Confirm.Hits && r.shown != nil {
+		return &Finding{Trial: r.shown, Rate: r.Rate, Confirmed: true}, r
+	}
+	s.fail(r.shown.Discard())
+	return nil, r
 }
 
 func (s *search) standalone(t *Trial) Case {

@@ -18,7 +18,7 @@ type Rules struct {
 
 	EachRun      bool // each run is reported, and not only one for each symptom
 	Brief        bool // runs are many and short: they list no messages, and the display only counts them
-	Graded       bool // cases state what they take, and FailFast goes on with those that may show something graver
+	Graded       bool // cases state what they take, and FailFast goes on for GraverTime with those that may show something graver
 	MostFailures int  // ends the search for a lock that fails all the time; 0 means no limit
 
 	// Retries are the further chances of a case. A trial with a doubt takes the first one for that doubt
@@ -33,6 +33,9 @@ type Rules struct {
 	MostCandidates   int           // for one failure; 0 means no limit
 	MostExaminations int           // for a symptom that does not return reliably; 0 means no limit
 }
+
+// GraverTime is how long a search with Rules.Graded and Test.FailFast goes on after its first finding.
+const GraverTime = 15 * time.Second
 
 // FewestVerdicts is the usual value of Rules.Least.
 const FewestVerdicts = 4
@@ -72,7 +75,6 @@ type Retry struct {
 	Lease int  // factor for the lease, up to LongestLease; 0 keeps it
 	Most  int  // cases in progress at a time, this one included; 0 keeps it
 	Last  bool // it waits until the kind has no other case
-	Few   int  // limits the cases in progress with its lease, as long as the kind has other cases; 0 means no limit
 }
 
 // Usual retries.

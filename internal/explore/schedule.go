@@ -40,7 +40,6 @@ type attempt struct {
 	proposed time.Time
 	most     int // see Retry
 	last     bool
-	few      int
 	used     []int    // indexes of the case's retries so far
 	replaces []*Trial // earlier trials of the case that may count after all
 	retried  bool     // a later trial has the last word
@@ -156,15 +155,18 @@ func (s *schedule) fill(ctx context.Context) {
 
 func (s *schedule) matters(t *Trial) bool { return t.Takes < s.limit }
 
-// leaseIsBusy reports whether the cases in progress with a trial's lease have reached its Retry.Few.
-func (s *schedule) leaseIsBusy(t *Trial) bool {
-	n := 0
+// yields reports whether a trial lets other cases go first.
+func (s *schedule) yields(t *Trial) bool {
+	if t.last || s.Yields == nil {
+		return t.last
+	}
+	var inProgress []Case
 	for _, other := range s.open {
-		if other.state == playing && other.Spec.TTL == t.Spec.TTL {
-			n++
+		if other.state == playing {
+			inProgress = append(inProgress, other.Case)
 		}
 	}
-	return t.few > 0 && n >= t.few
+	return s.Yields(t.Case, inProgress)
 }
 
 // next returns the trial to begin next, or nil.
@@ -172,7 +174,7 @@ func (s *schedule) next() *Trial {
 	goesOn := !s.stopped && s.hasTime()
 	waits := func(last bool) *Trial {
 		for _, t := range s.open {
-			if t.state == waiting && (last || !t.last && !s.leaseIsBusy(t)) && s.matters(t) && (goesOn || len(t.replaces) > 0) {
+			if t.state == waiting && s.matters(t) && (goesOn || len(t.replaces) > 0) && (last || !s.yields(t)) {
 				return t
 			}
 		}
@@ -181,14 +183,17 @@ func (s *schedule) next() *Trial {
 	if t := waits(false); t != nil {
 		return t
 	}
-	if goesOn {
-		if c, ok := s.Next(s.moment()); ok {
-			s.proposed++
-			t := &Trial{Case: c, attempt: attempt{place: s.proposed, proposed: time.Now()}}
-			if c.Scenario.Alone && !c.isVirtual() {
-				t.most = 1
-			}
-			s.open = append(s.open, t)
+	for goesOn {
+		c, ok := s.Next(s.moment())
+		if !ok {
+			break
+		}
+		s.proposed++
+		t := &Trial{Case: c, attempt: attempt{place: s.proposed, proposed: time.Now()}}
+		if c.Scenario.Alone && !c.isVirtual() {
+			t.most = 1
+		}
+		if s.open = append(s.open, t); !s.yields(t) {
 			return t
 		}
 	}
@@ -232,6 +237,7 @@ func (s *schedule) await(ctx context.Context) *Trial {
 		default:
 			select {
 			case <-s.Roomier:
+			case <-time.Tick(s.Recheck):
 			case t := <-s.ended:
 				if s.end(ctx, t) && !t.why.mayCount() {
 					return t
@@ -283,7 +289,7 @@ func (s *schedule) retry(t *Trial, doubts Doubt) bool {
 		if r.Most > 0 {
 			again.most = r.Most
 		}
-		again.state, again.last, again.few, again.used = waiting, r.Last, r.Few, append(slices.Clone(t.used), i)
+		again.state, again.last, again.used = waiting, r.Last, append(slices.Clone(t.used), i)
 		t.retried, t.why, t.replaces = true, r.For&doubts, nil
 		if t.why.mayCount() {
 			again.replaces = append(again.replaces, t)

@@ -36,6 +36,10 @@ type Kind struct {
 	Room func() int
 	// Roomier receives when Room may have grown although no trial has ended.
 	Roomier <-chan struct{}
+	// Recheck is how often to ask Room again, if it also grows as time passes; 0 means never.
+	Recheck time.Duration
+	// Yields reports whether a case must wait beside those in progress, as long as the kind has other cases.
+	Yields func(c Case, inProgress []Case) bool
 	// Assess corrects what the search has concluded from a trial's run. It also sees retries and repeats.
 	Assess func(*Trial)
 	// Notice is called with each trial that counts, before a failure is examined.
@@ -98,6 +102,8 @@ type Outcome struct {
 	Findings []*Finding // the gravest first; none with Rules.EachRun
 	*Total
 	Cut bool // failures ended the search early
+	// Hurried means that GraverTime ended while cases were left that take less than Findings[0].
+	Hurried bool
 }
 
 // Search plays the cases of a kind until none or no time is left. The outcome is valid even after an error.
@@ -131,7 +137,8 @@ type search struct {
 	rare     []*rarity
 	unproved *Trial // the first trial, while no trial has proved anything
 	proved   bool
-	narrow   int // failed trials that show only a late grant
+	narrow   int         // failed trials that show only a late grant
+	hurry    *time.Timer // ends the search after GraverTime; nil until FailFast has a finding
 }
 
 // hasFinding reports whether a finding already stands for a trial.
@@ -206,13 +213,20 @@ func (s *search) count(t *Trial) {
 
 // stopAfter ends the search if a trial leaves no reason to go on.
 func (s *search) stopAfter(t *Trial) {
-	failed := s.EachRun && t.Fate == Failed || t.Finding != nil && t.Symptom != Inconclusive
+	shown := t.Finding
+	if i := slices.IndexFunc(s.rare, func(r *rarity) bool { return r.Trial == t }); i >= 0 && s.Graded {
+		shown = s.rare[i].Finding
+	}
+	failed := s.EachRun && t.Fate == Failed || shown != nil && t.Symptom != Inconclusive
 	switch {
 	case t.Fatal && t.Fate != Dropped, s.MostFailures > 0 && s.Failed-s.narrow >= s.MostFailures:
 		s.stop()
 	case !failed || !s.test.FailFast:
 	case s.Graded:
-		s.limit = min(s.limit, t.Finding.Run.Gravity())
+		s.limit = min(s.limit, shown.Run.Gravity())
+		if s.hurry == nil {
+			s.hurry = time.AfterFunc(GraverTime, s.abort)
+		}
 	default:
 		s.stop()
 	}
@@ -220,6 +234,7 @@ func (s *search) stopAfter(t *Trial) {
 
 // conclude reports what had to wait for the end, and adds the outcome to the result.
 func (s *search) conclude(ctx context.Context) {
+	s.Hurried = s.hurry != nil && !s.hurry.Stop() && !s.stopped
 	s.reportRare(ctx)
 	if s.Fallback != nil && !slices.ContainsFunc(s.Findings, func(f *Finding) bool { return f.Symptom != Inconclusive }) {
 		s.found(ctx, s.Fallback, &Finding{Trial: s.Fallback})
@@ -236,7 +251,7 @@ func (s *search) conclude(ctx context.Context) {
 		}
 		s.fail(t.Discard())
 	}
-	s.Cut = s.cut()
+	s.Cut = s.cut() || s.Hurried
 	if s.unexamined && OutOfTime(ctx) {
 		s.Reasons = append(s.Reasons, "a run showed a violation that a slow machine may explain, and the budget left no time to find out: "+longerBudget)
 	}

@@ -68,7 +68,10 @@ func TestWhatASearchPlaysAndReports(t *testing.T) {
 
 func TestRetriesTakeTurnsWhileThereAreOtherCases(t *testing.T) {
 	for cases, want := range map[string]time.Duration{"lp lp": 2 * time.Second, "lp5 lp5 p20": 25 * time.Second} {
-		f := &fake{Test: Test{Crowd: 2}, Kind: Kind{Rules: Rules{Retries: []Retry{{For: Late, Lease: 4, Few: 1}}}}}
+		f := &fake{Test: Test{Crowd: 2}, Kind: Kind{Rules: Rules{Retries: []Retry{{For: Late, Lease: 4}}}}}
+		f.Yields = func(c Case, inProgress []Case) bool {
+			return c.Spec.TTL > 100*time.Millisecond && slices.ContainsFunc(inProgress, func(other Case) bool { return other.Spec.TTL == c.Spec.TTL })
+		}
 		if _, _, err := f.search(t, fakeCases(cases)...); err != nil || f.took != want || strings.Count(f.played(), "p400ms") != 2 {
 			t.Errorf("%s: played %q in %v, want both retries in %v: %v", cases, f.played(), f.took, want, err)
 		}
@@ -121,6 +124,36 @@ func TestFailFastWaitsOnlyForGraverCases(t *testing.T) {
 	result, outcome, _ := f.search(t, cases...)
 	if f.reported != "vw" || outcome.Findings[0].Run.Summary != "w" || f.took != 5*time.Second || !result.Cut {
 		t.Errorf("reported %q after %v; cut is %v", f.reported, f.took, result.Cut)
+	}
+}
+
+func TestFailFastEndsItsSearchForGraverCasesInTime(t *testing.T) {
+	for _, c := range []struct {
+		cases, reported string
+		took            time.Duration
+		hurried         bool
+	}{
+		{"v p99 p99 p99 p99", "v", time.Second + GraverTime, true},
+		{"v w9 p99", "vw", 9 * time.Second, false},
+		{"v p9 p9", "v", 9 * time.Second, false},
+	} {
+		cases := fakeCases(c.cases)
+		cases[0].Takes = reports.LongDelay
+		f := &fake{Test: Test{FailFast: true, Crowd: 3}, Kind: Kind{Rules: Rules{Graded: true}}}
+		result, outcome, _ := f.search(t, cases...)
+		if f.reported != c.reported || f.took != c.took || outcome.Hurried != c.hurried || !result.Cut {
+			t.Errorf("%s: reported %q after %v; hurried is %v, and cut %v", c.cases, f.reported, f.took, outcome.Hurried, result.Cut)
+		}
+	}
+}
+
+func TestACaseThatYieldsLetsLaterOnesGoFirst(t *testing.T) {
+	f := &fake{Test: Test{Crowd: 2}}
+	f.Yields = func(c Case, inProgress []Case) bool {
+		return c.Scenario.Name == "l4" && slices.ContainsFunc(inProgress, func(other Case) bool { return other.Scenario.Name == "l4" })
+	}
+	if _, _, err := f.search(t, fakeCases("l4 l4 p p")...); err != nil || !strings.HasSuffix(f.played(), "p l") || f.took != 6*time.Second {
+		t.Errorf("played %q in %v: %v", f.played(), f.took, err)
 	}
 }
 

@@ -19,7 +19,7 @@ import (
 )
 
 // Lane keeps servers and client processes from story to story. It plays one story at a time, in
-// real time, and shares nothing with other lanes. Its methods must not be called concurrently.
+// real time, and shares only Options.Host with other lanes. Its methods must not be called concurrently.
 type Lane struct {
 	options Options
 	dir     string // for the servers' files and the logs
@@ -33,7 +33,8 @@ type Lane struct {
 	spoilt  bool
 
 	mu    sync.Mutex
-	scene *scene // nil between stories
+	scene *scene    // nil between stories
+	acted time.Time // see Quiet
 }
 
 // OpenLane starts the servers and the clients of a scenario with moves. The caller must close the
@@ -82,6 +83,7 @@ func (l *Lane) Play(sc *scenarios.Scenario, stem string) (*Played, error) {
 	r.secrets = l.secrets
 	part := &scene{stem: stem}
 	l.setScene(part)
+	l.stage.Assume(sc.Assume)
 	r.begin(l.events)
 	failure := l.stage.Scene(l.running, func(ctx context.Context, s *stage.Stage) error { return l.options.Player.Play(ctx, s, sc) })
 	l.stage.Transcribe(part.start) // a rare finding may not repeat, so this story must record its requests
@@ -96,8 +98,12 @@ func (l *Lane) Play(sc *scenarios.Scenario, stem string) (*Played, error) {
 // Spoilt reports whether the last story did not reach its end, so that no other may follow.
 func (l *Lane) Spoilt() bool { return l.spoilt || l.running.Err() != nil }
 
-// Memory returns the size of the lane's processes in bytes, or 0 if it is not known.
-func (l *Lane) Memory() int64 { return l.stage.Memory() }
+// Quiet returns for how long nothing has happened on the lane. It may be called during Play.
+func (l *Lane) Quiet() time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return time.Since(l.acted)
+}
 
 // Close ends the clients and the servers. If inspect is not nil, Close then calls it with the folder
 // that has their logs.
@@ -123,7 +129,7 @@ func (l *Lane) setScene(s *scene) {
 func (l *Lane) observe(e history.Event) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.scene != nil {
+	if l.acted = time.Now(); l.scene != nil {
 		l.scene.add(e)
 	}
 }

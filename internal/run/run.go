@@ -36,6 +36,8 @@ type Options struct {
 	GoOnUnsaved bool
 	// Serve is the client in virtual time; nil means the backend's own.
 	Serve stage.Serve
+	// Host has the servers, if the run shares them with others; nil means that it has its own.
+	Host *Host
 }
 
 // Player plays one kind of scenario on a stage.

@@ -51,10 +51,14 @@ func (r *journal) messageLimit() int {
 func (r *journal) realPlatform() *stage.Real {
 	o := r.options
 	composed := o.Program != nil && o.Program.Contained() // its player has the containers
-	return &stage.Real{
+	platform := &stage.Real{
 		Dir: r.summary.Dir, Client: o.Client, ClientImage: o.ClientImage, Containers: o.Runtime == DockerRuntime && !composed,
 		Versions: o.Versions, Bin: o.Bin, Cache: o.Cache, Network: o.Network,
 	}
+	if o.Host != nil {
+		platform.Host = o.Host.Host
+	}
+	return platform
 }
 
 // neededServers returns the backend's servers, plus one for the resource if it needs a

@@ -9,7 +9,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/internal/virtual"
 	"github.com/lockcheck/lockcheck/internal/virtual/bubble"
@@ -52,7 +54,16 @@ func (s Spec) Virtual() Spec {
 }
 
 // OneService reports whether the lock's servers have a leader, so that clients see them as one.
-func (s Spec) OneService() bool { return topologyOf(s).Leader }
+func (s Spec) OneService() bool {
+	if s.Backend.Servers == nil || len(s.Servers) > 0 {
+		return false
+	}
+	return slices.ContainsFunc(s.Backend.Servers(backends.Options{Nodes: s.Nodes, TTL: s.TTL}), func(server backends.Server) bool {
+		software, _ := servers.Lookup(server.Software) // unknown software has no leader
+		// Servers also promote each other if they divide the keys, but then one alone is no choice.
+		return software.Leads || software.Promotes && slices.Contains(s.Backend.Nodes, 1)
+	})
+}
 
 // VirtualLease is the shortest lease in virtual time, unless the user asks for another one.
 // The checker allows clients a second until they take a free lock, and the time that clients

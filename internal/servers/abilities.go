@@ -74,6 +74,25 @@ func (n *Node) EndSessions(ctx context.Context, application string) ([]int, erro
 	return pids, nil
 }
 
+// Divider is a Program that keeps the data of runs apart. See [Node.GuestURL].
+type Divider interface {
+	NewDatabase(context.Context) (url string, err error)
+}
+
+// GuestURL returns the address for one more run on a [Software.Shareable] server. The run gets a
+// database of its own if the server has databases.
+func (n *Node) GuestURL(ctx context.Context) (string, error) {
+	d, ok := n.program.(Divider)
+	if !ok {
+		return n.instance.url(), nil
+	}
+	url, err := d.NewDatabase(ctx)
+	if err != nil {
+		return "", fmt.Errorf("create a database on %s: %w", n.Name(), err)
+	}
+	return url, nil
+}
+
 // able returns the node's program if it has the ability T. Otherwise the error wraps
 // [errors.ErrUnsupported], and lack says what is missing.
 func able[T any](n *Node, lack string) (T, error) {

@@ -61,6 +61,8 @@ type Site struct {
 	Announce func(server, addr string) (string, error)
 	// LosesPower means that servers must sync their data as they do in production.
 	LosesPower bool
+	// Shared means that several runs use the servers at a time. Such servers never start again.
+	Shared bool
 	// Image is set if the servers run in containers; nil means processes.
 	Image SiteImage
 }

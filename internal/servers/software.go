@@ -57,6 +57,9 @@ type Software struct {
 	Local string
 	// Anywhere means that a server can listen on any address, not only on 127.0.0.1.
 	Anywhere bool
+	// Shareable means that one server can serve several runs at a time, none of which changes what
+	// another sees of its own locks. Each run uses the URL from [Node.GuestURL].
+	Shareable bool
 	// Cluster means that servers that start together form one system.
 	Cluster bool
 	// Needs returns the names of the servers that must be ready before a server can

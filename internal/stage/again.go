@@ -62,6 +62,20 @@ func (s *Stage) noteClients(event string, names []string) {
 	record.Note(s.Events, history.Event{F: event, Value: record.Encode(map[string]any{"on": names})})
 }
 
+// Assume gives the clients capabilities that they have not declared, for all further scenes. No scene
+// may be in progress.
+func (s *Stage) Assume(capabilities []string) {
+	for _, c := range capabilities {
+		if slices.Contains(s.assumed, c) {
+			continue
+		}
+		s.assumed = append(slices.Clip(s.assumed), c)
+		for _, a := range s.clients {
+			a.hello.Capabilities = append(slices.Clip(a.hello.Capabilities), c)
+		}
+	}
+}
+
 // Scene plays one of many stories on a stage with Config.Kept. The events from its call to its
 // return are a complete history, except for the first and the last one of a run.
 func (s *Stage) Scene(ctx context.Context, play func(context.Context, *Stage) error) error {

@@ -124,7 +124,7 @@ func (s *Stage) startNode(ctx context.Context, n clientNode) (started []*Client,
 
 // startClient may return both a client and an error; the client must then be closed.
 func (s *Stage) startClient(ctx context.Context, in clientNode, name string) (_ *Client, err error) {
-	o := client.OpenOptions{TTL: s.Lease}
+	o := client.OpenOptions{TTL: s.Lease, Suffix: s.suffix}
 	if o.Servers, err = s.net.routeAll(in.Name(), s.endpoints); err != nil {
 		return nil, err
 	}
@@ -145,7 +145,7 @@ func (s *Stage) startClient(ctx context.Context, in clientNode, name string) (_ 
 	opening, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
 	a.hello, err = a.Open(opening, o)
-	a.hello.Capabilities = append(a.hello.Capabilities, s.Scenario.Assume...)
+	a.hello.Capabilities = append(a.hello.Capabilities, s.assumed...)
 	if err != nil && opening.Err() != nil && ctx.Err() == nil && s.platform.realTime() {
 		err = fmt.Errorf("client %s did not answer \"open\" within %v: does it read its standard input, and write a line for each request at once? (lockcheck protocol-check tells more)", name, openTimeout)
 	}

@@ -22,6 +22,7 @@ type Real struct {
 	Bin         map[string]string // paths of server programs, by software
 	Cache       *servers.Cache    // may be nil
 	Network     string            // ProxyNetwork, NetnsNetwork, or "" for the one that the faults need
+	Host        *Host             // runs the needed servers, which no fault may hit; nil means that the run starts them
 
 	stage    *Stage
 	powers   *powers
@@ -29,6 +30,8 @@ type Real struct {
 	servers  []*servers.Node
 	observer *observer // nil for none
 	watchdog *watchdog
+
+	leaveHost func() bool // nil unless the run is a guest
 }
 
 func (*Real) realTime() bool { return true }
@@ -44,6 +47,9 @@ func (r *Real) open(ctx context.Context, s *Stage) (_ *network, err error) {
 func (r *Real) startServers(ctx context.Context) (started []server, err error) {
 	if len(r.stage.Needed) == 0 {
 		return nil, nil
+	}
+	if r.Host != nil {
+		return r.visit(ctx)
 	}
 	r.local, err = servers.NewLocal(r.powers.serverOptions(servers.Options{
 		Dir: r.Dir, Bin: r.Bin, Cache: r.Cache, Containers: r.powers.containers, Died: r.stage.serverDied,
@@ -107,6 +113,9 @@ func (r *Real) endClients(context.Context) {
 
 func (r *Real) close() error {
 	var errs []error
+	if r.leaveHost != nil {
+		r.leaveHost()
+	}
 	if r.local != nil {
 		errs = append(errs, r.local.Close())
 	}

@@ -23,6 +23,9 @@ import (
 // processes that they start. Its value is the run's id.
 const clientVariable = "LOCKCHECK_CLIENT_OF"
 
+// NameVariable stands for the client's name in the command of a client.
+const NameVariable = "{client}"
+
 // processes is a client node with a process for each client.
 type processes struct {
 	member
@@ -56,7 +59,7 @@ func (*processes) end() {}
 // clientCommand returns the command that runs a client, and its container if it gets one.
 func (r *Real) clientCommand(ctx context.Context, name string) (command []string, _ servers.Container, err error) {
 	for _, arg := range r.Client {
-		command = append(command, strings.ReplaceAll(arg, "{client}", strings.ToLower(name)))
+		command = append(command, strings.ReplaceAll(arg, NameVariable, strings.ToLower(name)))
 	}
 	backend := r.stage.Backend
 	switch other := r.stage.Scenario.As[name]; {

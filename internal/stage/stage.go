@@ -72,6 +72,8 @@ type Stage struct {
 	platform Platform
 	id       string // unique to the run
 	report   Report
+	suffix   string   // see client.OpenOptions
+	assumed  []string // see Assume
 
 	net       *network
 	started   []server            // the servers that this run started
@@ -93,7 +95,7 @@ func Run(ctx context.Context, on Platform, c Config, play func(context.Context, 
 	running, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
 	s := &Stage{Config: c, platform: on, id: rand.Text(), nodes: map[string]node{}, abort: abort}
-	s.report.Versions, s.faults.outsiders = map[string]string{}, c.Outsiders
+	s.report.Versions, s.faults.outsiders, s.assumed = map[string]string{}, c.Outsiders, c.Scenario.Assume
 	if len(c.Scenario.Messages) > 0 {
 		s.faults.probing = make(chan struct{}, 1)
 	}

@@ -8,7 +8,3 @@ import (
 
 // Stall returns the longest time for which the machine kept lockcheck waiting during a run.
 func Stall(h *history.History) time.Duration { return time.Duration(read(h).stall) }
-
-// LongestDelay returns the longest time for which the machine kept lockcheck or an undisturbed holder
-// waiting during a run.
-func LongestDelay(h *history.History) time.Duration { return time.Duration(read(h).longestDelay()) }

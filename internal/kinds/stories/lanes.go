@@ -7,8 +7,9 @@ import (
 	"runtime"
 	"slices"
 	"sync"
-	"syscall"
 	"time"
+
+	"golang.org/x/sync/semaphore"
 
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
@@ -17,35 +18,38 @@ import (
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
-// Limits of the lanes. A story mostly waits, so a processor serves many.
 const (
-	lanesPerProcessor  = 9 // with the default lease; a longer one allows up to twice as many
-	mostLanes          = 64
-	mostScarceLanes    = 8 // an engine has few networks, and a server few connections
-	memoryPerProcessor = 800 << 20
-	mostMemory         = 4 << 30
-	filesPerLane       = 256 // file descriptors; generous, because spare lanes and replays need some too
-	spareLanes         = 3   // idle ones of another kind
-	remembered         = 3   // earlier stories of a lane that may have prepared a failure
+	pause              = 20 * time.Millisecond // a story whose lane has been quiet for so long is waiting
+	activePerProcessor = 3                     // stories that are not waiting
+	spareLanes         = 3                     // idle ones of another kind
+	keepFactor         = 5                     // an unusual lane stays idle for so many times as long as it took to open
+	remembered         = 3                     // earlier stories of a lane that may have prepared a failure
 )
 
 // lanes plays stories in real time, each on a lane of its own. Its methods may be called concurrently.
 type lanes struct {
+	layout
 	cast    *scenarios.Scenario // has all clients
 	options run.Options
 	inspect func(dir string) // see run.Lane.Close
-	opening chan struct{}    // limits how many lanes start at a time
-	opened  chan struct{}    // has a value if a lane has become ready since it was last read
-	ceiling int              // limits the open lanes, the spare ones included
+
+	ctx     context.Context // of all lanes
+	cancel  context.CancelCauseFunc
+	opening chan struct{}       // limits how many lanes start at a time
+	playing *semaphore.Weighted // limits the memory of the lanes in use
+	early   sync.WaitGroup      // see openEarly
+
+	hosting sync.Mutex
+	hosts   []*run.Host // all but the last have died
 
 	mu       sync.Mutex
 	idle     []*lane
-	open     int // number of lanes that are idle or in use
-	starting int // those of them that are not ready yet
-	most     int
-	sized    bool // most takes the memory of a lane into account
+	busy     []*lane // those that play a story
+	open     int     // number of lanes that are idle or in use
+	starting int     // those of them that are not ready yet
+	memory   int64   // of the open lanes
 	pace     *pace
-	errs     []error
+	err      error // from closing lanes
 }
 
 // lane is a run.Lane with its past.
@@ -53,63 +57,92 @@ type lane struct {
 	*run.Lane
 	kind    kind
 	earlier []*scenarios.Scenario // the latest last
+
+	took      time.Duration // to open
+	idleSince time.Time
 }
 
-// kind is what lanes differ in.
-type kind struct {
-	lease time.Duration
-	nodes int
-}
-
-// newLanes opens no lane yet. most limits their number; 0 means as many as this machine has room for.
-// alone is that of a story while no other is in progress.
-func newLanes(cast *scenarios.Scenario, o run.Options, most int, alone timing, inspect func(string)) *lanes {
+// newLanes opens no lane yet. The caller must close the result.
+func newLanes(ctx context.Context, cast *scenarios.Scenario, o run.Options, plan layout, inspect func(string)) *lanes {
 	o.NoMessages = true
-	processors := runtime.GOMAXPROCS(0)
-	l := &lanes{cast: cast, options: o, inspect: inspect, most: most, sized: most > 0}
-	l.opening, l.opened = make(chan struct{}, (processors+1)/2), make(chan struct{}, 1)
-	perProcessor := lanesPerProcessor * min(max(1, float64(o.TTL)/float64(defaultLease)), 2)
-	l.ceiling = max(most, min(int(perProcessor)*processors, mostLanes))
-	if most == 0 {
-		l.most = l.ceiling
-		if o.Runtime == run.DockerRuntime || len(o.Servers) > 0 {
-			l.most = min(l.most, mostScarceLanes)
-		}
-		if files := new(syscall.Rlimit); syscall.Getrlimit(syscall.RLIMIT_NOFILE, files) == nil {
-			l.most = max(1, int(min(uint64(l.most), files.Cur/filesPerLane)))
-		}
-	}
-	l.pace = newPace(o.TTL, alone, processors)
+	l := &lanes{layout: plan, cast: cast, options: o, inspect: inspect, playing: semaphore.NewWeighted(plan.budget)}
+	l.ctx, l.cancel = context.WithCancelCause(ctx)
+	l.opening = make(chan struct{}, runtime.GOMAXPROCS(0))
+	l.paceAfter(timing{})
 	return l
+}
+
+// paceAfter sets the pace from the timing of a story that had the machine to itself.
+func (l *lanes) paceAfter(alone timing) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.pace = newPace(l.usual.lease, alone, runtime.GOMAXPROCS(0))
+}
+
+// openEarly opens usual lanes in the background, until ctx ends. It leaves room for the story in progress,
+// and a processor too.
+func (l *lanes) openEarly(ctx context.Context) {
+	l.early.Go(func() {
+		for n := 1; n < l.most && ctx.Err() == nil; n++ {
+			one, err := l.add(l.usual)
+			if err != nil {
+				return // the first story that needs a lane reports the error
+			}
+			l.putBack(one, true)
+		}
+	})
 }
 
 // room returns how many stories may be in progress now.
 func (l *lanes) room() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if !l.sized {
-		return 1
+	inUse, kept, free := l.open-len(l.idle), 0, l.budget-l.memory
+	for _, one := range l.idle {
+		if l.worthKeeping(one) {
+			kept++
+		} else {
+			free += l.size(one.kind)
+		}
 	}
 	// A story that waited in line for a new lane would be overtaken by later ones on idle lanes.
-	return min(l.pace.limit(l.most), l.open-l.starting+cap(l.opening))
+	ready := l.open - kept - l.starting + cap(l.opening)
+	// More stories that are not waiting would only make each other late.
+	unhurried := activePerProcessor * runtime.GOMAXPROCS(0)
+	for _, one := range l.busy {
+		if one.Quiet() > pause {
+			unhurried++
+		}
+	}
+	return max(1, min(l.pace.limit(l.most), l.ceiling-kept, inUse+int(free/l.size(l.usual)), ready, unhurried))
 }
 
-func (l *lanes) adapt(lagged bool) {
+// adapt changes the pace after a story. played is nil if the story could not be played.
+func (l *lanes) adapt(lease time.Duration, played *run.Played) {
+	lagged := played == nil || l.pace.lags(lease, timingOf(played.History))
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.pace.adapt(lagged, l.most, time.Now())
 }
 
-// play plays a story on a lane that has the story's lease and number of servers.
+// play plays a story on a lane of its kind. The end of ctx ends all lanes.
 func (l *lanes) play(ctx context.Context, t *explore.Trial) (*run.Played, error) {
-	sc := t.Scenario
-	one, err := l.take(ctx, kind{t.Spec.TTL, t.Spec.Nodes})
+	defer context.AfterFunc(ctx, func() { l.cancel(context.Cause(ctx)) })()
+	sc, k := t.Scenario, l.kindOf(t.Case)
+	if err := l.playing.Acquire(ctx, l.size(k)); err != nil {
+		return nil, err
+	}
+	defer l.playing.Release(l.size(k))
+	one, err := l.take(k)
 	if err != nil {
-		l.adapt(true)
+		l.adapt(k.lease, nil)
 		return nil, fmt.Errorf("in the story %q: %w", sc.Summary, err)
 	}
+	l.mu.Lock()
+	l.busy = append(l.busy, one)
+	l.mu.Unlock()
 	played, err := one.Play(sc, moves.KeyStem(sc.Key))
-	l.adapt(err != nil || l.pace.lags(t.Spec.TTL, timingOf(played.History)))
+	l.adapt(k.lease, played)
 	earlier := one.earlier
 	if whole := joined(earlier, sc); whole != nil { // kept processes keep what earlier stories did to them
 		t.WithPast = new(t.Case)
@@ -117,93 +150,134 @@ func (l *lanes) play(ctx context.Context, t *explore.Trial) (*run.Played, error)
 	}
 	one.earlier = append(slices.Clone(earlier[max(0, len(earlier)-remembered+1):]), sc)
 	// Later stories must not be blamed for what a violation has left behind.
-	reusable := !one.Spoilt() && (err != nil || played.Status != reports.Violation)
-	if !l.keep(one, reusable) {
-		l.discard(one)
-	}
+	l.putBack(one, !one.Spoilt() && (err != nil || played.Status != reports.Violation))
 	return played, err
 }
 
-// mostOpen returns how many lanes may be open now. Even an idle lane needs a processor for its
-// heartbeats. The caller must hold l.mu.
-func (l *lanes) mostOpen() int { return min(l.ceiling, l.pace.limit(l.most)+spareLanes) }
+// count adds n to the open lanes of a kind. The caller must hold l.mu.
+func (l *lanes) count(k kind, n int) { l.open, l.memory = l.open+n, l.memory+int64(n)*l.size(k) }
 
-// keep makes a reusable lane idle, unless too many are open. The caller must discard a lane that is not kept.
-func (l *lanes) keep(one *lane, reusable bool) bool {
+// worthKeeping reports whether an idle lane of an unusual kind keeps its room, because it was slow to open.
+func (l *lanes) worthKeeping(one *lane) bool {
+	return one.kind != l.usual && time.Since(one.idleSince) < keepFactor*one.took
+}
+
+// surplus takes idle lanes away while too many are open. Even an idle lane needs a processor for its
+// heartbeats. The caller must hold l.mu, and discard the lanes.
+func (l *lanes) surplus() (taken []*lane) {
+	l.idle = slices.DeleteFunc(l.idle, func(one *lane) bool {
+		fits := l.open <= min(l.ceiling, l.pace.limit(l.most)+spareLanes) && l.memory <= l.budget
+		if fits || l.worthKeeping(one) {
+			return false
+		}
+		l.count(one.kind, -1)
+		taken = append(taken, one)
+		return true
+	})
+	return taken
+}
+
+// putBack makes a lane idle, or closes it.
+func (l *lanes) putBack(one *lane, reusable bool) { l.discard(l.keep(one, reusable)...) }
+
+// keep makes a reusable lane idle, and returns the lanes that the caller must discard.
+func (l *lanes) keep(one *lane, reusable bool) []*lane {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if !reusable || l.open > l.mostOpen() {
-		l.open--
-		return false
+	l.busy = slices.DeleteFunc(l.busy, func(other *lane) bool { return other == one })
+	if !reusable {
+		l.count(one.kind, -1)
+		return []*lane{one}
 	}
-	l.idle = append(l.idle, one)
-	return true
+	l.idle, one.idleSince = append(l.idle, one), time.Now()
+	return l.surplus()
 }
 
 // take returns an idle lane of a kind, or else a new one.
-func (l *lanes) take(ctx context.Context, k kind) (*lane, error) {
-	one, spare := l.reserve(k)
-	if one != nil {
-		return one, nil
+func (l *lanes) take(k kind) (*lane, error) {
+	l.mu.Lock()
+	i := slices.IndexFunc(l.idle, func(one *lane) bool { return one.kind == k })
+	if i < 0 {
+		l.mu.Unlock()
+		return l.add(k)
 	}
+	defer l.mu.Unlock()
+	one := l.idle[i]
+	l.idle = slices.Delete(l.idle, i, i+1)
+	return one, nil
+}
+
+// add opens a lane.
+func (l *lanes) add(k kind) (*lane, error) {
+	surplus := l.reserve(k)
 	l.opening <- struct{}{}
 	defer func() { <-l.opening }()
-	if spare != nil {
-		l.discard(spare)
-	}
-	o := l.options
-	o.TTL, o.Nodes = k.lease, k.nodes
-	opened, err := run.OpenLane(ctx, l.cast, o)
+	l.discard(surplus...)
+	began := time.Now()
+	opened, err := l.openLane(k)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.starting--
-	if err != nil {
-		l.open--
+	if l.starting--; err != nil {
+		l.count(k, -1)
 		return nil, err
 	}
-	if !l.sized {
-		memory := min(int64(runtime.GOMAXPROCS(0))*memoryPerProcessor, mostMemory)
-		l.most, l.sized = max(1, min(l.most, int(memory/max(1, opened.Memory())))), true
-	}
-	select {
-	case l.opened <- struct{}{}:
-	default:
-	}
-	return &lane{Lane: opened, kind: k}, nil
+	return &lane{Lane: opened, kind: k, took: time.Since(began)}, nil
 }
 
-// reserve takes an idle lane of a kind. If there is none, it counts a new lane, and returns the
-// idle one that must make room for it, if any.
-func (l *lanes) reserve(k kind) (fitting, spare *lane) {
+// reserve counts a new lane, and returns the idle ones that must make room for it.
+func (l *lanes) reserve(k kind) []*lane {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if i := slices.IndexFunc(l.idle, func(one *lane) bool { return one.kind == k }); i >= 0 {
-		fitting = l.idle[i]
-		l.idle = slices.Delete(l.idle, i, i+1)
-		return fitting, nil
-	}
 	l.starting++
-	if l.open >= l.mostOpen() && len(l.idle) > 0 {
-		spare, l.idle = l.idle[0], l.idle[1:]
-	} else {
-		l.open++
+	l.count(k, 1)
+	return l.surplus()
+}
+
+func (l *lanes) openLane(k kind) (_ *run.Lane, err error) {
+	o := l.options
+	o.TTL, o.Nodes = k.lease, k.nodes
+	if k.guest {
+		if o.Host, err = l.host(o); err != nil {
+			return nil, err
+		}
 	}
-	return nil, spare
+	return run.OpenLane(l.ctx, l.cast, o)
 }
 
-func (l *lanes) discard(one *lane) {
-	err := one.Close(l.inspect)
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.errs = append(l.errs, err)
+// host returns the servers that guests share. It starts them unless they are running.
+func (l *lanes) host(o run.Options) (*run.Host, error) {
+	l.hosting.Lock()
+	defer l.hosting.Unlock()
+	if n := len(l.hosts); n > 0 && l.hosts[n-1].Err() == nil {
+		return l.hosts[n-1], nil
+	}
+	h, err := run.OpenHost(l.ctx, l.cast, o)
+	if err == nil {
+		l.hosts = append(l.hosts, h)
+	}
+	return h, err
 }
 
-// close closes the lanes. No story may be in progress.
-func (l *lanes) close() error {
+// discard closes lanes that no longer count as open.
+func (l *lanes) discard(some ...*lane) {
+	errs := make([]error, len(some))
 	var closing sync.WaitGroup
-	for _, one := range l.idle {
-		closing.Go(func() { l.discard(one) })
+	for i, one := range some {
+		closing.Go(func() { errs[i] = one.Close(l.inspect) })
 	}
 	closing.Wait()
-	return errors.Join(l.errs...)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.err = errors.Join(append(errs, l.err)...)
+}
+
+// close closes the lanes. No story may be in progress, and the context of openEarly must have ended.
+func (l *lanes) close() error {
+	defer l.cancel(nil)
+	l.early.Wait()
+	l.discard(l.idle...)
+	for _, h := range l.hosts {
+		l.err = errors.Join(l.err, h.Close())
+	}
+	return l.err
 }

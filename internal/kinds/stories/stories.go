@@ -26,7 +26,8 @@ const (
 	// defaultLease is short, because stories wait for leases to end, and yet long enough for a
 	// busy machine.
 	defaultLease = 400 * time.Millisecond
-	virtualRoom  = 8 // stories in progress in virtual time
+	virtualRoom  = 8               // stories in progress in virtual time
+	hastyShrink  = 5 * time.Second // Rules.ShrinkTime under FailFast, in real time
 )
 
 // rules are those of virtual time, where nothing needs a retry.
@@ -38,12 +39,13 @@ var rules = explore.Rules{
 
 const unsure = explore.Unplayed | explore.NotConfirmed
 
-// retries are those of real time. Only a longer lease helps a story that was late. Such stories take
-// turns, because a lane with their lease needs new processes. The last retry waits until fewer
-// stories compete for the machine.
-var retries = []explore.Retry{
-	{For: unsure | explore.ProvedLittle}, {For: unsure | explore.Late, Lease: 6, Few: 3},
-	{For: unsure | explore.Late, Lease: 2}, {For: unsure | explore.Late, Last: true},
+// retries returns those of real time. Only a longer lease helps a story that was late. The last retry waits
+// until fewer stories compete for the machine.
+func retries(lease time.Duration) []explore.Retry {
+	return []explore.Retry{
+		{For: unsure | explore.ProvedLittle}, {For: unsure | explore.Late, Lease: max(2, int(moves.LongLease/lease))},
+		{For: unsure | explore.Late, Lease: 3}, {For: unsure | explore.Late, Last: true},
+	}
 }
 
 // Options are for callers that want other stories than those of [Test].
@@ -85,6 +87,8 @@ type search struct {
 	spec    run.Spec // the same, with the lease
 	keys    *rand.Rand
 	lock    moves.Lock
+	lanes   *lanes // nil in virtual time
+	endings moves.Endings
 	plan    *moves.Plan
 	gate    *moves.Coverage // of the plan before it was extended; nil until then
 	played  bool
@@ -102,8 +106,10 @@ func (s *search) run(ctx context.Context) (err error) {
 		s.spec.TTL = cmp.Or(s.spec.TTL, run.VirtualLease)
 	}
 	s.spec.TTL = cmp.Or(s.spec.TTL, defaultLease)
-	first := s.caseOf(moves.Opening(), s.spec.Lease(moves.Opening()))
-	opening, err := t.Once(ctx, s.prepare(first), t.Patience(), nil)
+	opening, err := s.playOpening(ctx)
+	if s.lanes != nil {
+		defer func() { err = errors.Join(err, s.lanes.close()) }()
+	}
 	if opening == nil {
 		return err
 	}
@@ -138,27 +144,58 @@ func (s *search) run(ctx context.Context) (err error) {
 		kind.MostFailures = 0
 	}
 	if !s.virtual() {
-		first.Scenario.Clients, first.Scenario.Nodes = s.lock.Cast()
-		first.Scenario.Assume = s.lock.Assumed
-		lanes := newLanes(first.Scenario, t.Options(first), t.Crowd, timingOf(opening.Run.History), s.Inspect)
-		defer func() { err = errors.Join(err, lanes.close()) }()
-		kind.Order, kind.Retries, kind.Confirm.Retries, kind.Room = explore.AsTheyEnd, retries, explore.Patiently, lanes.room
-		kind.Roomier = lanes.opened
-		kind.Play = func(ctx context.Context, trial *explore.Trial) (*run.Played, error) {
-			if trial.Fresh {
-				return t.Play(ctx, trial)
-			}
-			return lanes.play(ctx, trial)
+		s.lanes.paceAfter(timingOf(opening.Run.History))
+		s.useLanes(&kind)
+	}
+	outcome, err := t.Search(ctx, kind)
+	if outcome.Hurried && len(outcome.Findings) > 0 {
+		s.noteHurry(outcome.Findings[0].Run.Gravity())
+	}
+	return err
+}
+
+// useLanes changes a kind so that it plays in real time.
+func (s *search) useLanes(kind *explore.Kind) {
+	kind.Order, kind.Retries, kind.Confirm.Retries = explore.AsTheyEnd, retries(s.lanes.usual.lease), explore.Patiently
+	kind.Room, kind.Recheck, kind.Yields = s.lanes.room, pause/2, s.lanes.yields
+	if s.test.FailFast {
+		kind.ShrinkTime = hastyShrink
+	}
+	kind.Play = func(ctx context.Context, trial *explore.Trial) (*run.Played, error) {
+		if trial.Fresh {
+			return s.test.Play(ctx, trial)
+		}
+		return s.lanes.play(ctx, trial)
+	}
+}
+
+// noteHurry says which pairs might have shown a graver finding than one of some gravity.
+func (s *search) noteHurry(found reports.Gravity) {
+	var parts []string
+	for g := reports.NoFault; g < found; g++ {
+		if n := s.plan.Missing(g+1) - s.plan.Missing(g); n > 0 {
+			parts = append(parts, fmt.Sprintf("%s with %s", reports.Counted(n, "pair"), g.Takes()))
 		}
 	}
-	_, err = t.Search(ctx, kind)
-	return err
+	if parts != nil {
+		s.test.Result.Untested = append(s.test.Result.Untested, fmt.Sprintf("what may show a graver finding, because --fail-fast looks for one for only %v: %s",
+			explore.GraverTime, strings.Join(parts, ", ")))
+	}
 }
 
 func (s *search) caseOf(sc *scenarios.Scenario, lease time.Duration) explore.Case {
 	c := explore.Case{Scenario: sc, Spec: s.spec, Player: player.Player{}, Generated: true}
-	c.Spec.TTL = lease
+	c.Spec.TTL, c.Spec.Nodes = lease, s.nodesFor(sc)
 	return c
+}
+
+// nodesFor returns the size of the cluster for a story. Unless the user has chosen one, a cluster has one member
+// wherever more would only take room.
+func (s *search) nodesFor(sc *scenarios.Scenario) int {
+	if s.spec.Nodes == 0 && s.spec.OneService() && slices.Contains(s.spec.Backend.Nodes, 1) && !moves.NeedsCluster(sc) {
+		return 1
+	}
+	return s.spec.Nodes
 }
 
 func (s *search) next(m explore.Moment) (explore.Case, bool) {
@@ -167,6 +204,7 @@ func (s *search) next(m explore.Moment) (explore.Case, bool) {
 		s.gate = cmp.Or(s.gate, new(s.plan.Coverage()))
 		for end := time.Now().Add(m.Left); story == nil && time.Now().Before(end); story = s.plan.Next(m.Limit) {
 			s.plan.Extend()
+			s.endings.ForgetAll()
 		}
 	}
 	if story == nil {
@@ -178,14 +216,13 @@ func (s *search) next(m explore.Moment) (explore.Case, bool) {
 	return c, true
 }
 
-// prepare gives a story its lease, and a key that no other has. Unless the user has chosen the size of a
-// cluster, it has one member wherever more would only take room.
+// prepare gives a story its lease, and a key that no other has. The opening has all servers, because the
+// plan learns of them there.
 func (s *search) prepare(c explore.Case) explore.Case {
 	sc := *c.Scenario
 	sc.Key, sc.TTL, sc.Summary = fmt.Sprintf("job-%08xa", s.keys.Uint32()), scenarios.Duration{Time: c.Spec.TTL}, describe(&sc)
-	c.Scenario, c.Spec.Nodes = &sc, s.spec.Nodes
-	if c.Spec.Nodes == 0 && s.lock.OneService && slices.Contains(c.Spec.Backend.Nodes, 1) && !moves.NeedsCluster(&sc) {
-		c.Spec.Nodes = 1
+	if c.Scenario, c.Spec.Nodes = &sc, s.spec.Nodes; s.plan != nil {
+		c.Spec.Nodes = s.nodesFor(&sc)
 	}
 	return c
 }
@@ -203,6 +240,9 @@ func (s *search) assess(t *explore.Trial) {
 	}
 	if t.Symptom != explore.Inconclusive { // a crash or an error is examined at once
 		t.Doubts &^= explore.ProvedLittle
+	}
+	if t.Doubts != 0 || t.Run.Status != reports.Pass {
+		s.endings.Forget(t.Scenario)
 	}
 }
 

@@ -44,10 +44,11 @@ func init() {
 			Packages: map[string]string{"apt-get": "etcd-server", "dnf": "etcd", "apk": "etcd", "brew": "etcd"},
 			Hint:     "nothing to do",
 		}},
-		Leads:   true,
-		Cluster: true,
+		Leads:     true,
+		Cluster:   true,
+		Shareable: true,
 		Programs: func(s servers.Site) ([]servers.Program, error) {
-			cluster := &etcdCluster{token: "lockcheck-" + rand.Text(), bin: s.Bin}
+			cluster := &etcdCluster{token: "lockcheck-" + rand.Text(), bin: s.Bin, shared: s.Shared}
 			for i, server := range s.Servers {
 				if err := servers.CheckOptions(server, etcdOptions); err != nil {
 					return nil, err
@@ -99,6 +100,7 @@ func (m *etcd) place(s servers.Site) (err error) {
 type etcdCluster struct {
 	token   string
 	bin     servers.Binary
+	shared  bool
 	members []*etcd
 }
 
@@ -191,6 +193,9 @@ func (m *etcd) Prepare(ctx context.Context, again bool) error {
 		"strict-reconfig-check": false,
 		"logger":                "zap",
 		"log-outputs":           []string{"stderr"},
+	}
+	if m.cluster.shared {
+		conf["unsafe-no-fsync"] = true // it never starts again
 	}
 	for k, v := range m.options {
 		conf[k] = v

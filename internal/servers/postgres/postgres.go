@@ -62,8 +62,9 @@ func init() {
 			},
 			Hint: "add a user named postgres, or do not run as root",
 		}},
-		Anywhere: true,
-		Programs: postgresPrograms,
+		Anywhere:  true,
+		Shareable: true,
+		Programs:  postgresPrograms,
 	})
 }
 
@@ -88,7 +89,7 @@ func postgresPrograms(s servers.Site) ([]servers.Program, error) {
 		}
 		p := &postgres{
 			bin: s.Bin, dir: s.Dirs[i], options: server.Options, port: port, account: account, cache: s.Cache, name: server.Name,
-			dial: s.Dial, image: s.Image, syncs: s.LosesPower,
+			dial: s.Dial, image: s.Image, syncs: s.LosesPower, shared: s.Shared,
 		}
 		if p.host, err = s.Host(server.Name); err != nil {
 			return nil, err
@@ -118,6 +119,7 @@ var _ interface {
 	servers.Replicated
 	servers.Clock
 	servers.SessionEnder
+	servers.Divider
 } = (*postgres)(nil)
 
 type postgres struct {
@@ -130,6 +132,7 @@ type postgres struct {
 	account Account
 	cache   *servers.Cache
 	syncs   bool
+	shared  bool
 
 	name     string
 	primary  *servers.Peer // set if this is a standby
@@ -150,6 +153,9 @@ func (p *postgres) Prepare(ctx context.Context, _ bool) error {
 	fmt.Fprintf(&conf, "fsync = %t\ndynamic_shared_memory_type = mmap\n", p.syncs)
 	// Statements and their errors quote a client's values, which may be secret. The client gets these errors itself.
 	conf.WriteString("log_min_messages = log\nlog_min_error_statement = panic\n")
+	if p.shared {
+		fmt.Fprintf(&conf, "max_connections = %d\n", sharedConnections)
+	}
 	for _, k := range slices.Sorted(maps.Keys(p.options)) {
 		if k == standbyOf {
 			continue
@@ -232,6 +238,9 @@ func (p *postgres) Ready(ctx context.Context, pid int) error {
 // Ended removes the shared memory of a dead server. Postgres would use it to detect
 // surviving processes, but none survive here.
 func (p *postgres) Ended() error {
+	if p.shared {
+		p.removeDatabases()
+	}
 	lines, err := p.pidLines()
 	if err != nil {
 		return nil // it ended before writing the file, or cleaned up itself
@@ -267,12 +276,14 @@ func segment(lines []string) (int, bool) {
 func (p *postgres) URL() string { return p.URLAt(net.JoinHostPort(p.host, strconv.Itoa(p.port))) }
 
 // URLAt returns the URL for clients that reach the server at another address.
-func (p *postgres) URLAt(address string) string {
+func (p *postgres) URLAt(address string) string { return p.databaseURL(address, "postgres") }
+
+func (p *postgres) databaseURL(address, database string) string {
 	u := url.URL{
 		Scheme:   "postgres",
 		User:     url.UserPassword(superuser, p.password),
 		Host:     address,
-		Path:     "/postgres",
+		Path:     "/" + database,
 		RawQuery: "sslmode=disable",
 	}
 	return u.String()

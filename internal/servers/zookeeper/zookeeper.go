@@ -41,8 +41,9 @@ func init() {
 			Packages: map[string]string{"apt-get": "zookeeper", "brew": "zookeeper"},
 			Hint:     "install ZooKeeper 3.5 or later, and Java",
 		}},
-		Cluster:  true,
-		Promotes: true,
+		Cluster:   true,
+		Promotes:  true,
+		Shareable: true,
 		Programs: func(s servers.Site) ([]servers.Program, error) {
 			var all []servers.Program
 			ensemble := make([]*zookeeper, len(s.Servers))
@@ -50,7 +51,7 @@ func init() {
 				if err := servers.CheckOptions(server, regexp.MustCompile(`^(tickTime|initLimit|syncLimit)$`)); err != nil {
 					return nil, err
 				}
-				z := &zookeeper{bin: s.Bin, name: server.Name, dir: s.Dirs[i], options: server.Options, id: i + 1, ensemble: ensemble, peer: s.Peer}
+				z := &zookeeper{bin: s.Bin, name: server.Name, dir: s.Dirs[i], options: server.Options, id: i + 1, ensemble: ensemble, peer: s.Peer, shared: s.Shared}
 				for _, port := range []*int{&z.client, &z.quorum, &z.election} {
 					var err error
 					if *port, err = s.Port(); err != nil {
@@ -71,6 +72,7 @@ type zookeeper struct {
 	bin       servers.Binary
 	name, dir string
 	options   map[string]string
+	shared    bool
 
 	id                       int
 	ensemble                 []*zookeeper // all members, including this one
@@ -89,6 +91,9 @@ func (z *zookeeper) Prepare(context.Context, bool) error {
 		"4lw.commands.whitelist": "conf,srvr",
 		"initLimit":              "10", // in ticks; short, because a leader without followers blocks the start for this long
 		"syncLimit":              "5",
+	}
+	if z.shared {
+		settings["forceSync"] = "no" // it never starts again
 	}
 	maps.Copy(settings, z.options)
 	if len(z.ensemble) > 1 {

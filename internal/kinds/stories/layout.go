@@ -1,0 +1,104 @@
+package stories
+
+import (
+	"math"
+	"runtime"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
+	"github.com/lockcheck/lockcheck/internal/run"
+)
+
+// Limits of the lanes. A story mostly waits, so a processor serves many.
+const (
+	lanesPerProcessor  = 9  // with the default lease; a longer one allows up to twice as many
+	guestsPerProcessor = 10 // the same for lanes that share their servers
+	mostLanes          = 64
+	mostScarceLanes    = 8 // an engine has few networks, and a server few connections
+	mostLongLanes      = 3 // with a longer lease than the usual one, as long as other stories are left
+	memoryPerProcessor = 800 << 20
+	mostMemory         = 4 << 30
+	filesPerLane       = 256 // file descriptors; generous, because spare lanes and replays need some too
+)
+
+// kind is what lanes differ in.
+type kind struct {
+	lease time.Duration
+	nodes int
+	guest bool // it shares its servers with the other guests
+}
+
+// footprint is the memory of a lane in bytes, or zero if that is not known.
+type footprint struct {
+	clients int64
+	servers int64 // with as many nodes as the user has asked for
+}
+
+// layout says which lane each story needs, and how many lanes this machine has room for.
+type layout struct {
+	lock moves.Lock
+	footprint
+	usual   kind  // most stories need it
+	most    int   // stories in progress
+	ceiling int   // open lanes, the spare ones included
+	budget  int64 // memory of the lanes in use
+}
+
+// newLayout returns the layout for a lock. most limits the stories in progress; 0 means as many as there is
+// room for. shares is the result of run.CanShare.
+func newLayout(lock moves.Lock, usual run.Spec, shares bool, f footprint, most int) layout {
+	l := layout{lock: lock, footprint: f, usual: kind{usual.TTL, usual.Nodes, shares}, most: most, budget: math.MaxInt64 / 2}
+	processors, perProcessor := runtime.GOMAXPROCS(0), float64(lanesPerProcessor)
+	if shares {
+		perProcessor = guestsPerProcessor
+	}
+	perProcessor *= min(max(1, float64(usual.TTL)/float64(defaultLease)), 2)
+	if l.ceiling = max(most, min(int(perProcessor)*processors, mostLanes)); most > 0 {
+		return l
+	}
+	l.budget = min(int64(processors)*memoryPerProcessor, mostMemory)
+	l.most = min(l.ceiling, int(l.budget/l.size(l.usual)))
+	if usual.Runtime == run.DockerRuntime || len(usual.Servers) > 0 {
+		l.most = min(l.most, mostScarceLanes)
+	}
+	if files := new(syscall.Rlimit); syscall.Getrlimit(syscall.RLIMIT_NOFILE, files) == nil {
+		l.most = max(1, int(min(uint64(l.most), files.Cur/filesPerLane)))
+	}
+	return l
+}
+
+// kindOf returns the kind of lane on which a case is played. A story gets a longer lease if it needs
+// protection from a busy machine, so it gets its own servers too.
+func (l *layout) kindOf(c explore.Case) kind {
+	guest := l.usual.guest && c.Spec.TTL == l.usual.lease && !l.lock.NeedsOwnServers(c.Scenario)
+	return kind{c.Spec.TTL, c.Spec.Nodes, guest}
+}
+
+// size returns the memory of a lane. That is at least a byte, and at most the budget.
+func (l *layout) size(k kind) int64 {
+	servers := l.servers
+	switch {
+	case k.guest:
+		servers = 0
+	case k.nodes == 1:
+		servers /= int64(max(1, len(l.lock.Servers)))
+	}
+	return min(max(1, l.clients+servers), l.budget)
+}
+
+// yields implements explore.Kind.Yields. Stories that need an unusual lane take turns on a few, because
+// a new lane costs more than several stories.
+func (l *layout) yields(c explore.Case, inProgress []explore.Case) bool {
+	k := l.kindOf(c)
+	if k == l.usual {
+		return false
+	}
+	most := max(1, min(l.most/4, int(l.budget/2/l.size(k))))
+	if k.lease != l.usual.lease {
+		most = mostLongLanes
+	}
+	return len(slices.DeleteFunc(inProgress, func(other explore.Case) bool { return l.kindOf(other) != k })) >= most
+}
