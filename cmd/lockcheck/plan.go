@@ -88,7 +88,7 @@ func (f *runFlags) addPace(c *cobra.Command, parallel int) {
 }
 
 func (f *runFlags) addFailFast(c *cobra.Command) {
-	c.Flags().BoolVar(&f.failFast, "fail-fast", false, "stop after the first run that fails; stories go on only while they may show something graver")
+	c.Flags().BoolVar(&f.failFast, "fail-fast", false, "stop after the first run that fails; stories that may show something graver go on for up to 15s")
 }
 
 var networks = []string{stage.ProxyNetwork, stage.NetnsNetwork}

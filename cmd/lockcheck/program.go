@@ -137,7 +137,6 @@ or else the compose file of this folder. The exit statuses are those of run.`,
 	f.addFailFast(c)
 	gated.add(c)
 	fs.Lookup("budget").Usage = "stop after this time; if the usual plan ends earlier, play the stories that it has left out"
-	fs.Lookup("parallel").Usage = "number of stories at the same time (default: by the kind of program and the processors); a service always plays one at a time"
 	return c
 }
 
