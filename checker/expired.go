@@ -12,7 +12,8 @@ import (
 // Both count from the invocation, and a client that waited or tried again may not have added that
 // time. The machine may also have delayed the client's answer. So the times alone prove nothing. A
 // fault on the client's links must have lasted for well over a lease of the acquire, and the history
-// must show at once that the grant was gone.
+// must show at once that the grant was gone: another client holds the lock within half a lease. For a
+// client with a deadline, news of the loss is enough.
 func (cs *claims) expiredGrants(k *lock, low *bounds) (found []violation) {
 	margin := cs.requested / 4
 	for n := range k.holds {

@@ -12,7 +12,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// follow tells the cache about a system call that is about to be executed.
+// follow tells the cache about a system call that is about to be executed. It knows write and its kin, sendfile,
+// copy_file_range, splice, clones, punched holes, io_submit and shared mappings. Another ioctl or mode of
+// fallocate that changes a file cannot be followed.
 func (c *Control) follow(n notification) {
 	if c.options.Data == "" {
 		return

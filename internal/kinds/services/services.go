@@ -285,6 +285,9 @@ func (s *search) assess(t *explore.Trial) {
 	}
 }
 
+// assessViolation decides whether a violation is certain, or must return in a repeat. It must return if a lease was
+// ended early, if a timer, a broker or chance may explain the rows, if ticks were only counted, or if an earlier
+// story may explain an error.
 func (s *search) assessViolation(t *explore.Trial, story story, log *servicelog.Log) {
 	switch {
 	case log.Had(servicelog.LeaseEndedEarly), log.Kind != servicelog.Scheduler && mayBeBackground(log), usesBroker(log), mayBeChance(log), log.Kind == servicelog.Scheduler && onlyCounted(log):
