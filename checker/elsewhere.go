@@ -15,39 +15,48 @@ func (cs *claims) addOtherLock(p *Property) {
 		return
 	}
 	first, second := cs.opAt(p.Witness.Holds[0].Acquire), cs.opAt(p.Witness.Holds[1].Acquire)
+	grant, last := &cs.h.Ops[first], second-1
+	for last > first && (cs.h.Ops[last].Key != grant.Key || operationNames[cs.h.Ops[last].Kind] == "") {
+		last--
+	}
+	if last <= first || cs.h.Ops[last].Kind != history.KindAcquire || !cs.refused(&cs.h.Ops[last]) || cs.eventful(cs.h.Ops[last].Call, cs.h.Ops[second].Ret) {
+		return // something else may be the cause
+	}
 	var suspect *history.Op
-	for i := second - 1; i > first; i-- {
-		op, held := &cs.h.Ops[i], &cs.h.Ops[first]
-		switch {
-		case op.Kind != history.KindAcquire && op.Kind != history.KindRelease && op.Kind != history.KindRenew:
-		case op.Key != held.Key && (suspect == nil || suspicion(op, held) > suspicion(suspect, held)):
-			suspect = op
-		case op.Key != held.Key:
-		case op.Kind != history.KindAcquire || !cs.refused(op):
-			return // an operation on this lock may be the cause
-		case suspect != nil && !cs.exposed(held.Process, op.Call, cs.h.Ops[second].Ret):
-			p.Why += fmt.Sprintf("; since the lock was last refused, %s had sent %s for the lock %q",
-				cs.processName(suspect.Process), operationNames[suspect.Kind], cs.h.Keys[suspect.Key])
-			p.Witness.Why, p.Witness.Events = p.Why, slices.Sorted(slices.Values(slices.Concat(p.Witness.Events, operationEvents(suspect))))
-			return
-		default:
-			return
+	for i, most := last+1, 1; i < second; i++ {
+		if n := suspicion(&cs.h.Ops[i], grant); n >= most {
+			suspect, most = &cs.h.Ops[i], n
 		}
 	}
+	if suspect == nil {
+		return
+	}
+	p.Why += fmt.Sprintf("; since the lock was last refused, %s had sent %s for the lock %q", cs.processName(suspect.Process), operationNames[suspect.Kind], cs.h.Keys[suspect.Key])
+	p.Witness.Why, p.Witness.Events = p.Why, slices.Sorted(slices.Values(slices.Concat(p.Witness.Events, operationEvents(suspect))))
 }
 
 var operationNames = map[history.Kind]string{history.KindAcquire: "an acquire", history.KindRenew: "a renewal", history.KindRelease: "a release"}
 
-// suspicion ranks the operations on other locks that may have ended a grant. Those of its holder come first,
-// and then releases.
+// suspicion ranks the operations that may have ended a grant of another lock: those of its holder first, and
+// releases before others. It is 0 for the acquires and renewals of other clients, which stories make all the time.
 func suspicion(op, grant *history.Op) (n int) {
-	if op.Process == grant.Process {
+	if operationNames[op.Kind] != "" && op.Process == grant.Process {
 		n += 2
 	}
 	if op.Kind == history.KindRelease {
 		n++
 	}
 	return n
+}
+
+// eventful reports whether a fault was in effect between two times, or a client ended or started.
+func (d *disturbances) eventful(from, to int64) bool {
+	for process := range d.ends {
+		if d.endOfClient(process, from).time <= to {
+			return true
+		}
+	}
+	return slices.ContainsFunc(d.upsets, func(f fault) bool { return f.during(from, to) })
 }
 
 // opAt returns the position in Ops of the operation that an event invokes.

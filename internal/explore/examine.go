@@ -64,9 +64,15 @@ func (s *search) release(r *rarity) {
 	s.fail(r.Discard())
 }
 
-// reportRare makes findings of the rarities, as they happened.
+// reportRare makes findings of the rarities, as they happened. One that needs neighbours only stands in for a
+// violation that explains it.
 func (s *search) reportRare(ctx context.Context) {
+	explains := func(f *Finding) bool { return f.Run.Status == reports.Violation && f.Run.Gravity() != reports.Narrow }
 	for _, r := range s.rare {
+		if r.NeedsNeighbours() && slices.ContainsFunc(s.Findings, explains) {
+			s.release(r)
+			continue
+		}
 		r.Run.Seen = &reports.Rate{Hits: 1 + r.Hits, Runs: 1 + r.Runs}
 		r.Case = s.standalone(r.Trial)
 		s.found(ctx, r.Trial, r.Finding)

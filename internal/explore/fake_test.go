@@ -29,6 +29,7 @@ type fake struct {
 	Kind
 	plays    func(*Trial) byte // replaces the letters, unless it is nil
 	stubborn bool              // a run that is cut off keeps its letter
+	shares   bool              // runs share their servers, except for repeats
 
 	mu       sync.Mutex
 	runs     map[string]int // by case
@@ -54,6 +55,7 @@ func fakeCases(names string) (all []Case) {
 }
 
 func (f *fake) play(ctx context.Context, t *Trial) (*run.Played, error) {
+	t.Shared = f.shares && !t.Fresh
 	f.mu.Lock()
 	letters, took := strings.TrimRight(t.Scenario.Name, "0123456789"), 1
 	_, _ = fmt.Sscan(t.Scenario.Name[len(letters):], &took)

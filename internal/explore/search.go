@@ -214,7 +214,7 @@ func (s *search) count(t *Trial) {
 // stopAfter ends the search if a trial leaves no reason to go on.
 func (s *search) stopAfter(t *Trial) {
 	shown := t.Finding
-	if i := slices.IndexFunc(s.rare, func(r *rarity) bool { return r.Trial == t }); i >= 0 && s.Graded {
+	if i := slices.IndexFunc(s.rare, func(r *rarity) bool { return r.Trial == t }); i >= 0 && s.Graded && !t.NeedsNeighbours() {
 		shown = s.rare[i].Finding
 	}
 	failed := s.EachRun && t.Fate == Failed || shown != nil && t.Symptom != Inconclusive

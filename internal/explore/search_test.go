@@ -147,6 +147,16 @@ func TestFailFastEndsItsSearchForGraverCasesInTime(t *testing.T) {
 	}
 }
 
+func TestAFailureThatNeedsNeighboursCountsUnlessAnotherExplainsIt(t *testing.T) {
+	for cases, want := range map[string]string{"vp p": "v", "vp w": "w", "vvp w": "wv"} {
+		f := &fake{Test: Test{FailFast: cases == "vp w"}, Kind: Kind{Rules: with(examining, func(r *Rules) { r.Graded = true })}}
+		f.shares = true
+		if result, _, _ := f.search(t, fakeCases(cases)...); f.reported != want || result.Status() != reports.Violation {
+			t.Errorf("%s: reported %q, want %q: %s", cases, f.reported, want, result.Status())
+		}
+	}
+}
+
 func TestACaseThatYieldsLetsLaterOnesGoFirst(t *testing.T) {
 	f := &fake{Test: Test{Crowd: 2}}
 	f.Yields = func(c Case, inProgress []Case) bool {

@@ -43,6 +43,8 @@ type Trial struct {
 	Alone bool // no other case is in progress
 	// WithPast is the case together with what its processes played before, or nil. Kind.Play may set it.
 	WithPast *Case
+	// Shared means that other cases used its servers at the same time. Kind.Play may set it.
+	Shared bool
 
 	Run  *reports.Run  // nil if the case could not be played
 	Took time.Duration // from the proposal on
@@ -132,6 +134,12 @@ func (t *Trial) assess() {
 	if !t.isVirtual() && (t.Doubts&Slow != 0 || !t.hasVerdict()) {
 		t.Needs = Never
 	}
+}
+
+// NeedsNeighbours reports whether the trial's failure never returned on servers of its own, so that another case
+// may have caused it. It is a failure all the same, but its story may not show why.
+func (t *Trial) NeedsNeighbours() bool {
+	return t.Shared && t.Again.Runs > 0 && t.Again.Hits == 0 && t.Finding == nil
 }
 
 // isVirtual reports whether a case runs in virtual time, where no machine is slow and no run disturbs another.

@@ -167,7 +167,9 @@ func freedWithOtherLock(e *evidence) *finding {
 		return nil
 	}
 	op := e.witnessed[i]
-	gone := e.all.last(func(c *call) bool { return c.op == op && c.Any(effect.Deletes|effect.Ends|effect.Opaque) })
+	gone := e.all.last(func(c *call) bool {
+		return c.op == op && (c.Any(effect.Deletes|effect.Ends) || c.Any(effect.Opaque) && c.in(history.KindRelease))
+	})
 	if gone == nil {
 		return nil
 	}

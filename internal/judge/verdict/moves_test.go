@@ -160,6 +160,12 @@ const (
 )
 
 func TestMoves(t *testing.T) {
+	const (
+		// A dies, and B renews its own grant for two seconds.
+		outlived         = "12 B acquire ok; 20-21 kill A; 30..2000 B renew ok;"
+		outlivedByReader = "12 B acquire ok read; 20-21 kill A; 30..2000 B renew ok;"
+		deadHolder       = "liveness: " + checker.KeptForDead
+	)
 	for _, c := range []struct{ name, can, story, want string }{
 		{"nobody contends", "lease", "10 A acquire ok; 20-30 pause B", "inconclusive"},
 		{"the holder outlives its lease", "lease", held + replaced + "410 A check ok false; 412 A renew fail; 414 A release fail", "pass"},
@@ -191,6 +197,12 @@ func TestMoves(t *testing.T) {
 		{"two permits", "lease semaphore", "10 A acquire ok; 12 B acquire ok; 14 C acquire fail; 16 A release ok; 18 C acquire ok", "pass"},
 		{"three inside", "lease semaphore", "10 A acquire ok; 200 B acquire ok; 320 C acquire ok; 322 D acquire ok", "lease: too many holders"},
 		{"three inside without a lease", "semaphore", "10 A acquire ok; 12 B acquire ok; 14 C acquire ok", "mutex: too many holders"},
+		{"a dead holder keeps its permit", "lease semaphore", "10 A acquire ok;" + outlived + "2010 C acquire fail", deadHolder},
+		{"a living one has the other permit", "lease semaphore", "10 A acquire ok;" + outlived + "2004 D acquire ok; 2010 C acquire fail", "pass"},
+		{"the lease of the dead ends a little late", "lease semaphore", "10 A acquire ok;" + outlived + "1500 C acquire fail", "pass"},
+		{"a dead reader keeps a writer out", "lease shared", "10 A acquire ok read;" + outlivedByReader + "2010 B release ok; 2020..2200 C acquire fail", deadHolder},
+		{"the last reader leaves slowly", "lease shared", "10 A acquire ok read;" + outlivedByReader + "2010 B release ok; 2020..2140 C acquire fail", "pass"},
+		{"the release of the last reader is lost", "lease shared", "10 A acquire ok read;" + outlivedByReader + "2010 B release info; 2020..2200 C acquire fail", "pass"},
 		{"a permit expires", "lease semaphore", "10 A acquire ok; 200 B acquire ok; 320 C acquire ok; 322 D acquire fail; 324 A check ok false", "pass"},
 		{"an expired permit is kept", "lease semaphore", "10 A acquire ok; 200 B acquire ok; 480 C acquire fail; 482 A check ok; 484 A release ok", "pass"},
 		{"an expired permit is claimed", "lease semaphore", "10 A acquire ok; 200 B acquire ok; 320 C acquire ok; 324 A check ok", "mutex: unnoticed loss"},

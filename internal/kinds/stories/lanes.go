@@ -72,25 +72,32 @@ func newLanes(ctx context.Context, cast *scenarios.Scenario, o run.Options, plan
 	return l
 }
 
-// paceAfter sets the pace from the timing of a story that had the machine to itself.
+// paceAfter sets the pace from the timing of a story beside which no other was played.
 func (l *lanes) paceAfter(alone timing) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.pace = newPace(l.usual.lease, alone, runtime.GOMAXPROCS(0))
 }
 
-// openEarly opens usual lanes in the background, until ctx ends. It leaves room for the story in progress,
-// and a processor too.
+// openEarly opens usual lanes in the background until ctx ends, one at a time. It leaves room for the first story.
 func (l *lanes) openEarly(ctx context.Context) {
+	usual := l.usual
 	l.early.Go(func() {
 		for n := 1; n < l.most && ctx.Err() == nil; n++ {
-			one, err := l.add(l.usual)
+			one, err := l.add(usual)
 			if err != nil {
 				return // the first story that needs a lane reports the error
 			}
 			l.putBack(one, true)
 		}
 	})
+}
+
+// stopSharing gives each further story servers of its own. Only the goroutine of the search may call it.
+func (l *lanes) stopSharing() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.usual.guest = false
 }
 
 // room returns how many stories may be in progress now.
@@ -128,7 +135,10 @@ func (l *lanes) adapt(lease time.Duration, played *run.Played) {
 // play plays a story on a lane of its kind. The end of ctx ends all lanes.
 func (l *lanes) play(ctx context.Context, t *explore.Trial) (*run.Played, error) {
 	defer context.AfterFunc(ctx, func() { l.cancel(context.Cause(ctx)) })()
+	l.mu.Lock()
 	sc, k := t.Scenario, l.kindOf(t.Case)
+	l.mu.Unlock()
+	t.Shared = k.guest
 	if err := l.playing.Acquire(ctx, l.size(k)); err != nil {
 		return nil, err
 	}
@@ -271,9 +281,9 @@ func (l *lanes) discard(some ...*lane) {
 	l.err = errors.Join(append(errs, l.err)...)
 }
 
-// close closes the lanes. No story may be in progress, and the context of openEarly must have ended.
+// close closes the lanes. No story may be in progress.
 func (l *lanes) close() error {
-	defer l.cancel(nil)
+	l.cancel(nil)
 	l.early.Wait()
 	l.discard(l.idle...)
 	for _, h := range l.hosts {

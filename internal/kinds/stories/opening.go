@@ -3,6 +3,7 @@ package stories
 import (
 	"context"
 	"sync"
+	"time"
 
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/scenario/player"
@@ -34,27 +35,23 @@ func (s *search) playOpening(ctx context.Context) (*explore.Trial, error) {
 	if !s.virtual() {
 		first.Player = scout{look: func(on *stage.Stage) {
 			once.Do(func() {
-				s.lanes = s.lanesLike(ctx, on, first.Spec)
+				s.lanes = s.lanesLike(ctx, on, first.Spec.TTL)
 				s.lanes.openEarly(playing)
 			})
 		}}
 	}
-	opening, err := s.test.Once(ctx, s.prepare(first), s.test.Patience(), nil)
-	if opening != nil {
-		opening.Player = player.Player{}
-	}
-	return opening, err
+	return s.test.Once(ctx, s.prepare(first), s.test.Patience(), nil)
 }
 
 // lanesLike returns the lanes for the lock on the stage of the opening.
-func (s *search) lanesLike(ctx context.Context, on *stage.Stage, opening run.Spec) *lanes {
+func (s *search) lanesLike(ctx context.Context, on *stage.Stage, lease time.Duration) *lanes {
 	cast := moves.Opening()
 	lock, started := *moves.DescribeLock(on, cast.Clients[0]), len(cast.Clients)
 	cast.Clients, cast.Nodes = lock.Cast()
 	var f footprint
 	f.clients, f.servers = on.Memory()
 	f.clients = f.clients * int64(len(cast.Clients)-len(cast.Nodes)) / int64(started)
-	usual := s.caseOf(cast, opening.TTL)
+	usual := s.caseOf(cast, lease)
 	usual.Player = player.Player{Endings: &s.endings}
 	o := s.test.Options(usual)
 	return newLanes(ctx, cast, o, newLayout(lock, usual.Spec, run.CanShare(cast, o), f, s.test.Crowd), s.Inspect)

@@ -235,6 +235,8 @@ func (s *search) assess(t *explore.Trial) {
 	switch {
 	case t.Symptom == "" && !t.Fresh && !s.virtual() && (traceOf(t).Late() || verdict.MayHideStuckLock(t.Run.History)):
 		t.Doubts |= explore.Late
+	case t.Symptom != "" && t.Shared && !s.lanes.usual.guest: // it began before the sharing ended
+		t.Doubts |= explore.NotConfirmed
 	case t.Symptom == explore.Crash && !s.virtual() && slices.Contains(s.lock.Can, client.CanExit):
 		t.Needs = 1 // a client that exits on purpose may do so because of the story before
 	}
@@ -248,6 +250,9 @@ func (s *search) assess(t *explore.Trial) {
 
 func (s *search) learn(t *explore.Trial) {
 	story := t.Data.(*moves.Story)
+	if t.Fate == explore.Failed && t.NeedsNeighbours() {
+		s.lanes.stopSharing() // a client may harm the locks of others, which only a story of its own shows well
+	}
 	if t.Fate != explore.Passed && t.Fate != explore.Failed {
 		s.plan.Drop(story)
 		return
