@@ -87,10 +87,9 @@ func (s *search) reduce(ctx context.Context, t *Trial, withPast bool) (_ *Findin
 	if t.Doubts&Slow == 0 {
 		s.test.Announce(t)
 	}
-	if s.ShrinkTime > 0 && t.Run.Duration > s.ShrinkTime { // one run would use up the time for shrinking
+	if s.ShrinkTime > 0 && t.Run.Duration > s.ShrinkTime && t.Doubts&Slow == 0 { // one run would use up the time for shrinking
 		f, r := s.confirm(ctx, t, t.Symptom)
 		if count(r); f != nil {
-			s.test.Announce(t)
 			return f, again
 		}
 	}

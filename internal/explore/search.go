@@ -214,7 +214,7 @@ func (s *search) count(t *Trial) {
 // stopAfter ends the search if a trial leaves no reason to go on.
 func (s *search) stopAfter(t *Trial) {
 	shown := t.Finding
-	if i := slices.IndexFunc(s.rare, func(r *rarity) bool { return r.Trial == t }); i >= 0 && s.Graded && !t.NeedsNeighbours() {
+	if i := slices.IndexFunc(s.rare, func(r *rarity) bool { return r.Trial == t }); i >= 0 && s.Graded {
 		shown = s.rare[i].Finding
 	}
 	failed := s.EachRun && t.Fate == Failed || shown != nil && t.Symptom != Inconclusive
@@ -223,7 +223,9 @@ func (s *search) stopAfter(t *Trial) {
 		s.stop()
 	case !failed || !s.test.FailFast:
 	case s.Graded:
-		s.limit = min(s.limit, shown.Run.Gravity())
+		if !t.NeedsNeighbours() { // otherwise any story may be the one that explains it
+			s.limit = min(s.limit, shown.Run.Gravity())
+		}
 		if s.hurry == nil {
 			s.hurry = time.AfterFunc(GraverTime, s.abort)
 		}

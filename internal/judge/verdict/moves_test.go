@@ -202,7 +202,7 @@ func TestMoves(t *testing.T) {
 		{"the lease of the dead ends a little late", "lease semaphore", "10 A acquire ok;" + outlived + "1500 C acquire fail", "pass"},
 		{"a dead reader keeps a writer out", "lease shared", "10 A acquire ok read;" + outlivedByReader + "2010 B release ok; 2020..2200 C acquire fail", deadHolder},
 		{"the last reader leaves slowly", "lease shared", "10 A acquire ok read;" + outlivedByReader + "2010 B release ok; 2020..2140 C acquire fail", "pass"},
-		{"the release of the last reader is lost", "lease shared", "10 A acquire ok read;" + outlivedByReader + "2010 B release info; 2020..2200 C acquire fail", "pass"},
+		{"the release of the last reader is lost", "lease shared", "10 A acquire ok read;" + outlivedByReader + "2010 B release info; 2020..2200 C acquire fail; 2320 C acquire ok; 2322 C release ok", "pass"},
 		{"a permit expires", "lease semaphore", "10 A acquire ok; 200 B acquire ok; 320 C acquire ok; 322 D acquire fail; 324 A check ok false", "pass"},
 		{"an expired permit is kept", "lease semaphore", "10 A acquire ok; 200 B acquire ok; 480 C acquire fail; 482 A check ok; 484 A release ok", "pass"},
 		{"an expired permit is claimed", "lease semaphore", "10 A acquire ok; 200 B acquire ok; 320 C acquire ok; 324 A check ok", "mutex: unnoticed loss"},

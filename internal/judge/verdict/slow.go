@@ -160,11 +160,14 @@ func (f *facts) lateness(s *section, t, delay int64) cause {
 }
 
 // longestDelay returns how long the machine kept lockcheck or an undisturbed holder waiting.
-func (f *facts) longestDelay() int64 {
+func (f *facts) longestDelay() int64 { return f.longestDelayOf(history.Done, history.Failed) }
+
+// longestDelayOf is longestDelay for the operations with some outcomes.
+func (f *facts) longestDelayOf(outcomes ...history.Outcome) int64 {
 	delay := f.stall
 	for _, s := range f.sections {
 		for _, op := range s.ops {
-			if op.Outcome != history.Unknown && took(op) > delay && !f.exposed(s.client, op.Call, op.Ret) {
+			if slices.Contains(outcomes, op.Outcome) && took(op) > delay && !f.exposed(s.client, op.Call, op.Ret) {
 				delay = took(op)
 			}
 		}

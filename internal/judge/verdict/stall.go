@@ -8,3 +8,9 @@ import (
 
 // Stall returns the longest time for which the machine kept lockcheck waiting during a run.
 func Stall(h *history.History) time.Duration { return time.Duration(read(h).stall) }
+
+// LongestDelay returns the longest time for which the machine kept lockcheck or an undisturbed holder
+// waiting during a run. Refusals do not count: etcd refuses a renewal only when it has revoked the lease.
+func LongestDelay(h *history.History) time.Duration {
+	return time.Duration(read(h).longestDelayOf(history.Done))
+}

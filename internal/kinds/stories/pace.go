@@ -20,12 +20,10 @@ type pace struct {
 // timing is how long things took in a story.
 type timing struct {
 	typical time.Duration // operation
-	// stall is that of verdict.Stall. One slow operation shows no overload: etcd answers the renewal of an
-	// expired lease only when it has revoked that lease.
-	stall time.Duration
+	longest time.Duration // see verdict.LongestDelay
 }
 
-func timingOf(h *history.History) timing { return timing{typicalOperation(h), verdict.Stall(h)} }
+func timingOf(h *history.History) timing { return timing{typicalOperation(h), verdict.LongestDelay(h)} }
 
 // tolerance returns by how much other stories may delay the typical operation.
 func tolerance(lease time.Duration) time.Duration { return lease / 8 }
@@ -43,7 +41,7 @@ func (p *pace) limit(most int) int { return min(most, int(p.stories)) }
 // lags reports whether the machine delayed a story: once for long, or most of its operations.
 // lags is safe to call concurrently with other methods.
 func (p *pace) lags(lease time.Duration, t timing) bool {
-	return t.stall > p.alone.stall+lease/4 || t.typical > p.alone.typical+tolerance(lease)
+	return t.longest > p.alone.longest+lease/4 || t.typical > p.alone.typical+tolerance(lease)
 }
 
 // adapt changes the limit after a story has ended.

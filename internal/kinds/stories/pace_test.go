@@ -28,7 +28,7 @@ func TestThePaceFitsClientsThatKeepTheProcessorsBusy(t *testing.T) {
 func TestOneStallLowersThePaceOnce(t *testing.T) {
 	p, now := newPace(time.Second, timing{}, 2), time.Now()
 	for range 16 {
-		p.adapt(p.lags(time.Second, timing{stall: time.Second}), 16, now)
+		p.adapt(p.lags(time.Second, timing{longest: time.Second}), 16, now)
 	}
 	if got := p.limit(16); got != 12 {
 		t.Errorf("%d stories at a time", got)
