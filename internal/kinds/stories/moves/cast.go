@@ -60,7 +60,7 @@ func (p *Plan) Scenario(s *Story) *scenarios.Scenario {
 		if e.at.Doing != "" {
 			m.At.By = sc.Clients[e.rival]
 		}
-		if e.move.strains && !p.lock.Virtual {
+		if e.move.delicate && !p.lock.Virtual {
 			sc.TTL.Time = LongLease
 		}
 		sc.Moves = append(sc.Moves, m)

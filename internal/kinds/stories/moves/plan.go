@@ -352,10 +352,8 @@ func (p *Plan) choose(n *node, most reports.Gravity, goOn bool) *edge {
 	if n.takes > most {
 		return nil
 	}
-	return cmp.Or(
-		pick(p.rng, n.edges, func(e *edge) bool { return e.takes <= most && e.pair.open() && e.leads() == goOn }),
-		pick(p.rng, n.edges, func(e *edge) bool { return e.takes <= most && e.pair.open() }),
-	)
+	untried := func(e *edge) bool { return e.takes <= most && e.pair.open() && !e.move.delicate }
+	return cmp.Or(pick(p.rng, n.edges, func(e *edge) bool { return untried(e) && e.leads() == goOn }), pick(p.rng, n.edges, untried))
 }
 
 // pick returns a random edge that meets a condition, or nil.

@@ -1,6 +1,7 @@
 package moves
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -45,22 +46,23 @@ func playAll(t *testing.T, p *Plan, play func(*Story) *Trace) (all []*scenarios.
 	return all
 }
 
-func TestOnlyHundredsOfLocksInRealTimeNeedALongLease(t *testing.T) {
-	virtual := lockWith("lease keepalive")
-	virtual.Virtual = true
-	for i, l := range []Lock{lockWith("lease keepalive"), lockWith("lease renew"), virtual} {
-		hundreds := 0
-		for _, sc := range playAll(t, NewPlan(l, 1), perfect) {
-			many := slices.ContainsFunc(sc.Moves, func(m scenarios.Move) bool { return m.Name == "take-hundreds" })
-			if many {
-				hundreds++
+func TestDelicateMovesGetTheirShortestStoryAndInRealTimeALongLease(t *testing.T) {
+	want := []string{"A try, A take-hundreds", "A try-shared, A take-hundreds", "A try-shared, B try-shared, A die-sharing"}
+	for seed := range int64(4) {
+		l := lockWith("lease keepalive shared")
+		l.Virtual = seed == 0
+		var got []string
+		for _, sc := range playAll(t, NewPlan(l, seed), perfect) {
+			delicate := find(sc.Moves[len(sc.Moves)-1].Name).delicate
+			if delicate {
+				got = append(got, strings.Trim(strings.ReplaceAll(fmt.Sprintf("%q", sc.Moves), `" "`, ", "), `["]`))
 			}
-			if (sc.TTL.Time > 0) != (many && !l.Virtual) {
-				t.Fatalf("lock %d: wrong minimum lease %v for the moves %v", i, sc.TTL.Time, sc.Moves)
+			if (sc.TTL.Time > 0) != (delicate && !l.Virtual) {
+				t.Fatalf("seed %d: wrong minimum lease %v for the moves %v", seed, sc.TTL.Time, sc.Moves)
 			}
 		}
-		if hundreds == 0 {
-			t.Errorf("lock %d: no story has take-hundreds", i)
+		if slices.Sort(got); !slices.Equal(got, want) {
+			t.Errorf("seed %d: got %q", seed, got)
 		}
 	}
 }

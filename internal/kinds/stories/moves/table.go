@@ -15,6 +15,7 @@ type move struct {
 	quorum        bool   // it needs Lock.Quorum
 	divides       bool   // it tells the servers of a cluster apart
 	strains       bool   // it may use up the servers' connections, or overload the machine
+	delicate      bool   // a busy machine would hide what it shows, so it gets LongLease, and a story of its own
 	leaks         bool   // a client may fail to start, and only the end of a process cleans up after that
 	// cost keeps a slow move out of unusual situations: it adds to their weight.
 	cost int
@@ -130,7 +131,7 @@ func init() {
 			when: func(m *ideal, a seat) bool { return a.grip == holds && a.past == plain && a.health.connected() },
 			do:   func(p *player, i int) { p.takeMore(i, p.similarKeys()) },
 		}, {
-			name: "take-hundreds", summary: "takes up to 200 more locks, keeps them for a while, and ends the story", cost: 2, strains: true,
+			name: "take-hundreds", summary: "takes up to 200 more locks, keeps them for a while, and ends the story", cost: 2, strains: true, delicate: true,
 			when: func(_ *ideal, a seat) bool { return isFit(a) },
 			do:   (*player).takeHundreds,
 		}, {
@@ -177,7 +178,7 @@ func init() {
 			do:   (*player).die,
 		}, {
 			name: "die-sharing", summary: "is killed while it shares the lock; another holder stays until that lease is long over, and the story ends",
-			needs: client.CanLease, fault: kill, cost: 1,
+			needs: client.CanLease, fault: kill, cost: 1, delicate: true,
 			when: func(m *ideal, a seat) bool { return isFit(a) && len(m.fitHolders()) > 1 },
 			do:   (*player).dieSharing,
 		}, {

@@ -3,7 +3,7 @@ name: stories
 summary: "A try-shared, B try-shared, A die-sharing"
 clients: [A, B, C]
 key: job-044f59a4a
-ttl: 400ms
+ttl: 2s
 backends: [redis]
 resources: [fenced]
 violates: liveness

@@ -1,6 +1,6 @@
 # {"can":["lease","keepalive"],"servers":["redis"],"faults":["partition","kill","restart on servers","pause","reset","clock","partition on servers","latency"]}
 name: stories
-summary: "B try, B take-hundreds"
+summary: "A try, A take-hundreds"
 clients: [A, B, C]
 key: job-f881b0a5a
 ttl: 2s
@@ -8,5 +8,5 @@ backends: [redis]
 resources: [fenced]
 violates: liveness
 moves:
-  - {client: B, move: try}
-  - {client: B, move: take-hundreds}
+  - {client: A, move: try}
+  - {client: A, move: take-hundreds}
