@@ -75,6 +75,7 @@ type Retry struct {
 	Lease int  // factor for the lease, up to LongestLease; 0 keeps it
 	Most  int  // cases in progress at a time, this one included; 0 keeps it
 	Last  bool // it waits until the kind has no other case
+	Few   int  // limits the cases in progress with its lease, as long as the kind has other cases; 0 means no limit
 }
 
 // Usual retries.

@@ -40,6 +40,7 @@ type attempt struct {
 	proposed time.Time
 	most     int // see Retry
 	last     bool
+	few      int
 	used     []int    // indexes of the case's retries so far
 	replaces []*Trial // earlier trials of the case that may count after all
 	retried  bool     // a later trial has the last word
@@ -157,16 +158,17 @@ func (s *schedule) matters(t *Trial) bool { return t.Takes < s.limit }
 
 // yields reports whether a trial lets other cases go first.
 func (s *schedule) yields(t *Trial) bool {
-	if t.last || s.Yields == nil {
-		return t.last
-	}
 	var inProgress []Case
+	sameLease := 0
 	for _, other := range s.open {
-		if other.state == playing {
-			inProgress = append(inProgress, other.Case)
+		if other.state != playing {
+			continue
+		}
+		if inProgress = append(inProgress, other.Case); other.Spec.TTL == t.Spec.TTL {
+			sameLease++
 		}
 	}
-	return s.Yields(t.Case, inProgress)
+	return t.last || t.few > 0 && sameLease >= t.few || s.Yields != nil && s.Yields(t.Case, inProgress)
 }
 
 // next returns the trial to begin next, or nil.
@@ -289,7 +291,7 @@ func (s *schedule) retry(t *Trial, doubts Doubt) bool {
 		if r.Most > 0 {
 			again.most = r.Most
 		}
-		again.state, again.last, again.used = waiting, r.Last, append(slices.Clone(t.used), i)
+		again.state, again.last, again.few, again.used = waiting, r.Last, r.Few, append(slices.Clone(t.used), i)
 		t.retried, t.why, t.replaces = true, r.For&doubts, nil
 		if t.why.mayCount() {
 			again.replaces = append(again.replaces, t)

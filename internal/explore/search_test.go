@@ -68,10 +68,7 @@ func TestWhatASearchPlaysAndReports(t *testing.T) {
 
 func TestRetriesTakeTurnsWhileThereAreOtherCases(t *testing.T) {
 	for cases, want := range map[string]time.Duration{"lp lp": 2 * time.Second, "lp5 lp5 p20": 25 * time.Second} {
-		f := &fake{Test: Test{Crowd: 2}, Kind: Kind{Rules: Rules{Retries: []Retry{{For: Late, Lease: 4}}}}}
-		f.Yields = func(c Case, inProgress []Case) bool {
-			return c.Spec.TTL > 100*time.Millisecond && slices.ContainsFunc(inProgress, func(other Case) bool { return other.Spec.TTL == c.Spec.TTL })
-		}
+		f := &fake{Test: Test{Crowd: 2}, Kind: Kind{Rules: Rules{Retries: []Retry{{For: Late, Lease: 4, Few: 1}}}}}
 		if _, _, err := f.search(t, fakeCases(cases)...); err != nil || f.took != want || strings.Count(f.played(), "p400ms") != 2 {
 			t.Errorf("%s: played %q in %v, want both retries in %v: %v", cases, f.played(), f.took, want, err)
 		}

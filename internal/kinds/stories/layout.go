@@ -18,7 +18,6 @@ const (
 	guestsPerProcessor = 10 // the same for lanes that share their servers
 	mostLanes          = 64
 	mostScarceLanes    = 8 // an engine has few networks, and a server few connections
-	mostLongLanes      = 3 // with a longer lease than the usual one, as long as other stories are left
 	memoryPerProcessor = 800 << 20
 	mostMemory         = 4 << 30
 	filesPerLane       = 256 // file descriptors; generous, because spare lanes and replays need some too
@@ -97,8 +96,5 @@ func (l *layout) yields(c explore.Case, inProgress []explore.Case) bool {
 		return false
 	}
 	most := max(1, min(l.most/4, int(l.budget/2/l.size(k))))
-	if k.lease != l.usual.lease {
-		most = mostLongLanes
-	}
 	return len(slices.DeleteFunc(inProgress, func(other explore.Case) bool { return l.kindOf(other) != k })) >= most
 }

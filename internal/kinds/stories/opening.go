@@ -48,9 +48,8 @@ func (s *search) lanesLike(ctx context.Context, on *stage.Stage, lease time.Dura
 	cast := moves.Opening()
 	lock, started := *moves.DescribeLock(on, cast.Clients[0]), len(cast.Clients)
 	cast.Clients, cast.Nodes = lock.Cast()
-	var f footprint
-	f.clients, f.servers = on.Memory()
-	f.clients = f.clients * int64(len(cast.Clients)-len(cast.Nodes)) / int64(started)
+	clients := on.ClientMemory()
+	f := footprint{clients: clients * int64(len(cast.Clients)-len(cast.Nodes)) / int64(started), servers: max(0, on.Memory()-clients)}
 	usual := s.caseOf(cast, lease)
 	usual.Player = player.Player{Endings: &s.endings}
 	o := s.test.Options(usual)

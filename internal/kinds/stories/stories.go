@@ -39,11 +39,12 @@ var rules = explore.Rules{
 
 const unsure = explore.Unplayed | explore.NotConfirmed
 
-// retries returns those of real time. Only a longer lease helps a story that was late. The last retry waits
-// until fewer stories compete for the machine.
+// retries returns those of real time. Only a longer lease helps a story that was late. Such stories take
+// turns, because a lane with their lease needs new processes. The last retry waits until fewer stories compete
+// for the machine.
 func retries(lease time.Duration) []explore.Retry {
 	return []explore.Retry{
-		{For: unsure | explore.ProvedLittle}, {For: unsure | explore.Late, Lease: max(2, int(moves.LongLease/lease))},
+		{For: unsure | explore.ProvedLittle}, {For: unsure | explore.Late, Lease: max(2, int(moves.LongLease/lease)), Few: 3},
 		{For: unsure | explore.Late, Lease: 3}, {For: unsure | explore.Late, Last: true},
 	}
 }
