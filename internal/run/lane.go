@@ -34,7 +34,8 @@ type Lane struct {
 
 	mu    sync.Mutex
 	scene *scene    // nil between stories
-	acted time.Time // see Quiet
+	acted time.Time // of the last event
+	asked bool      // that event was a request
 }
 
 // OpenLane starts the servers and the clients of a scenario with moves. The caller must close the
@@ -98,11 +99,12 @@ func (l *Lane) Play(sc *scenarios.Scenario, stem string) (*Played, error) {
 // Spoilt reports whether the last story did not reach its end, so that no other may follow.
 func (l *Lane) Spoilt() bool { return l.spoilt || l.running.Err() != nil }
 
-// Quiet returns for how long nothing has happened on the lane. It may be called during Play.
-func (l *Lane) Quiet() time.Duration {
+// Quiet returns for how long nothing has happened on the lane, and whether the last event was a request. It may
+// be called during Play.
+func (l *Lane) Quiet() (_ time.Duration, asked bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return time.Since(l.acted)
+	return time.Since(l.acted), l.asked
 }
 
 // Close ends the clients and the servers. If inspect is not nil, Close then calls it with the folder
@@ -129,7 +131,7 @@ func (l *Lane) setScene(s *scene) {
 func (l *Lane) observe(e history.Event) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.acted = time.Now(); l.scene != nil {
+	if l.acted, l.asked = time.Now(), e.Type == history.Invoke; l.scene != nil {
 		l.scene.add(e)
 	}
 }

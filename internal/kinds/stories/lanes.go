@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	pause              = 20 * time.Millisecond // a story whose lane has been quiet for so long is waiting
+	pause              = 20 * time.Millisecond // a story whose lane has been quiet for so long is waiting, unless an answer is due
 	activePerProcessor = 3                     // stories that are not waiting
 	spareLanes         = 3                     // idle ones of another kind
 	keepFactor         = 5                     // an unusual lane stays idle for so many times as long as it took to open
@@ -118,7 +118,7 @@ func (l *lanes) room() int {
 	// More stories that are not waiting would only make each other late.
 	unhurried := activePerProcessor * runtime.GOMAXPROCS(0)
 	for _, one := range l.busy {
-		if one.Quiet() > pause {
+		if quiet, asked := one.Quiet(); quiet > pause && (!asked || quiet > one.kind.lease/2) {
 			unhurried++
 		}
 	}
@@ -173,11 +173,11 @@ func (l *lanes) worthKeeping(one *lane) bool {
 	return one.kind != l.usual && time.Since(one.idleSince) < keepFactor*one.took
 }
 
-// surplus takes idle lanes away while too many are open. Even an idle lane needs a processor for its
-// heartbeats. The caller must hold l.mu, and discard the lanes.
+// surplus takes idle lanes away while too many are open. Even an idle lane needs a processor for the
+// heartbeats of its own servers. The caller must hold l.mu, and discard the lanes.
 func (l *lanes) surplus() (taken []*lane) {
 	l.idle = slices.DeleteFunc(l.idle, func(one *lane) bool {
-		fits := l.open <= min(l.ceiling, l.pace.limit(l.most)+spareLanes) && l.memory <= l.budget
+		fits := l.open <= l.ceiling && l.memory <= l.budget && (one.kind.guest || l.open <= l.pace.limit(l.most)+spareLanes)
 		if fits || l.worthKeeping(one) {
 			return false
 		}

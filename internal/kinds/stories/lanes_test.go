@@ -90,6 +90,7 @@ func openLanes(stories float64, open ...*lane) *lanes {
 // A lane closes slowly. Other stories end meanwhile, and must not count it as open.
 func TestOnlyTheSurplusOfLanesIsClosed(t *testing.T) {
 	l, closed := openLanes(10), 0
+	l.usual.guest, l.budget = false, 1000
 	l.count(l.usual, 20)
 	for range 20 {
 		closed += len(l.keep(&lane{kind: l.usual}, true))

@@ -14,8 +14,7 @@ import (
 
 // Limits of the lanes. A story mostly waits, so a processor serves many.
 const (
-	lanesPerProcessor  = 9  // with the default lease; a longer one allows up to twice as many
-	guestsPerProcessor = 10 // the same for lanes that share their servers
+	lanesPerProcessor  = 9 // with the default lease; a longer one allows up to twice as many
 	mostLanes          = 64
 	mostScarceLanes    = 8 // an engine has few networks, and a server few connections
 	memoryPerProcessor = 800 << 20
@@ -50,11 +49,8 @@ type layout struct {
 // room for. shares is the result of run.CanShare.
 func newLayout(lock moves.Lock, usual run.Spec, shares bool, f footprint, most int) layout {
 	l := layout{lock: lock, footprint: f, usual: kind{usual.TTL, usual.Nodes, shares}, most: most, budget: math.MaxInt64 / 2}
-	processors, perProcessor := runtime.GOMAXPROCS(0), float64(lanesPerProcessor)
-	if shares {
-		perProcessor = guestsPerProcessor
-	}
-	perProcessor *= min(max(1, float64(usual.TTL)/float64(defaultLease)), 2)
+	processors := runtime.GOMAXPROCS(0)
+	perProcessor := lanesPerProcessor * min(max(1, float64(usual.TTL)/float64(defaultLease)), 2)
 	if l.ceiling = max(most, min(int(perProcessor)*processors, mostLanes)); most > 0 {
 		return l
 	}

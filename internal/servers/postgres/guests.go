@@ -13,8 +13,9 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// sharedConnections is max_connections for a server that several runs share.
-const sharedConnections = 2000
+// sharedSettings make room for the connections of many runs. The tables of locks grow with the connections,
+// so they need less for each.
+const sharedSettings = "max_connections = 2000\nmax_locks_per_transaction = 10\nmax_pred_locks_per_transaction = 10\n"
 
 // NewDatabase implements [servers.Divider]. Advisory locks belong to a database, as tables do.
 func (p *postgres) NewDatabase(ctx context.Context) (string, error) {

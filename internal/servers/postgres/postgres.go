@@ -154,7 +154,7 @@ func (p *postgres) Prepare(ctx context.Context, _ bool) error {
 	// Statements and their errors quote a client's values, which may be secret. The client gets these errors itself.
 	conf.WriteString("log_min_messages = log\nlog_min_error_statement = panic\n")
 	if p.shared {
-		fmt.Fprintf(&conf, "max_connections = %d\n", sharedConnections)
+		conf.WriteString(sharedSettings)
 	}
 	for _, k := range slices.Sorted(maps.Keys(p.options)) {
 		if k == standbyOf {
