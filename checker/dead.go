@@ -1,10 +1,6 @@
 package checker
 
-import (
-	"slices"
-
-	"github.com/lockcheck/lockcheck/history"
-)
+import "slices"
 
 // keptForTheDead finds the holds of clients that had ended, and that still kept others out of a semaphore
 // or a read-write lock long after their lease. The living holders hide that from the other rules, because the
@@ -20,7 +16,7 @@ func (cs *claims) keptForTheDead(k *lock, held []entitlement, bound int64) (foun
 		}
 		for _, i := range k.misses {
 			op := &cs.h.Ops[i]
-			asked := min(max(op.Call, cs.h.Terms[op.Term].Until), op.Ret)
+			asked := cs.earliestRefusal(op)
 			if cs.refused(op) && asked-held[n].to > bound && !cs.mayLackRoom(k, held, i, asked, bound) && !cs.mayBeUpset(k, i, h.asked, asked-cs.longest-bound) {
 				found = append(found, window{held[n].to, asked, i, n, KeptForDead})
 				break
@@ -34,7 +30,7 @@ func (cs *claims) keptForTheDead(k *lock, held []entitlement, bound int64) (foun
 // was refused at asked or later.
 func (cs *claims) mayLackRoom(k *lock, held []entitlement, position int32, asked, bound int64) bool {
 	op := &cs.h.Ops[position]
-	var inTheWay []int
+	inTheWay := 0
 	for n, e := range held {
 		h := &k.holds[n]
 		until := e.to + bound // a service may end a lease late
@@ -47,13 +43,9 @@ func (cs *claims) mayLackRoom(k *lock, held []entitlement, position int32, asked
 		if h.process == op.Process && e.to >= op.Call {
 			return true // a lock may refuse its own holder
 		}
-		inTheWay = append(inTheWay, n)
+		inTheWay++
 	}
-	rival := func(i int32) bool {
-		x := &cs.h.Ops[i]
-		return x.Process != op.Process && x.Call <= op.Ret && x.Ret >= asked-cs.requested/2 && x.Outcome == history.Failed
-	}
-	return len(inTheWay) >= cs.model.Permits || slices.ContainsFunc(k.misses, rival) || cs.mayBeQueued(k, op)
+	return inTheWay >= cs.model.Permits || cs.hasRival(k, op, asked-cs.requested/2) || cs.mayBeQueued(k, op)
 }
 
 // mayBeUpset reports whether a fault or a request without an answer since some time may explain why the acquire

@@ -44,7 +44,7 @@ func (cs *claims) keptAfterHandback(k *lock, held []entitlement) (found []window
 		}
 		for _, i := range k.misses {
 			op := &cs.h.Ops[i]
-			asked := min(max(op.Call, cs.h.Terms[op.Term].Until), op.Ret)
+			asked := cs.earliestRefusal(op)
 			if !cs.refused(op) || asked <= back.done+back.grace {
 				continue
 			}
@@ -53,13 +53,9 @@ func (cs *claims) keptAfterHandback(k *lock, held []entitlement) (found []window
 				lingers := x.freed == 0 && (x.confirmed > h.asked || cs.shares()) // a service may end a lease late
 				return (x.process != h.process || x.asked > back.began) && e.from <= op.Ret && (e.to >= back.done || lingers)
 			}
-			rival := func(m int32) bool {
-				x := &cs.h.Ops[m]
-				return x.Process != op.Process && x.Call <= op.Ret && x.Ret >= asked-back.grace && x.Outcome == history.Failed
-			}
 			unanswered := func(m int32) bool { return cs.h.Ops[m].Call >= min(h.asked, back.calm) && cs.h.Ops[m].Call <= op.Ret }
 			upset := func(f fault) bool { return f.during(back.calm, op.Ret) }
-			if !slices.ContainsFunc(held, taken) && !slices.ContainsFunc(k.misses, rival) && !slices.ContainsFunc(k.pending, unanswered) &&
+			if !slices.ContainsFunc(held, taken) && !cs.hasRival(k, op, asked-back.grace) && !slices.ContainsFunc(k.pending, unanswered) &&
 				!slices.ContainsFunc(cs.upsets, upset) && !cs.recovering(i) && (back.cause == KeptAtExit || !cs.mayBeQueued(k, op)) {
 				found = append(found, window{back.done, asked, i, n, back.cause})
 				break
@@ -67,6 +63,14 @@ func (cs *claims) keptAfterHandback(k *lock, held []entitlement) (found []window
 		}
 	}
 	return found
+}
+
+// hasRival reports whether another client's failed acquire was under way between since and the answer to op.
+func (cs *claims) hasRival(k *lock, op *history.Op, since int64) bool {
+	return slices.ContainsFunc(k.misses, func(i int32) bool {
+		x := &cs.h.Ops[i]
+		return x.Process != op.Process && x.Call <= op.Ret && x.Ret >= since && x.Outcome == history.Failed
+	})
 }
 
 // mayBeQueued reports whether an acquire may have been refused because another client's place in the

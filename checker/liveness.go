@@ -119,7 +119,7 @@ func (cs *claims) refusals(k *lock, misses []int32, held []entitlement, bound in
 		for ; len(held) > 0 && held[0].from <= op.Ret; held = held[1:] {
 			occupied(held[0].to, held[0].hold)
 		}
-		from := min(max(op.Call, cs.h.Terms[op.Term].Until), op.Ret)
+		from := cs.earliestRefusal(op)
 		for from-free > bound && len(pending) > 0 {
 			// Assume that this request was granted without its client's knowledge: just before the
 			// refusal or, if a client waited the whole time, before the bound had passed.
@@ -142,6 +142,12 @@ func (cs *claims) refusals(k *lock, misses []int32, held []entitlement, bound in
 		}
 	}
 	return r
+}
+
+// earliestRefusal returns the earliest time at which the service can have refused an acquire for good. That
+// is the end of the client's waiting time.
+func (cs *claims) earliestRefusal(op *history.Op) int64 {
+	return min(max(op.Call, cs.h.Terms[op.Term].Until), op.Ret)
 }
 
 // refusalCause says why a free lock may have been refused at t.

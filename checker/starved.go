@@ -48,7 +48,7 @@ func (cs *claims) starved(k *lock, held []entitlement, bound int64) (found []win
 		}
 		asked, answered, failing := op.Call, op.Call, !cs.refused(op)
 		if op.Outcome == history.Failed {
-			asked, answered = min(max(op.Call, cs.h.Terms[op.Term].Until), op.Ret), op.Ret
+			asked, answered = cs.earliestRefusal(op), op.Ret
 		}
 		for ; len(busy) > 0 && busy[0].from <= answered; busy = busy[1:] {
 			free = max(free, busy[0].to)

@@ -122,7 +122,7 @@ func (p *player) visitOthers(i int) {
 	}
 }
 
-// release is the release of a further lock.
+// release records which client has released one of its further locks.
 type release struct {
 	key string
 	by  int
@@ -154,7 +154,7 @@ func (p *player) releaseAllBut(i, n int) {
 func (p *player) tryFreed() {
 	for ; len(p.freed) > 0 && !p.stopped(); p.freed = p.freed[1:] {
 		r, granted, within := p.freed[0], false, p.patience()
-		rivals := slices.DeleteFunc(p.askers(), func(i int) bool { return i == r.by })
+		rivals := p.rivalsOf(r.by)
 		if len(rivals) == 0 || slices.ContainsFunc(p.cast, func(m *member) bool { return slices.Contains(m.others, r.key) }) {
 			continue
 		}

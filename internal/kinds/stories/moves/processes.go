@@ -2,7 +2,6 @@ package moves
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/lockcheck/lockcheck/checker"
@@ -84,7 +83,7 @@ func (p *player) outlive(i int) {
 		return // the probe after each move takes all free permits
 	}
 	p.release(i)
-	if rivals := slices.DeleteFunc(p.askers(), func(other int) bool { return other == i }); len(rivals) > 0 {
+	if rivals := p.rivalsOf(i); len(rivals) > 0 {
 		p.try(rivals[0], false)
 	}
 }

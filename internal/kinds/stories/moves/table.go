@@ -15,7 +15,7 @@ type move struct {
 	quorum        bool   // it needs Lock.Quorum
 	divides       bool   // it tells the servers of a cluster apart
 	strains       bool   // it may use up the servers' connections, or overload the machine
-	delicate      bool   // a busy machine would hide what it shows, so it gets LongLease, and a story of its own
+	delicate      bool   // a busy machine can hide the flaws that the move finds, so the move gets its own story and LongLease
 	leaks         bool   // a client may fail to start, and only the end of a process cleans up after that
 	// cost keeps a slow move out of unusual situations: it adds to their weight.
 	cost int
@@ -283,6 +283,11 @@ func (m *ideal) askers() (all []int) {
 		}
 	}
 	return all
+}
+
+// rivalsOf returns the clients besides i that can ask for the lock.
+func (m *ideal) rivalsOf(i int) []int {
+	return slices.DeleteFunc(m.askers(), func(other int) bool { return other == i })
 }
 
 // fitHolders returns the clients that are early in their lease, and that no fault has hit.
