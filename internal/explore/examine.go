@@ -64,8 +64,8 @@ func (s *search) release(r *rarity) {
 	s.fail(r.Discard())
 }
 
-// reportRare makes findings of the rarities, as they happened. It leaves out one that needs neighbours
-// if another violation may explain it.
+// reportRare reports each failure that did not return reliably, with its original run. It skips a failure that
+// appeared only on shared servers if the search has found another violation, which probably caused it.
 func (s *search) reportRare(ctx context.Context) {
 	explains := func(f *Finding) bool { return f.Run.Status == reports.Violation && f.Run.Gravity() != reports.Narrow }
 	for _, r := range s.rare {

@@ -43,7 +43,7 @@ type Trial struct {
 	Alone bool // no other case is in progress
 	// WithPast is the case together with what its processes played before, or nil. Kind.Play may set it.
 	WithPast *Case
-	// Shared means that other cases used its servers at the same time. Kind.Play may set it.
+	// Shared is true if the trial ran on servers that other trials were using too. Kind.Play may set Shared.
 	Shared bool
 
 	Run  *reports.Run  // nil if the case could not be played

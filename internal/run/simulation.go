@@ -60,7 +60,7 @@ func (s Spec) OneService() bool {
 	}
 	return slices.ContainsFunc(s.Backend.Servers(backends.Options{Nodes: s.Nodes, TTL: s.TTL}), func(server backends.Server) bool {
 		software, _ := servers.Lookup(server.Software) // unknown software has no leader
-		// Servers also promote each other if they divide the keys, but then one alone is no choice.
+		// A Redis Cluster promotes replicas too, but its servers have different keys, and it cannot have one node.
 		return software.Leads || software.Promotes && slices.Contains(s.Backend.Nodes, 1)
 	})
 }

@@ -23,7 +23,7 @@ const (
 	pause              = 20 * time.Millisecond // a story whose lane has been quiet for so long is waiting, unless an answer is due
 	activePerProcessor = 3                     // stories that are not waiting
 	spareLanes         = 3                     // idle ones of another kind
-	keepFactor         = 5                     // an unusual lane stays idle for so many times as long as it took to open
+	keepFactor         = 5                     // an idle lane of an unusual kind is kept for this multiple of its start-up time
 	remembered         = 3                     // earlier stories of a lane that may have prepared a failure
 )
 
