@@ -49,29 +49,45 @@ func literals(t *table, text string) []string {
 }
 
 func (m *mariaDB) replace(ctx context.Context, edits []*edit) error {
+	scanned := slices.DeleteFunc(slices.Clone(edits), func(e *edit) bool { return e.table.unique || len(e.remove) == 0 })
+	if len(scanned) > 0 {
+		// At READ COMMITTED, a scan of MySQL unlocks the deleted rows that it has passed. A timer would lock those and
+		// wait for the next row, and the next scan would deadlock with that timer. MariaDB skips deleted rows.
+		if _, err := m.db.ExecContext(ctx, "SET TRANSACTION ISOLATION LEVEL "+either("READ COMMITTED", "REPEATABLE READ")); err != nil {
+			return err
+		}
+	}
 	tx, err := m.db.BeginTx(ctx, nil)
 	if err != nil {
 		return err
 	}
+	abort := func(e *edit, err error) error {
+		return errors.Join(fmt.Errorf("the table %s: %w", e.table.name, mariaDBError(err)), tx.Rollback())
+	}
+	// All locks come first, because at REPEATABLE READ the first read of the log fixes what later reads see.
+	for _, e := range scanned {
+		if _, err := tx.ExecContext(ctx, "SELECT count(*) FROM "+e.table.quoted+" USE INDEX () FOR UPDATE"); err != nil {
+			return abort(e, err)
+		}
+	}
 	for _, e := range edits {
 		err := editTable(ctx, tx, e)
 		if errors.Is(err, errMoved) {
-			err = m.editLocked(ctx, tx, e)
+			err = m.editCaughtUp(ctx, tx, e)
 		}
 		if err != nil {
-			return errors.Join(fmt.Errorf("the table %s: %w", e.table.name, mariaDBError(err)), tx.Rollback())
+			return abort(e, err)
 		}
 	}
 	return tx.Commit()
 }
 
-// editLocked makes an edit while no timer can change the rows of its table.
-func (m *mariaDB) editLocked(ctx context.Context, tx *sql.Tx, e *edit) error {
+// editCaughtUp makes an edit, and also undoes what was logged for its table since the last drain. The transaction must have locked the table's rows.
+func (m *mariaDB) editCaughtUp(ctx context.Context, tx *sql.Tx, e *edit) error {
 	var text string
 	var count int
 	log, relation := map[string]int{}, slices.IndexFunc(m.tables, func(w *watched) bool { return &w.table == e.table })
-	if err := errors.Join(eachRow(ctx, tx, "SELECT count(*) FROM "+e.table.quoted+" FOR UPDATE", []any{&count}, func() {}),
-		eachRow(ctx, tx, fmt.Sprint("SELECT line, count FROM lockcheck_log.log WHERE relation = ", relation), []any{&text, &count}, func() { log[text] += count })); err != nil {
+	if err := eachRow(ctx, tx, fmt.Sprint("SELECT line, count FROM lockcheck_log.log WHERE relation = ", relation), []any{&text, &count}, func() { log[text] += count }); err != nil {
 		return err
 	}
 	e.catchUp(log)

@@ -294,8 +294,14 @@ func TestTimersDisturbNeitherProofNorUndo(t *testing.T) {
 		}
 	}
 	eachSQL(t, func(t *testing.T, e backends.Endpoint) {
-		test(t, e, "CREATE TABLE n (id int PRIMARY KEY, n int); INSERT INTO n VALUES (1, 0), (2, 0); CREATE TABLE beat (n int); INSERT INTO beat VALUES (0)",
-			"UPDATE n SET n = n + 1 WHERE id = 1; UPDATE beat SET n = n + 1", "UPDATE n SET n = 5 WHERE id = 2", "SELECT n FROM n WHERE id = 2; SELECT count(*) FROM beat")
+		test(t, e, "CREATE TABLE n (id int PRIMARY KEY, n int); INSERT INTO n VALUES (1, 0), (2, 0); CREATE TABLE beat (n int); INSERT INTO beat VALUES (0); CREATE TABLE pulse AS SELECT 0 n",
+			"UPDATE n SET n = n + 1 WHERE id = 1; UPDATE beat SET n = n + 1; UPDATE pulse SET n = n + 1",
+			"UPDATE n SET n = 5 WHERE id = 2", "SELECT n FROM n WHERE id = 2; SELECT count(*) FROM beat, pulse")
+		if e.Software != "postgres" { // a deadlock can end the timer's statement as well as the undo
+			if got := connect(t, e).run(t, "SELECT count FROM information_schema.innodb_metrics WHERE name = 'lock_deadlocks'"); got != "[0]" {
+				t.Errorf("the server counted %s deadlocks", got)
+			}
+		}
 	})
 	test(t, start(t, "redis"), "SET n 0", "INCR beat; SET alive 1", "INCR n", "GET n")
 }
