@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -420,4 +421,21 @@ func BenchmarkStories(b *testing.B) {
 		b.ReportMetric(float64(c.Covered), "pairs")
 	}
 	b.ReportMetric(float64(stories)/b.Elapsed().Seconds(), "stories/s")
+}
+
+func TestAHurriedSearchCountsOnlyThePairsThatMayBeGraver(t *testing.T) {
+	const line = `^what may show a graver finding, because --fail-fast looks for one for only 15s: [1-9]\d* pairs with no fault`
+	const ordinary = `, [1-9]\d* pairs with an ordinary fault`
+	for found, want := range map[reports.Gravity]string{
+		reports.NoFault:       `^$`,
+		reports.OrdinaryFault: line + `$`,
+		reports.LongDelay:     line + ordinary + `$`,
+		reports.Narrow:        line + ordinary + `, [1-9]\d* pairs? with a delay longer than the lease$`,
+	} {
+		s := &search{test: &explore.Test{}, plan: moves.NewPlan(moves.Lock{Permits: 1, Faults: []string{"kill", "pause"}}, 1)}
+		s.noteHurry(found)
+		if got := strings.Join(s.test.Result.Untested, "\n"); !regexp.MustCompile(want).MatchString(got) {
+			t.Errorf("after a finding of gravity %d: got %q, want %s", found, got, want)
+		}
+	}
 }
