@@ -280,8 +280,12 @@ func (l *live) tick() {
 	if now.Sub(l.wrote) < plainEvery {
 		return
 	}
+	var states []string // the runs that confirm a finding have one name, and often one state
 	for _, act := range l.active[:min(len(l.active), mostActive)] {
-		l.line(act.name()+": "+act.state(now), "")
+		if state := act.name() + ": " + act.state(now); !slices.Contains(states, state) {
+			states = append(states, state)
+			l.line(state, "")
+		}
 	}
 	if s := l.summary(now); s != "" || len(l.active) == 0 {
 		l.line(cmp.Or(s, "no run has ended yet"), "")

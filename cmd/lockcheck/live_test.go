@@ -124,6 +124,16 @@ func TestLiveWritesPlainLines(t *testing.T) {
 	}
 }
 
+func TestLiveWritesEqualStatesOnce(t *testing.T) {
+	s := newScreen(liveOptions{reported: true}, 0)
+	s.begin("stories on redis", 0)
+	s.begin("stories on redis", 0).Observe(event("A", history.OK, history.Acquire, nil))
+	s.begin("stories on redis", 0)
+	if got, want := s.shown(plainEvery), "stories on redis: starting for 15s\nstories on redis: running for 15s, 1 grant\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 // Runs that standard output reports are not reported here again.
 func TestLiveIsSilentAboutWhatIsTold(t *testing.T) {
 	s := newScreen(liveOptions{total: 2, counts: "violation", reported: true}, 0)
