@@ -65,7 +65,8 @@ func (cs *claims) keptAfterHandback(k *lock, held []entitlement) (found []window
 	return found
 }
 
-// hasRival reports whether another client's failed acquire was under way between since and the answer to op.
+// hasRival reports whether another client competed with the acquire op. A rival is an acquire that failed
+// too, and that was in progress at some moment from since until op returned.
 func (cs *claims) hasRival(k *lock, op *history.Op, since int64) bool {
 	return slices.ContainsFunc(k.misses, func(i int32) bool {
 		x := &cs.h.Ops[i]

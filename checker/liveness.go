@@ -144,8 +144,8 @@ func (cs *claims) refusals(k *lock, misses []int32, held []entitlement, bound in
 	return r
 }
 
-// earliestRefusal returns the earliest time at which the service can have refused an acquire for good. That
-// is the end of the client's waiting time.
+// earliestRefusal returns the earliest time at which the service can have given an acquire its final refusal.
+// For an acquire that waits, that time is its deadline, or its return if that came first. Otherwise it is the call.
 func (cs *claims) earliestRefusal(op *history.Op) int64 {
 	return min(max(op.Call, cs.h.Terms[op.Term].Until), op.Ret)
 }

@@ -280,7 +280,7 @@ func (l *live) tick() {
 	if now.Sub(l.wrote) < plainEvery {
 		return
 	}
-	var states []string // the runs that confirm a finding have one name, and often one state
+	var states []string // already written; parallel runs of one story would otherwise repeat a line
 	for _, act := range l.active[:min(len(l.active), mostActive)] {
 		if state := act.name() + ": " + act.state(now); !slices.Contains(states, state) {
 			states = append(states, state)

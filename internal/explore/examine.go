@@ -64,8 +64,8 @@ func (s *search) release(r *rarity) {
 	s.fail(r.Discard())
 }
 
-// reportRare reports each failure that did not return reliably, with its original run. It skips a failure that
-// appeared only on shared servers if the search has found another violation, which probably caused it.
+// reportRare reports the failures that replays could not reproduce reliably. Each report shows the original run.
+// A failure that appeared only on shared servers is skipped if another violation was found, the likely cause.
 func (s *search) reportRare(ctx context.Context) {
 	explains := func(f *Finding) bool { return f.Run.Status == reports.Violation && f.Run.Gravity() != reports.Narrow }
 	for _, r := range s.rare {

@@ -43,7 +43,7 @@ type Trial struct {
 	Alone bool // no other case is in progress
 	// WithPast is the case together with what its processes played before, or nil. Kind.Play may set it.
 	WithPast *Case
-	// Shared is true if the trial ran on servers that other trials were using too. Kind.Play may set Shared.
+	// Shared is true if the trial shared its servers with other trials. Kind.Play may set this field.
 	Shared bool
 
 	Run  *reports.Run  // nil if the case could not be played

@@ -34,8 +34,8 @@ type Lane struct {
 
 	mu    sync.Mutex
 	scene *scene    // nil between stories
-	acted time.Time // of the last event
-	asked bool      // that event was a request
+	acted time.Time // when the last event happened
+	asked bool      // the last event was a request
 }
 
 // OpenLane starts the servers and the clients of a scenario with moves. The caller must close the

@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	pause              = 20 * time.Millisecond // a story whose lane has been quiet for so long is waiting, unless an answer is due
+	pause              = 20 * time.Millisecond // without events for this long, a story counts as waiting
 	activePerProcessor = 3                     // stories that are not waiting
 	spareLanes         = 3                     // idle ones of another kind
 	keepFactor         = 5                     // an idle lane of an unusual kind is kept for this multiple of its start-up time
@@ -118,6 +118,7 @@ func (l *lanes) room() int {
 	// More stories that are not waiting would only make each other late.
 	unhurried := activePerProcessor * runtime.GOMAXPROCS(0)
 	for _, one := range l.busy {
+		// An unanswered request may only be slow, so it counts as waiting only after half a lease.
 		if quiet, asked := one.Quiet(); quiet > pause && (!asked || quiet > one.kind.lease/2) {
 			unhurried++
 		}

@@ -51,8 +51,9 @@ func literals(t *table, text string) []string {
 func (m *mariaDB) replace(ctx context.Context, edits []*edit) error {
 	scanned := slices.DeleteFunc(slices.Clone(edits), func(e *edit) bool { return e.table.unique || len(e.remove) == 0 })
 	if len(scanned) > 0 {
-		// At READ COMMITTED, a scan of MySQL unlocks the deleted rows that it has passed. A timer would lock those and
-		// wait for the next row, and the next scan would deadlock with that timer. MariaDB skips deleted rows.
+		// An edit scans a table without a key more than once. At READ COMMITTED, MySQL unlocks deleted rows between
+		// the scans. A timer can then lock them and wait for a row that we hold, so our next scan deadlocks.
+		// MariaDB has no such deadlock. The setting reaches the transaction, because the pool has one connection.
 		if _, err := m.db.ExecContext(ctx, "SET TRANSACTION ISOLATION LEVEL "+either("READ COMMITTED", "REPEATABLE READ")); err != nil {
 			return err
 		}
@@ -64,7 +65,8 @@ func (m *mariaDB) replace(ctx context.Context, edits []*edit) error {
 	abort := func(e *edit, err error) error {
 		return errors.Join(fmt.Errorf("the table %s: %w", e.table.name, mariaDBError(err)), tx.Rollback())
 	}
-	// All locks come first, because at REPEATABLE READ the first read of the log fixes what later reads see.
+	// The tables are locked before editCaughtUp first reads the log. At REPEATABLE READ, that read takes the
+	// snapshot for all later reads, which would miss a timer's write to a table that is not locked yet.
 	for _, e := range scanned {
 		if _, err := tx.ExecContext(ctx, "SELECT count(*) FROM "+e.table.quoted+" USE INDEX () FOR UPDATE"); err != nil {
 			return abort(e, err)
@@ -82,7 +84,8 @@ func (m *mariaDB) replace(ctx context.Context, edits []*edit) error {
 	return tx.Commit()
 }
 
-// editCaughtUp makes an edit, and also undoes what was logged for its table since the last drain. The transaction must have locked the table's rows.
+// editCaughtUp applies an edit to a table that a timer has changed since the last drain. It undoes the
+// timer's changes too. The transaction must have locked all rows of the table.
 func (m *mariaDB) editCaughtUp(ctx context.Context, tx *sql.Tx, e *edit) error {
 	var text string
 	var count int

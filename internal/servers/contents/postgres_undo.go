@@ -60,7 +60,8 @@ func removeByKey(ctx context.Context, tx pgx.Tx, e *edit) error {
 
 // removeEqual looks for the rows where they were written. If they have moved, it locks the table, and reads all of it.
 func removeEqual(ctx context.Context, tx pgx.Tx, e *edit) error {
-	// The savepoint frees the rows that a failed look has locked. A timer that waits for one would deadlock with the table's lock.
+	// If the first attempt fails, its savepoint releases its row locks. Otherwise a timer could be waiting for
+	// one of those rows while the LOCK below waits for the timer.
 	if err := pgx.BeginFunc(ctx, tx, func(tx pgx.Tx) error { return removeWhere(ctx, tx, e, "ctid = ANY ($2::text[]::tid[])") }); !errors.Is(err, errMoved) {
 		return err
 	}

@@ -294,10 +294,17 @@ func TestTimersDisturbNeitherProofNorUndo(t *testing.T) {
 		}
 	}
 	eachSQL(t, func(t *testing.T, e backends.Endpoint) {
-		test(t, e, "CREATE TABLE n (id int PRIMARY KEY, n int); INSERT INTO n VALUES (1, 0), (2, 0); CREATE TABLE beat (n int); INSERT INTO beat VALUES (0); CREATE TABLE pulse AS SELECT 0 n",
-			"UPDATE n SET n = n + 1 WHERE id = 1; UPDATE beat SET n = n + 1; UPDATE pulse SET n = n + 1",
-			"UPDATE n SET n = 5 WHERE id = 2", "SELECT n FROM n WHERE id = 2; SELECT count(*) FROM beat, pulse")
-		if e.Software != "postgres" { // a deadlock can end the timer's statement as well as the undo
+		// The timer writes one table with a key and two without. The change is to a row that the timer leaves alone.
+		const (
+			setup = `CREATE TABLE keyed (id int PRIMARY KEY, n int); INSERT INTO keyed VALUES (1, 0), (2, 0);
+				CREATE TABLE keyless1 (n int); INSERT INTO keyless1 VALUES (0);
+				CREATE TABLE keyless2 (n int); INSERT INTO keyless2 VALUES (0)`
+			tick   = "UPDATE keyed SET n = n + 1 WHERE id = 1; UPDATE keyless1 SET n = n + 1; UPDATE keyless2 SET n = n + 1"
+			change = "UPDATE keyed SET n = 5 WHERE id = 2"
+			read   = "SELECT n FROM keyed WHERE id = 2; SELECT count(*) FROM keyless1, keyless2"
+		)
+		test(t, e, setup, tick, change, read)
+		if e.Software != "postgres" { // Undo retries after a deadlock, so only the server's count shows one
 			if got := connect(t, e).run(t, "SELECT count FROM information_schema.innodb_metrics WHERE name = 'lock_deadlocks'"); got != "[0]" {
 				t.Errorf("the server counted %s deadlocks", got)
 			}

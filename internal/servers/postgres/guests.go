@@ -13,8 +13,8 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// sharedSettings make room for the connections of many runs. The tables of locks grow with the connections,
-// so they need less for each.
+// sharedSettings allow the connections of many runs. PostgreSQL reserves lock memory for each connection,
+// so the two lower limits keep the total small.
 const sharedSettings = "max_connections = 2000\nmax_locks_per_transaction = 10\nmax_pred_locks_per_transaction = 10\n"
 
 // NewDatabase implements [servers.Divider]. Advisory locks belong to a database, as tables do.
