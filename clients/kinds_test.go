@@ -80,3 +80,23 @@ adapter.main(Lock(), "test", "1", ["actors", "exits"])`, `{"id":1,"f":"acquire",
 		t.Errorf("it ended with %v", err)
 	}
 }
+
+func TestLibrariesStateTheProductionLease(t *testing.T) {
+	for folder, command := range map[string][]string{
+		"python": {"python3", "-B", "-c", "import adapter\nclass Lock:\n  def open(self, servers, ttl): pass\nadapter.main(Lock(), 'x', '1', [], production_ttl_ms=30000)"},
+		"node":   {"node", "--input-type=module", "-e", "import { serve } from './adapter.js'; serve({ open() {} }, { capabilities: [], production_ttl_ms: 30000 })"},
+		"shell":  {"bash", "-c", ". ./adapter.sh; lock_open() { :; }; production_ttl_ms=30000; serve"},
+	} {
+		t.Run(folder, func(t *testing.T) {
+			need(t, command[0])
+			cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
+			cmd.Dir = folder
+			cmd.Stdin = strings.NewReader(`{"id":1,"f":"open"}` + "\n")
+			out, err := cmd.Output()
+			answer := strings.ReplaceAll(string(out), " ", "")
+			if err != nil || !strings.Contains(answer, `"production_ttl_ms":30000`) {
+				t.Errorf("it answered %s (%v)", out, err)
+			}
+		})
+	}
+}

@@ -84,6 +84,10 @@ type Config struct {
 	// the lease is a second. Default: the lease of each scenario, between 300ms and a few
 	// seconds.
 	TTL time.Duration
+	// ProductionTTL is the lease that the lock has in production, such as 30*time.Second. A
+	// finding of a generated story that depends on time is played again at this lease, and is
+	// only a note if that refutes it. Default: findings stand at the lease at which they were made.
+	ProductionTTL time.Duration
 	// NoLease means that a grant ends only with its release or its session, like Postgres'
 	// advisory locks. Otherwise a grant lasts for Env.TTL, counted from the call, unless
 	// the lock is a Leaser.
@@ -279,7 +283,9 @@ func newSuite(c Config) (*suite, error) {
 	case c.Servers != "" && c.Server != "":
 		return nil, errors.New("Config.Servers and Config.Server are both set: leave out one of them")
 	case c.TTL < 0:
-		return nil, fmt.Errorf("Config.TTL is %v: it cannot be negative", c.TTL)
+		return nil, fmt.Errorf("Config.TTL is %v: it cannot be negative; use a lease such as 2*time.Second, or leave it out", c.TTL)
+	case c.ProductionTTL != 0 && c.ProductionTTL < time.Millisecond:
+		return nil, fmt.Errorf("Config.ProductionTTL is %v: it must be at least 1ms; use a lease such as 30*time.Second, or leave it out", c.ProductionTTL)
 	case c.Permits < 0:
 		return nil, fmt.Errorf("Config.Permits is %d: it cannot be negative", c.Permits)
 	case c.Repeat < 0:
@@ -316,7 +322,7 @@ func newSuite(c Config) (*suite, error) {
 		s.Seed = int64(rand.Uint32())
 	}
 	s.Out = cmp.Or(os.Getenv("LOCKCHECK_OUT"), s.Out)
-	s.spec = run.Spec{Backend: backend, Server: own, TTL: s.TTL, Seed: s.Seed, Gate: s.Gate, Bin: map[string]string{}}
+	s.spec = run.Spec{Backend: backend, Server: own, TTL: s.TTL, ProductionTTL: s.ProductionTTL, Seed: s.Seed, Gate: s.Gate, Bin: map[string]string{}}
 	if process == nil { // a client writes no report
 		s.spec.Libraries = libraries(backend)
 	}

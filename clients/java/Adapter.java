@@ -29,6 +29,9 @@ public final class Adapter {
 
         /** Extends the lease. It needs the capability "renew". */
         default Grant renew(String key) throws Exception { throw new NoEffect("cannot renew"); }
+
+        /** The lease that the lock has in production, in milliseconds. 0 states none. */
+        default long productionTtlMillis() { return 0; }
     }
 
     private final Lock lock;
@@ -69,7 +72,8 @@ public final class Adapter {
         switch (f) {
             case "open":
                 lock.open(texts(q, "url"), number(q, "ttl_ms"));
-                return hello;
+                long production = lock.productionTtlMillis();
+                return production == 0 ? hello : hello + ",\"production_ttl_ms\":" + production;
             case "acquire":
                 Grant grant = lock.acquire(key, number(q, "wait_ms"));
                 tokens.put(key, grant.token());

@@ -37,8 +37,8 @@ export const lost = (key, holder = actor()) => send({ f: 'lost', key, actor: hol
 // lock has them.
 //
 // With "actors", calls of different actors run at the same time. permits makes the lock a
-// semaphore with that many permits.
-export function serve(lock, { name, version, capabilities, permits = 0 }) {
+// semaphore with that many permits. production_ttl_ms is the lease that the lock has in production.
+export function serve(lock, { name, version, capabilities, permits = 0, production_ttl_ms }) {
   console.log = console.error // a print by mistake must not be taken for an answer
   const semaphore = permits ? { permits, capabilities: [...new Set([...capabilities, 'semaphore'])] } : {}
   const holds = new Map() // by actor and key: the token, and how many acquires are not released
@@ -50,7 +50,7 @@ export function serve(lock, { name, version, capabilities, permits = 0 }) {
     switch (q.f) {
       case 'open':
         await lock.open(q.servers ?? [], q.ttl_ms ?? 0)
-        return { protocol: 1, name, version, capabilities, ...semaphore }
+        return { protocol: 1, name, version, capabilities, production_ttl_ms, ...semaphore }
       case 'acquire': {
         const asked = q.tried = performance.now()
         const grant = { ...await lock[q.mode === 'shared' ? 'acquireShared' : 'acquire'](q.key, q.wait_ms ?? 0) }

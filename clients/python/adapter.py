@@ -78,7 +78,9 @@ def lost(key: str, actor: str | None = None) -> None:
             send({"f": "lost", "key": key, "actor": holder})
 
 
-def main(lock: Any, name: str, version: str, capabilities: list[str], permits: int = 0) -> None:
+def main(
+    lock: Any, name: str, version: str, capabilities: list[str], permits: int = 0, production_ttl_ms: int | None = None
+) -> None:
     """Serves requests on standard input with lock, which has the methods
 
     open(servers, ttl)         connect: a list of {name, software, url}, seconds
@@ -93,11 +95,13 @@ def main(lock: Any, name: str, version: str, capabilities: list[str], permits: i
     knows whether the operation had an effect.
 
     With "actors", each actor calls lock from a thread of its own. permits makes the lock a
-    semaphore with that many permits.
+    semaphore with that many permits. production_ttl_ms is the lease that the lock has in production.
     """
     hello = {"protocol": 1, "name": name, "version": version, "capabilities": capabilities}
     if permits:
         hello.update(permits=permits, capabilities=sorted({*capabilities, "semaphore"}))
+    if production_ttl_ms is not None:
+        hello["production_ttl_ms"] = production_ttl_ms
 
     def serve(q: Message) -> Message:
         f, key = q["f"], q.get("key", "")

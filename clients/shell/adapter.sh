@@ -15,6 +15,8 @@
 # knows. $why may give a reason. lock_acquire and lock_renew may set token, lease_ms and
 # valid_ms. Their output goes to standard error.
 #
+# The adapter may set production_ttl_ms to the lease that the lock has in production.
+#
 # This file starts no other program: that would make a suite ten times as slow, and such a
 # program would not have the clock that lockcheck gives to the client.
 if [ "${BASH_VERSINFO[0]}" -lt 5 ]; then
@@ -110,6 +112,7 @@ perform() {
 		add_text name "$name"
 		add_text version "$version"
 		add_json capabilities "${capabilities:-[]}"
+		add_json production_ttl_ms "${production_ttl_ms:-}"
 		;;
 	acquire)
 		take wait wait_ms "$line"

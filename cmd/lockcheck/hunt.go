@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/lockcheck/lockcheck/internal/config/settings"
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/faults"
 	"github.com/lockcheck/lockcheck/internal/run"
@@ -85,6 +86,7 @@ were inconclusive.`,
 	f.add(c)
 	f.addPace(c, 0)
 	fs.Lookup("ttl").Usage = fmt.Sprintf("lease to request (default: %v)", huntTTL)
+	fs.Lookup(settings.ProductionTTLField).Hidden = false
 	for _, name := range []string{"repeat", "json", "gate", "fail-fast"} {
 		_ = fs.MarkHidden(name) // these flags only make sense for single runs
 	}

@@ -53,6 +53,7 @@ type app struct {
 func (a *app) execute(ctx context.Context, args []string) int {
 	a.args = args
 	root := a.root()
+	root.SetFlagErrorFunc(explainDuration)
 	root.SetArgs(args)
 	err := root.ExecuteContext(ctx)
 	var s silent

@@ -14,6 +14,7 @@ import (
 	"github.com/lockcheck/lockcheck/backends/resource"
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/config/program"
+	"github.com/lockcheck/lockcheck/internal/config/settings"
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/faults"
 	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
@@ -46,6 +47,8 @@ func (f *runFlags) add(c *cobra.Command) {
 	fs.StringSliceVar(&f.Resources, "resource", nil, "data that the lock protects, repeatable: "+strings.Join(resource.Names(), ", "))
 	fs.IntVar(&f.Nodes, "nodes", 0, "number of servers (default: as many as the backend needs)")
 	fs.DurationVar(&f.TTL, "ttl", 0, "lease to request (default: as the scenario says)")
+	fs.Var((*statedLease)(&f.ProductionTTL), settings.ProductionTTLField, "lease of your lock in production, at which findings of stories that depend on time are judged (default: as the adapter says)")
+	_ = fs.MarkHidden(settings.ProductionTTLField) // commands that generate stories show it
 	fs.IntVar(&f.repeat, "repeat", 1, "number of runs of each scenario")
 	fs.StringVar(&f.client, "client", "", `your adapter: 'COMMAND ARGS', or a JSON array (default: the backend's own client)`)
 	f.server.add(c)
@@ -116,8 +119,10 @@ func (f *runFlags) complete() error {
 		return usagef("--parallel %d: cannot be negative", f.parallel)
 	case f.parallel > program.MaxParallel:
 		return usagef("--parallel %d: the limit is %d", f.parallel, program.MaxParallel)
-	case f.TTL < 0 || f.Nodes < 0:
-		return usagef("--ttl and --nodes cannot be negative")
+	case f.TTL < 0:
+		return usagef("--ttl %v: cannot be negative: give a lease such as 2s, or leave the flag out", f.TTL)
+	case f.Nodes < 0:
+		return usagef("--nodes %d: cannot be negative", f.Nodes)
 	}
 	for name := range f.Bin {
 		if err := oneOf("bin", "software", name, servers.Names()); err != nil {

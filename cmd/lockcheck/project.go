@@ -83,6 +83,9 @@ func (a *app) useLock(c *cobra.Command, l *project.Lock) error {
 	if l.TTL > 0 {
 		values["ttl"] = l.TTL.String()
 	}
+	if l.ProductionTTL > 0 && c.Flag(settings.ProductionTTLField) != nil {
+		values[settings.ProductionTTLField] = l.ProductionTTL.String()
+	}
 	same := sameServers(c, l)
 	if same && l.Nodes > 0 && !c.Flags().Changed("endpoints") {
 		values["nodes"] = strconv.Itoa(l.Nodes)

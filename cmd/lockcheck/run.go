@@ -35,9 +35,9 @@ ends them early, or goes on to more unusual ones. Scenarios are repeated for as 
 
 Without a scenario, run tests the lock or program in lockcheck.yaml, which lockcheck
 init writes, or in lockcheck.yml. An argument may name such a file, under any name, or
-its folder. A lock has the fields client, backend or server, build, scenarios, ttl and
-nodes; flags override them. A scenario uses that lock too, unless you add --backend:
-without --client, that means lockcheck's own lock.`,
+its folder. A lock has the fields client, backend or server, build, scenarios, nodes, ttl
+and production-ttl; flags override them. A scenario uses that lock too, unless you add
+--backend: without --client, that means lockcheck's own lock.`,
 		Example: `  lockcheck run
   lockcheck run frozen-holder
   lockcheck run ci --backend redis --client './my-lock'
@@ -116,6 +116,7 @@ without --client, that means lockcheck's own lock.`,
 	parallel.Usage += " (default: one scenario, or as many stories as the machine has room for)"
 	parallel.DefValue = "0" // keeps help from adding "(default 1)"
 	c.Flags().Lookup("ttl").Usage = "lease to request (default: as the scenario says; in stories 400ms, or the shortest that the servers grant)"
+	c.Flags().Lookup(settings.ProductionTTLField).Hidden = false
 	gated.add(c)
 	c.MarkFlagsMutuallyExclusive("budget", "repeat")
 	c.Flags().StringSliceVar(&faults, "faults", nil, "inject random faults of these kinds, with optional weights: pause,clock:0.2")

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
@@ -116,6 +117,21 @@ func TestPermits(t *testing.T) {
 	} {
 		if _, _, err := declaring(t, record(t), fields); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: error %v, want one with %q", fields, err, want)
+		}
+	}
+}
+
+func TestProductionTTL(t *testing.T) {
+	for stated, want := range map[string]time.Duration{"30000": 30 * time.Second, "null": 0} {
+		_, h, err := declaring(t, record(t), `"production_ttl_ms":`+stated)
+		if err != nil || h.ProductionTTL != want {
+			t.Errorf("%s: got %v, %v; want %v", stated, h.ProductionTTL, err, want)
+		}
+	}
+	for stated, want := range map[string]string{"0": "such as 30000", "-1": "such as 30000", "1e15": "in milliseconds", `"30s"`: "must be a number"} {
+		_, _, err := declaring(t, record(t), `"production_ttl_ms":`+stated)
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: error %v, want one with %q", stated, err, want)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -14,11 +15,12 @@ import (
 
 // Hello is a client's description of itself, sent when it is opened.
 type Hello struct {
-	Protocol     int
-	Name         string
-	Version      string
-	Capabilities []string
-	Permits      int // of a semaphore; 0 for other locks
+	Protocol      int
+	Name          string
+	Version       string
+	Capabilities  []string
+	Permits       int           // of a semaphore; 0 for other locks
+	ProductionTTL time.Duration // lease with which the lock is deployed; 0 if it is not stated
 }
 
 // Can reports whether the client declared the capability.
@@ -35,6 +37,19 @@ func (h Hello) CheckKind() error {
 		return errors.New(`it states "permits", but does not declare "semaphore"`)
 	}
 	return nil
+}
+
+// ProductionLease returns the production lease in an answer to open, or 0 if it states none.
+func (r Response) ProductionLease() (time.Duration, error) {
+	if r.ProductionTTL == nil {
+		return 0, nil
+	}
+	const longest = math.MaxInt64 / int64(time.Millisecond)
+	stated := *r.ProductionTTL
+	if stated < 1 || stated > longest {
+		return 0, fmt.Errorf(`its "production_ttl_ms" is %d: state the lease that the lock has in production in milliseconds, such as 30000, or leave the field out`, stated)
+	}
+	return time.Duration(stated) * time.Millisecond, nil
 }
 
 // OpenOptions say what a client connects to.
@@ -81,5 +96,8 @@ func (c *Conversation) greet(ctx context.Context, o OpenOptions) (Hello, error) 
 		return Hello{}, fmt.Errorf("it speaks protocol %d, wanted %d (see https://github.com/lockcheck/lockcheck/blob/main/docs/client-protocol.md)", r.Protocol, Version)
 	}
 	h := Hello{Protocol: r.Protocol, Name: c.secrets.Hide(r.Name), Version: c.secrets.Hide(r.Version), Capabilities: r.Capabilities, Permits: r.Permits}
+	if h.ProductionTTL, err = r.ProductionLease(); err != nil {
+		return Hello{}, err
+	}
 	return h, h.CheckKind()
 }

@@ -18,7 +18,7 @@ func reread(line string) string {
 }
 
 func TestParseReadsEveryNumberInAnyNotation(t *testing.T) {
-	for _, field := range []string{"id", "protocol", "permits", "token", "lease_ms", "valid_ms", "after", "elapsed"} {
+	for _, field := range []string{"id", "protocol", "permits", "production_ttl_ms", "token", "lease_ms", "valid_ms", "after", "elapsed"} {
 		for _, number := range []string{`1000`, `1000.0`, `1e3`, `1.0E+3`, `10000e-1`, `"1000"`, `"1000.0"`, `"0001000"`} {
 			line := fmt.Sprintf("\uFEFF{%q: %s}\r", field, number)
 			if got, want := reread(line), fmt.Sprintf(`{%q:1000}`, field); got != want {

@@ -67,6 +67,8 @@ type Response struct {
 	Version      string   `json:"version,omitempty"`      // version of the client
 	Capabilities []string `json:"capabilities,omitempty"` // see Capability constants
 	Permits      int      `json:"permits,omitempty"`      // of a semaphore
+	// ProductionTTL is the lease with which the lock is deployed, or nil if the client does not state it.
+	ProductionTTL *int64 `json:"production_ttl_ms,omitempty"`
 
 	// fields of acquire and renew; a write has the token too
 	Token *int64 `json:"token,omitempty"`

@@ -134,6 +134,7 @@ func protocolSchema() *jsonschema.Schema {
 			property{"name", nonEmptyText("name of the client"), true},
 			property{"version", &jsonschema.Schema{Type: "string", Description: "version of the client"}, false},
 			property{"capabilities", capabilities, false},
+			property{"production_ttl_ms", integer(1, "lease that the lock has in production"), false},
 			property{"permits", integer(1, "how many may hold the lock at a time; required with semaphore, and only then"), false})},
 		{GrantedOK, ok("Answer to acquire or renew: granted.", token,
 			property{"lease_ms", integer(1, "lease that the service promises, from the moment at which the request was read"), false},

@@ -17,6 +17,7 @@ import (
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/config/request"
+	"github.com/lockcheck/lockcheck/internal/config/settings"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/servers/address"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
@@ -45,6 +46,10 @@ type Spec struct {
 	Faults []Weighted `json:"faults,omitempty"`
 	// Random says that the scenario's own faults are such a schedule, from an earlier run.
 	Random bool `json:"random,omitempty"`
+
+	// ProductionTTL is the lease with which the lock is deployed, or 0 if the user has not stated it.
+	// Findings of generated stories that depend on time are judged at this lease.
+	ProductionTTL time.Duration `json:"production_ttl_ns,omitempty"`
 
 	// NodeOf names the node of each client that shares one with others, so that faults hit them together.
 	NodeOf map[string]string `json:"node_of,omitempty"`
@@ -162,6 +167,9 @@ func (s Spec) Command(verb string, sc *scenarios.Scenario) string {
 	}
 	if s.TTL > 0 {
 		add("ttl", s.TTL.String())
+	}
+	if s.ProductionTTL > 0 {
+		add(settings.ProductionTTLField, s.ProductionTTL.String())
 	}
 	var kinds []string
 	for _, f := range s.Faults {

@@ -41,6 +41,9 @@ func (a *Client) Can(capability string) bool { return a.hello.Can(capability) }
 // Permits returns how many clients may hold a semaphore, or 0 for another kind of lock.
 func (a *Client) Permits() int { return a.hello.Permits }
 
+// ProductionTTL returns the lease with which the lock is deployed, or 0 if the client has not stated it.
+func (a *Client) ProductionTTL() time.Duration { return a.hello.ProductionTTL }
+
 // Invoke starts an operation. Reads and writes go to the run's resource.
 func (a *Client) Invoke(ctx context.Context, r client.Request) (*client.Pending, error) {
 	switch r.F {

@@ -29,6 +29,8 @@ type Adapter struct {
 	Capabilities []string // in addition to those that follow from the methods of its Lock
 	Open         func(context.Context, Config) (Lock, error)
 	Permits      int // more than 0 makes the lock a semaphore with that many permits
+
+	ProductionTTL time.Duration // lease that the lock has in production; 0 states none
 }
 
 // Config says what a client connects to.
@@ -298,6 +300,9 @@ func (s *server) open(ctx context.Context, q request) (answer, error) {
 	r["capabilities"] = can
 	if s.adapter.Permits > 0 {
 		r["permits"] = s.adapter.Permits
+	}
+	if s.adapter.ProductionTTL != 0 {
+		r["production_ttl_ms"] = s.adapter.ProductionTTL.Milliseconds()
 	}
 	return r, nil
 }

@@ -249,7 +249,9 @@ func (c *check) connect(name string, ttl time.Duration) *peer {
 	}
 	p.ttl = ttl
 	p.hello = client.Hello{Name: c.Secrets.Hide(e.Name), Version: c.Secrets.Hide(e.Version), Capabilities: e.Capabilities, Permits: e.Permits}
-	if err := p.hello.CheckKind(); err != nil {
+	production, err := e.ProductionLease()
+	p.hello.ProductionTTL = production
+	if err := cmp.Or(err, p.hello.CheckKind()); err != nil {
 		c.reportWrong(name+": "+err.Error(), e.messages())
 		c.stopped = true
 		return nil
@@ -270,12 +272,22 @@ func (c *check) checkOpen() {
 	if c.a.hello.Permits != c.b.hello.Permits {
 		c.reportWrong(fmt.Sprintf("A and B state different permits: %d and %d", c.a.hello.Permits, c.b.hello.Permits), nil)
 	}
+	production := c.a.hello.ProductionTTL
+	if production != c.b.hello.ProductionTTL {
+		c.reportWrong(fmt.Sprintf("A and B state different production leases: %v and %v", production, c.b.hello.ProductionTTL), nil)
+	}
+	if production > 0 && production < time.Second {
+		c.report(Note, fmt.Sprintf("its production lease is only %v: is \"production_ttl_ms\" in milliseconds?", production), nil)
+	}
 	if c.a.hello.Can(client.CanDeadline) && !c.a.hello.Can(client.CanLease) {
 		c.report(Note, "it declares \"deadline\" but not \"lease\": a deadline without a lease protects nobody", nil)
 	}
 	if !c.reported {
-		can := strings.Join(c.a.hello.Capabilities, ", ")
-		c.report(Right, strings.TrimSpace(c.a.hello.Name+" "+c.a.hello.Version)+": "+cmp.Or(can, "no capabilities"), nil)
+		can := cmp.Or(strings.Join(c.a.hello.Capabilities, ", "), "no capabilities")
+		if production > 0 {
+			can += fmt.Sprintf("; a lease of %v in production", production)
+		}
+		c.report(Right, strings.TrimSpace(c.a.hello.Name+" "+c.a.hello.Version)+": "+can, nil)
 	}
 }
 

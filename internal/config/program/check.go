@@ -74,7 +74,7 @@ func (c *Config) Check() error {
 	sources := len(slices.DeleteFunc([]bool{c.Uses(Payload), c.Probe != "", c.Work != ""}, func(given bool) bool { return !given }))
 	switch {
 	case c.TTL < 0:
-		wrong("ttl", errors.New("cannot be negative"))
+		wrong("ttl", errors.New("cannot be negative: give the lease that the program uses, such as 5s, or leave it out"))
 	case c.Timeout <= 0:
 		wrong("timeout", errors.New("must be longer than 0s"))
 	case c.Parallel < 0:

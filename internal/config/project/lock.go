@@ -25,6 +25,8 @@ type Lock struct {
 	TTL       time.Duration
 	Scenarios []string // names, and paths from the working folder
 
+	ProductionTTL time.Duration
+
 	client []string
 	build  string
 	file   settings.Mapping
@@ -36,7 +38,7 @@ const (
 )
 
 // onlyOfLocks are the fields, besides the client, that programs do not have.
-var onlyOfLocks = []string{buildField, scenariosField}
+var onlyOfLocks = []string{buildField, scenariosField, settings.ProductionTTLField}
 
 func (l *Lock) fields() []settings.Field {
 	words := func(text string) ([]string, error) { return strings.Fields(strings.ReplaceAll(text, ",", " ")), nil }
@@ -47,6 +49,7 @@ func (l *Lock) fields() []settings.Field {
 		custom.FieldFor(&l.Server),
 		{Name: "nodes", Doc: "number of servers (default: as many as the backend needs)", Value: &l.Nodes},
 		{Name: "ttl", Doc: "lease to request (default: as the scenario says)", Value: &l.TTL},
+		{Name: settings.ProductionTTLField, Doc: "lease of your lock in production, at which findings of stories that depend on time are judged (default: as the adapter says)", Value: &l.ProductionTTL},
 		{Name: scenariosField, Doc: "names or files of the scenarios that lockcheck run plays (default: ci)", Value: settings.List{To: &l.Scenarios, Split: words}},
 	}
 }
@@ -85,7 +88,10 @@ func (l *Lock) check() error {
 		errs = append(errs, l.wrong(settings.ClientField, errors.New("its first word is empty: name a program")))
 	}
 	if l.TTL <= 0 && l.file.Has("ttl") {
-		errs = append(errs, l.wrong("ttl", errors.New("must be longer than 0s")))
+		errs = append(errs, l.wrong("ttl", errors.New("must be longer than 0s: write a lease such as 2s, or leave the field out")))
+	}
+	if l.ProductionTTL < time.Millisecond && l.file.Has(settings.ProductionTTLField) {
+		errs = append(errs, l.wrong(settings.ProductionTTLField, errors.New("must be at least 1ms: write the lease that your lock has in production, such as 30s, or leave the field out")))
 	}
 	for i, name := range l.Scenarios {
 		if strings.ContainsAny(name, "./") && !filepath.IsAbs(name) {

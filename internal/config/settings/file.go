@@ -25,6 +25,9 @@ const (
 	ClientField  = "client"  // a lock, through its client
 )
 
+// ProductionTTLField is the field, and the flag, with the lease that a lock has in production.
+const ProductionTTLField = "production-ttl"
+
 // ErrNoDescription means that a file is something else than the description of a test.
 var ErrNoDescription = errors.New("it does not describe a test")
 

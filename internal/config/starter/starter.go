@@ -123,6 +123,8 @@ client: %s
 scenarios: [ci]
 # The lease that clients request. By default, it is short, so that the test ends soon.
 # ttl: 2s
+# The lease that your lock has in production: put yours here. Findings that depend on time are judged at it.
+production-ttl: 30s
 `, build, l.client)
 }
 
