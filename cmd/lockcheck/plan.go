@@ -21,6 +21,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
 	"github.com/lockcheck/lockcheck/internal/stage"
+	"github.com/lockcheck/lockcheck/internal/sys/shell"
 	"github.com/lockcheck/lockcheck/nemesis/network/netns"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -206,7 +207,11 @@ func (p *plan) singleCase(work string) (explore.Case, error) {
 func splitCommand(s string) ([]string, error) {
 	s = strings.TrimSpace(s)
 	if !strings.HasPrefix(s, "[") {
-		return strings.Fields(s), nil
+		words := shell.Fields(s)
+		if len(words) > 0 && words[0] == "" {
+			return nil, usagef("--client: its first word is empty: name a program")
+		}
+		return words, nil
 	}
 	var args []string
 	if err := json.Unmarshal([]byte(s), &args); err != nil || len(args) == 0 {

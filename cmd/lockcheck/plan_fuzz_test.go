@@ -3,12 +3,15 @@ package main
 import (
 	"slices"
 	"testing"
+	"unicode/utf8"
+
+	"github.com/lockcheck/lockcheck/internal/run"
 )
 
 // FuzzSplitCommand checks that any --client value gives arguments or an error,
-// and that splitting at blanks gives no empty argument.
+// and that the value in a printed command gives the same arguments.
 func FuzzSplitCommand(f *testing.F) {
-	for _, s := range []string{"", "./my-lock", "python3 my_lock.py; rm x", `["./my lock", "a b"]`, `[]`, `[1]`, "["} {
+	for _, s := range []string{"", "./my-lock", "python3 my_lock.py; rm x", `["./my lock", "a b"]`, `[]`, `[1]`, "[", `java -cp 'a:lib/*' Main`, `x "'a'" ''`, `["x", "'a", "b'"]`, `'[x'`, `''`} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
@@ -16,8 +19,12 @@ func FuzzSplitCommand(f *testing.F) {
 		if err != nil && len(args) > 0 {
 			t.Errorf("%q gives both %q and %v", s, args, err)
 		}
-		if err == nil && (len(s) == 0 || s[0] != '[') && len(args) > 0 && slices.Contains(args, "") && !slices.Contains([]byte(s), '[') {
-			t.Errorf("%q has an empty argument: %q", s, args)
+		if err != nil || !utf8.ValidString(s) {
+			return
+		}
+		printed := run.JoinCommand(args)
+		if again, err := splitCommand(printed); err != nil || !slices.Equal(again, args) {
+			t.Errorf("%q is printed as %s, which gives %q, %v", args, printed, again, err)
 		}
 	})
 }

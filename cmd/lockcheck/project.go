@@ -8,13 +8,13 @@ import (
 	"io"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/lockcheck/lockcheck/internal/config/project"
 	"github.com/lockcheck/lockcheck/internal/config/settings"
+	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
 	"github.com/lockcheck/lockcheck/internal/sys/shell"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -133,11 +133,7 @@ func (a *app) clientOf(c *cobra.Command, l *project.Lock, sameServers bool) ([]s
 		return nil, a.buildIfOf(c.Context(), l, client)
 	}
 	if !sameServers {
-		words := l.Secrets().HideArgs(l.Written())
-		client := strings.Join(words, " ")
-		if len(strings.Fields(client)) != len(words) {
-			client = asArray(words)
-		}
+		client := run.JoinCommand(l.Secrets().HideArgs(l.Written()))
 		return nil, usagef("the client in %s is meant for other servers than the flags name: change the file, or add --client %s", l.Path(), shell.Quote(client))
 	}
 	if err := a.build(c.Context(), l); err != nil {

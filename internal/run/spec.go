@@ -192,18 +192,18 @@ func (s Spec) Command(verb string, sc *scenarios.Scenario) string {
 	}
 	add("client-image", s.ClientImage)
 	add("seed", strconv.FormatInt(s.Seed, 10))
-	add("client", joinCommand(known.HideArgs(s.Client)))
+	add("client", JoinCommand(known.HideArgs(s.Client)))
 	for _, software := range slices.Sorted(maps.Keys(s.Bin)) {
 		add("bin", software+"="+s.Bin[software])
 	}
 	return shell.Join(args...)
 }
 
-// joinCommand returns a client's command line in the format of the flag --client: separated
-// by spaces, or as a JSON array if an argument contains a space.
-func joinCommand(command []string) string {
+// JoinCommand returns a client's command line in the format of the flag --client: separated
+// by spaces, or as a JSON array if spaces or quotes would change an argument.
+func JoinCommand(command []string) string {
 	line := strings.Join(command, " ")
-	if !strings.HasPrefix(line, "[") && slices.Equal(strings.Fields(line), command) {
+	if !strings.HasPrefix(line, "[") && slices.Equal(shell.Fields(line), command) {
 		return line
 	}
 	b, _ := json.Marshal(command) // strings can always be encoded
