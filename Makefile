@@ -103,7 +103,7 @@ compile: ## compile all tests without running them
 QUICK := ./checker/... ./history ./scenarios ./reports ./reports/plot ./backends ./backends/memory ./nemesis/network/proxy \
 	./internal ./internal/explore ./internal/kinds/... ./internal/judge/... ./internal/record/... ./internal/config/... ./internal/logs/... ./internal/present/summary \
 	./internal/client ./internal/client/agent ./internal/servers/address ./internal/servers/custom ./internal/stage/... ./internal/virtual/... ./internal/wire/... \
-	./internal/sys/guard ./internal/sys/home ./internal/sys/registry ./internal/sys/secret ./internal/sys/shell
+	./internal/sys/fresh ./internal/sys/guard ./internal/sys/home ./internal/sys/registry ./internal/sys/secret ./internal/sys/shell
 quick: ## run the tests of packages that need no server
 	$(GO) test $(TESTFLAGS) -short $(QUICK)
 

@@ -1,12 +1,14 @@
 package stage
 
 import (
+	"errors"
 	"maps"
 	"net"
 	"os/exec"
 	"slices"
 	"sync"
 
+	"github.com/lockcheck/lockcheck/internal/sys/fresh"
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
 )
@@ -48,9 +50,17 @@ func (c Config) nodeNames() (names []string) {
 
 // owners knows the processes of each node, to find out which node opened a connection.
 type owners struct {
-	mu       sync.Mutex
-	first    map[string][]int                   // ids of the processes that this run has started, by node
-	families map[string][]func() ([]int, error) // each lists one such process and its descendants
+	families func() (map[string][]int, error) // listFamilies, shared by the connections that wait for it
+
+	mu      sync.Mutex
+	first   map[string][]int                 // ids of the processes that this run has started, by node
+	adopted map[string]func() ([]int, error) // see adopt
+}
+
+func newOwners() *owners {
+	o := &owners{first: map[string][]int{}, adopted: map[string]func() ([]int, error){}}
+	o.families = fresh.Shared(o.listFamilies)
+	return o
 }
 
 // start starts cmd with the given function, and adds the process to a node. It blocks identify
@@ -62,7 +72,6 @@ func (o *owners) start(node string, cmd *exec.Cmd, start func() error) error {
 		return err
 	}
 	o.first[node] = append(o.first[node], cmd.Process.Pid)
-	o.families[node] = append(o.families[node], func() ([]int, error) { return guard.Tree(cmd.Process.Pid) })
 	return nil
 }
 
@@ -70,25 +79,47 @@ func (o *owners) start(node string, cmd *exec.Cmd, start func() error) error {
 func (o *owners) adopt(node string, pids func() ([]int, error)) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.families[node] = []func() ([]int, error){pids}
+	o.adopted[node] = pids
 }
 
 // identify returns the node that opened a connection. It looks at the started processes first, because
 // listing their descendants is slow.
 func (o *owners) identify(accepted net.Conn) (string, error) {
 	o.mu.Lock()
-	pids, families := maps.Clone(o.first), maps.Clone(o.families)
+	pids := maps.Clone(o.first)
 	o.mu.Unlock()
 	known := proxy.Owners{PIDs: func() map[string][]int { return pids }}
-	if node, err := known.Identify(accepted); err == nil {
-		return node, nil
+	node, err := known.Identify(accepted)
+	if !errors.Is(err, proxy.ErrNoOwner) {
+		// No list helps with a socket that is already closed. On a busy machine, servers give up many
+		// connections, and a search for each would make them give up even more.
+		return node, err
 	}
-	clear(pids)
-	for node, all := range families {
-		for _, family := range all {
-			found, _ := family() // it may have ended
-			pids[node] = append(pids[node], found...)
-		}
+	if pids, err = o.families(); err != nil {
+		return "", err
 	}
 	return known.Identify(accepted)
+}
+
+// listFamilies returns all processes of each node.
+func (o *owners) listFamilies() (map[string][]int, error) {
+	o.mu.Lock()
+	first := maps.Clone(o.first)
+	adopted := maps.Clone(o.adopted)
+	o.mu.Unlock()
+	roots := slices.Concat(slices.Collect(maps.Values(first))...)
+	trees, err := guard.Trees(roots)
+	if err != nil {
+		return nil, err
+	}
+	families := map[string][]int{}
+	for node, list := range adopted {
+		families[node], _ = list() // it may have ended
+	}
+	for node, pids := range first {
+		for _, pid := range pids {
+			families[node] = append(families[node], trees[pid]...)
+		}
+	}
+	return families, nil
 }

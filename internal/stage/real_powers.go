@@ -32,7 +32,7 @@ type powers struct {
 	interceptWrites  bool               // the disks intercept writes too, for faults that fill them
 	losesPower       bool               // servers may lose power, so their disks record unsynced writes
 	nodes            []string           // names of all client nodes and servers
-	owners           owners
+	owners           *owners
 	dataDir          string // has the data folder of each server, under its name
 
 	mu     sync.Mutex
@@ -44,7 +44,7 @@ type powers struct {
 func newPowers(ctx context.Context, c Config, o *Real) (_ *powers, err error) {
 	p := &powers{
 		clocks: map[string]*clock.Control{}, disks: map[string]*disk.Control{}, nodes: c.nodeNames(),
-		owners: owners{first: map[string][]int{}, families: map[string][]func() ([]int, error){}},
+		owners: newOwners(),
 	}
 	defer func() {
 		if err != nil {

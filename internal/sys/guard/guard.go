@@ -22,9 +22,11 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"sync"
 	"syscall"
 
+	"github.com/lockcheck/lockcheck/internal/sys/fresh"
 	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 )
 
@@ -96,7 +98,7 @@ func Kill(ctx context.Context, cmd *exec.Cmd) error {
 	if !ok {
 		return nil // the process has ended, and the caller called Forget
 	}
-	return kill(ctx, g.readTable, func(all []process) []process { return tree(all, id) })
+	return kill(ctx, readTable, func(all []process) []process { return tree(all, id) })
 }
 
 // PIDs returns the ids of the process of cmd, its descendants, and the other members
@@ -112,7 +114,7 @@ func PIDs(cmd *exec.Cmd) ([]int, error) {
 	if !ok {
 		return nil, nil
 	}
-	all, err := table()
+	all, err := readTable()
 	if err != nil {
 		return nil, err
 	}
@@ -129,16 +131,23 @@ func ids(all []process) (pids []int) {
 // Tree returns the ids of a process, its descendants, and the other members of
 // its process group; zombies are left out. It is empty if the process is gone.
 func Tree(pid int) ([]int, error) {
-	all, err := table()
+	trees, err := Trees([]int{pid})
+	return trees[pid], err
+}
+
+// Trees returns the [Tree] of each of some processes, for the price of one.
+func Trees(pids []int) (map[int][]int, error) {
+	all, err := readTable()
 	if err != nil {
 		return nil, err
 	}
+	trees := map[int][]int{}
 	for _, p := range all {
-		if p.pid == pid {
-			return ids(tree(all, identity{pid, p.start})), nil
+		if slices.Contains(pids, p.pid) {
+			trees[p.pid] = ids(tree(all, identity{p.pid, p.start}))
 		}
 	}
-	return nil, nil
+	return trees, nil
 }
 
 // TempDir creates a temporary folder, which is removed at the latest when
@@ -226,32 +235,11 @@ type guardian struct {
 	mu      sync.Mutex
 	pipe    io.Writer
 	started map[*exec.Cmd]identity
-
-	reading sync.Mutex                // held while the table of processes is read
-	asking  sync.Mutex                // guards next
-	next    func() ([]process, error) // reads the table, once; nil if nobody is waiting
 }
 
-// readTable returns all processes that exist at some time after the call. Calls that arrive
-// while another one reads the table share the next reading. This saves time when a run
-// kills all its servers at once.
-func (g *guardian) readTable() ([]process, error) {
-	g.asking.Lock()
-	read := g.next
-	if read == nil {
-		read = sync.OnceValues(func() ([]process, error) {
-			g.reading.Lock()
-			defer g.reading.Unlock()
-			g.asking.Lock()
-			g.next = nil
-			g.asking.Unlock()
-			return table()
-		})
-		g.next = read
-	}
-	g.asking.Unlock()
-	return read()
-}
+// readTable returns all processes that exist at some time after the call. The caller must not change
+// the result. A reading takes long on a busy machine, so callers share it.
+var readTable = fresh.Shared(table)
 
 // thisGuardian returns the guard of this process, and starts it if necessary.
 var thisGuardian = sync.OnceValues(newGuardian)

@@ -208,7 +208,7 @@ func (m *Mesh) linkOf(ln *listener, client socket, probe *Probe) *link {
 		return nil
 	}
 	source, err := ln.identify(client)
-	if errors.Is(err, errNoOwner) || err == nil && ln.links[source] == nil {
+	if errors.Is(err, ErrNoOwner) || err == nil && ln.links[source] == nil {
 		return ln.links[Outsider]
 	} else if err != nil {
 		return nil

@@ -17,8 +17,8 @@ type Owners struct {
 	PIDs func() map[string][]int
 }
 
-// errNoOwner means that the connection belongs to none of the nodes.
-var errNoOwner = errors.New("no process of any node owns it")
+// ErrNoOwner means that the connection belongs to none of the nodes.
+var ErrNoOwner = errors.New("no process of any node owns it")
 
 // Identify returns the node whose process opened the connection, for ListenPeers. It asks
 // the kernel for the socket at the other end, and looks for this socket only among the
@@ -39,7 +39,7 @@ func (o Owners) Identify(accepted net.Conn) (string, error) {
 			return node, nil
 		}
 	}
-	return "", fmt.Errorf("the connection from %s: %w", remote, errNoOwner)
+	return "", fmt.Errorf("the connection from %s: %w", remote, ErrNoOwner)
 }
 
 // holdersOf returns a function that reports whether one of some processes has the socket with

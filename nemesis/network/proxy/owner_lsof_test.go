@@ -22,7 +22,7 @@ func TestOwnersAreFoundWithLsof(t *testing.T) {
 		t.Errorf("got %q, %v", got, err)
 	}
 	delete(nodes, "here")
-	if got, err := owners.Identify(c); !errors.Is(err, errNoOwner) {
+	if got, err := owners.Identify(c); !errors.Is(err, ErrNoOwner) {
 		t.Errorf("got %q, %v, want no owner", got, err)
 	}
 }
