@@ -19,9 +19,11 @@ import (
 )
 
 const (
-	openTimeout  = 15 * time.Second // for a client to start and to connect
+	openTimeout  = 15 * time.Second // for a client to start and to connect, without its waits for a processor
 	closeTimeout = time.Second      // for a client to finish its operation and to close
 )
+
+var errNoAnswer = fmt.Errorf(`did not answer "open" within %v: does it read its standard input, and write a line for each request at once? (lockcheck protocol-check tells more)`, openTimeout)
 
 // Client is what holds locks, whether it runs as a process or as a goroutine.
 type Client struct {
@@ -33,6 +35,7 @@ type Client struct {
 	hello    client.Hello
 	resource resource.At // the resource's address for this client
 	faults   *faults
+	cost     time.Duration // see StartCost
 }
 
 // Can reports whether the client declared the capability.
@@ -43,6 +46,10 @@ func (a *Client) Permits() int { return a.hello.Permits }
 
 // ProductionTTL returns the lease with which the lock is deployed, or 0 if the client has not stated it.
 func (a *Client) ProductionTTL() time.Duration { return a.hello.ProductionTTL }
+
+// StartCost returns roughly how much processor time the client's process needed to start. It is 0
+// for a quick client, and for one whose processes cannot be seen.
+func (a *Client) StartCost() time.Duration { return a.cost }
 
 // Invoke starts an operation. Reads and writes go to the run's resource.
 func (a *Client) Invoke(ctx context.Context, r client.Request) (*client.Pending, error) {
@@ -82,7 +89,12 @@ func (s *Stage) startClients(ctx context.Context) error {
 			continue
 		}
 		n := s.newClientNode(s.NodeOf(name))
-		starting.Go(func() { started[i], errs[i] = s.startNode(ctx, n) })
+		starting.Go(func() {
+			started[i], errs[i] = s.startNode(ctx, n)
+			if errors.Is(errs[i], errNoAnswer) {
+				s.abort(errs[i]) // those that wait for their turn would each take as long
+			}
+		})
 		if !s.platform.realTime() {
 			starting.Wait() // so that a seed gives the same order of messages
 		}
@@ -139,18 +151,37 @@ func (s *Stage) startClient(ctx context.Context, in clientNode, name string) (_ 
 		return nil, err
 	}
 	a := &Client{faults: &s.faults, resource: resource.At(at)}
-	a.Conversation, err = in.startClient(ctx, client.Options{
-		Name: name, Recorder: s.Events, Secrets: s.Secrets, Space: s.lockPrefix(), Via: s.throughHarness(o, at),
-	})
-	if err != nil {
+	options := client.Options{Name: name, Recorder: s.Events, Secrets: s.Secrets, Space: s.lockPrefix(), Via: s.throughHarness(o, at)}
+	greet := func(ctx context.Context) (err error) {
+		a.hello, err = a.Open(ctx, o)
+		a.hello.Capabilities = append(a.hello.Capabilities, s.assumed...)
+		return err
+	}
+	if n, ok := in.(*processes); ok {
+		return s.startInTurn(ctx, n, a, options, greet)
+	}
+	if a.Conversation, err = in.startClient(ctx, options); err != nil {
 		return nil, err
 	}
 	opening, cancel := context.WithTimeout(ctx, openTimeout)
 	defer cancel()
-	a.hello, err = a.Open(opening, o)
-	a.hello.Capabilities = append(a.hello.Capabilities, s.assumed...)
-	if err != nil && opening.Err() != nil && ctx.Err() == nil && s.platform.realTime() {
-		err = fmt.Errorf("client %s did not answer \"open\" within %v: does it read its standard input, and write a line for each request at once? (lockcheck protocol-check tells more)", name, openTimeout)
+	return a, greet(opening)
+}
+
+// startInTurn is the end of startClient for a process, which competes with others for the processors.
+func (s *Stage) startInTurn(ctx context.Context, in *processes, a *Client, o client.Options, greet func(context.Context) error) (*Client, error) {
+	restart := s.Client(o.Name) != nil
+	turn, err := starts.await(ctx, in.platform.programOf(o.Name), restart)
+	if err != nil {
+		return nil, err
+	}
+	defer turn.end()
+	if a.Conversation, err = in.startClient(ctx, o); err != nil {
+		return nil, err
+	}
+	a.cost, err = turn.open(ctx, in.effortOfLast(), greet)
+	if errors.Is(err, errNoAnswer) {
+		err = fmt.Errorf("client %s %w", o.Name, err)
 	}
 	return a, err
 }

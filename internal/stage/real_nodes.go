@@ -13,6 +13,7 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/sys/guard"
 	"github.com/lockcheck/lockcheck/internal/sys/safename"
 	"github.com/lockcheck/lockcheck/nemesis"
 	"github.com/lockcheck/lockcheck/nemesis/clock"
@@ -51,6 +52,26 @@ func (n *processes) startClient(ctx context.Context, o client.Options) (_ *clien
 	}
 	n.all = append(n.all, p)
 	return p.Conversation, nil
+}
+
+// effortOfLast returns a function that measures the client that was started last. Processes that
+// cannot be seen from here make no effort.
+func (n *processes) effortOfLast() func() guard.Effort {
+	last, container := n.all[len(n.all)-1], n.container
+	var pids []int
+	return func() guard.Effort {
+		if container == nil {
+			pids, _ = last.PIDs()
+		} else if len(pids) == 0 { // asking the engine is too slow for each look
+			pids, _ = container.PIDs()
+		}
+		return guard.EffortOf(pids)
+	}
+}
+
+// programOf returns a text that is the same for all clients that run the same program, on any stage.
+func (r *Real) programOf(name string) string {
+	return fmt.Sprintln(r.stage.Backend.Name, r.stage.Scenario.As[name], r.ClientImage, r.Client)
 }
 
 // end does nothing: the end of a process is also that of its group.

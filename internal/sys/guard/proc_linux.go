@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 )
 
 // dieWithParent makes the kernel kill the process when the thread that forks
@@ -40,6 +41,9 @@ func table() ([]process, error) {
 	return all, nil
 }
 
+// clockTick is the unit of the times in /proc, whatever rate the kernel itself has.
+const clockTick = 10 * time.Millisecond
+
 // lookup reads /proc/PID/stat, see proc(5).
 func lookup(pid int) (process, error) {
 	// Kill calls this for every process on the machine, so avoid the extra system calls of os.ReadFile.
@@ -62,6 +66,10 @@ func lookup(pid int) (process, error) {
 		return process{}, fmt.Errorf("/proc/%d/stat: unknown format", pid)
 	}
 	p := process{pid: pid, state: f[0][0]}
+	for _, field := range f[11:15] { // utime, stime, cutime and cstime
+		ticks, _ := strconv.Atoi(field)
+		p.used += time.Duration(ticks) * clockTick
+	}
 	var errs [3]error
 	p.ppid, errs[0] = strconv.Atoi(f[1])
 	p.pgid, errs[1] = strconv.Atoi(f[2])

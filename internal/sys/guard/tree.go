@@ -12,6 +12,8 @@ type process struct {
 	pid, ppid, pgid int
 	start           int64 // in the system's units; with pid it identifies the process
 	state           byte  // as shown by ps(1): R, S, D, T, Z, ...
+
+	used time.Duration // processor time, with that of its reaped children; only on Linux
 }
 
 // ended reports whether the process has ended, reaped by its parent or not.

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
@@ -60,15 +59,4 @@ func HasEnded(pid int) bool {
 }
 
 // Runnable reports whether any thread of some processes is running, or waits for a processor or a disk.
-func Runnable(pids []int) bool {
-	for _, pid := range pids {
-		threads, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid)) // it may have ended
-		for _, thread := range threads {
-			id, _ := strconv.Atoi(thread.Name())
-			if state, _, err := guard.State(id); err == nil && (state == 'R' || state == 'D') {
-				return true
-			}
-		}
-	}
-	return false
-}
+func Runnable(pids []int) bool { return guard.Runnable(pids) }
