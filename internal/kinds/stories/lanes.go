@@ -246,6 +246,9 @@ func (l *lanes) reserve(k kind) []*lane {
 }
 
 func (l *lanes) openLane(k kind) (_ *run.Lane, err error) {
+	if l.ctx.Err() != nil { // those that waited in line must not start servers, one after another
+		return nil, context.Cause(l.ctx)
+	}
 	o := l.options
 	o.TTL, o.Nodes = k.lease, k.nodes
 	if k.guest {

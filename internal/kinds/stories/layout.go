@@ -20,6 +20,9 @@ const (
 	memoryPerProcessor = 800 << 20
 	mostMemory         = 4 << 30
 	filesPerLane       = 256 // file descriptors; generous, because spare lanes and replays need some too
+
+	startsPerProcessor = 20 * time.Second // processor time for starting the clients of all lanes
+	fewestSlowLanes    = 2                // so that one story that waits does not hold up all others
 )
 
 // kind is what lanes differ in.
@@ -29,10 +32,12 @@ type kind struct {
 	guest bool // it shares its servers with the other guests
 }
 
-// footprint is the memory of a lane in bytes, or zero if that is not known.
+// footprint is what a lane needs, with memory in bytes. What is not known is zero.
 type footprint struct {
 	clients int64
 	servers int64 // with as many nodes as the user has asked for
+
+	start time.Duration // processor time to start its clients
 }
 
 // layout says which lane each story needs, and how many lanes this machine has room for.
@@ -56,6 +61,10 @@ func newLayout(lock moves.Lock, usual run.Spec, shares bool, f footprint, most i
 	}
 	l.budget = min(int64(processors)*memoryPerProcessor, mostMemory)
 	l.most = min(l.ceiling, int(l.budget/l.size(l.usual)))
+	if f.start > 0 {
+		affordable := int(time.Duration(processors) * startsPerProcessor / f.start)
+		l.most = min(l.most, max(affordable, fewestSlowLanes))
+	}
 	if usual.Runtime == run.DockerRuntime || len(usual.Servers) > 0 {
 		l.most = min(l.most, mostScarceLanes)
 	}

@@ -50,6 +50,7 @@ func (s *search) lanesLike(ctx context.Context, on *stage.Stage, lease time.Dura
 	cast.Clients, cast.Nodes = lock.Cast()
 	clients := on.ClientMemory()
 	f := footprint{clients: clients * int64(len(cast.Clients)-len(cast.Nodes)) / int64(started), servers: max(0, on.Memory()-clients)}
+	f.start = on.Clients()[0].StartCost() * time.Duration(len(cast.Clients)-len(cast.Nodes))
 	usual := s.caseOf(cast, lease)
 	usual.Player = player.Player{Endings: &s.endings}
 	o := s.test.Options(usual)
