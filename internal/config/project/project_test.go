@@ -42,7 +42,7 @@ func TestMistakesNameTheirLine(t *testing.T) {
 		begin + "scenarios: gone.yaml":     ":3: scenarios: ",
 		begin + "production-ttl: 30":       ":3: production-ttl: expected a time with its unit",
 		begin + "production-ttl: 0s":       ":3: production-ttl: must be at least 1ms",
-		begin + "production_ttl: 30s":      `did you mean "production-ttl"`,
+		begin + "production_ttl: 30s":      `:3: unknown field "production_ttl": did you mean "production-ttl"`,
 		begin + "ttl: 5":                   ":3: ttl: expected a time with its unit",
 		begin + "ttl: -1s":                 ":3: ttl: must be longer than 0s",
 		begin + "nodes: 3":                 ":3: nodes: redis cannot have 3 servers: leave the field out",
