@@ -41,6 +41,7 @@ var failing = map[string]locktest.Config{
 	"no-lock":        {Lock: func(context.Context, locktest.Env) (locktest.Lock, error) { return nil, nil }, Scenarios: []string{"no-fault"}},
 	"misspelt":       {Lock: newRedisLock, Scenarios: []string{"no-fualt"}},
 	"gate":           {Lock: newRedisLock, Gate: []string{"mutexx"}},
+	"production-ttl": {Lock: newRedisLock, ProductionTTL: 30},
 	"no-servers":     {Lock: newRedisLock, Servers: locktest.NoServers, Scenarios: []string{"cut-holder"}},
 }
 
@@ -245,17 +246,18 @@ func TestAViolationCanBeConfirmedOnRealServers(t *testing.T) {
 func TestALockThatCannotBeTestedFailsTheTest(t *testing.T) {
 	t.Parallel()
 	for name, wants := range map[string][]string{
-		"panics":        {"The run failed: ", "client A ended by itself (exit status 2:", "Client A wrote:", "panic: no such shard", "panics.Acquire"},
-		"hangs":         {"Inconclusive: ", "A did not answer the release in time"},
-		"no-connection": {"The run failed: ", "Config.Lock: wrong password"},
-		"no-lock":       {"The run failed: ", "Config.Lock: it returned neither a lock nor an error"},
-		"misspelt":      {`Config.Scenarios: `, `"no-fualt"`, `no-fault`},
-		"ticks":         {"it needs a method Close() error that ends all goroutines that it has started"},
-		"lacks":         {`the simulated Redis lacks an option in "SET `, `ifeq free": test this lock with locktest.Run`},
-		"lacks-named":   {`the simulated Redis lacks an option in "SET `, "locktest.Run"},
-		"lacks-later":   {"the simulated Redis lacks the command FCALL: test this lock with locktest.Run"},
-		"gate":          {`Config.Gate: unknown property "mutexx": did you mean "mutex"?`},
-		"import":        {"to simulate locks on etcd, import github.com/lockcheck/lockcheck/locktest/etcdtest"},
+		"panics":         {"The run failed: ", "client A ended by itself (exit status 2:", "Client A wrote:", "panic: no such shard", "panics.Acquire"},
+		"hangs":          {"Inconclusive: ", "A did not answer the release in time"},
+		"no-connection":  {"The run failed: ", "Config.Lock: wrong password"},
+		"no-lock":        {"The run failed: ", "Config.Lock: it returned neither a lock nor an error"},
+		"misspelt":       {`Config.Scenarios: `, `"no-fualt"`, `no-fault`},
+		"ticks":          {"it needs a method Close() error that ends all goroutines that it has started"},
+		"lacks":          {`the simulated Redis lacks an option in "SET `, `ifeq free": test this lock with locktest.Run`},
+		"lacks-named":    {`the simulated Redis lacks an option in "SET `, "locktest.Run"},
+		"lacks-later":    {"the simulated Redis lacks the command FCALL: test this lock with locktest.Run"},
+		"gate":           {`Config.Gate: unknown property "mutexx": did you mean "mutex"?`},
+		"production-ttl": {"Config.ProductionTTL is 30ns: it must be at least 1ms"},
+		"import":         {"to simulate locks on etcd, import github.com/lockcheck/lockcheck/locktest/etcdtest"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
