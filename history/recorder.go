@@ -123,11 +123,29 @@ func (r *Recorder) Redact(f func(string) string) {
 func (r *Recorder) Record(e Event) Event {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	return r.add(e, r.awaitTurn())
+}
+
+// RecordGrant is like Record for an event whose TTL counts from an earlier time, since. It records
+// what is left of that lease at the event's own time, but at least 1 ns, because 0 means no lease.
+// A caller cannot work that out itself: any wait for the recorder would lengthen the lease.
+func (r *Recorder) RecordGrant(e Event, since int64) Event {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	at := r.awaitTurn()
+	if e.TTL > 0 {
+		e.TTL = max(1, e.TTL-(at-since))
+	}
+	return r.add(e, at)
+}
+
+// awaitTurn waits until the next event can be added, and returns its time. The caller must hold r.mu.
+func (r *Recorder) awaitTurn() int64 {
 	for len(r.pending) > maxPending {
 		r.hasRoom.Wait()
 	}
 	r.readJournal()
-	return r.add(e, r.Now())
+	return max(r.Now(), r.last+1)
 }
 
 // add records an event at the given time, or just after the last event. The caller must hold r.mu.

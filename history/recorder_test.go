@@ -17,6 +17,8 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 func ptr(n int64) *int64 { return &n }
@@ -323,5 +325,28 @@ func TestRecorderRefusesValuesThatAreNotJSON(t *testing.T) {
 	h, err := Open(path, ReadOptions{})
 	if err != nil || h.Broken != nil || len(h.Notices) != 2 {
 		t.Error(err, h)
+	}
+}
+
+func TestAGrantHasWhatIsLeftOfItsLease(t *testing.T) {
+	for name, c := range map[string]struct{ lease, wait, want time.Duration }{
+		"after a wait":        {1500 * time.Millisecond, 5 * time.Millisecond, 1495 * time.Millisecond},
+		"in the same instant": {time.Second, 0, time.Second - 1}, // no two events have the same time
+		"already over":        {time.Second, time.Minute, 1},
+		"without a lease":     {0, time.Second, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r, err := Create(filepath.Join(t.TempDir(), "history.jsonl"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer r.Close()
+			invoked := r.Record(Event{Process: "A", Type: Invoke, F: Acquire})
+			time.Sleep(c.wait)
+			granted := r.RecordGrant(Event{Process: "A", Type: OK, F: Acquire, TTL: int64(c.lease)}, invoked.Time)
+			if got := time.Duration(granted.TTL); got != c.want {
+				t.Errorf("%s: %v is left, want %v", name, got, c.want)
+			}
+		})
 	}
 }

@@ -147,7 +147,14 @@ func (c *Conversation) complete(r Response, err error) {
 		if e.Until == 0 && e.F != history.Acquire && (r.Type == history.Fail || e.F == history.Check) {
 			e.Until = c.known(r) // the answer may say that the lock is lost
 		}
-		n.event = c.rec.Record(e)
+		if e.F == history.Acquire {
+			// The client counts the lease from the moment at which it read the request,
+			// and may have waited since. The history counts the lease from the grant,
+			// which may have come at any time up to now.
+			n.event = c.rec.RecordGrant(e, n.invoked.Time)
+		} else {
+			n.event = c.rec.Record(e)
+		}
 	}
 	c.open = nil
 	close(n.done)

@@ -31,7 +31,7 @@ func invocationEvent(actor string, r Request, client Hello) history.Event {
 
 // completionEvent returns the event that ends the operation. answeredAt is the time at
 // which the answer was read. wait is how long an acquire could wait for the lock, in
-// milliseconds.
+// milliseconds. The event's TTL is the whole lease that the client has reported.
 func completionEvent(invoked history.Event, r Response, wait, answeredAt int64) history.Event {
 	e := history.Event{Process: invoked.Process, Type: r.Type, F: invoked.F, Key: invoked.Key, Error: r.Error}
 	if e.F == history.Acquire {
@@ -45,12 +45,6 @@ func completionEvent(invoked history.Event, r Response, wait, answeredAt int64) 
 		if r.Type == history.OK {
 			e.Token = r.Token
 			e.TTL = r.TTL * int64(time.Millisecond)
-			if e.F == history.Acquire && e.TTL > 0 {
-				// The client counts the lease from the moment at which it read the request,
-				// and may have waited since. The history counts the lease from the grant,
-				// which may have come at any time up to now.
-				e.TTL = max(1, e.TTL-(answeredAt-invoked.Time))
-			}
 			if r.Valid > 0 {
 				// Count from the invocation, which came before the client read the request.
 				// So Until is never later than the client's own deadline.

@@ -194,6 +194,20 @@ func TestCompletionsAreRecordedAsAnswered(t *testing.T) {
 	}
 }
 
+// Time passes between reading an answer and recording it. None of it may be added to the lease.
+func TestALeaseEndsExactlyWhenTheClientSaid(t *testing.T) {
+	rec := record(t)
+	p := opened(t, rec, `{"id":ID,"type":"ok","lease_ms":3600000}`)
+	granted, err := p.Do(t.Context(), acquire)
+	if err != nil {
+		t.Fatal(err)
+	}
+	invoked := rec.events[0]
+	if lease := time.Duration(granted.Time + granted.TTL - invoked.Time); lease != time.Hour {
+		t.Errorf("the lease ends %v after the invocation, want 1h", lease)
+	}
+}
+
 // The client's deadline counts from the invocation, so that a slow answer can
 // only shorten it.
 func TestOwnDeadlineCountsFromTheInvocation(t *testing.T) {
