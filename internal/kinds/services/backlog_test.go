@@ -1,6 +1,7 @@
 package services
 
 import (
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -29,4 +30,22 @@ func TestASlowItemCountsForItsOwnRun(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The only tick during the serial runs falls into a request. Unless the timer is found, the column that it resets seems random.
+func TestATimerIsFoundAfterItRanDuringARequest(t *testing.T) {
+	serverstest.Long(t)
+	t.Parallel()
+	isSweeper := func(x instance) bool { return x.String() == "queues/use TIMER=sweep SLEEPS=3.5" }
+	eachSubject(t, isSweeper, func(t *testing.T, x instance) {
+		recorded, _ := x.rerun(t)
+		want := recorded.Findings[0]
+		x.subject.name = "use TIMER=sweep" // quick ticks keep the test short
+		spec := x.spec(t, true)
+		spec.Program.Env = append(spec.Program.Env, "HIDES="+filepath.Join(t.TempDir(), "ticked"))
+		got := playLive(t, replicas.Setting{}, []run.Spec{spec}, want.Data.(story))[0]
+		if verdictOf(got) != verdictOf(want.Run) {
+			t.Errorf("want %s: %s", verdictOf(want.Run), reportOf(t, got))
+		}
+	})
 }

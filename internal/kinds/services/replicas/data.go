@@ -75,7 +75,9 @@ func (s *session) calls() servicelog.Calls { return s.model.Interpret(s.traffic.
 
 // snapshot returns what has happened since the last restore, given the requests, which must have landed.
 func (s *session) snapshot(flights ...*flight) model.Run {
-	return model.Run{Requests: requestsOf(flights), State: s.state(), Calls: s.traffic.Calls(true)}
+	run := model.Run{Requests: requestsOf(flights), State: s.state(), Calls: s.traffic.Calls(true)}
+	s.timers.noteRun(run.Calls)
+	return run
 }
 
 func (s *session) waits() []contents.Wait {

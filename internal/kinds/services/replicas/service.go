@@ -56,7 +56,7 @@ func (s service) experiment() {
 
 // learnAll makes the experiments for the model. It repeats them if it has found a further timer, or state in the copies.
 func (s service) learnAll() {
-	for s.study(); s.findTimer(); s.study() {
+	for s.studyWithTimers(); s.findTimer(); s.studyWithTimers() {
 		s.learn(s.beginning(s.fresh))
 	}
 	if s.mayRefresh() {

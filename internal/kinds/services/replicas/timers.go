@@ -2,10 +2,12 @@ package replicas
 
 import (
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -21,6 +23,18 @@ type timers struct {
 	suspects servicelog.Calls
 	recurred bool            // the latest suspect has come again
 	examined map[string]bool // by shape
+	// inRuns has one call of each shape in the serial runs. It is nil unless studyWithTimers is making them.
+	inRuns map[string]*servicelog.Call
+}
+
+// noteRun takes the calls of a run, among which those of a timer may hide.
+func (t *timers) noteRun(calls servicelog.Calls) {
+	if t.inRuns == nil {
+		return
+	}
+	for _, c := range calls {
+		t.inRuns[c.Shape] = c
+	}
 }
 
 // errTimer ends the serial runs early, because they may have to be made again.
@@ -59,6 +73,27 @@ func (s service) awaitTimers() {
 	if s.suspectsTimer() {
 		s.fail(errTimer)
 	}
+}
+
+// studyWithTimers makes the serial runs, and looks for a timer that may have spoilt them. A timer that runs while its copy
+// serves a request seems to be part of that request. So if the runs prove nothing, and one of them has a call that
+// the first tries lack, the copies are left idle until such a timer would have run again.
+// The failure stays for findTimer to take back.
+func (s service) studyWithTimers() {
+	s.timers.inRuns = map[string]*servicelog.Call{}
+	s.study()
+	sent := slices.Collect(maps.Values(s.timers.inRuns))
+	s.timers.inRuns = nil
+
+	failure := s.err
+	isUnexplained := record.IsInconclusive(failure) && !s.spent && !s.suspectsTimer()
+	if !isUnexplained || !slices.ContainsFunc(sent, s.model.MayBeTimer) {
+		return
+	}
+	s.err = nil
+	s.restore(everything)
+	s.watch.Await(s.model.SlowestPoll(), s.suspectsTimer)
+	s.fail(failure)
 }
 
 // findTimer watches the idle copies if a timer is suspected, and reports whether it has. Any failure that the timer may have

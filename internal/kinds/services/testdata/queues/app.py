@@ -4,6 +4,7 @@ import os
 import socket
 import sys
 import time
+from pathlib import Path
 
 import redis as redis_py
 
@@ -11,6 +12,8 @@ QUEUE, LOCKS, TIMER = os.getenv("QUEUE", "list"), os.getenv("LOCKS"), os.getenv(
 HOST, PORT = os.environ["BROKER"].split(":")
 kv = redis_py.Redis(HOST, PORT, decode_responses=True)
 taken = itertools.count(1)
+served = itertools.count(1)
+HIDES = os.getenv("HIDES")
 
 SCHEMA = """
 CREATE TABLE orders (id int PRIMARY KEY, status text); INSERT INTO orders VALUES (1, 'paid');
@@ -162,7 +165,24 @@ def relay():
         sql("DELETE FROM outbox WHERE id = %s", message)
 
 
+def hide_tick():
+    """With HIDES, the first tick falls into a copy's fifth request. That file then has the time of the latest request."""
+    is_first_tick = next(served) == 5 and not os.path.exists(HIDES)
+    if is_first_tick:
+        sweep()
+        Path(HIDES).touch()
+    elif os.path.exists(HIDES) and not has_rested():
+        Path(HIDES).touch()
+
+
+def has_rested():
+    """Further ticks come only once the requests have paused for longer than they do between serial runs."""
+    return os.path.exists(HIDES) and time.time() - os.path.getmtime(HIDES) > 5
+
+
 def use():
+    if HIDES:
+        hide_tick()
     with tx():
         if LOCKS:
             sql("SELECT pg_advisory_xact_lock(1)")
@@ -194,7 +214,8 @@ if TIMER and sys.argv[1] == "serve":
     @every(0)
     def tick():
         time.sleep(float(os.getenv("SLEEPS", "0.3")))
-        globals()[TIMER]()
+        if not HIDES or has_rested():
+            globals()[TIMER]()
 elif sys.argv[1] == "work":
     @every(1)
     def work():
