@@ -2,6 +2,7 @@ package services
 
 import (
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -48,4 +49,24 @@ func TestATimerIsFoundAfterItRanDuringARequest(t *testing.T) {
 			t.Errorf("want %s: %s", verdictOf(want.Run), reportOf(t, got))
 		}
 	})
+}
+
+// The very first try ends before any tick. If its data counted as a serial run, the copies would seem to remember requests.
+func TestATryWithoutItsTimerIsNoSerialRun(t *testing.T) {
+	serverstest.Long(t)
+	needServers(t)
+	t.Parallel()
+	spec := specOf(t, "queues", func(c *program.Config) {
+		chooseWork(c, "use TIMER=sweep")
+		c.Env = append(c.Env, "WAKES="+filepath.Join(t.TempDir(), "asked"))
+		c.Linger = time.Second
+	})
+	witness := &recorder{}
+	got := playLive(t, replicas.Setting{Witness: witness}, []run.Spec{spec}, strategyOf(servicelog.Service).control)[0]
+	if got.Status != reports.Pass {
+		t.Error(reportOf(t, got))
+	}
+	if i := slices.IndexFunc(witness.lines, func(l line) bool { return l.Type == "Remembers" }); i >= 0 {
+		t.Errorf("the serial runs have disagreed: %s", witness.lines[i].Value)
+	}
 }

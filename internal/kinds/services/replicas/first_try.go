@@ -76,9 +76,12 @@ func (s service) tryFirst(i int) {
 	s.fail(s.model.CheckSize(first))
 	if !s.idleSeen && slices.ContainsFunc(s.calls(), func(c *servicelog.Call) bool { return c.Copy != f.Copy || c.Sent > f.Answered || c.Sent < f.Sent }) {
 		s.idleSeen = true
-		state := first.State
+		earlier := first
 		f, first = s.afterIdle(f, second, second, 2*second)
-		first.State = state
+		// The earlier try did not wait for the timers that are known now. If it lacks their work, what they change would seem random.
+		if s.model.Unpolled(earlier) == nil {
+			first.State = earlier.State
+		}
 	}
 	seen := len(s.calls())
 	if s.watch.Await(s.Config.Lingering()-s.watch.Since(f.Answered), func() bool { return len(s.calls()) > seen }) {

@@ -13,7 +13,7 @@ HOST, PORT = os.environ["BROKER"].split(":")
 kv = redis_py.Redis(HOST, PORT, decode_responses=True)
 taken = itertools.count(1)
 served = itertools.count(1)
-HIDES = os.getenv("HIDES")
+HIDES, WAKES = os.getenv("HIDES"), os.getenv("WAKES")
 
 SCHEMA = """
 CREATE TABLE orders (id int PRIMARY KEY, status text); INSERT INTO orders VALUES (1, 'paid');
@@ -177,12 +177,30 @@ def hide_tick():
 
 def has_rested():
     """Further ticks come only once the requests have paused for longer than they do between serial runs."""
-    return os.path.exists(HIDES) and time.time() - os.path.getmtime(HIDES) > 5
+    return is_older(HIDES, 5)
+
+
+def is_older(file, seconds):
+    return os.path.exists(file) and time.time() - os.path.getmtime(file) > seconds
+
+
+def wake_timers():
+    """With WAKES, a stray call follows the first answer, and the timers begin when lockcheck looks for its reason."""
+    Path(WAKES).touch()
+    later(0.2, sql, "SELECT id FROM readers")
+
+
+def may_tick():
+    if WAKES:
+        return is_older(WAKES, 1.8)
+    return not HIDES or has_rested()
 
 
 def use():
     if HIDES:
         hide_tick()
+    if WAKES and not os.path.exists(WAKES):
+        wake_timers()
     with tx():
         if LOCKS:
             sql("SELECT pg_advisory_xact_lock(1)")
@@ -214,7 +232,7 @@ if TIMER and sys.argv[1] == "serve":
     @every(0)
     def tick():
         time.sleep(float(os.getenv("SLEEPS", "0.3")))
-        if not HIDES or has_rested():
+        if may_tick():
             globals()[TIMER]()
 elif sys.argv[1] == "work":
     @every(1)
