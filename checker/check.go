@@ -196,10 +196,16 @@ func (cs *claims) judgeBatch(b *batch) []judged {
 			cs.judgeExclusive(k, j, applied[i], writes[i])
 		}
 		if cs.moves {
-			j.claims = append(cs.unnoticedLosses(k, j.low), cs.expiredGrants(k, j.low)...)
+			j.claims = slices.Concat(cs.unnoticedLosses(k, j.low), cs.expiredGrants(k, j.low), cs.overAfterWaiting(k, j.low))
 		}
 		if bounded {
 			j.liveness = cs.liveness(k, bound)
+		}
+		if cs.moves {
+			j.liveness.stuck = append(j.liveness.stuck, cs.hangs(k)...)
+		}
+		if cs.moves && len(j.liveness.stuck) == 0 { // otherwise the stuck lock is the graver harm of a failed release
+			j.liveness.stuck = cs.refusedHolders(k)
 		}
 	})
 	return js

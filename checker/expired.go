@@ -54,3 +54,28 @@ func (cs *claims) expiredGrants(k *lock, low *bounds) (found []violation) {
 	}
 	return found
 }
+
+// overAfterWaiting finds the waiters whose own deadline had passed when they got the lock, and whose lock another
+// client got at once. Such a waiter never believed in its lock, so no overlap of beliefs shows this.
+func (cs *claims) overAfterWaiting(k *lock, low *bounds) (found []violation) {
+	for n := range k.holds {
+		h := &k.holds[n]
+		if h.early != byDeadline || h.everBelieved() {
+			continue
+		}
+		i := cs.displacer(k, low, n, h.confirmed, h.endedAt)
+		if i < 0 || !cs.usedUp(k, h, &k.holds[i]) {
+			continue
+		}
+		rival, who := &k.holds[i], cs.processName(h.process)
+		why := fmt.Sprintf("%s accepted a grant of %s at %s, after its own deadline had passed while it waited; %s got the lock at %s",
+			who, cs.lockName(k), formatMillis(h.confirmed), cs.processName(rival.process), formatMillis(rival.confirmed))
+		holds := []Hold{cs.describe(h, h.asked), cs.describe(rival, low.low[i])}
+		found = append(found, violation{
+			time: h.confirmed, cause: UsedUp, culprit: who, why: why,
+			story:   fmt.Sprintf("%s waited for %s, and got a grant that was already over", who, formatMillis(h.confirmed-h.asked)),
+			witness: cs.witness(k, why, holds, cs.events(h), cs.grantEvents(rival)),
+		})
+	}
+	return found
+}

@@ -53,6 +53,9 @@ func (cs *claims) find(f *findingSet, k *lock, j *judged) {
 	}
 	for _, w := range j.liveness.stuck {
 		f.add(Stuck, operationEvents(&cs.h.Ops[w.attempt]), func() string {
+			if w.cause == CallHangs || w.cause == HolderRefused {
+				return cs.describeWindow(k, j.low, w, 0).why
+			}
 			if w.cause == EndlessErrors {
 				return fmt.Sprintf("acquires of %s ended in errors from %s to %s, although nobody held it", cs.lockName(k), formatMillis(w.from), formatMillis(w.to))
 			}

@@ -51,7 +51,12 @@ func (cs *claims) keptAfterHandback(k *lock, held []entitlement) (found []window
 			taken := func(e entitlement) bool {
 				x := &k.holds[e.hold]
 				lingers := x.freed == 0 && (x.confirmed > h.asked || cs.shares()) // a service may end a lease late
-				return (x.process != h.process || x.asked > back.began) && e.from <= op.Ret && (e.to >= back.done || lingers)
+				if x.process == h.process && x.asked <= back.began {
+					// If an earlier release may have failed, the service may have counted this grant as a nested one.
+					unreleased := x.release >= 0 && cs.h.Ops[x.release].Outcome == history.Unknown
+					return cs.reentrant && unreleased && e.to >= h.asked
+				}
+				return e.from <= op.Ret && (e.to >= back.done || lingers)
 			}
 			unanswered := func(m int32) bool { return cs.h.Ops[m].Call >= min(h.asked, back.calm) && cs.h.Ops[m].Call <= op.Ret }
 			upset := func(f fault) bool { return f.during(back.calm, op.Ret) }

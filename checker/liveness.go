@@ -15,7 +15,7 @@ type livenessResult struct {
 }
 
 // window is a time during which nobody can have held a lock although a client was refused
-// it at the end.
+// it at the end. For CallHangs and HolderRefused, it is the time in which the attempt should have succeeded.
 type window struct {
 	from, to int64
 	attempt  int32 // position in Ops of the refused acquire
@@ -44,6 +44,9 @@ func (cs *claims) liveness(k *lock, bound int64) livenessResult {
 				r.stuck = append(r.stuck, w)
 			}
 		}
+	}
+	for i, w := range r.stuck {
+		r.stuck[i].cause = cs.causeInHindsight(k, w)
 	}
 	return r
 }
@@ -167,6 +170,32 @@ func (cs *claims) refusalCause(k *lock, t int64) string {
 	return StillTaken
 }
 
+// causeInHindsight corrects the cause of a window if the next grant shows that the lock did not stay taken.
+func (cs *claims) causeInHindsight(k *lock, w window) string {
+	n := k.confirmedBefore(w.to)
+	if w.cause != NeverFreed && w.cause != StillTaken || n == len(k.holds) {
+		return w.cause
+	}
+	next, attempt := &k.holds[n], &cs.h.Ops[w.attempt]
+	if next.shared && !cs.reads(attempt) { // the reader may have joined one that stays for ever
+		return w.cause
+	}
+	refusedToo := slices.ContainsFunc(k.misses, func(i int32) bool {
+		op := &cs.h.Ops[i]
+		return op.Process == next.process && cs.refused(op) && op.Ret > w.from && op.Ret <= next.asked
+	})
+	// A client that has left the lock behind may get it again, although it is not free.
+	heldLast := n > 0 && k.holds[n-1].process == next.process
+	mayOwn := heldLast || cs.disturbed(next.process, cs.h.Begin(), next.asked)
+	switch {
+	case next.process == attempt.Process, refusedToo:
+		return FreedLate
+	case cs.moves && !mayOwn && cs.exposed(attempt.Process, cs.h.Begin(), w.to):
+		return NotRecovered
+	}
+	return w.cause
+}
+
 // countWaits counts the grants requested while another client held the lock.
 func (k *lock) countWaits() (n int) {
 	over := int64(-1)
@@ -193,6 +222,10 @@ func (cs *claims) entitledUntil(h *hold) int64 {
 		if h.release >= 0 {
 			end = cs.h.Ops[h.release].Call
 		}
+	}
+	if h.release >= 0 && cs.watched { // a client may renew the lock until its release returns
+		answered := cs.h.AnsweredAt(&cs.h.Ops[h.release])
+		end = max(end, min(answered, cs.endOfClient(h.process, h.confirmed).time))
 	}
 	if gone := cs.endOfClient(h.process, h.confirmed); gone.time <= end {
 		end = max(gone.time, gone.seen) // it may have held on long after it was last heard
@@ -282,6 +315,25 @@ func (cs *claims) describeWindow(k *lock, low *bounds, w window, bound int64) vi
 		holder := cs.processName(k.holds[w.last].process)
 		v.why = fmt.Sprintf("%s was refused %s at %s, although only %s can have been in its way, which had ended, and whose lease was over at %s: %s", who, name, to, holder, from, limit)
 		v.story = fmt.Sprintf("%s was still refused the lock %s after the lease of the dead holder %s had ended", who, long, holder)
+	case FreedLate:
+		granted := formatMillis(k.holds[k.confirmedBefore(w.to)].confirmed)
+		v.why = fmt.Sprintf("%s was refused %s at %s, although nobody can have held it since %s: %s; the next grant came at %s", who, name, to, from, limit, granted)
+		v.story = fmt.Sprintf("%s could not get a lock that nobody had held for %s", who, long)
+	case NotRecovered:
+		other := cs.processName(k.holds[k.confirmedBefore(w.to)].process)
+		v.why = fmt.Sprintf("after a fault, %s was refused %s until %s, although nobody can have held it since %s: %s; %s then got it at its first attempt", who, name, to, from, limit, other)
+		v.story = fmt.Sprintf("%s was refused a free lock for %s after a fault, and %s then got it at once", who, long, other)
+	case HolderRefused:
+		v.time = w.to
+		v.why = fmt.Sprintf("%s could not %s %s at %s, although its lease had begun at %s at the earliest, and nothing had disturbed it", who, lockCalls[op.Kind], name, to, from)
+		if text := cs.h.Errors[op.Error]; text != "" {
+			v.why += fmt.Sprintf("; it says %q", text)
+		}
+		v.story = fmt.Sprintf("%s could not %s its lock, at most %s into its lease and without any fault", who, lockCalls[op.Kind], long)
+	case CallHangs:
+		v.time = w.to
+		v.why = fmt.Sprintf("%s's %s of %s had no answer at %s, although its own limit and all faults had ended at %s", who, lockCalls[op.Kind], name, to, from)
+		v.story = fmt.Sprintf("%s's %s still had no answer %s after its own limit and all faults had ended", who, lockCalls[op.Kind], long)
 	case ReaderRefused:
 		v.why = fmt.Sprintf("%s was refused %s as a reader at %s, although no writer can have held it or waited for it since %s: %s", who, name, to, from, limit)
 		v.story = fmt.Sprintf("%s could not join the readers, although no writer had come for %s", who, long)

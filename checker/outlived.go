@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/lockcheck/lockcheck/history"
@@ -70,12 +71,34 @@ func (cs *claims) usedUp(k *lock, a, b *hold) bool {
 	if !cs.moves || a.lease == 0 || cs.h.Ops[a.answer].Kind != history.KindAcquire || cs.exposed(a.process, a.asked, b.confirmed) {
 		return false
 	}
-	var ahead []int // the holds that kept the waiter out until half a lease before b
+	return cs.earliestGrant(k, a) > max(a.asked, b.confirmed-cs.requested/2)
+}
+
+// earliestGrant returns the earliest time at which the service can have granted a hold: when it was asked for, or
+// when the holds that it waited for left room.
+func (cs *claims) earliestGrant(k *lock, h *hold) int64 {
+	var ahead []int
 	for i := range k.holds {
 		x := &k.holds[i]
-		if x.confirmed < a.asked && x.process != a.process && !(x.shared && a.shared) && cs.standsUntil(x) > max(a.asked, b.confirmed-cs.requested/2) {
+		excludes := x.process != h.process && !(x.shared && h.shared)
+		// A later renewal continues a hold that the client was already waiting for.
+		cameFirst := x.confirmed < h.asked || x.resumed() && x.confirmed < h.confirmed
+		if excludes && cameFirst {
 			ahead = append(ahead, i)
 		}
 	}
-	return cs.fill(k, ahead)
+	keptUntil := func(i int) int64 {
+		x := &k.holds[i]
+		if cs.keepers[x.process] && x.end == byRelease && x.freed > 0 && !cs.exposed(x.process, x.asked, x.endedAt) {
+			return x.endedAt // the history lacks its renewals, but its release succeeded
+		}
+		return cs.standsUntil(x)
+	}
+	slices.SortFunc(ahead, func(x, y int) int { return cmp.Compare(keptUntil(y), keptUntil(x)) })
+	for n, i := range ahead {
+		if cs.fill(k, ahead[:n+1]) {
+			return min(max(h.asked, keptUntil(i)), h.confirmed)
+		}
+	}
+	return h.asked
 }

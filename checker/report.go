@@ -114,6 +114,10 @@ const (
 	UsedUp        = "lease used up by waiting"     // a waiter's grant had less than half a lease left
 	NotReleased   = "not freed by release"         // a lock stayed taken after an undisturbed release that was answered ok
 	KeptForDead   = "dead holder's lease extended" // the holders that live kept the share of one that had ended
+	FreedLate     = "freed late"                   // a lock that must have been free was refused for too long, and then granted
+	NotRecovered  = "not recovered"                // after a fault, a client was refused a lock that another client then got at once
+	HolderRefused = "holder refused"               // an undisturbed holder could not renew, check or release its lock early in its lease
+	CallHangs     = "call hangs"                   // a call had no answer long after its own limit and the last fault
 )
 
 // Identity names a violation in a way that is the same in other runs: "property: cause".

@@ -47,6 +47,10 @@ var causeTitles = map[string]string{
 	UsedUp:        "Lease used up by waiting",
 	NotReleased:   "Lock not freed by its release",
 	KeptForDead:   "Dead holder kept the lock",
+	FreedLate:     "Lock freed late",
+	NotRecovered:  "Client does not recover",
+	HolderRefused: "Holder cannot use its lock",
+	CallHangs:     "Call hangs",
 }
 
 // reasonFor says, by cause, who is to blame for a violation. %s stands for the culprit's name.
@@ -71,6 +75,8 @@ var advice = map[string]string{
 	InnerRelease:  "Count the acquires of the holder, and free the lock only at the last release.",
 	KeptForDead:   "Give each holder its own expiry, and let an acquire or a renewal extend only that of its own client.",
 	KeptAtExit:    "Release all locks before the client ends, and wait for the answers.",
+	NotRecovered:  "After a request has failed, forget what the client has concluded from it, and ask the servers again.",
+	CallHangs:     "Give every wait and every retry inside the call a deadline.",
 }
 
 // Story describes the violation of a property and what it did to the data. counts reports

@@ -116,7 +116,27 @@ type History struct {
 	Assumptions []Assumption
 	Broken      map[Code]int64 // nil if none is broken
 
-	places []place // where a Scanner can start
+	places  []place      // where a Scanner can start
+	unclear []completion // the answers that left an outcome unknown, in the order of the events
+}
+
+// completion is the event that ended an operation.
+type completion struct {
+	index int32
+	time  int64
+}
+
+// AnsweredAt returns when the client answered an operation, even if the answer left the outcome unknown.
+// It returns Never if the history has no answer.
+func (h *History) AnsweredAt(op *Op) int64 {
+	if op.Outcome != Unknown {
+		return op.Ret
+	}
+	i, found := slices.BinarySearchFunc(h.unclear, op.RetIndex, func(c completion, index int32) int { return int(c.index - index) })
+	if !found {
+		return Never
+	}
+	return h.unclear[i].time
 }
 
 // Grants returns the acquires that were granted, in the order of their answers.

@@ -16,6 +16,7 @@ const (
 	EndEvent          = "end"           // the run reached its end; without this event, the history was cut off
 	ErrorEvent        = "error"         // why the environment failed
 	ExcusedEvent      = "excused"       // a property (in key) that does not count, and why; the value is an Excuse
+	HangEvent         = "hang"          // the story has stopped waiting for an answer; the value is a Hang
 	InconclusiveEvent = "inconclusive"  // why the story could not go on
 	InterruptEvent    = "interrupted"   // the user ended the run
 	LateEvent         = "late"          // a lease ended earlier in the story than its author meant; a longer one may help
@@ -31,6 +32,15 @@ const (
 
 // Overtaking is the fault that holds back one message while a client makes a whole move.
 const Overtaking = "overtaking"
+
+// Withhold is the fault that holds back one message until its client gives up, or sends the request again.
+const Withhold = "withhold"
+
+// Hang is the value of a HangEvent. It concerns the last operation of a client.
+type Hang struct {
+	Client string `json:"client"`
+	Wait   int64  `json:"wait_ms"` // for how long the request allowed the client to wait
+}
 
 // Header is the value of the first event of a run.
 type Header struct {

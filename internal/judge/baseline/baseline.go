@@ -73,12 +73,15 @@ func (k *Baseline) Has(scenario string) bool {
 }
 
 // sameFlaws maps a cause in the test with evidence of work to the causes of that flaw in the test by data.
-// Stored baselines of jobs and workers have the former.
+// Stored baselines of jobs and workers have the former. It also maps a stuck lock to its narrower causes.
 var sameFlaws = map[string][]string{
 	"under overtake": {"without faults", "under delay", checker.OutlivedLease},
 	"under cut":      {checker.OutlivedLease},
 	"under freeze":   {checker.OutlivedLease},
 	"under reset":    {"under lost answer"},
+
+	checker.NeverFreed: {checker.FreedLate, checker.NotRecovered},
+	checker.StillTaken: {checker.FreedLate, checker.NotRecovered},
 }
 
 // causes returns the causes that the entry accepts.

@@ -179,8 +179,9 @@ func TestABaselineOfStoriesKeepsEachCauseUntilAWholePlanLacksIt(t *testing.T) {
 		}}
 	}
 	both := []string{"liveness: endless errors", "liveness: never freed"}
+	withNarrower := slices.Concat(both, []string{"liveness: freed late", "liveness: not recovered"})
 	k := (*Baseline)(nil).After(summary(10, both...))
-	for covered, want := range map[int][]string{9: both, 10: both[:1]} {
+	for covered, want := range map[int][]string{9: withNarrower, 10: both[:1]} {
 		if got := k.After(summary(covered, both[0])).Known("stories", "redis", "fenced"); !slices.Equal(got, want) {
 			t.Errorf("after %d of 10 pairs, the baseline has %q", covered, got)
 		}

@@ -35,10 +35,10 @@ type finding struct {
 // come before those that argue from a fault.
 var rules = []func(*evidence) *finding{
 	grantedWithoutAnswer, grantedByMinority, differentNames, differentNumbers, lockedAsReader, freedWithOtherLock, endedWithTransaction,
-	renewsAfterRelease, renewsAfterFailedAcquire, removedByOther, removedByOldRelease, freedByInnerRelease,
+	acquiredTwice, renewsAfterRelease, renewsAfterFailedAcquire, removedByOther, removedByOldRelease, freedByInnerRelease,
 	renewedBlindly, overwritten, mistookForOwn, trustedCount, grantedDespiteRefusal, shortLease, renewalRefused,
 	threadsShareOwner, sharedExpiry, releasedLate,
-	unlockedElsewhere, lockedTwice, waitWentOn, deadWaiter, namesCollide, scriptForgotten, neverReconnects,
+	unlockedElsewhere, lockedTwice, waitWentOn, deadWaiter, namesCollide, scriptForgotten, neverReconnects, neverInsertsAgain,
 	clientClock, serverForgot, longLease, extendedByLoser, noExpiry, ownToken, counterDeleted, countedApart, committedAfterRelease,
 	waitOutlivedLease, neverRenewed, lateGrant, noLocalDeadline, needsFencing,
 }

@@ -254,7 +254,9 @@ func (h *hold) sameValue(c *call) bool {
 func (e *evidence) causeIs(causes ...string) bool { return slices.Contains(causes, e.Cause) }
 
 // stuck reports whether clients were refused a lock that should have been free.
-func (e *evidence) stuck() bool { return e.causeIs(checker.NeverFreed, checker.StillTaken) }
+func (e *evidence) stuck() bool {
+	return e.causeIs(checker.NeverFreed, checker.StillTaken, checker.FreedLate)
+}
 
 // refusal returns a call by which the servers refused the witness's last acquire, or nil.
 func (e *evidence) refusal() *call {

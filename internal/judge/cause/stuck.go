@@ -22,6 +22,8 @@ const (
 	wideNames      = "Give different keys different locks: use the whole key, or a hash of at least 64 bits."
 	resendScript   = "After NOSCRIPT, send the text of the script again. A server forgets its scripts when it restarts or fails over."
 	reconnect      = "After an error, open a new connection."
+	idempotent     = "Make the acquire idempotent, for example with an id for each attempt: a request that timed out may have taken effect."
+	insertAgain    = "Remember that the lock's row exists only after a committed insert or a duplicate key, and not after any other error."
 )
 
 // noExpiry applies if the last grant had no expiry, and nothing gave it one or removed it.
@@ -178,4 +180,42 @@ func neverReconnects(e *evidence) *finding {
 		return nil
 	}
 	return &finding{cause: fmt.Sprintf("%s sent no request after the %s.", client, broke.Kind), repair: reconnect}
+}
+
+// acquiredTwice applies if the last grant came from a request that its client had sent twice, the server carried out
+// both, and one release did not free the lock.
+func acquiredTwice(e *evidence) *finding {
+	if !e.causeIs(checker.StillTaken) || len(e.holds) == 0 {
+		return nil
+	}
+	h := e.holds[0]
+	again := h.sent.last(did(effect.Takes | effect.Extends))
+	if again == nil || e.fault(h.op.Call, h.op.Ret, e.on(h.Process)) == nil {
+		return nil
+	}
+	first := h.sent.first(func(c *call) bool { return c.Server == again.Server && c.sameBytes(again) && c.Outcome == effect.Yes })
+	if first == nil || first == again {
+		return nil
+	}
+	return &finding{
+		cause:  fmt.Sprintf("%s had no answer to its %v, and sent it again. The server carried out both, and the lock stayed taken after the release.", first.Client, first),
+		repair: idempotent, harmful: calls{again}, context: calls{first},
+	}
+}
+
+// neverInsertsAgain applies if a fault hit the acquire that tried to create the lock's row, and all later acquires of
+// that client only tried to update the row.
+func neverInsertsAgain(e *evidence) *finding {
+	refused := e.refusal()
+	if e.Cause != checker.NotRecovered || refused == nil || !refused.Any(effect.Updates) {
+		return nil
+	}
+	insert := e.calls.of(refused.Node).between(0, e.First).last(func(c *call) bool { return c.Any(effect.Takes) && c.Text != refused.Text })
+	if insert == nil || insert.Any(effect.Updates) || !insert.in(history.KindAcquire) || e.fault(insert.op.Call, e.end(insert.op), anyFault) == nil {
+		return nil
+	}
+	return &finding{
+		cause:  fmt.Sprintf("A fault hit the acquire in which %s sent %v. After that, %[1]s only sent %[3]v, which found no row.", insert.Client, insert, refused),
+		repair: insertAgain, harmful: calls{refused}, context: calls{insert},
+	}
 }

@@ -109,6 +109,8 @@ func moves(t *testing.T, capabilities, story string) []history.Event {
 			note(from, f[1], on)
 		case f[1] == record.TakesEvent:
 			note(from, f[1], reports.Gravity(number(f[2])).Takes())
+		case f[1] == record.HangEvent:
+			note(from, f[1], record.Hang{Client: f[2], Wait: number(f[3])})
 		case f[1] == record.StallEvent:
 			note(from, f[1], number(f[2])*ms)
 		default:
@@ -284,6 +286,26 @@ func TestMoves(t *testing.T) {
 		{"a check before it can reconnect", keeper, held + "20-390 partition A;" + replaced + "703 A check ok; 1400 lost A", "pass"},
 		{"silence after a pause", keeper, held + "20-390 pause A;" + replaced + "1100 A release ok", "mutex: unnoticed loss"},
 
+		{"an open release holds its lock", keeper, held + "19-21 reset A; 20-7000 A release info; 30..7280 B acquire fail; 7320 B acquire ok", "pass"},
+		{"renewed after a slow release", keeper, held + "19-21 reset A; 20-7000 A release info; 30..9000 B acquire fail", "liveness: never freed"},
+		{"nested in a failed release", keeper + " reentrant", held + "19-21 reset A; 20-3000 A release info; 3010 A acquire ok; 3020 A release ok; 3030..3300 B acquire fail", "pass"},
+		{"long after a failed release", keeper + " reentrant", held + "19-21 reset A; 20-2000 A release info; 3010 A acquire ok; 3020 A release ok; 3030..3300 B acquire fail", "liveness: not freed by release"},
+		{"freed in the end", "lease", held + "20..2000 B acquire fail; 2020 B acquire ok", "liveness: freed late"},
+		{"only its owner gets it again", "lease", held + "20..2000 B acquire fail; 2020 A acquire ok", "liveness: never freed"},
+		{"only the victim is refused", "lease", used + "20-22 reset B; 30..7000 B acquire fail; 7020 C acquire ok", "liveness: not recovered"},
+
+		{"a renewal stops working", "lease", held + "20 A renew ok; 30 A renew fail", "liveness: holder refused"},
+		{"a renewal begins to throw", "lease", held + "20 A renew ok; 30 A renew info", "liveness: holder refused"},
+		{"a check stops working", "lease", held + "20 A check ok; 30 A check ok false", "liveness: holder refused"},
+		{"a renewal late in the lease", "lease", held + "20 A renew ok; 200 A renew fail", "pass"},
+		{"a renewal after a fault", "lease", held + "20 A renew ok; 22-24 reset A; 30 A renew fail", "pass"},
+
+		{"a hang", "lease", used + "20-500 partition B; 19-20000 B acquire info; 19000 hang B 2400", "liveness: call hangs"},
+		{"a hang soon after the call's limit", "lease", used + "19-20000 B acquire info; 19000 hang B 10000", "pass"},
+		{"a hang soon after a fault", "lease", used + "20-9000 partition B; 19-20000 B acquire info; 19000 hang B 0", "pass"},
+
+		{"over after a long wait", "lease deadline", held + "14-402 B acquire ok; 200 A renew ok; 400 A release ok; 404 C acquire ok", "mutex: lease used up by waiting"},
+		{"only miscounted after a long wait", "lease deadline", held + "14-402 B acquire ok; 200 A renew ok; 400 A release ok; 404 C acquire fail", "pass"},
 		{"over on arrival", "lease deadline", used + "20-470 latency A; 19-471 A acquire ok; 473 B acquire ok", "mutex: expired on arrival"},
 		{"over on arrival, as a check shows", "lease deadline", used + "20-470 latency A; 19-471 A acquire ok; 473 A check ok false", "mutex: expired on arrival"},
 		{"over on arrival without a deadline", "lease", used + "20-470 latency A; 19-471 A acquire ok; 473 B acquire ok", "mutex: late answer"},

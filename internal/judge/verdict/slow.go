@@ -62,6 +62,12 @@ func (f *facts) movesMayBeTooSlow(r *reports.Run) bool {
 // slownessExplains reports whether a correct lock can show a violation if the machine delays it.
 func (f *facts) slownessExplains(p *checker.Property, delay int64) bool {
 	switch p.Cause {
+	case checker.HolderRefused:
+		// A request may time out, and a session that is older than the grant may end.
+		slowCall := slices.ContainsFunc(f.h.Ops, func(op history.Op) bool {
+			return f.h.AnsweredAt(&op) == p.First && p.First-op.Call >= f.lease/20
+		})
+		return slowCall || delay >= f.lease/20
 	case checker.NotRenewed, checker.EndlessErrors:
 		// Even a short delay can make requests time out.
 		return delay >= f.lease/20
@@ -75,7 +81,9 @@ func (f *facts) slownessExplains(p *checker.Property, delay int64) bool {
 		return 4*delay >= min(f.lease, p.Witness.Holds[0].To-p.Witness.Holds[len(p.Witness.Holds)-1].From)
 	case checker.NotReleased, checker.KeptForDead:
 		return delay >= f.lease/8 // a library may release in the background
-	case checker.NeverFreed, checker.StillTaken:
+	case checker.CallHangs:
+		return f.stall >= int64(checker.Recovery)
+	case checker.NeverFreed, checker.StillTaken, checker.FreedLate, checker.NotRecovered:
 		return f.mayShiftExpiry(delay) && slices.ContainsFunc(f.h.Ops, func(op history.Op) bool {
 			// Servers that stall may elect a leader, which restarts all leases, but they free the lock in the
 			// end. Some libraries report a request that timed out as refused.
