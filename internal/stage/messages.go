@@ -96,6 +96,11 @@ func (s *Stage) Overtake(ctx context.Context, h wire.Hit) (*Fault, error) {
 	return s.inject(ctx, &Fault{Fault: heldBack(h), Kind: nemesis.Kind{Name: record.Overtaking}}, s.member(s.NodeOf(h.Client)))
 }
 
+// Withhold is Overtake for a message that is held back until its client loses patience.
+func (s *Stage) Withhold(ctx context.Context, h wire.Hit) (*Fault, error) {
+	return s.inject(ctx, &Fault{Fault: heldBack(h), Kind: nemesis.Kind{Name: record.Withhold}}, s.member(s.NodeOf(h.Client)))
+}
+
 // heldBack is a message as a fault.
 type heldBack wire.Hit
 

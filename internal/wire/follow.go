@@ -22,8 +22,25 @@ type Following struct {
 	ended   chan struct{}
 
 	// The wire's mu guards these.
-	exchanges map[string]*exchange
-	messages  []Message
+	exchanges  map[string]*exchange
+	messages   []Message
+	unanswered *request // that of the awaited message; nil before it has come, and after it was sent again
+}
+
+// request is a request that its client may send again.
+type request struct {
+	exchange *exchange
+	shape    string // "" if the traffic cannot be read
+	size     int
+	resent   chan struct{}
+}
+
+// isIn reports whether a chunk has the request again. Of traffic that cannot be read, only the size tells.
+func (r *request) isIn(chunk proxy.Message, decoded []protocol.Message) bool {
+	if r.shape == "" {
+		return chunk.Up && len(chunk.Content()) == r.size
+	}
+	return slices.ContainsFunc(decoded, func(m protocol.Message) bool { return m.Request && m.Shape == r.shape })
 }
 
 // Follow follows the traffic of a client's node until End is called. It holds back the awaited
@@ -52,7 +69,12 @@ func (f *Following) number(chunk proxy.Message, decoded []protocol.Message, unre
 	if f.exchanges[server] == nil {
 		f.exchanges[server] = newExchange(operation{}, server, f.wire.Every)
 	}
-	for m, offset := range f.wire.place(f.exchanges[server], chunk, decoded, unreadable) {
+	x := f.exchanges[server]
+	if r := f.unanswered; r != nil && r.exchange == x && r.isIn(chunk, decoded) {
+		close(r.resent)
+		f.unanswered = nil
+	}
+	for m, offset := range f.wire.place(x, chunk, decoded, unreadable) {
 		if m.listed() {
 			f.messages = append(f.messages, m)
 		}
@@ -64,6 +86,11 @@ func (f *Following) number(chunk proxy.Message, decoded []protocol.Message, unre
 				m.From = chunk.Target
 			}
 			hit := Hit{MessageFault: scenarios.MessageFault{Message: m.Message}, Name: f.wire.Secrets.Hide(m.title())}
+			f.unanswered = &request{exchange: x, size: x.size, resent: make(chan struct{})}
+			if unreadable == "" {
+				f.unanswered.shape = m.shape
+			}
+			hit.Resent = f.unanswered.resent
 			stops = append(stops, proxy.Stop{Offset: offset, During: func(s *proxy.Scope) { f.hold(hit, s) }})
 		}
 	}

@@ -33,6 +33,8 @@ type Message struct {
 	Kind              string `json:"kind,omitempty"`       // Handshake, Ping, or "" for work
 	Pipelined         bool   `json:"pipelined,omitempty"`  // it was written together with earlier work
 	Unreadable        string `json:"unreadable,omitempty"` // why it is only a chunk, such as "encrypted"
+
+	shape string // as in protocol.Message; the history does not have it
 }
 
 // sameOperation reports whether two messages belong to one operation.

@@ -38,6 +38,8 @@ type Hit struct {
 	scenarios.MessageFault
 	Name  string       // of the message
 	Scope *proxy.Scope // its connection
+	// Resent is closed when the client sends the request again. Only a Following sets it.
+	Resent <-chan struct{}
 	// Release lets the message go on. Otherwise it goes on when Options.Hit returns.
 	Release func()
 }
@@ -171,7 +173,7 @@ func commandOf(m protocol.Message) string {
 }
 
 func (w *Wire) named(place scenarios.Message, m protocol.Message) Message {
-	return Message{Message: place, Name: m.Name, Answers: m.Answers, Kind: kinds[m.Kind], Time: w.Events.Now()}
+	return Message{Message: place, Name: m.Name, Answers: m.Answers, Kind: kinds[m.Kind], Time: w.Events.Now(), shape: m.Shape}
 }
 
 func (w *Wire) record(m Message) {
@@ -202,7 +204,7 @@ func (w *Wire) hold(i int, name string, scope *proxy.Scope) {
 		w.names[i] = name
 		w.hits.Go(func() {
 			defer release()
-			w.Hit(Hit{w.Faults[i], name, scope, release})
+			w.Hit(Hit{MessageFault: w.Faults[i], Name: name, Scope: scope, Release: release})
 		})
 	}
 	w.mu.Unlock()

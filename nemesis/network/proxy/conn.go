@@ -32,6 +32,8 @@ type conn struct {
 	kill     chan struct{}
 	killed   sync.Once
 	ended    sync.WaitGroup // waits for both directions
+
+	abandoned chan struct{} // closed when the client has ended its stream
 }
 
 // end is one socket of a connection, as toxiproxy reads and writes it.
@@ -78,6 +80,9 @@ func (e *end) WriteTo(w io.Writer) (int64, error) {
 	buf := copyBuffers.Get().(*[32 << 10]byte)
 	defer copyBuffers.Put(buf)
 	n, err := io.CopyBuffer(w, struct{ io.Reader }{e}, buf[:])
+	if e == e.client {
+		close(e.abandoned)
+	}
 	return int64(len(e.early)) + n, err
 }
 
@@ -318,7 +323,7 @@ func (m *Mesh) readUntil(changed <-chan struct{}, client socket, keep func([]byt
 
 // join adds a connection to its link, with the current rules.
 func (m *Mesh) join(l *link, client, target socket, early []byte, probe *Probe) (*conn, error) {
-	c := &conn{link: l, probe: probe, greeting: new(greeting), kill: make(chan struct{})}
+	c := &conn{link: l, probe: probe, greeting: new(greeting), kill: make(chan struct{}), abandoned: make(chan struct{})}
 	c.client = &end{conn: c, socket: client, early: early}
 	c.target = &end{conn: c, socket: target}
 	c.pipes = toxiproxy.NewToxicCollection(&toxiproxy.Proxy{Name: l.String()})

@@ -20,6 +20,9 @@ func (s *Scope) Slow(slowdowns ...Slowdown) (*Trouble, error) { return s.mesh.sl
 // Reset is like [Mesh.Reset].
 func (s *Scope) Reset(l Link) (int, error) { return s.mesh.reset(s, l) }
 
+// Abandoned returns a channel that is closed when the source has closed the connection, or has lost it.
+func (s *Scope) Abandoned() <-chan struct{} { return s.conn.abandoned }
+
 // Stats returns the traffic of the whole link.
 func (s *Scope) Stats(l Link) (Stats, error) { return s.mesh.Stats(l) }
 
