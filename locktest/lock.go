@@ -19,6 +19,7 @@ import (
 // unknown. A failure that is wrongly marked as certain can make the verdict wrong. An
 // unknown outcome only makes it less precise. So when in doubt, return the error as it is.
 //
+// In a story with a long lease, such as Config.ProductionTTL, ctx lasts for three leases.
 // Methods should return soon after ctx ends. The ctx of an Acquire ends some seconds after
 // its wait. If a method never returns, the run is inconclusive.
 type Lock interface {

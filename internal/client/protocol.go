@@ -40,6 +40,8 @@ type Request struct {
 	Actor string `json:"actor,omitempty"`
 	// Wait is how long an acquire waits for the lock; 0 is a single try.
 	Wait int64 `json:"wait_ms,omitempty"`
+	// Timeout replaces a shorter limit that the adapter, and not its library, sets for the operation.
+	Timeout int64 `json:"timeout_ms,omitempty"`
 	// Mode is Shared for an acquire that other such acquires may join. Otherwise it is "".
 	Mode string `json:"mode,omitempty"`
 	// URL is where to POST a write or GET a read. The client adds "&token=N" to

@@ -98,6 +98,7 @@ func protocolSchema() *jsonschema.Schema {
 		return object(doc, append([]property{id, {"type", constant(string(history.OK)), true}}, more...)...)
 	}
 	wait := property{"wait_ms", integer(0, "how long to wait for the lock; if it is missing, the client tries once"), false}
+	timeout := property{"timeout_ms", integer(1, "replaces a shorter limit that the adapter sets for the operation; the library keeps its own timeouts"), false}
 
 	server := object("a server of the lock",
 		property{"name", nonEmptyText("name, which is unique in the run"), true},
@@ -120,10 +121,10 @@ func protocolSchema() *jsonschema.Schema {
 			property{"servers", &jsonschema.Schema{Type: "array", Items: server}, false},
 			property{"ttl_ms", integer(1, "lease to request"), false},
 			property{"resource_dsn", nonEmptyText("database of the protected object, if it is in PostgreSQL"), false})},
-		{history.Acquire, request(history.Acquire, "Request: take the lock.", key, actor, wait, mode, op)},
-		{history.Renew, request(history.Renew, "Request: extend the lease of the current grant.", key, actor, op)},
-		{history.Release, request(history.Release, "Request: give the lock up.", key, actor, op)},
-		{history.Check, request(history.Check, "Request: say whether the client believes that it holds the lock.", key, actor, op)},
+		{history.Acquire, request(history.Acquire, "Request: take the lock.", key, actor, wait, mode, timeout, op)},
+		{history.Renew, request(history.Renew, "Request: extend the lease of the current grant.", key, actor, timeout, op)},
+		{history.Release, request(history.Release, "Request: give the lock up.", key, actor, timeout, op)},
+		{history.Check, request(history.Check, "Request: say whether the client believes that it holds the lock.", key, actor, timeout, op)},
 		{history.Write, request(history.Write, "Request: POST to url.", key, actor, url, op,
 			property{"value", &jsonschema.Schema{Type: "string", Description: "what is written; it is part of url"}, false})},
 		{history.Read, request(history.Read, "Request: GET url.", key, actor, url, op)},

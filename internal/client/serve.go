@@ -183,7 +183,8 @@ func (s *server) close() {
 // answer executes a request and sends the answer. execute also gets the time at which it began.
 func (s *server) answer(ctx context.Context, r Request, execute func(context.Context, Request, time.Time) (Response, error)) {
 	read := time.Now()
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(r.Wait)*time.Millisecond+operationTimeout)
+	timeout := max(operationTimeout, time.Duration(r.Timeout)*time.Millisecond)
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(r.Wait)*time.Millisecond+timeout)
 	answer, err := execute(ctx, r, read)
 	cancel()
 	answer.ID = r.ID

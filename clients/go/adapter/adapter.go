@@ -142,6 +142,8 @@ type request struct {
 	Mode  string `json:"mode"`
 	Wait  int64  `json:"wait_ms"`
 	URL   string `json:"url"`
+
+	Timeout int64 `json:"timeout_ms"` // may extend operationTimeout
 }
 
 type answer = map[string]any
@@ -193,7 +195,8 @@ func (s *server) act(name string, requests <-chan request) {
 
 // answer serves a request and sends the answer.
 func (s *server) answer(q request, serve func(context.Context, request) (answer, error)) {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Duration(q.Wait)*time.Millisecond+operationTimeout)
+	timeout := max(operationTimeout, time.Duration(q.Timeout)*time.Millisecond)
+	ctx, cancel := context.WithTimeout(context.Background(), time.Duration(q.Wait)*time.Millisecond+timeout)
 	defer cancel()
 	r, err := serve(ctx, q)
 	r["id"], r["type"] = q.ID, "ok"
