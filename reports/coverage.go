@@ -15,7 +15,7 @@ type Coverage struct {
 	Stories     int `json:"stories" jsonschema:"number of stories that were played"`
 	Failed      int `json:"failed,omitempty" jsonschema:"stories that failed in the way of a finding"`
 	Unproved    int `json:"unproved,omitempty" jsonschema:"stories that proved nothing, and were played again"`
-	Unconfirmed int `json:"unconfirmed,omitempty" jsonschema:"stories with a violation that a measured delay explains, and that new processes did not show"`
+	Unconfirmed int `json:"unconfirmed,omitempty" jsonschema:"stories with a violation that the machine may explain, and that new processes did not show"`
 	Stopped     int `json:"stopped,omitempty" jsonschema:"further stories that could not end, because virtual time stood still"`
 
 	Planned     int            `json:"planned" jsonschema:"pairs of situation and move in the plan"`
@@ -29,6 +29,8 @@ type Coverage struct {
 	Assumed    []string `json:"assumed,omitempty" jsonschema:"capabilities that the lock showed, although the client does not declare them"`
 	Violations []string `json:"violations,omitempty" jsonschema:"violations that count, known ones included, as property: cause"`
 	Doubt      string   `json:"doubt,omitempty" jsonschema:"the first violation that was not confirmed"`
+	Refuted    []string `json:"refuted,omitempty" jsonschema:"failures that a replay at the production lease has refuted; their stories count as passed"`
+	Timeouts   []string `json:"timeouts,omitempty" jsonschema:"what the client did when a call got no answer, and after how long"`
 
 	Requests []string       `json:"requests,omitempty" jsonschema:"for a program that is judged by its data: the requests that were tested"`
 	Harms    []checker.Harm `json:"harms,omitempty" jsonschema:"for such a program: its findings, accepted ones included"`
@@ -87,6 +89,12 @@ func (c Coverage) String() string {
 	if c.Unreachable > 0 {
 		text += fmt.Sprintf("; %d more did not come about with this lock", c.Unreachable)
 	}
+	if len(c.Timeouts) > 0 {
+		text += "\nWithout an answer, the client " + Printable(strings.Join(c.Timeouts, "; "))
+	}
+	for _, failure := range c.Refuted {
+		text += "\nnote: " + Printable(failure)
+	}
 	for _, capability := range c.Assumed {
 		text += fmt.Sprintf("\nnote: the lock behaves like one with the capability %q, and was tested as one; its client should declare that", capability)
 	}
@@ -94,7 +102,7 @@ func (c Coverage) String() string {
 		text += fmt.Sprintf("\nnote: %s could not end in virtual time, because a goroutine waited for a mutex", Stories(c.Stopped))
 	}
 	if c.Unconfirmed > 0 {
-		text += fmt.Sprintf("\nnote: %s showed a violation that a measured delay explains, and that did not return on new processes: %s", Stories(c.Unconfirmed), Printable(c.Doubt))
+		text += fmt.Sprintf("\nnote: %s showed a violation that the machine may explain, and that did not return on new processes: %s", Stories(c.Unconfirmed), Printable(c.Doubt))
 	}
 	return text
 }

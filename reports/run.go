@@ -66,6 +66,7 @@ type Run struct {
 	Properties       map[string]*checker.Property `json:"properties" jsonschema:"verdicts, by property"`
 	Diagnosis        *Diagnosis                   `json:"diagnosis,omitempty" jsonschema:"the cause of the violation and its repair"`
 	Takes            string                       `json:"takes,omitempty" jsonschema:"what the failure of a story takes: no fault, an ordinary fault, or a delay longer than the lease"`
+	AtLease          string                       `json:"at_lease,omitempty" jsonschema:"for a failure that depends on time: its lease, and what is known of the production lease"`
 	Seen             *Rate                        `json:"seen,omitempty" jsonschema:"how often the story failed, if it did not fail reliably"`
 	Figures          []Figure                     `json:"figures,omitempty" jsonschema:"measurements"`
 	Findings         []checker.Finding            `json:"findings,omitempty" jsonschema:"noteworthy facts that violate no property"`

@@ -106,6 +106,9 @@ func (t *textReport) writeTakes() {
 	if t.r.Takes != "" {
 		t.writeParagraph("Takes", t.r.Takes)
 	}
+	if t.r.AtLease != "" {
+		t.writeParagraph("At lease", t.r.AtLease)
+	}
 	if t.r.Seen != nil {
 		t.writeParagraph("Seen in", t.r.Seen.String())
 	}

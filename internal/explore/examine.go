@@ -37,7 +37,12 @@ func (s *search) examine(ctx context.Context, t *Trial) {
 	}
 	f, again := s.reduce(ctx, t, i < 0)
 	t.Again = again
-	switch stands := again.Hits >= t.Needs; {
+	// A violation that has returned is kept if the end of the test prevents its confirmation.
+	cutShort := ctx.Err() != nil && again.Hits > 0 && t.Run.Status == reports.Violation
+	switch stands := again.Hits >= t.Needs || cutShort; {
+	case f != nil && !t.reviewed && s.needsReview(f.Trial):
+		f.Group = t.Group
+		s.beginReview(ctx, t, f) // a rarity stays, because this failure may be refuted
 	case f != nil:
 		if i >= 0 {
 			s.release(s.rare[i])
@@ -55,7 +60,9 @@ func (s *search) examine(ctx context.Context, t *Trial) {
 		if t.Fate = Unproved; t.Run.Status == reports.Violation {
 			t.Fate, s.unexamined = Unconfirmed, s.unexamined || ctx.Err() != nil
 		}
-		s.retry(t, NotConfirmed)
+		if !t.reviewed { // otherwise the kind has learnt of the case already
+			s.retry(t, NotConfirmed)
+		}
 	}
 }
 
@@ -69,7 +76,8 @@ func (s *search) release(r *rarity) {
 func (s *search) reportRare(ctx context.Context) {
 	explains := func(f *Finding) bool { return f.Run.Status == reports.Violation && f.Run.Gravity() != reports.Narrow }
 	for _, r := range s.rare {
-		if r.NeedsNeighbours() && slices.ContainsFunc(s.Findings, explains) {
+		replaced := s.hasReview(r.Trial) && s.hasFinding(r.Trial)
+		if replaced || r.NeedsNeighbours() && slices.ContainsFunc(s.Findings, explains) {
 			s.release(r)
 			continue
 		}
@@ -87,7 +95,9 @@ func (s *search) reduce(ctx context.Context, t *Trial, withPast bool) (_ *Findin
 	if t.Doubts&Slow == 0 {
 		s.test.Announce(t)
 	}
-	if s.ShrinkTime > 0 && t.Run.Duration > s.ShrinkTime && t.Doubts&Slow == 0 { // one run would use up the time for shrinking
+	tooLong := s.ShrinkTime > 0 && t.Run.Duration > s.ShrinkTime // one run would use up the time for shrinking
+	notWorthIt := t.Minimal && t.Run.Duration > s.ShrinkTime/4
+	if (tooLong || notWorthIt) && t.Doubts&Slow == 0 {
 		f, r := s.confirm(ctx, t, t.Symptom)
 		if count(r); f != nil {
 			return f, again

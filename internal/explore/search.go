@@ -55,6 +55,9 @@ type Kind struct {
 	// Standalone returns the case of a failed trial in the form in which users get it, as a file.
 	Standalone func(*Trial) (Case, error)
 
+	// Production has the lease at which failures are judged. It is nil if each counts at its own lease.
+	Production *Production
+
 	// Conclude completes the total, which the result then has in place of the trials that passed.
 	Conclude func(*Total)
 }
@@ -119,12 +122,15 @@ func (t *Test) Search(ctx context.Context, kind Kind) (*Outcome, error) {
 		case kind.EachRun || s.hasFinding(trial):
 		case trial.Certain || kind.Confirm.Runs == 0:
 			s.found(ctx, trial, &Finding{Trial: trial})
+		case s.needsReview(trial) && s.hasReview(trial):
+			s.beginReview(ctx, trial, nil)
 		default:
 			s.examine(ctx, trial) // repeat, shrink, confirm
 		}
 		s.learn(trial)
 		s.count(trial)
 		s.stopAfter(trial)
+		s.collectReplays(ctx, trial.isVirtual()) // in virtual time, a seed must give the same result
 	}
 	s.conclude(ctx)
 	return &s.Outcome, s.err
@@ -135,6 +141,7 @@ type search struct {
 	*schedule
 	Outcome
 	rare     []*rarity
+	reviews  reviews
 	unproved *Trial // the first trial, while no trial has proved anything
 	proved   bool
 	narrow   int         // failed trials that show only a late grant
@@ -153,6 +160,7 @@ func (s *search) found(ctx context.Context, t *Trial, f *Finding) {
 	if s.Explain != nil && f.Run.Status == reports.Violation {
 		s.Explain(ctx, f.Trial)
 	}
+	s.nameLease(t, f)
 	if err := f.Keep(); err != nil {
 		s.fail(err)
 		return
@@ -173,7 +181,7 @@ func (s *search) learn(t *Trial) {
 	case errors.Is(t.err, bubble.ErrStopped) && !s.EachRun:
 		s.Stopped++
 	case errors.Is(t.err, bubble.ErrLeft) && len(s.Findings) > 0: // the finding matters more
-	case !t.retried:
+	case !t.retried && !t.Optional:
 		s.fail(t.err)
 	}
 	if s.Learn != nil && !t.retried {
@@ -237,10 +245,18 @@ func (s *search) stopAfter(t *Trial) {
 // conclude reports what had to wait for the end, and adds the outcome to the result.
 func (s *search) conclude(ctx context.Context) {
 	s.Hurried = s.hurry != nil && !s.hurry.Stop() && !s.stopped
+	s.collectReplays(ctx, true)
 	s.reportRare(ctx)
-	if s.Fallback != nil && !slices.ContainsFunc(s.Findings, func(f *Finding) bool { return f.Symptom != Inconclusive }) {
-		s.found(ctx, s.Fallback, &Finding{Trial: s.Fallback})
+	if t := s.Fallback; t != nil && !slices.ContainsFunc(s.Findings, func(f *Finding) bool { return f.Symptom != Inconclusive }) {
+		if s.needsReview(t) && s.hasReview(t) {
+			s.Total.add(t)
+			s.beginReview(ctx, t, &Finding{Trial: t})
+			s.collectReplays(ctx, true)
+		} else {
+			s.found(ctx, t, &Finding{Trial: t})
+		}
 	}
+	s.concludeReviews()
 	slices.SortStableFunc(s.Findings, func(a, b *Finding) int { return reports.WorstFirst(a.Run, b.Run) })
 	for _, f := range s.Findings {
 		if s.defers(f) {

@@ -165,6 +165,12 @@ func (t *Test) Announce(trial *Trial) {
 	}
 }
 
+func (t *Test) tell(line string) {
+	if t.OnNews != nil {
+		t.OnNews(line)
+	}
+}
+
 // withdraw takes back what Announce has said.
 func (t *Test) withdraw(trial *Trial, again reports.Rate) {
 	if id := newsOf(trial); t.announced[id] {

@@ -78,6 +78,18 @@ func (t *Total) add(trial *Trial) {
 	}
 }
 
+// retract corrects the count of a trial that was added as failed, and has another fate now.
+func (t *Total) retract(trial *Trial) {
+	t.Failed--
+	switch trial.Fate {
+	case Unproved:
+		t.Unproved++
+	case Unconfirmed:
+		t.Unconfirmed++
+		t.Doubt = cmp.Or(t.Doubt, trial.Run.Primary().Why)
+	}
+}
+
 func (t *Total) addPassed(r *reports.Run) {
 	t.operations, t.grants = t.operations+r.Operations, t.grants+r.Grants
 	t.faults, t.grantsUnderFault = t.faults+r.Faults, t.grantsUnderFault+r.GrantsUnderFault

@@ -24,6 +24,8 @@ type Case struct {
 	Client    string // name of the client, if the cases have different clients
 	Repeat    int    // number of the repeat, from 0
 	Generated bool   // no file and no name stands for the scenario
+	Minimal   bool   // it has hardly any needless part, so a slow failure is not shrunk
+	Optional  bool   // the search goes on if the case cannot be played
 	Takes     reports.Gravity
 	Data      any // for the kind
 }
@@ -62,6 +64,9 @@ type Trial struct {
 	held     bool // the search still needs its run
 	complete bool // its history lists the messages
 	progress Follower
+
+	reviewed   bool   // its failure has had its replays at the production lease
+	unreplayed string // why they did not refute it
 	attempt
 }
 
@@ -121,9 +126,13 @@ func (t *Trial) assess() {
 	r := t.Run
 	t.Assessment = Assessment{Fatal: r.Unusable}
 	t.Symptom, t.known = symptomOf(r)
+	mustRepeat := verdict.MustRepeat(r) && !t.isVirtual()
+	if mustRepeat {
+		t.Needs = 1
+	}
 	for doubt, applies := range map[Doubt]bool{
 		ProvedLittle: !r.Status.Conclusive() && !t.known,
-		Disturbed:    t.Doubtful && !t.OK && !t.Alone && !t.isVirtual(),
+		Disturbed:    t.Doubtful && !t.OK && !t.Alone && !t.isVirtual() || mustRepeat,
 		Slow:         verdict.MayBeTooSlow(r),
 		Stalled:      r.Status == reports.Inconclusive && verdict.Stall(r.History) >= r.TTL/2,
 	} {
@@ -149,6 +158,9 @@ func (c Case) isVirtual() bool { return c.Spec.Runtime == run.VirtualRuntime }
 func (t *Trial) hasVerdict() bool {
 	return t.Run != nil && (t.Run.Status.Conclusive() || t.Symptom == Crash)
 }
+
+// Err returns why the case could not be played, or nil.
+func (t *Trial) Err() error { return t.err }
 
 // Observe shows an event in the display of progress. It is for a Kind.Play whose runs do not do that themselves.
 func (t *Trial) Observe(e history.Event) { t.progress.Observe(e) }

@@ -5,12 +5,15 @@ package scenario
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/internal/kinds/scenario/player"
 	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/reports"
 )
 
 // Test is the part of a test that repeats its named scenarios, and reports each run. It uses up the budget.
@@ -54,8 +57,18 @@ func PlayWith(ctx context.Context, t *explore.Test, within time.Duration, play f
 // Kind returns the kind that reports each run of a scenario, in the order of the cases. The caller must set Next.
 func Kind(t *explore.Test) explore.Kind {
 	return explore.Kind{
-		Rules: explore.Rules{Order: explore.AsProposed, EachRun: true, Retries: slices.Concat(t.Patience(), explore.Alone)},
-		Room:  func() int { return cmp.Or(t.Parallel, explore.DefaultParallel()) },
+		Rules:  explore.Rules{Order: explore.AsProposed, EachRun: true, Retries: slices.Concat(t.Patience(), explore.Alone)},
+		Room:   func() int { return cmp.Or(t.Parallel, explore.DefaultParallel()) },
+		Assess: nameLease,
+	}
+}
+
+// nameLease keeps a user who has stated a production lease from believing that a scenario was judged at it.
+func nameLease(t *explore.Trial) {
+	r, production := t.Run, t.Spec.ProductionTTL
+	elsewhere := production > 0 && production != r.TTL
+	if elsewhere && r.Status == reports.Violation && verdict.DependsOnTime(r) {
+		r.AtLease = fmt.Sprintf("%v; only generated stories are replayed at the production lease, so check this scenario with --ttl %v", r.TTL, production)
 	}
 }
 

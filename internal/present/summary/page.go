@@ -98,6 +98,7 @@ type findingView struct {
 	ID, Class   string
 	Where, Also string
 	Takes       string
+	AtLease     string
 	Harm        *checker.Harm
 	Diagnosis   *reports.Diagnosis
 	Seen        *reports.Rate
@@ -144,6 +145,7 @@ func (s *Summary) viewOf(f *finding, withDiagram bool) (findingView, error) {
 	r := f.run
 	v := findingView{Story: r.Story(), ID: s.anchor(f), Class: string(r.Status), Where: nameOf(r), Also: strings.Join(f.also, "; "), Again: r.Replay, Further: f.more}
 	v.Harm, v.Takes, v.Seen, v.Diagnosis = r.Harm(), r.Takes, r.Seen, r.Diagnosis
+	v.AtLease = r.AtLease
 	if len(s.locks) > 1 {
 		v.Where += ", on " + r.Backend
 	}

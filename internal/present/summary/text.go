@@ -97,6 +97,7 @@ func (f *finding) lines() []string {
 	}
 	add("repair:", r.Story().Advice)
 	add("takes:", r.Takes)
+	add("at lease:", r.AtLease)
 	if r.Seen != nil {
 		add("seen in", r.Seen.String())
 	}
