@@ -59,6 +59,8 @@ type lane struct {
 	kind    kind
 	earlier []*scenarios.Scenario // the latest last
 
+	withholds bool // its last story withholds a message
+
 	took      time.Duration // to open
 	idleSince time.Time
 }
@@ -123,7 +125,19 @@ func (l *lanes) room() int {
 			unhurried++
 		}
 	}
-	return max(1, min(l.pace.limit(l.most), l.ceiling-kept, inUse+int(free/l.size(l.usual)), ready, unhurried))
+	return max(1, min(l.paced(), l.ceiling-kept, inUse+int(free/l.size(l.usual)), ready, unhurried))
+}
+
+// paced returns how many stories the pace allows. Those that withhold a message need hardly any processor, so they
+// come on top. The caller must hold l.mu.
+func (l *lanes) paced() int {
+	n := l.pace.limit(l.most)
+	for _, one := range l.busy {
+		if one.withholds {
+			n++
+		}
+	}
+	return min(n, l.most)
 }
 
 // adapt changes the pace after a story. played is nil if the story could not be played.
@@ -151,6 +165,7 @@ func (l *lanes) play(ctx context.Context, t *explore.Trial) (*run.Played, error)
 		return nil, fmt.Errorf("in the story %q: %w", sc.Summary, err)
 	}
 	l.mu.Lock()
+	one.withholds = moves.Withholds(sc)
 	l.busy = append(l.busy, one)
 	l.mu.Unlock()
 	played, err := one.Play(sc, moves.KeyStem(sc.Key))
@@ -178,7 +193,7 @@ func (l *lanes) worthKeeping(one *lane) bool {
 // heartbeats of its own servers. The caller must hold l.mu, and discard the lanes.
 func (l *lanes) surplus() (taken []*lane) {
 	l.idle = slices.DeleteFunc(l.idle, func(one *lane) bool {
-		fits := l.open <= l.ceiling && l.memory <= l.budget && (one.kind.guest || l.open <= l.pace.limit(l.most)+spareLanes)
+		fits := l.open <= l.ceiling && l.memory <= l.budget && (one.kind.guest || l.open <= l.paced()+spareLanes)
 		if fits || l.worthKeeping(one) {
 			return false
 		}
@@ -261,6 +276,7 @@ func (l *lanes) openLane(k kind) (_ *run.Lane, err error) {
 
 // host returns the servers that guests share. It starts them unless they are running.
 func (l *lanes) host(o run.Options) (*run.Host, error) {
+	o.TTL = l.usual.lease // the servers must grant the shortest lease of their guests
 	l.hosting.Lock()
 	defer l.hosting.Unlock()
 	if n := len(l.hosts); n > 0 && l.hosts[n-1].Err() == nil {

@@ -75,9 +75,10 @@ func newLayout(lock moves.Lock, usual run.Spec, shares bool, f footprint, most i
 }
 
 // kindOf returns the kind of lane on which a case is played. A story gets a longer lease if it needs
-// protection from a busy machine, so it gets its own servers too.
+// protection from a busy machine, so it gets its own servers too. One that withholds a message needs none.
 func (l *layout) kindOf(c explore.Case) kind {
-	guest := l.usual.guest && c.Spec.TTL == l.usual.lease && !l.lock.NeedsOwnServers(c.Scenario)
+	protected := c.Spec.TTL != l.usual.lease && !moves.Withholds(c.Scenario)
+	guest := l.usual.guest && !protected && !l.lock.NeedsOwnServers(c.Scenario)
 	return kind{c.Spec.TTL, c.Spec.Nodes, guest}
 }
 
@@ -100,6 +101,17 @@ func (l *layout) yields(c explore.Case, inProgress []explore.Case) bool {
 	if k == l.usual {
 		return false
 	}
-	most := max(1, min(l.most/4, int(l.budget/2/l.size(k))))
+	share := l.most / 4
+	if moves.Withholds(c.Scenario) { // they wait for so long that the search would end with them
+		share = l.most / 2
+	}
+	most := max(1, min(share, int(l.budget/2/l.size(k))))
 	return len(slices.DeleteFunc(inProgress, func(other explore.Case) bool { return l.kindOf(other) != k })) >= most
+}
+
+// replays returns how many replays at the production lease may be in progress. They wait even more than stories do,
+// and the lanes are idle for most of that time, so the replays get twice their memory.
+func (l *layout) replays() int {
+	fitting := 2 * (l.budget / l.size(kind{nodes: l.usual.nodes}))
+	return int(min(fitting, int64(l.ceiling), 2*int64(l.most)))
 }

@@ -83,18 +83,19 @@ func (o Options) Test(ctx context.Context, t *explore.Test) error {
 // search is the stories of one subject and seed.
 type search struct {
 	Options
-	test    *explore.Test
-	subject run.Spec
-	spec    run.Spec // the same, with the lease
-	keys    *rand.Rand
-	lock    moves.Lock
-	lanes   *lanes // nil in virtual time
-	endings moves.Endings
-	plan    *moves.Plan
-	gate    *moves.Coverage // of the plan before it was extended; nil until then
-	played  bool
-	decided bool // a finding is more than inconclusive
-	crowded bool // see verdict.Crowded
+	test     *explore.Test
+	subject  run.Spec
+	spec     run.Spec // the same, with the lease
+	keys     *rand.Rand
+	lock     moves.Lock
+	lanes    *lanes // nil in virtual time
+	endings  moves.Endings
+	timeouts timeouts
+	plan     *moves.Plan
+	gate     *moves.Coverage // of the plan before it was extended; nil until then
+	played   bool
+	decided  bool // a finding is more than inconclusive
+	crowded  bool // see verdict.Crowded
 }
 
 func (s *search) virtual() bool { return s.spec.Runtime == run.VirtualRuntime }
@@ -126,6 +127,7 @@ func (s *search) run(ctx context.Context) (err error) {
 	}
 	s.lock.OneService = s.spec.OneService()
 	s.plan = moves.NewPlan(s.lock, s.spec.Seed)
+	s.plan.LearnOpening(trace)
 	flawed := opening.Run.Status == reports.Violation && len(s.lock.Assumed) == 0 && opening.Doubts&explore.Slow == 0
 	if flawed {
 		t.Announce(opening)
@@ -133,7 +135,7 @@ func (s *search) run(ctx context.Context) (err error) {
 
 	kind := explore.Kind{
 		Rules: rules, Next: s.next, Prepare: s.prepare, Room: func() int { return virtualRoom }, Assess: s.assess, Learn: s.learn,
-		Smaller: passes, Standalone: standalone, Conclude: s.conclude,
+		Smaller: passes, Standalone: standalone, Conclude: s.conclude, Production: s.production(),
 	}
 	if flawed { // the plan has the same story, and shows its flaw better
 		opening.Run.Seen, kind.Fallback = &reports.Rate{Hits: 1, Runs: 1}, opening
@@ -200,11 +202,18 @@ func (s *search) nodesFor(sc *scenarios.Scenario) int {
 }
 
 func (s *search) next(m explore.Moment) (explore.Case, bool) {
+	switch {
+	case s.timeouts.obstacle != "":
+		s.plan.FitInto(0)
+	case !s.virtual():
+		s.plan.FitInto(m.Left)
+	}
 	story := s.plan.Next(m.Limit)
 	if story == nil && m.Idle && m.Left > 0 && s.test.Budget > 0 && s.played && !(s.test.FailFast && s.decided) {
 		s.gate = cmp.Or(s.gate, new(s.plan.Coverage()))
 		for end := time.Now().Add(m.Left); story == nil && time.Now().Before(end); story = s.plan.Next(m.Limit) {
 			s.plan.Extend()
+			s.plan.WaitLonger(m.Left)
 			s.endings.ForgetAll()
 		}
 	}
@@ -214,6 +223,10 @@ func (s *search) next(m explore.Moment) (explore.Case, bool) {
 	sc := s.plan.Scenario(story)
 	c := s.caseOf(sc, max(sc.TTL.Time, s.spec.Lease(sc)))
 	c.Takes, c.Data = story.Takes, story
+	if moves.Withholds(sc) {
+		c.Minimal, c.Optional = true, true
+		s.timeouts.open++
+	}
 	return c, true
 }
 
@@ -234,6 +247,8 @@ func traceOf(t *explore.Trial) *moves.Trace {
 
 func (s *search) assess(t *explore.Trial) {
 	switch {
+	case refusesLease(t):
+		t.Assessment = explore.Assessment{}
 	case t.Symptom == "" && !t.Fresh && !s.virtual() && (traceOf(t).Late() || verdict.MayHideStuckLock(t.Run.History)):
 		t.Doubts |= explore.Late
 	case t.Symptom != "" && t.Shared && !s.lanes.usual.guest: // it began before the sharing ended
@@ -251,6 +266,9 @@ func (s *search) assess(t *explore.Trial) {
 
 func (s *search) learn(t *explore.Trial) {
 	story := t.Data.(*moves.Story)
+	if moves.Withholds(t.Scenario) {
+		s.learnTimeouts(t)
+	}
 	if t.Fate == explore.Failed && t.NeedsNeighbours() {
 		s.lanes.stopSharing() // a client may harm the locks of others, which only a story of its own shows well
 	}
@@ -280,6 +298,7 @@ func (s *search) conclude(t *explore.Total) {
 	if t.Reasons == nil && !s.crowded && (s.lock.Permits > 1 || slices.Contains(s.lock.Can, client.CanShare)) {
 		t.Reasons = []string{"the lock never had as many holders at once as it declares that it allows"}
 	}
+	t.Timeouts, t.Skipped = s.timeouts.describe()
 	if names := undeclared(s.lock); len(names) > 0 {
 		t.Skipped = append(t.Skipped, "the capabilities "+strings.Join(names, ", ")+" (the client does not declare them)")
 	}

@@ -77,7 +77,7 @@ var flaws = []struct{ kind, property, needs string }{
 	{"actors", "lease", "nodes: {A2: A}"},
 	{"reentrant", "lease", "re-enter"},
 	{"semaphore", "lease", "linger"},
-	{"shared", "lease", "try-shared"},
+	{"shared", "lease", "-shared"},
 	{"shutdown", "liveness", "shut-down"},
 	{"two steps", "lease", ""},
 }

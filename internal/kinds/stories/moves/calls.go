@@ -20,6 +20,14 @@ type call struct {
 	then   func(history.Event)
 }
 
+// request is one request of a call.
+type request struct {
+	sent time.Time
+	wait time.Duration // for how long the client may wait for the lock
+	done chan struct{}
+	ok   bool // valid when done is closed
+}
+
 // apply passes on the answers of a call that is done, in order.
 func (c *call) apply() {
 	if c.before != nil {
@@ -50,15 +58,26 @@ func (p *player) begin(i int, work func(asker) history.Event, then func(history.
 		c.answer = work(func(r client.Request) history.Event {
 			if r.F == history.Write {
 				r.Value = fmt.Sprintf("%s-%d", m.name, p.written.Add(1))
+			} else {
+				r.Timeout = p.callLimit.Milliseconds()
 			}
 			m.asked.Store(new(time.Now()))
+			open := &request{sent: time.Now(), wait: time.Duration(r.Wait) * time.Millisecond, done: make(chan struct{})}
+			m.pending.Store(open)
+			defer close(open.done)
+			defer m.pending.Store(nil)
 			pending, err := a.Invoke(p.ctx, r)
 			if err != nil {
 				return history.Event{} // collect finds out why
 			}
+
 			answer, err := pending.Wait(p.ctx)
 			if err != nil {
 				return history.Event{}
+			}
+			open.ok = answer.Type == history.OK
+			if r.F == history.Acquire && open.ok {
+				p.lastGranted.Store(m)
 			}
 			if r.Wait > 0 {
 				m.asked.Store(new(time.Now()))
@@ -180,7 +199,7 @@ func (p *player) collect() {
 
 // repeat returns work that makes a request until it succeeds or the time is over.
 func (p *player) repeat(r client.Request, within time.Duration) func(asker) history.Event {
-	end, pause := time.Now().Add(within), p.leases(tryPause)
+	end, pause := time.Now().Add(within), p.briefly(tryPause)
 	return func(ask asker) history.Event {
 		for {
 			last := !time.Now().Before(end)

@@ -63,7 +63,17 @@ func (p *Plan) Scenario(s *Story) *scenarios.Scenario {
 		if e.move.delicate && !p.lock.Virtual {
 			sc.TTL.Time = LongLease
 		}
+		if e.withholds() {
+			sc.TTL.Time = LeaseSurviving(p.patience)
+		}
 		sc.Moves = append(sc.Moves, m)
+		for _, name := range e.sequel {
+			next := scenarios.Move{Name: name}
+			if !find(name).general {
+				next.Client = m.Client
+			}
+			sc.Moves = append(sc.Moves, next)
+		}
 	}
 	return sc
 }

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/sys/registry"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -26,6 +27,7 @@ func Check(sc *scenarios.Scenario) error {
 	for _, k := range faultsAtMessages() {
 		kinds = append(kinds, k.Name)
 	}
+	kinds = append(kinds, record.Withhold)
 	for n, m := range sc.Moves {
 		wrong := func(format string, args ...any) {
 			errs = append(errs, scenarios.Error{File: sc.File, Line: m.Line, Msg: fmt.Sprintf(format, args...)})

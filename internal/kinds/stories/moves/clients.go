@@ -21,6 +21,12 @@ const (
 
 func (p *player) leases(n float64) time.Duration { return time.Duration(n * float64(p.lease)) }
 
+// briefly is leases for a time that need not grow with a long lease. Some flaws last for a fixed time, such as one
+// tick of a library's timer, and a story that looked less often would miss them.
+func (p *player) briefly(n float64) time.Duration {
+	return time.Duration(n * float64(min(p.lease, LongLease)))
+}
+
 // grace is how long a lock that should be free may still be refused. Some servers look for expired
 // leases and ended sessions only now and then.
 func (p *player) grace() time.Duration { return p.lease/2 + time.Second }
@@ -189,7 +195,7 @@ func (p *player) pass(halves int) {
 		if !p.rehearsing() && !p.can(client.CanLease) {
 			p.renewAll() // no lease is meant to end
 		}
-		p.idle(p.leases(halfLease), nil)
+		p.idle(p.lease/2+p.briefly(halfLease-0.5), nil)
 	}
 }
 

@@ -39,6 +39,13 @@ func (p *Plan) lacks(sc *scenarios.Scenario) *scenarios.Move {
 		if e == nil {
 			return &sc.Moves[i]
 		}
+		var rest []string
+		for _, later := range sc.Moves[i+1:] {
+			rest = append(rest, later.Name)
+		}
+		if slices.ContainsFunc(n.edges, func(x *edge) bool { return x.plain == e.plain && x.at == e.at && slices.Equal(x.sequel, rest) }) {
+			return nil
+		}
 		n = e.to
 	}
 	return nil

@@ -218,13 +218,10 @@ func (p *player) useTurn(i int, slowly bool) {
 	if p.seats[i].grants == 0 {
 		return
 	}
-	if p.can(client.CanRenew) {
-		p.renew(i)
+	p.use(i)
+	if p.timeouts != nil { // the lease is too long to wait for
+		return
 	}
-	if p.can(client.CanCheck) {
-		p.check(i)
-	}
-	p.probe()
 	if p.cast[i].hasLost && !p.cast[i].familiar && p.can(client.CanKeep) {
 		p.pass(2)
 		p.probe()
@@ -243,10 +240,7 @@ func (p *player) takeTurns() {
 		if p.seats[i].health == down {
 			p.start(i)
 		}
-		within := p.patience()
-		if !p.take(i, false, within) && p.seats[i].health != down {
-			p.fail(record.Inconclusive(fmt.Errorf("%s did not get the free lock within %v", p.cast[i].name, within)))
-		}
+		p.takeFree(i)
 		p.useTurn(i, n == players-1 && p.broken && !p.allFamiliar())
 		p.vacate()
 	}
@@ -257,4 +251,39 @@ func (p *player) takeTurns() {
 		p.mend(i)
 	}
 	p.regainMinority(0)
+}
+
+// takeFree lets a client ask for the free lock until it has it. Otherwise the story ends, after an attempt by
+// another client, which shows whether the lock or the client is stuck.
+func (p *player) takeFree(i int) {
+	within := p.patience()
+	if p.take(i, false, within) || p.seats[i].health == down {
+		return
+	}
+	for _, rival := range p.rivalsOf(i) {
+		if p.cast[rival] != p.lastGranted.Load() && rival != p.mover {
+			p.take(rival, false, 0)
+			break
+		}
+	}
+	p.fail(record.Inconclusive(fmt.Errorf("%s did not get the free lock within %v", p.cast[i].name, within)))
+}
+
+// goFirst gives a client its turn before all others, whose requests might mend what a fault has done to it.
+func (p *player) goFirst(i int) {
+	p.unknown = true
+	if p.rehearsing() {
+		return
+	}
+	p.recover()
+	p.vacate()
+	if p.stopped() || p.seats[i].health == down {
+		return
+	}
+	p.left = seat{}
+	p.takeFree(i)
+	if p.seats[i].grants > 0 {
+		p.use(i)
+	}
+	p.vacate()
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -60,8 +61,10 @@ func (p *player) noteExperiences(m scenarios.Move) {
 
 // claimExperiences decides which players get the slow parts of the ending.
 func (p *player) claimExperiences(e *Endings, sc *scenarios.Scenario) {
+	// A story that withholds a message has a long lease. It waits for background work only if it has disturbed that.
+	hasty := slices.ContainsFunc(sc.Moves, func(m scenarios.Move) bool { return m.At.Fault == record.Withhold && !find(m.Name).background })
 	for _, c := range p.cast[:players] {
-		c.familiar = !e.claim(c.experience, sc)
+		c.familiar = hasty || !e.claim(c.experience, sc)
 	}
 }
 

@@ -17,6 +17,7 @@ func (p *player) inject(f fault, with map[string]string, on []string, marks ...s
 	injected, err := p.stage.Inject(p.ctx, f.kind, with, on, marks...)
 	p.fail(err)
 	p.broken = p.broken || f != pause && f != clock
+	p.calmSince = time.Now()
 	return injected
 }
 
@@ -24,6 +25,7 @@ func (p *player) inject(f fault, with map[string]string, on []string, marks ...s
 func (p *player) heal(f *stage.Fault) {
 	if f != nil {
 		p.fail(p.stage.Heal(p.ctx, f))
+		p.calmSince = time.Now()
 	}
 }
 

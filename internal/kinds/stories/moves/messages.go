@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/wire"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -19,7 +20,7 @@ func (p *player) follow(m scenarios.Move, move func()) (_ []scenarios.Message, m
 	traffic := p.stage.Follow(m.Client, m.At.Message())
 	p.retried = false
 	if traffic != nil && m.At != (scenarios.At{}) {
-		p.hits, p.atHit = traffic.Hit, func(h wire.Hit) { p.disturb(p.index(m.Client), m.At, h) }
+		p.hits, p.atHit = traffic.Hit, func(h wire.Hit) { p.disturb(m, h) }
 	}
 	move()
 	hit := p.wasHit()
@@ -58,7 +59,8 @@ func worthDisturbing(all []wire.Message) []scenarios.Message {
 }
 
 // disturb does what a move says while its message is held back.
-func (p *player) disturb(i int, at scenarios.At, h wire.Hit) {
+func (p *player) disturb(made scenarios.Move, h wire.Hit) {
+	i, at := p.index(made.Client), made.At
 	defer h.Release()
 	p.unknown = true
 	if at.By != "" {
@@ -76,6 +78,10 @@ func (p *player) disturb(i int, at scenarios.At, h wire.Hit) {
 	}
 	p.escalate(reports.OrdinaryFault)
 	h.Fault, p.broken, p.cast[i].mayLose = at.Fault, true, true
+	if at.Fault == record.Withhold {
+		p.withhold(i, made, h)
+		return
+	}
 	f, err := p.stage.InjectAt(p.ctx, h)
 	p.fail(err)
 	if f == nil {

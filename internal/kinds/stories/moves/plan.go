@@ -2,10 +2,13 @@ package moves
 
 import (
 	"cmp"
+	"fmt"
 	"math/rand/v2"
 	"slices"
+	"time"
 
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -22,6 +25,9 @@ type Plan struct {
 	lock   Lock
 	rng    *rand.Rand
 	weight int
+
+	patience time.Duration // for which stories withhold a message
+	hurried  bool          // no time is left for such stories
 
 	nodes     map[state]*node
 	starts    []*node
@@ -58,7 +64,8 @@ type edge struct {
 	plain    *pair // the pair of situation and move
 	pair     *pair // the same, unless a message is disturbed
 	at       scenarios.At
-	rival    int // who overtakes, if at says so
+	rival    int      // who overtakes, if at says so
+	sequel   []string // the moves that follow, and end the story
 	takes    reports.Gravity
 }
 
@@ -82,6 +89,7 @@ type pair struct {
 
 	covered, claimed bool // claimed means that a story in progress is meant to cover it
 	again            bool // it is to be covered once more
+	outwaited        bool // its client never gave up on the withheld message
 	// The lock may differ from the ideal one. These count the stories in which the move did not
 	// happen, and in which it did and did not lead to the expected situation.
 	absent, followed, strayed int
@@ -105,6 +113,13 @@ func (e *edge) leads() bool {
 
 func (e *edge) injects() bool { return e.move.fault != fault{} }
 
+func (e *edge) withholds() bool { return e.at.Fault == record.Withhold }
+
+// alone reports whether the edge gets the shortest story that leads to it.
+func (e *edge) alone() bool {
+	return e.move.delicate || e.move.alone || e.sequel != nil || e.withholds()
+}
+
 // calm reports whether the cheapest path to a state has no fault.
 func (n *node) calm() bool { return n.via == nil || !n.via.injects() && n.via.from.calm() }
 
@@ -122,7 +137,7 @@ func (e *edge) duration() int {
 // NewPlan returns the plan of the gate for a lock.
 func NewPlan(l Lock, seed int64) *Plan {
 	p := &Plan{
-		lock: l, rng: rand.New(rand.NewPCG(uint64(seed), 0)), weight: gateWeight,
+		lock: l, rng: rand.New(rand.NewPCG(uint64(seed), 0)), weight: gateWeight, patience: UsualPatience,
 		pairs: map[string]*pair{}, themes: map[theme]*bool{}, messages: map[string][]scenarios.Message{},
 	}
 	p.build()
@@ -175,9 +190,33 @@ func (p *Plan) build() {
 				}
 				n.edges = append(n.edges, e)
 				p.disturb(e)
+				for _, sequel := range m.sequels {
+					p.addSequel(e, next, sequel)
+				}
 			}
 		}
 	}
+}
+
+// addSequel adds a copy of an edge after which some moves follow, if the lock has them. after is where the edge leads.
+func (p *Plan) addSequel(plain *edge, after state, sequel []string) {
+	e := *plain
+	for _, name := range sequel {
+		from, m, who := ideal{Lock: &p.lock, state: after}, find(name), e.who
+		if m.general {
+			who = -1
+		}
+		if !from.allows(m, who) {
+			return
+		}
+		var takes reports.Gravity
+		after, takes = rehearse(from, m, who)
+		e.takes = max(e.takes, takes)
+	}
+	e.to, e.sequel = nil, sequel
+	e.pair = p.pairOf(&e, fmt.Sprintf("%s, then %v", plain.pair.name, sequel), plain.pair.move)
+	e.pair.of = plain.pair.of
+	e.from.edges = append(e.from.edges, &e)
 }
 
 // movers returns who may make a move. Of clients that are alike, the first stands for all.
@@ -251,31 +290,48 @@ type Story struct {
 // take least come first, and none takes as much as limit. Among those that take the same, each theme
 // gets a story before any gets a second one, the quickest first. Next returns nil if there is no story
 // now; one in progress may yet add some.
+//
+// In real time, stories that withhold a message come before all others, because they mostly wait.
 func (p *Plan) Next(limit reports.Gravity) *Story {
 	var wanted *edge
-	best := rank{path: path{takes: limit}}
-	for _, n := range p.reach() {
-		if n.takes > best.takes {
-			continue
-		}
-		for _, e := range n.edges {
-			if e.takes <= best.takes && e.pair.open() && e.rank().before(best) {
-				wanted, best = e, e.rank()
-			}
-		}
+	if !p.hurried && !p.lock.Virtual {
+		wanted = p.bestEdge(limit, (*edge).withholds)
+	}
+	if wanted == nil {
+		wanted = p.bestEdge(limit, func(e *edge) bool { return !p.hurried || !e.withholds() })
 	}
 	if wanted == nil {
 		return nil
 	}
-	s := &Story{Takes: best.takes}
+	s := &Story{Takes: wanted.path().takes}
 	for e := wanted; e != nil; e = e.from.via {
 		s.edges = slices.Insert(s.edges, 0, e)
+	}
+	if wanted.withholds() { // the plan must not wait that long for what the earlier moves teach
+		s.claim(wanted.pair)
+		return s
 	}
 	for _, e := range s.edges {
 		s.claim(e.pair)
 	}
 	p.extend(s)
 	return s
+}
+
+// bestEdge returns the open edge with the best rank that meets a condition and takes less than limit, or nil.
+func (p *Plan) bestEdge(limit reports.Gravity, condition func(*edge) bool) (wanted *edge) {
+	best := rank{path: path{takes: limit}}
+	for _, n := range p.reach() {
+		if n.takes > best.takes {
+			continue
+		}
+		for _, e := range n.edges {
+			if e.takes <= best.takes && condition(e) && e.pair.open() && e.rank().before(best) {
+				wanted, best = e, e.rank()
+			}
+		}
+	}
+	return wanted
 }
 
 // rank says how soon an edge gets a story.
@@ -352,7 +408,7 @@ func (p *Plan) choose(n *node, most reports.Gravity, goOn bool) *edge {
 	if n.takes > most {
 		return nil
 	}
-	untried := func(e *edge) bool { return e.takes <= most && e.pair.open() && !e.move.delicate }
+	untried := func(e *edge) bool { return e.takes <= most && e.pair.open() && !e.alone() }
 	return cmp.Or(pick(p.rng, n.edges, func(e *edge) bool { return untried(e) && e.leads() == goOn }), pick(p.rng, n.edges, untried))
 }
 
@@ -379,12 +435,34 @@ func (s *Story) followed(t *Trace) (n int) {
 	return n
 }
 
+// joinSequel returns a trace in which the last edge of the story has happened only if its sequel has.
+func (s *Story) joinSequel(t *Trace) *Trace {
+	n := len(s.edges)
+	if len(t.Moves) < n {
+		return t
+	}
+	joined := *t
+	joined.Moves = slices.Clone(t.Moves[:n])
+	last, sequel := &joined.Moves[n-1], t.Moves[n:]
+	last.Missed = last.Missed || len(sequel) < len(s.edges[n-1].sequel)
+	for _, m := range sequel {
+		last.Missed = last.Missed || m.Pair == ""
+		last.Late = last.Late || m.Late
+	}
+	return &joined
+}
+
 // Learn ends a story, and covers the pairs that happened as planned. If a move was late, the first pair
 // that is left stays missing for good: the caller has tried longer leases. But if the story was made for
 // another pair, its earlier moves may have used up the lease, so the pair gets further stories.
 func (p *Plan) Learn(s *Story, t *Trace) {
 	s.unclaim()
+	t = s.joinSequel(t)
 	n := s.followed(t)
+	if last := s.edges[len(s.edges)-1]; last.withholds() {
+		last.pair.learnPatience(t, n == len(s.edges))
+		return
+	}
 	for i, e := range s.edges[:n] {
 		heard := p.learnMessages(e, t.Moves[i].Messages)
 		e.pair.covered = e.pair.covered || heard

@@ -33,6 +33,16 @@ func (p *Plan) learnMessages(seen *edge, messages []scenarios.Message) bool {
 	return true
 }
 
+// LearnOpening learns the messages of the first acquire from the trace of the [Opening]. Later acquires of a lock may
+// send others, as when its row exists.
+func (p *Plan) LearnOpening(t *Trace) {
+	for _, e := range p.starts[0].edges {
+		if len(t.Moves) > 0 && t.Moves[0].Messages != nil && e.pair.name == t.Moves[0].Pair {
+			p.learnMessages(e, t.Moves[0].Messages)
+		}
+	}
+}
+
 // teaches reports whether the plan disturbs the messages of an edge. The disturbance adds to the
 // weight of its situation, and stands in for all other faults.
 func (p *Plan) teaches(e *edge) bool {
@@ -118,7 +128,13 @@ func (p *Plan) addFaults(plain *edge, at scenarios.At, path string) {
 		e.pair = p.pairOf(&e, fmt.Sprintf("%s at%s of %s when %s, taken %v", k.Name, path, e.move.name, own, m.taken()), k.Name+" at a message")
 		e.pair.of = e.move.name
 		e.from.edges = append(e.from.edges, &e)
+		if k.AtMessage.Instant { // during a longer fault, another client takes the lock
+			after := m.state
+			after.unknown = true
+			p.addSequel(&e, after, []string{goFirst})
+		}
 	}
+	p.addWithholding(plain, at, path)
 }
 
 // redundant reports whether another fault has nearly the same effect at a message.

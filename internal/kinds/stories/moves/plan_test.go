@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/lockcheck/lockcheck/internal/client"
 	_ "github.com/lockcheck/lockcheck/nemesis/network"
@@ -30,6 +31,9 @@ func perfect(s *Story) *Trace {
 			made.Messages = append(made.Messages, scenarios.Message{To: "s1", Command: command, Number: 1}, scenarios.Message{From: "s1", Command: command, Number: 1})
 		}
 		t.Moves = append(t.Moves, made)
+		for _, name := range e.sequel {
+			t.Moves = append(t.Moves, Made{Pair: name})
+		}
 	}
 	return t
 }
@@ -57,7 +61,7 @@ func TestDelicateMovesGetTheirShortestStoryAndInRealTimeALongLease(t *testing.T)
 			if delicate {
 				got = append(got, strings.Trim(strings.ReplaceAll(fmt.Sprintf("%q", sc.Moves), `" "`, ", "), `["]`))
 			}
-			if (sc.TTL.Time > 0) != (delicate && !l.Virtual) {
+			if (sc.TTL.Time > 0) != (delicate && !l.Virtual || Withholds(sc)) {
 				t.Fatalf("seed %d: wrong minimum lease %v for the moves %v", seed, sc.TTL.Time, sc.Moves)
 			}
 		}
@@ -196,6 +200,7 @@ func TestMistakesInMoves(t *testing.T) {
 
 func TestStoriesThatTakeLessComeFirst(t *testing.T) {
 	p, last := NewPlan(lockWith("lease renew wait"), 1), reports.NoFault
+	p.FitInto(0)
 	seen := map[string]reports.Gravity{}
 	playAll(t, p, func(s *Story) *Trace {
 		if s.Takes < last && s.edges[len(s.edges)-1].at == (scenarios.At{}) { // the plan learns messages as it goes
@@ -223,12 +228,13 @@ func TestStoriesThatTakeLessComeFirst(t *testing.T) {
 
 func TestEachThemeGetsAStoryBeforeAnyGetsASecond(t *testing.T) {
 	p := NewPlan(lockWith("lease renew wait"), 1)
+	p.FitInto(0)
 	for {
 		var untold []*edge
 		best := path{takes: reports.Narrow}
 		for _, n := range p.reach() {
 			for _, e := range n.edges {
-				if *e.pair.told {
+				if *e.pair.told || e.withholds() {
 					continue
 				}
 				if untold = append(untold, e); e.path().better(best) {
@@ -263,5 +269,31 @@ func TestALateMoveCoversNothing(t *testing.T) {
 	}
 	if c := p.Coverage(); c.Missing["start"] == 0 || c.Unreachable > 0 {
 		t.Errorf("%+v", c)
+	}
+}
+
+func TestEachCallIsWithheldFirstAndAgainOnlyIfItsClientNeverGaveUp(t *testing.T) {
+	p := NewPlan(lockWith("lease wait"), 1)
+	opening := perfect(&Story{edges: p.starts[0].edges[:1]})
+	p.LearnOpening(opening)
+	play := func(s *Story) *Trace {
+		trace, last := perfect(s), s.edges[len(s.edges)-1]
+		if last.withholds() && last.move.name == "release" {
+			trace.Timeouts = []Timeout{{Reaction: StillWaited}}
+		}
+		return trace
+	}
+	all := playAll(t, p, play)
+	if !Withholds(all[0]) || all[0].TTL.Time != 14*time.Second {
+		t.Errorf("the first story is %v, with a lease of %v", all[0].Moves, all[0].TTL)
+	}
+	withheld := slices.DeleteFunc(all, func(sc *scenarios.Scenario) bool { return !Withholds(sc) })
+	if len(withheld) != 8 {
+		t.Errorf("%d stories withhold the four messages of an acquire and a release", len(withheld))
+	}
+	p.WaitLonger(2 * time.Minute)
+	again := playAll(t, p, play)
+	if len(again) != 4 || again[0].Moves[1].Name != "release" || again[0].TTL.Time != 40*time.Second {
+		t.Errorf("%d stories wait longer: %v", len(again), again)
 	}
 }

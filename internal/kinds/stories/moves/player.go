@@ -36,6 +36,9 @@ type player struct {
 	calls   sync.WaitGroup
 	written atomic.Int64
 
+	callLimit   time.Duration          // see client.Request.Timeout
+	lastGranted atomic.Pointer[member] // the client that got a lock last
+
 	minorityFault *stage.Fault
 	broken        bool // a fault has hit links or servers
 	late          bool // see Made
@@ -44,6 +47,8 @@ type player struct {
 	mover         int  // the client that moved last
 	takes         reports.Gravity
 	pauses        sleep.Pauses
+	timeouts      []Timeout // of the withheld messages
+	calmSince     time.Time // when a fault last began or ended
 	leftSince     time.Time // when the lease of state.left began
 	err           error
 
@@ -58,6 +63,7 @@ type member struct {
 	open    *call                     // nil if it has no request
 	fault   *stage.Fault              // the one that its health stands for
 	asked   atomic.Pointer[time.Time] // see begin
+	pending atomic.Pointer[request]   // nil while the client owes no answer
 	since   time.Time                 // when its lease began
 	mayLose bool                      // something has disturbed its grant
 	hasLost bool                      // it has released a lock that it had lost
@@ -81,6 +87,9 @@ func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario, endings *
 	}
 	p.Lock, p.together = DescribeLock(s, sc.Clients[0]), s.NodeOf(sc.Clients[0]) == s.NodeOf(sc.Clients[1])
 	p.byHand = sc.Source != nil
+	if s.Lease > LongLease && !Withholds(sc) { // a deadline of our own kits must not save a client from a long fault
+		p.callLimit = 3 * s.Lease
+	}
 	trace := Trace{Lock: *p.Lock}
 	p.noteTakes()
 	p.warmUp()
@@ -90,10 +99,11 @@ func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario, endings *
 		}
 		trace.Moves = append(trace.Moves, p.make(m))
 	}
-	trace.Outlived = p.outlived
+	trace.Outlived, trace.Timeouts = p.outlived, p.timeouts
 	record.Note(s.Events, history.Event{F: traceEvent, Value: record.Encode(trace)})
 	p.claimExperiences(endings, sc)
 	p.finish()
+	p.awaitHangs()
 	return cmp.Or(context.Cause(ctx), p.err)
 }
 
@@ -173,7 +183,7 @@ func (p *player) unanswered() bool {
 
 // ready reports whether a move can be made now.
 func (p *player) ready(m *move, who int) bool {
-	return (m.name == BeginAgain || !p.unanswered()) && p.allows(m, who)
+	return (m.settles || !p.unanswered()) && p.allows(m, who)
 }
 
 // step makes a move, and lets waiters have the lock if it has become free.

@@ -69,15 +69,10 @@ func (p *player) dieSharing(i int) {
 // outlive keeps a lock in use until the grant of a dead client must be gone. The use must not have extended
 // that grant, so other clients must then get the permits that are left, or a writer the lock.
 func (p *player) outlive(i int) {
-	end, shared := time.Now().Add(verdict.Patience(p.lease, false)), p.seats[i].shared
+	end := time.Now().Add(verdict.Patience(p.lease, false))
 	for last := false; !last && p.seats[i].grip.stands() && !p.stopped(); last = time.Now().After(end) {
 		p.idle(p.leases(renewPause), nil)
-		if p.mustRenew(p.seats[i]) {
-			p.renew(i)
-		} else if p.lapses(p.seats[i]) {
-			p.release(i)
-			p.try(i, shared)
-		}
+		p.stay(i)
 	}
 	if p.Permits > 1 {
 		return // the probe after each move takes all free permits
@@ -139,10 +134,11 @@ func (p *player) startWithoutServers(i int, harm func()) {
 	harm()
 	p.seats[i].health = down
 	began := time.Now()
-	starting, cancel := context.WithTimeout(p.ctx, checker.Recovery)
+	within := checker.Recovery + 2*p.stage.Client(p.cast[i].name).StartCost()
+	starting, cancel := context.WithTimeout(p.ctx, within)
 	defer cancel()
 	if p.stopped() || p.stage.StartAgain(starting, p.cast[i].name) != nil {
-		p.pauses.Add(began, checker.Recovery)
+		p.pauses.Add(began, within)
 		p.start(i)
 		return
 	}

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/lockcheck/lockcheck/internal/client"
 )
@@ -25,6 +26,8 @@ type Lock struct {
 	// OneService means that a client may ask any of the servers, and gets the same answer.
 	OneService bool     `json:"-"`
 	Faults     []string `json:"faults,omitempty"` // see fault.id
+
+	ProductionTTL time.Duration `json:"production_ttl_ns,omitempty"` // as the adapter states it, or 0
 }
 
 func (l *Lock) can(capability string) bool { return slices.Contains(l.Can, capability) }

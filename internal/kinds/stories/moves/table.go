@@ -17,6 +17,12 @@ type move struct {
 	strains       bool   // it may use up the servers' connections, or overload the machine
 	delicate      bool   // a busy machine can hide the flaws that the move finds, so the move gets its own story and LongLease
 	leaks         bool   // a client may fail to start, and only the end of a process cleans up after that
+	settles       bool   // it waits for the open requests itself
+	alone         bool   // earlier moves could hide what the move finds, so it gets its own story
+
+	// sequels are moves of the same client, or general ones. Each list gets a story in which it follows this move.
+	sequels [][]string
+
 	// cost keeps a slow move out of unusual situations: it adds to their weight.
 	cost int
 	// talks means that the plan disturbs each message of the move, and overtakes that others may
@@ -122,10 +128,8 @@ func init() {
 			do:   (*player).forget,
 		}, {
 			name: "keep", summary: "keeps the lock for two leases, and renews it if it must", cost: 1, talks: true, background: true, inProcess: true,
-			when: func(m *ideal, a seat) bool {
-				return a.grip == holds && a.health.connected() && (!m.lapses(a) || m.can(client.CanRenew))
-			},
-			do: (*player).keep,
+			when: canKeep,
+			do:   (*player).keep,
 		}, {
 			name: "take-more", summary: "takes two more locks with similar names, and holds them until just after it has released the first", cost: 1, inProcess: true,
 			when: func(m *ideal, a seat) bool { return a.grip == holds && a.past == plain && a.health.connected() },
@@ -146,6 +150,47 @@ func init() {
 			name: "contend", summary: "all clients take turns at the lock as fast as they can", general: true, cost: 2, inProcess: true,
 			when: func(m *ideal, _ seat) bool { return !m.taken() && len(m.askers()) == players },
 			do:   (*player).contend,
+		},
+
+		// Lasting use.
+		{
+			name: "nest", summary: "takes a second lock, releases it, and goes on to use the first", cost: 2, alone: true, inProcess: true,
+			when: holdsAlone,
+			do:   (*player).nest,
+		}, {
+			name: "chain", summary: "takes a second lock, releases the first, and goes on to use the second", cost: 2, alone: true, inProcess: true,
+			when: holdsAlone,
+			do:   (*player).chain,
+		}, {
+			name: "wait-long", summary: "waits for up to four leases while the holder stays, and then uses its grant", needs: client.CanWait, cost: 2, alone: true, inProcess: true,
+			when: facesHolder,
+			do:   (*player).waitLong,
+		}, {
+			name: "visit-often", summary: "takes and releases the free lock 32 times", cost: 3, alone: true, inProcess: true,
+			sequels: [][]string{{"try", "keep"}, {"try", "die"}, {"try", "cut", "outlast"}},
+			when:    func(m *ideal, a seat) bool { return asks(m, a) && !m.taken() && !m.some(hasReleased) },
+			also:    func(m *ideal, a seat) bool { return asks(m, a) && m.admits(false) },
+			do:      (*player).visitOften,
+		}, {
+			name: "renew-often", summary: "extends its lease 32 times in a row", needs: client.CanRenew, cost: 2, alone: true, inProcess: true,
+			sequels: [][]string{{"die"}, {"cut", "outlast"}},
+			when:    holdsAlone,
+			do:      (*player).renewOften,
+		}, {
+			name: "re-enter-often", summary: "takes and releases the lock 32 times while it holds it", needs: client.CanReentrant, cost: 2, alone: true, inProcess: true,
+			sequels: [][]string{{"keep"}, {"die"}},
+			when:    holdsAlone,
+			do:      (*player).reenterOften,
+		}, {
+			name: "give-up-often", summary: "asks 32 times for a lock that is held, and waits for a moment if it can", cost: 2, alone: true, inProcess: true,
+			sequels: [][]string{{"wait", "die"}},
+			when:    facesHolder,
+			do:      (*player).giveUpOften,
+		}, {
+			name: "queue-often", summary: "waits with all others, while each holder releases and waits again, 32 times", needs: client.CanWait, cost: 2, alone: true, inProcess: true,
+			sequels: [][]string{{"die"}},
+			when:    facesHolder,
+			do:      (*player).queueOften,
 		},
 
 		// Time.
@@ -227,6 +272,11 @@ func init() {
 			name: "mend", summary: "runs again, or reaches the servers again",
 			when: func(_ *ideal, a seat) bool { return !a.health.connected() && a.health != down },
 			do:   (*player).mend,
+		}, {
+			name: goFirst, summary: "must get the lock before any other client asks, after the faults have healed and all have released", cost: 1, settles: true, alone: true,
+			when: hasSuffered,
+			also: func(_ *ideal, a seat) bool { return a.health != down },
+			do:   (*player).goFirst,
 		},
 
 		// Servers.
@@ -250,7 +300,7 @@ func init() {
 		},
 
 		{
-			name: BeginAgain, summary: "ends the story, and begins another one with a new lock and the same processes", general: true, cost: never, inProcess: true,
+			name: BeginAgain, summary: "ends the story, and begins another one with a new lock and the same processes", general: true, cost: never, settles: true, inProcess: true,
 			when: always,
 			do:   (*player).beginAgain,
 		},
@@ -259,6 +309,9 @@ func init() {
 
 // BeginAgain is the move that joins two stories.
 const BeginAgain = "begin-again"
+
+// goFirst is the move in which a client must recover by itself.
+const goFirst = "go-first"
 
 // never is the cost of a move that no plan has.
 const never = 1000
@@ -272,8 +325,30 @@ func engaged(_ *ideal, a seat) bool  { return a.health == up && (a.grip.stands()
 func isFit(a seat) bool              { return a.grip == holds && a.health == up }
 func hasSeveral(a seat) bool         { return a.past == several }
 func isWaiting(a seat) bool          { return a.grip == waits }
+func hasReleased(a seat) bool        { return a.grip == done }
 func isApart(a seat) bool            { return a.health == apart }
 func isHarmed(a seat) bool           { return a.health != up }
+
+// canKeep reports whether a holder can keep the lock beyond its lease.
+func canKeep(m *ideal, a seat) bool {
+	return a.grip == holds && a.health.connected() && (!m.lapses(a) || m.can(client.CanRenew))
+}
+
+// holdsAlone reports whether a client has a plain grant, and no other client has to do with the lock.
+func holdsAlone(m *ideal, a seat) bool {
+	return isFit(a) && a.grants == 1 && a.past != several && m.quiet(players-1)
+}
+
+// facesHolder reports whether one undisturbed holder keeps a free client out, and the third client is free too.
+func facesHolder(m *ideal, a seat) bool {
+	return asks(m, a) && !m.admits(false) && m.some(func(holder seat) bool { return holdsAlone(m, holder) })
+}
+
+// hasSuffered reports whether a fault may have hit a living client. After a fault at a message, the state is unknown.
+func hasSuffered(m *ideal, a seat) bool {
+	lostTouch := a.health == shaken || !a.health.connected()
+	return a.health != down && (lostTouch || m.restarted || m.unknown)
+}
 
 // askers returns the clients that can ask for the lock.
 func (m *ideal) askers() (all []int) {

@@ -23,6 +23,8 @@ type Trace struct {
 	Moves []Made `json:"moves"` // fewer than the scenario has, if the story was cut short
 	// Outlived means that the lock was still refused long after an undisturbed holder's lease.
 	Outlived bool `json:"outlived,omitempty"`
+
+	Timeouts []Timeout `json:"timeouts,omitempty"`
 }
 
 // Made is a move as it happened.
@@ -37,6 +39,17 @@ type Made struct {
 
 // Late reports whether a move was late.
 func (t *Trace) Late() bool { return slices.ContainsFunc(t.Moves, func(m Made) bool { return m.Late }) }
+
+// Repeats reports whether each move that another play of the story has made happened here too, and in time.
+func (t *Trace) Repeats(other *Trace) bool {
+	happened := func(m Made) bool { return m.Pair != "" && !m.Missed }
+	for i, m := range other.Moves {
+		if happened(m) && (i >= len(t.Moves) || !happened(t.Moves[i])) {
+			return false
+		}
+	}
+	return !t.Late()
+}
 
 // TraceOf returns the trace in the history of a story, or nil if the story never began.
 func TraceOf(h *history.History) (t *Trace) {
@@ -56,6 +69,7 @@ func DescribeLock(s *stage.Stage, who string) *Lock {
 	a, servers := s.Client(who), s.Endpoints()
 	l := &Lock{Can: a.Declared(), Permits: a.Permits(), Servers: s.Servers(), Borrowed: len(s.Given) > 0, Virtual: !s.RealTime()}
 	l.Quorum = len(servers) >= 3 && !slices.ContainsFunc(servers, func(e backends.Endpoint) bool { return e.Software != servers[0].Software })
+	l.ProductionTTL = a.ProductionTTL()
 	for _, use := range s.Faults {
 		kind, err := nemesis.Find(use.Fault)
 		f, target := fault{use.Fault, use.On[0] == onServers}, who

@@ -21,7 +21,7 @@ func (p *player) wait(i int, shared bool) {
 			p.accept(i, answer, shared, waited)
 		}
 	})
-	p.idle(p.leases(tryPause), nil) // nothing shows when a server has queued a waiter
+	p.idle(p.briefly(tryPause), nil) // nothing shows when a server has queued a waiter
 }
 
 // handOver gives a free lock to those who wait for it.
@@ -58,7 +58,7 @@ func (p *player) awaitAny(clients []int, within time.Duration) bool {
 		if c := p.cast[clients[0]].open; c != nil {
 			done = c.done
 		}
-		p.idle(p.leases(tryPause), done)
+		p.idle(p.briefly(tryPause), done)
 		if slices.ContainsFunc(clients, answered) {
 			return true
 		}
@@ -66,8 +66,9 @@ func (p *player) awaitAny(clients []int, within time.Duration) bool {
 	return false
 }
 
-func (p *player) giveUp(i int) {
-	wait := p.leases(shortWait)
+func (p *player) giveUp(i int) { p.giveUpAfter(i, p.leases(shortWait)) }
+
+func (p *player) giveUpAfter(i int, wait time.Duration) {
 	p.begin(i, p.repeat(acquire(p.key, false, wait), 0), func(answer history.Event) { p.accept(i, answer, false, waited) })
 	p.idle(wait, nil)
 	p.await(i, 0)

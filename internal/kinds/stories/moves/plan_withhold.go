@@ -1,0 +1,61 @@
+package moves
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/record"
+	"github.com/lockcheck/lockcheck/reports"
+	"github.com/lockcheck/lockcheck/scenarios"
+)
+
+// addWithholding adds the edge that withholds a message. Such a story is slow, so each call of an operation counts
+// once, whatever the situation. The two stories of a call end differently. After a late request the other clients go
+// first, and find what it has left behind. After a late answer, its own client goes first.
+func (p *Plan) addWithholding(plain *edge, at scenarios.At, path string) {
+	if !slices.Contains(p.lock.Faults, "latency") {
+		return
+	}
+	e := *plain
+	e.to, e.at, e.takes = nil, at, max(e.takes, reports.OrdinaryFault)
+	e.at.Fault = record.Withhold
+	if at.From != "" {
+		e.sequel = []string{goFirst}
+	}
+	e.pair = p.pairOf(&e, fmt.Sprintf("%s at%s of %s", record.Withhold, path, e.move.operation()), record.Withhold+" at a message")
+	e.pair.of = cmp.Or(e.pair.of, e.move.name)
+	e.from.edges = append(e.from.edges, &e)
+}
+
+// learnPatience ends the story of a pair that withholds a message. Its other moves teach the plan nothing, because
+// their messages may differ with such a long lease.
+func (p *pair) learnPatience(t *Trace, asPlanned bool) {
+	switch {
+	case asPlanned:
+		p.covered = true
+		p.outwaited = slices.ContainsFunc(t.Timeouts, func(x Timeout) bool { return x.Reaction == StillWaited })
+	case t.Late():
+		p.unproved++
+	default:
+		p.absent++
+	}
+}
+
+// FitInto leaves out the stories that withhold a message, if they could not end in the time that is left.
+func (p *Plan) FitInto(left time.Duration) { p.hurried = left < p.patience+LeaseSurviving(p.patience) }
+
+// WaitLonger plans the calls again whose client never gave up, with as much patience as the time allows. A story that
+// shows a stuck lock takes nearly four times its patience.
+func (p *Plan) WaitLonger(left time.Duration) {
+	const most = 2 * time.Minute
+	patience := min(left/4, most)
+	if patience < p.patience+time.Second {
+		return
+	}
+	p.patience = patience
+	for _, one := range p.pairs {
+		one.again = one.again || one.outwaited
+	}
+}

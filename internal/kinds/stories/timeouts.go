@@ -1,0 +1,133 @@
+package stories
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
+	"github.com/lockcheck/lockcheck/internal/virtual/bubble"
+	"github.com/lockcheck/lockcheck/reports"
+)
+
+// Leases of replays. A replay lasts for several leases, so one of minutes gets a shorter stand-in.
+const (
+	longestReplay    = time.Minute
+	shortestStandIn  = 10 * time.Second
+	timeoutsPerLease = 4
+)
+
+// timeouts collects what the stories that withhold a message have shown.
+type timeouts struct {
+	seen     map[string]moves.Timeout // the longest, by call
+	open     int                      // such stories that have not ended
+	obstacle string                   // why the lock cannot play such stories, or ""
+}
+
+func (ts *timeouts) add(all []moves.Timeout) {
+	if ts.seen == nil {
+		ts.seen = map[string]moves.Timeout{}
+	}
+	for _, t := range all {
+		if t.After >= ts.seen[t.Call].After {
+			ts.seen[t.Call] = t
+		}
+	}
+}
+
+// replayLease returns the lease at which findings are judged. Beyond longestReplay, only the proportion of lease and
+// timeouts matters. A client that has not been seen to give up counts as one that waits for as long as stories do.
+func (ts *timeouts) replayLease(production time.Duration) time.Duration {
+	if production <= longestReplay {
+		return production
+	}
+	var longest time.Duration
+	if ts.open > 0 || len(ts.seen) == 0 {
+		longest = moves.UsualPatience
+	}
+	for _, t := range ts.seen {
+		longest = max(longest, t.After)
+		if t.Reaction == moves.SentAgain {
+			longest = max(longest, moves.UsualPatience)
+		}
+	}
+	standIn := max(shortestStandIn, timeoutsPerLease*longest).Round(time.Second)
+	return min(production, standIn)
+}
+
+// describe returns the reactions of the client, and what remains untested.
+func (ts *timeouts) describe() (reactions, untested []string) {
+	calls := map[moves.Timeout][]string{}
+	var alike []moves.Timeout
+	for _, call := range slices.Sorted(maps.Keys(ts.seen)) {
+		t := moves.Timeout{Reaction: ts.seen[call].Reaction, After: roughly(ts.seen[call].After)}
+		if calls[t] == nil {
+			alike = append(alike, t)
+		}
+		calls[t] = append(calls[t], call)
+	}
+	for _, t := range alike {
+		names := strings.Join(calls[t], ", ")
+		if t.Reaction == moves.StillWaited {
+			untested = append(untested, fmt.Sprintf("a timeout of %s (the client never gave up within %v; a long --budget waits longer)", names, t.After))
+		} else {
+			reactions = append(reactions, fmt.Sprintf("%s after %v (%s)", t.Reaction, t.After, names))
+		}
+	}
+	if ts.obstacle != "" {
+		untested = append(untested, "the client's timeouts, which need a long lease: "+ts.obstacle)
+	}
+	return reactions, untested
+}
+
+// roughly rounds a measured time, so that calls with the same timeout are listed together.
+func roughly(d time.Duration) time.Duration {
+	if d < 2*time.Second {
+		return d.Round(50 * time.Millisecond)
+	}
+	return d.Round(500 * time.Millisecond)
+}
+
+// learnTimeouts ends a story that withholds a message.
+func (s *search) learnTimeouts(t *explore.Trial) {
+	s.timeouts.open--
+	switch {
+	case t.Err() != nil && !errors.Is(t.Err(), bubble.ErrStopped):
+		s.timeouts.obstacle = t.Err().Error()
+	case t.Run == nil:
+	case refusesLease(t):
+		s.timeouts.obstacle = t.Run.Outline()
+	default:
+		s.timeouts.add(traceOf(t).Timeouts)
+	}
+}
+
+// refusesLease reports whether a lock that has played the opening cannot be set up with the long lease of a story
+// that withholds a message. Its lease may be fixed.
+func refusesLease(t *explore.Trial) bool {
+	return t.Optional && !t.Run.Status.Conclusive() && (t.Run.Unusable || verdict.WrongSetUp(t.Run))
+}
+
+// production returns how findings are replayed. The user's lease comes before that of the adapter.
+func (s *search) production() *explore.Production {
+	lease := cmp.Or(s.spec.ProductionTTL, s.lock.ProductionTTL)
+	p := &explore.Production{
+		Lease:       lease,
+		ReplayLease: func() time.Duration { return s.timeouts.replayLease(lease) },
+		Whole: func(failed, replay *reports.Run) bool {
+			before, now := moves.TraceOf(failed.History), moves.TraceOf(replay.History)
+			return before != nil && now != nil && now.Repeats(before)
+		},
+		Room: 1,
+	}
+	if !s.virtual() {
+		p.Room = s.lanes.replays()
+	}
+	return p
+}
