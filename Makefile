@@ -125,6 +125,7 @@ deciding: build ## check that each broken lock that we keep fails its deciding s
 	$(GOTEST) $(TESTFLAGS) -parallel 4 -count=1 -tags gate ./lab/gate
 
 # GATEFLAGS='-all -seeds 5' also plays the other correct locks, and compares all broken ones with --named.
+# GATEFLAGS='-production-ttl 30s' wants the broken locks to fail at that lease.
 # GATEFLAGS=-record replaces the deciding stories of the locks.
 gate recordings: export LOCKCHECK_LONG_TESTS := 1
 gate: export LOCKCHECK_WHOLE_SEARCHES := 1

@@ -90,6 +90,8 @@ var remedies = map[string]remedy{
 	"timed-out-wait-goes-on":             right("cancel it on the server and unlock afterwards"),
 	"dead-waiter-stays-in-queue":         right("each place in the queue an expiry"),
 
+	"retries-on-timeout": right("Make the acquire idempotent"),
+
 	"takeover_race":         right(checkDelete),
 	"reentry_without_count": right("Count the acquires"),
 	"scripts_loaded_once":   right("After NOSCRIPT"),

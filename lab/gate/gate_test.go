@@ -26,6 +26,7 @@ var (
 	firstSeed  = flag.Int("seed", 1, "the first seed")
 	seeds      = flag.Int("seeds", 1, "how many seeds each lock gets")
 	records    = flag.Bool("record", false, "replace the stories in testdata/deciding")
+	production = flag.String("production-ttl", "", "the lease at which broken locks must fail too")
 	everything = flag.Bool("all", false, "play all correct locks and all libraries, and run --named on all broken ones")
 )
 
@@ -103,16 +104,19 @@ func TestBrokenLocksFail(t *testing.T) {
 		}
 		eachSeed(t, l, func(t *testing.T, seed int) {
 			searched := l
+			if *production != "" {
+				searched.flags = append(slices.Clone(l.flags), "--production-ttl", *production)
+			}
 			if *records {
 				searched.flaw = func(r *reports.Run) bool { return l.flaw(r) && l.record(t, r) }
 			}
 			found, others := searched.search(t, "ci", "--seed", fmt.Sprint(seed))
 			if found != nil {
-				t.Logf("ci: %s; takes %s; moves: %s%s", found.Primary().Identity(), found.Takes, found.Summary, others)
+				t.Logf("ci: %s; takes %s; at lease %q; moves: %s%s", found.Primary().Identity(), found.Takes, found.AtLease, found.Summary, others)
 			} else if !slices.Contains(outOfReach, l.name) {
 				t.Errorf("ci does not show the flaw:%s", others)
 			}
-			if found != nil && !*everything {
+			if found != nil && !*everything || *production != "" {
 				return
 			}
 			out, status := l.run(t, "run", "ci", "--named", "--fail-fast", "--seed", fmt.Sprint(seed))

@@ -49,6 +49,9 @@ var cases = []lock{
 	{name: "miscounts", backend: "redis", client: python + "testdata/miscounts.py", flaw: cause(checker.NotRenewed)},
 	{name: "shared-buckets", backend: "redis", client: python + "testdata/shared_buckets.py", flaw: violated(checker.Liveness)},
 	{name: "renews-dead-readers", backend: "redis", client: python + "testdata/renews_dead_readers.py", flaw: cause(checker.KeptForDead)},
+	{name: "shedlock-1493", backend: "redis", client: python + "testdata/shedlock_1493.py", flaw: cause(checker.HolderRefused)},
+	{name: "retries-on-timeout", backend: "redis", client: python + "testdata/retries_on_timeout.py", flaw: cause(checker.StillTaken)},
+	{name: "curator-495", backend: "zookeeper", client: python + "testdata/curator_495.py", flaw: cause(checker.CallHangs)},
 }
 
 // correct has the locks that must pass. CI plays the first.
@@ -58,6 +61,9 @@ var correct = []lock{
 	{name: "release-frees-nothing", backend: "redis", client: python + "testdata/release_frees_nothing.py ok"},
 	{name: "shared-buckets", backend: "redis", client: python + "testdata/shared_buckets.py ok"},
 	{name: "renews-dead-readers", backend: "redis", client: python + "testdata/renews_dead_readers.py ok"},
+	{name: "shedlock-1493", backend: "redis", client: python + "testdata/shedlock_1493.py ok"},
+	{name: "retries-on-timeout", backend: "redis", client: python + "testdata/retries_on_timeout.py ok"},
+	{name: "curator-495", backend: "zookeeper", client: python + "testdata/curator_495.py ok"},
 	{name: "etcd-lock", backend: "etcd", client: python + "testdata/etcd_lock.py ok"},
 	{name: "python-starter", backend: "etcd", client: python + "../../clients/python/my_lock.py"},
 	{name: "redis", backend: "redis"},
