@@ -69,7 +69,8 @@ func (r *review) shown() *Trial {
 // needsReview reports whether the production lease may refute a failure.
 func (s *search) needsReview(t *Trial) bool {
 	p := s.Production
-	return p != nil && p.Lease > 0 && t.Run.TTL != p.Lease && !t.reviewed && verdict.DependsOnTime(t.Run)
+	atAnotherLease := p != nil && p.Lease > 0 && t.Run.TTL != p.Lease
+	return atAnotherLease && !t.reviewed && verdict.DependsOnTime(t.Run)
 }
 
 // hasReview reports whether a failure with the symptom of a trial has had a review.

@@ -96,7 +96,7 @@ func (p *player) await(i int, expected time.Duration) bool {
 	if p.rehearsing() {
 		return true
 	}
-	patience := answerTimeout
+	patience := answerTimeout + p.callLimit
 	if p.disturbed() {
 		patience = cmp.Or(p.hurry, p.lease)
 	}

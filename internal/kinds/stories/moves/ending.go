@@ -146,7 +146,7 @@ func (p *player) recover() {
 	}
 	for i, m := range p.cast {
 		if (i >= players || p.seats[i].grip != waits) && !p.await(i, 0) {
-			p.fail(record.Inconclusive(fmt.Errorf("%s did not answer within %v, although nothing disturbed it", m.name, answerTimeout)))
+			p.fail(record.Inconclusive(fmt.Errorf("%s did not answer within %v, although nothing disturbed it", m.name, answerTimeout+p.callLimit)))
 		}
 	}
 }
@@ -198,7 +198,7 @@ func (p *player) vacate() {
 				p.releaseOthers(i)
 			}
 		}
-		switch within := p.patience() + p.leases(longWait); {
+		switch within := p.patience() + p.leases(longWait) + p.callLimit; {
 		case p.some(func(a seat) bool { return a.grants > 0 }):
 			p.recover()
 		case len(waiting) == 0:
