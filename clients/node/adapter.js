@@ -38,7 +38,7 @@ export const lost = (key, holder = actor()) => send({ f: 'lost', key, actor: hol
 //
 // With "actors", calls of different actors run at the same time. permits makes the lock a
 // semaphore with that many permits. production_ttl_ms is the lease that the lock has in production.
-export function serve(lock, { name, version, capabilities, permits = 0, production_ttl_ms }) {
+export function serve(lock, { name, version, capabilities, permits = 0, production_ttl_ms = /** @type {number | undefined} */ (undefined) }) {
   console.log = console.error // a print by mistake must not be taken for an answer
   const semaphore = permits ? { permits, capabilities: [...new Set([...capabilities, 'semaphore'])] } : {}
   const holds = new Map() // by actor and key: the token, and how many acquires are not released
