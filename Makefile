@@ -82,7 +82,7 @@ kube-apiserver: ## get a Kubernetes API server unless there is one (without micr
 TESTFLAGS := -ldflags='-s -w' -vet=off -p 4 -timeout 45m
 MODULES   := clients/node/node_modules examples/programs/node_modules examples/services/boxoffice/node_modules examples/services/payments/node_modules examples/workers/node_modules
 # These packages have tests that call serverstest.Whole.
-WHOLE := ./internal/kinds/services ./cmd/lockcheck ./lab/mutants
+WHOLE := ./internal/kinds/services ./internal/kinds/stories ./cmd/lockcheck ./lab/mutants
 # Compilers, linkers and clients end soon, so they need not collect much garbage.
 build compile test quick modules api-diff compat-runs lint cross: export GOGC := 400
 # The slowest packages start first, so that none of them runs alone at the end.

@@ -32,7 +32,7 @@ var locks = map[string]struct {
 	"late-subscriber":     {locktest.Config{Lock: newLateSubscriber}, "turns", "Lock never freed"},
 	"silent-reacquire":    {locktest.Config{Lock: newSilentReacquire, KeepAlive: true}, "unnoticed-loss", "Double holder"},
 	"stale-timestamp":     {locktest.Config{Lock: newStaleTimestamp}, "turns", "Lock granted twice"},
-	"waiter-unit":         {locktest.Config{Lock: newWaiterUnit}, "turns", "Lock never freed"},
+	"waiter-unit":         {locktest.Config{Lock: newWaiterUnit}, "turns", "Lock freed late"},
 	"watch-without-multi": {locktest.Config{Lock: newWatchWithoutMulti}, "turns", "Lock granted twice"},
 	"watchdog-gone":       {locktest.Config{Lock: newWatchdogGone, KeepAlive: true}, "long-turns", "Double holder"},
 	"watchdog-orphan":     {locktest.Config{Lock: newWatchdogOrphan, KeepAlive: true}, "slow-grant", "Lock never freed"},

@@ -35,7 +35,7 @@ func TestASlowItemCountsForItsOwnRun(t *testing.T) {
 
 // The only tick during the serial runs falls into a request. Unless the timer is found, the column that it resets seems random.
 func TestATimerIsFoundAfterItRanDuringARequest(t *testing.T) {
-	serverstest.Long(t)
+	serverstest.Whole(t)
 	t.Parallel()
 	isSweeper := func(x instance) bool { return x.String() == "queues/use TIMER=sweep SLEEPS=3.5" }
 	eachSubject(t, isSweeper, func(t *testing.T, x instance) {
@@ -53,7 +53,7 @@ func TestATimerIsFoundAfterItRanDuringARequest(t *testing.T) {
 
 // The very first try ends before any tick. If its data counted as a serial run, the copies would seem to remember requests.
 func TestATryWithoutItsTimerIsNoSerialRun(t *testing.T) {
-	serverstest.Long(t)
+	serverstest.Whole(t)
 	needServers(t)
 	t.Parallel()
 	spec := specOf(t, "queues", func(c *program.Config) {

@@ -116,6 +116,9 @@ func TestFlawsOfLastingUseFailAtTheProductionLease(t *testing.T) {
 		"retries blindly":        {checker.GrantedTwice, "withhold"},
 	} {
 		t.Run(flaw, func(t *testing.T) {
+			if want[0] != checker.HolderRefused { // the others need a fault, so most of the plan comes first
+				serverstest.Whole(t)
+			}
 			s := agedStories(t, flaw, 3*time.Second)
 			s.Spec.ProductionTTL = 30 * time.Second
 			result := tell(t, s)
@@ -130,7 +133,7 @@ func TestFlawsOfLastingUseFailAtTheProductionLease(t *testing.T) {
 }
 
 func TestALateGrantCountsOnlyIfTheClientWaitsForItInProduction(t *testing.T) {
-	serverstest.Long(t)
+	serverstest.Whole(t)
 	for _, c := range []struct {
 		timeout, production time.Duration
 		status              reports.Status
@@ -155,7 +158,7 @@ func TestALateGrantCountsOnlyIfTheClientWaitsForItInProduction(t *testing.T) {
 }
 
 func TestTheResultNamesTimeoutsOrSaysWhyItHasNone(t *testing.T) {
-	serverstest.Long(t)
+	serverstest.Whole(t)
 	for _, c := range []struct {
 		flaw    string
 		timeout time.Duration

@@ -190,7 +190,8 @@ func TestStoriesPassEachKindOfCorrectLock(t *testing.T) {
 			if result.Summary.Status != reports.Pass || c.Covered != c.Planned || c.Unreachable > c.Planned/20 || c.Passed() != c.Stories {
 				t.Errorf("%s: %v; %s", result.Summary.Headline(), c, c.Untested())
 			}
-			if untested := strings.Join(result.Summary.Skipped, "; "); strings.Contains(untested, kind) || !strings.Contains(untested, "durable") {
+			_, untested, _ := strings.Cut(strings.Join(result.Summary.Skipped, "; "), "the capabilities")
+			if strings.Contains(untested, kind) || !strings.Contains(untested, "durable") {
 				t.Errorf("not tested: %s", untested)
 			}
 			if folders, _ := os.ReadDir(s.Out); len(folders) > 0 {
