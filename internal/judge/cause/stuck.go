@@ -185,15 +185,17 @@ func neverReconnects(e *evidence) *finding {
 // acquiredTwice applies if the last grant came from a request that its client had sent twice, the server carried out
 // both, and one release did not free the lock.
 func acquiredTwice(e *evidence) *finding {
-	if !e.causeIs(checker.StillTaken) || len(e.holds) == 0 {
+	grants := e.ops(is(history.KindAcquire, history.Done))
+	if !e.causeIs(checker.StillTaken) || len(grants) == 0 {
 		return nil
 	}
-	h := e.holds[0]
-	again := h.sent.last(did(effect.Takes | effect.Extends))
-	if again == nil || e.fault(h.op.Call, h.op.Ret, e.on(h.Process)) == nil {
+	grant := grants[len(grants)-1]
+	sent := e.during(grant)
+	again := sent.last(did(effect.Takes | effect.Extends))
+	if again == nil || e.fault(grant.Call, grant.Ret, e.on(e.name(grant))) == nil {
 		return nil
 	}
-	first := h.sent.first(func(c *call) bool { return c.Server == again.Server && c.sameBytes(again) && c.Outcome == effect.Yes })
+	first := sent.first(func(c *call) bool { return c.Server == again.Server && c.sameBytes(again) && c.Outcome == effect.Yes })
 	if first == nil || first == again {
 		return nil
 	}
