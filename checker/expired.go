@@ -67,7 +67,8 @@ func (cs *claims) overAfterWaiting(k *lock, low *bounds) (found []violation) {
 		if i < 0 || !cs.usedUp(k, h, &k.holds[i]) {
 			continue
 		}
-		rival, who := &k.holds[i], cs.processName(h.process)
+		rival := &k.holds[i]
+		who := cs.processName(h.process)
 		why := fmt.Sprintf("%s accepted a grant of %s at %s, after its own deadline had passed while it waited; %s got the lock at %s",
 			who, cs.lockName(k), formatMillis(h.confirmed), cs.processName(rival.process), formatMillis(rival.confirmed))
 		holds := []Hold{cs.describe(h, h.asked), cs.describe(rival, low.low[i])}

@@ -21,7 +21,7 @@ var lockCalls = map[history.Kind]string{
 // requested one. A client may first have to reconnect, and to wait for the end of an old lease.
 func HangLimit(lease time.Duration) time.Duration { return max(3*Recovery, 2*lease) }
 
-// hangs finds the calls on a lock for which a story has waited in vain beyond HangLimit.
+// hangs finds the calls on a lock that were still unanswered after HangLimit.
 func (cs *claims) hangs(k *lock) (found []window) {
 	for _, e := range cs.h.Other {
 		var hang record.Hang

@@ -21,7 +21,8 @@ func (cs *claims) refusedHolders(k *lock) (found []window) {
 		}
 		faulted := slices.ContainsFunc(cs.upsets, func(f fault) bool { return f.from <= w.to })
 		ended := cs.endOfClient(h.process, h.confirmed).time <= w.to
-		if !faulted && !ended && !cs.meddled(k, h, w.to) && cs.workedBefore(w.attempt) {
+		explained := faulted || ended || cs.meddled(k, h, w.to)
+		if !explained && cs.workedBefore(w.attempt) {
 			found = append(found, w)
 		}
 	}
@@ -46,7 +47,8 @@ func (cs *claims) firstFailure(k *lock, n int) (window, bool) {
 		case op.Kind == history.KindRelease:
 			return window{}, false
 		case op.Kind == history.KindRenew:
-			began, lease = op.Call, cs.leaseSince(op, op.Call)
+			began = op.Call
+			lease = cs.leaseSince(op, op.Call)
 		}
 	}
 	return window{}, false
@@ -82,6 +84,8 @@ func (cs *claims) meddled(k *lock, h *hold, t int64) bool {
 		madeRoom := op.Kind == history.KindRelease && op.Call <= began
 		meanwhile := op.Call <= t && op.Ret > began
 		waitedOn := op.Kind == history.KindAcquire && op.Ret > t
-		return op.Key == k.id && op.Process != h.process && changes && meanwhile && !madeRoom && !waitedOn
+		byRival := op.Key == k.id && op.Process != h.process
+		duringHold := meanwhile && !madeRoom && !waitedOn
+		return byRival && changes && duringHold
 	})
 }

@@ -170,19 +170,22 @@ func (cs *claims) refusalCause(k *lock, t int64) string {
 	return StillTaken
 }
 
-// causeInHindsight corrects the cause of a window if the next grant shows that the lock did not stay taken.
+// causeInHindsight returns FreedLate or NotRecovered if the next grant shows that the lock did not stay taken.
+// Otherwise it returns the window's own cause.
 func (cs *claims) causeInHindsight(k *lock, w window) string {
 	n := k.confirmedBefore(w.to)
 	if w.cause != NeverFreed && w.cause != StillTaken || n == len(k.holds) {
 		return w.cause
 	}
-	next, attempt := &k.holds[n], &cs.h.Ops[w.attempt]
+	next := &k.holds[n]
+	attempt := &cs.h.Ops[w.attempt]
 	if next.shared && !cs.reads(attempt) { // the reader may have joined one that stays for ever
 		return w.cause
 	}
 	refusedToo := slices.ContainsFunc(k.misses, func(i int32) bool {
 		op := &cs.h.Ops[i]
-		return op.Process == next.process && cs.refused(op) && op.Ret > w.from && op.Ret <= next.asked
+		whileStuck := op.Ret > w.from && op.Ret <= next.asked
+		return op.Process == next.process && cs.refused(op) && whileStuck
 	})
 	// A client that has left the lock behind may get it again, although it is not free.
 	heldLast := n > 0 && k.holds[n-1].process == next.process

@@ -89,7 +89,8 @@ func (cs *claims) earliestGrant(k *lock, h *hold) int64 {
 	}
 	keptUntil := func(i int) int64 {
 		x := &k.holds[i]
-		if cs.keepers[x.process] && x.end == byRelease && x.freed > 0 && !cs.exposed(x.process, x.asked, x.endedAt) {
+		released := x.end == byRelease && x.freed > 0
+		if cs.keepers[x.process] && released && !cs.exposed(x.process, x.asked, x.endedAt) {
 			return x.endedAt // the history lacks its renewals, but its release succeeded
 		}
 		return cs.standsUntil(x)

@@ -87,7 +87,8 @@ func (s *search) beginReview(ctx context.Context, t *Trial, f *Finding) {
 	r := &review{failed: t, finding: f, lease: s.Production.ReplayLease()}
 	ctx, r.cancel = context.WithCancel(ctx)
 	s.reviews.all = append(s.reviews.all, r)
-	t.held, t.reviewed = true, true
+	t.held = true
+	t.reviewed = true
 
 	s.beginReplay(ctx, r, r.shown())
 	if f == nil {
@@ -231,7 +232,8 @@ func (s *search) letStand(ctx context.Context, r *review) {
 
 // refute counts a failed trial as passed, and keeps a note of the first in each group.
 func (s *search) refute(r *review) {
-	t, shown := r.failed, r.shown().Run
+	t := r.failed
+	shown := r.shown().Run
 	t.Fate = Passed
 	s.Total.retract(t)
 	if t.Run.Gravity() == reports.Narrow {

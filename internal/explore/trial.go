@@ -130,9 +130,11 @@ func (t *Trial) assess() {
 	if mustRepeat {
 		t.Needs = 1
 	}
+	unexpected := t.Doubtful && !t.OK
+	hadNeighbours := !t.Alone && !t.isVirtual()
 	for doubt, applies := range map[Doubt]bool{
 		ProvedLittle: !r.Status.Conclusive() && !t.known,
-		Disturbed:    t.Doubtful && !t.OK && !t.Alone && !t.isVirtual() || mustRepeat,
+		Disturbed:    unexpected && hadNeighbours || mustRepeat,
 		Slow:         verdict.MayBeTooSlow(r),
 		Stalled:      r.Status == reports.Inconclusive && verdict.Stall(r.History) >= r.TTL/2,
 	} {

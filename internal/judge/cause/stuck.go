@@ -185,8 +185,11 @@ func neverReconnects(e *evidence) *finding {
 // acquiredTwice applies if the last grant came from a request that its client had sent twice, the server carried out
 // both, and one release did not free the lock.
 func acquiredTwice(e *evidence) *finding {
+	if !e.causeIs(checker.StillTaken) {
+		return nil
+	}
 	grants := e.ops(is(history.KindAcquire, history.Done))
-	if !e.causeIs(checker.StillTaken) || len(grants) == 0 {
+	if len(grants) == 0 {
 		return nil
 	}
 	grant := grants[len(grants)-1]
@@ -213,7 +216,8 @@ func neverInsertsAgain(e *evidence) *finding {
 		return nil
 	}
 	insert := e.calls.of(refused.Node).between(0, e.First).last(func(c *call) bool { return c.Any(effect.Takes) && c.Text != refused.Text })
-	if insert == nil || insert.Any(effect.Updates) || !insert.in(history.KindAcquire) || e.fault(insert.op.Call, e.end(insert.op), anyFault) == nil {
+	triedToCreate := insert != nil && !insert.Any(effect.Updates) && insert.in(history.KindAcquire)
+	if !triedToCreate || e.fault(insert.op.Call, e.end(insert.op), anyFault) == nil {
 		return nil
 	}
 	return &finding{

@@ -109,8 +109,8 @@ func (l *layout) yields(c explore.Case, inProgress []explore.Case) bool {
 	return len(slices.DeleteFunc(inProgress, func(other explore.Case) bool { return l.kindOf(other) != k })) >= most
 }
 
-// replays returns how many replays at the production lease may be in progress. They wait even more than stories do,
-// and the lanes are idle for most of that time, so the replays get twice their memory.
+// replays returns how many replays at the production lease may be in progress. Replays mostly wait, so many
+// run at once. Together they may use twice the memory budget of the lanes.
 func (l *layout) replays() int {
 	fitting := 2 * (l.budget / l.size(kind{nodes: l.usual.nodes}))
 	return int(min(fitting, int64(l.ceiling), 2*int64(l.most)))

@@ -173,7 +173,7 @@ func (p *player) useAWhile(i int) {
 	if p.seats[i].grants == 0 {
 		return
 	}
-	p.probe() // before a renewal can mend the grant
+	p.probe() // first, because a renewal could hide that the grant has expired
 	p.use(i)
 	p.write(i)
 	if p.can(client.CanKeep) {

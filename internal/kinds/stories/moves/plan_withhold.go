@@ -46,8 +46,8 @@ func (p *pair) learnPatience(t *Trace, asPlanned bool) {
 // FitInto leaves out the stories that withhold a message, if they could not end in the time that is left.
 func (p *Plan) FitInto(left time.Duration) { p.hurried = left < p.patience+LeaseSurviving(p.patience) }
 
-// WaitLonger plans the calls again whose client never gave up, with as much patience as the time allows. A story that
-// shows a stuck lock takes nearly four times its patience.
+// WaitLonger plans another story for each call on which the client never gave up. That story withholds the call for
+// a quarter of the remaining time, because proving that a lock is stuck takes the other three quarters.
 func (p *Plan) WaitLonger(left time.Duration) {
 	const most = 2 * time.Minute
 	patience := min(left/4, most)
