@@ -45,6 +45,7 @@ type fake struct {
 
 var fakeStatuses = map[byte]reports.Status{
 	'p': reports.Pass, 'l': reports.Pass, 'i': reports.Inconclusive, 'e': reports.Error, 'v': reports.Violation, 'w': reports.Violation, 's': reports.Violation,
+	'o': reports.Violation, // like w, and the property of v has held
 }
 
 func fakeCases(names string) (all []Case) {
@@ -83,8 +84,11 @@ func (f *fake) play(ctx context.Context, t *Trial) (*run.Played, error) {
 	}
 	r := &reports.Run{Scenario: "fake", Summary: string(letter), Status: fakeStatuses[letter], TTL: t.Spec.TTL, Takes: t.Takes.Takes(), History: &history.History{}}
 	if r.Status == reports.Violation {
-		name := map[bool]string{false: checker.Lease, true: checker.Token}[letter == 'w']
+		name := map[bool]string{false: checker.Lease, true: checker.Token}[letter == 'w' || letter == 'o']
 		r.Properties = map[string]*checker.Property{name: {Name: name, Verdict: checker.Violated}}
+	}
+	if letter == 'o' {
+		r.Properties[checker.Lease] = &checker.Property{Name: checker.Lease, Verdict: checker.Held}
 	}
 	f.folders++
 	closed := false

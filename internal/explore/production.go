@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/reports"
 )
@@ -38,6 +39,7 @@ type review struct {
 	lease    time.Duration
 	open     int    // replays that have not ended
 	obstacle string // why a replay has proved nothing, or ""
+	violated bool   // a replay has shown a violation, which need not be that of the failure
 	settled  bool
 	cancel   context.CancelFunc
 }
@@ -156,7 +158,8 @@ func (s *search) dropNeedlessReviews() {
 	}
 }
 
-// endReplay judges a replay. Any violation in it is a finding. The failure is refuted when all its replays have passed.
+// endReplay judges a replay. Any violation in it is a finding. The failure is refuted when all its replays
+// have ended without it.
 func (s *search) endReplay(ctx context.Context, one replay) {
 	defer func() { s.fail(one.Discard()) }()
 	r := one.review
@@ -195,7 +198,7 @@ func (s *search) obstacleOf(ctx context.Context, one replay) string {
 		return "the test was interrupted"
 	case one.err != nil:
 		return one.Spec.Secrets().Hide(one.err.Error())
-	case one.Run.Status != reports.Pass:
+	case !rulesOut(one.Run, one.of):
 		return one.Run.Outline()
 	case !s.Production.Whole(one.of, one.Run):
 		return "some of its moves did not happen"
@@ -203,12 +206,28 @@ func (s *search) obstacleOf(ctx context.Context, one replay) string {
 	return ""
 }
 
+// rulesOut reports whether the verdict of a replay excludes the failure of another run. A property shows only one
+// violation, which may hide others. So a replay with a violation must have kept each property that the run broke.
+func rulesOut(replay, failed *reports.Run) bool {
+	if replay.Status != reports.Violation || failed.Status != reports.Violation {
+		return replay.Status == reports.Pass
+	}
+	flaws := verdict.Flaws(failed)
+	for _, flaw := range flaws {
+		if p := replay.Properties[flaw.Name]; p == nil || p.Verdict != checker.Held {
+			return false
+		}
+	}
+	return len(flaws) > 0
+}
+
 // uphold makes a finding of a replay with a violation.
 func (s *search) uphold(ctx context.Context, one replay) {
+	r := one.review
+	r.violated = true
 	if s.hasFinding(one.Trial) {
 		return
 	}
-	r := one.review
 	one.Run.AtLease = s.describeLease(r.lease)
 	s.Violations = withName(s.Violations, one.Symptom)
 	s.found(ctx, r.failed, &Finding{Trial: one.Trial, Rate: reports.Rate{Hits: 1, Runs: 1}, Confirmed: true})
@@ -230,12 +249,14 @@ func (s *search) letStand(ctx context.Context, r *review) {
 	s.stopAfter(t)
 }
 
-// refute counts a failed trial as passed, and keeps a note of the first in each group.
+// refute keeps a note of the first refuted failure in each group. The trial counts as passed if its replays have.
 func (s *search) refute(r *review) {
 	t := r.failed
 	shown := r.shown().Run
-	t.Fate = Passed
-	s.Total.retract(t)
+	if !r.violated {
+		t.Fate = Passed
+		s.Total.retract(t)
+	}
 	if t.Run.Gravity() == reports.Narrow {
 		s.narrow--
 	}

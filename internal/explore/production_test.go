@@ -60,6 +60,19 @@ func TestOnlyAWholeReplayRefutesAFailure(t *testing.T) {
 	}
 }
 
+func TestAReplayWithAnotherViolationRefutesOnlyWhatItHasChecked(t *testing.T) {
+	for names, want := range map[string]struct{ findings, notes int }{
+		"pp vo": {findings: 1, notes: 1},
+		"pp vw": {findings: 2, notes: 0},
+	} {
+		f, cases := inProduction(names)
+		_, o, _ := f.search(t, cases...)
+		if len(o.Findings) != want.findings || len(o.Refuted) != want.notes || o.Failed != 1 {
+			t.Errorf("%s: %d findings, %+v", names, len(o.Findings), o.Coverage)
+		}
+	}
+}
+
 func TestAFailureThatNeedsNoTimeIsNotReplayed(t *testing.T) {
 	f, cases := inProduction("vp")
 	cases[0].Takes = reports.NoFault
