@@ -92,7 +92,7 @@ func (s *Stage) startClients(ctx context.Context) error {
 		starting.Go(func() {
 			started[i], errs[i] = s.startNode(ctx, n)
 			if errors.Is(errs[i], errNoAnswer) {
-				s.abort(errs[i]) // those that wait for their turn would each take as long
+				s.abort(errs[i]) // each client that waits for its turn would time out too
 			}
 		})
 		if !s.platform.realTime() {
@@ -168,7 +168,7 @@ func (s *Stage) startClient(ctx context.Context, in clientNode, name string) (_ 
 	return a, greet(opening)
 }
 
-// startInTurn is the end of startClient for a process, which competes with others for the processors.
+// startInTurn starts and opens a client process when its turn has come, so that costly starts do not starve each other.
 func (s *Stage) startInTurn(ctx context.Context, in *processes, a *Client, o client.Options, greet func(context.Context) error) (*Client, error) {
 	restart := s.Client(o.Name) != nil
 	turn, err := starts.await(ctx, in.platform.programOf(o.Name), restart)

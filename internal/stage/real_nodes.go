@@ -54,10 +54,11 @@ func (n *processes) startClient(ctx context.Context, o client.Options) (_ *clien
 	return p.Conversation, nil
 }
 
-// effortOfLast returns a function that measures the client that was started last. Processes that
-// cannot be seen from here make no effort.
+// effortOfLast returns a function that measures the client that was started last. The result is zero
+// for processes that lockcheck cannot see, such as those of a remote engine.
 func (n *processes) effortOfLast() func() guard.Effort {
-	last, container := n.all[len(n.all)-1], n.container
+	last := n.all[len(n.all)-1]
+	container := n.container
 	var pids []int
 	return func() guard.Effort {
 		if container == nil {

@@ -65,7 +65,8 @@ func Kind(t *explore.Test) explore.Kind {
 
 // nameLease keeps a user who has stated a production lease from believing that a scenario was judged at it.
 func nameLease(t *explore.Trial) {
-	r, production := t.Run, t.Spec.ProductionTTL
+	r := t.Run
+	production := t.Spec.ProductionTTL
 	elsewhere := production > 0 && production != r.TTL
 	if elsewhere && r.Status == reports.Violation && verdict.DependsOnTime(r) {
 		r.AtLease = fmt.Sprintf("%v; only generated stories are replayed at the production lease, so check this scenario with --ttl %v", r.TTL, production)

@@ -193,8 +193,9 @@ func (l *lanes) worthKeeping(one *lane) bool {
 // heartbeats of its own servers. The caller must hold l.mu, and discard the lanes.
 func (l *lanes) surplus() (taken []*lane) {
 	l.idle = slices.DeleteFunc(l.idle, func(one *lane) bool {
-		fits := l.open <= l.ceiling && l.memory <= l.budget && (one.kind.guest || l.open <= l.paced()+spareLanes)
-		if fits || l.worthKeeping(one) {
+		fits := l.open <= l.ceiling && l.memory <= l.budget
+		withinPace := one.kind.guest || l.open <= l.paced()+spareLanes
+		if fits && withinPace || l.worthKeeping(one) {
 			return false
 		}
 		l.count(one.kind, -1)

@@ -224,7 +224,8 @@ func (s *search) next(m explore.Moment) (explore.Case, bool) {
 	c := s.caseOf(sc, max(sc.TTL.Time, s.spec.Lease(sc)))
 	c.Takes, c.Data = story.Takes, story
 	if moves.Withholds(sc) {
-		c.Minimal, c.Optional = true, true
+		c.Minimal = true
+		c.Optional = true
 		s.timeouts.open++
 	}
 	return c, true

@@ -111,7 +111,10 @@ func (s *search) learnTimeouts(t *explore.Trial) {
 // refusesLease reports whether a lock that has played the opening cannot be set up with the long lease of a story
 // that withholds a message. Its lease may be fixed.
 func refusesLease(t *explore.Trial) bool {
-	return t.Optional && !t.Run.Status.Conclusive() && (t.Run.Unusable || verdict.WrongSetUp(t.Run))
+	if !t.Optional || t.Run.Status.Conclusive() {
+		return false
+	}
+	return t.Run.Unusable || verdict.WrongSetUp(t.Run)
 }
 
 // production returns how findings are replayed. The user's lease comes before that of the adapter.
@@ -121,7 +124,8 @@ func (s *search) production() *explore.Production {
 		Lease:       lease,
 		ReplayLease: func() time.Duration { return s.timeouts.replayLease(lease) },
 		Whole: func(failed, replay *reports.Run) bool {
-			before, now := moves.TraceOf(failed.History), moves.TraceOf(replay.History)
+			before := moves.TraceOf(failed.History)
+			now := moves.TraceOf(replay.History)
 			return before != nil && now != nil && now.Repeats(before)
 		},
 		Room: 1,

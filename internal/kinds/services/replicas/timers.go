@@ -27,7 +27,7 @@ type timers struct {
 	inRuns map[string]*servicelog.Call
 }
 
-// noteRun takes the calls of a run, among which those of a timer may hide.
+// noteRun remembers the calls of a serial run, because a timer may have made some of them.
 func (t *timers) noteRun(calls servicelog.Calls) {
 	if t.inRuns == nil {
 		return
@@ -78,7 +78,7 @@ func (s service) awaitTimers() {
 // studyWithTimers makes the serial runs, and looks for a timer that may have spoilt them. A timer that runs while its copy
 // serves a request seems to be part of that request. So if the runs prove nothing, and one of them has a call that
 // the first tries lack, the copies are left idle until such a timer would have run again.
-// The failure stays for findTimer to take back.
+// The session keeps its error, which findTimer clears if a timer explains it.
 func (s service) studyWithTimers() {
 	s.timers.inRuns = map[string]*servicelog.Call{}
 	s.study()

@@ -199,7 +199,8 @@ func (p *player) collect() {
 
 // repeat returns work that makes a request until it succeeds or the time is over.
 func (p *player) repeat(r client.Request, within time.Duration) func(asker) history.Event {
-	end, pause := time.Now().Add(within), p.briefly(tryPause)
+	end := time.Now().Add(within)
+	pause := p.briefly(tryPause)
 	return func(ask asker) history.Event {
 		for {
 			last := !time.Now().Before(end)

@@ -20,7 +20,8 @@ func (p *player) follow(m scenarios.Move, move func()) (_ []scenarios.Message, m
 	traffic := p.stage.Follow(m.Client, m.At.Message())
 	p.retried = false
 	if traffic != nil && m.At != (scenarios.At{}) {
-		p.hits, p.atHit = traffic.Hit, func(h wire.Hit) { p.disturb(m, h) }
+		p.hits = traffic.Hit
+		p.atHit = func(h wire.Hit) { p.disturb(m, h) }
 	}
 	move()
 	hit := p.wasHit()
@@ -60,7 +61,8 @@ func worthDisturbing(all []wire.Message) []scenarios.Message {
 
 // disturb does what a move says while its message is held back.
 func (p *player) disturb(made scenarios.Move, h wire.Hit) {
-	i, at := p.index(made.Client), made.At
+	i := p.index(made.Client)
+	at := made.At
 	defer h.Release()
 	p.unknown = true
 	if at.By != "" {

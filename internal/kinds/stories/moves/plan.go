@@ -202,7 +202,9 @@ func (p *Plan) build() {
 func (p *Plan) addSequel(plain *edge, after state, sequel []string) {
 	e := *plain
 	for _, name := range sequel {
-		from, m, who := ideal{Lock: &p.lock, state: after}, find(name), e.who
+		from := ideal{Lock: &p.lock, state: after}
+		m := find(name)
+		who := e.who
 		if m.general {
 			who = -1
 		}
@@ -213,7 +215,8 @@ func (p *Plan) addSequel(plain *edge, after state, sequel []string) {
 		after, takes = rehearse(from, m, who)
 		e.takes = max(e.takes, takes)
 	}
-	e.to, e.sequel = nil, sequel
+	e.to = nil
+	e.sequel = sequel
 	e.pair = p.pairOf(&e, fmt.Sprintf("%s, then %v", plain.pair.name, sequel), plain.pair.move)
 	e.pair.of = plain.pair.of
 	e.from.edges = append(e.from.edges, &e)
@@ -326,8 +329,10 @@ func (p *Plan) bestEdge(limit reports.Gravity, condition func(*edge) bool) (want
 			continue
 		}
 		for _, e := range n.edges {
-			if e.takes <= best.takes && condition(e) && e.pair.open() && e.rank().before(best) {
-				wanted, best = e, e.rank()
+			eligible := e.takes <= best.takes && condition(e) && e.pair.open()
+			if eligible && e.rank().before(best) {
+				wanted = e
+				best = e.rank()
 			}
 		}
 	}
@@ -443,7 +448,8 @@ func (s *Story) joinSequel(t *Trace) *Trace {
 	}
 	joined := *t
 	joined.Moves = slices.Clone(t.Moves[:n])
-	last, sequel := &joined.Moves[n-1], t.Moves[n:]
+	last := &joined.Moves[n-1]
+	sequel := t.Moves[n:]
 	last.Missed = last.Missed || len(sequel) < len(s.edges[n-1].sequel)
 	for _, m := range sequel {
 		last.Missed = last.Missed || m.Pair == ""

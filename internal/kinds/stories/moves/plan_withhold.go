@@ -19,7 +19,9 @@ func (p *Plan) addWithholding(plain *edge, at scenarios.At, path string) {
 		return
 	}
 	e := *plain
-	e.to, e.at, e.takes = nil, at, max(e.takes, reports.OrdinaryFault)
+	e.to = nil
+	e.at = at
+	e.takes = max(e.takes, reports.OrdinaryFault)
 	e.at.Fault = record.Withhold
 	if at.From != "" {
 		e.sequel = []string{goFirst}

@@ -99,7 +99,8 @@ func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario, endings *
 		}
 		trace.Moves = append(trace.Moves, p.make(m))
 	}
-	trace.Outlived, trace.Timeouts = p.outlived, p.timeouts
+	trace.Outlived = p.outlived
+	trace.Timeouts = p.timeouts
 	record.Note(s.Events, history.Event{F: traceEvent, Value: record.Encode(trace)})
 	p.claimExperiences(endings, sc)
 	p.finish()

@@ -331,12 +331,14 @@ func isHarmed(a seat) bool           { return a.health != up }
 
 // canKeep reports whether a holder can keep the lock beyond its lease.
 func canKeep(m *ideal, a seat) bool {
-	return a.grip == holds && a.health.connected() && (!m.lapses(a) || m.can(client.CanRenew))
+	mayLast := !m.lapses(a) || m.can(client.CanRenew)
+	return a.grip == holds && a.health.connected() && mayLast
 }
 
 // holdsAlone reports whether a client has a plain grant, and no other client has to do with the lock.
 func holdsAlone(m *ideal, a seat) bool {
-	return isFit(a) && a.grants == 1 && a.past != several && m.quiet(players-1)
+	oneGrant := a.grants == 1 && a.past != several
+	return isFit(a) && oneGrant && m.quiet(players-1)
 }
 
 // facesHolder reports whether one undisturbed holder keeps a free client out, and the third client is free too.
@@ -347,7 +349,8 @@ func facesHolder(m *ideal, a seat) bool {
 // hasSuffered reports whether a fault may have hit a living client. After a fault at a message, the state is unknown.
 func hasSuffered(m *ideal, a seat) bool {
 	lostTouch := a.health == shaken || !a.health.connected()
-	return a.health != down && (lostTouch || m.restarted || m.unknown)
+	disturbed := lostTouch || m.restarted || m.unknown
+	return a.health != down && disturbed
 }
 
 // askers returns the clients that can ask for the lock.

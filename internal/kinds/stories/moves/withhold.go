@@ -85,9 +85,11 @@ func (p *player) awaitReaction(operation *request, h wire.Hit) Timeout {
 	var ended <-chan struct{}
 	finishing := p.briefly(tryPause)
 	if operation != nil {
-		ended, finishing = operation.done, retryTime
+		ended = operation.done
+		finishing = retryTime
 	}
-	began, limit := time.Now(), max(UsualPatience, p.stage.Lease*3/4)
+	began := time.Now()
+	limit := max(UsualPatience, p.stage.Lease*3/4)
 	select {
 	case <-ended:
 	case <-h.Resent:
