@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 	"github.com/lockcheck/lockcheck/reports"
 )
@@ -26,7 +27,7 @@ var (
 	firstSeed  = flag.Int("seed", 1, "the first seed")
 	seeds      = flag.Int("seeds", 1, "how many seeds each lock gets")
 	records    = flag.Bool("record", false, "replace the stories in testdata/deciding")
-	production = flag.String("production-ttl", "", "the lease at which broken locks must fail too")
+	production = flag.Duration("production-ttl", 0, "the lease at which broken locks must fail too")
 	everything = flag.Bool("all", false, "play all correct locks and all libraries, and run --named on all broken ones")
 )
 
@@ -104,19 +105,25 @@ func TestBrokenLocksFail(t *testing.T) {
 		}
 		eachSeed(t, l, func(t *testing.T, seed int) {
 			searched := l
-			if *production != "" {
-				searched.flags = append(slices.Clone(l.flags), "--production-ttl", *production)
+			if *production > 0 {
+				searched.flags = append(slices.Clone(l.flags), "--production-ttl", production.String())
 			}
 			if *records {
 				searched.flaw = func(r *reports.Run) bool { return l.flaw(r) && l.record(t, r) }
 			}
 			found, others := searched.search(t, "ci", "--seed", fmt.Sprint(seed))
+			if l.safeAbove > 0 && *production > l.safeAbove {
+				if found != nil {
+					t.Errorf("a false alarm at lease %q: %s", found.AtLease, found.Headline())
+				}
+				return
+			}
 			if found != nil {
 				t.Logf("ci: %s; takes %s; at lease %q; moves: %s%s", found.Primary().Identity(), found.Takes, found.AtLease, found.Summary, others)
 			} else if !slices.Contains(outOfReach, l.name) {
 				t.Errorf("ci does not show the flaw:%s", others)
 			}
-			if found != nil && !*everything || *production != "" {
+			if found != nil && !*everything || *production > 0 {
 				return
 			}
 			out, status := l.run(t, "run", "ci", "--named", "--fail-fast", "--seed", fmt.Sprint(seed))
@@ -150,6 +157,20 @@ func TestFailFastEndsWithTheGravestFinding(t *testing.T) {
 	_, first, _ := strings.Cut(out, "takes: ")
 	if status != 1 || !strings.Contains(out, "\nFailed: ") || !strings.HasPrefix(first, "no fault") {
 		t.Errorf("exit status %d:\n%s", status, out)
+	}
+}
+
+func TestALeaseInWholeSecondsIsNoFlawAndHidesNone(t *testing.T) {
+	serverstest.Whole(t)
+	t.Parallel()
+	l := lock{backend: "redis", client: python + "testdata/whole_seconds.py", flags: []string{"--production-ttl", "3s"}}
+	if out, status := l.run(t, "run", "ci", "--seed", "1"); status != 0 || !strings.Contains(out, "so the search used 1s") {
+		t.Errorf("exit status %d:\n%s", status, out)
+	}
+	l.client += " blind"
+	l.flaw = cause(checker.ForeignRelease)
+	if found, others := l.search(t, "ci", "--seed", "1"); found == nil || strings.Contains(others, "a lease of 0 ms") {
+		t.Errorf("ci does not show the true flaw alone:%s", others)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/lab/mutants"
@@ -20,6 +21,7 @@ type lock struct {
 	flags                 []string
 	scenario              string                  // one that shows the flaw, or ""
 	flaw                  func(*reports.Run) bool // whether a violation shows the lock's own flaw
+	safeAbove             time.Duration           // a longer production lease refutes the flaw; 0 if none does
 }
 
 const python = "/usr/bin/python3 -B "
@@ -74,7 +76,7 @@ var correct = []lock{
 
 // libraries are published locks with a defect that docs/findings.md describes.
 var libraries = []lock{
-	{name: "redis-py", backend: "redis", client: python + "../../clients/python/redis_lock.py", flaw: cause(checker.LateAnswer)},
+	{name: "redis-py", backend: "redis", client: python + "../../clients/python/redis_lock.py", flaw: cause(checker.LateAnswer), safeAbove: 5 * time.Second}, // its socket timeout
 	{name: "etcd", backend: "etcd", flaw: cause(checker.HeldWhileCut)},
 }
 

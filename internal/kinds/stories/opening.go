@@ -2,6 +2,8 @@ package stories
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"sync"
 	"time"
 
@@ -10,6 +12,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/stage"
+	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -23,6 +26,51 @@ type scout struct {
 func (s scout) Play(ctx context.Context, on *stage.Stage, sc *scenarios.Scenario) error {
 	s.look(on)
 	return s.Player.Play(ctx, on, sc)
+}
+
+// open plays the first story, and settles the lease of the search. A lock that counts whole seconds turns the
+// default lease into zero, and would then fail every story for a reason that production does not have.
+func (s *search) open(ctx context.Context) (*explore.Trial, error) {
+	opening, err := s.playOpening(ctx)
+	if err != nil || opening == nil || !s.needsWholeSecond(ctx, opening) {
+		return opening, err
+	}
+	s.tooShort = fmt.Sprintf("the first story had a failure at a lease of %v (%s) that it did not have at 1s, so the search used 1s",
+		opening.Run.TTL, opening.Run.Outline())
+	s.spec.TTL = time.Second
+	err = errors.Join(opening.Discard(), s.lanes.close())
+	s.lanes = nil
+	if err != nil {
+		return nil, err
+	}
+	return s.playOpening(ctx)
+}
+
+// needsWholeSecond reports whether the failure of an opening is gone with a lease of one second, and returns with its own.
+// The answer is false if the user has chosen the lease of the search, or if production may have such a short lease too.
+func (s *search) needsWholeSecond(ctx context.Context, opening *explore.Trial) bool {
+	if s.lanes == nil || opening.Run.Status == reports.Pass {
+		return false
+	}
+	shortByDefault := s.subject.TTL == 0 && s.spec.Lease(moves.Opening()) < time.Second
+	if !shortByDefault || s.productionLease(s.lanes.lock) < time.Second {
+		return false
+	}
+	longer := s.repeatOpening(ctx, time.Second)
+	if longer == nil || !longer.Run.Status.Conclusive() || longer.Symptom == opening.Symptom {
+		return false
+	}
+	again := s.repeatOpening(ctx, s.spec.TTL)
+	return again != nil && again.Symptom == opening.Symptom
+}
+
+// repeatOpening plays the first story once more, and keeps no folder. It returns nil if the story could not be played.
+func (s *search) repeatOpening(ctx context.Context, lease time.Duration) *explore.Trial {
+	trial, err := s.test.Once(ctx, s.prepare(s.caseOf(moves.Opening(), lease)), nil, nil)
+	if errors.Join(err, trial.Discard()) != nil {
+		return nil
+	}
+	return trial
 }
 
 // playOpening plays the first story on new processes. In real time, it sets s.lanes as soon as the clients have

@@ -91,6 +91,7 @@ type search struct {
 	lanes    *lanes // nil in virtual time
 	endings  moves.Endings
 	timeouts timeouts
+	tooShort string // how the opening failed at a lease that the lock cannot have, or ""
 	plan     *moves.Plan
 	gate     *moves.Coverage // of the plan before it was extended; nil until then
 	played   bool
@@ -108,7 +109,7 @@ func (s *search) run(ctx context.Context) (err error) {
 		s.spec.TTL = cmp.Or(s.spec.TTL, run.VirtualLease)
 	}
 	s.spec.TTL = cmp.Or(s.spec.TTL, defaultLease)
-	opening, err := s.playOpening(ctx)
+	opening, err := s.open(ctx)
 	if s.lanes != nil {
 		defer func() { err = errors.Join(err, s.lanes.close()) }()
 	}
@@ -298,6 +299,9 @@ func (s *search) conclude(t *explore.Total) {
 	}
 	if t.Reasons == nil && !s.crowded && (s.lock.Permits > 1 || slices.Contains(s.lock.Can, client.CanShare)) {
 		t.Reasons = []string{"the lock never had as many holders at once as it declares that it allows"}
+	}
+	if s.tooShort != "" {
+		t.Refuted = append(t.Refuted, s.tooShort)
 	}
 	t.Timeouts, t.Skipped = s.timeouts.describe()
 	if names := undeclared(s.lock); len(names) > 0 {

@@ -117,9 +117,14 @@ func refusesLease(t *explore.Trial) bool {
 	return t.Run.Unusable || verdict.WrongSetUp(t.Run)
 }
 
-// production returns how findings are replayed. The user's lease comes before that of the adapter.
+// productionLease returns the stated lease, or 0. The user's lease comes before that of the adapter.
+func (s *search) productionLease(lock moves.Lock) time.Duration {
+	return cmp.Or(s.spec.ProductionTTL, lock.ProductionTTL)
+}
+
+// production returns how findings are replayed.
 func (s *search) production() *explore.Production {
-	lease := cmp.Or(s.spec.ProductionTTL, s.lock.ProductionTTL)
+	lease := s.productionLease(s.lock)
 	p := &explore.Production{
 		Lease:       lease,
 		ReplayLease: func() time.Duration { return s.timeouts.replayLease(lease) },
