@@ -39,7 +39,7 @@ type review struct {
 	lease    time.Duration
 	open     int    // replays that have not ended
 	obstacle string // why a replay has proved nothing, or ""
-	violated bool   // a replay has shown a violation, which need not be that of the failure
+	violated bool   // at least one replay has violated some property
 	settled  bool
 	cancel   context.CancelFunc
 }
@@ -158,8 +158,8 @@ func (s *search) dropNeedlessReviews() {
 	}
 }
 
-// endReplay judges a replay. Any violation in it is a finding. The failure is refuted when all its replays
-// have ended without it.
+// endReplay judges a replay. A violation in a replay is always a finding. The original failure is refuted
+// once every replay has ruled that failure out.
 func (s *search) endReplay(ctx context.Context, one replay) {
 	defer func() { s.fail(one.Discard()) }()
 	r := one.review
@@ -206,8 +206,8 @@ func (s *search) obstacleOf(ctx context.Context, one replay) string {
 	return ""
 }
 
-// rulesOut reports whether the verdict of a replay excludes the failure of another run. A property shows only one
-// violation, which may hide others. So a replay with a violation must have kept each property that the run broke.
+// rulesOut reports whether a replay is free of the original failure: either the replay passed, or every property
+// that the failed run violated has held. Another cause is not enough, because a property reports only one violation.
 func rulesOut(replay, failed *reports.Run) bool {
 	if replay.Status != reports.Violation || failed.Status != reports.Violation {
 		return replay.Status == reports.Pass
@@ -249,7 +249,7 @@ func (s *search) letStand(ctx context.Context, r *review) {
 	s.stopAfter(t)
 }
 
-// refute keeps a note of the first refuted failure in each group. The trial counts as passed if its replays have.
+// refute keeps a note of the first refuted failure in each group. The trial counts as passed if all replays passed.
 func (s *search) refute(r *review) {
 	t := r.failed
 	shown := r.shown().Run

@@ -168,7 +168,7 @@ func (s *Stage) startClient(ctx context.Context, in clientNode, name string) (_ 
 	return a, greet(opening)
 }
 
-// startInTurn starts and opens a client process when its turn has come, so that costly starts do not starve each other.
+// startInTurn waits for a turn, and then starts and opens a client process. Turns keep slow starts from overloading the processors.
 func (s *Stage) startInTurn(ctx context.Context, in *processes, a *Client, o client.Options, greet func(context.Context) error) (*Client, error) {
 	restart := s.Client(o.Name) != nil
 	turn, err := starts.await(ctx, in.platform.programOf(o.Name), restart)

@@ -21,7 +21,7 @@ type lock struct {
 	flags                 []string
 	scenario              string                  // one that shows the flaw, or ""
 	flaw                  func(*reports.Run) bool // whether a violation shows the lock's own flaw
-	safeAbove             time.Duration           // a longer production lease refutes the flaw; 0 if none does
+	safeAbove             time.Duration           // the flaw cannot occur with a lease above this; 0 means that no lease is safe
 }
 
 const python = "/usr/bin/python3 -B "

@@ -28,8 +28,8 @@ func (s scout) Play(ctx context.Context, on *stage.Stage, sc *scenarios.Scenario
 	return s.Player.Play(ctx, on, sc)
 }
 
-// open plays the first story, and settles the lease of the search. A lock that counts whole seconds turns the
-// default lease into zero, and would then fail every story for a reason that production does not have.
+// open plays the first story, and settles the lease of the search. A lock that counts whole seconds rounds the
+// default lease down to zero, which causes false alarms. Such a lock gets a lease of one second.
 func (s *search) open(ctx context.Context) (*explore.Trial, error) {
 	opening, err := s.playOpening(ctx)
 	if err != nil || opening == nil || !s.needsWholeSecond(ctx, opening) {
@@ -46,8 +46,8 @@ func (s *search) open(ctx context.Context) (*explore.Trial, error) {
 	return s.playOpening(ctx)
 }
 
-// needsWholeSecond reports whether the failure of an opening is gone with a lease of one second, and returns with its own.
-// The answer is false if the user has chosen the lease of the search, or if production may have such a short lease too.
+// needsWholeSecond reports whether the opening's failure disappears at one second, and returns at the default lease.
+// The answer is false if the user has chosen the lease of the search, or if the production lease is unknown or below 1 s.
 func (s *search) needsWholeSecond(ctx context.Context, opening *explore.Trial) bool {
 	if s.lanes == nil || opening.Run.Status == reports.Pass {
 		return false

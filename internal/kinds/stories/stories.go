@@ -91,7 +91,7 @@ type search struct {
 	lanes    *lanes // nil in virtual time
 	endings  moves.Endings
 	timeouts timeouts
-	tooShort string // how the opening failed at a lease that the lock cannot have, or ""
+	tooShort string // the note that says why the search uses a lease of one second, or ""
 	plan     *moves.Plan
 	gate     *moves.Coverage // of the plan before it was extended; nil until then
 	played   bool
