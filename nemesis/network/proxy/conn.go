@@ -24,6 +24,7 @@ type conn struct {
 	link     *link
 	probe    *Probe // nil for real traffic
 	greeting *greeting
+	filters  filters
 
 	pipes    *toxiproxy.ToxicCollection
 	up, down *gate
@@ -71,6 +72,9 @@ var copyBuffers = sync.Pool{New: func() any { return new([32 << 10]byte) }}
 
 // WriteTo implements io.WriterTo.
 func (e *end) WriteTo(w io.Writer) (int64, error) {
+	if e == e.target {
+		w = filteredReplies{&e.filters, w}
+	}
 	if len(e.early) > 0 {
 		e.greeting.add(len(e.early))
 		if n, err := w.Write(e.early); err != nil {
@@ -97,7 +101,11 @@ func (e *end) ReadFrom(r io.Reader) (int64, error) {
 // no error: after an error, toxiproxy would leave the rest of its pipeline blocked forever.
 func (e *end) Write(b []byte) (int, error) {
 	e.writes.Add(1)
-	if _, err := e.socket.Write(b); err != nil {
+	data := b
+	if e == e.target {
+		data = e.filters.up(b)
+	}
+	if _, err := e.socket.Write(data); err != nil {
 		e.abort()
 	}
 	return len(b), nil
@@ -362,6 +370,9 @@ func (m *Mesh) join(l *link, client, target socket, early []byte, probe *Probe) 
 		if tap := m.tap(l.Link); tap != nil {
 			c.up.split, c.down.split = m.splitterOf(c, tap, true), m.splitterOf(c, tap, false)
 		}
+	}
+	if probe == nil && m.filter != nil {
+		c.filters.add(m.filter(l.Link))
 	}
 	l.conns[c] = struct{}{}
 	return c, nil

@@ -62,6 +62,7 @@ type Mesh struct {
 	lastID    int
 	examine   func(Message) Treatment // nil if nobody examines messages
 	tap       func(Link) Tap          // nil if nobody taps connections
+	filter    func(Link) Filter       // nil if nobody filters connections
 	failure   error                   // the proxy's own first error, or nil
 	closed    bool
 
