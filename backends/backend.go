@@ -53,6 +53,8 @@ type Backend struct {
 	// Apart is the reason to leave the backend out when a user requests all backends,
 	// for example that it is broken on purpose. "" means that it is included.
 	Apart string
+	// WithReplicas names the backend that has the same lock on servers that can fail over, or is "".
+	WithReplicas string
 	// Resource names the default resource; "" means "unfenced".
 	Resource string
 	// Resources lists the resources that the backend can protect. Empty means
@@ -100,6 +102,8 @@ type Endpoint struct {
 	// Origin has the hosts of the user's own URL, as HOST:PORT with commas between them. Those in
 	// URL may be proxies. It is "" for a server that lockcheck has started.
 	Origin string `json:"origin,omitempty"`
+	// Group is the name under which a Sentinel knows the primary and its replicas. It is "" for other servers.
+	Group string `json:"group,omitempty"`
 }
 
 // Config is what a client needs to open a lock.

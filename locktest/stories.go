@@ -98,6 +98,9 @@ func (s *suite) reportCoverage(t *testing.T, result *explore.Result) {
 		untested = append([]string{missing}, untested...)
 	}
 	text := fmt.Sprintf("no violation; seed %d%s\n%s", total.Spec.Seed, s.with(), total.Coverage)
+	for _, limit := range total.Limits {
+		text += "\n" + limit.Text
+	}
 	if len(untested) > 0 {
 		text += "\nNot tested: " + strings.Join(untested, ", ")
 	}

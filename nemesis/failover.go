@@ -14,7 +14,7 @@ func init() {
 		Name:    "failover",
 		Summary: "make another server the primary or leader; name all servers that share the data",
 		Params: map[string]string{
-			"how": "promote (kill the primary and promote another server; the default), elect (kill the primary and wait until the others elect a new one), or handover (promote another server without killing the primary; except with etcd, the old primary then stays a primary too)",
+			"how": "promote (kill the primary and promote another server; the default), elect (kill the primary and wait until the others elect a new one), planned (the primary gives way in good order, as for an upgrade), or handover (promote another server without killing the primary; except with etcd, the old primary then stays a primary too)",
 			"to":  "the server to promote; by default the first one that is not the primary",
 		},
 		New: func(params map[string]string) (Fault, error) {
@@ -22,13 +22,13 @@ func init() {
 			switch f.how {
 			case "":
 				f.how = promote
-			case promote, handover:
+			case promote, handover, planned:
 			case elect:
 				if f.to != "" {
 					return nil, errors.New("failover: with elect, the servers choose the new primary: remove the parameter \"to\"")
 				}
 			default:
-				return nil, fmt.Errorf("failover: how %q: want promote, elect or handover", f.how)
+				return nil, fmt.Errorf("failover: how %q: want promote, elect, planned or handover", f.how)
 			}
 			return f, nil
 		},
@@ -62,6 +62,7 @@ const (
 	promote  = "promote"
 	elect    = "elect"
 	handover = "handover"
+	planned  = "planned"
 )
 
 // Roles of servers.
@@ -130,7 +131,7 @@ func (f *failover) Inject(ctx context.Context, targets []Target) (Proof, error) 
 		return "", err
 	}
 	proof := fmt.Sprintf("%s was the primary", f.old.Name())
-	if f.how != handover {
+	if f.how == promote || f.how == elect {
 		ps, err := running(f.old)
 		if err != nil {
 			return "", fmt.Errorf("failover: %s: %w", f.old.Name(), err)
@@ -144,11 +145,7 @@ func (f *failover) Inject(ctx context.Context, targets []Target) (Proof, error) 
 		}
 		proof += ", " + said
 	}
-	if f.how == elect {
-		if next, err = f.elected(ctx); err != nil {
-			return "", err
-		}
-	} else if err := next.Promote(ctx); err != nil {
+	if next, err = f.replace(ctx, next); err != nil {
 		return "", fmt.Errorf("failover: %w", err)
 	}
 	role, err := next.Role(ctx)
@@ -165,6 +162,29 @@ func (f *failover) Inject(ctx context.Context, targets []Target) (Proof, error) 
 		proof += fmt.Sprintf(", and %s that it is %s", f.old.Name(), role)
 	}
 	return Proof(proof), nil
+}
+
+// resigner is a primary that can give way in good order.
+type resigner interface {
+	StepDown(ctx context.Context, successor string) error
+}
+
+// replace returns the new primary: the candidate, unless the servers elect another.
+func (f *failover) replace(ctx context.Context, candidate Replicated) (Replicated, error) {
+	switch f.how {
+	case elect:
+		return f.elected(ctx)
+	case planned:
+		old, ok := f.old.(resigner)
+		if !ok {
+			return nil, Unsuitable(f.old.Name() + " cannot step down")
+		}
+		if err := old.StepDown(ctx, candidate.Name()); err != nil {
+			return nil, err
+		}
+		return f.elected(ctx)
+	}
+	return candidate, candidate.Promote(ctx)
 }
 
 // next returns the server to promote.
@@ -194,7 +214,7 @@ func (f *failover) elected(ctx context.Context) (Replicated, error) {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			return nil, fmt.Errorf("failover: no new primary: %w", context.Cause(ctx))
+			return nil, fmt.Errorf("no new primary: %w", context.Cause(ctx))
 		}
 	}
 }

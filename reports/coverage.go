@@ -31,6 +31,7 @@ type Coverage struct {
 	Doubt      string   `json:"doubt,omitempty" jsonschema:"the first violation that was not confirmed"`
 	Refuted    []string `json:"refuted,omitempty" jsonschema:"failures that a replay at the production lease has refuted; their stories count as passed"`
 	Timeouts   []string `json:"timeouts,omitempty" jsonschema:"what the client did when a call got no answer, and after how long"`
+	Vanished   string   `json:"vanished,omitempty" jsonschema:"how long the lock stayed taken after the host of a client had vanished, and what bounds that"`
 
 	Requests []string       `json:"requests,omitempty" jsonschema:"for a program that is judged by its data: the requests that were tested"`
 	Harms    []checker.Harm `json:"harms,omitempty" jsonschema:"for such a program: its findings, accepted ones included"`
@@ -91,6 +92,9 @@ func (c Coverage) String() string {
 	}
 	if len(c.Timeouts) > 0 {
 		text += "\nWithout an answer, the client " + Printable(strings.Join(c.Timeouts, "; "))
+	}
+	if c.Vanished != "" {
+		text += "\n" + Printable(c.Vanished)
 	}
 	for _, failure := range c.Refuted {
 		text += "\nnote: " + Printable(failure)

@@ -60,6 +60,7 @@ type Run struct {
 	Reasons          []string                     `json:"reasons,omitempty" jsonschema:"why the run is inconclusive or an error"`
 	Remarks          []string                     `json:"remarks,omitempty"` // remarks of the harness that a reader should know
 	Excused          []string                     `json:"excused,omitempty" jsonschema:"properties whose violation does not count"`
+	Limits           []Limit                      `json:"limits,omitempty" jsonschema:"harm that was seen, and that no lock of this kind prevents"`
 	Skipped          []string                     `json:"skipped,omitempty" jsonschema:"operations of the scenario that the client does not offer"`
 	Known            []string                     `json:"known,omitempty" jsonschema:"properties whose violation is in the baseline and does not count"`
 	Gate             []string                     `json:"gate,omitempty"` // the properties whose violation counts, as the user chose; empty means all that are not excused

@@ -52,7 +52,9 @@ func pooled(mode string, connections int) []backends.Server {
 
 // register registers a lock on a single server, and on one with a standby.
 func register(lock string, b backends.Backend) {
+	b.WithReplicas = "postgres-replicated-" + lock
 	registerAt("postgres-"+lock, "", single, b)
+	b.WithReplicas = ""
 	b.Default = 0
 	// A standby that takes over may lack the last grants.
 	b.Traits = slices.DeleteFunc(slices.Clone(b.Traits), func(t string) bool { return t == backends.Durable })

@@ -104,7 +104,8 @@ func protocolSchema() *jsonschema.Schema {
 		property{"name", nonEmptyText("name, which is unique in the run"), true},
 		property{"software", nonEmptyText("server program, such as redis, etcd or postgres; server for your own"), true},
 		property{"url", nonEmptyText("address for clients"), true},
-		property{"origin", nonEmptyText("with --endpoints: the hosts of the user's URL, as HOST:PORT; check certificates against these"), false})
+		property{"origin", nonEmptyText("with --endpoints: the hosts of the user's URL, as HOST:PORT; check certificates against these"), false},
+		property{"group", nonEmptyText("of a Sentinel: the name under which it knows the primary"), false})
 	capability := &jsonschema.Schema{Type: "string"}
 	for _, c := range Capabilities() {
 		capability.Enum = append(capability.Enum, c)

@@ -17,8 +17,9 @@ type Total struct {
 	reports.Coverage
 	Spec     run.Spec // of the subject
 	Legend   Legend
-	Reasons  []string       // why the trials that passed prove too little
-	Skipped  []string       // what the subject does not allow to test
+	Reasons  []string // why the trials that passed prove too little
+	Skipped  []string // what the subject does not allow to test
+	Limits   []reports.Limit
 	Accepted []checker.Harm // the findings that occurred, and that the user accepts
 
 	began time.Time
@@ -93,6 +94,7 @@ func (t *Total) retract(trial *Trial) {
 func (t *Total) addPassed(r *reports.Run) {
 	t.operations, t.grants = t.operations+r.Operations, t.grants+r.Grants
 	t.faults, t.grantsUnderFault = t.faults+r.Faults, t.grantsUnderFault+r.GrantsUnderFault
+	t.Limits = reports.WithLimits(t.Limits, r.Limits...)
 	ranks := []checker.Verdict{checker.NotApplicable, checker.Held, checker.Violated}
 	for name, p := range r.Properties {
 		if rank, was := slices.Index(ranks, p.Verdict), t.properties[name]; rank >= 0 && (was == nil || rank > slices.Index(ranks, was.Verdict)) {
@@ -146,5 +148,6 @@ func (t *Total) Record() *reports.Run {
 	r.Coverage, r.Duration, r.Properties, r.Findings = &t.Coverage, t.took, maps.Clone(t.properties), t.harmless
 	r.Operations, r.Grants, r.Faults, r.GrantsUnderFault = t.operations, t.grants, t.faults, t.grantsUnderFault
 	r.Known, r.Excused = t.known, slices.DeleteFunc(slices.Clone(t.excused), func(name string) bool { return slices.Contains(t.known, name) })
+	r.Limits = t.Limits
 	return &r
 }

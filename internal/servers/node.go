@@ -69,7 +69,7 @@ func (n *Node) Version() string {
 
 // Endpoint returns the address for clients. Restarts do not change it.
 func (n *Node) Endpoint() backends.Endpoint {
-	return backends.Endpoint{Name: n.Name(), Software: n.Software(), URL: n.instance.url()}
+	return backends.Endpoint{Name: n.Name(), Software: n.Software(), URL: n.instance.url(), Group: n.software.Group}
 }
 
 // Program returns the program that runs the server, or nil if it runs inside the harness.

@@ -63,6 +63,8 @@ type Site struct {
 	LosesPower bool
 	// Shared means that several runs use the servers at a time. Such servers never start again.
 	Shared bool
+	// Patient is [Options.Patient].
+	Patient bool
 	// Image is set if the servers run in containers; nil means processes.
 	Image SiteImage
 }

@@ -63,6 +63,9 @@ type Options struct {
 	// Shared means that several runs use the servers at a time; see [Software.Shareable]. The caller
 	// must not restart them.
 	Shared bool
+	// Patient means that servers which replace a silent primary wait very long for it, until [Local.SetAlert]. A busy
+	// machine then causes no failover.
+	Patient bool
 	// OpenLog returns the output for a server that runs as a process, whose log is at path. It calls
 	// finish when the server has ended. Nil means that the server writes to the file itself.
 	OpenLog func(path string) (output *os.File, finish func(), err error)
@@ -285,6 +288,7 @@ func (l *Local) setUp(ctx context.Context, group []*Node) error {
 		return nil
 	}
 	s := Site{Port: l.port, Peer: l.options.Peer, Cache: l.cache, Reach: l.reach, Announce: l.options.Announce, LosesPower: l.options.LosesPower, Shared: l.options.Shared}
+	s.Patient = l.options.Patient
 	if s.Announce == nil {
 		s.Announce = func(_, addr string) (string, error) { return addr, nil }
 	}

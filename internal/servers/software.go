@@ -3,6 +3,7 @@ package servers
 import (
 	"context"
 	"net"
+	"os"
 	"regexp"
 	"slices"
 
@@ -53,6 +54,14 @@ type Software struct {
 	Leads bool
 	// Promotes means that servers choose a new primary by themselves if the old one is gone.
 	Promotes bool
+	// Announces means that a server tells its clients the addresses of other servers, in the protocol of Redis.
+	Announces bool
+	// Group is the name by which clients ask a server for the primary, or "".
+	Group string
+	// StopSignal makes a server end its sessions and shut down in good order. Nil means SIGTERM.
+	StopSignal os.Signal
+	// Silence says what ends the session of a client whose host has vanished.
+	Silence Silence
 	// Local is the reason why it cannot run in a container even if there is an image; "" for none.
 	Local string
 	// Anywhere means that a server can listen on any address, not only on 127.0.0.1.
@@ -68,6 +77,12 @@ type Software struct {
 	// Programs returns the programs that run the servers of a site, without starting
 	// them. If a port turns out to be taken, it is called again with other ports.
 	Programs func(Site) ([]Program, error)
+}
+
+// Silence names settings of a server, in words for people. A field is "" if the server has no such setting.
+type Silence struct {
+	Timeout   string // ends an idle session
+	Keepalive string // starts the TCP keepalive; with its default
 }
 
 // Fork is a product that began as a copy of some software.

@@ -30,6 +30,8 @@ type Mark string
 const (
 	Minority Mark = "minority" // it takes away only a minority of the servers, so the lock must go on working
 	Divides  Mark = "divides"  // it also cuts links between servers, so they may elect a leader
+	Lags     Mark = "lags"     // it keeps the primary's writes from the replica
+	Forgets  Mark = "forgets"  // the new primary may lack the writes since this fault began, or since a lag that still lasts
 )
 
 // faults knows which faults are in effect, and whom faults have hit.
@@ -123,25 +125,33 @@ func (s *Stage) Target(kind nemesis.Kind, name string) (nemesis.Target, error) {
 // Inject injects a fault on the nodes of clients and servers. If the fault cannot prove that it took
 // effect, the error is inconclusive. Inject may return both a fault and an error. The stage heals
 // the fault when it ends, unless the caller has done so.
-func (s *Stage) Inject(ctx context.Context, name string, params map[string]string, on []string, marks ...Mark) (_ *Fault, err error) {
-	f := &Fault{marks: marks}
-	if f.Kind, err = nemesis.Find(name); err != nil {
+func (s *Stage) Inject(ctx context.Context, name string, params map[string]string, on []string, marks ...Mark) (*Fault, error) {
+	f, targets, err := s.newFault(name, params, on, marks...)
+	if err != nil {
 		return nil, err
+	}
+	return s.inject(ctx, f, targets...)
+}
+
+// newFault returns a fault that is not in effect yet, and its targets.
+func (s *Stage) newFault(name string, params map[string]string, on []string, marks ...Mark) (f *Fault, targets []nemesis.Target, err error) {
+	f = &Fault{marks: marks}
+	if f.Kind, err = nemesis.Find(name); err != nil {
+		return nil, nil, err
 	}
 	if f.Fault, err = f.Kind.Make(params); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	var targets []nemesis.Target
 	for _, name := range on {
 		t, err := s.Target(f.Kind, name)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		if !slices.Contains(targets, t) {
 			targets = append(targets, t)
 		}
 	}
-	return s.inject(ctx, f, targets...)
+	return f, targets, nil
 }
 
 // inject injects a fault, at a step or at a message, and records its proof.

@@ -24,6 +24,7 @@ type network struct {
 	mesh        *proxy.Mesh // nil if connections do not pass through proxies
 	onlyWatches bool        // no fault needs the mesh, so only clients connect through it
 	namespaces  *namespaces // nil if nodes do not have network namespaces
+	directory   directory
 }
 
 // Links implements network.Linked.
@@ -52,6 +53,7 @@ func (n *network) route(source, target, direct string) (string, error) {
 		if hosts[i], err = n.reach(source, target, h); err != nil {
 			return "", err
 		}
+		n.directory.proxies.LoadOrStore(way{source, h.Target()}, hosts[i])
 	}
 	return u.With(hosts...), nil
 }

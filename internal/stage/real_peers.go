@@ -16,6 +16,14 @@ import (
 // peer returns the address at which other members of a cluster reach a
 // server. It is used as servers.Options.Peer.
 func (p *powers) peer(server, addr string, peers []string) (string, error) {
+	at, err := p.listenForPeers(server, addr, peers)
+	if err == nil {
+		p.directory.aliases.Store(at, addr)
+	}
+	return at, err
+}
+
+func (p *powers) listenForPeers(server, addr string, peers []string) (string, error) {
 	if len(peers) == 1 {
 		return p.mesh.Listen(peers[0], server, addr)
 	}

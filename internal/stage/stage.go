@@ -75,14 +75,15 @@ type Stage struct {
 	suffix   string   // see client.OpenOptions
 	assumed  []string // see Assume
 
-	net       *network
-	started   []server            // the servers that this run started
-	endpoints []backends.Endpoint // the lock's servers, as this process reaches them
-	resource  *resource.Resource
-	nodes     map[string]node // by name
-	clients   []*Client       // those that have started
-	faults    faults
-	messages  *messageFaults // nil if no traffic passes proxies
+	net         *network
+	started     []server            // the servers that this run started
+	endpoints   []backends.Endpoint // the lock's servers, as this process reaches them
+	resource    *resource.Resource
+	nodes       map[string]node // by name
+	clients     []*Client       // those that have started
+	faults      faults
+	replication Replication
+	messages    *messageFaults // nil if no traffic passes proxies
 
 	abort context.CancelCauseFunc // ends the run at once
 	dead  atomic.Bool             // a server died by itself
@@ -125,6 +126,7 @@ func (s *Stage) start(ctx context.Context) (err error) {
 	}
 	if s.net.mesh != nil {
 		s.messages = s.watchMessages(ctx)
+		s.rewriteAnnouncements()
 	}
 	if s.Program {
 		return s.platform.watch(ctx)

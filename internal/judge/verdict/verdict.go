@@ -35,6 +35,10 @@ func JudgeLog(r *reports.Run, h *history.History, o checker.Options, reading *Re
 	o.Known = strings.Join(r.Known, "\n")
 	o = reading.Options(o)
 	rep := checkModels(h, o)
+	r.Limits = nil
+	if len(r.Gate) == 0 {
+		r.Limits = f.separateLoss(rep, o)
+	}
 	notes := reading.qualify(rep, h, o)
 	doubts := slices.Concat(reading.Unread, reading.Gaps)
 	for _, m := range f.mistakes() {

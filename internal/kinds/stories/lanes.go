@@ -59,7 +59,7 @@ type lane struct {
 	kind    kind
 	earlier []*scenarios.Scenario // the latest last
 
-	withholds bool // its last story withholds a message
+	waits bool // its last story mostly waits; see moves.NeedsLongLease
 
 	took      time.Duration // to open
 	idleSince time.Time
@@ -128,12 +128,12 @@ func (l *lanes) room() int {
 	return max(1, min(l.paced(), l.ceiling-kept, inUse+int(free/l.size(l.usual)), ready, unhurried))
 }
 
-// paced returns how many stories the pace allows. Those that withhold a message need hardly any processor, so they
+// paced returns how many stories the pace allows. Those with a long lease need hardly any processor, so they
 // come on top. The caller must hold l.mu.
 func (l *lanes) paced() int {
 	n := l.pace.limit(l.most)
 	for _, one := range l.busy {
-		if one.withholds {
+		if one.waits {
 			n++
 		}
 	}
@@ -165,7 +165,7 @@ func (l *lanes) play(ctx context.Context, t *explore.Trial) (*run.Played, error)
 		return nil, fmt.Errorf("in the story %q: %w", sc.Summary, err)
 	}
 	l.mu.Lock()
-	one.withholds = moves.Withholds(sc)
+	one.waits = moves.NeedsLongLease(sc)
 	l.busy = append(l.busy, one)
 	l.mu.Unlock()
 	played, err := one.Play(sc, moves.KeyStem(sc.Key))

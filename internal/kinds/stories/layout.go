@@ -102,7 +102,7 @@ func (l *layout) yields(c explore.Case, inProgress []explore.Case) bool {
 		return false
 	}
 	share := l.most / 4
-	if moves.Withholds(c.Scenario) { // they wait for so long that the search would end with them
+	if moves.NeedsLongLease(c.Scenario) { // they wait for so long that the search would end with them
 		share = l.most / 2
 	}
 	most := max(1, min(share, int(l.budget/2/l.size(k))))

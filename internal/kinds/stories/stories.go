@@ -83,20 +83,21 @@ func (o Options) Test(ctx context.Context, t *explore.Test) error {
 // search is the stories of one subject and seed.
 type search struct {
 	Options
-	test     *explore.Test
-	subject  run.Spec
-	spec     run.Spec // the same, with the lease
-	keys     *rand.Rand
-	lock     moves.Lock
-	lanes    *lanes // nil in virtual time
-	endings  moves.Endings
-	timeouts timeouts
-	tooShort string // the note that says why the search uses a lease of one second, or ""
-	plan     *moves.Plan
-	gate     *moves.Coverage // of the plan before it was extended; nil until then
-	played   bool
-	decided  bool // a finding is more than inconclusive
-	crowded  bool // see verdict.Crowded
+	test       *explore.Test
+	subject    run.Spec
+	spec       run.Spec // the same, with the lease
+	keys       *rand.Rand
+	lock       moves.Lock
+	lanes      *lanes // nil in virtual time
+	endings    moves.Endings
+	timeouts   timeouts
+	vanishings []moves.Vanishing
+	tooShort   string // the note that says why the search uses a lease of one second, or ""
+	plan       *moves.Plan
+	gate       *moves.Coverage // of the plan before it was extended; nil until then
+	played     bool
+	decided    bool // a finding is more than inconclusive
+	crowded    bool // see verdict.Crowded
 }
 
 func (s *search) virtual() bool { return s.spec.Runtime == run.VirtualRuntime }
@@ -224,9 +225,9 @@ func (s *search) next(m explore.Moment) (explore.Case, bool) {
 	sc := s.plan.Scenario(story)
 	c := s.caseOf(sc, max(sc.TTL.Time, s.spec.Lease(sc)))
 	c.Takes, c.Data = story.Takes, story
+	c.Minimal = moves.NeedsLongLease(sc)
+	c.Optional = c.Minimal
 	if moves.Withholds(sc) {
-		c.Minimal = true
-		c.Optional = true
 		s.timeouts.open++
 	}
 	return c, true
@@ -279,6 +280,9 @@ func (s *search) learn(t *explore.Trial) {
 		return
 	}
 	s.plan.Learn(story, traceOf(t))
+	if t.Fate == explore.Passed {
+		s.vanishings = append(s.vanishings, traceOf(t).Vanishings...)
+	}
 	s.played, s.decided = true, s.decided || t.Finding != nil && t.Symptom != explore.Inconclusive
 	s.crowded = s.crowded || t.Fate == explore.Passed && verdict.Crowded(t.Run.History)
 }
@@ -304,6 +308,10 @@ func (s *search) conclude(t *explore.Total) {
 		t.Refuted = append(t.Refuted, s.tooShort)
 	}
 	t.Timeouts, t.Skipped = s.timeouts.describe()
+	s.describeVanishings(t)
+	if why := s.withoutFailover(); why != "" {
+		t.Skipped = append(t.Skipped, "failover ("+why+")")
+	}
 	if names := undeclared(s.lock); len(names) > 0 {
 		t.Skipped = append(t.Skipped, "the capabilities "+strings.Join(names, ", ")+" (the client does not declare them)")
 	}

@@ -108,8 +108,8 @@ func (s *search) learnTimeouts(t *explore.Trial) {
 	}
 }
 
-// refusesLease reports whether a lock that has played the opening cannot be set up with the long lease of a story
-// that withholds a message. Its lease may be fixed.
+// refusesLease reports whether a lock that has played the opening cannot be set up with a long lease.
+// Its lease may be fixed.
 func refusesLease(t *explore.Trial) bool {
 	if !t.Optional || t.Run.Status.Conclusive() {
 		return false

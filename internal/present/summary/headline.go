@@ -11,6 +11,23 @@ import (
 
 // verdict returns the result in a few words, and what it means for the purpose; the meaning may be "".
 func (s *Summary) verdict() (word, meaning string) {
+	word, meaning = s.plainVerdict()
+	for _, l := range s.ofServers {
+		switch {
+		case l.Headline == "":
+		case meaning == "":
+			meaning = l.Headline
+		case s.Status == reports.Pass && !s.known && !s.Stopped:
+			meaning += ", but " + l.Headline
+		default:
+			meaning += "; " + l.Headline
+		}
+	}
+	return word, meaning
+}
+
+// plainVerdict is verdict without the limits of the servers.
+func (s *Summary) plainVerdict() (word, meaning string) {
 	word, meaning = "Passed", "safe to "+s.Purpose
 	switch part := s.partTested(); {
 	case s.Status == reports.Violation && s.onlyNarrow():

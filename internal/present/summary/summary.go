@@ -28,19 +28,20 @@ type Summary struct {
 	// Printed is the folder of the run whose whole report stands above the text of the summary, or "".
 	Printed string
 
-	legend   explore.Legend
-	counts   counts
-	findings []*finding
-	limits   []string       // properties that were violated under an excuse
-	ungated  []string       // properties that were violated, and that --gate leaves out
-	accepted []checker.Harm // the findings of a program that do not count, the gravest first
-	known    bool           // a violation of the baseline occurred
-	skipped  []string       // what the runs could not test
-	unseen   []string       // see explore.Result
-	absent   []string       // see explore.Result
-	locks    []string
-	versions map[string]string
-	rows     []*row
+	legend    explore.Legend
+	counts    counts
+	findings  []*finding
+	limits    []string        // properties that were violated under an excuse
+	ofServers []reports.Limit // further limits, which the servers set
+	ungated   []string        // properties that were violated, and that --gate leaves out
+	accepted  []checker.Harm  // the findings of a program that do not count, the gravest first
+	known     bool            // a violation of the baseline occurred
+	skipped   []string        // what the runs could not test
+	unseen    []string        // see explore.Result
+	absent    []string        // see explore.Result
+	locks     []string
+	versions  map[string]string
+	rows      []*row
 }
 
 // counts counts runs and stories, each once.
@@ -84,6 +85,7 @@ func (s *Summary) Add(r *reports.Run) {
 			s.limits = withNew(s.limits, p.Name)
 		}
 	}
+	s.ofServers = reports.WithLimits(s.ofServers, r.Limits...)
 	own := s.rowOf(r)
 	own.runs = append(own.runs, r)
 	if r.Status != reports.Pass {
@@ -234,6 +236,9 @@ func (s *Summary) acceptedLines() (lines []string) {
 
 // limitSentences says what no lock of this kind prevents, as far as the runs showed it.
 func (s *Summary) limitSentences() (all []string) {
+	for _, l := range s.ofServers {
+		all = append(all, l.Text)
+	}
 	for _, property := range checker.PropertyNames() {
 		if text := checker.Limit(property); slices.Contains(s.limits, property) {
 			all = append(all, strings.ToUpper(text[:1])+text[1:]+".")

@@ -58,13 +58,17 @@ const RedlockMinTTL = 200 * time.Millisecond
 
 // onRedis returns a backend that uses these servers.
 func onRedis(name, summary string, servers []backends.Server) backends.Backend {
-	return backends.Backend{
+	b := backends.Backend{
 		Name:    name,
 		Summary: summary,
 		Servers: func(backends.Options) []backends.Server { return servers },
 		MinTTL:  func(backends.Options) time.Duration { return time.Millisecond },
 		Traits:  []string{backends.Lease},
 	}
+	if len(servers) == 1 {
+		b.WithReplicas = "redis-replicated"
+	}
+	return b
 }
 
 func single(options map[string]string) []backends.Server {

@@ -2,13 +2,6 @@ package contents
 
 import (
 	"context"
-	"errors"
-	"time"
-
-	"github.com/jackc/pgx/v5"
-	"github.com/redis/go-redis/v9"
-
-	"github.com/lockcheck/lockcheck/backends"
 )
 
 // Checkpoint prepares the stores for a restart or a failover of their servers.
@@ -48,30 +41,4 @@ func (d *Data) Reconnect(ctx context.Context, server, url string, rewound bool) 
 		}
 		return nil
 	})
-}
-
-// AwaitReplica waits until the replica of a Redis or PostgreSQL server has all that was written so far.
-func AwaitReplica(ctx context.Context, primary backends.Endpoint) error {
-	const patience = 30 * time.Second
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	if o, err := redis.ParseURL(primary.URL); err == nil {
-		o.ReadTimeout, o.ContextTimeoutEnabled = patience, true
-		c := redis.NewClient(o)
-		_, err := c.Pipelined(ctx, func(p redis.Pipeliner) error {
-			p.Publish(ctx, "lockcheck", "") // WAIT covers only what precedes a write on its own connection
-			return p.Do(ctx, "WAIT", 1, 0).Err()
-		})
-		return errors.Join(err, c.Close())
-	}
-	c, err := pgx.Connect(ctx, primary.URL)
-	if err != nil {
-		return err
-	}
-	var written string
-	err = c.QueryRow(ctx, `SELECT pg_current_wal_flush_lsn()::text`).Scan(&written)
-	for arrived := false; err == nil && !arrived; {
-		err = c.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_stat_replication WHERE flush_lsn >= $1::text::pg_lsn) FROM pg_sleep(0.002)`, written).Scan(&arrived)
-	}
-	return errors.Join(err, c.Close(ctx))
 }

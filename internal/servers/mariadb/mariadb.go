@@ -24,6 +24,7 @@ import (
 func init() {
 	servers.Register(servers.Software{
 		Name:    "mariadb",
+		Silence: servers.Silence{Timeout: "wait_timeout", Keepalive: "tcp_keepalive_time, by default 2 hours on Linux"},
 		Program: "mariadbd",
 		Version: regexp.MustCompile(`Ver (\S+)-MariaDB`),
 		Complete: func(string) error {

@@ -21,6 +21,7 @@ func init() {
 		Name:     "mysql",
 		Program:  "mysqld",
 		Namesake: true,
+		Silence:  servers.Silence{Timeout: "wait_timeout", Keepalive: "the kernel's net.ipv4.tcp_keepalive_time, by default 2 hours"},
 		Places: []string{
 			filepath.Join(cmp.Or(os.Getenv("XDG_CACHE_HOME"), home+"/.cache"), "lockcheck/servers/mysql/bin/mysqld"),
 			"/usr/local/mysql/bin/mysqld", "/opt/homebrew/opt/mysql*/bin/mysqld", "/usr/local/opt/mysql*/bin/mysqld",

@@ -30,6 +30,7 @@ const poolOf = "server"
 func init() {
 	servers.Register(servers.Software{
 		Name:    "pgbouncer",
+		Silence: servers.Silence{Timeout: "client_idle_timeout or the server's idle timeout", Keepalive: "PgBouncer's tcp_keepidle, by default 2 hours on Linux"},
 		Program: "pgbouncer",
 		Version: regexp.MustCompile(`PgBouncer (\S+)`),
 		Image:   servers.Image{Name: "edoburu/pgbouncer", Version: "1.24.1-p1", Prefix: "v", User: "65534:65534"},

@@ -62,7 +62,12 @@ func init() {
 			},
 			Hint: "add a user named postgres, or do not run as root",
 		}},
-		Anywhere:  true,
+		Anywhere:   true,
+		StopSignal: os.Interrupt,
+		Silence: servers.Silence{
+			Timeout:   "idle_session_timeout or idle_in_transaction_session_timeout",
+			Keepalive: "tcp_keepalives_idle, by default 2 hours on Linux",
+		},
 		Shareable: true,
 		Programs:  postgresPrograms,
 	})

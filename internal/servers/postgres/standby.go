@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,12 +24,13 @@ const standbySoftware = "postgres-standby"
 // streams from it, asynchronously unless the primary's options say otherwise.
 func init() {
 	servers.Register(servers.Software{
-		Name:      standbySoftware,
-		Binary:    "postgres",
-		Ports:     []int{5432},
-		StandbyOf: "postgres",
-		Needs:     servers.ServersIn(standbyOf),
-		Programs:  postgresPrograms,
+		Name:       standbySoftware,
+		Binary:     "postgres",
+		Ports:      []int{5432},
+		StandbyOf:  "postgres",
+		StopSignal: os.Interrupt,
+		Needs:      servers.ServersIn(standbyOf),
+		Programs:   postgresPrograms,
 	})
 }
 
@@ -110,6 +112,9 @@ func (p *postgres) streams(ctx context.Context) error {
 		if err == nil && n == 0 {
 			err = errors.New("it does not stream from its primary yet")
 		}
+		if err == nil {
+			err = p.restoreSynchrony(ctx)
+		}
 		p.streamed = err == nil
 		return err
 	})
@@ -118,4 +123,40 @@ func (p *postgres) streams(ctx context.Context) error {
 func (p *postgres) Follow(to servers.Peer) error {
 	p.primary, p.streamed = &to, false
 	return os.RemoveAll(p.dir) // its history may have diverged from the primary's
+}
+
+const synchronousOption = "synchronous_standby_names"
+
+// restoreSynchrony makes a promoted server wait for this standby, if the pair began as a synchronous one.
+func (p *postgres) restoreSynchrony(ctx context.Context) error {
+	primary := p.primary.Program.(*postgres) // clone has checked that
+	names := cmp.Or(p.options[synchronousOption], primary.options[synchronousOption])
+	if names == "" {
+		return nil
+	}
+	return primary.withConnection(ctx, func(c *pgx.Conn) error {
+		if _, err := c.Exec(ctx, "ALTER SYSTEM SET "+synchronousOption+" = $1", pgx.QueryExecModeSimpleProtocol, names); err != nil {
+			return err
+		}
+		_, err := c.Exec(ctx, "SELECT pg_reload_conf()")
+		return err
+	})
+}
+
+// Source implements [servers.Streamer].
+func (p *postgres) Source() string { return p.options[standbyOf] }
+
+// Persists implements [servers.Streamer].
+func (p *postgres) Persists() bool { return true }
+
+// AwaitReplica implements [servers.Streamer].
+func (p *postgres) AwaitReplica(ctx context.Context) error {
+	return p.withConnection(ctx, func(c *pgx.Conn) error {
+		var written string
+		err := c.QueryRow(ctx, `SELECT pg_current_wal_flush_lsn()::text`).Scan(&written)
+		for arrived := false; err == nil && !arrived; {
+			err = c.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_stat_replication WHERE flush_lsn >= $1::text::pg_lsn) FROM pg_sleep(0.002)`, written).Scan(&arrived)
+		}
+		return err
+	})
 }

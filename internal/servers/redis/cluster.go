@@ -27,7 +27,7 @@ const lastSlot = 16383
 // the lock whatever its key is, and the other primaries can vote.
 func init() {
 	servers.Register(servers.Software{
-		Name: ClusterSoftware, Binary: "redis", Cluster: true, Promotes: true, Programs: clusterPrograms,
+		Name: ClusterSoftware, Binary: "redis", Cluster: true, Promotes: true, Announces: true, Silence: silence, Programs: clusterPrograms,
 		Local: "its members announce addresses of this machine",
 	})
 }
@@ -37,6 +37,7 @@ type member struct {
 	*redis
 	name    string
 	busPort int
+	patient bool
 	// announced and announcedBus are the addresses at which others reach port and busPort.
 	announced, announcedBus string
 	cluster                 []*member // including this one
@@ -50,7 +51,7 @@ func clusterPrograms(s servers.Site) (all []servers.Program, err error) {
 	}
 	cluster := make([]*member, len(s.Servers))
 	for i, server := range s.Servers {
-		m := &member{name: server.Name, cluster: cluster}
+		m := &member{name: server.Name, cluster: cluster, patient: s.Patient}
 		if m.redis, err = newRedis(s, i); err != nil {
 			return nil, err
 		}
@@ -80,6 +81,11 @@ func idOf(name string) string { return fmt.Sprintf("%x", sha1.Sum([]byte(name)))
 func (m *member) Prepare(ctx context.Context, again bool) error {
 	if err := m.redis.Prepare(ctx, again); err != nil {
 		return err
+	}
+	if m.patient { // a replica may be elected however long it has lagged
+		if err := servers.AppendTo(m.conf(), nodeTimeoutOption+" "+patience+"\ncluster-replica-validity-factor 0\n"); err != nil {
+			return err
+		}
 	}
 	var nodes strings.Builder
 	voters := 0
@@ -128,10 +134,7 @@ func (m *member) Ready(ctx context.Context, pid int) error {
 		return err
 	}
 	err := withConn(ctx, m.address(), func(c conn) error {
-		state, err := c.fields("CLUSTER", "INFO")
-		if err == nil && state["cluster_state"] != "ok" {
-			err = errors.New("the cluster is down")
-		}
+		err := c.clusterWorks()
 		if err == nil && !m.joined && m.options[replicaOf] != "" {
 			err = c.replicates()
 		}
@@ -142,6 +145,15 @@ func (m *member) Ready(ctx context.Context, pid int) error {
 	}
 	m.started, m.joined = time.Time{}, true
 	return nil
+}
+
+// clusterWorks returns an error unless a member serves its clients.
+func (c conn) clusterWorks() error {
+	state, err := c.fields("CLUSTER", "INFO")
+	if err == nil && state["cluster_state"] != "ok" {
+		err = errors.New("the cluster is down")
+	}
+	return err
 }
 
 func (m *member) Listens() []int { return []int{m.port, m.busPort} }

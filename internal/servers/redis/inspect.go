@@ -128,7 +128,7 @@ func watchedBy(ctx context.Context, sentinels []*address.URL, data []backends.En
 		one := plainURL(u)
 		one.RawQuery = url.Values{MasterParameter: {name}}.Encode()
 		for _, one.Host = range u.Addresses() {
-			all = append(all, backends.Endpoint{Software: SentinelSoftware, URL: one.String()})
+			all = append(all, backends.Endpoint{Software: SentinelSoftware, URL: one.String(), Group: name})
 		}
 	}
 	return all, nil

@@ -30,6 +30,7 @@ func init() {
 		Ports:   []int{6379},
 		Schemes: []string{"redis", "rediss", "valkey", "valkeys", "redis-sentinel", "redis+sentinel"},
 		Inspect: inspect,
+		Silence: silence,
 		Requires: []servers.Requirement{{
 			Name: "redis-server", Disables: "all backends on Redis",
 			Packages: map[string]string{"apt-get": "redis-server", "dnf": "redis", "apk": "redis", "brew": "redis"},
@@ -57,8 +58,11 @@ func init() {
 	})
 }
 
+var silence = servers.Silence{Timeout: "the setting timeout", Keepalive: "tcp-keepalive, by default 5 minutes"}
+
 var _ interface {
 	servers.Replicated
+	servers.Streamer
 	servers.Clock
 	servers.Evicter
 } = (*redis)(nil)

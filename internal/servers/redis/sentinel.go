@@ -36,11 +36,13 @@ const (
 // together know each other from the start, and agree by majority.
 func init() {
 	servers.Register(servers.Software{
-		Name:     SentinelSoftware,
-		Binary:   "redis",
-		Ports:    []int{26379},
-		Cluster:  true,
-		Promotes: true,
+		Name:      SentinelSoftware,
+		Binary:    "redis",
+		Ports:     []int{26379},
+		Cluster:   true,
+		Promotes:  true,
+		Announces: true,
+		Group:     SentinelMaster,
 		Needs: func(s backends.Server) []string {
 			return append(servers.ServersIn(monitorOption)(s), replicasOf(s)...)
 		},
@@ -69,6 +71,7 @@ func sentinelPrograms(s servers.Site) ([]servers.Program, error) {
 			return nil, err
 		}
 		x := &sentinel{bin: s.Bin, dir: s.Dirs[i], port: port, replicas: len(replicasOf(server)), timing: map[string]string{}, inContainer: s.Image != nil}
+		x.patient = s.Patient
 		if x.host, err = s.Host(server.Name); err != nil {
 			return nil, err
 		}
@@ -111,6 +114,7 @@ type sentinel struct {
 	primary     string // address
 	replicas    int
 	timing      map[string]string
+	patient     bool
 	group       []*sentinel // including this one
 }
 
@@ -124,9 +128,10 @@ func (x *sentinel) Prepare(context.Context, bool) error {
 		return err
 	}
 	fmt.Fprintf(&conf, "%sport %d\ndir %q\nsentinel myid %s\n", x.binding(), x.port, x.dir, x.id)
-	fmt.Fprintf(&conf, "sentinel monitor %s %s %s %d\n", SentinelMaster, host, port, len(x.group)/2+1)
-	for _, k := range slices.Sorted(maps.Keys(x.timing)) {
-		fmt.Fprintf(&conf, "sentinel %s %s %s\n", k, SentinelMaster, x.timing[k])
+	fmt.Fprintf(&conf, "sentinel monitor %s %s %s %d\n", SentinelMaster, host, port, x.quorum())
+	timeouts := x.timeouts(false)
+	for _, k := range slices.Sorted(maps.Keys(timeouts)) {
+		fmt.Fprintf(&conf, "sentinel %s %s %s\n", k, SentinelMaster, timeouts[k])
 	}
 	// Otherwise the Sentinels take seconds to find each other.
 	for _, other := range x.group {

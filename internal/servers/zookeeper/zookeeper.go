@@ -43,6 +43,7 @@ func init() {
 		}},
 		Cluster:   true,
 		Promotes:  true,
+		Silence:   servers.Silence{Timeout: "the session timeout"},
 		Shareable: true,
 		Programs: func(s servers.Site) ([]servers.Program, error) {
 			var all []servers.Program

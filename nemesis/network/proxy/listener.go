@@ -22,7 +22,7 @@ const (
 type listener struct {
 	mesh     *Mesh
 	addr     string
-	upstream *upstream
+	upstream *upstream        // guarded by Mesh.mu
 	identify Identify         // nil if there is only one source
 	links    map[string]*link // by source; constant once it is open
 

@@ -224,6 +224,22 @@ func (m *Mesh) Move(target, targetAddr, addr string) error {
 	return nil
 }
 
+// Redirect is Move for the addresses that only one link has. Move no longer affects them.
+func (m *Mesh) Redirect(name Link, addr string) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	l, err := m.find(name)
+	if err != nil {
+		return err
+	}
+	for _, ln := range l.listeners {
+		if ln.identify == nil {
+			ln.upstream = &upstream{addr: addr}
+		}
+	}
+	return nil
+}
+
 // Links returns all links, sorted, except those of [Outsider].
 func (m *Mesh) Links() []Link {
 	m.mu.Lock()

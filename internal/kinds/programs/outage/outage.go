@@ -4,13 +4,11 @@ package outage
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
-	"github.com/lockcheck/lockcheck/internal/servers/contents"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
 )
@@ -57,8 +55,8 @@ func (o *Outage) Prepare(ctx context.Context, waits bool) (lags bool, err error)
 		return false, nil
 	}
 	for _, pair := range o.Config.Pairs() {
-		if err := contents.AwaitReplica(ctx, o.endpoint(pair.Primary)); err != nil {
-			return false, fmt.Errorf("wait for the replica of %s: %w", pair.Primary, err)
+		if err := o.Stage.AwaitReplica(ctx, pair.Primary); err != nil {
+			return false, err
 		}
 		if pair.Synchronous || waits {
 			continue

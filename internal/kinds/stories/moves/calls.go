@@ -99,6 +99,8 @@ func (p *player) await(i int, expected time.Duration) bool {
 	patience := answerTimeout + p.callLimit
 	if p.disturbed() {
 		patience = cmp.Or(p.hurry, p.lease)
+	} else if p.lagging {
+		patience = replicaPatience
 	}
 	if c := p.cast[i].open; c != nil {
 		p.idle(expected+patience, c.done)

@@ -66,11 +66,14 @@ func (p *Plan) Scenario(s *Story) *scenarios.Scenario {
 		if e.withholds() {
 			sc.TTL.Time = LeaseSurviving(p.patience)
 		}
+		if e.needsReplicas() {
+			sc.TTL.Time = FailoverLease
+		}
 		sc.Moves = append(sc.Moves, m)
 		for _, name := range e.sequel {
 			next := scenarios.Move{Name: name}
 			if !find(name).general {
-				next.Client = m.Client
+				next.Client = sc.Clients[max(e.who, 0)]
 			}
 			sc.Moves = append(sc.Moves, next)
 		}
@@ -81,12 +84,15 @@ func (p *Plan) Scenario(s *Story) *scenarios.Scenario {
 // NeedsCluster reports whether a story tells the servers of a cluster apart. For other stories,
 // one member is as good as several.
 func NeedsCluster(sc *scenarios.Scenario) bool {
-	return slices.ContainsFunc(sc.Moves, func(m scenarios.Move) bool { return find(m.Name).divides })
+	return NeedsReplicas(sc) || slices.ContainsFunc(sc.Moves, func(m scenarios.Move) bool { return find(m.Name).divides })
 }
+
+// NeedsLongLease reports whether a story mostly waits for something that does not shrink with the lease.
+func NeedsLongLease(sc *scenarios.Scenario) bool { return Withholds(sc) || NeedsReplicas(sc) }
 
 // NeedsOwnServers reports whether a story would disturb other stories on the same servers.
 func (l *Lock) NeedsOwnServers(sc *scenarios.Scenario) bool {
-	return slices.ContainsFunc(sc.Moves, func(made scenarios.Move) bool {
+	return NeedsReplicas(sc) || slices.ContainsFunc(sc.Moves, func(made scenarios.Move) bool {
 		m := find(made.Name)
 		return m.fault.onServers || m.strains || m.divides && l.Quorum
 	})

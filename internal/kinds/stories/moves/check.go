@@ -27,7 +27,7 @@ func Check(sc *scenarios.Scenario) error {
 	for _, k := range faultsAtMessages() {
 		kinds = append(kinds, k.Name)
 	}
-	kinds = append(kinds, record.Withhold)
+	kinds = append(kinds, record.Withhold, failOver, switchOver)
 	for n, m := range sc.Moves {
 		wrong := func(format string, args ...any) {
 			errs = append(errs, scenarios.Error{File: sc.File, Line: m.Line, Msg: fmt.Sprintf(format, args...)})

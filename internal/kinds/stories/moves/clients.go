@@ -53,7 +53,7 @@ func (p *player) try(i int, shared bool) {
 		return
 	}
 	var within time.Duration
-	if expected && p.hurry == 0 && p.hits == nil {
+	if undisturbed := p.hurry == 0 && p.hits == nil && !p.lagging; expected && undisturbed {
 		within = p.grace()
 	}
 	if !p.take(i, shared, within) && within > 0 {

@@ -139,6 +139,7 @@ func (p *player) patience() time.Duration { return verdict.Patience(p.lease, p.b
 // clocks stay wrong, because no lock can bear a jump back while it is held. A minority of the
 // servers stays down, because the lock must work without them.
 func (p *player) recover() {
+	p.endLag()
 	for i, a := range p.seats {
 		if !a.health.connected() && a.health != down {
 			p.mend(i)
@@ -219,7 +220,7 @@ func (p *player) useTurn(i int, slowly bool) {
 		return
 	}
 	p.use(i)
-	if p.timeouts != nil { // the lease is too long to wait for
+	if p.longLease {
 		return
 	}
 	if p.cast[i].hasLost && !p.cast[i].familiar && p.can(client.CanKeep) {

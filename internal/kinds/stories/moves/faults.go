@@ -124,7 +124,7 @@ func (p *player) prepareRestart() {
 		p.stage.Client(m.name).Warm = false
 		m.mayLose = m.mayLose || i < players && p.seats[i].grants > 0
 	}
-	if !p.can(client.CanSurvive) {
+	if !p.survivesRestart() {
 		p.newKey() // the servers may forget the tokens of the old one
 	}
 }

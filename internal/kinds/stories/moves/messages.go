@@ -84,6 +84,10 @@ func (p *player) disturb(made scenarios.Move, h wire.Hit) {
 		p.withhold(i, made, h)
 		return
 	}
+	if isFailover(at.Fault) {
+		p.failOverAt(made, h)
+		return
+	}
 	f, err := p.stage.InjectAt(p.ctx, h)
 	p.fail(err)
 	if f == nil {

@@ -115,9 +115,12 @@ func (e *edge) injects() bool { return e.move.fault != fault{} }
 
 func (e *edge) withholds() bool { return e.at.Fault == record.Withhold }
 
+// slow reports whether the story of the edge needs a long lease.
+func (e *edge) slow() bool { return e.withholds() || e.needsReplicas() }
+
 // alone reports whether the edge gets the shortest story that leads to it.
 func (e *edge) alone() bool {
-	return e.move.delicate || e.move.alone || e.sequel != nil || e.withholds()
+	return e.move.delicate || e.move.alone || e.sequel != nil || e.slow()
 }
 
 // calm reports whether the cheapest path to a state has no fault.
@@ -204,7 +207,7 @@ func (p *Plan) addSequel(plain *edge, after state, sequel []string) {
 	for _, name := range sequel {
 		from := ideal{Lock: &p.lock, state: after}
 		m := find(name)
-		who := e.who
+		who := max(e.who, 0)
 		if m.general {
 			who = -1
 		}
@@ -294,11 +297,11 @@ type Story struct {
 // gets a story before any gets a second one, the quickest first. Next returns nil if there is no story
 // now; one in progress may yet add some.
 //
-// In real time, stories that withhold a message come before all others, because they mostly wait.
+// In real time, stories with a long lease come before all others, because they mostly wait.
 func (p *Plan) Next(limit reports.Gravity) *Story {
 	var wanted *edge
 	if !p.hurried && !p.lock.Virtual {
-		wanted = p.bestEdge(limit, (*edge).withholds)
+		wanted = p.bestEdge(limit, (*edge).slow)
 	}
 	if wanted == nil {
 		wanted = p.bestEdge(limit, func(e *edge) bool { return !p.hurried || !e.withholds() })
@@ -310,7 +313,7 @@ func (p *Plan) Next(limit reports.Gravity) *Story {
 	for e := wanted; e != nil; e = e.from.via {
 		s.edges = slices.Insert(s.edges, 0, e)
 	}
-	if wanted.withholds() { // the plan must not wait that long for what the earlier moves teach
+	if wanted.slow() { // the plan must not wait that long for what the earlier moves teach
 		s.claim(wanted.pair)
 		return s
 	}
@@ -465,7 +468,7 @@ func (p *Plan) Learn(s *Story, t *Trace) {
 	s.unclaim()
 	t = s.joinSequel(t)
 	n := s.followed(t)
-	if last := s.edges[len(s.edges)-1]; last.withholds() {
+	if last := s.edges[len(s.edges)-1]; last.slow() {
 		last.pair.learnPatience(t, n == len(s.edges))
 		return
 	}

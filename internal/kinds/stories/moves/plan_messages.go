@@ -68,7 +68,8 @@ func (p *Plan) disturb(plain *edge) {
 	servers := slices.DeleteFunc(slices.Clone(p.lock.Servers), func(server string) bool {
 		return !slices.ContainsFunc(messages, func(m scenarios.Message) bool { return m.Server() == server })
 	})
-	if p.lock.OneService || len(servers) == 1 && len(p.lock.Servers) > 1 { // another client may choose another server
+	usesOneOfSeveral := len(servers) == 1 && len(p.lock.Servers) > 1
+	if p.lock.OneService || p.lock.HasReplicas() || usesOneOfSeveral { // another client may choose another server
 		messages, servers = toAnyServer(messages), []string{scenarios.AnyServer}
 	}
 	// The servers of a lock all do the same. A client that asks them in turn can be overtaken halfway.
@@ -135,6 +136,7 @@ func (p *Plan) addFaults(plain *edge, at scenarios.At, path string) {
 		}
 	}
 	p.addWithholding(plain, at, path)
+	p.addFailover(plain, at, path)
 }
 
 // redundant reports whether another fault has nearly the same effect at a message.

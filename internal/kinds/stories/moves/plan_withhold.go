@@ -31,8 +31,8 @@ func (p *Plan) addWithholding(plain *edge, at scenarios.At, path string) {
 	e.from.edges = append(e.from.edges, &e)
 }
 
-// learnPatience ends the story of a pair that withholds a message. Its other moves teach the plan nothing, because
-// their messages may differ with such a long lease.
+// learnPatience ends the story of a pair that needs a long lease. Its other moves teach the plan nothing, because
+// their messages may differ with that lease.
 func (p *pair) learnPatience(t *Trace, asPlanned bool) {
 	switch {
 	case asPlanned:

@@ -40,6 +40,10 @@ type player struct {
 	lastGranted atomic.Pointer[member] // the client that got a lock last
 
 	minorityFault *stage.Fault
+	lagFault      *stage.Fault
+	failedOver    bool // the primary has changed during this move
+	longLease     bool // the lease is too long to wait for without need
+	vanishings    []Vanishing
 	broken        bool // a fault has hit links or servers
 	late          bool // see Made
 	retried       bool // a client has needed several tries for the lock in this move
@@ -87,6 +91,7 @@ func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario, endings *
 	}
 	p.Lock, p.together = DescribeLock(s, sc.Clients[0]), s.NodeOf(sc.Clients[0]) == s.NodeOf(sc.Clients[1])
 	p.byHand = sc.Source != nil
+	p.longLease = NeedsLongLease(sc)
 	if s.Lease > LongLease && !Withholds(sc) { // a deadline of our own kits must not save a client from a long fault
 		p.callLimit = 3 * s.Lease
 	}
@@ -101,6 +106,7 @@ func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario, endings *
 	}
 	trace.Outlived = p.outlived
 	trace.Timeouts = p.timeouts
+	trace.Vanishings = p.vanishings
 	record.Note(s.Events, history.Event{F: traceEvent, Value: record.Encode(trace)})
 	p.claimExperiences(endings, sc)
 	p.finish()
@@ -142,6 +148,9 @@ func (p *player) make(m scenarios.Move) (made Made) {
 		made.Messages, made.Missed = p.follow(m, func() { p.step(mv, who) })
 	} else {
 		p.step(mv, who)
+	}
+	if p.failedOver {
+		p.challenge()
 	}
 	p.probe()
 	p.noteLapses()

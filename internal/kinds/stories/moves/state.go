@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/stage"
 )
 
 // Lock is what decides which moves exist: what the lock declares, and what can be done to it here.
@@ -27,10 +28,19 @@ type Lock struct {
 	OneService bool     `json:"-"`
 	Faults     []string `json:"faults,omitempty"` // see fault.id
 
+	Replication stage.Replication `json:"replication,omitzero"`
+
 	ProductionTTL time.Duration `json:"production_ttl_ns,omitempty"` // as the adapter states it, or 0
 }
 
 func (l *Lock) can(capability string) bool { return slices.Contains(l.Can, capability) }
+
+// HasReplicas reports whether the servers can fail over.
+func (l *Lock) HasReplicas() bool { return len(l.Replication.Members) > 0 }
+
+// survivesRestart reports whether grants must outlast a restart of all servers. On a pair that keeps nothing on disk,
+// a durable lock promises only to outlast a failover.
+func (l *Lock) survivesRestart() bool { return l.can(client.CanSurvive) && !l.Replication.Volatile }
 
 // players is the number of clients that make moves. Further clients only probe.
 const players = 3
@@ -119,6 +129,7 @@ type state struct {
 	left      seat // the grant of a client that has ended
 	together  bool // the first two clients share a process
 	minority  bool // a minority of the servers is down
+	lagging   bool // the replica gets no writes
 	restarted bool // the servers have restarted, and nobody has asked them since
 	unknown   bool // correct locks may differ in what happens next, so the plan ends the story
 }
@@ -171,6 +182,9 @@ func (s state) situation(who int) string {
 	}
 	if s.minority {
 		others = append(others, "minority down")
+	}
+	if s.lagging {
+		others = append(others, "replica behind")
 	}
 	if s.restarted {
 		others = append(others, "restarted")

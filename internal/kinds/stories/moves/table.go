@@ -13,6 +13,9 @@ type move struct {
 	needs         string // capability, or ""
 	fault         fault  // the zero value for none
 	quorum        bool   // it needs Lock.Quorum
+	replicas      bool   // it needs servers that can fail over, and a lease that outlasts a failover
+	lags          bool   // it needs a replica that can fall behind
+	further       fault  // one more that it injects
 	divides       bool   // it tells the servers of a cluster apart
 	strains       bool   // it may use up the servers' connections, or overload the machine
 	delicate      bool   // a busy machine can hide the flaws that the move finds, so the move gets its own story and LongLease
@@ -20,7 +23,8 @@ type move struct {
 	settles       bool   // it waits for the open requests itself
 	alone         bool   // earlier moves could hide what the move finds, so it gets its own story
 
-	// sequels are moves of the same client, or general ones. Each list gets a story in which it follows this move.
+	// sequels are moves of the same client (after a general move, of the first), or general ones.
+	// Each list gets a story in which it follows this move.
 	sequels [][]string
 
 	// cost keeps a slow move out of unusual situations: it adds to their weight.
@@ -59,6 +63,7 @@ var (
 	restart   = fault{kind: "restart", onServers: true}
 	outage    = fault{kind: "kill", onServers: true} // available wherever restart is
 	isolate   = fault{kind: "partition", onServers: true}
+	failover  = fault{kind: "failover", onServers: true}
 )
 
 // table lists all moves. It is filled in init, because moves at messages look up other moves.
@@ -227,6 +232,12 @@ func init() {
 			when: func(m *ideal, a seat) bool { return isFit(a) && len(m.fitHolders()) > 1 },
 			do:   (*player).dieSharing,
 		}, {
+			name: "vanish", summary: "dies with its host, which closes none of its connections; the story measures how long the lock stays taken",
+			fault: partition, further: kill, alone: true,
+			when: func(m *ideal, a seat) bool { return engaged(m, a) && m.ordinary() && !m.admits(false) },
+			also: engaged,
+			do:   (*player).vanish,
+		}, {
 			name: "start", summary: "starts again, whoever holds the lock",
 			when: hasEnded,
 			do:   (*player).start,
@@ -297,6 +308,33 @@ func init() {
 			name: "regain-minority", summary: "these servers are back", general: true, fault: isolate, quorum: true, divides: true,
 			when: func(m *ideal, _ seat) bool { return m.minority },
 			do:   (*player).regainMinority,
+		}, {
+			name: failOver, summary: "the primary crashes, another server takes over, and the old one returns as a replica",
+			general: true, fault: failover, further: isolate, replicas: true, alone: true, settles: true,
+			when: isBasic,
+			also: allServersRun,
+			do:   func(p *player, _ int) { p.failOver(false) },
+		}, {
+			name: switchOver, summary: "the primary gives way in good order, as for an upgrade, and becomes a replica",
+			general: true, fault: failover, further: isolate, replicas: true, alone: true, settles: true,
+			when: isBasic,
+			also: allServersRun,
+			do:   func(p *player, _ int) { p.failOver(true) },
+		}, {
+			name: "lag", summary: "the replica gets no more writes",
+			general: true, fault: isolate, replicas: true, lags: true, alone: true,
+			sequels: [][]string{
+				{"try", failOver}, {"visit", failOver}, {"renew", failOver}, {"release", failOver},
+				{"try", switchOver}, {"try", "catch-up"}, {"try", goFirst}, {"release", goFirst},
+			},
+			when: func(m *ideal, a seat) bool { return isBasic(m, a) && !m.lagging },
+			also: func(m *ideal, _ seat) bool { return !m.lagging },
+			do:   (*player).lag,
+		}, {
+			name: "catch-up", summary: "the replica gets all that it has missed",
+			general: true, fault: isolate, replicas: true, lags: true, settles: true,
+			when: func(m *ideal, _ seat) bool { return m.lagging },
+			do:   (*player).catchUp,
 		},
 
 		{
@@ -353,6 +391,19 @@ func hasSuffered(m *ideal, a seat) bool {
 	return a.health != down && disturbed
 }
 
+// ordinary reports whether no fault has hit, all grants are fresh and plain, and at most one client waits.
+func (m *ideal) ordinary() bool {
+	waiters := 0
+	for _, a := range m.seats {
+		if a == (seat{grip: waits}) {
+			waiters++
+		} else if a != (seat{}) && a != (seat{grip: holds, grants: 1}) {
+			return false
+		}
+	}
+	return waiters <= 1 && m.state == state{seats: m.seats}
+}
+
 // askers returns the clients that can ask for the lock.
 func (m *ideal) askers() (all []int) {
 	for i, a := range m.seats {
@@ -393,12 +444,26 @@ func find(name string) *move {
 }
 
 // has reports whether a move makes sense for the lock.
-func (l *Lock) has(m *move) bool { return (m.needs == "" || l.can(m.needs)) && (!m.quorum || l.Quorum) }
+func (l *Lock) has(m *move) bool {
+	switch {
+	case m.needs != "" && !l.can(m.needs), m.quorum && !l.Quorum:
+		return false
+	case m.lags:
+		return l.Replication.Streams
+	}
+	return !m.replicas || l.HasReplicas()
+}
 
 // offers reports whether the lock has a move, and it can be made here.
 func (l *Lock) offers(m *move) bool {
-	return l.has(m) && !(m.strains && l.Borrowed) && !(m.leaks && l.Virtual) && (m.fault == fault{} || slices.Contains(l.Faults, m.fault.id()))
+	switch {
+	case m.strains && l.Borrowed, m.leaks && l.Virtual, m.needs == client.CanSurvive && !l.survivesRestart():
+		return false
+	}
+	return l.has(m) && l.canInject(m.fault) && l.canInject(m.further)
 }
+
+func (l *Lock) canInject(f fault) bool { return f == fault{} || slices.Contains(l.Faults, f.id()) }
 
 // allows reports whether a client can make a move now; who is -1 for general moves.
 func (m *ideal) allows(mv *move, who int) bool {

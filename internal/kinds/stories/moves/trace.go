@@ -24,7 +24,8 @@ type Trace struct {
 	// Outlived means that the lock was still refused long after an undisturbed holder's lease.
 	Outlived bool `json:"outlived,omitempty"`
 
-	Timeouts []Timeout `json:"timeouts,omitempty"`
+	Timeouts   []Timeout   `json:"timeouts,omitempty"`
+	Vanishings []Vanishing `json:"vanishings,omitempty"`
 }
 
 // Made is a move as it happened.
@@ -69,6 +70,8 @@ func DescribeLock(s *stage.Stage, who string) *Lock {
 	a, servers := s.Client(who), s.Endpoints()
 	l := &Lock{Can: a.Declared(), Permits: a.Permits(), Servers: s.Servers(), Borrowed: len(s.Given) > 0, Virtual: !s.RealTime()}
 	l.Quorum = len(servers) >= 3 && !slices.ContainsFunc(servers, func(e backends.Endpoint) bool { return e.Software != servers[0].Software })
+	l.Replication = s.Replication()
+	l.Quorum = l.Quorum && !l.Replication.Streams // a lock may refuse without its replica
 	l.ProductionTTL = a.ProductionTTL()
 	for _, use := range s.Faults {
 		kind, err := nemesis.Find(use.Fault)
