@@ -13,11 +13,19 @@ backends: [redis-sentinel]
 ttl: 15s
 violates: lease
 steps:
+  # A lock of its own shows that A works, whatever it does without a replica.
+  - {client: A, do: acquire, key: before, within: 5s}
+  - {client: A, do: release, key: before}
   - {fault: partition, on: redis-1, with: {peers: redis-2, mode: hold}}
-  - {client: A, do: acquire, within: 0s}
+  # A client that waits for the replica may refuse, or answer only after the failover.
+  - {client: A, do: acquire, within: 0s, may_fail: true}
   - {client: A, do: write, value: first-of-A}
   - {fault: failover, on: [redis-1, redis-2], with: {how: elect}}
-  - {client: B, do: acquire, within: 5s}
+  - {heal: partition}
+  - {heal: failover}
+  # A lock of its own shows that B has found the new primary.
+  - {client: B, do: acquire, key: other, within: 5s}
+  - {client: B, do: acquire, within: 300ms, may_fail: true}
   - {client: B, do: write, value: first-of-B}
   - {client: A, do: check}
   - {client: A, do: write, value: second-of-A}

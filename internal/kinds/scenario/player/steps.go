@@ -68,18 +68,23 @@ func (s *script) step(ctx context.Context, step scenarios.Step) error {
 		case !ok:
 			return s.nemesis.awaitFault(ctx, step.Await)
 		}
-		q := c.queued
-		c.queued = nil
-		if q == nil {
-			return nil // the operation was skipped
-		}
-		waiting, cancel := context.WithTimeout(ctx, s.patience(max(stepTimeout, q.step.Within.Of(s.Lease)+answerGrace)))
-		defer cancel()
-		answer, err := q.answer(waiting)
-		return s.accept(ctx, c, q.step, answer, err)
+		return s.awaitQueued(ctx, c)
 	default:
 		return s.operate(ctx, step)
 	}
+}
+
+// awaitQueued waits for the answer that a client owes, if any.
+func (s *script) awaitQueued(ctx context.Context, c *scriptClient) error {
+	q := c.queued
+	c.queued = nil
+	if q == nil {
+		return nil
+	}
+	waiting, cancel := context.WithTimeout(ctx, s.patience(max(stepTimeout, q.step.Within.Of(s.Lease)+answerGrace)))
+	defer cancel()
+	answer, err := q.answer(waiting)
+	return s.accept(ctx, c, q.step, answer, err)
 }
 
 // injectStep injects the fault of a step.
@@ -154,6 +159,9 @@ func (s *script) operate(ctx context.Context, step scenarios.Step) error {
 	if within == 0 && step.Do != history.Acquire {
 		within = stepTimeout
 	}
+	if err := s.awaitQueued(ctx, c); err != nil {
+		return err
+	}
 	request := client.Request{F: step.Do, Key: key}
 	switch step.Do {
 	case history.Acquire:
@@ -181,6 +189,9 @@ func (s *script) operate(ctx context.Context, step scenarios.Step) error {
 		return nil
 	}
 	answer, err := awaitAnswer(ctx, p, s.patience(within))
+	if step.MayFail && errors.Is(err, client.ErrUnanswered) { // it may wait for a fault to heal
+		c.queued = &queued{step, p.Wait}
+	}
 	return s.accept(ctx, c, step, answer, err)
 }
 
