@@ -34,6 +34,21 @@ public final class Adapter {
         default long productionTtlMillis() { return 0; }
     }
 
+    private static volatile String opening = ""; // the request "open"
+
+    /** The name under which Sentinels know the primary, or "". Lock.open may call it. */
+    public static String group() { return text(opening, "group"); }
+
+    /** The URLs of the servers with some software, such as "redis-sentinel". Lock.open may call it. */
+    public static List<String> urlsOf(String software) {
+        List<String> urls = texts(opening, "url"), kinds = texts(opening, "software");
+        var chosen = new ArrayList<String>();
+        for (int i = 0; i < kinds.size(); i++) {
+            if (kinds.get(i).equals(software)) chosen.add(urls.get(i));
+        }
+        return chosen;
+    }
+
     private final Lock lock;
     private final String hello;
     private final Map<String, Long> tokens = new HashMap<>();
@@ -71,6 +86,7 @@ public final class Adapter {
         String key = text(q, "key"), url = text(q, "url");
         switch (f) {
             case "open":
+                opening = q;
                 lock.open(texts(q, "url"), number(q, "ttl_ms"));
                 long production = lock.productionTtlMillis();
                 return production == 0 ? hello : hello + ",\"production_ttl_ms\":" + production;

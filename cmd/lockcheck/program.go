@@ -46,6 +46,7 @@ redis-replicated or postgres-replicated. The backend pgbouncer pools transaction
 
 The command, --env and the shell commands may contain placeholders:
   {url} {address} {host} {port} {user} {password} {database}   the server
+  {sentinels} {group}                                          the Sentinels, and their name for the primary
   {data.url} {data.address} and so on                          the server of --data
   {payload}    a command of lockcheck's, for the program to run under its lock
   {api}        a stand-in for an outside API; its calls count as data

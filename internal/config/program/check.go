@@ -14,6 +14,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
+	"github.com/lockcheck/lockcheck/internal/servers/redis"
 	"github.com/lockcheck/lockcheck/internal/sys/registry"
 )
 
@@ -164,9 +165,17 @@ func (c *Config) completeAccept() error {
 	return nil
 }
 
+// sampleOf returns a server that has all the placeholders of a backend.
+func sampleOf(backend string) []backends.Endpoint {
+	if backend == redis.SentinelSoftware {
+		return []backends.Endpoint{{Group: redis.SentinelMaster}}
+	}
+	return []backends.Endpoint{{}}
+}
+
 func (c *Config) checkPlaceholders(field string, texts ...string) error {
-	some := []backends.Endpoint{{}}
-	ofLock, ofData := slices.Sorted(maps.Keys(ServerValues(some, nil))), slices.Sorted(maps.Keys(ServerValues(nil, some)))
+	ofLock := slices.Sorted(maps.Keys(ServerValues(sampleOf(c.Backend), nil)))
+	ofData := slices.Sorted(maps.Keys(ServerValues(nil, sampleOf(c.Data))))
 	ofCopy := []string{Copy}
 	for n := 1; n <= FreePorts; n++ {
 		ofCopy = append(ofCopy, FreePort(n))
@@ -180,6 +189,8 @@ func (c *Config) checkPlaceholders(field string, texts ...string) error {
 			return fmt.Errorf("{%s} is for an SQL server beside Redis or etcd: write {%s}", name, strings.TrimPrefix(name, dataPrefix))
 		case slices.Contains(ofData, name) && c.Data == "":
 			return fmt.Errorf("{%s} needs a second server: choose it with --data", name)
+		case (name == sentinelList || name == sentinelGroup) && !slices.Contains(ofLock, name):
+			return fmt.Errorf("{%s} needs Sentinels: choose the backend %s", name, redis.SentinelSoftware)
 		case name == BaseURL || name == BasePort:
 			if !c.Records() {
 				return fmt.Errorf("{%s} is the address at which lockcheck records requests: add --tests or --browse", name)

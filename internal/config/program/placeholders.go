@@ -19,6 +19,12 @@ const (
 	API     = "api"     // the stand-in for an outside API
 )
 
+// Placeholders that only a backend with Sentinels has.
+const (
+	sentinelList  = "sentinels" // their addresses, with commas between them
+	sentinelGroup = "group"     // their name for the primary
+)
+
 // FreePorts is the number of free ports that each copy can have.
 const FreePorts = 9
 
@@ -36,13 +42,18 @@ type Values map[string]string
 func ServerValues(lock, data []backends.Endpoint) Values {
 	v := Values{}
 	for prefix, servers := range map[string][]backends.Endpoint{"": lock, dataPrefix: data} {
-		var urls, addresses []string
+		var urls, addresses, sentinels []string
 		for i, s := range servers {
 			u, err := url.Parse(s.URL)
 			if err != nil {
 				continue // lockcheck's own servers have valid addresses
 			}
 			urls, addresses = append(urls, s.URL), append(addresses, u.Host)
+			if s.Group != "" {
+				sentinels = append(sentinels, u.Host)
+				v[prefix+sentinelList] = strings.Join(sentinels, ",")
+				v[prefix+sentinelGroup] = s.Group
+			}
 			if i > 0 {
 				continue
 			}
