@@ -297,11 +297,11 @@ type Story struct {
 // gets a story before any gets a second one, the quickest first. Next returns nil if there is no story
 // now; one in progress may yet add some.
 //
-// In real time, stories with a long lease come before all others, because they mostly wait.
+// In real time, stories that mostly wait come before all others.
 func (p *Plan) Next(limit reports.Gravity) *Story {
 	var wanted *edge
 	if !p.hurried && !p.lock.Virtual {
-		wanted = p.bestEdge(limit, (*edge).slow)
+		wanted = p.bestEdge(limit, p.mostlyWaits)
 	}
 	if wanted == nil {
 		wanted = p.bestEdge(limit, func(e *edge) bool { return !p.hurried || !e.withholds() })
@@ -322,6 +322,12 @@ func (p *Plan) Next(limit reports.Gravity) *Story {
 	}
 	p.extend(s)
 	return s
+}
+
+// mostlyWaits reports whether the story of an edge takes long, and yet needs little of the machine. Servers that
+// elect by majority do not qualify: their failover needs a whole cluster, where other stories share one member.
+func (p *Plan) mostlyWaits(e *edge) bool {
+	return e.withholds() || e.needsReplicas() && p.lock.Replication.Streams
 }
 
 // bestEdge returns the open edge with the best rank that meets a condition and takes less than limit, or nil.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/stage"
 	_ "github.com/lockcheck/lockcheck/nemesis/network"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -95,6 +96,7 @@ func TestPlansHaveEachMoveAndOnlyThoseOfTheLock(t *testing.T) {
 	made := map[string]bool{BeginAgain: true}
 	for _, capabilities := range []string{"", "lease", "wait lease renew check reentrant actors durable", "wait lease keepalive shared shutdown"} {
 		l := lockWith(capabilities)
+		l.Replication = stage.Replication{Members: l.Servers[:2], Streams: true}
 		for _, sc := range playAll(t, NewPlan(l, 1), perfect) {
 			sc.TTL = Opening().TTL
 			parsed, err := scenarios.Parse("story", scenarios.MovesFile(sc))

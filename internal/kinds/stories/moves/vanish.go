@@ -35,9 +35,9 @@ func (p *player) vanish(i int) {
 	}
 	v := Vanishing{Waited: isWaiting(p.seats[i]), Lease: p.lease}
 	wasFull := !p.admits(false)
+	began := time.Now()
 	silence := p.inject(partition, map[string]string{"mode": "drop", "peers": strings.Join(p.Servers, ",")}, []string{p.cast[i].name})
 	p.die(i)
-	began := time.Now()
 
 	p.hurry = p.lease // the dead client's transaction may block others
 	if holder := slices.IndexFunc(p.seats[:], func(a seat) bool { return a.grants > 0 }); v.Waited && holder >= 0 {
