@@ -32,4 +32,5 @@ func FuzzPostgreSQL(f *testing.F) { fuzz(f, "postgres") }
 func FuzzMySQL(f *testing.F)      { fuzz(f, "mysql") }
 func FuzzGRPC(f *testing.F)       { fuzz(f, "grpc", interleavedStreams) }
 func FuzzHTTP(f *testing.F)       { fuzz(f, "http") }
+func FuzzZooKeeper(f *testing.F)  { fuzz(f, "zookeeper") }
 func FuzzChunks(f *testing.F)     { fuzz(f, "chunks") }

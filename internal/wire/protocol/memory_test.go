@@ -99,6 +99,10 @@ func floods() []flood {
 			}
 			return server(h2Headers(stream(i-1), true, ":status", "200", "grpc-status", "0"))
 		}, ""},
+		{"ZooKeeper huge request", zkSession(client("\x7f\x00\x00\x00")), blocks, up, ""},
+		{"ZooKeeper huge reply", zkSession(server("\x7f\x00\x00\x00")), blocks, down, ""},
+		{"ZooKeeper full pipeline", zkSession(), waiting, repeat(zkCreate(1, "/"+block[:500], "")), ""},
+		{"ZooKeeper endless pipeline", zkSession(), 2 * waiting, repeat(zkCreate(1, "/k", "")), limit},
 		{"unknown", nil, blocks, up, "in an unknown protocol"},
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/resp"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/scan"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/stream"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/zookeeper"
 )
 
 // MaxBuffered bounds the bytes that one Decoder holds, whatever the traffic. It does not
@@ -52,6 +53,7 @@ var protocols = []struct {
 	{h2.Opens, h2.New},
 	{http1.Opens, http1.New},
 	{resp.Opens, resp.New},
+	{zookeeper.Opens, zookeeper.New},
 }
 
 // Decoder follows both directions of one connection. The zero value is ready for use.
@@ -60,6 +62,7 @@ type Decoder struct {
 	parser  stream.Parser // nil while undecided and after a fallback
 	in      stream.Input
 	opening stream.Sides[stream.Buffer] // the first bytes, while undecided
+	ignored string                      // see Ignore
 }
 
 // NewDecoder returns a decoder for a connection on which nothing has been sent yet.
@@ -69,7 +72,11 @@ func NewDecoder() *Decoder { return new(Decoder) }
 // run one. Decoders that are not used concurrently may share the map. MaxBuffered does not count it.
 func (d *Decoder) Remember(scripts map[string]string) { d.in.Scripts = scripts }
 
-// Protocol returns "RESP", "PostgreSQL", "MySQL", "gRPC" or "HTTP". It returns "" after a
+// Ignore makes the decoder treat one protocol as unknown, for a caller whose stored stories count that protocol's
+// chunks. name is a result of Protocol other than "HTTP" and "gRPC". Ignore must be called before Feed.
+func (d *Decoder) Ignore(name string) { d.ignored = name }
+
+// Protocol returns "RESP", "PostgreSQL", "MySQL", "gRPC", "HTTP" or "ZooKeeper". It returns "" after a
 // fallback and while undecided, which HTTP/2 is until its first request.
 func (d *Decoder) Protocol() string {
 	if d.parser == nil {
@@ -111,6 +118,9 @@ func (d *Decoder) recognise(request bool, data []byte) {
 	first.Add(data, maxOpening)
 	if d.parser = choose(request, *first); d.parser == nil {
 		return
+	}
+	if d.ignored != "" && d.parser.Protocol() == d.ignored {
+		d.parser = opaque(stream.Unknown)
 	}
 	d.in.Parse(d.parser, !request, *d.opening.Of(!request))
 	d.in.Parse(d.parser, request, (*first)[:earlier])

@@ -59,6 +59,8 @@ func TestCredentialsMakeNoDifference(t *testing.T) {
 		{func(value string) conversation {
 			return h2Session(client(h2Headers(1, true, ":method", "GET", ":path", "/k?token="+value, "authorization", value)))
 		}, []string{"%s"}},
+		{func(data string) conversation { return zkSession(zkCreate(1, "/k", data)) }, []string{"%s"}},
+		{zkLogin, []string{"app:%s"}},
 		{func(body string) conversation { return grpcCall("/etcdserverpb.Auth/Authenticate", body) }, []string{"\x0a\x01a\x12\x07%s"}},
 	} {
 		for _, template := range group.templates {
