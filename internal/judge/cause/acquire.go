@@ -55,7 +55,7 @@ func grantedWithoutAnswer(e *evidence) *finding {
 
 // grantedByMinority applies if a client that asks several servers was content with half of them, or fewer.
 func grantedByMinority(e *evidence) *finding {
-	writes := e.all.where(func(c *call) bool { return c.Any(effect.Takes) && c.Outcome != effect.Error })
+	writes := e.all.where(func(c *call) bool { return c.Any(effect.Takes) && c.Outcome != effect.Error && !c.AnyServer })
 	spread := e.ops(func(op *history.Op) bool {
 		return len(writes.where(func(c *call) bool { return c.op == op }).lastByServer()) > 1
 	})

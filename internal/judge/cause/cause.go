@@ -37,6 +37,7 @@ var rules = []func(*evidence) *finding{
 	grantedWithoutAnswer, grantedByMinority, differentNames, differentNumbers, lockedAsReader, freedWithOtherLock, endedWithTransaction,
 	acquiredTwice, renewsAfterRelease, renewsAfterFailedAcquire, removedByOther, removedByOldRelease, freedByInnerRelease,
 	renewedBlindly, overwritten, mistookForOwn, trustedCount, grantedDespiteRefusal, shortLease, renewalRefused,
+	grantedOutOfTurn, nodeOutlivedClient, deleteLost, createUnanswered, neverDeleted,
 	threadsShareOwner, sharedExpiry, releasedLate,
 	unlockedElsewhere, lockedTwice, waitWentOn, deadWaiter, namesCollide, scriptForgotten, neverReconnects, neverInsertsAgain,
 	clientClock, serverForgot, longLease, extendedByLoser, noExpiry, ownToken, counterDeleted, countedApart, committedAfterRelease,

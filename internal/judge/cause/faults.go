@@ -42,7 +42,7 @@ func clientClock(e *evidence) *finding {
 		return nil
 	}
 	last := e.calls.of(e.node(skew.On[0])).between(skew.From, e.until()).last(func(c *call) bool { return c.Any(effect.Takes) && !c.refused() })
-	if last == nil || last.Any(effect.Session) || e.stuck() && last.Any(effect.Forever) && !e.calls.some(does(effect.Reads)) {
+	if last == nil || last.Any(effect.Session|effect.Ephemeral) || e.stuck() && last.Any(effect.Forever) && !e.calls.some(does(effect.Reads)) {
 		return nil
 	}
 	return &finding{cause: fmt.Sprintf("%s sent %v while its clock was wrong.", last.Client, last), repair: serverClock, harmful: calls{last}}

@@ -56,6 +56,8 @@ func (e *evidence) whyRemoved(gone *call, victim *hold) (repair string, earlier 
 	switch unguarded := !gone.Any(effect.Guarded); {
 	case !unguarded && look == nil && victim.sameValue(own):
 		return randomValue, own
+	case victim.took.Any(effect.Ephemeral) && gone.in(history.KindRelease): // ZooKeeper cannot compare a value
+		return nodePerGrant, look
 	case unguarded && look == nil:
 		return deleteOwn, nil
 	case unguarded && look.Sent < victim.took.at():
@@ -81,6 +83,9 @@ func releasedLate(e *evidence) *finding {
 	for _, victim := range e.holds {
 		for _, op := range e.releasesDuring(victim, until) {
 			sent := e.during(op).between(victim.op.Call, until).where(func(c *call) bool { return c.Any(effect.Deletes|effect.Opaque) && !c.refused() })
+			if !proved { // a sequential node that a client deletes is its own
+				sent = slices.DeleteFunc(sent, does(effect.Sequential))
+			}
 			// In an orderly handover, the answer to the release may come a moment after the next grant.
 			late := len(sent) > 0 && sent[0].at() > victim.From && (sent[0].Sent > victim.From || sent[0].at()-sent[0].Sent > e.lease()/2)
 			if proved && !slices.Contains(e.witnessed, op) || !proved && !late {

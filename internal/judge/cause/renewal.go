@@ -1,6 +1,7 @@
 package cause
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -144,7 +145,9 @@ func noLocalDeadline(e *evidence) *finding {
 		}
 		return nil
 	}
-	last := e.calls.of(e.node(h.Process)).between(h.op.Call, min(cut.To, e.First)).last(did(effect.Takes | effect.Extends))
+	last := e.calls.of(e.node(h.Process)).between(h.op.Call, min(cut.To, e.First)).last(func(c *call) bool {
+		return c.KeptSession || did(effect.Takes|effect.Extends)(c)
+	})
 	confirmed := h.op.Call
 	if last != nil {
 		confirmed = last.Sent
@@ -195,7 +198,8 @@ func neverRenewed(e *evidence) *finding {
 		return nil
 	}
 	lease := e.h.Terms[h.op.Term].TTL
-	if e.calls.of(e.node(h.Process)).between(max(h.From, e.First-lease), e.First).some(did(effect.Takes|effect.Extends|effect.Updates)) || h.took == nil {
+	renews := func(c *call) bool { return c.KeptSession || did(effect.Takes|effect.Extends|effect.Updates)(c) }
+	if e.calls.of(e.node(h.Process)).between(max(h.From, e.First-lease), e.First).some(renews) || h.took == nil {
 		return nil
 	}
 	return &finding{repair: renewOften, context: calls{h.took}}
@@ -204,13 +208,17 @@ func neverRenewed(e *evidence) *finding {
 // lateGrant applies if a client accepted a grant whose lease had ended on the way.
 func lateGrant(e *evidence) *finding {
 	h := e.culprit()
-	if h == nil || h.took == nil {
+	if h == nil {
 		return nil
 	}
-	f := &finding{cause: fmt.Sprintf("%s accepted the grant %s after it had sent %v.", h.Process, millis(h.From-h.took.Sent), h.took), harmful: calls{h.took}}
+	granting := cmp.Or(h.took, h.turn())
+	if granting == nil {
+		return nil
+	}
+	f := &finding{cause: fmt.Sprintf("%s accepted the grant %s after it had sent %v.", h.Process, millis(h.From-granting.Sent), granting), harmful: calls{granting}}
 	switch {
 	case e.causeIs(checker.LateAnswer, checker.ExpiredGrant):
-	case e.Cause == checker.LeaseOver && h.took.HasLease && h.From-h.took.Sent > int64(h.took.Lease):
+	case e.Cause == checker.LeaseOver && granting.HasLease && h.From-granting.Sent > int64(granting.Lease):
 		f.repair = countFromRequest
 	default:
 		return nil

@@ -25,13 +25,16 @@ const (
 	Session     // takes or deletes a lock that belongs to the connection
 	UntilCommit // takes a lock that ends with the transaction
 	Begins      // begins a transaction
-	Ends        // ends a transaction
+	Ends        // ends a transaction, or a session of ZooKeeper
 	Watches     // makes the next transaction depend on a key
 	LocksRows   // locks rows until the transaction ends
 	Shared      // takes a lock for readers
 	Counts      // raises a counter
 	Anonymous   // its conditions do not ask who holds the lock
 	Recounts    // its count of rows does not tell a write from a row that it left as it was
+	Creates     // creates a node of ZooKeeper
+	Ephemeral   // the node ends with its session, which outlives a connection
+	Sequential  // the node has a number from the server, so it belongs to one attempt
 	Script
 	Opaque
 )
@@ -60,13 +63,17 @@ type Effect struct {
 	HasLease bool
 	// AnyServer means that all servers have the same data.
 	AnyServer bool
+	// KeptSession means that the request extended its client's session, as each request that ZooKeeper serves does.
+	KeptSession bool
+	// Place is that of the sequential node which the request created, asked to delete, or listed as the lowest.
+	Place Place
 }
 
 // Any reports whether d has at least one of the flags in some.
 func (d Does) Any(some Does) bool { return d&some != 0 }
 
 var readers = map[string]func(request, answer string) Effect{
-	"RESP": redis, "PostgreSQL": sql, "MySQL": sql, "gRPC": etcd,
+	"RESP": redis, "PostgreSQL": sql, "MySQL": sql, "gRPC": etcd, "ZooKeeper": zooKeeper,
 }
 
 // Of returns the effect of a request in a protocol. answer is "" if none came.
