@@ -62,7 +62,7 @@ func serverForgot(e *evidence) *finding {
 		return nil
 	}
 	return &finding{
-		cause:  fmt.Sprintf("The server %s %s between the grants to %s and to %s.", f.On[0], amnesia[f.Kind], a.Process, b.Process),
+		cause:  fmt.Sprintf("The server %s %s between the grants to %s and to %s.", f.Victim, amnesia[f.Kind], a.Process, b.Process),
 		repair: durableLock, context: calls{a.took, b.took},
 	}
 }

@@ -33,15 +33,16 @@ func (e *evidence) idleRenewal(after func(*history.Op) bool) (*history.Op, *call
 	}
 	for _, op := range slices.Backward(latest(e.ops(after))) {
 		node, until := e.node(e.name(op)), e.First
+		answered := e.h.AnsweredAt(op)
 		for _, next := range e.ops(func(next *history.Op) bool {
 			return next.Kind == history.KindAcquire && next.Call > op.Call && e.node(e.name(next)) == node
 		}) {
 			until = min(until, next.Call)
 		}
 		renewals := e.calls.of(node).where(func(c *call) bool {
-			return c.op == nil && c.Sent > op.Ret && c.Sent < until && c.Any(effect.Takes|effect.Extends) && c.Answered != 0 && !c.refused()
+			return c.op == nil && c.Sent > answered && c.Sent < until && c.Any(effect.Takes|effect.Extends) && c.Answered != 0 && !c.refused()
 		})
-		if len(renewals) > 0 && !e.holdsAt(e.name(op), op.Ret) {
+		if len(renewals) > 0 && !e.holdsAt(e.name(op), answered) {
 			return op, renewals[0]
 		}
 	}
@@ -71,7 +72,9 @@ func renewsAfterFailedAcquire(e *evidence) *finding {
 		}
 		return nil
 	}
-	op, renewal := e.idleRenewal(func(op *history.Op) bool { return is(history.KindAcquire, history.Failed)(op) && left(op) != nil })
+	op, renewal := e.idleRenewal(func(op *history.Op) bool {
+		return op.Kind == history.KindAcquire && op.Outcome != history.Done && left(op) != nil
+	})
 	if op == nil {
 		return nil
 	}

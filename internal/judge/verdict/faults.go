@@ -1,8 +1,10 @@
 package verdict
 
 import (
+	"cmp"
 	"encoding/json"
 	"sort"
+	"strings"
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/record"
@@ -13,7 +15,9 @@ type Fault struct {
 	Kind     string
 	On       []string
 	From, To int64 // To is history.Never if the fault was not healed
-	mayKill  bool  // it may end the clients among its targets, and is over when one starts again
+	// Victim is the old primary of a failover, and else the first target or "".
+	Victim  string
+	mayKill bool // it may end the clients among its targets, and is over when one starts again
 }
 
 // Faults returns the faults of a history, in the order in which they began.
@@ -25,13 +29,23 @@ func injections(faults *record.Faults) (all []Fault) {
 			MayEnd bool `json:"may_end"`
 		}
 		_ = json.Unmarshal(s.Request.Value, &v) // histories from elsewhere have other values
-		f := Fault{s.Kind, s.On, s.Asked, s.Over, v.MayEnd || s.Request.EndsClients()}
+		f := Fault{s.Kind, s.On, s.Asked, s.Over, victimOf(s), v.MayEnd || s.Request.EndsClients()}
 		if f.mayKill {
 			f.To = min(s.Over, s.Restarted)
 		}
 		all = append(all, f)
 	}
 	return all
+}
+
+// victimOf reads the old primary from the proof of a failover, whose targets are all servers that share the data.
+func victimOf(s *record.Span) string {
+	var outcome struct{ Proof string }
+	_ = json.Unmarshal(s.Outcome.Value, &outcome) // histories from elsewhere have other values
+	if name, _, ok := strings.Cut(outcome.Proof, " was the primary"); ok {
+		return name
+	}
+	return cmp.Or(s.On...)
 }
 
 // grantsUnderFault counts the grants that were confirmed while a fault was certainly in effect.
