@@ -13,6 +13,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/wire/protocol"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/stream"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/zookeeper"
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
 )
 
@@ -130,7 +131,8 @@ func (t *Traffic) Tap(l proxy.Link) proxy.Tap {
 	t.connections++
 	x, first := &connection{Link: l, number: t.connections, decoder: protocol.NewDecoder()}, true
 	x.decoder.Remember(t.scripts)
-	t.setups[x] = time.Now() // some servers speak first
+	x.decoder.Ignore(zookeeper.Name) // stored stories name each of its chunks "message"
+	t.setups[x] = time.Now()         // some servers speak first
 	return func(up bool, data []byte) (stops []proxy.Stop, _ bool) {
 		t.mu.Lock()
 		defer t.mu.Unlock()

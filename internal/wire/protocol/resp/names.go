@@ -38,7 +38,8 @@ var commands = func() map[string]command {
 	add(label.Handshake, "n-", "HELLO SELECT")
 	add(label.Handshake, "ww-", "CLIENT")
 	add(label.Work, "-", "MULTI EXEC DISCARD UNWATCH TIME INFO ROLE ECHO")
-	add(label.Work, "w-", "ACL CONFIG CLUSTER SENTINEL FUNCTION PUBSUB")
+	add(label.Handshake, "w-", "CLUSTER SENTINEL") // clients look for their servers at any time
+	add(label.Work, "w-", "ACL CONFIG FUNCTION PUBSUB")
 	add(label.Work, "ws-", "SCRIPT")
 	add(label.Work, "n", "WAIT WAITAOF")
 	add(label.Work, "k", `GET MGET GETDEL DEL UNLINK EXISTS TOUCH WATCH TTL PTTL PERSIST TYPE INCR DECR RENAME
