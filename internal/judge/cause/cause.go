@@ -35,7 +35,7 @@ type finding struct {
 // come before those that argue from a fault.
 var rules = []func(*evidence) *finding{
 	grantedWithoutAnswer, grantedByMinority, differentNames, differentNumbers, lockedAsReader, freedWithOtherLock, endedWithTransaction,
-	acquiredTwice, renewsAfterRelease, renewsAfterFailedAcquire, removedByOther, removedByOldRelease, freedByInnerRelease,
+	acquiredTwice, renewsAfterRelease, renewsAfterFailedAcquire, removedByOther, removedByOldRelease, releasedTwice, freedByInnerRelease,
 	renewedBlindly, overwritten, mistookForOwn, trustedCount, grantedDespiteRefusal, shortLease, renewalRefused,
 	grantedOutOfTurn, nodeOutlivedClient, deleteLost, createUnanswered, neverDeleted,
 	threadsShareOwner, sharedExpiry, releasedLate,

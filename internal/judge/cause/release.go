@@ -150,6 +150,34 @@ func removedByOldRelease(e *evidence) *finding {
 	}
 }
 
+const rememberRelease = "Give each release an id, and let the server remember that id for as long as a delayed copy of the request can arrive."
+
+// releasedTwice applies if a disturbed inner release sent its request again on another connection, and the server
+// carried out both.
+func releasedTwice(e *evidence) *finding {
+	a, b, ok := e.pair()
+	if !ok || e.Cause != checker.InnerRelease {
+		return nil
+	}
+	sent := e.calls.of(e.node(a.Process)).between(a.From, b.From).where(func(c *call) bool {
+		carriedOut := c.Answered != 0 && c.Outcome != effect.Error
+		return c.in(history.KindRelease) && c.Any(effect.Deletes) && carriedOut
+	})
+	for i, first := range sent {
+		again := sent[i+1:].first(func(c *call) bool {
+			same := c.op == first.op && c.Server == first.Server && c.Text == first.Text
+			return same && c.Connection != first.Connection
+		})
+		if again != nil && e.fault(first.op.Call, again.Sent, e.on(a.Process)) != nil {
+			return &finding{
+				cause:  fmt.Sprintf("%s had no answer to its %v, and sent it again. The server carried out both, so one release counted twice.", a.Process, first),
+				repair: rememberRelease, harmful: calls{first, again},
+			}
+		}
+	}
+	return nil
+}
+
 // freedByInnerRelease shows the request behind what the checker has found.
 func freedByInnerRelease(e *evidence) *finding {
 	a, b, ok := e.pair()
