@@ -74,6 +74,8 @@ func (h *parser) Step(in *stream.Input) {
 	}
 	h.source.Reset(p.Head[:])
 	head, _ := http2.ReadFrameHeader(&h.source) // fails only if bytes are missing
+	s := h.streams[head.StreamID]
+	in.Context = stream.Context{Stream: head.StreamID, Responding: s != nil && s.reply.Status != 0}
 	if head.Type == http2.FrameData {
 		h.readData(in, p, head)
 	} else if p.Read(in, frames) {

@@ -118,6 +118,7 @@ func (m *parser) login(in *stream.Input, f *stream.Frame) {
 	body := scan.Fields(f.Body)
 	m.loginSent = true
 	m.capabilities &= body.LittleEndian(4)
+	in.Context.QueryAttributes = m.capabilities&canQueryAttributes != 0
 	switch {
 	case m.capabilities&canProtocol41 == 0:
 		in.GiveUp(stream.Unknown)

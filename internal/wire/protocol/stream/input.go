@@ -18,6 +18,7 @@ type Input struct {
 	Scripts map[string]string
 
 	Session    int         // the number that the server has given the connection, or 0
+	Context    Context     // for the next request
 	Messages   []Message   // that were reported
 	Unreadable string      // why the parser gave up, or ""
 	latest     label.Label // of the latest request
@@ -68,7 +69,7 @@ func (in *Input) Line() (part []byte, ended bool) {
 // Ask reports a request that ends here.
 func (in *Input) Ask(l label.Label) {
 	in.latest = l
-	in.report(Message{Kind: l.Kind, Name: l.Name, Text: l.Text, Lock: l.Lock.ID(), Shape: l.Shape, Facts: l.Facts})
+	in.report(Message{Kind: l.Kind, Name: l.Name, Text: l.Text, Lock: l.Lock.ID(), Shape: l.Shape, Facts: l.Facts, Context: in.Context})
 }
 
 // Answer reports a reply that ends here.

@@ -35,4 +35,13 @@ type Message struct {
 	// Start is an offset in the data of Feed. While data[Start:] is held back, the peer has
 	// the earlier messages in full, but not this one.
 	Start int
+	// Context is set for requests.
+	Context Context
+}
+
+// Context is what a proxy must know about a connection to write frames in place of a request or its reply.
+type Context struct {
+	Stream          uint32 // of HTTP/2
+	Responding      bool   // the server has sent headers on that stream
+	QueryAttributes bool   // MySQL's queries begin with a list of attributes
 }

@@ -1,0 +1,117 @@
+package transient
+
+import (
+	"bytes"
+	"crypto/sha1"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
+)
+
+// Values of Connection.Software.
+const sentinel, cluster = "redis-sentinel", "redis-cluster"
+
+const readOnly = "READONLY You can't write against a read only replica."
+
+var redisErrors = []kind{
+	redisError(readOnly, func(c command) bool { return c.writes && !c.clustered }), // a cluster redirects instead
+	redisError("LOADING Redis is loading the dataset in memory", func(c command) bool { return c.usesData }),
+	redisError("BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.",
+		func(c command) bool { return c.usesData || c.usesChannel }),
+	redisError("CLUSTERDOWN The cluster is down", func(c command) bool { return c.usesData && c.clustered }),
+}
+
+// command is what decides the errors of a request to Redis.
+type command struct{ usesData, writes, usesChannel, clustered bool }
+
+func commandOf(r Request, verb string) command {
+	c := command{clustered: r.Software == cluster}
+	switch verb {
+	case "PUBLISH", "SPUBLISH", "SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE":
+		c.usesChannel = true
+	case "EXEC":
+		c.usesData = r.did.Any(fact.Reads | fact.Writes)
+		c.writes = r.did.Any(fact.Writes)
+	case "TOUCH", "EVAL_RO", "EVALSHA_RO", "FCALL_RO":
+		c.usesData = true
+	default:
+		c.usesData = r.Facts.Objects != "" && r.Facts.Does.Any(fact.Reads|fact.Writes)
+		queuedScript := r.begun && strings.HasPrefix(verb, "EVAL") // Redis finds its writes only when it runs
+		c.writes = c.usesData && r.Facts.Does.Any(fact.Writes) && !queuedScript
+	}
+	return c
+}
+
+func redisError(text string, given func(command) bool) kind {
+	code, _, _ := strings.Cut(text, " ")
+	return kind{code, func(r Request) *swap {
+		words, size := respWords(r.data)
+		if len(words) == 0 || r.Software == sentinel {
+			return nil
+		}
+		verb := strings.ToUpper(string(words[0]))
+		if !given(commandOf(r, verb)) {
+			return nil
+		}
+		s := &swap{request: r.data[:size], substitute: respCommand(marker), size: lineSize}
+		answer := text
+		switch {
+		case verb == "EXEC":
+			s.substitute = append(s.substitute, respCommand("DISCARD")...)
+			s.surplus = 1
+			if code != "CLUSTERDOWN" {
+				answer = "EXECABORT Transaction discarded because of: " + text
+			}
+		case r.begun: // the Redis of virtual time aborts a transaction only for a command that it knows
+			s.substitute = append(s.substitute, respCommand("GET")...)
+			s.surplus = 1
+		case text == readOnly && len(words) > 1:
+			answer += scriptPlace(verb, words[1])
+		}
+		s.answer = []byte("-" + answer + "\r\n")
+		return s
+	}}
+}
+
+// scriptPlace returns what Redis adds to an error that a command inside a script got, or "" for no script.
+func scriptPlace(verb string, script []byte) string {
+	switch verb {
+	case "EVAL":
+		return fmt.Sprintf(" script: %x, on @user_script:1.", sha1.Sum(script))
+	case "EVALSHA":
+		return fmt.Sprintf(" script: %s, on @user_script:1.", script)
+	}
+	return ""
+}
+
+func respCommand(verb string) []byte { return fmt.Appendf(nil, "*1\r\n$%d\r\n%s\r\n", len(verb), verb) }
+
+func lineSize(data []byte) int { return bytes.IndexByte(data, '\n') + 1 }
+
+// respWords returns the words and the size of the command with which data begins, or nil if data lacks a part of it.
+func respWords(data []byte) (words [][]byte, size int) {
+	count, rest := respLength(data, "*")
+	for range count {
+		var n int
+		n, rest = respLength(rest, "$")
+		if n < 0 || n > len(rest)-2 {
+			return nil, 0
+		}
+		words = append(words, rest[:n])
+		rest = rest[n+2:]
+	}
+	return words, len(data) - len(rest)
+}
+
+// respLength reads a line such as "$3". It returns -1 if data begins otherwise.
+func respLength(data []byte, prefix string) (n int, rest []byte) {
+	line, rest, _ := bytes.Cut(data, []byte("\r\n"))
+	digits, found := strings.CutPrefix(string(line), prefix)
+	n, err := strconv.Atoi(digits)
+	if !found || err != nil {
+		return -1, nil
+	}
+	return n, rest
+}
