@@ -22,6 +22,9 @@ func lack(what string) error {
 // dispensable are the commands that clients send when they connect, and that no lock depends on.
 var dispensable = []string{"CLIENT CAPA", "CLIENT MAINT_NOTIFICATIONS", "CLIENT NO-EVICT", "CLIENT NO-TOUCH", "CLIENT SETINFO", "READONLY", "READWRITE"}
 
+// rejected is the command that package transient sends to get an error. A real Redis lacks it too.
+const rejected = "LOCKCHECK_LETS_THIS_FAIL"
+
 // lackingInLua are the names that only the scripts of a real Redis can use.
 var lackingInLua = strings.Fields(`bit cmsgpack coroutine gcinfo os struct
 	cjson.decode_array_with_array_mt cjson.decode_invalid_numbers cjson.decode_max_depth cjson.encode_invalid_numbers cjson.encode_keep_buffer
@@ -50,7 +53,7 @@ func lackIn(command []string, reply []byte) string {
 	default:
 		return ""
 	}
-	if slices.Contains(dispensable, name) {
+	if slices.Contains(dispensable, name) || name == rejected {
 		return ""
 	}
 	return "the command " + strings.Join(strings.Fields(name), " ") // a reply must be one line
