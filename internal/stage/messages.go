@@ -41,6 +41,10 @@ func (s *Stage) watchMessages(ctx context.Context) *messageFaults {
 	for _, who := range s.Scenario.Clients {
 		o.Nodes[who] = s.NodeOf(who)
 	}
+	o.Software = map[string]string{}
+	for _, e := range s.Endpoints() {
+		o.Software[e.Name] = e.Software
+	}
 	m.wire = wire.New(o)
 	s.net.mesh.Tap(m.wire.Tap)
 	s.Events.Watch(func(e history.Event) {

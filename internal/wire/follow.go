@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/lockcheck/lockcheck/internal/wire/protocol"
+	"github.com/lockcheck/lockcheck/internal/wire/transient"
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -25,6 +26,7 @@ type Following struct {
 	exchanges  map[string]*exchange
 	messages   []Message
 	unanswered *request // that of the awaited message; nil before it has come, and after it was sent again
+	retry      *retry   // nil before the awaited message has come
 }
 
 // request is a request that its client may send again.
@@ -58,7 +60,7 @@ func (w *Wire) Follow(who string, awaited scenarios.Message) *Following {
 
 // number numbers a chunk, and returns the stop for the awaited message. The caller must hold the
 // wire's mu.
-func (f *Following) number(chunk proxy.Message, decoded []protocol.Message, unreadable string) (stops []proxy.Stop) {
+func (f *Following) number(chunk proxy.Message, decoded []protocol.Message, requests []transient.Request, unreadable string) (stops []proxy.Stop) {
 	if chunk.Source != f.wire.Nodes[f.who] {
 		return nil
 	}
@@ -74,7 +76,12 @@ func (f *Following) number(chunk proxy.Message, decoded []protocol.Message, unre
 		close(r.resent)
 		f.unanswered = nil
 	}
+	if f.retry != nil {
+		f.retry.observe(x, decoded)
+	}
 	for m, offset := range f.wire.place(x, chunk, decoded, unreadable) {
+		asked := requestAt(requests, m, offset)
+		m.Errors = asked.Errors()
 		if m.listed() {
 			f.messages = append(f.messages, m)
 		}
@@ -90,6 +97,8 @@ func (f *Following) number(chunk proxy.Message, decoded []protocol.Message, unre
 			if unreadable == "" {
 				f.unanswered.shape = m.shape
 			}
+			f.retry = &retry{exchange: x, request: asked.Message}
+			hit.Request = asked.Clone()
 			hit.Resent = f.unanswered.resent
 			stops = append(stops, proxy.Stop{Offset: offset, During: func(s *proxy.Scope) { f.hold(hit, s) }})
 		}

@@ -34,6 +34,9 @@ type Message struct {
 	Pipelined         bool   `json:"pipelined,omitempty"`  // it was written together with earlier work
 	Unreadable        string `json:"unreadable,omitempty"` // why it is only a chunk, such as "encrypted"
 
+	// Errors are those that the server may answer to a request. Only a Following sets them.
+	Errors []string `json:"-"`
+
 	shape string // as in protocol.Message; the history does not have it
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol"
+	"github.com/lockcheck/lockcheck/internal/wire/transient"
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -22,6 +23,7 @@ type Options struct {
 	Events   *history.Recorder
 	Secrets  secret.Set        // to hide in names
 	Servers  []string          // the lock's servers
+	Software map[string]string // of each server
 	Nodes    map[string]string // the node of each client
 	Limit    int               // how many messages to record
 	Followed bool              // Follow will be called, so it reads all traffic
@@ -40,6 +42,8 @@ type Hit struct {
 	Scope *proxy.Scope // its connection
 	// Resent is closed when the client sends the request again. Only a Following sets it.
 	Resent <-chan struct{}
+	// Request is the message if that is a request which does work. Only a Following sets it.
+	Request transient.Request
 	// Release lets the message go on. Otherwise it goes on when Options.Hit returns.
 	Release func()
 }
@@ -71,6 +75,9 @@ func New(o Options) *Wire {
 			defer w.mu.Unlock()
 			w.operations.observe(node, e)
 			w.latest = e.Time
+			for _, f := range w.following {
+				f.observe(e)
+			}
 		}
 	})
 	return w
@@ -85,6 +92,7 @@ func (w *Wire) Tap(l proxy.Link) proxy.Tap {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	connection := w.transcript.connect(decoder)
+	transactions := transient.Connection{Software: w.Software[l.Target]}
 	return func(up bool, data []byte) ([]proxy.Stop, bool) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
@@ -93,7 +101,14 @@ func (w *Wire) Tap(l proxy.Link) proxy.Tap {
 		}
 		chunk, decoded := proxy.Message{Link: l, Up: up, Data: data}, decoder.Feed(up, data)
 		w.transcript.add(connection, chunk, decoded, w.operations.of(l.Source).who, max(w.Events.Now(), w.latest))
-		return w.number(chunk, decoded, decoder.Unreadable()), chief(decoded).Kind == protocol.Handshake
+		stops := w.number(chunk, decoded, decoder.Unreadable())
+		if w.Followed {
+			requests := transactions.Read(decoder.Protocol(), data, decoded)
+			for _, f := range w.following {
+				stops = append(stops, f.number(chunk, decoded, requests, decoder.Unreadable())...)
+			}
+		}
+		return stops, chief(decoded).Kind == protocol.Handshake
 	}
 }
 
@@ -123,9 +138,6 @@ func (w *Wire) number(chunk proxy.Message, decoded []protocol.Message, unreadabl
 				w.listener(m)
 			}
 		}
-	}
-	for _, f := range w.following {
-		stops = append(stops, f.number(chunk, decoded, unreadable)...)
 	}
 	return stops
 }

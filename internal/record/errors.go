@@ -1,0 +1,9 @@
+package record
+
+// ServerError is the fault that lets a server answer one request with a transient error.
+const ServerError = "error"
+
+// OvercameEvent is an event of the process "harness", whose value is the name of a client. Within the operation that
+// the last ServerError hit, the client repeated the request. The repetition and all later requests of that
+// operation got an answer without an error.
+const OvercameEvent = "overcame"
