@@ -205,7 +205,7 @@ func (cs *claims) judgeBatch(b *batch) []judged {
 			j.liveness.stuck = append(j.liveness.stuck, cs.hangs(k)...)
 		}
 		if cs.moves && len(j.liveness.stuck) == 0 { // otherwise the stuck lock is the graver harm of a failed release
-			j.liveness.stuck = cs.refusedHolders(k)
+			j.liveness.stuck = append(cs.refusedHolders(k), cs.thrownReleases(k)...)
 		}
 	})
 	return js

@@ -35,6 +35,7 @@ type fault struct {
 	freezes  bool // its clients do not run
 	fatal    bool // its clients die
 	servers  bool // it hits servers, or the links between them
+	answers  bool // a server answers one request with an error
 }
 
 // during reports whether the fault was in effect at some time between from and to.
@@ -147,6 +148,7 @@ func (r *faultReading) addFault(s *record.Span) {
 	}
 	e, clients := &s.Request, len(s.On) > 0 && !slices.ContainsFunc(s.On, other)
 	f := fault{from: s.Asked, to: s.Over, breaks: !clients || !e.SparesLinks(), freezes: e.FreezesClients(), fatal: e.EndsClients(), servers: !clients || e.DividesServers()}
+	f.answers = s.Kind == record.ServerError
 	if f.fatal {
 		if f.to = min(s.Over, s.Restarted); f.to == never {
 			r.endClients(s.On, clientEnd{time: f.from}) // the record may end before the fault was confirmed

@@ -53,7 +53,7 @@ func (cs *claims) find(f *findingSet, k *lock, j *judged) {
 	}
 	for _, w := range j.liveness.stuck {
 		f.add(Stuck, operationEvents(&cs.h.Ops[w.attempt]), func() string {
-			if w.cause == CallHangs || w.cause == HolderRefused {
+			if w.cause == CallHangs || w.cause == HolderRefused || w.cause == ReleaseThrows {
 				return cs.describeWindow(k, j.low, w, 0).why
 			}
 			if w.cause == EndlessErrors {

@@ -9,17 +9,21 @@ import (
 // refusedHolders finds the holders that could not renew, check or release their lock in the first half of a
 // lease, although the story had had no fault. If another client has taken or released the lock meanwhile, other
 // properties say what went wrong. If that kind of call has never worked, the adapter is wrong.
+// An error of a server explains no failure in a hold that was requested after it.
 func (cs *claims) refusedHolders(k *lock) (found []window) {
 	for n := range k.holds {
 		h := &k.holds[n]
 		if h.inner || h.mixed { // the client and the service may count its grants differently
 			continue
 		}
-		w, failed := cs.firstFailure(k, n)
-		if !failed {
+		w, lease, failed := cs.firstFailure(k, n)
+		if !failed || w.to-w.from >= lease/2 {
 			continue
 		}
-		faulted := slices.ContainsFunc(cs.upsets, func(f fault) bool { return f.from <= w.to })
+		faulted := slices.ContainsFunc(cs.upsets, func(f fault) bool {
+			bygone := f.answers && f.to < h.asked
+			return f.from <= w.to && !bygone
+		})
 		ended := cs.endOfClient(h.process, h.confirmed).time <= w.to
 		explained := faulted || ended || cs.meddled(k, h, w.to)
 		if !explained && cs.workedBefore(w.attempt) {
@@ -29,29 +33,29 @@ func (cs *claims) refusedHolders(k *lock) (found []window) {
 	return found
 }
 
-// firstFailure returns the first call of the nth hold that did not succeed. It returns false if there is none,
-// or if half of the lease may have been over by then.
-func (cs *claims) firstFailure(k *lock, n int) (window, bool) {
+// firstFailure returns the first call of the nth hold that did not succeed, and the lease that the holder had
+// from the beginning of the window.
+func (cs *claims) firstFailure(k *lock, n int) (_ window, lease int64, found bool) {
 	h := &k.holds[n]
 	began := cs.earliestGrant(k, h)
-	lease := cs.leaseSince(&cs.h.Ops[h.answer], began)
+	lease = cs.leaseSince(&cs.h.Ops[h.answer], began)
 	for i := h.answer + 1; int(i) < len(cs.h.Ops); i++ {
 		op := &cs.h.Ops[i]
 		switch {
 		case op.Process != h.process || op.Key != k.id || lockCalls[op.Kind] == "":
 		case op.Kind == history.KindAcquire:
-			return window{}, false
+			return window{}, 0, false
 		case !cs.worked(op):
 			w := window{from: began, to: cs.h.AnsweredAt(op), attempt: i, last: n, cause: HolderRefused}
-			return w, w.to-began < lease/2
+			return w, lease, true
 		case op.Kind == history.KindRelease:
-			return window{}, false
+			return window{}, 0, false
 		case op.Kind == history.KindRenew:
 			began = op.Call
 			lease = cs.leaseSince(op, op.Call)
 		}
 	}
-	return window{}, false
+	return window{}, 0, false
 }
 
 // leaseSince returns the lease that a grant or a renewal promises from a time on, and at most the requested one.

@@ -15,7 +15,8 @@ type livenessResult struct {
 }
 
 // window is a time during which nobody can have held a lock although a client was refused
-// it at the end. For CallHangs and HolderRefused, it is the time in which the attempt should have succeeded.
+// it at the end. For CallHangs, HolderRefused and ReleaseThrows, it is the time in which the attempt
+// should have succeeded.
 type window struct {
 	from, to int64
 	attempt  int32 // position in Ops of the refused acquire
@@ -333,6 +334,17 @@ func (cs *claims) describeWindow(k *lock, low *bounds, w window, bound int64) vi
 			v.why += fmt.Sprintf("; it says %q", text)
 		}
 		v.story = fmt.Sprintf("%s could not %s its lock, at most %s into its lease and without any fault", who, lockCalls[op.Kind], long)
+		if cs.disturbed(op.Process, 0, w.from) {
+			v.story += " since the grant"
+		}
+	case ReleaseThrows:
+		v.time = w.to
+		v.why = fmt.Sprintf("%s's release of %s failed at %s, although it had overcome the server's error and had freed the lock", who, name, to)
+		v.story = fmt.Sprintf("%s's release freed the lock at a second attempt, and then failed", who)
+		if text := cs.h.Errors[op.Error]; text != "" {
+			v.why += fmt.Sprintf("; it says %q", text)
+			v.story += fmt.Sprintf(" with %q", text)
+		}
 	case CallHangs:
 		v.time = w.to
 		v.why = fmt.Sprintf("%s's %s of %s had no answer at %s, although its own limit and all faults had ended at %s", who, lockCalls[op.Kind], name, to, from)

@@ -118,6 +118,7 @@ const (
 	NotRecovered  = "not recovered"                // after a fault, a client was refused a lock that another client then got at once
 	HolderRefused = "holder refused"               // an undisturbed holder could not renew, check or release its lock early in its lease
 	CallHangs     = "call hangs"                   // a call had no answer long after its own limit and the last fault
+	ReleaseThrows = "release throws"               // a release overcame a server's error, freed the lock, and still reported a failure
 )
 
 // Identity names a violation in a way that is the same in other runs: "property: cause".

@@ -51,6 +51,7 @@ var causeTitles = map[string]string{
 	NotRecovered:  "Client does not recover",
 	HolderRefused: "Holder cannot use its lock",
 	CallHangs:     "Call hangs",
+	ReleaseThrows: "Release frees the lock and still fails",
 }
 
 // reasonFor says, by cause, who is to blame for a violation. %s stands for the culprit's name.
@@ -77,6 +78,7 @@ var advice = map[string]string{
 	KeptAtExit:    "Release all locks before the client ends, and wait for the answers.",
 	NotRecovered:  "After a request has failed, forget what the client has concluded from it, and ask the servers again.",
 	CallHangs:     "Give every wait and every retry inside the call a deadline.",
+	ReleaseThrows: "Repeat only the request. Clean up local state once, after the last attempt, and report the outcome of that attempt.",
 }
 
 // Story describes the violation of a property and what it did to the data. counts reports

@@ -19,7 +19,7 @@ func DependsOnTime(r *reports.Run) bool {
 	}
 	flaw, _ := FirstFlaw(r)
 	switch {
-	case flaw == nil:
+	case flaw == nil, flaw.Cause == checker.ReleaseThrows:
 		return false
 	case flaw.Name == checker.Liveness:
 		return true
@@ -39,5 +39,5 @@ func MustRepeat(r *reports.Run) bool {
 		return false
 	}
 	flaw, _ := FirstFlaw(r)
-	return flaw != nil && (flaw.Cause == checker.CallHangs || flaw.Cause == checker.HolderRefused)
+	return flaw != nil && slices.Contains([]string{checker.CallHangs, checker.HolderRefused, checker.ReleaseThrows}, flaw.Cause)
 }
