@@ -9,6 +9,7 @@ import (
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -73,11 +74,21 @@ func (f *facts) refusedByServer() []mistake {
 		return nil
 	}
 	for _, op := range f.h.Ops {
-		if matches[op.Error] && op.Kind == history.KindAcquire && (len(f.faults) == 0 || op.Call < f.faults[0].From) {
+		if matches[op.Error] && op.Kind == history.KindAcquire && f.precedesFaults(&op) {
 			return []mistake{{why: "the servers are not set up for this lock: " + f.h.Errors[op.Error], explains: []string{checker.Liveness}}}
 		}
 	}
 	return nil
+}
+
+// precedesFaults reports whether an operation began before the first fault, and cannot have got its error from that fault.
+func (f *facts) precedesFaults(op *history.Op) bool {
+	if len(f.faults) == 0 {
+		return true
+	}
+	first := f.faults[0]
+	injected := first.Kind == record.ServerError && first.From <= f.h.AnsweredAt(op)
+	return op.Call < first.From && !injected
 }
 
 // bypassedServers finds a client that got a lock without the servers of the run.
