@@ -34,6 +34,7 @@ type finding struct {
 // rules are tried in order, and each returns nil unless it applies. Those that point at one command
 // come before those that argue from a fault.
 var rules = []func(*evidence) *finding{
+	mishandledError,
 	grantedWithoutAnswer, grantedByMinority, differentNames, differentNumbers, lockedAsReader, freedWithOtherLock, endedWithTransaction,
 	acquiredTwice, renewsAfterRelease, renewsAfterFailedAcquire, removedByOther, removedByOldRelease, releasedTwice, freedByInnerRelease,
 	renewedBlindly, overwritten, mistookForOwn, trustedCount, grantedDespiteRefusal, shortLease, renewalRefused,
