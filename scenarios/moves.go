@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/sys/registry"
 )
 
@@ -28,6 +29,8 @@ type At struct {
 	To, From string // a server, or AnyServer
 	Command  string
 	Number   int
+
+	Error string // with which the server answers the request, if Fault is "error"
 }
 
 // AnyServer is a value of At.To and At.From. The messages of all servers are then counted together.
@@ -60,6 +63,9 @@ func (m Move) String() string {
 	if at.From != "" {
 		message = "the answer to " + message
 	}
+	if at.Error != "" {
+		return fmt.Sprintf("%s (error %s at %s)", text, at.Error, message)
+	}
 	return fmt.Sprintf("%s (%s before %s)", text, what, message)
 }
 
@@ -68,7 +74,7 @@ func (m Move) YAML() string {
 	var pairs []string
 	at := m.At
 	for _, f := range [][2]string{
-		{"client", m.Client}, {"move", m.Name}, {"fault", at.Fault}, {"overtaken_by", at.By}, {"doing", at.Doing},
+		{"client", m.Client}, {"move", m.Name}, {"fault", at.Fault}, {"error", at.Error}, {"overtaken_by", at.By}, {"doing", at.Doing},
 		{"to", at.To}, {"from", at.From}, {"command", at.Command},
 	} {
 		if f[1] != "" {
@@ -105,6 +111,7 @@ func moveFields(m *Move) []field {
 		{"move", "what happens: `lockcheck list moves` names the moves", true, text(&m.Name)},
 		{"client", "client that makes the move; left out for moves of time and of servers", false, text(&m.Client)},
 		{"fault", "kind of fault that begins at one message of the move", false, text(&m.At.Fault)},
+		{"error", "with the fault \"error\": what the server answers to the request, such as READONLY or deadlock", false, text(&m.At.Error)},
 		{"overtaken_by", "client that makes a whole move while one message of this move waits", false, text(&m.At.By)},
 		{"doing", "the move of that client", false, text(&m.At.Doing)},
 		{"to", "server that receives the message, or \"servers\" for any", false, text(&m.At.To)},
@@ -136,6 +143,10 @@ func (v *validator) moves() {
 			v.errorf(m.Line, "what happens at the message? Name one of \"fault\" and \"overtaken_by\"")
 		case (at.By == "") != (at.Doing == ""):
 			v.errorf(m.Line, "\"overtaken_by\" and \"doing\" belong together: name both")
+		case (at.Fault == record.ServerError) != (at.Error != ""):
+			v.errorf(m.Line, "\"fault: error\" and \"error\" belong together: write both, as in \"fault: error, error: deadlock\"")
+		case at.Error != "" && (at.To == "" || at.Command == ""):
+			v.errorf(m.Line, "which request gets the error? Name it with \"to\" and \"command\"")
 		}
 		v.message(MessageFault{Message: at.Message(), Line: m.Line})
 	}
