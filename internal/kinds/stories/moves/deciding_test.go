@@ -33,7 +33,7 @@ func (p *Plan) lacks(sc *scenarios.Scenario) *scenarios.Move {
 		}
 		e := find(scenarios.At{})
 		if e != nil && m.At != (scenarios.At{}) {
-			p.learnMessages(e, messagesUpTo(m.At, p.lock.Servers))
+			p.learnMessages(e, messagesUpTo(m.At, p.lock.Servers), callsUpTo(m.At, p.lock.Servers))
 			e = find(m.At)
 		}
 		if e == nil {

@@ -87,6 +87,8 @@ type pair struct {
 	of   string // the move whose message is disturbed, or ""
 	told *bool  // the entry of its theme in Plan.themes
 
+	calls []Call // of its move, when its messages are known
+
 	covered, claimed bool // claimed means that a story in progress is meant to cover it
 	again            bool // it is to be covered once more
 	outwaited        bool // its client never gave up on the withheld message
@@ -120,7 +122,8 @@ func (e *edge) slow() bool { return e.withholds() || e.needsReplicas() }
 
 // alone reports whether the edge gets the shortest story that leads to it.
 func (e *edge) alone() bool {
-	return e.move.delicate || e.move.alone || e.sequel != nil || e.slow()
+	byMove := e.move.delicate || e.move.alone
+	return byMove || e.sequel != nil || e.at.Error != "" || e.slow()
 }
 
 // calm reports whether the cheapest path to a state has no fault.
@@ -479,7 +482,7 @@ func (p *Plan) Learn(s *Story, t *Trace) {
 		return
 	}
 	for i, e := range s.edges[:n] {
-		heard := p.learnMessages(e, t.Moves[i].Messages)
+		heard := p.learnMessages(e, t.Moves[i].Messages, t.Moves[i].Calls)
 		e.pair.covered = e.pair.covered || heard
 		if i > 0 {
 			s.edges[i-1].pair.followed++

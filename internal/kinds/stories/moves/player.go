@@ -145,7 +145,7 @@ func (p *player) make(m scenarios.Move) (made Made) {
 	made.Pair = pairName(p.state, mv, who)
 	p.mover = max(who, 0)
 	if mv.talks {
-		made.Messages, made.Missed = p.follow(m, func() { p.step(mv, who) })
+		made.Messages, made.Calls, made.Missed = p.follow(m, func() { p.step(mv, who) })
 	} else {
 		p.step(mv, who)
 	}

@@ -32,6 +32,7 @@ type Trace struct {
 type Made struct {
 	Pair     string              `json:"pair,omitempty"`   // the situation and the move; "" if the move was not possible
 	Messages []scenarios.Message `json:"messages"`         // nil if they are not known, or may differ next time
+	Calls    []Call              `json:"calls,omitempty"`  // known when Messages are
 	Missed   bool                `json:"missed,omitempty"` // the message to disturb never came
 	// Late means that the machine took so long that a lease ended during the move, or just before it.
 	// The move was then not tested in its situation.
