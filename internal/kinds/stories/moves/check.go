@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/sys/registry"
+	"github.com/lockcheck/lockcheck/internal/wire/transient"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -24,6 +25,7 @@ func Check(sc *scenarios.Scenario) error {
 			overtaking = append(overtaking, m.name)
 		}
 	}
+	kinds = append(kinds, record.ServerError)
 	for _, k := range faultsAtMessages() {
 		kinds = append(kinds, k.Name)
 	}
@@ -54,6 +56,8 @@ func Check(sc *scenarios.Scenario) error {
 			wrong("%s cannot overtake itself in the move %s: name another client", m.Client, m.Name)
 		case m.At.Fault != "" && !slices.Contains(kinds, m.At.Fault):
 			wrong("fault %q cannot begin at the message of a move%s", m.At.Fault, registry.Hint(m.At.Fault, kinds))
+		case m.At.Error != "" && !slices.Contains(transient.Names(), m.At.Error):
+			wrong("unknown error %q%s", m.At.Error, registry.Hint(m.At.Error, transient.Names()))
 		}
 	}
 	return errors.Join(errs...)

@@ -63,6 +63,7 @@ func (p *player) noteExperiences(m scenarios.Move) {
 func (p *player) claimExperiences(e *Endings, sc *scenarios.Scenario) {
 	// A story that withholds a message has a long lease. It waits for background work only if it has disturbed that.
 	hasty := slices.ContainsFunc(sc.Moves, func(m scenarios.Move) bool { return m.At.Fault == record.Withhold && !find(m.Name).background })
+	hasty = hasty || slices.ContainsFunc(sc.Moves, p.emptyHandedAfterError) // the stories with a reset examine that
 	for _, c := range p.cast[:players] {
 		c.familiar = hasty || !e.claim(c.experience, sc)
 	}

@@ -14,14 +14,22 @@ import (
 )
 
 // follow makes a move of a client, and disturbs one of its messages if the move says so. It returns
-// the messages that a plan can rely on, and whether the awaited one never came.
-func (p *player) follow(m scenarios.Move, move func()) (_ []scenarios.Message, missed bool) {
+// the messages and calls that a plan can rely on, and whether the awaited one never came.
+func (p *player) follow(m scenarios.Move, move func()) (_ []scenarios.Message, _ []Call, missed bool) {
+	p.prepareError(m)
 	warm := p.stage.Client(m.Client).Warm
 	traffic := p.stage.Follow(m.Client, m.At.Message())
 	p.retried = false
+	obstacle := ""
 	if traffic != nil && m.At != (scenarios.At{}) {
 		p.hits = traffic.Hit
-		p.atHit = func(h wire.Hit) { p.disturb(m, h) }
+		p.atHit = func(h wire.Hit) {
+			defer h.Release()
+			obstacle = errorObstacle(m.At, h)
+			if obstacle == "" {
+				p.disturb(m, h)
+			}
+		}
 	}
 	move()
 	hit := p.wasHit()
@@ -30,14 +38,22 @@ func (p *player) follow(m scenarios.Move, move func()) (_ []scenarios.Message, m
 	if traffic != nil {
 		all = traffic.End()
 	}
-	missed = m.At != (scenarios.At{}) && !hit
+	if m.At != (scenarios.At{}) && !hit {
+		obstacle = "that message was never sent"
+		if unreadable := wire.Unreadable(all); unreadable != "" && m.At.Command != "" {
+			obstacle = unreadable
+		}
+	}
+	missed = obstacle != ""
 	if missed {
-		p.leaveOut(m, "that message was never sent")
+		p.leaveOut(m, obstacle)
+	} else if m.At.Error != "" {
+		p.examineError(m, traffic.Overcame())
 	}
 	if !warm || hit || p.retried {
-		return nil, missed
+		return nil, nil, missed
 	}
-	return worthDisturbing(all), missed
+	return worthDisturbing(all), callsIn(all), missed
 }
 
 // wasHit reports whether the awaited message of the present move has come.
@@ -63,7 +79,6 @@ func worthDisturbing(all []wire.Message) []scenarios.Message {
 func (p *player) disturb(made scenarios.Move, h wire.Hit) {
 	i := p.index(made.Client)
 	at := made.At
-	defer h.Release()
 	p.unknown = true
 	if at.By != "" {
 		f, err := p.stage.Overtake(p.ctx, h)
@@ -80,6 +95,10 @@ func (p *player) disturb(made scenarios.Move, h wire.Hit) {
 	}
 	p.escalate(reports.OrdinaryFault)
 	h.Fault, p.broken, p.cast[i].mayLose = at.Fault, true, true
+	if at.Fault == record.ServerError {
+		p.answerWithError(i, at.Error, h)
+		return
+	}
 	if at.Fault == record.Withhold {
 		p.withhold(i, made, h)
 		return

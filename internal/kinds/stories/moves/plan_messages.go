@@ -14,7 +14,7 @@ const mostMessages = 10
 
 // learnMessages adds the pairs at the messages of a move, when it sees them for the first time. It
 // returns false if the plan still needs them, so that the move must be made again.
-func (p *Plan) learnMessages(seen *edge, messages []scenarios.Message) bool {
+func (p *Plan) learnMessages(seen *edge, messages []scenarios.Message, calls []Call) bool {
 	if _, known := p.messages[seen.plain.name]; known || seen.pair != seen.plain || !p.teaches(seen) {
 		return true
 	}
@@ -23,6 +23,7 @@ func (p *Plan) learnMessages(seen *edge, messages []scenarios.Message) bool {
 		return seen.pair.unheard >= attempts
 	}
 	p.messages[seen.plain.name] = messages
+	seen.plain.calls = calls
 	for _, n := range p.nodes {
 		for _, e := range n.edges {
 			if e.pair == seen.plain {
@@ -38,7 +39,7 @@ func (p *Plan) learnMessages(seen *edge, messages []scenarios.Message) bool {
 func (p *Plan) LearnOpening(t *Trace) {
 	for _, e := range p.starts[0].edges {
 		if len(t.Moves) > 0 && t.Moves[0].Messages != nil && e.pair.name == t.Moves[0].Pair {
-			p.learnMessages(e, t.Moves[0].Messages)
+			p.learnMessages(e, t.Moves[0].Messages, t.Moves[0].Calls)
 		}
 	}
 }
@@ -65,6 +66,7 @@ func (p *Plan) disturb(plain *edge) {
 	if len(messages) == 0 || !p.teaches(plain) {
 		return
 	}
+	p.addErrors(plain)
 	servers := slices.DeleteFunc(slices.Clone(p.lock.Servers), func(server string) bool {
 		return !slices.ContainsFunc(messages, func(m scenarios.Message) bool { return m.Server() == server })
 	})
