@@ -54,6 +54,9 @@ var cases = []lock{
 	{name: "shedlock-1493", backend: "redis", client: python + "testdata/shedlock_1493.py", flaw: cause(checker.HolderRefused)},
 	{name: "retries-on-timeout", backend: "redis", client: python + "testdata/retries_on_timeout.py", flaw: cause(checker.StillTaken)},
 	{name: "curator-495", backend: "zookeeper", client: python + "testdata/curator_495.py", flaw: cause(checker.CallHangs)},
+	{name: "spring-3445", backend: "postgres-lease", client: python + "testdata/spring_3445.py", flaw: cause(checker.ReleaseThrows)},
+	{name: "never-rolls-back", backend: "postgres-lease", client: python + "testdata/sql_errors.py never-rolls-back", flaw: cause(checker.EndlessErrors)},
+	{name: "keeps-session", backend: "postgres-session", client: python + "testdata/sql_errors.py keeps-session", flaw: cause(checker.NeverFreed)},
 }
 
 // correct has the locks that must pass. CI plays the first.
@@ -66,6 +69,9 @@ var correct = []lock{
 	{name: "shedlock-1493", backend: "redis", client: python + "testdata/shedlock_1493.py ok"},
 	{name: "retries-on-timeout", backend: "redis", client: python + "testdata/retries_on_timeout.py ok"},
 	{name: "curator-495", backend: "zookeeper", client: python + "testdata/curator_495.py ok"},
+	{name: "spring-3445", backend: "postgres-lease", client: python + "testdata/spring_3445.py ok"},
+	{name: "never-rolls-back", backend: "postgres-lease", client: python + "testdata/sql_errors.py never-rolls-back ok"},
+	{name: "keeps-session", backend: "postgres-session", client: python + "testdata/sql_errors.py keeps-session ok"},
 	{name: "etcd-lock", backend: "etcd", client: python + "testdata/etcd_lock.py ok"},
 	{name: "python-starter", backend: "etcd", client: python + "../../clients/python/my_lock.py"},
 	{name: "redis", backend: "redis"},
