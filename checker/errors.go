@@ -46,10 +46,34 @@ func (cs *claims) overcameError(op *history.Op) bool {
 		switch {
 		case e.Process == history.Nemesis && e.F == record.ServerError && e.Type == history.Invoke:
 			hit = op.Call <= e.Time && e.Time <= cs.h.AnsweredAt(op)
-		case hit && e.Process == history.Harness && e.F == record.OvercameEvent:
-			var client string
-			return json.Unmarshal(e.Value, &client) == nil && client == cs.processName(op.Process)
+		case hit && cs.notes(e, record.OvercameEvent, op.Process):
+			return true
 		}
 	}
 	return false
+}
+
+// hindered reports whether a fault may have kept a client from renewing in the background between two times.
+// One error does not, if the client then gave up and has no way to tell its holder.
+func (cs *claims) hindered(process int32, from, to int64) bool {
+	if !cs.exposed(process, from, to) {
+		return false
+	}
+	if !cs.moves || cs.can(process, canNotify) || cs.can(process, history.Check) {
+		return true
+	}
+	otherFault := slices.ContainsFunc(cs.upsets, func(f fault) bool { return !f.answers && f.from <= to })
+	gaveUp := slices.ContainsFunc(cs.h.Other, func(e history.Event) bool {
+		return e.Time >= from && cs.notes(e, record.GaveUpEvent, process)
+	})
+	return otherFault || !gaveUp
+}
+
+// notes reports whether an event of the harness has a name, and has a client as its value.
+func (cs *claims) notes(e history.Event, name string, process int32) bool {
+	if e.Process != history.Harness || e.F != name {
+		return false
+	}
+	var client string
+	return json.Unmarshal(e.Value, &client) == nil && client == cs.processName(process)
 }

@@ -14,7 +14,7 @@ import (
 func (cs *claims) outlivedCause(k *lock, a, b *hold) string {
 	switch {
 	case !cs.moves:
-	case cs.keepers[a.process] && !cs.exposed(a.process, a.asked, b.confirmed):
+	case cs.keepers[a.process] && !cs.hindered(a.process, a.asked, b.confirmed):
 		return NotRenewed
 	case cs.h.Terms[cs.h.Ops[a.answer].Term].Until > 0:
 		return LateDeadline

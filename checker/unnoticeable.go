@@ -58,7 +58,7 @@ func (cs *claims) couldNotNotice(k *lock, low *bounds, pair [2]int) bool {
 		return false
 	}
 	end := min(a.believed, b.believed, max(cs.end, b.confirmed))
-	if cs.keepers[loser.process] && !cs.exposed(loser.process, loser.asked, b.confirmed) {
+	if cs.keepers[loser.process] && !cs.hindered(loser.process, loser.asked, b.confirmed) {
 		return false // nothing kept it from renewing the lock
 	}
 	if noticed := b.confirmed + loser.lease; !cs.moves && loser.lease > 0 && end > noticed && cs.keepers[loser.process] && !cs.disturbed(loser.process, loser.confirmed, noticed) {

@@ -66,9 +66,10 @@ var remedies = map[string]remedy{
 	"lock-name-per-client":              right(sameName),
 	"expiry-by-client-clock":            right("Let the server's clock decide", "Leave the expiry to the server"),
 
-	"spring-3445":      right("Clean up local state once"),
-	"never-rolls-back": right("Roll the transaction back"),
-	"keeps-session":    right("If an unlock fails"),
+	"watchdog-gives-up": right("Go on renewing after an error"),
+	"spring-3445":       right("Clean up local state once"),
+	"never-rolls-back":  right("Roll the transaction back"),
+	"keeps-session":     right("If an unlock fails"),
 
 	"quorum-of-reachable-nodes":        right(majority),
 	"quorum-without-majority":          right(majority),

@@ -16,6 +16,7 @@ import (
 const (
 	rollBack     = "Roll the transaction back after every error, or close its connection."
 	closeSession = "If an unlock fails, repeat it or close its connection: the session keeps the lock through the error."
+	keepRenewing = "Go on renewing after an error, until the server says that the lock is lost. If you give up, tell the holder."
 	reportError  = "Report a lease only if the server's answer says so. After an error, repeat the request or report the failure."
 )
 
@@ -31,7 +32,7 @@ func mishandledError(e *evidence) *finding {
 		return nil
 	}
 	later := own.where(func(c *call) bool { return c != failed && c.Sent >= failed.Answered })
-	for _, rule := range []func(*evidence, *call, calls) *finding{thrownAfterRetry, neverRolledBack, sessionKeptLock, errorTakenAsSuccess} {
+	for _, rule := range []func(*evidence, *call, calls) *finding{thrownAfterRetry, neverRolledBack, sessionKeptLock, errorTakenAsSuccess, renewalsEnded} {
 		if found := rule(e, failed, later); found != nil {
 			found.cause = fmt.Sprintf("The server answered %s's %v with %s. %s", failed.Client, failed, failed.Answer, found.cause)
 			return found
@@ -89,4 +90,12 @@ func errorTakenAsSuccess(e *evidence, failed *call, _ calls) *finding {
 		return nil
 	}
 	return &finding{cause: failed.Client + " reported success all the same.", repair: reportError, harmful: calls{failed}}
+}
+
+func renewalsEnded(e *evidence, failed *call, later calls) *finding {
+	repeated := later.between(0, e.First).some(func(c *call) bool { return c.Text == failed.Text })
+	if e.Cause != checker.NotRenewed || e.Culprit != failed.Client || failed.op != nil || repeated {
+		return nil
+	}
+	return &finding{cause: failed.Client + " then stopped renewing.", repair: keepRenewing, harmful: calls{failed}}
 }

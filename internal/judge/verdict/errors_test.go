@@ -26,3 +26,21 @@ func TestWhatAClientMayReportAfterAnError(t *testing.T) {
 		}
 	}
 }
+
+func TestRenewalsMustGoOnAfterAnError(t *testing.T) {
+	const (
+		hit   = "1 C acquire ok; 3 B acquire fail; 5 C release ok; 10 A acquire ok; 100-101 error A;"
+		taken = "450 B acquire ok; 460 B release ok; 470 A release fail"
+	)
+	for name, c := range map[string]struct{ can, story, want string }{
+		"gives up silently":    {"", hit + "440 gave-up A;" + taken, "mutex: not renewed"},
+		"tries again too late": {"", hit + taken, "pass"},
+		"reports the loss":     {"lost", hit + "102 lost A; 440 gave-up A;" + taken, "pass"},
+		"is also cut off":      {"", hit + "110-445 partition A; 440 gave-up A;" + taken, "pass"},
+	} {
+		r := judgeMoves(t, "lease keepalive "+c.can, c.story)
+		if got := outcome(r); got != c.want {
+			t.Errorf("%s: %s (%s), want %s", name, got, r.Headline(), c.want)
+		}
+	}
+}

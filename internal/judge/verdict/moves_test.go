@@ -111,7 +111,7 @@ func moves(t *testing.T, capabilities, story string) []history.Event {
 			note(from, f[1], reports.Gravity(number(f[2])).Takes())
 		case f[1] == record.HangEvent:
 			note(from, f[1], record.Hang{Client: f[2], Wait: number(f[3])})
-		case f[1] == record.OvercameEvent:
+		case f[1] == record.OvercameEvent, f[1] == record.GaveUpEvent:
 			note(from, f[1], f[2])
 		case f[1] == record.StallEvent:
 			note(from, f[1], number(f[2])*ms)

@@ -47,12 +47,22 @@ func errorObstacle(at scenarios.At, h wire.Hit) string {
 	return fmt.Sprintf("at %s, %s gives only the errors %s", h.Name, h.To, strings.Join(possible, ", "))
 }
 
-// answerWithError lets the server answer a held request of a client with an error.
-func (p *player) answerWithError(i int, name string, h wire.Hit) {
-	f, err := p.stage.AnswerWithError(p.ctx, h, name)
+// answerWithError lets the server answer a held request of a client with an error. No operation reports an error
+// in the background, so it then watches whether the client goes on.
+func (p *player) answerWithError(i int, m scenarios.Move, h wire.Hit) {
+	f, err := p.stage.AnswerWithError(p.ctx, h, m.At.Error)
 	p.fail(err)
 	p.heal(f)
 	p.cast[i].learns = time.Now()
+	if err != nil || !find(m.Name).background {
+		return
+	}
+	select {
+	case <-h.Resent:
+	case <-p.ctx.Done():
+	case <-time.After(p.leases(2 * halfLease)):
+		record.Note(p.stage.Events, history.Event{F: record.GaveUpEvent, Value: record.Encode(m.Client)})
+	}
 }
 
 // emptyHandedAfterError reports whether an error has hit the foreground work of a client, which now has no lock.

@@ -96,7 +96,7 @@ func (p *player) disturb(made scenarios.Move, h wire.Hit) {
 	p.escalate(reports.OrdinaryFault)
 	h.Fault, p.broken, p.cast[i].mayLose = at.Fault, true, true
 	if at.Fault == record.ServerError {
-		p.answerWithError(i, at.Error, h)
+		p.answerWithError(i, made, h)
 		return
 	}
 	if at.Fault == record.Withhold {
