@@ -34,7 +34,7 @@ func (cs *claims) mayLackRoom(k *lock, held []entitlement, position int32, asked
 	for n, e := range held {
 		h := &k.holds[n]
 		until := e.to + bound // a service may end a lease late
-		if back, ok := cs.handbackOf(h); ok {
+		if back, ok := cs.handbackOf(k, h); ok {
 			until = back.done + back.grace
 		}
 		if e.from > op.Ret || until < asked {

@@ -20,11 +20,14 @@ type handback struct {
 }
 
 // handbackOf returns how a client gave a lock back, and whether it did.
-func (cs *claims) handbackOf(h *hold) (handback, bool) {
+func (cs *claims) handbackOf(k *lock, h *hold) (handback, bool) {
 	if end := cs.endOfClient(h.process, h.confirmed); h.end == byClose && end.closed > 0 && cs.can(h.process, canShutDown) {
 		return handback{end.time, end.closed, int64(ShutdownGrace(time.Duration(cs.requested))), h.confirmed, KeptAtExit}, true
 	}
-	if !cs.moves || h.end != byRelease || h.release < 0 || h.pending || h.early != notEarly {
+	if !cs.moves || h.end != byRelease || h.release < 0 || h.early != notEarly {
+		return handback{}, false
+	}
+	if h.pending && !cs.releasedEachGrant(k, h) {
 		return handback{}, false
 	}
 	// A library may answer a late release without asking the service.
@@ -33,12 +36,21 @@ func (cs *claims) handbackOf(h *hold) (handback, bool) {
 	return handback{op.Call, op.Ret, cs.requested / 2, h.asked - cs.longest, NotReleased}, inTime && op.Outcome == history.Done
 }
 
+// releasedEachGrant reports whether the client of a re-entrant lock has released, one by one, each grant up to a hold.
+// If the service counts more, an acquire that ended in an error has added that, and must be forgotten within a lease.
+func (cs *claims) releasedEachGrant(k *lock, h *hold) bool {
+	return cs.reentrant && k.leases && !slices.ContainsFunc(k.holds, func(x hold) bool {
+		released := !x.inner && x.release >= 0 && cs.h.Ops[x.release].Outcome == history.Done
+		return x.process == h.process && x.asked <= h.asked && !released
+	})
+}
+
 // keptAfterHandback finds the holds that still kept others out after their client had given the lock
 // back. held has the entitlements of the holds.
 func (cs *claims) keptAfterHandback(k *lock, held []entitlement) (found []window) {
 	for n := range k.holds {
 		h := &k.holds[n]
-		back, ok := cs.handbackOf(h)
+		back, ok := cs.handbackOf(k, h)
 		if !ok {
 			continue
 		}
@@ -81,9 +93,15 @@ func (cs *claims) hasRival(k *lock, op *history.Op, since int64) bool {
 
 // mayBeQueued reports whether an acquire may have been refused because another client's place in the
 // queue had not expired yet. A client that waited may leave one behind, and so may a writer among readers.
+// An acquire that ended in an error has no place left once its client has had the lock to itself.
 func (cs *claims) mayBeQueued(k *lock, op *history.Op) bool {
 	return slices.ContainsFunc(k.misses, func(i int32) bool {
 		x := &cs.h.Ops[i]
+		last := cs.finder(k).lastBefore(x.Process, op.Call)
+		servedSince := last >= 0 && k.holds[last].asked > x.Call
+		if x.Outcome == history.Unknown && servedSince && !cs.shares() {
+			return false
+		}
 		queued := x.Outcome == history.Unknown || cs.h.Terms[x.Term].Until > x.Call || cs.reads(op) && !cs.reads(x)
 		return queued && x.Process != op.Process && x.Call <= op.Ret && x.Ret >= op.Call-cs.longest
 	})

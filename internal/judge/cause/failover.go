@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/judge/cause/effect"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 )
 
@@ -44,12 +46,41 @@ func ignoredWait(e *evidence) *finding {
 	if !ok || !e.causeIs(checker.GrantedTwice, checker.TooMany, checker.WriterShared) || e.fault(a.op.Call, b.From, isFailover) == nil {
 		return nil
 	}
-	wait := e.all.last(func(c *call) bool { return c.op == a.op && strings.HasPrefix(c.Text, "WAIT ") })
-	if wait == nil || wait.Answer != "0" {
+	wait := e.unconfirmedWait(a.op)
+	if wait == nil {
 		return nil
 	}
 	return &finding{
 		cause:  fmt.Sprintf("%s accepted its grant although %v had answered that no replica had it.", a.Process, wait),
 		repair: checkWait, harmful: calls{wait}, context: calls{a.took, b.took},
 	}
+}
+
+// countsFailedAcquire applies if a release did not free the lock, and the server had carried out an earlier acquire of
+// the same client, which ended in an error because no replica had confirmed it.
+func countsFailedAcquire(e *evidence) *finding {
+	if !e.causeIs(checker.NotReleased) || len(e.Witness.Holds) == 0 {
+		return nil
+	}
+	holder := e.Witness.Holds[0].Process
+	for _, op := range latest(e.ops(is(history.KindAcquire, history.Unknown))) {
+		took := e.during(op).last(did(effect.Takes | effect.Extends))
+		wait := e.unconfirmedWait(op)
+		if e.name(op) == holder && took != nil && wait != nil {
+			return &finding{
+				cause:  fmt.Sprintf("%s's acquire failed at %v, but its %v had taken effect. The server has counted one acquire too many since.", holder, wait, took),
+				repair: cleanUpAcquire, harmful: calls{took}, context: calls{wait},
+			}
+		}
+	}
+	return nil
+}
+
+// unconfirmedWait returns the last WAIT of an operation if no replica has confirmed it, or else nil.
+func (e *evidence) unconfirmedWait(op *history.Op) *call {
+	wait := e.all.last(func(c *call) bool { return c.op == op && strings.HasPrefix(c.Text, "WAIT ") })
+	if wait == nil || wait.Answer != "0" {
+		return nil
+	}
+	return wait
 }

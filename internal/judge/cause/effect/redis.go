@@ -10,18 +10,18 @@ import (
 var redisCommands = words(map[string]Does{
 	`GET MGET EXISTS TTL PTTL TYPE HGET HMGET HGETALL HEXISTS HLEN SCARD SISMEMBER SMEMBERS
 	 ZCARD ZCOUNT ZRANK ZSCORE ZRANGE ZRANGEBYSCORE LLEN LINDEX LRANGE LPOS`: Reads,
-	"SET SETEX PSETEX GETSET ZADD HSET":     Takes,
-	"SETNX MSETNX HSETNX":                   Takes | Guarded,
-	"SADD":                                  Takes | Member,
-	"EXPIRE PEXPIRE":                        Extends,
-	"DEL UNLINK":                            Deletes,
-	"SREM HDEL ZREM LREM DELEX":             Deletes | Guarded,
-	"INCR INCRBY HINCRBY":                   Counts | Opaque, // some locks are counters
-	"MULTI":                                 Begins,
-	"EXEC DISCARD":                          Ends,
-	"WATCH":                                 Watches,
-	"RPUSH LPUSH":                           Queues,
-	"PING TIME PUBLISH SCRIPT LPOP UNWATCH": 0,
+	"SET SETEX PSETEX GETSET ZADD HSET": Takes,
+	"SETNX MSETNX HSETNX":               Takes | Guarded,
+	"SADD":                              Takes | Member,
+	"EXPIRE PEXPIRE":                    Extends,
+	"DEL UNLINK":                        Deletes,
+	"SREM HDEL ZREM LREM DELEX":         Deletes | Guarded,
+	"INCR INCRBY HINCRBY":               Counts | Opaque, // some locks are counters
+	"MULTI":                             Begins,
+	"EXEC DISCARD":                      Ends,
+	"WATCH":                             Watches,
+	"RPUSH LPUSH":                       Queues,
+	"PING TIME PUBLISH SCRIPT LPOP UNWATCH WAIT": 0,
 })
 
 // redisUnits has the unit of the number that follows a word.

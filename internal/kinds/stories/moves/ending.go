@@ -288,3 +288,20 @@ func (p *player) goFirst(i int) {
 	}
 	p.vacate()
 }
+
+// carryOn lets a client use the lock as a busy application does, until a rival gets it. If the servers have counted a
+// failed acquire of that client, each use extends the lease and no release frees the lock.
+func (p *player) carryOn(i int) {
+	p.goFirst(i)
+	rivals := p.rivalsOf(i)
+	if p.rehearsing() || len(rivals) == 0 || p.take(rivals[0], false, 0) {
+		return
+	}
+	for end := time.Now().Add(p.patience()); time.Now().Before(end) && !p.stopped(); {
+		p.idle(p.leases(halfLease), nil)
+		if p.take(rivals[0], false, 0) {
+			return
+		}
+		p.goFirst(i)
+	}
+}

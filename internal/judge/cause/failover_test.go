@@ -1,0 +1,30 @@
+package cause
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/reports"
+)
+
+func TestRecordingsOfReplicatedRedis(t *testing.T) {
+	for name, want := range map[string]struct{ cause, repair string }{
+		// redis-py in the scenario redis-cluster-failover, whose first server only votes
+		"cluster-failover": {"The server redis-3 failed over", durableLock},
+		// Redisson 4.8.0: A try, A re-enter, A release (withhold before EVALSHA)
+		"released-twice": {"one release counted twice", rememberRelease},
+	} {
+		h, err := history.Open("testdata/redis/"+name+".jsonl.gz", history.ReadOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := &reports.Run{}
+		verdict.Judge(r, h, checker.Options{})
+		if d := Find(r); d == nil || !strings.Contains(d.Cause, want.cause) || d.Repair != want.repair {
+			t.Errorf("%s: got %+v, want %q", name, d, want)
+		}
+	}
+}
