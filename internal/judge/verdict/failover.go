@@ -25,6 +25,14 @@ var (
 		Text: "A failover ends all sessions, and their locks with them. The new primary grants such a lock again while its holder still works."}
 )
 
+// losable lists the properties that the loss of a grant can violate.
+var losable = []string{checker.Mutex, checker.Lease, checker.Token, checker.Release}
+
+// blames reports whether a property is violated in a way that a client could notice. p may be nil.
+func blames(p *checker.Property) bool {
+	return p != nil && p.Verdict == checker.Violated && !p.Unnoticeable
+}
+
 // gap is a time whose writes a new primary may lack. The replica had all earlier ones.
 type gap struct {
 	from, to int64
@@ -66,13 +74,16 @@ func (f *facts) separateLoss(rep *checker.Report, o checker.Options) (limits []r
 	if sessionEnded {
 		limits = []reports.Limit{lostSession}
 	}
+	if !slices.ContainsFunc(losable, func(name string) bool { return blames(rep.Property(name)) }) {
+		return limits
+	}
 	rest := checkModels(withoutPromises(f.h, gaps), o)
-	for _, name := range []string{checker.Mutex, checker.Lease, checker.Token, checker.Release} {
+	for _, name := range losable {
 		p, remaining := rep.Property(name), rest.Property(name)
 		switch {
-		case p == nil || p.Verdict != checker.Violated || p.Unnoticeable:
-		case remaining.Verdict == checker.Violated && !remaining.Unnoticeable:
+		case blames(remaining):
 			*p = *remaining
+		case !blames(p):
 		case name == checker.Token: // a resource cannot tell two holders with one token apart
 			f.excuse(checker.Token, checker.Fence, checker.State)
 			limits = []reports.Limit{lostGrant}
@@ -80,9 +91,6 @@ func (f *facts) separateLoss(rep *checker.Report, o checker.Options) (limits []r
 			f.excuse(name)
 			limits = []reports.Limit{lostGrant}
 		}
-	}
-	for _, l := range limits {
-		f.remarks = append(f.remarks, l.Text)
 	}
 	return limits
 }

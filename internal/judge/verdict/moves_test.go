@@ -25,7 +25,7 @@ import (
 //	10 A acquire ok                 answered within a millisecond
 //	10-460 A acquire ok valid=300   also: read, token=N, lease=MS, key=K, false, error=TEXT
 //	10..900 B acquire fail          every 20 ms
-//	10-460 pause A                  a fault; also: minority, divides
+//	10-460 pause A                  a fault; also: minority, divides, lags, forgets
 //	10 close A                      also: closed, started, lost, crash, crash with heard=MS
 //
 // The capability "semaphore" means two permits. Grants state what the capabilities promise.
@@ -116,7 +116,9 @@ func moves(t *testing.T, capabilities, story string) []history.Event {
 		case f[1] == record.StallEvent:
 			note(from, f[1], number(f[2])*ms)
 		default:
-			on["minority"], on["divides"] = slices.Contains(f, "minority"), slices.Contains(f, "divides")
+			for _, mark := range []string{"minority", "divides", "lags", "forgets"} {
+				on[mark] = slices.Contains(f, mark)
+			}
 			for at, phase := range map[int64]history.Type{from: history.Invoke, from + 1000: history.OK, to: history.Info} {
 				events = append(events, history.Event{Time: at, Process: history.Nemesis, Type: phase, F: f[1], Value: record.Encode(on)})
 			}

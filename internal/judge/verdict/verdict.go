@@ -71,6 +71,9 @@ func JudgeLog(r *reports.Run, h *history.History, o checker.Options, reading *Re
 		r.Reasons = slices.Concat(doubts, doubtsAbout(h, rep, counted))
 	}
 	r.Remarks = slices.Concat(f.remarks, exits, f.caveats(rep), notes)
+	for _, limit := range r.Limits {
+		r.Remarks = append(r.Remarks, limit.Text)
+	}
 	if i := slices.IndexFunc(rep.Findings, func(x checker.Finding) bool { return x.Code == checker.LateRelease }); i >= 0 {
 		r.Remarks = append(r.Remarks, rep.Findings[i].Why)
 	}

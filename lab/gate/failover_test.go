@@ -1,0 +1,77 @@
+//go:build gate
+
+package gate_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
+)
+
+const redisPy = python + "testdata/redis_py.py"
+
+var replicatedRedis = []string{"redis-replicated", "redis-sentinel", "redis-cluster"}
+
+// expect runs lockcheck, and checks its exit status and some texts of its output, whatever the line breaks.
+func (l lock) expect(t *testing.T, args []string, wanted int, texts ...string) {
+	t.Helper()
+	out, status := l.run(t, args...)
+	t.Log(out)
+	if status != wanted {
+		t.Errorf("exit status %d, want %d", status, wanted)
+	}
+	words := strings.Join(strings.Fields(out), " ")
+	for _, text := range texts {
+		if !strings.Contains(words, text) {
+			t.Errorf("the output lacks %q", text)
+		}
+	}
+}
+
+func TestAClientFollowsFailoversThroughItsProxies(t *testing.T) {
+	t.Parallel()
+	for _, backend := range replicatedRedis {
+		t.Run(backend, func(t *testing.T) {
+			l := lock{backend: backend, client: redisPy}
+			l.expect(t, []string{"run", "testdata/failovers.yaml"}, 0, "A failover loses the grants")
+		})
+	}
+}
+
+func TestASynchronousStandbyStaysSoAfterAFailover(t *testing.T) {
+	t.Parallel()
+	story := []string{"run", "testdata/second-failover.yaml"}
+	lock{backend: "postgres-synchronous-lease"}.expect(t, story, 0)
+	lock{backend: "postgres-replicated-lease"}.expect(t, story, 0, "A failover loses the grants")
+}
+
+func TestTheHeadlineSaysThatAFailoverLosesTheLock(t *testing.T) {
+	serverstest.Whole(t)
+	for _, backend := range replicatedRedis {
+		l := lock{name: backend, backend: backend, client: redisPy}
+		eachSeed(t, l, func(t *testing.T, seed int) {
+			l.expect(t, []string{"run", "ci", "--seed", fmt.Sprint(seed)}, 0,
+				"Passed: ", ", but a failover can give the lock to two clients.", "No lock of this kind prevents A failover loses")
+		})
+	}
+}
+
+func TestOneServerSaysWhatAFailoverAndAVanishedHostWouldDo(t *testing.T) {
+	serverstest.Whole(t)
+	t.Parallel()
+	ci := []string{"run", "ci", "--seed", "1"}
+	lock{backend: "redis", client: redisPy}.expect(t, ci, 0,
+		"failover (this server has no replica", "run ci --backend redis-replicated", "the lease bounds that")
+	lock{backend: "postgres-session", client: python + "testdata/xact.py"}.expect(t, ci, 0,
+		"run ci --backend postgres-replicated-session", "No lock of this kind prevents After a", "tcp_keepalives_idle")
+}
+
+func TestRedissonGetsAVerdictInTheScenariosWithAFailover(t *testing.T) {
+	client := javaClient(t, "RedissonLock", "org.redisson:redisson:4.8.0")
+	for _, servers := range []string{"sentinel", "cluster"} {
+		l := lock{backend: "redis-" + servers, client: client + " plain " + servers}
+		l.expect(t, []string{"run", l.backend + "-failover"}, 0)
+	}
+}
