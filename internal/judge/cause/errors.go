@@ -83,7 +83,8 @@ func errorTakenAsSuccess(e *evidence, failed *call, _ calls) *finding {
 	const claims = effect.Takes | effect.Extends
 	a, _, overlap := e.overlap()
 	succeeded := failed.op != nil && failed.op.Outcome == history.Done
-	if !overlap || !succeeded || a.Process != failed.Client || !failed.Any(claims) {
+	lostLock := overlap && a.Process == failed.Client
+	if !lostLock || !succeeded || !failed.Any(claims) {
 		return nil
 	}
 	if e.during(failed.op).some(func(c *call) bool { return c.Any(claims) && !c.refused() && !c.erred() }) {
@@ -94,7 +95,8 @@ func errorTakenAsSuccess(e *evidence, failed *call, _ calls) *finding {
 
 func renewalsEnded(e *evidence, failed *call, later calls) *finding {
 	repeated := later.between(0, e.First).some(func(c *call) bool { return c.Text == failed.Text })
-	if e.Cause != checker.NotRenewed || e.Culprit != failed.Client || failed.op != nil || repeated {
+	lapsed := e.Cause == checker.NotRenewed && e.Culprit == failed.Client
+	if !lapsed || failed.op != nil || repeated {
 		return nil
 	}
 	return &finding{cause: failed.Client + " then stopped renewing.", repair: keepRenewing, harmful: calls{failed}}

@@ -73,7 +73,8 @@ func (p *player) emptyHandedAfterError(m scenarios.Move) bool {
 // failsRenewal reports whether a move gives an error to the renewal of a fresh lease that nothing else extends.
 func (p *player) failsRenewal(m scenarios.Move) bool {
 	lapses := p.can(client.CanLease) && !p.can(client.CanKeep)
-	return m.At.Error != "" && m.Name == "renew" && lapses && p.seats[p.index(m.Client)].grip == holds
+	fails := m.At.Error != "" && m.Name == "renew"
+	return fails && lapses && p.seats[p.index(m.Client)].grip == holds
 }
 
 // prepareError lets a part of the lease pass before a renewal fails. Otherwise the old lease would be as good as
