@@ -16,7 +16,7 @@ func storiesWithReplicas(t *testing.T, r stage.Replication) (all []string) {
 	p := NewPlan(l, 1)
 	for _, n := range p.reach() {
 		for _, e := range n.edges {
-			p.learnMessages(e, messagesUpTo(scenarios.At{Command: "X"}, l.Servers[:1]))
+			p.learnMessages(e, messagesUpTo(scenarios.At{Command: "X"}, l.Servers[:1]), nil)
 		}
 	}
 	for s := p.Next(reports.LongDelay); s != nil; s = p.Next(reports.LongDelay) {
