@@ -75,3 +75,13 @@ func TestRedissonGetsAVerdictInTheScenariosWithAFailover(t *testing.T) {
 		l.expect(t, []string{"run", l.backend + "-failover"}, 0)
 	}
 }
+
+// After an acquire that no replica has confirmed, other clients never get the lock again: redisson#4822.
+func TestOldRedissonCountsAnUnconfirmedAcquire(t *testing.T) {
+	for version, status := range map[string]int{"3.19.1": 1, "4.8.0": 0} {
+		t.Run(version, func(t *testing.T) {
+			l := lock{backend: "redis-sentinel", client: javaClient(t, "RedissonLock", "org.redisson:redisson:"+version) + " plain sentinel"}
+			l.expect(t, []string{"run", "testdata/java/unconfirmed.yaml"}, status)
+		})
+	}
+}

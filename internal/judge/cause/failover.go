@@ -63,8 +63,12 @@ func countsFailedAcquire(e *evidence) *finding {
 		return nil
 	}
 	holder := e.Witness.Holds[0].Process
+	grants := func(c *call) bool { return c.in(history.KindAcquire) && c.op.Outcome == history.Done }
 	for _, op := range latest(e.ops(is(history.KindAcquire, history.Unknown))) {
-		took := e.during(op).last(did(effect.Takes | effect.Extends))
+		took := e.during(op).last(func(c *call) bool {
+			answeredAsGrant := e.calls.some(func(other *call) bool { return grants(other) && other.Text == c.Text && other.Answer == c.Answer })
+			return c.Any(effect.Counts) && answeredAsGrant
+		})
 		wait := e.unconfirmedWait(op)
 		if e.name(op) == holder && took != nil && wait != nil {
 			return &finding{

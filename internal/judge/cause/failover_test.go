@@ -16,6 +16,8 @@ func TestRecordingsOfReplicatedRedis(t *testing.T) {
 		"cluster-failover": {"The server redis-3 failed over", durableLock},
 		// Redisson 4.8.0: A try, A re-enter, A release (withhold before EVALSHA)
 		"released-twice": {"one release counted twice", rememberRelease},
+		// Redisson 3.19.1: lag, A try, A carry-on
+		"unconfirmed-count": {"counted one acquire too many", cleanUpAcquire},
 	} {
 		h, err := history.Open("testdata/redis/"+name+".jsonl.gz", history.ReadOptions{})
 		if err != nil {

@@ -312,6 +312,9 @@ func (s *search) conclude(t *explore.Total) {
 	if why := s.withoutFailover(); why != "" {
 		t.Skipped = append(t.Skipped, "failover ("+why+")")
 	}
+	if s.plan.LacksErrors() && !run.Serverless(s.spec) {
+		t.Skipped = append(t.Skipped, "errors from the servers (lockcheck knows none for these calls, or cannot read them)")
+	}
 	if names := undeclared(s.lock); len(names) > 0 {
 		t.Skipped = append(t.Skipped, "the capabilities "+strings.Join(names, ", ")+" (the client does not declare them)")
 	}

@@ -61,8 +61,12 @@ func (p *player) noteExperiences(m scenarios.Move) {
 
 // claimExperiences decides which players get the slow parts of the ending.
 func (p *player) claimExperiences(e *Endings, sc *scenarios.Scenario) {
-	// A story that withholds a message has a long lease. It waits for background work only if it has disturbed that.
-	hasty := slices.ContainsFunc(sc.Moves, func(m scenarios.Move) bool { return m.At.Fault == record.Withhold && !find(m.Name).background })
+	// A story that withholds a message, or fails over at one, has a long lease.
+	// It waits for background work only if it has disturbed that.
+	hasty := slices.ContainsFunc(sc.Moves, func(m scenarios.Move) bool {
+		slow := m.At.Fault == record.Withhold || isFailover(m.At.Fault)
+		return slow && !find(m.Name).background
+	})
 	hasty = hasty || slices.ContainsFunc(sc.Moves, p.emptyHandedAfterError) // the stories with a reset examine that
 	for _, c := range p.cast[:players] {
 		c.familiar = hasty || !e.claim(c.experience, sc)

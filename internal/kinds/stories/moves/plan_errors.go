@@ -68,3 +68,13 @@ func (l *Lock) fallible(calls []Call) (some []Call) {
 	}
 	return some
 }
+
+// LacksErrors reports whether the plan has seen messages, and knows no error for any of them.
+func (p *Plan) LacksErrors() bool {
+	for _, one := range p.pairs {
+		if len(p.lock.fallible(one.calls)) > 0 {
+			return false
+		}
+	}
+	return len(p.messages) > 0 && len(p.lock.Servers) > 0
+}
