@@ -196,6 +196,11 @@ func (cs *claims) endHoldsWithClients(locks []lock) {
 			if i := slices.IndexFunc(cs.ends[x.process], func(e clientEnd) bool { return !e.asked && e.time < x.confirmed && x.asked <= max(e.time, e.seen) }); i >= 0 {
 				end = clientEnd{time: x.confirmed}
 			}
+			// A waiter may get its grant while it shuts down.
+			if closing := cs.endOfClient(x.process, x.asked); cs.moves && closing.asked && closing.time < x.confirmed {
+				end = closing
+				end.time = x.confirmed + 1
+			}
 			switch {
 			case end.asked && (end.closed > 0 || end.time < cs.h.Ops[len(cs.h.Ops)-1].Call):
 				x.close(end.time, end.event, byClose)

@@ -24,7 +24,8 @@ func (cs *claims) handbackOf(k *lock, h *hold) (handback, bool) {
 	if end := cs.endOfClient(h.process, h.confirmed); h.end == byClose && end.closed > 0 && cs.can(h.process, canShutDown) {
 		return handback{end.time, end.closed, int64(ShutdownGrace(time.Duration(cs.requested))), h.confirmed, KeptAtExit}, true
 	}
-	if !cs.moves || h.end != byRelease || h.release < 0 || h.early != notEarly {
+	released := h.end == byRelease && h.release >= 0 && h.early == notEarly
+	if !cs.moves || !released {
 		return handback{}, false
 	}
 	if h.pending && !cs.releasedEachGrant(k, h) {

@@ -79,7 +79,8 @@ func (f *facts) separateLoss(rep *checker.Report, o checker.Options) (limits []r
 	}
 	rest := checkModels(withoutPromises(f.h, gaps), o)
 	for _, name := range losable {
-		p, remaining := rep.Property(name), rest.Property(name)
+		p := rep.Property(name)
+		remaining := rest.Property(name)
 		switch {
 		case blames(remaining):
 			*p = *remaining

@@ -511,3 +511,12 @@ func TestStoriesOnManyKeys(t *testing.T) {
 		}
 	}
 }
+
+func TestAGrantDuringAShutdownEndsWithIt(t *testing.T) {
+	const rest = "20-50 B acquire ok; 30 close B; 60 closed B; 70 C acquire ok; 72 C release ok"
+	for release, want := range map[string]string{"40 A release ok;": "pass", "55 A release ok;": "mutex: two holders"} {
+		if got := outcome(judgeMoves(t, "wait", held+release+rest)); got != want {
+			t.Errorf("%s got %s, want %s", release, got, want)
+		}
+	}
+}
