@@ -312,6 +312,7 @@ var families = []family{
 		{"conditional, backend=redis-replicated", "failover", reports.Pass, ``},
 		{"plain, backend=redis-cluster, CLUSTER=1", "failover", reports.Violation, ordinary + `Lock lost in a failover`}, // this client backs off for seconds
 		{"plain, backend=redis-sentinel", "failover", reports.Violation, ordinary + `Lock lost in a failover`},
+		{"plain, backend=redis-sentinel, SENTINELS={sentinels}, GROUP={group}", "failover", reports.Violation, ordinary + `Lock lost in a failover`},
 		{"plain, backend=redis-volatile", "restart", reports.Violation, ordinary + `Lock lost in a restart`},
 		{"token, backend=redis-volatile", "restart", reports.Violation, `both had the same token`},
 		{"advisory, data=postgres-replicated", "failover", reports.Pass, ``},
