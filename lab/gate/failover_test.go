@@ -64,7 +64,7 @@ func TestOneServerSaysWhatAFailoverAndAVanishedHostWouldDo(t *testing.T) {
 	ci := []string{"run", "ci", "--seed", "1"}
 	lock{backend: "redis", client: redisPy}.expect(t, ci, 0,
 		"failover (this server has no replica", "run ci --backend redis-replicated", "the lease bounds that")
-	lock{backend: "postgres-session", client: python + "testdata/xact.py"}.expect(t, ci, 0,
+	lock{backend: "postgres-session", client: python + "testdata/session_lock.py"}.expect(t, ci, 0,
 		"run ci --backend postgres-replicated-session", "No lock of this kind prevents After a", "tcp_keepalives_idle")
 }
 

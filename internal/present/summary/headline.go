@@ -17,7 +17,7 @@ func (s *Summary) verdict() (word, meaning string) {
 		case l.Headline == "":
 		case meaning == "":
 			meaning = l.Headline
-		case s.Status == reports.Pass && !s.known && !s.Stopped:
+		case word == "Passed":
 			meaning += ", but " + l.Headline
 		default:
 			meaning += "; " + l.Headline

@@ -11,8 +11,8 @@ import (
 // isBasic reports whether the plan has a failover in a situation. A failover takes seconds, so these are few: the lock
 // is free, the first client holds it, or another waits for it too. With a lagging replica, only sequels lead on.
 func isBasic(m *ideal, _ seat) bool {
-	firstHolds := m.seats[0].grip == holds
-	return m.lagging || m.ordinary() && (firstHolds || !m.taken())
+	freeOrWithFirst := !m.taken() || m.seats[0].grip == holds
+	return m.lagging || m.ordinary() && freeOrWithFirst
 }
 
 func allServersRun(m *ideal, _ seat) bool { return !m.minority }
