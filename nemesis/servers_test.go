@@ -365,7 +365,7 @@ func TestParametersAreChecked(t *testing.T) {
 		{"restart", map[string]string{"after": "soon"}, `after "soon": want a time`},
 		{"restart", map[string]string{"after": "-1s"}, `after "-1s": want a time`},
 		{"restart", map[string]string{"after": "11m"}, `after "11m": want a time`},
-		{"failover", map[string]string{"how": "pray"}, `how "pray": want promote, elect or handover`},
+		{"failover", map[string]string{"how": "pray"}, `how "pray": want promote, elect, planned or handover`},
 		{"failover", map[string]string{"how": "elect", "to": "b"}, "the servers choose the new primary"},
 	} {
 		kind, err := nemesis.Find(tt.fault)
