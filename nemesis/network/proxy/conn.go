@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -66,9 +67,23 @@ func (e *end) Read(b []byte) (int, error) {
 	return n, err
 }
 
+// chunkSize limits what enters a pipeline at once. toxiproxy can lose the end of a chunk that is
+// longer than the buffer of its reader, if another chunk is waiting.
+const chunkSize = 32 << 10
+
+// writeChunks writes data of any length to a pipeline.
+func writeChunks(w io.Writer, data []byte) error {
+	for chunk := range slices.Chunk(data, chunkSize) {
+		if _, err := w.Write(chunk); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // copyBuffers holds the buffers for toxiproxy's copying: two for each direction of each
 // connection.
-var copyBuffers = sync.Pool{New: func() any { return new([32 << 10]byte) }}
+var copyBuffers = sync.Pool{New: func() any { return new([chunkSize]byte) }}
 
 // WriteTo implements io.WriterTo.
 func (e *end) WriteTo(w io.Writer) (int64, error) {
@@ -77,11 +92,11 @@ func (e *end) WriteTo(w io.Writer) (int64, error) {
 	}
 	if len(e.early) > 0 {
 		e.greeting.add(len(e.early))
-		if n, err := w.Write(e.early); err != nil {
-			return int64(n), err
+		if err := writeChunks(w, e.early); err != nil {
+			return 0, err
 		}
 	}
-	buf := copyBuffers.Get().(*[32 << 10]byte)
+	buf := copyBuffers.Get().(*[chunkSize]byte)
 	defer copyBuffers.Put(buf)
 	n, err := io.CopyBuffer(w, struct{ io.Reader }{e}, buf[:])
 	if e == e.client {
@@ -92,7 +107,7 @@ func (e *end) WriteTo(w io.Writer) (int64, error) {
 
 // ReadFrom implements io.ReaderFrom.
 func (e *end) ReadFrom(r io.Reader) (int64, error) {
-	buf := copyBuffers.Get().(*[32 << 10]byte)
+	buf := copyBuffers.Get().(*[chunkSize]byte)
 	defer copyBuffers.Put(buf)
 	return io.CopyBuffer(struct{ io.Writer }{e}, r, buf[:])
 }

@@ -65,9 +65,6 @@ type filteredReplies struct {
 }
 
 // Write implements io.Writer.
-func (w filteredReplies) Write(data []byte) (_ int, err error) {
-	if filtered := w.filters.down(data); len(filtered) > 0 {
-		_, err = w.to.Write(filtered)
-	}
-	return len(data), err
+func (w filteredReplies) Write(data []byte) (int, error) {
+	return len(data), writeChunks(w.to, w.filters.down(data))
 }
