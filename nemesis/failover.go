@@ -169,7 +169,7 @@ type resigner interface {
 	StepDown(ctx context.Context, successor string) error
 }
 
-// replace returns the new primary: the candidate, unless the servers elect another.
+// replace promotes the candidate or waits for an election, and returns the new primary.
 func (f *failover) replace(ctx context.Context, candidate Replicated) (Replicated, error) {
 	switch f.how {
 	case elect:

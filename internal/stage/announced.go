@@ -43,7 +43,7 @@ func (s *Stage) rewriteAnnouncements() {
 	var hosts, speakers []string
 	for _, e := range s.endpoints {
 		u, err := address.Parse(e.URL)
-		if err != nil || u.AsksForTLS() { // a certificate would not fit the proxy's address
+		if err != nil || u.AsksForTLS() { // the client would check the server's certificate against the proxy's address
 			continue
 		}
 		hosts = append(hosts, u.Hosts[0].Name)

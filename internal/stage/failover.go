@@ -100,7 +100,7 @@ func (s *Stage) Lag(ctx context.Context) (*Fault, error) {
 	return s.inject(ctx, f, targets...)
 }
 
-// lag is the partition between a primary and a replica that was current.
+// lag is a partition that begins only after the replica has caught up.
 type lag struct {
 	nemesis.Fault
 	stage *Stage
@@ -120,8 +120,8 @@ type Failover struct {
 	Lagging bool // a Lag is in effect; otherwise the replica catches up first
 }
 
-// FailOver replaces the primary, and returns when clients can find the new one. Healing the fault brings the old
-// primary back as a current replica, so a Lag must be healed before. FailOver needs Replication.Members.
+// FailOver replaces the primary, and returns when clients can find the new one. The servers must have replicas.
+// Heal any Lag before this fault: healing a failover waits until the old primary has caught up as a replica.
 func (s *Stage) FailOver(ctx context.Context, o Failover) (*Fault, error) {
 	how := "promote"
 	if o.Planned {

@@ -19,7 +19,7 @@ func TestKazooLeavesItsNodeAfterALostDelete(t *testing.T) {
 	// A ping within the acquire is a chunk too, and then the reset hits another request. The first hit ends the test.
 	found, others := l.search(t, "testdata/kazoo-orphan.yaml", "--nodes", "1", "--repeat", "4", "--parallel", "1")
 	if found == nil || found.Diagnosis == nil {
-		t.Fatalf("the story shows no defect with a diagnosis:%s", others)
+		t.Fatalf("want a violation with a diagnosis, got:%s", others)
 	}
 	d := found.Diagnosis
 	if !strings.HasPrefix(d.Cause, "B's `delete /job-") || !advises(found, []string{"Repeat the delete"}) {

@@ -42,7 +42,12 @@ func clientClock(e *evidence) *finding {
 		return nil
 	}
 	last := e.calls.of(e.node(skew.On[0])).between(skew.From, e.until()).last(func(c *call) bool { return c.Any(effect.Takes) && !c.refused() })
-	if last == nil || last.Any(effect.Session|effect.Ephemeral) || e.stuck() && last.Any(effect.Forever) && !e.calls.some(does(effect.Reads)) {
+	if last == nil {
+		return nil
+	}
+	endsWithSession := last.Any(effect.Session | effect.Ephemeral)
+	neverExpires := last.Any(effect.Forever) && !e.calls.some(does(effect.Reads))
+	if endsWithSession || e.stuck() && neverExpires {
 		return nil
 	}
 	return &finding{cause: fmt.Sprintf("%s sent %v while its clock was wrong.", last.Client, last), repair: serverClock, harmful: calls{last}}

@@ -40,7 +40,9 @@ func (e *evidence) idleRenewal(after func(*history.Op) bool) (*history.Op, *call
 			until = min(until, next.Call)
 		}
 		renewals := e.calls.of(node).where(func(c *call) bool {
-			return c.op == nil && c.Sent > answered && c.Sent < until && c.Any(effect.Takes|effect.Extends) && c.Answered != 0 && !c.refused()
+			whileIdle := c.op == nil && c.Sent > answered && c.Sent < until
+			accepted := c.Answered != 0 && !c.refused()
+			return whileIdle && accepted && c.Any(effect.Takes|effect.Extends)
 		})
 		if len(renewals) > 0 && !e.holdsAt(e.name(op), answered) {
 			return op, renewals[0]

@@ -53,7 +53,7 @@ func (e *evidence) orphan() *orphan {
 	return &orphan{created, seen, deletes}
 }
 
-// blocked returns the last call by which the last acquire of the witness learned which node has the lock, or nil.
+// blocked looks at the witness's last acquire. It returns the latest call that showed which node holds the lock, or nil.
 func (e *evidence) blocked() *call {
 	if len(e.witnessed) == 0 {
 		return nil

@@ -41,8 +41,8 @@ func (t *token) replace(text []byte) {
 
 func isOneOf(kind byte, kinds string) bool { return strings.IndexByte(kinds, kind) >= 0 }
 
-// Filter rewrites the replies on one connection. It implements proxy.Filter. Once it meets bytes that are not
-// RESP, such as those of TLS, all bytes pass unchanged.
+// Filter rewrites the replies on one connection. It implements proxy.Filter. The filter stops rewriting
+// for good when it meets traffic that is not RESP, such as TLS.
 type Filter struct {
 	routes *Routes
 

@@ -76,7 +76,7 @@ func TestZooKeeperRareMessages(t *testing.T) {
 	}
 }
 
-// The numbers of messages, and the detection of a request that is sent again, depend on shapes and sums.
+// Two attempts at a lock must get the same shapes and sums. The wire uses those to number messages and to detect retries.
 func TestZooKeeperAttemptsLookAlike(t *testing.T) {
 	const dashed = `[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`
 	attempt := func(t *rapid.T, pattern string) (steady []string) {

@@ -20,11 +20,11 @@ type etcdError struct {
 const keepAlive = "Lease/LeaseKeepAlive"
 
 var (
-	// agreed has the methods for which the members must agree.
-	agreed = []string{"KV/Range", "KV/Put", "KV/DeleteRange", "KV/Txn", "Lease/LeaseGrant", "Lease/LeaseRevoke"}
+	// quorumMethods lists the methods that need a quorum of the members.
+	quorumMethods = []string{"KV/Range", "KV/Put", "KV/DeleteRange", "KV/Txn", "Lease/LeaseGrant", "Lease/LeaseRevoke"}
 
-	noLeader = etcdError{"no-leader", "etcdserver: no leader", append([]string{keepAlive, "Lease/LeaseTimeToLive", "Lock/Lock", "Lock/Unlock"}, agreed...)}
-	timedOut = etcdError{"request-timeout", "etcdserver: request timed out", agreed}
+	noLeader = etcdError{"no-leader", "etcdserver: no leader", append([]string{keepAlive, "Lease/LeaseTimeToLive", "Lock/Lock", "Lock/Unlock"}, quorumMethods...)}
+	timedOut = etcdError{"request-timeout", "etcdserver: request timed out", quorumMethods}
 
 	etcdErrors = []kind{{noLeader.name, noLeader.overGRPC}, {timedOut.name, timedOut.overGRPC}}
 )

@@ -47,7 +47,8 @@ func mysqlRequest(data []byte) []byte {
 	if size <= mysqlHead || size > len(data) {
 		return nil
 	}
-	sequence, code := data[mysqlHead-1], data[mysqlHead]
+	sequence := data[mysqlHead-1]
+	code := data[mysqlHead]
 	if sequence != 0 || code != comQuery && code != comExecute {
 		return nil
 	}

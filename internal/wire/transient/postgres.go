@@ -19,7 +19,7 @@ var postgresErrors = []kind{
 // failedCommit is the text of the only error that a COMMIT gets.
 const failedCommit = "could not serialize access due to read/write dependencies among transactions"
 
-// postgresHead is the size of a frame's type and length.
+// postgresHead is the size of a frame's header: one byte for the type, and four for the length.
 const postgresHead = 5
 
 // postgresError returns an error that hits the first statement of a request for which given is true.

@@ -57,7 +57,7 @@ func (r Request) Errors() (names []string) {
 	return names
 }
 
-// Clone returns a request that stays valid when its chunk is overwritten.
+// Clone returns a copy with its own bytes, so that the caller may keep it after the proxy has reused its buffer.
 func (r Request) Clone() Request {
 	r.data = bytes.Clone(r.data)
 	return r

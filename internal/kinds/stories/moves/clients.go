@@ -53,7 +53,8 @@ func (p *player) try(i int, shared bool) {
 		return
 	}
 	var within time.Duration
-	if undisturbed := p.hurry == 0 && p.hits == nil && !p.lagging; expected && undisturbed {
+	undisturbed := p.hurry == 0 && p.hits == nil && !p.lagging
+	if expected && undisturbed {
 		within = p.grace()
 	}
 	if !p.take(i, shared, within) && within > 0 {

@@ -109,7 +109,7 @@ func (p *player) replacePrimary(planned bool) *stage.Fault {
 	return f
 }
 
-// rejoin lets a client ask the new primary while that has no replica, and then brings the old primary back.
+// rejoin brings the old primary back as a replica. First, one client asks for a lock while no replica exists.
 func (p *player) rejoin(f *stage.Fault) {
 	p.collect() // a lease that has ended by now makes the move late
 	began := time.Now()

@@ -117,13 +117,14 @@ func (e *edge) injects() bool { return e.move.fault != fault{} }
 
 func (e *edge) withholds() bool { return e.at.Fault == record.Withhold }
 
-// slow reports whether the story of the edge needs a long lease.
-func (e *edge) slow() bool { return e.withholds() || e.needsReplicas() }
+// needsLongLease reports whether the lease must outlast a timeout or a failover.
+func (e *edge) needsLongLease() bool { return e.withholds() || e.needsReplicas() }
 
 // alone reports whether the edge gets the shortest story that leads to it.
 func (e *edge) alone() bool {
 	byMove := e.move.delicate || e.move.alone
-	return byMove || e.sequel != nil || e.at.Error != "" || e.slow()
+	byFault := e.at.Error != "" || e.needsLongLease()
+	return byMove || byFault || e.sequel != nil
 }
 
 // calm reports whether the cheapest path to a state has no fault.
@@ -316,7 +317,7 @@ func (p *Plan) Next(limit reports.Gravity) *Story {
 	for e := wanted; e != nil; e = e.from.via {
 		s.edges = slices.Insert(s.edges, 0, e)
 	}
-	if wanted.slow() { // the plan must not wait that long for what the earlier moves teach
+	if wanted.needsLongLease() { // the plan must not wait that long for what the earlier moves teach
 		s.claim(wanted.pair)
 		return s
 	}
@@ -477,7 +478,7 @@ func (p *Plan) Learn(s *Story, t *Trace) {
 	s.unclaim()
 	t = s.joinSequel(t)
 	n := s.followed(t)
-	if last := s.edges[len(s.edges)-1]; last.slow() {
+	if last := s.edges[len(s.edges)-1]; last.needsLongLease() {
 		last.pair.learnPatience(t, n == len(s.edges))
 		return
 	}

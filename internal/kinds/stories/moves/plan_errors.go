@@ -1,18 +1,16 @@
 package moves
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
 	"github.com/lockcheck/lockcheck/internal/record"
-	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
 // addErrors adds an edge for each error at each known call of an edge. A call of a move counts once for a free lock
-// and once for a held one, because a client may clean up after an error. Errors need what a reset needs, so they come
-// and go with that fault.
+// and once for a held one, because a client may clean up after an error. Errors and resets both need
+// the proxies, so the plan has errors only if it has resets.
 func (p *Plan) addErrors(plain *edge) {
 	m := ideal{Lock: &p.lock, state: plain.from.state}
 	unusual := m.seats[plain.who].grip.lost() || m.together || m.some(isWaiting)
@@ -38,14 +36,8 @@ func (p *Plan) addErrors(plain *edge) {
 }
 
 func (p *Plan) addError(plain *edge, at scenarios.At, path string, sequel []string) {
-	e := *plain
-	e.to = nil
-	e.at = at
-	e.sequel = sequel
-	e.takes = max(e.takes, reports.OrdinaryFault)
-	e.pair = p.pairOf(&e, fmt.Sprintf("%s at%s of %s, then %v", at.Error, path, e.move.name, sequel), record.ServerError+" at a message")
-	e.pair.of = cmp.Or(e.pair.of, e.move.name)
-	e.from.edges = append(e.from.edges, &e)
+	name := fmt.Sprintf("%s at%s of %s, then %v", at.Error, path, plain.move.name, sequel)
+	p.addOrdinaryFault(plain, at, sequel, name, record.ServerError)
 }
 
 // fallible returns the calls that can get an error. Of servers that all get the same calls, the first stands for all.
@@ -53,8 +45,7 @@ func (l *Lock) fallible(calls []Call) (some []Call) {
 	servers := slices.DeleteFunc(slices.Clone(l.Servers), func(server string) bool {
 		return !slices.ContainsFunc(calls, func(c Call) bool { return c.To == server && c.Errors != nil })
 	})
-	usesOneOfSeveral := len(servers) == 1 && len(l.Servers) > 1
-	anyServer := l.OneService || l.HasReplicas() || usesOneOfSeveral // another client may choose another server
+	anyServer := l.serverMayDiffer(servers)
 	counts := map[string]int{}
 	for _, c := range calls {
 		if anyServer {

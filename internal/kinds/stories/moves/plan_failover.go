@@ -1,10 +1,8 @@
 package moves
 
 import (
-	"cmp"
 	"fmt"
 
-	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -27,15 +25,10 @@ func (p *Plan) addFailover(plain *edge, at scenarios.At, path string) {
 	if !p.lock.offers(find(failOver)) || refused {
 		return
 	}
-	e := *plain
-	e.to = nil
-	e.takes = max(e.takes, reports.OrdinaryFault)
-	e.at = at
-	e.at.Fault = switchOver
+	at.Fault = switchOver
 	if at.From != "" {
-		e.at.Fault = failOver
+		at.Fault = failOver
 	}
-	e.pair = p.pairOf(&e, fmt.Sprintf("%s at%s of %s", e.at.Fault, path, e.move.operation()), "failover at a message")
-	e.pair.of = cmp.Or(e.pair.of, e.move.name)
-	e.from.edges = append(e.from.edges, &e)
+	name := fmt.Sprintf("%s at%s of %s", at.Fault, path, plain.move.operation())
+	p.addOrdinaryFault(plain, at, nil, name, failover.kind)
 }

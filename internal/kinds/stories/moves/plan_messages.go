@@ -1,6 +1,7 @@
 package moves
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -70,8 +71,7 @@ func (p *Plan) disturb(plain *edge) {
 	servers := slices.DeleteFunc(slices.Clone(p.lock.Servers), func(server string) bool {
 		return !slices.ContainsFunc(messages, func(m scenarios.Message) bool { return m.Server() == server })
 	})
-	usesOneOfSeveral := len(servers) == 1 && len(p.lock.Servers) > 1
-	if p.lock.OneService || p.lock.HasReplicas() || usesOneOfSeveral { // another client may choose another server
+	if p.lock.serverMayDiffer(servers) {
 		messages, servers = toAnyServer(messages), []string{scenarios.AnyServer}
 	}
 	// The servers of a lock all do the same. A client that asks them in turn can be overtaken halfway.
@@ -94,6 +94,12 @@ func (p *Plan) disturb(plain *edge) {
 			}
 		}
 	}
+}
+
+// serverMayDiffer reports whether the next story may send the same calls to a server other than the used ones.
+func (l *Lock) serverMayDiffer(used []string) bool {
+	usesOneOfSeveral := len(used) == 1 && len(l.Servers) > 1
+	return l.OneService || l.HasReplicas() || usesOneOfSeveral
 }
 
 // toAnyServer numbers messages as if all servers were one.
@@ -139,6 +145,19 @@ func (p *Plan) addFaults(plain *edge, at scenarios.At, path string) {
 	}
 	p.addWithholding(plain, at, path)
 	p.addFailover(plain, at, path)
+}
+
+// addOrdinaryFault adds a copy of an edge, with a fault at one message. The story ends after the sequel.
+// name identifies the new pair, and kind names the fault in reports.
+func (p *Plan) addOrdinaryFault(plain *edge, at scenarios.At, sequel []string, name, kind string) {
+	e := *plain
+	e.to = nil
+	e.at = at
+	e.sequel = sequel
+	e.takes = max(e.takes, reports.OrdinaryFault)
+	e.pair = p.pairOf(&e, name, kind+" at a message")
+	e.pair.of = cmp.Or(e.pair.of, e.move.name)
+	e.from.edges = append(e.from.edges, &e)
 }
 
 // redundant reports whether another fault has nearly the same effect at a message.

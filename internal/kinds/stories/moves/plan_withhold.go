@@ -1,13 +1,11 @@
 package moves
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/record"
-	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -18,17 +16,13 @@ func (p *Plan) addWithholding(plain *edge, at scenarios.At, path string) {
 	if !slices.Contains(p.lock.Faults, "latency") {
 		return
 	}
-	e := *plain
-	e.to = nil
-	e.at = at
-	e.takes = max(e.takes, reports.OrdinaryFault)
-	e.at.Fault = record.Withhold
+	at.Fault = record.Withhold
+	var sequel []string
 	if at.From != "" {
-		e.sequel = []string{goFirst}
+		sequel = []string{goFirst}
 	}
-	e.pair = p.pairOf(&e, fmt.Sprintf("%s at%s of %s", record.Withhold, path, e.move.operation()), record.Withhold+" at a message")
-	e.pair.of = cmp.Or(e.pair.of, e.move.name)
-	e.from.edges = append(e.from.edges, &e)
+	name := fmt.Sprintf("%s at%s of %s", at.Fault, path, plain.move.operation())
+	p.addOrdinaryFault(plain, at, sequel, name, record.Withhold)
 }
 
 // learnPatience ends the story of a pair that needs a long lease. Its other moves teach the plan nothing, because
