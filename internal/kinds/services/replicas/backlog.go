@@ -69,7 +69,10 @@ func (s *session) drain(how shift) {
 			timers = s.copies[:2]
 		}
 		if !resumes && (!s.hasParkedWork() && due == 0 || how.enough()) {
-			return
+			// A worker may have emptied the queue just now, and still be busy with its item.
+			if resumes = s.awaitPausedWork(how.since); !resumes {
+				return
+			}
 		}
 		patience := 2*due + second
 		if how.brief {
