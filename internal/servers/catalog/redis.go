@@ -17,9 +17,12 @@ const Volatile = "redis-volatile"
 func Redis() []backends.Backend {
 	plain := onRedis("redis", "one Redis server: SET NX PX, compare-and-delete", single(nil))
 	plain.Default = 1 // it starts fastest
+	plain.WithReplicas = "redis-replicated"
 	aof := func(fsync string) backends.Backend {
-		return onRedis("redis-aof-"+fsync, "redis with an append-only file, fsync "+fsync,
+		b := onRedis("redis-aof-"+fsync, "redis with an append-only file, fsync "+fsync,
 			single(map[string]string{"appendonly": "yes", "appendfsync": fsync}))
+		b.WithReplicas = plain.WithReplicas
+		return b
 	}
 	always := aof("always") // with everysec, Redis may put off a write until after its answer
 	always.Traits = []string{backends.Lease, backends.Durable}
@@ -58,17 +61,13 @@ const RedlockMinTTL = 200 * time.Millisecond
 
 // onRedis returns a backend that uses these servers.
 func onRedis(name, summary string, servers []backends.Server) backends.Backend {
-	b := backends.Backend{
+	return backends.Backend{
 		Name:    name,
 		Summary: summary,
 		Servers: func(backends.Options) []backends.Server { return servers },
 		MinTTL:  func(backends.Options) time.Duration { return time.Millisecond },
 		Traits:  []string{backends.Lease},
 	}
-	if len(servers) == 1 {
-		b.WithReplicas = "redis-replicated"
-	}
-	return b
 }
 
 func single(options map[string]string) []backends.Server {
