@@ -352,6 +352,7 @@ func TestNothingIsLeftBehind(t *testing.T) {
 			dir := t.TempDir()
 			if killed {
 				cmd := innerCommand(t.Context(), "overtime", "TMPDIR="+dir)
+				cmd.Args = append(cmd.Args, "-test.timeout=0") // the run must last until it is killed
 				if err := cmd.Start(); err != nil {
 					t.Fatal(err)
 				}

@@ -121,7 +121,7 @@ func TestFullDisk(t *testing.T) {
 		t.Skipf("needs a file system of its own, which only root can mount: %v: %s", err, out)
 	}
 	file := filepath.Join(t.TempDir(), "busy.yaml")
-	text := "name: busy\nsummary: clients that are never idle\nttl: 10s\nworkload: {clients: 3, wait: 10s, work: 0s, think: 0s, for: 2s}\n"
+	text := "name: busy\nsummary: clients that are never idle\nttl: 10s\nworkload: {clients: 3, wait: 10s, work: 0s, think: 0s, for: 6s}\n"
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
