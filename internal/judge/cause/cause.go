@@ -36,7 +36,7 @@ type finding struct {
 var rules = []func(*evidence) *finding{
 	mishandledError,
 	grantedWithoutAnswer, grantedByMinority, differentNames, differentNumbers, lockedAsReader, freedWithOtherLock, endedWithTransaction,
-	countsFailedAcquire, acquiredTwice, renewsAfterRelease, renewsAfterFailedAcquire, removedByOther, removedByOldRelease, releasedTwice, freedByInnerRelease,
+	countsFailedAcquire, countsResentAcquire, acquiredTwice, renewsAfterRelease, renewsAfterFailedAcquire, removedByOther, removedByOldRelease, releasedTwice, freedByInnerRelease,
 	renewedBlindly, overwritten, mistookForOwn, trustedCount, grantedDespiteRefusal, shortLease, renewalRefused,
 	grantedOutOfTurn, nodeOutlivedClient, deleteLost, createUnanswered, neverDeleted,
 	threadsShareOwner, sharedExpiry, releasedLate,

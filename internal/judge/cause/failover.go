@@ -80,9 +80,37 @@ func countsFailedAcquire(e *evidence) *finding {
 	return nil
 }
 
+// countsResentAcquire applies if a release did not free the lock, and its client had repeated an acquire whose WAIT
+// got no answer. The server must have given the same answer to both requests.
+func countsResentAcquire(e *evidence) *finding {
+	if !e.causeIs(checker.NotReleased) || len(e.Witness.Holds) == 0 {
+		return nil
+	}
+	holder := e.Witness.Holds[0].Process
+	for _, op := range latest(e.ops(is(history.KindAcquire, history.Done))) {
+		wait := e.all.last(func(c *call) bool { return c.op == op && c.awaitsReplicas() && c.Answered == 0 })
+		counted := e.during(op).where(func(c *call) bool { return c.Any(effect.Counts) })
+		if e.name(op) != holder || wait == nil || len(counted) < 2 {
+			continue
+		}
+		again := counted[len(counted)-1]
+		first := counted.last(func(c *call) bool { return c.Connection == wait.Connection && c != again })
+		if first == nil || first.Text != again.Text || first.Answer != again.Answer {
+			continue
+		}
+		return &finding{
+			cause:  fmt.Sprintf("%s had no answer to %v, and sent its %v again. The server carried out both, so one acquire counted twice.", holder, wait, first),
+			repair: idempotent, harmful: calls{again}, context: calls{first, wait},
+		}
+	}
+	return nil
+}
+
+func (c *call) awaitsReplicas() bool { return strings.HasPrefix(c.Text, "WAIT ") }
+
 // unconfirmedWait returns the last WAIT of an operation if no replica has confirmed it, or else nil.
 func (e *evidence) unconfirmedWait(op *history.Op) *call {
-	wait := e.all.last(func(c *call) bool { return c.op == op && strings.HasPrefix(c.Text, "WAIT ") })
+	wait := e.all.last(func(c *call) bool { return c.op == op && c.awaitsReplicas() })
 	if wait == nil || wait.Answer != "0" {
 		return nil
 	}

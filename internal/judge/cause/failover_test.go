@@ -18,6 +18,8 @@ func TestRecordingsOfReplicatedRedis(t *testing.T) {
 		"released-twice": {"one release counted twice", rememberRelease},
 		// Redisson 3.19.1: lag, A try, A carry-on
 		"unconfirmed-count": {"counted one acquire too many", cleanUpAcquire},
+		// Redisson 4.8.0 on Cluster, just after a failover: lag, A try, A carry-on
+		"resent-acquire": {"one acquire counted twice", idempotent},
 	} {
 		h, err := history.Open("testdata/redis/"+name+".jsonl.gz", history.ReadOptions{})
 		if err != nil {
