@@ -35,6 +35,7 @@ type Plan struct {
 	pairs     map[string]*pair
 	themes    map[theme]*bool                // whether a story has claimed one of its pairs
 	messages  map[string][]scenarios.Message // of the pairs whose messages are known
+	withheld  map[withheldCall]bool          // the calls that some edge withholds
 }
 
 // node is a state with the moves that the plan makes in it.
@@ -164,6 +165,7 @@ func (p *Plan) Extend() {
 // build rehearses each move in each state up to the plan's weight.
 func (p *Plan) build() {
 	p.nodes, p.reachable = map[state]*node{}, nil
+	p.withheld = map[withheldCall]bool{}
 	var fresh []*node
 	nodeOf := func(s state) *node {
 		if p.nodes[s] == nil {

@@ -274,6 +274,32 @@ func TestALateMoveCoversNothing(t *testing.T) {
 	}
 }
 
+func TestOnlyANewCallIsWithheldAfterAnExpiry(t *testing.T) {
+	p := NewPlan(Lock{Can: []string{"lease"}, Servers: []string{"a"}, Faults: []string{"latency"}}, 1)
+	get := scenarios.Message{To: "a", Command: "GET", Number: 1}
+	set := scenarios.Message{To: "a", Command: "SET", Number: 1}
+	for _, n := range p.reach() {
+		messages := []scenarios.Message{set}
+		if slices.ContainsFunc(n.seats[:], func(a seat) bool { return a.grip.lost() }) {
+			messages = []scenarios.Message{get, set}
+		}
+		for _, e := range n.edges {
+			if e.move.name == "try" {
+				p.learnMessages(e, messages, nil)
+			}
+		}
+	}
+	var withheld []string
+	for s := p.Next(reports.Narrow); s != nil; s = p.Next(reports.Narrow) {
+		if last := s.edges[len(s.edges)-1]; last.withholds() {
+			withheld = append(withheld, last.at.Command)
+		}
+	}
+	if want := []string{"SET", "GET"}; !slices.Equal(withheld, want) {
+		t.Errorf("the plan withholds %v, want %v", withheld, want)
+	}
+}
+
 func TestEachCallIsWithheldFirstAndAgainOnlyIfItsClientNeverGaveUp(t *testing.T) {
 	p := NewPlan(lockWith("lease wait"), 1)
 	opening := perfect(&Story{edges: p.starts[0].edges[:1]})

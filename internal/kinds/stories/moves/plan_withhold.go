@@ -9,6 +9,12 @@ import (
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
+// withheldCall is a message of an operation, whatever came before that message.
+type withheldCall struct {
+	operation string
+	at        scenarios.At
+}
+
 // addWithholding adds the edge that withholds a message. Such a story is slow, so each call of an operation counts
 // once, whatever the situation. The two stories of a call end differently. After a late request the other clients go
 // first, and find what it has left behind. After a late answer, its own client goes first.
@@ -17,6 +23,14 @@ func (p *Plan) addWithholding(plain *edge, at scenarios.At, path string) {
 		return
 	}
 	at.Fault = record.Withhold
+	// After an expiry, the story would begin late in the search, and first wait for a long lease to end.
+	call := withheldCall{plain.move.operation(), at}
+	followsExpiry := slices.ContainsFunc(plain.from.seats[:], func(a seat) bool { return a.grip.lost() })
+	if followsExpiry && p.withheld[call] {
+		return
+	}
+	p.withheld[call] = true
+
 	var sequel []string
 	if at.From != "" {
 		sequel = []string{goFirst}
