@@ -28,13 +28,22 @@ func (cs *claims) handbackOf(k *lock, h *hold) (handback, bool) {
 	if !cs.moves || !released {
 		return handback{}, false
 	}
-	if h.pending && !cs.releasedEachGrant(k, h) {
+	if h.pending && (cs.followsError(k, h) || !cs.releasedEachGrant(k, h)) {
 		return handback{}, false
 	}
 	// A library may answer a late release without asking the service.
 	op := &cs.h.Ops[h.release]
 	inTime := cs.keepers[h.process] || op.Ret < h.expiry(h.asked)
 	return handback{op.Call, op.Ret, cs.requested / 2, h.asked - cs.longest, NotReleased}, inTime && op.Outcome == history.Done
+}
+
+// followsError reports whether a client asked for a hold within a lease after one of its acquires had ended in an error.
+// That acquire may have reached the service until its end, which can be long after the fault.
+func (cs *claims) followsError(k *lock, h *hold) bool {
+	return slices.ContainsFunc(k.pending, func(i int32) bool {
+		op := &cs.h.Ops[i]
+		return op.Process == h.process && op.Call <= h.asked && cs.h.AnsweredAt(op) >= h.asked-cs.longest
+	})
 }
 
 // releasedEachGrant reports whether the client of a re-entrant lock has released, one by one, each grant up to a hold.

@@ -85,3 +85,9 @@ func TestOldRedissonCountsAnUnconfirmedAcquire(t *testing.T) {
 		})
 	}
 }
+
+// After one READONLY, Redisson repeats the acquire four times with success, and then reports the old error.
+func TestRedissonCountsTheRetriesOfAFailedAcquire(t *testing.T) {
+	l := lock{backend: "redis-sentinel", client: javaClient(t, "RedissonLock", "org.redisson:redisson:4.8.0") + " plain sentinel"}
+	l.expect(t, []string{"run", "testdata/java/read-only.yaml"}, 1, "counted too many acquires")
+}

@@ -1,6 +1,7 @@
 package cause
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -57,7 +58,7 @@ func ignoredWait(e *evidence) *finding {
 }
 
 // countsFailedAcquire applies if a release did not free the lock, and the server had carried out an earlier acquire of
-// the same client, which ended in an error because no replica had confirmed it.
+// the same client, which failed because no replica had confirmed it, or because another request got an error.
 func countsFailedAcquire(e *evidence) *finding {
 	if !e.causeIs(checker.NotReleased) || len(e.Witness.Holds) == 0 {
 		return nil
@@ -67,13 +68,13 @@ func countsFailedAcquire(e *evidence) *finding {
 	for _, op := range latest(e.ops(is(history.KindAcquire, history.Unknown))) {
 		took := e.during(op).last(func(c *call) bool {
 			answeredAsGrant := e.calls.some(func(other *call) bool { return grants(other) && other.Text == c.Text && other.Answer == c.Answer })
-			return c.Any(effect.Counts) && answeredAsGrant
+			return c.Any(effect.Counts) && answeredAsGrant && !c.erred()
 		})
-		wait := e.unconfirmedWait(op)
-		if e.name(op) == holder && took != nil && wait != nil {
+		failed := cmp.Or(e.unconfirmedWait(op), e.during(op).last((*call).erred))
+		if e.name(op) == holder && took != nil && failed != nil {
 			return &finding{
-				cause:  fmt.Sprintf("%s's acquire failed at %v, but its %v had taken effect. The server has counted one acquire too many since.", holder, wait, took),
-				repair: cleanUpAcquire, harmful: calls{took}, context: calls{wait},
+				cause:  fmt.Sprintf("%s's acquire failed after %v had answered %s, but its %v took effect. The server has counted too many acquires since.", holder, failed, failed.Answer, took),
+				repair: cleanUpAcquire, harmful: calls{took}, context: calls{failed},
 			}
 		}
 	}

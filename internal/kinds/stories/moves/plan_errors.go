@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -29,10 +30,19 @@ func (p *Plan) addErrors(plain *edge) {
 			at := scenarios.At{Fault: record.ServerError, Error: name, To: c.To, Command: c.Command, Number: c.Number}
 			p.addError(plain, at, path, nil)
 			if plain.move.name == "try" && !m.taken() { // the others' acquires might mend what the error has done to the client
-				p.addError(plain, at, path, []string{goFirst})
+				p.addError(plain, at, path, []string{p.lock.moveAfterError()})
 			}
 		}
 	}
+}
+
+// moveAfterError returns the move in which a client goes first after its acquire has failed. A re-entrant lock may
+// have counted that acquire, which only lasting use shows.
+func (l *Lock) moveAfterError() string {
+	if l.can(client.CanReentrant) {
+		return carryOn
+	}
+	return goFirst
 }
 
 func (p *Plan) addError(plain *edge, at scenarios.At, path string, sequel []string) {

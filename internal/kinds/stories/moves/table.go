@@ -289,7 +289,7 @@ func init() {
 			also: func(_ *ideal, a seat) bool { return a.health != down },
 			do:   (*player).goFirst,
 		}, {
-			name: "carry-on", summary: "takes and releases the lock twice a lease after the faults have healed, and another client must get it in between",
+			name: carryOn, summary: "takes and releases the lock twice a lease after the faults have healed, and another client must get it in between",
 			needs: client.CanReentrant, cost: never, settles: true,
 			when: hasSuffered,
 			also: func(_ *ideal, a seat) bool { return a.health != down },
@@ -331,7 +331,7 @@ func init() {
 			general: true, fault: isolate, replicas: true, lags: true, alone: true,
 			sequels: [][]string{
 				{"try", failOver}, {"visit", failOver}, {"renew", failOver}, {"release", failOver},
-				{"try", switchOver}, {"try", "catch-up"}, {"try", goFirst}, {"try", "carry-on"}, {"release", goFirst},
+				{"try", switchOver}, {"try", "catch-up"}, {"try", goFirst}, {"try", carryOn}, {"release", goFirst},
 			},
 			when: func(m *ideal, a seat) bool { return isBasic(m, a) && !m.lagging },
 			also: func(m *ideal, _ seat) bool { return !m.lagging },
@@ -356,6 +356,9 @@ const BeginAgain = "begin-again"
 
 // goFirst is the move in which a client must recover by itself.
 const goFirst = "go-first"
+
+// carryOn is the move in which a client goes first, and keeps using the lock.
+const carryOn = "carry-on"
 
 // never is the cost of a move that a plan has at most as a sequel.
 const never = 1000
