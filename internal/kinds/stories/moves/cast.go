@@ -60,7 +60,9 @@ func (p *Plan) Scenario(s *Story) *scenarios.Scenario {
 		if e.at.Doing != "" {
 			m.At.By = sc.Clients[e.rival]
 		}
-		if e.move.delicate && !p.lock.Virtual {
+		// A library's pause before a retry does not shrink with the lease, and may last for a second.
+		mayRetryRenewal := e.move.background && e.at.Error != ""
+		if (e.move.delicate || mayRetryRenewal) && !p.lock.Virtual {
 			sc.TTL.Time = LongLease
 		}
 		if e.withholds() {

@@ -274,6 +274,26 @@ func TestALateMoveCoversNothing(t *testing.T) {
 	}
 }
 
+func TestAFailedRenewalLeavesTimeForARetry(t *testing.T) {
+	p := NewPlan(Lock{Can: []string{"lease", "keepalive"}, Servers: []string{"a"}, Faults: []string{reset.id()}}, 1)
+	call := Call{Errors: []string{"LOADING"}}
+	call.To = "a"
+	for _, n := range p.reach() {
+		for _, e := range n.edges {
+			p.learnMessages(e, []scenarios.Message{{To: "a"}}, []Call{call})
+		}
+	}
+	leases := map[string]time.Duration{}
+	for s := p.Next(reports.LongDelay); s != nil; s = p.Next(reports.LongDelay) {
+		if last := s.edges[len(s.edges)-1]; last.at.Error != "" {
+			leases[last.move.name] = p.Scenario(s).TTL.Time
+		}
+	}
+	if leases["keep"] != LongLease || leases["release"] != 0 {
+		t.Errorf("the stories with errors have the minimum leases %v", leases)
+	}
+}
+
 func TestOnlyANewCallIsWithheldAfterAnExpiry(t *testing.T) {
 	p := NewPlan(Lock{Can: []string{"lease"}, Servers: []string{"a"}, Faults: []string{"latency"}}, 1)
 	get := scenarios.Message{To: "a", Command: "GET", Number: 1}
