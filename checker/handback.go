@@ -37,8 +37,8 @@ func (cs *claims) handbackOf(k *lock, h *hold) (handback, bool) {
 	return handback{op.Call, op.Ret, cs.requested / 2, h.asked - cs.longest, NotReleased}, inTime && op.Outcome == history.Done
 }
 
-// followsError reports whether a client asked for a hold within a lease after one of its acquires had ended in an error.
-// That acquire may have reached the service until its end, which can be long after the fault.
+// followsError reports whether an acquire of the same client ended in an error at most one lease before h was requested.
+// The lease counts from the end of that acquire, because a client may send retries long after the fault.
 func (cs *claims) followsError(k *lock, h *hold) bool {
 	return slices.ContainsFunc(k.pending, func(i int32) bool {
 		op := &cs.h.Ops[i]

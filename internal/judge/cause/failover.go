@@ -82,7 +82,7 @@ func countsFailedAcquire(e *evidence) *finding {
 }
 
 // countsResentAcquire applies if a release did not free the lock, and its client had repeated an acquire whose WAIT
-// got no answer. The server must have given the same answer to both requests.
+// got no answer. Equal answers to both attempts show that the server counted each.
 func countsResentAcquire(e *evidence) *finding {
 	if !e.causeIs(checker.NotReleased) || len(e.Witness.Holds) == 0 {
 		return nil

@@ -70,7 +70,8 @@ func (s *session) drain(how shift) {
 		}
 		if !resumes && (!s.hasParkedWork() && due == 0 || how.enough()) {
 			// A worker may have emptied the queue just now, and still be busy with its item.
-			if resumes = s.awaitPausedWork(how.since); !resumes {
+			resumes = s.awaitPausedWork(how.since)
+			if !resumes {
 				return
 			}
 		}

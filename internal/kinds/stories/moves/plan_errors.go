@@ -36,8 +36,8 @@ func (p *Plan) addErrors(plain *edge) {
 	}
 }
 
-// moveAfterError returns the move in which a client goes first after its acquire has failed. A re-entrant lock may
-// have counted that acquire, which only lasting use shows.
+// moveAfterError returns the move that follows a failed acquire. A re-entrant lock may
+// have counted that acquire, and the harm shows only if the client keeps using the lock.
 func (l *Lock) moveAfterError() string {
 	if l.can(client.CanReentrant) {
 		return carryOn

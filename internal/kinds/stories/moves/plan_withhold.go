@@ -23,7 +23,7 @@ func (p *Plan) addWithholding(plain *edge, at scenarios.At, path string) {
 		return
 	}
 	at.Fault = record.Withhold
-	// After an expiry, the story would begin late in the search, and first wait for a long lease to end.
+	// A story with an expired lock is slow, because it must wait out its long lease. Only a new call is worth that.
 	call := withheldCall{plain.move.operation(), at}
 	followsExpiry := slices.ContainsFunc(plain.from.seats[:], func(a seat) bool { return a.grip.lost() })
 	if followsExpiry && p.withheld[call] {

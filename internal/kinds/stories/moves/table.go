@@ -357,7 +357,7 @@ const BeginAgain = "begin-again"
 // goFirst is the move in which a client must recover by itself.
 const goFirst = "go-first"
 
-// carryOn is the move in which a client goes first, and keeps using the lock.
+// carryOn is the move in which a client takes and releases the lock again and again after a fault.
 const carryOn = "carry-on"
 
 // never is the cost of a move that a plan has at most as a sequel.

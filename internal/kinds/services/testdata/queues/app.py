@@ -49,7 +49,7 @@ def enqueue(name):
 def dawdle():
     """With DELAYS, all items but the first two take much longer."""
     if os.getenv("DELAYS") and next(taken) > 2:
-        time.sleep(6 if QUEUE == "nats" else 1.5)  # on NATS, even a busy machine must stop watching first
+        time.sleep(6 if QUEUE == "nats" else 1.5)  # the NATS item must outlast --linger, even on a busy machine
 
 
 def items():
