@@ -1,5 +1,5 @@
 // Package clients embeds the files of this folder that lockcheck writes or builds: the
-// adapters, the starter locks and the client of the backend kubernetes.
+// adapters, the starter locks, the catalogue of libraries and the client of the backend kubernetes.
 package clients
 
 import (
@@ -13,7 +13,7 @@ import (
 //
 //go:generate go test -run TestCopiesAreUpToDate -update
 //go:embed python/adapter.py python/my_lock.py node/adapter.js node/my-lock.js
-//go:embed java/Adapter.java java/MyLock.java shell/adapter.sh shell/my-lock.sh copies
+//go:embed java/Adapter.java java/MyLock.java shell/adapter.sh shell/my-lock.sh copies libraries
 var files embed.FS
 
 // Source returns an embedded file, given its path in this folder, such as "python/adapter.py".
@@ -23,4 +23,10 @@ func Source(path string) ([]byte, error) {
 		return files.ReadFile("copies/" + path + ".txt")
 	}
 	return text, err
+}
+
+// Manifests returns the paths of the manifests in the catalogue of libraries, for [Source].
+func Manifests() []string {
+	paths, _ := fs.Glob(files, "libraries/*/library.yaml") // the pattern is valid
+	return paths
 }

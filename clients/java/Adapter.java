@@ -2,6 +2,7 @@ import java.io.*;
 import java.net.*;
 import java.nio.charset.StandardCharsets;
 import java.util.*;
+import java.util.concurrent.*;
 import java.util.regex.*;
 
 /**
@@ -10,14 +11,20 @@ import java.util.regex.*;
  */
 public final class Adapter {
     /** The operation certainly had no effect. After any other exception, nobody knows. */
+    @SuppressWarnings("serial")
     public static class NoEffect extends Exception {
         public NoEffect(String why) { super(why); }
     }
 
-    /** A fencing token, and the lease in milliseconds, counted from the call. 0 means that the lock has none. */
-    public record Grant(long token, long leaseMillis) {}
+    /**
+     * A fencing token, the lease, and the time after which the client stops acting as the holder. Times count from
+     * the call. 0 means that the lock has none.
+     */
+    public record Grant(long token, long leaseMillis, long validMillis) {
+        public Grant(long token, long leaseMillis) { this(token, leaseMillis, 0); }
+    }
 
-    /** One client of a lock. One thread calls its methods. */
+    /** One client of a lock. One thread calls its methods or, with the capability "actors", one thread for each actor. */
     public interface Lock {
         /** Connects to the servers. ttlMillis is the lease to request. */
         void open(List<String> urls, long ttlMillis) throws Exception;
@@ -25,16 +32,81 @@ public final class Adapter {
         /** Takes the lock within waitMillis; 0: tries once. */
         Grant acquire(String key, long waitMillis) throws Exception;
 
+        /** Takes the lock as a reader. It needs the capability "shared". */
+        default Grant acquireShared(String key, long waitMillis) throws Exception { throw new NoEffect("cannot share"); }
+
         void release(String key) throws Exception;
 
         /** Extends the lease. It needs the capability "renew". */
         default Grant renew(String key) throws Exception { throw new NoEffect("cannot renew"); }
 
+        /** Says whether the library believes that it holds the lock. It needs the capability "check". */
+        default boolean check(String key) throws Exception { throw new NoEffect("cannot check"); }
+
+        /** Shuts the library down. With the capability "shutdown", that must release all locks. */
+        default void close() throws Exception {}
+
+        /** More than 0 makes the lock a semaphore with that many permits. */
+        default int permits() { return 0; }
+
         /** The lease that the lock has in production, in milliseconds. 0 states none. */
         default long productionTtlMillis() { return 0; }
     }
 
-    private static volatile String opening = ""; // the request "open"
+    /** The base for a library that implements java.util.concurrent.locks.Lock. A subclass adds open and lock. */
+    public abstract static class StandardLock<L extends java.util.concurrent.locks.Lock> implements Lock {
+        protected final Held<L> held = new Held<>();
+
+        /** Returns the library's lock for a key. */
+        protected abstract L lock(String key) throws Exception;
+
+        public Grant acquire(String key, long waitMillis) throws Exception { return take(key, lock(key), waitMillis); }
+
+        /** Takes a lock, and keeps it for the release. acquireShared can pass a read lock. */
+        protected final Grant take(String key, L lock, long waitMillis) throws Exception {
+            boolean granted = waitMillis == 0 ? lock.tryLock() : lock.tryLock(waitMillis, TimeUnit.MILLISECONDS);
+            if (!granted) throw new NoEffect("held by another");
+            held.put(key, lock);
+            return new Grant(0, can("lease") ? ttlMillis() : 0);
+        }
+
+        public void release(String key) throws Exception {
+            L lock = held.has(key) ? held.remove(key) : lock(key); // the library must refuse a release too many
+            try {
+                lock.unlock();
+            } catch (IllegalMonitorStateException e) {
+                throw new NoEffect(e.toString());
+            }
+        }
+    }
+
+    /** The library's objects for the locks of the calling actor, by key. With "reentrant", it keeps one for each acquire. */
+    public static final class Held<T> {
+        private final ThreadLocal<Map<String, Deque<T>>> mine = ThreadLocal.withInitial(HashMap::new);
+
+        public void put(String key, T handle) {
+            Deque<T> handles = mine.get().computeIfAbsent(key, k -> new ArrayDeque<>());
+            if (!can("reentrant")) handles.clear();
+            handles.push(handle);
+        }
+
+        public boolean has(String key) { return mine.get().containsKey(key); }
+
+        /** Returns the newest object. */
+        public T get(String key) throws NoEffect {
+            if (!has(key)) throw new NoEffect("never acquired");
+            return mine.get().get(key).peek();
+        }
+
+        /** Returns the newest object, and forgets it. */
+        public T remove(String key) throws NoEffect {
+            T handle = get(key);
+            Deque<T> handles = mine.get().get(key);
+            handles.pop();
+            if (handles.isEmpty()) mine.get().remove(key);
+            return handle;
+        }
+    }
 
     /** The name under which Sentinels know the primary, or "". Lock.open may call it. */
     public static String group() { return text(opening, "group"); }
@@ -49,36 +121,116 @@ public final class Adapter {
         return chosen;
     }
 
-    private final Lock lock;
-    private final String hello;
-    private final Map<String, Long> tokens = new HashMap<>();
+    /** The lease to request, as Lock.open got it. */
+    public static long ttlMillis() { return number(opening, "ttl_ms"); }
 
-    private Adapter(Lock lock, String hello) {
-        this.lock = lock;
-        this.hello = hello;
+    /** A name that no other running client has. Give it to a library that knows owners by their host's name. */
+    public static String process() { return text(opening, "process"); }
+
+    /** The actor whose request this thread serves, or "" without "actors". */
+    public static String actor() { return actor.get(); }
+
+    /**
+     * Says that the library has told an actor of the loss of its lock. Call it once for each grant, from any thread,
+     * with what actor() returned during the acquire. It needs the capability "lost".
+     */
+    public static void lost(String key, String actor) {
+        out.println("{\"f\":\"lost\",\"key\":" + quote(key) + (actor.isEmpty() ? "" : ",\"actor\":" + quote(actor)) + "}");
     }
 
-    /** Answers the requests on standard input. Capabilities are any of wait, token, lease, renew, keepalive and durable. */
+    /** The same for the actor of this thread or, from a thread of the library, for all that hold the key. */
+    public static void lost(String key) {
+        if (!actor().isEmpty() || !can("actors")) {
+            lost(key, actor());
+            return;
+        }
+        for (Holder holder : untold) {
+            if (holder.key().equals(key) && untold.remove(holder)) lost(key, holder.actor());
+        }
+    }
+
+    /** Calls attempt until it returns true, for locks that cannot wait. The lease then counts from the last attempt. */
+    public static void poll(Callable<Boolean> attempt, long waitMillis) throws Exception {
+        long end = now() + waitMillis;
+        while (true) {
+            tried.set(now());
+            if (attempt.call()) return;
+            if (now() >= end) throw new NoEffect("still held by another");
+            Thread.sleep(10);
+        }
+    }
+
+    /** The version in the name of the jar that has a class, or "unknown". */
+    public static String versionOf(Class<?> type) {
+        Matcher m = Pattern.compile("-(\\d[^/]*)\\.jar").matcher("" + type.getProtectionDomain().getCodeSource());
+        return m.find() ? m.group(1) : "unknown";
+    }
+
+    /** Answers the requests on standard input. The page on the protocol explains the capabilities. */
     public static void serve(Lock lock, String name, String version, String... capabilities) throws IOException {
-        var can = new StringJoiner(",", "[", "]");
-        for (String capability : capabilities) can.add(quote(capability));
-        var adapter = new Adapter(lock, ",\"protocol\":1,\"name\":" + quote(name) + ",\"version\":" + quote(version) + ",\"capabilities\":" + can);
-        var out = new PrintStream(new FileOutputStream(FileDescriptor.out), true, StandardCharsets.UTF_8);
+        declared.addAll(List.of(capabilities));
         System.setOut(System.err); // a print by mistake must not be taken for an answer
+        var adapter = new Adapter(lock, name, version);
         var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String q; (q = in.readLine()) != null; ) {
-            String f = text(q, "f"), answer;
-            try {
-                answer = "\"type\":\"ok\"" + adapter.perform(f, q);
-            } catch (NoEffect | ConnectException e) {
-                answer = "\"type\":\"fail\",\"error\":" + quote("" + e.getMessage());
-            } catch (Exception e) {
-                answer = "\"type\":\"info\",\"error\":" + quote("" + e);
-            }
-            out.println("{\"id\":" + number(q, "id") + "," + answer + "}");
-            if (f.equals("close")) break;
+            adapter.dispatch(q);
+            if (text(q, "f").equals("close")) break;
         }
         System.exit(0); // threads of a library must not keep the client alive
+    }
+
+    private record Holder(String actor, String key) {}
+
+    private static final PrintStream out = new PrintStream(new FileOutputStream(FileDescriptor.out), true, StandardCharsets.UTF_8);
+    private static final Set<String> declared = new CopyOnWriteArraySet<>();
+    private static final Set<Holder> untold = ConcurrentHashMap.newKeySet(); // holders that have had no loss notice
+    private static final ThreadLocal<String> actor = ThreadLocal.withInitial(() -> "");
+    private static final ThreadLocal<Long> tried = new ThreadLocal<>(); // when the last attempt of an acquire began
+    private static volatile String opening = ""; // the request "open"
+
+    private final Lock lock;
+    private final String name, version;
+    private final Held<Long> tokens = new Held<>();
+    private final Map<String, Executor> threads = new HashMap<>(); // by actor
+    private final Map<String, CompletableFuture<Void>> lastRequests = new HashMap<>(); // by actor
+
+    private Adapter(Lock lock, String name, String version) {
+        this.lock = lock;
+        this.name = name;
+        this.version = version;
+    }
+
+    private static boolean can(String capability) { return declared.contains(capability); }
+
+    private static long now() { return System.nanoTime() / 1_000_000; }
+
+    // dispatch keeps each actor on one thread, because many libraries know an owner by its thread.
+    private void dispatch(String q) {
+        String who = text(q, "actor");
+        if (who.isEmpty()) {
+            lastRequests.values().forEach(CompletableFuture::join); // close comes after the open requests
+            answer(q);
+            return;
+        }
+        Executor thread = threads.computeIfAbsent(who, w -> Executors.newSingleThreadExecutor());
+        lastRequests.put(who, CompletableFuture.runAsync(() -> answer(q), thread));
+    }
+
+    private void answer(String q) {
+        actor.set(text(q, "actor"));
+        String answer;
+        try {
+            answer = "\"type\":\"ok\"" + perform(text(q, "f"), q);
+        } catch (NoEffect | ConnectException e) {
+            answer = "\"type\":\"fail\",\"error\":" + quote("" + e.getMessage());
+        } catch (Exception e) {
+            answer = "\"type\":\"info\",\"error\":" + quote("" + e);
+        } catch (Error e) { // it would end only this thread, and leave the request open
+            e.printStackTrace();
+            Runtime.getRuntime().halt(1);
+            return;
+        }
+        out.println("{\"id\":" + number(q, "id") + "," + answer + "}");
     }
 
     // perform returns the further fields of the answer, each after a comma.
@@ -87,31 +239,54 @@ public final class Adapter {
         switch (f) {
             case "open":
                 opening = q;
-                lock.open(texts(q, "url"), number(q, "ttl_ms"));
-                long production = lock.productionTtlMillis();
-                return production == 0 ? hello : hello + ",\"production_ttl_ms\":" + production;
-            case "acquire":
-                Grant grant = lock.acquire(key, number(q, "wait_ms"));
-                tokens.put(key, grant.token());
-                return fields(grant);
+                lock.open(texts(q, "url"), ttlMillis());
+                return hello();
+            case "acquire": return fields(acquire(key, text(q, "mode").equals("shared"), number(q, "wait_ms")));
             case "renew": return fields(lock.renew(key));
+            case "check": return ",\"value\":" + lock.check(key);
             case "release":
-                tokens.remove(key);
+                if (tokens.has(key)) tokens.remove(key);
+                if (!tokens.has(key)) untold.remove(new Holder(actor(), key));
                 lock.release(key);
                 return "";
             case "write":
-                long token = tokens.getOrDefault(key, 0L);
+                long token = token(key);
                 ask("POST", token == 0 ? url : url + "&token=" + token);
-                return fields(new Grant(token, 0));
+                return field("token", token);
             case "read": return ",\"value\":" + quote(ask("GET", url));
-            case "close": return "";
+            case "close":
+                lock.close();
+                return "";
             default: throw new NoEffect("cannot " + f);
         }
     }
 
-    private static String fields(Grant g) {
-        return (g.token() == 0 ? "" : ",\"token\":" + g.token()) + (g.leaseMillis() == 0 ? "" : ",\"lease_ms\":" + g.leaseMillis());
+    private String hello() {
+        if (lock.permits() > 0) declared.add("semaphore");
+        var can = new StringJoiner(",", "[", "]");
+        for (String capability : declared) can.add(quote(capability));
+        return ",\"protocol\":1,\"name\":" + quote(name) + ",\"version\":" + quote(version) + ",\"capabilities\":" + can
+            + field("permits", lock.permits()) + field("production_ttl_ms", lock.productionTtlMillis());
     }
+
+    private Grant acquire(String key, boolean shared, long waitMillis) throws Exception {
+        long asked = now();
+        tried.set(asked);
+        Grant grant = shared ? lock.acquireShared(key, waitMillis) : lock.acquire(key, waitMillis);
+        boolean keepsToken = grant.token() == 0 && can("reentrant");
+        tokens.put(key, keepsToken ? token(key) : grant.token());
+        untold.add(new Holder(actor(), key));
+        long lease = grant.leaseMillis() == 0 ? 0 : grant.leaseMillis() + tried.get() - asked;
+        return new Grant(grant.token(), lease, grant.validMillis());
+    }
+
+    private long token(String key) throws NoEffect { return tokens.has(key) ? tokens.get(key) : 0; }
+
+    private static String fields(Grant g) {
+        return field("token", g.token()) + field("lease_ms", g.leaseMillis()) + field("valid_ms", g.validMillis());
+    }
+
+    private static String field(String name, long value) { return value == 0 ? "" : ",\"" + name + "\":" + value; }
 
     // ask uses a plain socket, because the first request of HttpClient can take as long as a lease.
     private static String ask(String method, String url) throws Exception {
@@ -130,6 +305,10 @@ public final class Adapter {
 
     // Java has no JSON parser. Searching for the quoted name finds a field, since quotes inside strings are escaped.
 
+    private static final Map<String, Pattern> patterns = new ConcurrentHashMap<>();
+
+    private static Pattern pattern(String source) { return patterns.computeIfAbsent(source, Pattern::compile); }
+
     private static String text(String json, String name) {
         List<String> all = texts(json, name);
         return all.isEmpty() ? "" : all.get(0);
@@ -137,19 +316,19 @@ public final class Adapter {
 
     private static List<String> texts(String json, String name) {
         var all = new ArrayList<String>();
-        Matcher m = Pattern.compile("\"" + name + "\":\"((?:[^\"\\\\]|\\\\.)*)\"").matcher(json);
+        Matcher m = pattern("\"" + name + "\":\"((?:[^\"\\\\]++|\\\\.)*+)\"").matcher(json);
         while (m.find()) all.add(unescape(m.group(1)));
         return all;
     }
 
     private static String unescape(String s) {
-        return Pattern.compile("\\\\(u(....)|.)").matcher(s).replaceAll(e -> Matcher.quoteReplacement(
+        return pattern("\\\\(u(....)|.)").matcher(s).replaceAll(e -> Matcher.quoteReplacement(
             e.group(2) != null ? "" + (char) Integer.parseInt(e.group(2), 16)
                 : switch (e.group(1)) { case "n" -> "\n"; case "t" -> "\t"; case "r" -> "\r"; default -> e.group(1); }));
     }
 
     private static long number(String json, String name) {
-        Matcher m = Pattern.compile("\"" + name + "\":(-?\\d+)").matcher(json);
+        Matcher m = pattern("\"" + name + "\":(-?\\d+)").matcher(json);
         return m.find() ? Long.parseLong(m.group(1)) : 0;
     }
 

@@ -15,7 +15,7 @@ var flagGroups = []struct {
 	names []string
 }{
 	{"Your program", []string{"request", "load", "once", "env", "setup", "prepare", "header"}},
-	{"What to run", []string{"backend", "data", "resource", "client", "endpoints", "allow-remote", "ttl", "production-ttl", "nodes", "faults", "seed"}},
+	{"What to run", []string{"backend", "data", "resource", "library", "client", "endpoints", "allow-remote", "ttl", "production-ttl", "nodes", "faults", "seed"}},
 	{"How often", []string{"repeat", "budget", "parallel", "fail-fast"}},
 	{"What counts", []string{"gate", "allow-inconclusive", "baseline", "write-baseline"}},
 	{"Output", []string{"out", "json", "junit", "tap", "github"}},

@@ -13,9 +13,9 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/config/compose"
 	"github.com/lockcheck/lockcheck/internal/config/program"
-	"github.com/lockcheck/lockcheck/internal/config/project"
 	"github.com/lockcheck/lockcheck/internal/config/settings"
 	"github.com/lockcheck/lockcheck/internal/config/starter"
+	"github.com/lockcheck/lockcheck/internal/config/toolchain"
 )
 
 func (a *app) initCommand() *cobra.Command {
@@ -103,7 +103,7 @@ func (a *app) started(s starter.Starter, kept []string) error {
 	}
 	fmt.Fprintln(w)
 	for _, program := range s.Needs {
-		if err := project.Installed(program); err != nil {
+		if err := toolchain.Installed(program); err != nil {
 			fmt.Fprintf(w, "%v\n\n", err)
 		}
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/backends/resource"
 	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
+	"github.com/lockcheck/lockcheck/internal/library"
 	"github.com/lockcheck/lockcheck/internal/sys/registry"
 	"github.com/lockcheck/lockcheck/nemesis"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -20,6 +22,16 @@ import (
 // descriptions. A row without a description is a heading.
 var lists = map[string]func() ([][2]string, error){
 	"scenarios": listScenarios,
+	"libraries": func() (rows [][2]string, _ error) {
+		for _, l := range library.All() {
+			facts := l.Ecosystem + "; on " + cmp.Or(l.Server, strings.Join(l.Backends, ", "))
+			if l.Lease > 0 {
+				facts += "; lease " + l.Lease.String()
+			}
+			rows = append(rows, [2]string{l.String(), l.Summary + " [" + facts + "]"})
+		}
+		return rows, nil
+	},
 	"moves": func() (rows [][2]string, _ error) {
 		for _, m := range moves.List() {
 			if m.Needs != "" {
@@ -114,10 +126,10 @@ func listScenarios() ([][2]string, error) {
 }
 
 func (a *app) listCommand() *cobra.Command {
-	names := []string{"scenarios", "backends", "resources", "faults", "moves"}
+	names := []string{"scenarios", "libraries", "backends", "resources", "faults", "moves"}
 	return &cobra.Command{
 		Use:       "list [" + strings.Join(names, "|") + "]",
-		Short:     "List the scenarios, backends, resources, faults and moves",
+		Short:     "List the scenarios, libraries, backends, resources, faults and moves",
 		Args:      cobra.MaximumNArgs(1),
 		ValidArgs: names,
 		RunE: func(_ *cobra.Command, args []string) error {

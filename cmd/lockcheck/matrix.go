@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -50,8 +51,9 @@ worse.`,
   lockcheck matrix --backend redis --client './my-lock'
   lockcheck matrix --against old.json
   lockcheck matrix --from new.json --against old.json`,
-		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error { return a.matrix(c, f) },
+		Args:    cobra.NoArgs,
+		PreRunE: func(c *cobra.Command, _ []string) error { return a.useLibrary(c) },
+		RunE:    func(c *cobra.Command, _ []string) error { return a.matrix(c, f) },
 	}
 	fs := c.Flags()
 	f.add(c)
@@ -154,7 +156,7 @@ func (a *app) makeMatrix(ctx context.Context, p *plan, mode string) (*matrix.Tab
 	if err != nil {
 		return nil, environment(err)
 	}
-	if p.Cases, err = t.Plan(p.Cases, strings.TrimSpace(p.flags.ClientImage+" "+p.flags.client)); err != nil {
+	if p.Cases, err = t.Plan(p.Cases, strings.TrimSpace(p.flags.ClientImage+" "+cmp.Or(p.flags.Library, p.flags.client))); err != nil {
 		return nil, err
 	}
 	p.Expect = explore.Conclusive{}

@@ -52,6 +52,7 @@ func (f *runFlags) add(c *cobra.Command) {
 	_ = fs.MarkHidden(settings.ProductionTTLField) // commands that generate stories show it
 	fs.IntVar(&f.repeat, "repeat", 1, "number of runs of each scenario")
 	fs.StringVar(&f.client, "client", "", `your adapter: 'COMMAND ARGS', or a JSON array (default: the backend's own client)`)
+	addLibrary(c, &f.Library)
 	f.server.add(c)
 	f.addResults(c)
 	f.addBin(c)

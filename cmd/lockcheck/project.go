@@ -8,12 +8,14 @@ import (
 	"io"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/lockcheck/lockcheck/internal/config/project"
 	"github.com/lockcheck/lockcheck/internal/config/settings"
+	"github.com/lockcheck/lockcheck/internal/library"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
 	"github.com/lockcheck/lockcheck/internal/sys/shell"
@@ -54,11 +56,15 @@ func namesTest(arg string) bool {
 }
 
 // useLockHere completes the flags of a command that also works without a lockcheck.yaml. Flags
-// that name a whole lock mean the same in every folder: servers with a client, or, if builtIn is
-// true, a backend alone.
+// that name a whole lock mean the same in every folder: a library, servers with a client, or, if
+// builtIn is true, a backend alone.
 func (a *app) useLockHere(c *cobra.Command, builtIn bool) error {
 	file, err := project.Here()
 	switch {
+	case namesOtherLibrary(c, file.Lock):
+		return a.useLibrary(c)
+	case c.Flags().Changed(settings.LibraryField):
+		return a.useLock(c, file.Lock)
 	case namesServers(c) && namesClient(c):
 		client, _ := splitCommand(c.Flag("client").Value.String()) // the command reports a mistake
 		return a.buildIfOf(c.Context(), file.Lock, client)
@@ -77,40 +83,85 @@ func (a *app) useLockHere(c *cobra.Command, builtIn bool) error {
 	return nil
 }
 
-// useLock builds the client of a lock, and sets the flags that were not given from its file.
+// useLock builds or installs the client of a lock, and sets the flags that were not given from its file.
 func (a *app) useLock(c *cobra.Command, l *project.Lock) error {
-	values := map[string]string{}
-	if l.TTL > 0 {
-		values["ttl"] = l.TTL.String()
+	if namesOtherLibrary(c, l) {
+		return a.useLibrary(c)
 	}
-	if l.ProductionTTL > 0 && c.Flag(settings.ProductionTTLField) != nil {
-		values[settings.ProductionTTLField] = l.ProductionTTL.String()
-	}
+	values := leaseFlags(l.TTL, l.ProductionTTL)
 	same := sameServers(c, l)
 	if same && l.Nodes > 0 && !c.Flags().Changed("endpoints") {
 		values["nodes"] = strconv.Itoa(l.Nodes)
 	}
 	switch {
-	case !same, c.Flags().Changed("endpoints") && (l.Server != nil || c.Name() == "protocol-check"):
+	case !same, endpointsSuffice(c, l.Server != nil):
 		// The flags say all that is needed about the servers.
 	case l.Server != nil:
 		values[custom.Field] = l.Path()
-	default:
+	case l.Backend != "":
 		values["backend"] = l.Backend
 	}
-	client, err := a.clientOf(c, l, same)
-	if err != nil {
+	if l.Library.Name != "" && !namesClient(c) {
+		values[settings.LibraryField] = l.Library.String()
+	} else if client, err := a.clientOf(c, l, same); err != nil {
 		return err
-	}
-	if client != nil {
+	} else if client != nil {
 		values["client"] = asArray(client)
 	}
+	if err := setUnlessGiven(c, values); err != nil {
+		return err
+	}
+	return a.useLibrary(c)
+}
+
+// namesOtherLibrary reports whether --library names another lock than a file, which may be nil.
+// The file's settings do apply to another version of its library.
+func namesOtherLibrary(c *cobra.Command, l *project.Lock) bool {
+	flag := c.Flag(settings.LibraryField)
+	if !flag.Changed {
+		return false
+	}
+	named, err := library.Find(flag.Value.String())
+	return err != nil || l == nil || named.Name != l.Library.Name
+}
+
+// leaseFlags returns the flags for the leases that are not 0.
+func leaseFlags(requested, production time.Duration) map[string]string {
+	values := map[string]string{}
+	if requested > 0 {
+		values["ttl"] = requested.String()
+	}
+	if production > 0 {
+		values[settings.ProductionTTLField] = production.String()
+	}
+	return values
+}
+
+// setUnlessGiven sets those of the flags that the command has, and that have no value yet.
+func setUnlessGiven(c *cobra.Command, values map[string]string) (err error) {
 	for name, value := range values {
-		if !c.Flags().Changed(name) {
+		if flag := c.Flag(name); flag != nil && !flag.Changed {
 			err = errors.Join(err, c.Flags().Set(name, value))
 		}
 	}
 	return err
+}
+
+// endpointsSuffice reports whether --endpoints is given, and needs no backend beside it.
+func endpointsSuffice(c *cobra.Command, ownServer bool) bool {
+	return c.Flags().Changed("endpoints") && (ownServer || c.Name() == "protocol-check")
+}
+
+// chosenBackends returns the values of --backend, or nil if the flag was not given.
+func chosenBackends(c *cobra.Command) []string {
+	if !c.Flags().Changed("backend") {
+		return nil
+	}
+	value := c.Flag("backend").Value
+	if list, ok := value.(pflag.SliceValue); ok {
+		return list.GetSlice()
+	}
+	return []string{value.String()}
 }
 
 // sameServers reports whether the flags choose no other kind of servers than the file does.
@@ -118,12 +169,8 @@ func sameServers(c *cobra.Command, l *project.Lock) bool {
 	if c.Flags().Changed(custom.Field) {
 		return l.Server != nil
 	}
-	backend := c.Flag("backend")
-	chosen := []string{backend.Value.String()}
-	if list, ok := backend.Value.(pflag.SliceValue); ok {
-		chosen = list.GetSlice()
-	}
-	return !backend.Changed || slices.Equal(chosen, []string{l.Backend})
+	chosen := chosenBackends(c)
+	return chosen == nil || slices.Equal(chosen, []string{l.Backend})
 }
 
 // clientOf builds the file's client and returns its command, or nil if a flag names a client.
@@ -189,7 +236,7 @@ func describedTest(args []string) (file project.File, err error) {
 	case file.Path == "":
 		return file, usagef("which scenario? Try: lockcheck run gc-pause --backend redis (lockcheck list scenarios shows all). To test your own lock, begin with lockcheck init, which writes %s", settings.FileName)
 	case file.Lock == nil && !file.Program:
-		return file, usagef("%s does not say what to test: add the field %s or %s, or name a scenario, as in lockcheck run ci", file.Path, settings.ClientField, settings.ProgramField)
+		return file, usagef("%s does not say what to test: add the field %s or %s, or name a scenario, as in lockcheck run ci", file.Path, settings.LibraryField+", "+settings.ClientField, settings.ProgramField)
 	}
 	return file, nil
 }

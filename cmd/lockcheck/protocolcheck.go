@@ -66,6 +66,7 @@ command line is wrong, and 4 if the environment failed.`,
 	fs := c.Flags()
 	fs.StringVar(&f.client, "client", "", `your adapter: 'COMMAND ARGS', or a JSON array`)
 	fs.StringVar(&f.backend, "backend", "redis", "lock system whose servers to start")
+	addLibrary(c, new(string))
 	f.server.add(c)
 	f.endpoints.add(c, "running servers to use, as URLs")
 	c.MarkFlagsMutuallyExclusive("endpoints", custom.Field)

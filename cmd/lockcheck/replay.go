@@ -64,6 +64,9 @@ func (a *app) replay(ctx context.Context, dir string, p explore.Test, asJSON boo
 	if err := a.buildIfOf(ctx, here.Lock, rec.Spec.Client); err != nil {
 		return err
 	}
+	if err := a.reinstall(ctx, &rec.Spec); err != nil {
+		return err
+	}
 	p = scenario.Replaying(p, dir, rec, kinds.PlayerOf(rec.Spec, dir))
 	var runs, returns, failed int
 	var printing, unsaved error

@@ -19,6 +19,7 @@ every run, and 1 if it did not.`,
   lockcheck reproduce gc-pause --backend etcd --resource fenced`,
 		Args:              scenarioNames(1),
 		ValidArgsFunction: completeScenarios,
+		PreRunE:           func(c *cobra.Command, _ []string) error { return a.useLibrary(c) },
 		RunE: func(c *cobra.Command, args []string) error {
 			p, err := newPlan("reproduce", f, args)
 			if err != nil {

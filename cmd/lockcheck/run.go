@@ -9,6 +9,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/config/compose"
 	"github.com/lockcheck/lockcheck/internal/config/program"
+	"github.com/lockcheck/lockcheck/internal/config/project"
 	"github.com/lockcheck/lockcheck/internal/config/settings"
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds"
@@ -35,11 +36,12 @@ ends them early, or goes on to more unusual ones. Scenarios are repeated for as 
 
 Without a scenario, run tests the lock or program in lockcheck.yaml, which lockcheck
 init writes, or in lockcheck.yml. An argument may name such a file, under any name, or
-its folder. A lock has the fields client, backend or server, build, scenarios, nodes, ttl
-and production-ttl; flags override them. A scenario uses that lock too, unless you add
+its folder. A lock has the fields library or client, backend or server, build, scenarios,
+nodes, ttl and production-ttl; flags override them. A scenario uses that lock too, unless you add
 --backend: without --client, that means lockcheck's own lock.`,
 		Example: `  lockcheck run
   lockcheck run frozen-holder
+  lockcheck run ci --library redisson --backend redis-sentinel
   lockcheck run ci --backend redis --client './my-lock'
   lockcheck run ci --backend redis --client './my-lock' --baseline known.json
   lockcheck run gc-pause --backend redis --gate lease
@@ -54,6 +56,9 @@ and production-ttl; flags override them. A scenario uses that lock too, unless y
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			if len(args) > 0 && compose.IsFile(args[0]) {
 				return usagef("%s is a compose file: test its service with lockcheck program %s --tests COMMAND, or with --request 'POST /orders'", args[0], shell.Quote(args[0]))
+			}
+			if here, _ := project.Here(); len(args) == 0 && namesOtherLibrary(c, here.Lock) {
+				args = []string{"ci"}
 			}
 			if namesScenarios(args) {
 				if args, err = a.useLockIn(c, args, true); err != nil {

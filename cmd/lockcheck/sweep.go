@@ -26,7 +26,8 @@ after the death of a holder. All leases see the same random pauses, which have a
 Pareto distribution. The results are also written to --out as sweep.json and sweep.svg.`,
 		Example: `  lockcheck sweep --backend redis --seed 1
   lockcheck sweep --backend redis --leases 100ms,1s,10s --pauses 200 --tail 1.5`,
-		Args: cobra.NoArgs,
+		Args:    cobra.NoArgs,
+		PreRunE: func(c *cobra.Command, _ []string) error { return a.useLibrary(c) },
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := o.Check(); err != nil {
 				return usage(err)

@@ -21,6 +21,7 @@ Without --backend, all locks whose servers are installed are tested.`,
   lockcheck verify gc-pause --backend etcd --resource fenced`,
 		Args:              scenarioNames(math.MaxInt),
 		ValidArgsFunction: completeScenarios,
+		PreRunE:           func(c *cobra.Command, _ []string) error { return a.useLibrary(c) },
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(f.Backends) == 0 {
 				f.Backends = []string{scenario.All}

@@ -34,6 +34,7 @@ a finding, 3 if nothing was proved, and 4 if all runs failed.`,
     --endpoints redis://redis:6379 --allow-remote`,
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: completeScenarios,
+		PreRunE:           func(c *cobra.Command, _ []string) error { return a.useLibrary(c) },
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				args = []string{"contention"}

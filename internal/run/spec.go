@@ -72,6 +72,8 @@ type Spec struct {
 	// Program is a whole program whose copies take the place of clients, or nil.
 	Program *program.Config `json:"program,omitempty"`
 
+	// Library is the entry of the catalogue that Client is the adapter of, as NAME@VERSION, or "".
+	Library string `json:"library,omitempty"`
 	// Libraries are the versions of the libraries in Client, by module. The report names them.
 	Libraries map[string]string `json:"-"`
 
@@ -192,7 +194,11 @@ func (s Spec) Command(verb string, sc *scenarios.Scenario) string {
 	}
 	add("client-image", s.ClientImage)
 	add("seed", strconv.FormatInt(s.Seed, 10))
-	add("client", JoinCommand(known.HideArgs(s.Client)))
+	if s.Library != "" {
+		add(settings.LibraryField, s.Library)
+	} else {
+		add("client", JoinCommand(known.HideArgs(s.Client)))
+	}
 	for _, software := range slices.Sorted(maps.Keys(s.Bin)) {
 		add("bin", software+"="+s.Bin[software])
 	}

@@ -17,8 +17,10 @@ func (c *Config) Read(path string, given func(field string) bool) error {
 	if err != nil {
 		return err
 	}
-	if m.Has(settings.ClientField) {
-		return fmt.Errorf("%s: a file with this field describes a lock, which lockcheck run tests; a whole program has the field %s instead", m.Place(settings.ClientField), CommandField)
+	for _, field := range []string{settings.ClientField, settings.LibraryField} {
+		if m.Has(field) {
+			return fmt.Errorf("%s: a file with this field describes a lock, which lockcheck run tests; a whole program has the field %s instead", m.Place(field), CommandField)
+		}
 	}
 	if c.Dir, err = filepath.Abs(filepath.Dir(m.Path)); err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/config/settings"
+	"github.com/lockcheck/lockcheck/internal/config/toolchain"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
 	"github.com/lockcheck/lockcheck/internal/sys/shell"
 )
@@ -21,8 +22,8 @@ func (l *Lock) Build(ctx context.Context, progress, output io.Writer) error {
 	if l.build == "" {
 		return nil
 	}
-	if words, ok := shell.Split(l.build); ok && len(words) > 0 && isRuntime(words[0]) {
-		if err := Installed(words[0]); err != nil {
+	if words, ok := shell.Split(l.build); ok && len(words) > 0 && toolchain.Known(words[0]) {
+		if err := toolchain.Installed(words[0]); err != nil {
 			return l.wrong(buildField, err)
 		}
 	}
@@ -61,10 +62,10 @@ func (l *Lock) Client(ctx context.Context) ([]string, error) {
 			command[i] = l.path(word)
 		}
 	}
-	if err := Installed(command[0]); err != nil {
+	if err := toolchain.Installed(command[0]); err != nil {
 		return nil, l.wrong(settings.ClientField, err)
 	}
-	command[0] = behindShim(ctx, command[0], l.dir())
+	command[0] = toolchain.BehindShim(ctx, command[0], l.dir())
 	return command, nil
 }
 

@@ -47,7 +47,7 @@ func Names(arg string) bool {
 		return false // a pipe can be read only once
 	}
 	m, err := settings.Read(arg)
-	own := []string{settings.ClientField, settings.ProgramField, program.ComposeField, program.BackendField, custom.Field, buildField}
+	own := []string{settings.ClientField, settings.LibraryField, settings.ProgramField, program.ComposeField, program.BackendField, custom.Field, buildField}
 	return err == nil && slices.ContainsFunc(own, m.Has) && !slices.ContainsFunc([]string{"summary", "steps", "moves", "workload"}, m.Has)
 }
 
@@ -58,12 +58,16 @@ func Read(path string) (File, error) {
 		return File{}, err
 	}
 	f := File{Path: m.Path}
+	lockField := settings.ClientField
+	if m.Has(settings.LibraryField) {
+		lockField = settings.LibraryField
+	}
 	switch {
-	case m.Has(settings.ProgramField) && m.Has(settings.ClientField):
-		err = fmt.Errorf("%s: a file describes either a lock or a whole program: remove this field or the field %s", m.Place(settings.ClientField), settings.ProgramField)
+	case m.Has(settings.ProgramField) && m.Has(lockField):
+		err = fmt.Errorf("%s: a file describes either a lock or a whole program: remove this field or the field %s", m.Place(lockField), settings.ProgramField)
 	case m.Has(settings.ProgramField), m.Has(program.ComposeField):
 		f.Program = true
-	case m.Has(settings.ClientField):
+	case m.Has(lockField):
 		f.Lock, err = readLock(m)
 	default:
 		// A misspelt "client" must not let lockcheck test its own lock in silence.
@@ -97,8 +101,8 @@ func Schema() *jsonschema.Schema {
 	s := settings.Schema(allFields())
 	s.Title = "the test of a lock or of a program"
 	s.Description = "What lockcheck reads from " + settings.FileName + ". Flags of the same names take precedence. " +
-		"A file with the field client describes a lock, and may have backend, server, nodes, ttl, production-ttl, build and scenarios. " +
-		"A file with the field program or compose describes a whole program, and may have all fields but client, production-ttl, build and scenarios."
+		"A file with the field client or library describes a lock, and may have backend, server, nodes, ttl, production-ttl, build and scenarios. " +
+		"A file with the field program or compose describes a whole program, and may have all fields but client, library, production-ttl, build and scenarios."
 	for _, f := range new(Lock).fields() {
 		if p := s.Properties[f.Name]; p.Description != f.Doc {
 			p.Description = "For a lock: " + f.Doc + ". For a program: " + p.Description + "."

@@ -12,6 +12,7 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/config/settings"
+	"github.com/lockcheck/lockcheck/internal/library"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
 	"github.com/lockcheck/lockcheck/internal/sys/shell"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -19,6 +20,7 @@ import (
 
 // Lock describes the test of a lock of the user's. [Lock.fields] explains what users set.
 type Lock struct {
+	Library   library.Lock // without a name if the file has a client
 	Backend   string
 	Server    *custom.Config // instead of a backend
 	Nodes     int
@@ -27,9 +29,10 @@ type Lock struct {
 
 	ProductionTTL time.Duration
 
-	client []string
-	build  string
-	file   settings.Mapping
+	libraryName string
+	client      []string
+	build       string
+	file        settings.Mapping
 }
 
 const (
@@ -44,6 +47,7 @@ func (l *Lock) fields() []settings.Field {
 	words := func(text string) ([]string, error) { return strings.Fields(strings.ReplaceAll(text, ",", " ")), nil }
 	return []settings.Field{
 		{Name: settings.ClientField, Doc: "client of your lock: a command line without a shell, or a list of arguments", Value: settings.List{To: &l.client, Split: splitClient}, Command: true},
+		{Name: settings.LibraryField, Doc: "published library to install and test in place of a client, as NAME[@VERSION]: see lockcheck list libraries", Value: &l.libraryName},
 		{Name: buildField, Doc: "shell command that builds the client before each test", Value: &l.build, Command: true},
 		{Name: program.BackendField, Doc: "servers of the lock, such as redis, etcd or postgres-session; memory for a lock without a server", Value: &l.Backend},
 		custom.FieldFor(&l.Server),
@@ -83,8 +87,11 @@ func readLock(m settings.Mapping) (*Lock, error) {
 
 // check finds the files of the scenarios, and returns all mistakes in the values.
 func (l *Lock) check() error {
+	if err := l.findLibrary(); err != nil {
+		return err
+	}
 	errs := []error{l.checkServers()}
-	if l.client[0] == "" {
+	if len(l.client) > 0 && l.client[0] == "" {
 		errs = append(errs, l.wrong(settings.ClientField, errors.New("its first word is empty: name a program")))
 	}
 	if l.TTL <= 0 && l.file.Has("ttl") {
@@ -104,12 +111,37 @@ func (l *Lock) check() error {
 	return errors.Join(errs...)
 }
 
+// findLibrary sets the library, if the file names one, and its default backend.
+func (l *Lock) findLibrary() (err error) {
+	if !l.file.Has(settings.LibraryField) {
+		return nil
+	}
+	for _, field := range []string{settings.ClientField, buildField} {
+		if l.file.Has(field) {
+			return l.wrong(field, fmt.Errorf("a library brings its own client: remove this field or the field %s", settings.LibraryField))
+		}
+	}
+	if l.Library, err = library.Find(l.libraryName); err != nil {
+		return l.wrong(settings.LibraryField, err)
+	}
+	if l.Backend != "" {
+		if err := l.Library.CheckBackend(l.Backend); err != nil {
+			return l.wrong(program.BackendField, err)
+		}
+	} else if l.Server == nil && l.Library.Server == "" {
+		l.Backend = l.Library.Backends[0]
+	}
+	return nil
+}
+
 func (l *Lock) checkServers() error {
 	switch {
 	case l.Server != nil && l.Backend != "":
 		return l.wrong(program.BackendField, fmt.Errorf("it cannot be combined with %s, which describes the lock's server too: remove one", custom.Field))
 	case l.Server != nil:
 		return l.Server.Complete(l.Nodes)
+	case l.Library.Server != "":
+		return nil
 	case l.Backend == "":
 		return l.wrong(settings.ClientField, fmt.Errorf(`which servers does it use? Add "backend: redis" or another of lockcheck list backends, or the field %s`, custom.Field))
 	case l.Backend == custom.Name:

@@ -11,6 +11,7 @@ import (
 
 	_ "github.com/lockcheck/lockcheck/backends/redis"
 	_ "github.com/lockcheck/lockcheck/backends/redlock"
+	"github.com/lockcheck/lockcheck/internal/config/toolchain"
 )
 
 func put(t *testing.T, path, text string) {
@@ -109,11 +110,11 @@ func TestAShimIsPassedOver(t *testing.T) {
 	interpreter := filepath.Join(dir, "versions", "python3")
 	put(t, interpreter, "#!/bin/sh\necho path="+interpreter)
 	put(t, filepath.Join(dir, "python3"), "#!/bin/sh\nexec "+interpreter)
-	if got := behindShim(t.Context(), "python3", dir); got != interpreter {
+	if got := toolchain.BehindShim(t.Context(), "python3", dir); got != interpreter {
 		t.Errorf("behind the shim is %s, want %s", got, interpreter)
 	}
 	t.Setenv("PATH", filepath.Dir(interpreter))
-	if got := behindShim(t.Context(), "python3", dir); got != "python3" {
+	if got := toolchain.BehindShim(t.Context(), "python3", dir); got != "python3" {
 		t.Errorf("the interpreter itself became %s", got)
 	}
 }

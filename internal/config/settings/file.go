@@ -23,6 +23,7 @@ const FileName = "lockcheck.yaml"
 const (
 	ProgramField = "program" // a whole program
 	ClientField  = "client"  // a lock, through its client
+	LibraryField = "library" // a lock of the catalogue
 )
 
 // ProductionTTLField is the field, and the flag, with the lease that a lock has in production.

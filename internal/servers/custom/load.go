@@ -116,7 +116,7 @@ func fromFile(m settings.Mapping, references int) (c *Config, err error) {
 	if !m.Has(Field) {
 		return nil, fmt.Errorf("%s has no field %s: put the command and the other settings below it", m.Path, Field)
 	}
-	if m.Has(settings.ProgramField) || m.Has(settings.ClientField) {
+	if m.Has(settings.ProgramField) || m.Has(settings.ClientField) || m.Has(settings.LibraryField) {
 		m = m.Only(Field)
 	}
 	_, err = m.Set([]settings.Field{fieldFor(&c, references)}, nil)

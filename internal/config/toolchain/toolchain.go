@@ -1,4 +1,5 @@
-package project
+// Package toolchain finds the interpreters and build tools that clients need, and says how to install a missing one.
+package toolchain
 
 import (
 	"bytes"
@@ -14,13 +15,15 @@ import (
 	"github.com/lockcheck/lockcheck/internal/servers"
 )
 
-// runtimes are the programs that starters need, with what installs them.
+// runtimes are the programs that starters and libraries need, with what installs them.
 var runtimes = map[string]servers.Requirement{
 	"python3": packaged("python3", "python3", "python3", "python", "install Python 3.9 or later"),
 	"node":    packaged("nodejs", "nodejs", "nodejs", "node", "install Node 18 or later"),
 	"go":      {Hint: "install Go 1.22 or later from https://go.dev/dl"}, // that of distributions may be too old
 	"java":    jdk,
 	"javac":   jdk,
+	"mvn":     packaged("maven", "maven", "maven", "maven", "install Maven 3.6.3 or later"),
+	"npm":     packaged("npm", "npm", "npm", "node", "install Node 18 or later, with npm"),
 	"bash":    packaged("bash", "bash", "bash", "bash", "install bash 5 or later"),
 	"curl":    packaged("curl", "curl", "curl", "curl", "install curl"),
 }
@@ -31,7 +34,8 @@ func packaged(apt, dnf, apk, brew, hint string) servers.Requirement {
 	return servers.Requirement{Packages: map[string]string{"apt-get": apt, "dnf": dnf, "apk": apk, "brew": brew}, Hint: hint}
 }
 
-func isRuntime(program string) bool {
+// Known reports whether [Installed] can say how to install a program.
+func Known(program string) bool {
 	_, ok := runtimes[program]
 	return ok
 }
@@ -42,7 +46,7 @@ func Installed(program string) error {
 	switch {
 	case err == nil:
 		return nil
-	case isRuntime(program):
+	case Known(program):
 		return fmt.Errorf("%s is not on PATH: %s", program, runtimes[program].Install())
 	case errors.Is(err, exec.ErrNotFound), errors.Is(err, exec.ErrDot):
 		return fmt.Errorf("%s is not on PATH: install it, or give its path, such as ./%[1]s", program)
@@ -62,10 +66,10 @@ var interpreters = []struct {
 	{regexp.MustCompile(`^java$`), []string{"-XshowSettings:properties", "-version"}, regexp.MustCompile(`java\.home = (.+)`), "bin/java"},
 }
 
-// behindShim returns the interpreter that a shim of pyenv, asdf, volta and the like starts in the
+// BehindShim returns the interpreter that a shim of pyenv, asdf, volta and the like starts in the
 // folder dir. For any other program, it returns the program. Behind a shim, an interpreter would
 // lose the clock that lockcheck gives to a client, and clock faults would prove nothing.
-func behindShim(ctx context.Context, program, dir string) string {
+func BehindShim(ctx context.Context, program, dir string) string {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	for _, i := range interpreters {

@@ -1,0 +1,25 @@
+import java.util.concurrent.TimeUnit;
+import org.apache.curator.framework.recipes.locks.*;
+
+/** Curator's semaphore. */
+public class CuratorSemaphore extends CuratorSession {
+    private final Adapter.Held<Lease> held = new Adapter.Held<>();
+
+    public static void main(String[] args) throws Exception {
+        Adapter.serve(new CuratorSemaphore(), "curator-semaphore", VERSION, "wait", "lease", "keepalive", "lost", "actors");
+    }
+
+    public int permits() { return 2; }
+
+    public Adapter.Grant acquire(String key, long waitMillis) throws Exception {
+        Lease lease = new InterProcessSemaphoreV2(curator, path(key), permits()).acquire(waitMillis, TimeUnit.MILLISECONDS);
+        if (lease == null) throw new Adapter.NoEffect("no lease is free");
+        held.put(key, lease);
+        return granted(key);
+    }
+
+    public void release(String key) throws Exception {
+        released(key);
+        held.remove(key).close();
+    }
+}

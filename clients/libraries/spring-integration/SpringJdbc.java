@@ -1,0 +1,32 @@
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import javax.sql.DataSource;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.integration.jdbc.lock.JdbcLockRegistry;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+
+/** Spring Integration's locks on PostgreSQL, as beans of an application. */
+public class SpringJdbc extends SpringLocks {
+    public static void main(String[] args) throws Exception {
+        new SpringJdbc().serve("spring-integration-jdbc", JdbcLockRegistry.class);
+    }
+
+    public void open(List<String> urls, long ttlMillis) throws Exception {
+        DataSource pool = Postgres.connect(urls, lockTable());
+        var context = new AnnotationConfigApplicationContext();
+        context.registerBean(DataSource.class, () -> pool);
+        context.registerBean(DataSourceTransactionManager.class, () -> new DataSourceTransactionManager(pool));
+        context.register(JdbcBeans.class);
+        context.refresh();
+        registry = context.getBean(JdbcLockRegistry.class);
+    }
+
+    // The table differs between versions, so its statement comes from the library's own schema.
+    private static String lockTable() throws Exception {
+        try (var file = JdbcLockRegistry.class.getResourceAsStream("/org/springframework/integration/jdbc/schema-postgresql.sql")) {
+            var schema = new String(file.readAllBytes(), StandardCharsets.UTF_8);
+            int start = schema.indexOf("INT_LOCK");
+            return "CREATE TABLE IF NOT EXISTS " + schema.substring(start, schema.indexOf(';', start));
+        }
+    }
+}

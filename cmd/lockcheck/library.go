@@ -1,0 +1,79 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/lockcheck/lockcheck/internal/config/settings"
+	"github.com/lockcheck/lockcheck/internal/library"
+	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/internal/servers/custom"
+)
+
+// addLibrary adds --library to a command that has --client.
+func addLibrary(c *cobra.Command, to *string) {
+	c.Flags().StringVar(to, settings.LibraryField, "", "published library to install and test, as NAME[@VERSION]: see lockcheck list libraries")
+	_ = c.RegisterFlagCompletionFunc(settings.LibraryField, cobra.FixedCompletions(library.Names(), cobra.ShellCompDirectiveNoFileComp))
+}
+
+// useLibrary installs the library of --library, if there is one, and sets the flags that were not given from its manifest.
+func (a *app) useLibrary(c *cobra.Command) error {
+	flag := c.Flag(settings.LibraryField)
+	if !flag.Changed {
+		return nil
+	}
+	if namesClient(c) {
+		return usagef("--library brings its own client: leave out --client and --client-image, or --library")
+	}
+	l, err := library.Find(flag.Value.String())
+	if err != nil {
+		return usagef("--library: %w", err)
+	}
+	for _, name := range chosenBackends(c) {
+		if err := l.CheckBackend(name); err != nil {
+			return usagef("--backend: %w", err)
+		}
+	}
+	client, err := a.install(c.Context(), l)
+	if err != nil {
+		return err
+	}
+	values := leaseFlags(l.TTL, l.Lease)
+	values["client"] = asArray(client)
+	switch {
+	case c.Flags().Changed(custom.Field), endpointsSuffice(c, l.Server != ""):
+	case l.Server != "":
+		values[custom.Field] = l.Server
+	default:
+		values["backend"] = l.Backends[0]
+	}
+	return errors.Join(flag.Value.Set(l.String()), setUnlessGiven(c, values))
+}
+
+// install returns the command of a library's adapter. Even with --quiet, it says what it installs.
+func (a *app) install(ctx context.Context, l library.Lock) ([]string, error) {
+	client, err := l.Install(ctx, a.stderr)
+	switch {
+	case ctx.Err() != nil:
+		return nil, exitError{exitInterrupted, errors.New("interrupted")}
+	case err != nil:
+		return nil, environment(fmt.Errorf("library %v: %s", l, printableLines(err.Error())))
+	}
+	return client, nil
+}
+
+// reinstall gives a stored run of a library the adapter in this machine's cache.
+func (a *app) reinstall(ctx context.Context, spec *run.Spec) error {
+	if spec.Library == "" {
+		return nil
+	}
+	l, err := library.Find(spec.Library)
+	if err != nil {
+		return usage(err)
+	}
+	spec.Client, err = a.install(ctx, l)
+	return err
+}

@@ -1,0 +1,80 @@
+package library
+
+import (
+	"archive/zip"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+)
+
+// DependencyPlugin is Maven's plugin that resolves a project's libraries.
+const DependencyPlugin = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1"
+
+// JVMFlags suit a client, which must start quickly and then computes little.
+var JVMFlags = []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Xms8m", "-Xmx128m", "-Xlog:disable", "-Xlog:all=warning:stderr"}
+
+// POM returns a Maven project that depends on the packages of a lock.
+func (l Lock) POM() []byte {
+	var pom bytes.Buffer
+	pom.WriteString("<project>\n  <modelVersion>4.0.0</modelVersion>\n")
+	pom.WriteString("  <groupId>lockcheck</groupId><artifactId>adapter</artifactId><version>1</version>\n  <dependencies>\n")
+	for _, p := range l.Packages() {
+		group, artifact, _ := strings.Cut(p.Name, ":")
+		fmt.Fprintf(&pom, "    <dependency><groupId>%s</groupId><artifactId>%s</artifactId><version>%s</version></dependency>\n", group, artifact, p.Version)
+	}
+	pom.WriteString("  </dependencies>\n</project>\n")
+	return pom.Bytes()
+}
+
+func installWithMaven(ctx context.Context, s *site) ([]string, error) {
+	if err := s.write(File{"pom.xml", s.POM()}); err != nil {
+		return nil, err
+	}
+	quick := []string{"MAVEN_OPTS=-XX:TieredStopAtLevel=1 " + os.Getenv("MAVEN_OPTS")}
+	// Without -U, Maven would remember a failed download for a day.
+	if err := s.run(ctx, quick, "mvn", "-q", "-B", "-U", DependencyPlugin+":copy-dependencies", "-DoutputDirectory=lib"); err != nil {
+		return nil, s.unavailable(err)
+	}
+	if err := compileJava(ctx, s); err != nil {
+		return nil, err
+	}
+	java := slices.Concat([]string{s.runtime}, JVMFlags, []string{"-cp", s.path("lib/*")})
+	with := func(args ...string) []string { return slices.Concat(java, args) }
+	main := strings.TrimSuffix(s.files[0].Path, ".java")
+
+	// An archive of the classes that the rehearsal loads saves most of each start, and clients share its memory.
+	loaded, archive := s.path("classes.list"), "-XX:SharedArchiveFile="+s.path("classes.jsa")
+	if err := s.rehearse(ctx, with("-XX:DumpLoadedClassList="+loaded, main)); err != nil {
+		return nil, err
+	}
+	if s.run(ctx, nil, with("-Xshare:dump", "-XX:SharedClassListFile="+loaded, archive)...) != nil {
+		return with(main), ctx.Err() // not every JVM has archives
+	}
+	// At a random address, each client would get its own copy of the archive.
+	return with(archive, "-XX:+UnlockDiagnosticVMOptions", "-XX:ArchiveRelocationMode=0", main), nil
+}
+
+// compileJava adds the adapter to the folder lib as a jar, because a class archive takes classes only from jars.
+func compileJava(ctx context.Context, s *site) error {
+	// Inline concatenation spares each client the classes that the JVM would generate for it.
+	javac := []string{"javac", "-J-XX:TieredStopAtLevel=1", "--release", "17", "-proc:none", "-XDstringConcat=inline", "-nowarn", "-cp", "lib/*", "-d", "classes"}
+	for _, f := range s.files {
+		javac = append(javac, f.Path)
+	}
+	if err := s.run(ctx, nil, javac...); err != nil {
+		if s.run(ctx, nil, "javac", "--release", "17", "-version") != nil {
+			return errors.New("javac is too old: install a JDK, version 17 or later")
+		}
+		return s.misfit(err)
+	}
+	var jar bytes.Buffer
+	w := zip.NewWriter(&jar)
+	if err := errors.Join(w.AddFS(os.DirFS(s.path("classes"))), w.Close()); err != nil {
+		return err
+	}
+	return s.write(File{"lib/adapter.jar", jar.Bytes()})
+}
