@@ -40,6 +40,7 @@ type ecosystem struct {
 
 var ecosystems = map[string]ecosystem{
 	Maven: {"java/Adapter.java", "java", []string{"mvn", "javac"}, installWithMaven},
+	PyPI:  {"python/adapter.py", "python3", nil, installWithPip},
 }
 
 // site is the folder of one installation.

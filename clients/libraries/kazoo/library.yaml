@@ -1,0 +1,20 @@
+manual: https://kazoo.readthedocs.io/en/latest/api/recipe/lock.html
+ecosystem: pypi
+package: kazoo
+version: 2.11.0
+since: 2.5.0
+adapter: [kazoo_locks.py]
+backends: [zookeeper]
+lease: 10s # the session timeout
+older:
+  - {below: 2.10.0, with: [six@1.17.0]}
+locks:
+  - name: kazoo
+    summary: kazoo's Lock
+    args: [lock]
+  - name: kazoo-read-write
+    summary: kazoo's ReadLock and WriteLock
+    args: [read-write]
+  - name: kazoo-semaphore
+    summary: kazoo's Semaphore, with two leases
+    args: [semaphore]

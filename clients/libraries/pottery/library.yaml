@@ -1,0 +1,13 @@
+summary: pottery's Redlock, which allows three renewals
+manual: https://github.com/brainix/pottery#redlock
+ecosystem: pypi
+package: pottery
+version: 3.0.1
+since: 1.0.0
+with: [redis@8.2.1, mmh3@5.3.2, typing_extensions@4.16.0]
+adapter: [pottery_redlock.py]
+backends: [redis, redis-aof-*, redlock]
+lease: 10s # auto_release_time
+older:
+  - {below: 3.0.1, with: [redis@4.6.0, mmh3@5.3.2, typing_extensions@4.16.0]}
+  - {below: 2.0.0, with: [redis@3.5.3, mmh3@5.3.2, typing_extensions@4.16.0]}

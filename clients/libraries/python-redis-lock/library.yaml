@@ -1,0 +1,16 @@
+manual: https://python-redis-lock.readthedocs.io/en/latest/usage.html
+ecosystem: pypi
+package: python-redis-lock
+version: 4.0.1
+since: 3.0.0
+with: [redis@8.2.1]
+adapter: [python_redis_lock.py]
+backends: [redis, redis-aof-*]
+lease: 60s # by default a lock never expires; this is expire in the manual's example
+ttl: 1s
+locks:
+  - name: python-redis-lock
+    summary: python-redis-lock's Lock, with an expiry
+  - name: python-redis-lock-auto-renewal
+    summary: python-redis-lock's Lock, with auto_renewal
+    args: [auto-renewal]
