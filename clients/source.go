@@ -14,6 +14,8 @@ import (
 //go:generate go test -run TestCopiesAreUpToDate -update
 //go:embed python/adapter.py python/my_lock.py node/adapter.js node/my-lock.js
 //go:embed java/Adapter.java java/MyLock.java shell/adapter.sh shell/my-lock.sh copies libraries
+//go:embed python/redis_lock.py python/postgres_lock.py shell/etcdctl.sh
+//go:embed node/advisory-lock.js node/bullmq.js node/consul.js node/mongodb-lock.js node/*redis*.js node/*redlock*.js
 var files embed.FS
 
 // Source returns an embedded file, given its path in this folder, such as "python/adapter.py".

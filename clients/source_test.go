@@ -17,6 +17,9 @@ var update = flag.Bool("update", false, "rewrite the folder copies")
 
 func TestCopiesAreUpToDate(t *testing.T) {
 	paths := []string{"go/mylock/main.go", "kubernetes/go.mod", "kubernetes/go.sum"}
+	for _, name := range []string{"etcd", "etcdrw", "goose", "goredis", "pgx", "redislock", "redsync", "rueidislock"} {
+		paths = append(paths, "go/"+name+"/main.go")
+	}
 	for _, pattern := range []string{"go/adapter/*.go", "kubernetes/*.go"} {
 		matches, err := filepath.Glob(pattern)
 		if err != nil {

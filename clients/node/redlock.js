@@ -1,9 +1,11 @@
 // Tests the package redlock on one or more Redis servers.
+// With the argument "ioredis-defaults", ioredis repeats commands and has no timeout.
 import { createRequire } from 'node:module'
 import Redis from 'ioredis'
 import Redlock from 'redlock'
 import { busy, notHeld, serve } from './adapter.js'
 
+const connection = process.argv.includes('ioredis-defaults') ? {} : { commandTimeout: 5000, maxRetriesPerRequest: 0 }
 const retryDelay = 20
 const held = new Map()
 let redlock, ttl, failures
@@ -29,7 +31,7 @@ const refused = (e, no) => e instanceof Redlock.LockError && failures === 0 ? no
 serve({
   async open(servers, ms) {
     ttl = ms
-    const clients = servers.map(s => new Redis(s.url, { commandTimeout: 5000, maxRetriesPerRequest: 0 }))
+    const clients = servers.map(s => new Redis(s.url, connection))
     for (const c of clients) c.on('error', e => console.error(e.message))
     redlock = new Redlock(clients, { retryCount: 0, retryDelay, retryJitter: 0 })
     redlock.on('clientError', e => { failures++; console.error(e.message) })

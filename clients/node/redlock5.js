@@ -1,9 +1,12 @@
 // Tests version 5 of the package redlock on one or more Redis servers.
+// With the argument "ioredis-defaults", ioredis repeats commands and has no timeout.
 import { createRequire } from 'node:module'
 import Redis from 'ioredis'
 import Redlock, { ExecutionError, ResourceLockedError } from 'redlock5'
 import { busy, notHeld, serve } from './adapter.js'
 
+const entryPoint = createRequire(import.meta.url).resolve('redlock5') // the package does not export its package.json
+const connection = process.argv.includes('ioredis-defaults') ? {} : { commandTimeout: 5000, maxRetriesPerRequest: 0 }
 const retryDelay = 20
 const held = new Map()
 let redlock, ttl
@@ -24,7 +27,7 @@ function mine(key) {
 serve({
   async open(servers, ms) {
     ttl = ms
-    const clients = servers.map(s => new Redis(s.url, { commandTimeout: 5000, maxRetriesPerRequest: 0 }))
+    const clients = servers.map(s => new Redis(s.url, connection))
     for (const c of clients) c.on('error', e => console.error(e.message))
     redlock = new Redlock(clients, { retryCount: 0, retryDelay, retryJitter: 0 })
   },
@@ -52,6 +55,6 @@ serve({
   check: async key => held.has(key) && held.get(key).expiration > Date.now(),
 }, {
   name: 'redlock',
-  version: createRequire(import.meta.url)('./package.json').dependencies.redlock5.split('@')[1],
+  version: createRequire(entryPoint)('../../package.json').version.replace(/^v/, ''),
   capabilities: ['wait', 'lease', 'renew', 'check'],
 })

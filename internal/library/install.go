@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -30,7 +31,7 @@ const recipe = 1
 
 // ecosystem installs the libraries of one language.
 type ecosystem struct {
-	kit     string   // path inside clients
+	kit     string   // path inside clients, or ""
 	runtime string   // program that runs the adapter, or ""
 	tools   []string // programs that only the installation needs
 	// install fetches the packages into a site that has the adapter's files. It returns the
@@ -39,8 +40,11 @@ type ecosystem struct {
 }
 
 var ecosystems = map[string]ecosystem{
-	Maven: {"java/Adapter.java", "java", []string{"mvn", "javac"}, installWithMaven},
-	PyPI:  {"python/adapter.py", "python3", nil, installWithPip},
+	Maven:  {"java/Adapter.java", "java", []string{"mvn", "javac"}, installWithMaven},
+	PyPI:   {"python/adapter.py", "python3", nil, installWithPip},
+	NPM:    {"node/adapter.js", "node", []string{"npm"}, installWithNPM},
+	Go:     {"go/adapter/adapter.go", "", []string{"go"}, installWithGo},
+	System: {"", "bash", nil, installScript},
 }
 
 // site is the folder of one installation.
@@ -54,6 +58,11 @@ type site struct {
 // Install returns the command of the adapter. Unless the cache has the library, Install first tells
 // progress what it installs. It writes only into the cache and into those of the ecosystem's tools.
 func (l Lock) Install(ctx context.Context, progress io.Writer) ([]string, error) {
+	for _, program := range l.Programs {
+		if _, err := exec.LookPath(program); err != nil {
+			return nil, fmt.Errorf("%s is not on PATH: the adapter needs %s", program, strings.Join(l.Programs, ", "))
+		}
+	}
 	s, err := l.site(ctx)
 	if err != nil {
 		return nil, err
@@ -165,6 +174,9 @@ func (s *site) install(ctx context.Context, progress io.Writer) ([]string, error
 	for _, p := range s.Packages() {
 		names = append(names, p.Name+" "+p.Version)
 	}
+	if len(names) == 0 {
+		names = []string{"the adapter of " + s.Name}
+	}
 	fmt.Fprintf(progress, "installing %s (%s) into %s\n", strings.Join(names, ", "), s.Ecosystem, s.dir)
 	if err := os.RemoveAll(s.dir); err != nil { // an interrupted installation may have left files
 		return nil, err
@@ -198,8 +210,18 @@ func (s *site) run(ctx context.Context, env []string, command ...string) error {
 	said := strings.TrimSpace(string(out))
 	secrets := secret.Find(strings.Fields(said), os.Environ()) // the address of a registry may have a password
 	lines := strings.Split(secrets.Hide(said), "\n")
+	lines = slices.DeleteFunc(lines, func(line string) bool { return strings.HasPrefix(line, "go: downloading ") })
 	lines = lines[:min(len(lines), mostLines)]
 	return fmt.Errorf("%s: %w\n  %s", filepath.Base(command[0]), err, strings.Join(lines, "\n  "))
+}
+
+// checkVersion returns an error if the tool has installed another version than the requested one.
+func (s *site) checkVersion(installed string) error {
+	installed = strings.TrimPrefix(installed, "v")
+	if installed == s.Version {
+		return nil
+	}
+	return fmt.Errorf("%s chose %s %s in place of %s: give an exact version, as in %s@%[3]s", s.Ecosystem, s.Package, installed, s.Version, s.Name)
 }
 
 // unavailable explains the failure of the tool that fetches the packages.

@@ -3,6 +3,7 @@
 package library
 
 import (
+	"bytes"
 	"fmt"
 	"path"
 	"slices"
@@ -33,9 +34,12 @@ type Lock struct {
 	Since     string   `yaml:"since"`   // oldest version that the adapter fits, or ""
 	With      []string `yaml:"with"`    // further packages, each as NAME@VERSION
 	UsedAs    []string `yaml:"used-as"` // packages that bring Package with them, at their own version
+	Driver    bool     `yaml:"driver"`  // Package is a general driver, which many projects have without its lock
 
-	Adapter []string `yaml:"adapter"` // paths from the manifest's folder, the main file first
-	Args    []string `yaml:"args"`
+	Adapter  []string `yaml:"adapter"` // paths from the manifest's folder, the main file first
+	Args     []string `yaml:"args"`
+	Imports  []Import `yaml:"imports"`
+	Programs []string `yaml:"programs"` // what the adapter starts from PATH
 
 	Backends []string      `yaml:"backends"` // the default, and then patterns of others
 	Server   string        `yaml:"server"`   // a ready server, in place of Backends
@@ -44,6 +48,9 @@ type Lock struct {
 
 	folder string // of the manifest, inside clients
 }
+
+// Import replaces an import path in the files of an adapter, for a version whose package has another name.
+type Import struct{ From, To string }
 
 // String returns NAME@VERSION, as [Find] reads it.
 func (l Lock) String() string {
@@ -71,8 +78,11 @@ func (l Lock) CheckBackend(name string) error {
 // Package is a published package.
 type Package struct{ Name, Version string }
 
-// Packages returns what the adapter needs, the library first.
+// Packages returns what the adapter needs, the library first. It is empty if there is nothing to fetch.
 func (l Lock) Packages() []Package {
+	if l.Package == "" {
+		return nil
+	}
 	all := []Package{{l.Package, l.Version}}
 	for _, text := range l.With {
 		at := strings.LastIndex(text, "@")
@@ -87,7 +97,8 @@ type File struct {
 	Text []byte
 }
 
-// Files returns the files of the adapter, the main one first and the kit of its language last.
+// Files returns the files of the adapter, the main one first and the kit of its language, if it uses one, last.
+// They work together in any folder; in Go, that folder is the package [GoModule].
 func (l Lock) Files() ([]File, error) {
 	var files []File
 	for _, name := range l.Adapter {
@@ -95,10 +106,23 @@ func (l Lock) Files() ([]File, error) {
 		if err != nil {
 			return nil, err
 		}
-		files = append(files, File{path.Base(name), text})
+		files = append(files, File{path.Base(name), l.withImports(text)})
 	}
 	kit := ecosystems[l.Ecosystem].kit
+	if kit == "" {
+		return files, nil
+	}
 	text, err := clients.Source(kit)
 	_, insideLanguage, _ := strings.Cut(kit, "/")
 	return append(files, File{insideLanguage, text}), err
+}
+
+// withImports returns a source file with the import paths that it needs outside this repository.
+func (l Lock) withImports(text []byte) []byte {
+	for _, i := range append([]Import{{goKit, GoModule + "/adapter"}}, l.Imports...) {
+		for _, quote := range []string{`"`, `'`} {
+			text = bytes.ReplaceAll(text, []byte(quote+i.From+quote), []byte(quote+i.To+quote))
+		}
+	}
+	return text
 }

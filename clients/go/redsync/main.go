@@ -1,6 +1,7 @@
 // Command redsync tests github.com/go-redsync/redsync, Redlock in Go, on one or more
 // Redis servers. With -until, it writes only before the deadline that the library
-// offers. The other flags use the library in ways that were reported to break the lock.
+// offers. With -client-retries, go-redis repeats commands, as it does by default.
+// The other flags use the library in ways that were reported to break the lock.
 package main
 
 import (
@@ -20,6 +21,7 @@ import (
 
 func main() {
 	until := flag.Bool("until", false, "write only before the lock's deadline")
+	retries := flag.Bool("client-retries", false, "let go-redis repeat a command that got no answer")
 	constant := flag.Bool("constant-value", false, "give all attempts of all clients the same value (WithGenValueFunc)")
 	recreate := flag.Bool("setnx-on-extend", false, "extend a lock that has ended by setting it again (WithSetNXOnExtend)")
 	flag.Parse()
@@ -36,7 +38,7 @@ func main() {
 		Name: name, Module: "github.com/go-redsync/redsync/v4",
 		Capabilities: []string{"wait", "lease"},
 		Open: func(ctx context.Context, c adapter.Config) (adapter.Lock, error) {
-			return open(c, *until, use)
+			return open(c, *until, *retries, use)
 		},
 	}
 	if *until {
@@ -56,7 +58,7 @@ type lock struct {
 	held        map[string]*redsync.Mutex
 }
 
-func open(c adapter.Config, until bool, use []redsync.Option) (adapter.Lock, error) {
+func open(c adapter.Config, until, retries bool, use []redsync.Option) (adapter.Lock, error) {
 	var pools []redsyncredis.Pool
 	for _, url := range c.URLs {
 		o, err := redis.ParseURL(url)
@@ -64,7 +66,9 @@ func open(c adapter.Config, until bool, use []redsync.Option) (adapter.Lock, err
 			return nil, err
 		}
 		o.ContextTimeoutEnabled = true // else go-redis ignores deadlines
-		o.MaxRetries = -1              // a retried SET NX may find its own key
+		if !retries {
+			o.MaxRetries = -1 // a retried SET NX may find its own key
+		}
 		pools = append(pools, goredis.NewPool(redis.NewClient(o)))
 	}
 	return &lock{redsync.New(pools...), c.TTL, until, use, map[string]*redsync.Mutex{}}, nil

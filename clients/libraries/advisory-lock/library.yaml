@@ -1,0 +1,8 @@
+summary: advisory-lock's tryLock, with a connection for each acquire
+manual: https://github.com/olalonde/advisory-lock
+ecosystem: npm
+package: advisory-lock
+version: 2.0.0
+since: 2.0.0
+adapter: [../../node/advisory-lock.js]
+backends: [postgres-session, pgbouncer-*-session]

@@ -1,0 +1,11 @@
+# The adapter looks for stalled jobs four times in a lease in place of once, and lets a job stall 100 times in place of once.
+summary: BullMQ's job locks
+manual: https://docs.bullmq.io/guide/workers/stalled-jobs
+ecosystem: npm
+package: bullmq
+version: 6.7.12
+since: 5.21.0 # earlier connections may ignore the option url, and go to the default port
+with: [ioredis@5.11.1]
+adapter: [../../node/bullmq.js]
+backends: [redis, redis-aof-*]
+lease: 30s # lockDuration

@@ -1,0 +1,13 @@
+# There is no default lease: state yours with --production-ttl.
+summary: go-redis's SetNX, with a script that compares and deletes
+manual: https://redis.io/docs/latest/commands/set/
+ecosystem: go
+package: github.com/redis/go-redis/v9
+version: 9.23.0
+since: 8.0.0
+adapter: [../../go/goredis/main.go]
+backends: [redis, redis-aof-*]
+older:
+  - below: 9.0.0
+    package: github.com/go-redis/redis/v8
+    imports: [{from: github.com/redis/go-redis/v9, to: github.com/go-redis/redis/v8}]

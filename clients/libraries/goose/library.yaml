@@ -1,0 +1,12 @@
+# For short leases, the adapter tries every 20 ms, and repeats a release only once.
+summary: goose's table locker for migrations
+manual: https://github.com/pressly/goose
+ecosystem: go
+package: github.com/pressly/goose/v3
+version: 3.30.2
+since: 3.26.0
+with: [github.com/jackc/pgx/v5@5.12.0]
+adapter: [../../go/goose/main.go]
+backends: [postgres-lease, postgres-async-commit-lease]
+lease: 30s
+ttl: 1s

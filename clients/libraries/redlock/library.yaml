@@ -1,0 +1,16 @@
+# The adapter tries every 20 ms while it may wait, and never repeats a renewal or a release.
+# By default, the library repeats each of them ten times, about 200 ms apart.
+summary: node-redlock's locks, on ioredis
+manual: https://github.com/mike-marcacci/node-redlock
+ecosystem: npm
+package: redlock
+version: 5.0.0-beta.2
+since: 4.2.0
+with: [ioredis@5.11.1]
+adapter: [../../node/redlock5.js]
+imports: [{from: redlock5, to: redlock}]
+args: [ioredis-defaults]
+backends: [redis, redis-aof-*, redlock]
+lease: 5s # there is no default; each lease is that of the manual's example
+older:
+  - {below: 5.0.0, adapter: [../../node/redlock.js], lease: 1s}
