@@ -9,13 +9,16 @@ inputs:
     description: Names or files of scenarios, separated by spaces or lines
     default: no-fault gc-pause
   backend:
-    description: Lock system whose servers to start
-    default: redis
+    description: Lock system whose servers to start; empty for the library's own, or else redis
+    default: ""
+  library:
+    description: Published library to install and test in place of a client, as NAME or NAME@VERSION; see `lockcheck list libraries`
+    default: ""
   client:
     description: Client program, as a command line or a JSON array of arguments; empty for the backend's own
     default: ""
   program:
-    description: Compose file or lockcheck.yaml of a whole program to test, or its folder; scenarios, backend and client are then ignored
+    description: Compose file or lockcheck.yaml of a whole program to test, or its folder; scenarios, backend, library and client are then ignored
     default: ""
   tests:
     description: Shell command that runs that program's own tests against BASE_URL; lockcheck races the requests that they send
@@ -42,7 +45,7 @@ inputs:
     description: Further arguments of `lockcheck run` or `lockcheck program`, separated by spaces or lines; quotes around an argument keep its spaces
     default: ""
   install-servers:
-    description: Install the servers that are missing; MariaDB and ZooKeeper only if the other inputs or their files name them
+    description: Install the servers that are missing; MariaDB and ZooKeeper only if the other inputs or their files name them, or the library needs them
     default: "true"
   artifact:
     description: Name of the artefact with the folders of the runs, another for each job of a matrix; empty for none
@@ -75,6 +78,8 @@ runs:
         CI: "" # else what only our own tests need is installed too
         INPUTS: ${{ inputs.backend }} ${{ inputs.scenarios }} ${{ inputs.args }}
         PROGRAM: ${{ inputs.program }}
+        LIBRARY: ${{ inputs.library }}
+        LOCKCHECK: ${{ github.action_path }}/bin/lockcheck
         INSTALL: ${{ github.action_path }}/scripts/install-servers
       run: | # only if the inputs or their files name them: MariaDB replaces a hosted runner's MySQL
         read -rd '' -a words <<<"${INPUTS//[\"\']/}" || true
@@ -87,6 +92,9 @@ runs:
           if grep -qE '^(services|include|compose):' -- "$file"; then exit 0; fi # a compose file brings its own servers
           text+=$(cat -- "$file")
         done
+        if [ -n "$LIBRARY" ]; then # its line in the list names its backends
+          text+=$("$LOCKCHECK" list libraries | NAME=${LIBRARY%@*} awk '{ sub(/@.*/, "", $1) } $1 == tolower(ENVIRON["NAME"])')
+        fi
         servers=()
         for server in mariadb zookeeper; do
           if [[ $text == *$server* || " ${words[*]} " =~ [\ =,]all[\ ,] ]]; then servers+=("$server"); fi
@@ -98,6 +106,7 @@ runs:
       env: # as variables, so that no input is ever part of the script
         SCENARIOS: ${{ inputs.scenarios }}
         BACKEND: ${{ inputs.backend }}
+        LIBRARY: ${{ inputs.library }}
         CLIENT: ${{ inputs.client }}
         PROGRAM: ${{ inputs.program }}
         TESTS: ${{ inputs.tests }}
@@ -159,7 +168,10 @@ runs:
           add --shard "$SHARD"
           unset TESTS ONLY SKIP SHARD # test runners read variables with such names
         else
-          command=(run "${scenarios[@]}" --backend "$BACKEND")
+          command=(run "${scenarios[@]}")
+          [ -n "$BACKEND$LIBRARY" ] || BACKEND=redis
+          [ -z "$BACKEND" ] || command+=(--backend "$BACKEND")
+          add --library "$LIBRARY"
           [ -z "$CLIENT" ] || args+=(--client "$CLIENT")
         fi
         mkdir -p lockcheck-runs

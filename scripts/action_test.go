@@ -47,3 +47,29 @@ func TestTheActionInstallsMySQLOnlyIfItIsNamedAsAServer(t *testing.T) {
 		}
 	}
 }
+
+func TestTheActionLetsALibraryChooseTheBackend(t *testing.T) {
+	const outputs = " --out lockcheck-runs --junit lockcheck-runs/junit.xml"
+	dir := folder(t, map[string]string{"lockcheck": `printf %s "$*"`})
+	for inputs, want := range map[string]string{
+		"":                                "run ci --backend redis" + outputs,
+		"LIBRARY=kazoo@2.8.0":             "run ci" + outputs + " --library kazoo@2.8.0",
+		"LIBRARY=pottery BACKEND=redlock": "run ci --backend redlock" + outputs + " --library pottery",
+	} {
+		env := append(strings.Fields(inputs), "PATH="+os.Getenv("PATH"), "LOCKCHECK=./lockcheck", "SCENARIOS=ci")
+		if got := run(t, dir, env, step(t, "Run")...); got != want {
+			t.Errorf("%q gives %q, want %q", inputs, got, want)
+		}
+	}
+}
+
+func TestTheActionInstallsTheServersOfALibrary(t *testing.T) {
+	const list = "kazoo@2.11.0   a lock [pypi; on zookeeper]\npottery@3.0.1  a lock [pypi; on redis]"
+	dir := folder(t, map[string]string{"install": `echo "$*"`, "lockcheck": "echo '" + list + "'"})
+	for library, want := range map[string]string{"kazoo": "zookeeper\n", "Kazoo@2.8.0": "zookeeper\n", "pottery": "\n", "unknown": "\n"} {
+		env := []string{"PATH=" + os.Getenv("PATH"), "INSTALL=./install", "LOCKCHECK=./lockcheck", "LIBRARY=" + library}
+		if got := run(t, dir, env, step(t, "Install servers")...); got != want {
+			t.Errorf("for %s, the action installs %q", library, got)
+		}
+	}
+}
