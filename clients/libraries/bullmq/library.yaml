@@ -3,6 +3,7 @@ summary: BullMQ's job locks
 manual: https://docs.bullmq.io/guide/workers/stalled-jobs
 ecosystem: npm
 package: bullmq
+driver: true
 version: 6.7.12
 since: 5.21.0 # earlier connections may ignore the option url, and go to the default port
 with: [ioredis@5.11.1]

@@ -3,6 +3,7 @@ summary: client-go's leader election on a Lease
 manual: https://pkg.go.dev/k8s.io/client-go/tools/leaderelection
 ecosystem: go
 package: k8s.io/client-go
+driver: true
 version: 0.37.4
 adapter: [../../kubernetes/main.go]
 backends: [kubernetes]

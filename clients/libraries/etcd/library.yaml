@@ -2,6 +2,7 @@
 manual: https://pkg.go.dev/go.etcd.io/etcd/client/v3/concurrency
 ecosystem: go
 package: go.etcd.io/etcd/client/v3
+driver: true
 version: 3.7.3
 since: 3.5.0
 backends: [etcd]

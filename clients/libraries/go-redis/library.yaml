@@ -3,6 +3,7 @@ summary: go-redis's SetNX, with a script that compares and deletes
 manual: https://redis.io/docs/latest/commands/set/
 ecosystem: go
 package: github.com/redis/go-redis/v9
+driver: true
 version: 9.23.0
 since: 8.0.0
 adapter: [../../go/goredis/main.go]

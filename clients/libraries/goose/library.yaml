@@ -3,6 +3,7 @@ summary: goose's table locker for migrations
 manual: https://github.com/pressly/goose
 ecosystem: go
 package: github.com/pressly/goose/v3
+driver: true
 version: 3.30.2
 since: 3.26.0
 with: [github.com/jackc/pgx/v5@5.12.0]

@@ -3,6 +3,7 @@ summary: PostgreSQL's advisory locks through pgx
 manual: https://www.postgresql.org/docs/current/explicit-locking.html#ADVISORY-LOCKS
 ecosystem: go
 package: github.com/jackc/pgx/v5
+driver: true
 version: 5.12.0
 since: 4.0.0
 adapter: [../../go/pgx/main.go]

@@ -3,6 +3,7 @@ summary: PostgreSQL's advisory locks through psycopg2
 manual: https://www.postgresql.org/docs/current/explicit-locking.html#ADVISORY-LOCKS
 ecosystem: pypi
 package: psycopg2-binary
+driver: true
 version: 2.9.13
 used-as: [psycopg2]
 adapter: [../../python/postgres_lock.py]

@@ -4,6 +4,7 @@ summary: redis-py's Lock
 manual: https://redis.readthedocs.io/en/stable/lock.html
 ecosystem: pypi
 package: redis
+driver: true
 version: 8.2.1
 since: 3.1.0
 adapter: [../../python/redis_lock.py]

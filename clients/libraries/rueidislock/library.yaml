@@ -3,6 +3,7 @@ summary: rueidis's Locker
 manual: https://github.com/redis/rueidis/tree/main/rueidislock
 ecosystem: go
 package: github.com/redis/rueidis
+driver: true
 version: 1.0.80
 adapter: [../../go/rueidislock/main.go]
 backends: [redis, redis-aof-*]
