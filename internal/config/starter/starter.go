@@ -19,6 +19,8 @@ type Starter struct {
 	Files []File
 	Edit  string   // path of the file in which users put their own lock or job
 	Needs []string // programs that must be installed
+
+	Versions string // in the copy of an adapter: path of the file with the library's version, or ""
 }
 
 // File is one file of a starter.
@@ -78,15 +80,6 @@ func node(string) (Starter, error) {
 // buildDir is the folder for what compilers write.
 const buildDir = "lockcheck-build"
 
-// java chooses the options with which a JVM starts fastest, because a suite starts hundreds.
-func java(string) (Starter, error) {
-	return lock{
-		source: "java/MyLock.java", adapterSource: "java/Adapter.java", needs: []string{"javac"},
-		build:  "javac -d " + buildDir + " Adapter.java MyLock.java",
-		client: "java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp " + buildDir + " MyLock",
-	}.starter()
-}
-
 func bash(string) (Starter, error) {
 	return lock{source: "shell/my-lock.sh", adapterSource: "shell/adapter.sh", client: "bash my-lock.sh", needs: []string{"bash"}}.starter()
 }
@@ -110,9 +103,7 @@ func (l lock) description() []byte {
 	if l.build != "" {
 		build = "# This shell command runs before each test.\nbuild: " + l.build + "\n"
 	}
-	return fmt.Appendf(nil, `# What "lockcheck run" tests. Flags override these fields. Paths are relative to this file.
-
-# The servers that lockcheck starts for your lock, such as redis, redlock or postgres-session:
+	return fmt.Appendf([]byte(heading), `# The servers that lockcheck starts for your lock, such as redis, redlock or postgres-session:
 # "lockcheck list backends" shows all. etcd is built into lockcheck.
 backend: etcd
 # How many servers. Without this field, the backend decides: etcd has 3.
