@@ -21,46 +21,86 @@ import (
 func (a *app) initCommand() *cobra.Command {
 	names := strings.Join(starter.Names(), "|")
 	var chosen program.Compose
+	var libraryName string
+	var copies bool
 	c := &cobra.Command{
 		Use:   "init [" + names + "]",
-		Short: "Write lockcheck.yaml for your compose file, or with a working example",
-		Long: `Write an adapter, a small correct lock and lockcheck.yaml into the working folder.
+		Short: "Write lockcheck.yaml for your lock library or compose file, or with a working example",
+		Long: `Without an argument, find your lock library and its version, and write lockcheck.yaml
+for it. init reads pom.xml, Gradle's files, Python's requirements and lock files,
+package.json and go.mod. --library chooses a lock by hand. --copy also writes the
+library's adapter into the folder lockcheck-adapter, where you can change its settings.
+
+With a language, write an adapter, a small correct lock and lockcheck.yaml.
 "lockcheck run" then tests that lock, and you replace it with yours. The lock uses
 the etcd that is built into lockcheck, and needs no library. "init service" writes a
 service instead, and "init program" a job. Both are tested unchanged.
+"init go" joins your Go module, and "init java" your Maven project.
 
 In a folder with a compose file, "init" without an argument writes only the lines of
 lockcheck.yaml that are missing to test its service, with your tests if they use
 Playwright or Cypress.
 
 Nothing is overwritten: if a file is in the way, none is written.`,
-		Example: `  lockcheck init python
+		Example: `  lockcheck init
+  lockcheck init --library redisson-fair --copy
+  lockcheck init python
   lockcheck run`,
 		ValidArgs: starter.Names(),
 		RunE: func(c *cobra.Command, args []string) error {
-			if file, found := compose.In("."); found && len(args) == 0 {
-				chosen.Files = []string{file}
+			byHand := c.Flags().Changed(settings.LibraryField)
+			wantsLibrary := byHand || copies
+			wantsService := chosen.Subject != "" || chosen.Port != 0
+			composeFile, hasCompose := compose.In(".")
+			switch {
+			case wantsLibrary && len(args) > 0:
+				return usagef("a library brings its own adapter: leave out %q, or --library and --copy", args[0])
+			case wantsLibrary && wantsService:
+				return usagef("--service and --port are for a compose file: leave them out, or --library and --copy")
+			case len(args) > 1:
+				return usagef("which language? Choose one: lockcheck init %s", names)
+			case len(args) == 1:
+				return a.initExample(args[0])
+			case hasCompose && !wantsLibrary:
+				defer a.mentionLibrary() // also after an error: the file may have only the project's servers
+				chosen.Files = []string{composeFile}
 				return a.initCompose(c.Context(), chosen)
 			}
-			if len(args) != 1 {
-				return usagef("which language? Choose one: lockcheck init %s", names)
+			uses := a.usedLibraries()
+			switch {
+			case byHand:
+				return a.initLibrary(libraryName, copies, uses)
+			case len(uses) > 0:
+				return a.initLibrary(uses[0].Lock.Name, copies, uses)
+			case copies:
+				return usagef("which adapter? %s", noLibraryFound)
 			}
-			s, err := starter.New(args[0], ".")
-			if err != nil {
-				return usage(err)
-			}
-			kept, err := s.Write(".")
-			if errors.As(err, new(starter.InTheWayError)) {
-				return usagef("%w. Move that away, or start in a new folder: mkdir lock-test && cd lock-test && lockcheck init %s", err, args[0])
-			} else if err != nil {
-				return environment(err)
-			}
-			return a.started(s, kept)
+			return usagef("which language? Choose one: lockcheck init %s\n%s", names, noLibraryFound)
 		},
 	}
+	addLibrary(c, &libraryName)
+	c.Flag(settings.LibraryField).Usage = "library to test, as NAME[@VERSION]: see lockcheck list libraries (default: that of your project)"
+	c.Flags().BoolVar(&copies, "copy", false, "copy the library's adapter out, so that you can change its settings")
 	c.Flags().StringVar(&chosen.Subject, program.SubjectField, "", "service of the compose file to test (default: the only one that fits)")
 	c.Flags().IntVar(&chosen.Port, "port", 0, "port at which that service takes requests, inside its container (default: its only one)")
 	return c
+}
+
+const noLibraryFound = "No library of \"lockcheck list libraries\" was found in this folder. To name one, add --library NAME"
+
+// initExample writes the starter of that name.
+func (a *app) initExample(name string) error {
+	s, err := starter.New(name, ".")
+	if err != nil {
+		return usage(err)
+	}
+	kept, err := s.Write(".")
+	if errors.As(err, new(starter.InTheWayError)) {
+		return usagef("%w. Move that away, or start in a new folder: mkdir lock-test && cd lock-test && lockcheck init %s", err, name)
+	} else if err != nil {
+		return environment(err)
+	}
+	return a.started(s, kept, fmt.Sprintf("Test it as it is, which takes a few minutes. Then put your own in %s.", s.Edit))
 }
 
 // initCompose writes the lockcheck.yaml for a compose file in the working folder.
@@ -92,7 +132,7 @@ func (a *app) initCompose(ctx context.Context, chosen program.Compose) error {
 }
 
 // started prints what init has written, and what to do next.
-func (a *app) started(s starter.Starter, kept []string) error {
+func (a *app) started(s starter.Starter, kept []string, next string) error {
 	w := tabwriter.NewWriter(a.stdout, 0, 0, 2, ' ', 0)
 	for _, f := range s.Files {
 		verb := "wrote"
@@ -107,7 +147,7 @@ func (a *app) started(s starter.Starter, kept []string) error {
 			fmt.Fprintf(w, "%v\n\n", err)
 		}
 	}
-	fmt.Fprintf(w, "Test it as it is, which takes a few minutes. Then put your own in %s.\n\n  lockcheck run\n", s.Edit)
+	fmt.Fprintf(w, "%s\n\n  lockcheck run\n", next)
 	if err := w.Flush(); err != nil {
 		return environment(err)
 	}
