@@ -227,7 +227,7 @@ func once(dir, program string, args ...string) func() error {
 
 var (
 	buildGo     = once("go", "go", "build", "-ldflags=-s -w", "-o", "../"+programs+"/", "./...")
-	buildJava   = once(".", "javac", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-d", programs, "java/Adapter.java", "java/RedisLock.java")
+	buildJava   = once(".", "javac", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-Xlint:all", "-Werror", "-d", programs, "java/Adapter.java", "java/RedisLock.java", "testdata/Scripted.java")
 	installNode = once("..", "make", "-s", "clients/node/node_modules")
 )
 

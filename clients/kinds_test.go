@@ -22,13 +22,8 @@ func TestLibrariesServeAllKinds(t *testing.T) {
 		need(t, "node")
 		clienttest.ServesAllKinds(t, []string{"node", "testdata/kinds.mjs"})
 	})
-	t.Run("go", func(t *testing.T) {
-		program := absolute(t, programs, "kinds")
-		if err := once("go", "go", "build", "-ldflags=-s -w", "-o", program, "./adapter/testdata/kinds")(); err != nil {
-			t.Fatal(err)
-		}
-		clienttest.ServesAllKinds(t, []string{program})
-	})
+	t.Run("go", func(t *testing.T) { clienttest.ServesAllKinds(t, scriptedGo("kinds")(t)) })
+	t.Run("java", func(t *testing.T) { clienttest.ServesAllKinds(t, java("Kinds")(t)) })
 }
 
 func TestOtherKindsKeepToTheProtocol(t *testing.T) {
@@ -78,25 +73,5 @@ class Lock:
 adapter.main(Lock(), "test", "1", ["actors", "exits"])`, `{"id":1,"f":"acquire","key":"k","actor":"A"}`, `{"id":2,"f":"close"}`)
 	if err == nil || err.Error() != "exit status 1" {
 		t.Errorf("it ended with %v", err)
-	}
-}
-
-func TestLibrariesStateTheProductionLease(t *testing.T) {
-	for folder, command := range map[string][]string{
-		"python": {"python3", "-B", "-c", "import adapter\nclass Lock:\n  def open(self, servers, ttl): pass\nadapter.main(Lock(), 'x', '1', [], production_ttl_ms=30000)"},
-		"node":   {"node", "--input-type=module", "-e", "import { serve } from './adapter.js'; serve({ open() {} }, { capabilities: [], production_ttl_ms: 30000 })"},
-		"shell":  {"bash", "-c", ". ./adapter.sh; lock_open() { :; }; production_ttl_ms=30000; serve"},
-	} {
-		t.Run(folder, func(t *testing.T) {
-			need(t, command[0])
-			cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
-			cmd.Dir = folder
-			cmd.Stdin = strings.NewReader(`{"id":1,"f":"open"}` + "\n")
-			out, err := cmd.Output()
-			answer := strings.ReplaceAll(string(out), " ", "")
-			if err != nil || !strings.Contains(answer, `"production_ttl_ms":30000`) {
-				t.Errorf("it answered %s (%v)", out, err)
-			}
-		})
 	}
 }

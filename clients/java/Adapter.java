@@ -297,6 +297,9 @@ public final class Adapter {
             String[] answer = new String(web.getInputStream().readAllBytes(), StandardCharsets.UTF_8).split("\r\n\r\n", 2);
             if (answer.length < 2) throw new EOFException("the resource did not answer");
             String status = answer[0].split(" ")[1], body = answer[1];
+            Matcher length = pattern("(?i)content-length: *(\\d+)").matcher(answer[0]);
+            boolean cutShort = length.find() && body.getBytes(StandardCharsets.UTF_8).length < Long.parseLong(length.group(1));
+            if (cutShort) throw new EOFException("the resource's answer is incomplete");
             if (status.equals("409")) throw new NoEffect(body);
             if (!status.equals("200")) throw new IOException("status " + status + ": " + body);
             return body;
