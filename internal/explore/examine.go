@@ -232,6 +232,7 @@ func (t *Test) repeat(ctx context.Context, kind Kind, q Quorum, hit func(*Trial)
 	}
 	s := t.newSchedule(kind)
 	s.replay = true
+	s.warm = q.Warm
 	for trial := range s.trials(ctx) {
 		r := &all[of[trial.place-1]]
 		switch {

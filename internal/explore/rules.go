@@ -93,6 +93,7 @@ type Quorum struct {
 	Within int  // those must be among so many first runs; 0 means Runs
 	Enough bool // the runs end as soon as they have enough hits
 	Alone  bool // they are made one at a time, while no other case is in progress
+	Warm   bool // they may use the processes of earlier cases, because another quorum confirms their result
 
 	Retries []Retry
 }

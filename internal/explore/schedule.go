@@ -18,6 +18,7 @@ type schedule struct {
 	Kind
 	test   *Test
 	replay bool      // the cases are no part of the count, and must not share processes
+	warm   bool      // see Quorum.Warm
 	until  time.Time // when Rules.Time is over, or zero
 
 	limit      reports.Gravity // cases must take less
@@ -207,6 +208,7 @@ func (s *schedule) begin(ctx context.Context, t *Trial) {
 		t.Case = s.Prepare(t.Case)
 	}
 	t.state, t.Fresh, t.complete, t.progress = playing, s.replay, !s.Brief, unfollowed{}
+	t.Warm = s.warm
 	switch {
 	case t.isVirtual():
 	case s.replay:

@@ -42,6 +42,7 @@ func (c Case) String() string {
 type Trial struct {
 	Case
 	Fresh bool // it repeats a failure, so it must share no process with earlier cases
+	Warm  bool // it may share them all the same; see Quorum.Warm
 	Alone bool // no other case is in progress
 	// WithPast is the case together with what its processes played before, or nil. Kind.Play may set it.
 	WithPast *Case

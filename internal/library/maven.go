@@ -15,7 +15,18 @@ import (
 const DependencyPlugin = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1"
 
 // JVMFlags suit a client, which must start quickly and then computes little.
-var JVMFlags = []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Xms8m", "-Xmx128m", "-Xlog:disable", "-Xlog:all=warning:stderr"}
+var JVMFlags = []string{
+	"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xms8m", "-Xmx128m",
+	"-Xlog:disable", "-Xlog:all=warning:stderr", // on standard output, a warning would pass for an answer
+}
+
+// tuning saves what profiles of searches show: compilation, Netty's diagnostics, and the wake-ups of idle JVMs.
+var tuning = []string{
+	"-XX:+IgnoreUnrecognizedVMOptions", "-XX:+UnlockDiagnosticVMOptions",
+	"-XX:-Inline", "-XX:CompileThresholdScaling=3", "-XX:-UsePerfData", "-XX:GuaranteedSafepointInterval=0",
+	"-Dio.netty.jfr.enabled=false", "-Dio.netty.leakDetection.level=disabled",
+	"-XX:ArchiveRelocationMode=0", // at a random address, each client would get its own copy of the archive
+}
 
 // POM returns a Maven project that depends on the packages of a lock.
 func (l Lock) POM() []byte {
@@ -42,7 +53,7 @@ func installWithMaven(ctx context.Context, s *site) ([]string, error) {
 	if err := compileJava(ctx, s); err != nil {
 		return nil, err
 	}
-	java := slices.Concat([]string{s.runtime}, JVMFlags, []string{"-cp", s.path("lib/*")})
+	java := slices.Concat([]string{s.runtime}, JVMFlags, tuning, []string{"-cp", s.path("lib/*")})
 	with := func(args ...string) []string { return slices.Concat(java, args) }
 	main := strings.TrimSuffix(s.files[0].Path, ".java")
 
@@ -54,8 +65,7 @@ func installWithMaven(ctx context.Context, s *site) ([]string, error) {
 	if s.run(ctx, nil, with("-Xshare:dump", "-XX:SharedClassListFile="+loaded, archive)...) != nil {
 		return with(main), ctx.Err() // not every JVM has archives
 	}
-	// At a random address, each client would get its own copy of the archive.
-	return with(archive, "-XX:+UnlockDiagnosticVMOptions", "-XX:ArchiveRelocationMode=0", main), nil
+	return with(archive, main), nil
 }
 
 // compileJava adds the adapter to the folder lib as a jar, because a class archive takes classes only from jars.

@@ -77,7 +77,9 @@ type start struct {
 func (s *start) open(ctx context.Context, effort func() guard.Effort, greet func(context.Context) error) (time.Duration, error) {
 	opening, cancel := context.WithCancel(ctx)
 	defer cancel()
+	watched := make(chan struct{})
 	go func() {
+		defer close(watched)
 		defer cancel()
 		s.watch(opening, effort)
 	}()
@@ -88,6 +90,11 @@ func (s *start) open(ctx context.Context, effort func() guard.Effort, greet func
 		return 0, err
 	}
 	cost := time.Duration(s.used.Load())
+	if cost > 0 { // the last look may be too old for a start of a few tenths of a second
+		cancel()
+		<-watched
+		cost = max(cost, effort().Used)
+	}
 	s.starter.costs.Store(s.program, cost)
 	return cost, nil
 }

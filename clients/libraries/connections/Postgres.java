@@ -4,7 +4,7 @@ import java.sql.SQLException;
 import java.util.List;
 import javax.sql.DataSource;
 
-/** A pool for PostgreSQL, as Spring Boot creates it. */
+/** Spring Boot's usual pool, for PostgreSQL. */
 final class Postgres {
     /** Connects to whichever server is the primary, and runs the statement that creates the lock's table. */
     static DataSource connect(List<String> urls, String createTable) throws SQLException {
@@ -13,6 +13,7 @@ final class Postgres {
         String options = first.getRawQuery() == null ? "" : first.getRawQuery();
         if (hosts.size() > 1) options += "&targetServerType=primary";
         var pool = new HikariDataSource();
+        pool.setMinimumIdle(1); // the default of ten logins would be most of the cost of a start
         pool.setJdbcUrl("jdbc:postgresql://" + String.join(",", hosts) + first.getRawPath() + "?" + options);
         if (first.getUserInfo() != null) {
             String[] user = first.getUserInfo().split(":", 2);

@@ -23,6 +23,7 @@ const (
 	pause              = 20 * time.Millisecond // without events for this long, a story counts as waiting
 	activePerProcessor = 3                     // stories that are not waiting
 	spareLanes         = 3                     // idle ones of another kind
+	spareShare         = 3                     // costly lanes that are idle may exceed the budget of memory by a third
 	keepFactor         = 5                     // an idle lane of an unusual kind is kept for this multiple of its start-up time
 	remembered         = 3                     // earlier stories of a lane that may have prepared a failure
 )
@@ -195,6 +196,10 @@ func (l *lanes) surplus() (taken []*lane) {
 	l.idle = slices.DeleteFunc(l.idle, func(one *lane) bool {
 		fits := l.open <= l.ceiling && l.memory <= l.budget
 		withinPace := one.kind.guest || l.open <= l.paced()+spareLanes
+		if l.costly() { // to open it again would slow the pace further
+			fits = l.open <= l.ceiling+spareLanes && l.memory <= l.budget+l.budget/spareShare
+			withinPace = true
+		}
 		if fits && withinPace || l.worthKeeping(one) {
 			return false
 		}

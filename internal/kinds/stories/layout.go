@@ -21,8 +21,9 @@ const (
 	mostMemory         = 4 << 30
 	filesPerLane       = 256 // file descriptors; generous, because spare lanes and replays need some too
 
-	startsPerProcessor = 20 * time.Second // processor time for starting the clients of all lanes
-	fewestSlowLanes    = 2                // so that one story that waits does not hold up all others
+	startsPerProcessor = 20 * time.Second       // processor time for starting the clients of all lanes
+	costlyLane         = 750 * time.Millisecond // the same for one lane; see footprint.costly
+	fewestSlowLanes    = 2                      // so that one story that waits does not hold up all others
 )
 
 // kind is what lanes differ in.
@@ -39,6 +40,9 @@ type footprint struct {
 
 	start time.Duration // processor time to start its clients
 }
+
+// costly reports whether new clients cost so much that warm ones are worth keeping.
+func (f footprint) costly() bool { return f.start >= costlyLane }
 
 // layout says which lane each story needs, and how many lanes this machine has room for.
 type layout struct {

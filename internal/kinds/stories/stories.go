@@ -166,7 +166,11 @@ func (s *search) useLanes(kind *explore.Kind) {
 	if s.test.FailFast {
 		kind.ShrinkTime = hastyShrink
 	}
+	kind.Shrink.Warm = s.lanes.costly()
 	kind.Play = func(ctx context.Context, trial *explore.Trial) (*run.Played, error) {
+		if trial.Warm { // the end of the time for shrinking must not end all lanes
+			return s.lanes.play(context.WithoutCancel(ctx), trial)
+		}
 		if trial.Fresh {
 			return s.test.Play(ctx, trial)
 		}

@@ -36,6 +36,7 @@ type Plan struct {
 	themes    map[theme]*bool                // whether a story has claimed one of its pairs
 	messages  map[string][]scenarios.Message // of the pairs whose messages are known
 	withheld  map[withheldCall]bool          // the calls that some edge withholds
+	sightings map[sighted]*sightings
 }
 
 // node is a state with the moves that the plan makes in it.
@@ -88,7 +89,8 @@ type pair struct {
 	of   string // the move whose message is disturbed, or ""
 	told *bool  // the entry of its theme in Plan.themes
 
-	calls []Call // of its move, when its messages are known
+	calls   []Call     // of its move, when its messages are known
+	message *sightings // of the message that it disturbs, or nil
 
 	covered, claimed bool // claimed means that a story in progress is meant to cover it
 	again            bool // it is to be covered once more
@@ -103,7 +105,7 @@ type pair struct {
 // attempts is how often a move may fail to happen or go astray, before the plan does without it.
 const attempts = 3
 
-func (p *pair) possible() bool { return p.covered || p.absent < attempts }
+func (p *pair) possible() bool { return p.covered || p.absent < attempts && !p.message.accidental() }
 func (p *pair) open() bool {
 	return (!p.covered || p.again) && !p.claimed && p.possible() && p.unproved < attempts
 }
@@ -146,7 +148,7 @@ func (e *edge) duration() int {
 func NewPlan(l Lock, seed int64) *Plan {
 	p := &Plan{
 		lock: l, rng: rand.New(rand.NewPCG(uint64(seed), 0)), weight: gateWeight, patience: UsualPatience,
-		pairs: map[string]*pair{}, themes: map[theme]*bool{}, messages: map[string][]scenarios.Message{},
+		pairs: map[string]*pair{}, themes: map[theme]*bool{}, messages: map[string][]scenarios.Message{}, sightings: map[sighted]*sightings{},
 	}
 	p.build()
 	return p
@@ -256,7 +258,7 @@ func (p *Plan) pairOf(e *edge, name, move string) *pair {
 			t.grip = e.from.seats[e.who].grip
 		}
 		p.themes[t] = cmp.Or(p.themes[t], new(bool))
-		p.pairs[name] = &pair{name: name, move: move, told: p.themes[t]}
+		p.pairs[name] = &pair{name: name, move: move, told: p.themes[t], message: p.sightingsOf(e)}
 	}
 	return p.pairs[name]
 }
@@ -478,6 +480,7 @@ func (s *Story) joinSequel(t *Trace) *Trace {
 // another pair, its earlier moves may have used up the lease, so the pair gets further stories.
 func (p *Plan) Learn(s *Story, t *Trace) {
 	s.unclaim()
+	s.countSighting(t)
 	t = s.joinSequel(t)
 	n := s.followed(t)
 	if last := s.edges[len(s.edges)-1]; last.needsLongLease() {
