@@ -16,7 +16,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/sys/registry"
 )
 
-//go:embed *.yaml ci claims bugs
+//go:embed *.yaml ci claims bugs libraries
 var files embed.FS
 
 // ErrNotFound means that neither a scenario or suite nor a file has that
