@@ -53,6 +53,13 @@ func Merge(old, fresh []Result) []Result {
 		x := results[i]
 		x.Report, x.URL, x.Kind, x.Wrong = r.Public, r.URL, r.Kind, r.Wrong
 		x.Subject.What, x.Control.What = r.Subject.What, r.Control.What
+		if r.Release == nil {
+			x.Release = nil
+		} else if x.Release != nil {
+			release := *x.Release
+			release.Note = r.Release.Note
+			x.Release = &release
+		}
 		all = append(all, x)
 	}
 	return all
@@ -64,7 +71,7 @@ func JSON(results []Result) ([]byte, error) {
 	return append(b, '\n'), err
 }
 
-// page is docs/track-record.md without the public reports, which replace {{reports}}.
+// page is docs/track-record.md without the public reports, which replace {{reports}} and {{releases}}.
 //
 //go:embed page.tmpl
 var page string
@@ -107,7 +114,19 @@ func Markdown(results []Result) []byte {
 	if all := differences(results); all != "" {
 		b.WriteString("\n### Runs with another result\n\n" + all)
 	}
-	return []byte(strings.Replace(page, "{{reports}}", b.String(), 1))
+	return []byte(strings.NewReplacer("{{reports}}", b.String(), "{{releases}}", releases(results)).Replace(page))
+}
+
+// releases returns the table of the releases that ran beside a mutant.
+func releases(results []Result) string {
+	var b strings.Builder
+	b.WriteString("| report | release | result | note |\n|---|---|---|---|\n")
+	for _, r := range results {
+		if o := r.Release; o != nil {
+			fmt.Fprintf(&b, "| %s | `%s` | %s | %s |\n", r.Report, o.Library, o.Words(), o.Note)
+		}
+	}
+	return b.String()
 }
 
 // summary counts the subjects and controls whose runs all came out as expected.

@@ -34,6 +34,8 @@ type Report struct {
 	Scenario string
 	Subject  Trial // fails as the report says
 	Control  Trial // does not fail
+	// Release is the software of the report, if Subject is a mutant and lockcheck can install that software. Otherwise it is nil.
+	Release *Release
 }
 
 // Trial is one lock in one scenario. Zero fields mean the defaults of a run.
@@ -71,6 +73,8 @@ type Result struct {
 	Subject  Outcome `json:"subject"`
 	Control  Outcome `json:"control"`
 	Date     string  `json:"date"` // date of the runs, as 2006-01-02
+
+	Release *ReleaseOutcome `json:"release,omitempty"`
 }
 
 // Outcome is the result of one trial.
@@ -103,7 +107,7 @@ type Options struct {
 }
 
 // Run reproduces a report. It returns an error only if the report could not be run. The
-// result says whether the runs came out as expected.
+// result says whether the runs came out as expected. Run leaves the release to [RunRelease], so it installs nothing.
 func Run(ctx context.Context, r Report, o Options) (Result, error) {
 	res := Result{Report: r.Public, URL: r.URL, Kind: r.Kind, Wrong: r.Wrong, Scenario: r.Scenario, Date: time.Now().Format(time.DateOnly)}
 	var err error

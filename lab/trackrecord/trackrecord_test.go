@@ -236,3 +236,41 @@ func TestWhatCannotBeRunIsAnError(t *testing.T) {
 		t.Errorf("the error is %v", err)
 	}
 }
+
+// Each release must have a published result, and the README must count them. This test installs nothing.
+func TestTheReleasesAreCurrent(t *testing.T) {
+	results, err := trackrecord.Read("../../docs/track-record.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	published := map[string]*trackrecord.ReleaseOutcome{}
+	for _, r := range results {
+		published[r.Scenario] = r.Release
+	}
+	releases, flawed := 0, 0
+	for _, r := range trackrecord.Reports() {
+		if r.Release == nil {
+			continue
+		}
+		if _, err := r.Release.Lock.Files(); err != nil {
+			t.Error(err)
+		}
+		o := published[r.Scenario]
+		isCurrent := o != nil && o.Library == r.Release.Lock.String() && o.Runs >= 10
+		if !isCurrent {
+			t.Fatalf("%v has no current result: run make track-record REPORTS=%s", r.Release.Lock, r.Scenario)
+		}
+		releases++
+		if o.Shown > 0 {
+			flawed++
+		}
+	}
+	readme, err := os.ReadFile("../../README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := fmt.Sprintf("The real release runs beside %d imitations, and shows the flaw in %d.", releases, flawed)
+	if !strings.Contains(string(readme), want) {
+		t.Errorf("README.md does not say %q", want)
+	}
+}

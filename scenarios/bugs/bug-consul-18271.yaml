@@ -6,7 +6,7 @@
 # never comes. So a holder that is cut off acts on for minutes, though it could know after
 # one TTL that it may have lost the lock. consul#1843 is of the same kind.
 #
-# Kind K2, a holder that is cut off. Consul is not installed here; the client is a mutant
+# Kind K2, a holder that is cut off. No adapter uses api.Lock; the client is a mutant
 # whose renewals fail and are logged, on Redis. All packets are dropped, so that no
 # connection breaks. The control counts its lease by its own clock and sends a notice.
 name: bug-consul-18271

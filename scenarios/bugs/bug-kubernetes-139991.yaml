@@ -5,7 +5,7 @@
 # is cancelled, leader election releases the lease as soon as its renewals have ended, while
 # the leader's work goes on; the next one begins beside it.
 #
-# Kind K17, hand-over before the work is done. client-go needs a cluster; the client is
+# Kind K17, hand-over before the work is done. The client is
 # a mutant on Redis that says that it leads no more, and releases, while its last write
 # is still in the network. The lock does nothing wrong, so `mutex` and `lease` are held:
 # the resource accepts the write of the one who has handed over (`fence`). The control

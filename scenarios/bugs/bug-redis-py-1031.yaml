@@ -4,8 +4,8 @@
 # Release did WATCH, GET and DEL, without MULTI, so that the watch had no effect: the key
 # could end and be another's between GET and DEL. Fixed in 3.0 by a script.
 #
-# Kind K9, to compare and to delete in two steps. Versions before 3.0 are not packaged any
-# more; the client is a mutant that gets, compares, and deletes. The answer to its GET is
+# Kind K9, to compare and to delete in two steps. The track record runs redis-py 2.10.6,
+# and a mutant that gets, compares, and deletes. The first answer to the release is
 # held until B has the lock. The control is redis-py itself as Debian has it, 4.3.4.
 name: bug-redis-py-1031
 summary: The lease ends between the GET and the DEL of A's release; the DEL frees B's lock, and C is granted it

@@ -5,8 +5,8 @@
 # the head of it, as when a pod is killed: the lock is free, and nobody is granted it,
 # since the dead one is never taken out. redisson#5019 is of the same kind.
 #
-# Kind K16, waiters that give up. Redisson runs on the JVM; the client is a mutant with such
-# a list on Redis. The control is a queue on etcd, where the place of a waiter has a
+# Kind K16, waiters that give up. The track record runs a mutant with such a list, and
+# Redisson itself. The control is a queue on etcd, where the place of a waiter has a
 # lease: with a dead waiter it lasts for one TTL.
 name: bug-redisson-4595
 summary: W waits at the head of the queue and dies; A releases, and B is refused a lock that nobody has

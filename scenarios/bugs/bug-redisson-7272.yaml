@@ -5,9 +5,9 @@
 # to end it in that of the unlock, and nothing orders them. If the end comes first, a
 # lock that nobody has is renewed for ever. redisson#1626 is of the same kind.
 #
-# Kind K8, the life of a renewal. Redisson runs on the JVM; the client is a mutant whose
-# watchdog goes on after the release. The control ends it, and waits for that, before it
-# unlocks.
+# Kind K8, the life of a renewal. The client is a mutant whose watchdog goes on after each
+# release. The control ends it, and waits for that, before it unlocks. The track record also
+# runs Redisson itself, but no step provokes its race.
 name: bug-redisson-7272
 summary: A releases, and its watchdog goes on; B is refused a lock that nobody has
 why: |

@@ -5,8 +5,8 @@
 # off it, by a pair of brackets, so that a client relied on its lock a little longer
 # than the servers keep it.
 #
-# Kind K10, arithmetic. redlock-py runs on old Pythons; the client is a mutant with that
-# sum, on five servers of Redis. It sets aside a fifth of the lease and not a hundredth, so
+# Kind K10, arithmetic. The track record runs redlock-py 1.0.3, and a mutant with that
+# sum, on five servers. The mutant sets aside a fifth of the lease and not a hundredth, so
 # that the time for which two believe can be told on a busy machine. The control takes
 # the same part off.
 name: bug-redlock-py-3

@@ -7,6 +7,8 @@
 #
 # Kind K10, arithmetic. The client is a mutant that takes the majority of those that
 # answer. Neither time nor a clock is in it. The control counts those that there are.
+# The track record also runs redlock-py 1.0.4, from before the change. It connects only on
+# first use, so it counts unreachable servers too, unlike what the report describes.
 name: bug-redlock-py-6
 summary: B has three of five servers, and A, which reaches only two, takes both of them for a majority
 why: |

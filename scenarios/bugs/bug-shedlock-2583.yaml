@@ -5,8 +5,8 @@
 # did not compare the owner: a task took 31 s of a lease of 30 s, another one had the
 # lock by then, and the late unlock freed that.
 #
-# Kind K9, no check of the owner. ShedLock runs on the JVM; the client here is a mutant
-# with that flaw. The fix was a value of each attempt's own and a script that compares;
+# Kind K9, no check of the owner. The track record runs a mutant with that flaw, and
+# ShedLock itself. The fix was a value of each attempt's own and a script that compares;
 # the control has that. That A still believes when B is granted the lock is no fault of
 # the release, so `mutex` is violated with both.
 name: bug-shedlock-2583

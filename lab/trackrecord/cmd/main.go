@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 
 	_ "github.com/lockcheck/lockcheck/backends/all"
@@ -27,6 +28,7 @@ func main() {
 	flag.StringVar(&f.out, "out", "", "parent of the runs' folders (default: a temporary folder)")
 	flag.StringVar(&f.markdown, "markdown", "docs/track-record.md", "file to write")
 	flag.StringVar(&f.json, "json", "docs/track-record.json", "file to write, and to read older results from")
+	flag.BoolVar(&f.onlyReleases, "releases", false, "run only the real releases, and keep the results of their mutants and controls")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
@@ -39,6 +41,7 @@ func main() {
 type options struct {
 	runs                              int
 	clients, bin, out, markdown, json string
+	onlyReleases                      bool
 }
 
 func (f options) make(ctx context.Context, names []string) (err error) {
@@ -56,14 +59,16 @@ func (f options) make(ctx context.Context, names []string) (err error) {
 		defer os.RemoveAll(f.out)
 	}
 	clients := trackrecord.Clients{Dir: f.clients, Bin: f.bin}
-	if err := clients.Build(ctx); err != nil {
+	if f.onlyReleases {
+		chosen = slices.DeleteFunc(chosen, func(r trackrecord.Report) bool { return r.Release == nil })
+	} else if err := clients.Build(ctx); err != nil {
 		return err
 	}
 	cache := servers.NewCache()
 	defer func() { err = errors.Join(err, cache.Close()) }()
 	var failed []error
 	for _, r := range chosen {
-		res, err := trackrecord.Run(ctx, r, trackrecord.Options{
+		res, err := f.run(ctx, r, trackrecord.Options{
 			Runs: f.runs, Clients: clients, Cache: cache, Out: f.out,
 			Progress: func(r trackrecord.Report, t trackrecord.Trial, n int, differences []string) {
 				result := "as expected"
@@ -85,6 +90,35 @@ func (f options) make(ctx context.Context, names []string) (err error) {
 		}
 	}
 	return errors.Join(failed...)
+}
+
+// run returns the result of a report, with that of its release.
+func (f options) run(ctx context.Context, r trackrecord.Report, o trackrecord.Options) (res trackrecord.Result, err error) {
+	if f.onlyReleases {
+		res, err = f.stored(r)
+	} else {
+		res, err = trackrecord.Run(ctx, r, o)
+	}
+	if err != nil || r.Release == nil {
+		return res, err
+	}
+	if res.Release, err = trackrecord.RunRelease(ctx, r, o, os.Stdout); err != nil {
+		return res, fmt.Errorf("%s: %w", r.Scenario, err)
+	}
+	fmt.Printf("%-28s %s %s\n", r.Scenario, res.Release.Library, res.Release.Words())
+	return res, nil
+}
+
+func (f options) stored(r trackrecord.Report) (trackrecord.Result, error) {
+	old, err := trackrecord.Read(f.json)
+	if err != nil {
+		return trackrecord.Result{}, err
+	}
+	i := slices.IndexFunc(old, func(x trackrecord.Result) bool { return x.Scenario == r.Scenario })
+	if i < 0 {
+		return trackrecord.Result{}, fmt.Errorf("%s has no result yet: leave out -releases", r.Scenario)
+	}
+	return old[i], nil
 }
 
 // write stores a result. It is called after each report, so that an interrupt does not lose
