@@ -9,7 +9,7 @@ TTL         ?= 1s
 VERSION     :=
 
 .DEFAULT_GOAL := help
-.PHONY: help build linux image run application service compose program verify servers kubernetes kubernetes-test kube-apiserver test quick compile modules compat api-diff compat-runs deciding gate recordings race docker-test lint lint-clients cross fuzz soak vuln bench bench-locks matrix mutants track-record try-docs try-install screenshots docs man fmt clean
+.PHONY: help build linux image run application service compose program verify servers kubernetes kubernetes-test kube-apiserver test quick compile modules compat api-diff compat-runs deciding gate recordings race docker-test lint lint-clients cross fuzz soak vuln bench bench-locks matrix libraries mutants track-record try-docs try-install screenshots docs man fmt clean
 
 help: ## list all targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -209,6 +209,11 @@ matrix: build kube-apiserver ## test each lock under faults, for docs/matrix.md 
 	$(BIN) matrix --full --seed 1 --out $(MATRIX)/locks
 	PATH="$$PWD/bin:$$PATH" lockcheck matrix --full --seed 1 --out $(MATRIX)/token --backend redis --client 'lockcheck mutant correct-redis'
 	$(GO) run ./lab/matrix/cmd $(MATRIX)/locks 'Redis with a token from INCR='$(MATRIX)/token
+
+LIBRARIES ?=
+libraries: build kube-apiserver ## test each library under four faults, for docs/choose.md and the README (LIBRARIES="kazoo redisson": only these)
+	@scripts/install-servers zookeeper
+	$(GO) run ./lab/libraries/cmd -lockcheck $(BIN) $(LIBRARIES)
 
 mutants: build ## show that the suite ci rejects every lock that is broken on purpose, and passes the correct ones
 	$(BIN) mutants --stories --out $${TMPDIR:-/tmp}/lockcheck-mutants
