@@ -166,7 +166,11 @@ func (s *Stage) inject(ctx context.Context, f *Fault, targets ...nemesis.Target)
 	defer s.faults.awaitTurn(f.Kind)()
 	s.faults.add(f)
 	s.noteFault(f, history.Invoke, "", nil)
-	if f.Proof, err = f.Inject(ctx, targets); err != nil {
+	err = s.alertMonitors(ctx, f)
+	if err == nil {
+		f.Proof, err = f.Inject(ctx, targets)
+	}
+	if err != nil {
 		s.noteFault(f, history.Fail, f.Proof, err)
 		return f, record.Inconclusive(fmt.Errorf("fault %s did not take effect: %w", f.Kind.Name, err))
 	}

@@ -82,7 +82,7 @@ func (r *Real) startServers(ctx context.Context) (started []server, err error) {
 		started = append(started, server{endpoint, r.newServerNode(n), n.StandbyOf(), n.Role})
 	}
 	r.stage.replication = replicationOf(r.servers)
-	return started, nil
+	return started, r.calmMonitors(ctx)
 }
 
 func (*Real) listen() (net.Listener, error) { return nil, nil }

@@ -83,6 +83,7 @@ type Stage struct {
 	clients     []*Client       // those that have started
 	faults      faults
 	replication Replication
+	calmed      atomic.Bool    // see calmMonitors
 	messages    *messageFaults // nil if no traffic passes proxies
 
 	abort context.CancelCauseFunc // ends the run at once

@@ -40,6 +40,12 @@ func TestAClientFollowsFailoversThroughItsProxies(t *testing.T) {
 	}
 }
 
+// Sentinels that connect the replica past its proxy would turn this into a pass.
+func TestALatePartitionStillCutsTheReplicaOff(t *testing.T) {
+	t.Parallel()
+	lock{backend: "redis-sentinel"}.expect(t, []string{"run", "testdata/late-failover.yaml"}, 1, "granted twice")
+}
+
 func TestASynchronousStandbyStaysSoAfterAFailover(t *testing.T) {
 	t.Parallel()
 	story := []string{"run", "testdata/second-failover.yaml"}

@@ -71,8 +71,12 @@ func (x *sentinel) quorum() int {
 
 // SetAlert implements [servers.Monitor].
 func (x *sentinel) SetAlert(ctx context.Context, alert bool) error {
+	timeouts := x.timeouts(alert)
+	if !alert && !x.patient {
+		timeouts = map[string]string{"failover-timeout": patience} // only to keep the proxy in place
+	}
 	command := []string{"SENTINEL", "SET", SentinelMaster}
-	for option, value := range x.timeouts(alert) {
+	for option, value := range timeouts {
 		command = append(command, option, value)
 	}
 	return do(ctx, x.address(), command...)

@@ -1,0 +1,32 @@
+package stage
+
+import (
+	"context"
+	"slices"
+
+	"github.com/lockcheck/lockcheck/nemesis"
+)
+
+// calmMonitors keeps the Sentinels of a scenario from connecting the replica past its proxy. They would do so after
+// about ten seconds, and a partition between the servers would then hold nothing back. Stories have patient servers.
+func (r *Real) calmMonitors(ctx context.Context) error {
+	s := r.stage
+	if r.powers.mesh == nil || s.Program || len(s.Scenario.Moves) > 0 {
+		return nil
+	}
+	s.calmed.Store(true)
+	return r.local.SetAlert(ctx, false)
+}
+
+// alertMonitors undoes calmMonitors before the first fault that may cause an election.
+func (s *Stage) alertMonitors(ctx context.Context, f *Fault) error {
+	if !s.calmed.Load() {
+		return nil
+	}
+	hitsServer := slices.ContainsFunc(f.Targets, func(name string) bool { return slices.Contains(s.Servers(), name) })
+	onlyLinks := slices.Contains(f.Kind.Needs, nemesis.Links) // Sentinels reach the primary without a proxy
+	if !hitsServer || onlyLinks || !s.calmed.Swap(false) {
+		return nil
+	}
+	return s.platform.(*Real).local.SetAlert(ctx, true)
+}
