@@ -18,6 +18,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/faults"
 	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
+	"github.com/lockcheck/lockcheck/internal/library"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
 	"github.com/lockcheck/lockcheck/internal/stage"
@@ -142,6 +143,9 @@ func (f *runFlags) complete() error {
 	}
 	if err := f.resolveEndpoints(); err != nil {
 		return err
+	}
+	if l, err := library.Find(f.Library); err == nil {
+		f.LibraryFailover = l.FailoverBackend()
 	}
 	f.Seed = cmp.Or(f.Seed, int64(rand.Uint32()))
 	var err error

@@ -75,6 +75,16 @@ func (l Lock) CheckBackend(name string) error {
 	return fmt.Errorf("the adapter of %s does not run on %s: choose one of %s", l.Name, name, strings.Join(l.Backends, ", "))
 }
 
+// FailoverBackend returns a backend with a primary and a replica on which the adapter runs, or "".
+func (l Lock) FailoverBackend() string {
+	for _, name := range []string{"redis-sentinel", "redis-replicated", "postgres-replicated-lease", "postgres-replicated-session"} {
+		if l.CheckBackend(name) == nil {
+			return name
+		}
+	}
+	return ""
+}
+
 // Package is a published package.
 type Package struct{ Name, Version string }
 

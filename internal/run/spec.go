@@ -74,6 +74,8 @@ type Spec struct {
 
 	// Library is the entry of the catalogue that Client is the adapter of, as NAME@VERSION, or "".
 	Library string `json:"library,omitempty"`
+	// LibraryFailover is a backend with replicas on which that adapter runs, or "".
+	LibraryFailover string `json:"-"`
 	// Libraries are the versions of the libraries in Client, by module. The report names them.
 	Libraries map[string]string `json:"-"`
 

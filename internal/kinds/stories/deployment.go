@@ -33,8 +33,10 @@ func (s *search) withoutFailover() string {
 		return ""
 	case spec.OneService():
 		spec.Nodes = 0
+	case spec.Library != "" && spec.LibraryFailover == "":
+		return "the library's adapter runs on no backend with a replica"
 	default:
-		replicated, err := backends.Find(spec.Backend.WithReplicas)
+		replicated, err := backends.Find(cmp.Or(spec.LibraryFailover, spec.Backend.WithReplicas))
 		if err != nil {
 			return "this backend has no replica"
 		}

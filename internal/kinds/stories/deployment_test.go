@@ -54,3 +54,16 @@ func TestOnlyALockThatWaitsForTheKeepaliveIsALimit(t *testing.T) {
 		t.Errorf("the limits are %v", total.Limits)
 	}
 }
+
+func TestTheCommandForAFailoverFitsTheLibrary(t *testing.T) {
+	for failover, want := range map[string]string{
+		"redis-sentinel": "run ci --backend redis-sentinel --seed 0 --library some@1",
+		"":               "runs on no backend with a replica",
+	} {
+		s := searchOn(t, "redis")
+		s.subject.Library, s.subject.LibraryFailover = "some@1", failover
+		if got := s.withoutFailover(); !strings.HasSuffix(got, want) {
+			t.Errorf("%q: %q", failover, got)
+		}
+	}
+}
