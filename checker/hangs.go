@@ -62,3 +62,18 @@ func (cs *claims) openAt(client string, t int64) int {
 	}
 	return -1
 }
+
+// recoveredBy returns until when a fault explains a refused acquire. In a story, a waiter has HangLimit to recover.
+func (cs *claims) recoveredBy(op *history.Op) int64 {
+	if !cs.moves {
+		return op.Ret
+	}
+	healed := op.Call
+	for _, f := range cs.faultsOn(op.Process) {
+		if f.during(op.Call, op.Ret) {
+			healed = max(healed, min(f.to, op.Ret))
+		}
+	}
+	limit := int64(HangLimit(time.Duration(cs.requested)))
+	return min(op.Ret, healed+limit)
+}

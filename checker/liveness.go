@@ -70,7 +70,7 @@ func (cs *claims) entitlements(k *lock) []entitlement {
 //   - a client with a grant, until its release was answered or its last lease ended
 //   - a client whose acquire or renewal got no answer, for one lease: the request may have
 //     been granted at any later time
-//   - a client that a fault hit during an acquire, until that acquire failed
+//   - a client that a fault hit during an acquire, until that acquire failed or its client must have recovered
 //   - a client that held it before the record began, for one lease
 //   - any client during a fault on servers or the network
 //   - in a story, any client until the servers have recovered: a new leader may restart all leases
@@ -106,7 +106,7 @@ func (cs *claims) refusals(k *lock, misses []int32, held []entitlement, bound in
 	for _, i := range refused {
 		op := &ops[i]
 		if cs.disturbed(op.Process, op.Call, op.Ret) {
-			held = append(held, entitlement{op.Call, op.Ret, -1})
+			held = append(held, entitlement{op.Call, cs.recoveredBy(op), -1})
 		}
 	}
 	slices.SortFunc(held, func(x, y entitlement) int { return cmp.Compare(x.from, y.from) })
@@ -138,7 +138,8 @@ func (cs *claims) refusals(k *lock, misses []int32, held []entitlement, bound in
 			occupied(granted+cs.longest, -1)
 		}
 		switch {
-		case from-free <= bound, cs.moves && cs.recovering(i):
+		case from-free <= bound:
+		case cs.moves && cs.recovering(i) && from <= cs.recoveredBy(op):
 		case reported:
 			r.stuck[len(r.stuck)-1].to = from
 		default:

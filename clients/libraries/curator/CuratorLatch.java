@@ -12,7 +12,7 @@ public class CuratorLatch extends CuratorSession {
     private final Adapter.Held<Candidate> held = new Adapter.Held<>();
 
     public static void main(String[] args) throws Exception {
-        Adapter.serve(new CuratorLatch(), "curator-leader-latch", VERSION, "wait", "lease", "keepalive", "check", "lost");
+        Adapter.serve(new CuratorLatch(), "curator-leader-latch", VERSION, "wait", "lease", "keepalive", "durable", "check", "lost");
     }
 
     public Adapter.Grant acquire(String key, long waitMillis) throws Exception {

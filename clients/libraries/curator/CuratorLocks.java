@@ -11,7 +11,7 @@ public class CuratorLocks extends CuratorSession {
 
     public static void main(String[] args) throws Exception {
         readWrite = args[0].equals("read-write");
-        var can = new ArrayList<>(List.of("wait", "lease", "keepalive", "lost", "reentrant", "actors"));
+        var can = new ArrayList<>(List.of("wait", "lease", "keepalive", "durable", "lost", "reentrant", "actors"));
         if (readWrite) can.add("shared");
         Adapter.serve(new CuratorLocks(), "curator-" + args[0], VERSION, can.toArray(String[]::new));
     }

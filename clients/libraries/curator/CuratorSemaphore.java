@@ -6,7 +6,7 @@ public class CuratorSemaphore extends CuratorSession {
     private final Adapter.Held<Lease> held = new Adapter.Held<>();
 
     public static void main(String[] args) throws Exception {
-        Adapter.serve(new CuratorSemaphore(), "curator-semaphore", VERSION, "wait", "lease", "keepalive", "lost", "actors");
+        Adapter.serve(new CuratorSemaphore(), "curator-semaphore", VERSION, "wait", "lease", "keepalive", "durable", "lost", "actors");
     }
 
     public int permits() { return 2; }

@@ -23,7 +23,7 @@ import (
 // are in milliseconds. Lines are separated by line breaks or semicolons:
 //
 //	10 A acquire ok                 answered within a millisecond
-//	10-460 A acquire ok valid=300   also: read, token=N, lease=MS, key=K, false, error=TEXT
+//	10-460 A acquire ok valid=300   also: read, token=N, lease=MS, key=K, false, error=TEXT, waited
 //	10..900 B acquire fail          every 20 ms
 //	10-460 pause A                  a fault; also: minority, divides, lags, forgets
 //	10 close A                      also: closed, started, lost, crash, crash with heard=MS
@@ -67,6 +67,8 @@ func moves(t *testing.T, capabilities, story string) []history.Event {
 			answer.Token = new(number(s))
 		}
 		switch {
+		case options["waited"] != "":
+			answer.Until = to
 		case answer.Type != history.OK:
 		case call.F == history.Check:
 			answer.Value = record.Encode(options["false"] == "")
@@ -306,6 +308,8 @@ func TestMoves(t *testing.T) {
 
 		{"a hang", "lease", used + "20-500 partition B; 19-20000 B acquire info; 19000 hang B 2400", "liveness: call hangs"},
 		{"a hang soon after the call's limit", "lease", used + "19-20000 B acquire info; 19000 hang B 10000", "pass"},
+		{"a waiter never gets the free lock after a fault", "lease", used + "20-500 partition B; 19-20000 B acquire fail waited", "liveness: never freed"},
+		{"a wait that ends soon after a fault", "lease", used + "20-9000 partition B; 19-20000 B acquire fail waited", "pass"},
 		{"a hang soon after a fault", "lease", used + "20-9000 partition B; 19-20000 B acquire info; 19000 hang B 0", "pass"},
 
 		{"over after a long wait", "lease deadline", held + "14-402 B acquire ok; 200 A renew ok; 400 A release ok; 404 C acquire ok", "mutex: lease used up by waiting"},

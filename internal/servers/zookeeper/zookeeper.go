@@ -159,6 +159,7 @@ func (z *zookeeper) Command() (*exec.Cmd, error) {
 		// Members that start at the same time miss each other's first messages. By default, a
 		// member doubles its pause before each retry, up to a minute.
 		"-Dzookeeper.fastleader.maxNotificationInterval=400",
+		"-Dznode.container.checkIntervalMs=1000", // empty containers go within about one session timeout, as with the defaults
 		"-Dorg.slf4j.simpleLogger.showDateTime=true",
 		"-Dorg.slf4j.simpleLogger.log.org.apache.zookeeper.server.NIOServerCnxn=warn", // or it logs every call of Ready
 		"-cp", classPath, "org.apache.zookeeper.server.quorum.QuorumPeerMain", z.conf()), nil

@@ -73,9 +73,12 @@ func (p *player) takeHundreds(i int) {
 	}
 	if lapses && !p.rehearsing() { // only a release within the lease shows whether it frees the lock
 		expired := len(p.cast[i].others)
-		p.takeMore(i, p.manyKeys("fresh", 20))
-		p.releaseAllBut(i, expired)
-		p.tryFreed()
+		// A slow client uses up too much of the lease for twenty locks, so a few go first.
+		for _, fresh := range [][]string{p.manyKeys("few", 5), p.manyKeys("fresh", 20)} {
+			p.takeMore(i, fresh)
+			p.releaseAllBut(i, expired)
+			p.tryFreed()
+		}
 	}
 	p.unknown = true
 }
@@ -97,8 +100,11 @@ func (m *member) sample() []string {
 
 // visitOthers shows that the lock does not stand in the way of others with similar names. Its
 // holders keep it meanwhile, if they can.
-func (p *player) visitOthers(i int) {
-	for _, key := range p.similarKeys() {
+func (p *player) visitOthers(i int) { p.visitKeys(i, p.similarKeys()) }
+
+// visitKeys lets a client take and release free locks, until one stays refused.
+func (p *player) visitKeys(i int, keys []string) {
+	for _, key := range keys {
 		granted := false
 		for end := time.Now().Add(p.patience()); !granted && time.Now().Before(end) && !p.stopped(); {
 			within := p.leases(renewPause)

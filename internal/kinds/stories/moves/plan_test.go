@@ -94,7 +94,7 @@ func TestEachSeedCoversTheSamePairsWithOtherStories(t *testing.T) {
 
 func TestPlansHaveEachMoveAndOnlyThoseOfTheLock(t *testing.T) {
 	made := map[string]bool{BeginAgain: true}
-	for _, capabilities := range []string{"", "lease", "wait lease renew check reentrant actors durable", "wait lease keepalive shared shutdown"} {
+	for _, capabilities := range []string{"", "lease", "wait lease renew check reentrant actors durable", "wait lease keepalive shared shutdown", "wait lease keepalive lost durable"} {
 		l := lockWith(capabilities)
 		l.Replication = stage.Replication{Members: l.Servers[:2], Streams: true}
 		for _, sc := range playAll(t, NewPlan(l, 1), perfect) {

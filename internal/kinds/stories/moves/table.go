@@ -34,6 +34,7 @@ type move struct {
 	talks, overtakes bool
 	background       bool // its only messages of its own are those that a client sends by itself
 	inProcess        bool // the plan also has it for clients that share a process
+	roommates        bool // only such a client makes it
 
 	when func(m *ideal, a seat) bool // a is the zero value for general moves
 	also func(m *ideal, a seat) bool // when it adds nothing to a plan, but a written story may have it; may be nil
@@ -167,6 +168,16 @@ func init() {
 			when: holdsAlone,
 			do:   (*player).chain,
 		}, {
+			name: "pass-on", summary: "takes the lock again if it can, and releases it; another actor of its process then takes it in the same mode, and keeps it",
+			needs: client.CanActors, cost: 1, alone: true, inProcess: true, roommates: true,
+			when: holdsAlone,
+			do:   (*player).passOn,
+		}, {
+			name: "work-beside", summary: "takes 40 more locks, while another actor of its process takes and releases 40 others",
+			needs: client.CanActors, cost: 1, strains: true, delicate: true, inProcess: true, roommates: true,
+			when: holdsAlone,
+			do:   (*player).workBeside,
+		}, {
 			name: "wait-long", summary: "waits for up to four leases while the holder stays, and then uses its grant", needs: client.CanWait, cost: 2, alone: true, inProcess: true,
 			when: facesHolder,
 			do:   (*player).waitLong,
@@ -259,6 +270,16 @@ func init() {
 			when: engaged,
 			also: unharmed,
 			do:   (*player).cut,
+		}, {
+			name: "miss-turn", summary: "waits, and is cut off for three leases in which the lock becomes free; it then uses its grant",
+			needs: client.CanNotify, fault: partition, cost: 2, alone: true,
+			when: waitsInSession,
+			do:   (*player).missTurn,
+		}, {
+			name: "wait-out", summary: "waits while all servers are down for three leases; the holder then releases, and the waiter uses its grant",
+			needs: client.CanSurvive, fault: restart, cost: 2, delicate: true,
+			when: waitsInSession,
+			do:   (*player).waitOut,
 		}, {
 			name: "split", summary: "reaches only a minority of the servers, if any, and the others only the majority", fault: partition, divides: true, cost: 2,
 			when: func(m *ideal, a seat) bool {
@@ -479,6 +500,9 @@ func (m *ideal) allows(mv *move, who int) bool {
 	var a seat
 	if who >= 0 {
 		a = m.seats[who]
+	}
+	if mv.roommates && !m.hasRoommate(who) {
+		return false
 	}
 	return m.offers(mv) && (mv.inProcess || !m.together) && (mv.when(m, a) || m.byHand && mv.also != nil && mv.also(m, a))
 }

@@ -9,11 +9,14 @@ import (
 )
 
 // wait lets a client wait for the lock while the story goes on.
-func (p *player) wait(i int, shared bool) {
+func (p *player) wait(i int, shared bool) { p.waitUpTo(i, shared, p.leases(longWait)) }
+
+// waitUpTo is wait, with the time after which the client asks again.
+func (p *player) waitUpTo(i int, shared bool, limit time.Duration) {
 	p.seats[i].grip, p.seats[i].shared = waits, shared
 	var wait time.Duration
 	if p.can(client.CanWait) {
-		wait = p.leases(longWait)
+		wait = limit
 	}
 	p.begin(i, p.repeat(acquire(p.key, shared, wait), time.Hour), func(answer history.Event) {
 		if a := &p.seats[i]; a.grip == waits {

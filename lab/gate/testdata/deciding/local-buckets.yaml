@@ -1,0 +1,13 @@
+# {"can":["lease","keepalive","actors"],"servers":["redis"],"faults":["partition","kill","restart on servers","pause","reset","clock","partition on servers","latency"]}
+name: stories
+summary: "A try, A work-beside"
+clients: [A, A2, C]
+nodes: {A2: A}
+key: job-f881b0a5a
+ttl: 2s
+backends: [redis]
+resources: [fenced]
+violates: liveness
+moves:
+  - {client: A, move: try}
+  - {client: A, move: work-beside}
