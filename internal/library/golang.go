@@ -1,10 +1,14 @@
 package library
 
 import (
+	"bytes"
 	"context"
 	"debug/buildinfo"
 	"fmt"
+	"path"
 	"runtime"
+
+	"github.com/lockcheck/lockcheck/clients"
 )
 
 const (
@@ -23,8 +27,22 @@ func (l Lock) GoMod() []byte {
 	return text
 }
 
+// testedRequirements returns the indirect requirements in the adapter's own go.mod, if it has one for this version.
+func (l Lock) testedRequirements() (lines []byte) {
+	text, err := clients.Source(path.Join(l.folder, path.Dir(l.Adapter[0]), "go.mod"))
+	if err != nil || !bytes.Contains(text, []byte(l.Package+" v"+l.Version+"\n")) {
+		return nil
+	}
+	for line := range bytes.Lines(text) {
+		if bytes.HasSuffix(line, []byte("// indirect\n")) {
+			lines = fmt.Appendf(lines, "require %s", line)
+		}
+	}
+	return lines
+}
+
 func installWithGo(ctx context.Context, s *site) ([]string, error) {
-	if err := s.write(File{"go.mod", s.GoMod()}); err != nil {
+	if err := s.write(File{"go.mod", append(s.GoMod(), s.testedRequirements()...)}); err != nil {
 		return nil, err
 	}
 	// The user's settings may be meant for a workspace or for another platform.

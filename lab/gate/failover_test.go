@@ -75,25 +75,9 @@ func TestOneServerSaysWhatAFailoverAndAVanishedHostWouldDo(t *testing.T) {
 }
 
 func TestRedissonGetsAVerdictInTheScenariosWithAFailover(t *testing.T) {
-	client := javaClient(t, "RedissonLock", "org.redisson:redisson:4.8.0")
-	for _, servers := range []string{"sentinel", "cluster"} {
-		l := lock{backend: "redis-" + servers, client: client + " plain " + servers}
-		l.expect(t, []string{"run", l.backend + "-failover"}, 0)
+	serverstest.Whole(t)
+	t.Parallel()
+	for _, backend := range []string{"redis-sentinel", "redis-cluster"} {
+		published("redisson", "--backend", backend).expect(t, []string{"run", backend + "-failover"}, 0)
 	}
-}
-
-// After an acquire that no replica has confirmed, other clients never get the lock again: redisson#4822.
-func TestOldRedissonCountsAnUnconfirmedAcquire(t *testing.T) {
-	for version, status := range map[string]int{"3.19.1": 1, "4.8.0": 0} {
-		t.Run(version, func(t *testing.T) {
-			l := lock{backend: "redis-sentinel", client: javaClient(t, "RedissonLock", "org.redisson:redisson:"+version) + " plain sentinel"}
-			l.expect(t, []string{"run", "testdata/java/unconfirmed.yaml"}, status)
-		})
-	}
-}
-
-// After one READONLY, Redisson repeats the acquire four times with success, and then reports the old error.
-func TestRedissonCountsTheRetriesOfAFailedAcquire(t *testing.T) {
-	l := lock{backend: "redis-sentinel", client: javaClient(t, "RedissonLock", "org.redisson:redisson:4.8.0") + " plain sentinel"}
-	l.expect(t, []string{"run", "testdata/java/read-only.yaml"}, 1, "counted too many acquires")
 }

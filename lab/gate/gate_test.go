@@ -35,7 +35,10 @@ const program = "../../bin/lockcheck"
 
 // command returns lockcheck with arguments, for the lock.
 func (l lock) command(t *testing.T, args ...string) *exec.Cmd {
-	args = slices.Concat(args, []string{"--quiet", "--backend", l.backend, "--out", t.TempDir()}, l.flags)
+	args = slices.Concat(args, []string{"--quiet", "--out", t.TempDir()}, l.flags)
+	if l.backend != "" {
+		args = append(args, "--backend", l.backend)
+	}
 	if l.client != "" {
 		args = append(args, "--client", l.client)
 	}

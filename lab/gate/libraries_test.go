@@ -6,51 +6,87 @@ import (
 	"bufio"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
 
 	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/library"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
-// javaClient fetches libraries with Maven, compiles an adapter of testdata/java, and returns its command.
-// Each library is GROUP:ARTIFACT:VERSION.
-func javaClient(t *testing.T, class string, libraries ...string) string {
-	t.Helper()
-	serverstest.Whole(t)
-	if _, err := exec.LookPath("mvn"); err != nil {
-		t.Skip("Maven is not installed")
-	}
+// published returns a lock of the catalogue.
+func published(name string, flags ...string) lock {
+	return lock{name: name, flags: append([]string{"--library", name}, flags...)}
+}
+
+// Each story of examples/libraries fails with the command in its first line, and passes on a release with the fix.
+func TestStoriesOfLibraries(t *testing.T) {
 	t.Parallel()
-	pom := "<project><modelVersion>4.0.0</modelVersion><groupId>test</groupId><artifactId>test</artifactId><version>1</version><dependencies>"
-	for _, library := range libraries {
-		parts := strings.Split(library, ":")
-		pom += fmt.Sprintf("<dependency><groupId>%s</groupId><artifactId>%s</artifactId><version>%s</version></dependency>", parts[0], parts[1], parts[2])
-	}
-	dir := t.TempDir()
-	if err := os.WriteFile(dir+"/pom.xml", []byte(pom+"</dependencies></project>"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	for _, args := range [][]string{
-		{"mvn", "-q", "-B", "-f", dir + "/pom.xml", "dependency:copy-dependencies", "-DoutputDirectory=lib"},
-		{"javac", "-d", dir, "-cp", dir + "/lib/*", "testdata/java/" + class + ".java", "../../clients/java/Adapter.java"},
+	for _, c := range []struct {
+		story, says, fixed string
+		inCI               bool
+	}{
+		{story: "shedlock-first-insert", says: "Client does not recover", inCI: true},
+		{story: "kazoo-lost-delete", says: "did not send it again", inCI: true},
+		{story: "shedlock-late-unlock", says: "removed B's lock"},
+		{story: "shedlock-same-host", says: "removed A2's lock"},
+		{story: "spring-clock", says: "Lock granted twice"},
+		{story: "spring-local-locks", says: "A2 could not get a lock", fixed: "spring-integration-jdbc@7.1.1"},
+		{story: "spring-kept-row", says: "Lock not freed by its release", fixed: "spring-integration-jdbc@7.1.1"},
+		{story: "redisson-read-only", says: "counted too many acquires"},
+		{story: "redisson-unconfirmed", says: "counted too many acquires", fixed: "redisson"},
+		{story: "redisson-dead-waiter", says: "could not get a lock"},
+		{story: "redisson-next-reader", says: "The lease ended all the same", fixed: "redisson-read-write@4.7.0"},
+		{story: "redisson-dead-reader", says: "dead holder", fixed: "redisson-read-write@4.6.1"},
+		{story: "curator-missed-turn", says: "B could not get a lock", fixed: "curator-leader-latch@5.8.0"},
+		{story: "curator-old-session", says: "Loss not noticed", fixed: "curator-leader-latch@5.7.0"},
 	} {
-		if out, err := exec.Command(args[0], args[1:]...).CombinedOutput(); err != nil {
-			t.Fatalf("%s: %v\n%s", args[0], err, out)
-		}
+		t.Run(c.story, func(t *testing.T) {
+			if !c.inCI {
+				serverstest.Whole(t)
+			}
+			t.Parallel()
+			file := "../../examples/libraries/" + c.story + ".yaml"
+			text, err := os.ReadFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			command, _, _ := strings.Cut(string(text), "\n")
+			_, flags, _ := strings.Cut(command, " --library ")
+			words := strings.Fields(flags)
+			published(words[0], words[1:]...).expect(t, []string{"run", file}, 1, c.says)
+			if c.fixed != "" {
+				published(c.fixed, words[1:]...).expect(t, []string{"run", file}, 0)
+			}
+		})
 	}
-	return fmt.Sprintf("java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx64m -cp '%s:%[1]s/lib/*' %s", dir, class)
+}
+
+// With -all, each lock also plays its whole plan, which takes hours.
+func TestEachLockOfTheCatalogueRuns(t *testing.T) {
+	serverstest.Whole(t)
+	for _, l := range library.All() {
+		t.Run(l.Name, func(t *testing.T) {
+			t.Parallel()
+			published(l.Name).expect(t, []string{"run", "no-fault", "--ttl", "10s"}, 0, "No violation")
+			if !*everything {
+				return
+			}
+			if out, status := published(l.Name).run(t, "run", "ci", "--seed", "1"); status > 1 {
+				t.Errorf("ci has no verdict:\n%s", out)
+			}
+		})
+	}
 }
 
 func TestShedLockDoesNotRecoverFromAFailedFirstInsert(t *testing.T) {
-	l := lock{name: "shedlock", backend: "postgres-lease", flaw: cause(checker.NotRecovered)}
-	l.client = javaClient(t, "ShedLock",
-		"net.javacrumbs.shedlock:shedlock-provider-jdbc-template:7.9.0", "org.postgresql:postgresql:42.7.4", "com.zaxxer:HikariCP:5.1.0")
+	serverstest.Whole(t)
+	l := published("shedlock")
+	l.flaw = cause(checker.NotRecovered)
 	eachSeed(t, l, func(t *testing.T, seed int) {
 		found, others := l.search(t, "ci", "--seed", fmt.Sprint(seed))
 		if found == nil {
@@ -64,7 +100,9 @@ func TestShedLockDoesNotRecoverFromAFailedFirstInsert(t *testing.T) {
 }
 
 func TestRedissonFailsTwoStoriesAtMostWithAShortLease(t *testing.T) {
-	l := lock{backend: "redis", client: javaClient(t, "RedissonLock", "org.redisson:redisson:4.8.0") + " plain"}
+	serverstest.Whole(t)
+	t.Parallel()
+	l := published("redisson")
 	for _, c := range []struct {
 		story, lease string
 		status       int

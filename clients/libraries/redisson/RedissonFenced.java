@@ -11,7 +11,7 @@ public class RedissonFenced extends RedissonLocks {
 
     public Adapter.Grant acquire(String key, long waitMillis) throws Exception {
         RFencedLock lock = lock(key);
-        Long token = waitMillis == 0 ? lock.tryLockAndGetToken() : lock.tryLockAndGetToken(waitMillis, TimeUnit.MILLISECONDS);
+        Long token = lock.tryLockAndGetToken(waitMillis, TimeUnit.MILLISECONDS); // without arguments, it waits for ever
         if (token == null) throw new Adapter.NoEffect("held by another");
         held.put(key, lock);
         return new Adapter.Grant(token, Adapter.ttlMillis());
