@@ -172,7 +172,7 @@ public final class Adapter {
         System.setOut(System.err); // a print by mistake must not be taken for an answer
         var adapter = new Adapter(lock, name, version);
         var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-        for (String q; (q = in.readLine()) != null; ) {
+        for (String q = in.readLine(); q != null; q = in.readLine()) {
             adapter.dispatch(q);
             if (text(q, "f").equals("close")) break;
         }

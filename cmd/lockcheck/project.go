@@ -103,10 +103,14 @@ func (a *app) useLock(c *cobra.Command, l *project.Lock) error {
 	}
 	if l.Library.Name != "" && !namesClient(c) {
 		values[settings.LibraryField] = l.Library.String()
-	} else if client, err := a.clientOf(c, l, same); err != nil {
-		return err
-	} else if client != nil {
-		values["client"] = asArray(client)
+	} else {
+		client, err := a.clientOf(c, l, same)
+		if err != nil {
+			return err
+		}
+		if client != nil {
+			values["client"] = asArray(client)
+		}
 	}
 	if err := setUnlessGiven(c, values); err != nil {
 		return err
@@ -236,7 +240,7 @@ func describedTest(args []string) (file project.File, err error) {
 	case file.Path == "":
 		return file, usagef("which scenario? Try: lockcheck run gc-pause --backend redis (lockcheck list scenarios shows all). To test your own lock, begin with lockcheck init, which writes %s", settings.FileName)
 	case file.Lock == nil && !file.Program:
-		return file, usagef("%s does not say what to test: add the field %s or %s, or name a scenario, as in lockcheck run ci", file.Path, settings.LibraryField+", "+settings.ClientField, settings.ProgramField)
+		return file, usagef("%s does not say what to test: add the field %s, %s or %s, or name a scenario, as in lockcheck run ci", file.Path, settings.LibraryField, settings.ClientField, settings.ProgramField)
 	}
 	return file, nil
 }

@@ -201,7 +201,8 @@ func (s *site) write(f File) error {
 func (s *site) run(ctx context.Context, env []string, command ...string) error {
 	const mostLines = 12
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
-	cmd.Dir, cmd.WaitDelay = s.dir, time.Second
+	cmd.Dir = s.dir
+	cmd.WaitDelay = time.Second
 	cmd.Env = append(cmd.Environ(), env...)
 	out, err := cmd.CombinedOutput()
 	if err == nil {

@@ -48,7 +48,7 @@ func installWithMaven(ctx context.Context, s *site) ([]string, error) {
 	quick := []string{"MAVEN_OPTS=-XX:TieredStopAtLevel=1 " + os.Getenv("MAVEN_OPTS")}
 	// Without -U, Maven would remember a failed download for a day.
 	if err := s.run(ctx, quick, "mvn", "-q", "-B", "-U", DependencyPlugin+":copy-dependencies", "-DoutputDirectory=lib"); err != nil {
-		return nil, s.unavailable(err)
+		return nil, s.unavailable(withoutMavenHints(err))
 	}
 	if err := compileJava(ctx, s); err != nil {
 		return nil, err
@@ -58,7 +58,8 @@ func installWithMaven(ctx context.Context, s *site) ([]string, error) {
 	main := strings.TrimSuffix(s.files[0].Path, ".java")
 
 	// An archive of the classes that the rehearsal loads saves most of each start, and clients share its memory.
-	loaded, archive := s.path("classes.list"), "-XX:SharedArchiveFile="+s.path("classes.jsa")
+	loaded := s.path("classes.list")
+	archive := "-XX:SharedArchiveFile=" + s.path("classes.jsa")
 	if err := s.rehearse(ctx, with("-XX:DumpLoadedClassList="+loaded, main)); err != nil {
 		return nil, err
 	}
@@ -66,6 +67,12 @@ func installWithMaven(ctx context.Context, s *site) ([]string, error) {
 		return with(main), ctx.Err() // not every JVM has archives
 	}
 	return with(archive, main), nil
+}
+
+// withoutMavenHints removes the colour codes, and the advice on flags that the user cannot pass.
+func withoutMavenHints(err error) error {
+	text, _, _ := strings.Cut(err.Error(), " -> [Help 1]")
+	return errors.New(strings.ReplaceAll(text, "\x1b[0m", ""))
 }
 
 // compileJava adds the adapter to the folder lib as a jar, because a class archive takes classes only from jars.

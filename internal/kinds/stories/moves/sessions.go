@@ -16,7 +16,8 @@ const absence = 3
 
 // waitsInSession reports whether a client would wait behind one holder, with a library that watches its session.
 func waitsInSession(m *ideal, a seat) bool {
-	return facesHolder(m, a) && m.can(client.CanWait) && m.can(client.CanKeep) && m.can(client.CanNotify)
+	watchesSession := m.can(client.CanKeep) && m.can(client.CanNotify)
+	return watchesSession && m.can(client.CanWait) && facesHolder(m, a)
 }
 
 // missTurn cuts a waiter off until the servers may have removed all traces of the lock.
