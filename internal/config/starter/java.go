@@ -16,13 +16,13 @@ const (
 	clientJar = javaOut + "/client.jar"
 )
 
-// mavenBuild has the values of builds/maven.sh. Without Module, Maven only resolves the dependencies of Root.
+// mavenBuild has the values of builds/maven.sh.tmpl. Without Module, Maven only resolves the dependencies of Root.
 type mavenBuild struct{ Root, Module, Maven, Main, Sources, Out, Plugin string }
 
 func (b mavenBuild) script() []byte {
 	b.Out = javaOut
 	b.Plugin = library.DependencyPlugin
-	return buildScript("maven.sh", b)
+	return buildScript("maven.sh.tmpl", b)
 }
 
 // java joins the Maven project around dir, if there is one, so that the starter can import the user's lock.

@@ -109,7 +109,7 @@ func mavenRecipe(l library.Lock, main string) recipe {
 const packagesOut = buildDir + "/.packages"
 
 func interpretedBuild(list, install string) []byte {
-	return buildScript("interpreted.sh", map[string]string{"Out": packagesOut, "Folder": copyDir, "List": list, "Install": install})
+	return buildScript("interpreted.sh.tmpl", map[string]string{"Out": packagesOut, "Folder": copyDir, "List": list, "Install": install})
 }
 
 func pipRecipe(l library.Lock, main string) recipe {

@@ -524,3 +524,14 @@ func TestAGrantDuringAShutdownEndsWithIt(t *testing.T) {
 		}
 	}
 }
+
+func TestAReconnectionIsNoDelayOfTheMachine(t *testing.T) {
+	for story, want := range map[string]bool{
+		"10 A acquire ok; 20-500 pause A; 510-1510 A release ok": false,
+		"10 A acquire ok; 20-500 pause B; 510-1510 A release ok": true,
+	} {
+		if delay := LongestDelay(judgeMoves(t, "lease", story).History); (delay >= time.Second) != want {
+			t.Errorf("%s: %v", story, delay)
+		}
+	}
+}

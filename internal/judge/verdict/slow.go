@@ -3,6 +3,7 @@ package verdict
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
@@ -168,14 +169,15 @@ func (f *facts) lateness(s *section, t, delay int64) cause {
 }
 
 // longestDelay returns how long the machine kept lockcheck or an undisturbed holder waiting.
-func (f *facts) longestDelay() int64 { return f.longestDelayOf(history.Done, history.Failed) }
+func (f *facts) longestDelay() int64 { return f.longestDelayOf(0, history.Done, history.Failed) }
 
-// longestDelayOf is longestDelay for the operations with some outcomes.
-func (f *facts) longestDelayOf(outcomes ...history.Outcome) int64 {
+// longestDelayOf is longestDelay for the operations with some outcomes. A fault disturbs its clients for the
+// time recovery beyond its end.
+func (f *facts) longestDelayOf(recovery time.Duration, outcomes ...history.Outcome) int64 {
 	delay := f.stall
 	for _, s := range f.sections {
 		for _, op := range s.ops {
-			if slices.Contains(outcomes, op.Outcome) && took(op) > delay && !f.exposed(s.client, op.Call, op.Ret) {
+			if slices.Contains(outcomes, op.Outcome) && took(op) > delay && !f.exposed(s.client, op.Call-int64(recovery), op.Ret) {
 				delay = took(op)
 			}
 		}

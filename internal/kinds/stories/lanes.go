@@ -23,7 +23,6 @@ const (
 	pause              = 20 * time.Millisecond // without events for this long, a story counts as waiting
 	activePerProcessor = 3                     // stories that are not waiting
 	spareLanes         = 3                     // idle ones of another kind
-	spareShare         = 3                     // costly lanes that are idle may exceed the budget of memory by a third
 	keepFactor         = 5                     // an idle lane of an unusual kind is kept for this multiple of its start-up time
 	remembered         = 3                     // earlier stories of a lane that may have prepared a failure
 )
@@ -108,7 +107,7 @@ func (l *lanes) stopSharing() {
 func (l *lanes) room() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	inUse, kept, free := l.open-len(l.idle), 0, l.budget-l.memory
+	inUse, kept, free := l.open-len(l.idle), 0, l.budget+l.spareMemory()-l.memory
 	for _, one := range l.idle {
 		if l.worthKeeping(one) {
 			kept++
@@ -194,12 +193,9 @@ func (l *lanes) worthKeeping(one *lane) bool {
 // heartbeats of its own servers. The caller must hold l.mu, and discard the lanes.
 func (l *lanes) surplus() (taken []*lane) {
 	l.idle = slices.DeleteFunc(l.idle, func(one *lane) bool {
-		fits := l.open <= l.ceiling && l.memory <= l.budget
-		withinPace := one.kind.guest || l.open <= l.paced()+spareLanes
-		if l.costly() { // to open it again would slow the pace further
-			fits = l.open <= l.ceiling+spareLanes && l.memory <= l.budget+l.budget/spareShare
-			withinPace = true
-		}
+		fits := l.open <= l.ceiling && l.memory <= l.budget+l.spareMemory()
+		// A costly lane stays, because opening it again would slow the pace further.
+		withinPace := one.kind.guest || l.costly() || l.open <= l.paced()+spareLanes
 		if fits && withinPace || l.worthKeeping(one) {
 			return false
 		}

@@ -78,6 +78,14 @@ func newLayout(lock moves.Lock, usual run.Spec, shares bool, f footprint, most i
 	return l
 }
 
+// spareMemory returns what idle lanes may use on top of the budget.
+func (l *layout) spareMemory() int64 {
+	if l.costly() {
+		return l.budget / 3
+	}
+	return 0
+}
+
 // kindOf returns the kind of lane on which a case is played. A story gets a longer lease if it needs
 // protection from a busy machine, so it gets its own servers too. One that withholds a message needs none.
 func (l *layout) kindOf(c explore.Case) kind {
