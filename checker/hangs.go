@@ -63,7 +63,8 @@ func (cs *claims) openAt(client string, t int64) int {
 	return -1
 }
 
-// recoveredBy returns until when a fault explains a refused acquire. In a story, a waiter has HangLimit to recover.
+// recoveredBy returns the time at which faults stop excusing a refused acquire. That is the acquire's answer or,
+// in a story, HangLimit after the last fault if that comes first.
 func (cs *claims) recoveredBy(op *history.Op) int64 {
 	if !cs.moves {
 		return op.Ret

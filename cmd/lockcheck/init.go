@@ -88,7 +88,7 @@ Nothing is overwritten: if a file is in the way, none is written.`,
 
 const noLibraryFound = "No library of \"lockcheck list libraries\" was found in this folder. To name one, add --library NAME"
 
-// initExample writes the starter of that name.
+// initExample writes the files of a starter, such as "python", into the working folder.
 func (a *app) initExample(name string) error {
 	s, err := starter.New(name, ".")
 	if err != nil {

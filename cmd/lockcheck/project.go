@@ -118,8 +118,8 @@ func (a *app) useLock(c *cobra.Command, l *project.Lock) error {
 	return a.useLibrary(c)
 }
 
-// namesOtherLibrary reports whether --library names another lock than a file, which may be nil.
-// The file's settings do apply to another version of its library.
+// namesOtherLibrary reports whether --library names a library that the lockcheck.yaml l does not. l may be nil.
+// Versions are not compared, so the file's settings apply to any version of its library.
 func namesOtherLibrary(c *cobra.Command, l *project.Lock) bool {
 	flag := c.Flag(settings.LibraryField)
 	if !flag.Changed {
@@ -141,7 +141,7 @@ func leaseFlags(requested, production time.Duration) map[string]string {
 	return values
 }
 
-// setUnlessGiven sets those of the flags that the command has, and that have no value yet.
+// setUnlessGiven sets flags to values. It skips a flag that is already set, or that the command lacks.
 func setUnlessGiven(c *cobra.Command, values map[string]string) (err error) {
 	for name, value := range values {
 		if flag := c.Flag(name); flag != nil && !flag.Changed {
@@ -151,7 +151,7 @@ func setUnlessGiven(c *cobra.Command, values map[string]string) (err error) {
 	return err
 }
 
-// endpointsSuffice reports whether --endpoints is given, and needs no backend beside it.
+// endpointsSuffice reports whether --endpoints alone chooses the servers, so that no default backend may be added.
 func endpointsSuffice(c *cobra.Command, ownServer bool) bool {
 	return c.Flags().Changed("endpoints") && (ownServer || c.Name() == "protocol-check")
 }

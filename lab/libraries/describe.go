@@ -80,7 +80,8 @@ func describeLostAnswer(r result) Cell {
 	if len(tries) < 2 {
 		return inconclusive
 	}
-	duringFault, afterFault := tries[:2], tries[2:]
+	duringFault := tries[:2]
+	afterFault := tries[2:]
 	cell := describeRecovery(r, afterFault)
 	// A library may take its grant back before the second try.
 	wasFree := duringFault[0].Outcome == history.Done && countDone(duringFault) >= r.permits()
@@ -97,7 +98,8 @@ func describeRecovery(r result, tries []history.Op) Cell {
 		return inconclusive
 	}
 	disturbed := own[len(own)-1]
-	afterFault, last := tries[:2], tries[len(tries)-1]
+	afterFault := tries[:2]
+	last := tries[len(tries)-1]
 	answer := map[history.Outcome]string{history.Done: "granted", history.Failed: "refused", history.Unknown: "error"}[disturbed.Outcome]
 	isFree := countDone(afterFault) >= r.permits()
 	switch {

@@ -51,7 +51,8 @@ type ReleaseOutcome struct {
 	Passed   int               `json:"passed"` // the remaining runs were inconclusive, or violated something else
 }
 
-// RunRelease installs and runs the release of a report, which must have one. It tells progress what it installs.
+// RunRelease installs and runs the real release that a report names. The report must name one.
+// Installations are announced on progress.
 func RunRelease(ctx context.Context, r Report, o Options, progress io.Writer) (*ReleaseOutcome, error) {
 	sc, err := r.Subject.load(r)
 	if err != nil {

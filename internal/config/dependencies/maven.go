@@ -194,7 +194,7 @@ func (l lineage) property(name string) string {
 
 var mavenVariable = regexp.MustCompile(`\$\{[^}]+\}`)
 
-// resolve puts in the properties that are known, and trims space.
+// resolve replaces each known ${property} with its value, and trims white space.
 func (l lineage) resolve(a artifact) artifact {
 	for _, field := range []*string{&a.Group, &a.ID, &a.Version, &a.Scope} {
 		*field = expand(*field, mavenVariable, l.property)

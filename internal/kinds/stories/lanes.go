@@ -107,7 +107,9 @@ func (l *lanes) stopSharing() {
 func (l *lanes) room() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	inUse, kept, free := l.open-len(l.idle), 0, l.budget+l.spareMemory()-l.memory
+	inUse := l.open - len(l.idle)
+	kept := 0
+	free := l.budget + l.spareMemory() - l.memory
 	for _, one := range l.idle {
 		if l.worthKeeping(one) {
 			kept++

@@ -8,7 +8,7 @@ import (
 )
 
 // A renewal in the background may fall into a move, and pass for one of its messages. Dozens of pairs would then
-// each wait for that message in vain. So the pairs at a message share what their stories have seen of it.
+// each wait for that message in vain. So all pairs that disturb one message share a count of how often it was sent.
 
 // sighted is a message of a move in a situation.
 type sighted struct {

@@ -11,7 +11,7 @@ import (
 
 // This file has the moves in which a waiter loses its session, and must find its place in the queue again.
 
-// absence is for how many leases the waiter has no server. Libraries give up a session after one or two.
+// absence is the time, in leases, for which the waiter reaches no server. Libraries give up a session within two leases.
 const absence = 3
 
 // waitsInSession reports whether a client would wait behind one holder, with a library that watches its session.
