@@ -3,6 +3,7 @@ package replicas
 import (
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
@@ -103,7 +104,7 @@ func (a *application) tryRecorded(i int, e *tour.Exchange, foreign bool) model.R
 	case fails:
 		a.doubt("it got %d in the tests, and in the same data it now gets %s. %s", e.Status, a.describe(f), forgetful)
 	case !foreign && e.Kind().Lacks(calls) != "":
-		a.doubt("it sent %s in the tests, but not when it is repeated in the same data. %s", a.rig.Hide(e.Kind().Lacks(calls)), forgetful)
+		a.doubt("it sent %s in the tests, but not when it is repeated in the same data. %s", a.rig.Hide(e.Kind().Lacks(calls)), whyLacking(e.Kind()))
 	default:
 		a.fail(a.model.CheckSize(run))
 	}
@@ -111,6 +112,14 @@ func (a *application) tryRecorded(i int, e *tour.Exchange, foreign bool) model.R
 }
 
 const forgetful = "A token may have expired, or the copies remember requests, as a cache or a rate limit does"
+
+// whyLacking says what may explain a write that was recorded with a request, and that the request does not repeat.
+func whyLacking(k *tour.Kind) string {
+	if len(k.Suspects) == 0 {
+		return forgetful
+	}
+	return forgetful + ". Or that write is late work of a route that was left out: include " + strings.Join(k.Suspects, ", ")
+}
 
 // leftNothing reports whether a story needs no later request: it had no fault and no error, and its requests have
 // ended their transactions and released their locks. A request that did nothing might have met a rate limit.

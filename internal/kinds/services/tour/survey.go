@@ -62,8 +62,23 @@ func (t *Tour) Survey(kinds []*Kind, linger time.Duration, look func(e *Exchange
 			lookAt(k, slices.Max(slices.Collect(maps.Values(waited))))
 		}
 		k.learn(seen[k], isExplained(k))
+		if !isExplained(k) {
+			k.Suspects = t.leftOutBefore(k, kinds, linger)
+		}
 		maps.DeleteFunc(k.effects, func(command string, _ bool) bool { return late[command] })
 	}
+}
+
+// leftOutBefore returns the routes that were sent shortly before a kind, may change data, and were not surveyed.
+func (t *Tour) leftOutBefore(k *Kind, surveyed []*Kind, span time.Duration) (routes []string) {
+	for earlier := range t.before(k.samples()[0], span) {
+		repeatable := earlier != nil && earlier.samples() != nil
+		if repeatable && earlier.MayChange() && !slices.Contains(surveyed, earlier) {
+			routes = append(routes, earlier.Route)
+		}
+	}
+	slices.Sort(routes)
+	return slices.Compact(routes)
 }
 
 // learn takes a sighting. explained says that it has all writes of the recording that are not those of others.

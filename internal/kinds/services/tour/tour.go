@@ -48,6 +48,8 @@ type Kind struct {
 	Changed bool
 	// Pause is the longest silence before a call that follows the answer, or 0 if there is no such call.
 	Pause time.Duration
+	// Suspects are routes that were left out of the survey, and whose late work may have been recorded with this kind.
+	Suspects []string
 
 	name    string          // is the same for each run of the tests
 	effects map[string]bool // the commands with which it wrote during the tests

@@ -157,6 +157,19 @@ func TestASurveyGivesLateWorkToItsRequest(t *testing.T) {
 	}
 }
 
+func TestASurveyNamesLeftOutRoutesThatMayOwnAWrite(t *testing.T) {
+	tour := tourOf("- POST /name | 200 | ~users:1", "- POST /welcome | 202 | users", "- POST /deposit | 200 | +mails:1")
+	tour.Survey(tour.Kinds[2:], 1500*time.Millisecond, func(e *Exchange, _ time.Duration) Sighting {
+		if e.Target != "/deposit" {
+			t.Errorf("%s was left out, and was sent again", e.Target)
+		}
+		return Sighting{Status: e.Status}
+	})
+	if k := tour.Kinds[2]; k.Lacks(nil) == "" || !slices.Equal(k.Suspects, []string{"POST /welcome"}) {
+		t.Errorf("it lacks %q, and suspects %q", k.Lacks(nil), k.Suspects)
+	}
+}
+
 // A copy that remembers the request answers as before, and writes nothing. That route must not pass as one that only reads.
 func TestASurveyKeepsAKindWhoseWriteNobodyShows(t *testing.T) {
 	tour := tourOf("- POST /webhook | 200 | ~accounts:1")
