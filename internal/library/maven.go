@@ -24,6 +24,7 @@ var JVMFlags = []string{
 var tuning = []string{
 	"-XX:+IgnoreUnrecognizedVMOptions", "-XX:+UnlockDiagnosticVMOptions",
 	"-XX:-Inline", "-XX:CompileThresholdScaling=3", "-XX:-UsePerfData", "-XX:GuaranteedSafepointInterval=0",
+	"-XX:-UseDynamicNumberOfCompilerThreads", // otherwise compilations read the memory limits of the container
 	"-Dio.netty.jfr.enabled=false", "-Dio.netty.leakDetection.level=disabled",
 	"-XX:ArchiveRelocationMode=0", // at a random address, each client would get its own copy of the archive
 }

@@ -18,6 +18,7 @@ import (
 )
 
 const (
+	rehearsalKey   = "rehearsal"
 	rehearsalLease = 10 * time.Second
 	rehearsalTime  = 3 * time.Minute // generous, because a busy machine must not look like a misfit
 )
@@ -40,7 +41,7 @@ func (s *site) rehearse(ctx context.Context, command []string) (err error) {
 
 	command = slices.Concat(command, s.Args)
 	if endpoints := s.startServers(ctx, local); endpoints != nil {
-		err = useOnce(ctx, command, endpoints, dir)
+		err = s.useOnce(ctx, command, endpoints, dir)
 	} else {
 		err = s.run(ctx, nil, command...)
 	}
@@ -74,7 +75,7 @@ func (s *site) startServers(ctx context.Context, local *servers.Local) (endpoint
 }
 
 // useOnce starts a client, which takes and releases a lock. Its history and its log go into dir.
-func useOnce(ctx context.Context, command []string, endpoints []backends.Endpoint, dir string) error {
+func (s *site) useOnce(ctx context.Context, command []string, endpoints []backends.Endpoint, dir string) error {
 	events, err := history.Create(filepath.Join(dir, "history.jsonl"))
 	if err != nil {
 		return err
@@ -87,17 +88,38 @@ func useOnce(ctx context.Context, command []string, endpoints []backends.Endpoin
 		return err
 	}
 	defer p.Close(ctx)
-	if _, err := p.Open(ctx, client.OpenOptions{Servers: endpoints, TTL: rehearsalLease}); err != nil {
+	hello, err := p.Open(ctx, client.OpenOptions{Servers: endpoints, TTL: rehearsalLease})
+	if err != nil {
 		return err
 	}
-	for _, f := range []string{history.Acquire, history.Release} {
-		answer, err := p.Do(ctx, client.Request{F: f, Key: "rehearsal"})
-		if err != nil {
-			return err
-		}
-		if answer.Type == history.Info { // a refusal is for the test to judge
-			return fmt.Errorf("%s: %s", f, answer.Error)
+	if err := rehearseCall(ctx, p.Conversation, history.Acquire); err != nil {
+		return err
+	}
+	if s.Ecosystem == Maven {
+		loadClasses(ctx, p.Conversation, hello)
+	}
+	return rehearseCall(ctx, p.Conversation, history.Release)
+}
+
+// rehearseCall returns an error if an operation throws. A refusal is for the test to judge.
+func rehearseCall(ctx context.Context, c *client.Conversation, f string) error {
+	answer, err := c.Do(ctx, client.Request{F: f, Key: rehearsalKey})
+	if err == nil && answer.Type == history.Info {
+		return fmt.Errorf("%s: %s", f, answer.Error)
+	}
+	return err
+}
+
+// loadClasses makes a holder's JVM load the code for checks, renewals and waits, so that the class archive gets it.
+// The answers do not matter.
+func loadClasses(ctx context.Context, holder *client.Conversation, hello client.Hello) {
+	for _, f := range []string{history.Check, history.Renew} {
+		if hello.Can(f) {
+			_ = rehearseCall(ctx, holder, f)
 		}
 	}
-	return nil
+	if hello.Can(client.CanActors) && hello.Can(client.CanWait) {
+		wait := rehearsalLease * 2 / 5 // a watchdog renews after a third of the lease
+		_, _ = holder.Actor("A2").Do(ctx, client.Request{F: history.Acquire, Key: rehearsalKey, Wait: wait.Milliseconds()})
+	}
 }

@@ -50,7 +50,7 @@ type Cell struct {
 }
 
 // failovers lists the backends with replicas, each with its scenario for locks and for semaphores.
-// The first that fits is used. Sentinel is left out, because it may connect the replica past the proxy while slow clients start.
+// The first that fits is used.
 var failovers = []struct{ backend, lock, semaphore string }{
 	{"redis-cluster", "new-primary", "new-primary"},
 	{"redis-replicated", "redis-failover", ""},
