@@ -39,18 +39,22 @@ type lanes struct {
 	opening chan struct{}       // limits how many lanes start at a time
 	playing *semaphore.Weighted // limits the memory of the lanes in use
 	early   sync.WaitGroup      // see openEarly
+	turns   sync.Map            // for each kind, a channel with an entry for the story that gets the next lane
 
 	hosting sync.Mutex
 	hosts   []*run.Host // all but the last have died
 
-	mu       sync.Mutex
-	idle     []*lane
-	busy     []*lane // those that play a story
-	open     int     // number of lanes that are idle or in use
-	starting int     // those of them that are not ready yet
-	memory   int64   // of the open lanes
-	pace     *pace
-	err      error // from closing lanes
+	mu         sync.Mutex
+	idle       []*lane
+	busy       []*lane      // those that play a story
+	open       int          // number of lanes that are idle or in use
+	openOf     map[kind]int // the same for each kind
+	starting   int          // those of them that are not ready yet
+	memory     int64        // of the open lanes
+	pace       *pace
+	processors processors
+
+	err error // from closing lanes
 }
 
 // lane is a run.Lane with its past.
@@ -70,6 +74,7 @@ func newLanes(ctx context.Context, cast *scenarios.Scenario, o run.Options, plan
 	o.NoMessages = true
 	l := &lanes{layout: plan, cast: cast, options: o, inspect: inspect, playing: semaphore.NewWeighted(plan.budget)}
 	l.ctx, l.cancel = context.WithCancelCause(ctx)
+	l.openOf = map[kind]int{}
 	l.opening = make(chan struct{}, runtime.GOMAXPROCS(0))
 	l.paceAfter(timing{})
 	return l
@@ -87,7 +92,7 @@ func (l *lanes) openEarly(ctx context.Context) {
 	usual := l.usual
 	l.early.Go(func() {
 		for n := 1; n < l.most && ctx.Err() == nil; n++ {
-			one, err := l.add(usual)
+			one, err := l.add(usual, l.reserve(usual))
 			if err != nil {
 				return // the first story that needs a lane reports the error
 			}
@@ -184,7 +189,11 @@ func (l *lanes) play(ctx context.Context, t *explore.Trial) (*run.Played, error)
 }
 
 // count adds n to the open lanes of a kind. The caller must hold l.mu.
-func (l *lanes) count(k kind, n int) { l.open, l.memory = l.open+n, l.memory+int64(n)*l.size(k) }
+func (l *lanes) count(k kind, n int) {
+	l.open += n
+	l.openOf[k] += n
+	l.memory += int64(n) * l.size(k)
+}
 
 // worthKeeping reports whether an idle lane of an unusual kind keeps its room, because it was slow to open.
 func (l *lanes) worthKeeping(one *lane) bool {
@@ -226,21 +235,28 @@ func (l *lanes) keep(one *lane, reusable bool) []*lane {
 
 // take returns an idle lane of a kind, or else a new one.
 func (l *lanes) take(k kind) (*lane, error) {
-	l.mu.Lock()
-	i := slices.IndexFunc(l.idle, func(one *lane) bool { return one.kind == k })
-	if i < 0 {
-		l.mu.Unlock()
-		return l.add(k)
+	one, surplus := l.awaitLane(k)
+	if one != nil {
+		return one, nil
 	}
-	defer l.mu.Unlock()
-	one := l.idle[i]
-	l.idle = slices.Delete(l.idle, i, i+1)
-	return one, nil
+	return l.add(k, surplus)
 }
 
-// add opens a lane.
-func (l *lanes) add(k kind) (*lane, error) {
-	surplus := l.reserve(k)
+// takeIdle returns an idle lane of a kind. If there is none, it reports whether a new one may open.
+func (l *lanes) takeIdle(k kind) (_ *lane, mayOpen bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	i := slices.IndexFunc(l.idle, func(one *lane) bool { return one.kind == k })
+	if i < 0 {
+		return nil, l.mayOpen(k)
+	}
+	one := l.idle[i]
+	l.idle = slices.Delete(l.idle, i, i+1)
+	return one, false
+}
+
+// add opens a reserved lane. surplus is the result of reserve.
+func (l *lanes) add(k kind, surplus []*lane) (*lane, error) {
 	l.opening <- struct{}{}
 	defer func() { <-l.opening }()
 	l.discard(surplus...)

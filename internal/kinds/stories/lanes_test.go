@@ -73,14 +73,14 @@ func TestUnusualLanesGetHalfOfTheMemory(t *testing.T) {
 	split, plain := storyOf(time.Second, 0, "split"), storyOf(time.Second, 1, "try")
 	for n, want := range []bool{false, false, true} {
 		inProgress := append(slices.Repeat([]explore.Case{split}, n), plain, plain, plain)
-		if onCluster.yields(plain, inProgress) || onCluster.yields(split, inProgress) != want {
+		if onCluster.hasItsShare(plain, inProgress) || onCluster.hasItsShare(split, inProgress) != want {
 			t.Errorf("beside %d stories on a cluster, another one must yield: %t", n, want)
 		}
 	}
 }
 
 func openLanes(stories float64, open ...*lane) *lanes {
-	l := &lanes{layout: onCluster, idle: open, opening: make(chan struct{}, 2), pace: &pace{lease: time.Second, stories: stories}}
+	l := &lanes{layout: onCluster, idle: open, openOf: map[kind]int{}, opening: make(chan struct{}, 2), pace: &pace{lease: time.Second, stories: stories}}
 	for _, one := range open {
 		l.count(one.kind, 1)
 	}

@@ -3,7 +3,6 @@ package stories
 import (
 	"math"
 	"runtime"
-	"slices"
 	"syscall"
 	"time"
 
@@ -106,9 +105,9 @@ func (l *layout) size(k kind) int64 {
 	return min(max(1, l.clients+servers), l.budget)
 }
 
-// yields implements explore.Kind.Yields. Stories that need an unusual lane take turns on a few, because
-// a new lane costs more than several stories.
-func (l *layout) yields(c explore.Case, inProgress []explore.Case) bool {
+// hasItsShare reports whether enough stories of a case's kind are in progress. Stories that need an unusual lane
+// take turns on a few, because a new lane costs more than several stories.
+func (l *layout) hasItsShare(c explore.Case, inProgress []explore.Case) bool {
 	k := l.kindOf(c)
 	if k == l.usual {
 		return false
@@ -118,7 +117,17 @@ func (l *layout) yields(c explore.Case, inProgress []explore.Case) bool {
 		share = l.most / 2
 	}
 	most := max(1, min(share, int(l.budget/2/l.size(k))))
-	return len(slices.DeleteFunc(inProgress, func(other explore.Case) bool { return l.kindOf(other) != k })) >= most
+	return l.countOf(k, inProgress) >= most
+}
+
+// countOf returns how many cases need a kind of lane.
+func (l *layout) countOf(k kind, cases []explore.Case) (n int) {
+	for _, c := range cases {
+		if l.kindOf(c) == k {
+			n++
+		}
+	}
+	return n
 }
 
 // replays returns how many replays at the production lease may be in progress. Replays mostly wait, so many
