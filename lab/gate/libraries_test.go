@@ -40,6 +40,8 @@ func TestStoriesOfLibraries(t *testing.T) {
 		{story: "redisson-read-only", says: "counted too many acquires"},
 		{story: "redisson-unconfirmed", says: "counted too many acquires", fixed: "redisson"},
 		{story: "redisson-dead-waiter", says: "could not get a lock"},
+		{story: "redisson-abandoned-wait", says: "could not get a lock", fixed: "redisson-fair@4.7.0"},
+		{story: "redisson-first-timeout", says: "could not get a lock"},
 		{story: "redisson-next-reader", says: "The lease ended all the same", fixed: "redisson-read-write@4.7.0"},
 		{story: "redisson-dead-reader", says: "dead holder", fixed: "redisson-read-write@4.6.1"},
 		{story: "curator-missed-turn", says: "B could not get a lock", fixed: "curator-leader-latch@5.8.0"},

@@ -67,7 +67,9 @@ func (p *Plan) disturb(plain *edge) {
 	if len(messages) == 0 || !p.teaches(plain) {
 		return
 	}
-	p.addErrors(plain)
+	if !plain.move.onlyTimeouts {
+		p.addErrors(plain)
+	}
 	servers := slices.DeleteFunc(slices.Clone(p.lock.Servers), func(server string) bool {
 		return !slices.ContainsFunc(messages, func(m scenarios.Message) bool { return m.Server() == server })
 	})
@@ -89,7 +91,8 @@ func (p *Plan) disturb(plain *edge) {
 			if server == servers[0] {
 				p.addFaults(plain, at, path)
 			}
-			if m.To != "" || i == len(exchange)-1 { // to hold an earlier reply is to hold the next request
+			distinct := m.To != "" || i == len(exchange)-1 // to hold an earlier reply is to hold the next request
+			if distinct && !plain.move.onlyTimeouts {
 				p.addOvertaking(plain, at, server+path)
 			}
 		}
@@ -123,6 +126,10 @@ func (p *Plan) addFaults(plain *edge, at scenarios.At, path string) {
 	m := ideal{Lock: &p.lock, state: plain.from.state}
 	own := m.seats[plain.who]
 	if own.grip.lost() || m.together || m.some(isWaiting) {
+		return
+	}
+	if plain.move.onlyTimeouts {
+		p.addAbandonedWait(plain, at, path)
 		return
 	}
 	for _, k := range faultsAtMessages() {

@@ -336,7 +336,16 @@ func TestEachCallIsWithheldFirstAndAgainOnlyIfItsClientNeverGaveUp(t *testing.T)
 		t.Errorf("the first story is %v, with a lease of %v", all[0].Moves, all[0].TTL)
 	}
 	withheld := slices.DeleteFunc(all, func(sc *scenarios.Scenario) bool { return !Withholds(sc) })
-	if len(withheld) != 8 {
+	abandoned := 0
+	for _, sc := range withheld {
+		if last := sc.Moves[len(sc.Moves)-1]; last.Name == "wait-once" && last.At.From != "" {
+			abandoned++
+		}
+	}
+	if abandoned != 2 {
+		t.Errorf("%d stories end with a waiter that misses one of its two answers", abandoned)
+	}
+	if len(withheld)-abandoned != 8 {
 		t.Errorf("%d stories withhold the four messages of an acquire and a release", len(withheld))
 	}
 	p.WaitLonger(2 * time.Minute)

@@ -39,6 +39,19 @@ func (p *Plan) addWithholding(plain *edge, at scenarios.At, path string) {
 	p.addOrdinaryFault(plain, at, sequel, name, record.Withhold)
 }
 
+// addAbandonedWait adds the edge that withholds an answer from a waiter who does not ask again. The other clients then
+// find what the waiter has left behind, such as its place in a queue.
+func (p *Plan) addAbandonedWait(plain *edge, at scenarios.At, path string) {
+	const mostRepeats = 2 // further calls of one command are polls
+
+	worthAStory := at.From != "" && at.Number <= mostRepeats
+	if !worthAStory || !slices.Contains(p.lock.Faults, "latency") {
+		return
+	}
+	at.Fault = record.Withhold
+	p.addOrdinaryFault(plain, at, nil, fmt.Sprintf("%s at%s of %s", at.Fault, path, plain.move.name), record.Withhold)
+}
+
 // learnPatience ends the story of a pair that needs a long lease. Its other moves teach the plan nothing, because
 // their messages may differ with that lease.
 func (p *pair) learnPatience(t *Trace, asPlanned bool) {

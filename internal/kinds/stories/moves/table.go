@@ -32,6 +32,7 @@ type move struct {
 	// talks means that the plan disturbs each message of the move, and overtakes that others may
 	// make it while a message waits.
 	talks, overtakes bool
+	onlyTimeouts     bool // the plan only withholds its answers, because another move sends the same calls
 	background       bool // its only messages of its own are those that a client sends by itself
 	inProcess        bool // the plan also has it for clients that share a process
 	roommates        bool // only such a client makes it
@@ -95,6 +96,11 @@ func init() {
 			when: func(m *ideal, a seat) bool { return asks(m, a) && !m.admits(true) },
 			also: asks,
 			do:   func(p *player, i int) { p.wait(i, true) },
+		}, {
+			name: "wait-once", summary: "waits for up to eight leases, and does not ask again if that fails", needs: client.CanWait, cost: 1, talks: true, onlyTimeouts: true,
+			when: wouldWaitFirst,
+			also: asks,
+			do:   (*player).waitOnce,
 		}, {
 			name: "give-up", summary: "waits for a fifth of a lease, and gives up", needs: client.CanWait, cost: 1, inProcess: true,
 			when: func(m *ideal, a seat) bool { return asks(m, a) && !m.admits(false) },
@@ -412,6 +418,12 @@ func holdsAlone(m *ideal, a seat) bool {
 // facesHolder reports whether one undisturbed holder keeps a free client out, and the third client is free too.
 func facesHolder(m *ideal, a seat) bool {
 	return asks(m, a) && !m.admits(false) && m.some(func(holder seat) bool { return holdsAlone(m, holder) })
+}
+
+// wouldWaitFirst reports whether a client would be the only waiter, in an ordinary situation.
+func wouldWaitFirst(m *ideal, a seat) bool {
+	keptOut := asks(m, a) && !m.admits(false)
+	return keptOut && m.ordinary() && !m.some(isWaiting)
 }
 
 // hasSuffered reports whether a fault may have hit a living client. After a fault at a message, the state is unknown.

@@ -13,18 +13,33 @@ func (p *player) wait(i int, shared bool) { p.waitUpTo(i, shared, p.leases(longW
 
 // waitUpTo is wait, with the time after which the client asks again.
 func (p *player) waitUpTo(i int, shared bool, limit time.Duration) {
-	p.seats[i].grip, p.seats[i].shared = waits, shared
 	var wait time.Duration
 	if p.can(client.CanWait) {
 		wait = limit
 	}
-	p.begin(i, p.repeat(acquire(p.key, shared, wait), time.Hour), func(answer history.Event) {
+	p.beginWaiting(i, shared, p.repeat(acquire(p.key, shared, wait), time.Hour))
+}
+
+// waitOnce is wait for a client that walks away after an error, as most applications do.
+func (p *player) waitOnce(i int) {
+	p.unknown = true
+	p.beginWaiting(i, false, p.repeat(acquire(p.key, false, p.leases(longWait)), 0))
+}
+
+// beginWaiting makes a client a waiter until its work has ended.
+func (p *player) beginWaiting(i int, shared bool, work func(asker) history.Event) {
+	p.seats[i].grip = waits
+	p.seats[i].shared = shared
+	p.begin(i, work, func(answer history.Event) {
 		if a := &p.seats[i]; a.grip == waits {
 			*a = seat{health: a.health}
 			p.accept(i, answer, shared, waited)
 		}
 	})
 	p.idle(p.briefly(tryPause), nil) // nothing shows when a server has queued a waiter
+	if p.hits != nil && p.longLease {
+		p.idle(p.briefly(halfLease), nil) // a slow client may still send the awaited message
+	}
 }
 
 // handOver gives a free lock to those who wait for it.

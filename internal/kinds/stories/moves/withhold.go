@@ -118,7 +118,7 @@ func (p *player) awaitReaction(operation *request, h wire.Hit) Timeout {
 // operation names what a client does in a move that talks. Moves with one operation send the same calls.
 func (m *move) operation() string {
 	switch m.name {
-	case "try", "wait":
+	case "try", "wait", "wait-once":
 		return history.Acquire
 	case "try-shared", "wait-shared":
 		return "shared acquire"

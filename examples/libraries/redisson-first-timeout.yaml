@@ -1,0 +1,9 @@
+# lockcheck run redisson-first-timeout.yaml --library redisson-fair
+name: redisson-first-timeout
+summary: A waiter whose first call has timed out stays in the queue
+clients: [A, B, C]
+ttl: 6s
+moves:
+  - {client: A, move: try}
+  - {client: B, move: give-up} # loads the scripts, so that no NOSCRIPT shifts the numbers
+  - {client: B, move: wait-once, fault: withhold, from: servers, command: EVALSHA}
