@@ -5,5 +5,4 @@ clients: [A, B, C]
 ttl: 6s
 moves:
   - {client: A, move: try}
-  - {client: B, move: give-up} # loads the scripts, so that no NOSCRIPT shifts the numbers
   - {client: B, move: wait-once, fault: withhold, from: servers, command: EVALSHA, message: 2}

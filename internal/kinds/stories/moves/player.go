@@ -144,6 +144,9 @@ func (p *player) make(m scenarios.Move) (made Made) {
 	record.Note(p.stage.Events, history.Event{F: moveEvent, Value: record.Encode(m.String())})
 	made.Pair = pairName(p.state, mv, who)
 	p.mover = max(who, 0)
+	if mv.warmUp != nil {
+		mv.warmUp(p, who)
+	}
 	if mv.talks {
 		made.Messages, made.Calls, made.Missed = p.follow(m, func() { p.step(mv, who) })
 	} else {

@@ -40,6 +40,8 @@ type move struct {
 	when func(m *ideal, a seat) bool // a is the zero value for general moves
 	also func(m *ideal, a seat) bool // when it adds nothing to a plan, but a written story may have it; may be nil
 	do   func(p *player, who int)
+
+	warmUp func(p *player, who int) // comes before do, and its messages do not count; may be nil
 }
 
 // fault is a fault that a move injects.
@@ -97,10 +99,11 @@ func init() {
 			also: asks,
 			do:   func(p *player, i int) { p.wait(i, true) },
 		}, {
-			name: "wait-once", summary: "waits for up to eight leases, and does not ask again if that fails", needs: client.CanWait, cost: 1, talks: true, onlyTimeouts: true,
-			when: wouldWaitFirst,
-			also: asks,
-			do:   (*player).waitOnce,
+			name: "wait-once", summary: "gives up after a moment, then waits for up to eight leases, and does not ask again if that fails", needs: client.CanWait, cost: 1,
+			talks: true, onlyTimeouts: true, delicate: true,
+			when:   wouldWaitFirst,
+			warmUp: (*player).warmUpWaiting,
+			do:     (*player).waitOnce,
 		}, {
 			name: "give-up", summary: "waits for a fifth of a lease, and gives up", needs: client.CanWait, cost: 1, inProcess: true,
 			when: func(m *ideal, a seat) bool { return asks(m, a) && !m.admits(false) },

@@ -23,8 +23,17 @@ func (p *player) waitUpTo(i int, shared bool, limit time.Duration) {
 // waitOnce is wait for a client that walks away after an error, as most applications do.
 func (p *player) waitOnce(i int) {
 	p.unknown = true
+	if !p.seats[i].grip.free() {
+		return // its warm-up has got the lock
+	}
 	p.beginWaiting(i, false, p.repeat(acquire(p.key, false, p.leases(longWait)), 0))
+	if !p.wasHit() {
+		p.idle(p.briefly(renewPause), nil) // a slow client needs time to send all calls of its wait
+	}
 }
+
+// warmUpWaiting lets a client load the scripts of a wait. Otherwise a fault might hit a call that the server only refuses.
+func (p *player) warmUpWaiting(i int) { p.giveUpAfter(i, p.briefly(tryPause)) }
 
 // beginWaiting makes a client a waiter until its work has ended.
 func (p *player) beginWaiting(i int, shared bool, work func(asker) history.Event) {
@@ -37,9 +46,6 @@ func (p *player) beginWaiting(i int, shared bool, work func(asker) history.Event
 		}
 	})
 	p.idle(p.briefly(tryPause), nil) // nothing shows when a server has queued a waiter
-	if p.hits != nil && p.longLease {
-		p.idle(p.briefly(halfLease), nil) // a slow client may still send the awaited message
-	}
 }
 
 // handOver gives a free lock to those who wait for it.
