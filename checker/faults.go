@@ -207,7 +207,20 @@ func (cs *claims) endHoldsWithClients(locks []lock) {
 			case end.time < x.believed:
 				x.believed, x.early = end.time, byDeath
 			}
+			if !end.asked {
+				cs.withdrawInnerLease(x, end.time)
+			}
 		}
+	}
+}
+
+// withdrawInnerLease leaves a dead holder only the lease of its outer grant, if that holder renewed in the background.
+// A service may give each nested grant its own lease, which ends with the nested release.
+func (cs *claims) withdrawInnerLease(h *hold, death int64) {
+	hasOuterLease := h.lease > 0 && h.acquire >= 0
+	if h.inner && hasOuterLease && cs.keepers[h.process] {
+		outerExpiry := cs.h.Ops[h.acquire].Call + h.lease
+		h.endedAt = min(h.endedAt, max(death, outerExpiry))
 	}
 }
 
