@@ -7,11 +7,11 @@ import (
 	"github.com/lockcheck/lockcheck/nemesis"
 )
 
-// calmMonitors keeps the Sentinels of a scenario from connecting the replica past its proxy. They would do so after
-// about ten seconds, and a partition between the servers would then hold nothing back. Stories have patient servers.
+// calmMonitors keeps the Sentinels from connecting the replica past its proxy. They would do so after
+// about ten seconds, and a partition between the servers would then hold nothing back. Patient servers are calm already.
 func (r *Real) calmMonitors(ctx context.Context) error {
 	s := r.stage
-	if r.powers.mesh == nil || s.Program || len(s.Scenario.Moves) > 0 {
+	if r.powers.mesh == nil || s.hasPatientServers() {
 		return nil
 	}
 	s.calmed.Store(true)
@@ -30,3 +30,6 @@ func (s *Stage) alertMonitors(ctx context.Context, f *Fault) error {
 	}
 	return s.platform.(*Real).local.SetAlert(ctx, true)
 }
+
+// hasPatientServers reports whether only FailOver alerts the servers, as in the stories of a lock.
+func (s *Stage) hasPatientServers() bool { return len(s.Scenario.Moves) > 0 && !s.Program }

@@ -53,7 +53,7 @@ func (r *Real) startServers(ctx context.Context) (started []server, err error) {
 	}
 	r.local, err = servers.NewLocal(r.powers.serverOptions(servers.Options{
 		Dir: r.Dir, Bin: r.Bin, Cache: r.Cache, Containers: r.powers.containers, Died: r.stage.serverDied,
-		Patient: len(r.stage.Scenario.Moves) > 0 && !r.stage.Program, // only FailOver alerts the servers
+		Patient: r.stage.hasPatientServers(),
 		OpenLog: func(path string) (*os.File, func(), error) { return client.OpenLog(path, r.stage.Secrets) },
 	}))
 	if err != nil {

@@ -46,6 +46,12 @@ func TestALatePartitionStillCutsTheReplicaOff(t *testing.T) {
 	lock{backend: "redis-sentinel"}.expect(t, []string{"run", "testdata/late-failover.yaml"}, 1, "granted twice")
 }
 
+func TestAServiceThatStartsSlowlyStillLosesItsLockInAFailover(t *testing.T) {
+	serverstest.Whole(t)
+	t.Parallel()
+	lock{}.expect(t, []string{"program", "testdata/slow-wallet.yaml", "--fail-fast"}, 1, "Lock lost in a failover")
+}
+
 func TestASynchronousStandbyStaysSoAfterAFailover(t *testing.T) {
 	t.Parallel()
 	story := []string{"run", "testdata/second-failover.yaml"}
