@@ -31,5 +31,6 @@ func (s *Stage) alertMonitors(ctx context.Context, f *Fault) error {
 	return s.platform.(*Real).local.SetAlert(ctx, true)
 }
 
-// hasPatientServers reports whether only FailOver alerts the servers, as in the stories of a lock.
+// hasPatientServers reports whether the servers elect a new primary only during FailOver.
+// That is true for the stories of a lock.
 func (s *Stage) hasPatientServers() bool { return len(s.Scenario.Moves) > 0 && !s.Program }

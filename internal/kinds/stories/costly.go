@@ -8,10 +8,11 @@ import (
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 )
 
-// This file keeps the lanes of costly clients few. On saturated processors, one more lane plays no more
-// stories, and its start makes the stories in progress late.
+// This file limits the number of lanes for clients that are costly to start. When the processors are fully
+// busy, another lane does not speed up the search, and starting it delays the stories in progress.
 
-// fewest returns how many lanes a kind gets even on saturated processors, whose load may be that of other programs.
+// fewest returns how many lanes of a kind may always open. Without this minimum, load from other programs
+// could stall the search.
 func (l *layout) fewest(k kind) int {
 	switch {
 	case k == l.usual:
@@ -27,7 +28,7 @@ func (l *lanes) mayOpen(k kind) bool {
 	if !l.costly() || l.openOf[k] < l.fewest(k) {
 		return true
 	}
-	// The processors show the load of a start only later, so half of them stay free of starts.
+	// The measured load lags behind, so only one lane starts at a time for every two processors.
 	return !l.processors.areSaturated() && 2*l.starting < cap(l.opening)
 }
 
@@ -49,7 +50,8 @@ func (l *lanes) awaitLane(k kind) (idle *lane, surplus []*lane) {
 	}
 }
 
-// yields implements explore.Kind.Yields. An unusual story that would wait for its lane lets others go first.
+// yields implements explore.Kind.Yields. A story that needs an unusual kind of lane lets other stories
+// go first, if no such lane is available or its kind already has its share.
 func (l *lanes) yields(c explore.Case, inProgress []explore.Case) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

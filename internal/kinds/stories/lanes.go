@@ -255,7 +255,7 @@ func (l *lanes) takeIdle(k kind) (_ *lane, mayOpen bool) {
 	return one, false
 }
 
-// add opens a reserved lane. surplus is the result of reserve.
+// add opens a lane that reserve has counted. It first closes the surplus lanes that reserve has returned.
 func (l *lanes) add(k kind, surplus []*lane) (*lane, error) {
 	l.opening <- struct{}{}
 	defer func() { <-l.opening }()

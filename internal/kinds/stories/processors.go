@@ -9,7 +9,7 @@ import (
 
 const (
 	idleWindow = 500 * time.Millisecond // over which the idle time is measured
-	leastIdle  = 0.4                    // processors; with fewer, the machine counts as saturated
+	leastIdle  = 0.4                    // the machine is saturated if, on average, fewer processors are idle
 )
 
 // processors tells whether the machine has processor time to spare. The zero value is ready for use.
@@ -19,7 +19,7 @@ type processors struct {
 	saturated bool
 }
 
-// areSaturated reports whether the processors were hardly idle of late. It returns false if the system does not tell.
+// areSaturated reports whether the processors have recently been fully busy. It returns false without /proc/stat.
 func (p *processors) areSaturated() bool {
 	if time.Since(p.looked) < idleWindow {
 		return p.saturated

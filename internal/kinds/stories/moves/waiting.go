@@ -32,7 +32,8 @@ func (p *player) waitOnce(i int) {
 	}
 }
 
-// warmUpWaiting lets a client load the scripts of a wait. Otherwise a fault might hit a call that the server only refuses.
+// warmUpWaiting waits briefly, so that the client loads its Redis scripts for waiting. Otherwise the story
+// might withhold a NOSCRIPT error instead of the real answer.
 func (p *player) warmUpWaiting(i int) { p.giveUpAfter(i, p.briefly(tryPause)) }
 
 // beginWaiting makes a client a waiter until its work has ended.
