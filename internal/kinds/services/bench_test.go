@@ -15,6 +15,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/tour"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
@@ -108,6 +109,10 @@ func holdsPerSecond(bench *testing.B, otherRows int) float64 {
 
 // stopwatch is a replicas.Witness that notes when each story has ended.
 type stopwatch []time.Time
+
+func (*stopwatch) Recorded(replicas.Recording, []*tour.Exchange) {}
+
+func (*stopwatch) Replayed(int, tour.Sighting) {}
 
 func (*stopwatch) Learnt(model.Observation) {}
 

@@ -18,6 +18,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/tour"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/run"
@@ -32,14 +33,14 @@ type line struct {
 
 // ending is a story in a recording.
 type ending struct {
-	Moves                []scenarios.Move
-	Story                *model.Story
-	Failure              string `json:",omitempty"`
-	Inconclusive, Missed bool   `json:",omitempty"`
+	Moves                        []scenarios.Move
+	Story                        *model.Story
+	Failure                      string `json:",omitempty"`
+	Inconclusive, Missed, NoRace bool   `json:",omitempty"`
 }
 
 var lineTypes = []any{
-	ending{}, model.Begin{}, model.Trace{}, model.Servers{}, model.Copies{}, model.Repeat{},
+	ending{}, testRun{}, replayed{}, model.Begin{}, model.Trace{}, model.Servers{}, model.Copies{}, model.Repeat{},
 	model.Idle{}, model.FirstTry{}, model.InTurn{}, model.Counters{}, model.Unlocked{}, model.Alone{}, model.Restarted{}, model.Apart{}, model.Deferred{}, model.Remembers{},
 	model.FirstRun{}, model.RunsInTurn{}, model.Advanced{},
 	model.NoItems{}, model.FirstItem{}, model.Joined{}, model.OneItem{}, model.SecondItem{}, model.Glimpse{}, model.Tick{},
@@ -58,6 +59,7 @@ func (r *recorder) Played(moves []scenarios.Move, story *model.Story, failure er
 	e := ending{Moves: moves, Story: story, Inconclusive: record.IsInconclusive(failure), Missed: errors.Is(failure, model.ErrMissed)}
 	if failure != nil {
 		e.Failure = failure.Error()
+		e.NoRace = errors.Is(failure, tour.ErrNoRace)
 	}
 	r.add(e)
 }
@@ -120,6 +122,7 @@ type retold struct {
 func newRerun(test *explore.Test, recording []any) *rerun {
 	r, config := &rerun{test: test}, test.Subjects[0].Program
 	m, complete := model.New(config, strings.Clone), false
+	itinerary := itineraryOf(config, recording)
 	var refusal error // by the model, since the last story
 	for _, value := range recording {
 		if _, begins := value.(model.Begin); begins {
@@ -137,12 +140,20 @@ func newRerun(test *explore.Test, recording []any) *rerun {
 			complete = complete || last && refusal == nil
 		} else if e, ok := value.(ending); ok {
 			x := retold{moves: e.Moves, failure: cmp.Or(refusal, e.failure())}
+			if config.Records() && e.Story == nil {
+				x.failure = e.failure()
+			}
 			if e.Story != nil && complete {
 				judgement, doubt := m.Judge(e.Story)
 				x.judgement, x.failure = judgement, cmp.Or(x.failure, doubt)
 			}
 			if x.result = (replicas.Result{Knowledge: m.Knowledge, Notes: m.Notes(), Missed: errors.Is(x.failure, model.ErrMissed)}); !complete {
 				x.result.Unlearnt = x.failure
+			}
+			x.result.Failure = x.failure
+			if config.Records() {
+				x.result.Itinerary = itinerary
+				x.result.Unlearnt = nil
 			}
 			r.stories, refusal = append(r.stories, x), nil
 		}
@@ -152,6 +163,8 @@ func newRerun(test *explore.Test, recording []any) *rerun {
 
 func (e ending) failure() error {
 	switch {
+	case e.NoRace:
+		return tour.ErrNoRace
 	case e.Missed:
 		return model.Missed("%s", strings.TrimPrefix(e.Failure, model.ErrMissed.Error()+": "))
 	case e.Inconclusive:
@@ -179,7 +192,14 @@ func (r *rerun) play(c explore.Case, _ replicas.Pace) (*run.Played, replicas.Res
 		}
 		return x.failure
 	})
-	if err == nil {
+	if len(x.moves) == 1 && strings.HasPrefix(x.moves[0].Name, "from-") {
+		r.played = append(r.played, fmt.Sprintf("## %s: %v", x.moves[0].Name, cmp.Or[any](x.failure, "planned")))
+		if x.failure == nil {
+			for _, planned := range (plan{Knowledge: x.result.Knowledge, config: r.test.Subjects[0].Program}).stories() {
+				r.played = append(r.played, "  "+planned.theme+": "+planned.summary)
+			}
+		}
+	} else if err == nil && x.moves != nil {
 		r.played = append(r.played, fmt.Sprintf("%s: %s", verdictOf(played.Run), c.Scenario.Summary))
 	}
 	return played, x.result, err

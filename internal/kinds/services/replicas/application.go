@@ -55,6 +55,9 @@ func (a *application) experiment() {
 				a.worked = append(a.worked, c)
 			}
 		}
+		if a.Witness != nil {
+			a.Witness.Recorded(r.Recording, r.exchanges)
+		}
 		a.Tour = tour.New(r.exchanges, func(text string) string { return a.rig.Recorded.With(a.rig.Secrets(), text).HideScript(text) })
 		a.data.Generalize = a.Generalize
 		a.traffic.Generalize(a.Generalize)
@@ -65,7 +68,13 @@ func (a *application) experiment() {
 
 func (a *application) survey() {
 	kinds := slices.DeleteFunc(slices.Clone(a.Kinds), func(k *tour.Kind) bool { return !a.Config.Chooses(k.Route) })
-	a.Survey(kinds, a.Config.Lingering(), a.look)
+	a.Survey(kinds, a.Config.Lingering(), func(e *tour.Exchange, silence time.Duration) tour.Sighting {
+		s := a.look(e, silence)
+		if a.Witness != nil {
+			a.Witness.Replayed(e.Place(), s)
+		}
+		return s
+	})
 	a.Meetings = a.Tour.Meetings(kinds)
 }
 
@@ -85,6 +94,8 @@ func (a *application) look(e *tour.Exchange, silence time.Duration) tour.Sightin
 	for _, c := range a.changes() {
 		if a.model.Filter.Counts(c) {
 			s.Changes = append(s.Changes, c)
+		} else {
+			s.Filtered = append(s.Filtered, c)
 		}
 	}
 	a.err = nil

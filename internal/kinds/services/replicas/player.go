@@ -13,6 +13,7 @@ import (
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/tour"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
@@ -39,6 +40,9 @@ type Setting struct {
 // Witness gets everything that a player passes to its model, in order.
 type Witness interface {
 	Learnt(model.Observation)
+	// Recorded gets the requests of an application's tests, and Replayed each of them that is sent again alone.
+	Recorded(Recording, []*tour.Exchange)
+	Replayed(index int, s tour.Sighting)
 	// Played gets each story, which is nil if it sent no request. failure is nil if the story has reached its
 	// end, or if the model has stopped it.
 	Played(moves []scenarios.Move, story *model.Story, failure error)

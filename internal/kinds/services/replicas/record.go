@@ -222,7 +222,12 @@ func (r *recorder) save() {
 		return
 	}
 	e := r.exchanges[len(r.exchanges)-1]
-	e.Changes = point.Changes
+	e.Changes = func() (all []tour.Change) {
+		for _, c := range point.Changes() {
+			all = append(all, tour.Change{Change: c, OfKey: c.IsKey()})
+		}
+		return all
+	}
 	for _, c := range calls {
 		sort := callSort{c.Place().By, c.Command, c.Form, c.Gist()}
 		if r.sorts[sort] == nil {

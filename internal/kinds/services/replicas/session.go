@@ -175,7 +175,7 @@ func (s *session) conclude(moves []scenarios.Move, observed *model.Story) {
 		observed.Judged, observed.TriedLater = false, false
 	}
 	if failure := s.masked(s.err); s.Witness != nil {
-		if s.byModel {
+		if s.byModel && (observed != nil || !s.Config.Records()) {
 			failure = nil
 		}
 		s.Witness.Played(moves, observed, failure)

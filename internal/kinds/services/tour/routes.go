@@ -54,7 +54,7 @@ func (r *reader) read(e *Exchange) {
 	e.changed = changes != nil || slices.ContainsFunc(e.Calls, func(c *servicelog.Call) bool { return c.Server == servicelog.API || c.Protocol == "" })
 	for _, c := range changes { // a PUT names its new row itself
 		for column, text := range c.New {
-			if e.Method == http.MethodPut && !c.IsKey() && c.Old == nil && (e.Status == http.StatusCreated || slices.Contains(c.Key, column)) {
+			if e.Method == http.MethodPut && !c.OfKey && c.Old == nil && (e.Status == http.StatusCreated || slices.Contains(c.Key, column)) {
 				r.store(text, c.Table)
 			}
 		}
@@ -121,7 +121,7 @@ func (r *reader) store(text, table string) {
 }
 
 // readChange notes a row that a request has changed. mentioned has the values in that request.
-func (r *reader) readChange(e *Exchange, c contents.Change, mentioned []string) {
+func (r *reader) readChange(e *Exchange, c Change, mentioned []string) {
 	const shortestID = 12 // a shorter one may be in a request by chance
 	row, identity := c.New, c.Table
 	if row == nil {
@@ -142,7 +142,7 @@ func (r *reader) readChange(e *Exchange, c contents.Change, mentioned []string) 
 	for _, text := range row {
 		r.store(text, c.Table)
 	}
-	if c.IsKey() {
+	if c.OfKey {
 		for _, w := range word.FindAllString(row[contents.KeyColumn], -1) {
 			r.inKeys[w] = true
 		}

@@ -19,6 +19,7 @@ type Sighting struct {
 	Calls    servicelog.Calls
 	Answered int64
 	Changes  []contents.Change // those that count
+	Filtered []contents.Change // the others
 }
 
 // late returns the calls that have followed the answer.

@@ -22,9 +22,9 @@ type Exchange struct {
 	request.Recorded
 	Status  int // 0 if there was no answer
 	Sent    time.Time
-	Calls   servicelog.Calls         // one of each sort, without the background
-	Changes func() []contents.Change // they include what the tests have written themselves
-	Pending []*Exchange              // the latest of the earlier requests that had no answer yet
+	Calls   servicelog.Calls // one of each sort, without the background
+	Changes func() []Change  // they include what the tests have written themselves
+	Pending []*Exchange      // the latest of the earlier requests that had no answer yet
 	// Obstacle says why the request cannot be sent again in its data, or is "".
 	Obstacle string
 
@@ -38,6 +38,12 @@ type Exchange struct {
 	names   []string // the ids and values that it mentions
 	needs   int      // the place of the last request that has made an id which it mentions, or -1
 	needed  bool     // a later request mentions an id that it has made
+}
+
+// Change is a row or a key that has changed.
+type Change struct {
+	contents.Change
+	OfKey bool
 }
 
 // Kind stands for the requests of one route that do the same.

@@ -44,7 +44,12 @@ func tourOf(lines ...string) *Tour {
 		calls, changes := callsOf(parts[2])
 		e := &Exchange{
 			Recorded: request.Recorded{Method: head[1], Target: head[2], Body: head[3], Header: http.Header{"Authorization": {head[0]}}},
-			Sent:     time.Unix(int64(i), 0), Calls: calls, Changes: func() []contents.Change { return changes },
+			Sent:     time.Unix(int64(i), 0), Calls: calls, Changes: func() (all []Change) {
+				for _, c := range changes {
+					all = append(all, Change{Change: c})
+				}
+				return all
+			},
 		}
 		fmt.Sscan(parts[1], &e.Status)
 		if strings.Contains(parts[1], "early") {
