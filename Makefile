@@ -142,7 +142,7 @@ recordings: $(MODULES) ## record the test programs again (SUBJECTS=shop/sell: on
 	$(GO) test $(TESTFLAGS) -count=1 ./internal/kinds/services -run 'TestRecordings/$(SUBJECTS)' -update
 
 RACE := ./nemesis/... ./checker ./history ./internal/explore ./internal/judge/verdict ./internal/client ./internal/sys/guard ./internal/sys/home ./backends/resource ./backends/memory \
-	./internal/kinds/services/traffic ./internal/kinds/services/watch
+	./internal/kinds/services/execute/traffic ./internal/kinds/services/execute/watch
 # RACE_WHOLE selects end-to-end tests: runs and stories of locks, and one search for each kind of program.
 RACE_WHOLE := TestADataRace|TestALockOn|TestWholeSearches/(wallet|nightly|mailer|clock)$$/(read|two|stream_plain|advances)
 race: ## run the tests of code whose goroutines share memory, with the race detector; needs a C compiler

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/lockcheck/lockcheck/internal/explore"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
@@ -210,7 +210,7 @@ func (g agenda) repeatsInService(x story, d damage) bool {
 		return x.theme != overtake || !changes(g.plan.Requests[x.pair[0]].Steps[x.step].Call)
 	}
 	restarts := x.theme == replicas.Kill || x.theme == replicas.Terminate
-	return x.theme == d.theme || x.outlasts() && d.outlasts() || restarts && g.plan.Start > model.SlowStart && g.test.Budget == 0
+	return x.theme == d.theme || x.outlasts() && d.outlasts() || restarts && g.plan.Start > learn.SlowStart && g.test.Budget == 0
 }
 
 func (g agenda) repeatsInJob(x story, d damage) bool {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/explore"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/run"
@@ -17,11 +17,11 @@ import (
 
 // takeAll returns the stories of a service that starts slowly, and whose two requests call the API four times.
 func takeAll(budget time.Duration, found ...damage) (all []story, g agenda) {
-	var profile model.Profile
+	var profile learn.Profile
 	for n := range 4 {
-		profile.Steps = append(profile.Steps, model.Step{Call: &servicelog.Call{Server: servicelog.API, Role: servicelog.Writes, Number: n + 1}})
+		profile.Steps = append(profile.Steps, learn.Step{Call: &servicelog.Call{Server: servicelog.API, Role: servicelog.Writes, Number: n + 1}})
 	}
-	p := plan{Knowledge: model.Knowledge{Requests: []model.Profile{profile, profile}, Start: 10 * time.Second}, config: &program.Config{Service: program.Service{Requests: []string{"POST /"}}}}
+	p := plan{Knowledge: learn.Knowledge{Requests: []learn.Profile{profile, profile}, Start: 10 * time.Second}, config: &program.Config{Service: program.Service{Requests: []string{"POST /"}}}}
 	g = newAgenda(&explore.Test{Subjects: []run.Spec{{}}, Budget: budget}, p, reports.Grid{})
 	g.add(p.stories())
 	g.damage = found

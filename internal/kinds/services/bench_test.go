@@ -13,7 +13,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/explore"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/tour"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
@@ -114,9 +114,9 @@ func (*stopwatch) Recorded(replicas.Recording, []*tour.Exchange) {}
 
 func (*stopwatch) Replayed(int, tour.Sighting) {}
 
-func (*stopwatch) Learnt(model.Observation) {}
+func (*stopwatch) Learnt(learn.Observation) {}
 
-func (w *stopwatch) Played([]scenarios.Move, *model.Story, error) { *w = append(*w, time.Now()) }
+func (w *stopwatch) Played([]scenarios.Move, *learn.Story, error) { *w = append(*w, time.Now()) }
 
 // BenchmarkPolls plays the usual plan of a shop whose worker polls each second, and of one whose worker hardly waits. It
 // reports how many polls the first costs a story.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
@@ -26,7 +26,7 @@ func (p plan) most(like story) int {
 
 // isLarge reports whether the plan is for recorded requests with so many calls that one finding must do.
 func (p plan) isLarge() bool {
-	return p.config.Records() && slices.ContainsFunc(p.Requests, func(r model.Profile) bool { return len(r.All()) > model.ManyCalls })
+	return p.config.Records() && slices.ContainsFunc(p.Requests, func(r learn.Profile) bool { return len(r.All()) > learn.ManyCalls })
 }
 
 // mostOfMeeting gives each theme of a meeting some calls to spend, so that small requests get all their stories. It
@@ -38,7 +38,7 @@ func (p plan) mostOfMeeting(like story) int {
 	case overtake, queuedWork:
 		return max(fewestRaces, forRaces/calls)
 	case replicas.Terminate, replicas.Kill:
-		if p.Start > model.SlowStart {
+		if p.Start > learn.SlowStart {
 			return 0
 		}
 	}
@@ -85,7 +85,7 @@ func (p plan) mostOfSlow(like story, each, all time.Duration) int {
 // realWait returns the longest lease of a story that cannot be ended early, or 0.
 func (p plan) realWait(s story) time.Duration {
 	r := p.Requests[s.pair[0]]
-	if slices.ContainsFunc(r.Steps, func(step model.Step) bool { return step.Holds.InRow }) {
+	if slices.ContainsFunc(r.Steps, func(step learn.Step) bool { return step.Holds.InRow }) {
 		return r.Lease()
 	}
 	return 0

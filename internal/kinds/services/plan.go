@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/config/program"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
@@ -77,7 +77,7 @@ func holding(m scenarios.Move, c *servicelog.Call) scenarios.Move {
 
 // plan makes the stories of a program.
 type plan struct {
-	model.Knowledge
+	learn.Knowledge
 	config *program.Config
 	whole  bool // it keeps the stories that cannot differ from others; tests compare the two plans
 }
@@ -261,7 +261,7 @@ func (p plan) bursts(i, j int) (all []story) {
 	} else if i == j && p.config.Records() { // its last unit has a meeting of its own
 		casts = []string{"AB", "AA"}
 	} else if i == j {
-		casts = []string{"AB", "AA", "ABAB", strings.Repeat("AB", model.Burst/2)}
+		casts = []string{"AB", "AA", "ABAB", strings.Repeat("AB", learn.Burst/2)}
 	}
 	for _, cast := range casts {
 		s := story{theme: burst, pair: [2]int{i, j}, summary: fmt.Sprintf(p.config.Kind.Reword("%d requests at once"), len(cast))}
@@ -295,7 +295,7 @@ func (p plan) sequels(s story, log *servicelog.Log) (all []story) {
 		if c.Sent > held.HeldUntil || len(log.Requests) > 2 && c.Sent > log.Requests[2].Sent || c.Role == servicelog.Waits {
 			break
 		}
-		polls := c.Number > 1 && !slices.ContainsFunc(p.Requests[s.pair[1]].Steps, func(step model.Step) bool { return model.PlaceOf(step.Call) == model.PlaceOf(c) })
+		polls := c.Number > 1 && !slices.ContainsFunc(p.Requests[s.pair[1]].Steps, func(step learn.Step) bool { return learn.PlaceOf(step.Call) == learn.PlaceOf(c) })
 		if p.config.Kind.FindsWork() { // timers send calls too, and each of these stories takes seconds
 			polls = polls || !p.Requests[0].Has(c) || c.Polled || !changes(c) || isPreamble(c)
 		}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/record/schema"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
@@ -15,7 +15,7 @@ import (
 )
 
 // protectionOf lists what the calls of a request and the indexes of its tables do against a rival. It does not say that this is enough.
-func protectionOf(r model.Profile, tables schema.Tables) (all []string) {
+func protectionOf(r learn.Profile, tables schema.Tables) (all []string) {
 	for _, c := range r.Calls().With(servicelog.Locks, servicelog.Writes, servicelog.Begins, "") {
 		if text := protectionBy(c, r, tables); text != "" {
 			all = withNew(all, text)
@@ -25,7 +25,7 @@ func protectionOf(r model.Profile, tables schema.Tables) (all []string) {
 	return slices.Concat(slices.DeleteFunc(slices.Clone(all), func(text string) bool { return !isLock(text) }), slices.DeleteFunc(all, isLock))
 }
 
-func protectionBy(c *servicelog.Call, r model.Profile, tables schema.Tables) string {
+func protectionBy(c *servicelog.Call, r learn.Profile, tables schema.Tables) string {
 	first := cmp.Or(c.Objects...)
 	written := tables.Find(cmp.Or(c.Written...))
 	switch {

@@ -16,7 +16,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/explore"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/tour"
 	"github.com/lockcheck/lockcheck/internal/record"
@@ -34,16 +34,16 @@ type line struct {
 // ending is a story in a recording.
 type ending struct {
 	Moves                        []scenarios.Move
-	Story                        *model.Story
+	Story                        *learn.Story
 	Failure                      string `json:",omitempty"`
 	Inconclusive, Missed, NoRace bool   `json:",omitempty"`
 }
 
 var lineTypes = []any{
-	ending{}, testRun{}, replayed{}, model.Begin{}, model.Trace{}, model.Servers{}, model.Copies{}, model.Repeat{},
-	model.Idle{}, model.FirstTry{}, model.InTurn{}, model.Counters{}, model.Unlocked{}, model.Alone{}, model.Restarted{}, model.Apart{}, model.Deferred{}, model.Remembers{},
-	model.FirstRun{}, model.RunsInTurn{}, model.Advanced{},
-	model.NoItems{}, model.FirstItem{}, model.Joined{}, model.OneItem{}, model.SecondItem{}, model.Glimpse{}, model.Tick{},
+	ending{}, testRun{}, replayed{}, learn.Begin{}, learn.Trace{}, learn.Servers{}, learn.Copies{}, learn.Repeat{},
+	learn.Idle{}, learn.FirstTry{}, learn.InTurn{}, learn.Counters{}, learn.Unlocked{}, learn.Alone{}, learn.Restarted{}, learn.Apart{}, learn.Deferred{}, learn.Remembers{},
+	learn.FirstRun{}, learn.RunsInTurn{}, learn.Advanced{},
+	learn.NoItems{}, learn.FirstItem{}, learn.Joined{}, learn.OneItem{}, learn.SecondItem{}, learn.Glimpse{}, learn.Tick{},
 }
 
 // recorder is a replicas.Witness for one lane.
@@ -53,10 +53,10 @@ func (r *recorder) add(value any) {
 	r.lines = append(r.lines, line{reflect.TypeOf(value).Name(), record.Encode(value)})
 }
 
-func (r *recorder) Learnt(o model.Observation) { r.add(o) }
+func (r *recorder) Learnt(o learn.Observation) { r.add(o) }
 
-func (r *recorder) Played(moves []scenarios.Move, story *model.Story, failure error) {
-	e := ending{Moves: moves, Story: story, Inconclusive: record.IsInconclusive(failure), Missed: errors.Is(failure, model.ErrMissed)}
+func (r *recorder) Played(moves []scenarios.Move, story *learn.Story, failure error) {
+	e := ending{Moves: moves, Story: story, Inconclusive: record.IsInconclusive(failure), Missed: errors.Is(failure, learn.ErrMissed)}
 	if failure != nil {
 		e.Failure = failure.Error()
 		e.NoRace = errors.Is(failure, tour.ErrNoRace)
@@ -114,29 +114,29 @@ type rerun struct {
 
 type retold struct {
 	moves     []scenarios.Move
-	judgement *model.Judgement // nil if the story sent no request
+	judgement *learn.Judgement // nil if the story sent no request
 	failure   error
 	result    replicas.Result
 }
 
 func newRerun(test *explore.Test, recording []any) *rerun {
 	r, config := &rerun{test: test}, test.Subjects[0].Program
-	m, complete := model.New(config, strings.Clone), false
+	m, complete := learn.New(config, strings.Clone), false
 	itinerary := itineraryOf(config, recording)
 	var refusal error // by the model, since the last story
 	for _, value := range recording {
-		if _, begins := value.(model.Begin); begins {
+		if _, begins := value.(learn.Begin); begins {
 			complete, refusal = false, nil
 		}
-		if _, refreshes := value.(model.Remembers); refreshes {
+		if _, refreshes := value.(learn.Remembers); refreshes {
 			refusal = nil
 			if n := len(r.stories); n > 0 && complete { // the player repeats the last story
-				r.stories[n-1].failure, r.stories[n-1].result.Missed = model.Missed("%s", value.(model.Remembers).Difference), true
+				r.stories[n-1].failure, r.stories[n-1].result.Missed = learn.Missed("%s", value.(learn.Remembers).Difference), true
 			}
 		}
-		if o, ok := value.(model.Observation); ok && refusal == nil {
+		if o, ok := value.(learn.Observation); ok && refusal == nil {
 			refusal = m.Learn(o)
-			_, last := o.(model.Copies)
+			_, last := o.(learn.Copies)
 			complete = complete || last && refusal == nil
 		} else if e, ok := value.(ending); ok {
 			x := retold{moves: e.Moves, failure: cmp.Or(refusal, e.failure())}
@@ -147,7 +147,7 @@ func newRerun(test *explore.Test, recording []any) *rerun {
 				judgement, doubt := m.Judge(e.Story)
 				x.judgement, x.failure = judgement, cmp.Or(x.failure, doubt)
 			}
-			if x.result = (replicas.Result{Knowledge: m.Knowledge, Notes: m.Notes(), Missed: errors.Is(x.failure, model.ErrMissed)}); !complete {
+			if x.result = (replicas.Result{Knowledge: m.Knowledge, Notes: m.Notes(), Missed: errors.Is(x.failure, learn.ErrMissed)}); !complete {
 				x.result.Unlearnt = x.failure
 			}
 			x.result.Failure = x.failure
@@ -166,7 +166,7 @@ func (e ending) failure() error {
 	case e.NoRace:
 		return tour.ErrNoRace
 	case e.Missed:
-		return model.Missed("%s", strings.TrimPrefix(e.Failure, model.ErrMissed.Error()+": "))
+		return learn.Missed("%s", strings.TrimPrefix(e.Failure, learn.ErrMissed.Error()+": "))
 	case e.Inconclusive:
 		return record.Inconclusive(errors.New(e.Failure))
 	case e.Failure != "":

@@ -17,7 +17,7 @@ import (
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/explore"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
@@ -61,7 +61,7 @@ type search struct {
 	takeover time.Duration // see replicas.Pace
 	missed   map[*explore.Trial]bool
 	probes   map[string]probe // by keyOf
-	relearnt *model.Knowledge // the player has found a further timer, which the plan does not know; otherwise nil
+	relearnt *learn.Knowledge // the player has found a further timer, which the plan does not know; otherwise nil
 }
 
 func newSearch(t *explore.Test) *search {

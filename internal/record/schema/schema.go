@@ -22,9 +22,12 @@ type Reference struct {
 }
 
 // Same reports whether two spellings name the same table or column. It disregards quotes, case and the schema.
-func Same(a, b string) bool {
-	bare := func(name string) string { return strings.Trim(name[strings.LastIndex(name, ".")+1:], `"`) }
-	return strings.EqualFold(bare(a), bare(b))
+func Same(a, b string) bool { return a == b || Fold(a) == Fold(b) }
+
+// Fold returns the spelling in which names of SQL are compared: `public."Accounts"` becomes accounts.
+func Fold(name string) string {
+unqualified := name[strings.LastIndex(name, ".")+1:]
+return strings.ToLower(strings.Trim(unqualified, `"`))
 }
 
 // Column returns the table's spelling of a column, or "" if the table has no such column.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockcheck/lockcheck/internal/record/schema"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
@@ -128,7 +129,15 @@ func (c *Call) Affects(other *Call) bool {
 func (c *Call) meets(names []string, other *Call) bool {
 	isBlank := func(c *Call) bool { return c.Objects == nil && c.Does.Any(fact.Unknown) }
 	return c.Server == other.Server && (c.Objects == nil && other.Objects == nil || isBlank(c) || isBlank(other) ||
-		slices.ContainsFunc(names, func(name string) bool { return slices.Contains(other.Objects, name) }))
+		slices.ContainsFunc(names, other.Uses))
+}
+
+// Uses reports whether the call names a table or a key. Tables may differ in case and schema, but keys must be equal.
+func (c *Call) Uses(name string) bool {
+	if !c.IsSQL() {
+		return slices.Contains(c.Objects, name)
+	}
+	return slices.ContainsFunc(c.Objects, func(table string) bool { return schema.Same(table, name) })
 }
 
 // MayShare is like Shares, but it is also true if a call may touch more than it names.

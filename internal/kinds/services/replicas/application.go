@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/config/request"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/tour"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
@@ -131,7 +131,7 @@ func (a *application) enter(f found) {
 	a.fail(err)
 	a.revive()
 	a.forgetUnasked() // the late work of other requests is unknown to the new model
-	begin := model.Begin{}
+	begin := learn.Begin{}
 	a.sender.requests, a.sender.usual, a.repeated = nil, 0, time.Time{}
 	for _, e := range f.Requests {
 		a.sender.requests = append(a.sender.requests, e.Request(e.Path))
@@ -162,7 +162,7 @@ func (a *application) meet(name string) {
 		a.err = nil
 		a.tryCasts(a.Meetings[i], name)
 	}
-	if isObstacle() && a.seen.Start < model.SlowStart && a.restarted < mostRestarts {
+	if isObstacle() && a.seen.Start < learn.SlowStart && a.restarted < mostRestarts {
 		a.err = nil
 		a.restarted++
 		a.stopCopies()

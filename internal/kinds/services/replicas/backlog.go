@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 )
 
@@ -173,7 +173,7 @@ func (s *session) deferring(order []int, waiting int) {
 	if s.restore(everything); s.failed() {
 		return
 	}
-	o, since := model.Deferred{Waiting: waiting}, int64(0)
+	o, since := learn.Deferred{Waiting: waiting}, int64(0)
 	var flights []*flight
 	for n, i := range order {
 		to := s.copies[n%2]

@@ -10,8 +10,8 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/config/request"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn/normalize"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 	"github.com/lockcheck/lockcheck/internal/sys/shell"
 )
@@ -103,7 +103,7 @@ func (s *session) prepare() {
 			break
 		}
 		f := s.askWhenReady(0, r, s.a)
-		maps.Copy(s.sender.prepared, outcome.Fields(cmp.Or(f.response.Final, f.Reply.Body)))
+		maps.Copy(s.sender.prepared, normalize.Fields(cmp.Or(f.response.Final, f.Reply.Body)))
 		for _, m := range assignment.FindAllStringSubmatch(f.Reply.Body, -1) {
 			if words, ok := shell.Split(m[2]); ok && len(words) == 1 && strings.IndexAny(m[2], `"'`) == 0 {
 				m[2] = words[0]
@@ -122,8 +122,8 @@ func (s *session) prepare() {
 }
 
 // beginning returns the first observation of a service, which names its requests.
-func (s *session) beginning(fresh bool) model.Begin {
-	o := model.Begin{Fresh: fresh}
+func (s *session) beginning(fresh bool) learn.Begin {
+	o := learn.Begin{Fresh: fresh}
 	for _, r := range s.sender.requests {
 		o.Titles, o.Operations = append(o.Titles, s.rig.Secrets().HideScript(r.Title())), append(o.Operations, s.rig.Hide(r.Operation()))
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/lockcheck/lockcheck/internal/config/compose"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/process"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/watch"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/watch"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/stack"
 	"github.com/lockcheck/lockcheck/internal/stage"
@@ -110,7 +110,7 @@ func (c *containers) awaitStart(r *replica, signs startSigns) {
 // If the container has exited with status 0, endOf appends advice to that message.
 func (c *containers) endOf(x *process.Process, advice string) error {
 	_, _ = x.Wait(c.ctx) // x.Err has the status
-	return fmt.Errorf("has ended with %w", cmp.Or(x.Err(), errors.New(model.Succeeded+advice)))
+	return fmt.Errorf("has ended with %w", cmp.Or(x.Err(), errors.New(learn.Succeeded+advice)))
 }
 
 // lackOf says why a copy is not ready yet, as the end of a sentence about it. It returns nil for a ready copy.

@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/rig"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/traffic"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 )
 
 // Names of the copies of the program under test.
-const First, Second = model.First, model.Second
+const First, Second = learn.First, learn.Second
 
 // replica is a copy in a session.
 type replica struct {

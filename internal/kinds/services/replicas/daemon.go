@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/traffic"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -23,7 +23,7 @@ func (d *daemon) send(context.Context, *flight) error {
 
 // launchAlone runs the set-up and starts the first copy.
 func (d *daemon) launchAlone(title string) {
-	d.learn(model.Begin{Titles: []string{title}})
+	d.learn(learn.Begin{Titles: []string{title}})
 	d.traffic.FollowPolls()
 	d.setUp()
 	if d.Config.Invariant == "" { // nothing else would look at the files that the copies write

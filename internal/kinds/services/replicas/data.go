@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn/normalize"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 )
@@ -27,14 +27,14 @@ func (s *session) knowsServers() bool {
 
 // observeServers tells the model what the copies could reach.
 func (s *session) observeServers() {
-	var o model.Servers
+	var o learn.Servers
 	for _, e := range s.rig.Stage.Endpoints() {
-		o.Started = append(o.Started, model.Server{Name: e.Name, Software: e.Software, Readable: contents.Readable(e)})
+		o.Started = append(o.Started, learn.Server{Name: e.Name, Software: e.Software, Readable: contents.Readable(e)})
 	}
 	known := slices.Concat(s.rig.Stage.Servers(), []string{servicelog.API}, namesOf(s.copies))
 	for _, c := range s.model.Steps() {
 		if !slices.Contains(known, c.Server) {
-			known, o.Others = append(known, c.Server), append(o.Others, model.Server{Name: c.Server, MayHaveData: s.site.isDatabase(c.Server)})
+			known, o.Others = append(known, c.Server), append(o.Others, learn.Server{Name: c.Server, MayHaveData: s.site.isDatabase(c.Server)})
 		}
 	}
 	s.learn(o)
@@ -47,7 +47,7 @@ func (s *session) readSchema() {
 }
 
 // changes returns what has changed in the stores since their mark, and the calls of the outside API.
-func (s *session) changes() outcome.Changes {
+func (s *session) changes() normalize.Changes {
 	if s.failed() || s.data == nil {
 		return nil
 	}
@@ -56,8 +56,8 @@ func (s *session) changes() outcome.Changes {
 	return slices.Concat(all, s.api.Calls()) // it has no spare room, and the model keeps many such lists
 }
 
-func (s *session) state() outcome.State {
-	return outcome.State{Changes: s.changes(), Time: time.Now(), Age: time.Since(s.restored)}
+func (s *session) state() normalize.State {
+	return normalize.State{Changes: s.changes(), Time: time.Now(), Age: time.Since(s.restored)}
 }
 
 // prove makes sure that the stores show all changes from now on, and reports whether they had not.
@@ -74,8 +74,8 @@ func (s *session) prove() (missed bool) {
 func (s *session) calls() servicelog.Calls { return s.model.Interpret(s.traffic.Calls(false)) }
 
 // snapshot returns what has happened since the last restore, given the requests, which must have landed.
-func (s *session) snapshot(flights ...*flight) model.Run {
-	run := model.Run{Requests: requestsOf(flights), State: s.state(), Calls: s.traffic.Calls(true)}
+func (s *session) snapshot(flights ...*flight) learn.Run {
+	run := learn.Run{Requests: requestsOf(flights), State: s.state(), Calls: s.traffic.Calls(true)}
 	s.timers.noteRun(run.Calls)
 	return run
 }

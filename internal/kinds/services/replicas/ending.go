@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/watch"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/traffic"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/watch"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn/normalize"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
@@ -135,7 +135,7 @@ func (service) end(t *story) {
 	if t.outage != nil {
 		answered := t.log.Calls.Of(Second).Where(func(c *servicelog.Call) bool { return c.Sent < resumed && c.Answered != 0 && !c.Failed })
 		if len(answered) == 0 && t.log.Explained() {
-			t.fail(model.Missed("%s reached no server after the %s", Second, t.outage.Kind))
+			t.fail(learn.Missed("%s reached no server after the %s", Second, t.outage.Kind))
 		}
 		t.Judged, t.TriedLater = finished, t.Stuck != ""
 		return
@@ -195,7 +195,7 @@ func (t *story) repeatSerially(times int) {
 	for range times {
 		t.restore(everything)
 		for _, run := range t.inTurn(t.b, order...) {
-			t.learn(model.Repeat{Run: run})
+			t.learn(learn.Repeat{Run: run})
 		}
 		slices.Reverse(order)
 	}
@@ -215,7 +215,7 @@ func (t *story) tryLater() {
 		case t.failed():
 		case f.Outcome == servicelog.Done && !locked && t.skipsWork():
 		case f.Outcome == servicelog.Done && !locked:
-			t.learn(model.Repeat{Run: t.snapshot(f)})
+			t.learn(learn.Repeat{Run: t.snapshot(f)})
 		case to == t.a && faulted:
 			t.retire("a later request gets " + t.describe(f))
 		case locked || f.Outcome == servicelog.Unknown:
@@ -238,8 +238,8 @@ func (t *story) later(to *replica) (f *flight, locked bool) {
 		left, unknownLease := false, t.model.Unreadable && t.Interrupted
 		t.restoreFor([]*replica{to}, func(c contents.Change) bool {
 			lock := t.model.Filter.Leftover(c)
-			stays := lock != outcome.NoLock && (lock != outcome.Leased || t.fault() == "")
-			left, unknownLease = left || stays, unknownLease || lock == outcome.Stamped && t.Interrupted
+			stays := lock != normalize.NoLock && (lock != normalize.Leased || t.fault() == "")
+			left, unknownLease = left || stays, unknownLease || lock == normalize.Stamped && t.Interrupted
 			return !stays
 		})
 		if f = t.dispatch(i, t.sender.requests[i], to); t.skipsWork() {

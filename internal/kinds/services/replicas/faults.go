@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/traffic"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn/normalize"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/stage"
@@ -43,7 +43,7 @@ func (t *story) outlast(how string) {
 	t.watch.Settle(0)
 	lease := t.model.Filter.Lease(t.state())
 	if lease.Left == 0 && t.Config.TTL > 0 {
-		lease = outcome.Lease{Left: t.Config.TTL*5/4 + second/2, InRow: true} // servers look for expired sessions only now and then
+		lease = normalize.Lease{Left: t.Config.TTL*5/4 + second/2, InRow: true} // servers look for expired sessions only now and then
 	}
 	switch {
 	case t.Hurry && !lease.InRow:
@@ -78,7 +78,7 @@ func (t *story) heal(f *stage.Fault) {
 func (t *story) endConnection(place scenarios.Message) {
 	sent, kind := t.traffic.Sent(First, at(place)), worklog.Reset
 	if len(sent) == 0 {
-		t.fail(model.Missed("%s did not send %s", First, place.Command))
+		t.fail(learn.Missed("%s did not send %s", First, place.Command))
 		return
 	}
 	if place.From != "" {
@@ -96,7 +96,7 @@ func (t *story) endConnection(place scenarios.Message) {
 func (t *story) heldAPICall(fault string) *traffic.Call {
 	held := t.traffic.Held(First)
 	if len(held) == 0 || held[0].Server != servicelog.API {
-		t.fail(model.Missed("%s is not held back at a call to the API", First))
+		t.fail(learn.Missed("%s is not held back at a call to the API", First))
 		return nil
 	}
 	t.note(fault)

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 )
@@ -31,7 +31,7 @@ func (s service) watchIdle(spans ...time.Duration) {
 func (s service) lookAtIdle(wait func()) {
 	s.beginIdle()
 	wait()
-	s.idle = model.Idle{Run: s.snapshot()}
+	s.idle = learn.Idle{Run: s.snapshot()}
 	s.traffic.MarkBackground(func(*servicelog.Call) bool { return true })
 	s.learn(s.idle)
 	s.site.findBypass(s.a)
@@ -87,12 +87,12 @@ func (s service) tryFirst(i int) {
 	if s.watch.Await(s.Config.Lingering()-s.watch.Since(f.Answered), func() bool { return len(s.calls()) > seen }) {
 		first = s.confirmLateWork(f, first)
 	}
-	s.learn(model.FirstTry{Run: first})
+	s.learn(learn.FirstTry{Run: first})
 	s.checkInvariant("the request " + title + " alone")
 }
 
 // afterSilence returns the run of a request when the copies have been silent for some time, or for a poll of what it wrote.
-func (s service) afterSilence(f *flight, quiet time.Duration) model.Run {
+func (s service) afterSilence(f *flight, quiet time.Duration) learn.Run {
 	s.awaitUnknownWork(quiet)
 	s.prove()
 	return s.snapshot(f)
@@ -120,7 +120,7 @@ func (s *session) awaitUnknownWork(quiet time.Duration) {
 
 // awaitPolls waits until each poll that looks at the changes of a run has come, for at most some time. It returns one that
 // has not come, or nil.
-func (s *session) awaitPolls(run model.Run, limit time.Duration) (missing *servicelog.Call) {
+func (s *session) awaitPolls(run learn.Run, limit time.Duration) (missing *servicelog.Call) {
 	s.watch.Await(limit, func() bool {
 		run.Calls = s.traffic.Calls(true)
 		missing = s.model.Unpolled(run)
@@ -130,7 +130,7 @@ func (s *session) awaitPolls(run model.Run, limit time.Duration) (missing *servi
 }
 
 // afterIdle watches the idle copies for some spans, and then sends a request again. It returns what afterSilence does.
-func (s service) afterIdle(f *flight, quiet time.Duration, spans ...time.Duration) (*flight, model.Run) {
+func (s service) afterIdle(f *flight, quiet time.Duration, spans ...time.Duration) (*flight, learn.Run) {
 	s.restore(everything)
 	s.do(func() { s.watchIdle(spans...) })
 	s.restore(everything)
@@ -140,7 +140,7 @@ func (s service) afterIdle(f *flight, quiet time.Duration, spans ...time.Duratio
 
 // confirmLateWork finds out whether the calls that came seconds after an answer belong to the request, or to a rare timer.
 // Its work comes again with the next request, but not without one. It returns the first try with that work, or else early.
-func (s service) confirmLateWork(f *flight, early model.Run) model.Run {
+func (s service) confirmLateWork(f *flight, early learn.Run) learn.Run {
 	since, long := int64(0), s.Config.Lingering()
 	if last := s.model.Interpret(early.Calls).Last(); last != nil {
 		since = last.Sent

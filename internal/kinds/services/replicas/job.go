@@ -10,7 +10,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/config/request"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
@@ -54,7 +54,7 @@ func (j job) checkAlone(f *flight, nth int) {
 
 func (j job) experiment() {
 	j.sender.requests = []request.Request{{}}
-	if j.learn(model.Begin{Titles: []string{"starts"}}); j.Config.Invariant != "" && j.Config.ByWork() && !j.knowsServers() {
+	if j.learn(learn.Begin{Titles: []string{"starts"}}); j.Config.Invariant != "" && j.Config.ByWork() && !j.knowsServers() {
 		j.doubt("lockcheck cannot read all its servers")
 	}
 	open := contents.OpenWhole
@@ -67,33 +67,33 @@ func (j job) experiment() {
 
 func (j job) tryFirstRun() {
 	first := j.alone(0)
-	if r := first.Requests[0]; r.Status != model.Succeeded {
+	if r := first.Requests[0]; r.Status != learn.Succeeded {
 		j.fail(fmt.Errorf("the program fails without a second copy: %s", r.Reply.Said))
 	}
 	j.checkInvariant("one run")
-	j.learn(model.FirstRun{Run: first})
+	j.learn(learn.FirstRun{Run: first})
 }
 
 func (j job) runInTurn() {
 	j.a.Forks, j.b.Forks = j.seen.HasChildren, j.seen.HasChildren
 	j.restore(everything)
-	many := j.inTurn(j.b, make([]int, model.MostRuns)...)
+	many := j.inTurn(j.b, make([]int, learn.MostRuns)...)
 	j.checkInvariant("several runs in turn")
 	j.restore(everything)
-	j.learn(model.RunsInTurn{Many: many, Two: j.inTurn(j.a, 0, 0)})
+	j.learn(learn.RunsInTurn{Many: many, Two: j.inTurn(j.a, 0, 0)})
 }
 
 // advanceNumbers lets the sequences and counters begin elsewhere.
 func (j job) advanceNumbers() {
-	advanced := func(counters ...contents.Change) model.Run {
+	advanced := func(counters ...contents.Change) learn.Run {
 		j.restore(everything)
 		j.do(func() { j.fail(j.data.Advance(j.ctx, counters...)) })
 		return j.inTurn(j.a, 0)[0]
 	}
-	o := model.Advanced{Run: advanced()}
+	o := learn.Advanced{Run: advanced()}
 	for _, c := range j.model.Filter.Counters(j.model.Serial(0).State) {
 		if slices.Contains(c.Key, contents.KeyColumn) { // only a key can be moved
-			o.Shifted = append(o.Shifted, model.Shifted{Run: advanced(c), Counter: c})
+			o.Shifted = append(o.Shifted, learn.Shifted{Run: advanced(c), Counter: c})
 		}
 	}
 	j.learn(o)
@@ -117,7 +117,7 @@ func (j job) end(t *story) {
 		case <-time.After(2*second + 10*j.model.Requests[0].Took):
 		}
 	}
-	early := !t.Interrupted && !slices.ContainsFunc(t.flights, func(f *flight) bool { return f.Status != model.Succeeded }) && t.read()
+	early := !t.Interrupted && !slices.ContainsFunc(t.flights, func(f *flight) bool { return f.Status != learn.Succeeded }) && t.read()
 	stuck, tried := true, true
 	if t.Stuck == "" {
 		stuck, tried = j.runLater(t, early)
@@ -152,7 +152,7 @@ func (j job) runLater(t *story, damaged bool) (stuck, tried bool) {
 		if !stuck {
 			j.noteTakeover(t)
 			// A run that skips its work may not show that, and the invariant may need the work.
-			last = damaged || !t.read() || !t.Interrupted || j.Config.TTL == 0 || len(t.flights) == model.MostRuns || last
+			last = damaged || !t.read() || !t.Interrupted || j.Config.TTL == 0 || len(t.flights) == learn.MostRuns || last
 		}
 		if last {
 			break
@@ -176,11 +176,11 @@ func (j job) sendLater(t *story, damaged bool) *flight {
 }
 
 // hasRoomForExtraRun reports whether an extra run and the final run both fit into the story.
-func (t *story) hasRoomForExtraRun() bool { return len(t.flights)+2 <= model.MostRuns }
+func (t *story) hasRoomForExtraRun() bool { return len(t.flights)+2 <= learn.MostRuns }
 
 // noteTakeover notes the end of the first run that has succeeded after a fault, unless a lease was ended early.
 func (j job) noteTakeover(t *story) {
-	if !t.Interrupted || slices.ContainsFunc(j.model.Requests[0].Steps, func(s model.Step) bool { return s.Holds.Left > 0 && !s.Holds.InRow }) {
+	if !t.Interrupted || slices.ContainsFunc(j.model.Requests[0].Steps, func(s learn.Step) bool { return s.Holds.Left > 0 && !s.Holds.InRow }) {
 		return
 	}
 	if i := slices.IndexFunc(t.flights, func(f *flight) bool { return f.to == j.b && f.Outcome == servicelog.Done }); i >= 0 {

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/process"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/origin"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/traffic"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/explain/callsite"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/sys/logfile"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol"
@@ -30,14 +30,14 @@ type Blamed struct {
 // A story must have been played.
 func (p *Player) Locate(ctx context.Context, calls ...Blamed) []servicelog.Origin {
 	s := p.session
-	suspects, provoked := make([]origin.Suspect, len(calls)), false
+	suspects, provoked := make([]callsite.Suspect, len(calls)), false
 	for i, c := range calls {
 		if suspects[i].Call = c.Call; c.Origin == "" && p.CanPlay() && s.model.Requests[c.Request].Has(c.Call) {
-			sender := sentBy{s.model.Requests[c.Request].Title, model.PlaceOf(c.Call), c.Form}
+			sender := sentBy{s.model.Requests[c.Request].Title, learn.PlaceOf(c.Call), c.Form}
 			if _, known := s.provoked[sender]; !known {
 				s.trouble = trouble{ctx: ctx}
 				s.provoked[sender], provoked = newStory(s, Pace{}, nil).provoke(c), true
-				s.spent = s.failed() && !errors.Is(s.err, model.ErrMissed)
+				s.spent = s.failed() && !errors.Is(s.err, learn.ErrMissed)
 			}
 			suspects[i].Output = s.provoked[sender]
 		}
@@ -50,10 +50,10 @@ func (p *Player) Locate(ctx context.Context, calls ...Blamed) []servicelog.Origi
 		}
 		return text, local
 	}
-	origins := (&origin.Checkout{Folders: s.site.folders(), Open: open, Hide: s.rig.Hide}).Locate(suspects...)
-	if provoked && s.Config.Records() && s.seen.Start > model.SlowStart && s.a.Runs() { // an application may have dozens of findings
+	origins := (&callsite.Checkout{Folders: s.site.folders(), Open: open, Hide: s.rig.Hide}).Locate(suspects...)
+	if provoked && s.Config.Records() && s.seen.Start > learn.SlowStart && s.a.Runs() { // an application may have dozens of findings
 		s.trouble = trouble{ctx: ctx}
-		s.learn(model.Repeat{Run: s.alone(0)})
+		s.learn(learn.Repeat{Run: s.alone(0)})
 		provoked = s.failed()
 	}
 	// A worker may have left its item anywhere, so only new servers are safe.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/lockcheck/lockcheck/backends"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/tour"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
@@ -17,26 +17,26 @@ import (
 // studyCast is service.study for the requests of a meeting, in the data that is now the mark.
 func (a *application) studyCast(c found, withFaults bool) {
 	isOwnData := c.data == a.points[c.Requests[0].Place()]
-	tries := make([]model.Run, len(c.Requests))
+	tries := make([]learn.Run, len(c.Requests))
 	for i, e := range slices.Backward(c.Requests) { // the second request fails more often, so trying it first saves time
 		a.do(func() { tries[i] = a.tryRecorded(i, e, i > 0 || !isOwnData) })
 	}
 	for _, try := range tries {
-		a.learn(model.FirstTry{Run: try})
+		a.learn(learn.FirstTry{Run: try})
 	}
-	var runs []model.Run
+	var runs []learn.Run
 	inTurn := func(first *replica, order ...int) {
 		a.do(func() { a.restore(everything) }, func() { runs = append(runs, a.inTurn(first, order...)...) })
 	}
 	isPair := len(c.Requests) > 1
 	if isPair && !withFaults {
 		inTurn(a.a, 0, 1)
-		if inTurn(a.b, 1, 0); !a.failed() && model.Independent(a.Config, a.idle, tries, runs) {
+		if inTurn(a.b, 1, 0); !a.failed() && learn.Independent(a.Config, a.idle, tries, runs) {
 			a.fail(errIndependent)
 		}
 	}
 	a.eachRequest(a.trace)
-	isLarge := len(a.model.Interpret(tries[0].Calls)) > model.ManyCalls
+	isLarge := len(a.model.Interpret(tries[0].Calls)) > learn.ManyCalls
 	switch {
 	case withFaults:
 		a.do(func() { runs = a.pairs().Runs })
@@ -53,17 +53,17 @@ func (a *application) studyCast(c found, withFaults bool) {
 	if a.checkInvariant("requests that did not overlap"); a.prove() {
 		a.fail(errUnfollowed)
 	}
-	a.learn(model.InTurn{Runs: runs})
+	a.learn(learn.InTurn{Runs: runs})
 	a.eachRequest(a.restartIfDrifting, a.shiftCounters, a.removeUnreleased, func(i int) {
-		alone := slices.IndexFunc(runs, func(r model.Run) bool { return slices.Equal(r.Order(), []int{i}) && r.Requests[0].Copy == First })
-		a.learn(model.Alone{Run: runs[alone]})
+		alone := slices.IndexFunc(runs, func(r learn.Run) bool { return slices.Equal(r.Order(), []int{i}) && r.Requests[0].Copy == First })
+		a.learn(learn.Alone{Run: runs[alone]})
 	})
 	a.do(a.runDeferred)
 	// A request that only renews a timestamp cannot race. One that uses another store may have its effect there.
 	isRead := func(c *servicelog.Call) bool {
 		return slices.ContainsFunc(a.rig.Stage.Endpoints(), func(e backends.Endpoint) bool { return e.Name == c.Server && contents.Known(e) })
 	}
-	if errors.Is(a.err, model.ErrNoEffect) && a.seen.Unread == nil && len(a.model.Steps().Where(isRead)) == len(a.model.Steps()) {
+	if errors.Is(a.err, learn.ErrNoEffect) && a.seen.Unread == nil && len(a.model.Steps().Where(isRead)) == len(a.model.Steps()) {
 		a.err = tour.ErrNoRace
 	}
 	if a.seen.ProcessLock = false; !isPair && !isLarge {
@@ -78,7 +78,7 @@ func (a *application) studyCast(c found, withFaults bool) {
 var errUnfollowed = errors.New("the requests change data without a notification or a trigger")
 
 // sendAlone sends a recorded request to the first copy, and waits for the work that follows its answer.
-func (a *application) sendAlone(i int, e *tour.Exchange) (*flight, model.Run) {
+func (a *application) sendAlone(i int, e *tour.Exchange) (*flight, learn.Run) {
 	f := a.land(a.dispatch(i, a.sender.requests[i], a.a), a.Config.Timeout)
 	if pause := e.Kind().Pause; pause > 0 {
 		a.awaitUnknownWork(moment + pause*3/2)
@@ -88,7 +88,7 @@ func (a *application) sendAlone(i int, e *tour.Exchange) (*flight, model.Run) {
 
 // tryRecorded returns the first try of a request. It ends the meeting unless the request does its work.
 // In foreign data, which is not that of the tests, a failure only shows that the requests cannot meet there.
-func (a *application) tryRecorded(i int, e *tour.Exchange, foreign bool) model.Run {
+func (a *application) tryRecorded(i int, e *tour.Exchange, foreign bool) learn.Run {
 	a.restore(everything)
 	f, run := a.sendAlone(i, e)
 	calls := a.model.Interpret(run.Calls)

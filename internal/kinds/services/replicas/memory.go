@@ -3,36 +3,36 @@ package replicas
 import (
 	"errors"
 
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 )
 
 // This file deals with the state in the processes of a service, which no restore reaches.
 
 // mayRefresh reports whether serial runs have disagreed, and whether new copies for each run are worth a try.
 func (s *session) mayRefresh() bool {
-	return model.DifferenceIn(s.err) != "" && s.Config.IsService() && !s.Config.Records() && !s.fresh && s.seen.Start < model.SlowStart
+	return learn.DifferenceIn(s.err) != "" && s.Config.IsService() && !s.Config.Records() && !s.fresh && s.seen.Start < learn.SlowStart
 }
 
 // refresh takes back the disagreement that mayRefresh has seen, and returns it. Each run then gets new copies.
 func (s *session) refresh() (difference string) {
-	difference = model.DifferenceIn(s.err)
+	difference = learn.DifferenceIn(s.err)
 	s.fresh, s.err = true, nil
-	s.learn(model.Remembers{Difference: difference})
+	s.learn(learn.Remembers{Difference: difference})
 	return difference
 }
 
 // suspectMemory lets a story be played again on new copies, if its request no longer does what it did at first.
 // A rate limit may begin that late, and keep the request from the call that the story waits for.
 func (s *session) suspectMemory(i int) {
-	if missed := s.err; errors.Is(missed, model.ErrMissed) && s.Config.IsService() && !s.fresh && !s.spent && s.a.Runs() {
+	if missed := s.err; errors.Is(missed, learn.ErrMissed) && s.Config.IsService() && !s.fresh && !s.spent && s.a.Runs() {
 		s.err = nil
-		s.learn(model.Repeat{Run: s.alone(i)})
+		s.learn(learn.Repeat{Run: s.alone(i)})
 		if isObstacle := s.Config.Records() && s.failed(); !isObstacle && !s.mayRefresh() {
 			s.err = missed
 		}
 	}
 	if s.mayRefresh() {
-		s.fail(model.Missed("%s", s.refresh()))
+		s.fail(learn.Missed("%s", s.refresh()))
 	}
 }
 
@@ -40,7 +40,7 @@ func (s *session) suspectMemory(i int) {
 func (s service) restartIfDrifting(i int) {
 	if s.model.Drifts(i) {
 		s.do(func() { s.restore(everything) }, func() { s.launch(s.a) }, func() { s.fail(s.data.Mark(s.ctx)) })
-		s.learn(model.Restarted{Run: s.alone(i)})
+		s.learn(learn.Restarted{Run: s.alone(i)})
 		s.warm(s.a)
 	}
 }
@@ -50,5 +50,5 @@ func (s service) tryApart(i int) {
 	s.restore(everything)
 	first := s.ask(i, s.a, s.Config.Timeout)
 	s.endLeases()
-	s.learn(model.Apart{Run: s.snapshot(first, s.ask(i, s.b, s.Config.Timeout))})
+	s.learn(learn.Apart{Run: s.snapshot(first, s.ask(i, s.b, s.Config.Timeout))})
 }

@@ -1,5 +1,5 @@
 // Package replicas plays stories with two copies of a service, a job, a worker or a scheduler. It keeps the servers
-// from story to story, and restores their data. It only experiments and observes: package model draws the conclusions.
+// from story to story, and restores their data. It only experiments and observes: package learn draws the conclusions.
 package replicas
 
 import (
@@ -12,7 +12,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/config/program"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/tour"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
@@ -39,13 +39,13 @@ type Setting struct {
 
 // Witness gets everything that a player passes to its model, in order.
 type Witness interface {
-	Learnt(model.Observation)
+	Learnt(learn.Observation)
 	// Recorded gets the requests of an application's tests, and Replayed each of them that is sent again alone.
 	Recorded(Recording, []*tour.Exchange)
 	Replayed(index int, s tour.Sighting)
 	// Played gets each story, which is nil if it sent no request. failure is nil if the story has reached its
 	// end, or if the model has stopped it.
-	Played(moves []scenarios.Move, story *model.Story, failure error)
+	Played(moves []scenarios.Move, story *learn.Story, failure error)
 }
 
 // Pace has the settings that may change from story to story.
@@ -107,7 +107,7 @@ func (p *Player) Play(ctx context.Context, on *stage.Stage, sc *scenarios.Scenar
 		s.forgetUnasked()
 	}
 	if observed != nil && s.learnTimer() { // that timer may have worked during the story
-		s.fail(model.Missed("%v", errTimer))
+		s.fail(learn.Missed("%v", errTimer))
 	}
 	s.conclude(sc.Moves, observed)
 	if p.Inquiry != nil {
@@ -141,10 +141,10 @@ func (p *Player) CanPlay() bool {
 
 // Result is what a player knows after a story.
 type Result struct {
-	model.Knowledge
-	Notes    []string // see [model.Model.Notes]
+	learn.Knowledge
+	Notes    []string // see [learn.Model.Notes]
 	Unlearnt error    // why there is no model, or nil
-	Missed   bool     // see [model.ErrMissed]
+	Missed   bool     // see [learn.ErrMissed]
 	Failure  error    // why the story has not reached its end, or nil
 	Logs     Logs     // only if there is no model, or before the first meeting
 	// Itinerary is the zero value unless the requests are recorded.
@@ -154,7 +154,7 @@ type Result struct {
 // Result returns the result of the last story.
 func (p *Player) Result() Result {
 	s := p.session
-	r := Result{Knowledge: s.model.Knowledge, Notes: s.model.Notes(), Unlearnt: s.masked(s.unlearnt), Missed: errors.Is(s.err, model.ErrMissed)}
+	r := Result{Knowledge: s.model.Knowledge, Notes: s.model.Notes(), Unlearnt: s.masked(s.unlearnt), Missed: errors.Is(s.err, learn.ErrMissed)}
 	app, records := s.driver.(*application)
 	if r.Failure = s.masked(s.err); records {
 		r.Itinerary, r.Unread = app.Itinerary, slices.Concat(r.Unread, app.unread())

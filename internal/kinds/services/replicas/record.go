@@ -13,8 +13,8 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/config/request"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/front"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/record/httpproxy"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/tour"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
@@ -69,7 +69,7 @@ type callSort struct {
 // openFront opens the port for the tests. The copies may need its address when they start.
 func (s *session) openFront() {
 	var err error
-	if s.front, err = front.Listen(s.Config.BasePort); err != nil {
+	if s.front, err = httpproxy.Listen(s.Config.BasePort); err != nil {
 		s.fail(fmt.Errorf("--base-port %d: %w: stop the program that listens there, or choose another port", s.Config.BasePort, err))
 		return
 	}
@@ -125,19 +125,19 @@ func (r *recorder) nothingSent() error {
 		"}. If they have a fixed port on localhost, name it with --base-port. They must not start the service themselves")
 }
 
-// observe implements front.Observer.
-func (r *recorder) observe(sent request.Recorded, whole bool) (address string, ended func(front.Answer)) {
+// observe implements httpproxy.Observer.
+func (r *recorder) observe(sent request.Recorded, whole bool) (address string, ended func(httpproxy.Answer)) {
 	r.findSecretsIn(sent.Texts()...)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.over { // a request that is sent again may call its own service
-		return *r.asked.Load(), func(front.Answer) {}
+		return *r.asked.Load(), func(httpproxy.Answer) {}
 	}
 	r.Requests++
 	if r.Requests > mostRecorded || r.bytes > mostRecordedBytes {
 		r.Skipped++
 		r.traffic.Begin()
-		return r.a.address, func(a front.Answer) { r.findSecretsIn(request.HeaderLines(a.Header)...) }
+		return r.a.address, func(a httpproxy.Answer) { r.findSecretsIn(request.HeaderLines(a.Header)...) }
 	}
 	r.awaitTurn()
 	r.awaitWork()
@@ -145,10 +145,10 @@ func (r *recorder) observe(sent request.Recorded, whole bool) (address string, e
 	e, status := &tour.Exchange{Recorded: sent, Sent: time.Now(), Pending: r.pending()}, &atomic.Int64{}
 	status.Store(unanswered)
 	if !whole {
-		e.Body, e.Obstacle = "", fmt.Sprintf("its body has more than %d MiB", front.LongestBody>>20)
+		e.Body, e.Obstacle = "", fmt.Sprintf("its body has more than %d MiB", httpproxy.LongestBody>>20)
 	}
 	r.exchanges, r.statuses, r.bytes = append(r.exchanges, e), append(r.statuses, status), r.bytes+len(e.Body)
-	return r.a.address, func(a front.Answer) {
+	return r.a.address, func(a httpproxy.Answer) {
 		if r.findSecretsIn(request.HeaderLines(a.Header)...); !strings.Contains(a.Header.Get("Content-Type"), "text/") {
 			r.findSecretsIn(a.Body)
 		}
@@ -196,7 +196,7 @@ func (r *recorder) awaitTurn() {
 // awaitWork waits for the work that the last request may have queued. Otherwise the data of the next request would have
 // its item, and that work would come again after each restore.
 func (r *recorder) awaitWork() {
-	run := model.Run{Calls: r.traffic.Calls(true)}
+	run := learn.Run{Calls: r.traffic.Calls(true)}
 	polled := r.model.PollInterval(run) > 0 && r.model.PollInterval(run) <= r.Config.Lingering()
 	if polled {
 		r.awaitPolls(run, r.Config.Lingering())

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
@@ -98,7 +98,7 @@ func (c *client) retry() {
 	c.idle = servicelog.Compare(before, c.log.Rows) == nil
 }
 
-func (c *client) giveUp(left model.Leftover, waited time.Duration) {
+func (c *client) giveUp(left learn.Leftover, waited time.Duration) {
 	if left.Lease > c.model.LongestLease() {
 		c.needsLongerTimeout(left.Lease)
 	}
@@ -114,7 +114,7 @@ func (c *client) giveUp(left model.Leftover, waited time.Duration) {
 }
 
 // patience returns how long the program gets to recover. A timer in a copy may mend the data too.
-func (c *client) patience(left model.Leftover) time.Duration {
+func (c *client) patience(left learn.Leftover) time.Duration {
 	lease := max(left.Lease, c.Config.TTL*3/2)
 	switch {
 	case left.Lease > c.model.LongestLease(), slices.Contains(c.hopeless, left.Name):

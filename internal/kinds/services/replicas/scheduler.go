@@ -6,8 +6,8 @@ import (
 	"math"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn/normalize"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
@@ -30,16 +30,16 @@ func (s *scheduler) experiment() {
 func (s *scheduler) watchTicks() {
 	s.traffic.Begin()
 	for began, limit := time.Now(), s.Config.Timeout+second; s.model.Period == 0 && !s.failed(); sleep.For(s.ctx, moment) {
-		s.learn(model.Glimpse{State: s.state()})
+		s.learn(learn.Glimpse{State: s.state()})
 		if s.fail(s.data.Discover(s.ctx)); s.model.Ticks.Grows() {
-			limit = outcome.FewestTicks*s.Config.Timeout + second
+			limit = normalize.FewestTicks*s.Config.Timeout + second
 		}
 		if x := s.a.Process(); !s.a.Runs() {
-			s.fail(fmt.Errorf("the scheduler ends without a second copy: %s. If it is a job, add --once", cmp.Or(x.Said.Describe(x.Err()), model.Succeeded)))
+			s.fail(fmt.Errorf("the scheduler ends without a second copy: %s. If it is a job, add --once", cmp.Or(x.Said.Describe(x.Err()), learn.Succeeded)))
 		} else if time.Since(began) > limit && s.model.Period == 0 {
 			s.site.findBypass(s.a)
 			s.doubt("within %v, one copy did not add rows, move an amount or call {api} in %d ticks. Let a scheduler tick every second or two for this test. "+
-				"A worker needs --load, a service --request, and any other daemon {payload}, --probe or --work", limit.Round(time.Second), outcome.FewestTicks)
+				"A worker needs --load, a service --request, and any other daemon {payload}, --probe or --work", limit.Round(time.Second), normalize.FewestTicks)
 		}
 	}
 	s.site.findBypass(s.a)
@@ -53,7 +53,7 @@ func (s *scheduler) watchOneTick() {
 		s.awaitTick(nil, s.limit(0))
 		sleep.For(s.ctx, s.model.Period/5)
 	}
-	s.learn(model.Tick{Run: s.snapshot()})
+	s.learn(learn.Tick{Run: s.snapshot()})
 	s.checkInvariant("the ticks of one copy")
 }
 
@@ -69,7 +69,7 @@ func (s *scheduler) awaitTick(t *story, limit time.Duration) bool {
 }
 
 // awaitEffects waits until each effect has grown beyond some changes, and reports whether it has. stop may end the wait.
-func (s *scheduler) awaitEffects(before outcome.Changes, limit time.Duration, stop func() bool) bool {
+func (s *scheduler) awaitEffects(before normalize.Changes, limit time.Duration, stop func() bool) bool {
 	for began := time.Now(); time.Since(began) < limit && !s.failed() && !stop(); sleep.For(s.ctx, moment) {
 		if s.model.Ticks.Ticked(before, s.changes()) {
 			s.last = time.Now()
@@ -84,7 +84,7 @@ func (s *scheduler) awaitEffects(before outcome.Changes, limit time.Duration, st
 // The result is false only if the ticks have stopped.
 func (s *scheduler) awaitPunctualTick(t *story) bool {
 	limit := s.limit(cmp.Or(t, &story{}).Takeover)
-	for range outcome.FewestTicks {
+	for range normalize.FewestTicks {
 		previous := s.last
 		if !s.awaitTick(t, limit) {
 			return false
@@ -92,7 +92,7 @@ func (s *scheduler) awaitPunctualTick(t *story) bool {
 		if t != nil && t.Interrupted {
 			t.noteTakeover(cmp.Or(s.calls().With(servicelog.Writes).Last(), &servicelog.Call{Copy: Second}).Copy, s.traffic.Now())
 		}
-		if periods := float64(s.last.Sub(previous)) / float64(s.model.Period); math.Abs(periods-1) <= outcome.Jitter {
+		if periods := float64(s.last.Sub(previous)) / float64(s.model.Period); math.Abs(periods-1) <= normalize.Jitter {
 			break
 		}
 	}
@@ -103,7 +103,7 @@ func (s *scheduler) awaitPunctualTick(t *story) bool {
 func (s *scheduler) begin(t *story) {
 	started := !t.has(Alone) && !(s.a.Runs() && s.b.Runs())
 	if s.cast(t); (started || time.Since(s.last) > s.model.Period/2) && !s.awaitPunctualTick(nil) {
-		s.fail(model.Missed("the ticks had stopped before it began"))
+		s.fail(learn.Missed("the ticks had stopped before it began"))
 		s.spent = true
 	}
 	s.do(func() { s.fail(s.data.Mark(s.ctx)) }, s.api.Forget, s.traffic.Begin)

@@ -20,7 +20,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/config/request"
 	"github.com/lockcheck/lockcheck/internal/config/request/destination"
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/process"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
@@ -33,7 +33,7 @@ const longestBody = 1 << 20
 
 // flight is a request on its way. Its answer may be read once it has landed.
 type flight struct {
-	model.Request
+	learn.Request
 	sent    request.Request
 	to      *replica
 	arrived atomic.Bool // the copy has the request
@@ -44,7 +44,7 @@ type flight struct {
 	response request.Response // of an HTTP request
 }
 
-func requestsOf(flights []*flight) (all []model.Request) {
+func requestsOf(flights []*flight) (all []learn.Request) {
 	for _, f := range flights {
 		all = append(all, f.Request)
 	}
@@ -140,7 +140,7 @@ func (s *session) askWhenReady(i int, r request.Request, to *replica) *flight {
 func (s *session) sendHTTP(ctx context.Context, f *flight) error {
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteRequest: func(httptrace.WroteRequestInfo) { f.arrived.Store(true) }})
 	answer, err := s.sender.Send(ctx, f.sent, f.to.address, s.variables(f.to.Direct))
-	f.response, f.Reply = answer, model.Reply{Code: answer.Status, Body: answer.Body, RetryAfter: answer.Header["Retry-After"] != nil}
+	f.response, f.Reply = answer, learn.Reply{Code: answer.Status, Body: answer.Body, RetryAfter: answer.Header["Retry-After"] != nil}
 	f.Reply.Usual = answer.Status != 0 && answer.Status == s.sender.usual
 	if answer.Status/100 == 3 { // the target of a redirect tells how a form has fared
 		f.Reply.Body = answer.Header.Get("Location")

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/watch"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/traffic"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/watch"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 )
@@ -21,7 +21,7 @@ type asker interface {
 }
 
 // inTurn sends requests one after another, to both copies in turn. It returns the run after each of them.
-func (s *session) inTurn(first *replica, order ...int) (all []model.Run) {
+func (s *session) inTurn(first *replica, order ...int) (all []learn.Run) {
 	var flights []*flight
 	for _, i := range order {
 		s.endLeases() // a lock that was not released must not make a refusal the specification
@@ -39,7 +39,7 @@ func (s *session) inTurn(first *replica, order ...int) (all []model.Run) {
 }
 
 // alone restores the data, and sends a request to the first copy.
-func (s *session) alone(i int) model.Run {
+func (s *session) alone(i int) learn.Run {
 	s.restore(everything)
 	return s.inTurn(s.a, i)[0]
 }
@@ -63,7 +63,7 @@ const mostTraced = 50
 
 // stepThrough sends request i, and reads the stores just before each of its calls.
 // If keepsLeases is set, leases in Redis are extended by the time that each call was held back.
-func (s *session) stepThrough(i int, keepsLeases bool) (f *flight, o model.Trace) {
+func (s *session) stepThrough(i int, keepsLeases bool) (f *flight, o learn.Trace) {
 	s.restore(everything)
 	traced := slices.DeleteFunc(namesOf(s.copies), func(name string) bool { return name == Second })
 	for _, name := range traced {
@@ -83,7 +83,7 @@ func (s *session) stepThrough(i int, keepsLeases bool) (f *flight, o model.Trace
 			s.site.findBypass(s.a)
 			s.seen.HasChildren = s.seen.HasChildren || len(s.a.Processes()) > 1
 		}
-		o.Stops = append(o.Stops, model.Stop{Place: model.PlaceOf(&c.Call), Queued: o.Queued != nil, State: s.state()})
+		o.Stops = append(o.Stops, learn.Stop{Place: learn.PlaceOf(&c.Call), Queued: o.Queued != nil, State: s.state()})
 		if o.Lingers = o.Lingers || f.landed() && o.Queued == nil; keepsLeases {
 			s.fail(s.data.Postpone(s.ctx, s.watch.Since(c.Sent)))
 		}

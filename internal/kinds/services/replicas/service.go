@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn/normalize"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -62,7 +62,7 @@ func (s service) learnAll() {
 	if s.mayRefresh() {
 		difference := s.refresh()
 		s.learn(s.beginning(true))
-		s.learn(model.Remembers{Difference: difference})
+		s.learn(learn.Remembers{Difference: difference})
 		s.restore(everything)
 		s.study()
 	}
@@ -92,7 +92,7 @@ func (s service) study() {
 	case s.idleSeen:
 		s.do(s.watchAtFirst)
 	default: // the first try shows whether the copies have timers
-		s.learn(model.Idle{})
+		s.learn(learn.Idle{})
 	}
 	if s.eachRequest(s.tryFirst); !s.fresh {
 		s.do(s.awaitTimers)
@@ -100,7 +100,7 @@ func (s service) study() {
 	s.do(func() { s.fail(s.data.Advance(s.ctx)) }, func() { s.warm(s.b) })
 	s.eachRequest(s.trace)
 	s.do(s.runPairs)
-	s.eachRequest(s.restartIfDrifting, s.shiftCounters, s.removeUnreleased, func(i int) { s.learn(model.Alone{Run: s.alone(i)}) })
+	s.eachRequest(s.restartIfDrifting, s.shiftCounters, s.removeUnreleased, func(i int) { s.learn(learn.Alone{Run: s.alone(i)}) })
 	if s.do(s.runDeferred); s.fresh {
 		s.eachRequest(s.tryApart)
 	}
@@ -126,12 +126,12 @@ func (s service) runPairs() {
 }
 
 // pairs runs each pair of requests twice, beginning with either copy.
-func (s service) pairs() (o model.InTurn) {
+func (s service) pairs() (o learn.InTurn) {
 	for i := range s.model.Requests {
 		for j := range s.model.Requests {
 			orders := [][]int{{i, j, i}, {i, j, j}} // the third request is a retry
 			if i == j {
-				orders = slices.Repeat([][]int{slices.Repeat([]int{i}, model.Burst)}, 2)
+				orders = slices.Repeat([][]int{slices.Repeat([]int{i}, learn.Burst)}, 2)
 			}
 			for n, first := range []*replica{s.a, s.b} {
 				s.restore(everything)
@@ -152,11 +152,11 @@ func (s service) shiftCounters(i int) {
 	if len(counters) == 0 {
 		return
 	}
-	o := model.Counters{Run: s.alone(i)}
+	o := learn.Counters{Run: s.alone(i)}
 	for _, counter := range counters[:min(len(counters), mostShifted)] {
 		s.alone(i)
-		s.restore(func(c contents.Change) bool { return !outcome.SameRow(c, counter) })
-		o.Shifted = append(o.Shifted, model.Shifted{Run: s.inTurn(s.a, i)[0], Counter: counter})
+		s.restore(func(c contents.Change) bool { return !normalize.SameRow(c, counter) })
+		o.Shifted = append(o.Shifted, learn.Shifted{Run: s.inTurn(s.a, i)[0], Counter: counter})
 	}
 	s.learn(o)
 }
@@ -166,7 +166,7 @@ func (s service) removeUnreleased(i int) {
 	if unreleased := s.model.Unreleased(s.model.Serial(i).Calls); slices.ContainsFunc(s.model.Serial(i).Changes, unreleased) {
 		once := s.alone(i)
 		s.undo(unreleased)
-		s.learn(model.Unlocked{Once: once, Next: s.inTurn(s.b, i)[0]})
+		s.learn(learn.Unlocked{Once: once, Next: s.inTurn(s.b, i)[0]})
 	}
 }
 
@@ -179,7 +179,7 @@ func (s service) findProcessLock() {
 	}
 	t := newStory(s.session, Pace{}, nil)
 	s.restore(everything)
-	t.request(0, s.a, model.PlaceOf(write))
+	t.request(0, s.a, learn.PlaceOf(write))
 	s.site.findBypass(s.a) // the lock may be in another server, on a connection that ends with the request
 	t.request(0, s.a, scenarios.Message{})
 	gotIn := func() bool {

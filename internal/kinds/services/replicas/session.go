@@ -11,11 +11,11 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/config/request"
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/rig"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/front"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/provider"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/watch"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/provider"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/traffic"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/watch"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/record/httpproxy"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
@@ -62,12 +62,12 @@ type session struct {
 	data       *contents.Data
 	api        provider.API
 	sender     sender
-	front      *front.Proxy           // nil unless the requests are recorded
+	front      *httpproxy.Proxy       // nil unless the requests are recorded
 	asked      atomic.Pointer[string] // the address of the copy that has got the latest request
 
-	model    *model.Model
-	seen     model.Copies
-	idle     model.Idle // the latest such observation of a service
+	model    *learn.Model
+	seen     learn.Copies
+	idle     learn.Idle // the latest such observation of a service
 	timers   timers
 	unlearnt error // why there is no model, or nil
 
@@ -95,7 +95,7 @@ type sender struct {
 func newSession(ctx context.Context, setting Setting, on *stage.Stage) *session {
 	s := &session{Setting: setting, trouble: trouble{ctx: ctx}, restored: time.Now(), provoked: map[sentBy]string{}, timers: timers{examined: map[string]bool{}}}
 	s.rig = &rig.Rig{Config: s.Config, Stage: on, Variables: s.sender.environment}
-	s.model, s.driver = model.New(s.Config, s.rig.Hide), drivers[s.Config.Kind](s)
+	s.model, s.driver = learn.New(s.Config, s.rig.Hide), drivers[s.Config.Kind](s)
 	if s.Config.Records() {
 		s.driver = &application{service: service{s}}
 	}
@@ -157,7 +157,7 @@ func (s *session) open() {
 }
 
 // learn passes an observation to the model.
-func (s *session) learn(o model.Observation) {
+func (s *session) learn(o learn.Observation) {
 	if s.failed() {
 		return
 	}
@@ -170,7 +170,7 @@ func (s *session) learn(o model.Observation) {
 }
 
 // conclude lets the model judge a story, and records the result. observed is nil if the story has sent no request.
-func (s *session) conclude(moves []scenarios.Move, observed *model.Story) {
+func (s *session) conclude(moves []scenarios.Move, observed *learn.Story) {
 	if s.failed() && observed != nil {
 		observed.Judged, observed.TriedLater = false, false
 	}

@@ -13,8 +13,8 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/process"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/origin"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/explain/callsite"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 )
@@ -37,7 +37,7 @@ type site interface {
 	findBypass(*replica)
 	// isDatabase reports whether another service of a compose file may have the program's data.
 	isDatabase(node string) bool
-	// folders and openSource are the fields Folders and Open of origin.Checkout.
+	// folders and openSource are the fields Folders and Open of callsite.Checkout.
 	folders() []string
 	openSource(of *replica, path string) (text, local string)
 }
@@ -68,7 +68,7 @@ func (s *local) openSource(of *replica, path string) (text, local string) {
 		if local = path; !filepath.IsAbs(path) {
 			local = filepath.Join(dir, path)
 		}
-		if text = origin.ReadFile(local); text != "" {
+		if text = callsite.ReadFile(local); text != "" {
 			return text, local
 		}
 	}
@@ -91,7 +91,7 @@ func (s *local) awaitStart(r *replica, signs startSigns) {
 	if r.isCompanion() {
 		if s.awaitSigns(r, signs); !r.Runs() {
 			failure, _ := x.Wait(s.ctx) // it has ended
-			s.fail(fmt.Errorf("%s: the program %s has ended: %s. It must stay in the foreground", s.Config.Place(program.BesideField), r.name, cmp.Or(failure, model.Succeeded)))
+			s.fail(fmt.Errorf("%s: the program %s has ended: %s. It must stay in the foreground", s.Config.Place(program.BesideField), r.name, cmp.Or(failure, learn.Succeeded)))
 		}
 		return
 	}
@@ -104,11 +104,11 @@ func (s *local) awaitStart(r *replica, signs startSigns) {
 	case !r.Runs() && r.Config.Kind.FindsWork():
 		failure, _ := x.Wait(s.ctx) // it has ended
 		s.fail(fmt.Errorf("copy %s has ended: %s. If the program is a job, add --once. A %s must stay in the foreground, and each copy needs its own ports and files: {port1}, {dir}, {copy}",
-			r.name, cmp.Or(failure, model.Succeeded), r.Config.Kind))
+			r.name, cmp.Or(failure, learn.Succeeded), r.Config.Kind))
 	case !r.Runs():
 		failure, _ := x.Wait(s.ctx) // it has ended
 		s.fail(fmt.Errorf("copy %s ended before it opened its port: %s. A service must stay in the foreground, and each copy needs its own ports and files: {port1}, {port2}, {dir}, {copy}",
-			r.name, cmp.Or(failure, model.Succeeded)))
+			r.name, cmp.Or(failure, learn.Succeeded)))
 	case !signs.saidReady():
 		s.fail(fmt.Errorf("copy %s printed no line that matches --ready within %v (see copy-%[1]s.log)", r.name, s.Config.Timeout))
 	case isUp():

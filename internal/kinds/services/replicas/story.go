@@ -9,9 +9,9 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/outage"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/watch"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/traffic"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/watch"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
@@ -51,13 +51,13 @@ const (
 	Failover = worklog.Failover
 )
 
-const moment, lateWork, second = model.Moment, model.LateWork, model.LongSecond
+const moment, lateWork, second = learn.Moment, learn.LateWork, learn.LongSecond
 
 // story is one story in a session.
 type story struct {
 	*session
 	Pace
-	model.Story                 // what it has shown so far
+	learn.Story                 // what it has shown so far
 	log         *servicelog.Log // as of the last compile
 	moves       []scenarios.Move
 	flights     []*flight
@@ -88,7 +88,7 @@ func (t *story) has(move string) bool { return t.find(move).Name != "" }
 func (t *story) outlasts() bool { return t.had(Cut, Freeze) }
 
 // play plays the moves and the ending. It returns what they have shown, or nil if no request was sent.
-func (t *story) play() *model.Story {
+func (t *story) play() *learn.Story {
 	t.do(func() { t.driver.begin(t) }, t.planOutage, t.forgetOutput)
 	record.Note(t.rig.Stage.Events, history.Event{F: servicelog.BeginEvent})
 	if _, asks := t.driver.(asker); asks { // the others do that when they offer work
@@ -122,7 +122,7 @@ func (t *story) make(m scenarios.Move) {
 	case m.Client != "" && on.name != m.Client:
 		t.fail(fmt.Errorf("the move %s names %s, which takes no part in this test", m.Name, m.Client))
 	case sends && !t.hasModel(i-1):
-		t.fail(fmt.Errorf("the move %s is one too many: a story has two different requests, or up to %d equal ones", m.Name, model.Burst))
+		t.fail(fmt.Errorf("the move %s is one too many: a story has two different requests, or up to %d equal ones", m.Name, learn.Burst))
 	case name == Request:
 		t.request(i-1, on, m.At.Message())
 	case name == Gather:
@@ -231,7 +231,7 @@ func (t *story) request(i int, to *replica, place scenarios.Message) {
 		t.reachWork(holder)
 	}
 	if holds && !t.watch.Holds(holder.name) {
-		t.fail(model.Missed("%s did not send %s", holder.name, place.Command))
+		t.fail(learn.Missed("%s did not send %s", holder.name, place.Command))
 	}
 	if f := t.last(); f.landed() && f.Failure != "" && len(t.calls().During(f.Request.Request)) == 0 {
 		t.doubt("%s ended before it reached a server: %s. If two copies need the same port or file, give each its own with {port1}, {dir} and {copy}", f.Copy, f.Failure)

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
@@ -123,7 +123,7 @@ func (s service) findTimer() bool {
 // giveUpTimer notes a timer that is too slow to wait for. Later models do not know it.
 func (s *session) giveUpTimer(poll *servicelog.Call) {
 	if !s.failed() {
-		s.noteUntested(s.rig.Hide(model.SlowTimer(poll, s.model.SlowestPoll())))
+		s.noteUntested(s.rig.Hide(learn.SlowTimer(poll, s.model.SlowestPoll())))
 	}
 	s.idle.Calls = s.idle.Calls.Where(func(c *servicelog.Call) bool { return c.Shape != poll.Shape })
 }

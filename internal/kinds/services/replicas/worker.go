@@ -3,8 +3,8 @@ package replicas
 import (
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/traffic"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -93,7 +93,7 @@ func (w *worker) turn(t *story, place scenarios.Message) {
 	}
 	w.watch.Await(limit, func() bool {
 		w.supervise(t, w.b)
-		return looked() || w.watch.Holds(Second) || w.takenBy(Second, from) != nil && !(t.outlasts() && model.OnlyLooks(w.calls().Of(Second), from))
+		return looked() || w.watch.Holds(Second) || w.takenBy(Second, from) != nil && !(t.outlasts() && learn.OnlyLooks(w.calls().Of(Second), from))
 	})
 	w.awaitIdle(w.b, second)
 	w.noteTakeover(t)
@@ -102,7 +102,7 @@ func (w *worker) turn(t *story, place scenarios.Message) {
 }
 
 // noteLostLease records that A's lease has expired if B claimed or requeued the item while A was cut off or frozen.
-// Unlike model.NoteExpiry, it need not know the length of the lease.
+// Unlike learn.NoteExpiry, it need not know the length of the lease.
 func (w *worker) noteLostLease(t *story) {
 	if !t.outlasts() || !t.had(servicelog.TakesOver) && !w.watch.Holds(Second) {
 		return

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 )
@@ -22,9 +22,9 @@ func (w *worker) end(t *story) {
 			damaged = t.Stuck == "" && t.read()
 		}
 		if damaged && w.model.HasLeftover(t.log) && !t.has(Alone) {
-			w.fail(model.Missed("a copy was still working on an item from an earlier story"))
+			w.fail(learn.Missed("a copy was still working on an item from an earlier story"))
 		} else if damaged && t.has(Alone) {
-			w.learn(model.Repeat{Run: model.Items(1, t.Run)})
+			w.learn(learn.Repeat{Run: learn.Items(1, t.Run)})
 			w.checkInvariant("several items in turn")
 		} else if damaged && t.outage == nil && !t.log.Explained() {
 			w.do(func() { w.repeatAlone(t) })
@@ -65,7 +65,7 @@ func (w *worker) repeatAlone(t *story) {
 	defer w.swap()
 	for n := 1; n <= len(t.flights); n++ {
 		if run, ok := w.runItem(w.patience(t.Takeover)); ok {
-			w.learn(model.Repeat{Run: model.Items(n, run)})
+			w.learn(learn.Repeat{Run: learn.Items(n, run)})
 		}
 	}
 }
@@ -92,7 +92,7 @@ func (w *worker) awaitItems(t *story) {
 
 // waitFor returns how long the copies may stay idle before the latest data is the outcome of the story.
 func (w *worker) waitFor(t *story) time.Duration {
-	return map[model.Outlook]time.Duration{
-		model.MaySettle: second + 2*w.model.Chance, model.MayReturn: w.patience(t.Takeover) + 3*w.seen.Start, model.Overdue: w.limit(t.Takeover),
+	return map[learn.Outlook]time.Duration{
+		learn.MaySettle: second + 2*w.model.Chance, learn.MayReturn: w.patience(t.Takeover) + 3*w.seen.Start, learn.Overdue: w.limit(t.Takeover),
 	}[w.model.Outlook(&t.Story, t.log)]
 }

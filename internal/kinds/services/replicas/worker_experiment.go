@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/kinds/services/model"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/outcome"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/traffic"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/traffic"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn/normalize"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
@@ -17,10 +17,10 @@ import (
 // experiment gives items to one copy at a time. It uses both, so that their names in the data count as noise.
 func (w *worker) experiment() {
 	if w.Config.ByWork() && !w.knowsServers() {
-		w.fail(model.ErrGlobalLock)
+		w.fail(learn.ErrGlobalLock)
 	}
 	w.do(func() { w.launchAlone("an item is queued") }, w.watchIdle, w.traceItem, w.Tried)
-	w.do(func() { w.fail(w.a.Stop()) }, w.restoreItems, w.swap, func() { w.startIdle(w.a) }, func() { w.learn(model.Joined{Run: w.snapshot()}) })
+	w.do(func() { w.fail(w.a.Stop()) }, w.restoreItems, w.swap, func() { w.startIdle(w.a) }, func() { w.learn(learn.Joined{Run: w.snapshot()}) })
 	w.traffic.MarkBackground(func(*servicelog.Call) bool { return true }) // there is no item, so a step among these calls was a timer
 	w.do(func() { w.fail(w.data.Advance(w.ctx)) }, w.runItems, func() { w.prove() }, w.observeServers)
 	if w.Config.ByWork() {
@@ -34,12 +34,12 @@ func (w *worker) watchIdle() {
 	w.traffic.MarkBackground(func(c *servicelog.Call) bool {
 		return c.FoundNothing() && (c.Answered != 0 || c.Role == servicelog.Waits)
 	})
-	o := model.NoItems{Started: w.traffic.Now()}
+	o := learn.NoItems{Started: w.traffic.Now()}
 	o.Began = o.Started
 	for look := 1; ; look++ {
 		sleep.For(w.ctx, span)
 		if look == mostLooks || !slices.ContainsFunc(w.changes(), func(c contents.Change) bool {
-			return !c.Expires && (c.Old == nil || c.New == nil || look == 1 && !outcome.OnlyTimes(c))
+			return !c.Expires && (c.Old == nil || c.New == nil || look == 1 && !normalize.OnlyTimes(c))
 		}) {
 			break
 		}
@@ -51,7 +51,7 @@ func (w *worker) watchIdle() {
 	calls := w.traffic.Calls(true)
 	w.traffic.MarkBackground(func(c *servicelog.Call) bool { return o.IsPoll(c) || c.FoundNothing() })
 	o.Ended = w.traffic.Now()
-	o.Run = model.Run{Calls: calls, State: w.state()}
+	o.Run = learn.Run{Calls: calls, State: w.state()}
 	w.learn(o)
 	w.site.findBypass(w.a)
 	w.fail(w.data.Mark(w.ctx))
@@ -64,7 +64,7 @@ func (w *worker) traceItem() {
 	w.restored = time.Now()
 	w.traffic.Hold(First, func(c *traffic.Call, reply bool) bool { return !reply || c.Polled })
 	w.mustRun("load", w.Config.Load)
-	o := model.FirstItem{Loaded: w.changes()}
+	o := learn.FirstItem{Loaded: w.changes()}
 	w.traffic.Hold(First, func(c *traffic.Call, reply bool) bool { return !c.Background && reply == c.Polled })
 	for began, last, before := time.Now(), time.Now(), w.state(); time.Since(began) < w.Config.Timeout && w.a.Runs() && !w.failed(); {
 		if !w.watch.Await(5*moment, func() bool { return w.watch.Holds(First) }) {
@@ -80,7 +80,7 @@ func (w *worker) traceItem() {
 			if !call.Polled { // a poll has had its effect already
 				before = now
 			}
-			o.Stops, o.During = append(o.Stops, model.Stop{Place: model.PlaceOf(&call.Call), State: before}), append(o.During, now.Changes)
+			o.Stops, o.During = append(o.Stops, learn.Stop{Place: learn.PlaceOf(&call.Call), State: before}), append(o.During, now.Changes)
 			before, last = now, time.Now()
 		}
 		w.traffic.Pass(c)
@@ -95,7 +95,7 @@ func (w *worker) traceItem() {
 // checkTaken ends the test unless the only copy has taken its item and still runs.
 func (w *worker) checkTaken(taken bool) {
 	if x := w.a.Process(); !w.a.Runs() {
-		w.fail(fmt.Errorf("the worker ends without a second copy: %s. If it is a job, add --once", cmp.Or(x.Said.Describe(x.Err()), model.Succeeded)))
+		w.fail(fmt.Errorf("the worker ends without a second copy: %s. If it is a job, add --once", cmp.Or(x.Said.Describe(x.Err()), learn.Succeeded)))
 	} else if w.site.findBypass(w.a); !taken {
 		w.doubt("the worker took no item within %v after --load: let both use the same queue at {url}, and give each item its own id. If it polls rarely, raise --timeout", w.Config.Timeout)
 	}
@@ -103,10 +103,10 @@ func (w *worker) checkTaken(taken bool) {
 
 // runItem gives the only copy an item. ok is false if the load fails, or if the queue shows no item and
 // the copy takes none within a limit.
-func (w *worker) runItem(limit time.Duration) (_ model.Run, ok bool) {
+func (w *worker) runItem(limit time.Duration) (_ learn.Run, ok bool) {
 	w.traffic.Begin()
 	if w.run("load", w.Config.Load) != "" {
-		return model.Run{State: w.state()}, false
+		return learn.Run{State: w.state()}, false
 	}
 	loaded, queue := w.traffic.Now(), w.model.Worker.Queue
 	taken := func() bool { return slices.ContainsFunc(w.calls(), w.isStep) || !w.a.Runs() }
@@ -132,11 +132,11 @@ func (w *worker) runItems() {
 	w.restoreItems()
 	once, ok := w.runItem(w.limit(0))
 	w.checkTaken(ok)
-	if w.learn(model.OneItem{Run: once}); w.failed() {
+	if w.learn(learn.OneItem{Run: once}); w.failed() {
 		return
 	}
 	twice, ok := w.runItem(2*max(w.lead, w.model.Chance) + 2*second)
-	w.learn(model.SecondItem{Run: twice, Finished: ok && w.run("invariant", w.Config.Invariant) == "", Lead: w.lead})
+	w.learn(learn.SecondItem{Run: twice, Finished: ok && w.run("invariant", w.Config.Invariant) == "", Lead: w.lead})
 	if !w.a.Runs() {
 		w.do(w.restoreItems, func() { w.startIdle(w.a) })
 	}
@@ -146,7 +146,7 @@ func (w *worker) runItems() {
 // findGlobalLock ends this test if only one copy can work at a time. The test with evidence of work is for such a program.
 func (w *worker) findGlobalLock() {
 	if !w.model.Repeatable || !w.worksBeside() {
-		w.fail(model.ErrGlobalLock)
+		w.fail(learn.ErrGlobalLock)
 	}
 	w.seen.Notes = append(w.seen.Notes, "the copies work on different items at once, so the data was judged, and not the lines of --work")
 }
@@ -158,7 +158,7 @@ func (w *worker) worksBeside() bool {
 	write := cmp.Or(writes.Where(func(c *servicelog.Call) bool { return !slices.ContainsFunc(c.Objects, w.model.Filter.IsQueue) }).First(), writes.Last(), steps.Last())
 	t := newStory(w.session, Pace{}, nil)
 	w.begin(t)
-	w.take(t, model.HoldOf(write), func() { w.load(t, w.a) })
+	w.take(t, learn.HoldOf(write), func() { w.load(t, w.a) })
 	w.load(t, w.b)
 	denied := func() bool { return len(w.calls().With(servicelog.Denied).Where(w.isStep)) > 0 }
 	arrived := func() bool {

@@ -1,0 +1,40 @@
+// Package recorder records the requests of an application's tests, with the calls and the changes that follow each.
+package recorder
+
+import (
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/config/request"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/servers/contents"
+)
+
+// Recording is what the tests of an application have done.
+type Recording struct {
+	Exchanges []Exchange // in the order in which they were sent
+	Requests  int        // the number of all requests, including the skipped ones
+	Skipped   int        // the number of requests that did not fit into the recording
+	Took      time.Duration
+	Failure   string // how the tests have failed, or ""
+}
+
+// Exchange is a recorded request, with what followed it until the next request began.
+type Exchange struct {
+	request.Recorded
+	Status int // 0 if there was no answer
+	Sent   time.Time
+	// Calls has each statement once, and nothing that idle copies send too. Exchanges share equal calls.
+	Calls servicelog.Calls
+	// Changes includes what the tests have written themselves. It is a function, because all changes at once take much memory.
+	Changes func() []Change `json:"-"`
+	// Pending has the indexes of the recent exchanges that had no answer yet when this one was sent.
+	Pending []int `json:",omitempty"`
+	// Obstacle says why the request cannot be sent again, or is "".
+	Obstacle string `json:",omitempty"`
+}
+
+// Change is a row or a key that has changed.
+type Change struct {
+	contents.Change
+	OfKey bool // the change is in a key-value store
+}
