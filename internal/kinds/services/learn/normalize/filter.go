@@ -4,11 +4,7 @@
 package normalize
 
 import (
-	"cmp"
-	"fmt"
-	"maps"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
@@ -105,33 +101,4 @@ func (f *Filter) Ignores(database string) bool {
 }
 
 // Notes says what the filter has left out so far, and which entries of --ignore have matched nothing.
-func (f *Filter) Notes() (notes []string) {
-	const most = 8
-	byReason := map[string][]string{}
-	if len(f.noise) > 0 {
-		byReason[isNoise] = slices.Sorted(maps.Keys(f.noise))
-	}
-	for _, name := range slices.Sorted(maps.Keys(f.left)) {
-		byReason[f.left[name]] = append(byReason[f.left[name]], name)
-	}
-	var parts []string
-	for _, why := range slices.SortedFunc(maps.Keys(byReason), func(a, b string) int { return cmp.Compare(b, a) }) {
-		names := byReason[why]
-		if len(names) > most {
-			names = append(names[:most], fmt.Sprintf("and %d more", len(names)-most))
-		}
-		parts = append(parts, fmt.Sprintf("%s (%s)", f.hide(strings.Join(names, ", ")), why))
-	}
-	if parts != nil {
-		notes = append(notes, "not compared: "+strings.Join(parts, "; "))
-	}
-	if tables := f.pickedAtRandom(); tables != nil {
-		notes = append(notes, fmt.Sprintf("equal runs change different rows of %s, so two requests meet in one row only by chance: test with a single such row", f.hide(strings.Join(tables, ", "))))
-	}
-	for _, i := range f.ignored {
-		if !i.used {
-			notes = append(notes, fmt.Sprintf("--ignore %s matched nothing that changed", i.text))
-		}
-	}
-	return notes
-}
+func (f *Filter) Notes() []string { return f.Omissions().Lines() }

@@ -36,7 +36,7 @@ func TestOnlyEvidenceOrAPresetMakesBookkeeping(t *testing.T) {
 	end := changes("pgboss.job: id=1 state=done\njobs: id=1 n=1\npgboss.archive: id=1\njob_attempts: id=1\nretry: id=1")
 	f := NewFilter(nil, keepText)
 	f.LearnQueue(Item{Loaded: loaded, End: end, Polled: []string{"job"}})
-	if got, want := fmt.Sprint(len(f.Rows(stateOf(end))), f.Notes()), "3 [not compared: pgboss.archive, pgboss.job (preset pg-boss)]"; got != want {
+	if got, want := fmt.Sprint(len(f.Rows(stateOf(end))), f.Omissions().Lines()), "3 [not compared: pgboss.archive, pgboss.job (preset pg-boss)]"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
