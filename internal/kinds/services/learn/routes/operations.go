@@ -1,0 +1,132 @@
+package routes
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+)
+
+// Operation stands for the requests of one route that do the same: they send the same write commands, and get the same
+// class of status. For example, the accepted and the refused requests of POST /book are two operations.
+type Operation struct {
+	Route string
+	// Name is unique in the catalog, and equal in each run of the tests. Examples are post-book and post-book.2.
+	Name     string
+	Requests []*Request // in the order of the recording; never empty
+	// Changed is true if the requests change data. [Catalog.Survey] corrects it, and sets the fields below.
+	Changed bool
+	// Pause is the longest silence before a call that follows the answer, or 0 if no call follows the answer.
+	Pause time.Duration
+	// Suspects has the routes that the survey left out, and whose late work may have been recorded with this operation.
+	Suspects []string
+	// Uncompared has the sorted tables, keys and API routes that the operation writes, if a filter such as --ignore
+	// hides all these writes. Changed is then false, although the operation does change data.
+	Uncompared []string
+
+	effects   map[string]bool // the write commands that were recorded with the requests
+	footprint footprint
+}
+
+// Refused reports whether the operation's requests got a status of 400 or more.
+func (o *Operation) Refused() bool { return o.Requests[0].isRefused() }
+
+// MayChange reports whether the operation changes data, or has an HTTP method that allows a change.
+func (o *Operation) MayChange() bool { return o.Changed || !o.Requests[0].isSafe() }
+
+// Affects reports whether o writes a table or a key that other reads or writes.
+func (o *Operation) Affects(other *Operation) bool {
+	for name := range o.footprint.written {
+		if other.footprint.used[name] {
+			return true
+		}
+	}
+	return false
+}
+
+// Representatives returns up to two requests that can be sent again: the first such request, and the operation's
+// last request, whose token is the least likely to have expired. It returns nil if every request has an obstacle.
+func (o *Operation) Representatives() []*Request {
+	first := o.firstRepeatable()
+	if first == nil {
+		return nil
+	}
+	last := o.Requests[len(o.Requests)-1]
+	if last == first || last.Obstacle != "" {
+		return []*Request{first}
+	}
+	return []*Request{first, last}
+}
+
+// firstRepeatable returns the first request without an obstacle, or nil.
+func (o *Operation) firstRepeatable() *Request {
+	for _, r := range o.Requests {
+		if r.Obstacle == "" {
+			return r
+		}
+	}
+	return nil
+}
+
+// Lacks names a recorded write of the operation that is missing from calls, such as "UPDATE accounts".
+// It returns "" if fewer than half of the recorded writes are missing, because a write to a cache is not due each time.
+func (o *Operation) Lacks(calls servicelog.Calls) string {
+	missing := o.missingWrites(calls)
+	if len(missing) == 0 || 2*len(missing) < len(o.effects) {
+		return ""
+	}
+	return strings.Replace(missing[0], ":", " ", 1)
+}
+
+// missingWrites returns the operation's recorded write commands that are missing from calls, sorted.
+func (o *Operation) missingWrites(calls servicelog.Calls) []string {
+	sent := effectsOf(calls)
+	recorded := slices.Sorted(maps.Keys(o.effects))
+	return slices.DeleteFunc(recorded, func(command string) bool { return sent[command] })
+}
+
+// groupIntoOperations sets the Operation of each request that may have used data.
+// It returns the operations in the order of their first requests.
+func groupIntoOperations(requests []*Request, routine routine) []*Operation {
+	var operations []*Operation
+	bySignature := map[string]*Operation{}
+	for _, r := range requests {
+		mayUseData := len(r.Calls) > 0 || r.shouldWrite()
+		if r.isWebSocket() || !mayUseData {
+			continue
+		}
+		calls := routine.ownCalls(r, r.Calls)
+		effects := effectsOf(calls)
+		changed := r.changed && len(effects) > 0
+		// "false" sorts before "true", so an operation that changes data gets the name without a number.
+		signature := fmt.Sprintf("%s\n%t %d %q", r.Route, !changed, r.Status/100, slices.Sorted(maps.Keys(effects)))
+		o := bySignature[signature]
+		if o == nil {
+			o = &Operation{Route: r.Route, Changed: changed, effects: effects, footprint: newFootprint()}
+			bySignature[signature] = o
+			operations = append(operations, o)
+		}
+		o.Requests = append(o.Requests, r)
+		o.footprint.addCalls(calls)
+		r.Operation = o
+	}
+	nameOperations(bySignature)
+	return operations
+}
+
+// nameOperations names each operation after its route. Equal names are numbered in the order of the signatures,
+// because parallel tests send their requests in another order each time.
+func nameOperations(bySignature map[string]*Operation) {
+	uses := map[string]int{}
+	for _, signature := range slices.Sorted(maps.Keys(bySignature)) {
+		o := bySignature[signature]
+		o.Name = strings.Join(word.FindAllString(strings.ToLower(o.Route), -1), "-")
+		uses[o.Name]++
+		if uses[o.Name] > 1 {
+			o.Name += fmt.Sprint(".", uses[o.Name])
+		}
+	}
+}

@@ -1,0 +1,108 @@
+// Package candidate chooses which operations of an application are raced, with which requests, and in which data.
+// It touches no process, server or clock.
+package candidate
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn/routes"
+)
+
+// Type says what a request is raced against.
+type Type int
+
+// The types of race candidates, in the order in which they are tested.
+const (
+	Self     Type = iota // a request races its own duplicate
+	LastUnit             // a request races its duplicate when only one more can succeed, as for the last seat
+	Pair                 // a request races a later request of the recording
+)
+
+// Candidate is a possible race between the requests of one or two operations.
+type Candidate struct {
+	Name       string // equal in each run of the tests
+	Type       Type
+	Operations []*routes.Operation
+	// Samples has the ways to set up the race, the most promising first.
+	Samples []Sample
+	// Obstacle says why there is no sample, or is "".
+	Obstacle string
+}
+
+// Sample is one way to set up a race: the recorded requests to send, and the data to start from.
+type Sample struct {
+	Requests []*routes.Request
+	// Data selects the starting data: the state just before the tests sent this request.
+	Data *routes.Request
+	// Undone is true if the changes of Requests[0] must be taken out of the starting data.
+	Undone bool
+
+	evidence evidence
+}
+
+// ErrNoRace means that a candidate needs no story: its requests do not affect each other, or no state of the data suits both.
+var ErrNoRace = errors.New("these requests cannot race")
+
+// Find returns the race candidates among operations, which must belong to catalog. It modifies neither argument.
+//
+// The order is breadth first, so that a short budget reaches many routes: one operation of each route against itself,
+// then the remaining operations, then the last units, and then the pairs.
+func Find(catalog *routes.Catalog, operations []*routes.Operation) []Candidate {
+	var firstOfRoute, remaining, lastUnits []Candidate
+	covered := map[string]bool{}
+	for _, o := range operations {
+		if !o.Changed {
+			continue
+		}
+		self := againstItself(o)
+		if covered[o.Route] {
+			remaining = append(remaining, self)
+		} else {
+			firstOfRoute = append(firstOfRoute, self)
+			covered[o.Route] = true
+		}
+		if len(self.Samples) > 0 {
+			lastUnits = append(lastUnits, atLastUnit(self))
+		}
+	}
+	return slices.Concat(firstOfRoute, remaining, lastUnits, findPairs(catalog.Requests, operations))
+}
+
+func againstItself(o *routes.Operation) Candidate {
+	c := Candidate{Name: o.Name, Type: Self, Operations: []*routes.Operation{o}}
+	for _, r := range o.Representatives() {
+		c.Samples = append(c.Samples, Sample{Requests: []*routes.Request{r}, Data: r})
+	}
+	if len(c.Samples) == 0 {
+		c.Obstacle = o.Requests[0].Obstacle
+	}
+	return c
+}
+
+func atLastUnit(self Candidate) Candidate {
+	return Candidate{Name: self.Name + "+last-unit", Type: LastUnit, Operations: self.Operations, Samples: self.Samples[:1]}
+}
+
+// Routes returns the distinct routes of the candidate's operations, sorted.
+func (c Candidate) Routes() []string {
+	var all []string
+	for _, o := range c.Operations {
+		all = append(all, o.Route)
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// Alternatives returns the samples in untried that are worth a try after s has failed.
+// independent is true if the requests of s did not affect each other. An alternative then needs different requests,
+// and stronger evidence than a shared value.
+func (s Sample) Alternatives(untried []Sample, independent bool) []Sample {
+	alternatives := slices.Clone(untried)
+	if !independent {
+		return alternatives
+	}
+	return slices.DeleteFunc(alternatives, func(other Sample) bool {
+		return other.evidence <= sharesValue || slices.Equal(other.Requests, s.Requests)
+	})
+}
