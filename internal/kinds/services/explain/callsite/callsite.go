@@ -1,5 +1,6 @@
-// Package callsite finds the line of a program's source that sends a call. It reads the tag in a statement's comment,
-// the stack trace that the program prints when the call fails, and the source itself. It gives no line without one of those.
+// Package callsite finds the line of a program's source that sends a call. It has three kinds of evidence: a tag in the
+// statement's comment, the stack trace that the program prints when the call fails, and the statement's text in the source.
+// A call without such evidence gets no line.
 package callsite
 
 import (
@@ -11,25 +12,27 @@ import (
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 )
 
-// Suspect is a call, with what the program has printed after that call was made to fail.
+// Suspect is a call to locate, with the output that the program printed when the call was made to fail.
 type Suspect struct {
 	*servicelog.Call
 	Output string // "" if the call was not made to fail, or if the program did not mention the failure
 }
 
-// Locate returns the origins of one or two calls, as far as they can be found. Two calls are located together,
-// because the place at which their stack traces part is the code that has both.
+// Locate returns the origins of one or two suspects, and skips a suspect whose line cannot be found.
+// Pass two related calls together: their stack traces diverge in the code that sends both, which is the code to show.
 func (c *Checkout) Locate(suspects ...Suspect) (all []servicelog.Origin) {
 	traces := make([]trace, len(suspects))
 	for i, s := range suspects {
-		traces[i] = c.classify(readTrace(s.Output))
+		t := readTrace(s.Output)
+		c.assignOwners(t)
+		traces[i] = t.originalsFirst()
 	}
-	parted := make([]frame, len(suspects))
+	diverging := make([]frame, len(suspects))
 	if len(suspects) == 2 {
-		parted[0], parted[1] = part(traces[0], traces[1])
+		diverging[0], diverging[1] = divergence(traces[0], traces[1])
 	}
 	for i, s := range suspects {
-		f := cmp.Or(tagged(s.Origin), parted[i])
+		f := cmp.Or(tagged(s.Origin), diverging[i])
 		if f == (frame{}) {
 			f = cmp.Or(c.findStatement(s.Call), innermost(traces[i]))
 		}
@@ -40,64 +43,70 @@ func (c *Checkout) Locate(suspects ...Suspect) (all []servicelog.Origin) {
 	return all
 }
 
-// tagged returns the frame for a FILE:LINE, or the zero value for "".
+// tagged parses origin, the FILE:LINE from a statement's comment. It returns the zero frame for "".
 func tagged(origin string) frame {
 	path, number, _ := strings.Cut(origin, ":")
-	line, _ := strconv.Atoi(number) // the decoder has checked it
+	line, _ := strconv.Atoi(number) // the decoder has validated the number
 	return frame{path: path, line: line}
 }
 
-// part returns the frames at which two stack traces diverge, or zero values. It skips the frames that the traces share:
-// those belong to a common caller, to a helper that sends all statements, or to an error handler. It prefers the
-// application's frames to those of a package, and the original exception to one that wraps it.
-func part(a, b trace) (frame, frame) {
+// divergence returns the frames at which the traces a and b diverge, or zero frames. Shared frames are skipped, because
+// they belong to a common caller, to a helper that sends all statements, or to an error handler.
+// For example, [db.js:7 shop.js:11 server.js:40] and [db.js:7 shop.js:22 server.js:40] give shop.js:11 and shop.js:22.
+//
+// The original exception is preferred to an exception that wraps it, and the application's frames to a package's frames.
+func divergence(a, b trace) (frame, frame) {
 	for n := 1; n <= max(len(a), len(b)); n++ {
-		one, other := a.first(n), b.first(n)
-		product := cmp.Or(productOf(one), productOf(other))
-		for _, owner := range slices.Compact([]string{application, cmp.Or(product, application)}) {
-			if x, y, ok := partWithin(ownedBy(owner, one), ownedBy(owner, other)); ok {
-				return x, y
+		framesA := a.first(n)
+		framesB := b.first(n)
+		product := cmp.Or(productOf(framesA), productOf(framesB))
+		for _, owner := range preferredOwners(product) {
+			if inA, inB, ok := divergingFrames(ownedBy(owner, framesA), ownedBy(owner, framesB)); ok {
+				return inA, inB
 			}
 		}
 	}
 	return frame{}, frame{}
 }
 
-// partWithin finds where two lists of frames diverge. Both lists begin with the innermost frame. Among the frames that only
-// one list has, it prefers the outermost pair in the same file.
-func partWithin(a, b []frame) (x, y frame, ok bool) {
-	onlyA := slices.DeleteFunc(slices.Clone(a), func(f frame) bool { return slices.Contains(b, f) })
-	onlyB := slices.DeleteFunc(slices.Clone(b), func(f frame) bool { return slices.Contains(a, f) })
+// divergingFrames picks one frame from a and one from b, which both begin with their innermost frame. Among the unshared
+// frames, it picks the outermost pair in one file, or else the innermost frame of each list.
+// ok is false if a list is empty, or if all frames are shared.
+func divergingFrames(a, b []frame) (inA, inB frame, ok bool) {
+	onlyA := without(a, b)
+	onlyB := without(b, a)
 	if len(a) == 0 || len(b) == 0 || len(onlyA)+len(onlyB) == 0 {
-		return x, y, false
+		return frame{}, frame{}, false
 	}
-	for _, x := range slices.Backward(onlyA) {
-		for _, y := range slices.Backward(onlyB) {
-			if x.path == y.path {
-				return x, y, true
+	for _, inA := range slices.Backward(onlyA) {
+		for _, inB := range slices.Backward(onlyB) {
+			if inA.path == inB.path {
+				return inA, inB, true
 			}
 		}
 	}
-	return append(onlyA, a[0])[0], append(onlyB, b[0])[0], true
+	return firstOr(onlyA, a[0]), firstOr(onlyB, b[0]), true
 }
 
-// innermost returns the best frame of a trace that does not part from another one, or the zero value. Equal traces are
-// usual where one call of an ORM sends both statements.
+func without(frames, unwanted []frame) []frame {
+	return slices.DeleteFunc(slices.Clone(frames), func(f frame) bool { return slices.Contains(unwanted, f) })
+}
+
+func firstOr(frames []frame, fallback frame) frame {
+	if len(frames) == 0 {
+		return fallback
+	}
+	return frames[0]
+}
+
+// innermost returns the innermost frame worth showing in the original exceptions of t, or the zero frame.
+// This is the fallback for traces that do not diverge, as when one call of an ORM sends both statements.
 func innermost(t trace) frame {
 	frames := slices.Concat(t.originals()...)
-	return cmp.Or(slices.Concat(ownedBy(application, frames), ownedBy(cmp.Or(productOf(frames), application), frames))...)
-}
-
-func ownedBy(owner string, frames []frame) []frame {
-	return slices.DeleteFunc(slices.Clone(frames), func(f frame) bool { return f.owner != owner })
-}
-
-// productOf returns the name of the innermost installed package in some frames, or "". It skips drivers, ORMs and web
-// frameworks. An application such as Vendure is itself installed as a package, so its lines are found there.
-func productOf(frames []frame) string {
-	i := slices.IndexFunc(frames, func(f frame) bool { return f.owner != application && f.owner != plumbing })
-	if i < 0 {
-		return ""
+	for _, owner := range preferredOwners(productOf(frames)) {
+		if owned := ownedBy(owner, frames); len(owned) > 0 {
+			return owned[0]
+		}
 	}
-	return frames[i].owner
+	return frame{}
 }

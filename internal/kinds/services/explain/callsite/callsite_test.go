@@ -23,7 +23,11 @@ func checkoutWith(t *testing.T, files map[string]string) *Checkout {
 			t.Fatal(err)
 		}
 	}
-	return &Checkout{Folders: []string{dir}, Open: func(string) (string, string) { return "", "" }, Hide: strings.NewReplacer("known-value", "xxxxx").Replace}
+	return &Checkout{
+		Folders: []string{dir},
+		Open:    func(string) (string, string) { return "", "" },
+		Hide:    strings.NewReplacer("known-value", "xxxxx").Replace,
+	}
 }
 
 func statement(text string, tables ...string) *servicelog.Call {
@@ -94,9 +98,14 @@ Caused by: org.postgresql.util.PSQLException: ERROR: syntax error
 		for _, name := range strings.Split("src/db.js,src/my routes.mjs,src/server.js,shop.py,server.py,shop.rb,shop.php,src/main/java/com/shop/Orders.java,test/Orders.java,main.go", ",") {
 			files[name] = manyLines
 		}
-		inJSON := func(text string) string { b, _ := json.Marshal(map[string]string{"stack": text}); return string(b) }
+		inJSON := func(text string) string {
+			b, _ := json.Marshal(map[string]string{"stack": text})
+			return string(b)
+		}
 		for form, logged := range map[string]func(string) string{"plain": strings.Clone, "JSON": inJSON} {
-			got := checkoutWith(t, files).Locate(Suspect{statement("a"), logged(fmt.Sprintf(c.trace, 11))}, Suspect{statement("b"), logged(fmt.Sprintf(c.trace, 22))})
+			read := Suspect{Call: statement("a"), Output: logged(fmt.Sprintf(c.trace, 11))}
+			write := Suspect{Call: statement("b"), Output: logged(fmt.Sprintf(c.trace, 22))}
+			got := checkoutWith(t, files).Locate(read, write)
 			if want := c.want + ":11 " + c.want + ":22"; placesOf(got) != want {
 				t.Errorf("%s, %s: got %q, want %q", name, form, placesOf(got), want)
 			}
@@ -112,7 +121,8 @@ func TestEqualTracesGiveALineUnlessAHandlerOfErrorsHasMadeThem(t *testing.T) {
 		"main.logError\n\t/build/main.go:12\nmain.handle\n\t/build/main.go:40":                                                                        "",
 		"error: syntax error\n    at parse (/app/node_modules/pg-protocol/parser.js:287:98)\nError: internal\n    at sanitize (/app/errors.js:27:10)": "",
 	} {
-		if got := placesOf(checkoutWith(t, nil).Locate(Suspect{statement("a"), trace}, Suspect{statement("b"), trace})); got != want {
+		got := placesOf(checkoutWith(t, nil).Locate(Suspect{Call: statement("a"), Output: trace}, Suspect{Call: statement("b"), Output: trace}))
+		if got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
@@ -121,7 +131,8 @@ func TestEqualTracesGiveALineUnlessAHandlerOfErrorsHasMadeThem(t *testing.T) {
 func TestATagGivesTheLine(t *testing.T) {
 	c := statement("a")
 	c.Origin = "/srv/app/models/user.rb:12"
-	if got := placesOf(checkoutWith(t, map[string]string{"app/models/user.rb": manyLines}).Locate(Suspect{Call: c})); got != "app/models/user.rb:12" {
+	got := placesOf(checkoutWith(t, map[string]string{"app/models/user.rb": manyLines}).Locate(Suspect{Call: c}))
+	if got != "app/models/user.rb:12" {
 		t.Errorf("got %q", got)
 	}
 }
@@ -138,7 +149,8 @@ func TestAStatementGivesTheLineOnlyIfItStandsOnce(t *testing.T) {
 		"# SELECT balance FROM accounts WHERE id = $1 AND state = $2\nq('SELECT name FROM accounts')": "",
 	} {
 		c := checkoutWith(t, map[string]string{"app.py": source, "node_modules/x/x.js": source})
-		if got := placesOf(c.Locate(Suspect{Call: statement(read, "accounts")})); got != want {
+		got := placesOf(c.Locate(Suspect{Call: statement(read, "accounts")}))
+		if got != want {
 			t.Errorf("%s: got %q, want %q", source, got, want)
 		}
 	}
@@ -149,14 +161,16 @@ func TestAFileInAContainerIsKnownByItsText(t *testing.T) {
 	c.Folders[0] = filepath.Join(c.Folders[0], "web")
 	for text, want := range map[string]string{"api": "api/src/index.js:7", "compiled": "/app/index.js:7"} {
 		c.Open = func(string) (string, string) { return manyLines + text, "" }
-		if got := c.Locate(Suspect{statement("a"), "at query (/app/node_modules/pg/client.js:1:1)\nat f (/app/index.js:7:1)"}); placesOf(got) != want || len(got[0].Around) != 7 {
+		got := c.Locate(Suspect{Call: statement("a"), Output: "at query (/app/node_modules/pg/client.js:1:1)\nat f (/app/index.js:7:1)"})
+		if placesOf(got) != want || len(got[0].Around) != 7 {
 			t.Errorf("got %v, want %q", got, want)
 		}
 	}
 }
 
 func TestALineThatTheFileLacksIsNoPlace(t *testing.T) {
-	if got := checkoutWith(t, map[string]string{"app.py": "one\n"}).Locate(Suspect{statement("a"), `File "/app/app.py", line 2, in f`}); got != nil {
+	got := checkoutWith(t, map[string]string{"app.py": "one\n"}).Locate(Suspect{Call: statement("a"), Output: `File "/app/app.py", line 2, in f`})
+	if got != nil {
 		t.Errorf("got %v", got)
 	}
 }
@@ -178,5 +192,23 @@ stripe("sk_live_4eC39HqLyjWDarjtT1zdp7dc")
 	}
 	if got[0].First != 1 || got[0].Around[3] != `rows = q("SELECT balance FROM accounts")` {
 		t.Errorf("got %v", got)
+	}
+}
+
+func TestWhichFileAPrintedPathMeans(t *testing.T) {
+	c := &Checkout{
+		realFolders: []string{"/shop"},
+		files:       []string{"/shop/api/index.js", "/shop/db.js", "/shop/src/db.js", "/shop/web/index.js"},
+	}
+	for path, want := range map[string]string{
+		"/app/src/db.js":    "/shop/src/db.js",
+		"/app/db.js":        "/shop/db.js",
+		"api/index.js":      "/shop/api/index.js",
+		"index.js":          "", // two files fit equally well
+		"/app/lib/index.js": "",
+	} {
+		if got := c.match(path, ""); got != want {
+			t.Errorf("%s: got %q, want %q", path, got, want)
+		}
 	}
 }

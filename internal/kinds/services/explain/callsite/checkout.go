@@ -1,60 +1,29 @@
 package callsite
 
 import (
-	"cmp"
-	"io/fs"
-	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
-	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/sys/home"
-	"github.com/lockcheck/lockcheck/internal/sys/secret"
 )
 
-// Checkout is the source of a program. Its methods must not be called concurrently.
+// Checkout gives access to the source code of a program. Its methods must not be called concurrently.
 type Checkout struct {
-	// Folders have the program's own source. The first is the folder of its description.
+	// Folders contain the program's own source. Folders[0] is the folder of the file that describes the program.
 	Folders []string
-	// Open returns the text of a file by the path that the program knows, or "". local is its path on this machine, or "".
+	// Open reads the file that the running program knows as path. text is "" if the file cannot be read.
+	// local is the file's path on the user's machine, or "" if that path is unknown.
 	Open func(path string) (text, local string)
-	Hide func(string) string // masks the known secrets
+	// Hide masks the known secrets in a text.
+	Hide func(string) string
 
-	// sources fills these two at its first call.
-	realFolders []string // Folders with their links resolved
+	// The first call of sources fills these fields.
+	realFolders []string // Folders with their symbolic links resolved
 	files       []string // the source files in Folders and in the rest of the repository
 }
 
-const (
-	mostEntries = 100_000 // of the folders that are searched
-	longestFile = 2 << 20
-)
-
-var (
-	sourceFile = regexp.MustCompile(`\.(?:[cm]?[jt]sx?|py|rb|php|go|java|kt|scala|groovy)$`)
-	// foreignFolder matches the folders that have installed packages, or files of tools.
-	foreignFolder = regexp.MustCompile(`^(?:\..+|node_modules|site-packages|dist-packages|vendor|__pycache__)$`)
-)
-
-// The checkout is on the user's machine.
-var readSource, listSources, resolveLinks = home.Func(sourceAt), home.Func(sourcesIn), home.Func(filepath.EvalSymlinks)
-
-// ReadFile returns the text of a regular file of source code on the user's machine, or "".
-func ReadFile(path string) string {
-	text, _ := readSource(path) // after an error, there are no lines to show
-	return string(text)
-}
-
-func sourceAt(path string) ([]byte, error) {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || info.Size() > longestFile || !sourceFile.MatchString(path) {
-		return nil, err
-	}
-	return os.ReadFile(path)
-}
-
-// root returns the root of the repository that has the program's description, or else the folder of that.
+// root returns the root of the Git repository that contains c.Folders[0]. Outside a repository, it returns that folder.
 func (c *Checkout) root() string {
 	for dir := realPath(c.Folders[0]); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		if _, err := home.Mode(filepath.Join(dir, ".git")); err == nil {
@@ -64,12 +33,7 @@ func (c *Checkout) root() string {
 	return realPath(c.Folders[0])
 }
 
-// realPath resolves the links in a path, if it can.
-func realPath(path string) string {
-	resolved, _ := resolveLinks(path) // "" after an error
-	return cmp.Or(resolved, path)
-}
-
+// sources returns the sorted paths of the checkout's source files. Only the first call reads the disk.
 func (c *Checkout) sources() []string {
 	if c.files != nil {
 		return c.files
@@ -79,7 +43,7 @@ func (c *Checkout) sources() []string {
 		c.realFolders = append(c.realFolders, realPath(folder))
 	}
 	for _, folder := range append(slices.Clone(c.realFolders), c.root()) {
-		files, _ := listSources(folder) // what cannot be listed is not searched
+		files, _ := listSources(folder) // a folder that cannot be listed is not searched
 		c.files = append(c.files, files...)
 	}
 	slices.Sort(c.files)
@@ -87,78 +51,56 @@ func (c *Checkout) sources() []string {
 	return c.files
 }
 
-func sourcesIn(folder string) (files []string, err error) {
-	seen := 0
-	err = filepath.WalkDir(folder, func(path string, entry fs.DirEntry, err error) error {
-		switch seen++; {
-		case seen > mostEntries:
-			return fs.SkipAll
-		case err == nil && entry.IsDir() && seen > 1 && foreignFolder.MatchString(entry.Name()):
-			return fs.SkipDir
-		case err == nil && sourceFile.MatchString(path):
-			files = append(files, path)
-		}
-		return nil
-	})
-	return files, err
+// isInFolders reports whether file, a result of sources, is under one of c.Folders.
+func (c *Checkout) isInFolders(file string) bool {
+	return slices.ContainsFunc(c.realFolders, func(folder string) bool { return strings.HasPrefix(file, folder+"/") })
 }
 
-// match returns the file in the checkout that a program knows by another path, as in a container, or "". If the text of
-// that file is known, the match must have it. Otherwise one path must end with the other. The longest common end wins.
-func (c *Checkout) match(path, text string) (best string) {
-	longest, own := 0, strings.Split(strings.TrimPrefix(path, "/"), "/")
+// match returns the checkout's file for a path that the program has printed, or "". For example, "/app/src/db.js"
+// in a container may be "/home/ada/shop/src/db.js". text is the file's content, or "" if the content is unknown.
+// Among several candidates, the longest common suffix of the paths wins, and a tie gives "".
+func (c *Checkout) match(path, text string) string {
+	best := ""
+	longest := 0
 	for _, file := range c.sources() {
-		if filepath.Base(file) != filepath.Base(path) {
+		if !c.isCandidate(file, path, text) {
 			continue
 		}
-		parts, common := strings.Split(file, "/"), 0
-		for common < min(len(parts), len(own)) && parts[len(parts)-1-common] == own[len(own)-1-common] {
-			common++
-		}
-		whole := common == len(own) || slices.ContainsFunc(c.realFolders, func(folder string) bool {
-			return strings.HasPrefix(file, folder+"/") && strings.HasSuffix(path, strings.TrimPrefix(file, folder))
-		})
-		if text == "" && !whole || text != "" && ReadFile(file) != text || common < longest {
-			continue
-		}
-		if best = file; common == longest {
+		common := commonSuffix(file, path)
+		if common > longest {
+			best = file
+			longest = common
+		} else if common == longest {
 			best = ""
 		}
-		longest = common
 	}
 	return best
 }
 
-// lineOf returns the line of a frame with those around it. ok is false for the zero value, and if the file has no such line.
-func (c *Checkout) lineOf(f frame) (_ servicelog.Line, ok bool) {
-	const around, longest = 3, 160
-	if f.line == 0 {
-		return servicelog.Line{}, false
+// isCandidate reports whether file may be the file that the program knows as path. If text is known, the base names
+// and the contents must be equal. Otherwise file must end with path, or path must end with the part of file below c.Folders.
+func (c *Checkout) isCandidate(file, path, text string) bool {
+	if filepath.Base(file) != filepath.Base(path) {
+		return false
 	}
-	text, local := ReadFile(f.path), f.path
-	if f.owner != searched {
-		text, local = c.Open(f.path)
+	if text != "" {
+		return ReadFile(file) == text
 	}
-	if local == "" && !installed.MatchString(f.path) {
-		local = c.match(f.path, text)
-		text = cmp.Or(text, ReadFile(local))
+	if strings.HasSuffix("/"+file, "/"+strings.TrimPrefix(path, "/")) {
+		return true
 	}
-	line := servicelog.Line{File: cmp.Or(local, f.path), Number: f.line}
-	if relative, err := filepath.Rel(c.root(), realPath(local)); local != "" && err == nil && filepath.IsLocal(relative) {
-		line.File = relative
+	return slices.ContainsFunc(c.realFolders, func(folder string) bool {
+		return strings.HasPrefix(file, folder+"/") && strings.HasSuffix(path, strings.TrimPrefix(file, folder))
+	})
+}
+
+// commonSuffix counts the trailing path elements that file and path share.
+func commonSuffix(file, path string) int {
+	a := strings.Split(file, "/")
+	b := strings.Split(strings.TrimPrefix(path, "/"), "/")
+	common := 0
+	for common < min(len(a), len(b)) && a[len(a)-1-common] == b[len(b)-1-common] {
+		common++
 	}
-	line.File = c.Hide(line.File)
-	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
-	if text == "" || f.line > len(lines) {
-		return line, text == ""
-	}
-	line.First = max(1, f.line-around)
-	for _, code := range lines[line.First-1 : min(len(lines), f.line+around)] {
-		masked := []rune(strings.TrimRight(secret.HideInCode(c.Hide(strings.ToValidUTF8(code, "?"))), " \r"))
-		if len(masked) > longest {
-			masked = append(masked[:longest], '…')
-		}
-		line.Around = append(line.Around, string(masked))
-	}
-	return line, true
+	return common
 }

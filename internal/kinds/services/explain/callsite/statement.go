@@ -2,20 +2,17 @@ package callsite
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 )
 
-// searched is the owner of a frame that the search of the source has found. Its path is one of this machine.
-const searched = "(searched)"
-
-// sqlToken matches a part of a statement. Its group is a value or a parameter.
+// sqlToken matches one token of a recorded statement. Its group captures the token if it is a literal or a parameter.
 var sqlToken = regexp.MustCompile(`((?:\b[EN])?…|\$\d+|\?|\b(?:true|false|NULL)\b)|[\pL\pN_]+|\S`)
 
-// patternOf returns the pattern for a string in source code that has a whole statement. The string may
-// go on in the next line, and any parameter or literal may stand for a value.
+// patternOf returns a pattern for a string literal in source code that consists of statement. The literal may be
+// concatenated over several lines, and may spell values differently: "id = $1" also matches "id = %s" and "id = ${id}".
+// The pattern's group captures the statement without its quotes.
 func patternOf(statement string) (*regexp.Regexp, error) {
 	const (
 		quote = "[\"'`]"
@@ -33,7 +30,7 @@ func patternOf(statement string) (*regexp.Regexp, error) {
 	return regexp.Compile(`(?i)` + quote + `\s*(` + strings.Join(parts, gap) + `)[\s;]*` + quote)
 }
 
-// findStatement returns the place of an SQL statement that stands exactly once in the program's folders, or the zero value.
+// findStatement searches c.Folders for the SQL text of call. It returns the zero frame unless the text occurs exactly once.
 func (c *Checkout) findStatement(call *servicelog.Call) (found frame) {
 	if !call.IsSQL() || call.Objects == nil {
 		return frame{}
@@ -43,18 +40,19 @@ func (c *Checkout) findStatement(call *servicelog.Call) (found frame) {
 		return frame{}
 	}
 	for _, file := range c.sources() {
-		if !slices.ContainsFunc(c.realFolders, func(folder string) bool { return strings.HasPrefix(file, folder+"/") }) {
+		if !c.isInFolders(file) {
 			continue
 		}
 		text := ReadFile(file)
-		if !strings.Contains(text, call.Objects[0]) { // the pattern is slow
+		if !strings.Contains(text, call.Objects[0]) { // looking for the table's name is much faster than the pattern
 			continue
 		}
 		for _, at := range pattern.FindAllStringSubmatchIndex(text, 2) {
 			if found != (frame{}) {
 				return frame{}
 			}
-			found = frame{file, 1 + strings.Count(text[:at[2]], "\n"), searched}
+			before := text[:at[2]]
+			found = frame{path: file, line: 1 + strings.Count(before, "\n"), owner: searched}
 		}
 	}
 	return found

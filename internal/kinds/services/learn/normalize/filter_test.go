@@ -48,38 +48,131 @@ func differences(f *Filter, serial, story Changes) []servicelog.Difference {
 func calls(statements ...string) (all servicelog.Calls) {
 	for _, text := range statements {
 		f := sqllabel.PostgreSQL.Label([]byte(text)).Facts
-		all = append(all, &servicelog.Call{Facts: servicelog.Facts{Does: f.Does, Written: f.Written.List(), Tested: f.Tested.List(), Matched: f.Matched.List(), Moved: f.Moved.List()}})
+		all = append(all, &servicelog.Call{Facts: servicelog.Facts{
+			Does:    f.Does,
+			Written: f.Written.List(),
+			Tested:  f.Tested.List(),
+			Matched: f.Matched.List(),
+			Moved:   f.Moved.List(),
+		}})
 	}
 	return all
 }
 
 func TestGeneratedValuesHideNoDamage(t *testing.T) {
 	const payment = "accounts: id=%d name=ada\naccounts: id=%d name=bob\npayments: account_id=%d"
-	const cart, plan = `carts: doc={"at":%d,"total":%d}`, "plans: id=1 until=%d was id=1 until=0"
-	const settings, pins = "settings: id=seen value=%d\nsettings: id=credit value=%d", "posts: id=%s\nposts: id=%s\nlists: id=1 text=%s was id=1 text=-"
-	const numbers, log = "invoices: number=%d\ninvoices: number=%d", "log: text=order/%d/costs/%d"
+	const cart = `carts: doc={"at":%d,"total":%d}`
+	const plan = "plans: id=1 until=%d was id=1 until=0"
+	const settings = "settings: id=seen value=%d\nsettings: id=credit value=%d"
+	const pins = "posts: id=%s\nposts: id=%s\nlists: id=1 text=%s was id=1 text=-"
+	const numbers = "invoices: number=%d\ninvoices: number=%d"
+	const log = "log: text=order/%d/costs/%d"
 	const renewed = "plans: id=1 until=%s was id=1 until=2040-01-01T00:00:00Z"
 	const workers = "sent: by=%s\nsent: by=%s\nsent: by=%s n=%d"
-	const payout, numbered = "payouts: text=payouts/%s,cents:%d", "invoices: number=INV-%s\ninvoices: number=INV-%s"
-	t0, hour := now.Unix(), int64(3600)
+	const payout = "payouts: text=payouts/%s,cents:%d"
+	const numbered = "invoices: number=INV-%s\ninvoices: number=INV-%s"
+	t0 := now.Unix()
+	hour := int64(3600)
 	for name, c := range map[string]struct{ first, second, same, damaged Changes }{
-		"money goes to the wrong new account": {changes(payment, 1, 2, 1), changes(payment, 3, 4, 3), changes(payment, 9, 7, 9), changes(payment, 5, 6, 6)},
-		"a reference leads nowhere":           {changes(payment, 1, 2, 1), changes(payment, 3, 4, 3), changes(payment, 9, 7, 9), changes(payment, 5, 6, 4)},
-		"a total differs in JSON with a time": {changes(cart, t0, 5), changes(cart, t0-1, 5), changes(cart, t0-9, 5), changes(cart, t0, 6)},
-		"a minute is added twice":             {changes(plan, t0+60), changes(plan, t0+59), changes(plan, t0+61), changes(plan, t0+120)},
-		"two hours are added twice":           {changes(plan, t0+2*hour), changes(plan, t0+2*hour-1), changes(plan, t0+2*hour), changes(plan, t0+4*hour)},
-		"a fixed time moves twice":            {nil, changes(renewed, "2040-01-31T00:00:00Z"), changes(renewed, "2040-01-31T00:00:00Z"), changes(renewed, "2040-03-01T00:00:00Z")},
-		"a column has ids and amounts":        {changes(settings, 71, 5), changes(settings, 72, 5), changes(settings, 5, 5), changes(settings, 73, 6)},
-		"a text loses an id":                  {changes(pins, "1", "2", "1,2,"), changes(pins, "3", "4", "3,4,"), changes(pins, "6", "5", "5,6,"), changes(pins, "7", "8", "8,")},
-		"ids with dashes of their own":        {changes(pins, "a-1", "b2", "a-1,b2,"), changes(pins, "c3", "d4", "c3,d4,"), changes(pins, "e5", "f-6", "e5,f-6,"), changes(pins, "g7", "h8", "h8,")},
-		"an id has no digit by chance":        {changes(payout, "W3MC", 70), changes(payout, "K7QZ", 70), changes(payout, "WMCZFDGV", 70), changes(payout, "WMCZFDGV", 140)},
-		"an id without a digit is used twice": {changes(numbered, "W3MC", "A2BC"), changes(numbered, "K7QZ", "D4EF"), changes(numbered, "WMCZFDGV", "G5HJ"), changes(numbered, "WMCZFDGV", "WMCZFDGV")},
-		"a word replaces an id":               {changes(payout, "W3MC", 70), changes(payout, "K7QZ", 70), changes(payout, "WMCZFDGV", 70), changes(payout, "NONE", 70)},
-		"an amount beside an id in a text":    {changes(log, 1, 70), changes(log, 2, 70), changes(log, 70, 70), changes(log, 3, 140)},
-		"a number is handed out twice":        {changes(numbers, 1, 2), changes(numbers, 3, 4), changes(numbers, 9, 7), changes(numbers, 5, 5)},
-		"the names of copies are no ids":      {changes(workers, "A", "B", "A", 1), changes(workers, "B", "A", "B", 1), changes(workers, "A", "A", "A", 1), changes(workers, "A", "B", "A", 2)},
-		"a masked value differs":              {nil, changes("users: password=one"), changes("users: password=one"), changes("users: password=two")},
-		"a column beside an ignored one":      {nil, changes("jobs: try=1 try_limit=3"), changes("jobs: try=2 try_limit=3"), changes("jobs: try=1 try_limit=4")},
+		"money goes to the wrong new account": {
+			first:   changes(payment, 1, 2, 1),
+			second:  changes(payment, 3, 4, 3),
+			same:    changes(payment, 9, 7, 9),
+			damaged: changes(payment, 5, 6, 6),
+		},
+		"a reference leads nowhere": {
+			first:   changes(payment, 1, 2, 1),
+			second:  changes(payment, 3, 4, 3),
+			same:    changes(payment, 9, 7, 9),
+			damaged: changes(payment, 5, 6, 4),
+		},
+		"a total differs in JSON with a time": {
+			first:   changes(cart, t0, 5),
+			second:  changes(cart, t0-1, 5),
+			same:    changes(cart, t0-9, 5),
+			damaged: changes(cart, t0, 6),
+		},
+		"a minute is added twice": {
+			first:   changes(plan, t0+60),
+			second:  changes(plan, t0+59),
+			same:    changes(plan, t0+61),
+			damaged: changes(plan, t0+120),
+		},
+		"two hours are added twice": {
+			first:   changes(plan, t0+2*hour),
+			second:  changes(plan, t0+2*hour-1),
+			same:    changes(plan, t0+2*hour),
+			damaged: changes(plan, t0+4*hour),
+		},
+		"a fixed time moves twice": {
+			second:  changes(renewed, "2040-01-31T00:00:00Z"),
+			same:    changes(renewed, "2040-01-31T00:00:00Z"),
+			damaged: changes(renewed, "2040-03-01T00:00:00Z"),
+		},
+		"a column has ids and amounts": {
+			first:   changes(settings, 71, 5),
+			second:  changes(settings, 72, 5),
+			same:    changes(settings, 5, 5),
+			damaged: changes(settings, 73, 6),
+		},
+		"a text loses an id": {
+			first:   changes(pins, "1", "2", "1,2,"),
+			second:  changes(pins, "3", "4", "3,4,"),
+			same:    changes(pins, "6", "5", "5,6,"),
+			damaged: changes(pins, "7", "8", "8,"),
+		},
+		"ids with dashes of their own": {
+			first:   changes(pins, "a-1", "b2", "a-1,b2,"),
+			second:  changes(pins, "c3", "d4", "c3,d4,"),
+			same:    changes(pins, "e5", "f-6", "e5,f-6,"),
+			damaged: changes(pins, "g7", "h8", "h8,"),
+		},
+		"an id has no digit by chance": {
+			first:   changes(payout, "W3MC", 70),
+			second:  changes(payout, "K7QZ", 70),
+			same:    changes(payout, "WMCZFDGV", 70),
+			damaged: changes(payout, "WMCZFDGV", 140),
+		},
+		"an id without a digit is used twice": {
+			first:   changes(numbered, "W3MC", "A2BC"),
+			second:  changes(numbered, "K7QZ", "D4EF"),
+			same:    changes(numbered, "WMCZFDGV", "G5HJ"),
+			damaged: changes(numbered, "WMCZFDGV", "WMCZFDGV"),
+		},
+		"a word replaces an id": {
+			first:   changes(payout, "W3MC", 70),
+			second:  changes(payout, "K7QZ", 70),
+			same:    changes(payout, "WMCZFDGV", 70),
+			damaged: changes(payout, "NONE", 70),
+		},
+		"an amount beside an id in a text": {
+			first:   changes(log, 1, 70),
+			second:  changes(log, 2, 70),
+			same:    changes(log, 70, 70),
+			damaged: changes(log, 3, 140),
+		},
+		"a number is handed out twice": {
+			first:   changes(numbers, 1, 2),
+			second:  changes(numbers, 3, 4),
+			same:    changes(numbers, 9, 7),
+			damaged: changes(numbers, 5, 5),
+		},
+		"the names of copies are no ids": {
+			first:   changes(workers, "A", "B", "A", 1),
+			second:  changes(workers, "B", "A", "B", 1),
+			same:    changes(workers, "A", "A", "A", 1),
+			damaged: changes(workers, "A", "B", "A", 2),
+		},
+		"a masked value differs": {
+			second:  changes("users: password=one"),
+			same:    changes("users: password=one"),
+			damaged: changes("users: password=two"),
+		},
+		"a column beside an ignored one": {
+			second:  changes("jobs: try=1 try_limit=3"),
+			same:    changes("jobs: try=2 try_limit=3"),
+			damaged: changes("jobs: try=1 try_limit=4"),
+		},
 	} {
 		f := NewFilter([]string{"public.Jobs.try"}, secret.Set{}.Hide)
 		f.Learn(stateOf(c.first), stateOf(c.second), false)
@@ -94,8 +187,10 @@ func TestGeneratedValuesHideNoDamage(t *testing.T) {
 
 func TestIndependentCountersMayCross(t *testing.T) {
 	const counters = "series: id=1 n=%d was id=1 n=0\nseries: id=2 n=%d was id=2 n=0\n"
-	const one, two = counters + "invoices: a=%d b=%d", counters + "invoices: a=%d b=%d\ninvoices: a=%d b=%d"
-	f, once := NewFilter(nil, keepText), stateOf(changes(one, 1, 1, 1, 1))
+	const one = counters + "invoices: a=%d b=%d"
+	const two = counters + "invoices: a=%d b=%d\ninvoices: a=%d b=%d"
+	f := NewFilter(nil, keepText)
+	once := stateOf(changes(one, 1, 1, 1, 1))
 	f.LearnCalls(calls("UPDATE series SET n = n + 1 WHERE id = $1 RETURNING n"))
 	for i, counter := range f.Counters(once) {
 		f.LearnCounter(once, stateOf(changes(one, 2-i, 1+i, 2-i, 1+i)), counter)
@@ -110,7 +205,13 @@ func TestIndependentCountersMayCross(t *testing.T) {
 }
 
 func key(name, value string, left time.Duration) contents.Change {
-	return contents.Change{Table: name, Key: []string{contents.KeyColumn}, New: contents.Row{contents.KeyColumn: name, contents.ValueColumn: value}, Expires: left > 0, Left: left}
+	return contents.Change{
+		Table:   name,
+		Key:     []string{contents.KeyColumn},
+		New:     contents.Row{contents.KeyColumn: name, contents.ValueColumn: value},
+		Expires: left > 0,
+		Left:    left,
+	}
 }
 
 func TestACounterIsExcusedOnlyIfItHandsOutNumbers(t *testing.T) {
@@ -131,29 +232,41 @@ func TestACounterIsExcusedOnlyIfItHandsOutNumbers(t *testing.T) {
 		}
 		f := NewFilter(nil, keepText)
 		f.LearnCalls(calls("UPDATE posts SET fence = $1 WHERE id = 1 AND fence < $1"))
-		if f.LearnCounter(state(1), state(2), key("count", "1", 0)); f.Counts(key("count", "3", 0)) == want {
+		f.LearnCounter(state(1), state(2), key("count", "1", 0))
+		if f.Counts(key("count", "3", 0)) == want {
 			t.Errorf("with %s, the counter is excused: %v", follower, !want)
 		}
 	}
 }
 
 func TestATokenIsKnownByItsUse(t *testing.T) {
-	const draw, account = "UPDATE accounts SET n = n + 1 WHERE id = 1 RETURNING n", "accounts: id=1 n=%d was id=1 n=0"
+	const draw = "UPDATE accounts SET n = n + 1 WHERE id = 1 RETURNING n"
+	const account = "accounts: id=1 n=%d was id=1 n=0"
 	for _, c := range []struct {
 		statements []string
 		twice      int
 		want       bool
 	}{
-		{[]string{draw, "UPDATE accounts SET balance = $1 WHERE id = 1 AND accounts.n = $2"}, 2, true},
-		{[]string{draw}, 2, false},
-		{[]string{draw, "UPDATE accounts SET blocked = true WHERE n >= 3"}, 2, false},
-		{[]string{draw, "UPDATE accounts SET blocked = true WHERE n = 1"}, 1, false}, // the second request stops at the limit
-		{[]string{"UPDATE accounts SET n = n + 1 WHERE n = $1"}, 2, false},
+		{
+			statements: []string{draw, "UPDATE accounts SET balance = $1 WHERE id = 1 AND accounts.n = $2"},
+			twice:      2,
+			want:       true,
+		},
+		{statements: []string{draw}, twice: 2, want: false},
+		{statements: []string{draw, "UPDATE accounts SET blocked = true WHERE n >= 3"}, twice: 2, want: false},
+		{ // the second request stops at the limit
+			statements: []string{draw, "UPDATE accounts SET blocked = true WHERE n = 1"},
+			twice:      1,
+			want:       false,
+		},
+		{statements: []string{"UPDATE accounts SET n = n + 1 WHERE n = $1"}, twice: 2, want: false},
 	} {
 		f := NewFilter(nil, keepText)
 		f.LearnCalls(calls(c.statements...))
 		f.LearnTokens(nil, stateOf(changes(account, c.twice)), 2)
-		if higher, lower := differences(f, changes(account, 2), changes(account, 3)), differences(f, changes(account, 2), changes(account, 1)); (higher == nil) != c.want || lower == nil {
+		higher := differences(f, changes(account, 2), changes(account, 3))
+		lower := differences(f, changes(account, 2), changes(account, 1))
+		if (higher == nil) != c.want || lower == nil {
 			t.Errorf("%q: a higher number gives %v, and a lower one %v", c.statements, higher, lower)
 		}
 	}
@@ -168,12 +281,35 @@ func TestAKeyThatExpiresMayBeAbsentButNotWrong(t *testing.T) {
 		serial, story Changes
 		differs       bool
 	}{
-		"absent":                      {Changes{price, cached("20", time.Hour)}, Changes{price}, false},
-		"wrong":                       {Changes{price, cached("20", time.Hour)}, Changes{price, cached("10", time.Hour)}, true},
-		"not removed":                 {Changes{price}, Changes{price, cached("10", time.Hour)}, true},
-		"without its expiry":          {Changes{price, cached("20", time.Hour)}, Changes{price, cached("20", 0)}, true},
-		"extended twice":              {Changes{price, cached("20", time.Hour)}, Changes{price, cached("20", 2*time.Hour)}, true},
-		"absent, and the only effect": {Changes{cached("20", time.Hour)}, nil, true},
+		"absent": {
+			serial:  Changes{price, cached("20", time.Hour)},
+			story:   Changes{price},
+			differs: false,
+		},
+		"wrong": {
+			serial:  Changes{price, cached("20", time.Hour)},
+			story:   Changes{price, cached("10", time.Hour)},
+			differs: true,
+		},
+		"not removed": {
+			serial:  Changes{price},
+			story:   Changes{price, cached("10", time.Hour)},
+			differs: true,
+		},
+		"without its expiry": {
+			serial:  Changes{price, cached("20", time.Hour)},
+			story:   Changes{price, cached("20", 0)},
+			differs: true,
+		},
+		"extended twice": {
+			serial:  Changes{price, cached("20", time.Hour)},
+			story:   Changes{price, cached("20", 2*time.Hour)},
+			differs: true,
+		},
+		"absent, and the only effect": {
+			serial:  Changes{cached("20", time.Hour)},
+			differs: true,
+		},
 	} {
 		if d := differences(f, c.serial, c.story); (d != nil) != c.differs {
 			t.Errorf("%s: %v", name, d)
@@ -198,26 +334,29 @@ func TestATimerExcusesOnlyItsRows(t *testing.T) {
 }
 
 func TestALockIsWhatARequestTakesBack(t *testing.T) {
-	const flag, step = "UPDATE carts SET n = 1 WHERE id = 1 AND n = 0", "UPDATE carts SET n = n + 1 WHERE id = 1 AND n < stock"
+	const flag = "UPDATE carts SET n = 1 WHERE id = 1 AND n = 0"
+	const step = "UPDATE carts SET n = n + 1 WHERE id = 1 AND n < stock"
 	for _, c := range []struct {
 		statement, middle, end string
 		want                   Leftover
 	}{
-		{"", "claims: id=1", "", Endless},
-		{"", fmt.Sprint("claims: id=1 at=", now.Unix()), "", Stamped},
-		{"", fmt.Sprint("claims: id=1 end=", now.Unix()+30), "", Leased},
-		{flag, "carts: id=1 n=1 was id=1 n=0", "carts: id=1 n=0 total=5 was id=1 n=0", Endless},
-		{step, "carts: id=1 n=1 was id=1 n=0", "", NoLock},
-		{"", "carts: id=1 lock=1 was id=1 lock=0", "", NoLock},
-		{"", "users: id=1 state=off was id=1 state=on", "", NoLock},
-		{"", "payment_locks: id=1 state=new", "payment_locks: id=1 state=done", NoLock},
+		{middle: "claims: id=1", want: Endless},
+		{middle: fmt.Sprint("claims: id=1 at=", now.Unix()), want: Stamped},
+		{middle: fmt.Sprint("claims: id=1 end=", now.Unix()+30), want: Leased},
+		{statement: flag, middle: "carts: id=1 n=1 was id=1 n=0", end: "carts: id=1 n=0 total=5 was id=1 n=0", want: Endless},
+		{statement: step, middle: "carts: id=1 n=1 was id=1 n=0", want: NoLock},
+		{middle: "carts: id=1 lock=1 was id=1 lock=0", want: NoLock},
+		{middle: "users: id=1 state=off was id=1 state=on", want: NoLock},
+		{middle: "payment_locks: id=1 state=new", end: "payment_locks: id=1 state=done", want: NoLock},
 	} {
-		f, state := NewFilter(nil, secret.Set{}.Hide), stateOf(changes("%s", c.middle))
+		f := NewFilter(nil, secret.Set{}.Hide)
+		state := stateOf(changes("%s", c.middle))
 		if c.statement != "" {
 			f.LearnCalls(calls(c.statement))
 		}
 		f.LearnLocks([]State{state}, stateOf(changes("%s", c.end)))
-		if got := f.Leftover(state.Changes[0]); got != c.want || f.Lease(state).InRow != (c.want == Leased) || f.Counts(state.Changes...) != (c.want == NoLock) {
+		got := f.Leftover(state.Changes[0])
+		if got != c.want || f.Lease(state).InRow != (c.want == Leased) || f.Counts(state.Changes...) != (c.want == NoLock) {
 			t.Errorf("%s is %d with %v, want %d", c.middle, got, f.Lease(state), c.want)
 		}
 	}

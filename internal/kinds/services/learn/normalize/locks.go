@@ -8,172 +8,190 @@ import (
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 )
 
-// kind is a table. Its keys with an expiry are apart from the others, because a lock and its data may have one pattern.
+// This file recognizes locks by their behaviour: a request writes a lock while it works, and takes the lock back before it ends.
+
+// kind groups the rows of one table by whether they expire, because the keys of a lock and of its data may share a pattern.
 type kind struct {
 	table   string
 	expires bool
 }
 
-func kindOf(c contents.Change) kind { return kind{c.Table, c.Expires} }
+func kindOf(c contents.Change) kind { return kind{table: c.Table, expires: c.Expires} }
 
-// locks has what requests write while they work, and take back before they end.
+// locks knows which rows and columns are locks.
 type locks struct {
-	passing   map[kind]bool            // rows come and go there
-	lasting   map[kind]bool            // a request leaves rows there
-	columns   map[column]bool          // are set and set back; true if a call uses the column as a lock
-	locked    map[column]bool          // the tables of those columns, spelt as by asCalled
-	leases    map[string]time.Duration // by table: the expiry of keys that stand for work in progress
-	deadlines map[column]bool          // timestamps that end a lease; true unless a request leaves a later one there
+	transient map[kind]bool // a request has added such a row and removed it again
+	// lasting has each kind that was changed at the end of a request. The value is true if the request left data there.
+	lasting map[kind]bool
+	// columns has each column that a request sets and resets. The value is true if the column is a lock.
+	columns map[column]bool
+	// deadlines has each column that says when a lease ends. The value is false if a request leaves a later time there.
+	deadlines map[column]bool
+	locked    map[column]bool          // the tables in which a request sets and resets a column; keyed by asCalled(table, "")
+	leases    map[string]time.Duration // the longest expiry of a lock's key, by table
 }
 
 func newLocks() locks {
-	return locks{map[kind]bool{}, map[kind]bool{}, map[column]bool{}, map[column]bool{}, map[string]time.Duration{}, map[column]bool{}}
-}
-
-// longestDeadline tells the end of a lease from other times in the future.
-const longestDeadline = time.Hour
-
-// Lease is what is left of the leases that a request holds.
-type Lease struct {
-	Left  time.Duration
-	InRow bool // one is a timestamp, which only real time can end
-}
-
-// LearnLocks compares the states in the middle of a request with the one at its end. It returns the
-// number of locks in each of them. The filter must have learnt the request's calls.
-func (f *Filter) LearnLocks(middles []State, end State) (held []int) {
-	finals, lasting := map[string]contents.Change{}, map[kind]bool{}
-	for _, c := range flatten(end.Changes) {
-		finals[identity(c)], lasting[kindOf(c)] = c, true
-		// A cache comes and goes in a request that reads and then writes, but it stays in one that only reads.
-		if f.lasting[kindOf(c)] = c.New != nil && !f.does(c, "", claims); f.lasting[kindOf(c)] && f.passing[kindOf(c)] {
-			delete(f.leases, c.Table)
-		}
+	return locks{
+		transient: map[kind]bool{},
+		lasting:   map[kind]bool{},
+		columns:   map[column]bool{},
+		deadlines: map[column]bool{},
+		locked:    map[column]bool{},
+		leases:    map[string]time.Duration{},
 	}
+}
+
+// ending indexes the state at the end of a request.
+type ending struct {
+	rows  map[string]contents.Change // by identity
+	kinds map[kind]bool              // the kinds of those rows
+	time  time.Time
+}
+
+// finalOf returns the row of c as the request has left it. A row without a remaining change has its old values.
+func (e ending) finalOf(c contents.Change) contents.Change {
+	if final, changed := e.rows[identity(c)]; changed {
+		return final
+	}
+	return contents.Change{New: c.Old}
+}
+
+// LearnLocks finds locks by comparing middles, the states during one request, with the state at the request's end.
+// held[i] is the number of locks in middles[i]. LearnCalls must have seen the request's calls.
+func (f *Filter) LearnLocks(middles []State, end State) (held []int) {
+	final := f.learnEnding(end)
 	for _, middle := range middles {
-		n := 0
+		count := 0
 		for _, c := range flatten(middle.Changes) {
-			final, changed := finals[identity(c)]
-			if !changed {
-				final.New = c.Old
-			}
-			if c.New == nil || c.Server == servicelog.API || c.Table == contents.Schema || maps.Equal(c.New, final.New) {
-				continue
-			}
-			passes := c.Old == nil && !lasting[kindOf(c)] && !f.lasting[kindOf(c)]
-			f.passing[kindOf(c)] = f.passing[kindOf(c)] || passes
-			if c.Left > 0 && (!final.Expires && !f.lasting[kindOf(c)] || final.Left > 2*c.Left) {
-				f.leases[c.Table] = max(f.leases[c.Table], c.Left)
-			}
-			if !c.Expires && f.learnColumns(c, final.New, middle.Time, end.Time) || passes {
-				n++
+			isHeld := f.learnLock(c, middle.Time, final)
+			if isHeld {
+				count++
 			}
 		}
-		held = append(held, n)
+		held = append(held, count)
 	}
 	return held
 }
 
-// learnColumns finds the columns of a row that a request sets and takes back, and reports whether there are any.
+// learnEnding records which kinds of rows outlast a request, and returns an index of end.
+func (f *Filter) learnEnding(end State) ending {
+	e := ending{rows: map[string]contents.Change{}, kinds: map[kind]bool{}, time: end.Time}
+	for _, c := range flatten(end.Changes) {
+		k := kindOf(c)
+		e.rows[identity(c)] = c
+		e.kinds[k] = true
+		f.lasting[k] = c.New != nil && !f.does(c, "", claims)
+		// A cache entry looks like a lease in a request that fills and then invalidates it.
+		// A request that only reads leaves the entry behind, which corrects the mistake.
+		if f.lasting[k] && f.transient[k] {
+			delete(f.leases, c.Table)
+		}
+	}
+	return e
+}
+
+// learnLock records the locks in c, a change that was seen during a request at the time now.
+// It reports whether the request takes back the row or one of its columns.
+func (f *Filter) learnLock(c contents.Change, now time.Time, end ending) bool {
+	final := end.finalOf(c)
+	isStoredRow := c.New != nil && c.Server != servicelog.API && c.Table != contents.Schema
+	if !isStoredRow || maps.Equal(c.New, final.New) {
+		return false
+	}
+	k := kindOf(c)
+	isTransient := c.Old == nil && !end.kinds[k] && !f.lasting[k]
+	if isTransient {
+		f.transient[k] = true
+	}
+	isReleased := !final.Expires && !f.lasting[k]
+	becomesResult := final.Left > 2*c.Left // such as an idempotency key: "pending" for 30 s, then the answer for a day
+	if c.Left > 0 && (isReleased || becomesResult) {
+		f.LearnLease(c)
+	}
+	if c.Expires {
+		return isTransient
+	}
+	hasResetColumn := f.learnColumns(c, final.New, now, end.time)
+	return hasResetColumn || isTransient
+}
+
+// learnColumns records the columns of c that a request sets and takes back, and reports whether there are any.
+// c was seen at the time now, and final is the same row at the time end.
+//
+// A column that is reset is a lock only if a time is set along with it, as in (locked_by, locked_at),
+// or if a write tests the column, as in "SET busy = 1 WHERE busy = 0".
 func (f *Filter) learnColumns(c contents.Change, final contents.Row, now, end time.Time) (found bool) {
 	var flags []column
-	timed := false
+	hasTime := false
 	for name, value := range valuesOf(c) {
-		at := columnOf(c, name)
-		t, isTime := timeOf(value, now)
-		last, _ := timeOf(final[name], end)
-		switch left := t.Sub(now); {
-		case value == final[name] || isKey(c, name) || f.does(c, name, moves) && !isTime:
-		case left > 0 && left < longestDeadline && last.Sub(t).Abs() > left/2:
-			f.deadlines[at], timed = last.Before(t), true
-			found = found || last.Before(t) && final != nil
-		case isUpdate(c) && final[name] == c.Old[name], c.Old == nil && final != nil && final[name] == "":
-			flags, timed = append(flags, at), timed || isTime
+		during, isTime := timeOf(value, now)
+		isAmount := !isTime && f.does(c, name, moves)
+		if value == final[name] || isKey(c, name) || isAmount {
+			continue
+		}
+		after, _ := timeOf(final[name], end)
+		left := during.Sub(now)
+		isDeadline := mayBeLease(left) && after.Sub(during).Abs() > left/2
+		switch {
+		case isDeadline:
+			isReleased := after.Before(during)
+			f.deadlines[columnOf(c, name)] = isReleased
+			hasTime = true
+			if isReleased && final != nil {
+				found = true
+			}
+		case isReset(c, name, final):
+			flags = append(flags, columnOf(c, name))
+			hasTime = hasTime || isTime
 		}
 	}
 	for _, at := range flags {
-		if isLock := timed || f.does(c, at.name, tests); isLock || !isNumber(c.New[at.name]) {
-			f.columns[at], found = f.columns[at] || isLock, true
+		actsAsLock := hasTime || f.does(c, at.name, tests)
+		if actsAsLock || !isNumber(c.New[at.name]) {
+			f.columns[at] = f.columns[at] || actsAsLock
+			found = true
 		}
 	}
-	f.locked[asCalled(c.Table, "")] = f.locked[asCalled(c.Table, "")] || found
+	if found {
+		f.locked[asCalled(c.Table, "")] = true
+	}
 	return found
 }
 
-// isLock reports whether a column of a row is a lock. The name "" asks about the whole row.
+// isReset reports whether the column name has its old value again in final. In a new row, the column must end empty.
+func isReset(c contents.Change, name string, final contents.Row) bool {
+	if isUpdate(c) {
+		return final[name] == c.Old[name]
+	}
+	return c.Old == nil && final != nil && final[name] == ""
+}
+
+// isLock reports whether the column name of c is a lock. The name "" asks about the whole row.
 func (l locks) isLock(c contents.Change, name string) bool {
 	if name == "" {
-		return l.isPassing(kindOf(c)) || l.Expiring(c)
+		return l.isTransient(kindOf(c)) || l.Expiring(c)
 	}
 	return l.columns[columnOf(c, name)] || l.deadlines[columnOf(c, name)]
 }
 
-func (l locks) isPassing(k kind) bool { return l.passing[k] && !l.lasting[k] }
+// isTransient reports whether rows of kind k exist only while a request is working.
+func (l locks) isTransient(k kind) bool { return l.transient[k] && !l.lasting[k] }
 
-// LearnLease takes a key that is never released for a lock.
-func (l locks) LearnLease(c contents.Change) { l.leases[c.Table] = max(l.leases[c.Table], c.Left) }
-
-// IsLockTable reports whether a table has nothing but locks.
+// IsLockTable reports whether whole rows of table serve as locks.
 func (l locks) IsLockTable(table string) bool {
-	return l.isPassing(kind{table, true}) || l.isPassing(kind{table, false})
+	return l.isTransient(kind{table: table, expires: true}) || l.isTransient(kind{table: table, expires: false})
 }
 
-// Expiring reports whether a change is a lease that the server ends.
-func (l locks) Expiring(c contents.Change) bool { return c.Left > 0 && c.Left <= 2*l.leases[c.Table] }
-
-// Lease returns the leases in a state.
-func (l locks) Lease(s State) (lease Lease) {
-	for _, c := range flatten(s.Changes) {
-		if l.Expiring(c) {
-			lease.Left = max(lease.Left, c.Left)
-		}
-		for name, value := range c.New {
-			if _, isDeadline := l.deadlines[columnOf(c, name)]; !isDeadline {
-				continue
-			}
-			// The extra second is for code that compares whole seconds.
-			if t, _ := timeOf(value, s.Time); t.After(s.Time) && t.Sub(s.Time) < longestDeadline {
-				lease = Lease{max(lease.Left, t.Sub(s.Time)+time.Second), true}
-			}
-		}
-	}
-	return lease
-}
-
-// IsTaken reports whether a change is a lock that is taken, perhaps in a row that has data too.
+// IsTaken reports whether c takes a lock. The same row may also contain data.
 func (l locks) IsTaken(c contents.Change) bool {
+	if c.New == nil {
+		return false
+	}
 	for name := range valuesOf(c) {
-		if c.New != nil && (l.isPassing(kindOf(c)) || l.columns[columnOf(c, name)]) {
+		if l.isTransient(kindOf(c)) || l.columns[columnOf(c, name)] {
 			return true
 		}
 	}
 	return false
-}
-
-// Leftover says whether a change is a lock that was not released, and what ends it.
-type Leftover int
-
-// Kinds of leftovers.
-const (
-	NoLock  Leftover = iota
-	Endless          // nothing ends it
-	Stamped          // it has a time, from which the service may count a lease
-	Leased
-)
-
-// Leftover returns what a change is after all requests have ended. A row that has data too is NoLock.
-func (f *Filter) Leftover(c contents.Change) Leftover {
-	isLock, end := f.isPassing(kindOf(c)), Endless
-	for name, value := range valuesOf(flatten(Changes{c})[0]) {
-		if c.Expires || f.deadlines[columnOf(c, name)] {
-			end = Leased
-		} else if isTime(value) {
-			end = max(end, Stamped)
-		}
-		isLock = isLock || f.columns[columnOf(c, name)]
-	}
-	if !isLock || c.New == nil || f.Counts(c) {
-		return NoLock
-	}
-	return end
 }

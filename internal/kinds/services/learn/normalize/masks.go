@@ -3,7 +3,6 @@ package normalize
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
@@ -11,42 +10,55 @@ import (
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
 )
 
-// masks gives names and values the form that reports may have. What differs stays different.
+// masks prepares names and values for reports: it hides secrets and shortens long values.
+// A suffix such as "#2" keeps different originals different, so that masking hides no damage.
 type masks struct {
 	hide      func(string) string
-	aliases   map[string]int       // numbers for the values that cannot be shown
-	namesakes map[string][]string  // the names that have the same masked form
-	names     map[string]string    // a cache of showName
-	values    map[[3]string]string // a cache of show, by table, column and value
+	aliases   map[string]int    // the suffix of each value that was masked or shortened
+	namesakes map[string]int    // for each masked name, how many originals it stands for
+	names     map[string]string // the results of showName
+	values    map[cell]string   // cached results of show
 }
 
-// mostCached limits the caches for rows and values.
+// cell is a value in a column of a table.
+type cell struct{ table, name, value string }
+
+// mostCached limits the number of entries in the cache of rows, and in the cache of values.
 const mostCached = 100_000
 
 func newMasks(hide func(string) string) masks {
-	return masks{hide, map[string]int{}, map[string][]string{}, map[string]string{}, map[[3]string]string{}}
+	return masks{
+		hide:      hide,
+		aliases:   map[string]int{},
+		namesakes: map[string]int{},
+		names:     map[string]string{},
+		values:    map[cell]string{},
+	}
 }
 
-// showName returns the name of a table or a column as reports may have it.
+// showName returns the name of a table or a column with its secrets hidden.
 func (m masks) showName(name string) string {
 	if shown, known := m.names[name]; known {
 		return shown
 	}
 	shown := strings.ToValidUTF8(m.hide(name), "?")
 	if shown != name {
-		if m.namesakes[shown] = append(m.namesakes[shown], name); slices.Index(m.namesakes[shown], name) > 0 { // the first keeps the name that the calls have for it
-			shown = fmt.Sprintf("%s#%d", shown, len(m.namesakes[shown]))
+		m.namesakes[shown]++
+		// The first name gets no suffix, so that it equals the masked name in the recorded calls.
+		if count := m.namesakes[shown]; count > 1 {
+			shown = fmt.Sprintf("%s#%d", shown, count)
 		}
 	}
 	m.names[name] = shown
 	return shown
 }
 
+// isSecret reports whether value is a secret, judging by the name of its column or its key.
 func isSecret(c contents.Change, name, value string) bool {
 	switch {
 	case value == servicelog.Varies || value == null:
 		return false
-	case name == contents.KeyColumn: // in a store it names the row, and in a call it is the key of the API
+	case name == contents.KeyColumn: // "key" identifies a row in a store, but is a credential in an outside call
 		return c.Server == servicelog.API
 	case name == contents.ValueColumn:
 		name = c.Table
@@ -54,10 +66,10 @@ func isSecret(c contents.Change, name, value string) bool {
 	return secret.IsField(name, value)
 }
 
-// show returns a value as reports may have it.
+// show returns value, from the column name of c, with its secrets hidden and its length limited.
 func (m masks) show(c contents.Change, name, value string) string {
 	const longest = 60
-	at := [3]string{c.Table, name, value}
+	at := cell{table: c.Table, name: name, value: value}
 	if shown, known := m.values[at]; known {
 		return shown
 	}

@@ -22,8 +22,8 @@ func (f *Filter) Omissions() Omissions {
 	for _, name := range slices.Sorted(maps.Keys(f.noise)) {
 		o.namesByReason[isNoise] = append(o.namesByReason[isNoise], f.hide(name))
 	}
-	for _, name := range slices.Sorted(maps.Keys(f.left)) {
-		reason := f.left[name]
+	for _, name := range slices.Sorted(maps.Keys(f.omitted)) {
+		reason := f.omitted[name]
 		o.namesByReason[reason] = append(o.namesByReason[reason], f.hide(name))
 	}
 	for _, table := range f.pickedAtRandom() {

@@ -9,13 +9,13 @@ import (
 	"sync"
 )
 
-// preset names the tables or keys of a queue library. In all its names, * matches any text.
+// preset lists the tables or keys in which a queue library keeps its bookkeeping. In Sign and Names, * matches any text.
 type preset struct {
 	Library string
-	Sign    string // a program uses the library if it loads or polls this
+	Sign    string // the table or key that reveals the library when a program fills or polls it
 	Names   []string
 
-	sign, names *regexp.Regexp
+	sign, names *regexp.Regexp // compiled from Sign and Names
 }
 
 //go:embed presets.json
@@ -26,15 +26,33 @@ var presets = sync.OnceValue(func() (all []preset) {
 		panic(err)
 	}
 	for i, p := range all {
-		all[i].sign = regexp.MustCompile("^" + wildcard(p.Sign) + "$")
-		all[i].names = regexp.MustCompile("^(?:" + strings.ReplaceAll(wildcard(strings.Join(p.Names, "\n")), "\n", "|") + ")$")
+		all[i].sign = anyOf(p.Sign)
+		all[i].names = anyOf(p.Names...)
 	}
 	return all
 })
 
 func (p preset) owns(table string) bool { return p.names.MatchString(table) }
 
-// learnPresets leaves out the bookkeeping of the libraries that have some tables or keys as their queue.
-func (f *Filter) learnPresets(queues []string) {
-	f.books.presets = slices.DeleteFunc(slices.Clone(presets()), func(p preset) bool { return !slices.ContainsFunc(queues, p.sign.MatchString) })
+// reason returns the words with which a report explains that the preset's tables were left out.
+func (p preset) reason() string { return "preset " + p.Library }
+
+// presetsFor returns the presets whose sign is one of tables.
+func presetsFor(tables ...string) []preset {
+	var found []preset
+	for _, p := range presets() {
+		if slices.ContainsFunc(tables, p.sign.MatchString) {
+			found = append(found, p)
+		}
+	}
+	return found
+}
+
+// anyOf returns a pattern that matches each of names in full. In a name, * matches any text.
+func anyOf(names ...string) *regexp.Regexp {
+	var alternatives []string
+	for _, name := range names {
+		alternatives = append(alternatives, wildcard(name))
+	}
+	return regexp.MustCompile("^(?:" + strings.Join(alternatives, "|") + ")$")
 }

@@ -11,7 +11,8 @@ import (
 )
 
 func TestMasksHideNoDamage(t *testing.T) {
-	const one, two = "private-1-river", "private-2-stone"
+	const one = "private-1-river"
+	const two = "private-2-stone"
 	known := secret.Find([]string{"token=" + one, "token=" + two}, nil).With(contents.Remains)
 	for place, change := range map[string]func(string) contents.Change{
 		"value":   func(s string) contents.Change { return contents.Change{New: contents.Row{"note": s}} },
@@ -22,7 +23,9 @@ func TestMasksHideNoDamage(t *testing.T) {
 		},
 	} {
 		f := NewFilter(nil, known.Hide)
-		first, second, again := f.Rows(stateOf(Changes{change(one)})), f.Rows(stateOf(Changes{change(two)})), f.Rows(stateOf(Changes{change(one)}))
+		first := f.Rows(stateOf(Changes{change(one)}))
+		second := f.Rows(stateOf(Changes{change(two)}))
+		again := f.Rows(stateOf(Changes{change(one)}))
 		if servicelog.Compare(first, second) == nil || servicelog.Compare(first, again) != nil || strings.Contains(fmt.Sprint(first, second), "private") {
 			t.Errorf("secrets in a %s become %v, %v and %v", place, first, second, again)
 		}

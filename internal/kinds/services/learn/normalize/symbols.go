@@ -9,31 +9,49 @@ import (
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 )
 
-// This file learns where generated values recur: the id of a new row, for example, in other rows, texts, outside calls and answers.
+// This file learns where symbols recur. The id of a new row, for example, may recur in other rows, outside calls and answers.
+// The method is that of finding foreign keys by inclusion dependencies: if every value of payments.account_id is also
+// in accounts.id, and accounts.id is unique, then accounts.id is the home of payments.account_id.
 
-// spot is a position in a column.
+// spot identifies a word in a column, such as the second word of log.text.
 type spot struct {
 	field
 	position
 }
 
-// usage is how all serial runs use the generated values in a spot.
+// usage describes the symbols at one spot, over all serial runs.
 type usage struct {
-	// unique means that each value is new, and occurs once. The name of a copy and a duration are not.
-	unique  bool
-	isKey   bool
-	excused bool // its rows may differ from a serial run
-	// home is the unique spot that has all its values too, or nil.
-	home  *spot
-	homes []spot // the candidates
-	// recurs and changes say whether two runs without a shift have had a value in common, and whether they have had different ones.
-	recurs, changes bool
+	unique  bool // each symbol is new and occurs once; true for an id, false for a duration or the name of a copy
+	isKey   bool // the spot is in the key of its rows
+	excused bool // comparisons leave out the spot's row or column
+	recurs  bool // both runs of an unshifted pair have had a symbol in common
+	changes bool // the runs of an unshifted pair have had different symbols
+
+	candidates []spot // the spots that have had every symbol of this spot
+	home       *spot  // the candidate to which this spot refers, or nil
 }
 
-// occurrences has the rows in which each generated value occurs, by its spot.
+// occurrences indexes the symbols of one state by their spot, and then by their text.
 type occurrences map[spot]map[string]occurrence
 
-type occurrence struct{ first, count int32 } // first is an index for State.at
+type occurrence struct {
+	first int32 // the first row with the symbol, as an index for State.at
+	count int32
+}
+
+func (all occurrences) add(w word, row int) {
+	if all[w.at] == nil {
+		all[w.at] = map[string]occurrence{}
+	}
+	o, known := all[w.at][w.text]
+	if !known {
+		o.first = int32(row)
+	}
+	o.count++
+	all[w.at][w.text] = o
+}
+
+func (all occurrences) has(at spot, text string) bool { return all[at][text].count > 0 }
 
 func (g *generated) occurrencesIn(s State) occurrences {
 	all := occurrences{}
@@ -42,94 +60,156 @@ func (g *generated) occurrencesIn(s State) occurrences {
 		for name, value := range valuesOf(c) {
 			_, words := g.wordsOf(c, form, name, value)
 			for _, w := range words {
-				if w.is != symbol {
-					continue
+				if w.nature == symbol {
+					all.add(w, i)
 				}
-				if all[w.at] == nil {
-					all[w.at] = map[string]occurrence{}
-				}
-				o, known := all[w.at][w.text]
-				if !known {
-					o.first = int32(i)
-				}
-				o.count++
-				all[w.at][w.text] = o
 			}
 		}
 	}
 	return all
 }
 
-// link finds the usage of each spot.
-func (g *generated) link() {
+// findUsages derives the usage of each spot from the pairs.
+func (g *generated) findUsages() {
 	g.symbols = map[spot]*usage{}
 	for _, p := range g.pairs {
-		found := [2]occurrences{g.occurrencesIn(p.runs[0]), g.occurrencesIn(p.runs[1])}
-		for run, all := range found {
-			for at, values := range all {
-				u := cmp.Or(g.symbols[at], &usage{unique: true, homes: slices.Collect(maps.Keys(all))})
-				g.symbols[at] = u
-				sampled := false
-				for value, o := range values {
-					if c := p.runs[run].at(int(o.first)); !sampled {
-						u.isKey, u.excused, sampled = isKey(c, at.name), u.excused || g.excuses(c, "")+g.excuses(c, at.name) != "", true
-					}
-					u.unique = u.unique && o.count == 1
-					u.homes = slices.DeleteFunc(u.homes, func(home spot) bool { return all[home][value].count == 0 })
-					u.recurs = u.recurs || !p.shifted && found[1-run][at][value].count > 0
-				}
-				u.changes = u.changes || !p.shifted && !maps.EqualFunc(values, found[1-run][at], func(_, _ occurrence) bool { return true })
-			}
+		first := g.occurrencesIn(p.runs[0])
+		second := g.occurrencesIn(p.runs[1])
+		g.learnRun(p.runs[0], first)
+		g.learnRun(p.runs[1], second)
+		if !p.shifted {
+			g.compareRuns(first, second)
+			g.compareRuns(second, first)
 		}
 	}
 	for _, u := range g.symbols {
-		// Where only a shift has changed the values, equal runs have the same ones for good reason.
-		u.unique = u.unique && !(u.recurs && u.changes)
+		// Symbols that both recur and change come from a small set, as the names of copies do.
+		// Recurring alone proves nothing: a restored counter hands out the same numbers in every run.
+		if u.recurs && u.changes {
+			u.unique = false
+		}
 	}
 	for at, u := range g.symbols {
-		for _, home := range u.homes {
-			// Of two spots with the same values, only one refers to the other.
-			mutual := u.unique && slices.Contains(g.symbols[home].homes, at) && g.rank(at, home) <= 0
-			if g.symbols[home].unique && !g.symbols[home].excused && home.table != servicelog.AnswerTable && !mutual && (u.home == nil || g.rank(home, *u.home) < 0) {
-				u.home = &home
+		u.home = g.bestHome(at)
+	}
+}
+
+// learnRun narrows the usages to what is true in run. found has the symbols of that run.
+func (g *generated) learnRun(run State, found occurrences) {
+	for at, symbols := range found {
+		if g.symbols[at] == nil {
+			g.symbols[at] = &usage{unique: true, candidates: slices.Collect(maps.Keys(found))}
+		}
+		u := g.symbols[at]
+		example := run.at(anyRow(symbols))
+		u.isKey = isKey(example, at.name)
+		if !u.excused {
+			rowReason := g.excuses(example, "")
+			columnReason := g.excuses(example, at.name)
+			u.excused = rowReason != "" || columnReason != ""
+		}
+		for text, o := range symbols {
+			u.unique = u.unique && o.count == 1
+			u.candidates = slices.DeleteFunc(u.candidates, func(home spot) bool { return !found.has(home, text) })
+		}
+	}
+}
+
+// anyRow returns the index of an arbitrary row that has one of the symbols.
+func anyRow(symbols map[string]occurrence) int {
+	for _, o := range symbols {
+		return int(o.first)
+	}
+	return 0
+}
+
+// compareRuns records, for each spot of run, whether its symbols recur or change in the equal run other.
+func (g *generated) compareRuns(run, other occurrences) {
+	for at, symbols := range run {
+		u := g.symbols[at]
+		for text := range symbols {
+			if other.has(at, text) {
+				u.recurs = true
+			} else {
+				u.changes = true
 			}
 		}
 	}
 }
 
-// rank orders spots by how well they suit as a home: the keys of rows first, and answers last.
-func (g *generated) rank(a, b spot) int {
-	text := func(at spot) string { return fmt.Sprint(at.table == servicelog.AnswerTable, !g.symbols[at].isKey, at) }
-	return cmp.Compare(text(a), text(b))
+// bestHome returns the spot to which the symbols of from refer, or nil.
+func (g *generated) bestHome(from spot) *spot {
+	var best *spot
+	for _, home := range g.symbols[from].candidates {
+		if !g.mayRefer(from, home) {
+			continue
+		}
+		if best == nil || g.rank(home, *best) < 0 {
+			best = &home
+		}
+	}
+	return best
 }
 
-// isLinked reports whether a comparison sees anything of the values in a spot.
+// mayRefer reports whether the candidate home is eligible as the home of from.
+func (g *generated) mayRefer(from, home spot) bool {
+	target := g.symbols[home]
+	if !target.unique || target.excused || home.table == servicelog.AnswerTable {
+		return false
+	}
+	// Two unique spots with the same symbols must not refer to each other, so the better ranked spot is the home.
+	mutual := g.symbols[from].unique && slices.Contains(target.candidates, from)
+	return !mutual || g.rank(from, home) > 0
+}
+
+// rank returns a negative number if a is a better home than b. Keys of rows are best, and answers are worst.
+// The column's name breaks ties.
+func (g *generated) rank(a, b spot) int {
+	sortKey := func(at spot) string { // "false" sorts before "true"
+		return fmt.Sprint(at.table == servicelog.AnswerTable, !g.symbols[at].isKey, at.column)
+	}
+	return cmp.Compare(sortKey(a), sortKey(b))
+}
+
+// isLinked reports whether a rule constrains the symbols at a spot: they must be unique, or must occur at their home.
 func (g *generated) isLinked(at spot) bool {
 	u := g.symbols[at]
 	return u != nil && (u.unique || u.home != nil)
 }
 
-// pickedAtRandom returns the tables in which equal runs have changed different old rows.
-func (g *generated) pickedAtRandom() (tables []string) {
+func (g *generated) hasHome(at spot) bool {
+	u := g.symbols[at]
+	return u != nil && u.home != nil
+}
+
+// pickedAtRandom returns the sorted tables in which equal runs have changed different existing rows.
+func (g *generated) pickedAtRandom() []string {
+	var tables []string
 	for at, u := range g.symbols {
 		if at.oldKey && !u.excused && u.changes {
 			tables = append(tables, at.table)
 		}
 	}
-	return slices.Compact(slices.Sorted(slices.Values(tables)))
+	slices.Sort(tables)
+	return slices.Compact(tables)
 }
 
-// Drifting returns the numbers in old rows that differ between equal runs, and that refer to nothing. Such a
-// number may be an amount that a process has cached.
+// Drifting returns, by column, the updated numbers in s that differ between equal runs and refer to no row.
+// Such a number may be an amount that a process has cached. Secrets are hidden.
 func (f *Filter) Drifting(s State) map[string]string {
 	f.update()
 	all := map[string]string{}
 	for _, c := range flatten(s.Changes) {
+		if !isUpdate(c) {
+			continue
+		}
 		for name, value := range valuesOf(c) {
-			if !isUpdate(c) || isKey(c, name) || !isNumber(value) || !isNumber(c.Old[name]) || f.excuse(c, name) != "" {
+			isAmount := !isKey(c, name) && isNumber(value) && isNumber(c.Old[name])
+			if !isAmount || f.excuse(c, name) != "" {
 				continue
 			}
-			if _, words := f.wordsOf(c, f.formOf(c), name, value); words != nil && cmp.Or(f.symbols[words[0].at], &usage{}).home == nil {
+			_, words := f.wordsOf(c, f.formOf(c), name, value)
+			if words != nil && !f.hasHome(words[0].at) {
 				all[f.showName(columnOf(c, name).String())] = f.show(c, name, value)
 			}
 		}

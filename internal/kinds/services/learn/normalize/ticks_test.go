@@ -12,7 +12,8 @@ func keepText(text string) string { return text }
 
 // observed returns the ticks of a copy that adds a row for each of two customers every second, 50 ms apart.
 func observed(t *testing.T, row func(tick, customer int) contents.Change) *Ticks {
-	ticks, began := NewTicks(NewFilter(nil, keepText)), time.Now()
+	ticks := NewTicks(NewFilter(nil, keepText))
+	began := time.Now()
 	var changes Changes
 	for ms := 0; ms < 10_000; ms += 50 {
 		if ms%1000 < 100 {
@@ -35,12 +36,12 @@ func TestWhichTicksCountAsRepeated(t *testing.T) {
 		spare        int
 		repeated     bool
 	}{
-		{"each once", "due", []int{7, 8, 9}, 0, false},
-		{"one is lost", "due", []int{7, 9}, 0, false},
-		{"one is lost and one repeated", "due", []int{7, 7, 9}, 1, true},
-		{"a late row shares its second", "created_at", []int{8, 8, 9}, 0, false},
-		{"more than fit into the time", "created_at", []int{7, 8, 8, 9}, 0, true},
-		{"a new leader ticks at once", "", []int{7, 8, 8, 9}, 1, false},
+		{name: "each once", column: "due", ticks: []int{7, 8, 9}, repeated: false},
+		{name: "one is lost", column: "due", ticks: []int{7, 9}, repeated: false},
+		{name: "one is lost and one repeated", column: "due", ticks: []int{7, 7, 9}, spare: 1, repeated: true},
+		{name: "a late row shares its second", column: "created_at", ticks: []int{8, 8, 9}, repeated: false},
+		{name: "more than fit into the time", column: "created_at", ticks: []int{7, 8, 8, 9}, repeated: true},
+		{name: "a new leader ticks at once", ticks: []int{7, 8, 8, 9}, spare: 1, repeated: false},
 	} {
 		row := func(tick, customer int) contents.Change {
 			values := contents.Row{c.column: strconv.Itoa(1_800_000_000 + tick), "customer": strconv.Itoa(customer)}

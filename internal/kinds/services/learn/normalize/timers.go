@@ -7,19 +7,23 @@ import (
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 )
 
-// timers has what idle copies change.
+// timers knows the rows that copies change while they get no requests, such as heartbeats.
 type timers struct {
-	updated map[string]map[string]bool // the columns, by the likeness of their row
-	// made has, for each table in which rows come or go, the values that all those rows have.
-	made map[string]contents.Row
-	rows map[string]int // the number of new rows by table; 0 if rows were only updated
+	updated map[string]map[string]bool // the updated columns, by the likeness of their row
+	common  map[string]contents.Row    // by table, the values that all added or removed rows share
+	rows    map[string]int             // by table, the number of added or removed rows; 0 if rows were only updated
 }
 
 func newTimers() timers {
-	return timers{map[string]map[string]bool{}, map[string]contents.Row{}, map[string]int{}}
+	return timers{
+		updated: map[string]map[string]bool{},
+		common:  map[string]contents.Row{},
+		rows:    map[string]int{},
+	}
 }
 
-// likeness is like identity, but a generated key is like any other. A copy may get a new one when it starts.
+// likeness identifies the row of c across restarts. A long key is reduced to its pattern, because a copy may generate
+// a new key each time it starts.
 func likeness(c contents.Change) string {
 	parts := strings.Split(identity(c), "\x00")
 	for i, part := range parts {
@@ -30,41 +34,62 @@ func likeness(c contents.Change) string {
 	return strings.Join(parts, "\x00")
 }
 
-// LearnTimers takes the changes that idle copies have made.
+// LearnTimers records the changes that idle copies have made, so that comparisons leave out similar changes.
 func (t timers) LearnTimers(idle State) {
-	for _, c := range idle.columned() {
+	for _, c := range idle.expanded().Changes {
 		if isUpdate(c) {
-			t.rows[c.Table] += 0
-			for name := range valuesOf(c) {
-				t.updated[likeness(c)] = with(t.updated[likeness(c)], columnOf(c, name).name, !isKey(c, name))
-			}
-			continue
+			t.learnUpdated(c)
+		} else {
+			t.learnAddedOrRemoved(c)
 		}
-		if t.rows[c.Table]++; t.made[c.Table] == nil {
-			t.made[c.Table] = maps.Clone(wholeOf(c))
-		}
-		maps.DeleteFunc(t.made[c.Table], func(name, value string) bool { return wholeOf(c)[name] != value || isTime(value) })
 	}
 }
 
-// IsBackground reports whether idle copies change a table.
+func (t timers) learnUpdated(c contents.Change) {
+	if !t.IsBackground(c.Table) {
+		t.rows[c.Table] = 0
+	}
+	row := likeness(c)
+	for name := range valuesOf(c) {
+		t.updated[row] = with(t.updated[row], columnOf(c, name).name, !isKey(c, name))
+	}
+}
+
+func (t timers) learnAddedOrRemoved(c contents.Change) {
+	row := wholeOf(c)
+	t.rows[c.Table]++
+	if t.common[c.Table] == nil {
+		t.common[c.Table] = maps.Clone(row)
+	}
+	maps.DeleteFunc(t.common[c.Table], func(name, value string) bool { return row[name] != value || isTime(value) })
+}
+
+// IsBackground reports whether idle copies change table.
 func (t timers) IsBackground(table string) bool {
 	_, changed := t.rows[table]
 	return changed
 }
 
+// isTimer reports whether idle copies also change the column name of c. The name "" asks about the whole row.
 func (t timers) isTimer(c contents.Change, name string) bool {
 	if !t.IsBackground(c.Table) {
 		return false
-	} else if name != "" {
+	}
+	if name != "" {
 		return t.updated[likeness(c)][columnOf(c, name).name]
 	}
-	for name, value := range t.made[c.Table] {
-		// One row does not show which of its values are those of its copy.
-		mayVary := t.rows[c.Table] == 1 && (hasDigit(value) || len(value) == 1 || name != contents.KeyColumn && placeOf(c).isKey)
+	for name, value := range t.common[c.Table] {
+		// A single row cannot show which values are constant, so the look of the value must decide.
+		mayVary := t.rows[c.Table] == 1 && mayDifferByCopy(c, name, value)
 		if wholeOf(c)[name] != value && !mayVary {
 			return false
 		}
 	}
-	return t.made[c.Table] != nil
+	return t.common[c.Table] != nil
+}
+
+// mayDifferByCopy reports whether value may be specific to the copy that wrote it, as a process id or the name "A" is.
+func mayDifferByCopy(c contents.Change, name, value string) bool {
+	isContentOfKey := name != contents.KeyColumn && placeOf(c).isKey
+	return hasDigit(value) || len(value) == 1 || isContentOfKey
 }

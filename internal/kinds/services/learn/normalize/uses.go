@@ -1,57 +1,64 @@
 package normalize
 
 import (
-	"slices"
 	"strings"
 
+	"github.com/lockcheck/lockcheck/internal/record/schema"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
-// use is something that calls do with a column, or with a table or a key as a whole.
+// use is a bit set of the ways in which calls treat a column, or a whole table or key.
 type use int
 
 const (
-	claims     use = 1 << iota // a call writes the key only if it is free
-	increments                 // the key
-	tests                      // a write has the column in its condition
-	moves                      // a write changes it by a step
-	checks                     // a write that has had its effect required a certain value in it, and did not move it
+	claims     use = 1 << iota // a call writes the key only if the key is free, as SET NX does
+	increments                 // a call increments the key, as INCR does
+	tests                      // a write has the column in its condition: WHERE n < 5
+	moves                      // a write changes the column by a step: SET n = n + 1
+	checks                     // a successful write required an exact value, and did not move the column: WHERE n = 5
 )
 
-// uses has what the calls of undisturbed requests do with the data. Its columns are spelt as by asCalled.
+// uses records how the calls of undisturbed requests treat each column. Its keys come from asCalled.
 type uses map[column]use
 
-// asCalled returns a column without its schema, and in lower case.
+// asCalled returns a column in the spelling on which calls and stored rows agree: in lower case, and without the
+// table's schema and quotes.
 func asCalled(table, name string) column {
-	return column{strings.ToLower(table[strings.LastIndex(table, ".")+1:]), strings.ToLower(name)}
+	return column{table: schema.Fold(table), name: strings.ToLower(name)}
 }
 
-// LearnCalls takes the calls of a request that has done its work.
+// LearnCalls records how calls treat the tables that they write. The calls must come from a request that has done its work.
 func (u uses) LearnCalls(calls servicelog.Calls) {
-	for _, c := range calls {
-		for _, table := range c.Written {
-			add := func(how use, names ...string) {
-				for _, name := range names {
-					u[asCalled(table, name)] |= how
-				}
-			}
-			add(tests, c.Tested...)
-			add(moves, c.Moved...)
-			if !c.HadNoEffect() && !c.Failed {
-				add(checks, slices.DeleteFunc(slices.Clone(c.Matched), func(name string) bool { return slices.Contains(c.Moved, name) })...)
-			}
-			if c.Does.Any(fact.Locks) && c.Does.Any(fact.Guarded) {
-				add(claims, "")
-			}
-			if c.Counter == table {
-				add(increments, "")
-			}
+	for _, call := range calls {
+		for _, table := range call.Written {
+			u.learnWrite(call, table)
 		}
 	}
 }
 
+func (u uses) learnWrite(call *servicelog.Call, table string) {
+	u.add(tests, table, call.Tested...)
+	u.add(moves, table, call.Moved...)
+	if !call.HadNoEffect() && !call.Failed {
+		u.add(checks, table, without(call.Matched, call.Moved)...)
+	}
+	if call.Does.Any(fact.Locks) && call.Does.Any(fact.Guarded) {
+		u.add(claims, table, "")
+	}
+	if call.Counter == table {
+		u.add(increments, table, "")
+	}
+}
+
+func (u uses) add(how use, table string, names ...string) {
+	for _, name := range names {
+		u[asCalled(table, name)] |= how
+	}
+}
+
+// does reports whether any call has treated the column name of c in the given way. The name "" asks about the table or key.
 func (u uses) does(c contents.Change, name string, how use) bool {
 	return u[asCalled(c.Table, name)]&how != 0
 }
