@@ -13,6 +13,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/judge/oracle"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/tour"
@@ -116,7 +117,7 @@ func (*stopwatch) Replayed(int, tour.Sighting) {}
 
 func (*stopwatch) Learnt(learn.Observation) {}
 
-func (w *stopwatch) Played([]scenarios.Move, *learn.Story, error) { *w = append(*w, time.Now()) }
+func (w *stopwatch) Played([]scenarios.Move, *oracle.Story, error) { *w = append(*w, time.Now()) }
 
 // BenchmarkPolls plays the usual plan of a shop whose worker polls each second, and of one whose worker hardly waits. It
 // reports how many polls the first costs a story.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/judge/oracle"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/tour"
@@ -34,7 +35,7 @@ type line struct {
 // ending is a story in a recording.
 type ending struct {
 	Moves                        []scenarios.Move
-	Story                        *learn.Story
+	Story                        *oracle.Story
 	Failure                      string `json:",omitempty"`
 	Inconclusive, Missed, NoRace bool   `json:",omitempty"`
 }
@@ -55,8 +56,8 @@ func (r *recorder) add(value any) {
 
 func (r *recorder) Learnt(o learn.Observation) { r.add(o) }
 
-func (r *recorder) Played(moves []scenarios.Move, story *learn.Story, failure error) {
-	e := ending{Moves: moves, Story: story, Inconclusive: record.IsInconclusive(failure), Missed: errors.Is(failure, learn.ErrMissed)}
+func (r *recorder) Played(moves []scenarios.Move, story *oracle.Story, failure error) {
+	e := ending{Moves: moves, Story: story, Inconclusive: record.IsInconclusive(failure), Missed: errors.Is(failure, oracle.ErrMissed)}
 	if failure != nil {
 		e.Failure = failure.Error()
 		e.NoRace = errors.Is(failure, tour.ErrNoRace)
@@ -114,7 +115,7 @@ type rerun struct {
 
 type retold struct {
 	moves     []scenarios.Move
-	judgement *learn.Judgement // nil if the story sent no request
+	judgement *oracle.Judgement // nil if the story sent no request
 	failure   error
 	result    replicas.Result
 }
@@ -131,7 +132,7 @@ func newRerun(test *explore.Test, recording []any) *rerun {
 		if _, refreshes := value.(learn.Remembers); refreshes {
 			refusal = nil
 			if n := len(r.stories); n > 0 && complete { // the player repeats the last story
-				r.stories[n-1].failure, r.stories[n-1].result.Missed = learn.Missed("%s", value.(learn.Remembers).Difference), true
+				r.stories[n-1].failure, r.stories[n-1].result.Missed = oracle.Missed("%s", value.(learn.Remembers).Difference), true
 			}
 		}
 		if o, ok := value.(learn.Observation); ok && refusal == nil {
@@ -144,10 +145,10 @@ func newRerun(test *explore.Test, recording []any) *rerun {
 				x.failure = e.failure()
 			}
 			if e.Story != nil && complete {
-				judgement, doubt := m.Judge(e.Story)
+				judgement, doubt := oracle.New(m).Judge(e.Story)
 				x.judgement, x.failure = judgement, cmp.Or(x.failure, doubt)
 			}
-			if x.result = (replicas.Result{Knowledge: m.Knowledge, Notes: m.Notes(), Missed: errors.Is(x.failure, learn.ErrMissed)}); !complete {
+			if x.result = (replicas.Result{Knowledge: m.Knowledge, Notes: m.Notes().Lines(), Missed: errors.Is(x.failure, oracle.ErrMissed)}); !complete {
 				x.result.Unlearnt = x.failure
 			}
 			x.result.Failure = x.failure
@@ -166,7 +167,7 @@ func (e ending) failure() error {
 	case e.NoRace:
 		return tour.ErrNoRace
 	case e.Missed:
-		return learn.Missed("%s", strings.TrimPrefix(e.Failure, learn.ErrMissed.Error()+": "))
+		return oracle.Missed("%s", strings.TrimPrefix(e.Failure, oracle.ErrMissed.Error()+": "))
 	case e.Inconclusive:
 		return record.Inconclusive(errors.New(e.Failure))
 	case e.Failure != "":

@@ -11,7 +11,7 @@ import (
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/explore"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/judge/oracle"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
@@ -45,7 +45,7 @@ func (t *tally) count(trial *explore.Trial, s story, log *servicelog.Log) {
 	r, cell := trial.Run, reports.Cell{Move: s.theme}
 	remark := func(kind, text string) { t.remarks[kind] = cmp.Or(t.remarks[kind], text) }
 	for _, text := range r.Remarks {
-		if rest, isExcuse := strings.CutPrefix(text, learn.ExcusePrefix); isExcuse {
+		if rest, isExcuse := strings.CutPrefix(text, oracle.ExcusePrefix); isExcuse {
 			data, difference, _ := strings.Cut(rest, ", ")
 			t.excuses[data] = cmp.Or(t.excuses[data], difference)
 			continue

@@ -7,13 +7,26 @@ import (
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 )
 
-// Shifted is a request alone, after a counter has been moved from where it usually begins.
+// Shifted is a run of one request after lockcheck has moved a counter away from its usual starting value.
 type Shifted struct {
 	Run
 	Counter contents.Change
 }
 
-// learnCounters compares a run with those in which a counter began elsewhere.
+// Counters observes one request from the usual data, and then once more for each shifted counter.
+type Counters struct {
+	Run
+	Shifted []Shifted
+}
+
+func (o Counters) teach(m *Model) error {
+	// If shifting a counter makes the request fail, the counter enforces a limit and must still be compared.
+	failed := func(shifted Shifted) bool { return m.Answers.Read(shifted.Run).Requests[0].Outcome != servicelog.Done }
+	m.learnCounters(o.Run, slices.DeleteFunc(slices.Clone(o.Shifted), failed))
+	return nil
+}
+
+// learnCounters finds the counters that only generate values, by comparing the usual run once with each shifted run.
 func (m *Model) learnCounters(once Run, all []Shifted) {
 	for _, shifted := range all {
 		if !m.Filter.LearnCounter(once.State, shifted.State, shifted.Counter) {
@@ -27,27 +40,9 @@ func (m *Model) learnCounters(once Run, all []Shifted) {
 	}
 }
 
-// learnTokens finds the fencing tokens in the rows that a request changes.
+// learnTokens finds the fencing tokens in the rows that request i changes.
 func (m *Model) learnTokens(i int) {
 	if twice := m.Serial(i, i); twice.Requests != nil {
 		m.Filter.LearnTokens(m.Interpret(m.Serial(i).Calls), twice.State, len(twice.Requests))
-	}
-}
-
-// Unreleased returns a function that reports whether a change is a key that one of some calls has locked, and that will soon expire.
-func (m *Model) Unreleased(calls servicelog.Calls) func(contents.Change) bool {
-	locks := m.Interpret(calls).With(servicelog.Locks)
-	return func(c contents.Change) bool {
-		return c.Left > 0 && c.Left < m.LongestLease() && slices.ContainsFunc(locks, func(lock *servicelog.Call) bool { return slices.Contains(lock.Objects, c.Table) })
-	}
-}
-
-// learnLeases takes the keys that a run has locked and left to expire for leases.
-func (m *Model) learnLeases(run Run) {
-	unreleased := m.Unreleased(run.Calls)
-	for _, c := range run.Changes {
-		if unreleased(c) {
-			m.Filter.LearnLease(c)
-		}
 	}
 }

@@ -13,35 +13,43 @@ import (
 type Knowledge struct {
 	Requests      []Profile
 	Start         time.Duration // how long a copy takes to start
-	Untested      []string
+	Untested      []string      // lines that tell the user what no story covers
 	Absent        []string      // the companions that have not started
 	Unread        []string      // the databases that the program uses, and that nothing checks
-	Lease         time.Duration // of a worker or a scheduler; 0 if it is not known
-	Period        time.Duration // of a scheduler
+	Lease         time.Duration // the lease of a worker or a scheduler; 0 if unknown
+	Period        time.Duration // the time between two ticks of a scheduler
 	Repeatable    bool          // the load of a worker can queue a second item
-	LocksSessions bool          // a worker or a scheduler takes a lock that ends with its connection, perhaps when it starts
+	LocksSessions bool          // a worker or a scheduler takes a lock that ends with its database session
 	HasChildren   bool          // a job has more than one process
-	// Backlogs has the pairs of requests that do harm if the second comes before the queued work of the first.
+	// Backlogs lists the pairs of requests that do harm if the second comes before the queued work of the first.
 	Backlogs [][2]int
-	Tables   schema.Tables // those that the calls of the requests name
+	Tables   schema.Tables // the tables that the requests use
 }
 
-// Profile describes what a request does when it is alone.
+// Steps returns the calls of all requests, including their queued work.
+func (k Knowledge) Steps() (all servicelog.Calls) {
+	for _, r := range k.Requests {
+		all = append(all, r.All()...)
+	}
+	return all
+}
+
+// Profile describes what a request does when it runs alone.
 type Profile struct {
 	Title string
-	Steps []Step // those of a companion are among them if the request waits for it
-	// Work has the calls of the work that the request queues for a companion or a timer.
+	Steps []Step // includes the calls of a companion if the request waits for that companion
+	// Work lists the calls of the work that the request queues for a companion or a timer.
 	Work servicelog.Calls
-	// Follows[i] lists the steps that this request still sends when request i has come first and its work is still queued.
+	// Follows[i] lists the steps that this request still sends while the work of an earlier request i is queued.
 	Follows map[int]servicelog.Calls
 	Took    time.Duration
-	Pause   time.Duration // the longest one between its calls
-	// Lingers means that it sends calls after its answer.
+	Pause   time.Duration // the longest pause between two calls
+	// Lingers means that the request sends calls after its answer.
 	Lingers bool
-	Rows    []servicelog.Row // those that it changes; only for a service
+	Rows    []servicelog.Row // the rows that the request changes; set only for a service
 }
 
-// Step is a call of a request, with the leases that the request holds before it.
+// Step is a call of a request, with the lease that the request holds just before the call.
 type Step struct {
 	*servicelog.Call
 	Holds normalize.Lease
@@ -55,10 +63,10 @@ func (p Profile) Lease() (longest time.Duration) {
 	return longest
 }
 
-// Has reports whether a call resembles one of the steps, or a call of the queued work.
+// Has reports whether c resembles a step or a call of the queued work.
 func (p Profile) Has(c *servicelog.Call) bool { return slices.ContainsFunc(p.All(), c.Resembles) }
 
-// All returns the calls of the steps, and then those of the queued work.
+// All returns the calls of the steps, followed by the calls of the queued work.
 func (p Profile) All() servicelog.Calls { return append(p.Calls(), p.Work...) }
 
 // Calls returns the calls of the steps.
@@ -69,39 +77,53 @@ func (p Profile) Calls() (all servicelog.Calls) {
 	return all
 }
 
-// Steps returns the calls of all requests, with their queued work.
-func (k Knowledge) Steps() (all servicelog.Calls) {
-	for _, r := range k.Requests {
-		all = append(all, r.All()...)
-	}
-	return all
-}
-
-// profile completes the profile of a request from the calls with which the first copy has served it alone.
-// Pauses before from do not count.
-func (m *Model) profile(r Request, calls servicelog.Calls, from int64) {
-	p, last := &m.Requests[r.Index], from
-	p.Steps, p.Work, p.Pause = nil, nil, 0
+// learnProfile fills in the profile of r from the calls with which the first copy has served r alone.
+// Pauses before the time from do not count.
+func (m *Model) learnProfile(r Request, calls servicelog.Calls, from int64) {
+	p := &m.Requests[r.Index]
+	p.Steps = nil
+	p.Work = nil
 	all := m.Interpret(calls).Where(isTraced)
-	work := all.Work()
 	for _, c := range all {
-		stop, traced := m.traces[r.Index].before(c)
-		if c.Name = m.hide(c.Name); !m.config.IsService() || c.Sent < r.Answered || !slices.Contains(work, c) {
-			p.Pause, last = max(p.Pause, time.Duration(c.Sent-last)), c.At()
-		}
+		c.Name = m.hide(c.Name)
+		stop, traced := m.Traces.byRequest[r.Index].before(c)
 		switch {
 		case !traced || c.Role == servicelog.Waits:
 		case stop.Queued:
 			p.Work = append(p.Work, c)
 		default:
-			p.Steps = append(p.Steps, Step{c, m.Filter.Lease(stop.State)})
+			p.Steps = append(p.Steps, Step{Call: c, Holds: m.Filter.Lease(stop.State)})
 		}
 	}
-	p.Pause, p.Took = max(p.Pause, time.Duration(r.Answered-last)), time.Duration(max(last, r.Answered)-r.Sent)
-	p.Lingers = last > r.Answered
-	if p.Lease() == 0 && m.config.TTL > 0 { // the stores do not show it
+	if p.Lease() == 0 && m.config.TTL > 0 { // the user has stated a lease that the stores do not show
 		for n := 1; n < len(p.Steps); n++ {
 			p.Steps[n].Holds = normalize.Lease{Left: m.config.TTL, InRow: true}
 		}
 	}
+	if m.rules.queuesWork { // queued work after the answer does not make the request slower
+		work := all.Work()
+		all = all.Where(func(c *servicelog.Call) bool { return c.Sent < r.Answered || !slices.Contains(work, c) })
+	}
+	p.measure(r, all, from)
+}
+
+// measure sets Pause, Took and Lingers from the calls of r. Pauses before the time from do not count.
+func (p *Profile) measure(r Request, calls servicelog.Calls, from int64) {
+	p.Pause = 0
+	last := from
+	for _, c := range calls {
+		p.Pause = max(p.Pause, time.Duration(c.Sent-last))
+		last = c.At()
+	}
+	p.Pause = max(p.Pause, time.Duration(r.Answered-last))
+	p.Took = time.Duration(max(last, r.Answered) - r.Sent)
+	p.Lingers = last > r.Answered
+}
+
+// follow sets Follows[earlier] from the calls that this request sent while the work of request earlier was queued.
+func (p *Profile) follow(earlier int, calls servicelog.Calls) {
+	if p.Follows == nil {
+		p.Follows = map[int]servicelog.Calls{}
+	}
+	p.Follows[earlier] = p.Calls().Where(func(c *servicelog.Call) bool { return calls.At(c.Place()) != nil })
 }

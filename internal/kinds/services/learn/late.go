@@ -8,77 +8,97 @@ import (
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
-// LateWorks is what the copies of a service do after they have answered.
-type LateWorks struct {
-	// Quiet is the silence after which a copy has finished. Lingers means that a copy goes on working after its answer.
-	Quiet   time.Duration
-	Lingers bool
+// Late knows the calls that a service sends after it has answered, and so how long to wait before reading the data.
+type Late struct {
+	Quiet   time.Duration // the silence after which a copy counts as finished
+	Lingers bool          // a copy goes on working after its answer
 
-	last     map[int]*servicelog.Call // by request: the call after its last long pause
-	tail     time.Duration            // the silence after which a copy has finished once that call has come
-	refusals bool                     // the service makes the late call even after a request that it has refused
+	// markers has each request's marker: the late call after which no long pause follows.
+	markers       map[int]*servicelog.Call
+	tail          time.Duration // the shorter silence that is enough once the marker has come
+	afterRefusals bool          // the service sends late calls even for a request that it has refused
+
+	roles      roles
+	firstTries *firstTries
+	timers     *Timers
 }
 
-// learnLateWork takes a request alone, until the copies have been silent for long.
-func (m *Model) learnLateWork(run Run) {
+// learn measures the pauses after the answer of a first try. own has the calls of run, without the queued work.
+func (l *Late) learn(run Run, own servicelog.Calls) {
 	const long = 100 * time.Millisecond
-	m.tail = max(m.tail, 2*Moment)
-	r, last := run.Requests[0], run.Requests[0].Answered
-	for _, c := range m.Interpret(m.learnWork(run)) {
+	l.tail = max(l.tail, 2*Moment)
+	r := run.Requests[0]
+	last := r.Answered
+	for _, c := range l.roles.interpret(own) {
 		pause := time.Duration(c.Sent - last)
-		if pause <= 0 || pause > long && isUpkeep(c) {
+		if pause <= 0 || (pause > long && isUpkeep(c)) {
 			continue
 		}
-		if slices.ContainsFunc(run.Calls, func(poll *servicelog.Call) bool { return poll.Background && last < poll.Sent && poll.Sent < c.Sent }) {
-			m.Quiet = max(m.Quiet, m.PollInterval(run)*5/4) // the next time, that poll may come later
+		pollsInPause := func(poll *servicelog.Call) bool { return poll.Background && last < poll.Sent && poll.Sent < c.Sent }
+		if slices.ContainsFunc(run.Calls, pollsInPause) { // c may depend on that poll, which can come later next time
+			l.Quiet = max(l.Quiet, l.timers.PollInterval(run)*5/4)
 		}
-		if m.Lingers, m.Quiet = true, max(m.Quiet, Moment+pause*3/2); pause > long || m.last[r.Index] == nil {
-			m.last[r.Index] = c
+		l.Lingers = true
+		l.Quiet = max(l.Quiet, withSlack(pause))
+		if pause > long || l.markers[r.Index] == nil {
+			l.markers[r.Index] = c
 		} else {
-			m.tail = max(m.tail, Moment+pause*3/2)
+			l.tail = max(l.tail, withSlack(pause))
 		}
 		last = c.At()
 	}
 }
 
-// isUpkeep reports whether a call touches no data. A pool may look after its connections at any time.
+// withSlack returns how long to wait for a call that once came after pause.
+func withSlack(pause time.Duration) time.Duration { return Moment + pause*3/2 }
+
+// isUpkeep reports whether c touches no data. A connection pool may send such a call, like a ping, at any time.
 func isUpkeep(c *servicelog.Call) bool {
 	return c.Objects == nil && !c.Does.Any(fact.Writes|fact.Locks|fact.Unknown)
 }
 
-// lateCalls returns how many of some calls are the late work of a request, and how many it has when it is alone.
-func (m *Model) lateCalls(i int, calls servicelog.Calls) (now, alone int) {
-	isLate := func(c *servicelog.Call) bool { return !c.Background && c.Resembles(m.last[i]) && c.Answered != 0 }
-	return len(calls.Where(isLate)), max(1, len(m.serial.firstTries[i].Calls.Where(isLate)))
+// learnRefusal notes whether the serial run ends with a refused request that still sends late calls.
+func (l *Late) learnRefusal(run Run) {
+	r := run.Requests[len(run.Requests)-1]
+	if l.afterRefusals || r.Outcome != servicelog.Refused || l.markers[r.Index] == nil {
+		return
+	}
+	isLate := func(c *servicelog.Call) bool { return c.Sent > r.Answered }
+	l.afterRefusals = slices.ContainsFunc(l.roles.interpret(run.Calls), isLate)
 }
 
-// QuietAfter returns the silence after which some requests are finished, given the calls since the first. That
-// silence is short once the late work of each has come.
-func (m *Model) QuietAfter(requests []Request, calls servicelog.Calls) time.Duration {
-	due := map[int]int{}
+// QuietAfter returns the silence after which requests count as finished. calls has the calls since the first request.
+// The silence is short once the expected late calls have come. For example, if a request writes an audit row one second
+// after its answer, two such requests need no further second once both rows are written.
+func (l *Late) QuietAfter(requests []Request, calls servicelog.Calls) time.Duration {
+	due := map[int]int{} // by index: how many requests should send the marker
 	for _, r := range requests {
-		if m.last[r.Index] == nil || r.Outcome == servicelog.Refused && len(requests) == 1 {
-			return m.Quiet
-		} else if r.Outcome != servicelog.Refused || m.refusals {
+		refused := r.Outcome == servicelog.Refused
+		if l.markers[r.Index] == nil || (refused && len(requests) == 1) {
+			return l.Quiet
+		}
+		if !refused || l.afterRefusals {
 			due[r.Index]++
 		}
 	}
-	for i, n := range due {
+	for i, senders := range due {
 		for other, more := range due {
-			if other != i && m.last[other].Resembles(m.last[i]) {
-				n += more
+			if other != i && l.markers[other].Resembles(l.markers[i]) {
+				senders += more
 			}
 		}
-		if now, alone := m.lateCalls(i, calls); now < n*alone {
-			return m.Quiet
+		perSender := max(1, l.countMarkers(i, l.firstTries.runs[i].Calls))
+		if l.countMarkers(i, calls) < senders*perSender {
+			return l.Quiet
 		}
 	}
-	return min(m.Quiet, m.tail)
+	return min(l.Quiet, l.tail)
 }
 
-// learnLateRefusals takes a serial run.
-func (m *Model) learnLateRefusals(run Run) {
-	if r := run.Requests[len(run.Requests)-1]; r.Outcome == servicelog.Refused && m.last[r.Index] != nil {
-		m.refusals = m.refusals || slices.ContainsFunc(m.Interpret(run.Calls), func(c *servicelog.Call) bool { return c.Sent > r.Answered })
+// countMarkers returns how many answered calls resemble the marker of request.
+func (l *Late) countMarkers(request int, calls servicelog.Calls) int {
+	isMarker := func(c *servicelog.Call) bool {
+		return !c.Background && c.Resembles(l.markers[request]) && c.Answered != 0
 	}
+	return len(calls.Where(isMarker))
 }

@@ -1,53 +1,57 @@
 package learn
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 )
 
-// Memory is what the serial runs have shown about state in the processes of a service, which no restore reaches.
+// Memory describes state that a service keeps inside its processes, such as a cache. Restoring the data does not reset it.
 type Memory struct {
-	// Fresh means that each run gets new copies, and that a serial run uses only one.
+	// Fresh means that each run gets new copies, and that a serial run uses only one copy.
 	Fresh bool
-	// Split means that two copies in turn end differently from one.
+	// Split means that two serial requests end differently on two copies than on one.
 	Split bool
-
-	earlier []Run // the first tries from before Fresh was set
 }
 
-// compareWithFirstTry returns an error if a request does less, or something else, than it did the first time.
-// New copies must bring back that first time, or else the obstacle is not their memory.
-func (m *Model) compareWithFirstTry(x Run) error {
-	for _, tries := range [][]Run{m.earlier, m.serial.firstTries} {
-		if len(x.Requests) == 0 || x.Requests[0].Index >= len(tries) {
+// compareWithFirstTry returns an error if the request of run changes other data than on its first try.
+// New copies must also match the first try of the old copies. Otherwise memory was not the obstacle.
+func (m *Model) compareWithFirstTry(run Run) error {
+	if len(run.Requests) == 0 {
+		return nil
+	}
+	r := run.Requests[0]
+	for _, tries := range [][]Run{m.firstTries.earlier, m.firstTries.runs} {
+		if r.Index >= len(tries) {
 			continue
 		}
-		r, first := x.Requests[0], tries[x.Requests[0].Index]
-		m.Filter.Learn(m.withAnswers(first), m.withAnswers(x), false)
-		a, b, later := view{}, view{}, x.State
-		later.Age = x.Time.Sub(first.Time) + first.Age // a time from the set-up may still have looked like the present at first
-		a.Rows, b.Rows = m.Filter.Rows(first.State), m.Filter.Rows(later)
-		if difference := m.differenceOf(a, b); difference != "" {
-			return m.Disagree(fmt.Sprintf("when %s is sent again after a restore, it answers %s, and %s", m.Requests[r.Index].Title, m.quote(r), difference))
+		first := tries[r.Index]
+		m.Serials.learnNoise(first, run)
+		// A timestamp from the set-up may have counted as "now" in the first try, and must count the same way here.
+		later := run.State
+		later.Age = run.Time.Sub(first.Time) + first.Age
+		if difference := differenceOfRows(m.Filter.Rows(first.State), m.Filter.Rows(later)); difference != "" {
+			return m.Disagree(fmt.Sprintf("when %s is sent again after a restore, it answers %s, and %s",
+				m.Requests[r.Index].Title, m.Answers.Quote(r), difference))
 		}
 	}
 	return nil
 }
 
-// Drifts reports whether a number in an old row differs between equal runs of a request, for no known reason.
-func (m *Model) Drifts(i int) bool {
-	return !m.Fresh && len(m.Filter.Drifting(m.Serial(i).State)) > 0
+// Drifts reports whether a number in an existing row differs between equal runs of request, for no known reason.
+func (m *Model) Drifts(request int) bool {
+	return !m.Memory.Fresh && len(m.Filter.Drifting(m.Serial(request).State)) > 0
 }
 
-// Restarted is a request alone on a new copy, after [Model.Drifts]. A number that the process has cached is
-// as in the first try again, and a generated one is not.
+// Restarted observes one request on a new copy, to explain a drifting number. A number that the process has cached
+// returns to its value from the first try. A generated number does not.
 type Restarted struct{ Run }
 
 func (o Restarted) teach(m *Model) error {
 	i := o.Requests[0].Index
-	first, later, now := m.Filter.Drifting(m.serial.firstTries[i].State), m.Filter.Drifting(m.Serial(i).State), m.Filter.Drifting(o.State)
+	first := m.Filter.Drifting(m.firstTries.runs[i].State)
+	later := m.Filter.Drifting(m.Serial(i).State)
+	now := m.Filter.Drifting(o.State)
 	for _, name := range slices.Sorted(maps.Keys(first)) {
 		if now[name] == first[name] && later[name] != first[name] {
 			return m.Disagree(fmt.Sprintf("%s is %s instead of %s, unless the copy is new", name, later[name], first[name]))
@@ -56,24 +60,18 @@ func (o Restarted) teach(m *Model) error {
 	return nil
 }
 
-// Apart is two equal requests one after another, each on a new copy.
+// Apart observes two equal requests one after another, each on a new copy.
 type Apart struct{ Run }
 
 func (o Apart) teach(m *Model) error {
-	m.Split = m.Split || m.difference(o.Run) != ""
+	m.Memory.Split = m.Memory.Split || m.Serials.difference(o.Run) != ""
 	return nil
 }
 
-// Remembers says that serial runs have disagreed, so that each run gets new copies from now on.
+// Remembers says that serial runs have disagreed, so each run gets new copies from now on.
 type Remembers struct{ Difference string }
 
 func (o Remembers) teach(m *Model) error {
-	m.notes = append(m.notes, "the stories ran on new copies, because a copy remembers its requests: "+o.Difference)
+	m.note("the stories ran on new copies, because a copy remembers its requests: " + o.Difference)
 	return nil
-}
-
-// DifferenceIn returns what has differed if an error is from [Model.Disagree], and otherwise "".
-func DifferenceIn(err error) string {
-	d, _ := errors.AsType[disagreement](err)
-	return d.difference
 }

@@ -10,8 +10,7 @@ import (
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
-// Observation is what an experiment with undisturbed copies has shown, before any rule has filtered it.
-// Each type says what its experiment is.
+// Observation is the raw result of an experiment with undisturbed copies. The comment of each type describes its experiment.
 type Observation interface {
 	teach(*Model) error
 }
@@ -19,7 +18,7 @@ type Observation interface {
 // Run is what the copies have done since the data was restored.
 type Run struct {
 	Requests []Request        `json:",omitempty"`
-	Calls    servicelog.Calls `json:",omitempty"` // with the background, and without any role that was learnt
+	Calls    servicelog.Calls `json:",omitempty"` // not interpreted, so the background calls are included
 	normalize.State
 }
 
@@ -41,27 +40,29 @@ type Request struct {
 
 // Reply is what the sender of a request has seen.
 type Reply struct {
-	Code       int    `json:",omitempty"` // the status of HTTP; 0 if there was no HTTP, and -1 if only its request was seen
+	Code       int    `json:",omitempty"` // the HTTP status; 0 without HTTP, and -1 if no response was seen
 	Exit       string `json:",omitempty"` // how a command or a run has failed; "" after exit status 0
 	Lost       bool   `json:",omitempty"` // the connection ended, or the sender gave up
 	Hung       bool   `json:",omitempty"` // the sender gave up at its time limit
-	RetryAfter bool   `json:",omitempty"` // the last HTTP answer has that header
-	Usual      bool   `json:",omitempty"` // the request does its work with this status, although that is one of 400 or more
+	RetryAfter bool   `json:",omitempty"` // the last HTTP response has a Retry-After header
+	Usual      bool   `json:",omitempty"` // Code is 400 or more, but is the normal status when this request does its work
 	Body       string `json:",omitempty"`
-	Said       string `json:",omitempty"` // explains a failure better than the body
+	Said       string `json:",omitempty"` // a message that explains a failure better than the body does
 }
 
-// Begin is the first observation. The model forgets all earlier ones.
+// Begin is the first observation. It makes the model forget all earlier observations.
 type Begin struct {
-	Titles     []string // of the requests
-	Operations []string `json:",omitempty"` // see servicelog.Model
-	Fresh      bool     `json:",omitempty"` // see Memory
+	Titles     []string // the title of each request
+	Operations []string `json:",omitempty"` // the GraphQL operation of each request
+	Fresh      bool     `json:",omitempty"` // each run gets new copies
 }
 
 func (o Begin) teach(m *Model) error {
-	earlier := m.serial.firstTries
-	if *m = *New(m.config, m.hide); o.Fresh {
-		m.Fresh, m.earlier = true, earlier
+	earlier := m.firstTries.runs
+	m.forget()
+	if o.Fresh {
+		m.Memory.Fresh = true
+		m.firstTries.earlier = earlier
 	}
 	m.operations = o.Operations
 	for _, title := range o.Titles {
@@ -79,57 +80,39 @@ type Copies struct {
 	ProcessLock   bool
 	Unread        []string // the databases that the copies use, and that lockcheck does not know
 	Untested      []string
-	Absent        []string `json:",omitempty"` // see Knowledge
+	Absent        []string `json:",omitempty"` // the companions that have not started
 	Notes         []string
 	Tables        schema.Tables `json:",omitempty"`
 }
 
 func (o Copies) teach(m *Model) error {
-	m.Start, m.LocksSessions, m.HasChildren, m.processLock = o.Start, o.LocksSessions, o.HasChildren, o.ProcessLock
+	m.Start = o.Start
+	m.LocksSessions = o.LocksSessions
+	m.HasChildren = o.HasChildren
+	m.processLock = o.ProcessLock
 	m.Absent = o.Absent
+	m.Tables = o.Tables
+	m.notes = append(m.notes, o.Notes...)
 	isKnown := func(line string) bool { return slices.Contains(m.Untested, line) }
-	m.Untested, m.notes, m.Tables = append(m.Untested, slices.DeleteFunc(slices.Clone(o.Untested), isKnown)...), append(m.notes, o.Notes...), o.Tables
+	m.Untested = append(m.Untested, slices.DeleteFunc(slices.Clone(o.Untested), isKnown)...)
 	for _, name := range o.Unread {
 		m.noteUnread(name)
 	}
-	return m.kind.finish(m)
+	return m.rules.finish(m)
 }
 
-// PlaceOf returns the place of a call among those of its copy.
+// PlaceOf returns the position of c among the calls of its copy.
 func PlaceOf(c *servicelog.Call) scenarios.Message {
 	return scenarios.Message{Client: c.Place().By, To: c.Server, Command: c.Command, Number: c.Number}
 }
 
-// HoldOf returns the place at which a story can hold a copy back for a call. For a poll that is its answer,
-// because nothing else tells it from the polls that find no work.
+// HoldOf returns the message at which a story can hold c back. A poll is held at its reply,
+// because only the reply shows whether the poll has found work.
 func HoldOf(c *servicelog.Call) scenarios.Message {
 	place := PlaceOf(c)
 	if c.Polled {
-		place.From, place.To = place.To, ""
+		place.From = place.To
+		place.To = ""
 	}
 	return place
 }
-
-// read returns a run whose requests have their answers.
-func (m *Model) read(run Run) Run {
-	calls := m.Interpret(run.Calls)
-	run.Requests = slices.Clone(run.Requests)
-	for i := range run.Requests {
-		m.Answer(&run.Requests[i], calls)
-	}
-	return run
-}
-
-// Answer sets the answer of a request that has ended. calls must be interpreted.
-func (m *Model) Answer(r *Request, calls servicelog.Calls) {
-	if r.Reply.Lost {
-		r.Answer = noAnswer
-	} else {
-		m.kind.answer(m, r, calls)
-	}
-}
-
-var noAnswer = servicelog.Answer{Outcome: servicelog.Unknown, Status: "no answer"}
-
-// Succeeded is the status of a run or a shell command that has not failed.
-const Succeeded = "exit status 0"

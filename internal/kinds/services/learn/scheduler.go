@@ -1,9 +1,7 @@
 package learn
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn/normalize"
@@ -11,22 +9,28 @@ import (
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
-// Glimpse is one of the states, soon after one another, of a scheduler with one copy. Knowledge.Period is set
-// when there have been enough.
+// Glimpse is one of many snapshots of the data, taken in quick succession while one copy of a scheduler runs.
+// Knowledge.Period is set once the snapshots show enough ticks.
 type Glimpse struct{ normalize.State }
 
 func (o Glimpse) teach(m *Model) error {
 	const shortest = 150 * time.Millisecond
-	if !m.Ticks.Observe(o.State) {
+	complete := m.Ticks.Observe(o.State)
+	if !complete {
 		return nil
 	}
-	if m.Period, m.Chance, m.notes = m.Ticks.Period, m.Ticks.Period, append(m.notes, m.Ticks.String()); m.Period < shortest {
-		return doubt("one copy changes the data all the time, so lockcheck cannot tell its ticks apart: let it tick every second or two")
+	m.Period = m.Ticks.Period
+	m.Chance = m.Ticks.Period
+	m.note(m.Ticks.String())
+	if m.Period < shortest {
+		return Inconclusive("one copy changes the data all the time, so lockcheck cannot tell its ticks apart: " +
+			"let it tick every second or two")
 	}
 	return nil
 }
 
-// IsPollAmong returns a function that reports whether calls like one come all through a period, and not only with its tick.
+// IsPollAmong returns a predicate for the polls in all, the calls of a scheduler. A poll repeats between the ticks too.
+// For example, with a period of 1 s, a call every 200 ms is a poll, and a burst of calls once a second is not.
 func (m *Model) IsPollAmong(all servicelog.Calls) func(*servicelog.Call) bool {
 	return func(c *servicelog.Call) bool {
 		like := all.Where(func(other *servicelog.Call) bool { return other.Resembles(c) && other.Gist() == c.Gist() })
@@ -40,21 +44,30 @@ func (m *Model) IsPollAmong(all servicelog.Calls) func(*servicelog.Call) bool {
 	}
 }
 
-// Tick is one tick of a scheduler with one copy.
+// Tick observes one tick of a scheduler with one copy.
 type Tick struct{ Run }
 
 func (o Tick) teach(m *Model) error {
-	calls, p := m.Interpret(o.Calls), &m.Requests[0]
+	calls := m.Interpret(o.Calls)
 	if len(calls) == 0 {
-		return doubt("the ticks go around the proxies: give the program only the addresses in the placeholders")
+		return Inconclusive("the ticks go around the proxies: give the program only the addresses in the placeholders")
 	}
 	for _, c := range o.Calls {
 		for _, table := range c.Objects {
 			m.Ticks.DropLibrary(table)
 		}
 	}
+	o.teachLocks(m, calls)
+	o.teachProfile(m)
+	o.teachLease(m)
+	return nil
+}
+
+// teachLocks finds the release and the lease of each lock in calls, and keeps the lock tables out of a tick's effects.
+func (o Tick) teachLocks(m *Model, calls servicelog.Calls) {
 	for _, lock := range calls.With(servicelog.Locks) {
-		if release := calls.After(lock).With(servicelog.Writes).Where(lock.Shares).Last(); release != nil && release.Does.Any(fact.Deletes) {
+		release := calls.After(lock).With(servicelog.Writes).Where(lock.Shares).Last()
+		if release != nil && release.Does.Any(fact.Deletes) {
 			m.roles.learn(o.Calls, release, servicelog.Unlocks, 0)
 		}
 		m.Lease = max(m.Lease, lock.Lease)
@@ -64,35 +77,31 @@ func (o Tick) teach(m *Model) error {
 			}
 		}
 	}
-	for i, c := range m.Interpret(o.Calls) {
+}
+
+func (o Tick) teachProfile(m *Model) {
+	p := &m.Requests[0]
+	calls := m.Interpret(o.Calls)
+	for i, c := range calls {
 		c.Name = m.hide(c.Name)
-		p.Steps, p.Took = append(p.Steps, Step{Call: c}), time.Duration(c.At()-calls[0].Sent)
-		p.Pause = min(max(p.Pause, time.Duration(c.Sent-p.Steps[max(0, i-1)].At())), m.Period/4)
+		p.Steps = append(p.Steps, Step{Call: c})
+		p.Took = time.Duration(c.At() - calls[0].Sent)
+		pause := time.Duration(c.Sent - p.Steps[max(0, i-1)].At())
+		p.Pause = min(max(p.Pause, pause), m.Period/4)
 	}
-	// A key that outlives many ticks records that its tick is done. No story waits that long.
-	if m.Lease = cmp.Or(m.config.TTL, m.Lease); m.config.TTL == 0 && m.Lease > 5*m.Period && len(p.Calls().With(servicelog.Unlocks)) == 0 {
-		m.Untested, m.Lease = append(m.Untested, fmt.Sprintf("a pause of more than %v, after which the key of a tick has expired (--ttl tries it)", m.Lease)), 0
+}
+
+// teachLease chooses the lease that the stories wait for. A key that is never released and outlives many ticks
+// only records that its tick is done, so no story waits for that key.
+func (Tick) teachLease(m *Model) {
+	releases := m.Requests[0].Calls().With(servicelog.Unlocks)
+	switch {
+	case m.config.TTL != 0:
+		m.Lease = m.config.TTL
+	case m.Lease > 5*m.Period && len(releases) == 0:
+		line := fmt.Sprintf("a pause of more than %v, after which the key of a tick has expired (--ttl tries it)", m.Lease)
+		m.Untested = append(m.Untested, line)
+		m.Lease = 0
 	}
 	m.Lease = min(m.Lease, m.LongestLease())
-	return nil
-}
-
-// compileScheduler replaces the rows by the effects that have occurred too often for the time of the story.
-func (m *Model) compileScheduler(s *Story, l *servicelog.Log) {
-	// A new leader with a timer of its own may tick at once. The copies of other schedulers agree on each tick.
-	spare, steps := 0, m.Steps()
-	if l.Fault() != "" && len(steps.With(servicelog.Locks, servicelog.Reads)) == 0 && !steps[0].Polled {
-		spare = 1
-	}
-	one := servicelog.Serial{Order: []int{0}, Answers: []servicelog.Answer{{Outcome: servicelog.Done}}}
-	one.Rows, l.Rows = m.Ticks.Rows(s.Changes, s.Span, spare)
-	l.Serial = slices.Concat(l.Serial, []servicelog.Serial{one})
-}
-
-func (m *Model) reviewScheduler(s *Story, j *Judgement) error {
-	if s.Alone && j.Rows != nil {
-		j.Read, j.Recovery = nil, nil
-		return doubt("the ticks of one copy are not regular: %s", servicelog.Compare(j.Serial[1].Rows, j.Rows)[0])
-	}
-	return m.reviewDaemon(s, j)
 }

@@ -5,78 +5,90 @@ import (
 	"slices"
 
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
-	"github.com/lockcheck/lockcheck/internal/servers/contents"
 	"github.com/lockcheck/lockcheck/internal/stage"
 )
 
-// Servers is what the copies could reach during the serial runs.
+// Servers lists what the copies could reach during the serial runs.
 type Servers struct {
-	Started []Server // by lockcheck
-	Others  []Server // the further services of a compose file that the requests call
+	Started []Server // the servers that lockcheck has started
+	Others  []Server // the other services of a compose file that the requests call
 }
 
-// Server is a server or another service.
+// Server is a store or another service that the copies can call.
 type Server struct {
 	Name, Software string
-	Readable       bool // lockcheck reads its data
-	MayHaveData    bool // for another service: it may be a database
+	Readable       bool // lockcheck reads the server's data
+	MayHaveData    bool // the service may be a database; set only in Servers.Others
 }
 
-// teach returns an error if the copies have reached a server around the proxies, and notes the servers that the stories cannot judge.
+// teach returns an error if the copies have bypassed the proxies. It notes the servers whose data no story can check.
 func (o Servers) teach(m *Model) error {
 	for _, other := range o.Others {
-		if m.noteUnreadable(other.Name, other.MayHaveData); !other.MayHaveData {
-			m.notes = append(m.notes, fmt.Sprintf("the calls to %s are not compared: if it is an HTTP API, add --api %[1]s", other.Name))
+		m.noteUnreadable(other.Name, other.MayHaveData)
+		if !other.MayHaveData {
+			m.note(fmt.Sprintf("the calls to %s are not compared: if it is an HTTP API, add --api %[1]s", other.Name))
 		}
 	}
 	for _, ofData := range []bool{false, true} {
-		servers := slices.DeleteFunc(slices.Clone(o.Started), func(s Server) bool { return stage.IsData(s.Name) != ofData })
-		used, changed := m.usage(func(name string) bool {
-			return slices.ContainsFunc(servers, func(s Server) bool { return s.Name == name })
-		})
-		switch reword := m.config.Kind.Reword; {
-		case len(servers) == 0:
-		case changed && len(o.Others) > 0: // another service may stand in between
-		case changed && !used:
-			return doubt(reword("the requests go around the proxies: they change data in %s, but no copy sends anything to it. Give the program only the addresses in the placeholders"), servers[0].Software)
-		case !used && m.config.Once && len(m.Steps()) == 0:
-			return doubt("a run sends nothing through its proxy to %s", servers[0].Software)
-		case !used:
-			m.notes = append(m.notes, reword("the requests send nothing to ")+servers[0].Software)
-		case !slices.ContainsFunc(servers, func(s Server) bool { return s.Readable }):
-			// The built-in backends that lockcheck cannot read are lock services. A server of the user's may be anything.
-			m.noteUnreadable(servers[0].Name, ofData || m.config.Server != nil)
+		if err := o.checkGroup(m, ofData); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-// usage reports whether the requests send calls to some servers, and whether they change data or locks there.
-func (m *Model) usage(isOne func(server string) bool) (used, changed bool) {
-	calls := m.Steps()
-	if m.Worker.Queue != nil { // its polls are its work too
-		calls = append(calls, m.Polls...)
+// checkGroup checks how the requests use the data servers if ofData is set, and otherwise the lock servers.
+func (o Servers) checkGroup(m *Model, ofData bool) error {
+	servers := slices.DeleteFunc(slices.Clone(o.Started), func(s Server) bool { return stage.IsData(s.Name) != ofData })
+	if len(servers) == 0 {
+		return nil
 	}
-	for _, t := range m.traces {
-		for _, stop := range append(slices.Clone(t.Stops), Stop{State: t.State}) {
-			changed = changed || slices.ContainsFunc(stop.Changes, func(c contents.Change) bool {
-				return isOne(c.Server) && (m.Filter.IsLockTable(c.Table) || m.Filter.Counts(c))
-			})
-		}
+	var names []string
+	for _, s := range servers {
+		names = append(names, s.Name)
 	}
-	return slices.ContainsFunc(calls, func(c *servicelog.Call) bool { return isOne(c.Server) }), changed
+	used := m.sendsTo(names)
+	changed := m.Traces.showChangeIn(names)
+	software := servers[0].Software
+	reword := m.config.Kind.Reword
+	switch {
+	case changed && len(o.Others) > 0: // another service may have made the change for the copies
+	case changed && !used:
+		return Inconclusive(reword("the requests go around the proxies: they change data in %s, "+
+			"but no copy sends anything to it. Give the program only the addresses in the placeholders"), software)
+	case !used && m.rules.mustCall && len(m.Steps()) == 0:
+		return Inconclusive("a run sends nothing through its proxy to %s", software)
+	case !used:
+		m.note(reword("the requests send nothing to ") + software)
+	case !slices.ContainsFunc(servers, func(s Server) bool { return s.Readable }):
+		// The built-in backends that lockcheck cannot read are lock services. The user's own server may be a database.
+		m.noteUnreadable(servers[0].Name, ofData || m.config.Server != nil)
+	}
+	return nil
 }
 
-// noteUnreadable notes a server whose locks and data lockcheck cannot read.
+// sendsTo reports whether any request calls one of the named servers. The polls of a worker count too.
+func (m *Model) sendsTo(servers []string) bool {
+	calls := m.Steps()
+	if m.Worker.Queue != nil {
+		calls = append(calls, m.Timers.Polls...)
+	}
+	return slices.ContainsFunc(calls, func(c *servicelog.Call) bool { return slices.Contains(servers, c.Server) })
+}
+
+// noteUnreadable notes that lockcheck cannot read the locks and the data in server.
 func (m *Model) noteUnreadable(server string, isDatabase bool) {
-	if m.Unreadable = true; isDatabase {
+	m.Unreadable = true
+	if isDatabase {
 		m.noteUnread(server)
 	}
 	if m.config.Invariant == "" {
-		m.Untested = append(m.Untested, fmt.Sprintf("the data in %s, which lockcheck cannot read: check it with --invariant", server))
+		line := fmt.Sprintf("the data in %s, which lockcheck cannot read: check it with --invariant", server)
+		m.Untested = append(m.Untested, line)
 	}
 	if m.config.TTL == 0 {
-		m.Untested = append(m.Untested, fmt.Sprintf("the end of a lease in %s: if its lock has one, state it with --ttl", server))
+		line := fmt.Sprintf("the end of a lease in %s: if its lock has one, state it with --ttl", server)
+		m.Untested = append(m.Untested, line)
 	}
 }
 

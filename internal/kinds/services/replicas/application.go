@@ -224,7 +224,7 @@ func (a *application) findLastUnit(e *tour.Exchange) (last *contents.Point) {
 		}
 		// The first request may create what the others find.
 		doesLess := n > 1 && slices.ContainsFunc(slices.Collect(maps.Keys(usual)), func(table string) bool { return !tables[table] })
-		if a.failed() || a.model.FailsAlone(run.Requests[0]) || len(tables) == 0 || doesLess {
+		if a.failed() || a.model.Answers.FailsAlone(run.Requests[0]) || len(tables) == 0 || doesLess {
 			if n > 1 {
 				return last
 			}

@@ -40,11 +40,11 @@ type shift struct {
 }
 
 // workQuiet returns the silence after which queued work has ended.
-func (s *session) workQuiet() time.Duration { return max(s.model.WorkQuiet, 2*moment) }
+func (s *session) workQuiet() time.Duration { return max(s.model.Backlog.WorkQuiet, 2*moment) }
 
 // drain lets the queued work run until no poll finds any more. The timers of the two copies take turns.
 func (s *session) drain(how shift) {
-	if s.dropEnded(); s.model.WorkQuiet == 0 && !s.hasParkedWork() {
+	if s.dropEnded(); s.model.Backlog.WorkQuiet == 0 && !s.hasParkedWork() {
 		return
 	}
 	if how.rest == nil {
@@ -56,7 +56,7 @@ func (s *session) drain(how shift) {
 	defer s.traffic.Pin()()
 	defer s.traffic.Park()
 	began, companions, timers := s.traffic.Now(), namesOf(s.copies[2:]), s.copies[:2]
-	if how.first != nil && s.model.HasTimer(how.first.name) {
+	if how.first != nil && s.model.Backlog.HasTimer(how.first.name) {
 		timers = []*replica{how.first}
 	}
 	for s.traffic.Admit(companions...); !s.failed(); {
@@ -64,7 +64,7 @@ func (s *session) drain(how shift) {
 		resumes := s.awaitPausedWork(how.since)
 		s.traffic.Park()
 		s.traffic.Admit(companions...)
-		due := s.model.Due(s.callsSince(how.since))
+		due := s.model.Backlog.Due(s.callsSince(how.since))
 		if s.worksSince(began) {
 			timers = s.copies[:2]
 		}
@@ -92,10 +92,10 @@ func (s *session) drain(how shift) {
 func (s *session) awaitPausedWork(from int64) (resumes bool) {
 	since := s.traffic.Now()
 	isPaused := func(r *replica) bool {
-		return !s.traffic.Parked(r.name, false) && s.model.HasItem(s.callsSince(from).Of(r.name)) && r.Runs() &&
-			s.watch.Since(s.traffic.Activity(r.name, from).Last) < s.model.SlowestPoll()
+		return !s.traffic.Parked(r.name, false) && s.model.Backlog.HasItem(s.callsSince(from).Of(r.name)) && r.Runs() &&
+			s.watch.Since(s.traffic.Activity(r.name, from).Last) < s.model.Timers.SlowestPoll()
 	}
-	s.watch.Await(s.model.SlowestPoll(), func() bool {
+	s.watch.Await(s.model.Timers.SlowestPoll(), func() bool {
 		resumes = s.worksSince(since)
 		return resumes || slices.ContainsFunc(namesOf(s.copies), s.watch.Holds) || !slices.ContainsFunc(s.copies, isPaused)
 	})
@@ -103,7 +103,7 @@ func (s *session) awaitPausedWork(from int64) (resumes bool) {
 }
 
 func (s *session) isServed(since int64) bool {
-	return !s.hasParkedWork() && s.model.IsServed(s.callsSince(since))
+	return !s.hasParkedWork() && s.model.Backlog.IsServed(s.callsSince(since))
 }
 
 // callsSince returns the calls since some time, with the background.
@@ -125,7 +125,7 @@ func (s *session) awaitPoll(timers []*replica, from int64, limit time.Duration) 
 			s.traffic.Admit(timers[i].name)
 			return true
 		}
-		return s.worksSince(since) || s.model.Due(s.callsSince(from)) == 0
+		return s.worksSince(since) || s.model.Backlog.Due(s.callsSince(from)) == 0
 	})
 }
 
@@ -152,13 +152,13 @@ func (s *session) finishBacklog() (unpin func()) {
 // runDeferred makes the serial runs in which requests come before the queued work of earlier ones. Longer runs are needed
 // only if that matters for two requests.
 func (s *session) runDeferred() {
-	for _, order := range s.model.Deferrals() {
+	for _, order := range s.model.Deferrals.Orders() {
 		switch {
 		case len(order) == 2:
-			if s.deferring(order, 2); s.model.DeferralMatters(order) {
+			if s.deferring(order, 2); s.model.Deferrals.Matters(order) {
 				s.deferring(order, 2) // the repeat shows which values are generated
 			}
-		case !s.model.DeferralMatters(order):
+		case !s.model.Deferrals.Matters(order):
 		case len(order) == 3: // the retry after a fault may follow the work
 			s.deferring(order, 2)
 			fallthrough
@@ -177,7 +177,7 @@ func (s *session) deferring(order []int, waiting int) {
 	var flights []*flight
 	for n, i := range order {
 		to := s.copies[n%2]
-		if s.model.Fresh {
+		if s.model.Memory.Fresh {
 			to = s.a
 		}
 		s.endLeases()
@@ -215,7 +215,7 @@ func (t *story) letWork() {
 // finishWork lets the queued work of a story run. A story whose data is complete need not wait for a further poll.
 func (t *story) finishWork() {
 	t.drain(shift{enough: func() bool {
-		if !t.model.AwaitsPolls() || !t.isServed(0) {
+		if !t.model.Backlog.AwaitsPolls() || !t.isServed(0) {
 			return false
 		}
 		sofar := t.Story
@@ -223,6 +223,6 @@ func (t *story) finishWork() {
 		for i := range sofar.Requests {
 			sofar.Requests[i].Ended = max(sofar.Requests[i].Ended, t.traffic.Now())
 		}
-		return !t.failed() && t.model.IsDrained(&sofar)
+		return !t.failed() && t.oracle.IsDrained(&sofar)
 	}})
 }

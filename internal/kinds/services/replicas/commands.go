@@ -111,7 +111,7 @@ func (s *session) prepare() {
 			s.sender.prepared[m[1]] = m[2]
 		}
 		maps.Copy(s.sender.prepared, f.response.Exported)
-		if s.findSecrets(); s.model.FailsAlone(f.Request) {
+		if s.findSecrets(); s.model.Answers.FailsAlone(f.Request) {
 			s.fail(fmt.Errorf("--prepare failed: %s", s.describe(f)))
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/traffic"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/watch"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/judge/oracle"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn/normalize"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
@@ -90,7 +91,7 @@ func (t *story) finishInterrupted() {
 	for _, f := range t.pending() {
 		r := t.watched(f)
 		r.Backoff = 0
-		if t.watch.Follow(r, watch.Answered|hindered, patience); len(t.pending()) == 1 && !t.watch.Await(t.model.Quiet, f.landed) && t.traffic.Activity(f.Copy, 0).Denied {
+		if t.watch.Follow(r, watch.Answered|hindered, patience); len(t.pending()) == 1 && !t.watch.Await(t.model.Late.Quiet, f.landed) && t.traffic.Activity(f.Copy, 0).Denied {
 			t.endLeases()
 		}
 	}
@@ -122,7 +123,7 @@ func (service) end(t *story) {
 		t.Interrupted = true
 	}
 	if t.observe(); !t.failed() && !t.log.Unfinished() && !t.log.Explained() {
-		t.watch.Settle(lateWork + 2*t.model.Quiet)
+		t.watch.Settle(lateWork + 2*t.model.Late.Quiet)
 		t.drain(shift{enough: func() bool { return false }, rest: func() { t.watch.Settle(lateWork + 2*t.workQuiet()) }})
 		t.observe()
 	}
@@ -135,7 +136,7 @@ func (service) end(t *story) {
 	if t.outage != nil {
 		answered := t.log.Calls.Of(Second).Where(func(c *servicelog.Call) bool { return c.Sent < resumed && c.Answered != 0 && !c.Failed })
 		if len(answered) == 0 && t.log.Explained() {
-			t.fail(learn.Missed("%s reached no server after the %s", Second, t.outage.Kind))
+			t.fail(oracle.Missed("%s reached no server after the %s", Second, t.outage.Kind))
 		}
 		t.Judged, t.TriedLater = finished, t.Stuck != ""
 		return
@@ -144,7 +145,7 @@ func (service) end(t *story) {
 		t.Judged = finished
 		return
 	}
-	triesLater := !finished || !t.Config.Records() && !t.model.AwaitsPolls() || !t.leftNothing()
+	triesLater := !finished || !t.Config.Records() && !t.model.Backlog.AwaitsPolls() || !t.leftNothing()
 	if finished && triesLater {
 		t.do(t.findPooledLock, t.tryLater)
 	}
@@ -228,7 +229,9 @@ func (t *story) tryLater() {
 
 // skipsWork reports whether a later request does without its queued work. That would cost a further poll, and a story
 // that has not disturbed the work cannot have left its locks behind.
-func (t *story) skipsWork() bool { return t.model.AwaitsPolls() && !t.holdsWork && !t.has(Work) }
+func (t *story) skipsWork() bool {
+	return t.model.Backlog.AwaitsPolls() && !t.holdsWork && !t.has(Work)
+}
 
 // later sends the story's first request until it does its work. A pool may need a try to notice a dead
 // connection. locked means that a lock has kept out the last try.

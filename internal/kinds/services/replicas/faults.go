@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/traffic"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/judge/oracle"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn/normalize"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
@@ -78,7 +78,7 @@ func (t *story) heal(f *stage.Fault) {
 func (t *story) endConnection(place scenarios.Message) {
 	sent, kind := t.traffic.Sent(First, at(place)), worklog.Reset
 	if len(sent) == 0 {
-		t.fail(learn.Missed("%s did not send %s", First, place.Command))
+		t.fail(oracle.Missed("%s did not send %s", First, place.Command))
 		return
 	}
 	if place.From != "" {
@@ -96,7 +96,7 @@ func (t *story) endConnection(place scenarios.Message) {
 func (t *story) heldAPICall(fault string) *traffic.Call {
 	held := t.traffic.Held(First)
 	if len(held) == 0 || held[0].Server != servicelog.API {
-		t.fail(learn.Missed("%s is not held back at a call to the API", First))
+		t.fail(oracle.Missed("%s is not held back at a call to the API", First))
 		return nil
 	}
 	t.note(fault)

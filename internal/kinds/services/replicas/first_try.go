@@ -69,7 +69,7 @@ func (s service) tryFirst(i int) {
 	title := s.model.Requests[i].Title
 	s.restore(everything)
 	f := s.askWhenReady(i, s.sender.requests[i], s.a)
-	if s.site.findBypass(s.a); s.model.FailsAlone(f.Request) {
+	if s.site.findBypass(s.a); s.model.Answers.FailsAlone(f.Request) {
 		s.fail(fmt.Errorf("the request %s fails alone: %s. Correct it, or create what it needs with --setup or --prepare", title, s.describe(f)))
 	}
 	first := s.afterSilence(f, second)
@@ -79,7 +79,7 @@ func (s service) tryFirst(i int) {
 		earlier := first
 		f, first = s.afterIdle(f, second, second, 2*second)
 		// The earlier try did not wait for the timers that are known now. If it lacks their work, what they change would seem random.
-		if s.model.Unpolled(earlier) == nil {
+		if s.model.Timers.Unpolled(earlier) == nil {
 			first.State = earlier.State
 		}
 	}
@@ -103,9 +103,9 @@ func (s service) afterSilence(f *flight, quiet time.Duration) learn.Run {
 func (s *session) awaitUnknownWork(quiet time.Duration) {
 	s.traffic.Admit(append(namesOf(s.copies[2:]), First)...)
 	run := s.snapshot()
-	interval := s.model.PollInterval(run)
+	interval := s.model.Timers.PollInterval(run)
 	if interval > 2*second {
-		if poll := s.awaitPolls(run, interval*5/4); poll != nil && interval == s.model.SlowestPoll() {
+		if poll := s.awaitPolls(run, interval*5/4); poll != nil && interval == s.model.Timers.SlowestPoll() {
 			s.giveUpTimer(poll)
 		}
 		interval = 0
@@ -123,7 +123,7 @@ func (s *session) awaitUnknownWork(quiet time.Duration) {
 func (s *session) awaitPolls(run learn.Run, limit time.Duration) (missing *servicelog.Call) {
 	s.watch.Await(limit, func() bool {
 		run.Calls = s.traffic.Calls(true)
-		missing = s.model.Unpolled(run)
+		missing = s.model.Timers.Unpolled(run)
 		return missing == nil
 	})
 	return missing

@@ -141,7 +141,7 @@ func (j job) runLater(t *story, damaged bool) (stuck, tried bool) {
 	for last := false; !j.failed(); last = true {
 		f := j.sendLater(t, damaged)
 		t.Later = new(j.snapshot(f))
-		if stuck = j.model.WhyStuck(&t.Story) != ""; stuck && left > max(j.Config.Timeout, 2*j.Config.TTL) {
+		if stuck = j.oracle.WhyStuck(&t.Story) != ""; stuck && left > max(j.Config.Timeout, 2*j.Config.TTL) {
 			t.Remarks = append(t.Remarks, fmt.Sprintf("no story waited for the end of the lease of %v, which is longer than --timeout", left.Round(time.Second)))
 			return true, false
 		}

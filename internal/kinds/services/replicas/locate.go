@@ -12,6 +12,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/process"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/traffic"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/explain/callsite"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/judge/oracle"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/sys/logfile"
@@ -37,7 +38,7 @@ func (p *Player) Locate(ctx context.Context, calls ...Blamed) []servicelog.Origi
 			if _, known := s.provoked[sender]; !known {
 				s.trouble = trouble{ctx: ctx}
 				s.provoked[sender], provoked = newStory(s, Pace{}, nil).provoke(c), true
-				s.spent = s.failed() && !errors.Is(s.err, learn.ErrMissed)
+				s.spent = s.failed() && !errors.Is(s.err, oracle.ErrMissed)
 			}
 			suspects[i].Output = s.provoked[sender]
 		}
@@ -113,7 +114,7 @@ func (t *story) reach(c Blamed) {
 	case c.Polled: // each poll comes from the same line
 		t.traffic.Hold(sender.name, func(poll *traffic.Call, reply bool) bool { return !reply && poll.Repeats(c.Call) })
 		t.traffic.Admit(sender.name)
-		t.watch.Await(max(3*t.model.Chance, t.model.PollInterval(t.model.Serial(c.Request))*5/4), func() bool { return t.watch.Holds(sender.name) })
+		t.watch.Await(max(3*t.model.Chance, t.model.Timers.PollInterval(t.model.Serial(c.Request))*5/4), func() bool { return t.watch.Holds(sender.name) })
 	case t.Config.Kind.FindsWork():
 		t.make(m)
 	default:

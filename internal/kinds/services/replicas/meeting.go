@@ -93,7 +93,7 @@ func (a *application) tryRecorded(i int, e *tour.Exchange, foreign bool) learn.R
 	f, run := a.sendAlone(i, e)
 	calls := a.model.Interpret(run.Calls)
 	idle := !a.model.Filter.Counts(run.Changes...) && len(calls.With(servicelog.Writes)) == 0
-	switch fails := a.model.FailsAlone(f.Request); {
+	switch fails := a.model.Answers.FailsAlone(f.Request); {
 	case f.Reply.Hung:
 		a.doubt("it got no answer within %v when it was sent again", a.Config.Timeout)
 		a.stopCopies()

@@ -3,6 +3,7 @@ package replicas
 import (
 	"errors"
 
+	"github.com/lockcheck/lockcheck/internal/kinds/services/judge/oracle"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 )
 
@@ -24,7 +25,7 @@ func (s *session) refresh() (difference string) {
 // suspectMemory lets a story be played again on new copies, if its request no longer does what it did at first.
 // A rate limit may begin that late, and keep the request from the call that the story waits for.
 func (s *session) suspectMemory(i int) {
-	if missed := s.err; errors.Is(missed, learn.ErrMissed) && s.Config.IsService() && !s.fresh && !s.spent && s.a.Runs() {
+	if missed := s.err; errors.Is(missed, oracle.ErrMissed) && s.Config.IsService() && !s.fresh && !s.spent && s.a.Runs() {
 		s.err = nil
 		s.learn(learn.Repeat{Run: s.alone(i)})
 		if isObstacle := s.Config.Records() && s.failed(); !isObstacle && !s.mayRefresh() {
@@ -32,7 +33,7 @@ func (s *session) suspectMemory(i int) {
 		}
 	}
 	if s.mayRefresh() {
-		s.fail(learn.Missed("%s", s.refresh()))
+		s.fail(oracle.Missed("%s", s.refresh()))
 	}
 }
 

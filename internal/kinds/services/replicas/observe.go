@@ -15,7 +15,7 @@ func (t *story) observe() {
 // compile lets the model judge the story so far.
 func (t *story) compile() {
 	t.Requests = requestsOf(t.flights)
-	t.log = t.model.Log(&t.Story)
+	t.log = t.oracle.Log(&t.Story)
 }
 
 // sofar returns the part of the story's log that needs no model.

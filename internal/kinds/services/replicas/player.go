@@ -12,6 +12,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/config/program"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/judge/oracle"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/tour"
 	"github.com/lockcheck/lockcheck/internal/record"
@@ -45,7 +46,7 @@ type Witness interface {
 	Replayed(index int, s tour.Sighting)
 	// Played gets each story, which is nil if it sent no request. failure is nil if the story has reached its
 	// end, or if the model has stopped it.
-	Played(moves []scenarios.Move, story *learn.Story, failure error)
+	Played(moves []scenarios.Move, story *oracle.Story, failure error)
 }
 
 // Pace has the settings that may change from story to story.
@@ -107,7 +108,7 @@ func (p *Player) Play(ctx context.Context, on *stage.Stage, sc *scenarios.Scenar
 		s.forgetUnasked()
 	}
 	if observed != nil && s.learnTimer() { // that timer may have worked during the story
-		s.fail(learn.Missed("%v", errTimer))
+		s.fail(oracle.Missed("%v", errTimer))
 	}
 	s.conclude(sc.Moves, observed)
 	if p.Inquiry != nil {
@@ -144,7 +145,7 @@ type Result struct {
 	learn.Knowledge
 	Notes    []string // see [learn.Model.Notes]
 	Unlearnt error    // why there is no model, or nil
-	Missed   bool     // see [learn.ErrMissed]
+	Missed   bool     // see [oracle.ErrMissed]
 	Failure  error    // why the story has not reached its end, or nil
 	Logs     Logs     // only if there is no model, or before the first meeting
 	// Itinerary is the zero value unless the requests are recorded.
@@ -154,7 +155,7 @@ type Result struct {
 // Result returns the result of the last story.
 func (p *Player) Result() Result {
 	s := p.session
-	r := Result{Knowledge: s.model.Knowledge, Notes: s.model.Notes(), Unlearnt: s.masked(s.unlearnt), Missed: errors.Is(s.err, learn.ErrMissed)}
+	r := Result{Knowledge: s.model.Knowledge, Notes: s.model.Notes().Lines(), Unlearnt: s.masked(s.unlearnt), Missed: errors.Is(s.err, oracle.ErrMissed)}
 	app, records := s.driver.(*application)
 	if r.Failure = s.masked(s.err); records {
 		r.Itinerary, r.Unread = app.Itinerary, slices.Concat(r.Unread, app.unread())

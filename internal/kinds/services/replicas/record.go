@@ -197,7 +197,7 @@ func (r *recorder) awaitTurn() {
 // its item, and that work would come again after each restore.
 func (r *recorder) awaitWork() {
 	run := learn.Run{Calls: r.traffic.Calls(true)}
-	polled := r.model.PollInterval(run) > 0 && r.model.PollInterval(run) <= r.Config.Lingering()
+	polled := r.model.Timers.PollInterval(run) > 0 && r.model.Timers.PollInterval(run) <= r.Config.Lingering()
 	if polled {
 		r.awaitPolls(run, r.Config.Lingering())
 	}

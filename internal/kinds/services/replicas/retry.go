@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/judge/oracle"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
@@ -31,7 +31,7 @@ func (t *story) retryInterrupted() {
 	if last := t.last(); t.isRetry(last.Index, last.Sent) {
 		c.try = last // the moves have sent the first retry
 	}
-	left := t.model.Leftover(&t.Story)
+	left := t.oracle.Leftover(&t.Story)
 	var waited time.Duration // from c.began to the start of the latest attempt
 	for tries := 0; !t.failed() && !c.recovered(); tries++ {
 		if (tries >= fewestTries || waited > longestDelay) && waited > c.patience(left) {
@@ -98,7 +98,7 @@ func (c *client) retry() {
 	c.idle = servicelog.Compare(before, c.log.Rows) == nil
 }
 
-func (c *client) giveUp(left learn.Leftover, waited time.Duration) {
+func (c *client) giveUp(left oracle.Leftover, waited time.Duration) {
 	if left.Lease > c.model.LongestLease() {
 		c.needsLongerTimeout(left.Lease)
 	}
@@ -114,7 +114,7 @@ func (c *client) giveUp(left learn.Leftover, waited time.Duration) {
 }
 
 // patience returns how long the program gets to recover. A timer in a copy may mend the data too.
-func (c *client) patience(left learn.Leftover) time.Duration {
+func (c *client) patience(left oracle.Leftover) time.Duration {
 	lease := max(left.Lease, c.Config.TTL*3/2)
 	switch {
 	case left.Lease > c.model.LongestLease(), slices.Contains(c.hopeless, left.Name):
@@ -122,12 +122,12 @@ func (c *client) patience(left learn.Leftover) time.Duration {
 	case left.Swept, !c.succeeded() && (left.StampedLock || left.StampedRow):
 		lease = cmp.Or(lease, c.Config.Timeout)
 	}
-	return lease + second + 2*c.model.Quiet
+	return lease + second + 2*c.model.Late.Quiet
 }
 
 // checkLeaseIsKnown ends the test if a lock was free only after a wait. No story has outlasted such a lease.
 func (t *story) checkLeaseIsKnown(waited time.Duration) {
-	if t.Config.TTL == 0 && waited > second+10*t.model.Requests[t.flights[0].Index].Took+fewestTries*t.model.Quiet {
+	if t.Config.TTL == 0 && waited > second+10*t.model.Requests[t.flights[0].Index].Took+fewestTries*t.model.Late.Quiet {
 		t.doubt("the lock has a lease that lockcheck cannot read: it was free only %v after the fault. State the lease with --ttl", waited.Round(time.Second))
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/lockcheck/lockcheck/internal/kinds/services/judge/oracle"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn/normalize"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
@@ -103,7 +104,7 @@ func (s *scheduler) awaitPunctualTick(t *story) bool {
 func (s *scheduler) begin(t *story) {
 	started := !t.has(Alone) && !(s.a.Runs() && s.b.Runs())
 	if s.cast(t); (started || time.Since(s.last) > s.model.Period/2) && !s.awaitPunctualTick(nil) {
-		s.fail(learn.Missed("the ticks had stopped before it began"))
+		s.fail(oracle.Missed("the ticks had stopped before it began"))
 		s.spent = true
 	}
 	s.do(func() { s.fail(s.data.Mark(s.ctx)) }, s.api.Forget, s.traffic.Begin)

@@ -117,8 +117,8 @@ func (s *session) await(f *flight, limit time.Duration) *flight {
 
 // awaitLateWork waits until the copies have done what follows the answers to some requests, which must have landed.
 func (s *session) awaitLateWork(flights ...*flight) {
-	s.watch.SettleSooner(s.model.Quiet, func() time.Duration {
-		return s.model.QuietAfter(requestsOf(flights), s.traffic.Calls(false).Where(func(c *servicelog.Call) bool { return c.Sent >= flights[0].Sent }))
+	s.watch.SettleSooner(s.model.Late.Quiet, func() time.Duration {
+		return s.model.Late.QuietAfter(requestsOf(flights), s.traffic.Calls(false).Where(func(c *servicelog.Call) bool { return c.Sent >= flights[0].Sent }))
 	})
 }
 

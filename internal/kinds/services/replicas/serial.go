@@ -28,7 +28,7 @@ func (s *session) inTurn(first *replica, order ...int) (all []learn.Run) {
 		flights = append(flights, s.ask(i, first, s.Config.Timeout))
 		s.driver.(asker).checkAlone(flights[len(flights)-1], len(flights))
 		switch all = append(all, s.snapshot(flights...)); {
-		case s.model.Fresh: // what one copy does is the specification
+		case s.model.Memory.Fresh: // what one copy does is the specification
 		case first == s.a || !s.a.Runs():
 			first = s.b
 		default:
@@ -92,9 +92,9 @@ func (s *session) stepThrough(i int, keepsLeases bool) (f *flight, o learn.Trace
 	}
 	for goesOn := true; goesOn; {
 		s.watch.Await(s.Config.Timeout, func() bool { return holds() || f.landed() })
-		goesOn = s.watch.Await(s.model.Quiet, holds) && step()
+		goesOn = s.watch.Await(s.model.Late.Quiet, holds) && step()
 	}
-	if s.model.WorkQuiet > 0 {
+	if s.model.Backlog.WorkQuiet > 0 {
 		o.Queued = new(s.state())
 		s.drain(shift{first: s.a, rest: func() {
 			for s.watch.SettleOrHold(s.workQuiet(), traced...) && step() {
@@ -104,7 +104,7 @@ func (s *session) stepThrough(i int, keepsLeases bool) (f *flight, o learn.Trace
 	for _, name := range traced {
 		s.traffic.Release(name)
 	}
-	s.watch.Settle(min(s.model.Quiet, lateWork))
+	s.watch.Settle(min(s.model.Late.Quiet, lateWork))
 	return f, o
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/provider"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/traffic"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/watch"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/judge/oracle"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/record/httpproxy"
 	"github.com/lockcheck/lockcheck/internal/record"
@@ -66,6 +67,7 @@ type session struct {
 	asked      atomic.Pointer[string] // the address of the copy that has got the latest request
 
 	model    *learn.Model
+	oracle   *oracle.Oracle
 	seen     learn.Copies
 	idle     learn.Idle // the latest such observation of a service
 	timers   timers
@@ -96,6 +98,7 @@ func newSession(ctx context.Context, setting Setting, on *stage.Stage) *session 
 	s := &session{Setting: setting, trouble: trouble{ctx: ctx}, restored: time.Now(), provoked: map[sentBy]string{}, timers: timers{examined: map[string]bool{}}}
 	s.rig = &rig.Rig{Config: s.Config, Stage: on, Variables: s.sender.environment}
 	s.model, s.driver = learn.New(s.Config, s.rig.Hide), drivers[s.Config.Kind](s)
+	s.oracle = oracle.New(s.model)
 	if s.Config.Records() {
 		s.driver = &application{service: service{s}}
 	}
@@ -103,7 +106,7 @@ func newSession(ctx context.Context, setting Setting, on *stage.Stage) *session 
 	for _, c := range s.Config.LocalCompanions() {
 		s.companions = append(s.companions, companion{Config: c})
 	}
-	s.traffic.FollowQueues(s.model.Queues())
+	s.traffic.FollowQueues(s.model.Backlog.Queues())
 	s.watch = &watch.Watcher{Traffic: s.traffic, Waits: s.waits, Over: s.failed}
 	if s.site = (&local{session: s}); s.Config.Contained() {
 		s.site = &containers{session: s, images: s.Images}
@@ -166,11 +169,11 @@ func (s *session) learn(o learn.Observation) {
 	}
 	s.err = s.model.Learn(o)
 	s.byModel = s.err != nil
-	s.traffic.FollowQueues(s.model.Queues())
+	s.traffic.FollowQueues(s.model.Backlog.Queues())
 }
 
 // conclude lets the model judge a story, and records the result. observed is nil if the story has sent no request.
-func (s *session) conclude(moves []scenarios.Move, observed *learn.Story) {
+func (s *session) conclude(moves []scenarios.Move, observed *oracle.Story) {
 	if s.failed() && observed != nil {
 		observed.Judged, observed.TriedLater = false, false
 	}
@@ -181,7 +184,7 @@ func (s *session) conclude(moves []scenarios.Move, observed *learn.Story) {
 		s.Witness.Played(moves, observed, failure)
 	}
 	if observed != nil {
-		judgement, err := s.model.Judge(observed)
+		judgement, err := s.oracle.Judge(observed)
 		judgement.Record(s.rig.Stage.Events)
 		s.fail(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/outage"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/traffic"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/watch"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/judge/oracle"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
@@ -57,16 +58,16 @@ const moment, lateWork, second = learn.Moment, learn.LateWork, learn.LongSecond
 type story struct {
 	*session
 	Pace
-	learn.Story                 // what it has shown so far
-	log         *servicelog.Log // as of the last compile
-	moves       []scenarios.Move
-	flights     []*flight
-	holder      *replica // the companion that the story holds back, or nil
-	holdsWork   bool     // it holds back queued work, and not a request
-	frozen      *stage.Fault
-	gathers     bool
-	outage      *outage.Outage // nil unless the servers fail
-	starts      int            // of copies that had ended
+	oracle.Story                 // what it has shown so far
+	log          *servicelog.Log // as of the last compile
+	moves        []scenarios.Move
+	flights      []*flight
+	holder       *replica // the companion that the story holds back, or nil
+	holdsWork    bool     // it holds back queued work, and not a request
+	frozen       *stage.Fault
+	gathers      bool
+	outage       *outage.Outage // nil unless the servers fail
+	starts       int            // of copies that had ended
 }
 
 func newStory(s *session, pace Pace, moves []scenarios.Move) *story {
@@ -88,7 +89,7 @@ func (t *story) has(move string) bool { return t.find(move).Name != "" }
 func (t *story) outlasts() bool { return t.had(Cut, Freeze) }
 
 // play plays the moves and the ending. It returns what they have shown, or nil if no request was sent.
-func (t *story) play() *learn.Story {
+func (t *story) play() *oracle.Story {
 	t.do(func() { t.driver.begin(t) }, t.planOutage, t.forgetOutput)
 	record.Note(t.rig.Stage.Events, history.Event{F: servicelog.BeginEvent})
 	if _, asks := t.driver.(asker); asks { // the others do that when they offer work
@@ -221,7 +222,7 @@ func (t *story) request(i int, to *replica, place scenarios.Message) {
 	if to.isCompanion() {
 		t.holder, to = to, t.a
 	}
-	if t.model.Split && t.fault() == "" && len(t.flights) > 0 && t.last().Ended != 0 { // a story without overlap must be a serial run
+	if t.model.Memory.Split && t.fault() == "" && len(t.flights) > 0 && t.last().Ended != 0 { // a story without overlap must be a serial run
 		to = t.a
 	}
 	if holds {
@@ -231,7 +232,7 @@ func (t *story) request(i int, to *replica, place scenarios.Message) {
 		t.reachWork(holder)
 	}
 	if holds && !t.watch.Holds(holder.name) {
-		t.fail(learn.Missed("%s did not send %s", holder.name, place.Command))
+		t.fail(oracle.Missed("%s did not send %s", holder.name, place.Command))
 	}
 	if f := t.last(); f.landed() && f.Failure != "" && len(t.calls().During(f.Request.Request)) == 0 {
 		t.doubt("%s ended before it reached a server: %s. If two copies need the same port or file, give each its own with {port1}, {dir} and {copy}", f.Copy, f.Failure)
@@ -247,7 +248,7 @@ func (t *story) follow(f *flight, holds bool) {
 	if len(t.flights) > 1 {
 		waits = hindered
 	}
-	if t.watch.Follow(t.watched(f), held|waits|watch.Answered, t.model.Bound()); !f.landed() || !t.model.Lingers {
+	if t.watch.Follow(t.watched(f), held|waits|watch.Answered, t.model.Bound()); !f.landed() || !t.model.Late.Lingers {
 		return
 	} else if holds {
 		t.watch.Follow(t.watched(f), held|hindered, t.model.Bound())

@@ -57,7 +57,7 @@ func (s *session) suspectsTimer() bool {
 
 func (s *session) suspect(unasked servicelog.Calls) {
 	for _, c := range unasked {
-		if !s.timers.examined[c.Shape] && s.model.MayBeTimer(c) {
+		if !s.timers.examined[c.Shape] && s.model.Timers.MayBeTimer(c) {
 			s.timers.examined[c.Shape], s.timers.suspects = true, append(s.timers.suspects, c)
 		}
 	}
@@ -66,7 +66,7 @@ func (s *session) suspect(unasked servicelog.Calls) {
 // awaitTimers runs after the first tries, and ends the serial runs if it suspects a timer. Many timers first run when their
 // copy starts. So if a copy read the requests' data at its start, awaitTimers waits a while for that read to come again.
 func (s service) awaitTimers() {
-	if slices.ContainsFunc(s.timers.atStart.With(servicelog.Reads, servicelog.Locks).Where(func(c *servicelog.Call) bool { return c.Copy != Second }), s.model.MayBeTimer) {
+	if slices.ContainsFunc(s.timers.atStart.With(servicelog.Reads, servicelog.Locks).Where(func(c *servicelog.Call) bool { return c.Copy != Second }), s.model.Timers.MayBeTimer) {
 		s.restore(everything)
 		s.watch.Await(2*s.Config.Lingering()+second-time.Since(s.timers.started), s.suspectsTimer)
 	}
@@ -87,12 +87,12 @@ func (s service) studyWithTimers() {
 
 	failure := s.err
 	isUnexplained := record.IsInconclusive(failure) && !s.spent && !s.suspectsTimer()
-	if !isUnexplained || !slices.ContainsFunc(sent, s.model.MayBeTimer) {
+	if !isUnexplained || !slices.ContainsFunc(sent, s.model.Timers.MayBeTimer) {
 		return
 	}
 	s.err = nil
 	s.restore(everything)
-	s.watch.Await(s.model.SlowestPoll(), s.suspectsTimer)
+	s.watch.Await(s.model.Timers.SlowestPoll(), s.suspectsTimer)
 	s.fail(failure)
 }
 
@@ -109,7 +109,7 @@ func (s service) findTimer() bool {
 		return slices.ContainsFunc(s.traffic.Calls(true), func(c *servicelog.Call) bool { return c.Shape == like.Shape })
 	}
 	s.lookAtIdle(func() {
-		s.watch.Await(s.model.SlowestPoll(), func() bool { return sent(suspects[0]) })
+		s.watch.Await(s.model.Timers.SlowestPoll(), func() bool { return sent(suspects[0]) })
 		sleep.For(s.ctx, second) // for the rest of its tick, and for the other copy
 	})
 	s.idle.Calls = slices.Concat(earlier.Calls, s.idle.Calls)
@@ -123,7 +123,7 @@ func (s service) findTimer() bool {
 // giveUpTimer notes a timer that is too slow to wait for. Later models do not know it.
 func (s *session) giveUpTimer(poll *servicelog.Call) {
 	if !s.failed() {
-		s.noteUntested(s.rig.Hide(learn.SlowTimer(poll, s.model.SlowestPoll())))
+		s.noteUntested(s.rig.Hide(learn.SlowTimer(poll, s.model.Timers.SlowestPoll())))
 	}
 	s.idle.Calls = s.idle.Calls.Where(func(c *servicelog.Call) bool { return c.Shape != poll.Shape })
 }
@@ -156,6 +156,6 @@ func (s *session) awaitTimerOf(moves []scenarios.Move) bool {
 		}) {
 		return false
 	}
-	s.watch.Await(s.model.SlowestPoll()-time.Since(s.timers.started), s.suspectsTimer)
+	s.watch.Await(s.model.Timers.SlowestPoll()-time.Since(s.timers.started), s.suspectsTimer)
 	return s.learnTimer()
 }

@@ -15,11 +15,11 @@ type worker struct {
 	lead time.Duration // from the load until the copy had begun with the latest serial item
 }
 
-func (w *worker) restoreItems() { w.restore(w.model.BelongsToItems) }
+func (w *worker) restoreItems() { w.restore(w.model.Worker.BelongsToItems) }
 
 func (w *worker) begin(t *story) {
 	for _, r := range []*replica{w.a, w.b} {
-		if w.model.IsHalfway(w.calls().Of(r.name)) {
+		if w.model.Worker.IsHalfway(w.calls().Of(r.name)) {
 			w.fail(r.Stop())
 		}
 	}
@@ -28,7 +28,7 @@ func (w *worker) begin(t *story) {
 
 // takenBy returns the first call with which a copy has worked on an item since some time, or nil.
 func (w *worker) takenBy(name string, since int64) *servicelog.Call {
-	return w.model.Taken(w.calls().Of(name), since)
+	return w.model.Worker.Taken(w.calls().Of(name), since)
 }
 
 func (w *worker) load(t *story, to *replica) {
@@ -80,7 +80,7 @@ func (w *worker) another(t *story) {
 func (w *worker) turn(t *story, place scenarios.Message) {
 	since, claim := w.traffic.Now(), w.model.Requests[0].Steps[0]
 	limit, looked := w.turnLimit(t, w.model.Chance), func() bool { return false }
-	if limit == w.model.Chance && claim.Polled && len(w.model.Polls.With(servicelog.Waits)) == 0 { // its next poll ends the wait
+	if limit == w.model.Chance && claim.Polled && len(w.model.Timers.Polls.With(servicelog.Waits)) == 0 { // its next poll ends the wait
 		limit, looked = 3*w.model.Chance, func() bool {
 			return len(w.traffic.Sent(Second, func(c *traffic.Call, _ bool) bool { return c.Repeats(claim.Call) && c.Sent > since && c.Answered != 0 })) > 0
 		}
@@ -114,7 +114,7 @@ func (w *worker) noteLostLease(t *story) {
 
 // noteTakeover notes when a copy took up the interrupted item, if one has.
 func (w *worker) noteTakeover(t *story) {
-	if i, ok := w.model.Takeover(w.calls(), t.faultTime(), w.watch.Holds(Second)); ok && t.fault() != "" {
+	if i, ok := w.model.Worker.Takeover(w.calls(), t.faultTime(), w.watch.Holds(Second)); ok && t.fault() != "" {
 		t.noteTakeover(i.Copy, i.Time)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/lockcheck/lockcheck/internal/kinds/services/judge/oracle"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
@@ -21,8 +22,8 @@ func (w *worker) end(t *story) {
 			w.queueLater(t)
 			damaged = t.Stuck == "" && t.read()
 		}
-		if damaged && w.model.HasLeftover(t.log) && !t.has(Alone) {
-			w.fail(learn.Missed("a copy was still working on an item from an earlier story"))
+		if damaged && w.model.Worker.HasLeftover(t.log) && !t.has(Alone) {
+			w.fail(oracle.Missed("a copy was still working on an item from an earlier story"))
 		} else if damaged && t.has(Alone) {
 			w.learn(learn.Repeat{Run: learn.Items(1, t.Run)})
 			w.checkInvariant("several items in turn")
@@ -87,12 +88,12 @@ func (w *worker) awaitItems(t *story) {
 			break
 		}
 	}
-	w.model.NoteUnfinished(&t.Story, t.log, time.Since(began).Round(time.Second))
+	w.oracle.NoteUnfinished(&t.Story, t.log, time.Since(began).Round(time.Second))
 }
 
 // waitFor returns how long the copies may stay idle before the latest data is the outcome of the story.
 func (w *worker) waitFor(t *story) time.Duration {
-	return map[learn.Outlook]time.Duration{
-		learn.MaySettle: second + 2*w.model.Chance, learn.MayReturn: w.patience(t.Takeover) + 3*w.seen.Start, learn.Overdue: w.limit(t.Takeover),
-	}[w.model.Outlook(&t.Story, t.log)]
+	return map[oracle.Outlook]time.Duration{
+		oracle.MaySettle: second + 2*w.model.Chance, oracle.MayReturn: w.patience(t.Takeover) + 3*w.seen.Start, oracle.Overdue: w.limit(t.Takeover),
+	}[w.oracle.Outlook(&t.Story, t.log)]
 }

@@ -68,7 +68,7 @@ func (w *worker) traceItem() {
 	w.traffic.Hold(First, func(c *traffic.Call, reply bool) bool { return !c.Background && reply == c.Polled })
 	for began, last, before := time.Now(), time.Now(), w.state(); time.Since(began) < w.Config.Timeout && w.a.Runs() && !w.failed(); {
 		if !w.watch.Await(5*moment, func() bool { return w.watch.Holds(First) }) {
-			if o.State, o.Calls = w.state(), w.traffic.Calls(true); len(o.Stops) > 0 && time.Since(last) > w.model.SilenceAfter(o) && !w.a.Runnable() {
+			if o.State, o.Calls = w.state(), w.traffic.Calls(true); len(o.Stops) > 0 && time.Since(last) > w.model.Worker.SilenceAfter(o) && !w.a.Runnable() {
 				break
 			}
 			continue

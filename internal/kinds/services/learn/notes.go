@@ -1,0 +1,34 @@
+package learn
+
+import (
+	"slices"
+
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn/normalize"
+)
+
+// Notes tell the user about the limits of a comparison. The zero value has no notes.
+type Notes struct {
+	lines     []string
+	omissions normalize.Omissions
+}
+
+// Notes returns the notes so far. Later observations do not change the result.
+func (m *Model) Notes() Notes {
+	return Notes{lines: slices.Clone(m.notes), omissions: m.Filter.Omissions()}
+}
+
+func (m *Model) note(line string) { m.notes = append(m.notes, line) }
+
+// Merge returns the notes of both n and other, without duplicate lines. It changes neither.
+func (n Notes) Merge(other Notes) Notes {
+	merged := Notes{omissions: n.omissions.Merge(other.omissions)}
+	for _, line := range slices.Concat(n.lines, other.lines) {
+		if !slices.Contains(merged.lines, line) {
+			merged.lines = append(merged.lines, line)
+		}
+	}
+	return merged
+}
+
+// Lines returns the notes as text. The lines about data that is not compared come last.
+func (n Notes) Lines() []string { return slices.Concat(n.lines, n.omissions.Lines()) }
