@@ -14,45 +14,80 @@ import (
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 )
 
-// The limits of what is compared of a call, and of what is exchanged with a mock.
-const longestBody, longestUpload = 1 << 20, 64 << 20
+const (
+	longestBody   = 1 << 20  // the bytes of a call's body that are compared
+	longestUpload = 64 << 20 // the bytes of a body that are passed to or from a mock
+)
 
-// call is what an HTTP request asks for.
+// call is a parsed request to the API.
 type call struct {
 	method string
 	route  string       // the method, and the path with * for its ids
-	fields contents.Row // of the query and the body, without the key
+	fields contents.Row // the fields of the query and the body, without the idempotency key
 	key    string       // the idempotency key, or ""
-	body   []byte       // only until it is answered
+	body   []byte       // the raw body, for a mock
 	policy
 }
 
 func readCall(r *http.Request) (call, error) {
-	data, err := io.ReadAll(io.LimitReader(r.Body, longestUpload))
-	body := string(data[:min(len(data), longestBody)])
-	if _, options, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); options["boundary"] != "" { // each attempt draws a new one
-		body = strings.ReplaceAll(body, "--"+options["boundary"], "--")
+	body, err := io.ReadAll(io.LimitReader(r.Body, longestUpload))
+	if err != nil {
+		return call{}, err
 	}
-	c := call{body: data, method: r.Method, route: r.Method + " " + contents.Pattern(r.URL.Path), fields: normalize.Fields(body)}
-	form := r.URL.Query()
-	if fields, err := url.ParseQuery(body); err == nil && len(c.fields) == 0 && strings.Contains(body, "=") && !strings.ContainsAny(body, " \n") {
-		maps.Copy(form, fields)
-	} else if len(c.fields) == 0 {
-		c.fields["body"] = body
-	}
-	for name, values := range form {
-		c.fields[name] = strings.Join(values, ",")
+	c := call{
+		method: r.Method,
+		route:  r.Method + " " + contents.Pattern(r.URL.Path),
+		fields: fieldsOf(r.URL, comparableText(r.Header, body)),
+		body:   body,
 	}
 	if strings.Contains(c.route, "*") {
 		c.fields["path"] = r.URL.Path
 	}
 	c.takeKey(r.Header)
-	return c, err
+	return c, nil
 }
 
-// identity returns what the calls of a route have in common that count once, or "" if each counts.
+// comparableText returns the beginning of body without its multipart boundary, which differs in each attempt.
+func comparableText(header http.Header, body []byte) string {
+	text := string(body[:min(len(body), longestBody)])
+	_, options, _ := mime.ParseMediaType(header.Get("Content-Type")) // a malformed type has no boundary
+	if boundary := options["boundary"]; boundary != "" {
+		return strings.ReplaceAll(text, "--"+boundary, "--")
+	}
+	return text
+}
+
+// fieldsOf returns the fields in the query of target and in body. A body without fields becomes the single field "body".
+func fieldsOf(target *url.URL, body string) contents.Row {
+	fields := normalize.Fields(body)
+	parameters := target.Query()
+	if len(fields) == 0 {
+		if form, ok := parseForm(body); ok {
+			maps.Copy(parameters, form)
+		} else {
+			fields["body"] = body
+		}
+	}
+	for name, values := range parameters {
+		fields[name] = strings.Join(values, ",")
+	}
+	return fields
+}
+
+// parseForm parses body if it looks like a URL-encoded form.
+func parseForm(body string) (form url.Values, ok bool) {
+	if !strings.Contains(body, "=") || strings.ContainsAny(body, " \n") {
+		return nil, false
+	}
+	form, err := url.ParseQuery(body)
+	return form, err == nil
+}
+
+// identity returns the text by which a repeat of the call is recognized: the idempotency key, or all fields.
+// It returns "" if each repeat takes effect again, as for a POST without a key.
 func (c call) identity() string {
-	if c.byContent || c.key == "" && (c.method == http.MethodPut || c.method == http.MethodDelete) { // HTTP defines these as idempotent
+	idempotentMethod := c.method == http.MethodPut || c.method == http.MethodDelete
+	if c.byContent || (c.key == "" && idempotentMethod) {
 		return fmt.Sprint(c.fields)
 	}
 	return c.key
@@ -60,18 +95,23 @@ func (c call) identity() string {
 
 // hasEffect reports whether the call changes something if it succeeds.
 func (c call) hasEffect() bool {
-	return c.method != http.MethodGet && c.method != http.MethodHead && (!c.asksForToken() || c.usesUpGrant())
+	if c.method == http.MethodGet || c.method == http.MethodHead {
+		return false
+	}
+	return !c.asksForToken() || c.usesUpGrant()
 }
 
-// asksForToken reports whether the call has a grant type of RFC 6749. Those of extensions are URIs.
+// asksForToken reports whether the call is an OAuth 2 token request (RFC 6749).
 func (c call) asksForToken() bool {
 	grant := c.fields["grant_type"]
-	return slices.Contains([]string{"client_credentials", "password", "authorization_code", "refresh_token"}, grant) || strings.Contains(grant, ":")
+	isStandard := slices.Contains([]string{"client_credentials", "password", "authorization_code", "refresh_token"}, grant)
+	isExtension := strings.Contains(grant, ":") // the grant type of an extension is a URI
+	return isStandard || isExtension
 }
 
-// usesUpGrant reports whether a request for a token hands in something that may be valid only once.
+// usesUpGrant reports whether a token request redeems a code or a refresh token, which may be valid only once.
 func (c call) usesUpGrant() bool {
-	return c.fields["code"]+c.fields["device_code"]+c.fields["refresh_token"] != ""
+	return c.fields["code"] != "" || c.fields["device_code"] != "" || c.fields["refresh_token"] != ""
 }
 
 func (c call) defaultAnswer() string {

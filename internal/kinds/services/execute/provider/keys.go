@@ -7,11 +7,11 @@ import (
 	"slices"
 )
 
-// policy says what a provider does with a key that comes again. A repeat that it does not refuse gets the first answer.
+// policy says how a provider treats a repeated idempotency key. A repeat that is not refused gets the first answer.
 type policy struct {
-	refusesChange  bool // with other parameters
-	refusesOverlap bool // while the first call is in progress
-	byContent      bool // the key only turns the check on, and the parameters identify the call
+	refusesChange  bool // a repeat with other parameters gets 400
+	refusesOverlap bool // a repeat gets 409 while the first call is in progress
+	byContent      bool // the parameters identify the call, and the header only turns deduplication on
 }
 
 var (
@@ -35,26 +35,30 @@ var keyFields = map[string]policy{
 	"idempotency_key":        strict,  // Square
 	"idempotencyKey":         replays, // Circle
 	"IdempotencyToken":       drops,   // AWS
-	"MessageDeduplicationId": drops,   // SQS and SNS, and so are the batches
+	"MessageDeduplicationId": drops,   // SQS and SNS
 
+	// The batches of SQS and SNS.
 	"Entries[N].MessageDeduplicationId":                          drops,
 	"SendMessageBatchRequestEntry.N.MessageDeduplicationId":      drops,
 	"PublishBatchRequestEntries.member.N.MessageDeduplicationId": drops,
 }
 
 var (
-	// Many providers put their own name into the header. A header has no other reason for such a name, but a field may be the user's data.
+	// These patterns recognize unlisted headers, such as Cko-Idempotency-Key.
+	// An unlisted field with such a name does not count as a key, because it may be the user's data.
 	likeIdempotency = regexp.MustCompile(`(?i)idempoten`)
 	likeKey         = regexp.MustCompile(`(?i)idempoten|paypal-request-id|repeatability-request-id|deduplication`)
 
 	index = regexp.MustCompile(`\d+`)
 )
 
-// takeKey sets the key and its policy, and removes the key from the fields. Several keys count as one.
+// takeKey sets c.key and c.policy from the fields and from header, and removes the key from the fields.
+// Several keys are joined into one, and the last of them decides the policy.
 func (c *call) takeKey(header http.Header) {
 	add := func(key string, p policy) {
 		if key != "" {
-			c.key, c.policy = c.key+key+"\n", p
+			c.key += key + "\n"
+			c.policy = p
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.fields)) {
@@ -64,7 +68,8 @@ func (c *call) takeKey(header http.Header) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(header)) {
-		switch p, known := keyHeaders[name]; {
+		p, known := keyHeaders[name]
+		switch {
 		case known:
 			add(header.Get(name), p)
 		case likeIdempotency.MatchString(name):
@@ -75,7 +80,8 @@ func (c *call) takeKey(header http.Header) {
 	}
 }
 
-// falseKey returns a field that is only named like a key, if nothing else makes the call count once. Otherwise it returns "".
+// falseKey returns a field that looks like an idempotency key but is none, such as metadata[idempotency_key].
+// It returns "" if there is no such field, or if the call is deduplicated anyway.
 func (c call) falseKey() string {
 	names := slices.Sorted(maps.Keys(c.fields))
 	if i := slices.IndexFunc(names, likeKey.MatchString); i >= 0 && c.identity() == "" {

@@ -15,12 +15,13 @@ import (
 	"github.com/lockcheck/lockcheck/internal/config/request"
 )
 
-// mocked returns a stand-in whose mock numbers its answers, and calls before for each.
+// mocked returns a stand-in whose mock numbers its answers. The mock calls the hook before on each request.
 func mocked(t *testing.T, before func()) (*API, *httptest.Server) {
 	var n atomic.Int32
 	mock := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
-		if before(); r.URL.Path == "/declined" {
+		before()
+		if r.URL.Path == "/declined" {
 			w.WriteHeader(http.StatusPaymentRequired)
 		}
 		fmt.Fprintf(w, "%d {id} %s", n.Add(1), body)
@@ -68,7 +69,8 @@ func TestOverlappingRepeatsReachTheMockOnce(t *testing.T) {
 			}
 		})
 	}
-	if clients.Wait(); len(a.Calls()) != 1 {
+	clients.Wait()
+	if len(a.Calls()) != 1 {
 		t.Errorf("got the effects %v", a.Calls())
 	}
 }

@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"cmp"
 	"fmt"
 	"net/http/httptest"
 	"regexp"
@@ -15,7 +16,8 @@ import (
 func send(a *API, text string) string {
 	parts := strings.Split(text+"||", "|")
 	method, path, _ := strings.Cut(parts[0], " ")
-	r, w := httptest.NewRequest(method, path, strings.NewReader(parts[1])), httptest.NewRecorder()
+	r := httptest.NewRequest(method, path, strings.NewReader(parts[1]))
+	w := httptest.NewRecorder()
 	for _, header := range parts[2:] {
 		if name, value, ok := strings.Cut(header, ": "); ok {
 			r.Header.Set(name, value)
@@ -65,11 +67,15 @@ func TestSecondCall(t *testing.T) {
 	} {
 		declined, _ := request.ParseAnswer("/declined 402")
 		a := &API{Answers: []request.Answer{declined}}
-		if send(a, tt.first); tt.second == "" {
+		send(a, tt.first)
+		if tt.second == "" {
 			tt.second = tt.first
 		}
-		answer, notes := send(a, tt.second), strings.Join(a.TakeNotes(), "; ")
-		if !regexp.MustCompile(tt.answer).MatchString(answer) || len(a.Calls()) != tt.effects || !regexp.MustCompile(tt.note).MatchString(notes) || tt.note == "" && notes != "" {
+		answer := send(a, tt.second)
+		notes := strings.Join(a.TakeNotes(), "; ")
+		answerMatches := regexp.MustCompile(tt.answer).MatchString(answer)
+		notesMatch := regexp.MustCompile(cmp.Or(tt.note, "^$")).MatchString(notes)
+		if !answerMatches || !notesMatch || len(a.Calls()) != tt.effects {
 			t.Errorf("%s: got %s with %d effects and the notes %q", name, answer, len(a.Calls()), notes)
 		}
 	}
@@ -80,10 +86,13 @@ func TestRepeatOfACallInProgress(t *testing.T) {
 		a := &API{}
 		first := send(a, call)
 		a.Prolong()
-		if got, other := send(a, call), send(a, keyed+"2"); got[:3] != want || other[:3] != "200" {
+		got := send(a, call)
+		other := send(a, keyed+"2")
+		if got[:3] != want || other[:3] != "200" {
 			t.Errorf("%s: the repeat gets %s, and another key %s", call, got, other)
 		}
-		if a.Complete(); want == "409" && (send(a, call) != first || len(a.Calls()) != 2) {
+		a.Complete()
+		if want == "409" && (send(a, call) != first || len(a.Calls()) != 2) {
 			t.Errorf("%s: want the first answer again and 2 recorded calls once the first call is complete; the calls are %v", call, a.Calls())
 		}
 	}
@@ -94,7 +103,8 @@ func TestFailedCallLeavesItsKeyFree(t *testing.T) {
 	heal := a.Fail(true)
 	got := []string{send(a, keyed)[:3], send(a, keyed)[:3], send(a, "GET /rates")[:3]}
 	heal()
-	if got = append(got, send(a, keyed)[:3]); !slices.Equal(got, []string{"500", "500", "200", "200"}) || len(a.Calls()) != 1 {
+	got = append(got, send(a, keyed)[:3])
+	if !slices.Equal(got, []string{"500", "500", "200", "200"}) || len(a.Calls()) != 1 {
 		t.Errorf("got %v with the effects %v", got, a.Calls())
 	}
 }
@@ -103,7 +113,8 @@ func TestIDsGoOnAfterForget(t *testing.T) {
 	a := &API{}
 	send(a, keyed)
 	a.Forget()
-	answer, c := send(a, keyed), a.Calls()[0]
+	answer := send(a, keyed)
+	c := a.Calls()[0]
 	if got := fmt.Sprint(answer, " ", c.Table, c.Key, c.New); got != `200 {"id": "700002"} POST /charges[(id)] map[(id):700002 amount:70 idempotency key:yes]` {
 		t.Error(got)
 	}

@@ -12,7 +12,8 @@ import (
 
 func TestACopyThatSetsUpAConnectionIsNotIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		all, link := New([]string{"A", "B"}, strings.Clone, func(c servicelog.Call) *servicelog.Call { return &c }), proxy.Link{Source: "A", Target: "postgres"}
+		all := New([]string{"A", "B"}, strings.Clone, func(c servicelog.Call) *servicelog.Call { return &c })
+		link := proxy.Link{Source: "A", Target: "postgres"}
 		tap := all.Tap(link)
 		send := func(up bool, data string) func() { return func() { tap(up, []byte(data)) } }
 		const ready = "Z\x00\x00\x00\x05I"
@@ -32,7 +33,9 @@ func TestACopyThatSetsUpAConnectionIsNotIdle(t *testing.T) {
 			{"a long silence on it", func() { time.Sleep(longestSetup) }, false},
 		} {
 			step.do()
-			if a, b := all.Activity("A", 0), all.Activity("B", 0); a.SetsUp != step.setsUp || b.SetsUp {
+			a := all.Activity("A", 0)
+			b := all.Activity("B", 0)
+			if a.SetsUp != step.setsUp || b.SetsUp {
 				t.Fatalf("after %s, A has %+v, and B %+v", step.name, a, b)
 			}
 		}

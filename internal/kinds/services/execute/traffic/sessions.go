@@ -3,43 +3,74 @@ package traffic
 import (
 	"errors"
 	"slices"
+
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
-// session is a connection as its database knows it.
+// session identifies a connection by the number that its database has given it, such as PostgreSQL's backend pid.
 type session struct {
 	server string
 	number int
 }
 
-func (x *connection) session() session { return session{x.Target, x.decoder.Session()} }
-
-// Knows reports whether a copy has sent a call on a session of a database.
-func (t *Traffic) Knows(server string, number int) (known bool) {
-	t.update(func() { known = t.known[session{server, number}] })
-	return known
+func (conn *connection) session() session {
+	return session{server: conn.Target, number: conn.decoder.Session()}
 }
 
-// WaitsOn reports whether a copy waits for a reply on such a session. Its background does not count.
+// sessions tracks the database sessions of the copies across all stories.
+type sessions struct {
+	known   map[session]bool
+	locking []*connection // the connections on which a copy has asked for a session lock
+}
+
+// noteLock remembers the connection of c if c asks for a session lock, as pg_advisory_lock does.
+func (s *sessions) noteLock(c *Call) {
+	isSessionLock := c.Role == servicelog.Locks && c.Does.Any(fact.Advisory) && !c.UntilCommit
+	if isSessionLock && !slices.Contains(s.locking, c.connection) {
+		s.locking = append(s.locking, c.connection)
+	}
+}
+
+// Knows reports whether any copy has sent a call in the database session that server and number identify.
+func (t *Traffic) Knows(server string, number int) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.sessions.known[session{server: server, number: number}]
+}
+
+// WaitsOn reports whether the named copy waits for a reply in the database session that server and number identify.
+// Background calls do not count.
 func (t *Traffic) WaitsOn(name, server string, number int) bool {
-	return len(t.find(func(c *Call) bool {
-		return c.Copy == name && !c.Background && c.Answered == 0 && c.connection.session() == session{server, number}
-	})) > 0
-}
-
-// LocksSessions reports whether a worker or a scheduler has ever asked for a lock that ends with its connection.
-func (t *Traffic) LocksSessions() (locks bool) {
-	t.update(func() { locks = t.sessions != nil })
-	return locks
-}
-
-// ResetSessions ends the connections on which a copy has asked for such a lock, even before the story.
-func (t *Traffic) ResetSessions(name string) (err error) {
-	var own []*connection
-	t.update(func() {
-		own = slices.DeleteFunc(slices.Clone(t.sessions), func(x *connection) bool { return t.nameOf(x) != name })
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	wanted := session{server: server, number: number}
+	return t.log.has(func(c *Call) bool {
+		waits := c.Copy == name && !c.Background && c.Answered == 0
+		return waits && c.connection.session() == wanted
 	})
-	for _, x := range own {
-		err = errors.Join(err, t.Reset(&Call{connection: x}))
+}
+
+// LocksSessions reports whether a copy has asked for a session lock since FollowPolls. Such a lock ends with its connection.
+func (t *Traffic) LocksSessions() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return len(t.sessions.locking) > 0
+}
+
+// ResetSessions ends the connections on which the named copy has asked for a session lock, in this story or before it.
+func (t *Traffic) ResetSessions(name string) error {
+	var own []*connection
+	t.locked(func() {
+		for _, conn := range t.sessions.locking {
+			if t.copies.ownerOf(conn) == name {
+				own = append(own, conn)
+			}
+		}
+	})
+	var err error
+	for _, conn := range own {
+		err = errors.Join(err, t.reset(conn))
 	}
 	return err
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/sys/home"
 )
 
-// LongestBody limits the body of a request that is recorded. A longer one is only passed on.
+// LongestBody limits the body of a request that is recorded. A longer body is still forwarded in full.
 const LongestBody = 8 << 20
 
 // longestAnswer limits what an observer sees of the body of an answer.
@@ -32,8 +32,9 @@ type Answer struct {
 	Body   string
 }
 
-// Observer is called with each request, which waits until the observer returns the address of its server. whole
-// is false if the body is too long. ended is called once: after the answer, or when a WebSocket has been accepted.
+// Observer sees each request before it is forwarded, and returns the address to forward it to. It may block to delay
+// the request. whole is false if the body exceeds LongestBody, so that r has only its beginning.
+// The proxy calls ended once: after the answer, or when the service has accepted a WebSocket.
 type Observer func(r request.Recorded, whole bool) (address string, ended func(Answer))
 
 // Proxy passes the requests that arrive at one loopback port to a service.
@@ -44,18 +45,20 @@ type Proxy struct {
 	transport http.Transport
 }
 
-// Listen opens a port of the user's machine, or a free one for 0. Requests wait until Serve is called. The caller must close the proxy.
+// Listen opens port on the loopback interface of the user's machine. Port 0 chooses a free port.
+// Requests wait until Serve is called. The caller must close the proxy.
 func Listen(port int) (*Proxy, error) {
 	l, err := home.Listen(fmt.Sprint("127.0.0.1:", port))
 	if err != nil {
 		return nil, err
 	}
 	p := &Proxy{Port: strconv.Itoa(l.Addr().(*net.TCPAddr).Port), listeners: []net.Listener{l}}
-	if l, err := home.Listen("[::1]:" + p.Port); err == nil { // some clients take this address for "localhost"
+	if l, err := home.Listen("[::1]:" + p.Port); err == nil { // some clients resolve "localhost" to IPv6
 		p.listeners = append(p.listeners, l)
 	}
-	// An idle connection must end here first, or a request would meet one that the service is just closing.
-	p.transport.DisableCompression, p.transport.IdleConnTimeout = true, time.Second/2
+	p.transport.DisableCompression = true
+	// The proxy must close an idle connection first. Otherwise a request could reuse one that the service is just closing.
+	p.transport.IdleConnTimeout = time.Second / 2
 	p.server.ErrorLog = log.New(io.Discard, "", 0)
 	return p, nil
 }
@@ -63,11 +66,11 @@ func Listen(port int) (*Proxy, error) {
 // URL returns the address of the proxy, without a slash at its end.
 func (p *Proxy) URL() string { return "http://127.0.0.1:" + p.Port }
 
-// Serve begins to pass on requests. It calls the observer concurrently.
+// Serve starts to forward requests, and returns at once. observe must be safe for concurrent calls.
 func (p *Proxy) Serve(observe Observer) {
-	p.server.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { p.pass(w, r, observe) })
+	p.server.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { p.forward(w, r, observe) })
 	for _, l := range p.listeners {
-		go func() { _ = p.server.Serve(l) }() // it ends when the proxy is closed
+		go func() { _ = p.server.Serve(l) }() // Serve returns an error when the proxy is closed
 	}
 }
 
@@ -83,47 +86,82 @@ func (p *Proxy) Close() error {
 	return err
 }
 
-func (p *Proxy) pass(w http.ResponseWriter, r *http.Request, observe Observer) {
-	var body strings.Builder
-	if _, err := io.Copy(&body, io.LimitReader(r.Body, LongestBody+1)); err != nil {
+// forward shows r to observe, sends r to the service, and streams the answer to w.
+func (p *Proxy) forward(w http.ResponseWriter, r *http.Request, observe Observer) {
+	recorded, err := record(r)
+	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
+	address, ended := observe(recorded, len(recorded.Body) <= LongestBody)
+	watcher := &answerWatcher{ended: ended}
+	defer watcher.finish() // deferred, because the reverse proxy panics when an answer is cut off
+	proxy := httputil.ReverseProxy{
+		Transport:      &p.transport,
+		ErrorLog:       p.server.ErrorLog,
+		Rewrite:        func(proxied *httputil.ProxyRequest) { directTo(address, proxied) },
+		ModifyResponse: watcher.begin,
+	}
+	proxy.ServeHTTP(w, r)
+}
+
+// record returns r with at most LongestBody+1 bytes of its body. Afterwards r.Body still yields the whole body.
+func record(r *http.Request) (request.Recorded, error) {
+	var body strings.Builder
+	if _, err := io.Copy(&body, io.LimitReader(r.Body, LongestBody+1)); err != nil {
+		return request.Recorded{}, err
+	}
 	r.Body = io.NopCloser(io.MultiReader(strings.NewReader(body.String()), r.Body))
-	r.Header.Del("Expect") // reading the body has answered it
+	r.Header.Del("Expect") // reading the body has already sent 100 Continue
 	recorded := request.Recorded{Method: r.Method, Target: r.URL.RequestURI(), Header: r.Header.Clone(), Body: body.String()}
 	recorded.Header.Set("Host", r.Host)
-	address, ended := observe(recorded, body.Len() <= LongestBody)
+	return recorded, nil
+}
 
-	var answer Answer
-	var beginning head
-	defer func() {
-		if answer.Body = beginning.String(); answer.Status != http.StatusSwitchingProtocols {
-			ended(answer)
+// directTo points the outgoing request at address. It also restores what the reverse proxy strips but tests may send:
+// malformed query parameters, and headers such as X-Forwarded-For.
+func directTo(address string, r *httputil.ProxyRequest) {
+	r.Out.URL.Scheme = "http"
+	r.Out.URL.Host = address
+	r.Out.URL.RawQuery = r.In.URL.RawQuery
+	for name, values := range r.In.Header {
+		if strings.Contains(name, "Forwarded") {
+			r.Out.Header[name] = values
 		}
-	}()
-	(&httputil.ReverseProxy{
-		Transport: &p.transport, ErrorLog: p.server.ErrorLog,
-		Rewrite: func(x *httputil.ProxyRequest) {
-			x.Out.URL.Scheme, x.Out.URL.Host, x.Out.URL.RawQuery = "http", address, r.URL.RawQuery
-			for name, values := range r.Header {
-				if strings.Contains(name, "Forwarded") { // the library removes these, and tests may set them
-					x.Out.Header[name] = values
-				}
-			}
-		},
-		ModifyResponse: func(x *http.Response) error {
-			if answer = (Answer{Status: x.StatusCode, Header: x.Header}); answer.Status == http.StatusSwitchingProtocols {
-				ended(answer)
-				return nil
-			}
-			x.Body = struct {
-				io.Reader
-				io.Closer
-			}{io.TeeReader(x.Body, &beginning), x.Body}
-			return nil
-		},
-	}).ServeHTTP(w, r)
+	}
+}
+
+// answerWatcher keeps the beginning of an answer while it streams to the client, and reports the answer once.
+type answerWatcher struct {
+	ended  func(Answer)
+	answer Answer
+	body   head
+}
+
+// begin takes the status and the header of response. It reports a WebSocket at once, because a WebSocket may never end.
+func (a *answerWatcher) begin(response *http.Response) error {
+	a.answer = Answer{Status: response.StatusCode, Header: response.Header}
+	if a.isWebSocket() {
+		a.ended(a.answer)
+		return nil
+	}
+	response.Body = readCloser{Reader: io.TeeReader(response.Body, &a.body), Closer: response.Body}
+	return nil
+}
+
+// finish reports the answer, unless begin has already done so.
+func (a *answerWatcher) finish() {
+	if !a.isWebSocket() {
+		a.answer.Body = a.body.String()
+		a.ended(a.answer)
+	}
+}
+
+func (a *answerWatcher) isWebSocket() bool { return a.answer.Status == http.StatusSwitchingProtocols }
+
+type readCloser struct {
+	io.Reader
+	io.Closer
 }
 
 // head keeps the first longestAnswer bytes that are written to it.

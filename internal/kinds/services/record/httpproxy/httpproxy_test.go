@@ -22,9 +22,10 @@ type seen struct {
 	Answer
 }
 
-// before puts a proxy before a handler. The channel gets each request when it has ended.
-func before(t *testing.T, h http.Handler) (url string, ended <-chan seen) {
-	server, all := httptest.NewServer(h), make(chan seen, 10)
+// proxied puts a proxy in front of h. The channel gets each request when it has ended.
+func proxied(t *testing.T, h http.Handler) (url string, ended <-chan seen) {
+	server := httptest.NewServer(h)
+	all := make(chan seen, 10)
 	p, err := Listen(0)
 	if err != nil {
 		t.Fatal(err)
@@ -37,7 +38,7 @@ func before(t *testing.T, h http.Handler) (url string, ended <-chan seen) {
 		server.Close()
 	})
 	p.Serve(func(r request.Recorded, whole bool) (string, func(Answer)) {
-		return server.Listener.Addr().String(), func(a Answer) { all <- seen{r, whole, a} }
+		return server.Listener.Addr().String(), func(a Answer) { all <- seen{Recorded: r, whole: whole, Answer: a} }
 	})
 	return p.URL(), all
 }
@@ -57,7 +58,7 @@ func TestBodiesArriveUnchangedAndCanBeSentAgain(t *testing.T) {
 		body, _ := io.ReadAll(r.Body)
 		fmt.Fprintf(w, "%s %s %q %x", r.Host, r.RequestURI, r.Header["X-Forwarded-For"], sha256.Sum256(body))
 	})
-	url, ended := before(t, describe)
+	url, ended := proxied(t, describe)
 	other := httptest.NewServer(describe)
 	defer other.Close()
 	for _, body := range []string{"", "\x00\xff\r\n{{name}} $HOME {port1}", strings.Repeat("x", LongestBody+100)} {
@@ -65,7 +66,8 @@ func TestBodiesArriveUnchangedAndCanBeSentAgain(t *testing.T) {
 		r.Header = http.Header{"X-Forwarded-For": {"10.0.0.1", "10.0.0.2"}, "Expect": {"100-continue"}}
 		answer, err := http.DefaultClient.Do(r)
 		want := fmt.Sprintf(`%s /a%%2Fb//c?x=1;y=%%zz ["10.0.0.1" "10.0.0.2"] %x`, r.Host, sha256.Sum256([]byte(body)))
-		got, s := bodyOf(t, answer, err), <-ended
+		got := bodyOf(t, answer, err)
+		s := <-ended
 		if got != want || s.Answer.Body != want || s.whole != (len(body) <= LongestBody) {
 			t.Errorf("got %s, want %s; the observer saw %q, and the whole request: %v", got, want, s.Answer.Body, s.whole)
 		}
@@ -76,7 +78,7 @@ func TestBodiesArriveUnchangedAndCanBeSentAgain(t *testing.T) {
 }
 
 func TestCookiesAndRedirectsStayAtTheProxy(t *testing.T) {
-	url, ended := before(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	url, ended := proxied(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/login" {
 			http.SetCookie(w, &http.Cookie{Name: "session", Value: "ada"})
 			http.Redirect(w, r, "http://"+r.Host+"/home", http.StatusSeeOther)
@@ -86,27 +88,31 @@ func TestCookiesAndRedirectsStayAtTheProxy(t *testing.T) {
 	}))
 	jar, _ := cookiejar.New(nil)
 	answer, err := (&http.Client{Jar: jar}).PostForm(url+"/login", nil)
-	if got, statuses := bodyOf(t, answer, err), (<-ended).Status+(<-ended).Status; got != "[session=ada]" || statuses != http.StatusSeeOther+http.StatusOK {
+	got := bodyOf(t, answer, err)
+	statuses := (<-ended).Status + (<-ended).Status
+	if got != "[session=ada]" || statuses != http.StatusSeeOther+http.StatusOK {
 		t.Errorf("got %q, and statuses with the sum %d", got, statuses)
 	}
 }
 
 func TestAWebSocketEndsItsTurnAndGoesOn(t *testing.T) {
-	url, ended := before(t, websocket.Handler(func(c *websocket.Conn) { io.Copy(c, c) }))
+	url, ended := proxied(t, websocket.Handler(func(c *websocket.Conn) { io.Copy(c, c) }))
 	c, err := websocket.Dial("ws"+strings.TrimPrefix(url, "http"), "", url)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	status, echo := (<-ended).Status, ""
+	status := (<-ended).Status
+	echo := ""
 	websocket.Message.Send(c, "hello")
-	if websocket.Message.Receive(c, &echo); status != http.StatusSwitchingProtocols || echo != "hello" {
+	websocket.Message.Receive(c, &echo)
+	if status != http.StatusSwitchingProtocols || echo != "hello" {
 		t.Errorf("got %d and %q", status, echo)
 	}
 }
 
 func TestEventsArriveBeforeTheirStreamEnds(t *testing.T) {
-	url, _ := before(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	url, _ := proxied(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintln(w, "data: first")
 		w.(http.Flusher).Flush()
 		<-r.Context().Done()

@@ -14,13 +14,15 @@ func TestTheItemOfAWorkerIsParkedUntilItIsAdmitted(t *testing.T) {
 	for name, end := range map[string]func(*testing.T, *Traffic, func() bool){
 		"by a story": func(_ *testing.T, all *Traffic, _ func() bool) { all.Admit("worker") },
 		"before its client gives up": func(t *testing.T, all *Traffic, _ func() bool) {
-			if time.Sleep(servicelog.LongestParking + time.Millisecond); !all.Park() {
+			time.Sleep(servicelog.LongestParking + time.Millisecond)
+			if !all.Park() {
 				t.Error("Park does not tell of that work")
 			}
 		},
 		"after a restore": func(t *testing.T, all *Traffic, passed func() bool) {
 			unpin := all.Pin()
-			if time.Sleep(3 * servicelog.LongestParking); passed() {
+			time.Sleep(3 * servicelog.LongestParking)
+			if passed() {
 				t.Error("the item has passed a pin")
 			}
 			unpin()
@@ -32,7 +34,8 @@ func TestTheItemOfAWorkerIsParkedUntilItIsAdmitted(t *testing.T) {
 				all := New([]string{"A", "B"}, strings.Clone, func(c servicelog.Call) *servicelog.Call { return &c })
 				all.Join("worker")
 				all.FollowQueues(servicelog.Queues{Followed: true, Defers: true})
-				tap, through := all.Tap(proxy.Link{Source: "worker", Target: "redis"}), make(chan struct{})
+				tap := all.Tap(proxy.Link{Source: "worker", Target: "redis"})
+				through := make(chan struct{})
 				tap(true, []byte("*3\r\n$5\r\nBLPOP\r\n$4\r\njobs\r\n$1\r\n0\r\n"))
 				all.Begin()
 				all.Park()
@@ -40,7 +43,10 @@ func TestTheItemOfAWorkerIsParkedUntilItIsAdmitted(t *testing.T) {
 				if len(stops) != 1 {
 					t.Fatalf("the item meets %d stops", len(stops))
 				}
-				go func() { stops[0].During(nil); close(through) }()
+				go func() {
+					stops[0].During(nil)
+					close(through)
+				}()
 				passed := func() bool {
 					synctest.Wait()
 					select {
