@@ -36,7 +36,7 @@ type Coverage struct {
 	Requests []string       `json:"requests,omitempty" jsonschema:"for a program that is judged by its data: the requests that were tested"`
 	Harms    []checker.Harm `json:"harms,omitempty" jsonschema:"for such a program: its findings, accepted ones included"`
 	Routes   []Route        `json:"routes,omitempty" jsonschema:"for an application that is tested with --tests or --browse: the result of each route"`
-	Unmet    int            `json:"unmet,omitempty" jsonschema:"for such an application: planned meetings of requests for which no time was left"`
+	Unmet    int            `json:"unmet,omitempty" jsonschema:"for such an application: planned meetings of requests for which no time was left, or which an obstacle ended although their routes were tested"`
 }
 
 // Grid splits the coverage by move, and by the fault at one of the move's messages.

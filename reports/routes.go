@@ -3,7 +3,7 @@ package reports
 // Route is the result of one route of an application, such as "POST /orders/{id}/pay".
 type Route struct {
 	Name     string      `json:"name"`
-	Result   RouteResult `json:"result" jsonschema:"failed, passed, not tested, left out, or only reads"`
+	Result   RouteResult `json:"result" jsonschema:"failed, passed, not tested, not compared, left out, or only reads"`
 	Reason   string      `json:"reason,omitempty" jsonschema:"why some or all of its requests were not tested"`
 	Stories  int         `json:"stories,omitempty" jsonschema:"stories with its requests that came to a verdict"`
 	Harms    []string    `json:"harms,omitempty" jsonschema:"kinds of harm that it has shown, the gravest first"`
@@ -22,6 +22,8 @@ const (
 	RouteUntested RouteResult = "not tested"
 	RouteLeftOut  RouteResult = "left out" // by --only, --skip or --shard
 	RouteReads    RouteResult = "only reads"
+	// RouteUncompared is a route that writes only data which is not compared, as with --ignore.
+	RouteUncompared RouteResult = "not compared"
 )
 
 // RoutesTested returns how many routes have a verdict, and how many should have one. Routes that only read or
@@ -32,7 +34,7 @@ func (c Coverage) RoutesTested() (tested, all int) {
 		case RouteFailed, RoutePassed:
 			tested++
 			all++
-		case RouteUntested:
+		case RouteUntested, RouteUncompared:
 			all++
 		}
 	}

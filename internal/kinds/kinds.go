@@ -35,7 +35,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
 	"github.com/lockcheck/lockcheck/internal/kinds/scenario/player"
 	"github.com/lockcheck/lockcheck/internal/kinds/services"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/execute"
 	"github.com/lockcheck/lockcheck/internal/kinds/stories"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/run"
@@ -64,7 +64,7 @@ func OfProgram(ctx context.Context, t *explore.Test) error {
 // PlayerOf returns the player of a run that is stored in a folder.
 func PlayerOf(spec run.Spec, dir string) run.Player {
 	if spec.Program != nil && spec.Program.ByData() {
-		return &replicas.Player{Setting: replicas.Setting{Config: spec.Program, Inquiry: inquiryIn(dir)}}
+		return &execute.Executor{Setting: execute.Setting{Config: spec.Program, Inquiry: inquiryIn(dir)}}
 	} else if spec.Program != nil {
 		return programs.PlanOf(spec)
 	}

@@ -3,21 +3,17 @@ package services
 import (
 	"context"
 	"fmt"
-	"os"
 	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/lockcheck/lockcheck/internal/config/program"
-	"github.com/lockcheck/lockcheck/internal/config/request"
 	"github.com/lockcheck/lockcheck/internal/explore"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/tour"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/plan/move"
 	"github.com/lockcheck/lockcheck/internal/present/summary"
-	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -41,119 +37,126 @@ func needApplication(t *testing.T, c *program.Config) {
 	}
 }
 
-// testRun is the line of a recording with the requests of the tests.
-type testRun struct {
-	Requests  int
-	Failure   string `json:",omitempty"`
-	Exchanges []storedExchange
-}
-
-type storedExchange struct {
-	request.Recorded
-	Status   int
-	Sent     time.Time
-	Calls    servicelog.Calls
-	Changes  []tour.Change
-	Pending  []int  `json:",omitempty"`
-	Obstacle string `json:",omitempty"`
-}
-
-// replayed is the line for one of those requests that was sent again alone.
-type replayed struct {
-	Index int
-	tour.Sighting
-}
-
-func (r *recorder) Replayed(index int, s tour.Sighting) { r.add(replayed{index, s}) }
-
-func (r *recorder) Recorded(recording replicas.Recording, exchanges []*tour.Exchange) {
-	stored := testRun{Requests: recording.Requests, Failure: recording.Failure}
-	for _, e := range exchanges {
-		x := storedExchange{Recorded: e.Recorded, Status: e.Status, Sent: e.Sent, Calls: e.Calls, Changes: e.Changes(), Obstacle: e.Obstacle}
-		for _, pending := range e.Pending {
-			x.Pending = append(x.Pending, slices.Index(exchanges, pending))
-		}
-		stored.Exchanges = append(stored.Exchanges, x)
-	}
-	r.add(stored)
-}
-
-func itineraryOf(c *program.Config, recording []any) (it replicas.Itinerary) {
-	var exchanges []*tour.Exchange
-	replays := map[int][]tour.Sighting{}
-	for _, value := range recording {
-		switch v := value.(type) {
-		case replayed:
-			replays[v.Index] = append(replays[v.Index], v.Sighting)
-		case testRun:
-			it.Recording = replicas.Recording{Requests: v.Requests, Failure: v.Failure}
-			for _, x := range v.Exchanges {
-				e := &tour.Exchange{Recorded: x.Recorded, Status: x.Status, Sent: x.Sent, Calls: x.Calls, Changes: func() []tour.Change { return x.Changes }, Obstacle: x.Obstacle}
-				for _, i := range x.Pending {
-					e.Pending = append(e.Pending, exchanges[i])
-				}
-				exchanges = append(exchanges, e)
-			}
-		}
-	}
-	it.Tour = tour.New(exchanges, strings.Clone)
-	it.Survey(it.Kinds, c.Lingering(), func(e *tour.Exchange, _ time.Duration) tour.Sighting {
-		next := replays[e.Place()][0]
-		replays[e.Place()] = replays[e.Place()][1:]
-		return next
-	})
-	it.Meetings = it.Tour.Meetings(it.Kinds)
-	return it
-}
-
 // summaryOf returns what a terminal shows at the end of a test.
 func summaryOf(result *explore.Result) string {
 	s := &summary.Summary{Program: "application"}
 	for _, f := range result.Findings {
 		s.Add(f.Run)
 	}
+	for _, total := range result.Totals {
+		s.Count(reports.Pass, total.Passed())
+	}
 	s.Conclude(result)
-	return regexp.MustCompile(`\S*/Test\S*`).ReplaceAllString(s.Text(""), "FOLDER")
+	text := s.Text("")
+	for _, note := range result.Notes {
+		text += "note: " + note + "\n"
+	}
+	return regexp.MustCompile(`\S*/Test\S*`).ReplaceAllString(text, "FOLDER")
 }
 
-func TestRecordedApplications(t *testing.T) {
-	for _, one := range applications.subjects {
-		t.Run(one.name, func(t *testing.T) {
-			x := instance{&applications, one}
-			if *records {
-				witness := &recorder{}
-				runTest(t, true, func(ctx context.Context, test *explore.Test) error {
-					s := newSearch(test)
-					return s.onLanes(ctx, replicas.Setting{Witness: witness}, func() error { return s.runApplication(ctx) })
-				}, x.spec(t, true))
-				if err := witness.save(x.file() + ".jsonl.gz"); err != nil {
-					t.Fatal(err)
+// rerunApplication makes the search on a recording. edit may change each story first. The text has the routes, the
+// plans, the verdicts, the findings and the summary.
+func rerunApplication(t *testing.T, x instance, spec run.Spec, edit func(*ending)) (*explore.Result, string) {
+	events := readRecording(t, x.file()+".jsonl.gz", slices.Clone)
+	for i, event := range events {
+		if e, ok := event.(ending); ok {
+			edit(&e)
+			events[i] = e
+		}
+	}
+	var recorded *rerun
+	result := runTest(t, true, func(ctx context.Context, test *explore.Test) error {
+		recorded = newRerun(test, events)
+		return newSearch(test, recorded).run(ctx)
+	}, spec)
+	lines := []string{"# routes"}
+	for _, r := range result.Totals[0].Routes {
+		lines = append(lines, fmt.Sprintf("%s: %s, %d stories", r.Name, r.Result, r.Stories))
+	}
+	lines = slices.Concat(lines, []string{"# plans and verdicts"}, recorded.played, []string{"# result: " + string(result.Status())})
+	for _, f := range result.Findings {
+		lines = append(lines, f.Run.Story().String(), causeOf(f.Run))
+	}
+	return result, strings.Join(append(lines, "# summary", summaryOf(result)), "\n")
+}
+
+func eachApplication(t *testing.T, test func(*testing.T, instance)) {
+	for _, s := range applications.subjects {
+		instance{family: &applications, subject: s}.run(t, test)
+	}
+}
+
+func TestRecordingsOfApplications(t *testing.T) {
+	eachApplication(t, func(t *testing.T, x instance) {
+		result, text := rerunApplication(t, x, x.spec(t, false), func(*ending) {})
+		x.check(t, result)
+		x.compareText(t, text)
+	})
+}
+
+func TestNotesHoldForTheWholeApplication(t *testing.T) {
+	x := instance{family: &applications, subject: applications.subjects[1]}
+	for only, want := range map[string]bool{"comment": true, "comment spend": false} { // only the second route uses Redis
+		spec := x.spec(t, false)
+		spec.Program.Only = strings.Fields(only)
+		result, _ := rerunApplication(t, x, spec, func(*ending) {})
+		if slices.Contains(result.Notes, "the requests send nothing to redis") != want {
+			t.Errorf("with --only %s, the notes are %q", only, result.Notes)
+		}
+	}
+}
+
+func TestTheSummaryNamesWhatWasNotTested(t *testing.T) {
+	const obstacle = "serial runs disagree"
+	for name, c := range map[string]struct {
+		application string
+		only        []string
+		failedRound string // the round that gets no model
+		noRace      bool
+		want        []string
+	}{
+		"nothing is missing": {
+			application: "django", only: []string{"rename", "return"},
+			want: []string{"Passed: 2 of 2 routes tested", "not compared: library_book.edits", "--ignore misspelt matched nothing"},
+		},
+		"a pair": {
+			application: "django", only: []string{"rename", "return"}, failedRound: "post-books-id-rename+post-loans-id-return",
+			want: []string{"Passed in part: 2 of 2 routes tested, 1 meeting not reached", "with POST /loans/{id}/return: " + obstacle},
+		},
+		"a last unit": {
+			application: "django", only: []string{"borrow"}, failedRound: "post-books-id-borrow+last-unit",
+			want: []string{"Passed in part: 1 of 1 route tested, 1 meeting not reached", "at its last unit: " + obstacle},
+		},
+		"faults": {
+			application: "boxoffice", only: []string{"signup"}, failedRound: "post-signup+faults",
+			want: []string{"Passed in part: 1 of 1 route tested, 1 meeting not reached", "under faults: " + obstacle},
+		},
+		"writes that are ignored": {
+			application: "django", only: []string{"rename", "visits"},
+			want: []string{"Passed in part: only 1 of 2 routes tested", "POST /visits not compared", "not compared, in library_visit"},
+		},
+		"writes that the model leaves out": {
+			application: "django", only: []string{"rename", "return"}, failedRound: "post-books-id-rename", noRace: true,
+			want: []string{"Passed in part: only 1 of 2 routes tested", "POST /books/{id}/rename not compared"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			i := slices.IndexFunc(applications.subjects, func(s subject) bool { return s.name == c.application })
+			x := instance{family: &applications, subject: applications.subjects[i]}
+			spec := x.spec(t, false)
+			spec.Program.Only = c.only
+			result, _ := rerunApplication(t, x, spec, func(e *ending) {
+				if round, _ := move.CutCandidate(e.Moves); e.onlyMakesModel() && round == c.failedRound {
+					e.Failure = obstacle
+					e.NoRace = c.noRace
+				}
+			})
+			got := summaryOf(result)
+			for _, want := range c.want {
+				if !strings.Contains(strings.Join(strings.Fields(got), " "), want) {
+					t.Errorf("the summary lacks %q:\n%s", want, got)
 				}
 			}
-			var recorded *rerun
-			result := runTest(t, true, func(ctx context.Context, test *explore.Test) error {
-				s := newSearch(test)
-				recorded = newRerun(test, readRecording(t, x.file()+".jsonl.gz", slices.Clone))
-				s.theatre = recorded
-				return s.runApplication(ctx)
-			}, x.spec(t, false))
-			lines := []string{"# routes"}
-			for _, r := range result.Totals[0].Routes {
-				lines = append(lines, fmt.Sprintf("%s: %s, %d stories", r.Name, r.Result, r.Stories))
-			}
-			lines = slices.Concat(lines, []string{"# plans and verdicts"}, recorded.played, []string{"# result: " + string(result.Status())})
-			for _, f := range result.Findings {
-				lines = append(lines, f.Run.Story().String(), causeOf(f.Run))
-			}
-			got := strings.Join(append(lines, "# summary", summaryOf(result)), "\n")
-			if want, err := os.ReadFile(x.file() + ".txt"); *updates {
-				if err := os.WriteFile(x.file()+".txt", []byte(got), 0o644); err != nil {
-					t.Fatal(err)
-				}
-			} else if got != string(want) {
-				t.Errorf("the result differs from %s.txt (%v):\n%s", x.file(), err, got)
-			}
-			x.check(t, result)
 		})
 	}
 }

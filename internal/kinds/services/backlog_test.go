@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/config/program"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
-	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/execute"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/plan"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 	"github.com/lockcheck/lockcheck/reports"
@@ -26,7 +26,7 @@ func TestASlowItemCountsForItsOwnRun(t *testing.T) {
 				chooseWork(c, name+" DELAYS=1")
 				c.Linger = time.Second
 			})
-			if got := playLive(t, replicas.Setting{}, []run.Spec{spec}, strategyOf(servicelog.Service).control)[0]; got.Status != reports.Pass {
+			if got := playLive(t, execute.Setting{}, []run.Spec{spec}, plan.Control(spec.Program))[0]; got.Status != reports.Pass {
 				t.Error(reportOf(t, got))
 			}
 		})
@@ -44,7 +44,7 @@ func TestATimerIsFoundAfterItRanDuringARequest(t *testing.T) {
 		x.subject.name = "use TIMER=sweep" // quick ticks keep the test short
 		spec := x.spec(t, true)
 		spec.Program.Env = append(spec.Program.Env, "HIDES="+filepath.Join(t.TempDir(), "ticked"))
-		got := playLive(t, replicas.Setting{}, []run.Spec{spec}, want.Data.(story))[0]
+		got := playLive(t, execute.Setting{}, []run.Spec{spec}, want.Data.(task).story)[0]
 		if verdictOf(got) != verdictOf(want.Run) {
 			t.Errorf("want %s: %s", verdictOf(want.Run), reportOf(t, got))
 		}
@@ -61,12 +61,12 @@ func TestATryWithoutItsTimerIsNoSerialRun(t *testing.T) {
 		c.Env = append(c.Env, "WAKES="+filepath.Join(t.TempDir(), "asked"))
 		c.Linger = time.Second
 	})
-	witness := &recorder{}
-	got := playLive(t, replicas.Setting{Witness: witness}, []run.Spec{spec}, strategyOf(servicelog.Service).control)[0]
+	events := &recording{}
+	got := playLive(t, execute.Setting{Observe: events.add}, []run.Spec{spec}, plan.Control(spec.Program))[0]
 	if got.Status != reports.Pass {
 		t.Error(reportOf(t, got))
 	}
-	if i := slices.IndexFunc(witness.lines, func(l line) bool { return l.Type == "Remembers" }); i >= 0 {
-		t.Errorf("the serial runs have disagreed: %s", witness.lines[i].Value)
+	if i := slices.IndexFunc(events.lines, func(l line) bool { return l.Type == "Remembers" }); i >= 0 {
+		t.Errorf("the serial runs have disagreed: %s", events.lines[i].Value)
 	}
 }

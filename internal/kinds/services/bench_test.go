@@ -13,16 +13,14 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/explore"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/judge/oracle"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/tour"
-	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/execute"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/judge"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/plan"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/plan/move"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 	"github.com/lockcheck/lockcheck/reports"
-	"github.com/lockcheck/lockcheck/scenarios"
 )
 
 // correctWallet has a lease of 30 s, and some rows beside those of its request.
@@ -85,22 +83,22 @@ func BenchmarkHolds(bench *testing.B) {
 }
 
 func holdsPerSecond(bench *testing.B, otherRows int) float64 {
-	s := newSearch(&explore.Test{Subjects: []run.Spec{correctWallet(bench, otherRows)}})
-	control := strategyOf(servicelog.Service).control
-	player := &replicas.Player{Setting: replicas.Setting{Config: s.spec.Program}, Pace: replicas.Pace{Hurry: true}}
-	lane, err := run.OpenLane(bench.Context(), s.caseOf(control).Scenario, run.Options{Spec: s.spec, Player: player})
+	spec := correctWallet(bench, otherRows)
+	control := plan.Control(spec.Program)
+	executor := &execute.Executor{Setting: execute.Setting{Config: spec.Program}, Pace: execute.Pace{Hurry: true}}
+	lane, err := run.OpenLane(bench.Context(), caseOf(spec, "", control).Scenario, run.Options{Spec: spec, Player: executor})
 	if err != nil {
 		bench.Fatal(err)
 	}
 	defer lane.Close(nil)
-	defer player.Close()
-	play := func(x story) {
-		if played, err := lane.Play(s.caseOf(x).Scenario, ""); err != nil || played.Status != reports.Pass {
-			bench.Fatal(x.summary, err)
+	defer executor.Close()
+	play := func(x plan.Story) {
+		if played, err := lane.Play(caseOf(spec, "", x).Scenario, ""); err != nil || played.Status != reports.Pass {
+			bench.Fatal(x.Summary, err)
 		}
 	}
 	play(control)
-	holds := slices.DeleteFunc(plan{Knowledge: player.Result().Knowledge, config: s.spec.Program}.stories(), func(x story) bool { return x.theme != overtake && x.theme != replicas.Cut })
+	holds := slices.DeleteFunc(plan.New(spec.Program, executor.Result().Knowledge).Stories(), func(x plan.Story) bool { return x.Theme != plan.Overtake && x.Theme != move.Cut })
 	holds, began := slices.Repeat(holds, 10), time.Now()
 	for _, x := range holds {
 		play(x)
@@ -108,26 +106,19 @@ func holdsPerSecond(bench *testing.B, otherRows int) float64 {
 	return float64(len(holds)) / time.Since(began).Seconds()
 }
 
-// stopwatch is a replicas.Witness that notes when each story has ended.
-type stopwatch []time.Time
-
-func (*stopwatch) Recorded(replicas.Recording, []*tour.Exchange) {}
-
-func (*stopwatch) Replayed(int, tour.Sighting) {}
-
-func (*stopwatch) Learnt(learn.Observation) {}
-
-func (w *stopwatch) Played([]scenarios.Move, *oracle.Story, error) { *w = append(*w, time.Now()) }
-
 // BenchmarkPolls plays the usual plan of a shop whose worker polls each second, and of one whose worker hardly waits. It
 // reports how many polls the first costs a story.
 func BenchmarkPolls(bench *testing.B) {
 	const interval = time.Second
 	storyTime := func(poll time.Duration) time.Duration {
-		var ends stopwatch
+		var ends []time.Time
+		noteEnd := func(event any) {
+			if _, isStory := event.(execute.Played); isStory {
+				ends = append(ends, time.Now())
+			}
+		}
 		result := runTest(bench, false, func(ctx context.Context, test *explore.Test) error {
-			s := newSearch(test)
-			return s.onLanes(ctx, replicas.Setting{Witness: &ends}, func() error { return s.run(ctx) })
+			return withLanes(ctx, test, execute.Setting{Observe: noteEnd}, func(l *lanes) error { return newSearch(test, l).run(ctx) })
 		}, specOf(bench, "queues", func(c *program.Config) {
 			chooseWork(c, fmt.Sprint("release cancel LOCKS=1 QUEUE=table POLL=", poll.Seconds()))
 		}))
@@ -195,7 +186,7 @@ func BenchmarkExplain(bench *testing.B) {
 				result := runTest(bench, false, Test, specOf(bench, "causes", func(c *program.Config) {
 					chooseCauses(c, fmt.Sprintf("long.%d.%d", numbers[0], numbers[1]))
 				}))
-				inquiry := logOf(result.Findings[0].Trial).Inquiry
+				inquiry := judge.LogOf(result.Findings[0].Run).Inquiry
 				if w := inquiry.Window; w == nil || w.Opens.Number != numbers[0] || w.Closes.Command != "UPDATE:teams" || len(inquiry.Origins) != 2 {
 					bench.Fatalf("%+v", inquiry)
 				}

@@ -22,8 +22,9 @@ func TestTheReducedPlanFindsWhatTheWholeOneFinds(t *testing.T) {
 		var found [2][]string
 		for i, whole := range []bool{false, true} {
 			result := runTest(t, x.goesOn, func(ctx context.Context, test *explore.Test) error {
-				s, recorded := newSearch(test), newRerun(test, readRecording(t, x.file()+".jsonl.gz", slices.Clone))
-				s.theatre, s.whole = recorded, whole
+				recorded := newRerun(test, readRecording(t, x.file()+".jsonl.gz", slices.Clone))
+				s := newSearch(test, recorded)
+				s.wholePlan = whole
 				defer func() { played[i].Add(int64(len(recorded.played))) }()
 				return s.run(ctx)
 			}, x.spec(t, false))

@@ -3,64 +3,121 @@ package services
 import (
 	"context"
 	"errors"
+	"fmt"
+	"runtime"
 	"sync"
 	"sync/atomic"
 
+	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/explore"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/execute"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/processes"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/plan"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
-// lane is a set of servers with its player. Each lane makes its own serial runs, so lanes share nothing.
-type lane struct {
-	*run.Lane // nil until a story needs it
-	player    *replicas.Player
-}
-
-// lanes plays stories on whichever lane is idle.
-type lanes struct {
-	test    *explore.Test
-	setting replicas.Setting
-	control explore.Case
-	ctx     context.Context // of all lanes
-	idle    chan *lane
-	ready   atomic.Int64  // how many lanes take stories
-	roomier chan struct{} // receives when that number has grown
-	closing chan struct{}
-	opening sync.WaitGroup
-
-	mu      sync.Mutex
-	failure error // of closing a lane
-}
-
 // mostLanes limits --parallel, because each lane has servers of its own.
 const mostLanes = 16
 
-func newLanes(ctx context.Context, t *explore.Test, setting replicas.Setting, control explore.Case) *lanes {
-	l := &lanes{test: t, setting: setting, control: control, ctx: ctx, idle: make(chan *lane, mostLanes), roomier: make(chan struct{}, 1), closing: make(chan struct{})}
+// lane is a set of servers with its executor. Each lane makes its own serial runs, so lanes share nothing.
+type lane struct {
+	servers  *run.Lane // nil until a story needs them
+	executor *execute.Executor
+}
+
+// lanes implements executors on real servers. It plays each story on whichever lane is idle.
+type lanes struct {
+	ctx     context.Context // ends the servers of all lanes
+	test    *explore.Test
+	setting execute.Setting
+	control explore.Case
+
+	idle       chan *lane
+	ready      atomic.Int64  // how many lanes take stories
+	grown      chan struct{} // receives when ready has grown
+	closing    chan struct{}
+	opening    sync.WaitGroup
+	sharedFile string // a file that all lanes would write, which keeps the test to one lane; or ""
+
+	mu          sync.Mutex
+	closeErrors []error // from the lanes that have been shut; close returns them
+}
+
+func newLanes(ctx context.Context, t *explore.Test, setting execute.Setting) *lanes {
+	c := setting.Config
+	l := &lanes{
+		ctx:     ctx,
+		test:    t,
+		setting: setting,
+		control: caseOf(t.Subjects[0], "", plan.Control(c)),
+		idle:    make(chan *lane, mostLanes),
+		grown:   make(chan struct{}, 1),
+		closing: make(chan struct{}),
+	}
 	l.add(&lane{})
+	if wanted := min(lanesFor(c), mostLanes); wanted > 1 {
+		changedFile := c.WatchFolder(t.Out)
+		l.setting.Tried = sync.OnceFunc(func() {
+			if c.Parallel == 0 {
+				l.sharedFile = changedFile()
+			}
+			if l.sharedFile == "" {
+				l.grow(wanted - 1)
+			}
+		})
+	}
 	return l
+}
+
+// lanesFor returns how many stories should run at a time, regardless of mostLanes.
+func lanesFor(c *program.Config) int {
+	const mostByDefault = 4
+	perCore := rulesOf(c).lanesPerCore
+	switch {
+	case perCore == 0:
+		return 1
+	case c.Parallel > 0:
+		return c.Parallel
+	case c.Reset != "": // all lanes would reset the same store
+		return 1
+	case c.Contained(): // each lane runs all services of the compose file
+		return 2
+	}
+	return min(mostByDefault, perCore*runtime.GOMAXPROCS(0))
+}
+
+func (l *lanes) notes() []string {
+	if l.sharedFile != "" {
+		return []string{program.SharedFileNote(l.sharedFile)}
+	}
+	if wanted := lanesFor(l.setting.Config); wanted > mostLanes {
+		return []string{fmt.Sprintf("--parallel %d was lowered to %d, because each story needs servers of its own", wanted, mostLanes)}
+	}
+	return nil
 }
 
 func (l *lanes) add(one *lane) {
 	l.idle <- one
 	l.ready.Add(1)
 	select {
-	case l.roomier <- struct{}{}:
+	case l.grown <- struct{}{}:
 	default:
 	}
 }
 
 func (l *lanes) room() int { return int(l.ready.Load()) }
 
-// grow opens further lanes in the background. One whose control does not pass is left out.
+func (l *lanes) roomier() <-chan struct{} { return l.grown }
+
+// grow opens n further lanes in the background. A lane is used only if it passes the control story.
 func (l *lanes) grow(n int) {
-	for range min(n, mostLanes-1) {
+	for range n {
 		l.opening.Go(func() {
 			one := &lane{}
-			if played, err := l.playOn(one, l.control, replicas.Pace{Abort: l.closing}); err == nil && played.Status == reports.Pass {
+			played, err := l.playOn(one, l.control, execute.Pace{Abort: l.closing})
+			if err == nil && played.Status == reports.Pass {
 				l.add(one)
 			} else {
 				l.shut(one)
@@ -69,44 +126,47 @@ func (l *lanes) grow(n int) {
 	}
 }
 
-// play plays a case on an idle lane.
-func (l *lanes) play(c explore.Case, pace replicas.Pace) (*run.Played, replicas.Result, error) {
+func (l *lanes) play(c explore.Case, pace execute.Pace) (execution, error) {
 	one := <-l.idle
 	defer func() { l.idle <- one }()
 	played, err := l.playOn(one, c, pace)
 	if err != nil {
-		return nil, replicas.Result{}, err
+		return execution{}, err
 	}
-	return played, one.player.Result(), nil
+	return execution{played: played, Result: one.executor.Result()}, nil
 }
 
-// locate lets an idle lane find the lines of some calls.
-func (l *lanes) locate(ctx context.Context, calls []replicas.Blamed) []servicelog.Origin {
+func (l *lanes) locate(ctx context.Context, calls []execute.Blamed) []servicelog.Origin {
 	one := <-l.idle
 	defer func() { l.idle <- one }()
-	if one.Lane == nil { // it could not be opened
+	if one.servers == nil { // the lane could not be opened
 		return nil
 	}
-	return one.player.Locate(ctx, calls...)
+	return one.executor.Locate(ctx, calls...)
 }
 
-func (l *lanes) playOn(one *lane, c explore.Case, pace replicas.Pace) (_ *run.Played, err error) {
-	if one.Lane != nil && !one.player.CanPlay() {
+func (l *lanes) playOn(one *lane, c explore.Case, pace execute.Pace) (_ *run.Played, err error) {
+	if one.servers != nil && !one.executor.CanPlay() {
 		l.shut(one)
 	}
-	if one.Lane == nil {
-		one.player = &replicas.Player{Setting: l.setting}
-		c.Player = one.player
-		if one.Lane, err = run.OpenLane(l.ctx, c.Scenario, l.test.Options(c)); err != nil {
+	if one.servers == nil {
+		one.executor = &execute.Executor{Setting: l.setting}
+		c.Player = one.executor
+		if one.servers, err = run.OpenLane(l.ctx, c.Scenario, l.test.Options(c)); err != nil {
 			return nil, err
 		}
 	}
-	one.player.Pace = pace
-	played, err := one.Play(c.Scenario, "")
-	if err != nil || played.Status == reports.Pass {
-		return played, err
+	one.executor.Pace = pace
+	played, err := one.servers.Play(c.Scenario, "")
+	if err == nil && played.Status != reports.Pass {
+		keepWithLogs(played, one.executor.Logs())
 	}
-	keep, logs := played.Keep, one.player.Logs()
+	return played, err
+}
+
+// keepWithLogs makes played.Keep write the logs into the run's folder too.
+func keepWithLogs(played *run.Played, logs func() processes.Logs) {
+	keep := played.Keep
 	played.Keep = func() (*reports.Run, error) {
 		r, err := keep()
 		if err == nil && r.Unsaved == nil {
@@ -114,17 +174,17 @@ func (l *lanes) playOn(one *lane, c explore.Case, pace replicas.Pace) (_ *run.Pl
 		}
 		return r, err
 	}
-	return played, nil
 }
 
 func (l *lanes) shut(one *lane) {
-	if one.Lane == nil {
+	if one.servers == nil {
 		return
 	}
-	err := errors.Join(one.player.Close(), one.Close(nil))
+	err := errors.Join(one.executor.Close(), one.servers.Close(nil))
+	one.servers = nil
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	one.Lane, l.failure = nil, errors.Join(l.failure, err)
+	l.closeErrors = append(l.closeErrors, err)
 }
 
 // close ends all lanes. No story may be in progress.
@@ -136,5 +196,5 @@ func (l *lanes) close() error {
 		shutting.Go(func() { l.shut(<-l.idle) })
 	}
 	shutting.Wait()
-	return l.failure
+	return errors.Join(l.closeErrors...)
 }

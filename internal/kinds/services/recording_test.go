@@ -1,9 +1,7 @@
 package services
 
 import (
-	"cmp"
 	"compress/gzip"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -14,25 +12,23 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/execute"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/judge/oracle"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/tour"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/plan/candidate"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/plan/move"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/record/recorder"
 	"github.com/lockcheck/lockcheck/internal/record"
-	"github.com/lockcheck/lockcheck/internal/record/servicelog"
-	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
-// A recording has a line of JSON for each observation and each story of one search, in gzip.
+// A recording has a line of JSON for each event of execute.Setting.Observe in one search, in gzip.
 type line struct {
 	Type  string
 	Value json.RawMessage
 }
 
-// ending is a story in a recording.
+// ending is the stored form of execute.Played.
 type ending struct {
 	Moves                        []scenarios.Move
 	Story                        *oracle.Story
@@ -40,32 +36,81 @@ type ending struct {
 	Inconclusive, Missed, NoRace bool   `json:",omitempty"`
 }
 
+// testRun is the stored form of recorder.Recording.
+type testRun struct {
+	Requests  int
+	Failure   string `json:",omitempty"`
+	Exchanges []storedExchange
+}
+
+type storedExchange struct {
+	recorder.Exchange
+	Changes []recorder.Change
+}
+
+type replayed execute.Replayed
+
 var lineTypes = []any{
 	ending{}, testRun{}, replayed{}, learn.Begin{}, learn.Trace{}, learn.Servers{}, learn.Copies{}, learn.Repeat{},
-	learn.Idle{}, learn.FirstTry{}, learn.InTurn{}, learn.Counters{}, learn.Unlocked{}, learn.Alone{}, learn.Restarted{}, learn.Apart{}, learn.Deferred{}, learn.Remembers{},
+	learn.Idle{}, learn.FirstTry{}, learn.InTurn{}, learn.Counters{}, learn.Unlocked{}, learn.Alone{},
+	learn.Restarted{}, learn.Apart{}, learn.Deferred{}, learn.Remembers{},
 	learn.FirstRun{}, learn.RunsInTurn{}, learn.Advanced{},
 	learn.NoItems{}, learn.FirstItem{}, learn.Joined{}, learn.OneItem{}, learn.SecondItem{}, learn.Glimpse{}, learn.Tick{},
 }
 
-// recorder is a replicas.Witness for one lane.
-type recorder struct{ lines []line }
+// recording collects the events of one lane.
+type recording struct{ lines []line }
 
-func (r *recorder) add(value any) {
-	r.lines = append(r.lines, line{reflect.TypeOf(value).Name(), record.Encode(value)})
-}
-
-func (r *recorder) Learnt(o learn.Observation) { r.add(o) }
-
-func (r *recorder) Played(moves []scenarios.Move, story *oracle.Story, failure error) {
-	e := ending{Moves: moves, Story: story, Inconclusive: record.IsInconclusive(failure), Missed: errors.Is(failure, oracle.ErrMissed)}
-	if failure != nil {
-		e.Failure = failure.Error()
-		e.NoRace = errors.Is(failure, tour.ErrNoRace)
+func (r *recording) add(event any) {
+	switch e := event.(type) {
+	case execute.Played:
+		event = endingOf(e)
+	case execute.Replayed:
+		event = replayed(e)
+	case recorder.Recording:
+		stored := testRun{Requests: e.Requests, Failure: e.Failure}
+		for _, x := range e.Exchanges {
+			stored.Exchanges = append(stored.Exchanges, storedExchange{Exchange: x, Changes: x.Changes()})
+		}
+		event = stored
 	}
-	r.add(e)
+	r.lines = append(r.lines, line{Type: reflect.TypeOf(event).Name(), Value: record.Encode(event)})
 }
 
-func (r *recorder) save(path string) error {
+// endingOf leaves out a failure that the model can find again from the observations.
+func endingOf(p execute.Played) ending {
+	e := ending{Moves: p.Moves, Story: p.Story}
+	if p.Failure == nil || (p.ByModel && !e.onlyMakesModel()) {
+		return e
+	}
+	e.Failure = p.Failure.Error()
+	e.Inconclusive = record.IsInconclusive(p.Failure)
+	e.Missed = errors.Is(p.Failure, oracle.ErrMissed)
+	e.NoRace = errors.Is(p.Failure, candidate.ErrNoRace)
+	return e
+}
+
+// onlyMakesModel reports whether the story begins a round of an application. Its observations may belong to several samples.
+func (e ending) onlyMakesModel() bool {
+	round, rest := move.CutCandidate(e.Moves)
+	return round != "" && len(rest) == 0
+}
+
+func (e ending) failure() error {
+	switch {
+	case e.NoRace:
+		return candidate.ErrNoRace
+	case e.Missed:
+		return oracle.Missed("%s", strings.TrimPrefix(e.Failure, oracle.ErrMissed.Error()+": "))
+	case e.Inconclusive:
+		return record.Inconclusive(errors.New(e.Failure))
+	case e.Failure != "":
+		return errors.New(e.Failure)
+	}
+	return nil
+}
+
+func (r *recording) save(path string) error {
 	root, _ := filepath.Abs("../../..") // the programs' error messages name their files
 	f, err := os.Create(path)
 	if err != nil {
@@ -104,104 +149,4 @@ func readRecording(t testing.TB, path string, edit func(json.RawMessage) json.Ra
 		all = append(all, value.Elem().Interface())
 	}
 	return all
-}
-
-// rerun is a theatre whose stories come from a recording. Today's rules learn from its observations, and judge its stories.
-type rerun struct {
-	test    *explore.Test
-	stories []retold
-	played  []string // a line for each story that the search has asked for
-}
-
-type retold struct {
-	moves     []scenarios.Move
-	judgement *oracle.Judgement // nil if the story sent no request
-	failure   error
-	result    replicas.Result
-}
-
-func newRerun(test *explore.Test, recording []any) *rerun {
-	r, config := &rerun{test: test}, test.Subjects[0].Program
-	m, complete := learn.New(config, strings.Clone), false
-	itinerary := itineraryOf(config, recording)
-	var refusal error // by the model, since the last story
-	for _, value := range recording {
-		if _, begins := value.(learn.Begin); begins {
-			complete, refusal = false, nil
-		}
-		if _, refreshes := value.(learn.Remembers); refreshes {
-			refusal = nil
-			if n := len(r.stories); n > 0 && complete { // the player repeats the last story
-				r.stories[n-1].failure, r.stories[n-1].result.Missed = oracle.Missed("%s", value.(learn.Remembers).Difference), true
-			}
-		}
-		if o, ok := value.(learn.Observation); ok && refusal == nil {
-			refusal = m.Learn(o)
-			_, last := o.(learn.Copies)
-			complete = complete || last && refusal == nil
-		} else if e, ok := value.(ending); ok {
-			x := retold{moves: e.Moves, failure: cmp.Or(refusal, e.failure())}
-			if config.Records() && e.Story == nil {
-				x.failure = e.failure()
-			}
-			if e.Story != nil && complete {
-				judgement, doubt := oracle.New(m).Judge(e.Story)
-				x.judgement, x.failure = judgement, cmp.Or(x.failure, doubt)
-			}
-			if x.result = (replicas.Result{Knowledge: m.Knowledge, Notes: m.Notes().Lines(), Missed: errors.Is(x.failure, oracle.ErrMissed)}); !complete {
-				x.result.Unlearnt = x.failure
-			}
-			x.result.Failure = x.failure
-			if config.Records() {
-				x.result.Itinerary = itinerary
-				x.result.Unlearnt = nil
-			}
-			r.stories, refusal = append(r.stories, x), nil
-		}
-	}
-	return r
-}
-
-func (e ending) failure() error {
-	switch {
-	case e.NoRace:
-		return tour.ErrNoRace
-	case e.Missed:
-		return oracle.Missed("%s", strings.TrimPrefix(e.Failure, oracle.ErrMissed.Error()+": "))
-	case e.Inconclusive:
-		return record.Inconclusive(errors.New(e.Failure))
-	case e.Failure != "":
-		return errors.New(e.Failure)
-	}
-	return nil
-}
-
-func (*rerun) locate(context.Context, []replicas.Blamed) []servicelog.Origin { return nil }
-
-func (*rerun) room() int { return 1 }
-
-func (r *rerun) play(c explore.Case, _ replicas.Pace) (*run.Played, replicas.Result, error) {
-	i := slices.IndexFunc(r.stories, func(x retold) bool { return slices.Equal(x.moves, c.Scenario.Moves) })
-	if i < 0 {
-		return nil, replicas.Result{}, fmt.Errorf("the recording lacks the story %q. If the search is right to play it, run make recordings", c.Scenario.Summary)
-	}
-	x := r.stories[i]
-	r.stories = slices.Delete(r.stories, i, i+1)
-	played, err := run.Retell(c.Scenario, r.test.Options(c), func(events *history.Recorder) error {
-		if record.Note(events, history.Event{F: servicelog.BeginEvent}); x.judgement != nil {
-			x.judgement.Record(events)
-		}
-		return x.failure
-	})
-	if len(x.moves) == 1 && strings.HasPrefix(x.moves[0].Name, "from-") {
-		r.played = append(r.played, fmt.Sprintf("## %s: %v", x.moves[0].Name, cmp.Or[any](x.failure, "planned")))
-		if x.failure == nil {
-			for _, planned := range (plan{Knowledge: x.result.Knowledge, config: r.test.Subjects[0].Program}).stories() {
-				r.played = append(r.played, "  "+planned.theme+": "+planned.summary)
-			}
-		}
-	} else if err == nil && x.moves != nil {
-		r.played = append(r.played, fmt.Sprintf("%s: %s", verdictOf(played.Run), c.Scenario.Summary))
-	}
-	return played, x.result, err
 }

@@ -19,7 +19,9 @@ import (
 	_ "github.com/lockcheck/lockcheck/backends/all"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/explore"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/execute"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/judge"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/plan"
 	"github.com/lockcheck/lockcheck/internal/run"
 	_ "github.com/lockcheck/lockcheck/internal/servers/all"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
@@ -47,13 +49,17 @@ func eachSubject(t *testing.T, chosen func(instance) bool, test func(*testing.T,
 	for i := range families {
 		for _, s := range families[i].subjects {
 			if x := (instance{&families[i], s}); chosen(x) {
-				t.Run(x.String(), func(t *testing.T) {
-					t.Parallel()
-					test(t, x)
-				})
+				x.run(t, test)
 			}
 		}
 	}
+}
+
+func (x instance) run(t *testing.T, test func(*testing.T, instance)) {
+	t.Run(x.String(), func(t *testing.T) {
+		t.Parallel()
+		test(t, x)
+	})
 }
 
 func (x instance) String() string { return x.family.name + "/" + x.subject.name }
@@ -181,15 +187,13 @@ func (x instance) rerunAs(t *testing.T, spec run.Spec, edit func(json.RawMessage
 	var s *search
 	var recorded *rerun
 	result := runTest(t, x.goesOn, func(ctx context.Context, test *explore.Test) error {
-		s, recorded = newSearch(test), newRerun(test, readRecording(t, x.file()+".jsonl.gz", edit))
-		s.theatre = recorded
+		recorded = newRerun(test, readRecording(t, x.file()+".jsonl.gz", edit))
+		s = newSearch(test, recorded)
 		return s.run(ctx)
 	}, spec)
 	lines := []string{"# plan"}
-	if len(recorded.played) > 1 {
-		for _, planned := range s.plan.stories() {
-			lines = append(lines, planned.theme+": "+planned.summary)
-		}
+	if s.current != nil {
+		lines = append(lines, planLines(s.current.queue.Plan, "")...)
 	}
 	lines = slices.Concat(lines, []string{"# verdicts"}, recorded.played, []string{"# result: " + string(result.Status())})
 	for _, f := range result.Findings {
@@ -213,14 +217,19 @@ func TestRecordings(t *testing.T) {
 				checkWithoutFacts(t, f.Run)
 			}
 		}
-		if want, err := os.ReadFile(x.file() + ".txt"); *updates {
-			if err := os.WriteFile(x.file()+".txt", []byte(got), 0o644); err != nil {
-				t.Fatal(err)
-			}
-		} else if got != string(want) {
-			t.Errorf("the result differs from %s.txt (%v). If it is right, run this test with -update:\n%s", x.file(), err, got)
-		}
+		x.compareText(t, got)
 	})
+}
+
+// compareText compares got with the text beside the recording. With -update, it replaces that text.
+func (x instance) compareText(t *testing.T, got string) {
+	if want, err := os.ReadFile(x.file() + ".txt"); *updates {
+		if err := os.WriteFile(x.file()+".txt", []byte(got), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	} else if got != string(want) {
+		t.Errorf("the result differs from %s.txt (%v). If it is right, run this test with -update:\n%s", x.file(), err, got)
+	}
 }
 
 // checkWithoutFacts checks that a run keeps its harm and its flaw in the form in which earlier releases stored it.
@@ -255,7 +264,7 @@ func TestDecidingStories(t *testing.T) {
 			return
 		}
 		want := recorded.Findings[0]
-		got := playLive(t, replicas.Setting{Inquiry: &logOf(want.Trial).Inquiry}, []run.Spec{x.spec(t, true)}, want.Data.(story))[0]
+		got := playLive(t, execute.Setting{Inquiry: &judge.LogOf(want.Run).Inquiry}, []run.Spec{x.spec(t, true)}, want.Data.(task).story)[0]
 		if verdictOf(got) != verdictOf(want.Run) || flawOf(got) != flawOf(want.Run) {
 			t.Errorf("want %s (%s): %s", verdictOf(want.Run), flawOf(want.Run), reportOf(t, got))
 		}
@@ -263,22 +272,21 @@ func TestDecidingStories(t *testing.T) {
 }
 
 // playLive plays some stories on one lane, and returns their stored runs. It repeats a story that has not come about.
-func playLive(t *testing.T, setting replicas.Setting, subjects []run.Spec, stories ...story) (runs []*reports.Run) {
+func playLive(t *testing.T, setting execute.Setting, subjects []run.Spec, stories ...plan.Story) (runs []*reports.Run) {
 	const tries = 3
 	serverstest.Admit(t)
 	subjects[0].Program.Parallel = 1
 	runTest(t, false, func(ctx context.Context, test *explore.Test) error {
-		s := newSearch(test)
-		return s.onLanes(ctx, setting, func() error {
+		return withLanes(ctx, test, setting, func(l *lanes) error {
 			for try := 1; len(runs) < len(stories); try++ {
-				played, result, err := s.theatre.play(s.caseOf(stories[len(runs)]), replicas.Pace{})
+				x, err := l.play(caseOf(subjects[0], "", stories[len(runs)]), execute.Pace{})
 				if err != nil {
 					return err
-				} else if result.Missed && played.Status == reports.Inconclusive && try < tries {
-					t.Log("repeated: ", played.Reasons)
+				} else if x.Missed() && x.played.Status == reports.Inconclusive && try < tries {
+					t.Log("repeated: ", x.played.Reasons)
 					continue
 				}
-				kept, err := played.Keep()
+				kept, err := x.played.Keep()
 				if runs = append(runs, kept); err != nil {
 					return err
 				}
@@ -296,19 +304,45 @@ func TestWholeSearches(t *testing.T) {
 		if x.family.name != "wallet" && !all {
 			serverstest.Long(t)
 		}
-		spec, setting, witness := x.spec(t, true), replicas.Setting{}, &recorder{}
-		if serverstest.Admit(t); *records {
-			spec.Program.Parallel, setting.Witness = 1, witness
-		}
-		defer x.check(t, runTest(t, x.goesOn, func(ctx context.Context, test *explore.Test) error {
-			s := newSearch(test)
-			s.whole = *records
-			return s.onLanes(ctx, setting, func() error { return s.run(ctx) })
-		}, spec))
-		if *records {
-			if err := errors.Join(os.MkdirAll(filepath.Dir(x.file()), 0o755), witness.save(x.file()+".jsonl.gz")); err != nil {
-				t.Fatal(err)
-			}
-		}
+		searchLive(t, x)
 	})
+	if all {
+		eachApplication(t, searchLive)
+	}
+}
+
+// searchLive makes the subject's whole search on real servers. With -record, it replaces the recording.
+func searchLive(t *testing.T, x instance) {
+	spec := x.spec(t, true)
+	var setting execute.Setting
+	var events recording
+	if *records {
+		spec.Program.Parallel = 1
+		setting.Observe = events.add
+	}
+	serverstest.Admit(t)
+	result := runTest(t, x.goesOn, func(ctx context.Context, test *explore.Test) error {
+		return withLanes(ctx, test, setting, func(l *lanes) error {
+			s := newSearch(test, l)
+			// The limits of an application choose other stories from the whole plan than from the reduced one.
+			s.wholePlan = *records && !spec.Program.Records()
+			return s.run(ctx)
+		})
+	}, spec)
+	if *records {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(x.file()), 0o755), events.save(x.file()+".jsonl.gz")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	x.check(t, result)
+}
+
+func TestAHighParallelIsLoweredWithANote(t *testing.T) {
+	for parallel, want := range map[int]string{16: "", 17: "--parallel 17 was lowered to 16"} {
+		spec := specOf(t, "nightly", func(c *program.Config) { c.Parallel = parallel })
+		l := newLanes(t.Context(), &explore.Test{Subjects: []run.Spec{spec}}, execute.Setting{Config: spec.Program})
+		if got, _, _ := strings.Cut(strings.Join(l.notes(), ""), ","); got != want {
+			t.Errorf("--parallel %d has the note %q, want %q", parallel, got, want)
+		}
+	}
 }

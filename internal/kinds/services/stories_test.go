@@ -6,19 +6,22 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/config/program"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/replicas"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/execute"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/plan"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/plan/move"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
-func storyOf(moves ...scenarios.Move) story {
-	return story{summary: "a test's own story", moves: moves}
+func storyOf(moves ...scenarios.Move) plan.Story {
+	return plan.Story{Summary: "a test's own story", Moves: moves}
 }
 
 func heldAt(m scenarios.Move, server, command string, number int) scenarios.Move {
-	return at(m, &servicelog.Call{Server: server, Command: command, Number: number})
+	return move.AtCall(m, &servicelog.Call{Server: server, Command: command, Number: number})
 }
 
 // In these stories B returns the expired item to the queue, but cannot claim it before A goes on.
@@ -27,9 +30,9 @@ func TestALeaseHasEndedWhenAnotherWorkerRequeuesTheItem(t *testing.T) {
 	needServers(t)
 	t.Parallel()
 	spec := specOf(t, "cases", func(c *program.Config) { chooseScript(c, "requeued") })
-	work, cut, turn := move(replicas.Work, a), move(replicas.Cut, a), move(replicas.Turn, b)
-	for i, r := range playLive(t, replicas.Setting{}, []run.Spec{spec},
-		storyOf(heldAt(work, "postgres", "SELECT:job_locks", 1), cut, heldAt(turn, "postgres", "COMMIT", 1), move(replicas.Resume, a)),
+	work, cut, turn := move.New(move.Work, learn.First), move.New(move.Cut, learn.First), move.New(move.Turn, learn.Second)
+	for i, r := range playLive(t, execute.Setting{}, []run.Spec{spec},
+		storyOf(heldAt(work, "postgres", "SELECT:job_locks", 1), cut, heldAt(turn, "postgres", "COMMIT", 1), move.New(move.Resume, learn.First)),
 		storyOf(heldAt(work, "postgres", "COMMIT", 2), cut, turn), // B waits for A's transaction
 	) {
 		if h, err := history.Open(filepath.Join(r.Dir, "history.jsonl"), history.ReadOptions{}); err != nil || !servicelog.Read(h.Other).Outlived() {

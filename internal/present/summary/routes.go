@@ -49,7 +49,7 @@ func (s *Summary) routes() (all []reports.Route) {
 	for _, c := range s.Coverage {
 		all = append(all, c.Routes...)
 	}
-	order := []reports.RouteResult{reports.RouteFailed, reports.RouteUntested, reports.RoutePassed, reports.RouteLeftOut, reports.RouteReads}
+	order := []reports.RouteResult{reports.RouteFailed, reports.RouteUntested, reports.RouteUncompared, reports.RoutePassed, reports.RouteLeftOut, reports.RouteReads}
 	slices.SortStableFunc(all, func(a, b reports.Route) int {
 		return cmp.Or(slices.Index(order, a.Result)-slices.Index(order, b.Result),
 			checker.CompareHarm(&checker.Harm{Kind: cmp.Or(a.Harms...)}, &checker.Harm{Kind: cmp.Or(b.Harms...)}))
@@ -68,7 +68,7 @@ func (s *Summary) routeViews() (all []routeView) {
 		switch {
 		case r.Result == reports.RouteFailed:
 			v.Result = cell{Text: strings.Join(r.Harms, ", "), Class: "bad"}
-		case r.Result == reports.RouteUntested:
+		case r.Result == reports.RouteUntested, r.Result == reports.RouteUncompared:
 			v.Result.Class = "missing"
 		case r.Result == reports.RoutePassed && r.Accepted != nil:
 			v.Result = cell{Text: "accepted " + strings.Join(r.Accepted, ", "), Class: "partial"}

@@ -58,6 +58,7 @@ type Model struct {
 	processLock bool     // requests exclude each other within a copy, without a server
 	operations  []string // the GraphQL operation of each request
 	notes       []string
+	refuted     []string // see Notes
 }
 
 // New returns an empty model. The model calls hide to mask the secrets in a text.

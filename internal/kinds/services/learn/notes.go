@@ -8,22 +8,27 @@ import (
 
 // Notes tell the user about the limits of a comparison. The zero value has no notes.
 type Notes struct {
-	lines     []string
+	lines []string
+	// refuted has lines that are false if any model says so, such as "the requests send nothing to redis".
+	refuted   []string
 	omissions normalize.Omissions
 }
 
 // Notes returns the notes so far. Later observations do not change the result.
 func (m *Model) Notes() Notes {
-	return Notes{lines: slices.Clone(m.notes), omissions: m.Filter.Omissions()}
+	return Notes{lines: slices.Clone(m.notes), refuted: slices.Clone(m.refuted), omissions: m.Filter.Omissions()}
 }
 
 func (m *Model) note(line string) { m.notes = append(m.notes, line) }
 
-// Merge returns the notes of both n and other, without duplicate lines. It changes neither.
+// Merge returns the notes of both n and other, without duplicate or refuted lines. It changes neither.
 func (n Notes) Merge(other Notes) Notes {
 	merged := Notes{omissions: n.omissions.Merge(other.omissions)}
+	refuted := slices.Concat(n.refuted, other.refuted)
+	slices.Sort(refuted)
+	merged.refuted = slices.Compact(refuted)
 	for _, line := range slices.Concat(n.lines, other.lines) {
-		if !slices.Contains(merged.lines, line) {
+		if !slices.Contains(merged.lines, line) && !slices.Contains(merged.refuted, line) {
 			merged.lines = append(merged.lines, line)
 		}
 	}

@@ -51,6 +51,10 @@ func (o Servers) checkGroup(m *Model, ofData bool) error {
 	changed := m.Traces.showChangeIn(names)
 	software := servers[0].Software
 	reword := m.config.Kind.Reword
+	unused := reword("the requests send nothing to ") + software
+	if used {
+		m.refuted = append(m.refuted, unused)
+	}
 	switch {
 	case changed && len(o.Others) > 0: // another service may have made the change for the copies
 	case changed && !used:
@@ -59,7 +63,7 @@ func (o Servers) checkGroup(m *Model, ofData bool) error {
 	case !used && m.rules.mustCall && len(m.Steps()) == 0:
 		return Inconclusive("a run sends nothing through its proxy to %s", software)
 	case !used:
-		m.note(reword("the requests send nothing to ") + software)
+		m.note(unused)
 	case !slices.ContainsFunc(servers, func(s Server) bool { return s.Readable }):
 		// The built-in backends that lockcheck cannot read are lock services. The user's own server may be a database.
 		m.noteUnreadable(servers[0].Name, ofData || m.config.Server != nil)

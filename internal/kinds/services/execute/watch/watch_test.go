@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -18,29 +19,24 @@ import (
 
 const ms = time.Millisecond
 
-// process is a copy that wants a processor until some time.
-type process struct {
-	name      string
-	busyUntil time.Time
-}
-
-func (p *process) Name() string   { return p.name }
-func (p *process) Runs() bool     { return true }
-func (p *process) Runnable() bool { return time.Now().Before(p.busyUntil) }
-
 // world has the real traffic of the copies A and B, whose bytes a test writes.
 type world struct {
 	*Watcher
-	b     *process
-	waits []contents.Wait
-	over  bool
+	busyUntil time.Time // B wants a processor until then
+	waits     []contents.Wait
+	interrupt func()
 }
 
+func (*world) Names() []string             { return []string{"A", "B"} }
+func (*world) Runs(string) bool            { return true }
+func (w *world) Runnable(name string) bool { return name == "B" && time.Now().Before(w.busyUntil) }
+
 func newWorld() *world {
-	w := &world{b: &process{name: "B"}}
+	w := &world{}
 	w.Watcher = &Watcher{
-		Traffic: traffic.New([]string{"A", "B"}, strings.Clone, func(c servicelog.Call) *servicelog.Call { return &c }),
-		Copies:  []Copy{&process{name: "A"}, w.b}, Waits: func() []contents.Wait { return w.waits }, Over: func() bool { return w.over },
+		Traffic: traffic.New(w.Names(), strings.Clone, func(c servicelog.Call) *servicelog.Call { return &c }),
+		Copies:  w,
+		Waits:   func(context.Context) ([]contents.Wait, error) { return w.waits, nil },
 	}
 	return w
 }
@@ -91,7 +87,7 @@ func TestWhatARequestWaitsFor(t *testing.T) {
 	}{
 		"it is answered": {func(w *world, r *Request) {
 			began := time.Now()
-			r.Landed = func() bool { return time.Since(began) > 30*ms }
+			r.Ended = func() bool { return time.Since(began) > 30*ms }
 		}, Answered, 30 * ms, 33 * ms},
 		"the story holds it back": {func(w *world, _ *Request) {
 			w.Traffic.Hold("B", func(*traffic.Call, bool) bool { return true })
@@ -105,7 +101,7 @@ func TestWhatARequestWaitsFor(t *testing.T) {
 		"it waits for a session of nobody's copy": {waiting(ofB, stranger), Silent, time.Second, 1100 * ms},
 		"it is refused the lock again and again": {func(w *world, _ *Request) {
 			tap := w.Traffic.Tap(proxy.Link{Source: "B", Target: "redis"})
-			w.b.busyUntil = time.Now().Add(time.Hour)
+			w.busyUntil = time.Now().Add(time.Hour)
 			go func() {
 				for range 3 {
 					time.Sleep(5 * ms)
@@ -113,13 +109,13 @@ func TestWhatARequestWaitsFor(t *testing.T) {
 				}
 			}()
 		}, Blocked, 15 * ms, 17 * ms},
-		"it sleeps":                        {func(*world, *Request) {}, Silent, 40 * ms, 45 * ms},
-		"it sleeps as long when alone":     {func(_ *world, r *Request) { r.Usual.Pause = 200 * ms }, Silent, 340 * ms, 450 * ms},
-		"it waits for a processor":         {func(w *world, _ *Request) { w.b.busyUntil = time.Now().Add(150 * ms) }, Silent, 185 * ms, 200 * ms},
-		"it has not got its request":       {func(_ *world, r *Request) { r.Arrived = func() bool { return false } }, Silent, time.Second, 1100 * ms},
-		"a job has not sent anything yet":  {func(_ *world, r *Request) { r.Arrived = nil }, Silent, 300 * ms, 350 * ms},
-		"it may wait to connect again":     {func(_ *world, r *Request) { r.Backoff = 5 * time.Second }, Silent, 5 * time.Second, 5100 * ms},
-		"the story has ended by a failure": {func(w *world, _ *Request) { w.over = true }, 0, 0, 0},
+		"it sleeps":                       {func(*world, *Request) {}, Silent, 40 * ms, 45 * ms},
+		"it sleeps as long when alone":    {func(_ *world, r *Request) { r.Usual.Pause = 200 * ms }, Silent, 340 * ms, 450 * ms},
+		"it waits for a processor":        {func(w *world, _ *Request) { w.busyUntil = time.Now().Add(150 * ms) }, Silent, 185 * ms, 200 * ms},
+		"it has not got its request":      {func(_ *world, r *Request) { r.Arrived = func() bool { return false } }, Silent, time.Second, 1100 * ms},
+		"a job has not sent anything yet": {func(_ *world, r *Request) { r.Arrived = nil }, Silent, 300 * ms, 350 * ms},
+		"it may wait to connect again":    {func(_ *world, r *Request) { r.Backoff = 5 * time.Second }, Silent, 5 * time.Second, 5100 * ms},
+		"the story is interrupted":        {func(w *world, _ *Request) { w.interrupt() }, 0, 0, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -131,10 +127,13 @@ func TestWhatARequestWaitsFor(t *testing.T) {
 				time.Sleep(ms)
 				w.ask("A", ofA, update)
 				w.ask("B", pollOfB, "DELETE FROM outbox")
-				r := Request{To: w.b, Sent: w.Traffic.Now(), Usual: learn.Profile{Steps: make([]learn.Step, 9)}, Landed: func() bool { return false }, Arrived: func() bool { return true }}
+				r := Request{To: "B", Sent: w.Traffic.Now(), Usual: learn.Profile{Steps: make([]learn.Step, 9)}, Ended: func() bool { return false }, Arrived: func() bool { return true }}
+				ctx, cancel := context.WithCancel(t.Context())
+				defer cancel()
+				w.interrupt = cancel
 				c.begin(w, &r)
 				began := time.Now()
-				if got := w.Follow(r, Answered|Held|Blocked|Silent, time.Minute); got != c.want || time.Since(began) < c.from || time.Since(began) > c.to {
+				if got, err := w.Follow(ctx, r, Answered|Held|Blocked|Silent, time.Minute); err != nil || got != c.want || time.Since(began) < c.from || time.Since(began) > c.to {
 					t.Errorf("got %d after %v, want %d after %v to %v", got, time.Since(began), c.want, c.from, c.to)
 				}
 			})
@@ -151,7 +150,7 @@ func TestSettleWaitsForLateWork(t *testing.T) {
 			time.Sleep(500 * ms)
 			answer()
 		}()
-		if w.Settle(100 * ms); time.Since(began) < 680*ms || time.Since(began) > 720*ms {
+		if w.Settle(t.Context(), 100*ms); time.Since(began) < 680*ms || time.Since(began) > 720*ms {
 			t.Errorf("the copies have settled after %v", time.Since(began))
 		}
 	})
@@ -167,7 +166,13 @@ func TestAWorkerWorksUntilItsLastStep(t *testing.T) {
 			usual.Steps = append(usual.Steps, learn.Step{Call: c})
 		}
 		var got []bool
-		look := func() { got = append(got, w.Works(w.b, w.Traffic.Calls(false).Of("B"), usual)) }
+		look := func() {
+			works, err := w.Works(t.Context(), "B", w.Traffic.Calls(false).Of("B"), usual)
+			if err != nil {
+				t.Fatal(err)
+			}
+			got = append(got, works)
+		}
 		look()
 		time.Sleep(ms)
 		answer := w.ask("B", 2, "UPDATE jobs SET n = 1")

@@ -32,7 +32,7 @@ func (t *Ticks) Rows(changes Changes, span time.Duration, spare int) (serial, no
 			serial = appendCopies(serial, row, int(e.perTick))
 			now = appendCopies(now, row, repeated.rows)
 		case sizes[at] < allowed+e.perTick*0.99:
-		// The surplus is less than one tick. The factor allows for rounding errors.
+		// Ignore a surplus below the effect of one tick. The 0.99 allows for rounding errors.
 		case at.name == "":
 			serial = appendCopies(serial, row, int(allowed))
 			now = appendCopies(now, row, int(sizes[at]))

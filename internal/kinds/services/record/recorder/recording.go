@@ -2,6 +2,8 @@
 package recorder
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/config/request"
@@ -37,4 +39,15 @@ type Exchange struct {
 type Change struct {
 	contents.Change
 	OfKey bool // the change is in a key-value store
+}
+
+// Companions returns the companions that have worked during the tests.
+func (r Recording) Companions() []string {
+	names := map[string]bool{}
+	for _, e := range r.Exchanges {
+		for _, name := range e.Calls.Companions() {
+			names[name] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(names))
 }

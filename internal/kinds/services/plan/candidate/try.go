@@ -1,0 +1,40 @@
+package candidate
+
+import (
+	"strings"
+
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
+)
+
+// Try is what a request of a sample has done when it was sent alone.
+type Try struct {
+	InOwnData      bool // the data was as the request had found it in the tests
+	RecordedStatus int
+	Status         int
+	Failure        string   // describes the answer if the request has failed, and is "" otherwise
+	Wrote          bool     // the request has sent a write, or has changed data
+	MissingWrite   string   // see routes.Operation.Lacks
+	Suspects       []string // see routes.Operation
+}
+
+// Check returns nil if the request can be raced. A failure in the request's own data is an obstacle.
+// A failure in other data is an ErrNoRace: for example, an order cannot be paid in data from before its creation.
+func (t Try) Check() error {
+	const advice = "A token may have expired, or the copies remember requests, as a cache or a rate limit does"
+	failed := t.Failure != ""
+	switch {
+	case !t.InOwnData && (failed || !t.Wrote):
+		return ErrNoRace
+	case failed && t.Status == t.RecordedStatus:
+		return learn.Inconclusive("it fails in the tests too, with %s", t.Failure)
+	case failed:
+		return learn.Inconclusive("it got %d in the tests, and in the same data it now gets %s. %s", t.RecordedStatus, t.Failure, advice)
+	case !t.InOwnData || t.MissingWrite == "":
+		return nil
+	}
+	explanation := advice
+	if len(t.Suspects) > 0 {
+		explanation += ". Or that write is late work of a route that was left out: include " + strings.Join(t.Suspects, ", ")
+	}
+	return learn.Inconclusive("it sent %s in the tests, but not when it is repeated in the same data. %s", t.MissingWrite, explanation)
+}

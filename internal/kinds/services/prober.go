@@ -1,0 +1,64 @@
+package services
+
+import (
+	"context"
+
+	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/execute"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/explain"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/judge"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/plan"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/reports"
+)
+
+// explain adds the window and the source lines to a finding.
+func (s *search) explain(ctx context.Context, t *explore.Trial) {
+	task := t.Data.(task)
+	if task.round != s.current { // a rare finding is reported at the end, when the model of its round may be gone
+		return
+	}
+	log := judge.LogOf(t.Run)
+	harm := t.Run.Primary().Harm
+	if log == nil || harm == nil {
+		return
+	}
+	finding := explain.Finding{Story: task.story, Run: t.Run, Log: log, Harm: s.findings.NewPart(*harm, log)}
+	if s.hasBudget() {
+		finding.TimeLeft = s.test.Left()
+	}
+	task.round.explainer.Explain(ctx, finding, prober{search: s, round: task.round, harm: *t.Run.Harm()})
+	t.Note(servicelog.InquiryEvent, log.Inquiry)
+}
+
+// prober is the explain.Prober for one finding.
+type prober struct {
+	search *search
+	round  *round
+	harm   checker.Harm // the harm of the finding
+}
+
+// Probe keeps each run with a verdict, so that the search need not play the story again.
+// A story with new harm goes to the front of the queue, and becomes a finding of its own.
+func (p prober) Probe(ctx context.Context, story plan.Story) *reports.Run {
+	s := p.search
+	story = p.round.queue.AsPlanned(story)
+	x, err := s.executors.play(s.caseOf(p.round, story), s.pace(ctx))
+	if err != nil {
+		return nil
+	}
+	if x.played.Status.Conclusive() {
+		p.round.probes.Store(story.Key(), x)
+	} else if !x.Missed() { // a hold that is never reached counts as harmless
+		return nil
+	}
+	if x.played.Status == reports.Violation && s.findings.HasNewHarm(x.played.Run, p.harm) {
+		p.round.queue.Prioritize(story)
+	}
+	return x.played.Run
+}
+
+func (p prober) Locate(ctx context.Context, calls []execute.Blamed) []servicelog.Origin {
+	return p.search.executors.locate(ctx, calls)
+}

@@ -1,0 +1,243 @@
+package services
+
+import (
+	"context"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/execute"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/judge"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/plan"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/plan/move"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/record/worklog"
+	"github.com/lockcheck/lockcheck/internal/run"
+)
+
+// executors plays stories, on real servers or from a recording. Its methods may be called concurrently.
+type executors interface {
+	play(explore.Case, execute.Pace) (execution, error)
+	// locate returns the source lines that it can find for the calls.
+	locate(context.Context, []execute.Blamed) []servicelog.Origin
+	// room returns how many stories can be played at a time now. The channel from roomier receives when that number grows.
+	room() int
+	roomier() <-chan struct{}
+	// notes tells the user why fewer stories run at a time than expected.
+	notes() []string
+}
+
+// execution is a story that has been played.
+type execution struct {
+	played *run.Played
+	execute.Result
+}
+
+// search plays the rounds of one test, one after another.
+type search struct {
+	test      *explore.Test
+	spec      run.Spec
+	rules     kindRules
+	executors executors
+	wholePlan bool // see plan.Plan.Whole
+
+	schedule plan.Schedule
+	current  *round    // the round whose model the executors have, or nil
+	began    time.Time // when the first round began
+	tally    *judge.Tally
+	findings judge.Findings
+	// whyNoStory explains a search in which no round had a story. It may be nil.
+	whyNoStory func() string
+
+	mu       sync.Mutex                        // guards the fields below, which play uses concurrently
+	takeover time.Duration                     // see execute.Pace
+	results  map[*explore.Trial]execute.Result // from play until assess
+}
+
+// task is the Data of an explore.Case.
+type task struct {
+	round *round
+	story plan.Story
+}
+
+func newSearch(t *explore.Test, e executors) *search {
+	spec := t.Subjects[0]
+	return &search{
+		test:      t,
+		spec:      spec,
+		rules:     rulesOf(spec.Program),
+		executors: e,
+		tally:     judge.NewTally(spec.Program),
+		results:   map[*explore.Trial]execute.Result{},
+	}
+}
+
+func (s *search) run(ctx context.Context) error {
+	if ok, err := s.rules.start(s, ctx); !ok {
+		return err
+	}
+	s.test.Result.Notes = append(s.test.Result.Notes, s.executors.notes()...)
+	s.began = time.Now()
+	outcome, err := s.test.Search(ctx, explore.Kind{
+		Rules: explore.Rules{
+			Time:    s.test.Left(),
+			Least:   explore.FewestVerdicts,
+			Order:   explore.AsTheyEnd,
+			Brief:   true,
+			Retries: []explore.Retry{{For: explore.ProvedLittle}},
+			Confirm: explore.Quorum{Runs: 2, Hits: 1, Enough: true, Alone: true},
+		},
+		Room:    s.executors.room,
+		Roomier: s.executors.roomier(),
+		// Each story passes through these functions, in this order.
+		Next:    func(m explore.Moment) (explore.Case, bool) { return s.next(ctx, m.Idle) },
+		Play:    s.play,
+		Assess:  s.assess,
+		Notice:  s.findings.Merge,
+		Explain: s.explain,
+		Learn:   s.count,
+
+		Conclude: s.conclude,
+	})
+	if outcome.Stories == 0 && ctx.Err() == nil && s.whyNoStory != nil {
+		s.test.Result.Doubts = append(s.test.Result.Doubts, s.whyNoStory())
+	}
+	return err
+}
+
+// next returns the next story. idle means that all earlier stories have ended.
+func (s *search) next(ctx context.Context, idle bool) (explore.Case, bool) {
+	for ctx.Err() == nil {
+		if r := s.current; r != nil && !r.ended {
+			if story, ok := r.queue.Take(); ok {
+				return s.caseOf(r, story), true
+			}
+			if !idle { // a story in progress may add further stories to the round
+				break
+			}
+			s.endRound(r, true)
+		}
+		if !s.tryNextRound(ctx) {
+			break
+		}
+	}
+	return explore.Case{}, false
+}
+
+func (s *search) caseOf(r *round, story plan.Story) explore.Case {
+	c := caseOf(s.spec, r.ID(), story)
+	c.Data = task{round: r, story: story}
+	return c
+}
+
+func (s *search) play(ctx context.Context, t *explore.Trial) (*run.Played, error) {
+	x, err := s.playOrReuse(ctx, t)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.results[t] = x.Result
+	return x.played, err
+}
+
+func (s *search) playOrReuse(ctx context.Context, t *explore.Trial) (execution, error) {
+	task := t.Data.(task)
+	pace := s.pace(ctx)
+	if t.Fresh { // a repeat that confirms a violation waits for the real end of each lease
+		pace.Hurry = false
+		t.Observe(history.Event{Process: history.Harness, F: worklog.LaunchEvent}) // the copies run already
+	} else if x, found := task.round.probes.LoadAndDelete(task.story.Key()); found {
+		return x.(execution), nil
+	}
+	return s.executors.play(t.Case, pace)
+}
+
+func (s *search) pace(ctx context.Context) execute.Pace {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return execute.Pace{Hurry: true, Takeover: s.takeover, Abort: ctx.Done()}
+}
+
+func (s *search) assess(t *explore.Trial) {
+	s.mu.Lock()
+	result := s.results[t]
+	delete(s.results, t)
+	s.mu.Unlock()
+
+	task := t.Data.(task)
+	if result.NoModel == nil {
+		task.round.noteModel(result)
+	}
+	s.tally.Assess(t, task.round.Round, task.story, result.Missed())
+}
+
+// count passes the last trial of a story to the plan and the tally.
+func (s *search) count(t *explore.Trial) {
+	task := t.Data.(task)
+	r := task.round
+	r.queue.Done(task.story)
+	if t.Fate == explore.Dropped {
+		return
+	}
+	hasVerdict := t.Fate == explore.Passed || judge.IsViolation(t)
+	if hasVerdict {
+		r.explainer.Remember(task.story, t.Run)
+	}
+	r.queue.Update(r.knowledge)
+	log := judge.LogOf(t.Run)
+	if hasVerdict {
+		s.replan(t, task, log)
+	}
+	s.findings.Add(t)
+	s.tally.Count(t, r.Round, task.story, log)
+	if s.rules.findsWork && task.story.Theme == move.Kill {
+		s.learnTakeover(r)
+	}
+	modelFailed := !t.Run.Status.Conclusive() && t.Doubts&explore.ProvedLittle == 0
+	if modelFailed && r.HasRoutes() {
+		s.tally.Doubt(strings.Join(t.Run.Reasons, "; "))
+		r.queue.GiveUp()
+	}
+}
+
+// replan adds the stories that a verdict makes possible, and removes those that it makes redundant.
+func (s *search) replan(t *explore.Trial, task task, log *servicelog.Log) {
+	queue := task.round.queue
+	// Damage that the user may ignore must not end the search, because worse harm may lie behind it.
+	damaged := judge.IsViolation(t) && t.Run.Harm().Kind == servicelog.Damage && log.Ignorable() == nil
+	if !damaged || s.test.Exhaustive {
+		queue.Add(queue.Plan.FollowUps(task.story, log))
+	}
+	queue.Prune(task.story, log)
+	if !damaged {
+		return
+	}
+	queue.NoteDamage(task.story, log.Fault() == "")
+	// The other stories of a worker or a scheduler would wait for their leases, only to show the same damage.
+	wantsMore := s.test.Exhaustive || s.spec.Program.ServerFaults() != nil
+	t.Fatal = s.rules.findsWork && !wantsMore && t.Finding != nil
+}
+
+func (s *search) learnTakeover(r *round) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.takeover = s.tally.TakeoverAfterKill()
+	r.queue.Plan.LearnLease(s.takeover)
+}
+
+func (s *search) hasBudget() bool { return s.test.Budget > 0 }
+
+func (s *search) conclude(total *explore.Total) {
+	if r := s.current; r != nil && !r.ended {
+		s.endRound(r, false)
+	}
+	rounds, extra := s.schedule.Left()
+	total.Spec = s.spec
+	s.tally.Conclude(total, &s.test.Result, judge.Ending{
+		RoundsLeft: rounds,
+		ExtraLeft:  extra,
+		HasBudget:  s.hasBudget(),
+		OutOfTime:  s.hasBudget() && s.test.Left() < time.Second,
+		Gate:       s.spec.Gate,
+	})
+}
