@@ -23,7 +23,7 @@ const mostLanes = 16
 
 // lane is a set of servers with its executor. Each lane makes its own serial runs, so lanes share nothing.
 type lane struct {
-	servers  *run.Lane // nil until a story needs them
+	servers  *run.Lane // nil until a story needs the servers
 	executor *execute.Executor
 }
 

@@ -16,7 +16,7 @@ import (
 // explain adds the window and the source lines to a finding.
 func (s *search) explain(ctx context.Context, t *explore.Trial) {
 	task := t.Data.(task)
-	if task.round != s.current { // a rare finding is reported at the end, when the model of its round may be gone
+	if task.round != s.current { // skip a rare finding that is reported at the end, when its round's model may be gone
 		return
 	}
 	log := judge.LogOf(t.Run)
@@ -39,7 +39,7 @@ type prober struct {
 	harm   checker.Harm // the harm of the finding
 }
 
-// Probe keeps each run with a verdict, so that the search need not play the story again.
+// Probe plays a story, and caches a run that has a verdict, so that the search need not play the story again.
 // A story with new harm goes to the front of the queue, and becomes a finding of its own.
 func (p prober) Probe(ctx context.Context, story plan.Story) *reports.Run {
 	s := p.search

@@ -33,7 +33,7 @@ type round struct {
 
 func (r *round) noteModel(result execute.Result) {
 	r.knowledge = result.Knowledge
-	if len(result.Notes.Lines()) > 0 { // a new lane may not have compared anything yet
+	if len(result.Notes.Lines()) > 0 { // keep the old notes if a new lane has not compared anything yet
 		r.notes = result.Notes
 	}
 }
@@ -68,7 +68,7 @@ func (s *search) useModel(next plan.Round, model execute.Result, failure error) 
 		s.beginRound(next, model)
 	case !errors.Is(failure, candidate.ErrNoRace):
 		s.tally.Routes.NoteObstacle(next, failure.Error())
-	case next.IsMain(): // a request can always race with itself, unless none of its changes is compared
+	case next.IsMain(): // in a main round, ErrNoRace means that none of the request's changes is compared
 		s.tally.Routes.NoteUncompared(next, failure.Error())
 		s.tally.AddNotes(model.Notes)
 	}

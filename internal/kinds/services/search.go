@@ -41,7 +41,7 @@ type search struct {
 	spec      run.Spec
 	rules     kindRules
 	executors executors
-	wholePlan bool // see plan.Plan.Whole
+	wholePlan bool // keep equivalent stories in the plan; only tests set this
 
 	schedule plan.Schedule
 	current  *round    // the round whose model the executors have, or nil
@@ -52,11 +52,11 @@ type search struct {
 	whyNoStory func() string
 
 	mu       sync.Mutex                        // guards the fields below, which play uses concurrently
-	takeover time.Duration                     // see execute.Pace
-	results  map[*explore.Trial]execute.Result // from play until assess
+	takeover time.Duration                     // the longest takeover after a kill so far, for execute.Pace
+	results  map[*explore.Trial]execute.Result // play stores each result here, and assess removes it
 }
 
-// task is the Data of an explore.Case.
+// task links an explore.Case to its round and story. It is stored in Case.Data.
 type task struct {
 	round *round
 	story plan.Story
@@ -114,7 +114,7 @@ func (s *search) next(ctx context.Context, idle bool) (explore.Case, bool) {
 			if story, ok := r.queue.Take(); ok {
 				return s.caseOf(r, story), true
 			}
-			if !idle { // a story in progress may add further stories to the round
+			if !idle { // keep the round open, because a story in progress may add further stories
 				break
 			}
 			s.endRound(r, true)
@@ -213,7 +213,7 @@ func (s *search) replan(t *explore.Trial, task task, log *servicelog.Log) {
 		return
 	}
 	queue.NoteDamage(task.story, log.Fault() == "")
-	// The other stories of a worker or a scheduler would wait for their leases, only to show the same damage.
+	// Stop testing a worker or a scheduler: the other stories would wait for leases, only to find the same damage.
 	wantsMore := s.test.Exhaustive || s.spec.Program.ServerFaults() != nil
 	t.Fatal = s.rules.findsWork && !wantsMore && t.Finding != nil
 }

@@ -35,7 +35,7 @@ func (s *search) startWithControl(ctx context.Context) (ok bool, err error) {
 		},
 		Assess: func(t *explore.Trial) { s.tally.Assess(t, plan.Round{}, control, false) },
 	})
-	// A service that is stuck after the control story still has a model for the other stories.
+	// Go on if the control story leaves a service stuck, because the model is still valid for the other stories.
 	hasViolation := len(outcome.Findings) > 0 && outcome.Findings[0].Run.Status == reports.Violation
 	survivesFinding := s.rules.answers && hasViolation && !outcome.Cut
 	if err != nil || (outcome.Passed() == 0 && !survivesFinding) {
@@ -48,7 +48,7 @@ func (s *search) startWithControl(ctx context.Context) (ok bool, err error) {
 
 func (s *search) playControl(ctx context.Context, control explore.Case) (execution, error) {
 	x, err := s.executors.play(control, execute.Pace{})
-	if err == nil && x.Missed() && s.rules.answers { // the executor has found a timer, or state in the copies, and has adapted
+	if err == nil && x.Missed() && s.rules.answers { // retry: the executor has adapted to a timer, or to state in the copies
 		x, err = s.executors.play(control, execute.Pace{})
 	}
 	if ctx.Err() != nil && len(x.Logs) > 0 {
@@ -114,7 +114,7 @@ func (s *search) reportFailedRecording(ctx context.Context, tests explore.Case, 
 	return err
 }
 
-// checkPatterns returns an error for an entry of --only that matches no route. Such an entry of --skip gets a note.
+// checkPatterns returns an error if an entry of --only matches no route. An unmatched entry of --skip only gets a note.
 func (s *search) checkPatterns() error {
 	c := s.spec.Program
 	for _, pattern := range c.Only {
@@ -138,7 +138,7 @@ func (s *search) reportRecording(app *execute.Application, logs processes.Logs) 
 		reports.Counted(recording.Requests, "request"), recording.Took.Round(time.Second/10), changing, reports.Counted(all, "route")))
 	if recording.Failure != "" {
 		note := fmt.Sprintf("the tests failed (%s), and the requests that they sent were used", recording.Failure)
-		if path, err := saveTestsLog(s.test.Out, logs); err == nil { // the note is useful without the file too
+		if path, err := saveTestsLog(s.test.Out, logs); err == nil { // ignore an error: the note is useful without the file
 			note += ": see " + path
 		}
 		tell(s.test, note)
@@ -173,7 +173,7 @@ func (s *search) keepLogs(logs processes.Logs) {
 		return
 	}
 	dir := filepath.Join(s.test.Out, "serial-runs")
-	if err := errors.Join(os.MkdirAll(dir, 0o755), logs.Save(dir)); err == nil { // otherwise the report has no logs to point to
+	if err := errors.Join(os.MkdirAll(dir, 0o755), logs.Save(dir)); err == nil { // mention the logs only if they were saved
 		doubt := "the test ended while the copies started or made their serial runs: see the logs in " + dir
 		s.test.Result.Doubts = append(s.test.Result.Doubts, doubt)
 	}

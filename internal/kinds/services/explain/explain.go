@@ -16,7 +16,7 @@ import (
 	"github.com/lockcheck/lockcheck/reports"
 )
 
-// These limit the time for measuring one window. A race gets more, because its cause depends on the window.
+// These constants limit the time for measuring one window. A race gets more, because naming its cause needs the window.
 // Other findings get less, because each of their stories may wait for a lease or for the start of a copy.
 const (
 	raceAllowance  = 3 * time.Minute
@@ -25,7 +25,7 @@ const (
 
 // Prober makes the further runs that an explanation needs.
 type Prober interface {
-	// Probe plays a story. It returns nil if the run does not show whether the story does harm.
+	// Probe plays a story. It returns nil if the run leaves open whether the story does harm.
 	Probe(context.Context, plan.Story) *reports.Run
 	// Locate returns the source lines that it can find for the calls.
 	Locate(context.Context, []execute.Blamed) []servicelog.Origin

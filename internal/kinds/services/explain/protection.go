@@ -14,7 +14,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
-// Protection lists the locks, indexes and conditions that guard a request, the named locks first. They need not be enough.
+// Protection lists the locks, indexes and conditions that guard a request, named locks first. The request may still be unsafe.
 func Protection(r learn.Profile, tables schema.Tables) []string {
 	var locks, others []string
 	for _, c := range r.Calls().With(servicelog.Locks, servicelog.Writes, servicelog.Begins, "") {
@@ -64,7 +64,7 @@ func describeLease(lease time.Duration) string {
 	return fmt.Sprintf(" with a lease of %v", max(precision, lease.Round(precision)))
 }
 
-// uniqueIndexOf names an index that can reject the row which a rival adds. An index on a generated value cannot.
+// uniqueIndexOf names an index that can reject a rival's new row. It ignores indexes on generated values, which never collide.
 func uniqueIndexOf(t schema.Table, rows []servicelog.Row) string {
 	for _, columns := range t.Unique {
 		for _, r := range rows {
@@ -77,7 +77,7 @@ func uniqueIndexOf(t schema.Table, rows []servicelog.Row) string {
 	return ""
 }
 
-// isGenerated reports whether a column of an index is generated or empty in r. The column may be an expression, such as lower(name).
+// isGenerated reports whether an indexed column is generated or empty in r. column may be an expression, such as lower(name).
 func isGenerated(r servicelog.Row, column string) bool {
 	innermost := strings.Trim(column[strings.LastIndex(column, "(")+1:], ")")
 	for name, value := range r.Values {

@@ -66,7 +66,7 @@ func (w windowSearch) window() *servicelog.Window {
 	if !ok {
 		return nil
 	}
-	// Most windows close with the held write, or with the end of its transaction.
+	// Try the held write or the end of its transaction first, because most windows close there.
 	end := slices.Index(w.calls, w.calls.End(w.calls[w.found()]))
 	last, ok := w.edge(len(w.calls), end+1, end)
 	if !ok {

@@ -145,11 +145,11 @@ func (t *Tally) whyInconclusive(total *explore.Total, e Ending) string {
 
 // unprovedThemes returns the planned themes that a pass needs, and in which no story came to a verdict.
 func (t *Tally) unprovedThemes() (names []string) {
-	if t.rules.recorded { // stories without a verdict cost only their route
+	if t.rules.recorded { // a story without a verdict leaves only its own route untested
 		return nil
 	}
 	for _, theme := range plan.Themes(t.config) {
-		// A halfway story waits for a call from an earlier story, which a worker or a scheduler need not send again.
+		// Do not require halfway stories of a worker or a scheduler, which may never repeat the call that they wait for.
 		isOptional := t.rules.findsWork && (theme.Name == plan.Halfway || theme.Name == plan.LateHalfway)
 		if !isOptional && t.planned[theme.Name] > 0 && t.covered[theme.Name] == 0 {
 			names = append(names, theme.Name)

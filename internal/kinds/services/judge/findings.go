@@ -11,7 +11,7 @@ import (
 	"github.com/lockcheck/lockcheck/reports"
 )
 
-// Findings merges the violations of a test. A violation is a new finding only if it has harm that no earlier finding covers.
+// Findings merges the violations of a test. A violation is a new finding only if it has harm that no earlier finding includes.
 // For example, a second story in which the same requests damage accounts.balance is merged, but damage to orders is new.
 type Findings struct {
 	harms     []checker.Harm // all harm that has been reported
@@ -28,7 +28,7 @@ func unaccepted(r *reports.Run) (all []checker.Harm) {
 	return all
 }
 
-// HasNewHarm reports whether a run has harm that neither a finding nor alsoKnown covers.
+// HasNewHarm reports whether a run has unaccepted harm beyond the earlier findings and alsoKnown.
 func (f *Findings) HasNewHarm(r *reports.Run, alsoKnown ...checker.Harm) bool {
 	known := slices.Concat(f.harms, alsoKnown)
 	return slices.ContainsFunc(unaccepted(r), func(h checker.Harm) bool { return !h.CoveredBy(known...) })
@@ -52,7 +52,7 @@ func (f *Findings) Add(t *explore.Trial) {
 	}
 }
 
-// NewPart narrows h to the first table or column that no earlier finding covers. If there is none, it returns h.
+// NewPart narrows h to the first table or column whose harm has not been reported. If there is none, it returns h.
 func (f *Findings) NewPart(h checker.Harm, log *servicelog.Log) checker.Harm {
 	var names []string // in the order of the headline
 	if h.Kind != servicelog.Stuck {

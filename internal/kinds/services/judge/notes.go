@@ -72,6 +72,6 @@ func (n *notes) lines(ignored []string) []string {
 // yamlList sorts names, and returns them without duplicates as a list on one line.
 func yamlList(names []string) string {
 	slices.Sort(names)
-	list, _ := json.Marshal(slices.Compact(names)) // strings always have an encoding
+	list, _ := json.Marshal(slices.Compact(names)) // encoding strings cannot fail
 	return strings.ReplaceAll(string(list), `","`, `", "`)
 }

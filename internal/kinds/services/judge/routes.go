@@ -37,7 +37,7 @@ type route struct {
 	uncompared string // says that an operation changes only data that is not compared, or is ""
 }
 
-// operation is what the rounds of one operation have shown.
+// operation holds the results of the rounds of one operation.
 type operation struct {
 	stories    int  // the stories of its main round that came to a verdict
 	damaged    bool // a race with itself has damaged data
@@ -203,7 +203,7 @@ func (r *route) addHarm(harm string, accepted bool) {
 	}
 }
 
-// end ends a round that has had a model. doubt says why the round cannot pass, or is "".
+// end records the end of a round whose model was built. doubt says why the round cannot pass, or is "".
 func (rs *Routes) end(round plan.Round, doubt string, finished bool) {
 	if !finished {
 		if round.Extra == nil {

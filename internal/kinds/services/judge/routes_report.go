@@ -53,7 +53,7 @@ func (rs *Routes) obstacles() (lines []string) {
 }
 
 // addCoverage writes the routes into total. It lists a route in total.Requests only if all its rounds were played,
-// because a baseline takes a missing finding of such a request for repaired.
+// because a baseline treats a finding as repaired if its request is listed and the finding is absent.
 func (rs *Routes) addCoverage(total *explore.Total, roundsLeft int) {
 	total.Unmet = roundsLeft + rs.lost
 	total.Requests = nil

@@ -17,7 +17,7 @@ import (
 	"github.com/lockcheck/lockcheck/reports"
 )
 
-// Tally adds up what the rounds of a test have covered and shown.
+// Tally adds up the coverage, the verdicts and the notes of all rounds of a test.
 type Tally struct {
 	Routes Routes // empty unless the requests are recorded
 
@@ -26,7 +26,7 @@ type Tally struct {
 	notes  notes
 
 	planned  map[string]int      // the stories of the usual plan, by theme
-	covered  map[string]int      // how many of them came to a verdict
+	covered  map[string]int      // the planned stories that came to a verdict, by theme
 	extra    int                 // the number of stories beyond the usual plan that came to a verdict
 	requests []string            // the names of the tested requests
 	held     map[string]int      // in how many stories each property held
@@ -38,7 +38,7 @@ type Tally struct {
 	lastModel  learn.Knowledge
 	skipped    []string     // lines for "Not tested" about themes
 	untested   []string     // lines for "Not tested" from the models
-	unread     []string     // see learn.Knowledge
+	unread     []string     // the databases that the program uses, and that nothing checks
 	lastRepeat *reports.Run // the latest run that tried to confirm a violation
 	doubt      string       // why the current round cannot pass, or ""
 }
@@ -78,7 +78,7 @@ func (t *Tally) EndRound(r plan.Round, q *plan.Queue, finished bool) {
 	if q.SkipsRepeats() {
 		t.notes.skippedRepeats = true
 	}
-	if r.HasRoutes() { // a doubt then costs only those routes
+	if r.HasRoutes() { // apply the doubt to the round's routes, not to the whole test
 		t.Routes.end(r, t.doubt, finished)
 		t.doubt = ""
 	}

@@ -125,7 +125,7 @@ func (a *Answers) FailsAlone(r Request) bool {
 	return a.config.Refused == "" && !r.Reply.Usual && errorBody.MatchString(r.Reply.Body)
 }
 
-// Quote returns the status and the beginning of the body that r has got, without secrets.
+// Quote returns the status and the beginning of the body of the reply to r, with secrets masked.
 func (a *Answers) Quote(r Request) string {
 	const longest = 120
 	masked := secret.HideFields(a.hide(r.Reply.Body))

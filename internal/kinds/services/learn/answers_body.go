@@ -10,7 +10,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 )
 
-// pattern is what the serial runs have shown about the bodies of one request's answers.
+// pattern describes the bodies of one request's answers in the serial runs.
 // An outline is a body without its numbers and generated values.
 type pattern struct {
 	// successes tells for each outline whether it came with an effect. It is nil if the status alone decides.
@@ -69,7 +69,7 @@ func (a *Answers) adopt(patterns []pattern, writes func(request int) bool) {
 	a.patterns = patterns
 }
 
-// hasFields reports whether the body that r has got is parsed into fields. Only a body with a successful status is.
+// hasFields reports whether the body of the reply to r is parsed into fields. That requires a successful status.
 func (a *Answers) hasFields(r Request) bool {
 	return a.rules.comparesAnswers && a.ByStatus(r.Reply).Outcome == servicelog.Done
 }

@@ -33,7 +33,7 @@ func (a *Answers) wasRefused(r *Request, all servicelog.Calls) bool {
 	if a.isNamedRefusal(r.Reply.Said) || calls.WasDenied() {
 		return true
 	}
-	if lock, _ := a.config.Servers(); len(lock) == 0 && len(calls) == 0 { // no call shows a lock on a file
+	if lock, _ := a.config.Servers(); len(lock) == 0 && len(calls) == 0 { // assume a file lock, which needs no call
 		return true
 	}
 	if failed := calls.Where(a.isUnexpectedError).First(); failed != nil {

@@ -6,7 +6,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 )
 
-// This file tells the calls of a first try from those of timers.
+// This file separates the calls of a first try from the calls of timers.
 
 // HasCallsOutside reports whether any of calls was sent by another copy than r's, or outside the time of r.
 // Such a call is late work, or comes from a timer.

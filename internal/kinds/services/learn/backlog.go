@@ -92,7 +92,7 @@ func (l loop) mayHaveWork(calls servicelog.Calls) bool {
 	for _, c := range calls {
 		switch isPoll := l.sends(c); {
 		case !c.Background && l.isFedBy(c),
-			isPoll && c.Polled && ledToWork(calls, c): // a poll that takes one item may leave others
+			isPoll && c.Polled && ledToWork(calls, c): // expect more work: a poll that takes one item may leave others
 			fed = max(fed, calls.End(c).At())
 		case isPoll && c.Answered != 0 && c.From() >= fed+int64(l.cycle):
 			fed = 0
@@ -130,7 +130,7 @@ func (l loop) count(calls servicelog.Calls, isFirstTry bool) (rounds, feeds int)
 		gotRows := c.Polled || (isFirstTry && !c.FoundNothing())
 		isHit := gotRows && l.sends(c)
 		switch {
-		case isHit && (mayQueue(c) || ledToWork(calls, c)): // a poll can get rows without finding work
+		case isHit && (mayQueue(c) || ledToWork(calls, c)): // ignore a poll that got rows but no work
 			rounds++
 		case !c.Background && l.isFedBy(c) && !slices.Contains(work, c):
 			feeds++
@@ -146,7 +146,7 @@ func ledToWork(calls servicelog.Calls, poll *servicelog.Call) bool {
 	return next != nil && !next.Background && next.Shape != poll.Shape
 }
 
-// HasItem reports whether a copy is still working on a queued item. own has all its calls, including the background calls.
+// HasItem reports whether a copy is still working on a queued item. own lists the copy's calls, including background calls.
 // The work has ended once the copy asks for another item. A polling copy may not ask for seconds,
 // so its work has also ended once it has sent the call that ended the work in a first try.
 func (b *Backlog) HasItem(own servicelog.Calls) bool {

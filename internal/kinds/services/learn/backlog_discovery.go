@@ -23,17 +23,17 @@ func (b *Backlog) learn(run Run) (own servicelog.Calls) {
 		}
 		pause := time.Duration(c.Sent - last)
 		switch {
-		case c.Polled && !working[c.Copy]: // the poll has only read what the request wrote
+		case c.Polled && !working[c.Copy]: // ignore a poll that has only read what the request wrote
 		case !working[c.Copy]:
 			own = append(own, c)
 		case c.Background && !isPoll, isUpkeep(c) && pause > LateWork:
-		case isPoll && !b.polledInVain(run.Calls, c, last): // Due covers the wait for this poll
+		case isPoll && !b.polledInVain(run.Calls, c, last): // ignore the pause: Due accounts for this wait
 			b.WorkQuiet = max(b.WorkQuiet, 2*Moment)
 			last = c.At()
 		default:
 			b.WorkQuiet = max(b.WorkQuiet, 2*Moment, withSlack(pause))
 			last = max(last, c.At())
-			if isPoll { // the item was delayed, and next time it may just miss a poll
+			if isPoll { // add an interval, because the delayed item may just miss a poll next time
 				b.WorkQuiet += b.timers.PollInterval(run)
 			}
 		}

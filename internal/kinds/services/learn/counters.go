@@ -26,7 +26,7 @@ func (o Counters) teach(m *Model) error {
 	return nil
 }
 
-// learnCounters finds the counters that only generate values, by comparing the usual run once with each shifted run.
+// learnCounters finds the counters that only generate values. It compares each shifted run with once, the usual run.
 func (m *Model) learnCounters(once Run, all []Shifted) {
 	for _, shifted := range all {
 		if !m.Filter.LearnCounter(once.State, shifted.State, shifted.Counter) {

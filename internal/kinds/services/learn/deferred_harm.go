@@ -55,7 +55,7 @@ func multiplies(work servicelog.Difference, usual [][]servicelog.Row) bool {
 
 // losesOne reports whether sending request twice has changed work.Table only once, although a serial run changes it twice.
 func (d *Deferrals) losesOne(work servicelog.Difference, request int) bool {
-	if countNew(work.Serial, work.Table) > 0 { // the table may be the queue, which is free to merge items
+	if countNew(work.Serial, work.Table) > 0 { // ignore a table that may be the queue, which is free to merge items
 		return false
 	}
 	isElsewhere := func(r servicelog.Row) bool { return r.Table != work.Table }

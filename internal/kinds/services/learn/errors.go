@@ -38,7 +38,7 @@ func DifferenceIn(err error) string {
 	return d.difference
 }
 
-// ErrNoEffect means that a recorded request has no visible effect, so a race could show nothing.
+// ErrNoEffect means that a recorded request has no visible effect, so no race of that request could be detected.
 var ErrNoEffect = errors.New("changes nothing that lockcheck compares")
 
 // provesNothing returns the error for a request or an item without a visible effect. The message begins with subject.

@@ -9,7 +9,7 @@ import (
 type rules struct {
 	// answer sets Request.Answer from the reply and the calls so far. It may set Request.Failure too.
 	answer func(*Answers, *Request, servicelog.Calls)
-	// finish returns an error if the complete model could show no flaw.
+	// finish returns an error if the complete model could not detect any flaw.
 	finish func(*Model) error
 
 	// comparesAnswers means that clients get answers, which must match those of a serial run.

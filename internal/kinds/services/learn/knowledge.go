@@ -13,7 +13,7 @@ import (
 type Knowledge struct {
 	Requests      []Profile
 	Start         time.Duration // how long a copy takes to start
-	Untested      []string      // lines that tell the user what no story covers
+	Untested      []string      // lines that tell the user what no story tests
 	Absent        []string      // the companions that have not started
 	Unread        []string      // the databases that the program uses, and that nothing checks
 	Lease         time.Duration // the lease of a worker or a scheduler; 0 if unknown
@@ -95,12 +95,12 @@ func (m *Model) learnProfile(r Request, calls servicelog.Calls, from int64) {
 			p.Steps = append(p.Steps, Step{Call: c, Holds: m.Filter.Lease(stop.State)})
 		}
 	}
-	if p.Lease() == 0 && m.config.TTL > 0 { // the user has stated a lease that the stores do not show
+	if p.Lease() == 0 && m.config.TTL > 0 { // use --ttl, because no lease was found in the stores
 		for n := 1; n < len(p.Steps); n++ {
 			p.Steps[n].Holds = normalize.Lease{Left: m.config.TTL, InRow: true}
 		}
 	}
-	if m.rules.queuesWork { // queued work after the answer does not make the request slower
+	if m.rules.queuesWork { // leave queued work after the answer out of the request's duration
 		work := all.Work()
 		all = all.Where(func(c *servicelog.Call) bool { return c.Sent < r.Answered || !slices.Contains(work, c) })
 	}

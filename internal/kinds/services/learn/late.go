@@ -35,7 +35,7 @@ func (l *Late) learn(run Run, own servicelog.Calls) {
 			continue
 		}
 		pollsInPause := func(poll *servicelog.Call) bool { return poll.Background && last < poll.Sent && poll.Sent < c.Sent }
-		if slices.ContainsFunc(run.Calls, pollsInPause) { // c may depend on that poll, which can come later next time
+		if slices.ContainsFunc(run.Calls, pollsInPause) { // allow a whole interval, because c may depend on that poll
 			l.Quiet = max(l.Quiet, l.timers.PollInterval(run)*5/4)
 		}
 		l.Lingers = true

@@ -20,7 +20,7 @@ func (m *Model) Unreleased(calls servicelog.Calls) func(contents.Change) bool {
 	}
 }
 
-// learnLeases marks each key as a lease that run has locked and left to expire.
+// learnLeases finds the keys that run has locked and left to expire, and marks them as leases.
 func (m *Model) learnLeases(run Run) {
 	unreleased := m.Unreleased(run.Calls)
 	for _, c := range run.Changes {

@@ -27,7 +27,7 @@ func (m *Model) compareWithFirstTry(run Run) error {
 		}
 		first := tries[r.Index]
 		m.Serials.learnNoise(first, run)
-		// A timestamp from the set-up may have counted as "now" in the first try, and must count the same way here.
+		// Extend the age back to the first try, so that a timestamp from the set-up counts as "now" in both runs or in neither.
 		later := run.State
 		later.Age = run.Time.Sub(first.Time) + first.Age
 		if difference := differenceOfRows(m.Filter.Rows(first.State), m.Filter.Rows(later)); difference != "" {

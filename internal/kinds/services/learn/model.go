@@ -27,9 +27,9 @@ const (
 	LongSecond = 1050 * time.Millisecond
 )
 
-// Model is what the observations of one program have shown, from one starting state of its data.
+// Model holds what was learnt from observing one program, from one starting state of its data.
 // Only Learn changes the exported fields. No method may run concurrently with Learn.
-// The observation [Begin] replaces all parts, so callers keep the pointer to the model and none to a part.
+// The observation [Begin] replaces all parts, so callers must not keep a pointer to a part.
 type Model struct {
 	Knowledge
 
@@ -58,7 +58,7 @@ type Model struct {
 	processLock bool     // requests exclude each other within a copy, without a server
 	operations  []string // the GraphQL operation of each request
 	notes       []string
-	refuted     []string // see Notes
+	refuted     []string // notes that this model has disproved; Notes.Merge drops them
 }
 
 // New returns an empty model. The model calls hide to mask the secrets in a text.
@@ -110,7 +110,7 @@ func (m *Model) forget() {
 func (m *Model) Learn(o Observation) error {
 	switch o.(type) {
 	case Repeat, Alone, Deferred, Restarted, Apart, Remembers, Servers, Copies:
-	// These observations rarely change the filter, and clear the cached views themselves when they do.
+	// Keep the cached views. These observations rarely change the filter, and then clear the views themselves.
 	default:
 		m.Serials.invalidate()
 	}
@@ -127,7 +127,7 @@ func (m *Model) Kind() kind.Kind { return m.kind }
 // Hide returns text with its secrets masked.
 func (m *Model) Hide(text string) string { return m.hide(text) }
 
-// WithRole returns c with the role that its protocol and the traces show.
+// WithRole returns c with the role learnt from the traces, or else the role that its protocol suggests.
 func (m *Model) WithRole(c servicelog.Call) *servicelog.Call { return m.roles.apply(c) }
 
 // Interpret returns clones of calls with their roles set. It leaves out the background calls.

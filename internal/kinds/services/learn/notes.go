@@ -9,7 +9,7 @@ import (
 // Notes tell the user about the limits of a comparison. The zero value has no notes.
 type Notes struct {
 	lines []string
-	// refuted has lines that are false if any model says so, such as "the requests send nothing to redis".
+	// refuted lists the lines that a model has disproved, such as "the requests send nothing to redis". Merge drops them.
 	refuted   []string
 	omissions normalize.Omissions
 }

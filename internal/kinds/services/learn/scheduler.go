@@ -10,7 +10,7 @@ import (
 )
 
 // Glimpse is one of many snapshots of the data, taken in quick succession while one copy of a scheduler runs.
-// Knowledge.Period is set once the snapshots show enough ticks.
+// Knowledge.Period is set once the snapshots contain enough ticks.
 type Glimpse struct{ normalize.State }
 
 func (o Glimpse) teach(m *Model) error {

@@ -50,7 +50,7 @@ func (s *Serials) add(runs ...Run) {
 	}
 }
 
-// learnNoise shows the filter two runs of the same requests, so that it can find the generated values.
+// learnNoise passes two runs of the same requests to the filter, which compares them to find the generated values.
 func (s *Serials) learnNoise(first, again Run) {
 	s.filter.Learn(s.answers.stateOf(first), s.answers.stateOf(again), false)
 }
@@ -72,7 +72,7 @@ func (s *Serials) reconcile(run Run) string {
 }
 
 // giveUpAnswers stops comparing a request's bodies if run has the usual data but another body.
-// The bodies of a request that only reads are still compared, unless an invariant can show a flaw instead.
+// The bodies of a request that only reads are still compared, unless an invariant can detect a flaw instead.
 func (s *Serials) giveUpAnswers(run Run) {
 	first := s.firstView(run.Order()...)
 	now := s.undisturbedView(run)
@@ -96,7 +96,7 @@ func (s *Serials) giveUpAnswers(run Run) {
 	}
 }
 
-// isCheckedByData reports whether the compared rows or an invariant can show a flaw of request.
+// isCheckedByData reports whether request changes compared rows, or the user has given an invariant.
 func (s *Serials) isCheckedByData(request int) bool {
 	return len(s.Rows(request)) > 0 || s.config.Invariant != ""
 }

@@ -56,7 +56,7 @@ func (o Servers) checkGroup(m *Model, ofData bool) error {
 		m.refuted = append(m.refuted, unused)
 	}
 	switch {
-	case changed && len(o.Others) > 0: // another service may have made the change for the copies
+	case changed && len(o.Others) > 0: // accept the change, which another service may have made for the copies
 	case changed && !used:
 		return Inconclusive(reword("the requests go around the proxies: they change data in %s, "+
 			"but no copy sends anything to it. Give the program only the addresses in the placeholders"), software)
@@ -65,7 +65,7 @@ func (o Servers) checkGroup(m *Model, ofData bool) error {
 	case !used:
 		m.note(unused)
 	case !slices.ContainsFunc(servers, func(s Server) bool { return s.Readable }):
-		// The built-in backends that lockcheck cannot read are lock services. The user's own server may be a database.
+		// Treat a data server or the user's own server as a database. The unreadable built-in backends hold only locks.
 		m.noteUnreadable(servers[0].Name, ofData || m.config.Server != nil)
 	}
 	return nil

@@ -104,7 +104,7 @@ func (o Alone) teach(m *Model) error {
 	return m.checkEffects()
 }
 
-// checkEffects returns an error if neither the data nor the answers could show a flaw of a request.
+// checkEffects returns an error if a flaw of some request would be invisible in both the data and the answers.
 func (m *Model) checkEffects() error {
 	for i, r := range m.Requests {
 		if m.Serials.isCheckedByData(i) || m.Serials.isCheckedByAnswer(i) {

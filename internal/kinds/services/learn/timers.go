@@ -61,7 +61,7 @@ func (t *Timers) SlowestPoll() time.Duration {
 // suggest several queues.
 func (t *Timers) loopOf(poll *servicelog.Call) loop {
 	l := loop{poll: poll, exact: poll.Digest != 0}
-	if l.exact && len(t.Polls.Where(l.sends)) < 2 { // the bytes do not repeat, perhaps because they contain the time
+	if l.exact && len(t.Polls.Where(l.sends)) < 2 { // match by shape: the bytes vary, perhaps with the time
 		l.exact = false
 	}
 	shortest, longest := t.intervals(l)
@@ -81,7 +81,7 @@ func (t *Timers) intervals(l loop) (shortest, longest time.Duration) {
 			continue
 		}
 		gap := time.Duration(poll.Sent - last[poll.Copy])
-		if last[poll.Copy] != 0 && gap > 0 { // the clock restarts with each observation, so a gap can be negative
+		if last[poll.Copy] != 0 && gap > 0 { // ignore negative gaps: the clock restarts with each observation
 			shortest = min(cmp.Or(shortest, gap), gap)
 			longest = max(longest, gap)
 		}
@@ -162,7 +162,7 @@ func (t *Timers) MayBeTimer(c *servicelog.Call) bool {
 	if c.Objects == nil || c.Does.Any(fact.Inserts) || slices.ContainsFunc(t.Polls, isAlike) {
 		return false
 	}
-	// A background call belongs to no request, even if it came during a first try by chance.
+	// Rule out a call that a first try sent too. A background call is exempt, because it came then only by chance.
 	sentAlike := func(try Run) bool { return slices.ContainsFunc(try.Calls, isAlike) }
 	if !c.Background && slices.ContainsFunc(t.firstTries.runs, sentAlike) {
 		return false

@@ -131,7 +131,7 @@ func (t *Traces) effects(trace Trace, queued bool, end normalize.State) (all []e
 		rows[i] = len(t.filter.Rows(state))
 	}
 	for i, c := range calls {
-		if c.Role == servicelog.Commits { // a commit only reveals the effect of an earlier write
+		if c.Role == servicelog.Commits { // attribute the effect to the earlier write that the commit made visible
 			writes := calls[:i].Beside(c).With(servicelog.Writes)
 			c = cmp.Or(writes.Where(t.usesLockTable).Last(), writes.Last(), c)
 		}
@@ -146,7 +146,7 @@ func (t *Traces) effects(trace Trace, queued bool, end normalize.State) (all []e
 	return all
 }
 
-// learnRole gives e.call the role that its effect shows, if any.
+// learnRole derives the role of e.call from its effect on the locks and the rows.
 func (t *Traces) learnRole(trace Trace, e effect, ofItem bool) {
 	c := e.call
 	lease := t.filter.Lease(e.before)
@@ -155,7 +155,7 @@ func (t *Traces) learnRole(trace Trace, e effect, ofItem bool) {
 	onlyOnLocks := len(c.Objects) == 1 && t.usesLockTable(c)
 	switch {
 	case ofItem && e.newLocks != 0 && c.Says.Any(fact.Items):
-		// A reply that is a list does not show whether the claim was granted, so the call counts as a write.
+		// Count the call as a write, because a reply that is a list does not say whether the claim was granted.
 		t.roles.learn(trace.Calls, c, servicelog.Writes, 0)
 	case e.newLocks > 0:
 		t.roles.learn(trace.Calls, c, servicelog.Locks, cmp.Or(c.Expiry, t.filter.Lease(e.after).Left))

@@ -59,7 +59,7 @@ func (w *Worker) SilenceAfter(sofar FirstItem) time.Duration {
 	leftQueueEarly := slices.ContainsFunc(item.During, func(state normalize.Changes) bool {
 		return queue.Finished(state) && trial.HasEffect(normalize.Item{Loaded: state, End: item.End})
 	})
-	if leftQueueEarly { // no acknowledgement marks the end of the work
+	if leftQueueEarly { // wait longer, because no acknowledgement marks the end of the work
 		return 2 * LongSecond
 	}
 	return LateWork

@@ -54,7 +54,7 @@ func (o NoItems) longestGap(polls servicelog.Calls) time.Duration {
 	return time.Duration(max(longest, o.Ended-last))
 }
 
-// FirstItem is the trace of the first item. It shows which tables are the queue, and which hold the effect.
+// FirstItem is the trace of the first item. The model learns from it which tables are the queue, and which hold the effect.
 type FirstItem struct {
 	Trace
 	Loaded normalize.Changes   // the changes just after the item was queued
@@ -148,12 +148,12 @@ func (o SecondItem) teach(m *Model) error {
 // teachRepetition adds the serial run of two items. once is the serial run of one item.
 func (o SecondItem) teachRepetition(m *Model, once Run) {
 	m.Serials.add(Items(2, o.Run))
-	m.Filter.Learn(o.State, o.State, true) // comparing the run with itself shows which generated values two items share
+	m.Filter.Learn(o.State, o.State, true) // compare the run with itself to find the generated values that two items share
 	m.learnTokens(0)
 	if len(m.Filter.Rows(o.State)) < 2*len(m.Filter.Rows(once.State)) {
 		return
 	}
-	// The second item had as many effects as the first, so the steps that it did not need belong to a timer.
+	// Drop the steps that the second item did not send. It changed as many rows as the first, so they belong to a timer.
 	calls := m.Interpret(o.Calls)
 	p := &m.Requests[0]
 	p.Steps = slices.DeleteFunc(p.Steps, func(s Step) bool { return !slices.ContainsFunc(calls, s.Resembles) })

@@ -60,7 +60,7 @@ func (w *Worker) reclaim(own servicelog.Calls, since int64) *servicelog.Call {
 func (w *Worker) HasLeftover(l *servicelog.Log) bool {
 	writes := l.Calls.With(servicelog.Writes).Where(w.known.Requests[0].Has)
 	return slices.ContainsFunc(writes, func(c *servicelog.Call) bool {
-		if c.Polled { // the story may have held the poll back until the item was queued
+		if c.Polled { // use the time of the reply, because the story may have held the poll until the item was queued
 			return c.Answered < l.Requests[0].Sent
 		}
 		return c.Sent < l.Requests[0].Sent

@@ -17,7 +17,7 @@ import (
 // and B only updates the stock. Holding A at its second call gives the same result as holding A at its third,
 // so only one of these stories is played.
 
-// likelihood says how much speaks for a conflict.
+// likelihood says how likely two calls are to conflict.
 type likelihood int
 
 const (
@@ -64,10 +64,10 @@ func worstConflict(c *servicelog.Call, rivals servicelog.Calls) (worst likelihoo
 	return worst
 }
 
-// interferes reports whether the order of c and rival matters. calls are all calls of c's request, and show its transactions.
+// interferes reports whether the order of c and rival matters. calls lists all calls of c's request, to find c's transaction.
 // rivalWaits means that rival has been sent, but is blocked in its server.
 func interferes(calls servicelog.Calls, c, rival *servicelog.Call, rivalWaits bool) bool {
-	if !mayWrite(c) && !mayWrite(rival) && !endsTransaction(c) { // this spares most pairs the search for the transaction
+	if !mayWrite(c) && !mayWrite(rival) && !endsTransaction(c) { // fast path: skip the search for the transaction
 		return false
 	}
 	if c.Role == servicelog.Begins || rival.Role == servicelog.Begins || endsTransaction(rival) {
@@ -102,7 +102,7 @@ func interferesWithAny(calls servicelog.Calls, c *servicelog.Call, rivals servic
 	return slices.ContainsFunc(rivals, func(rival *servicelog.Call) bool { return interferes(calls, c, rival, false) })
 }
 
-// canRace reports for each of calls whether a hold there can end unlike a serial run. That takes one conflict with
+// canRace reports for each call whether a hold there can give a result that no serial run has. That needs one conflict with
 // rivals before the hold, and another after it. A conflicting write needs no earlier conflict, because the request
 // may have made its check in memory.
 func (p *Plan) canRace(calls, rivals servicelog.Calls) []bool {
@@ -114,7 +114,7 @@ func (p *Plan) canRace(calls, rivals servicelog.Calls) []bool {
 		conflicts[n] = interferesWithAny(calls, c, rivals)
 	}
 	races := make([]bool, len(calls))
-	if len(calls) > 0 && !slices.Contains(conflicts, true) { // the requests may still share a file or a cache
+	if len(calls) > 0 && !slices.Contains(conflicts, true) { // keep one hold: the requests may share a file or a cache
 		races[slices.Index(calls, firstEffect(calls))] = true
 		return races
 	}
@@ -125,7 +125,7 @@ func (p *Plan) canRace(calls, rivals servicelog.Calls) []bool {
 	return races
 }
 
-// EquivalentTo returns a test for the stories that would end like played, which must be an overtaking. A story is
+// EquivalentTo returns a predicate for the stories that would end like played, whose theme must be Overtake. A story is
 // equivalent if no call between its hold and the hold of played interferes with the calls of B.
 func (p *Plan) EquivalentTo(played Story, log *servicelog.Log) func(Story) bool {
 	held := log.Calls.Held()
@@ -135,7 +135,7 @@ func (p *Plan) EquivalentTo(played Story, log *servicelog.Log) func(Story) bool 
 	calls := p.Requests[played.Pair[0]].Calls()
 	rivals := log.Calls.Of(b).Where(func(c *servicelog.Call) bool { return c.Sent < held.HeldUntil })
 	blocked := rivals.Where(func(c *servicelog.Call) bool { return c.Answered == 0 || c.Answered > held.HeldUntil })
-	// If no call of A explains where B stopped, B may get further during another hold. Then all its calls count.
+	// Check all calls of B if no call of A explains where B stopped, because B may get further during another hold.
 	mayStopRival := func(c *servicelog.Call) bool { return changes(c) && interferesWithAny(calls, c, rivals) }
 	if !slices.ContainsFunc(calls[:played.Step], mayStopRival) {
 		rivals = append(rivals, p.Requests[played.Pair[1]].Calls()...)

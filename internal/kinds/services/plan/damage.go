@@ -22,7 +22,7 @@ func (q *Queue) NoteDamage(s Story, withoutFault bool) {
 	q.damage = append(q.damage, damage{Story: s, withoutFault: withoutFault})
 }
 
-// HasDamage reports whether NoteDamage has been called.
+// HasDamage reports whether a story of this round has damaged data.
 func (q *Queue) HasDamage() bool { return q.damage != nil }
 
 // SkipsRepeats reports whether the queue skips stories because of damage.
@@ -56,7 +56,7 @@ func repeatsInService(q *Queue, s Story, d damage) bool {
 }
 
 func repeatsInJob(q *Queue, s Story, d damage) bool {
-	if d.IsRace() { // a migration may fail differently at each hold, and a kill involves no race
+	if d.IsRace() { // keep overtakings, as a migration may fail differently at each hold, and kills, which involve no race
 		return s.Theme != Overtake && s.Theme != move.Kill
 	}
 	return repeatsInService(q, s, d)

@@ -23,8 +23,8 @@ func (s Story) followUp(theme, summary string, moves ...scenarios.Move) Story {
 	return Story{Theme: theme, Pair: s.Pair, Step: s.Step, Summary: summary, Moves: moves, Extra: s.Extra}
 }
 
-// halfwayStories adds a second preemption to played: B is held back too, and A goes on. Only the log shows where B can
-// be held, because B may take another path while A is halfway.
+// halfwayStories adds a second preemption to played: B is held back too, and A goes on. The calls at which B can
+// be held come from the log, because B may take another path while A is halfway.
 func (p *Plan) halfwayStories(played Story, log *servicelog.Log) (all []Story) {
 	theme := p.halfwayTheme(played, log)
 	held := log.Calls.Held()
@@ -52,7 +52,7 @@ func (p *Plan) halfwayStories(played Story, log *servicelog.Log) (all []Story) {
 			all = append(all, s)
 		}
 		add(move.Resume, "%s until B is at [%s]")
-		if theme == LateHalfway && mayCollide(held, c) { // without a fault, the bursts try collisions
+		if theme == LateHalfway && mayCollide(held, c) { // only after a cut: the bursts already try collisions without a fault
 			add(move.Collide, "%s until B sends [%s] at the same moment")
 		}
 	}
@@ -90,18 +90,18 @@ func (p *Plan) secondHolds(played Story, log *servicelog.Log) (holds servicelog.
 
 func (p *Plan) isWorthHolding(rival learn.Profile, c *servicelog.Call) bool {
 	isAtSamePlace := func(step learn.Step) bool { return learn.PlaceOf(step.Call) == learn.PlaceOf(c) }
-	if c.Number > 1 && !slices.ContainsFunc(rival.Steps, isAtSamePlace) { // B is polling for the lock
+	if c.Number > 1 && !slices.ContainsFunc(rival.Steps, isAtSamePlace) { // skip B's repeated polls for the lock
 		return false
 	}
 	if !p.rules.findsWork {
 		return true
 	}
-	// Each story of a worker or a scheduler takes seconds, so only the writes of its work get one.
+	// Hold a worker or a scheduler only at the writes of its work, because each story takes seconds.
 	isWrite := changes(c) && !c.Polled && !isPreamble(c)
 	return isWrite && rival.Has(c)
 }
 
-// mayCollide reports whether both writes may contain a check, as in INSERT … WHERE NOT EXISTS. Both checks can pass if they overlap.
+// mayCollide reports whether both writes may contain a check, as in INSERT … WHERE NOT EXISTS. Overlapping checks can both pass.
 func mayCollide(one, other *servicelog.Call) bool {
 	return one.Server == other.Server && one.MayCheck() && other.MayCheck()
 }

@@ -50,7 +50,7 @@ type hold struct {
 	calls   servicelog.Calls // all calls of the held request
 	index   int              // the index of the held call
 	step    learn.Step       // the held call
-	races   bool             // see Plan.canRace
+	races   bool             // a hold here can give a result that no serial run has
 	start   scenarios.Move   // gives A its work
 	rival   scenarios.Move   // gives B its work
 	stories []Story
@@ -100,7 +100,7 @@ func (h *hold) addServiceStories() {
 	if slices.Contains(h.calls.Work(), h.step.Call) { // faults hit only the calls that a request sends itself
 		return
 	}
-	// No call shows what two requests share inside a process, so this story needs no conflict.
+	// Add this story even without a conflict, because two requests can share memory without sending any call.
 	if !p.isReduced() || !isPreamble(h.step.Call) {
 		h.add(OneCopy, "both requests on A, one held back at", h.held(), requestTo(a, h.pair[1]))
 	}
@@ -181,11 +181,11 @@ func (h *hold) addResets() {
 }
 
 func (h *hold) addServerFaults() {
-	if h.plan.rules.recorded { // the fault would destroy the saved data of all requests
+	if h.plan.rules.recorded { // skip these faults, which would destroy the saved data of all requests
 		return
 	}
 	first := firstEffect(h.calls)
-	// A later write to the data server may check a fencing token that the lock server has forgotten.
+	// Include later writes to the data server, which may check a fencing token that the lock server has forgotten.
 	isLaterWrite := h.step.Role == servicelog.Writes && h.step.Data && h.step.Sent > first.Sent
 	mayCheckToken := isLaterWrite && !dataFailsOver(h.plan.config)
 	if h.step.Call == first || h.step.Server == servicelog.API || mayCheckToken {
@@ -230,7 +230,7 @@ func (h *hold) addSignals(afterKill ...scenarios.Move) {
 	if h.index > 0 {
 		h.addFault(worklog.Terminate, move.Terminate, "A sent SIGTERM at", h.held(), move.New(move.Terminate, a), h.rival, retry)
 	}
-	if h.plan.HasChildren && !h.plan.config.Contained() { // a container ends with its main process
+	if h.plan.HasChildren && !h.plan.config.Contained() { // skip containers, which end with their main process
 		h.addFault(worklog.KillMain, move.KillMain, "A's main process killed at", h.held(), move.New(move.KillMain, a), h.rival)
 	}
 	h.addKill(afterKill...)

@@ -12,7 +12,7 @@ import (
 func workerStories(p *Plan) []Story {
 	all := daemonStories(p)
 	claim := p.Requests[0].Calls().First()
-	if claim != nil && claim.Polled && claim.Protocol != "RESP" { // two claims cannot overlap in Redis
+	if claim != nil && claim.Polled && claim.Protocol != "RESP" { // skip Redis, where two claims cannot overlap
 		all = append(all, bothAtOnce())
 	}
 	return all
@@ -46,7 +46,7 @@ func (h *hold) addDaemonStories() {
 		h.add(TwoItems, "a second item, and A held back at", h.held(), move.New(move.Another, b), h.rival)
 	}
 	h.addAPIFaults()
-	// The other faults wait for leases, so reads get none. A fault at the next write shows the same.
+	// Skip the other faults at reads: they wait for leases, and a fault at the next write finds the same harm.
 	if changes(c) || c.Role == "" || h.isLastCall() {
 		h.addDaemonFaults()
 	}
@@ -62,7 +62,7 @@ func (h *hold) addDaemonFaults() {
 	if isFirstEffect {
 		h.addFault(worklog.Terminate, move.Terminate, "A sent SIGTERM at", h.held(), move.New(move.Terminate, a), h.rival)
 	}
-	if isFirstEffect || c.Server == servicelog.API { // a failover cannot take back an outside call
+	if isFirstEffect || c.Server == servicelog.API { // include outside calls, which a failover cannot undo
 		h.addOutages(h.rival)
 	}
 	// A lost connection undoes the whole transaction, so the calls inside a transaction need no stories of their own.

@@ -12,7 +12,7 @@ import (
 
 // kindRules is how planning differs between the kinds of programs.
 type kindRules struct {
-	control Story    // see Control
+	control Story    // the story in which nothing overlaps and nothing fails
 	themes  []string // in the order in which they are played
 	stories func(*Plan) []Story
 	// The bursts of two equal and of two different requests. Each letter names the copy that gets a request.
@@ -24,7 +24,7 @@ type kindRules struct {
 	// repeats reports whether a story would mostly repeat damage that the same requests have already caused.
 	repeats func(*Queue, Story, damage) bool
 
-	reduces        bool // equivalent stories are left out; only the calls of a service show all that its requests share
+	reduces        bool // drop equivalent stories; safe only for a service, whose calls name all shared data
 	findsTimers    bool // the model can gain a timer during the search
 	recorded       bool // the requests and their data come from the application's tests
 	findsWork      bool // the copies fetch their work themselves
@@ -39,7 +39,7 @@ func rulesOf(c *program.Config) kindRules {
 		rules := serviceRules()
 		rules.recorded = true
 		rules.limit = applicationLimit
-		rules.equalBursts = []string{"AB", "AA"} // long bursts look for the last unit, which is a candidate of its own here
+		rules.equalBursts = []string{"AB", "AA"} // skip long bursts: a separate candidate tests the last unit
 		return rules
 	case kind.Job:
 		return jobRules()
@@ -55,7 +55,7 @@ func serviceRules() kindRules {
 	inTurn := []scenarios.Move{requestTo(a, 0), move.New(move.Finish, ""), requestTo(b, 0)}
 	return kindRules{
 		control: Story{Theme: InTurn, Summary: "one request after another", Moves: inTurn},
-		// A slow burst can make a request give up waiting for a lock. The delay comes first, because it does so reliably.
+		// Play the delay before the burst. Both can make a request give up waiting for a lock, but only the delay does so reliably.
 		themes: []string{
 			QueuedWork, Overtake, Halfway, OneCopy, move.Delay, Burst,
 			LostAnswer, move.Reset, move.Cut, move.Freeze, LateHalfway, move.Terminate, move.Kill, move.KillMain,
@@ -90,7 +90,7 @@ func jobRules() kindRules {
 func daemonRules(stories func(*Plan) []Story) kindRules {
 	return kindRules{
 		control: Story{Theme: InTurn, Summary: "one copy", Moves: []scenarios.Move{move.New(move.Alone, a)}},
-		// The kill is the first fault, because the takeover after it shows the length of the lease.
+		// The kill is the first fault, because the time until the takeover measures the lease.
 		themes: []string{
 			Overtake, TwoItems, Burst, Halfway,
 			move.Kill, move.Terminate, LostAnswer, move.Cut, move.Freeze, move.Reset, LateHalfway,

@@ -15,7 +15,7 @@ import (
 // Each function takes the first story of a theme, and returns how many stories of the theme are in the usual plan.
 
 func (p *Plan) limit(first Story) int {
-	if worklog.HitsServers(first.Theme) { // each story needs new servers and copies
+	if worklog.HitsServers(first.Theme) { // allow only a few, because each story needs new servers and copies
 		return 2 * len(p.Requests)
 	}
 	return p.rules.limit(p, first)
@@ -39,7 +39,7 @@ func serviceLimit(p *Plan, first Story) int {
 }
 
 // applicationLimit gives each theme a number of calls to spend, so small requests get all their stories.
-// A limit on time would give a busy machine another plan.
+// It counts calls instead of time, so that a busy machine gets the same plan.
 func applicationLimit(p *Plan, first Story) int {
 	const (
 		callsForRaces  = 2000

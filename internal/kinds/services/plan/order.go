@@ -52,7 +52,7 @@ const (
 // orderWritesFirst puts the holds at writes first. A held write does harm even if the program checks its lease before it writes.
 func orderWritesFirst(p *Plan, stories []Story) {
 	slices.SortStableFunc(stories, func(x, y Story) int { return rankOf(p, x) - rankOf(p, y) })
-	if p.IsLarge() { // only a few stories fit, so they must not all be at the beginning of the request
+	if p.IsLarge() { // spread the holds over the request, because only a few stories are played
 		writes := sort.Search(len(stories), func(i int) bool { return rankOf(p, stories[i]) == rankOther })
 		orderByBisection(stories[:writes])
 		orderByBisection(stories[writes:])

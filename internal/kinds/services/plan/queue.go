@@ -50,7 +50,7 @@ func NewQueue(p *Plan, r Round, o Options) *Queue {
 		}
 	}
 	q.Add(r.stories(p))
-	// A refused request may keep its lock even if nothing overlaps.
+	// Play the control story first, because a refused request may keep its lock even if nothing overlaps.
 	if r.IsMain() && !p.IsLarge() && len(p.Steps().With(servicelog.Locks)) > 0 {
 		q.urgent = []Story{p.rules.control}
 	}
@@ -88,7 +88,7 @@ func (q *Queue) Take() (next Story, ok bool) {
 // Done notes that a story has ended.
 func (q *Queue) Done(s Story) { q.playing[s.Theme]-- }
 
-// refill begins further themes until a story waits, and reports whether one does.
+// refill begins further themes until q.waiting has a story. It returns false if no story can be played now.
 func (q *Queue) refill() bool {
 	for {
 		q.waiting = slices.DeleteFunc(q.waiting, q.isRedundant)
@@ -124,7 +124,7 @@ func (q *Queue) mustWait(next string) bool {
 	return false
 }
 
-// beginTheme lets the stories of the next theme wait. Those above the theme's limit become extra stories.
+// beginTheme moves the stories of the next theme to q.waiting. Stories above the theme's limit become extra stories.
 func (q *Queue) beginTheme() {
 	theme := q.themes[0]
 	q.themes = q.themes[1:]
@@ -167,7 +167,7 @@ func (q *Queue) AsPlanned(s Story) Story {
 	return s
 }
 
-// Prioritize lets a story come next, even after damage. The story counts as extra unless it was waiting.
+// Prioritize puts a story ahead of all themes, even after damage. The story counts as extra unless it was in q.waiting.
 func (q *Queue) Prioritize(s Story) {
 	s.Extra = !slices.ContainsFunc(q.waiting, s.hasMovesOf)
 	q.waiting = slices.DeleteFunc(q.waiting, s.hasMovesOf)

@@ -40,7 +40,7 @@ func (r Round) ID() string {
 // HasRoutes reports whether the round's requests were recorded.
 func (r Round) HasRoutes() bool { return r.Operations != nil }
 
-// IsMain reports whether the round races an operation against itself. A route is tested when its main rounds are.
+// IsMain reports whether the round races an operation against itself. A route counts as tested once its main rounds end.
 func (r Round) IsMain() bool { return r.Type == candidate.Self && r.Phase == Races && r.Extra == nil }
 
 // cost guesses the relative duration of a round. Most pairs and last units turn out to need no story.
@@ -52,7 +52,7 @@ func (r Round) cost() int {
 }
 
 func (r Round) stories(p *Plan) []Story {
-	if r.Extra != nil { // the model is new, and a request may have fewer calls in it
+	if r.Extra != nil { // drop the holds past a request's last call, because the new model may have fewer calls
 		return slices.DeleteFunc(slices.Clone(r.Extra), func(s Story) bool { return s.Step >= len(p.Requests[s.Pair[0]].All()) })
 	}
 	if r.Type != candidate.Pair {
@@ -112,7 +112,7 @@ func (s *Schedule) Pop() {
 	*rounds = (*rounds)[1:]
 }
 
-// AddExtra schedules the stories that r has left to a budget.
+// AddExtra schedules the unplayed extra stories of r as a further round, which runs only with a budget.
 func (s *Schedule) AddExtra(r Round, stories []Story) {
 	if len(stories) > 0 {
 		r.Extra = stories
@@ -125,7 +125,7 @@ func (s *Schedule) AddFaults(r Round, q *Queue) {
 	if !r.needsFaults(q) {
 		return
 	}
-	if r.Type == candidate.LastUnit { // a fault does most harm at the last unit, so the operation needs no other faults
+	if r.Type == candidate.LastUnit { // drop the operation's other fault rounds: a fault does most harm at the last unit
 		s.usual = slices.DeleteFunc(s.usual, func(other Round) bool {
 			return other.Phase == Faults && slices.Equal(other.Operations, r.Operations)
 		})

@@ -31,7 +31,7 @@ func (s Story) HoldIndex() int {
 	return slices.IndexFunc(s.Moves, func(m scenarios.Move) bool { return m.At != scenarios.At{} })
 }
 
-// Key is equal for stories with the same moves.
+// Key returns a map key that is equal for stories with the same moves.
 func (s Story) Key() string { return fmt.Sprintf("%#v", s.Moves) }
 
 func (s Story) hasMovesOf(other Story) bool { return slices.Equal(s.Moves, other.Moves) }

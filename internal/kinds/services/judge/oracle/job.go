@@ -17,7 +17,7 @@ func (o *Oracle) WhyStuck(s *Story) string {
 	calls := m.Interpret(later.Calls).During(r.Request)
 	twice := m.Serial(0, 0)
 	second := twice.Requests[1]
-	// If even a second serial run is refused the lock, the lock records that the job is done.
+	// Accept a refusal if a second serial run is refused too. The lock then records that the job is done.
 	alwaysRefused := m.Interpret(twice.Calls).During(second.Request).WasDenied()
 	switch {
 	case r.Reply.Hung:

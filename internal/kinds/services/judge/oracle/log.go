@@ -84,7 +84,7 @@ func (o *Oracle) markUnfinished(s *Story, l *servicelog.Log) {
 	}
 	calls := l.Calls.Of(learn.First)
 	alone := o.model.Requests[first.Index].Calls().Of(learn.First)
-	// A release can write data too, as when it sets a status from "running" to "done".
+	// Check the releases too, because a release can write data, as when it sets a status from "running" to "done".
 	isMissedWrite := func(release *servicelog.Call) bool {
 		made := slices.ContainsFunc(calls, func(c *servicelog.Call) bool { return release.Resembles(c) && c.Answered != 0 })
 		return !made && o.model.Traces.ChangesDataFrom(first.Index, release)

@@ -30,7 +30,7 @@ func New(m *learn.Model) *Oracle { return &Oracle{model: m, rules: kinds[m.Kind(
 type Story struct {
 	learn.Run                       // has the calls and the data from the latest reading
 	Incidents []servicelog.Incident `json:",omitempty"`
-	Remarks   []string              `json:",omitempty"` // tell the user what the executor has had to do
+	Remarks   []string              `json:",omitempty"` // notes for the user about steps that the executor needed to take
 	Invariant *worklog.Check        `json:",omitempty"`
 	// Interrupted means that a fault may have ended the first request halfway.
 	Interrupted bool   `json:",omitempty"`

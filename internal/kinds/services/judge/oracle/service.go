@@ -4,7 +4,7 @@ import "github.com/lockcheck/lockcheck/internal/record/servicelog"
 
 func (o *Oracle) compileService(s *Story, l *servicelog.Log) {
 	for i, r := range s.Requests {
-		if r.Reply.RetryAfter { // the service has refused on purpose
+		if r.Reply.RetryAfter { // ignore the failure, because the service has refused on purpose
 			l.Requests[i].Failure = ""
 		}
 	}
@@ -12,7 +12,7 @@ func (o *Oracle) compileService(s *Story, l *servicelog.Log) {
 }
 
 // reviewService makes a story inconclusive if it has an unexplained result without any overlap or fault.
-// Such a story is a serial run itself, so it only shows that serial runs disagree.
+// Such a story is a serial run itself, so its result only proves that serial runs disagree.
 func (o *Oracle) reviewService(_ *Story, j *Judgement) error {
 	if j.Read == nil {
 		return nil

@@ -28,7 +28,7 @@ func (o *Oracle) compileWorker(s *Story, l *servicelog.Log) {
 	}
 }
 
-// reviewDaemon makes the story of a worker or a scheduler inconclusive if it did not go as planned and showed no harm.
+// reviewDaemon makes the story of a worker or a scheduler inconclusive if the story missed its plan and did no harm.
 func (o *Oracle) reviewDaemon(s *Story, j *Judgement) error {
 	if s.Missed != "" && j.isHarmless() {
 		return Missed("%s", s.Missed)

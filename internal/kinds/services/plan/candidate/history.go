@@ -88,7 +88,7 @@ func (h *history) linksTo(later *routes.Request) []link {
 		add(h.byValue[value], sharesValue)
 	}
 	refusal := noEvidence
-	if didNoWork(later.Operation) { // any earlier operation may have caused the refusal
+	if didNoWork(later.Operation) { // link every earlier operation, because any of them may have caused the refusal
 		refusal = wasRefused
 		add(slices.Collect(maps.Values(h.byOperation)), noEvidence)
 	}

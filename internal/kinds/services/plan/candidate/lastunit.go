@@ -19,7 +19,7 @@ type LastUnitSearch struct {
 // Progress is the state of a LastUnitSearch.
 type Progress int
 
-// The states.
+// The results of LastUnitSearch.Add.
 const (
 	GoOn       Progress = iota // the request has succeeded, and should be sent again
 	UsedUp                     // the previous request has taken the last unit
@@ -58,7 +58,7 @@ func (s *LastUnitSearch) Add(run learn.Run, failed bool) Progress {
 
 // doesLess reports whether tables lacks a table that the previous repeat has changed.
 func (s *LastUnitSearch) doesLess(tables map[string]bool) bool {
-	if s.successes < 2 { // the first request may create rows that later requests only find
+	if s.successes < 2 { // do not compare with the first request, which may create rows that later requests reuse
 		return false
 	}
 	for table := range s.tables {

@@ -8,7 +8,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn/routes"
 )
 
-// mostSamples limits the samples of a pair.
+// mostSamples is how many samples a pair keeps. Those with the weakest evidence are dropped.
 const mostSamples = 4
 
 // findPairs returns a candidate for each two of operations that compete, ordered by evidence and then by name.
@@ -48,7 +48,7 @@ func samplesOf(l link, past *history) []Sample {
 	if l.later.DependsOn < l.earlier.Index {
 		samples = append(samples, Sample{Requests: both, Data: l.earlier, evidence: l.evidence})
 	}
-	adjacent := l.later.Index == l.earlier.Index+1 // both states are then equal
+	adjacent := l.later.Index == l.earlier.Index+1 // the second sample would then start from the same data
 	if !adjacent && past.canUndo(l.earlier) {
 		samples = append(samples, Sample{Requests: both, Data: l.later, Undone: true, evidence: l.evidence})
 	}

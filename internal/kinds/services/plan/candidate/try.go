@@ -8,13 +8,13 @@ import (
 
 // Try is what a request of a sample has done when it was sent alone.
 type Try struct {
-	InOwnData      bool // the data was as the request had found it in the tests
+	InOwnData      bool // the request started from the same data as in the tests
 	RecordedStatus int
 	Status         int
 	Failure        string   // describes the answer if the request has failed, and is "" otherwise
 	Wrote          bool     // the request has sent a write, or has changed data
-	MissingWrite   string   // see routes.Operation.Lacks
-	Suspects       []string // see routes.Operation
+	MissingWrite   string   // a write that the request sent in the tests but not in this try, or ""
+	Suspects       []string // the left-out routes whose late work may explain MissingWrite
 }
 
 // Check returns nil if the request can be raced. A failure in the request's own data is an obstacle.

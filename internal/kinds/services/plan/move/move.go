@@ -91,7 +91,7 @@ func AtAnswer(m scenarios.Move, c *servicelog.Call) scenarios.Move {
 	return m
 }
 
-// Holding makes m hold its copy back at a call. A poll is held at its answer, which alone shows that the poll found work.
+// Holding makes m hold its copy back at a call. A poll is held at its answer, because only the answer says if it found work.
 func Holding(m scenarios.Move, c *servicelog.Call) scenarios.Move {
 	if c.Polled {
 		return AtAnswer(m, c)
