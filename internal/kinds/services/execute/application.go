@@ -12,7 +12,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/services/record/recorder"
 )
 
-// Application is what the tests of an application have shown.
+// Application holds the recording of an application's tests, and the routes and race candidates found in it.
 type Application struct {
 	Recording  recorder.Recording
 	Catalog    *routes.Catalog
@@ -28,7 +28,8 @@ func (app *Application) FindCandidates(c *program.Config, replay func(*routes.Re
 	app.Candidates = candidate.Find(app.Catalog, chosen)
 }
 
-// FilterReplay returns replay with changes, split into those that m compares and the others. app.Notes gets the reasons.
+// FilterReplay puts the changes that m compares into replay.Changes, and the others into replay.Filtered.
+// It adds the reasons for ignoring those others to app.Notes.
 func (app *Application) FilterReplay(m *learn.Model, replay routes.Replay, changes normalize.Changes) routes.Replay {
 	replay.Changes = nil
 	replay.Filtered = nil

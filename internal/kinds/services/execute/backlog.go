@@ -35,7 +35,7 @@ func (k *backlog) hasParkedWork() bool {
 	return slices.ContainsFunc(k.env.copies.Names(), func(name string) bool { return k.env.traffic.Parked(name, true) })
 }
 
-// callsSince includes the background calls.
+// callsSince returns the calls sent since the given time, including the background calls.
 func (k *backlog) callsSince(since int64) servicelog.Calls {
 	return sentSince(k.env.traffic.Calls(true), since)
 }
@@ -89,8 +89,8 @@ const (
 
 // awaitState waits until the admitted work pauses, and then applies the rule for the end of queued work:
 // no copy is in the middle of an item, no item is parked, and a poll has followed each write to a queue.
-// For example, RPUSH followed by an LPOP that finds the item is no end, but a further LPOP that finds nothing is.
-// o.enough can spare the wait for that last poll.
+// For example, the work after an RPUSH ends with the LPOP that finds nothing, not with the LPOP that finds the item.
+// If o.enough returns true, the work counts as ended without that last poll.
 func (k *backlog) awaitState(ctx context.Context, o drainOptions) (workState, error) {
 	e := k.env
 	if o.settle == nil {
@@ -177,7 +177,7 @@ func (k *backlog) dropEnded() (err error) {
 	return err
 }
 
-// finishStarted lets the work end that has already begun, and parks all further work.
+// finishStarted waits for the work that has already begun, and parks all further work.
 func (k *backlog) finishStarted(ctx context.Context) error {
 	e := k.env
 	if err := k.dropEnded(); err != nil {

@@ -85,7 +85,7 @@ func (c *client) start(ctx context.Context, i int, r request.Request, to string)
 	x.Copy = to
 	x.Sent = e.traffic.Now()
 	c.launcher.used[to] = true
-	if e.data.IsTracked() { // until then, queued work belongs to the initial data
+	if e.data.IsTracked() { // park nothing before tracking begins, because that work belongs to the initial data
 		e.traffic.Park()
 	}
 	answered := e.traffic.Asked(to)
@@ -139,7 +139,7 @@ func (c *client) awaitLateWork(ctx context.Context, attempts ...*attempt) {
 	})
 }
 
-// sendFirst sends a request that a copy has not had before. It repeats the request while the copy answers with 503,
+// sendFirst sends a request to a copy for the first time. It repeats the request while the copy answers with 503,
 // and checks that a shell command reaches the copy.
 func (c *client) sendFirst(ctx context.Context, i int, r request.Request, to string) (*attempt, error) {
 	const patience = 5 * time.Second
@@ -161,7 +161,7 @@ func (c *client) checkDestination(ctx context.Context, x *attempt) error {
 	if x.result.Stray != "" {
 		return fmt.Errorf("the request %s was stopped: %w", x.sent.Title(), program.FixedAddress(x.result.Stray))
 	}
-	if !x.succeeded() { // the caller reports that
+	if !x.succeeded() { // skip the check, because the caller reports the failed request
 		return nil
 	}
 	reached, err := e.watch.Poll(ctx, min(patience, e.config.Timeout), func() (bool, error) {

@@ -55,7 +55,7 @@ func (d *daemon) requireRunning() error {
 // profile returns what one copy does for an item or a tick.
 func (d *daemon) profile() learn.Profile { return d.env.model.Requests[0] }
 
-// ensureRunning starts a copy unless it runs. The calls of the start become background.
+// ensureRunning starts a copy unless it is running. Start-up calls that are not in the profile are marked as background.
 func (d *daemon) ensureRunning(ctx context.Context, name string) error {
 	e := d.env
 	if e.copies.Runs(name) {
@@ -127,7 +127,7 @@ func (d *daemon) addWork(s *story, name string) {
 	s.attempts = append(s.attempts, x)
 }
 
-// patience returns how long a story waits for a takeover that need not come.
+// patience returns how long a story waits for a takeover that may never happen.
 // It allows two leases, because many queues look for expired items only once per lease.
 func (d *daemon) patience(p Pace) time.Duration {
 	e := d.env
@@ -138,10 +138,11 @@ func (d *daemon) patience(p Pace) time.Duration {
 // stuckLimit returns how long a story waits before it reports that the work has stopped.
 func (d *daemon) stuckLimit(p Pace) time.Duration { return max(d.env.config.Timeout, 2*d.patience(p)) }
 
-// turnLimit returns how long B gets to begin its work while A is held back. Without a fault, that is usual.
+// turnLimit returns how long B gets to begin its work while A is held back.
+// It returns the argument usual, except after a cut, a freeze or an outage.
 func (d *daemon) turnLimit(s *story, usual time.Duration) time.Duration {
 	switch {
-	case s.outlastsLease() && d.env.model.Lease == 0 && s.pace.Takeover == 0: // a replay has no earlier story that shows the lease
+	case s.outlastsLease() && d.env.model.Lease == 0 && s.pace.Takeover == 0: // a replay has measured no takeover
 		return d.stuckLimit(s.pace)
 	case s.outlastsLease(), s.faults.outage != nil:
 		return d.patience(s.pace) + d.env.facts.Start
@@ -262,7 +263,7 @@ func (d *daemon) close(ctx context.Context, s *story) (err error) {
 	return err
 }
 
-// abort gives up the servers, because an unfinished item or tick may be anywhere.
+// abort ends the story and marks the servers as tainted, because an unfinished item or tick may have left data anywhere.
 func (d *daemon) abort(ctx context.Context, s *story) error {
 	d.env.tainted = true
 	return s.abort(ctx)

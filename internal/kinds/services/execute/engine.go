@@ -103,7 +103,7 @@ func (n *engine) begin(ctx context.Context, round string, s *story) error {
 	if err := n.modeller.beforeStory(ctx, round, s.moves); err != nil {
 		return err
 	}
-	for i, m := range s.moves { // the traffic's commands are masked, and those of a stored story may not be
+	for i, m := range s.moves { // mask a stored story's commands, so that they match the traffic's masked commands
 		s.moves[i].At.Command = n.env.secrets.Hide(m.At.Command)
 	}
 	if err := n.driver.begin(ctx, s); err != nil {
@@ -153,7 +153,8 @@ func (n *engine) judge(ctx context.Context, events *history.Recorder, moves []sc
 	return n.modeller.afterVerdict(ctx, s, cmp.Or(failure, doubt))
 }
 
-// settleFailure notes whether failure has cost the model. It returns the interrupt if there was one, and otherwise failure.
+// settleFailure sets modelLost and returns failure if the serial runs have failed.
+// Otherwise it returns the cause of an interrupt, or failure if there was no interrupt.
 func (n *engine) settleFailure(ctx context.Context, failure error) error {
 	if isError[noModelError](failure) {
 		n.modelLost = true

@@ -186,7 +186,7 @@ func (e *env) changes(ctx context.Context) (normalize.Changes, error) {
 	return state.Changes, err
 }
 
-// lease returns the longest lease that the data shows now.
+// lease returns the longest lease in the current data.
 func (e *env) lease(ctx context.Context) (normalize.Lease, error) {
 	state, err := e.data.State(ctx)
 	return e.model.Filter.Lease(state), err

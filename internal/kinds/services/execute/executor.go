@@ -31,7 +31,7 @@ type Setting struct {
 	Tell func(line string)
 	// Images are those of the compose file in Config. If it is nil, the executor builds them when it needs them.
 	Images *stack.Images
-	// Tried is called, perhaps repeatedly, once the program has shown which files it writes. It may be nil.
+	// Tried is called, perhaps repeatedly, once the program has run long enough to check which files it writes. It may be nil.
 	Tried func()
 	// Inquiry is the explanation of a finding that is being replayed, or nil. It goes into each history.
 	Inquiry *servicelog.Inquiry
@@ -80,13 +80,13 @@ type Result struct {
 func (r Result) Missed() bool { return errors.Is(r.Failure, oracle.ErrMissed) }
 
 // Executor plays the stories of one test, one at a time. On a kept stage, the caller must close it before the stage.
-// The methods that tell of the last story may be called only after Play.
+// Result, CanPlay and Logs describe the last story, so call them only after Play.
 type Executor struct {
 	Setting
 	Pace
 
 	live   *live   // nil before the first story
-	engine *engine // likewise
+	engine *engine // nil before the first story
 	result Result
 }
 

@@ -68,7 +68,7 @@ func (f *faults) delay(ctx context.Context) error {
 	return nil
 }
 
-// isolate keeps A from the servers, with a cut or a freeze.
+// isolate holds back all of A's calls. For a freeze, it also suspends A's processes.
 func (f *faults) isolate(ctx context.Context, fault string) (err error) {
 	f.env.traffic.Hold(a, holdEveryCall)
 	f.story.note(a, fault)

@@ -12,7 +12,7 @@ import (
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
-// injectIntoAPI lets the outside API fail the call at which A is held back.
+// injectIntoAPI makes the outside API fail the call at which A is held back.
 func (f *faults) injectIntoAPI(ctx context.Context, m scenarios.Move) error {
 	held := f.env.traffic.Held(a)
 	if len(held) == 0 || held[0].Server != servicelog.API {

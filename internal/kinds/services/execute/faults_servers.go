@@ -10,7 +10,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
-// planOutage looks for a restart or a failover among the story's moves.
+// planOutage sets f.outage and marks the servers as tainted if the story has a restart or a failover.
 func (f *faults) planOutage() {
 	for _, fault := range []string{move.Restart, move.Failover} {
 		if f.story.hasMove(fault) {
@@ -36,8 +36,8 @@ func (f *faults) prepareOutage(ctx context.Context) error {
 	return err
 }
 
-// beginOutage lets the servers fail, and waits until they work again. A loses its held calls to those servers.
-// Its other calls wait until A is resumed.
+// beginOutage restarts the servers or fails them over, and waits until they work again. A loses its held calls to them.
+// A's other calls wait until A is resumed.
 func (f *faults) beginOutage(ctx context.Context) error {
 	e := f.env
 	e.traffic.Hold(a, holdEveryCall)

@@ -153,7 +153,7 @@ func isDataComplete(ctx context.Context, s *story) (_ bool, err error) {
 }
 
 // findPooledLock makes the story stuck if the pool's idle sessions have more locks than usual. A later request would not
-// show such a lock reliably, because the request may get the very session that has the lock.
+// detect such a lock reliably, because the request may get the very session that holds the lock.
 func findPooledLock(ctx context.Context, s *story, usual int) error {
 	e := s.env
 	if !e.config.Pooled() || s.isStuck() || len(e.calls().With(servicelog.Locks)) == 0 {

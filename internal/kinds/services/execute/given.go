@@ -32,7 +32,7 @@ func (g *givenRequests) relearn(ctx context.Context, recurred bool) error {
 	return withoutModel(g.env.completeModel(ctx))
 }
 
-// adapt has the copies restarted between all further runs if serial runs have disagreed, because the copies may keep state in memory.
+// adapt makes each later restore restart the copies if serial runs have disagreed, because the copies may keep state in memory.
 // The story then counts as missed, and is played again.
 func (g *givenRequests) adapt(ctx context.Context, failure, recheck error) error {
 	difference := g.memoryDifference(cmp.Or(recheck, failure))
@@ -98,7 +98,7 @@ func (g *givenRequests) makeRuns(ctx context.Context) error {
 	return g.experiments.eachRequest(ctx, g.tryApart)
 }
 
-// learnIdle watches the idle copies only if there is a sign of timers. Otherwise the first try shows whether that is needed.
+// learnIdle watches the idle copies only if there is a sign of timers. Otherwise tryFirst decides whether to watch them.
 func (g *givenRequests) learnIdle(ctx context.Context) error {
 	e := g.env
 	g.watchedIdle = true
@@ -135,7 +135,7 @@ func (g *givenRequests) runPairs(ctx context.Context) error {
 	return g.experiments.learnFromRuns(ctx, runs, g.tools.serial.alone)
 }
 
-// tryApart sends request i to A and then to B. That shows whether two copies behave like one.
+// tryApart sends request i to A and then to B, so that the model can check whether two copies behave like one.
 func (g *givenRequests) tryApart(ctx context.Context, i int) error {
 	e := g.env
 	if err := g.tools.restorer.restore(ctx); err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 )
 
-// This file finds out what a given request does, perhaps seconds after its answer, and what the timers do instead.
+// This file separates the work of a given request, which may come seconds after its answer, from the work of timers.
 
 // firstTry is a request alone, with all that has followed it.
 type firstTry struct {
@@ -92,8 +92,8 @@ func (g *givenRequests) tryAfterIdle(ctx context.Context, i int, quiet time.Dura
 func (g *givenRequests) separateTimers(ctx context.Context, earlier firstTry) (firstTry, error) {
 	g.watchedIdle = true
 	try, err := g.tryAfterIdle(ctx, earlier.attempt.Index, second, second, 2*second)
-	// The model needs the data of the very first request, to notice copies that remember requests.
-	// But if that data lacks a timer's work, the values that the timer changes would seem random.
+	// Keep the data of the very first request, which the model needs to detect copies that remember requests.
+	// Discard that data if it lacks a timer's work, because the values that the timer changes would seem random.
 	if g.env.model.Timers.Unpolled(earlier.run) == nil {
 		try.run.State = earlier.run.State
 	}
@@ -101,7 +101,7 @@ func (g *givenRequests) separateTimers(ctx context.Context, earlier firstTry) (f
 }
 
 // confirmLateWork finds out whether calls that came seconds after an answer belong to the request, or to a rare timer.
-// It returns a try with that late work if the work follows the next request too. Otherwise it returns early.
+// It returns a try with that late work if the work follows the next request too. Otherwise it returns the argument early.
 func (g *givenRequests) confirmLateWork(ctx context.Context, early firstTry) (firstTry, error) {
 	e := g.env
 	linger := e.config.Lingering()

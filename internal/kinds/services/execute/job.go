@@ -36,7 +36,7 @@ func wipeAndSetUp(ctx context.Context, e *env, _ func(contents.Change) bool) err
 
 func (j *job) begin(ctx context.Context, _ *story) error { return j.tools.restorer.restore(ctx) }
 
-// move skips a retry that would show nothing new. Only a refused run that has released a lock is worth a retry.
+// move skips a retry unless the last run has released a lock and the story has room for another run.
 func (j *job) move(_ context.Context, s *story, m scenarios.Move) (made bool, err error) {
 	if m.Name != move.Retry {
 		return false, nil
@@ -50,7 +50,8 @@ func hasRoomForExtraRun(s *story) bool { return len(s.attempts)+2 <= learn.MostR
 
 func (*job) abort(ctx context.Context, s *story) error { return s.abort(ctx) }
 
-// end lets a later run finish what is left. That run may overwrite damage, so the data of successful runs is judged before it too.
+// end runs the job again to finish any remaining work. That later run may overwrite damage,
+// so end checks the data first if all runs have succeeded without an interruption.
 func (j *job) end(ctx context.Context, s *story) (err error) {
 	if err := finishRequests(ctx, s); err != nil {
 		return err
@@ -174,7 +175,8 @@ func (j *job) runAlone(ctx context.Context, s *story, damaged bool) (*attempt, e
 	}
 }
 
-// noteTakeover notes the end of B's first success after a fault. If a lease was ended early, that time would mean nothing.
+// noteTakeover records when B's first successful run after a fault ended.
+// It skips jobs whose leases lockcheck ends early, because their takeover time would mean nothing.
 func (j *job) noteTakeover(s *story) {
 	endsEarly := func(step learn.Step) bool { return step.Holds.Left > 0 && !step.Holds.InRow }
 	if !s.observed.Interrupted || slices.ContainsFunc(s.profile().Steps, endsEarly) {

@@ -75,7 +75,7 @@ func (j *job) runInTurn(ctx context.Context) error {
 	return j.env.learn(ctx, learn.RunsInTurn{Many: many, Two: two})
 }
 
-// advanceNumbers runs the job with its sequences and counters at other values. That shows which numbers are generated.
+// advanceNumbers runs the job with its sequences and counters advanced, so that the model learns which numbers are generated.
 func (j *job) advanceNumbers(ctx context.Context) error {
 	m := j.env.model
 	run, err := j.runAdvanced(ctx)

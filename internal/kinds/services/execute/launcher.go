@@ -14,7 +14,7 @@ import (
 // launcher starts copies, and keeps the traffic in step with them.
 type launcher struct {
 	env        *env
-	used       map[string]bool // the copies that have had a request since their start
+	used       map[string]bool // the copies that have been sent a request since their start
 	lastStart  time.Time
 	startCalls servicelog.Calls // what the copies have sent while they started
 }

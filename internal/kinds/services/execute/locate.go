@@ -56,7 +56,7 @@ func (n *engine) traceOf(ctx context.Context, c Blamed) string {
 	if _, known := n.traces[key]; !known {
 		output, err := n.failCall(ctx, c)
 		n.traces[key] = output
-		// The finding stands without its line, so an error only costs the servers.
+		// Do not report the error, because the finding is valid without its source line. Only mark the servers as tainted.
 		n.env.tainted = err != nil && !errors.Is(err, oracle.ErrMissed)
 	}
 	return n.traces[key]
@@ -78,7 +78,7 @@ func (n *engine) recoverFromFailedCalls(ctx context.Context, calls []Blamed) {
 	}
 }
 
-// failCall lets the server reject a call of a lone request, and returns what the program says about that.
+// failCall makes the server reject a call of a lone request, and returns the program's error output.
 func (n *engine) failCall(ctx context.Context, c Blamed) (string, error) {
 	e := n.env
 	s := newStory(e, n.tools, Pace{}, nil)
@@ -135,7 +135,7 @@ func awaitStackTrace(ctx context.Context, s *story, name string, output func() s
 	if protocol.Rejection.MatchString(text) {
 		return text
 	}
-	// A development server shows the trace in its answer.
+	// Check the answer too, because a development server puts the stack trace there.
 	if len(s.attempts) > 0 && s.last().hasEnded() && protocol.Rejection.MatchString(s.last().Reply.Body) {
 		return s.last().Reply.Body
 	}

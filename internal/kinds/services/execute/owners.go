@@ -22,7 +22,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 )
 
-// owners leads to everything outside lockcheck. Each interface is one role of an owner, whose package documents the methods.
+// owners gives access to everything outside lockcheck. Each interface is one role of an owner, whose package documents it.
 type owners struct {
 	// Package processes.
 	copies    copies

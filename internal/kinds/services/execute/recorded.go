@@ -43,7 +43,7 @@ func (r *recordedRequests) relearn(context.Context, bool) error {
 	return nil
 }
 
-// adapt makes a failed recheck the obstacle of the round.
+// adapt prefers the error of the recheck to the story's failure, so that this error becomes the round's obstacle.
 func (*recordedRequests) adapt(_ context.Context, failure, recheck error) error {
 	return cmp.Or(recheck, failure)
 }

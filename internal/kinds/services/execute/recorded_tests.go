@@ -157,7 +157,7 @@ func (s recordedService) awaitQueuedWork(ctx context.Context) {
 	}
 }
 
-// survey sends the recorded requests again, to see which writes are really theirs.
+// survey sends the recorded requests again, to find out which writes each request really causes.
 func (r *recordedRequests) survey(ctx context.Context) {
 	e := r.env
 	awaitEarlierWork := sync.OnceFunc(func() { e.watch.Settle(ctx, e.config.Lingering()) })
@@ -165,13 +165,13 @@ func (r *recordedRequests) survey(ctx context.Context) {
 		if silence > 0 { // the replays without a silence have not waited for their late work
 			awaitEarlierWork()
 		}
-		replay, _ := r.replay(ctx, recorded, silence) // the request's own round meets the same failure, and reports it
+		replay, _ := r.replay(ctx, recorded, silence) // ignore the error; the request's own round reports it
 		e.report(Replayed{Index: recorded.Index, Replay: replay})
 		return replay
 	})
 }
 
-// replay sends a recorded request again, in its own data.
+// replay restores the data from before a recorded request, and sends that request again.
 func (r *recordedRequests) replay(ctx context.Context, recorded *routes.Request, silence time.Duration) (routes.Replay, error) {
 	e := r.env
 	if err := r.enter(ctx, fixture{requests: []*routes.Request{recorded}, data: r.points[recorded.Index]}); err != nil {

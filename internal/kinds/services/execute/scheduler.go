@@ -147,7 +147,7 @@ func (d *scheduler) awaitLastTick(ctx context.Context, s *story) (ticks bool, er
 		return false, err
 	}
 	span := e.model.Lease * 5 / 4    // an interrupted tick may run again when its lease ends
-	if s.hasMove(move.EndSessions) { // two leaders show only over several ticks
+	if s.hasMove(move.EndSessions) { // detecting two leaders takes several ticks
 		span = max(span, 3*e.model.Period)
 	}
 	for {

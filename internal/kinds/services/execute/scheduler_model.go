@@ -20,7 +20,7 @@ func (d *scheduler) makeModel(ctx context.Context) error {
 	return d.learnCalls(ctx)
 }
 
-// learnPeriod shows the model the data again and again, until the model knows the period and the effects of a tick.
+// learnPeriod passes snapshots of the data to the model, until the model knows the period and the effects of a tick.
 func (d *scheduler) learnPeriod(ctx context.Context) error {
 	e := d.env
 	e.traffic.Begin()
@@ -57,7 +57,7 @@ func (d *scheduler) glimpse(ctx context.Context) error {
 	return d.env.learn(ctx, learn.Glimpse{State: state})
 }
 
-// learnCalls shows the model the calls of one tick. It waits for two ticks, because the first may already have begun.
+// learnCalls passes the calls of one tick to the model. It waits for two ticks, because the first may already have begun.
 func (d *scheduler) learnCalls(ctx context.Context) error {
 	e := d.env
 	for range 2 {

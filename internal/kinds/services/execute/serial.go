@@ -38,13 +38,13 @@ func (r *serialRunner) run(ctx context.Context, sequences ...sequence) (all []le
 	return all, nil
 }
 
-// send makes a sequence on the data as it is, and returns the state after each request.
+// send sends the requests of s without restoring the data, and returns the state after each request.
 func (r *serialRunner) send(ctx context.Context, s sequence) (runs []learn.Run, _ error) {
 	e := r.env
 	var attempts []*attempt
 	to := s.first
 	for _, i := range s.order {
-		// An unreleased lock would refuse this request, and the model would take that refusal for correct.
+		// End the leases first. An unreleased lock would refuse this request, and the model would learn that as correct.
 		if err := e.endLeases(ctx); err != nil {
 			return nil, err
 		}
@@ -76,7 +76,7 @@ func (r *serialRunner) copyAfter(name string) string {
 	return a
 }
 
-// sendOne sends request i on the data as it is.
+// sendOne sends request i without restoring the data.
 func (r *serialRunner) sendOne(ctx context.Context, i int, to string) (learn.Run, error) {
 	runs, err := r.send(ctx, sequence{first: to, order: []int{i}})
 	if err != nil {

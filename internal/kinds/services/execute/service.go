@@ -91,7 +91,8 @@ func (d *service) abort(ctx context.Context, s *story) error {
 	return err
 }
 
-// dropLocks kills both copies, so that the next story does not meet their locks. A pooler would keep those locks.
+// dropLocks kills both copies, so that their locks cannot block the next story.
+// A pooler would keep those locks, so with a pooler dropLocks also marks the servers as tainted.
 func (d *service) dropLocks() error {
 	d.env.tainted = d.env.tainted || d.env.config.Pooled()
 	return d.env.copies.Stop(a, b)
@@ -155,7 +156,7 @@ func noteFailures(ctx context.Context, s *story) error {
 			continue
 		}
 		e.awaitIdle(ctx, x.Copy, second) // the copy may log its error after it has answered
-		// A crashing copy closes its port a while before its process exits.
+		// Wait until the copy has exited or accepts connections, because a crashing copy closes its port before it exits.
 		e.watch.Await(ctx, longestDelay, func() bool { return !e.copies.Runs(x.Copy) || e.network.Listens(x.Copy) })
 		x.Failure = e.describe(x)
 	}
@@ -180,7 +181,7 @@ func requireReconnect(s *story, released int64) error {
 	return nil
 }
 
-// checkLiveness tries whether a later request gets through. Where that is expensive, it is skipped if nothing can be left behind.
+// checkLiveness checks that a later request gets through. It skips an expensive check if the story cannot have left a lock.
 func (d *service) checkLiveness(ctx context.Context, s *story) error {
 	e := d.env
 	if !s.observed.Judged { // a request of the story itself has hung

@@ -30,7 +30,7 @@ func newExperiments(e *env, t *tools) *experiments {
 	}
 }
 
-// eachRequest makes all steps with the first request, then with the second, and so on.
+// eachRequest runs all steps for the first request, then for the second, and so on.
 func (x *experiments) eachRequest(ctx context.Context, steps ...func(ctx context.Context, i int) error) error {
 	for i := range x.env.model.Requests {
 		for _, step := range steps {
@@ -107,7 +107,7 @@ func (x *experiments) restartIfDrifting(ctx context.Context, i int) error {
 	return serial.warm(ctx, a)
 }
 
-// shiftCounters repeats request i with each of its counters at another value. That shows which counters only hand out ids.
+// shiftCounters repeats request i with each of its counters at another value, to find the counters that only hand out ids.
 func (x *experiments) shiftCounters(ctx context.Context, i int) error {
 	const most = 4 // a batch may raise thousands of counters
 	m := x.env.model
@@ -170,7 +170,7 @@ func (x *experiments) runDeferred(ctx context.Context) error {
 				return err
 			}
 		}
-		// With two requests, this repeats the run above, which shows the generated values.
+		// With two requests, repeat the run above, so that the model can identify the generated values.
 		if m.Deferrals.Matters(order) {
 			if err := x.deferWork(ctx, order, len(order)); err != nil {
 				return err
@@ -219,7 +219,7 @@ func (x *experiments) deferWork(ctx context.Context, order []int, n int) (err er
 	return e.learn(ctx, o)
 }
 
-// findProcessLock tries whether a request that takes no lock in a server has a mutex in its process.
+// findProcessLock checks whether a request that takes no lock in a server uses a mutex in its process.
 func (x *experiments) findProcessLock(ctx context.Context) error {
 	calls := x.env.model.Requests[0].Calls()
 	write := calls.With(servicelog.Writes).First()

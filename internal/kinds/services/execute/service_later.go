@@ -134,7 +134,8 @@ func sendLater(ctx context.Context, s *story, to string) (try laterTry, err erro
 	return try, err
 }
 
-// requireKnownLease returns an error if a lock became free only after a wait. It has a lease then, and no story has outlasted it.
+// requireKnownLease returns an error if a lock became free only after a long wait, and --ttl is not set.
+// Such a lock has an unknown lease, which no story has outlasted.
 func requireKnownLease(s *story, waited time.Duration) error {
 	usual := second + 10*s.profile().Took + fewestTries*s.env.model.Late.Quiet
 	if s.env.config.TTL != 0 || waited <= usual {

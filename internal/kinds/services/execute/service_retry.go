@@ -29,7 +29,7 @@ type retrier struct {
 }
 
 // retryInterrupted sends the interrupted request to B, on the data as it is. It goes on until the outcome is right,
-// or until the program has had its lease to recover. The story is stuck if every retry fails.
+// or until the time for recovery, which includes the lease, has passed. The story is stuck if every retry fails.
 func retryInterrupted(ctx context.Context, s *story) error {
 	r := &retrier{env: s.env, story: s, leftover: s.env.oracle.Leftover(&s.observed), latest: s.first(), began: time.Now()}
 	if last := s.last(); s.isRetry(last.Index, last.Sent) { // the moves have sent the first retry
@@ -60,7 +60,7 @@ func retryInterrupted(ctx context.Context, s *story) error {
 
 func (r *retrier) endsLikeSerialRun() bool {
 	s := r.story
-	// No serial run repeats a generated idempotency key, so none shows how a service refuses a duplicate.
+	// Allow the service to refuse a duplicate. The model lacks that refusal, as no serial run repeats a generated idempotency key.
 	mayBeDuplicate := r.latest.Outcome == servicelog.Refused && r.latest.sent.HasOwnValues()
 	switch {
 	case r.latest.succeeded():
@@ -129,7 +129,7 @@ func (r *retrier) giveUp(ctx context.Context, waited time.Duration) error {
 
 func (r *retrier) isLockedOut() bool {
 	s := r.story
-	mayLackPrimary := s.faults.outage != nil && r.latest.Outcome == servicelog.Unknown // a client library may not find the new one
+	mayLackPrimary := s.faults.outage != nil && r.latest.Outcome == servicelog.Unknown // a client may miss the new primary
 	if r.latest.succeeded() || mayLackPrimary {
 		return false
 	}

@@ -97,7 +97,7 @@ func (s *story) noteTakeover(at int64, name string) {
 	}
 }
 
-// noteCrash records a copy that has ended with an error in a story without a fault, and reports whether it has.
+// noteCrash records a crash if the copy has exited with an error in a story without a fault.
 func (s *story) noteCrash(ctx context.Context, name string) (crashed bool, err error) {
 	e := s.env
 	p := e.inspector.Process(name)

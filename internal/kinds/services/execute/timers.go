@@ -13,8 +13,8 @@ import (
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 )
 
-// timerWatch tells the timers of a service from the work of its requests. It first watches the idle copies for a few
-// seconds. A slower timer shows later, by a call that no request has caused, and the model is then made again.
+// timerWatch separates a service's timers from the work of its requests. It first watches the idle copies for a few
+// seconds. It detects a slower timer later, by a call that no request has caused. The model is then made again.
 type timerWatch struct {
 	env   *env
 	tools *tools
@@ -39,7 +39,7 @@ func (t *timerWatch) watchAtFirst(ctx context.Context) error {
 }
 
 // watchIdle watches the idle copies for one span after another, and stops early if they do nothing.
-// Only the last span that was watched counts, because the first may show the end of a start.
+// Only the last span that was watched counts, because the first may contain start-up calls.
 func (t *timerWatch) watchIdle(ctx context.Context, spans ...time.Duration) error {
 	for _, span := range spans {
 		if err := t.beginIdle(ctx); err != nil {
@@ -150,7 +150,7 @@ func (t *timerWatch) during(ctx context.Context, makeRuns func(context.Context) 
 	return failure
 }
 
-// needsLook reports whether lookAtSuspect should be called.
+// needsLook reports whether a call is suspected to come from a timer, and lookAtSuspect can still check that call.
 func (t *timerWatch) needsLook(ctx context.Context) bool {
 	return t.hasSuspect() && !t.env.tainted && ctx.Err() == nil
 }

@@ -14,7 +14,8 @@ import (
 // mostTraced limits how often a trace of a job or a worker stops at the same command. A batch may send it thousands of times.
 const mostTraced = 50
 
-// trace single-steps request i, which shows the model its locks and leases. On a busy machine, a short lease may need several tries.
+// trace single-steps request i, so that the model learns the request's locks and leases.
+// It retries a failed request, because a short lease may expire during the trace on a busy machine.
 func (r *serialRunner) trace(ctx context.Context, i int) error {
 	const tries = 3
 	e := r.env
@@ -40,7 +41,7 @@ type tracer struct {
 	env           *env
 	backlog       *backlog
 	copies        []string // the copies that are held back
-	extendsLeases bool     // each lease in Redis gets back the time that a call was held
+	extendsLeases bool     // extend each lease in Redis by the time that a call was held
 
 	attempt  *attempt
 	deadline time.Time
@@ -103,7 +104,7 @@ func (t *tracer) stepWhile(ctx context.Context, awaitStop func() bool) error {
 // step reads the data, and lets the held call pass.
 func (t *tracer) step(ctx context.Context) error {
 	e := t.env
-	// The pause changes any duration that the service stores, so the model sees that this value varies.
+	// Pause to change any duration that the service stores, so that the model learns that this value varies.
 	if !sleep.For(ctx, watch.Tick) {
 		return context.Cause(ctx)
 	}

@@ -128,7 +128,7 @@ func (w *worker) turn(ctx context.Context, s *story, place scenarios.Message) er
 	if endsWithPoll { // the limit is only a fallback then, and can be generous
 		limit *= 3
 	}
-	if e.model.Lease > 0 && s.fault() == "" && len(s.attempts) == 1 { // other stories show what happens after the lease
+	if e.model.Lease > 0 && s.fault() == "" && len(s.attempts) == 1 { // end within the lease; other stories test its expiry
 		limit = min(limit, e.model.Lease*2/3)
 	}
 	isNewPoll := func(c *traffic.Call, _ bool) bool { return c.Repeats(claim) && c.Sent > began && c.Answered != 0 }

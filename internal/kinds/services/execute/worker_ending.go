@@ -28,7 +28,7 @@ func (w *worker) end(ctx context.Context, s *story) error {
 	return w.daemon.close(ctx, s)
 }
 
-// readOutcome looks for damage. If a fault has caused none, it tries whether the fault harms the next item.
+// readOutcome looks for damage. If a fault has caused none, readOutcome checks whether the fault harms the next item.
 func (w *worker) readOutcome(ctx context.Context, s *story) (damaged bool, err error) {
 	e := w.env
 	if s.isStuck() {
@@ -69,7 +69,7 @@ func (w *worker) confirmDamage(ctx context.Context, s *story) error {
 	return nil
 }
 
-// queueLater queues a further item, which meets whatever the fault has left. The story is stuck unless that item is finished.
+// queueLater queues a further item on the data that the fault has left. The story is stuck unless that item is finished.
 func (w *worker) queueLater(ctx context.Context, s *story) error {
 	e := w.env
 	before := s.log.Rows

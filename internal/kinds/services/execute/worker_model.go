@@ -135,7 +135,7 @@ func (w *worker) switchCopies(ctx context.Context) error {
 }
 
 // runItem gives A an item. finished is false if --load fails, if A ends, or if A does not take the item.
-// A gets the time limit to take the item, or longer if the queue shows the item.
+// A must take the item within limit, but gets longer if the item is still pending in the queue.
 func (w *worker) runItem(ctx context.Context, limit time.Duration) (_ learn.Run, finished bool, _ error) {
 	e := w.env
 	e.traffic.Begin()
@@ -183,7 +183,7 @@ func (w *worker) awaitSerialItem(ctx context.Context) error {
 			continue
 		}
 		changes, err := e.changes(ctx)
-		// Finished expects all changes of the first item, but some of those may happen only once.
+		// Stop waiting at an empty queue too. Finished expects all changes of the first item, but some may happen only once.
 		isLongGone := queue.Pending(changes) == nil && time.Since(began) > 2*second+5*w.daemon.profile().Took
 		if err != nil || queue.Finished(changes) || isLongGone {
 			return err
@@ -206,7 +206,7 @@ func (w *worker) runOneItem(ctx context.Context) error {
 	return w.env.learn(ctx, learn.OneItem{Run: run})
 }
 
-// runSecondItem tries whether --load can queue another item. A failure only means that no story has two items.
+// runSecondItem checks whether --load can queue another item. A failure only means that no story has two items.
 func (w *worker) runSecondItem(ctx context.Context) error {
 	e := w.env
 	run, finished, err := w.runItem(ctx, 2*max(w.pickup, e.model.Chance)+2*second)

@@ -51,7 +51,7 @@ func (p *containers) tellUnseen() {
 
 func (*containers) writtenDatabases(*instance) []string { return nil }
 
-// mayBeDatabase looks at the service's image and at the protocol of its calls. If both are unknown, the answer is yes.
+// mayBeDatabase decides by the service's image and the protocol of its calls. It returns true if both are unknown.
 func (p *containers) mayBeDatabase(node string, calls servicelog.Calls) bool {
 	source := p.images.Source()
 	for _, service := range slices.Sorted(maps.Keys(source.Services)) {

@@ -226,7 +226,7 @@ func (g *Group) Swap() {
 	g.copies[1].name = learn.Second
 }
 
-// Inject lets a fault hit A until heal is called. heal works even after ctx has ended.
+// Inject applies a fault to A until heal is called. heal works even after ctx has ended.
 func (g *Group) Inject(ctx context.Context, fault string) (heal func() error, err error) {
 	injected, err := g.options.Stage.Inject(ctx, fault, nil, []string{learn.First})
 	return func() error {

@@ -25,7 +25,7 @@ func (g *Group) Runnable(name string) bool { return g.find(name).Runnable() }
 // Scan returns the number of a copy's processes, and lets Runnable look at any new ones.
 func (g *Group) Scan(name string) int { return len(g.find(name).Processes()) }
 
-// ExpectChildren lets Runnable look for new processes of A and B often.
+// ExpectChildren makes Runnable scan often for new child processes of A and B.
 func (g *Group) ExpectChildren() {
 	g.find(learn.First).Forks = true
 	g.find(learn.Second).Forks = true

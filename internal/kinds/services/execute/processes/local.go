@@ -125,7 +125,7 @@ func (l *local) checkProxied(c *instance) (unread []string, err error) {
 			return nil, learn.Inconclusive("copy %s goes around the proxies: it is connected to %s on port %d. "+
 				"Give it only the addresses in the placeholders, such as {url} and {data.url}", c.name, software, port)
 		}
-		if software := unreadPorts[port]; software != "" && !hasPort(c.Values, port) { // lockcheck may draw such a port by chance
+		if software := unreadPorts[port]; software != "" && !hasPort(c.Values, port) { // ignore lockcheck's own random ports
 			unread = append(unread, software)
 		}
 	}

@@ -27,7 +27,7 @@ const longestOutput = 1 << 20
 // progressMeter matches the lines that curl prints unless it gets -s.
 var progressMeter = regexp.MustCompile(`^\r|^ +(?:% Total|Dload) `)
 
-// IsUntrusted reports whether r is a shell command that has not yet shown where it sends its requests.
+// IsUntrusted reports whether r is a shell command whose destination has not been checked yet. --prepare is exempt.
 // Such a command runs behind a gate that stops requests to other hosts.
 func (s *Sender) IsUntrusted(r request.Request) bool {
 	return r.Script != "" && !r.Prepares && !slices.Contains(s.trusted, r.Script)

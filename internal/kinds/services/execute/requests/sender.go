@@ -15,7 +15,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn/routes"
 )
 
-// Copies is where requests go.
+// Copies gives access to the copies that receive the requests. Package processes documents its methods.
 type Copies interface {
 	Address(name string) string
 	Placeholders(name string) program.Values
@@ -133,7 +133,7 @@ func (s *Sender) Send(ctx context.Context, r request.Request, to string, arrived
 	return result
 }
 
-// runJob kills nothing, because the children of a job may go on with its work.
+// runJob runs the job, and waits for its main process. It leaves the children running, because they may continue the work.
 func (s *Sender) runJob(ctx context.Context, name string) (result Result, err error) {
 	job, err := s.copies.Spawn(name)
 	if err != nil {

@@ -46,7 +46,7 @@ func (s *Store) Mark(ctx context.Context) error {
 	return s.Data.Mark(ctx)
 }
 
-// ResetAge starts the time that State reports as the age of the changes.
+// ResetAge restarts the clock from which State computes the age of the changes.
 func (s *Store) ResetAge() { s.runBegan = time.Now() }
 
 // State returns how the data differs from the initial data. It has no changes before Track.

@@ -13,12 +13,12 @@ import (
 // Progress is a set of the reasons why a request makes no progress.
 type Progress int
 
-// The reasons.
+// A Progress may combine several of these bits.
 const (
 	Answered Progress = 1 << iota
 	Held              // the story holds back one of the request's calls
 	Blocked           // a server or the wire shows that the request waits for another
-	Silent            // nothing shows a reason; the request may wait for a mutex or a file lock
+	Silent            // no reason is visible; the request may wait for a mutex or a file lock
 
 	Waiting = Blocked | Silent
 )
@@ -31,7 +31,7 @@ type Request struct {
 	Usual learn.Profile
 	// Ended reports whether the request has its answer.
 	Ended func() bool
-	// Arrived reports whether the copy has received the request. It is nil for a job, whose start shows only by its first call.
+	// Arrived reports whether the copy has received the request. It is nil for a job, which counts as started at its first call.
 	Arrived func() bool
 	// Backoff is how long after Sent a silent client may just be waiting to reconnect.
 	Backoff time.Duration
@@ -112,7 +112,7 @@ func (w *Watcher) isBlocked(ctx context.Context, name string) (bool, error) {
 
 // Works reports whether a worker or a scheduler seems to be in the middle of an item or a tick. calls are the copy's interpreted calls.
 func (w *Watcher) Works(ctx context.Context, name string, calls servicelog.Calls, usual learn.Profile) (bool, error) {
-	// A call that comes much more often than the work needs it is a poll.
+	// Ignore a call that repeats much more often than the work needs, because such a call is a poll.
 	isWork := func(c *servicelog.Call) bool { return c.Number <= 2*len(usual.Steps)+2 && c.Role != servicelog.Waits }
 	last := calls.Where(isWork).ByEffect().Last()
 	if last == nil || !w.Copies.Runs(name) || w.Holds(name) {

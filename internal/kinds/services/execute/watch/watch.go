@@ -79,7 +79,7 @@ func (w *Watcher) newSleepMeter(name string) *sleepMeter {
 
 // measure returns the length of the sleep so far, given the copy's activity now.
 func (m *sleepMeter) measure(a traffic.Activity) time.Duration {
-	passed := min(time.Since(m.checked), 2*Tick) // during a longer gap, lockcheck's proxies may not have run either
+	passed := min(time.Since(m.checked), 2*Tick) // cap the gap, because lockcheck's proxies may have been stalled too
 	isFirst := m.checked.IsZero()
 	m.checked = time.Now()
 	if isFirst || a.Last != m.lastCall || a.Open > 0 {

@@ -70,7 +70,7 @@ type Recorder struct {
 	stopped   bool
 }
 
-// statement is equal for the calls that a plan need not tell apart.
+// statement is the key by which intern merges the calls that a plan need not tell apart.
 type statement struct {
 	companion string
 	command   string
@@ -145,7 +145,7 @@ func (r *Recorder) appendExchange(sent request.Recorded, whole bool) (status *at
 	return status
 }
 
-// pending returns the indexes of the recent requests without an answer. Older ones are streams or long polls.
+// pending returns the indexes of the recent requests without an answer. It ignores older ones, which are streams or long polls.
 func (r *Recorder) pending() (indexes []int) {
 	const recent = 16
 	for i := max(0, len(r.statuses)-recent); i < len(r.statuses); i++ {
