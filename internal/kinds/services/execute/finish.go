@@ -124,7 +124,9 @@ func finishInterrupted(ctx context.Context, s *story) error {
 }
 
 // hangKey returns the key in tools.hopeless for a hang of this story.
-func hangKey(s *story) string { return fmt.Sprint("hang ", s.first().Index, s.observed.Interrupted) }
+func hangKey(s *story) string {
+	return fmt.Sprintln("hang", s.profile().Title, s.first().Index, s.observed.Interrupted) // all rounds use the same indexes
+}
 
 // hangLimit returns how long a request may take before it counts as hung. The limit is short if a fault on the same
 // request has caused a hang before, because a wrong guess then only repeats that finding.

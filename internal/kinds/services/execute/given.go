@@ -26,7 +26,7 @@ func (*givenRequests) useRound(_ context.Context, round string) error { return r
 func (g *givenRequests) relearn(ctx context.Context, recurred bool) error {
 	if recurred {
 		if err := inOrder(ctx, g.forgetModel, g.makeModel); err != nil {
-			return withoutModel(err)
+			return withoutModel(cmp.Or(context.Cause(ctx), err))
 		}
 	}
 	return withoutModel(g.env.completeModel(ctx))

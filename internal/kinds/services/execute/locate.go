@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/kinds/services/explain/callsite"
@@ -71,6 +72,9 @@ func (n *engine) recoverFromFailedCalls(ctx context.Context, calls []Blamed) {
 		return
 	}
 	for _, c := range calls {
+		if !slices.Contains(e.copies.Names(), c.sender()) { // an optional companion may be absent on new servers
+			continue
+		}
 		// A worker may have left its item anywhere, so only new servers are safe.
 		if err := e.copies.Stop(c.sender()); err != nil || e.rules.findsWork {
 			e.tainted = true

@@ -242,7 +242,7 @@ func resumeFirst(ctx context.Context, s *story) error {
 // overlap is how long each write of a burst lasts, so that the writes do overlap. Requests with many calls get less.
 const overlap = 15 * time.Millisecond
 
-// gather sends request i, and holds back its first call until the story finishes.
+// gather adds request i to a burst, and holds back its first call. All held calls are released together after the last move.
 func gather(ctx context.Context, s *story, i int, to string) error {
 	e := s.env
 	if !s.isBurst {

@@ -172,22 +172,24 @@ func (r *recordedRequests) survey(ctx context.Context) {
 }
 
 // replay restores the data from before a recorded request, and sends that request again.
+// After an error, the result has the calls so far but no status, so that the survey does not take the request for a read.
 func (r *recordedRequests) replay(ctx context.Context, recorded *routes.Request, silence time.Duration) (routes.Replay, error) {
 	e := r.env
 	if err := r.enter(ctx, fixture{requests: []*routes.Request{recorded}, data: r.points[recorded.Index]}); err != nil {
 		return routes.Replay{}, err
 	}
 	x, err := r.tools.client.ask(ctx, 0, a)
+	if err == nil {
+		err = r.timers.awaitUnknownWork(ctx, max(3*moment, silence))
+	}
+	replay := routes.Replay{Calls: e.calls(), Answered: x.Answered}
 	if err != nil {
-		return routes.Replay{}, err
+		return replay, err
 	}
-	if err := r.timers.awaitUnknownWork(ctx, max(3*moment, silence)); err != nil {
-		return routes.Replay{}, err
-	}
-	replay := routes.Replay{Status: x.Reply.Code, Calls: e.calls(), Answered: x.Answered}
 	changes, err := e.changes(ctx)
 	if err != nil {
-		return routes.Replay{}, err
+		return replay, err
 	}
+	replay.Status = x.Reply.Code
 	return r.app.FilterReplay(e.model, replay, changes), nil
 }

@@ -160,7 +160,7 @@ func (t *timerWatch) lookAtSuspect(ctx context.Context) (recurred bool, err erro
 	e := t.env
 	suspect := t.suspects[0]
 	t.suspects = nil
-	known := t.idle.Calls
+	known := t.idle
 	hasRecurred := func() bool {
 		return slices.ContainsFunc(e.traffic.Calls(true), func(c *servicelog.Call) bool { return c.Shape == suspect.Shape })
 	}
@@ -170,9 +170,10 @@ func (t *timerWatch) lookAtSuspect(ctx context.Context) (recurred bool, err erro
 	e.watch.Await(ctx, e.model.Timers.SlowestPoll(), hasRecurred)
 	sleep.For(ctx, second) // for the rest of the tick, and for the timer of the other copy
 	if err := t.endIdle(ctx); err != nil {
+		t.idle = known
 		return false, err
 	}
-	t.idle.Calls = slices.Concat(known, t.idle.Calls)
+	t.idle.Calls = slices.Concat(known.Calls, t.idle.Calls)
 	recurred = hasRecurred()
 	if !recurred {
 		t.giveUp(suspect)

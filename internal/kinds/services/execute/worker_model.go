@@ -13,7 +13,8 @@ import (
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 )
 
-// makeModel gives items to one copy at a time. It uses both copies, so that their names in the data count as generated values.
+// makeModel makes serial runs, first on one copy and then on the other. A copy's name in the data then differs between
+// the runs, and counts as a generated value.
 func (w *worker) makeModel(ctx context.Context) error {
 	e := w.env
 	if e.config.ByWork() && !e.readsAllServers() {

@@ -36,7 +36,7 @@ type Finding struct {
 	Story    plan.Story
 	Run      *reports.Run
 	Log      *servicelog.Log
-	Harm     checker.Harm  // the part of the run's harm that is new
+	Harm     checker.Harm  // the part of the run's harm that no earlier finding covers
 	TimeLeft time.Duration // the rest of the budget, or 0 without a budget
 }
 

@@ -41,7 +41,8 @@ func (b *Backlog) learn(run Run) (own servicelog.Calls) {
 	return own
 }
 
-// polledInVain reports whether the loop of poll had already polled after the time since. The item was not due then.
+// polledInVain reports whether the loop that sent poll also sent an earlier poll, more than a cycle after the given time.
+// If so, the queued item was not yet due at that earlier poll.
 func (b *Backlog) polledInVain(calls servicelog.Calls, poll *servicelog.Call, since int64) bool {
 	l := b.timers.loopOf(poll)
 	return slices.ContainsFunc(calls.Before(poll), func(c *servicelog.Call) bool {

@@ -23,7 +23,7 @@ type generated struct {
 	noise      map[string]bool // the columns in which a view has left out words of the nature noise
 }
 
-// pair is two equal runs.
+// pair holds the end states of two runs of the same requests.
 type pair struct {
 	runs    [2]State // with their JSON and expiries expanded into columns
 	shifted bool     // a sequence or a counter started from a different number in one run

@@ -126,7 +126,7 @@ func rowIdentity(change recorder.Change) string {
 	return identity
 }
 
-// idWords is the set of words that the tests have sent as values, in the spelling of [contents.Pattern].
+// idWords is the set of words that may be ids, because the tests sent them as values. Their numbers are replaced by *.
 type idWords map[string]bool
 
 // generalize replaces the set's words in a key pattern by *. The pattern's first word is a namespace, and always stays.

@@ -67,6 +67,7 @@ type Recorder struct {
 	calls     map[statement]*servicelog.Call
 	bytes     int
 	nextCheck time.Time // see checkData
+	aborted   bool      // the data could not be saved, and the tests are being cancelled
 	stopped   bool
 }
 
@@ -108,27 +109,37 @@ func (r *Recorder) add(ctx context.Context, sent request.Recorded, whole bool) (
 	if r.stopped { // during a story, the service may call itself through the proxy
 		return func(httpproxy.Answer) {}, nil
 	}
-	searchHeader := func(a httpproxy.Answer) { r.findCredentials(request.HeaderLines(a.Header)...) }
+	if r.aborted {
+		return r.searchAnswer, nil
+	}
 	r.recording.Requests++
 	if r.recording.Requests > mostRequests || r.bytes > mostBytes {
 		r.recording.Skipped++
 		r.Traffic.Take()
-		return searchHeader, nil
+		return r.searchHeader, nil
 	}
 	r.Service.AwaitQuiet(ctx, func() bool { return r.statuses == nil || r.statuses[len(r.statuses)-1].Load() != unanswered })
 	if err := r.save(ctx); err != nil {
-		r.stopped = true
-		return searchHeader, err
+		r.aborted = true
+		return r.searchAnswer, err
 	}
 	status := r.appendExchange(sent, whole)
 	return func(a httpproxy.Answer) {
-		searchHeader(a)
-		if !strings.Contains(a.Header.Get("Content-Type"), "text/") {
-			r.findCredentials(a.Body)
-		}
+		r.searchAnswer(a)
 		status.Store(int64(a.Status))
 		r.Traffic.Wake()
 	}, nil
+}
+
+func (r *Recorder) searchHeader(a httpproxy.Answer) {
+	r.findCredentials(request.HeaderLines(a.Header)...)
+}
+
+func (r *Recorder) searchAnswer(a httpproxy.Answer) {
+	r.searchHeader(a)
+	if !strings.Contains(a.Header.Get("Content-Type"), "text/") {
+		r.findCredentials(a.Body)
+	}
 }
 
 func (r *Recorder) appendExchange(sent request.Recorded, whole bool) (status *atomic.Int64) {
