@@ -26,8 +26,8 @@ func Same(a, b string) bool { return a == b || Fold(a) == Fold(b) }
 
 // Fold returns the spelling in which names of SQL are compared: `public."Accounts"` becomes accounts.
 func Fold(name string) string {
-unqualified := name[strings.LastIndex(name, ".")+1:]
-return strings.ToLower(strings.Trim(unqualified, `"`))
+	unqualified := name[strings.LastIndex(name, ".")+1:]
+	return strings.ToLower(strings.Trim(unqualified, `"`))
 }
 
 // Column returns the table's spelling of a column, or "" if the table has no such column.
