@@ -12,7 +12,7 @@ import (
 )
 
 // Findings merges the violations of a test. A violation is a new finding only if it has harm that no earlier finding includes.
-// For example, a second story in which the same requests damage accounts.balance is merged, but damage to orders is new.
+// For example, if the same requests damage accounts.balance in two stories, that is one finding. Damage to orders is another.
 type Findings struct {
 	harms     []checker.Harm // all harm that has been reported
 	lastGroup string         // the explore.Trial.Group of the latest finding

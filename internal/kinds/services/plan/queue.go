@@ -229,7 +229,7 @@ func (q *Queue) GiveUp() {
 	q.extra = nil
 }
 
-// Close adds the themes that were never reached to Planned, and returns the extra stories that were not played.
+// Close returns the extra stories that were not played. Afterwards, q.Planned also counts the themes that never began.
 func (q *Queue) Close() []Story {
 	for len(q.themes) > 0 {
 		q.beginTheme()

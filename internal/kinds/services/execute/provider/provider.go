@@ -93,7 +93,7 @@ func (a *API) answer(r *http.Request, c call) reply {
 }
 
 // chooseAnswer tries a.Answers, then a mock, and then the default. If mocked is not nil, answer has only the mock's status.
-// The caller must hold a.mu, which is released while a mock works.
+// The caller must hold a.mu. chooseAnswer unlocks a.mu while it waits for a mock.
 func (a *API) chooseAnswer(r *http.Request, c call) (answer request.Answer, mocked *reply) {
 	for _, configured := range a.Answers {
 		if configured.Matches(r) {

@@ -38,7 +38,7 @@ type bookkeeping struct {
 	presets []preset
 }
 
-// excuse returns the reason to leave out the column name of c as bookkeeping, or "". The name "" asks about the whole row.
+// excuse returns the reason to leave out the named column of c as bookkeeping, or "". An empty name stands for the whole row.
 func (b bookkeeping) excuse(c contents.Change, name string) string {
 	for _, p := range b.presets {
 		if p.owns(c.Table) {

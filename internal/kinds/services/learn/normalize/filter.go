@@ -62,8 +62,8 @@ const (
 	isLateRow = "a late row had the time of the next tick"
 )
 
-// excuse returns the reason to leave out the column name of c, or "" if the column counts.
-// The name "" asks about the whole row.
+// excuse returns the reason to leave out the named column of c, or "" if the column counts.
+// An empty name stands for the whole row.
 func (f *Filter) excuse(c contents.Change, name string) string {
 	switch {
 	case f.isIgnored(c, name):

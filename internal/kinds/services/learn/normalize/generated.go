@@ -180,7 +180,7 @@ type word struct {
 	at     spot
 }
 
-// wordsOf returns the shape and the words of value, which is in the column name of c. form must be formOf(c).
+// wordsOf returns the shape and the words of value, which is in the named column of c. form must be formOf(c).
 // words is nil if no word is generated.
 func (g *generated) wordsOf(c contents.Change, form, name, value string) (shape string, words []word) {
 	inAnyRow := fieldOf(c, name, anyForm)

@@ -24,7 +24,7 @@ func newIgnore(text string) *ignore {
 // wildcard returns the regular expression for a name in which * matches any text.
 func wildcard(name string) string { return strings.ReplaceAll(regexp.QuoteMeta(name), `\*`, ".*") }
 
-// matches reports whether the entry covers the column name of c. An entry may give a key by its pattern, such as
+// matches reports whether the entry covers the named column of c. An entry may give a key by its pattern, such as
 // "cart:*", or in full, such as "cart:7".
 func (i *ignore) matches(c contents.Change, name string) bool {
 	at := columnOf(c, name)
@@ -35,7 +35,7 @@ func (i *ignore) matches(c contents.Change, name string) bool {
 	return contents.Pattern(byKey.table) == c.Table && i.pattern.MatchString(byKey.String())
 }
 
-// isIgnored reports whether --ignore covers the column name of c, and marks every matching entry as used.
+// isIgnored reports whether --ignore covers the named column of c, and marks every matching entry as used.
 func (f *Filter) isIgnored(c contents.Change, name string) bool {
 	ignored := false
 	for _, entry := range f.ignored {

@@ -167,7 +167,7 @@ func isReset(c contents.Change, name string, final contents.Row) bool {
 	return c.Old == nil && final != nil && final[name] == ""
 }
 
-// isLock reports whether the column name of c is a lock. The name "" asks about the whole row.
+// isLock reports whether the named column of c is a lock. An empty name stands for the whole row.
 func (l locks) isLock(c contents.Change, name string) bool {
 	if name == "" {
 		return l.isTransient(kindOf(c)) || l.Expiring(c)

@@ -66,7 +66,7 @@ func isSecret(c contents.Change, name, value string) bool {
 	return secret.IsField(name, value)
 }
 
-// show returns value, from the column name of c, with its secrets hidden and its length limited.
+// show returns value, from the named column of c, with its secrets hidden and its length limited.
 func (m masks) show(c contents.Change, name, value string) string {
 	const longest = 60
 	at := cell{table: c.Table, name: name, value: value}

@@ -56,8 +56,8 @@ func (q *Queue) claimed(item Item) Changes {
 	return nil
 }
 
-// learnMarks classifies the marks of item. A mark that is gone at the end means pending.
-// A mark that the worker's last change to the queue has added means finished.
+// learnMarks learns which marks show a pending item, and which a finished one. Pending marks are gone after the work.
+// Finished marks come from the worker's last change to the queue.
 func (q *Queue) learnMarks(item Item) {
 	end := q.marks(item.End)
 	for _, state := range append([]Changes{item.Loaded}, item.During...) {

@@ -70,7 +70,7 @@ func (t timers) IsBackground(table string) bool {
 	return changed
 }
 
-// isTimer reports whether idle copies also change the column name of c. The name "" asks about the whole row.
+// isTimer reports whether idle copies also change the named column of c. An empty name stands for the whole row.
 func (t timers) isTimer(c contents.Change, name string) bool {
 	if !t.IsBackground(c.Table) {
 		return false
@@ -88,7 +88,7 @@ func (t timers) isTimer(c contents.Change, name string) bool {
 	return t.common[c.Table] != nil
 }
 
-// mayDifferByCopy reports whether value may be specific to the copy that wrote it, as a process id or the name "A" is.
+// mayDifferByCopy reports whether value may depend on which copy wrote it. Examples are a process id and the name "A".
 func mayDifferByCopy(c contents.Change, name, value string) bool {
 	isContentOfKey := name != contents.KeyColumn && placeOf(c).isKey
 	return hasDigit(value) || len(value) == 1 || isContentOfKey

@@ -37,7 +37,7 @@ func (f *Filter) LearnTokens(calls servicelog.Calls, s State, n int) {
 	}
 }
 
-// movesWithLock reports whether one of calls both moves the column name of table and takes a lock that outlasts the commit.
+// movesWithLock reports whether one of calls both moves the named column of table and takes a lock that outlasts the commit.
 func movesWithLock(calls servicelog.Calls, table, name string) bool {
 	return slices.ContainsFunc(calls.With(servicelog.Locks), func(lock *servicelog.Call) bool {
 		return !lock.UntilCommit && slices.Contains(lock.Moved, name) && slices.Contains(lock.Written, asCalled(table, "").table)

@@ -9,7 +9,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
-// use is a bit set of the ways in which calls treat a column, or a whole table or key.
+// use is a bit set that records what calls do to a column, a table or a key.
 type use int
 
 const (
@@ -58,7 +58,7 @@ func (u uses) add(how use, table string, names ...string) {
 	}
 }
 
-// does reports whether any call has treated the column name of c in the given way. The name "" asks about the table or key.
+// does reports whether any call has treated the named column of c in the given way. An empty name stands for the table or key.
 func (u uses) does(c contents.Change, name string, how use) bool {
 	return u[asCalled(c.Table, name)]&how != 0
 }

@@ -79,7 +79,7 @@ func (v *viewer) emptyRow(c contents.Change) servicelog.Row {
 	}
 }
 
-// excuseColumn returns the reason to leave out the column name of c, or "".
+// excuseColumn returns the reason to leave out the named column of c, or "".
 // It records the column as an omission if there is a reason, or if value contains noise.
 func (v *viewer) excuseColumn(c contents.Change, name string, value normalValue) string {
 	reason := v.filter.excuse(c, name)
@@ -91,7 +91,7 @@ func (v *viewer) excuseColumn(c contents.Change, name string, value normalValue)
 	return reason
 }
 
-// addColumn stores value, from the column name of c, in row.
+// addColumn stores value, from the named column of c, in row.
 func (v *viewer) addColumn(row *servicelog.Row, c contents.Change, name string, value normalValue) {
 	shownName := v.filter.showName(name)
 	if overwrites(c, name) {
@@ -135,7 +135,7 @@ func (n *normalValue) include(wordNature nature, distance servicelog.Distance) {
 	}
 }
 
-// normalize replaces the generated words in raw, the value of the column name of c. form must be formOf(c).
+// normalize replaces the generated words in raw, the value of the named column of c. form must be formOf(c).
 func (v *viewer) normalize(c contents.Change, form, name, raw string) normalValue {
 	if shape, words := v.filter.wordsOf(c, form, name, raw); words != nil {
 		return v.fill(shape, words)

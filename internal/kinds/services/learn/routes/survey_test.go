@@ -19,7 +19,7 @@ func TestASurveyGivesLateWorkToItsRequest(t *testing.T) {
 		waitsLong := silence > time.Second
 		switch {
 		case r.Target == "/name" && waitsLong:
-			t.Error("the survey waits for /name, which is no suspect")
+			t.Error("the survey waits for /name, which cannot have made the late write")
 		case r.Target == "/name":
 			replay.Calls, replay.Changes = routestest.Calls("~users:1")
 		case r.Target == "/welcome" && waitsLong:
