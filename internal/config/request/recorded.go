@@ -2,7 +2,6 @@ package request
 
 import (
 	"net/http"
-	"slices"
 	"strings"
 )
 
@@ -32,24 +31,4 @@ func (r Recorded) Operation() string {
 		return Request{Body: body}.Operation()
 	}
 	return ""
-}
-
-// Texts returns the target, each header and the body, for [Credentials].
-func (r Recorded) Texts() []string { return append(HeaderLines(r.Header), r.Target, r.Beginning()) }
-
-// HeaderLines returns a line for each header. Of a cookie that is set, it keeps only the name and the value.
-func HeaderLines(header http.Header) (lines []string) {
-	for name, values := range header {
-		for _, value := range values {
-			if name == "Set-Cookie" {
-				value, _, _ = strings.Cut(value, ";")
-			}
-			if strings.HasSuffix(name, "Cookie") { // Credentials ends a value at a quote
-				value = strings.ReplaceAll(value, `"`, "")
-			}
-			lines = append(lines, name+": "+value)
-		}
-	}
-	slices.Sort(lines)
-	return lines
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -103,7 +102,7 @@ func (r *Recorder) Record(ctx context.Context, proxy *httpproxy.Proxy, runTests 
 
 // add waits for the turn of a request, and records it. Even after an error, it returns a function that takes the answer.
 func (r *Recorder) add(ctx context.Context, sent request.Recorded, whole bool) (answered func(httpproxy.Answer), err error) {
-	r.findCredentials(sent.Texts()...)
+	r.searchRequest(sent)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.stopped { // during a story, the service may call itself through the proxy
@@ -131,17 +130,6 @@ func (r *Recorder) add(ctx context.Context, sent request.Recorded, whole bool) (
 	}, nil
 }
 
-func (r *Recorder) searchHeader(a httpproxy.Answer) {
-	r.findCredentials(request.HeaderLines(a.Header)...)
-}
-
-func (r *Recorder) searchAnswer(a httpproxy.Answer) {
-	r.searchHeader(a)
-	if !strings.Contains(a.Header.Get("Content-Type"), "text/") {
-		r.findCredentials(a.Body)
-	}
-}
-
 func (r *Recorder) appendExchange(sent request.Recorded, whole bool) (status *atomic.Int64) {
 	e := Exchange{Recorded: sent, Sent: time.Now(), Pending: r.pending()}
 	if !whole {
@@ -165,20 +153,6 @@ func (r *Recorder) pending() (indexes []int) {
 		}
 	}
 	return indexes
-}
-
-func (r *Recorder) findCredentials(texts ...string) {
-	const longestCached = 4 << 10
-	for _, text := range texts {
-		if len(text) <= longestCached {
-			if _, seen := r.searched.LoadOrStore(text, true); seen {
-				continue
-			}
-		}
-		if found := request.Credentials(text); found != nil {
-			r.Service.HideCredentials(found)
-		}
-	}
 }
 
 // save saves the data, and gives the last exchange its calls and its changes.
