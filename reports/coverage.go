@@ -37,6 +37,10 @@ type Coverage struct {
 	Harms    []checker.Harm `json:"harms,omitempty" jsonschema:"for such a program: its findings, accepted ones included"`
 	Routes   []Route        `json:"routes,omitempty" jsonschema:"for an application that is tested with --tests or --browse: the result of each route"`
 	Unmet    int            `json:"unmet,omitempty" jsonschema:"for such an application: planned meetings of requests for which no time was left, or which an obstacle ended although their routes were tested"`
+
+	Recorded  RequestCounts  `json:"recorded,omitzero" jsonschema:"for such an application: the sum of the requests of all routes"`
+	Phases    Phases         `json:"phases,omitzero" jsonschema:"for such an application: how long each phase took"`
+	Unreached []checker.Harm `json:"unreached,omitempty" jsonschema:"findings in stories that the baseline never reached; they fail only with --strict"`
 }
 
 // Grid splits the coverage by move, and by the fault at one of the move's messages.

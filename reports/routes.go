@@ -10,6 +10,8 @@ type Route struct {
 	Accepted []string    `json:"accepted,omitempty" jsonschema:"kinds of harm that it has shown, and that are accepted"`
 	// Protection does not say that the route is safe: only Result does.
 	Protection []string `json:"protection,omitempty" jsonschema:"the locks, indexes and conditions that its calls use, or the word nothing"`
+	// Requests may count untested requests for a route that has failed: Reason then says why.
+	Requests RequestCounts `json:"requests,omitzero" jsonschema:"what has become of its recorded requests"`
 }
 
 // RouteResult is the result of a route.

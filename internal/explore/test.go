@@ -34,6 +34,7 @@ type Test struct {
 
 	FailFast   bool // no further case begins after a failure
 	Exhaustive bool // a search goes on however many cases fail
+	Strict     bool // the user demands a whole test, as with --strict
 
 	Expect Expectation // nil means Gate
 	// Tolerate lists statuses that fail nothing, if another run of the same case has a verdict.
