@@ -19,6 +19,7 @@ import (
 // gateFlags say which results make `run` succeed, and for how long it repeats the runs.
 type gateFlags struct {
 	allowInconclusive bool
+	strict            bool
 	budget            time.Duration
 	baseline          string // file
 	writeBaseline     string // file
@@ -27,6 +28,7 @@ type gateFlags struct {
 func (f *gateFlags) add(c *cobra.Command) {
 	fs := c.Flags()
 	fs.BoolVar(&f.allowInconclusive, "allow-inconclusive", false, "accept inconclusive runs if at least one run of each scenario proved something")
+	fs.BoolVar(&f.strict, "strict", false, `demand a whole test: "Passed in part" becomes inconclusive, with exit status 3`)
 	fs.DurationVar(&f.budget, "budget", 0, "generate stories, or repeat scenarios with new seeds, for this long; limits the whole test")
 	fs.StringVar(&f.baseline, "baseline", "", "ignore the known violations in this file")
 	fs.StringVar(&f.writeBaseline, "write-baseline", "", "write the violations of these runs to this file, for --baseline")
@@ -71,6 +73,7 @@ func writableDir(dir string) error {
 // gated applies the gate to a plan, and returns its output. The baseline has the subjects under the name given.
 func (a *app) gated(p *plan, g gate, m manner, name string) *output {
 	p.Budget, p.Exhaustive = g.budget, g.writeBaseline != ""
+	p.Strict = g.strict
 	if g.allowInconclusive {
 		p.Tolerate = []reports.Status{reports.Inconclusive}
 	}

@@ -17,7 +17,7 @@ var flagGroups = []struct {
 	{"Your program", []string{"request", "load", "once", "env", "setup", "prepare", "header"}},
 	{"What to run", []string{"backend", "data", "resource", "library", "client", "endpoints", "allow-remote", "ttl", "production-ttl", "nodes", "faults", "seed"}},
 	{"How often", []string{"repeat", "budget", "parallel", "fail-fast"}},
-	{"What counts", []string{"gate", "allow-inconclusive", "baseline", "write-baseline"}},
+	{"What counts", []string{"gate", "strict", "allow-inconclusive", "baseline", "write-baseline"}},
 	{"Output", []string{"out", "json", "junit", "tap", "github"}},
 	{"Servers", []string{"bin", "versions", "network", "runtime", "redis-version", "etcd-version", "postgres-version", "pgbouncer-version"}},
 }
