@@ -65,6 +65,7 @@ type Recorder struct {
 	points    []*contents.Point // the data before each exchange, and after the last
 	calls     map[statement]*servicelog.Call
 	bytes     int
+	preload   contents.Preload
 	nextCheck time.Time // see checkData
 	aborted   bool      // the data could not be saved, and the tests are being cancelled
 	stopped   bool
@@ -82,6 +83,7 @@ type statement struct {
 // If the data cannot be saved, Record cancels the context of runTests, and returns that error.
 func (r *Recorder) Record(ctx context.Context, proxy *httpproxy.Proxy, runTests func(context.Context) error) (requests int, err error) {
 	r.calls = map[statement]*servicelog.Call{}
+	_ = r.Data.Track(ctx, r.preload.Read) // after an error, the first request reads the data, and reports what fails
 	testing, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
 	proxy.Serve(func(sent request.Recorded, whole bool) (string, func(httpproxy.Answer)) {
@@ -158,10 +160,11 @@ func (r *Recorder) pending() (indexes []int) {
 // save saves the data, and gives the last exchange its calls and its changes.
 func (r *Recorder) save(ctx context.Context) error {
 	calls := r.Traffic.Take()
-	if r.points == nil { // tracking begins this late because the tests may create the tables
-		if err := r.Data.Track(ctx, contents.Open); err != nil {
+	if r.points == nil { // the first mark comes this late because the tests may create the databases
+		if err := r.Data.Track(ctx, r.preload.Open); err != nil {
 			return err
 		}
+		r.postponeCheck(r.preload.ProofTime)
 	}
 	if err := r.checkData(ctx); err != nil {
 		return err
@@ -200,14 +203,14 @@ func changesOf(point *contents.Point) (all []Change) {
 	return all
 }
 
-// checkData looks for changes that tracking has missed, such as a new table or FLUSHDB. The check reads all data, so it
+// checkData looks for changes that tracking has missed, such as FLUSHDB. The check reads all data, so it
 // gets only a twentieth of the time. If the earlier data cannot be restored, the earlier requests get an obstacle.
 func (r *Recorder) checkData(ctx context.Context) error {
 	began := time.Now()
 	if began.Before(r.nextCheck) {
 		return nil
 	}
-	defer func() { r.nextCheck = time.Now().Add(19 * time.Since(began)) }()
+	defer func() { r.postponeCheck(time.Since(began)) }()
 	_, err := r.Data.Prove(ctx)
 	if err == nil || errors.Is(err, contents.ErrLocked) {
 		return nil
@@ -217,6 +220,8 @@ func (r *Recorder) checkData(ctx context.Context) error {
 	}
 	return r.Data.Mark(ctx)
 }
+
+func (r *Recorder) postponeCheck(cost time.Duration) { r.nextCheck = time.Now().Add(19 * cost) }
 
 // Finish completes the last exchange. The caller must first wait for the work that follows the last answer.
 func (r *Recorder) Finish(ctx context.Context) error {
