@@ -10,7 +10,8 @@ import (
 
 // database is an SQL database whose triggers log each row that comes or goes. An update is one of each.
 type database interface {
-	// watch adds triggers to the tables that have none. With logRows, it logs their rows as new ones.
+	// watch adds triggers to the tables that have none. The next drain includes the rows that have come or
+	// gone with a changed definition. It includes those of new tables only with logRows.
 	watch(ctx context.Context, logRows bool) error
 	// drain returns the committed part of the log, and removes it.
 	drain(context.Context) ([]version, error)
@@ -21,6 +22,9 @@ type database interface {
 	// verify compares all tables with what the log says about them. Later drains make up for what the log has
 	// missed. If they cannot, verify returns an error, unless the present data is to become the mark.
 	verify(ctx context.Context, marks bool) (missed bool, err error)
+	// inspectLog returns the length of the log after [Preload.Read], and whether the log still has all changes.
+	inspectLog(context.Context) (entries int, intact bool, err error)
+	definer
 	sequencer
 	close() error
 }
@@ -75,9 +79,20 @@ var errMoved = errors.New("a row that is to be deleted is not there")
 // ledger is the store of an SQL database. It adds up the log, so that a change and its undo cancel out.
 type ledger struct {
 	database
+	definitions
 	versions map[*table]map[string]*version
 	saved    map[*table]map[string]*version // the versions at the checkpoint
 	unused   map[string]string              // where each sequence stood at the first mark
+}
+
+func newLedger(db database) *ledger {
+	return &ledger{
+		database: db,
+		definitions: definitions{
+			marked: layout{}, respelled: map[[2]string]bool{}, transient: map[string]bool{}, reached: map[string]int64{},
+		},
+		versions: map[*table]map[string]*version{},
+	}
 }
 
 func (l *ledger) checkpoint(ctx context.Context) error {
@@ -90,18 +105,28 @@ func (l *ledger) checkpoint(ctx context.Context) error {
 }
 
 func (l *ledger) takeStock(ctx context.Context) error {
-	if err := l.watch(ctx, false); err != nil {
+	if err := l.discover(ctx); err != nil {
 		return err
 	}
 	if _, err := l.verify(ctx, true); err != nil || l.unused != nil {
 		return err
 	}
-	l.versions = map[*table]map[string]*version{}
 	return l.noteSequences(ctx)
 }
 
+// discover catches up with changed definitions, and waits for their locks.
+func (l *ledger) discover(ctx context.Context) error {
+	if l.current == nil {
+		return l.refresh(ctx, false)
+	}
+	if _, err := l.readLog(ctx); err != nil || !l.stale {
+		return err
+	}
+	return l.refresh(ctx, true)
+}
+
 func (l *ledger) prove(ctx context.Context) (missed bool, err error) {
-	if err := l.watch(ctx, true); err != nil {
+	if err := l.discover(ctx); err != nil {
 		return false, err
 	}
 	return l.verify(ctx, false)
@@ -142,7 +167,7 @@ func (l *ledger) changes(ctx context.Context) ([]Change, error) {
 // readLog adds up the new entries of the log. It returns the versions that other clients have written.
 func (l *ledger) readLog(ctx context.Context) (byOthers map[written]bool, _ error) {
 	byOthers = map[written]bool{}
-	logged, err := l.drain(ctx)
+	logged, err := l.drainAll(ctx)
 	// An update may leave a row as it was. Its new place must be known before its old one cancels it out.
 	for _, came := range []bool{true, false} {
 		for _, v := range logged {
@@ -155,6 +180,24 @@ func (l *ledger) readLog(ctx context.Context) (byOthers map[written]bool, _ erro
 		}
 	}
 	return byOthers, err
+}
+
+// drainAll drains the log, together with the rows that have come or gone with a changed definition.
+func (l *ledger) drainAll(ctx context.Context) ([]version, error) {
+	logged, err := l.drain(ctx)
+	if err != nil {
+		return logged, err
+	}
+	altered, err := l.altered(ctx)
+	l.stale = l.stale || altered
+	if err != nil || !l.stale {
+		return logged, err
+	}
+	if err := l.refreshUnlessLocked(ctx); err != nil {
+		return logged, err
+	}
+	more, err := l.drain(ctx)
+	return append(logged, more...), err
 }
 
 // pairVersions returns a change for each row whose versions differ from the mark.

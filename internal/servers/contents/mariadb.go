@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/url"
 	"regexp"
+	"strconv"
 	"strings"
 
 	"github.com/go-sql-driver/mysql"
@@ -19,8 +20,10 @@ type mariaDB struct {
 	db       *sql.DB
 	tables   []*watched // the log has their indexes
 	triggers int        // how many tables have got some
-	renewed  bool       // a table was created anew since the last proof
 	missed   []version  // what a check has found, for the next drain
+
+	statements    int64    // how many have changed a definition; see altered
+	sequenceNames []string // quoted
 }
 
 // either returns SQL that MariaDB reads as one text, and MySQL as another.
@@ -41,6 +44,15 @@ type column struct {
 func (c column) typed() column {
 	c.binary, c.exact = binaryKind.MatchString(c.kind), exactKind.MatchString(c.kind)
 	return c
+}
+
+// show returns a value for people. A float keeps only the digits that tell it from its neighbours.
+func (c column) show(value string) string {
+	if c.kind != "float" {
+		return value
+	}
+	number, _ := strconv.ParseFloat(value, 32) // the server has made it
+	return strconv.FormatFloat(number, 'f', -1, 32)
 }
 
 func connectMariaDB(address string) (*mariaDB, error) {
@@ -77,9 +89,14 @@ func openMariaDB(ctx context.Context, address string) ([]store, error) {
 	if err != nil {
 		return nil, err
 	}
-	return []store{&ledger{database: m}}, m.run(ctx, `CREATE DATABASE lockcheck_log;
+	stores := []store{newLedger(m)}
+	if err := m.dropLogTriggers(ctx); err != nil {
+		return stores, err
+	}
+	return stores, m.run(ctx, `DROP DATABASE IF EXISTS lockcheck_log; CREATE DATABASE lockcheck_log;
 		CREATE TABLE lockcheck_log.log (id bigint unsigned PRIMARY KEY, relation int, count int, line longblob, own bool, cascades bool) ENGINE InnoDB;
-		CREATE TABLE lockcheck_log.base (relation int, count int, line longblob, KEY (relation)) ENGINE InnoDB`)
+		CREATE TABLE lockcheck_log.base (relation int, count int, line longblob, KEY (relation)) ENGINE InnoDB;
+		INSERT INTO lockcheck_log.base VALUES ()`)
 }
 
 func (m *mariaDB) run(ctx context.Context, statements ...string) error {
@@ -137,9 +154,12 @@ func encode(t *table, prefix string) string {
 	var values []string
 	for _, c := range t.columns {
 		form := "CONVERT(%s USING utf8mb4)"
-		if c.binary {
+		switch {
+		case c.binary:
 			form = "CAST(%s AS BINARY)"
-		} else if c.kind == "timestamp" {
+		case c.kind == "float": // its own text has only six digits, but that of a double is exact
+			form = "CONVERT(%s * 1e0 USING utf8mb4)"
+		case c.kind == "timestamp":
 			form = "CONVERT(CONVERT_TZ(%s, @@time_zone, '+00:00') USING utf8mb4)"
 		}
 		values = append(values, fmt.Sprintf("IFNULL(HEX("+form+"), '-')", prefix+backquote(c.name)))
@@ -152,7 +172,7 @@ func decode(t *table, text string) Row {
 	row := Row{}
 	for i, digits := range strings.Split(text, ",") {
 		if value, err := hex.DecodeString(digits); err == nil {
-			row[t.columns[i].name] = string(value)
+			row[t.columns[i].name] = t.columns[i].show(string(value))
 		}
 	}
 	return row

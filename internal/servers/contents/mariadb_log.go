@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"maps"
 	"slices"
 	"strings"
 )
@@ -26,7 +25,10 @@ type watched struct {
 	referenced []string // the columns to which a foreign key with an action refers
 	cascaded   bool     // such a key may change its rows, which fires no trigger
 	slow       bool     // its log is incomplete, so each drain checks it
+	busy       bool     // a transaction has kept its triggers out, so it does without
 	dropped    bool
+	stamp      string   // see stamps
+	triggers   []string // the sorted names of those that write its log
 
 	sum    int64          // the checksum of the rows that it should have
 	known  map[string]int // those rows, less its copy in lockcheck_log.base unless that is loaded
@@ -53,7 +55,7 @@ func (m *mariaDB) catalogue(ctx context.Context) (map[string]*watched, error) {
 	return all, errors.Join(m.each(ctx, `
 		SELECT table_schema, table_name, coalesce(engine, '') NOT IN (SELECT engine FROM information_schema.engines WHERE transactions = 'YES')
 		FROM information_schema.tables WHERE table_type IN ('BASE TABLE', 'SYSTEM VERSIONED') AND table_schema`+notOfMariaDB, []any{&schema, &name, &flag}, func() {
-		all[quoted(schema, name)] = &watched{table: table{name: name, quoted: quoted(schema, name), unique: true}, schema: schema, slow: flag, known: map[string]int{}}
+		all[quoted(schema, name)] = &watched{table: table{name: name, quoted: quoted(schema, name), unique: true}, schema: schema, slow: flag}
 	}), m.each(ctx, `
 		SELECT table_schema, table_name, column_name, data_type, column_key = 'PRI', `+isStored+`
 		FROM information_schema.columns WHERE table_schema`+notOfMariaDB+` ORDER BY ordinal_position`, []any{&schema, &name, &c.name, &c.kind, &flag, &stored}, func() {
@@ -79,46 +81,8 @@ func (m *mariaDB) catalogue(ctx context.Context) (map[string]*watched, error) {
 	}))
 }
 
-func (m *mariaDB) watch(ctx context.Context, logRows bool) error {
-	found, err1 := m.catalogue(ctx)
-	logged, err2 := m.guardTriggers(ctx)
-	if err := errors.Join(err1, err2); err != nil {
-		return err
-	}
-	for _, w := range m.tables {
-		now := found[w.quoted]
-		switch {
-		case w.dropped:
-		case now == nil || !logged[w.quoted] && !slices.Equal(now.columns, w.columns):
-			if w.dropped = true; logRows && w.sum != 0 {
-				return fmt.Errorf("the table %s was dropped with its rows, so lockcheck cannot restore it. Turn that work off for the test", w.name)
-			}
-		default:
-			delete(found, w.quoted)
-			if w.cascaded = now.cascaded; !logged[w.quoted] {
-				w.slow, m.renewed = true, m.renewed || !w.slow
-				err1 = errors.Join(err1, m.addTriggers(ctx, w))
-			}
-		}
-	}
-	for _, quoted := range slices.Sorted(maps.Keys(found)) {
-		w := found[quoted]
-		if w.relation, m.tables = len(m.tables), append(m.tables, w); w.key == nil {
-			w.key, w.unique = []string{w.columns[0].name}, false
-		}
-		if err := m.addTriggers(ctx, w); err != nil {
-			return err
-		}
-		if w.loaded = logRows; logRows {
-			err1 = errors.Join(err1, m.reconcile(ctx, w))
-		} else {
-			err1 = errors.Join(err1, m.copyBase(ctx, w))
-		}
-	}
-	return err1
-}
-
-func (m *mariaDB) addTriggers(ctx context.Context, w *watched) error {
+// addTriggers replaces the old log triggers of a table.
+func (m *mariaDB) addTriggers(ctx context.Context, w *watched, old []string) error {
 	deletes, updates := "false", "false"
 	for _, name := range w.referenced {
 		deletes, updates = "true", fmt.Sprintf("%s OR NOT CAST(OLD.%[2]s AS BINARY) <=> CAST(NEW.%[2]s AS BINARY)", updates, backquote(name))
@@ -127,12 +91,21 @@ func (m *mariaDB) addTriggers(ctx context.Context, w *watched) error {
 		return fmt.Sprintf("(UUID_SHORT(), %d, %d, %s, %s, %s)", w.relation, count, encode(&w.table, row), ownSession, cascades)
 	}
 	m.triggers++
+	w.triggers = nil
 	var statements []string
+	for _, name := range old {
+		statements = append(statements, "DROP TRIGGER "+backquote(w.schema)+"."+name)
+	}
 	came := entry(1, "NEW.", "false")
 	for verb, rows := range map[string]string{"INSERT": came, "UPDATE": entry(-1, "OLD.", updates) + ", " + came, "DELETE": entry(-1, "OLD.", deletes)} {
-		statements = append(statements, fmt.Sprintf("CREATE TRIGGER %s.lockcheck_%d_%s AFTER %[3]s ON %s FOR EACH ROW INSERT INTO lockcheck_log.log VALUES %s",
-			backquote(w.schema), m.triggers, verb, w.quoted, rows))
+		name := fmt.Sprintf("lockcheck_%d_%s", m.triggers, verb)
+		w.triggers = append(w.triggers, name)
+		// The handler lets clients write after a migration has removed a column. The next watch reads such a table.
+		statements = append(statements, fmt.Sprintf(`CREATE TRIGGER %s.%s AFTER %s ON %s FOR EACH ROW
+			BEGIN DECLARE CONTINUE HANDLER FOR %d, %d, %d BEGIN END; INSERT INTO lockcheck_log.log VALUES %s; END`,
+			backquote(w.schema), name, verb, w.quoted, noSuchDatabase, noSuchTable, noSuchColumn, rows))
 	}
+	slices.Sort(w.triggers)
 	return m.run(ctx, statements...)
 }
 
@@ -141,7 +114,9 @@ func (m *mariaDB) drain(ctx context.Context) (all []version, err error) {
 	var ids, deletions []string
 	var relation int
 	var v version
-	var cascades, cascaded bool
+	var cascades bool
+	// A table without triggers cannot announce its cascades.
+	cascaded := slices.ContainsFunc(m.tables, func(w *watched) bool { return w.busy && w.referenced != nil })
 	err = m.each(ctx, "SELECT * FROM lockcheck_log.log", []any{&id, &relation, &v.count, &v.text, &v.own, &cascades}, func() {
 		ids, cascaded = append(ids, id), cascaded || cascades && !v.own // an undo has foreign keys turned off
 		if w := m.tables[relation]; !w.dropped {

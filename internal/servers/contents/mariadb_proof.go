@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 
 	"github.com/go-sql-driver/mysql"
 )
@@ -41,7 +42,7 @@ func (m *mariaDB) check(ctx context.Context, which func(*watched) bool) (missed 
 		if err == nil && sum != w.sum {
 			missed, err = append(missed, w), m.reconcile(ctx, w)
 		}
-		if errors.Is(err, &mysql.MySQLError{Number: noSuchTable}) { // it may be about to be created anew; else the next proof tells
+		if isRedefined(err) { // the next watch deals with it
 			continue
 		} else if err != nil {
 			return nil, fmt.Errorf("the table %s: %w", w.name, err)
@@ -50,9 +51,19 @@ func (m *mariaDB) check(ctx context.Context, which func(*watched) bool) (missed 
 	return missed, nil
 }
 
-const noSuchTable = 1146
+// Numbers of the server's errors.
+const (
+	noSuchDatabase = 1049
+	noSuchColumn   = 1054
+	noSuchTable    = 1146
+)
 
-// reconcile reads a whole table, and notes how it differs from what is known.
+func isRedefined(err error) bool {
+	e, ok := errors.AsType[*mysql.MySQLError](err)
+	return ok && slices.Contains([]uint16{noSuchDatabase, noSuchColumn, noSuchTable}, e.Number)
+}
+
+// reconcile reads a whole table, and notes how it differs from what is known. A dropped table has no rows.
 func (m *mariaDB) reconcile(ctx context.Context, w *watched) error {
 	var text string
 	var count int
@@ -63,8 +74,10 @@ func (m *mariaDB) reconcile(ctx context.Context, w *watched) error {
 		}
 	}
 	lacking := maps.Clone(w.known)
-	if err := m.each(ctx, w.unlogged(), []any{&count, &text}, func() { lacking[text] -= count }); err != nil {
-		return mariaDBError(err)
+	if !w.dropped {
+		if err := m.each(ctx, w.unlogged(), []any{&count, &text}, func() { lacking[text] -= count }); err != nil {
+			return mariaDBError(err)
+		}
 	}
 	for text, n := range lacking {
 		if n != 0 {
@@ -85,7 +98,5 @@ func (m *mariaDB) verify(ctx context.Context, _ bool) (bool, error) {
 	for _, w := range missed {
 		w.slow = true
 	}
-	renewed := m.renewed
-	m.renewed = false
-	return missed != nil || renewed, err
+	return missed != nil, err
 }

@@ -13,7 +13,8 @@ func (d *Data) Checkpoint(ctx context.Context) error {
 		}
 		if p, isPostgres := l.database.(*postgres); isPostgres {
 			// An unlogged table is empty after a crash, and on a standby.
-			if _, err := p.conn.Exec(ctx, `ALTER TABLE lockcheck_log.log SET LOGGED, REPLICA IDENTITY FULL`); err != nil {
+			const keep = `ALTER TABLE lockcheck_log.log SET LOGGED, REPLICA IDENTITY FULL; ALTER TABLE lockcheck_log.base SET LOGGED`
+			if _, err := p.conn.Exec(ctx, keep); err != nil {
 				return err
 			}
 		}
@@ -35,6 +36,7 @@ func (d *Data) Reconnect(ctx context.Context, server, url string, rewound bool) 
 		}
 		if l, isLedger := s.store.(*ledger); isLedger && rewound {
 			l.versions = l.saved
+			l.stale = true
 		}
 		if r, ok := clientOf(s.store).(reconnecter); ok {
 			return r.reconnect(ctx, url)

@@ -17,6 +17,7 @@ type Point struct {
 	depth       int
 	differences []difference
 	reversed    bool // the differences lead from this point to its parent
+	exact       bool // see Data.DropLeftovers
 }
 
 // difference is what has changed in one store between two marks.
@@ -32,6 +33,7 @@ func (d *Data) Save(ctx context.Context) (*Point, error) {
 	p := &Point{parent: d.at}
 	if d.at != nil {
 		p.depth = d.at.depth + 1
+		p.exact = d.at.exact
 	}
 	d.at = p
 	found, failures := make([]difference, len(d.stores)), make([]error, len(d.stores))
@@ -63,7 +65,15 @@ func (d *Data) Return(ctx context.Context, to *Point) error {
 		p.moveMark(true)
 	}
 	d.at = to
-	return d.Undo(ctx, func(Change) bool { return true })
+	if err := d.Undo(ctx, func(Change) bool { return true }); err != nil {
+		return err
+	}
+	return d.each("restore", func(s namedStore) error {
+		if l, isLedger := s.store.(*ledger); isLedger {
+			return l.raiseSequences(ctx)
+		}
+		return nil
+	})
 }
 
 func (p *Point) moveMark(forward bool) {
@@ -75,7 +85,7 @@ func (p *Point) moveMark(forward bool) {
 // Without returns the data of p without the changes that have led to an earlier point. Nothing else may have
 // changed those rows in between.
 func (p *Point) Without(earlier *Point) *Point {
-	return &Point{parent: p, depth: p.depth + 1, differences: earlier.differences, reversed: true}
+	return &Point{parent: p, depth: p.depth + 1, differences: earlier.differences, reversed: true, exact: p.exact}
 }
 
 // Changes returns the changes that have led to a point from [Data.Save]. They do not name their servers.
@@ -87,25 +97,34 @@ func (p *Point) Changes() (all []Change) {
 }
 
 type ledgerDifference struct {
-	ledger   *ledger
-	versions []version
+	ledger     *ledger
+	versions   []version
+	gone, came []object
 }
 
 func (l *ledger) cut(ctx context.Context) (difference, error) {
 	_, err := l.readLog(ctx)
+	err = errors.Join(err, l.notePositions(ctx))
 	d := ledgerDifference{ledger: l}
+	d.gone, d.came = l.cutLayout()
 	for _, versions := range l.versions {
 		for _, v := range versions {
 			d.versions = append(d.versions, *v)
 		}
 	}
-	if clear(l.versions); d.versions == nil {
+	clear(l.versions)
+	if len(d.versions)+len(d.gone)+len(d.came) == 0 {
 		return nil, err
 	}
 	return d, err
 }
 
 func (d ledgerDifference) moveMark(forward bool) {
+	if forward {
+		d.ledger.exchangeMarked(d.gone, d.came)
+	} else {
+		d.ledger.exchangeMarked(d.came, d.gone)
+	}
 	for _, v := range d.versions {
 		v.places = nil // each restore moves the row
 		if forward {
@@ -116,7 +135,7 @@ func (d ledgerDifference) moveMark(forward bool) {
 }
 
 func (d ledgerDifference) changes() []Change {
-	later := &ledger{database: d.ledger.database, versions: map[*table]map[string]*version{}}
+	later := newLedger(d.ledger.database)
 	for _, v := range d.versions {
 		later.add(v)
 	}

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -19,13 +18,17 @@ var postgresSchema string
 
 // postgres is one database of a PostgreSQL server.
 type postgres struct {
-	conn   *pgx.Conn
-	tables map[uint32]*table
+	conn    *pgx.Conn
+	tables  map[uint32]*postgresTable // those that exist
+	byShape map[string]*postgresTable // all that have ever existed, by name and columns
 	// published has the replica identity of the tables from which a publication forbids to delete.
 	published map[*table]string
-	sums      map[uint32]checksum // at the mark
-	drained   map[uint32]int64    // what the log has added to each sum since then
-	dead      int                 // the rows that have left the log since its last vacuum
+	sums      map[string]int64 // the checksums at the mark of what has no triggers, by title
+	missed    []version        // what a check has found, for the next drain
+	lost      error            // for the next proof
+	sawDDL    bool             // see altered
+	databases string           // the ids of the server's databases; see suspend
+	dead      int              // the rows that have left the log since its last vacuum
 }
 
 func postgresConfig(url string) (*pgx.ConnConfig, error) {
@@ -37,6 +40,8 @@ func postgresConfig(url string) (*pgx.ConnConfig, error) {
 		"session_replication_role": "replica", // an undo passes by foreign keys and the user's triggers
 		"lockcheck.own":            "on",      // for the log
 		"lock_timeout":             lockTimeout + "s", "timezone": "UTC", "datestyle": "ISO", "default_transaction_isolation": "read committed",
+		"intervalstyle": "postgres", "extra_float_digits": "1", "bytea_output": "hex", // as in the log
+		"jit": "off",
 	})
 	return config, nil
 }
@@ -52,7 +57,9 @@ func openPostgres(ctx context.Context, url string) (all []store, err error) {
 		if err != nil {
 			return all, err
 		}
-		all = append(all, &ledger{database: &postgres{conn: conn, tables: map[uint32]*table{}, published: map[*table]string{}, drained: map[uint32]int64{}}})
+		all = append(all, newLedger(&postgres{
+			conn: conn, tables: map[uint32]*postgresTable{}, byShape: map[string]*postgresTable{}, published: map[*table]string{},
+		}))
 		if _, err = conn.Exec(ctx, postgresSchema); err == nil && len(all) == 1 {
 			err = conn.QueryRow(ctx, `SELECT array_agg(datname::text ORDER BY datname <> current_database()) FROM pg_database WHERE NOT datistemplate`).Scan(&names)
 		}
@@ -63,11 +70,6 @@ func openPostgres(ctx context.Context, url string) (all []store, err error) {
 	return all, nil
 }
 
-func (p *postgres) watch(ctx context.Context, logRows bool) error {
-	_, err := p.conn.Exec(ctx, `SELECT lockcheck_log.watch($1)`, logRows)
-	return postgresError(err)
-}
-
 func postgresError(err error) error {
 	const lockNotAvailable = "55P03"
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok && e.Code == lockNotAvailable {
@@ -76,31 +78,7 @@ func postgresError(err error) error {
 	return err
 }
 
-// describe returns a table, or nil if it has been dropped. Without a primary key, its first column stands for one.
-func (p *postgres) describe(ctx context.Context, id uint32) (*table, error) {
-	if t := p.tables[id]; t != nil {
-		return t, nil
-	}
-	t := &table{}
-	var identity string
-	err := p.conn.QueryRow(ctx, `
-		SELECT replace(coalesce(pg_partition_root(attrelid), attrelid::regclass)::text, '"', ''),
-			(pg_identify_object('pg_class'::regclass, attrelid, 0)).identity,
-			string_agg(quote_ident(attname), ', ') FILTER (WHERE attgenerated = ''),
-			array_agg(attname::text) FILTER (WHERE attnum = ANY (coalesce(conkey, '{1}'))), bool_or(conkey IS NOT NULL),
-			coalesce((SELECT CASE relreplident WHEN 'd' THEN 'DEFAULT' WHEN 'n' THEN 'NOTHING' END FROM pg_class
-				WHERE oid = attrelid AND pg_get_replica_identity_index(oid) IS NULL AND EXISTS (SELECT FROM pg_publication)), '')
-		FROM pg_attribute LEFT JOIN pg_constraint ON conrelid = attrelid AND contype = 'p'
-		WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped GROUP BY attrelid`, id).Scan(&t.name, &t.quoted, &t.list, &t.key, &t.unique, &identity)
-	if errors.Is(err, pgx.ErrNoRows) {
-		return nil, nil
-	}
-	p.tables[id], p.published[t] = t, identity
-	return t, err
-}
-
 func (p *postgres) drain(ctx context.Context) (all []version, err error) {
-	var relations []uint32
 	var relation uint32
 	var hash int64
 	var place string
@@ -108,24 +86,24 @@ func (p *postgres) drain(ctx context.Context) (all []version, err error) {
 	rows, _ := p.conn.Query(ctx, `DELETE FROM lockcheck_log.log RETURNING relation, count, place, line, fields, own, hashtext(line)`) // ForEachRow returns the error
 	_, err = pgx.ForEachRow(rows, []any{&relation, &v.count, &place, &v.text, &v.fields, &v.own, &hash}, func() error {
 		v.places = []string{place}
-		all, relations = append(all, v), append(relations, relation)
-		p.drained[relation] += int64(v.count) * hash
+		p.dead++
+		p.sawDDL = p.sawDDL || relation == 0
+		if t := p.tables[relation]; t != nil {
+			t.note(entry{Count: v.count, Text: v.text, Fields: v.fields, Hash: hash})
+			v.table = &t.table
+			all = append(all, v)
+		}
 		return nil
 	})
 	// Each drain scans the dead rows too, and the server removes those only once a minute.
 	const mostDead = 500
-	if p.dead += len(all); p.dead > mostDead && err == nil {
+	if p.dead > mostDead && err == nil {
 		_, err = p.conn.Exec(ctx, `VACUUM (TRUNCATE false, SKIP_LOCKED) lockcheck_log.log`)
 		p.dead = 0
 	}
-	dropped := map[uint32]bool{}
-	for i, relation := range relations {
-		if err == nil && !dropped[relation] {
-			all[i].table, err = p.describe(ctx, relation)
-			dropped[relation] = all[i].table == nil
-		}
-	}
-	return slices.DeleteFunc(all, func(v version) bool { return v.table == nil }), err
+	all = append(all, p.missed...)
+	p.missed = nil
+	return all, err
 }
 
 func (*postgres) row(v *version) Row {

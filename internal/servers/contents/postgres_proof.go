@@ -2,8 +2,8 @@ package contents
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/jackc/pgx/v5"
@@ -13,12 +13,10 @@ import (
 type checksum struct {
 	ID    uint32
 	Title string
-	Shape string // describes the columns; two totals are comparable only if their shapes are equal
 	Total int64
 }
 
-// verify has no way to make up for a missed change: nobody can write to a materialized view, and triggers see all
-// rows of a table unless it is dropped or they are turned off.
+// verify makes up for no missed change: nobody can write to a materialized view, and the log and watch see all rows of a table.
 func (p *postgres) verify(ctx context.Context, marks bool) (bool, error) {
 	if marks {
 		if _, err := p.conn.Exec(ctx, `INSERT INTO lockcheck_log.objects SELECT oid FROM pg_largeobject_metadata ON CONFLICT DO NOTHING`); err != nil {
@@ -30,17 +28,31 @@ func (p *postgres) verify(ctx context.Context, marks bool) (bool, error) {
 	if err != nil {
 		return false, postgresError(err)
 	}
-	sums := map[uint32]checksum{}
+	var changed []string
+	sums := map[string]int64{}
 	for _, now := range all {
-		now.Total -= p.drained[now.ID]
-		sums[now.ID] = now
-	}
-	for _, id := range slices.Sorted(maps.Keys(p.sums)) {
-		was := p.sums[id]
-		if now, exists := sums[id]; !marks && now.Total != was.Total && (!exists || now.Shape == was.Shape) {
-			return false, fmt.Errorf("%s has changed without firing a trigger, so lockcheck can neither compare nor restore it. Turn that work off for the test", was.Title)
+		switch t := p.tables[now.ID]; {
+		case t == nil:
+			sums[now.Title] = now.Total
+		case t.sum == now.Total:
+		case marks:
+			err = errors.Join(err, p.reconcile(ctx, t))
+		default:
+			changed = append(changed, now.Title)
 		}
 	}
+	for title, was := range p.sums {
+		if !marks && sums[title] != was {
+			changed = append(changed, title)
+		}
+	}
+	if changed != nil {
+		return false, fmt.Errorf("%s has changed without firing a trigger, so lockcheck can neither compare nor restore it. "+
+			"Turn that work off for the test", slices.Min(changed))
+	}
 	p.sums = sums
-	return false, nil
+	if marks {
+		p.lost = nil
+	}
+	return false, errors.Join(err, p.lost)
 }

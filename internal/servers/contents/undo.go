@@ -36,7 +36,7 @@ func (d *Data) Prove(ctx context.Context) (missed bool, err error) {
 func (d *Data) Discover(ctx context.Context) error {
 	return d.each("follow", func(s namedStore) error {
 		if l, ok := s.store.(*ledger); ok {
-			return l.watch(ctx, true)
+			return l.discover(ctx)
 		}
 		return nil
 	})
@@ -44,12 +44,18 @@ func (d *Data) Discover(ctx context.Context) error {
 
 // Undo undoes the changes for which a function returns true. If it returns nil, those rows are as at the mark, or
 // another client has written them again. It leaves sequences as they are, because clients may have reserved their values.
+//
+// If the function accepts a change of the table [Schema], Undo restores the definitions too. See [Data.DropLeftovers].
 func (d *Data) Undo(ctx context.Context, which func(Change) bool) error {
 	return d.each("restore", func(s namedStore) error {
 		if _, isWhole := s.store.(*snapshot); isWhole {
 			return nil
 		}
-		return restore(ctx, s.store, func(c Change) bool { return which(d.complete(c, s)) })
+		isChosen := func(c Change) bool { return which(d.complete(c, s)) }
+		if l, isLedger := s.store.(*ledger); isLedger && isChosen(Change{Table: Schema}) {
+			return l.restoreWithLayout(ctx, d.at != nil && d.at.exact, isChosen)
+		}
+		return restore(ctx, s.store, isChosen)
 	})
 }
 

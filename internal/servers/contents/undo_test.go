@@ -152,11 +152,23 @@ func TestHardCasesOfMariaDB(t *testing.T) {
 		},
 		{
 			name: "truncate", setup: "CREATE TABLE basket (n int); INSERT INTO basket VALUES (1), (1)",
-			change: "INSERT INTO basket VALUES (2); TRUNCATE basket", read: "SELECT * FROM basket", want: "-basket -basket", missed: true,
+			change: "INSERT INTO basket VALUES (2); TRUNCATE basket", read: "SELECT * FROM basket", want: "-basket -basket",
 		},
 		{
 			name: "created anew", setup: "CREATE TABLE report (n int PRIMARY KEY); INSERT INTO report VALUES (1)",
-			change: "DROP TABLE report; CREATE TABLE report (n int PRIMARY KEY); INSERT INTO report VALUES (2)", read: "SELECT * FROM report", want: "+report -report", missed: true,
+			change: "DROP TABLE report; CREATE TABLE report (n int PRIMARY KEY); INSERT INTO report VALUES (2)", read: "SELECT * FROM report", want: "+report -report",
+		},
+		{
+			name: "floats",
+			setup: `CREATE TABLE places (id int PRIMARY KEY, n int, v float, w float(9, 6));
+				INSERT INTO places VALUES (1, 0, 48.856613, 48.856613), (2, 0, 3.4028234e38, 0), (3, 0, 1.2345678e-38, NULL)`,
+			change: "UPDATE places SET n = 1", read: "SELECT v + 0e0, w + 0e0 FROM places", want: "~places ~places ~places",
+		},
+		{
+			name:   "last digit of a float, seen only by the checksum",
+			setup:  "CREATE TABLE spots (id int, v float); INSERT INTO spots VALUES (1, 48.856613)",
+			change: "DROP TABLE spots; CREATE TABLE spots (id int, v float); INSERT INTO spots VALUES (1, 48.856617)",
+			read:   "SELECT v + 0e0 FROM spots", want: "~spots",
 		},
 		{
 			name: "MyISAM", setup: "CREATE TABLE search (id int PRIMARY KEY) ENGINE MyISAM",
@@ -246,7 +258,7 @@ func TestWhatCannotBeRestoredIsNamed(t *testing.T) {
 	e := start(t, "postgres")
 	c := connect(t, e)
 	c.run(t, `CREATE TABLE sales (id int PRIMARY KEY, n int); INSERT INTO sales VALUES (1, 1); CREATE MATERIALIZED VIEW totals AS SELECT random();
-		CREATE TABLE quiet AS SELECT 1 n; CREATE TABLE old AS SELECT 1 n; SELECT lo_from_bytea(7000, 'a');
+		CREATE AGGREGATE total (int) (SFUNC = int4pl, STYPE = int); SELECT lo_from_bytea(7000, 'a');
 		CREATE FUNCTION stamp() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.n = txid_current(); RETURN NEW; END';
 		CREATE TRIGGER stamp BEFORE INSERT ON sales FOR EACH ROW EXECUTE FUNCTION stamp(); ALTER TABLE sales ENABLE ALWAYS TRIGGER stamp`)
 	d := follow(t, e)
@@ -254,11 +266,10 @@ func TestWhatCannotBeRestoredIsNamed(t *testing.T) {
 	_, err := d.Prove(t.Context())
 	must(t, err)
 	for change, want := range map[string]string{
-		"REFRESH MATERIALIZED VIEW totals":                         "the materialized view totals",
-		"SELECT lo_put(7000, 0, 'b')":                              "a large object",
-		"ALTER TABLE quiet DISABLE TRIGGER ALL; DELETE FROM quiet": "the table quiet",
-		"DROP TABLE old":                                           "the table old",
-		"UPDATE sales SET n = 0":                                   "the table sales",
+		"REFRESH MATERIALIZED VIEW totals": "the materialized view totals",
+		"SELECT lo_put(7000, 0, 'b')":      "a large object",
+		"DROP AGGREGATE total (int)":       "the aggregate public.total(integer) was dropped",
+		"UPDATE sales SET n = 0":           "the table sales",
 	} {
 		c.run(t, change)
 		_, failure := d.Prove(t.Context())
