@@ -49,6 +49,7 @@ var failing = map[string]locktest.Config{
 var simulated = map[string]locktest.Config{
 	"late-delete": {Lock: with(func(l *redisLock) locktest.Lock { return noOwnerCheck{l} }), Scenarios: []string{"turns"}},
 	"import":      {Lock: newRedisLock, Servers: locktest.Etcd}, // also shows that this program contains no etcd
+	"strict":      {Lock: newRedisLock, Strict: true, Budget: time.Nanosecond},
 	"real-only":   {Lock: newRedisLock, Scenarios: []string{"clock-jump"}},
 	"postgres":    {Lock: newRedisLock, Servers: locktest.Postgres},
 	"lacks":       {Lock: with(func(l *redisLock) locktest.Lock { return setsIfEqual{l} })},
@@ -452,5 +453,12 @@ func golden(t *testing.T, path string, got []byte) {
 	}
 	if !bytes.Equal(got, want) {
 		t.Errorf("%s is other than it should be (-update rewrites it):\n%s\n\nwant:\n%s", path, got, want)
+	}
+}
+
+func TestStrictFailsAPartialPass(t *testing.T) {
+	t.Parallel()
+	if out, passed := runInner(t, "strict"); passed || !strings.Contains(out, "Config.Strict demands a whole test") {
+		t.Errorf("passed: %v\n%s", passed, out)
 	}
 }

@@ -126,6 +126,9 @@ type Config struct {
 	// AllowInconclusive skips a scenario that proved nothing. By default, such a
 	// scenario fails.
 	AllowInconclusive bool
+	// Strict turns a pass into a failure if generated stories have left out more than a tenth
+	// of their plan, as with a short Budget.
+	Strict bool
 	// Repeat is how many times to run each scenario. It stops at the first failed run.
 	// Default: 1.
 	Repeat int

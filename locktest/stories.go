@@ -93,6 +93,9 @@ func (s *suite) reportCoverage(t *testing.T, result *explore.Result) {
 	}
 	s.end(t, result, cmp.Or(strings.Join(why, "; "), "no story proved anything"))
 	total := result.Totals[0]
+	if s.Strict && total.Partial() {
+		t.Fatalf("inconclusive: Config.Strict demands a whole test. Not tested: %s", total.Untested())
+	}
 	untested := total.Skipped
 	if missing := total.Untested(); missing != "" {
 		untested = append([]string{missing}, untested...)

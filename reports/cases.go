@@ -2,6 +2,7 @@ package reports
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -25,6 +26,11 @@ type Case struct {
 	Message string  // one line: what is violated, unexpected or missing
 	Text    string  // report with diagram, for a run that did not pass
 	Variant string  // what tells the run from others of its scenario, backend and resource, such as a version
+
+	// Group is set for a case that is a part of the test and no run, such as "routes". It is the suite in JUnit.
+	Group string
+	// Warning gives a skipped case a warning on GitHub. Without it, the case gets a notice, or nothing if it has a Group.
+	Warning bool
 }
 
 // JudgedBy returns the case for a run. It takes the outcome from the run's status.
@@ -71,6 +77,9 @@ func (c Case) name() string {
 
 // title returns the case's full title.
 func (c Case) title() string {
+	if c.Group != "" {
+		return c.Group + ": " + c.Title
+	}
 	if c.Run == nil {
 		return c.Title
 	}
@@ -97,7 +106,11 @@ func countOutcome(cases []Case, o Outcome) int {
 
 // summarizeOutcomes says how many cases had which outcome.
 func summarizeOutcomes(cases []Case) string {
-	parts := []string{Counted(len(cases), "run")}
+	noun := "run"
+	if slices.ContainsFunc(cases, func(c Case) bool { return c.Group != "" }) {
+		noun = "case"
+	}
+	parts := []string{Counted(len(cases), noun)}
 	for _, o := range []Outcome{Passed, Failed, Errored, Skipped} {
 		if n := countOutcome(cases, o); n > 0 {
 			parts = append(parts, fmt.Sprintf("%d %s", n, o))

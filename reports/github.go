@@ -18,26 +18,23 @@ const (
 )
 
 // GitHubAnnotations writes workflow commands, which GitHub Actions shows beside
-// the workflow: an error for each failed case, a notice for each skipped one.
+// the workflow: an error for each failed case, a notice or a warning for a skipped one.
 // GitHub's documentation describes them and their escapes under "Workflow
 // commands for GitHub Actions".
 func GitHubAnnotations(w io.Writer, cases []Case) error {
 	out := bufio.NewWriter(w)
-	for _, kind := range []struct {
-		command  string
-		outcomes []Outcome
-	}{{"error", []Outcome{Failed, Errored}}, {"notice", []Outcome{Skipped}}} {
+	for _, command := range []string{"error", "warning", "notice"} {
 		var chosen []Case
-		for _, o := range kind.outcomes {
+		for _, o := range []Outcome{Failed, Errored, Skipped} {
 			for _, c := range cases {
-				if c.Outcome == o {
+				if c.Outcome == o && c.annotation() == command {
 					chosen = append(chosen, c)
 				}
 			}
 		}
 		for i, c := range chosen {
 			if left := len(chosen) - i; i == maxAnnotations-1 && left > 1 {
-				fmt.Fprintf(out, "::%s title=lockcheck::%s\n", kind.command, escapeData(fmt.Sprintf("and %d more: see the summary", left)))
+				fmt.Fprintf(out, "::%s title=lockcheck::%s\n", command, escapeData(fmt.Sprintf("and %d more: see the summary", left)))
 				break
 			}
 			message := c.Message
@@ -47,10 +44,23 @@ func GitHubAnnotations(w io.Writer, cases []Case) error {
 			if c.Run != nil && c.Run.Replay != "" {
 				message += "\nAgain: " + Printable(c.Run.Replay)
 			}
-			fmt.Fprintf(out, "::%s %stitle=%s::%s\n", kind.command, c.annotatedLine(), escapeProperty("lockcheck: "+c.title()), escapeData(message))
+			fmt.Fprintf(out, "::%s %stitle=%s::%s\n", command, c.annotatedLine(), escapeProperty("lockcheck: "+c.title()), escapeData(message))
 		}
 	}
 	return out.Flush()
+}
+
+// annotation returns the workflow command for a case that did not pass, or "".
+func (c Case) annotation() string {
+	switch {
+	case c.Outcome != Skipped:
+		return "error"
+	case c.Warning:
+		return "warning"
+	case c.Group == "":
+		return "notice"
+	}
+	return ""
 }
 
 // annotatedLine returns the properties that put an annotation on the first line to blame in the checkout, or "".
@@ -79,8 +89,17 @@ func escapeProperty(s string) string {
 // GitHubSummary writes the summary of a step in Markdown: a table of the cases,
 // then reports with diagrams of cases that did not pass. Of both it writes as many as fit.
 func GitHubSummary(w io.Writer, name string, cases []Case) error {
+	return Overview{}.GitHubSummary(w, name, cases)
+}
+
+// GitHubSummary is like the function [GitHubSummary], with the overview above the table.
+func (o Overview) GitHubSummary(w io.Writer, name string, cases []Case) error {
 	var b strings.Builder
-	fmt.Fprintf(&b, "## %s\n\n%s.\n\n", MarkdownText(name), summarizeOutcomes(cases))
+	fmt.Fprintf(&b, "## %s\n\n", MarkdownText(name))
+	for _, line := range o.Lines() {
+		fmt.Fprintf(&b, "%s\n\n", MarkdownText(line))
+	}
+	fmt.Fprintf(&b, "%s.\n\n", summarizeOutcomes(cases))
 	writeSummaryTable(&b, cases)
 	left, open := 0, " open"
 	for _, c := range cases {
@@ -131,7 +150,7 @@ func summaryRow(c Case) string {
 		if c.Outcome != Skipped {
 			cell = outcomeCell(c.Outcome)
 		}
-		return fmt.Sprintf("| %s | %s | | | %s | |\n", cell, MarkdownText(c.Title), MarkdownText(c.Message))
+		return fmt.Sprintf("| %s | %s | | | %s | |\n", cell, MarkdownText(c.title()), MarkdownText(c.Message))
 	}
 	return fmt.Sprintf("| %s | %s | %s | %s | %s | %s |\n", outcomeCell(c.Outcome), MarkdownText(c.Run.Scenario), MarkdownText(c.Run.Backend),
 		MarkdownText(c.Run.Resource), MarkdownText(c.Message), milliseconds(int64(c.Run.Duration)))

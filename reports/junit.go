@@ -17,12 +17,19 @@ import (
 // https://github.com/testmoapp/junitxml that GitLab, Jenkins and GitHub's
 // actions agree on.
 func JUnit(w io.Writer, name string, cases []Case) error {
+	return Overview{}.JUnit(w, name, cases)
+}
+
+// JUnit is like the function [JUnit]. The overview becomes the properties of the first suite, because the root has none.
+func (o Overview) JUnit(w io.Writer, name string, cases []Case) error {
 	doc := junitSuites{Name: name, junitCounts: countJUnit(cases)}
 	var order []string
 	byScenario := map[string][]Case{}
 	for _, c := range cases {
 		scenario := "left out"
-		if c.Run != nil {
+		if c.Group != "" {
+			scenario = c.Group
+		} else if c.Run != nil {
 			scenario = cmp.Or(c.Run.Scenario, name)
 		} else if c.Outcome == Passed {
 			scenario = name
@@ -35,6 +42,9 @@ func JUnit(w io.Writer, name string, cases []Case) error {
 	for _, scenario := range order {
 		group := byScenario[scenario]
 		suite := junitSuite{Name: scenario, junitCounts: countJUnit(group)}
+		if parts := o.parts(); parts != nil && doc.Suites == nil {
+			suite.Properties = &junitPropertyList{parts}
+		}
 		named := map[string]int{} // GitLab shows only the first of several cases with one name
 		for _, c := range group {
 			j := junitCaseOf(scenario, c)
@@ -67,7 +77,8 @@ type junitSuites struct {
 type junitSuite struct {
 	Name string `xml:"name,attr"`
 	junitCounts
-	Cases []junitCase `xml:"testcase"`
+	Properties *junitPropertyList `xml:"properties,omitempty"`
+	Cases      []junitCase        `xml:"testcase"`
 }
 
 type junitCounts struct {
@@ -86,6 +97,7 @@ type junitCase struct {
 	Failure    *junitProblem      `xml:"failure"`
 	Error      *junitProblem      `xml:"error"`
 	Skipped    *junitProblem      `xml:"skipped"`
+	Output     string             `xml:"system-out,omitempty"`
 }
 
 type junitPropertyList struct {
@@ -136,10 +148,16 @@ func junitCaseOf(scenario string, c Case) junitCase {
 		problem.Type = "not finished"
 		if c.Run != nil {
 			problem.Type = string(c.Run.Status)
+		} else if c.Group != "" {
+			problem.Type = string(Inconclusive)
 		}
 		j.Error = problem
 	case Skipped:
 		j.Skipped = problem
+	case Passed:
+		if c.Group != "" {
+			j.Output = c.Message
+		}
 	}
 	return j
 }

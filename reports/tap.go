@@ -10,6 +10,11 @@ import (
 // TAP writes cases in the Test Anything Protocol, version 13, the latest that prove reads.
 // The report of a case that did not pass follows it in comments.
 func TAP(w io.Writer, cases []Case) error {
+	return Overview{}.TAP(w, cases)
+}
+
+// TAP is like the function [TAP], with the overview in comments at the end.
+func (o Overview) TAP(w io.Writer, cases []Case) error {
 	out := bufio.NewWriter(w)
 	fmt.Fprintf(out, "TAP version 13\n1..%d\n", len(cases))
 	for i, c := range cases {
@@ -21,6 +26,9 @@ func TAP(w io.Writer, cases []Case) error {
 			directive = " # SKIP " + Printable(c.Message)
 		}
 		fmt.Fprintf(out, "%s %d - %s%s\n", result, i+1, tapEscape(c.title()), directive)
+		if c.Outcome == Passed && c.Group != "" {
+			fmt.Fprintln(out, "#", Printable(c.Message))
+		}
 		if result == "ok" {
 			continue
 		}
@@ -35,6 +43,9 @@ func TAP(w io.Writer, cases []Case) error {
 		for line := range strings.Lines(c.Text) {
 			fmt.Fprintln(out, strings.TrimRight("# "+line, " \n"))
 		}
+	}
+	for _, line := range o.Lines() {
+		fmt.Fprintln(out, "#", line)
 	}
 	return out.Flush()
 }

@@ -35,7 +35,8 @@ func (f *ciFlags) add(c *cobra.Command) {
 // ci writes the results for continuous integration. It creates its files before the runs,
 // so that a wrong file name is reported at once.
 type ci struct {
-	name     string // name of the command
+	name     string           // name of the command
+	overview reports.Overview // zero unless the runs have a summary
 	outputs  []ciOutput
 	commands io.Writer // for GitHub's annotations; nil for none
 }
@@ -47,8 +48,9 @@ type ciOutput struct {
 
 func (a *app) openCI(name string, f runFlags) (*ci, error) {
 	c := &ci{name: name}
-	junit := func(w io.Writer, cases []reports.Case) error { return reports.JUnit(w, name, cases) }
-	summary := func(w io.Writer, cases []reports.Case) error { return reports.GitHubSummary(w, name, cases) }
+	junit := func(w io.Writer, cases []reports.Case) error { return c.overview.JUnit(w, name, cases) }
+	tap := func(w io.Writer, cases []reports.Case) error { return c.overview.TAP(w, cases) }
+	summary := func(w io.Writer, cases []reports.Case) error { return c.overview.GitHubSummary(w, name, cases) }
 	for _, o := range []struct {
 		path  string
 		how   int
@@ -56,7 +58,7 @@ func (a *app) openCI(name string, f runFlags) (*ci, error) {
 		use   bool
 	}{
 		{f.ci.junit, os.O_TRUNC, junit, f.ci.junit != ""},
-		{f.ci.tap, os.O_TRUNC, reports.TAP, f.ci.tap != ""},
+		{f.ci.tap, os.O_TRUNC, tap, f.ci.tap != ""},
 		{os.Getenv("GITHUB_STEP_SUMMARY"), os.O_APPEND, summary, f.ci.github && os.Getenv("GITHUB_STEP_SUMMARY") != ""},
 	} {
 		if !o.use {

@@ -45,7 +45,7 @@ Nothing is overwritten: if a file is in the way, none is written.`,
 		Example: `  lockcheck init
   lockcheck init --library redisson-fair --copy
   lockcheck init python
-  lockcheck run`,
+  lockcheck run --strict`,
 		ValidArgs: starter.Names(),
 		RunE: func(c *cobra.Command, args []string) error {
 			byHand := c.Flags().Changed(settings.LibraryField)
@@ -127,7 +127,7 @@ func (a *app) initCompose(ctx context.Context, chosen program.Compose) error {
 	if tests != "" {
 		advice = "It runs your tests with \"" + tests + "\". Check that they use the address in BASE_URL."
 	}
-	fmt.Fprintln(a.stdout, advice, "Then:\n\n  lockcheck run")
+	fmt.Fprintln(a.stdout, advice, "Then:\n\n  lockcheck run --strict")
 	return nil
 }
 
@@ -147,7 +147,7 @@ func (a *app) started(s starter.Starter, kept []string, next string) error {
 			fmt.Fprintf(w, "%v\n\n", err)
 		}
 	}
-	fmt.Fprintf(w, "%s\n\n  lockcheck run\n", next)
+	fmt.Fprintf(w, "%s\n\n  lockcheck run --strict\n", next)
 	if err := w.Flush(); err != nil {
 		return environment(err)
 	}

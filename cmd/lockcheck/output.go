@@ -55,6 +55,7 @@ type output struct {
 	err     error           // error from writing the output
 	unsaved error           // why the folder of a run is incomplete, for the first such run
 
+	held     []*reports.Run                         // totals whose JSON waits for the end of the test, when all gaps are known
 	verdicts map[checker.Property]*checker.Property // shared by runs with equal verdicts
 }
 
@@ -103,15 +104,33 @@ func (o *output) run(ctx context.Context, parts ...explore.Part) error {
 	if len(o.result.Doubts) > 0 {
 		doubt = exitError{exitInconclusive, errors.New(strings.Join(o.result.Doubts, "; "))}
 	}
-	// Write the cases even if the runs were cut short: readers must see what was made.
-	err = errors.Join(err, o.ci.write(slices.Concat(o.cases, leftOut(o.plan.missing), o.unfinished(cmp.Or(interrupted, err, o.unsaved, doubt)))))
 	if len(o.runs) == 0 {
-		return cmp.Or(err, doubt, error(exitError{exitInterrupted, errors.New("interrupted before anything was recorded")}))
+		err = errors.Join(err, o.writeCases(cmp.Or(interrupted, err, doubt)))
+		if interrupted == nil && cmp.Or(err, doubt) != nil {
+			return cmp.Or(err, doubt)
+		}
+		return errors.Join(exitError{exitInterrupted, errors.New("interrupted before anything was recorded")}, err)
 	}
-	unwritten := o.gate.finish(o.runs, err == nil && ctx.Err() == nil && !o.result.Cut && doubt == nil)
-	o.sum.Stopped = ctx.Err() != nil || err != nil || unwritten != nil // the verdict must agree with the exit status
+	o.gate.followRenames(o.runs, o.result)
+	unwritten := o.gate.finish(o.runs, o.result.Scope, err == nil && ctx.Err() == nil && !o.result.Cut && doubt == nil)
+	o.sum.Stopped = cmp.Or(interrupted, err, unwritten) != nil // the verdict must agree with the exit status
+	o.conclude()
+	err = errors.Join(err, o.writeCases(cmp.Or(interrupted, err, o.unsaved, doubt, unwritten)))
+	o.sum.Stopped = o.sum.Stopped || err != nil
 	err = errors.Join(err, o.end())
-	return finally(exitOf[o.result.Status()], errors.Join(cmp.Or(err, interrupted), unwritten, o.unsaved))
+	if o.gate.writeBaseline != "" && unwritten == nil {
+		o.warnOfPartialBaseline()
+	}
+	// An interrupt comes first, and so decides the status: it may have caused the other errors.
+	return finally(exitOf[o.sum.Outcome()], errors.Join(interrupted, err, unwritten, o.unsaved))
+}
+
+// writeCases writes the results for continuous integration. cutShort says why the test did not finish, or is nil.
+func (o *output) writeCases(cutShort error) error {
+	if o.summarizes() && len(o.runs) > 0 {
+		o.ci.overview = o.sum.Overview()
+	}
+	return o.ci.write(slices.Concat(o.cases, leftOut(o.plan.missing), o.sum.Cases(), o.unfinished(cutShort)))
 }
 
 // runAll runs the test, and shows its progress.
@@ -237,6 +256,11 @@ func (o *output) done(run reports.Run, judgement explore.Judgement) {
 // tell prints a run that has ended.
 func (o *output) tell(r *reports.Run, word string) error {
 	switch {
+	case o.plan.flags.json && o.gate.strict && r.Coverage != nil:
+		whole := *r
+		whole.Properties = maps.Clone(r.Properties)
+		o.held = append(o.held, &whole)
+		return nil
 	case o.plan.flags.json:
 		return reports.JSON(o.stdout, r)
 	case !o.many():
@@ -259,15 +283,21 @@ func (o *output) tell(r *reports.Run, word string) error {
 
 // end prints the summary of all runs.
 func (o *output) end() error {
+	for _, total := range o.held {
+		o.err = cmp.Or(o.err, reports.JSON(o.stdout, o.sum.Judged(total)))
+	}
 	if o.err != nil {
 		return environment(o.err)
 	}
 	if err := linkLatest(o.shown.Dir); err != nil {
 		fmt.Fprintf(o.stderr, "lockcheck open needs the run's folder as its argument, because the link to the last run was not created: %v\n", err)
 	}
-	page := o.summarize()
+	page := o.savePage()
 	if o.plan.flags.json {
 		printLines(o.stderr, o.remarks()) // stderr, because stdout must contain only JSON objects
+		if o.sum.Outcome() != o.sum.Status {
+			printLines(o.stderr, o.sum.Overview().Lines())
+		}
 		return nil
 	}
 	if len(reports.Groups(o.runs)) < len(o.runs) && len(o.plan.Subjects) == 0 && (!o.addsFaults() || o.plan.Repeats > 1) { // otherwise the lines above already show everything

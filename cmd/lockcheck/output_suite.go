@@ -2,22 +2,43 @@ package main
 
 import (
 	"fmt"
+
+	"github.com/lockcheck/lockcheck/reports"
 )
 
 // summarizes reports whether the runs end with a summary and get a page together.
 func (o *output) summarizes() bool { return !o.asserts && o.many() }
 
-// summarize completes the summary and saves its page. It returns the path of the page, or "".
-func (o *output) summarize() string {
+// conclude completes the summary, which then decides the headline and the exit status. There must be a run.
+func (o *output) conclude() {
+	s := &o.sum
+	s.Strict = o.gate.strict
+	s.Purpose, s.Untested, s.Notes = o.safeTo, o.untested(), o.remarks()
+	s.Conclude(o.result)
+	if o.answers {
+		s.Program = o.runs[0].Scenario
+	}
+}
+
+// warnOfPartialBaseline says what the test of a new baseline has missed, if anything.
+func (o *output) warnOfPartialBaseline() {
+	missing := append(o.sum.Missing(), skippedLines(o.plan.missing)...)
+	if len(missing) == 0 {
+		return
+	}
+	file := reports.Printable(o.gate.writeBaseline)
+	fmt.Fprintf(o.stderr, "warning: the baseline %s comes from a partial test, so it may lack findings:\n", file)
+	for _, line := range missing {
+		fmt.Fprintln(o.stderr, "  -", reports.Printable(line))
+	}
+}
+
+// savePage saves the page of the summary, and returns its path, or "".
+func (o *output) savePage() string {
 	if !o.summarizes() {
 		return ""
 	}
-	s := &o.sum
-	s.Purpose, s.Untested, s.Notes = o.safeTo, o.untested(), o.remarks()
-	if s.Conclude(o.result); o.answers {
-		s.Program = o.runs[0].Scenario
-	}
-	page, err := s.Save(o.plan.flags.out)
+	page, err := o.sum.Save(o.plan.flags.out)
 	if err != nil {
 		fmt.Fprintf(o.stderr, "the suite has no page: %v\n", err)
 	}

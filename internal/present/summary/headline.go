@@ -1,13 +1,21 @@
 package summary
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/lockcheck/lockcheck/reports"
 )
+
+// Overview returns the headline and the counts, which all outputs share.
+func (s *Summary) Overview() reports.Overview {
+	headline, meaning := s.verdict()
+	if meaning != "" {
+		headline += ": " + meaning
+	}
+	c, _ := s.application()
+	return reports.Overview{Headline: headline, Tally: s.tally(), Recorded: c.Recorded, Phases: c.Phases}
+}
 
 // verdict returns the result in a few words, and what it means for the purpose; the meaning may be "".
 func (s *Summary) verdict() (word, meaning string) {
@@ -23,12 +31,17 @@ func (s *Summary) verdict() (word, meaning string) {
 			meaning += "; " + l.Headline
 		}
 	}
+	if n := len(s.unreached()); n > 0 {
+		meaning = clauses(meaning, reports.Counted(n, "finding")+" that the baseline never reached")
+	}
 	return word, meaning
 }
 
-// plainVerdict is verdict without the limits of the servers.
+// plainVerdict is verdict without the limits of the servers and the unreached findings.
 func (s *Summary) plainVerdict() (word, meaning string) {
 	word, meaning = "Passed", "safe to "+s.Purpose
+	routes, _ := s.routesTested()
+	known := s.accepted != nil || s.known && s.unreached() == nil // the runs of unreached findings call them known too
 	switch part := s.partTested(); {
 	case s.Status == reports.Violation && s.onlyNarrow():
 		word, meaning = "Failed in one narrow case", "not "+meaning+" if the answer to an acquire takes longer than the lease"
@@ -41,14 +54,17 @@ func (s *Summary) plainVerdict() (word, meaning string) {
 		word, meaning = "Not finished", "not shown to be "+meaning
 	case s.Status == reports.Error:
 		word, meaning = "Error", "not shown to be "+meaning
+	case s.Outcome() != s.Status:
+		return "Inconclusive", clauses(part, s.acceptedKinds(), strictDemand)
+	case s.Status == reports.Inconclusive && s.doubtOfApplication() != "":
+		return "Inconclusive", clauses(s.doubtOfApplication(), routes)
 	case s.Status == reports.Inconclusive:
 		word, meaning = "Inconclusive", "not shown to be "+meaning
-	case s.known && part != "":
-		return "Passed in part, with known violations", strings.TrimSuffix(part+"; "+s.acceptedKinds(), "; ")
+	case known && part != "":
+		return "Passed in part, with known violations", clauses(part, s.acceptedKinds())
 	case s.accepted != nil:
-		routes, _ := s.routesTested()
-		return "Passed, with known violations", strings.TrimPrefix(routes+"; "+s.acceptedKinds(), "; ")
-	case s.known:
+		return "Passed, with known violations", clauses(routes, s.acceptedKinds())
+	case known:
 		word, meaning = "Passed, with known violations", "not "+meaning
 	case part != "":
 		return "Passed in part", part
@@ -56,9 +72,29 @@ func (s *Summary) plainVerdict() (word, meaning string) {
 		meaning = "no problem found with using it to " + s.Purpose
 	}
 	if s.Purpose == "" {
-		meaning, _ = s.routesTested()
+		meaning = routes
 	}
 	return word, meaning
+}
+
+// clauses joins the parts that are not empty.
+func clauses(parts ...string) string {
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), "; ")
+}
+
+// doubtOfApplication returns the first clause of the reason why an application's total is inconclusive, or "".
+func (s *Summary) doubtOfApplication() string {
+	for _, f := range s.findings {
+		if f.run.Coverage == nil || !isApplication(*f.run.Coverage) {
+			continue
+		}
+		reason := f.run.Story().Text
+		for _, end := range []string{": ", ":\n", ". ", "\n"} {
+			reason, _, _ = strings.Cut(reason, end)
+		}
+		return strings.TrimSuffix(reason, ".")
+	}
+	return ""
 }
 
 // acceptedKinds names the kinds of harm that occurred and were accepted, or returns "".
@@ -77,40 +113,4 @@ func (s *Summary) acceptedKinds() string {
 func (s *Summary) onlyNarrow() bool {
 	other := func(f *finding) bool { return f.run.Gravity() != reports.Narrow }
 	return !s.Stopped && !s.known && len(s.findings) > 0 && !slices.ContainsFunc(s.findings, other)
-}
-
-// partTested says what keeps a pass from being whole, or returns "".
-func (s *Summary) partTested() string {
-	const most = 3
-	var gaps []string
-	if s.absent != nil {
-		gaps = append(gaps, strings.Join(s.absent, ", ")+" did not start")
-	}
-	hosts := strings.Join(s.unseen[:min(most, len(s.unseen))], ", ")
-	if len(s.unseen) > most {
-		hosts += fmt.Sprintf(" and %d more", len(s.unseen)-most)
-	}
-	if hosts != "" {
-		gaps = append(gaps, "the calls to "+hosts+" were not seen")
-	}
-	if gaps == nil {
-		return s.partCovered()
-	}
-	routes, _ := s.routesTested()
-	return strings.TrimPrefix(cmp.Or(s.partCovered(), routes)+"; "+strings.Join(gaps, "; "), "; ")
-}
-
-// partCovered says how little the stories have covered, or returns "" if they left out little.
-func (s *Summary) partCovered() string {
-	var sum reports.Coverage
-	for _, c := range s.Coverage {
-		sum.Covered, sum.Planned = sum.Covered+c.Covered, sum.Planned+c.Planned
-	}
-	if text, whole := s.routesTested(); !whole {
-		return text
-	}
-	if !slices.ContainsFunc(s.Coverage, reports.Coverage.Partial) {
-		return ""
-	}
-	return fmt.Sprintf("only %d of %d planned %s were tested", sum.Covered, sum.Planned, s.Coverage[0].Unit())
 }

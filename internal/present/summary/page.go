@@ -91,6 +91,11 @@ type view struct {
 	Accepted, Limits, Untested, Notes, Versions []string
 
 	RoutesHeading, FixHeading, AcceptedHeading, LimitsHeading, UntestedHeading string
+
+	Recording []string // the counts of an application's requests, and its phases
+
+	Unreached                         []string
+	UnreachedHeading, UnreachedAdvice string
 }
 
 type findingView struct {
@@ -112,9 +117,12 @@ func (s *Summary) Page() (string, error) {
 	v := view{
 		Policy: theme.Policy(script, style), Style: template.CSS(style), Script: template.JS(script),
 		Lock: strings.Join(s.locks, ", "), Class: string(s.Status), Tally: s.tally(),
-		Answers: s.Answers, Routes: s.routeViews(), Grids: s.grids(), Accepted: s.acceptedLines(), Limits: s.limitSentences(), Untested: s.untested(), Notes: s.notes(),
+		Answers: s.Answers, Routes: s.routeViews(), Grids: s.grids(), Accepted: harmLines(s.accepted), Limits: s.limitSentences(), Untested: s.untested(), Notes: s.notes(),
 		RoutesHeading: routesHeading, FixHeading: fixHeading, AcceptedHeading: acceptedHeading, LimitsHeading: limitsHeading, UntestedHeading: untestedHeading,
+		Unreached: harmLines(s.unreached()), UnreachedHeading: unreachedHeading, UnreachedAdvice: s.unreachedAdvice(),
 	}
+	c, _ := s.application()
+	v.Recording = reports.Overview{Recorded: c.Recorded, Phases: c.Phases}.Lines()
 	if s.Program != "" {
 		v.Lock = s.Program + " on " + v.Lock
 	}

@@ -19,15 +19,27 @@ type routeView struct {
 	Protection   []string
 	Result       cell
 	Stories      int
+	Requests     reports.RequestCounts
+}
+
+// isApplication reports whether a coverage is that of recorded requests.
+func isApplication(c reports.Coverage) bool { return c.Routes != nil || c.Phases != reports.Phases{} }
+
+// application returns the coverage of the application, if the test has one.
+func (s *Summary) application() (c reports.Coverage, found bool) {
+	if i := slices.IndexFunc(s.Coverage, isApplication); i >= 0 {
+		return s.Coverage[i], true
+	}
+	return c, false
 }
 
 // routesTested says how many routes of an application were tested, or returns "" for any other test. whole means all.
 func (s *Summary) routesTested() (text string, whole bool) {
-	i := slices.IndexFunc(s.Coverage, func(c reports.Coverage) bool { return c.Routes != nil })
-	if i < 0 {
+	c, _ := s.application()
+	if c.Routes == nil {
 		return "", true
 	}
-	tested, all := s.Coverage[i].RoutesTested()
+	tested, all := c.RoutesTested()
 	text = fmt.Sprintf("%d of %s tested", tested, reports.Counted(all, "route"))
 	if tested < all && s.Status == reports.Pass {
 		text = "only " + text
@@ -35,13 +47,16 @@ func (s *Summary) routesTested() (text string, whole bool) {
 	if n := s.countRoutes(reports.RouteFailed); n > 0 {
 		text += fmt.Sprintf(", %d with a finding", n)
 	}
-	if n := s.Coverage[i].Unmet; n > 0 {
+	if partly := slices.DeleteFunc(s.routes(), func(r reports.Route) bool { return !isPartlyTested(r) }); len(partly) > 0 {
+		text += fmt.Sprintf(", %d with untested requests", len(partly))
+	}
+	if n := c.Unmet; n > 0 {
 		text += ", " + reports.Counted(n, "meeting") + " not reached"
 	}
 	if n := s.countRoutes(reports.RouteLeftOut); n > 0 {
 		text += fmt.Sprintf(", %d more left out", n)
 	}
-	return text, tested == all && s.Coverage[i].Unmet == 0
+	return text, !slices.ContainsFunc(c.Routes, hasGap) && c.Unmet == 0
 }
 
 // routes returns the routes of an application, the gravest first.
@@ -65,11 +80,15 @@ func (s *Summary) routeViews() (all []routeView) {
 	findings := s.worstFirst()
 	for _, r := range s.routes() {
 		v := routeView{Name: r.Name, Reason: r.Reason, Stories: r.Stories, Protection: r.Protection, Result: cell{Text: string(r.Result)}}
+		v.Requests = r.Requests
+		unreached := s.unreachedKinds(r)
 		switch {
 		case r.Result == reports.RouteFailed:
 			v.Result = cell{Text: strings.Join(r.Harms, ", "), Class: "bad"}
 		case r.Result == reports.RouteUntested, r.Result == reports.RouteUncompared:
 			v.Result.Class = "missing"
+		case r.Result == reports.RoutePassed && unreached != nil:
+			v.Result = cell{Text: strings.Join(unreached, ", ") + ", not reached by the baseline", Class: "partial", Link: "unreached"}
 		case r.Result == reports.RoutePassed && r.Accepted != nil:
 			v.Result = cell{Text: "accepted " + strings.Join(r.Accepted, ", "), Class: "partial"}
 		case r.Result == reports.RoutePassed:

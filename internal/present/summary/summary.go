@@ -17,10 +17,11 @@ import (
 
 // Summary presents the result of a test. The caller adds each run, and calls Conclude when the test has ended.
 type Summary struct {
-	Status   reports.Status
-	Purpose  string // what a lock that passes can be used for; "" if these runs do not say
-	Program  string // name of the whole program that was tested, or ""
-	Stopped  bool   // the suite was interrupted, or failed
+	Status   reports.Status // of the runs; see Outcome
+	Strict   bool           // a partial pass is inconclusive
+	Purpose  string         // what a lock that passes can be used for; "" if these runs do not say
+	Program  string         // name of the whole program that was tested, or ""
+	Stopped  bool           // the suite was interrupted, or failed
 	Coverage []reports.Coverage
 	Answers  []explore.Answer // about a whole program
 	Untested []string         // scenarios, faults and moves that were left out
@@ -64,9 +65,12 @@ type row struct {
 
 // Add adds a run. It keeps what it needs, so the caller may then drop the run's events and findings.
 func (s *Summary) Add(r *reports.Run) {
-	if r.Coverage == nil {
+	switch {
+	case r.Coverage == nil:
 		s.Count(r.Status, 1)
-	} else {
+	case isApplication(*r.Coverage): // its stories keep their verdicts, as its routes do; the headline has the doubt
+		s.Count(reports.Pass, r.Coverage.Passed())
+	default:
 		s.Count(r.Status, r.Coverage.Passed())
 	}
 	s.locks, s.skipped = withNew(s.locks, lockOf(r)), withNew(s.skipped, r.Skipped...)
@@ -103,7 +107,9 @@ func (s *Summary) Conclude(r *explore.Result) {
 	for _, t := range r.Totals {
 		s.Coverage, s.legend = append(s.Coverage, t.Coverage), t.Legend
 		s.accepted = append(s.accepted, t.Accepted...)
-		notes = append(notes, strings.Split(t.Coverage.String(), "\n")...)
+		if t.Stories+t.Planned > 0 {
+			notes = append(notes, strings.Split(t.Coverage.String(), "\n")...)
+		}
 		if missing := t.Untested(); missing != "" {
 			s.Untested = append(s.Untested, missing)
 		}
@@ -203,6 +209,9 @@ func (s *Summary) tally() string {
 	for _, search := range s.Coverage {
 		c.Repeated += search.Unproved + search.Unconfirmed
 	}
+	if _, found := s.application(); found && c == (counts{}) {
+		return "No story was played"
+	}
 	text := fmt.Sprintf("%d of %d passed", c.Passed, c.Passed+c.Failed+c.Inconclusive+c.Errors+c.Repeated)
 	for _, part := range []struct {
 		n    int
@@ -226,10 +235,11 @@ func (s *Summary) notes() []string {
 	return append(slices.Clone(s.Notes), "violated, but not counted because of --gate: "+strings.Join(s.ungated, ", "))
 }
 
-// acceptedLines names each finding that the user has accepted.
-func (s *Summary) acceptedLines() (lines []string) {
-	for _, h := range s.accepted {
-		lines = append(lines, h.String()+", "+h.Cause)
+func harmLine(h checker.Harm) string { return h.String() + ", " + h.Cause }
+
+func harmLines(harms []checker.Harm) (lines []string) {
+	for _, h := range harms {
+		lines = append(lines, harmLine(h))
 	}
 	return lines
 }

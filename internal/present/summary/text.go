@@ -35,11 +35,9 @@ func (s *Summary) Text(page string) string {
 	if b.Len() > 0 {
 		b.WriteString("\n")
 	}
-	word, meaning := s.verdict()
-	if meaning != "" {
-		word += ": " + meaning
+	for _, line := range s.Overview().Lines() {
+		fmt.Fprintln(&b, line)
 	}
-	fmt.Fprintf(&b, "%s.\n%s\n", reports.Printable(word), s.tally())
 	if page != "" {
 		fmt.Fprintln(&b, "Page:", reports.Printable((&url.URL{Scheme: "file", Path: page}).String()))
 	}
@@ -55,7 +53,13 @@ func (s *Summary) Text(page string) string {
 			lines = append(lines, f.lines()...)
 		}
 	}
-	return b.String() + block(routesHeading, s.routeLines()) + block(fixHeading, lines) + block(acceptedHeading, s.acceptedLines()) + block(limitsHeading, s.limitSentences()) + block(untestedHeading, s.untested())
+	return b.String() +
+		block(routesHeading, s.routeLines()) +
+		block(fixHeading, lines) +
+		block(unreachedHeading, s.unreachedLines()) +
+		block(acceptedHeading, harmLines(s.accepted)) +
+		block(limitsHeading, s.limitSentences()) +
+		block(untestedHeading, s.untested())
 }
 
 func block(heading string, lines []string) string {
@@ -82,6 +86,11 @@ func (f *finding) lines() []string {
 	add := func(label, text string) {
 		if text != "" {
 			lines = append(lines, "  "+label+" "+text)
+		}
+	}
+	if r.Coverage != nil { // a total has no report that lists its other reasons
+		for _, reason := range f.more {
+			add("also:", reason)
 		}
 	}
 	if h := r.Harm(); h != nil {
