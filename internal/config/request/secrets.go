@@ -1,10 +1,15 @@
 package request
 
 import (
+	"compress/flate"
+	"compress/gzip"
+	"compress/zlib"
 	"encoding/base64"
+	"io"
 	"net/http"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
@@ -24,7 +29,7 @@ var (
 func Credentials(texts ...string) (args []string) {
 	for _, text := range texts {
 		text = shell.Portable(text)
-		for _, value := range slices.Concat(inHeaders(text), secret.InFields(text)) {
+		for _, value := range slices.Concat(inHeaders(text), secret.InFields(text), secret.WebTokens(text)) {
 			if variable.FindString(value) != value && !strings.Contains(value, "{{") {
 				args = append(args, "password="+value)
 			}
@@ -81,8 +86,40 @@ func (c *Client) Secrets(requests []Request, v Values) (args []string) {
 	return args
 }
 
-// Texts returns the target, each header and the body, for [Credentials].
-func (r Recorded) Texts() []string { return append(HeaderLines(r.Header), r.Target, r.Beginning()) }
+// Texts returns the target, each header and the parts of the body that may have secrets, for [Credentials].
+func (r Recorded) Texts() []string {
+	body := Decompress(r.Header, r.Body)
+	texts := append(HeaderLines(r.Header), r.Target, body[:min(len(body), longestSearch)])
+	if len(body) > longestSearch {
+		texts = append(texts, secret.Passages(body)...)
+	}
+	for _, argument := range secret.InArguments(body) {
+		texts = append(texts, "password="+strconv.Quote(argument))
+	}
+	return texts
+}
+
+// Decompress returns up to 8 MiB of a body with the encoding gzip or deflate, which may be cut short.
+// It returns any other body as it is.
+func Decompress(header http.Header, body string) string {
+	const longest = 8 << 20
+	var reader io.Reader
+	var err error
+	switch strings.ToLower(header.Get("Content-Encoding")) {
+	case "gzip", "x-gzip":
+		if reader, err = gzip.NewReader(strings.NewReader(body)); err != nil {
+			return body
+		}
+	case "deflate":
+		if reader, err = zlib.NewReader(strings.NewReader(body)); err != nil {
+			reader = flate.NewReader(strings.NewReader(body)) // some servers leave out zlib's header
+		}
+	default:
+		return body
+	}
+	plain, _ := io.ReadAll(io.LimitReader(reader, longest)) // the text before an error is still of use
+	return string(plain)
+}
 
 // HeaderLines returns a line for each header. Of a cookie that is set, it keeps only the name and the value.
 func HeaderLines(header http.Header) (lines []string) {

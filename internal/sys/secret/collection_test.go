@@ -22,3 +22,20 @@ func TestACollectionHidesLikeASet(t *testing.T) {
 		}
 	}
 }
+
+func TestPiecesBesideAnEllipsisAreMasked(t *testing.T) {
+	set := Find([]string{"password=made-up-0123456789", "password=made-up-otherwise"}, nil)
+	var c Collection
+	c.Add(set)
+	for text, want := range map[string]string{
+		"LINE 1: ...23456789', 'made-up-0...": "LINE 1: ...xxxxx', 'xxxxx...",
+		"made-up-oth… and …herwise":           "xxxxx… and …xxxxx",
+		"made... made-up-9... ......":         "made... made-up-9... ......",
+	} {
+		for _, s := range []Set{set, c.With(Set{}, text)} {
+			if got := s.Hide(text); got != want {
+				t.Errorf("%q becomes %q, want %q", text, got, want)
+			}
+		}
+	}
+}

@@ -3,6 +3,7 @@ package secret
 import (
 	"cmp"
 	"encoding/json"
+	"html"
 	"net/url"
 	"regexp"
 	"slices"
@@ -23,9 +24,12 @@ var (
 
 	// field matches a name with its value, in JSON, a form or a multipart body. Its first group that has matched is the
 	// name, and its last one the value.
-	field = regexp.MustCompile(`\bname="([^"]+)"\r?\n\r?\n([^\r\n]+)|` +
+	field = regexp.MustCompile(`\bname=(?:"([^"]+)"|([\w.\[\]-]+))(?:\r?\n[\w-]+:[^\r\n]*)*\r?\n\r?\n([^\r\n]+)|` +
 		`(?:([\w.\[\]-]+)(?:\\?["'])? ?[:=] ?)(?:"((?:[^"\\\n]|\\.)*)"|\\"([^"\\\n]*)|'([^'\n]*)')|` +
 		`([\w.\[\]-]+)\\?["'] ?: ?(\d+)|([\w.%\[\]-]+)=([^\s&;,"'\\]+)`)
+	// element matches an element of XML that has only text. Its groups are like those of field.
+	element  = regexp.MustCompile(`<(?:[\w.-]+:)?([\w.-]+)(?:\s[^<>]*)?>\s*(?:<!\[CDATA\[(.*?)\]\]>|([^<]*[^<\s]))\s*</`)
+	brackets = strings.NewReplacer("%5B", "[", "%5D", "]")
 	// cardNumber matches the number in the object of a payment card.
 	cardNumber = regexp.MustCompile(`^\d(?: ?\d){13,18}$`)
 )
@@ -33,9 +37,14 @@ var (
 // IsField reports whether a column, a parameter or a path into JSON holds a secret. The name may have any
 // spelling, such as api-key, apiKey or auth[token].
 func IsField(name, value string) bool {
-	name = strings.ToLower(strings.TrimSpace(wordBreak.ReplaceAllString(name, "$1 $2")))
+	name = wordsOf(name)
 	return secretField.MatchString(name) || name == "number" && cardNumber.MatchString(value) ||
 		doubtfulField.MatchString(name) && generated.MatchString(value) && strings.ContainsAny(value, "0123456789") && strings.ToLower(value) != strings.ToUpper(value)
+}
+
+// wordsOf returns the words of a name in lower case, with spaces between them.
+func wordsOf(name string) string {
+	return strings.ToLower(strings.TrimSpace(wordBreak.ReplaceAllString(name, "$1 $2")))
 }
 
 // InFields returns the values of the secret fields in a text, as they are written and as a server reads them.
@@ -44,7 +53,7 @@ func InFields(text string) (values []string) {
 		ofForm, _ := url.QueryUnescape(value) // "" if the value is not encoded
 		var ofJSON string
 		_ = json.Unmarshal([]byte(`"`+value+`"`), &ofJSON) // likewise
-		values = append(values, value, cmp.Or(ofForm, value), cmp.Or(ofJSON, value))
+		values = append(values, value, cmp.Or(ofForm, value), cmp.Or(ofJSON, value), html.UnescapeString(value))
 		return value
 	})
 	return slices.Compact(values)
@@ -56,7 +65,7 @@ func HideFields(text string) string { return replaceInFields(text, mask) }
 // HideFieldsAtStart is HideFields for a text of which only the first n characters will be shown. It may drop the rest.
 func HideFieldsAtStart(text string, n int) string {
 	const shortestField = len("a=b")
-	if enough := n/shortestField + 1; len(text) > 16*n {
+	if enough := n/shortestField + 1; len(text) > 16*n && !strings.Contains(text, "</") {
 		if fields := field.FindAllStringIndex(text, enough); len(fields) == enough {
 			text = text[:fields[enough-1][1]]
 		}
@@ -68,12 +77,20 @@ func HideFieldsAtStart(text string, n int) string {
 var numbering = regexp.MustCompile(`(?i)(?:token|id|session)\W*$`)
 
 func replaceInFields(text string, replace replacer) string {
+	if strings.Contains(text, "</") {
+		text = replaceNamed(element, text, replace)
+	}
 	if !strings.ContainsAny(text, `="'`) {
 		return text
 	}
-	return field.ReplaceAllStringFunc(text, func(match string) string {
-		at := slices.DeleteFunc(field.FindStringSubmatchIndex(match), func(i int) bool { return i < 0 })
-		name, value := strings.NewReplacer("%5B", "[", "%5D", "]").Replace(match[at[2]:at[3]]), match[at[4]:at[5]]
+	return replaceNamed(field, text, replace)
+}
+
+// replaceNamed replaces the secret values among the matches of pattern, which is field or element.
+func replaceNamed(pattern *regexp.Regexp, text string, replace replacer) string {
+	return pattern.ReplaceAllStringFunc(text, func(match string) string {
+		at := slices.DeleteFunc(pattern.FindStringSubmatchIndex(match), func(i int) bool { return i < 0 })
+		name, value := brackets.Replace(match[at[2]:at[3]]), match[at[4]:at[5]]
 		const shortest = 3
 		if !IsField(name, value) {
 			value = replaceInFields(value, replace) // the value may be a URL, a query or JSON itself

@@ -11,6 +11,7 @@ func TestFieldsAreSecretByTheirNames(t *testing.T) {
 		`/a?key=SECRET&auth[token]=SECRET&card%5Bnumber%5D=SECRET&author=somebody`,
 		`{'X-Jwt': 'SECRET', 'key': 'order-7', 'url': '/a?token_for_mail=SECRET'}`,
 		`-d "{\"password_confirmation\": \"SECRET\"}"`,
+		`<a token="SECRET"><w:Password Type="text">SECRET</w:Password><pin><![CDATA[SECRET]]></pin><user>ada</user></a>`,
 		"Content-Disposition: form-data; name=\"pin\"\r\n\r\nSECRET\r\n",
 	} {
 		if got := HideFields(strings.ReplaceAll(text, "SECRET", "made-up-012345")); got != strings.ReplaceAll(text, "SECRET", Mask) {
@@ -29,6 +30,16 @@ func TestTheStartOfALongTextIsMaskedLikeTheWholeText(t *testing.T) {
 	} {
 		if got, want := HideFieldsAtStart(text, shown), HideFields(text); len(got) <= shown || len(got) >= len(want) || !strings.HasPrefix(want, got) {
 			t.Errorf("got %d characters %.80q, and the whole text has %d: %.80q", len(got), got, len(want), want)
+		}
+	}
+}
+
+func TestAWebTokenIsSecretByItsForm(t *testing.T) {
+	const text = "GET /login/TOKEN?cursor=eyJpZCI6MTIzNDU2Nzg5MH0 has failed for TOKEN."
+	for _, token := range []string{"eyJhbGciOiJIUzI1NiJ9.eyJzdWIiOiIxIn0.made-up", "eyJhbGciOiJkaXIifQ..vector.text.tag"} {
+		got := Set{}.Hide(strings.ReplaceAll(text, "TOKEN", token))
+		if got != strings.ReplaceAll(text, "TOKEN", Mask) {
+			t.Error(got)
 		}
 	}
 }

@@ -127,20 +127,6 @@ func (s Set) Hide(text string) string {
 	return replaceInText(s.hideCut(text), mask)
 }
 
-// hideCut masks the beginnings of known secrets that an ellipsis has cut short.
-func (s Set) hideCut(text string) string {
-	const ellipsis, shortest = "…", 6
-	if !strings.Contains(text, ellipsis) {
-		return text
-	}
-	for _, v := range s.values {
-		for n := min(len(v), len(text)); n >= shortest && strings.Contains(text, v[:shortest]); n-- {
-			text = strings.ReplaceAll(text, v[:n]+ellipsis, Mask+ellipsis)
-		}
-	}
-	return text
-}
-
 func hide(text, value string) string {
 	if len(value) >= distinctive {
 		return strings.ReplaceAll(text, value, Mask)

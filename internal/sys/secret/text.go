@@ -83,7 +83,7 @@ func replaceInText(text string, replace replacer) string {
 		if hasSign(line) {
 			line = replaceLabelled(replaceInRedisRules(line, replace), replace)
 		}
-		b.WriteString(line)
+		b.WriteString(replaceWebTokens(line, replace))
 	}
 	return b.String()
 }

@@ -13,6 +13,7 @@ import (
 	"net/http/httputil"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/config/request"
@@ -23,13 +24,15 @@ import (
 const LongestBody = 8 << 20
 
 // longestAnswer limits what an observer sees of the body of an answer.
-const longestAnswer = 16 << 10
+const longestAnswer = 1 << 20
 
 // Answer is the beginning of an answer. Status is 0 if the service gave none.
 type Answer struct {
 	Status int
 	Header http.Header
 	Body   string
+	// RequestEnd is the end of the request's body, if that exceeds LongestBody. A form may have fields after a file.
+	RequestEnd string
 }
 
 // Observer sees each request before it is forwarded, and returns the address to forward it to. It may block to delay
@@ -95,6 +98,9 @@ func (p *Proxy) forward(w http.ResponseWriter, r *http.Request, observe Observer
 	}
 	address, ended := observe(recorded, len(recorded.Body) <= LongestBody)
 	watcher := &answerWatcher{ended: ended}
+	if len(recorded.Body) > LongestBody {
+		r.Body = io.NopCloser(io.TeeReader(r.Body, &watcher.request))
+	}
 	defer watcher.finish() // deferred, because the reverse proxy panics when an answer is cut off
 	proxy := httputil.ReverseProxy{
 		Transport:      &p.transport,
@@ -133,9 +139,10 @@ func directTo(address string, r *httputil.ProxyRequest) {
 
 // answerWatcher keeps the beginning of an answer while it streams to the client, and reports the answer once.
 type answerWatcher struct {
-	ended  func(Answer)
-	answer Answer
-	body   head
+	ended   func(Answer)
+	answer  Answer
+	body    head
+	request tail
 }
 
 // begin takes the status and the header of response. It reports a WebSocket at once, because a WebSocket may never end.
@@ -153,6 +160,7 @@ func (a *answerWatcher) begin(response *http.Response) error {
 func (a *answerWatcher) finish() {
 	if !a.isWebSocket() {
 		a.answer.Body = a.body.String()
+		a.answer.RequestEnd = a.request.String()
 		a.ended(a.answer)
 	}
 }
@@ -170,4 +178,25 @@ type head struct{ bytes.Buffer }
 func (h *head) Write(data []byte) (int, error) {
 	h.Buffer.Write(data[:min(len(data), longestAnswer-h.Len())])
 	return len(data), nil
+}
+
+// tail keeps the last MiB that is written to it. It has a lock because a request may go on after its answer.
+type tail struct {
+	mu   sync.Mutex
+	kept bytes.Buffer
+}
+
+func (t *tail) Write(data []byte) (int, error) {
+	const longest = 1 << 20
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.kept.Write(data)
+	t.kept.Next(max(0, t.kept.Len()-longest))
+	return len(data), nil
+}
+
+func (t *tail) String() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.kept.String()
 }

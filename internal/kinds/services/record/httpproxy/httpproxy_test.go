@@ -68,6 +68,9 @@ func TestBodiesArriveUnchangedAndCanBeSentAgain(t *testing.T) {
 		want := fmt.Sprintf(`%s /a%%2Fb//c?x=1;y=%%zz ["10.0.0.1" "10.0.0.2"] %x`, r.Host, sha256.Sum256([]byte(body)))
 		got := bodyOf(t, answer, err)
 		s := <-ended
+		if hasEnd := s.RequestEnd != "" && strings.HasSuffix(body, s.RequestEnd); hasEnd == s.whole {
+			t.Errorf("the observer saw the last %d of %d bytes", len(s.RequestEnd), len(body))
+		}
 		if got != want || s.Answer.Body != want || s.whole != (len(body) <= LongestBody) {
 			t.Errorf("got %s, want %s; the observer saw %q, and the whole request: %v", got, want, s.Answer.Body, s.whole)
 		}

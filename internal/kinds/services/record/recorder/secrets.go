@@ -1,10 +1,13 @@
 package recorder
 
 import (
+	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/config/request"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/record/httpproxy"
+	"github.com/lockcheck/lockcheck/internal/sys/secret"
 )
 
 func (r *Recorder) searchRequest(sent request.Recorded) {
@@ -17,8 +20,35 @@ func (r *Recorder) searchHeader(a httpproxy.Answer) {
 
 func (r *Recorder) searchAnswer(a httpproxy.Answer) {
 	r.searchHeader(a)
-	if !strings.Contains(a.Header.Get("Content-Type"), "text/") {
-		r.findCredentials(a.Body)
+	r.findCredentials(secret.Passages(a.RequestEnd)...)
+	body := request.Decompress(a.Header, a.Body)
+	contentType := a.Header.Get("Content-Type")
+	isData := dataType.MatchString(contentType) || strings.HasPrefix(body, `{"`) || strings.HasPrefix(body, `[{`)
+	const beginning = 16 << 10
+	if isData || !strings.Contains(contentType, "text/") {
+		r.findCredentials(body[:min(len(body), beginning)])
+	}
+	if isData && len(body) > beginning {
+		r.findTokens(body)
+	}
+}
+
+// dataType matches the content types of data. In pages and scripts, the name of a secret mostly stands before a label.
+var dataType = regexp.MustCompile(`json|/xml|soap|urlencoded|event-stream`)
+
+// findTokens hides only the credentials that are words with digits. A long answer may be a schema or a list of
+// translations, whose words must stay readable in reports.
+func (r *Recorder) findTokens(body string) {
+	found := request.Credentials(secret.Passages(body)...)
+	r.hide(slices.DeleteFunc(found, func(credential string) bool {
+		return strings.Contains(credential, " ") || !strings.ContainsAny(credential, "0123456789")
+	}))
+}
+
+// hide passes credentials on in batches, because secret.Find compares each with all the others.
+func (r *Recorder) hide(credentials []string) {
+	for batch := range slices.Chunk(credentials, 500) {
+		r.Service.HideCredentials(batch)
 	}
 }
 
@@ -30,8 +60,6 @@ func (r *Recorder) findCredentials(texts ...string) {
 				continue
 			}
 		}
-		if found := request.Credentials(text); found != nil {
-			r.Service.HideCredentials(found)
-		}
+		r.hide(request.Credentials(text))
 	}
 }
