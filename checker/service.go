@@ -57,8 +57,8 @@ func checkService(l *servicelog.Log) *Report {
 		r.Findings = excusedIn(l)
 	}
 	for _, p := range []Property{
-		judgeCheck(State, data, "the data was not read", serviceWords[convention].sound),
-		judgeCheck(Liveness, l.Recovery, "nothing was tried afterwards", serviceWords[convention].live),
+		judgeCheck(State, data, cmp.Or(l.Unreadable, "the data was not read"), serviceWords[convention].sound),
+		judgeCheck(Liveness, l.Recovery, cmp.Or(l.Unreadable, "nothing was tried afterwards"), serviceWords[convention].live),
 	} {
 		if p.Convention = convention; p.Verdict == Violated {
 			p.Harm, p.Cause, p.Why = harms[p.Name], cause, p.Witness.Why

@@ -126,7 +126,7 @@ func (all Rows) MarshalJSON() ([]byte, error) {
 func (all *Rows) UnmarshalJSON(text []byte) error {
 	const most = 1 << 22 // a damaged count must not use up the memory
 	var counted []countedRow
-	err := json.Unmarshal(text, &counted)
+	err := unmarshal(text, &counted)
 	for _, c := range counted {
 		if c.More < 0 || c.More > most-len(*all) {
 			return fmt.Errorf("a row has %d more", c.More)

@@ -7,7 +7,8 @@
 package servicelog
 
 import (
-	"encoding/json"
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -143,6 +144,9 @@ type Log struct {
 	// StillQueued means that Recovery has failed because the queue still has an item that nobody finishes.
 	StillQueued bool
 
+	// Unreadable names the first event whose value cannot be read, and says why. It is "" if there is none.
+	Unreadable string `json:"-"`
+
 	Inquiry // the zero value unless the story is a finding
 }
 
@@ -187,13 +191,16 @@ func Read(events []history.Event) *Log {
 	if first < 0 {
 		return nil
 	}
-	l, whole := &Log{}, true
+	l := &Log{}
 	for _, e := range events[first:] {
-		if e.Process == history.Harness {
-			whole = l.readNote(e, events[first].Time) && whole
+		if e.Process != history.Harness {
+			continue
+		}
+		if err := l.readNote(e, events[first].Time); err != nil && l.Unreadable == "" {
+			l.Unreadable = fmt.Sprintf("the event %q with the index %d cannot be read: %v", e.F, e.Index, err)
 		}
 	}
-	if !whole || len(l.Serial) == 0 || len(l.Requests) == 0 {
+	if l.Unreadable != "" || len(l.Serial) == 0 || len(l.Requests) == 0 {
 		l.Read, l.Recovery = nil, nil
 	}
 	if !slices.ContainsFunc(l.Calls, func(c *Call) bool { return c.Does != 0 }) {
@@ -202,44 +209,59 @@ func Read(events []history.Event) *Log {
 	return l
 }
 
-func (l *Log) readNote(e history.Event, origin int64) (ok bool) {
-	decode := func(value any, times ...*int64) bool {
-		err := json.Unmarshal(e.Value, value)
+func (l *Log) readNote(e history.Event, origin int64) (err error) {
+	decode := func(value any, times ...*int64) error {
+		err := unmarshal(e.Value, value)
 		for _, t := range times {
 			if *t != 0 {
 				*t += origin
 			}
 		}
-		return err == nil
+		return err
 	}
 	check := &worklog.Check{Index: e.Index, Time: e.Time, Failure: e.Error}
-	switch ok = true; e.F {
+	switch e.F {
 	case modelEvent:
-		ok = decode(&l.Model) && !slices.ContainsFunc(l.Serial, func(s Serial) bool { return len(s.Order) != len(s.Answers) })
+		err = decode(&l.Model)
+		if err == nil && slices.ContainsFunc(l.Serial, func(s Serial) bool { return len(s.Order) != len(s.Answers) }) {
+			return errors.New("a run must have one answer for each request")
+		}
 	case requestEvent:
 		var r Request
-		if ok = decode(&r, &r.Sent, &r.Answered, &r.Ended) && r.Index >= 0 && r.Index < len(l.Titles) && r.Sent <= r.Ended; ok {
-			l.Requests = append(l.Requests, r)
+		if err := decode(&r, &r.Sent, &r.Answered, &r.Ended); err != nil {
+			return err
 		}
+		if r.Index < 0 || r.Index >= len(l.Titles) {
+			return fmt.Errorf("the serial runs have no request %d", r.Index)
+		}
+		if r.Sent > r.Ended {
+			return errors.New("the request ends before it is sent")
+		}
+		l.Requests = append(l.Requests, r)
 	case callEvent:
 		c := &Call{}
-		ok, l.Calls = decode(c, &c.Sent, &c.HeldUntil, &c.Answered), append(l.Calls, c)
+		err = decode(c, &c.Sent, &c.HeldUntil, &c.Answered)
+		l.Calls = append(l.Calls, c)
 	case incidentEvent:
 		var i Incident
-		ok = decode(&i, &i.Time)
+		err = decode(&i, &i.Time)
 		l.Incidents = append(l.Incidents, i)
 	case dataEvent:
-		ok, l.Read = decode((*Rows)(&l.Rows)), check
+		err = decode((*Rows)(&l.Rows))
+		l.Read = check
 	case InquiryEvent:
 		_ = decode(&l.Inquiry) // the verdict does not depend on it
 	case worklog.InvariantEvent:
 		l.Invariant = check
 	case worklog.RecoveryEvent:
 		var r recovery
-		ok, l.Recovery = e.Value == nil || decode(&r), check
+		if e.Value != nil {
+			err = decode(&r)
+		}
+		l.Recovery = check
 		l.StillQueued = r.StillQueued
 	}
-	return ok
+	return err
 }
 
 // Had reports whether the story had an incident of one of some kinds.
