@@ -62,6 +62,10 @@ func (w *Watcher) whyWaiting(ctx context.Context, r Request, since int64, meter 
 	recent := w.Traffic.Activity(r.To, since)
 	whole := w.Traffic.Activity(r.To, r.Sent)
 	silence := w.Since(max(since, recent.Last))
+	hasArrived := r.Arrived == nil || r.Arrived()
+	if !hasArrived && whole.Last == 0 { // the copy sleeps because it has nothing to do yet
+		meter.reset()
+	}
 	slept := meter.measure(recent)
 
 	isConnected := whole.Queued || whole.Denied || whole.Open > 0
@@ -81,10 +85,21 @@ func (w *Watcher) whyWaiting(ctx context.Context, r Request, since int64, meter 
 			return Blocked, err
 		}
 	}
-	hasArrived := r.Arrived == nil || r.Arrived()
 	sleepsUnusually := hasArrived && slept >= 2*learn.Moment+r.Usual.Pause*3/2
-	return silentIf(sleepsUnusually || silence > time.Second+3*r.Usual.Took), nil
+	overdue := silence - time.Second - 3*r.Usual.Took
+	if sleepsUnusually || overdue > longestStall {
+		return Silent, nil
+	}
+	if overdue <= 0 {
+		return 0, nil
+	}
+	isAsleep := slept >= 2*learn.Moment && !recent.SetsUp && !w.Copies.Runnable(r.To)
+	return silentIf(isAsleep || recent.Open > 0), nil
 }
+
+// longestStall is the extra time for a request that has not arrived, or whose copy wants a processor. The time is limited,
+// because a copy may spin on a lock, and a command may reach its copy unseen.
+const longestStall = 4 * time.Second
 
 func silentIf(silent bool) Progress {
 	if silent {

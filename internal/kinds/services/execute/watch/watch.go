@@ -77,6 +77,9 @@ func (w *Watcher) newSleepMeter(name string) *sleepMeter {
 	return &sleepMeter{copies: w.Copies, name: name}
 }
 
+// reset makes the next measurement the first.
+func (m *sleepMeter) reset() { m.checked = time.Time{} }
+
 // measure returns the length of the sleep so far, given the copy's activity now.
 func (m *sleepMeter) measure(a traffic.Activity) time.Duration {
 	passed := min(time.Since(m.checked), 2*Tick) // cap the gap, because lockcheck's proxies may have been stalled too

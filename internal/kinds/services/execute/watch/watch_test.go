@@ -72,6 +72,12 @@ func (w *world) tryLock(tap proxy.Tap) {
 	send(tap, false, []byte("$-1\r\n"))
 }
 
+// after returns a condition that holds once span has passed.
+func after(span time.Duration) func() bool {
+	began := time.Now()
+	return func() bool { return time.Since(began) > span }
+}
+
 func TestWhatARequestWaitsFor(t *testing.T) {
 	const ofA, ofB, pollOfB, stranger, update = 11, 22, 33, 44, "UPDATE a SET n = 1"
 	waiting := func(session int, blockers ...int) func(*world, *Request) {
@@ -109,10 +115,25 @@ func TestWhatARequestWaitsFor(t *testing.T) {
 				}
 			}()
 		}, Blocked, 15 * ms, 17 * ms},
+		"it gets its request late, and answers at once": {func(_ *world, r *Request) {
+			r.Arrived = after(100 * ms)
+			r.Ended = after(120 * ms)
+		}, Answered, 120 * ms, 125 * ms},
+		"it gets its request after seconds": {func(_ *world, r *Request) {
+			r.Arrived = after(3000 * ms)
+			r.Ended = after(3030 * ms)
+		}, Answered, 3030 * ms, 3060 * ms},
+		"it waits for a processor for seconds": {func(w *world, r *Request) {
+			w.busyUntil = time.Now().Add(3000 * ms)
+			r.Ended = after(3000 * ms)
+		}, Answered, 3000 * ms, 3030 * ms},
+		"it spins": {func(w *world, _ *Request) {
+			w.busyUntil = time.Now().Add(time.Hour)
+		}, Silent, 5000 * ms, 5100 * ms},
 		"it sleeps":                       {func(*world, *Request) {}, Silent, 40 * ms, 45 * ms},
 		"it sleeps as long when alone":    {func(_ *world, r *Request) { r.Usual.Pause = 200 * ms }, Silent, 340 * ms, 450 * ms},
 		"it waits for a processor":        {func(w *world, _ *Request) { w.busyUntil = time.Now().Add(150 * ms) }, Silent, 185 * ms, 200 * ms},
-		"it has not got its request":      {func(_ *world, r *Request) { r.Arrived = func() bool { return false } }, Silent, time.Second, 1100 * ms},
+		"it has not got its request":      {func(_ *world, r *Request) { r.Arrived = func() bool { return false } }, Silent, 5000 * ms, 5100 * ms},
 		"a job has not sent anything yet": {func(_ *world, r *Request) { r.Arrived = nil }, Silent, 300 * ms, 350 * ms},
 		"it may wait to connect again":    {func(_ *world, r *Request) { r.Backoff = 5 * time.Second }, Silent, 5 * time.Second, 5100 * ms},
 		"the story is interrupted":        {func(w *world, _ *Request) { w.interrupt() }, 0, 0, 0},
