@@ -76,8 +76,8 @@ func (d *service) end(ctx context.Context, s *story) error {
 		return d.dropLocks()
 	}
 	s.updateLog()
-	if s.log.Explained() {
-		return nil
+	if err := d.explainKeys(ctx, s); err != nil || s.log.Explained() {
+		return err
 	}
 	return d.confirmModel(ctx, s)
 }

@@ -30,7 +30,7 @@ func (m *Model) compareWithFirstTry(run Run) error {
 		// Extend the age back to the first try, so that a timestamp from the set-up counts as "now" in both runs or in neither.
 		later := run.State
 		later.Age = run.Time.Sub(first.Time) + first.Age
-		if difference := differenceOfRows(m.Filter.Rows(first.State), m.Filter.Rows(later)); difference != "" {
+		if difference := m.Serials.differenceOfVariants(m.Filter.Rows(first.State), m.Filter.Rows(later)); difference != "" {
 			return m.Disagree(fmt.Sprintf("when %s is sent again after a restore, it answers %s, and %s",
 				m.Requests[r.Index].Title, m.Answers.Quote(r), difference))
 		}

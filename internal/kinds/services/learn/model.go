@@ -80,8 +80,9 @@ func (m *Model) forget() {
 
 	answers := &Answers{config: config, rules: rules, known: known, filter: filter, roles: roles, hide: m.hide}
 	serials := &Serials{
-		runs:   map[string]Run{},
-		config: config, rules: rules, known: known, filter: filter, answers: answers, note: m.note,
+		runs:     map[string]Run{},
+		variants: variants{runs: map[string][]Run{}, onNew: map[string]int{}},
+		config:   config, rules: rules, known: known, filter: filter, answers: answers, note: m.note,
 	}
 	timers := &Timers{config: config, roles: roles, firstTries: tries}
 	backlog := &Backlog{rules: rules, known: known, roles: roles, firstTries: tries, timers: timers}

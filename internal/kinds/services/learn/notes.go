@@ -16,7 +16,8 @@ type Notes struct {
 
 // Notes returns the notes so far. Later observations do not change the result.
 func (m *Model) Notes() Notes {
-	return Notes{lines: slices.Clone(m.notes), refuted: slices.Clone(m.refuted), omissions: m.Filter.Omissions()}
+	lines := slices.Concat(m.notes, m.Serials.variants.notes())
+	return Notes{lines: lines, refuted: slices.Clone(m.refuted), omissions: m.Filter.Omissions()}
 }
 
 func (m *Model) note(line string) { m.notes = append(m.notes, line) }

@@ -19,6 +19,7 @@ type Serials struct {
 	runs        map[string]Run  // the first run of each order, by orderKey
 	views       map[string]View // a cache, by orderKey; nil after the filter has changed
 	unconfirmed []Run           // the runs to compare once the filter is complete
+	variants    variants
 
 	config  *program.Config
 	rules   rules
@@ -86,6 +87,7 @@ func (s *Serials) update() {
 	if s.views != nil || !s.rules.comparesAnswers || len(s.runs) == 0 {
 		return
 	}
+	s.updateVariants()
 	s.answers.outlines.clear()
 	patterns := make([]pattern, len(s.known.Requests))
 	filtered := map[string]normalize.View{}
@@ -95,8 +97,9 @@ func (s *Serials) update() {
 		filtered[key] = v
 		n := len(run.Requests) - 1
 		if last := run.Requests[n]; s.answers.hasFields(last) {
-			before := filtered[orderKey(run.Order()[:n]...)].Rows
-			worked := len(before) != len(v.Rows) || servicelog.CompareExactly(before, v.Rows) != nil
+			before := s.variants.steady(filtered[orderKey(run.Order()[:n]...)].Rows)
+			after := s.variants.steady(v.Rows)
+			worked := len(before) != len(after) || servicelog.CompareExactly(before, after) != nil
 			patterns[last.Index].add(s.answers.outlineOf(last), v.Answers[len(v.Answers)-1], worked)
 		}
 	}

@@ -7,9 +7,17 @@ import (
 )
 
 // Repeat observes a serial run after the model is complete. It reveals values that change only with time, such as a date.
-type Repeat struct{ Run }
+type Repeat struct {
+	Run
+	// OnNewCopies means that the caches in the copies were empty. Such a run only shows which keys a copy may write.
+	OnNewCopies bool `json:",omitempty"`
+}
 
 func (o Repeat) teach(m *Model) error {
+	if o.OnNewCopies {
+		m.Serials.learnFromNewCopies(o.Run)
+		return nil
+	}
 	if m.Serials.agrees(o.Run) {
 		return nil
 	}
@@ -47,6 +55,9 @@ func (s *Serials) add(runs ...Run) {
 		} else {
 			s.runs[key] = run
 		}
+		if s.isVariant(run) {
+			s.addVariant(run)
+		}
 	}
 }
 
@@ -56,7 +67,9 @@ func (s *Serials) learnNoise(first, again Run) {
 }
 
 // agrees reports whether an earlier serial run has the same order and the same result as run.
-func (s *Serials) agrees(run Run) bool { return s.has(run.Order()...) && s.difference(run) == "" }
+func (s *Serials) agrees(run Run) bool {
+	return s.has(run.Order()...) && s.difference(run) == "" && !s.isNewVariant(run)
+}
 
 // reconcile learns the noise that separates run from the first serial run of its order.
 // It returns the difference that remains, or "".
@@ -76,7 +89,8 @@ func (s *Serials) reconcile(run Run) string {
 func (s *Serials) giveUpAnswers(run Run) {
 	first := s.firstView(run.Order()...)
 	now := s.undisturbedView(run)
-	if servicelog.Compare(first.Rows, now.Rows) != nil || !s.rules.comparesAnswers {
+	dataDiffers := servicelog.Compare(s.Fit(first.Serial, now.Rows).Rows, now.Rows) != nil
+	if dataDiffers || !s.rules.comparesAnswers {
 		return
 	}
 	earlier := s.first(run.Order()...).Requests
@@ -127,7 +141,7 @@ func (s *Serials) differenceOf(usual, now View) string {
 			}
 		}
 	}
-	return differenceOfRows(usual.Rows, now.Rows)
+	return s.differenceOfVariants(usual.Rows, now.Rows)
 }
 
 // differenceOfRows describes the first table that differs, or returns "". Both lists come from serial runs,

@@ -20,7 +20,8 @@ func (o *Oracle) excuses(s *Story, l *servicelog.Log, excused map[string][]servi
 	}
 	for _, d := range servicelog.CompareExactly(serial.Rows, l.Rows) {
 		why := "a token may be used up"
-		if slices.ContainsFunc(slices.Concat(d.Missing, d.Extra), func(r servicelog.Row) bool { return r.Expires }) {
+		expires := func(r servicelog.Row) bool { return r.Table == d.Table && r.Expires }
+		if slices.ContainsFunc(slices.Concat(serial.Rows, l.Rows), expires) { // the rows of d have lost that mark
 			why = "a key that expires may be absent"
 		}
 		remarks = append(remarks, excuse(d, why))

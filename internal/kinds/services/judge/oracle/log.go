@@ -40,6 +40,9 @@ func (o *Oracle) compile(s *Story) (l *servicelog.Log, excused map[string][]serv
 		l.Requests = append(l.Requests, r.Request)
 	}
 	l.Rows = view.Rows
+	for i, serial := range l.Serial {
+		l.Serial[i] = m.Serials.Fit(serial, l.Rows)
+	}
 	if s.Judged {
 		l.Read = &worklog.Check{}
 	}

@@ -23,6 +23,7 @@ type spot struct {
 type usage struct {
 	unique  bool // each symbol is new and occurs once; true for an id, false for a duration or the name of a copy
 	isKey   bool // the spot is in the key of its rows
+	expires bool // the spot has been in a key that expires
 	excused bool // comparisons leave out the spot's row or column
 	recurs  bool // both runs of an unshifted pair have had a symbol in common
 	changes bool // the runs of an unshifted pair have had different symbols
@@ -103,6 +104,7 @@ func (g *generated) learnRun(run State, found occurrences) {
 		u := g.symbols[at]
 		example := run.at(anyRow(symbols))
 		u.isKey = isKey(example, at.name)
+		u.expires = u.expires || example.Expires
 		if !u.excused {
 			rowReason := g.excuses(example, "")
 			columnReason := g.excuses(example, at.name)
@@ -157,16 +159,20 @@ func (g *generated) mayRefer(from, home spot) bool {
 	if !target.unique || target.excused || home.table == servicelog.AnswerTable {
 		return false
 	}
+	lasts := !g.symbols[from].expires && from.table != servicelog.AnswerTable
+	if lasts && target.expires { // the key may be absent, and that must not change how the lasting row is compared
+		return false
+	}
 	// Two unique spots with the same symbols must not refer to each other, so the better ranked spot is the home.
 	mutual := g.symbols[from].unique && slices.Contains(target.candidates, from)
 	return !mutual || g.rank(from, home) > 0
 }
 
-// rank returns a negative number if a is a better home than b. Keys of rows are best, and answers are worst.
+// rank returns a negative number if a is a better home than b. Keys of lasting rows are best, and answers are worst.
 // The column's name breaks ties.
 func (g *generated) rank(a, b spot) int {
 	sortKey := func(at spot) string { // "false" sorts before "true"
-		return fmt.Sprint(at.table == servicelog.AnswerTable, !g.symbols[at].isKey, at.column)
+		return fmt.Sprint(at.table == servicelog.AnswerTable, g.symbols[at].expires, !g.symbols[at].isKey, at.column)
 	}
 	return cmp.Compare(sortKey(a), sortKey(b))
 }
