@@ -55,7 +55,8 @@ func (s *Summary) Missing() (lines []string) {
 // partTested says what keeps a pass from being whole, or returns "".
 func (s *Summary) partTested() string {
 	routes, whole := s.routesTested()
-	plan, outside := s.planGaps(), s.outsideGaps()
+	plan := s.planGaps()
+	outside := s.outsideGaps()
 	var parts []string
 	switch {
 	case whole && plan != nil:
