@@ -109,7 +109,7 @@ quick: ## run the tests of packages that need no server
 
 modules: ## build and test the nested Go modules
 	cd clients/go && $(GOTEST) $(TESTFLAGS) ./...
-	cd clients/kubernetes && $(GOTEST) $(TESTFLAGS) ./...
+	cd clients/kubernetes && $(GO) build -o /dev/null ./... # it has no tests of its own: backends/conformance tests it
 
 compat: api-diff compat-runs ## check that programs and files of the releases still work: see docs/compatibility.md
 
@@ -196,6 +196,7 @@ bench: build examples/workers/node_modules ## measure checkers, readers, simulat
 	$(GO) test ./internal/kinds/faults ./internal/kinds/stories -run '^$$' -bench 'Simulate|Stories' -benchtime 5s
 	$(GO) test ./internal/wire -run '^$$' -bench RoundTrip
 	$(GO) test ./internal/kinds/services -run '^$$' -bench . -benchtime 1x
+	$(GO) test ./internal/kinds/services/execute/store -run '^$$' -bench . -benchtime 1x -timeout 0
 	scripts/bench-gate $(BIN)
 	@$(WITH_ENGINE) $(GO) test ./cmd/lockcheck -run '^$$' -bench Compose -benchtime 3x -timeout 0
 
