@@ -17,10 +17,12 @@ import (
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 )
 
-// Limits of a recording. Further requests still reach the service, but are not raced.
+// Limits of a recording. Requests beyond them still reach the service, but are not raced.
 const (
-	mostRequests = 100_000
-	mostBytes    = 256 << 20 // the sum of all bodies
+	mostRequests  = 100_000
+	mostBytes     = 256 << 20 // the sum of all bodies
+	reservedBytes = 32 << 20  // the part of mostBytes that uploads must leave for small bodies
+	smallBody     = 64 << 10
 )
 
 // unanswered is the status of a request in progress.
@@ -58,6 +60,8 @@ type Recorder struct {
 	Data    Data
 
 	searched sync.Map // the texts that have been searched for credentials
+
+	answered answeredIDs
 
 	mu        sync.Mutex // guards the fields below, and is held while a request waits for its turn
 	recording Recording
@@ -114,7 +118,7 @@ func (r *Recorder) add(ctx context.Context, sent request.Recorded, whole bool) (
 		return r.searchAnswer, nil
 	}
 	r.recording.Requests++
-	if r.recording.Requests > mostRequests || r.bytes > mostBytes {
+	if r.recording.Skipped > 0 {
 		r.recording.Skipped++
 		r.Traffic.Take()
 		return r.searchHeader, nil
@@ -124,8 +128,13 @@ func (r *Recorder) add(ctx context.Context, sent request.Recorded, whole bool) (
 		r.aborted = true
 		return r.searchAnswer, err
 	}
+	if r.recording.Requests > mostRequests { // the last exchange is complete now, and gets no later writes
+		r.recording.Skipped++
+		return r.searchHeader, nil
+	}
 	status := r.appendExchange(sent, whole)
 	return func(a httpproxy.Answer) {
+		r.answered.add(a.Body)
 		r.searchAnswer(a)
 		status.Store(int64(a.Status))
 		r.Traffic.Wake()
@@ -133,10 +142,13 @@ func (r *Recorder) add(ctx context.Context, sent request.Recorded, whole bool) (
 }
 
 func (r *Recorder) appendExchange(sent request.Recorded, whole bool) (status *atomic.Int64) {
-	e := Exchange{Recorded: sent, Sent: time.Now(), Pending: r.pending()}
+	e := Exchange{Recorded: sent, Sent: time.Now(), Pending: r.pending(), AnsweredIDs: r.answered.in(sent.Target)}
 	if !whole {
 		e.Body = ""
 		e.Obstacle = fmt.Sprintf("its body has more than %d MiB", httpproxy.LongestBody>>20)
+	} else if !r.hasRoomFor(e.Body) {
+		e.Body = ""
+		e.Obstacle = fmt.Sprintf("its body did not fit into the recording, which keeps %d MiB", mostBytes>>20)
 	}
 	r.recording.Exchanges = append(r.recording.Exchanges, e)
 	r.bytes += len(e.Body)
@@ -144,6 +156,14 @@ func (r *Recorder) appendExchange(sent request.Recorded, whole bool) (status *at
 	status.Store(unanswered)
 	r.statuses = append(r.statuses, status)
 	return status
+}
+
+func (r *Recorder) hasRoomFor(body string) bool {
+	room := mostBytes - r.bytes
+	if len(body) > smallBody {
+		room -= reservedBytes
+	}
+	return len(body) <= room
 }
 
 // pending returns the indexes of the recent requests without an answer. It ignores older ones, which are streams or long polls.
@@ -174,7 +194,7 @@ func (r *Recorder) save(ctx context.Context) error {
 		return err
 	}
 	r.points = append(r.points, point)
-	if n := len(r.recording.Exchanges); n > 0 {
+	if n := len(r.recording.Exchanges); n > 0 && r.recording.Skipped == 0 {
 		last := &r.recording.Exchanges[n-1]
 		last.Calls = r.intern(calls)
 		last.Changes = func() []Change { return changesOf(point) }

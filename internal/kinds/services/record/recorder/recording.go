@@ -31,6 +31,8 @@ type Exchange struct {
 	Changes func() []Change `json:"-"`
 	// Pending has the indexes of the recent exchanges that had no answer yet when this one was sent.
 	Pending []int `json:",omitempty"`
+	// AnsweredIDs has the segments of the path that have a digit, and were values in earlier answers.
+	AnsweredIDs []string `json:",omitempty"`
 	// Obstacle says why the request cannot be sent again, or is "".
 	Obstacle string `json:",omitempty"`
 }
