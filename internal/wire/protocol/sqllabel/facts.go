@@ -34,6 +34,9 @@ var (
 	snapshots     = scan.Words("REPEATABLE SERIALIZABLE")
 	choices       = scan.Words("WHERE CASE IF IFNULL COALESCE RETURNING")
 	operators     = scan.Words("AND OR IS NULL IN TRUE FALSE")
+	constants     = scan.Words("NULL TRUE FALSE")
+	// inquiries are built-in functions that only describe the server or the connection. Drivers call them when they connect.
+	inquiries = scan.Words("VERSION CURRENT_SCHEMA CURRENT_DATABASE CURRENT_SETTING DATABASE SCHEMA CONNECTION_ID PG_BACKEND_PID")
 	// rewordings may turn the yes of a locking function into a no.
 	rewordings = scan.Words("NOT CASE IF ! = < > IS")
 )
@@ -97,10 +100,20 @@ func complete(f fact.Request, t []token) fact.Request {
 	switch {
 	case f.Objects != f.Written:
 		f.Does |= fact.Reads
-	case f.Does == 0 && t[0].is("SELECT") && slices.ContainsFunc(t, func(t token) bool { return t.is("(") }): // a function may do anything
+	case f.Does == 0 && t[0].is("SELECT") && callsFunction(t): // a function may do anything
 		f.Does = fact.Unknown
 	}
 	return f
+}
+
+// callsFunction reports whether a statement may call a function other than the inquiries.
+func callsFunction(t []token) bool {
+	for i := 1; i < len(t); i++ {
+		if t[i].is("(") && inquiries.Find(t[i-1].text) == "" {
+			return true
+		}
+	}
+	return false
 }
 
 // addColumns notes what a write does with its columns.
@@ -177,16 +190,29 @@ func lastWord(tokens []token) string {
 }
 
 // form hashes a statement without its literals, and without the numbers and generated parts of its identifiers.
+// Lists of values count alike, whatever their lengths, so IN (1, 2) has the form of IN (3).
 func form(tokens []token) (h label.Hash) {
 	var masked []byte
 	for i, t := range tokens {
 		if i+1 < len(tokens) && tokens[i+1].kind == literal && !tokens[i+1].gap && t.kind == word { // a prefix, as in E'\n'
 			continue
 		}
-		if h = h.Mix(uint64(t.kind)); t.kind != literal {
+		if !isPartOfValues(tokens[max(0, i-1)], t) {
 			masked = label.AppendMasked(masked[:0], t.text)
-			h = h.Add(slices.DeleteFunc(masked, scan.IsDigit))
+			h = h.Mix(uint64(t.kind)).Add(slices.DeleteFunc(masked, scan.IsDigit))
 		}
 	}
 	return h
+}
+
+// isPartOfValues reports whether t is a value, a parameter, or the punctuation of a list.
+func isPartOfValues(before, t token) bool {
+	switch t.kind {
+	case literal:
+		return true
+	case symbol:
+		return slices.Contains([]byte("$?,()"), t.text[0])
+	}
+	isInList := before.is(",") || before.is("(")
+	return isInList && constants.Find(t.text) != ""
 }
