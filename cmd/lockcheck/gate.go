@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/judge/baseline"
 	"github.com/lockcheck/lockcheck/internal/present/summary"
 	"github.com/lockcheck/lockcheck/internal/run"
@@ -96,6 +97,13 @@ func (a *app) gated(p *plan, g gate, m manner, name string) *output {
 	return out
 }
 
+// followRenames gives the baseline's findings today's names of their routes.
+func (g *gate) followRenames(runs []*reports.Run, result *explore.Result) {
+	if g.known != nil && result.Rename != nil {
+		g.known = g.known.Renamed(runs, result.Rename)
+	}
+}
+
 // remarks returns lines about facts that the verdicts of single runs do not show.
 func (g gate) remarks(runs []*reports.Run) (lines []string) {
 	if g.allowInconclusive {
@@ -131,14 +139,20 @@ func (g gate) remarks(runs []*reports.Run) (lines []string) {
 
 // finish writes the new baseline. If the runs were cut short, it returns an error instead,
 // because the baseline would lose violations that were not tested.
-func (g gate) finish(runs []*reports.Run, complete bool) error {
+func (g gate) finish(runs []*reports.Run, scope *baseline.Scope, complete bool) error {
 	switch {
 	case g.writeBaseline == "":
 		return nil
 	case !complete:
 		return environment(fmt.Errorf("--write-baseline %s: not written, because not all runs were made", g.writeBaseline))
+	case scope != nil && scope.Routes == nil:
+		return exitError{exitInconclusive, fmt.Errorf("--write-baseline %s: not written, because no route was raced", g.writeBaseline)}
 	}
-	if err := g.known.After(runs).Write(g.writeBaseline); err != nil {
+	next := g.known.After(runs)
+	if scope != nil {
+		next.SetScope(*scope)
+	}
+	if err := next.Write(g.writeBaseline); err != nil {
 		return environment(err)
 	}
 	return nil

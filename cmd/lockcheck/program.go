@@ -86,6 +86,10 @@ or else the compose file of this folder. The exit statuses are those of run.`,
 			if !g.known.Has(config.Title()) && g.known.Has(config.FirstWordTitle()) {
 				config.Name = config.FirstWordTitle()
 			}
+			scope := g.known.ScopeOf(config.Title(), config.Backend)
+			if scope != nil && f.Seed == 0 {
+				f.Seed = scope.Seed
+			}
 			f.Server = config.Server
 			if err := f.complete(); err != nil {
 				return err
@@ -98,6 +102,7 @@ or else the compose file of this folder. The exit statuses are those of run.`,
 				return err
 			}
 			p := &plan{command: "program", flags: f, Test: explore.Test{Subjects: []run.Spec{spec}, FailFast: f.failFast, Out: f.out}}
+			p.Covered = scope
 			return a.gated(p, g, answering, config.Title()).run(c.Context(), kinds.OfProgram)
 		},
 	}

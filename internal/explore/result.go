@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/judge/baseline"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -25,6 +27,11 @@ type Result struct {
 	Notes    []string
 	Doubts   []string // why a pass would prove nothing, although no run says so
 	Cut      bool     // a failure ended the test early
+
+	// Only the test of an application sets these.
+	TestsFailed bool                              // its own tests have failed, and the user does not allow that
+	Scope       *baseline.Scope                   // what a new baseline covers; it has no routes if no story had a verdict
+	Rename      func(checker.Harm) []checker.Harm // for baseline.Baseline.Renamed; nil if the baseline has a scope
 
 	Repeated []*reports.Run // runs that other runs may have disturbed; each was replaced by a run made alone
 	TooSlow  []*reports.Run // runs that the machine was too slow for; each was replaced by a run with a longer lease
@@ -144,7 +151,7 @@ func (t *Test) addOutcome(o *Outcome, kind Kind) {
 	case kind.EachRun:
 	case !concludes:
 		r.Passed += o.Passed()
-	case o.Passed() > 0 || len(o.Findings) == 0:
+	case o.Passed() > 0 || len(o.Findings) == 0 || kind.Sample != nil:
 		r.add(caseOf(o.like), o.Status())
 		if t.OnTotal != nil {
 			t.OnTotal(o.Total)

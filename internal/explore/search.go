@@ -60,6 +60,8 @@ type Kind struct {
 
 	// Conclude completes the total, which the result then has in place of the trials that passed.
 	Conclude func(*Total)
+	// Sample is an earlier run of the subject, or nil. With it, the total is reported even if no trial has passed.
+	Sample *reports.Run
 }
 
 // Moment is the state of a search when it asks for a case.
@@ -112,6 +114,9 @@ type Outcome struct {
 // Search plays the cases of a kind until none or no time is left. The outcome is valid even after an error.
 func (t *Test) Search(ctx context.Context, kind Kind) (*Outcome, error) {
 	s := &search{schedule: t.newSchedule(kind), Outcome: Outcome{Total: newTotal()}}
+	if kind.Sample != nil {
+		s.like = settingsOf(kind.Sample)
+	}
 	t.Progress.Begin(kind.Planned, s.until, kind.EachRun)
 	for trial := range s.trials(ctx) { // propose, play, retry
 		if kind.Notice != nil && trial.Fate != Dropped {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/judge/baseline"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/stage"
@@ -35,6 +36,8 @@ type Test struct {
 	FailFast   bool // no further case begins after a failure
 	Exhaustive bool // a search goes on however many cases fail
 	Strict     bool // the user demands a whole test, as with --strict
+	// Covered is what the baseline covers of the application that is tested, or nil.
+	Covered *baseline.Scope
 
 	Expect Expectation // nil means Gate
 	// Tolerate lists statuses that fail nothing, if another run of the same case has a verdict.
@@ -55,6 +58,7 @@ type Test struct {
 	OnStep func(words string, left time.Duration)
 
 	Result    Result
+	began     time.Time
 	until     time.Time // when the budget is used up, or zero
 	enforce   func()    // starts the timer that cancels the test after its budget and overtime
 	announced map[news]bool
@@ -76,6 +80,7 @@ func OutOfTime(ctx context.Context) bool { return context.Cause(ctx) == errBudge
 
 // Run runs parts until one fails or cuts the test short. The result is valid even after an error.
 func (t Test) Run(interrupt context.Context, parts ...Part) (_ *Result, err error) {
+	t.began = time.Now()
 	t.Result, t.announced = Result{tolerated: t.Tolerate}, map[news]bool{}
 	t.Repeats, t.Expect, t.Progress = max(t.Repeats, 1), cmp.Or[Expectation](t.Expect, Gate{}), cmp.Or[Progress](t.Progress, unfollowed{})
 	if t.Out, err = filepath.Abs(t.Out); err != nil {
@@ -101,6 +106,9 @@ func (t Test) Run(interrupt context.Context, parts ...Part) (_ *Result, err erro
 	}
 	return &t.Result, err
 }
+
+// Began returns when Run was called.
+func (t *Test) Began() time.Time { return t.began }
 
 // Left returns what is left of the budget, as a value for Rules.Time: 0 only if there is no budget.
 func (t *Test) Left() time.Duration {

@@ -47,13 +47,17 @@ type Term struct{ Name, Meaning string }
 
 func newTotal() *Total { return &Total{began: time.Now(), properties: map[string]*checker.Property{}} }
 
+func settingsOf(r *reports.Run) *reports.Run {
+	return &reports.Run{
+		Schema: r.Schema, Scenario: r.Scenario, Backend: r.Backend, Resource: r.Resource, Runtime: r.Runtime,
+		TTL: r.TTL, Seed: r.Seed, Repeat: r.Repeat, Gate: r.Gate, Versions: maps.Clone(r.Versions),
+	}
+}
+
 func (t *Total) add(trial *Trial) {
 	r := trial.Run
 	if t.Stories++; t.like == nil {
-		t.like = &reports.Run{
-			Schema: r.Schema, Scenario: r.Scenario, Backend: r.Backend, Resource: r.Resource, Runtime: r.Runtime,
-			TTL: r.TTL, Seed: r.Seed, Repeat: r.Repeat, Gate: r.Gate, Versions: maps.Clone(r.Versions),
-		}
+		t.like = settingsOf(r)
 	}
 	switch trial.Fate {
 	case Unproved:

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
@@ -95,6 +96,9 @@ func (l *Lane) Play(sc *scenarios.Scenario, stem string) (*Played, error) {
 	maps.Copy(r.summary.Versions, l.options.Libraries)
 	return r.judge(part.text.Bytes())
 }
+
+// Accept sets Spec.Accepted for the next stories.
+func (l *Lane) Accept(harms []checker.Harm) { l.options.Accepted = harms }
 
 // Spoilt reports whether the last story did not reach its end, so that no other may follow.
 func (l *Lane) Spoilt() bool { return l.spoilt || l.running.Err() != nil }

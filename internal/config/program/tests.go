@@ -22,6 +22,8 @@ type Suite struct {
 	Only     []string `json:"only,omitempty"`
 	Skip     []string `json:"skip,omitempty"`
 	Shard    string   `json:"shard,omitempty"`
+
+	AllowFailedTests bool `json:"allow_failed_tests,omitempty"`
 }
 
 // BaseURL and BasePort are the placeholders of the address at which lockcheck records requests.
@@ -32,6 +34,7 @@ const testsField, browseField = "tests", "browse"
 func (s *Suite) fields() []settings.Field {
 	return []settings.Field{
 		{Name: testsField, Doc: "shell command that runs the service's own tests against BASE_URL; lockcheck races the requests that they send", Value: &s.Tests, Command: true},
+		{Name: "allow-failed-tests", Doc: "let the test pass although the command of --tests has failed", Value: &s.AllowFailedTests},
 		{Name: browseField, Doc: "print an address, and race the requests that you send to it until you press Enter", Value: &s.Browse},
 		{Name: "base-port", Doc: "port of the address for --tests or --browse (default: a free one)", Value: &s.BasePort},
 		{Name: "only", Doc: "test only the routes that contain this text, such as 'POST /orders/*/pay'; may be given several times", Value: settings.List{To: &s.Only}},
@@ -43,19 +46,19 @@ func (s *Suite) fields() []settings.Field {
 // Records reports whether the requests are recorded.
 func (s *Suite) Records() bool { return s.Tests != "" || s.Browse }
 
-// Chooses reports whether --only and --skip let a route take part.
-func (s *Suite) Chooses(route string) bool {
-	matches := func(pattern string) bool { return MatchesRoute(pattern, route) }
+// Chooses reports whether --only and --skip let a route take part. An entry may match any of the route's names.
+func (s *Suite) Chooses(names ...string) bool {
+	matches := func(pattern string) bool { return MatchesRoute(pattern, names...) }
 	return (len(s.Only) == 0 || slices.ContainsFunc(s.Only, matches)) && !slices.ContainsFunc(s.Skip, matches)
 }
 
 // routeGap matches the parts of a quoted pattern that stand for any text: a star, and a parameter such as {id} or :id.
 var routeGap = regexp.MustCompile(`\\\*|\\\{\w*\\\}|\B:\w+`)
 
-// MatchesRoute reports whether a route contains an entry of --only or --skip. Case does not count.
-func MatchesRoute(pattern, route string) bool {
+// MatchesRoute reports whether a name of a route contains an entry of --only or --skip. Case does not count.
+func MatchesRoute(pattern string, names ...string) bool {
 	quoted := regexp.QuoteMeta(strings.ToValidUTF8(strings.Join(strings.Fields(pattern), " "), "?"))
-	return regexp.MustCompile("(?i)" + routeGap.ReplaceAllString(quoted, ".*")).MatchString(route)
+	return slices.ContainsFunc(names, regexp.MustCompile("(?i)"+routeGap.ReplaceAllString(quoted, ".*")).MatchString)
 }
 
 // Owns reports whether a route belongs to the shard. That depends only on its name, so no route falls between

@@ -26,6 +26,7 @@ const BaselineSchema = "lockcheck-baseline/v1"
 type Baseline struct {
 	Schema     string           `json:"schema"`
 	Violations []KnownViolation `json:"violations"`
+	Covers     []Scope          `json:"covers,omitempty" jsonschema:"what was tested of each application with --tests or --browse"`
 }
 
 // KnownViolation is a property that a scenario is known to violate on a backend
@@ -249,6 +250,7 @@ func (k *Baseline) covers(v KnownViolation) bool {
 // The findings that a wide entry has accepted take its place and its note. A nil baseline is empty.
 func (k *Baseline) After(runs []*reports.Run) *Baseline {
 	next := &Baseline{Schema: BaselineSchema, Violations: []KnownViolation{}}
+	next.Covers = slices.Clone(cmp.Or(k, next).Covers)
 	var wide []KnownViolation
 	for _, v := range cmp.Or(k, next).Violations {
 		if s := v.in(runs); s.wide {

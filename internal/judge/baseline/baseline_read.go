@@ -56,6 +56,9 @@ func parseBaseline(file []byte) (*Baseline, error) {
 			return nil, &document.Error{Line: lineOfViolation(text, i), Err: fmt.Errorf("violation %d: %w", i+1, err)}
 		}
 	}
+	for i, s := range k.Covers {
+		k.Covers[i].Backend = spelt(s.Backend, locks)
+	}
 	return &k, nil
 }
 

@@ -56,7 +56,7 @@ func summaryOf(result *explore.Result) string {
 
 // rerunApplication makes the search on a recording. edit may change each story first. The text has the routes, the
 // plans, the verdicts, the findings and the summary.
-func rerunApplication(t *testing.T, x instance, spec run.Spec, edit func(*ending)) (*explore.Result, string) {
+func rerunApplication(t *testing.T, x instance, spec run.Spec, edit func(*ending), options ...func(*explore.Test)) (*explore.Result, string) {
 	events := readRecording(t, x.file()+".jsonl.gz", slices.Clone)
 	for i, event := range events {
 		if e, ok := event.(ending); ok {
@@ -66,6 +66,9 @@ func rerunApplication(t *testing.T, x instance, spec run.Spec, edit func(*ending
 	}
 	var recorded *rerun
 	result := runTest(t, true, func(ctx context.Context, test *explore.Test) error {
+		for _, option := range options {
+			option(test)
+		}
 		recorded = newRerun(test, events)
 		return newSearch(test, recorded).run(ctx)
 	}, spec)

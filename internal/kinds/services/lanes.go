@@ -157,6 +157,7 @@ func (l *lanes) playOn(one *lane, c explore.Case, pace execute.Pace) (_ *run.Pla
 		}
 	}
 	one.executor.Pace = pace
+	one.servers.Accept(c.Spec.Accepted)
 	played, err := one.servers.Play(c.Scenario, "")
 	if err == nil && played.Status != reports.Pass {
 		keepWithLogs(played, one.executor.Logs())

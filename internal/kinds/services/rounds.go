@@ -71,12 +71,16 @@ func (s *search) useModel(next plan.Round, model execute.Result, failure error) 
 	case next.IsMain(): // in a main round, ErrNoRace means that none of the request's changes is compared
 		s.tally.Routes.NoteUncompared(next, failure.Error())
 		s.tally.AddNotes(model.Notes)
+	case next.Phase == plan.Races && next.Extra == nil:
+		s.tally.Gate.Reach(next)
+		s.tally.Gate.Reach(next.WithFaults())
 	}
 }
 
 func (s *search) beginRound(next plan.Round, model execute.Result) {
 	p := plan.New(s.spec.Program, model.Knowledge)
 	p.Whole = s.wholePlan
+	s.tally.Gate.Reach(next)
 	options := plan.Options{Seed: s.spec.Seed, HasBudget: s.hasBudget(), Exhaustive: s.test.Exhaustive}
 	s.current = &round{Round: next, queue: plan.NewQueue(p, next, options), explainer: explain.New(p), notes: model.Notes}
 	if next.IsMain() {
@@ -88,9 +92,12 @@ func (s *search) beginRound(next plan.Round, model execute.Result) {
 func (s *search) endRound(r *round, finished bool) {
 	r.ended = true
 	r.probes.Clear()
+	s.tally.Gate.Miss(r.Round, r.queue.Left()...)
 	s.schedule.AddExtra(r.Round, r.queue.Close())
-	if finished {
-		s.schedule.AddFaults(r.Round, r.queue)
+	if finished && r.Phase == plan.Races && r.Extra == nil {
+		if needsFaults := s.schedule.AddFaults(r.Round, r.queue); !needsFaults {
+			s.tally.Gate.Reach(r.WithFaults())
+		}
 	}
 	s.tally.AddNotes(r.notes)
 	s.tally.EndRound(r.Round, r.queue, finished)

@@ -15,6 +15,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/reports"
 )
 
 // executors plays stories, on real servers or from a recording. Its methods may be called concurrently.
@@ -48,8 +49,11 @@ type search struct {
 	began    time.Time // when the first round began
 	tally    *judge.Tally
 	findings judge.Findings
-	// whyNoStory explains a search in which no round had a story. It may be nil.
-	whyNoStory func() string
+
+	// Only an application has these.
+	sample   *reports.Run // the run that has recorded the tests
+	tests    execute.Period
+	recorded judge.Recorded
 
 	mu       sync.Mutex                        // guards the fields below, which play uses concurrently
 	takeover time.Duration                     // the longest takeover after a kill so far, for execute.Pace
@@ -64,12 +68,14 @@ type task struct {
 
 func newSearch(t *explore.Test, e executors) *search {
 	spec := t.Subjects[0]
+	tally := judge.NewTally(spec.Program)
+	tally.Gate = judge.Gate{Earlier: t.Covered, Accepted: spec.Accepted, Strict: t.Strict}
 	return &search{
 		test:      t,
 		spec:      spec,
 		rules:     rulesOf(spec.Program),
 		executors: e,
-		tally:     judge.NewTally(spec.Program),
+		tally:     tally,
 		results:   map[*explore.Trial]execute.Result{},
 	}
 }
@@ -80,7 +86,7 @@ func (s *search) run(ctx context.Context) error {
 	}
 	s.test.Result.Notes = append(s.test.Result.Notes, s.executors.notes()...)
 	s.began = time.Now()
-	outcome, err := s.test.Search(ctx, explore.Kind{
+	_, err := s.test.Search(ctx, explore.Kind{
 		Rules: explore.Rules{
 			Time:    s.test.Left(),
 			Least:   explore.FewestVerdicts,
@@ -100,10 +106,8 @@ func (s *search) run(ctx context.Context) error {
 		Learn:   s.count,
 
 		Conclude: s.conclude,
+		Sample:   s.sample,
 	})
-	if outcome.Stories == 0 && ctx.Err() == nil && s.whyNoStory != nil {
-		s.test.Result.Doubts = append(s.test.Result.Doubts, s.whyNoStory())
-	}
 	return err
 }
 
@@ -112,6 +116,7 @@ func (s *search) next(ctx context.Context, idle bool) (explore.Case, bool) {
 	for ctx.Err() == nil {
 		if r := s.current; r != nil && !r.ended {
 			if story, ok := r.queue.Take(); ok {
+				s.tally.Gate.Miss(r.Round, story) // until its verdict is counted
 				return s.caseOf(r, story), true
 			}
 			if !idle { // keep the round open, because a story in progress may add further stories
@@ -128,6 +133,7 @@ func (s *search) next(ctx context.Context, idle bool) (explore.Case, bool) {
 
 func (s *search) caseOf(r *round, story plan.Story) explore.Case {
 	c := caseOf(s.spec, r.ID(), story)
+	c.Spec.Accepted = s.tally.Gate.AcceptedIn(r.Round, story)
 	c.Data = task{round: r, story: story}
 	return c
 }
@@ -196,6 +202,7 @@ func (s *search) count(t *explore.Trial) {
 	modelFailed := !t.Run.Status.Conclusive() && t.Doubts&explore.ProvedLittle == 0
 	if modelFailed && r.HasRoutes() {
 		s.tally.Doubt(strings.Join(t.Run.Reasons, "; "))
+		s.tally.Gate.Miss(r.Round, r.queue.Left()...)
 		r.queue.GiveUp()
 	}
 }
@@ -206,7 +213,9 @@ func (s *search) replan(t *explore.Trial, task task, log *servicelog.Log) {
 	// Damage that the user may ignore must not end the search, because worse harm may lie behind it.
 	damaged := judge.IsViolation(t) && t.Run.Harm().Kind == servicelog.Damage && log.Ignorable() == nil
 	if !damaged || s.test.Exhaustive {
-		queue.Add(queue.Plan.FollowUps(task.story, log))
+		followUps := queue.Plan.FollowUps(task.story, log)
+		s.tally.Gate.Follow(task.round.Round, task.story, followUps)
+		queue.Add(followUps)
 	}
 	queue.Prune(task.story, log)
 	if !damaged {
@@ -233,11 +242,21 @@ func (s *search) conclude(total *explore.Total) {
 	}
 	rounds, extra := s.schedule.Left()
 	total.Spec = s.spec
+	outOfTime := s.hasBudget() && s.test.Left() < time.Second
+	if !s.tests.Began.IsZero() {
+		s.recorded.Phases = s.phases()
+		if outOfTime && rounds > 0 {
+			s.recorded.ShortBudget = s.describeShortBudget()
+		}
+	}
 	s.tally.Conclude(total, &s.test.Result, judge.Ending{
 		RoundsLeft: rounds,
 		ExtraLeft:  extra,
 		HasBudget:  s.hasBudget(),
-		OutOfTime:  s.hasBudget() && s.test.Left() < time.Second,
+		OutOfTime:  outOfTime,
 		Gate:       s.spec.Gate,
+
+		Recorded:       s.recorded,
+		WritesBaseline: s.test.Exhaustive,
 	})
 }

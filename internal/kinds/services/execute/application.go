@@ -1,6 +1,7 @@
 package execute
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -21,11 +22,27 @@ type Application struct {
 	Unread     []string              // see learn.Knowledge
 }
 
+// Period says when the recording of the tests began and ended. A time is zero until it has come.
+type Period struct{ Began, Ended time.Time }
+
+// candidate returns the candidate to which a story refers.
+func (app *Application) candidate(name string) (candidate.Candidate, error) {
+	i := slices.IndexFunc(app.Candidates, func(c candidate.Candidate) bool { return c.Name == name })
+	if i < 0 {
+		i = slices.IndexFunc(app.Candidates, func(c candidate.Candidate) bool { return c.HadName(name) })
+	}
+	if i < 0 {
+		return candidate.Candidate{}, fmt.Errorf("the requests of this story (%s) were not among the recorded ones", name)
+	}
+	return app.Candidates[i], nil
+}
+
 // FindCandidates surveys the operations that the user has chosen, and sets app.Candidates. See routes.Catalog.Survey for replay.
 func (app *Application) FindCandidates(c *program.Config, replay func(*routes.Request, time.Duration) routes.Replay) {
-	chosen := slices.DeleteFunc(slices.Clone(app.Catalog.Operations), func(o *routes.Operation) bool { return !c.Chooses(o.Route) })
-	app.Catalog.Survey(chosen, c.Lingering(), replay)
-	app.Candidates = candidate.Find(app.Catalog, chosen)
+	isLeftOut := func(o *routes.Operation) bool { return !c.Chooses(app.Catalog.Names(o.Route)...) }
+	chosen := func() []*routes.Operation { return slices.DeleteFunc(slices.Clone(app.Catalog.Operations), isLeftOut) }
+	app.Catalog.Survey(chosen(), c.Lingering(), replay)
+	app.Candidates = candidate.Find(app.Catalog, chosen())
 }
 
 // FilterReplay puts the changes that m compares into replay.Changes, and the others into replay.Filtered.

@@ -72,6 +72,7 @@ func (n *engine) play(ctx context.Context, events *history.Recorder, pace Pace, 
 		n.reportStory(moves, nil, err)
 	}
 	result := Result{Knowledge: n.env.model.Knowledge, Notes: n.env.model.Notes(), Failure: n.hideSecrets(err), Application: app}
+	result.Tests = n.env.tests
 	if n.modelLost {
 		result.NoModel = result.Failure
 	}

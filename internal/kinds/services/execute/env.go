@@ -42,7 +42,8 @@ type env struct {
 	oracle    *oracle.Oracle
 	testProxy *httpproxy.Proxy // nil unless the requests are recorded
 
-	facts      learn.Copies           // collected for completeModel
+	facts      learn.Copies // collected for completeModel
+	tests      Period
 	tainted    bool                   // the servers have state that no restore removes, so the next story needs new servers
 	onSnapshot func(servicelog.Calls) // gets the calls of each snapshot; may be nil
 }

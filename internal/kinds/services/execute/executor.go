@@ -72,6 +72,7 @@ type Result struct {
 	NoModel error // equals Failure if the serial runs have failed, and is nil otherwise
 	// Application is set only by the first story of an application, which records its tests.
 	Application *Application
+	Tests       Period // of an application
 	// Logs is set only with NoModel or Application.
 	Logs processes.Logs
 }

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -30,6 +28,7 @@ type recordedRequests struct {
 	round        string             // the round that the model belongs to, or ""
 	fixtures     map[string]fixture // the fixture that has worked for each candidate, by the candidate's name
 	vainRestarts int                // how many restarts in a row have not removed an obstacle
+	hasNewCopies bool               // the copies have had no request since such a restart
 }
 
 // fixture is one or two recorded requests, with the data in which they begin.
@@ -54,11 +53,11 @@ func (r *recordedRequests) useRound(ctx context.Context, round string) error {
 	}
 	r.round = ""
 	name, withFaults := strings.CutSuffix(round, move.WithFaults)
-	i := slices.IndexFunc(r.app.Candidates, func(c candidate.Candidate) bool { return c.Name == name })
-	if i < 0 {
-		return fmt.Errorf("the requests of this story (%s) were not among the recorded ones", round)
+	c, err := r.app.candidate(name)
+	if err != nil {
+		return err
 	}
-	if err := r.withRemedies(ctx, func() error { return r.trySamples(ctx, r.app.Candidates[i], withFaults) }); err != nil {
+	if err := r.withRemedies(ctx, c, func() error { return r.trySamples(ctx, c, withFaults) }); err != nil {
 		return err
 	}
 	r.round = round
@@ -68,7 +67,7 @@ func (r *recordedRequests) useRound(ctx context.Context, round string) error {
 
 // withRemedies calls makeModel, and calls it again if a new timer or an untracked table has shown up. After any other
 // obstacle it tries new copies, because a cache or a rate limit in their memory may be the cause.
-func (r *recordedRequests) withRemedies(ctx context.Context, makeModel func() error) error {
+func (r *recordedRequests) withRemedies(ctx context.Context, c candidate.Candidate, makeModel func() error) error {
 	const mostRestarts = 3
 	failure := makeModel()
 	if r.timers.needsLook(ctx) {
@@ -80,13 +79,15 @@ func (r *recordedRequests) withRemedies(ctx context.Context, makeModel func() er
 		failure = makeModel()
 	}
 	isObstacle := failure != nil && ctx.Err() == nil && !errors.Is(failure, candidate.ErrNoRace)
-	if !isObstacle || !r.env.startsQuickly() || r.vainRestarts >= mostRestarts {
+	isWorthRestart := r.env.startsQuickly() || c.Type == candidate.Self // without its own race, a route is lost
+	if !isObstacle || !isWorthRestart || r.vainRestarts >= mostRestarts {
 		return failure
 	}
 	r.vainRestarts++
 	if err := r.env.copies.Stop(a, b); err != nil {
 		return err
 	}
+	r.hasNewCopies = true
 	return makeModel()
 }
 

@@ -76,6 +76,7 @@ func (r *recordedRequests) try(ctx context.Context, i int, recorded *routes.Requ
 	if err := r.tools.restorer.restore(ctx); err != nil {
 		return learn.Run{}, err
 	}
+	onNewCopy := r.hasNewCopies
 	try, err := r.sendAlone(ctx, i, recorded)
 	if err != nil {
 		return learn.Run{}, err
@@ -93,6 +94,8 @@ func (r *recordedRequests) try(ctx context.Context, i int, recorded *routes.Requ
 		Wrote:          e.model.Filter.Counts(try.run.Changes...) || len(calls.With(servicelog.Writes)) > 0,
 		MissingWrite:   e.secrets.Hide(recorded.Operation.Lacks(calls)),
 		Suspects:       recorded.Operation.Suspects,
+		OnNewCopy:      onNewCopy,
+		Rejection:      e.secrets.Hide(newRejection(recorded.Calls, calls)),
 	}
 	if e.model.Answers.FailsAlone(x.Request) {
 		outcome.Failure = e.describe(x)
@@ -100,8 +103,20 @@ func (r *recordedRequests) try(ctx context.Context, i int, recorded *routes.Requ
 	return try.run, cmp.Or(outcome.Check(), e.model.CheckSize(try.run))
 }
 
+// newRejection describes the first call that has failed now, and has not failed in the tests. It returns "" if there is none.
+func newRejection(recorded, now servicelog.Calls) string {
+	for _, c := range now {
+		failedAlike := func(earlier *servicelog.Call) bool { return earlier.Failed && earlier.Command == c.Command }
+		if c.Failed && !c.LacksScript() && !slices.ContainsFunc(recorded, failedAlike) {
+			return c.Name + ": " + c.Answer
+		}
+	}
+	return ""
+}
+
 // sendAlone sends a recorded request to A as request i, and waits for the work that follows its answer.
 func (r *recordedRequests) sendAlone(ctx context.Context, i int, recorded *routes.Request) (firstTry, error) {
+	r.hasNewCopies = false
 	x, err := r.tools.client.ask(ctx, i, a)
 	if pause := recorded.Operation.Pause; err == nil && pause > 0 {
 		err = r.timers.awaitUnknownWork(ctx, moment+pause*3/2)

@@ -26,6 +26,7 @@ func (r *recordedRequests) start(ctx context.Context) (*Application, error) {
 	if err := inOrder(ctx, r.timers.watchAtFirst, r.record); err != nil {
 		return nil, err
 	}
+	e.tests.Ended = time.Now()
 	r.timers.excuseLateWork()
 	if err := r.tools.launcher.revive(ctx); err != nil {
 		return nil, err
@@ -49,6 +50,7 @@ func (r *recordedRequests) record(ctx context.Context) error {
 	rec := &recorder.Recorder{Service: target, Traffic: e.traffic, Data: e.checkpoints}
 	var failure string
 	count, err := rec.Record(ctx, e.testProxy, func(ctx context.Context) (err error) {
+		e.tests.Began = time.Now()
 		failure, err = runTests(ctx, e)
 		return err
 	})

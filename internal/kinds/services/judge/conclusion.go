@@ -20,6 +20,10 @@ type Ending struct {
 	HasBudget  bool
 	OutOfTime  bool
 	Gate       []string // the properties of --gate
+
+	// For an application.
+	Recorded       Recorded
+	WritesBaseline bool
 }
 
 // Conclude writes the coverage into total, and the answers, the notes and the untested parts into result.
@@ -42,7 +46,7 @@ func (t *Tally) Conclude(total *explore.Total, result *explore.Result, e Ending)
 		total.Reasons = slices.Insert(total.Reasons, 0, reason)
 	}
 	if t.rules.recorded {
-		t.Routes.addCoverage(total, roundsLeft)
+		t.concludeApplication(total, result, e)
 	}
 }
 
@@ -50,7 +54,7 @@ func (t *Tally) untestedRequests(total *explore.Total) []string {
 	if t.rules.givenRequests && len(t.lastModel.Requests) == 1 && total.Failed == 0 {
 		return []string{"different requests for the same data, such as those of two users (add a second --request)"}
 	}
-	return t.Routes.obstacles()
+	return nil
 }
 
 func untestedRounds(n int) []string {

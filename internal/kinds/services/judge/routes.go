@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
+	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn/routes"
@@ -20,6 +22,7 @@ type Routes struct {
 	all        []*route
 	operations map[*routes.Operation]*operation
 	changing   int // the number of routes that change data
+	idle       int // the number of reads that made no call, and so belong to no route
 
 	// These count only the rounds of the usual plan.
 	interrupted int // the rounds during which the test ended
@@ -30,6 +33,8 @@ type Routes struct {
 
 type route struct {
 	reports.Route
+	names      []string // including the former ones
+	operations []*operation
 	open       int    // the number of its main rounds that have not ended
 	owned      bool   // the route belongs to this shard, and the user has not left it out
 	modelled   bool   // a main round has made a model
@@ -39,6 +44,9 @@ type route struct {
 
 // operation holds the results of the rounds of one operation.
 type operation struct {
+	*routes.Operation
+	raced      bool // its main round has ended without an obstacle
+	uncompared bool // it changes only data that is not compared
 	stories    int  // the stories of its main round that came to a verdict
 	damaged    bool // a race with itself has damaged data
 	untestable bool // its main round had an obstacle, or nothing to compare
@@ -47,14 +55,17 @@ type operation struct {
 // NewRoutes returns the routes of a catalog before any round.
 func NewRoutes(c *program.Config, catalog *routes.Catalog) Routes {
 	rs := Routes{operations: map[*routes.Operation]*operation{}}
-	byRoute := map[string][]*routes.Operation{}
+	rs.idle = len(catalog.Requests)
+	byRoute := map[string][]*operation{}
 	for _, o := range catalog.Operations {
-		rs.operations[o] = &operation{}
-		byRoute[o.Route] = append(byRoute[o.Route], o)
+		rs.operations[o] = &operation{Operation: o, uncompared: o.Uncompared != nil}
+		rs.idle -= len(o.Requests)
+		byRoute[o.Route] = append(byRoute[o.Route], rs.operations[o])
 	}
 	for _, name := range catalog.Routes() {
 		r := newRoute(name, byRoute[name])
-		r.owned = c.Chooses(name) && c.Owns(name)
+		r.names = catalog.Names(name)
+		r.owned = c.Chooses(r.names...) && c.Owns(name)
 		if r.open > 0 || r.uncompared != "" {
 			rs.changing++
 		}
@@ -62,28 +73,30 @@ func NewRoutes(c *program.Config, catalog *routes.Catalog) Routes {
 	}
 	// A shard without a route could not pass, so it repeats a route of another shard.
 	if !slices.ContainsFunc(rs.all, func(r *route) bool { return r.owned && r.open > 0 }) {
-		if i := slices.IndexFunc(rs.all, func(r *route) bool { return c.Chooses(r.Name) && r.open > 0 }); i >= 0 {
+		if i := slices.IndexFunc(rs.all, func(r *route) bool { return c.Chooses(r.names...) && r.open > 0 }); i >= 0 {
 			rs.all[i].owned = true
 		}
 	}
 	return rs
 }
 
-func newRoute(name string, operations []*routes.Operation) *route {
-	r := &route{Route: reports.Route{Name: name}}
-	refused := 0
+func newRoute(name string, operations []*operation) *route {
+	r := &route{Route: reports.Route{Name: name}, operations: operations}
+	var refusals []string
 	var uncompared []string
 	for _, o := range operations {
 		if o.Changed {
 			r.open++
 		}
 		if o.Refused() && o.MayChange() {
-			refused++
+			refusals = append(refusals, strconv.Itoa(o.Requests[0].Status))
+		} else if o.Unanswered() && o.MayChange() {
+			refusals = append(refusals, "no answer")
 		}
 		uncompared = appendNew(uncompared, o.Uncompared...)
 	}
-	if r.open == 0 && refused == len(operations) {
-		r.Reason = "each of its requests in the tests was refused, or failed"
+	if r.open == 0 && len(refusals) == len(operations) {
+		r.Reason = "each of its requests in the tests was refused, or failed (" + strings.Join(appendNew(nil, refusals...), ", ") + ")"
 	}
 	if uncompared != nil {
 		r.uncompared = "it changes only data that is not compared, in " + strings.Join(uncompared, ", ")
@@ -91,8 +104,19 @@ func newRoute(name string, operations []*routes.Operation) *route {
 	return r
 }
 
+// find returns a route, or nil.
 func (rs *Routes) find(name string) *route {
-	return rs.all[slices.IndexFunc(rs.all, func(r *route) bool { return r.Name == name })]
+	for _, r := range rs.all {
+		if r.Name == name {
+			return r
+		}
+	}
+	return nil
+}
+
+// HasObstacles reports whether a route is known to be untestable.
+func (rs *Routes) HasObstacles() bool {
+	return slices.ContainsFunc(rs.all, func(r *route) bool { return r.owned && r.Reason != "" })
 }
 
 // Owns reports whether this shard tests a candidate.
@@ -105,7 +129,7 @@ func (rs *Routes) Changing() (changing, all int) { return rs.changing, len(rs.al
 func (rs *Routes) CheckPattern(pattern string) error {
 	var changing []string
 	for _, r := range rs.all {
-		if program.MatchesRoute(pattern, r.Name) {
+		if program.MatchesRoute(pattern, r.names...) {
 			return nil
 		}
 		if r.open > 0 {
@@ -138,6 +162,7 @@ func (rs *Routes) NoteUncompared(round plan.Round, reason string) {
 	r := rs.find(round.Routes()[0])
 	r.open--
 	r.uncompared = cmp.Or(r.uncompared, reason)
+	rs.operations[round.Operations[0]].uncompared = true
 	rs.operations[round.Operations[0]].untestable = true
 }
 
@@ -172,7 +197,7 @@ func describeRound(round plan.Round) string {
 }
 
 // count counts a story with a verdict for the routes of its round.
-func (rs *Routes) count(round plan.Round, played *reports.Run, log *servicelog.Log) {
+func (rs *Routes) count(round plan.Round, played *reports.Run, log *servicelog.Log, isExcused func(checker.Harm) bool) {
 	if round.IsMain() {
 		rs.operations[round.Operations[0]].stories++
 	}
@@ -189,17 +214,18 @@ func (rs *Routes) count(round plan.Round, played *reports.Run, log *servicelog.L
 		}
 		for _, name := range names {
 			if len(names) == 1 || slices.Contains(p.Harm.Requests, name) {
-				rs.find(name).addHarm(p.Harm.Kind, accepted)
+				rs.find(name).addHarm(p.Harm.Kind, accepted, isExcused(*p.Harm))
 			}
 		}
 	}
 }
 
-func (r *route) addHarm(harm string, accepted bool) {
-	if accepted {
-		r.Accepted = appendNew(r.Accepted, harm)
-	} else {
+func (r *route) addHarm(harm string, accepted, excused bool) {
+	switch {
+	case !accepted:
 		r.Harms = appendNew(r.Harms, harm)
+	case !excused: // the coverage lists excused harm apart
+		r.Accepted = appendNew(r.Accepted, harm)
 	}
 }
 
@@ -220,6 +246,7 @@ func (rs *Routes) end(round plan.Round, doubt string, finished bool) {
 		rs.NoteObstacle(round, "no story came to a verdict")
 	default:
 		rs.find(round.Routes()[0]).open--
+		rs.operations[round.Operations[0]].raced = doubt == ""
 	}
 }
 

@@ -36,7 +36,38 @@ func (r *route) report() reports.Route {
 	default:
 		shown.Result = reports.RoutePassed
 	}
+	for _, o := range r.operations {
+		shown.Requests.Add(r.countRequests(o))
+	}
+	if shown.Requests.Untested > 0 {
+		shown.Reason = cmp.Or(shown.Reason, r.uncompared, "the test ended early")
+	}
 	return shown
+}
+
+// countRequests says what has become of the requests of one of the route's operations.
+func (r *route) countRequests(o *operation) reports.RequestCounts {
+	n := len(o.Requests)
+	isAlwaysRefused := r.Reason != "" && !slices.ContainsFunc(r.operations, func(other *operation) bool { return other.Changed })
+	needsRace := o.Changed || isAlwaysRefused
+	if o.uncompared { // beside a raced request, one that only renews a timestamp is as good as a read
+		needsRace = !r.modelled
+	}
+	switch {
+	case !needsRace:
+		return reports.RequestCounts{Reading: n}
+	case !r.owned:
+		return reports.RequestCounts{Skipped: n}
+	case o.raced || o.damaged:
+		return reports.RequestCounts{Raced: 1, Alike: n - 1}
+	}
+	return reports.RequestCounts{Untested: n}
+}
+
+// hasVerdict reports whether the route counts as tested.
+func (r *route) hasVerdict() bool {
+	result := r.report().Result
+	return result == reports.RoutePassed || result == reports.RouteFailed
 }
 
 // isDone reports whether all main rounds of the route have ended without an obstacle.
@@ -57,8 +88,11 @@ func (rs *Routes) obstacles() (lines []string) {
 func (rs *Routes) addCoverage(total *explore.Total, roundsLeft int) {
 	total.Unmet = roundsLeft + rs.lost
 	total.Requests = nil
+	total.Recorded = reports.RequestCounts{Reading: rs.idle}
 	for _, r := range rs.all {
-		total.Routes = append(total.Routes, r.report())
+		shown := r.report()
+		total.Routes = append(total.Routes, shown)
+		total.Recorded.Add(shown.Requests)
 		wasTested := r.owned && r.isDone() && r.Stories > 0
 		if wasTested && !r.lostRound && roundsLeft == 0 {
 			asSecondRequest := servicelog.Model{Titles: []string{r.Name, r.Name}}.Name(1)
@@ -70,11 +104,11 @@ func (rs *Routes) addCoverage(total *explore.Total, roundsLeft int) {
 	}
 }
 
-// WhyNoStory explains a test without any story, given the number of recorded requests and the unreadable databases.
-func (rs *Routes) WhyNoStory(recorded int, unread []string) string {
+// whyNoStory explains a test without any story, given the number of recorded requests and the unreadable databases.
+func (rs *Routes) whyNoStory(recorded int, unread []string) string {
 	switch obstacles := rs.obstacles(); {
 	case obstacles != nil:
-		return "no route could be tested:\n  " + strings.Join(obstacles, "\n  ")
+		return "no route could be tested: " + obstacles[0]
 	case unread != nil:
 		return fmt.Sprintf("the service uses %s, which lockcheck cannot read, so it cannot restore the data of a request: "+
 			"test it with PostgreSQL, MySQL, MariaDB, Redis or etcd", strings.Join(unread, " and "))

@@ -20,6 +20,7 @@ import (
 // Tally adds up the coverage, the verdicts and the notes of all rounds of a test.
 type Tally struct {
 	Routes Routes // empty unless the requests are recorded
+	Gate   Gate
 
 	config *program.Config
 	rules  kindRules
@@ -107,7 +108,8 @@ func (t *Tally) Count(trial *explore.Trial, r plan.Round, s plan.Story, log *ser
 	t.countTakeover(trial.Run, log)
 	t.notes.addTrial(trial, s, log)
 	if trial.Fate == explore.Passed || trial.Fate == explore.Failed {
-		t.Routes.count(r, trial.Run, log)
+		t.Gate.count(r, s, trial.Run)
+		t.Routes.count(r, trial.Run, log, t.Gate.isExcused)
 	}
 }
 

@@ -221,6 +221,15 @@ func (q *Queue) Update(k learn.Knowledge) {
 	}
 }
 
+// Left returns the stories that have not been handed out, including those beyond the usual plan.
+func (q *Queue) Left() []Story {
+	left := slices.Concat(q.urgent, q.waiting, q.extra)
+	for _, theme := range q.themes {
+		left = append(left, q.byTheme[theme]...)
+	}
+	return left
+}
+
 // GiveUp drops all stories. Planned still counts those of the themes that have begun.
 func (q *Queue) GiveUp() {
 	q.themes = nil

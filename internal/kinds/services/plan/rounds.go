@@ -15,6 +15,8 @@ type Round struct {
 	candidate.Candidate
 	Phase Phase
 	Extra []Story // if not nil, the round plays these stories instead of the usual plan
+
+	urgent bool // the round comes before all rounds that are not urgent
 }
 
 // Phase says which themes a round has.
@@ -35,6 +37,11 @@ func (r Round) ID() string {
 		return r.Name + move.WithFaults
 	}
 	return r.Name
+}
+
+// WithFaults returns the round for the faults of the same candidate.
+func (r Round) WithFaults() Round {
+	return Round{Candidate: r.Candidate, Phase: Faults, urgent: r.urgent}
 }
 
 // HasRoutes reports whether the round's requests were recorded.
@@ -86,9 +93,17 @@ type Schedule struct {
 	spent int     // the cost of the rounds that have begun
 }
 
-// Add appends the races of a candidate.
-func (s *Schedule) Add(c candidate.Candidate) {
-	s.usual = append(s.usual, Round{Candidate: c, Phase: Races})
+// Add schedules the races of a candidate. If urgent is true, those races and their faults precede all other rounds.
+func (s *Schedule) Add(c candidate.Candidate, urgent bool) {
+	s.insert(Round{Candidate: c, Phase: Races, urgent: urgent})
+}
+
+func (s *Schedule) insert(r Round) {
+	at := len(s.usual)
+	for r.urgent && at > 0 && !s.usual[at-1].urgent {
+		at--
+	}
+	s.usual = slices.Insert(s.usual, at, r)
 }
 
 // Peek returns the next round. The rounds beyond the usual plan come last, and only with a budget.
@@ -120,17 +135,18 @@ func (s *Schedule) AddExtra(r Round, stories []Story) {
 	}
 }
 
-// AddFaults schedules the faults for a round whose races have ended, if it needs any.
-func (s *Schedule) AddFaults(r Round, q *Queue) {
+// AddFaults schedules the faults for a round whose races have ended, and reports whether it needs any.
+func (s *Schedule) AddFaults(r Round, q *Queue) bool {
 	if !r.needsFaults(q) {
-		return
+		return false
 	}
 	if r.Type == candidate.LastUnit { // drop the operation's other fault rounds: a fault does most harm at the last unit
 		s.usual = slices.DeleteFunc(s.usual, func(other Round) bool {
 			return other.Phase == Faults && slices.Equal(other.Operations, r.Operations)
 		})
 	}
-	s.usual = append(s.usual, Round{Candidate: r.Candidate, Phase: Faults})
+	s.insert(r.WithFaults())
+	return true
 }
 
 // Left returns how many rounds of the usual plan have not begun, and the extra stories that have not been played.

@@ -4,6 +4,7 @@ package routes
 
 import (
 	"cmp"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -17,8 +18,10 @@ type Catalog struct {
 	Requests   []*Request   // in the order of the recording
 	Operations []*Operation // in the order of their first requests
 
-	idWords idWords
-	routine routine
+	idWords     idWords
+	chosenWords idWords             // those of idWords that only origins has found
+	renamed     map[string][]string // the routes that each former name stands for
+	routine     routine
 }
 
 // Request is a recorded request, with what the catalog has learnt about it.
@@ -29,7 +32,9 @@ type Request struct {
 	Index int    // the position in the recording, from 0
 	Path  string // such as "/orders/{id}/pay"
 	Route string // such as "POST /orders/{id}/pay"
-	// Operation is nil for a WebSocket. It is also nil for a read or a refused request that made no call.
+	// FormerRoute is the name of the route in a baseline without a scope.
+	FormerRoute string
+	// Operation is nil for a read that made no call, such as that of an image.
 	Operation *Operation
 
 	// Rows has an opaque identity for each row that the request changed.
@@ -39,28 +44,62 @@ type Request struct {
 	// DependsOn is the index of the latest request that created an id which this request mentions, or -1.
 	DependsOn int
 
-	changed bool // the request changed data, or called a server whose data cannot be read
+	changed  bool     // the request changed data, or called a server whose data cannot be read
+	lasting  []string // the tables and keys that changed until the next request, without the keys that expire
+	segments []segment
+	outline  string // equal for requests with the same write commands and class of status
 }
 
 // New returns the catalog of a recording. hide masks the secrets in a route. New does not modify exchanges or their calls.
 func New(exchanges []recorder.Exchange, hide func(string) string) *Catalog {
-	c := &Catalog{}
+	c := &Catalog{chosenWords: idWords{}, renamed: map[string][]string{}}
+	origins := newOrigins(exchanges)
 	namer := newNamer(hide)
 	ids := newIDTracker()
 	for i, exchange := range exchanges {
 		r := &Request{Exchange: exchange, Index: i}
 		changes := r.Changes()
 		r.changed = changes != nil || slices.ContainsFunc(r.Calls, mayChangeUnseen)
+		r.lasting = lastingTables(changes)
+		if r.isWebSocket() {
+			r.Obstacle = "it opens a WebSocket, whose messages are not raced"
+		}
 		namer.name(r, changes)
+		origins.add(r, changes)
 		ids.track(r, changes)
 		c.Requests = append(c.Requests, r)
 	}
 	c.idWords = ids.words
+	origins.apply(c.Requests)
+	for _, r := range c.Requests {
+		c.setRoute(r, hide)
+	}
+	maps.Copy(c.idWords, c.chosenWords)
 	c.generalizeCalls()
 	returnStrayWrites(c.Requests)
 	c.routine = findRoutine(c.Requests)
 	c.Operations = groupIntoOperations(c.Requests, c.routine)
+	c.nameOperations()
 	return c
+}
+
+// setRoute names a request whose segments have been decided.
+func (c *Catalog) setRoute(r *Request, hide func(string) string) {
+	r.Path = hide(joinSegments(r.segments))
+	r.Route = strings.TrimSpace(r.Method + " " + r.Path + " " + hide(r.Action()))
+	if !slices.Contains(c.renamed[r.FormerRoute], r.Route) {
+		c.renamed[r.FormerRoute] = append(c.renamed[r.FormerRoute], r.Route)
+	}
+	for _, s := range r.segments {
+		if !s.isID || r.isRefused() || slices.Contains(r.Values, s.word) {
+			continue
+		}
+		r.Values = append(r.Values, s.word)
+		for _, part := range word.FindAllString(s.word, -1) {
+			c.chosenWords[part] = true
+		}
+	}
+	r.segments = nil
 }
 
 // generalizeCalls replaces the calls of each request by clones whose keys have * for their ids.
@@ -83,11 +122,6 @@ func (c *Catalog) generalizeCalls() {
 // [contents.Pattern] cannot recognize such an id, because the id has only letters.
 func (c *Catalog) Generalize(pattern string) string { return c.idWords.generalize(pattern) }
 
-// HasWebSockets reports whether the service has accepted a WebSocket.
-func (c *Catalog) HasWebSockets() bool {
-	return slices.ContainsFunc(c.Requests, (*Request).isWebSocket)
-}
-
 // Routes returns the distinct routes of all operations, sorted by path and then by method.
 func (c *Catalog) Routes() []string {
 	var all []string
@@ -104,6 +138,9 @@ func (c *Catalog) Routes() []string {
 func (r *Request) isWebSocket() bool { return r.Status == http.StatusSwitchingProtocols }
 
 func (r *Request) isRefused() bool { return r.Status >= http.StatusBadRequest }
+
+// isTurnedAway reports whether the service refused the request before any call to a server.
+func (r *Request) isTurnedAway() bool { return r.isRefused() && len(r.Calls) == 0 }
 
 // isSafe reports whether HTTP defines the request's method as read-only.
 func (r *Request) isSafe() bool {

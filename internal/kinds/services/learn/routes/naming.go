@@ -19,6 +19,9 @@ import (
 // Parameter stands for an id in a path.
 const Parameter = "{id}"
 
+// shortestToken is the length from which a run of letters can be told from a word.
+const shortestToken = 16
+
 var (
 	// wordWithDigit matches path segments that are fixed although they have a digit, such as v2, v1beta1, 2fa and oauth2.
 	wordWithDigit = regexp.MustCompile(`^(?:v\d[a-z\d.]{0,7}|2fa|oauth\d|[sS]3)$`)
@@ -27,8 +30,8 @@ var (
 	fileExtension = regexp.MustCompile(`\.[a-z]{2,5}$`)
 )
 
-// namer decides which segments of a path are parameters. A segment is a parameter if it looks generated, or if it
-// first appeared in a new row of a table that the request uses.
+// namer makes the first guess at which segments of a path are parameters, and origins.go corrects it. A segment
+// is a parameter if it looks generated, or if it first appeared in a new row of a table that the request uses.
 //
 // For example, a sign-up inserts "ada" into users. Then POST /users/ada/follow reads that table, so "ada" is a parameter.
 // "follow" stays fixed even if an audit log stores that word later, because a path had the word first.
@@ -43,16 +46,14 @@ func newNamer(hide func(string) string) *namer {
 	return &namer{hide: hide, tables: map[string][]string{}, fixed: map[string]bool{}, parameters: map[string]bool{}}
 }
 
-// name sets r.Path and r.Route, and adds the ids in the path to r.Values. changes has the rows that r changed.
+// name sets r.segments and r.FormerRoute, and adds the ids in the path to r.Values. changes has the rows that r changed.
 // The caller must pass the requests in the order of the recording.
 func (n *namer) name(r *Request, changes []recorder.Change) {
 	if r.Method == http.MethodPut {
 		n.storeChosenIDs(r.Status, changes)
 	}
-	path, ids := n.replaceParameters(r)
-	r.Values = append(r.Values, ids...)
-	r.Path = n.hide(path)
-	r.Route = strings.TrimSpace(r.Method + " " + r.Path + " " + n.hide(r.Recorded.Operation()))
+	n.findParameters(r)
+	r.FormerRoute = strings.TrimSpace(r.Method + " " + n.hide(joinSegments(r.segments)) + " " + n.hide(r.Recorded.Operation()))
 	for _, change := range changes {
 		if change.Old == nil {
 			n.storeNewRow(change)
@@ -60,23 +61,45 @@ func (n *namer) name(r *Request, changes []recorder.Change) {
 	}
 }
 
-// replaceParameters returns the path of r with {id} for each parameter, and the ids that were replaced.
-func (n *namer) replaceParameters(r *Request) (path string, ids []string) {
-	segments := strings.Split(pathOf(r.Target), "/")
-	for i, escaped := range segments {
-		segment, _ := url.PathUnescape(escaped) // the proxy has already parsed the path
-		id, extension := splitExtension(segment)
-		prefix := strings.Join(segments[:i], "/") + "/" + id
-		isObvious := n.parameters[prefix] || looksGenerated(id)
-		if isObvious || n.comesFromData(id, r.Calls) || n.comesFromData(segment, r.Calls) {
-			n.parameters[prefix] = true
-			segments[i] = Parameter + extension
-			ids = append(ids, id)
-		} else if n.tables[segment] == nil {
-			n.fixed[segment] = true
+func (n *namer) findParameters(r *Request) {
+	r.segments = segmentsOf(r.Target)
+	for i, s := range r.segments {
+		whole := s.word + s.extension
+		isObvious := n.parameters[s.prefix] || looksGenerated(s.word)
+		if isObvious || n.comesFromData(s.word, r.Calls) || n.comesFromData(whole, r.Calls) {
+			n.parameters[s.prefix] = true
+			r.segments[i].isID = true
+			r.Values = append(r.Values, s.word)
+		} else if n.tables[whole] == nil {
+			n.fixed[whole] = true
 		}
 	}
-	return strings.Join(segments, "/"), ids
+}
+
+// segmentsOf splits the path of a target. The first segment is what precedes the first slash.
+func segmentsOf(target string) (segments []segment) {
+	before := ""
+	for escaped := range strings.SplitSeq(pathOf(target), "/") {
+		whole, _ := url.PathUnescape(escaped) // the proxy has already parsed the path
+		s := segment{escaped: escaped}
+		s.word, s.extension = splitExtension(whole)
+		s.prefix = before + s.word
+		segments = append(segments, s)
+		before += escaped + "/"
+	}
+	return segments
+}
+
+// joinSegments returns a path with {id} for each id.
+func joinSegments(segments []segment) string {
+	parts := make([]string, len(segments))
+	for i, s := range segments {
+		parts[i] = s.escaped
+		if s.isID {
+			parts[i] = Parameter + s.extension
+		}
+	}
+	return strings.Join(parts, "/")
 }
 
 // pathOf returns the part of a request's target that selects the route.
@@ -99,7 +122,6 @@ func splitExtension(segment string) (base, extension string) {
 
 // looksGenerated reports whether text has a digit, or is an email address or a long token. Words such as v2 are exempt.
 func looksGenerated(text string) bool {
-	const shortestToken = 16
 	if strings.ContainsAny(text, "0123456789@") && !wordWithDigit.MatchString(text) {
 		return true
 	}

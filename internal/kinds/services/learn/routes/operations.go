@@ -1,7 +1,6 @@
 package routes
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -10,12 +9,16 @@ import (
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 )
 
-// Operation stands for the requests of one route that do the same: they send the same write commands, and get the same
+// Operation stands for the requests of one route that do the same: they send the same statements, and get the same
 // class of status. For example, the accepted and the refused requests of POST /book are two operations.
 type Operation struct {
 	Route string
 	// Name is unique in the catalog, and equal in each run of the tests. Examples are post-book and post-book.2.
-	Name     string
+	Name string
+	// FormerNames are the names that stored runs may have for the operation.
+	FormerNames []string
+	// Routine is true for a read whose only writes are those that many routes make.
+	Routine  bool
 	Requests []*Request // in the order of the recording; never empty
 	// Changed is true if the requests change data. [Catalog.Survey] corrects it, and sets the fields below.
 	Changed bool
@@ -27,12 +30,16 @@ type Operation struct {
 	// hides all these writes. Changed is then false, although the operation does change data.
 	Uncompared []string
 
-	effects   map[string]bool // the write commands that were recorded with the requests
-	footprint footprint
+	effects    map[string]bool // the recorded write commands, which the requests must repeat
+	statements statements
+	footprint  footprint
 }
 
 // Refused reports whether the operation's requests got a status of 400 or more.
 func (o *Operation) Refused() bool { return o.Requests[0].isRefused() }
+
+// Unanswered reports whether the operation's requests got no answer.
+func (o *Operation) Unanswered() bool { return o.Requests[0].Status == 0 }
 
 // MayChange reports whether the operation changes data, or has an HTTP method that allows a change.
 func (o *Operation) MayChange() bool { return o.Changed || !o.Requests[0].isSafe() }
@@ -86,47 +93,4 @@ func (o *Operation) missingWrites(calls servicelog.Calls) []string {
 	sent := effectsOf(calls)
 	recorded := slices.Sorted(maps.Keys(o.effects))
 	return slices.DeleteFunc(recorded, func(command string) bool { return sent[command] })
-}
-
-// groupIntoOperations sets the Operation of each request that may have used data.
-// It returns the operations in the order of their first requests.
-func groupIntoOperations(requests []*Request, routine routine) []*Operation {
-	var operations []*Operation
-	bySignature := map[string]*Operation{}
-	for _, r := range requests {
-		mayUseData := len(r.Calls) > 0 || r.shouldWrite()
-		if r.isWebSocket() || !mayUseData {
-			continue
-		}
-		calls := routine.ownCalls(r, r.Calls)
-		effects := effectsOf(calls)
-		changed := r.changed && len(effects) > 0
-		// "false" sorts before "true", so an operation that changes data gets the name without a number.
-		signature := fmt.Sprintf("%s\n%t %d %q", r.Route, !changed, r.Status/100, slices.Sorted(maps.Keys(effects)))
-		o := bySignature[signature]
-		if o == nil {
-			o = &Operation{Route: r.Route, Changed: changed, effects: effects, footprint: newFootprint()}
-			bySignature[signature] = o
-			operations = append(operations, o)
-		}
-		o.Requests = append(o.Requests, r)
-		o.footprint.addCalls(calls)
-		r.Operation = o
-	}
-	nameOperations(bySignature)
-	return operations
-}
-
-// nameOperations names each operation after its route. Equal names are numbered in the order of the signatures,
-// because parallel tests send their requests in another order each time.
-func nameOperations(bySignature map[string]*Operation) {
-	uses := map[string]int{}
-	for _, signature := range slices.Sorted(maps.Keys(bySignature)) {
-		o := bySignature[signature]
-		o.Name = strings.Join(word.FindAllString(strings.ToLower(o.Route), -1), "-")
-		uses[o.Name]++
-		if uses[o.Name] > 1 {
-			o.Name += fmt.Sprint(".", uses[o.Name])
-		}
-	}
 }

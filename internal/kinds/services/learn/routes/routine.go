@@ -49,6 +49,11 @@ func findRoutine(requests []*Request) routine {
 	return owners
 }
 
+// hasAllWrites reports whether each write in calls is a routine write.
+func (owners routine) hasAllWrites(calls servicelog.Calls) bool {
+	return !slices.ContainsFunc(calls, func(c *servicelog.Call) bool { return hasEffect(c) && owners[statementOf(c)] == nil })
+}
+
 // ownCalls returns calls without the routine writes that r does not own.
 // A request such as a successful POST keeps all calls if it has no other write: the routine write is then its purpose.
 func (owners routine) ownCalls(r *Request, calls servicelog.Calls) servicelog.Calls {

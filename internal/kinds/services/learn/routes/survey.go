@@ -9,7 +9,7 @@ import (
 )
 
 // Survey replays a request of each of operations, and corrects what the recording says about that operation.
-// It skips operations that only read or cannot be sent again.
+// It skips operations that only read or cannot be sent again. It may merge operations, so c.Operations changes.
 //
 // The recording can be wrong about late work, which is work that follows an answer. For example, POST /welcome answers
 // at once, and writes a mail a second later. That write is recorded with the next request, GET /health. A replay of
@@ -45,9 +45,12 @@ func (c *Catalog) Survey(operations []*Operation, linger time.Duration, replay f
 		s.repeatIfDisturbed(o)
 		s.correct(o)
 	}
+	c.mergeEqualOperations()
 }
 
-func isWorthReplaying(o *Operation) bool { return o.MayChange() && o.firstRepeatable() != nil }
+func isWorthReplaying(o *Operation) bool {
+	return o.MayChange() && o.firstRepeatable() != nil && !o.Requests[0].isTurnedAway()
+}
 
 // survey is the state of one call of [Catalog.Survey].
 type survey struct {
@@ -150,6 +153,9 @@ func (s *survey) repeatIfDisturbed(o *Operation) {
 // correct updates o with the results of the survey.
 func (s *survey) correct(o *Operation) {
 	replay := s.replays[o]
+	if s.hasRecordedStatus(o) {
+		s.catalog.excuseSideWrites(o, replay)
+	}
 	explained := s.isExplained(o)
 	if s.hasRecordedStatus(o) { // another status is reported later, when the operation is raced
 		o.correctChanged(replay, explained)
@@ -162,6 +168,9 @@ func (s *survey) correct(o *Operation) {
 		o.Suspects = s.leftOutSuspects(o)
 	}
 	maps.DeleteFunc(o.effects, func(command string, _ bool) bool { return s.lateWrites[command] })
+	if s.hasRecordedStatus(o) {
+		o.dropIncidentals(replay)
+	}
 }
 
 // correctChanged sets Changed and Uncompared from a replay that got the recorded status.

@@ -5,6 +5,7 @@ package candidate
 import (
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn/routes"
 )
@@ -82,6 +83,20 @@ func againstItself(o *routes.Operation) Candidate {
 
 func atLastUnit(self Candidate) Candidate {
 	return Candidate{Name: self.Name + "+last-unit", Type: LastUnit, Operations: self.Operations, Samples: self.Samples[:1]}
+}
+
+// HadName reports whether a stored run may refer to the candidate by name, with the former names of its operations.
+func (c Candidate) HadName(name string) bool {
+	first, second, _ := strings.Cut(name, "+")
+	had := func(i int, part string) bool { return slices.Contains(c.Operations[i].FormerNames, part) }
+	switch c.Type {
+	case Self:
+		return had(0, name)
+	case LastUnit:
+		return had(0, first) && second == "last-unit"
+	}
+	inOrder := had(0, first) && had(1, second)
+	return inOrder || (had(0, second) && had(1, first))
 }
 
 // Routes returns the distinct routes of the candidate's operations, sorted.

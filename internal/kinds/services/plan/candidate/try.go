@@ -15,12 +15,14 @@ type Try struct {
 	Wrote          bool     // the request has sent a write, or has changed data
 	MissingWrite   string   // a write that the request sent in the tests but not in this try, or ""
 	Suspects       []string // the left-out routes whose late work may explain MissingWrite
+	OnNewCopy      bool     // the copy has had no other request
+	Rejection      string   // describes a call to which a server has answered with an error, or is ""
 }
 
 // Check returns nil if the request can be raced. A failure in the request's own data is an obstacle.
 // A failure in other data is an ErrNoRace: for example, an order cannot be paid in data from before its creation.
 func (t Try) Check() error {
-	const advice = "A token may have expired, or the copies remember requests, as a cache or a rate limit does"
+	advice := t.cause()
 	failed := t.Failure != ""
 	switch {
 	case !t.InOwnData && (failed || !t.Wrote):
@@ -37,4 +39,15 @@ func (t Try) Check() error {
 		explanation += ". Or that write is late work of a route that was left out: include " + strings.Join(t.Suspects, ", ")
 	}
 	return learn.Inconclusive("it sent %s in the tests, but not when it is repeated in the same data. %s", t.MissingWrite, explanation)
+}
+
+// cause says what the try shows about why a request does not repeat itself.
+func (t Try) cause() string {
+	switch {
+	case t.Rejection != "":
+		return "A server rejected " + t.Rejection
+	case t.OnNewCopy:
+		return "A new copy does the same, so the request depends on more than the restored data, as on a token that expires or on a file"
+	}
+	return "The copy had answered requests before, and may remember them, as a cache or a rate limit does"
 }
