@@ -27,6 +27,9 @@ type call struct {
 	key    string       // the idempotency key, or ""
 	body   []byte       // the raw body, for a mock
 	policy
+
+	assumedKey string // the header or field of the key, unless the provider is known to honour it
+	ignoredKey string // a header that looks like a key, and that the provider is known to ignore
 }
 
 func readCall(r *http.Request) (call, error) {
@@ -43,7 +46,11 @@ func readCall(r *http.Request) (call, error) {
 	if strings.Contains(c.route, "*") {
 		c.fields["path"] = r.URL.Path
 	}
-	c.takeKey(r.Header)
+	if goesToStripe(r, body) {
+		c.takeStripeKey(r)
+	} else {
+		c.takeKey(r.Header)
+	}
 	return c, nil
 }
 

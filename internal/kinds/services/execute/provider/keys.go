@@ -12,6 +12,7 @@ type policy struct {
 	refusesChange  bool // a repeat with other parameters gets 400
 	refusesOverlap bool // a repeat gets 409 while the first call is in progress
 	byContent      bool // the parameters identify the call, and the header only turns deduplication on
+	keepsError     bool // a repeat of a call that got 500 gets 500 too
 }
 
 var (
@@ -22,7 +23,7 @@ var (
 
 // keyHeaders has the headers that carry a key, in their canonical form.
 var keyHeaders = map[string]policy{
-	"Idempotency-Key":                     strict,  // the IETF draft, Stripe, Adyen
+	"Idempotency-Key":                     strict,  // the IETF draft, Adyen
 	"Paypal-Request-Id":                   replays, // PayPal
 	"Repeatability-Request-Id":            replays, // OASIS, Azure
 	"X-Qonto-Idempotency-Key":             replays,
@@ -55,15 +56,16 @@ var (
 // takeKey sets c.key and c.policy from the fields and from header, and removes the key from the fields.
 // Several keys are joined into one, and the last of them decides the policy.
 func (c *call) takeKey(header http.Header) {
-	add := func(key string, p policy) {
+	add := func(name, key string, p policy) {
 		if key != "" {
 			c.key += key + "\n"
 			c.policy = p
+			c.assumedKey = name
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.fields)) {
 		if p, known := keyFields[index.ReplaceAllString(name, "N")]; known {
-			add(c.fields[name], p)
+			add(name, c.fields[name], p)
 			delete(c.fields, name)
 		}
 	}
@@ -71,11 +73,11 @@ func (c *call) takeKey(header http.Header) {
 		p, known := keyHeaders[name]
 		switch {
 		case known:
-			add(header.Get(name), p)
+			add(name, header.Get(name), p)
 		case likeIdempotency.MatchString(name):
-			add(header.Get(name), strict)
+			add(name, header.Get(name), strict)
 		case likeKey.MatchString(name):
-			add(header.Get(name), drops)
+			add(name, header.Get(name), drops)
 		}
 	}
 }

@@ -24,6 +24,17 @@ const (
 		"Send it in the header Idempotency-Key"
 )
 
+// The notes about what the stand-in assumes of the provider.
+const (
+	noteHonoured = "{api} assumes that the provider honours %s in %s: it did not carry out a repeated call. " +
+		"Check that in the provider's documentation"
+	noteIgnored   = "{api} takes %s for a call to Stripe, which ignores the header %s. Send the key in " + stripeHeader
+	noteKeptError = "{api} takes %s for a call to Stripe, which repeats a 500 for the same idempotency key for 24 hours or more. " +
+		"Use a new key once you know that the call had no effect. If you settle such calls later, leave api-error out of --faults"
+	noteFreedKey = "{api} assumes that a 500 leaves the idempotency key of %s free: it carried out the retry. " +
+		"Some providers repeat the 500 instead"
+)
+
 // ledger records the calls that take effect, and deduplicates their repeats. The lock of the API guards it.
 type ledger struct {
 	// issued counts the ids of all stories. Ids must differ between serial runs, so that the model sees them as generated.
@@ -32,8 +43,25 @@ type ledger struct {
 	byIdentity map[string][]*effect // one effect for each route that has had the identity
 	latest     *effect              // the effect of the last accepted call, which may have been a repeat
 	running    *effect              // the effect that Prolong keeps in progress, or nil
+	failed     map[keyUse]bool      // the keys whose first call got an injected error
 	notes      []string
 }
+
+// keyUse is an idempotency key on a route.
+type keyUse struct{ route, key string }
+
+// fail records that c got an injected error. A key that already has an effect keeps it.
+func (l *ledger) fail(c call) {
+	if c.key == "" || l.originalOf(c) != nil {
+		return
+	}
+	if l.failed == nil {
+		l.failed = map[keyUse]bool{}
+	}
+	l.failed[keyUse{c.route, c.key}] = true
+}
+
+func (l *ledger) hasFailed(c call) bool { return l.failed[keyUse{c.route, c.key}] }
 
 // effect is a call that was carried out.
 type effect struct {
@@ -57,6 +85,8 @@ func (l *ledger) submit(c call, mocked *reply) (accepted *effect, refusal *reply
 	original := l.originalOf(c)
 	if original == nil {
 		original = l.carryOut(c, mocked)
+	} else if c.assumedKey != "" {
+		l.note(noteHonoured, c.assumedKey, c.route)
 	}
 	if original == l.running && c.refusesOverlap {
 		return nil, &reply{status: http.StatusConflict, body: keyInUse}
@@ -97,6 +127,12 @@ func (l *ledger) carryOut(c call, mocked *reply) *effect {
 	}
 	if name := c.falseKey(); name != "" {
 		l.note(noteFalseKey, name, c.route)
+	}
+	if c.ignoredKey != "" {
+		l.note(noteIgnored, c.route, c.ignoredKey)
+	}
+	if l.hasFailed(c) {
+		l.note(noteFreedKey, c.route)
 	}
 	if l.byIdentity == nil {
 		l.byIdentity = map[string][]*effect{}

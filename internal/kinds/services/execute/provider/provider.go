@@ -72,6 +72,11 @@ func (a *API) answer(r *http.Request, c call) reply {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.fails != nil && a.fails(r.Method+" "+r.URL.Path) {
+		a.ledger.fail(c)
+		return reply{status: http.StatusInternalServerError, body: injected}
+	}
+	if c.keepsError && a.ledger.hasFailed(c) {
+		a.ledger.note(noteKeptError, c.route)
 		return reply{status: http.StatusInternalServerError, body: injected}
 	}
 	epoch := a.epoch
@@ -107,7 +112,7 @@ func (a *API) chooseAnswer(r *http.Request, c call) (answer request.Answer, mock
 	return request.Answer{Status: http.StatusOK, Body: c.defaultAnswer()}, nil
 }
 
-// TakeNotes returns and forgets the notes about misused idempotency keys.
+// TakeNotes returns and forgets the notes about misused idempotency keys, and about what was assumed of the provider.
 // The notes have no field values, but the caller must mask secrets in their routes.
 func (a *API) TakeNotes() []string {
 	a.mu.Lock()
@@ -118,7 +123,7 @@ func (a *API) TakeNotes() []string {
 }
 
 // Fail answers the next call with 500. If repeats is true, later calls with the same method and path fail too.
-// heal ends the fault.
+// heal ends the fault, but a provider that stores errors repeats them for their idempotency keys until Forget.
 func (a *API) Fail(repeats bool) (heal func()) {
 	failedRoute := ""
 	fails := func(route string) bool {

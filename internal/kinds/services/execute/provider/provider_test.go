@@ -72,7 +72,8 @@ func TestSecondCall(t *testing.T) {
 			tt.second = tt.first
 		}
 		answer := send(a, tt.second)
-		notes := strings.Join(a.TakeNotes(), "; ")
+		isAssumption := func(note string) bool { return strings.HasPrefix(note, "{api} assumes") }
+		notes := strings.Join(slices.DeleteFunc(a.TakeNotes(), isAssumption), "; ")
 		answerMatches := regexp.MustCompile(tt.answer).MatchString(answer)
 		notesMatch := regexp.MustCompile(cmp.Or(tt.note, "^$")).MatchString(notes)
 		if !answerMatches || !notesMatch || len(a.Calls()) != tt.effects {
@@ -117,5 +118,52 @@ func TestIDsGoOnAfterForget(t *testing.T) {
 	c := a.Calls()[0]
 	if got := fmt.Sprint(answer, " ", c.Table, c.Key, c.New); got != `200 {"id": "700002"} POST /charges[(id)] map[(id):700002 amount:70 idempotency key:yes]` {
 		t.Error(got)
+	}
+}
+
+func TestRetryAfterAnErrorDependsOnTheProvider(t *testing.T) {
+	const kept, freed = "^500.*a call to Stripe, which repeats", "^200.*assumes that a 500 leaves"
+	for call, want := range map[string]string{
+		"POST https://api.stripe.com/v1/customers|":                            kept,
+		"POST /v1/customers||User-Agent: Stripe/v1 NodeBindings":               kept,
+		"POST /v1/charges|a=1|Content-Type: application/x-www-form-urlencoded": kept,
+		"POST /v1/charges|{}|Content-Type: application/x-www-form-urlencoded":  freed,
+		"POST https://api.stripe.com/v2/core/accounts|":                        freed,
+		"POST /charges|": freed,
+	} {
+		call += "|Idempotency-Key: k"
+		a := &API{}
+		a.Fail(false)
+		send(a, call)
+		answer := send(a, call)
+		if got := fmt.Sprint(answer, a.TakeNotes()); !regexp.MustCompile(want).MatchString(got) {
+			t.Errorf("%s: the retry gets %s", call, got)
+		}
+		first := send(a, call+"2")
+		a.Fail(false)
+		send(a, call+"2")
+		if again := send(a, call+"2"); first[:3] != "200" || again != first {
+			t.Errorf("%s: a new key gets %s, and after a failed repeat %s", call, first, again)
+		}
+		a.Forget()
+		if got := send(a, call); got[:3] != "200" {
+			t.Errorf("%s: the next story gets %s", call, got)
+		}
+	}
+}
+
+func TestNotesSayWhichKeysCount(t *testing.T) {
+	for call, want := range map[string]string{
+		"POST /mails||X-Idempotent: k":                             "1 [{api} assumes that the provider honours X-Idempotent in POST /mails",
+		"POST /v1/charges||Stripe-Version: 1|Idempotency-Key: k":   "1 []",
+		"POST /v1/charges||Stripe-Version: 1|X-Idempotency-Key: k": "2 [{api} takes POST /v1/charges for a call to Stripe",
+		"POST /v1/charges|idempotency_key=k|Stripe-Version: 1":     "2 [a field is no idempotency key",
+	} {
+		a := &API{}
+		send(a, call)
+		send(a, call)
+		if got := fmt.Sprint(len(a.Calls()), a.TakeNotes()); !strings.HasPrefix(got, want) {
+			t.Errorf("%s: the effects and the notes are %s", call, got)
+		}
 	}
 }
