@@ -76,6 +76,9 @@ func (w *Worker) HasEffect(changes normalize.Changes) bool {
 // BelongsToItems reports whether c must be undone before the next story. The copies' own bookkeeping,
 // such as a leader's lease, is kept.
 func (w *Worker) BelongsToItems(c contents.Change) bool {
+	if w.filter.IsQueueStatus(c) {
+		return false
+	}
 	// If old effects stay, the queue's counters must stay too, or new items would reuse old ids.
 	inLastingQueue := w.effectsStay && w.filter.IsQueue(c.Table) && !w.filter.IsBackground(c.Table)
 	if inLastingQueue && c.Old != nil {
@@ -87,6 +90,10 @@ func (w *Worker) BelongsToItems(c contents.Change) bool {
 	if ofItem {
 		return true
 	}
-	keptByPolls := slices.Contains(w.item.Polled, c.Table) && (c.Expires || c.Old != nil)
+	resemblesStatus := slices.ContainsFunc(slices.Concat(w.idle.Changes, w.item.End), func(other contents.Change) bool {
+		return other.Table == c.Table && w.filter.IsQueueStatus(other)
+	})
+	isPolled := slices.Contains(w.item.Polled, c.Table) && !resemblesStatus
+	keptByPolls := isPolled && (c.Expires || c.Old != nil)
 	return !w.filter.IsBackground(c.Table) && !keptByPolls
 }

@@ -41,7 +41,7 @@ type bookkeeping struct {
 // excuse returns the reason to leave out the named column of c as bookkeeping, or "". An empty name stands for the whole row.
 func (b bookkeeping) excuse(c contents.Change, name string) string {
 	for _, p := range b.presets {
-		if p.owns(c.Table) {
+		if p.owns(c.Table) || p.ownsExpiring(c) {
 			return p.reason()
 		}
 	}
@@ -90,6 +90,12 @@ func (b bookkeeping) tables(item Item) map[string]bool {
 // LearnLocks must have run before.
 func (f *Filter) LearnQueue(item Item) *Queue {
 	f.books = findBookkeeping(item)
+	for _, c := range item.Loaded {
+		if f.IsQueueStatus(c) { // a heartbeat during the load is no item
+			delete(f.books.queues, placeOf(c))
+		}
+	}
+	f.unlearnTimers(f.IsQueueStatus) // a heartbeat must not excuse the application's keys of the same pattern
 	q := newQueue(f.books.tables(item))
 
 	claimed := q.claimed(item)
@@ -116,6 +122,11 @@ func (f *Filter) IsQueue(table string) bool {
 	_, asTable := f.books.queues[place{table: table, isKey: false}]
 	_, asKey := f.books.queues[place{table: table, isKey: true}]
 	return asTable || asKey || f.books.excuse(contents.Change{Table: table}, "") != ""
+}
+
+// IsQueueStatus reports whether c belongs to a heartbeat or a metric that the queue's preset knows by its contents.
+func (f *Filter) IsQueueStatus(c contents.Change) bool {
+	return slices.ContainsFunc(f.books.presets, func(p preset) bool { return p.ownsExpiring(c) })
 }
 
 // HasEffect reports whether the worker has changed anything that counts while it processed item.

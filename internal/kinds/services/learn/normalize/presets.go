@@ -7,15 +7,43 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/lockcheck/lockcheck/internal/servers/contents"
 )
 
 // preset lists the tables or keys in which a queue library keeps its bookkeeping. In Sign and Names, * matches any text.
 type preset struct {
-	Library string
-	Sign    string // the table or key that reveals the library when a program fills or polls it
-	Names   []string
+	Library  string
+	Sign     string // the table or key that reveals the library when a program fills or polls it
+	Names    []string
+	Expiring []expiringKey
 
 	sign, names *regexp.Regexp // compiled from Sign and Names
+}
+
+// expiringKey describes Redis keys that have no fixed prefix, such as the heartbeat HOST:PID:NONCE of Sidekiq.
+// An application's keys may have similar names, so the contents must fit too.
+type expiringKey struct {
+	Key, Member string // regular expressions for the whole key, and for the whole field of a hash
+	Mentions    string // a part of the value, or of a name in its JSON
+
+	key, member *regexp.Regexp
+}
+
+func (k expiringKey) matches(c contents.Change) bool {
+	row := c.New
+	if row == nil {
+		row = c.Old
+	}
+	if !c.Expires || !k.key.MatchString(row[contents.KeyColumn]) || !k.member.MatchString(row["member"]) {
+		return false
+	}
+	for name, value := range row {
+		if strings.Contains(name, k.Mentions) || strings.Contains(value, k.Mentions) {
+			return true
+		}
+	}
+	return false
 }
 
 //go:embed presets.json
@@ -28,11 +56,19 @@ var presets = sync.OnceValue(func() (all []preset) {
 	for i, p := range all {
 		all[i].sign = anyOf(p.Sign)
 		all[i].names = anyOf(p.Names...)
+		for j, k := range p.Expiring {
+			p.Expiring[j].key = regexp.MustCompile("^(?:" + k.Key + ")$")
+			p.Expiring[j].member = regexp.MustCompile("^(?:" + k.Member + ")$")
+		}
 	}
 	return all
 })
 
 func (p preset) owns(table string) bool { return p.names.MatchString(table) }
+
+func (p preset) ownsExpiring(c contents.Change) bool {
+	return slices.ContainsFunc(p.Expiring, func(k expiringKey) bool { return k.matches(c) })
+}
 
 // reason returns the words with which a report explains that the preset's tables were left out.
 func (p preset) reason() string { return "preset " + p.Library }

@@ -2,6 +2,7 @@ package normalize
 
 import (
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
@@ -12,6 +13,7 @@ type timers struct {
 	updated map[string]map[string]bool // the updated columns, by the likeness of their row
 	common  map[string]contents.Row    // by table, the values that all added or removed rows share
 	rows    map[string]int             // by table, the number of added or removed rows; 0 if rows were only updated
+	seen    map[string]Changes         // by table, the changes from which the above was learnt
 }
 
 func newTimers() timers {
@@ -19,6 +21,7 @@ func newTimers() timers {
 		updated: map[string]map[string]bool{},
 		common:  map[string]contents.Row{},
 		rows:    map[string]int{},
+		seen:    map[string]Changes{},
 	}
 }
 
@@ -35,8 +38,23 @@ func likeness(c contents.Change) string {
 }
 
 // LearnTimers records the changes that idle copies have made, so that comparisons leave out similar changes.
-func (t timers) LearnTimers(idle State) {
-	for _, c := range idle.expanded().Changes {
+func (f *Filter) LearnTimers(idle State) {
+	f.learnIdle(idle.expanded().Changes)
+	f.unlearnTimers(f.IsQueueStatus)
+}
+
+// unlearnTimers takes back what the chosen changes have taught about their tables as a whole.
+func (t timers) unlearnTimers(isChosen func(contents.Change) bool) {
+	all := slices.Concat(slices.Collect(maps.Values(t.seen))...)
+	clear(t.seen)
+	clear(t.rows)
+	clear(t.common)
+	t.learnIdle(slices.DeleteFunc(all, isChosen))
+}
+
+func (t timers) learnIdle(changes Changes) {
+	for _, c := range changes {
+		t.seen[c.Table] = append(t.seen[c.Table], c)
 		if isUpdate(c) {
 			t.learnUpdated(c)
 		} else {
