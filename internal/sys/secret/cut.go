@@ -17,7 +17,8 @@ func (s Set) hideCut(text string) string {
 		}
 		parts := strings.Split(text, ellipsis)
 		for i := 1; i < len(parts); i++ {
-			before, after := parts[i-1], parts[i]
+			before := parts[i-1]
+			after := parts[i]
 			var head, tail int
 			for _, v := range s.values {
 				head = max(head, overlap(before, v))
@@ -71,7 +72,8 @@ func (p pieces) cutIn(text string) (values []string) {
 	for _, ellipsis := range ellipses {
 		parts := strings.Split(text, ellipsis)
 		for i := 1; i < len(parts); i++ {
-			before, after := parts[i-1], parts[i]
+			before := parts[i-1]
+			after := parts[i]
 			for n := shortestPiece; n <= min(len(before), longestPiece); n++ {
 				head := before[len(before)-n:]
 				find(head[:shortestPiece], head, strings.HasPrefix)

@@ -41,8 +41,10 @@ func Passages(text string) (passages []string) {
 const shortestName, longestName = 3, 200
 
 func isInName(c byte) bool {
-	isLetter := 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z'
+	isLower := 'a' <= c && c <= 'z'
+	isUpper := 'A' <= c && c <= 'Z'
 	isDigit := '0' <= c && c <= '9'
+	isLetter := isLower || isUpper
 	return isLetter || isDigit || strings.IndexByte("_.%[]-", c) >= 0
 }
 
@@ -51,7 +53,8 @@ func standsAsName(text string, start, end int) bool {
 	if end-start < shortestName || end-start > longestName {
 		return false
 	}
-	before, after := text[:start], strings.TrimLeft(text[end:], `\"' `)
+	before := text[:start]
+	after := strings.TrimLeft(text[end:], `\"' `)
 	hasValue := after != "" && strings.IndexByte(":=>", after[0]) >= 0
 	mayBeTag := strings.HasSuffix(before, "<") || strings.HasSuffix(before, ":")
 	hasAttributes := mayBeTag && strings.HasPrefix(text[end:], " ")

@@ -49,5 +49,6 @@ func InArguments(body string) (values []string) {
 func looksLikePassword(text string) bool {
 	const longest = 256
 	isWord := !strings.ContainsAny(text, " \n\"") && !strings.Contains(text, "://")
-	return isWord && len(text) >= distinctive && len(text) <= longest && hideGenerated(text) == Mask
+	fits := len(text) >= distinctive && len(text) <= longest
+	return isWord && fits && hideGenerated(text) == Mask
 }

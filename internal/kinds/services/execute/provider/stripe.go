@@ -22,12 +22,14 @@ func goesToStripe(r *http.Request, body []byte) bool {
 	hasLibrary := r.Header.Get("Stripe-Version") != "" || strings.HasPrefix(r.UserAgent(), "Stripe/")
 	isForm := strings.HasPrefix(r.Header.Get("Content-Type"), "application/x-www-form-urlencoded")
 	isForm = isForm && !json.Valid(body) // some clients give any body that type
-	return hasHost || hasLibrary || (isForm && stripePath.MatchString(r.URL.Path))
+	hasEndpoint := isForm && stripePath.MatchString(r.URL.Path)
+	return hasHost || hasLibrary || hasEndpoint
 }
 
 // takeStripeKey is takeKey for a call to Stripe. Only version 1 of that API stores errors.
 func (c *call) takeStripeKey(r *http.Request) {
-	if c.key = r.Header.Get(stripeHeader); c.key != "" {
+	c.key = r.Header.Get(stripeHeader)
+	if c.key != "" {
 		c.policy = strict
 		c.keepsError = r.Method == http.MethodPost && strings.Contains(r.URL.Path, "/v1/")
 		return
