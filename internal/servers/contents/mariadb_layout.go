@@ -11,7 +11,8 @@ import (
 // This file makes mariaDB a definer.
 
 // ddlCounter matches the server's counters of the statements that change a definition, or empty a table without a trigger.
-var ddlCounter = regexp.MustCompile(`^Com_((create|alter|drop|rename)_(table|db|index|view|trigger|function|procedure|sequence)|truncate)$`)
+var ddlCounter = regexp.MustCompile(
+	`^Com_((create|alter|drop|rename)_(table|db|index|view|trigger|function|procedure|sequence)|truncate)$`)
 
 // altered compares the server's counters, because no trigger fires when a definition changes.
 func (m *mariaDB) altered(ctx context.Context) (bool, error) {
@@ -41,7 +42,8 @@ const listObjects = `
 	SELECT 0, 'DATABASE', schema_name, '', ` + sqlMode + ` FROM information_schema.schemata WHERE schema_name` + notOfMariaDB + `
 	UNION ALL SELECT 1, CONCAT(routine_type), routine_schema, routine_name, CONCAT(sql_mode)
 	FROM information_schema.routines WHERE routine_schema` + notOfMariaDB + `
-	UNION ALL SELECT IF(table_type = 'VIEW', 3, 2), CASE table_type WHEN 'VIEW' THEN 'VIEW' WHEN 'SEQUENCE' THEN 'SEQUENCE' ELSE 'TABLE' END,
+	UNION ALL SELECT IF(table_type = 'VIEW', 3, 2),
+		CASE table_type WHEN 'VIEW' THEN 'VIEW' WHEN 'SEQUENCE' THEN 'SEQUENCE' ELSE 'TABLE' END,
 		table_schema, table_name, ` + sqlMode + `
 	FROM information_schema.tables WHERE table_schema` + notOfMariaDB + `
 	UNION ALL SELECT 3 + action_order, 'TRIGGER', trigger_schema, trigger_name, CONCAT(sql_mode)

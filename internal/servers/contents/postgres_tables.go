@@ -62,7 +62,8 @@ const listTables = `
 	SELECT c.oid, replace(coalesce(pg_partition_root(c.oid), c.oid::regclass)::text, '"', ''),
 		format('%s.%I', relnamespace::regnamespace, relname), concat(shape), relfilenode::text, concat(list),
 		coalesce(key, names[:1]), key IS NOT NULL,
-		(SELECT count(*) = 2 FROM pg_trigger WHERE tgrelid = c.oid AND tgname IN ('lockcheck_rows', 'lockcheck_all') AND tgenabled = 'A'),
+		(SELECT count(*) = 2 FROM pg_trigger
+			WHERE tgrelid = c.oid AND tgname IN ('lockcheck_rows', 'lockcheck_all') AND tgenabled = 'A'),
 		concat(CASE WHEN EXISTS (SELECT FROM pg_publication) AND pg_get_replica_identity_index(c.oid) IS NULL
 			THEN CASE relreplident WHEN 'd' THEN 'DEFAULT' WHEN 'n' THEN 'NOTHING' END END)
 	FROM pg_class c, LATERAL (

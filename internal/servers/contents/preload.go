@@ -91,7 +91,8 @@ func (p *postgres) inspectLog(ctx context.Context) (entries int, intact bool, er
 		return 0, false, err
 	}
 	var databases string
-	query := `SELECT *, (` + databaseIDs + `), EXISTS (SELECT FROM lockcheck_log.log WHERE relation = 0) FROM (` + logState + `) state`
+	query := `SELECT *, (` + databaseIDs + `), EXISTS (SELECT FROM lockcheck_log.log WHERE relation = 0)
+		FROM (` + logState + `) state`
 	err = p.conn.QueryRow(ctx, query).Scan(&entries, &intact, &databases, &p.sawDDL)
 	return entries, intact && databases == p.databases, err
 }
