@@ -38,7 +38,7 @@ type Coverage struct {
 	Routes   []Route        `json:"routes,omitempty" jsonschema:"for an application that is tested with --tests or --browse: the result of each route"`
 	Unmet    int            `json:"unmet,omitempty" jsonschema:"for such an application: planned meetings of requests for which no time was left, or which an obstacle ended although their routes were tested"`
 
-	Recorded  RequestCounts  `json:"recorded,omitzero" jsonschema:"for such an application: the sum of the requests of all routes"`
+	Recorded  RequestCounts  `json:"recorded,omitzero" jsonschema:"for such an application: what has become of all recorded requests"`
 	Phases    Phases         `json:"phases,omitzero" jsonschema:"for such an application: how long each phase took"`
 	Unreached []checker.Harm `json:"unreached,omitempty" jsonschema:"findings in stories that the baseline never reached; they fail only with --strict"`
 }

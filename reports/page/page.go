@@ -65,7 +65,7 @@ func Write(w io.Writer, r *reports.Run) error {
 		return err
 	}
 	out := bufio.NewWriterSize(w, 1<<16)
-	if err := head.Execute(out, v); err != nil {
+	if err := theme.Render(out, head, v); err != nil {
 		return err
 	}
 	if _, err := io.WriteString(out, `<script type="application/octet-stream" id="history">`); err != nil {
@@ -77,7 +77,7 @@ func Write(w io.Writer, r *reports.Run) error {
 	if _, err := io.WriteString(out, "</script>"); err != nil {
 		return err
 	}
-	if err := tail.Execute(out, v); err != nil {
+	if err := theme.Render(out, tail, v); err != nil {
 		return err
 	}
 	return out.Flush()

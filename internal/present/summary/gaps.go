@@ -36,6 +36,9 @@ func (s *Summary) Judged(r *reports.Run) *reports.Run {
 
 // Missing returns the gaps of the test and its runs without a verdict, a line each, whatever its status is.
 func (s *Summary) Missing() (lines []string) {
+	if s.testsFailed && s.Status == reports.Violation { // without a finding, the total has this reason
+		lines = append(lines, "the tests failed")
+	}
 	for _, r := range s.routes() {
 		if hasGap(r) {
 			lines = append(lines, r.Name+": "+routeMessage(r))
@@ -115,5 +118,18 @@ func (s *Summary) outsideGaps() (gaps []gap) {
 	if hosts != "" {
 		gaps = append(gaps, gap{"outside calls", "the calls to " + hosts + " were not seen"})
 	}
+	if n := s.unrecorded(); n > 0 {
+		gaps = append(gaps, gap{"the rest of the recording", reports.Counted(n, "request") + " did not fit into the recording"})
+	}
 	return gaps
+}
+
+// unrecorded returns the number of untested requests that belong to no route.
+func (s *Summary) unrecorded() int {
+	c, _ := s.application()
+	n := c.Recorded.Untested
+	for _, r := range c.Routes {
+		n -= r.Requests.Untested
+	}
+	return n
 }

@@ -150,5 +150,5 @@ func TestAnUnreachedFindingIsNotCalledKnown(t *testing.T) {
 	s, total := summarized(c, reports.Pass)
 	s.known = true
 	wantEverywhere(t, s, total, "Passed: 1 of 1 route tested; 1 finding that the baseline never reached",
-		"damage by POST /pay, under kill", "write the baseline again without --budget")
+		"damage by POST /pay, under kill", "add --write-baseline to this command")
 }

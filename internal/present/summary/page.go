@@ -140,7 +140,7 @@ func (s *Summary) Page() (string, error) {
 		v.Findings = append(v.Findings, shown)
 	}
 	var b strings.Builder
-	err := layout.Execute(&b, v)
+	err := theme.Render(&b, layout, v)
 	return b.String(), err
 }
 

@@ -43,6 +43,8 @@ type Summary struct {
 	locks     []string
 	versions  map[string]string
 	rows      []*row
+
+	testsFailed bool // see explore.Result
 }
 
 // counts counts runs and stories, each once.
@@ -101,6 +103,7 @@ func (s *Summary) Add(r *reports.Run) {
 func (s *Summary) Conclude(r *explore.Result) {
 	s.Status, s.Answers, s.Untested = r.Status(), r.Answers, append(s.Untested, r.Untested...)
 	s.unseen, s.absent = r.Unseen, r.Absent
+	s.testsFailed = r.TestsFailed
 	s.Count(reports.Pass, r.Passed)
 	s.Count(reports.Violation, r.Alike)
 	notes := r.Covered

@@ -33,7 +33,7 @@ func (s *Summary) unreachedAdvice() string {
 		effect = "fails because of --strict"
 	}
 	return "A finding in a story that the baseline never reached may be old or new, and " + effect +
-		". Fix it, or write the baseline again without --budget."
+		". Fix it, or accept it: add --write-baseline to this command."
 }
 
 // unreachedLines returns the block for a terminal, or nil.

@@ -7,7 +7,9 @@ import (
 	_ "embed"
 	"encoding/base64"
 	"html/template"
+	"io"
 	"regexp"
+	"strings"
 )
 
 // Style defines the colours and the font. The attribute data-theme of the root element overrides
@@ -31,6 +33,16 @@ var statements string
 // Template returns an empty template that has the function "prose", and the template "statements" for a *reports.Diagnosis.
 func Template(name string) *template.Template {
 	return template.Must(template.New(name).Funcs(template.FuncMap{"prose": Prose, "add": func(a, b int) int { return a + b }}).Parse(statements))
+}
+
+// Render executes a page's template. It shows the escape character as text, because a page may be printed in a terminal.
+func Render(w io.Writer, page *template.Template, data any) error {
+	var text strings.Builder
+	if err := page.Execute(&text, data); err != nil {
+		return err
+	}
+	_, err := io.WriteString(w, strings.ReplaceAll(text.String(), "\x1b", `\x1b`))
+	return err
 }
 
 var quoted = regexp.MustCompile("`([^`]+)`")

@@ -120,6 +120,7 @@ type database interface {
 type checkpoints interface {
 	recorder.Data
 	Return(context.Context, *contents.Point) error
+	DropLeftovers() bool
 	GeneralizeKeys(func(pattern string) string)
 	Wipe(context.Context) error
 	Checkpoint(context.Context) error

@@ -168,6 +168,9 @@ func (r *recordedRequests) survey(ctx context.Context) {
 			awaitEarlierWork()
 		}
 		replay, _ := r.replay(ctx, recorded, silence) // ignore the error; the request's own round reports it
+		if replay.Status != recorded.Status && e.checkpoints.DropLeftovers() { // the request may create a table that has stayed
+			replay, _ = r.replay(ctx, recorded, silence)
+		}
 		e.report(Replayed{Index: recorded.Index, Replay: replay})
 		return replay
 	})

@@ -105,7 +105,9 @@ func (t *Tally) scope(total *explore.Total, e Ending) *baseline.Scope {
 		if !r.owned || len(entry.Operations)+len(entry.Unreached) == 0 {
 			continue
 		}
-		if before, found := earlier[r.Name]; found && r.Reason == "" {
+		// A whole test replaces the entry, because it also removes the findings that only the earlier test has reached.
+		wasCutShort := r.Reason == "" && !slices.Contains(total.Requests, r.Name)
+		if before, found := earlier[r.Name]; found && wasCutShort {
 			entry = entry.After(before)
 		}
 		covered[r.Name] = entry

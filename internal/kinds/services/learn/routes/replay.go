@@ -51,6 +51,11 @@ func (r Replay) uncompared() []string {
 	return slices.Sorted(maps.Keys(tables))
 }
 
+// definesTables reports whether the request has sent a statement such as CREATE TABLE, which need not change any row.
+func (r Replay) definesTables() bool {
+	return slices.ContainsFunc(r.Calls, func(c *servicelog.Call) bool { return c.Does.Any(fact.Defines) && !c.Failed && !c.Background })
+}
+
 // writesUnknownTarget reports whether one of calls may have changed server without naming a table.
 // Examples are a stored procedure and a POST to the outside API.
 func writesUnknownTarget(calls servicelog.Calls, server string) bool {

@@ -185,6 +185,9 @@ func (o *Operation) correctChanged(replay Replay, explained bool) {
 		o.Changed = false
 		o.Uncompared = replay.uncompared()
 	}
+	if !o.Changed && o.Requests[0].shouldWrite() && replay.definesTables() {
+		o.Uncompared = append(o.Uncompared, "the definitions of tables")
+	}
 }
 
 // addReplay adds the tables and keys that a replay used.
