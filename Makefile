@@ -79,7 +79,7 @@ kube-apiserver: ## get a Kubernetes API server unless there is one (without micr
 
 # -s -w omits debug information, which halves the link time.
 # Tests often wait for leases, so -p 4 tests more packages at a time than there are processors. serverstest.Admit limits the longest ones.
-TESTFLAGS := -ldflags='-s -w' -vet=off -p 4 -timeout 45m
+TESTFLAGS := -ldflags='-s -w' -vet=off -p 4 -timeout 60m
 MODULES   := clients/node/node_modules examples/programs/node_modules examples/services/boxoffice/node_modules examples/services/payments/node_modules examples/workers/node_modules
 # These packages have tests that call serverstest.Whole.
 WHOLE := ./internal/kinds/services ./internal/kinds/stories ./cmd/lockcheck ./lab/mutants

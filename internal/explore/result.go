@@ -31,7 +31,7 @@ type Result struct {
 	// Only the test of an application sets these.
 	TestsFailed bool                              // its own tests have failed, and the user does not allow that
 	Scope       *baseline.Scope                   // what a new baseline covers; it has no routes if no story had a verdict
-	Rename      func(checker.Harm) []checker.Harm // for baseline.Baseline.Renamed; nil if the baseline has a scope
+	Rename      func(checker.Harm) []checker.Harm // for baseline.Baseline.Renamed
 
 	Repeated []*reports.Run // runs that other runs may have disturbed; each was replaced by a run made alone
 	TooSlow  []*reports.Run // runs that the machine was too slow for; each was replaced by a run with a longer lease

@@ -9,10 +9,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/judge/baseline"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/execute"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/processes"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/judge"
@@ -58,15 +60,21 @@ func (s *search) startWithRecording(ctx context.Context) (ok bool, err error) {
 	return true, nil
 }
 
-// acceptFormerNames lets the findings of a baseline without a scope match today's names of their routes.
+// acceptFormerNames lets the findings of a baseline match today's names of their routes.
+// A finding whose routes are in the baseline's scope has today's names already.
 func (s *search) acceptFormerNames(catalog *routes.Catalog) {
 	gate := &s.tally.Gate
-	if gate.Earlier != nil {
-		return
+	covered := cmp.Or(gate.Earlier, &baseline.Scope{}).Routes
+	isOutside := func(name string) bool { return covered[strings.TrimSuffix(name, " (2)")].Operations == nil }
+	rename := func(h checker.Harm) []checker.Harm {
+		if !slices.ContainsFunc(h.Requests, isOutside) {
+			return nil
+		}
+		return catalog.Rename(h)
 	}
-	s.test.Result.Rename = catalog.Rename
+	s.test.Result.Rename = rename
 	for _, h := range s.spec.Accepted {
-		renamed := slices.DeleteFunc(catalog.Rename(h), func(x checker.Harm) bool { return x.CoveredBy(h) })
+		renamed := slices.DeleteFunc(rename(h), func(x checker.Harm) bool { return x.CoveredBy(h) })
 		gate.Accepted = slices.Concat(gate.Accepted, renamed)
 	}
 }

@@ -28,6 +28,9 @@ func (t *Tally) concludeApplication(total *explore.Total, result *explore.Result
 	lost := t.addLostRoutes(e.WritesBaseline)
 	t.Routes.addCoverage(total, e.RoundsLeft+t.Routes.interrupted)
 	total.Recorded.Untested += e.Recorded.Skipped
+	if e.Recorded.Failed { // the tests may have left out the request with a known finding
+		total.Requests = nil
+	}
 	total.Phases = e.Recorded.Phases
 	t.Gate.addFindings(total)
 	result.Untested = append(t.Routes.obstacles(), result.Untested...)
@@ -126,5 +129,6 @@ func (r *route) baselineEntry() (entry baseline.Route) {
 		}
 	}
 	slices.Sort(entry.Operations)
+	entry.Operations = slices.Compact(entry.Operations)
 	return entry
 }

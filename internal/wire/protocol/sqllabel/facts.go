@@ -205,14 +205,15 @@ func form(tokens []token) (h label.Hash) {
 	return h
 }
 
-// isPartOfValues reports whether t is a value, a parameter, or the punctuation of a list.
+// isPartOfValues reports whether t is a value, a parameter, a cast, or the punctuation of a list.
 func isPartOfValues(before, t token) bool {
 	switch t.kind {
 	case literal:
 		return true
 	case symbol:
-		return slices.Contains([]byte("$?,()"), t.text[0])
+		return slices.Contains([]byte("$?:,()"), t.text[0])
 	}
 	isInList := before.is(",") || before.is("(")
-	return isInList && constants.Find(t.text) != ""
+	isCast := before.kind == symbol && before.text[0] == ':'
+	return isCast || (isInList && constants.Find(t.text) != "")
 }

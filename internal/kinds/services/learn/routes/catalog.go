@@ -34,7 +34,7 @@ type Request struct {
 	Route string // such as "POST /orders/{id}/pay"
 	// FormerRoute is the name of the route in a baseline without a scope.
 	FormerRoute string
-	// Operation is nil for a read that made no call, such as that of an image.
+	// Operation is nil if a read, such as that of an image, or a request with a wrong method made no call.
 	Operation *Operation
 
 	// Rows has an opaque identity for each row that the request changed.

@@ -3,6 +3,7 @@ package routes
 import (
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -15,17 +16,18 @@ func groupIntoOperations(requests []*Request, routine routine) []*Operation {
 	var operations []*Operation
 	bySignature := map[string]*Operation{}
 	for _, r := range requests {
-		if len(r.Calls) == 0 && r.isSafe() && !r.isWebSocket() {
+		isHarmless := r.isSafe() || r.Status == http.StatusMethodNotAllowed
+		if len(r.Calls) == 0 && isHarmless && !r.isWebSocket() {
 			continue
 		}
 		calls := routine.ownCalls(r, r.Calls)
 		o := newOperation(r, calls)
 		signature := r.Route + "\n" + r.outline
-		if o.Changed {
-			signature += o.statements.String()
+		if o.Changed { // a word that only origins has taken for an id may still choose other code, as /payments/refund does
+			signature += r.FormerRoute + o.statements.String()
 		}
 		if bySignature[signature] == nil {
-			o.Routine = r.isSafe() && routine.hasAllWrites(calls)
+			o.Routine = r.isSafe() && (routine.hasAllWrites(calls) || r.lasting == nil)
 			bySignature[signature] = o
 			operations = append(operations, o)
 		}
@@ -49,7 +51,7 @@ func newOperation(r *Request, calls servicelog.Calls) *Operation {
 	return o
 }
 
-// nameOperations sets the names of the operations. Operations with the same outline get their digests appended.
+// nameOperations sets the names of the operations. Operations with the same outline get a digest, and then a number.
 func (c *Catalog) nameOperations() {
 	current := numberOutlines(c.Requests, func(r *Request) string { return r.Route })
 	former := numberOutlines(c.Requests, func(r *Request) string { return r.FormerRoute })
@@ -60,7 +62,11 @@ func (c *Catalog) nameOperations() {
 	for _, o := range c.Operations {
 		o.Name = current(o.Requests[0])
 		if uses[o.Name] > 1 {
-			o.Name += "." + o.Digest()
+			o.Name += "." + o.digestOfWrites()
+			uses[o.Name]++
+		}
+		if n := uses[o.Name]; n > 1 {
+			o.Name += fmt.Sprint(".", n)
 		}
 		aliases := map[string]bool{}
 		for _, r := range o.Requests {

@@ -17,7 +17,7 @@ type Operation struct {
 	Name string
 	// FormerNames are the names that stored runs may have for the operation.
 	FormerNames []string
-	// Routine is true for a read whose only writes are those that many routes make.
+	// Routine is true for a read whose only writes are those that many routes make, or keys that expire.
 	Routine  bool
 	Requests []*Request // in the order of the recording; never empty
 	// Changed is true if the requests change data. [Catalog.Survey] corrects it, and sets the fields below.

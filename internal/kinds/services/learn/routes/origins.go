@@ -18,8 +18,7 @@ import (
 // data made it. So "step1" in /checkout/step1 stays, and "kqzabc" in POST /teams/kqzabc becomes an id.
 
 // writtenWord matches a word with a short number as people write it, such as step1, b2b, 3ds, i18n or the version 3.1.
-var writtenWord = regexp.MustCompile(
-	`^(?:\d{1,2}(?:\.\d{1,2}){1,2}|[a-zA-Z][a-zA-Z_.-]*\d{1,3}[a-zA-Z_.-]*|\d{1,2}[a-zA-Z][a-zA-Z_-]*)$`)
+var writtenWord = regexp.MustCompile(`^(?:\d{1,2}(?:\.\d{1,2}){1,2}|[a-z][a-z_.-]*\d{1,3}[a-z_.-]*|\d{1,2}[a-z][a-z_-]*)$`)
 
 // segment is a part of a request's path.
 type segment struct {
@@ -93,7 +92,8 @@ func (o *origins) showsID(r *Request, i int, changes []recorder.Change) bool {
 		return o.isChosenName(r, i, changes)
 	}
 	isToken := len(s.word) >= shortestToken && contents.Pattern(s.word) == "*"
-	if isToken || !writtenWord.MatchString(s.word) {
+	isFile := s.extension != ""
+	if isToken || isFile || !writtenWord.MatchString(s.word) {
 		return true
 	}
 	wasAnswered := slices.Contains(r.AnsweredIDs, s.word) && !o.inRoute[s.word]
@@ -117,7 +117,7 @@ func (o *origins) isChosenName(r *Request, i int, changes []recorder.Change) boo
 		if !slices.Contains(valuesOf(c), s.word) {
 			continue
 		}
-		if o.identifies(r.segments, i, c) {
+		if o.identifies(r, i, c) {
 			return true
 		}
 		if c.Old == nil && !c.OfKey {
@@ -131,7 +131,8 @@ func (o *origins) isChosenName(r *Request, i int, changes []recorder.Change) boo
 }
 
 // identifies reports whether segment i of a path selects a changed row or key, which has the segment's word as a value.
-func (o *origins) identifies(path []segment, i int, c recorder.Change) bool {
+func (o *origins) identifies(r *Request, i int, c recorder.Change) bool {
+	path := r.segments
 	name := path[i].word
 	collection := path[i-1].word
 	key := keyValues(c)
@@ -139,7 +140,7 @@ func (o *origins) identifies(path []segment, i int, c recorder.Change) bool {
 	case c.OfKey: // /carts/ada fits cart:ada, but /api/orders does not fit queue:orders
 		namespace, _, found := strings.Cut(c.Table, name)
 		return found && !c.Expires && isNamedAfter(namespace, collection)
-	case isTableOf(c.Table, collection): // as /teams/red for a row in teams, but not /auth/login for one in auth_events
+	case isTableOf(c.Table, collection) && r.looksInto(c.Table): // /teams/red, but not /payments/card, which only inserts
 		return true
 	case c.Old != nil && o.stored[name]: // the namer misses a name that the tests looked up before they created it
 		return true
@@ -165,12 +166,12 @@ func isLast(path []segment, i int) bool {
 
 // isConfirmedBy reports whether later is another kind of request that looks into a table with the chosen word.
 func (c choice) isConfirmedBy(later *Request) bool {
-	if later.FormerRoute == c.request.FormerRoute {
-		return false
-	}
-	return slices.ContainsFunc(later.Calls, func(call *servicelog.Call) bool {
-		return !call.Does.Any(fact.Inserts) && slices.ContainsFunc(c.tables, call.Uses)
-	})
+	return later.FormerRoute != c.request.FormerRoute && slices.ContainsFunc(c.tables, later.looksInto)
+}
+
+// looksInto reports whether the request has used a table for more than an insert.
+func (r *Request) looksInto(table string) bool {
+	return slices.ContainsFunc(r.Calls, func(c *servicelog.Call) bool { return !c.Does.Any(fact.Inserts) && c.Uses(table) })
 }
 
 // keyValues returns the values that identify a row. For a key such as cart:ada, it leaves out the namespace.
@@ -224,7 +225,8 @@ func (o *origins) apply(requests []*Request) {
 // A plain word needs a 404: POST /users/login with a 401 does not belong to POST /users/{id}.
 func adoptIDs(refused, accepted *Request) {
 	fits := func(s, model segment) bool {
-		mayBeID := s.isID || looksGenerated(s.word) || (refused.Status == http.StatusNotFound && s.word != "")
+		isUnknown := refused.Status == http.StatusNotFound && s.word != ""
+		mayBeID := s.isID || looksGenerated(s.word) || isUnknown
 		return s.escaped == model.escaped || (model.isID && mayBeID)
 	}
 	if !slices.EqualFunc(refused.segments, accepted.segments, fits) {

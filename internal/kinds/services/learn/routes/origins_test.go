@@ -17,7 +17,7 @@ func TestAWordIsAnIDIfTheTestsOrTheDataMadeIt(t *testing.T) {
 		`- POST /signup {"name": "user7"} | 201 | +users:1; - POST /poke/user7 | 200 | +pokes:1`: "POST /poke/{id}, POST /signup",
 
 		// The tests choose a name.
-		"- POST /teams/kqz | 201 | +shop_team:1,kqz":                                                  "POST /teams/{id}",
+		"- POST /teams/kqz | 201 | shop_team +shop_team:1,kqz":                                        "POST /teams/{id}",
 		"- POST /v2/kqz | 201 | +ledgers:kqz":                                                         "POST /v2/{id}",
 		"- POST /v2/kqz | 201 | +ledgers:1,kqz; - POST /v2/kqz/pay | 200 | ledgers +moves:1":          "POST /v2/{id}, POST /v2/{id}/pay",
 		"- POST /carts/kqz/items | 201 | *shop:cart:kqz":                                              "POST /carts/{id}/items",
@@ -25,6 +25,7 @@ func TestAWordIsAnIDIfTheTestsOrTheDataMadeIt(t *testing.T) {
 		"- DELETE /users/1 | 204 | ~users:1; - DELETE /users/nobody | 404 |":                          "DELETE /users/{id}",
 
 		// The service stores a word of its own route.
+		"- POST /payments/refund | 201 | ~accounts:1 +payments:1,refund":                               "POST /payments/refund",
 		"- POST /api/orders/1/pay | 200 | *queue:orders":                                               "POST /api/orders/{id}/pay",
 		"- POST /api/invoices/issue | 201 | ~numbers:invoices +shop_invoice:1":                         "POST /api/invoices/issue",
 		"- POST /auth/login | 200 | +auth_events:1,login; - DELETE /auth/login | 200 | +auth_events:2": "DELETE /auth/login, POST /auth/login",
@@ -37,8 +38,8 @@ func TestAWordIsAnIDIfTheTestsOrTheDataMadeIt(t *testing.T) {
 }
 
 func TestAnEncodedIDIsKnownFromItsAnswer(t *testing.T) {
-	exchanges := routestest.Exchanges("- POST /links/jR5x/close | 200 | ~links:1")
-	exchanges[0].AnsweredIDs = []string{"jR5x"}
+	exchanges := routestest.Exchanges("- POST /links/jr5x/close | 200 | ~links:1")
+	exchanges[0].AnsweredIDs = []string{"jr5x"}
 	if got := New(exchanges, strings.Clone).Routes()[0]; got != "POST /links/{id}/close" {
 		t.Error(got)
 	}
@@ -70,5 +71,13 @@ func TestFormerNamesStillMatch(t *testing.T) {
 	}
 	if o := catalog.Operations[1]; !slices.Equal(o.FormerNames, []string{"post-checkout-id"}) {
 		t.Errorf("%s was called %q", o.Name, o.FormerNames)
+	}
+}
+
+func TestAWordThatIsMistakenForAnIDIsStillRaced(t *testing.T) {
+	const deposit, withdraw = "moves +moves:1,deposit", "moves +moves:2,withdraw"
+	lines := []string{"- POST /moves/deposit | 201 | " + deposit, "- POST /moves/withdraw | 201 | " + withdraw}
+	if all := surveyed(lines, deposit, withdraw).Operations; len(all) != 2 || all[0].Name == all[1].Name {
+		t.Errorf("the operations are %+v", all)
 	}
 }

@@ -23,7 +23,7 @@ func statementsIn(calls servicelog.Calls) statements {
 		switch {
 		case !touchesData || c.LacksScript():
 		case c.IsSQL() || hasEffect(c):
-			set[statement(fmt.Sprint(c.Form, " ", c.Command))] = c
+			set[statement(fmt.Sprint(c.Form, " ", c.Command, " ", c.InTransaction))] = c
 		default: // the key of a read may have a random word
 			set[statement(fmt.Sprint(c.Form))] = c
 		}
@@ -35,17 +35,32 @@ func (s statements) String() string { return fmt.Sprintf("%q", slices.Sorted(map
 
 // Digest is a hash of what the operation does. It is equal in each run of the tests until a statement changes.
 func (o *Operation) Digest() string {
-	text := fmt.Sprint(o.Changed, o.Requests[0].Status/100, o.statements)
-	return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(text)))
+	return hash(fmt.Sprint(o.Changed, o.Requests[0].Status/100, o.statements))
 }
 
-// dropIncidentals removes the statements that the recording has only by chance: reads that the replay lacks, such as a
-// driver's first queries, and writes that the operation need not repeat.
-func (o *Operation) dropIncidentals(replay Replay) {
+// digestOfWrites stays the same when a repair adds a lock or a transaction, so that a stored story can test the repair.
+func (o *Operation) digestOfWrites() string {
+	forms := map[uint32]bool{}
+	for _, c := range o.statements {
+		if hasEffect(c) {
+			forms[c.Form] = true
+		}
+	}
+	return hash(fmt.Sprint(forms)) // fmt sorts the keys
+}
+
+func hash(text string) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(text))) }
+
+// correctStatements removes the statements that the recording has only by chance: reads that the replay lacks, such as a
+// driver's first queries, and writes that the operation need not repeat. It adds the late work, which the recording may
+// have given to the next request.
+func (o *Operation) correctStatements(replay Replay) {
 	repeated := statementsIn(replay.Calls)
 	maps.DeleteFunc(o.statements, func(s statement, c *servicelog.Call) bool {
 		return repeated[s] == nil && !o.effects[c.Command]
 	})
+	late := replay.lateCalls().Where(func(c *servicelog.Call) bool { return !c.Background })
+	maps.Copy(o.statements, statementsIn(late))
 }
 
 // lastingTables returns the tables and key patterns in changes, without the keys that expire.
@@ -76,7 +91,8 @@ func (c *Catalog) excuseSideWrites(o *Operation, replay Replay) {
 		setsKey := !call.IsSQL() && !mayChangeUnseen(call) && call.Written != nil
 		expires := setsKey && !slices.ContainsFunc(call.Written, lasts)
 		onlyMayWrite := call.IsSQL() && call.Does == fact.Unknown
-		if (expires && hasOtherPurpose) || (onlyMayWrite && !slices.ContainsFunc(r.lasting, isMissing)) {
+		wroteNothing := onlyMayWrite && !slices.ContainsFunc(r.lasting, isMissing)
+		if (expires && hasOtherPurpose) || wroteNothing {
 			delete(o.effects, call.Command)
 		}
 	}
@@ -84,11 +100,11 @@ func (c *Catalog) excuseSideWrites(o *Operation, replay Replay) {
 
 // mergeEqualOperations joins the operations that differed only in incidental statements, and gives the rest unique names.
 func (c *Catalog) mergeEqualOperations() {
-	type identity struct{ route, digest string }
+	type identity struct{ route, formerRoute, digest string }
 	first := map[identity]*Operation{}
 	var kept []*Operation
 	for _, o := range c.Operations {
-		id := identity{route: o.Route, digest: o.Digest()}
+		id := identity{route: o.Route, formerRoute: o.Requests[0].FormerRoute, digest: o.Digest()}
 		if same := first[id]; same != nil && o.Changed {
 			same.absorb(o)
 			continue

@@ -1,6 +1,7 @@
 package routes
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -47,5 +48,14 @@ func TestWhichWritesARepeatMayLack(t *testing.T) {
 		if got := surveyed([]string{c.recorded}, c.repeated).Operations[0].Lacks(calls); got != c.lacks {
 			t.Errorf("%s: the repeat lacks %q, want %q", c.recorded, got, c.lacks)
 		}
+	}
+}
+
+func TestRemovingATransactionChangesTheDigest(t *testing.T) {
+	exchanges := routestest.Exchanges("- POST /sell | 200 | ~stock:1")
+	without := New(exchanges, strings.Clone).Operations[0].Digest()
+	exchanges[0].Calls[0].InTransaction = true
+	if New(exchanges, strings.Clone).Operations[0].Digest() == without {
+		t.Error("the digests are equal")
 	}
 }

@@ -169,7 +169,7 @@ func (s *survey) correct(o *Operation) {
 	}
 	maps.DeleteFunc(o.effects, func(command string, _ bool) bool { return s.lateWrites[command] })
 	if s.hasRecordedStatus(o) {
-		o.dropIncidentals(replay)
+		o.correctStatements(replay)
 	}
 }
 

@@ -1,9 +1,14 @@
 package recorder
 
 import (
+	"net/http"
+	"path"
 	"regexp"
 	"strings"
 	"sync"
+
+	"github.com/lockcheck/lockcheck/internal/config/request"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/record/httpproxy"
 )
 
 // answeredWord matches a JSON string that could be a short id.
@@ -16,16 +21,27 @@ type answeredIDs struct {
 	words map[string]bool
 }
 
-func (a *answeredIDs) add(body string) {
-	const mostWords = 200_000
+func (a *answeredIDs) add(answer httpproxy.Answer) {
+	const (
+		mostWords = 200_000
+		beginning = 16 << 10
+	)
+	body := request.Decompress(answer.Header, answer.Body)
+	var values []string
+	for _, match := range answeredWord.FindAllStringSubmatch(body[:min(len(body), beginning)], -1) {
+		values = append(values, match[1])
+	}
+	if answer.Status == http.StatusCreated { // a redirect may lead to a fixed word, such as step2
+		values = append(values, path.Base(answer.Header.Get("Location")))
+	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.words == nil || len(a.words) > mostWords { // the next requests use the latest ids
 		a.words = map[string]bool{}
 	}
-	for _, match := range answeredWord.FindAllStringSubmatch(body, -1) {
-		if strings.ContainsAny(match[1], "0123456789") {
-			a.words[strings.Clone(match[1])] = true
+	for _, text := range values {
+		if strings.ContainsAny(text, "0123456789") {
+			a.words[strings.Clone(text)] = true
 		}
 	}
 }
@@ -34,8 +50,8 @@ func (a *answeredIDs) add(body string) {
 func (a *answeredIDs) in(target string) (ids []string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	path, _, _ := strings.Cut(target, "?")
-	for segment := range strings.SplitSeq(path, "/") {
+	target, _, _ = strings.Cut(target, "?")
+	for segment := range strings.SplitSeq(target, "/") {
 		if a.words[segment] {
 			ids = append(ids, segment)
 		}

@@ -77,10 +77,11 @@ type Recorder struct {
 
 // statement is the key by which intern merges the calls that a plan need not tell apart.
 type statement struct {
-	companion string
-	command   string
-	form      uint32
-	gist      servicelog.Gist
+	companion     string
+	command       string
+	form          uint32
+	gist          servicelog.Gist
+	inTransaction bool
 }
 
 // Record records the requests that pass the proxy while runTests runs, and returns their number.
@@ -134,7 +135,7 @@ func (r *Recorder) add(ctx context.Context, sent request.Recorded, whole bool) (
 	}
 	status := r.appendExchange(sent, whole)
 	return func(a httpproxy.Answer) {
-		r.answered.add(a.Body)
+		r.answered.add(a)
 		r.searchAnswer(a)
 		status.Store(int64(a.Status))
 		r.Traffic.Wake()
@@ -205,7 +206,7 @@ func (r *Recorder) save(ctx context.Context) error {
 // intern returns one call for each statement among calls. All exchanges share these calls, which saves memory.
 func (r *Recorder) intern(calls servicelog.Calls) (distinct servicelog.Calls) {
 	for _, c := range calls {
-		key := statement{companion: c.Place().By, command: c.Command, form: c.Form, gist: c.Gist()}
+		key := statement{companion: c.Place().By, command: c.Command, form: c.Form, gist: c.Gist(), inTransaction: c.InTransaction}
 		if r.calls[key] == nil {
 			r.calls[key] = c
 		}
