@@ -77,9 +77,9 @@ nodes, ttl and production-ttl; flags override them. A scenario uses that lock to
 				}
 				args = file.Lock.Scenarios
 			}
-			for _, name := range []string{"only", "skip", "shard"} {
+			for _, name := range []string{"only", "skip", "shard", "allow-failed-tests"} {
 				if c.Flags().Changed(name) {
-					return usagef("--%s chooses among the routes of an application: add the field tests to its %s", name, settings.FileName)
+					return usagef("--%s is for the test of an application: add the field tests to its %s", name, settings.FileName)
 				}
 			}
 			if c.Flags().Changed(program.AcceptField) {
@@ -129,6 +129,7 @@ nodes, ttl and production-ttl; flags override them. A scenario uses that lock to
 	c.Flags().StringArray("only", nil, "for a lockcheck.yaml with tests: test only the routes that contain this text")
 	c.Flags().StringArray("skip", nil, "for a lockcheck.yaml with tests: leave out the routes that contain this text")
 	c.Flags().String("shard", "", "for a lockcheck.yaml with tests: test one part of the routes, such as 2/4")
+	c.Flags().Bool("allow-failed-tests", false, "for a lockcheck.yaml with tests: let the test pass although those tests have failed")
 	c.Flags().BoolVar(&named, "named", false, "run the named scenarios of a suite such as ci, instead of generated stories")
 	return c
 }
