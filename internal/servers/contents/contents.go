@@ -30,6 +30,8 @@ type Change struct {
 	Expires bool          // the server removes the row by itself
 	Left    time.Duration // until then; 0 if it is gone
 
+	InStream bool `json:",omitempty"` // the row is an entry of a Redis stream
+
 	source any  // what the store needs to undo the change
 	hidden bool // no row shows the change, so only Undo gets it
 	stuck  bool // the store knows that no other client has written the row since the previous call of changes

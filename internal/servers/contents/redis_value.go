@@ -81,6 +81,7 @@ func parseValue(f []any) redisValue {
 // since compares v with was, the earlier value of the same key, and returns the changes.
 func (v redisValue) since(was redisValue, key redisKey) (all []Change) {
 	like := Change{Table: Pattern(key.name), Key: []string{KeyColumn, memberColumn}, Expires: v.left+was.left > 0, Left: v.left, source: key}
+	like.InStream = v.kind == "stream"
 	match(like.Key, was.rows(key.name), v.rows(key.name), func(r Row) Row { return r }, func(before, after Row) {
 		c, field := like, cmp.Or(before[memberColumn], after[memberColumn])
 		old, own := was.fields[field], v.fields[field]

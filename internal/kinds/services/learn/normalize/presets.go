@@ -11,14 +11,14 @@ import (
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 )
 
-// preset lists the tables or keys in which a queue library keeps its bookkeeping. In Sign and Names, * matches any text.
+// preset lists the tables or keys in which a queue library keeps its bookkeeping. In Signs and Names, * matches any text.
 type preset struct {
 	Library  string
-	Sign     string // the table or key that reveals the library when a program fills or polls it
+	Signs    []string // the tables or keys that reveal the library when a program fills or polls one of them
 	Names    []string
 	Expiring []expiringKey
 
-	sign, names *regexp.Regexp // compiled from Sign and Names
+	signs, names *regexp.Regexp // compiled from Signs and Names
 }
 
 // expiringKey describes Redis keys that have no fixed prefix, such as the heartbeat HOST:PID:NONCE of Sidekiq.
@@ -54,7 +54,7 @@ var presets = sync.OnceValue(func() (all []preset) {
 		panic(err)
 	}
 	for i, p := range all {
-		all[i].sign = anyOf(p.Sign)
+		all[i].signs = anyOf(p.Signs...)
 		all[i].names = anyOf(p.Names...)
 		for j, k := range p.Expiring {
 			p.Expiring[j].key = regexp.MustCompile("^(?:" + k.Key + ")$")
@@ -73,11 +73,11 @@ func (p preset) ownsExpiring(c contents.Change) bool {
 // reason returns the words with which a report explains that the preset's tables were left out.
 func (p preset) reason() string { return "preset " + p.Library }
 
-// presetsFor returns the presets whose sign is one of tables.
+// presetsFor returns the presets that have a sign among tables.
 func presetsFor(tables ...string) []preset {
 	var found []preset
 	for _, p := range presets() {
-		if slices.ContainsFunc(tables, p.sign.MatchString) {
+		if slices.ContainsFunc(tables, p.signs.MatchString) {
 			found = append(found, p)
 		}
 	}
