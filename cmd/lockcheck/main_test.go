@@ -12,6 +12,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 	"go.yaml.in/yaml/v3"
+	"golang.org/x/tools/txtar"
 
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
@@ -52,6 +53,9 @@ func TestScripts(t *testing.T) {
 			serverstest.Admit(e.T().(testing.TB))
 			// Servers that do not run as root must be able to enter it.
 			e.Setenv("TMPDIR", os.TempDir())
+			if cache, err := os.UserCacheDir(); err == nil {
+				e.Setenv("USER_CACHE", cache) // scripts/install-servers puts MySQL there
+			}
 			for _, name := range []string{"GOGC", servers.TemplatesVariable} { // set by make test
 				e.Setenv(name, os.Getenv(name))
 			}
@@ -62,10 +66,13 @@ func TestScripts(t *testing.T) {
 			e.Setenv("NODE_CLIENTS", filepath.Join(examples, "../../clients/node"))
 			return err
 		},
-		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": exits, "conforms": conforms, "build": build, "action": action},
+		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": exits, "conforms": conforms, "build": build, "action": action, "unpack": unpack},
 		Condition: func(name string) (bool, error) {
+			if module, ok := strings.CutPrefix(name, "python:"); ok {
+				return exec.Command("/usr/bin/python3", "-c", "import "+module).Run() == nil, nil
+			}
 			switch name {
-			case "redis", "etcd", "postgres":
+			case "redis", "etcd", "postgres", "mysql":
 				b, err := servers.Find(t.Context(), name, "")
 				return err == nil && b.Path != "embedded", nil
 			case "npm-tools":
@@ -73,6 +80,9 @@ func TestScripts(t *testing.T) {
 				return err == nil, nil
 			case "npm-clients":
 				_, err := os.Stat("../../clients/node/node_modules/mongodb-lock")
+				return err == nil, nil
+			case "npm-workers":
+				_, err := os.Stat("../../examples/workers/node_modules")
 				return err == nil, nil
 			case "playwright":
 				_, err := os.Stat("../../examples/services/boxoffice/node_modules/@playwright/test")
@@ -92,6 +102,15 @@ func build(ts *testscript.TestScript, _ bool, args []string) {
 	if err != nil {
 		ts.Fatalf("%v: %s", err, out)
 	}
+}
+
+// unpack copies the files of an archive in testdata into the script's folder.
+func unpack(ts *testscript.TestScript, _ bool, args []string) {
+	archive, err := txtar.ParseFile("testdata/" + args[0] + ".txtar")
+	ts.Check(err)
+	files, err := txtar.FS(archive)
+	ts.Check(err)
+	ts.Check(os.CopyFS(ts.MkAbs("."), files))
 }
 
 func action(ts *testscript.TestScript, _ bool, args []string) {
