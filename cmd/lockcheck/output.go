@@ -112,7 +112,8 @@ func (o *output) run(ctx context.Context, parts ...explore.Part) error {
 		return errors.Join(exitError{exitInterrupted, errors.New("interrupted before anything was recorded")}, err)
 	}
 	o.gate.followRenames(o.runs, o.result)
-	unwritten := o.gate.finish(o.runs, o.result.Scope, err == nil && ctx.Err() == nil && !o.result.Cut && doubt == nil)
+	ranToEnd := err == nil && ctx.Err() == nil && !o.result.Cut
+	unwritten := o.gate.finish(o.runs, o.result.Scope, ranToEnd && doubt == nil)
 	o.sum.Stopped = cmp.Or(interrupted, err, unwritten) != nil // the verdict must agree with the exit status
 	o.conclude()
 	err = errors.Join(err, o.writeCases(cmp.Or(interrupted, err, o.unsaved, doubt, unwritten)))

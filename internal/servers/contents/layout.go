@@ -272,3 +272,20 @@ func (d *Data) DropLeftovers() bool {
 	})
 	return d.at.exact
 }
+
+// Backdate sets whether the objects that were created just before p also exist at earlier points, without their rows.
+// It reports whether there are such objects, and if so, it returns the data to p.
+func (d *Data) Backdate(ctx context.Context, p *Point, on bool) (found bool, _ error) {
+	for i, change := range p.differences {
+		sql, isSQL := change.(ledgerDifference)
+		if isSQL && len(sql.came) > 0 && len(sql.gone) == 0 {
+			sql.backdated = on
+			p.differences[i] = sql
+			found = true
+		}
+	}
+	if !found {
+		return false, nil
+	}
+	return true, d.Return(ctx, p)
+}

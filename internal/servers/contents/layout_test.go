@@ -103,6 +103,19 @@ func TestChangedDefinitions(t *testing.T) {
 				must(t, d.Undo(t.Context(), everything))
 			}
 		})
+		run("backdated schema", func(t *testing.T) {
+			const create = "CREATE SCHEMA audit; CREATE TABLE audit.log (n int); INSERT INTO audit.log VALUES (1)"
+			after := revisit(t, d, c, nil, create)[0]
+			for _, on := range []bool{true, false} {
+				found, err := d.Backdate(t.Context(), after, on)
+				must(t, err)
+				must(t, d.Return(t.Context(), first))
+				rows, err := c("SELECT * FROM audit.log")
+				if exists := err == nil; !found || exists != on || rows != "" {
+					t.Errorf("backdated: %v; found: %v; rows: %q, %v", on, found, rows, err)
+				}
+			}
+		})
 		run("whole schema", func(t *testing.T) {
 			if e.Software == "postgres" {
 				revisit(t, d, c, slices.Concat(accountProbes, richProbes), emptyPublic+createAccounts+richSchema, emptyPublic)

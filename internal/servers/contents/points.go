@@ -100,6 +100,7 @@ type ledgerDifference struct {
 	ledger     *ledger
 	versions   []version
 	gone, came []object
+	backdated  bool // see Data.Backdate
 }
 
 func (l *ledger) cut(ctx context.Context) (difference, error) {
@@ -122,7 +123,7 @@ func (l *ledger) cut(ctx context.Context) (difference, error) {
 func (d ledgerDifference) moveMark(forward bool) {
 	if forward {
 		d.ledger.exchangeMarked(d.gone, d.came)
-	} else {
+	} else if !d.backdated {
 		d.ledger.exchangeMarked(d.came, d.gone)
 	}
 	for _, v := range d.versions {

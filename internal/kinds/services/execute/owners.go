@@ -121,6 +121,7 @@ type checkpoints interface {
 	recorder.Data
 	Return(context.Context, *contents.Point) error
 	DropLeftovers() bool
+	Backdate(ctx context.Context, p *contents.Point, on bool) (bool, error)
 	GeneralizeKeys(func(pattern string) string)
 	Wipe(context.Context) error
 	Checkpoint(context.Context) error

@@ -167,13 +167,33 @@ func (r *recordedRequests) survey(ctx context.Context) {
 		if silence > 0 { // the replays without a silence have not waited for their late work
 			awaitEarlierWork()
 		}
-		replay, _ := r.replay(ctx, recorded, silence) // ignore the error; the request's own round reports it
-		if replay.Status != recorded.Status && e.checkpoints.DropLeftovers() { // the request may create a table that has stayed
-			replay, _ = r.replay(ctx, recorded, silence)
-		}
+		replay := r.replayWithRemedies(ctx, recorded, silence)
 		e.report(Replayed{Index: recorded.Index, Replay: replay})
 		return replay
 	})
+}
+
+// replayWithRemedies replays a request. If it gets another status than in the tests, other definitions of the data are tried.
+// Errors are ignored, because the request's own round reports them.
+func (r *recordedRequests) replayWithRemedies(ctx context.Context, recorded *routes.Request, silence time.Duration) routes.Replay {
+	data := r.env.checkpoints
+	replay, _ := r.replay(ctx, recorded, silence)
+	if replay.Status != recorded.Status && data.DropLeftovers() { // the request may create a table that has stayed
+		replay, _ = r.replay(ctx, recorded, silence)
+	}
+	if replay.Status == recorded.Status {
+		return replay
+	}
+	// A service that creates a schema on first use does not create it again.
+	after := r.points[recorded.Index+1]
+	if created, _ := data.Backdate(ctx, after, true); !created {
+		return replay
+	}
+	if again, _ := r.replay(ctx, recorded, silence); again.Status == recorded.Status {
+		return again
+	}
+	_, _ = data.Backdate(ctx, after, false)
+	return replay
 }
 
 // replay restores the data from before a recorded request, and sends that request again.
