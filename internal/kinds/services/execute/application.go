@@ -39,7 +39,7 @@ func (app *Application) candidate(name string) (candidate.Candidate, error) {
 
 // FindCandidates surveys the operations that the user has chosen, and sets app.Candidates. See routes.Catalog.Survey for replay.
 func (app *Application) FindCandidates(c *program.Config, replay func(*routes.Request, time.Duration) routes.Replay) {
-	isLeftOut := func(o *routes.Operation) bool { return !c.Chooses(app.Catalog.Names(o.Route)...) }
+	isLeftOut := func(o *routes.Operation) bool { return !c.ChoosesByNames(app.Catalog.Names(o.Route)) }
 	chosen := func() []*routes.Operation { return slices.DeleteFunc(slices.Clone(app.Catalog.Operations), isLeftOut) }
 	app.Catalog.Survey(chosen(), c.Lingering(), replay)
 	app.Candidates = candidate.Find(app.Catalog, chosen())

@@ -65,7 +65,7 @@ func NewRoutes(c *program.Config, catalog *routes.Catalog) Routes {
 	for _, name := range catalog.Routes() {
 		r := newRoute(name, byRoute[name])
 		r.names = catalog.Names(name)
-		r.owned = c.Chooses(r.names...) && c.Owns(name)
+		r.owned = c.ChoosesByNames(r.names) && c.Owns(name)
 		if r.open > 0 || r.uncompared != "" {
 			rs.changing++
 		}
@@ -73,7 +73,7 @@ func NewRoutes(c *program.Config, catalog *routes.Catalog) Routes {
 	}
 	// A shard without a route could not pass, so it repeats a route of another shard.
 	if !slices.ContainsFunc(rs.all, func(r *route) bool { return r.owned && r.open > 0 }) {
-		if i := slices.IndexFunc(rs.all, func(r *route) bool { return c.Chooses(r.names...) && r.open > 0 }); i >= 0 {
+		if i := slices.IndexFunc(rs.all, func(r *route) bool { return c.ChoosesByNames(r.names) && r.open > 0 }); i >= 0 {
 			rs.all[i].owned = true
 		}
 	}
