@@ -68,6 +68,10 @@ func TestScripts(t *testing.T) {
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": exits, "conforms": conforms, "build": build, "action": action, "unpack": unpack},
 		Condition: func(name string) (bool, error) {
+			if folder, ok := npmFolders[name]; ok {
+				_, err := os.Stat(folder)
+				return err == nil, nil
+			}
 			if module, ok := strings.CutPrefix(name, "python:"); ok {
 				return exec.Command("/usr/bin/python3", "-c", "import "+module).Run() == nil, nil
 			}
@@ -75,18 +79,6 @@ func TestScripts(t *testing.T) {
 			case "redis", "etcd", "postgres", "mysql":
 				b, err := servers.Find(t.Context(), name, "")
 				return err == nil && b.Path != "embedded", nil
-			case "npm-tools":
-				_, err := os.Stat("../../examples/programs/node_modules")
-				return err == nil, nil
-			case "npm-clients":
-				_, err := os.Stat("../../clients/node/node_modules/mongodb-lock")
-				return err == nil, nil
-			case "npm-workers":
-				_, err := os.Stat("../../examples/workers/node_modules")
-				return err == nil, nil
-			case "playwright":
-				_, err := os.Stat("../../examples/services/boxoffice/node_modules/@playwright/test")
-				return err == nil, nil
 			case "long":
 				return serverstest.WantsLong(), nil
 			case "root":
@@ -95,6 +87,14 @@ func TestScripts(t *testing.T) {
 			return false, errors.New("unknown condition " + name)
 		},
 	})
+}
+
+// npmFolders maps a condition of the scripts to the folder that must exist for it.
+var npmFolders = map[string]string{
+	"npm-tools":   "../../examples/programs/node_modules",
+	"npm-clients": "../../clients/node/node_modules/mongodb-lock",
+	"npm-workers": "../../examples/workers/node_modules",
+	"playwright":  "../../examples/services/boxoffice/node_modules/@playwright/test",
 }
 
 func build(ts *testscript.TestScript, _ bool, args []string) {

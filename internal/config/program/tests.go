@@ -49,7 +49,7 @@ func (s *Suite) Records() bool { return s.Tests != "" || s.Browse }
 // Chooses reports whether --only and --skip let a route take part.
 func (s *Suite) Chooses(route string) bool { return s.ChoosesByNames([]string{route}) }
 
-// ChoosesByNames is like Chooses for a route with several names. An entry may match any of them.
+// ChoosesByNames is like Chooses for a route with several names. --only and --skip may match any of the names.
 func (s *Suite) ChoosesByNames(names []string) bool {
 	matches := func(pattern string) bool { return MatchesRoute(pattern, names...) }
 	return (len(s.Only) == 0 || slices.ContainsFunc(s.Only, matches)) && !slices.ContainsFunc(s.Skip, matches)

@@ -39,8 +39,9 @@ type Change struct {
 
 // Columns of the rows in key-value stores.
 const (
-	KeyColumn   = "key"
-	ValueColumn = "value"
+	KeyColumn    = "key"
+	ValueColumn  = "value"
+	MemberColumn = "member" // in Redis: an element, the name of a hash field, or the id of a stream entry
 )
 
 // store is the data of one server, or of one database in it.

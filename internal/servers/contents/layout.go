@@ -273,12 +273,13 @@ func (d *Data) DropLeftovers() bool {
 	return d.at.exact
 }
 
-// Backdate sets whether the objects that were created just before p also exist at earlier points, without their rows.
-// It reports whether there are such objects, and if so, it returns the data to p.
+// Backdate makes restores of earlier points keep the schemas and other objects that are new at p. Their rows are still removed.
+// Passing false for on cancels that. If p has new objects and has dropped or altered none, Backdate restores p and reports true.
 func (d *Data) Backdate(ctx context.Context, p *Point, on bool) (found bool, _ error) {
 	for i, change := range p.differences {
 		sql, isSQL := change.(ledgerDifference)
-		if isSQL && len(sql.came) > 0 && len(sql.gone) == 0 {
+		onlyCreates := len(sql.came) > 0 && len(sql.gone) == 0
+		if isSQL && onlyCreates {
 			sql.backdated = on
 			p.differences[i] = sql
 			found = true

@@ -112,7 +112,7 @@ func TestChangedDefinitions(t *testing.T) {
 				must(t, d.Return(t.Context(), first))
 				rows, err := c("SELECT * FROM audit.log")
 				if exists := err == nil; !found || exists != on || rows != "" {
-					t.Errorf("backdated: %v; found: %v; rows: %q, %v", on, found, rows, err)
+					t.Errorf("Backdate(%v) = %v; at the first point, audit.log has the rows %q and the error %v", on, found, rows, err)
 				}
 			}
 		})

@@ -15,7 +15,7 @@ func (r *redisStore) undo(ctx context.Context, changes []Change) error {
 	values, fields := map[redisKey]redisValue{}, map[redisKey][]string{}
 	for _, c := range changes {
 		key := c.source.(redisKey)
-		values[key], fields[key] = r.marked[key], append(fields[key], cmp.Or(c.Old[memberColumn], c.New[memberColumn]))
+		values[key], fields[key] = r.marked[key], append(fields[key], cmp.Or(c.Old[MemberColumn], c.New[MemberColumn]))
 	}
 	maps.DeleteFunc(fields, func(key redisKey, some []string) bool { return len(some) >= r.hashes[key] })
 	err := r.write(ctx, values, fields)

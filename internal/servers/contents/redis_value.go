@@ -80,10 +80,10 @@ func parseValue(f []any) redisValue {
 
 // since compares v with was, the earlier value of the same key, and returns the changes.
 func (v redisValue) since(was redisValue, key redisKey) (all []Change) {
-	like := Change{Table: Pattern(key.name), Key: []string{KeyColumn, memberColumn}, Expires: v.left+was.left > 0, Left: v.left, source: key}
+	like := Change{Table: Pattern(key.name), Key: []string{KeyColumn, MemberColumn}, Expires: v.left+was.left > 0, Left: v.left, source: key}
 	like.InStream = v.kind == "stream"
 	match(like.Key, was.rows(key.name), v.rows(key.name), func(r Row) Row { return r }, func(before, after Row) {
-		c, field := like, cmp.Or(before[memberColumn], after[memberColumn])
+		c, field := like, cmp.Or(before[MemberColumn], after[MemberColumn])
 		old, own := was.fields[field], v.fields[field]
 		if own.at != 0 && (v.left == 0 || own.left < v.left) || old.at != 0 && after == nil {
 			c.Left = own.left
@@ -101,13 +101,11 @@ func (v redisValue) since(was redisValue, key redisKey) (all []Change) {
 	return all
 }
 
-const memberColumn = "member"
-
 // rows returns a row for each field, member or entry.
 func (v redisValue) rows(key string) (all []Row) {
 	for i := 0; i < len(v.items) && v.dump != ""; i++ {
 		item := fmt.Sprint(v.items[i])
-		row := Row{KeyColumn: key, memberColumn: item}
+		row := Row{KeyColumn: key, MemberColumn: item}
 		switch v.kind {
 		case "list", "set":
 		case "zset":
@@ -118,7 +116,7 @@ func (v redisValue) rows(key string) (all []Row) {
 			row[fieldColumn(item)] = fmt.Sprint(v.items[i])
 		case "stream":
 			entry := v.items[i].([]any)
-			row[memberColumn] = fmt.Sprint(entry[0])
+			row[MemberColumn] = fmt.Sprint(entry[0])
 			for field := range slices.Chunk(entry[1].([]any), 2) {
 				row[fieldColumn(fmt.Sprint(field[0]))] = fmt.Sprint(field[1])
 			}
@@ -128,14 +126,14 @@ func (v redisValue) rows(key string) (all []Row) {
 		all = append(all, row)
 	}
 	if v.kind == "set" || v.kind == "hash" {
-		slices.SortFunc(all, func(a, b Row) int { return strings.Compare(a[memberColumn], b[memberColumn]) })
+		slices.SortFunc(all, func(a, b Row) int { return strings.Compare(a[MemberColumn], b[MemberColumn]) })
 	}
 	return all
 }
 
 // fieldColumn names the column of a field, so that noise in one field does not hide the others.
 func fieldColumn(field string) string {
-	if field == KeyColumn || field == memberColumn || Pattern(field) != field {
+	if field == KeyColumn || field == MemberColumn || Pattern(field) != field {
 		return ValueColumn
 	}
 	return field

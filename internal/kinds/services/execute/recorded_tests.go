@@ -173,12 +173,13 @@ func (r *recordedRequests) survey(ctx context.Context) {
 	})
 }
 
-// replayWithRemedies replays a request. If it gets another status than in the tests, other definitions of the data are tried.
-// Errors are ignored, because the request's own round reports them.
+// replayWithRemedies replays a request. If the status differs from the recorded one, it tries again without leftover
+// tables, and then with the schema that the request created during the tests.
+// It ignores errors: the round that races the request reports them.
 func (r *recordedRequests) replayWithRemedies(ctx context.Context, recorded *routes.Request, silence time.Duration) routes.Replay {
 	data := r.env.checkpoints
 	replay, _ := r.replay(ctx, recorded, silence)
-	if replay.Status != recorded.Status && data.DropLeftovers() { // the request may create a table that has stayed
+	if replay.Status != recorded.Status && data.DropLeftovers() { // a CREATE TABLE fails if the table is left over
 		replay, _ = r.replay(ctx, recorded, silence)
 	}
 	if replay.Status == recorded.Status {

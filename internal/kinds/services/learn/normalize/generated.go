@@ -196,9 +196,10 @@ func (g *generated) wordsOf(c contents.Change, form, name, value string) (shape 
 		at := position{shape: shape, n: n}
 		words = append(words, word{text: text, nature: v.words[at], at: spot{field: inAnyRow, position: at}})
 	}
-	// Redis numbers the entries of one millisecond, as in 1700000000000-1. That number is a part of the time.
-	isEntryID := c.InStream && name != contents.KeyColumn && isKey(c, name) && len(words) == 2
-	if isEntryID && words[0].nature == stamp {
+	// The id of a stream entry is MILLISECOND-COUNTER. The counter depends on timing, so it is not compared.
+	isEntryID := c.InStream && name == contents.MemberColumn
+	isTimeAndCounter := len(words) == 2 && words[0].nature == stamp
+	if isEntryID && isTimeAndCounter {
 		return hole, words[:1]
 	}
 	if !slices.ContainsFunc(words, func(w word) bool { return w.nature != fixed }) {

@@ -14,7 +14,7 @@ import (
 // preset lists the tables or keys in which a queue library keeps its bookkeeping. In Signs and Names, * matches any text.
 type preset struct {
 	Library  string
-	Signs    []string // the tables or keys that reveal the library when a program fills or polls one of them
+	Signs    []string // a program uses the library if it fills or polls one of these tables, keys or channels
 	Names    []string
 	Expiring []expiringKey
 
@@ -35,7 +35,7 @@ func (k expiringKey) matches(c contents.Change) bool {
 	if row == nil {
 		row = c.Old
 	}
-	if !c.Expires || !k.key.MatchString(row[contents.KeyColumn]) || !k.member.MatchString(row["member"]) {
+	if !c.Expires || !k.key.MatchString(row[contents.KeyColumn]) || !k.member.MatchString(row[contents.MemberColumn]) {
 		return false
 	}
 	for name, value := range row {

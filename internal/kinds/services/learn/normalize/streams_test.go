@@ -19,9 +19,9 @@ func TestEntriesOfAStreamMayShareAMillisecond(t *testing.T) {
 		story    []string
 		differs  bool
 	}{
-		"two milliseconds":                {inStream: true, story: []string{"1799999999700-0", "1799999999701-0"}},
-		"a doubled entry":                 {inStream: true, story: []string{"1799999999700-0", "1799999999700-1", "1799999999700-2"}, differs: true},
-		"a doubled order number in a set": {story: []string{"1799999999700-0", "1799999999701-0"}, differs: true},
+		"two milliseconds":                     {inStream: true, story: []string{"1799999999700-0", "1799999999701-0"}},
+		"a doubled entry":                      {inStream: true, story: []string{"1799999999700-0", "1799999999700-1", "1799999999700-2"}, differs: true},
+		"outside a stream, the counter counts": {story: []string{"1799999999700-0", "1799999999701-0"}, differs: true},
 	} {
 		serial := members(c.inStream, "1799999999500-0", "1799999999500-1")
 		again := members(c.inStream, "1799999999600-0", "1799999999600-1")
