@@ -47,10 +47,14 @@ const (
 	// Unknown means that the request may do more than its facts say: it calls a function, the decoder does not
 	// know its command, or a part of it could not be read.
 	Unknown
+
+	// Reduces means that the result may stand for rows that it does not list: the statement has an aggregate or window
+	// function, DISTINCT ON, or ORDER BY together with LIMIT, FETCH or OFFSET. Only SQL that names a table has it.
+	Reduces
 )
 
 var doesWords = strings.Fields(`reads writes inserts deletes defines creates counts locks unlocks advisory row-lock until-commit shared guarded subquery swaps unclear
-	begins commits aborts keeps-snapshot waits awaits-replica upkeep grants-lease renews-lease configures plumbing unanswered unknown`)
+	begins commits aborts keeps-snapshot waits awaits-replica upkeep grants-lease renews-lease configures plumbing unanswered unknown reduces`)
 
 // Any reports whether d has at least one of some flags.
 func (d Does) Any(some Does) bool { return d&some != 0 }

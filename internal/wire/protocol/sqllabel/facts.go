@@ -1,119 +1,160 @@
 package sqllabel
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
-	"github.com/lockcheck/lockcheck/internal/wire/protocol/label"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/scan"
 )
 
-const advisory = fact.Locks | fact.Advisory | fact.Guarded
-
 var (
-	// verbs has what a statement does that begins with a word. Those that write may also begin in the middle, as after WITH.
+	// verbs has what a statement does that begins with a word.
 	verbs = scan.Table(map[string]fact.Does{
 		"SELECT WITH": 0, "INSERT": fact.Writes | fact.Inserts, "UPDATE DELETE REPLACE MERGE COPY": fact.Writes,
 		"TRUNCATE ALTER DROP": fact.Writes | fact.Defines, "CREATE": fact.Writes | fact.Defines | fact.Creates,
 		"CALL EXECUTE DO LOAD": fact.Writes | fact.Unknown, "LOCK": fact.Locks | fact.UntilCommit,
 		"BEGIN START": fact.Begins, "SET SHOW": fact.Configures, "DEALLOCATE": fact.Plumbing, "FETCH XA": fact.Unknown,
 	})
-	functions = scan.Table(map[string]fact.Does{
-		"GET_LOCK PG_ADVISORY_LOCK PG_TRY_ADVISORY_LOCK":                advisory,
-		"PG_ADVISORY_LOCK_SHARED PG_TRY_ADVISORY_LOCK_SHARED":           advisory | fact.Shared,
-		"PG_ADVISORY_XACT_LOCK PG_TRY_ADVISORY_XACT_LOCK":               advisory | fact.UntilCommit,
-		"PG_ADVISORY_XACT_LOCK_SHARED PG_TRY_ADVISORY_XACT_LOCK_SHARED": advisory | fact.UntilCommit | fact.Shared,
-		"RELEASE_LOCK PG_ADVISORY_UNLOCK PG_ADVISORY_UNLOCK_SHARED":     fact.Unlocks | fact.Advisory,
-		"NEXTVAL": fact.Counts,
-	})
-	beforeTable   = scan.Words("FROM JOIN INTO TABLE TABLES")
-	tablePrefixes = scan.Words("IF NOT EXISTS ONLY IGNORE LOW_PRIORITY LATERAL TABLE TABLES")
-	rowLockModes  = scan.Words("UPDATE SHARE NO KEY")
-	snapshots     = scan.Words("REPEATABLE SERIALIZABLE")
-	choices       = scan.Words("WHERE CASE IF IFNULL COALESCE RETURNING")
-	operators     = scan.Words("AND OR IS NULL IN TRUE FALSE")
-	constants     = scan.Words("NULL TRUE FALSE")
-	// inquiries are built-in functions that only describe the server or the connection. Drivers call them when they connect.
-	inquiries = scan.Words("VERSION CURRENT_SCHEMA CURRENT_DATABASE CURRENT_SETTING DATABASE SCHEMA CONNECTION_ID PG_BACKEND_PID")
-	// rewordings may turn the yes of a locking function into a no.
-	rewordings = scan.Words("NOT CASE IF ! = < > IS")
+	rowLockModes = scan.Words("UPDATE SHARE NO KEY")
+	snapshots    = scan.Words("REPEATABLE SERIALIZABLE")
+	choices      = scan.Words("WHERE CASE IF IFNULL COALESCE RETURNING")
+	operators    = scan.Words("AND OR IS NULL IN TRUE FALSE")
+	// innerVerbs may also begin in the middle of a statement, as after WITH.
+	innerVerbs = scan.Words("INSERT UPDATE DELETE REPLACE MERGE")
 )
 
+// reading is a statement whose facts are being collected.
+type reading struct {
+	dialect Dialect
+	tokens  []token
+	verb    token        // the first token, apart from the parentheses around a SELECT
+	queries []namedQuery // those of its WITH clauses
+	// declared has the indexes of the names that a list of columns may follow, so that they look like functions.
+	declared map[int]bool
+	facts    fact.Request
+}
+
+// at returns the token with an index, or a blank one if there is none.
+func (r *reading) at(i int) token {
+	if i < 0 || i >= len(r.tokens) {
+		return token{}
+	}
+	return r.tokens[i]
+}
+
+// isOneOf reports whether the token with an index is one of some keywords, and no part of a name such as a.limit.
+func (r *reading) isOneOf(i int, words scan.Vocabulary) bool {
+	return words.Find(r.at(i).text) != "" && !r.at(i-1).is(".")
+}
+
+// next returns the index after a token. For an opening parenthesis, that is the index after its partner.
+func (r *reading) next(i int) int {
+	if r.at(i).is("(") {
+		return min(i+outside(r.tokens[i:], ")")+1, len(r.tokens))
+	}
+	return i + 1
+}
+
 // factsOf returns the facts of one statement.
-func factsOf(t []token) (f fact.Request) {
+func (d Dialect) factsOf(t []token) fact.Request {
 	if secret := slices.IndexFunc(t, token.precedesPassword); secret > 0 && dataVerbs.Find(t[0].text) == "" {
 		t = t[:secret]
 	}
-	switch f.Does, f.Form = scan.LookUp(verbs, t[0].text), uint64(form(t)); {
-	case keywords.Find(t[0].text) == "":
-		f.Does = fact.Writes | fact.Unknown
-	case endingVerbs.Find(t[0].text) != "":
-		f.Does = ending(t)
+	r := &reading{dialect: d, tokens: t, verb: verbOf(t), declared: map[int]bool{}}
+	r.facts.Form = uint64(form(t))
+	switch {
+	case keywords.Find(r.verb.text) == "":
+		r.facts.Does = fact.Writes | fact.Unknown
+	case endingVerbs.Find(r.verb.text) != "":
+		r.facts.Does = ending(t)
+	default:
+		r.facts.Does = scan.LookUp(verbs, r.verb.text)
 	}
+	r.findNamedQueries()
+	r.addTables()
+	r.addFunctions()
+	r.addClauses()
+	return r.complete()
+}
+
+// verbOf returns the word that begins a statement, such as the first SELECT of "(SELECT …) UNION (SELECT …)".
+func verbOf(t []token) token {
+	first := slices.IndexFunc(t, func(t token) bool { return !t.is("(") })
+	if first > 0 && t[first].is("SELECT") {
+		return t[first]
+	}
+	return t[0]
+}
+
+// beginsWrite reports whether the token with an index is the verb of a statement that writes, or of such a part of one.
+func (r *reading) beginsWrite(i int) bool {
+	before := r.at(i - 1)
+	after := r.at(i + 1)
+	if i == 0 {
+		return scan.LookUp(verbs, r.verb.text).Any(fact.Writes)
+	}
+	mayBegin := before.is("(") || before.is(")") || before.is("ANALYZE")
+	opensJoin := r.at(i).is("UPDATE") && after.is("(")
+	goesOn := after.kind == word || opensJoin // unlike a column or a function with that name
+	return mayBegin && r.isOneOf(i, innerVerbs) && goesOn
+}
+
+// addClauses adds the facts that single keywords give.
+func (r *reading) addClauses() {
+	f := &r.facts
 	conditions := false
-	for i, word := range t {
-		before, after := t[max(0, i-1)], t[min(i+1, len(t)-1)]
-		verb, begins := scan.LookUp(verbs, word.text), i == 0 || before.is("(") || before.is(")") && !word.is("DO")
-		switch conditions = conditions || word.is("WHERE"); {
-		case word.unread:
+	for i, t := range r.tokens {
+		after := r.at(i + 1)
+		conditions = conditions || t.is("WHERE")
+		locksRows := t.is("FOR") && rowLockModes.Find(after.text) != ""
+		sharesRows := t.is("SHARE") && after.is("MODE") && r.verb.is("SELECT")
+		switch {
+		case t.unread:
 			f.Does |= fact.Unknown
-		case after.is("(") && scan.LookUp(functions, word.text) != 0:
-			f.Does |= scan.LookUp(functions, word.text) | rewording(t, i)
-		case begins && verb.Any(fact.Writes|fact.Locks) && !after.is("("):
-			if f.Does |= verb &^ (fact.Locks | fact.UntilCommit); word.is("UPDATE") || word.is("TRUNCATE") || word.is("COPY") {
-				addTables(&f, t[i+1:], true)
-			}
-		case beforeTable.Find(word.text) != "" && !before.is("DISTINCT"):
-			addTables(&f, t[i+1:], before.is("DELETE") || !word.is("FROM") && !word.is("JOIN") && f.Does.Any(fact.Writes))
-		case word.is("SELECT") && i > 0:
+		case t.is("SELECT") && i > 0:
 			f.Does |= fact.Subquery
-		case word.is("FOR") && rowLockModes.Find(after.text) != "", word.is("SHARE") && after.is("MODE") && t[0].is("SELECT"):
+		case locksRows, sharesRows:
 			f.Does |= fact.Locks | fact.RowLock | fact.UntilCommit
-		case f.Does.Any(fact.Begins|fact.Configures) && snapshots.Find(word.text) != "":
+		case f.Does.Any(fact.Begins|fact.Configures) && snapshots.Find(t.text) != "":
 			f.Does |= fact.KeepsSnapshot
-		case conditions && word.is("<") && !after.is(">"):
-			f.Below = f.Below.With(lastWord(t[:i]))
+		case conditions && t.is("<") && !after.is(">"):
+			f.Below = f.Below.With(lastWord(r.tokens[:i]))
 		}
-		if word.is("SHARE") && f.Does.Any(fact.Locks) {
+		if t.is("SHARE") && f.Does.Any(fact.Locks) {
 			f.Does |= fact.Shared
 		}
 	}
-	return complete(f, t)
 }
 
-// complete adds the facts that depend on the whole statement.
-func complete(f fact.Request, t []token) fact.Request {
-	if dataVerbs.Find(t[0].text) != "" {
+// complete returns the facts, with those that depend on the whole statement.
+func (r *reading) complete() fact.Request {
+	f := r.facts
+	t := r.tokens
+	if dataVerbs.Find(r.verb.text) != "" {
 		f.Sought = soughtBy(t)
 	}
-	if !f.Does.Any(fact.Writes) {
-		f.Does &^= fact.Subquery
-	} else {
+	if f.Does.Any(fact.Writes) {
 		addColumns(&f, t)
+	} else {
+		f.Does &^= fact.Subquery
 	}
-	if update := slices.IndexFunc(t, func(t token) bool { return t.is("UPDATE") }); t[0].is("INSERT") &&
-		(update < 0 || slices.ContainsFunc(t[update:], func(t token) bool { return choices.Find(t.text) != "" })) {
-		f.Does |= fact.Guarded // by a unique index, unless the statement overwrites the row that it meets
+	if r.verb.is("INSERT") && !overwrites(t) {
+		f.Does |= fact.Guarded // by a unique index
 	}
-	switch {
-	case f.Objects != f.Written:
+	if len(f.Objects) > len(f.Written) {
 		f.Does |= fact.Reads
-	case f.Does == 0 && t[0].is("SELECT") && callsFunction(t): // a function may do anything
-		f.Does = fact.Unknown
+	}
+	if f.Does.Any(fact.Reads|fact.Writes) && f.Objects != "" && r.reduces() {
+		f.Does |= fact.Reduces
 	}
 	return f
 }
 
-// callsFunction reports whether a statement may call a function other than the inquiries.
-func callsFunction(t []token) bool {
-	for i := 1; i < len(t); i++ {
-		if t[i].is("(") && inquiries.Find(t[i-1].text) == "" {
-			return true
-		}
-	}
-	return false
+// overwrites reports whether an INSERT changes the row that it meets, without a choice or a way to notice.
+func overwrites(t []token) bool {
+	update := slices.IndexFunc(t, func(t token) bool { return t.is("UPDATE") })
+	return update >= 0 && !slices.ContainsFunc(t[update:], func(t token) bool { return choices.Find(t.text) != "" })
 }
 
 // addColumns notes what a write does with its columns.
@@ -147,73 +188,12 @@ func ending(t []token) fact.Does {
 	return fact.Commits
 }
 
-// rewording returns Unclear if a statement may negate the result of the function at t[i].
-func rewording(t []token, i int) fact.Does {
-	next := i + 2 + outside(t[i+1:], ")")
-	if rewordings.Find(t[1].text) != "" || next < len(t) && rewordings.Find(t[next].text) != "" {
-		return fact.Unclear
-	}
-	return 0
-}
-
-// addTables adds the tables with which some tokens begin, such as "ONLY public.a AS x, b".
-func addTables(f *fact.Request, t []token, written bool) {
-	for len(t) > 0 && tablePrefixes.Find(t[0].text) != "" {
-		t = t[1:]
-	}
-	name, rest := appendIdentifier(nil, t)
-	if name == nil {
-		return
-	}
-	f.Add(lastWord(t[:len(t)-len(rest)]), written)
-	if len(rest) > 0 && rest[0].is("(") && !written { // a function
-		f.Does |= fact.Unknown
-	}
-	for alias := 0; alias < 2 && len(rest) > 0 && rest[0].kind == word && !rest[0].is("SET") && !rest[0].is("RETURNING"); alias++ {
-		if rest = rest[1:]; len(rest) > 0 && !t[len(t)-len(rest)-1].is("AS") {
-			break
-		}
-	}
-	if len(rest) > 0 && rest[0].is(",") {
-		addTables(f, rest[1:], written)
-	}
-}
-
 // lastWord returns the last identifier or keyword among some tokens, or "".
 func lastWord(tokens []token) string {
 	for _, t := range slices.Backward(tokens) {
 		if t.kind == word {
-			return string(bytes.Trim(t.text, "\"`"))
+			return t.unquoted()
 		}
 	}
 	return ""
-}
-
-// form hashes a statement without its literals, and without the numbers and generated parts of its identifiers.
-// Lists of values count alike, whatever their lengths, so IN (1, 2) has the form of IN (3).
-func form(tokens []token) (h label.Hash) {
-	var masked []byte
-	for i, t := range tokens {
-		if i+1 < len(tokens) && tokens[i+1].kind == literal && !tokens[i+1].gap && t.kind == word { // a prefix, as in E'\n'
-			continue
-		}
-		if !isPartOfValues(tokens[max(0, i-1)], t) {
-			masked = label.AppendMasked(masked[:0], t.text)
-			h = h.Mix(uint64(t.kind)).Add(slices.DeleteFunc(masked, scan.IsDigit))
-		}
-	}
-	return h
-}
-
-// isPartOfValues reports whether t is a value, a parameter, a cast, or the punctuation of a list.
-func isPartOfValues(before, t token) bool {
-	switch t.kind {
-	case literal:
-		return true
-	case symbol:
-		return slices.Contains([]byte("$?:,()"), t.text[0])
-	}
-	isInList := before.is(",") || before.is("(")
-	isCast := before.kind == symbol && before.text[0] == ':'
-	return isCast || (isInList && constants.Find(t.text) != "")
 }

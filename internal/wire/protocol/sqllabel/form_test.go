@@ -28,7 +28,7 @@ func TestInquiriesAboutTheServerWriteNothing(t *testing.T) {
 		"SELECT DATABASE(), VERSION()":      0,
 		"SELECT version(), withdraw(1, 70)": fact.Unknown,
 	} {
-		if got := factsOf(PostgreSQL.tokens([]byte(text))).Does; got != want {
+		if got := PostgreSQL.factsOf(PostgreSQL.tokens([]byte(text))).Does; got != want {
 			t.Errorf("%s: got %v, want %v", text, got, want)
 		}
 	}

@@ -71,7 +71,7 @@ func (d Dialect) statement(t []token) label.Label {
 	default:
 		name = commandName(t)
 	}
-	text, lock, facts := statementText(t), lockOf(t), factsOf(t)
+	text, lock, facts := statementText(t), lockOf(t), d.factsOf(t)
 	if t[0].is("DO") && len(t) > 1 && t[1].text[0] == '$' { // the literal is code
 		_, code, _ := bytes.Cut(t[1].text[1:], []byte("$"))
 		t = append(t[:1:1], d.tokens(code)...)

@@ -33,6 +33,9 @@ type token struct {
 
 func (t token) is(text string) bool { return bytes.EqualFold(t.text, []byte(text)) }
 
+// unquoted returns the text of an identifier without its quotes.
+func (t token) unquoted() string { return string(bytes.Trim(t.text, "\"`")) }
+
 // tokens splits sql and drops the blanks. Adjacent literals count as one, which covers
 // doubled quotes. A string or comment that does not end runs to the end of sql.
 func (d Dialect) tokens(sql []byte) []token {

@@ -90,7 +90,7 @@ func (c *Catalog) excuseSideWrites(o *Operation, replay Replay) {
 	for _, call := range o.statements {
 		setsKey := !call.IsSQL() && !mayChangeUnseen(call) && call.Written != nil
 		expires := setsKey && !slices.ContainsFunc(call.Written, lasts)
-		onlyMayWrite := call.IsSQL() && call.Does == fact.Unknown
+		onlyMayWrite := call.IsSQL() && call.Does.Any(fact.Unknown) && !call.Does.Any(fact.Writes)
 		wroteNothing := onlyMayWrite && !slices.ContainsFunc(r.lasting, isMissing)
 		if (expires && hasOtherPurpose) || wroteNothing {
 			delete(o.effects, call.Command)
