@@ -72,6 +72,9 @@ func NewDecoder() *Decoder { return new(Decoder) }
 // run one. Decoders that are not used concurrently may share the map. MaxBuffered does not count it.
 func (d *Decoder) Remember(scripts map[string]string) { d.in.Scripts = scripts }
 
+// DigestReplies makes the decoder fill in [Message.Columns] for the replies of PostgreSQL, MySQL and Redis, and for reads of etcd.
+func (d *Decoder) DigestReplies() { d.in.WantsDigests = true }
+
 // Ignore makes the decoder treat one protocol as unknown, for a caller whose stored stories count that protocol's
 // chunks. name is a result of Protocol other than "HTTP" and "gRPC". Ignore must be called before Feed.
 func (d *Decoder) Ignore(name string) { d.ignored = name }

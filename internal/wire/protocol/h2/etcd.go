@@ -5,6 +5,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/label"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/stream"
 )
 
 // etcdMethods has what the methods of etcd do. Any other method of gRPC may write anything.
@@ -55,21 +56,51 @@ func addKeys(f *fact.Request, method string, body []byte) {
 	}
 }
 
+// rangeColumns returns a column for each field of the keys in a RangeResponse, and column 0 for their count.
+// It leaves out the header, whose revision changes with a write to any key.
+func rangeColumns(response []byte) (columns stream.Columns) {
+	const header, keys = 1, 2
+	for number, field := range encodedFields(response) {
+		if number != header && number != keys {
+			columns.Add(0, field)
+		}
+	}
+	for number, key := range fields(response) {
+		if number != keys {
+			continue
+		}
+		for column, field := range encodedFields(key) {
+			columns.Add(int(column), field)
+		}
+	}
+	return columns
+}
+
+// encodedFields yields the fields of a protobuf message with their tags, up to the first that is cut off.
+func encodedFields(message []byte) func(func(protowire.Number, []byte) bool) {
+	return func(yield func(protowire.Number, []byte) bool) {
+		for {
+			number, _, size := protowire.ConsumeField(message)
+			if size < 0 || !yield(number, message[:size]) {
+				return
+			}
+			message = message[size:]
+		}
+	}
+}
+
 // fields yields the fields of a protobuf message that have bytes or messages, up to the first that is cut off.
 func fields(message []byte) func(func(protowire.Number, []byte) bool) {
 	return func(yield func(protowire.Number, []byte) bool) {
-		for {
-			number, typ, size := protowire.ConsumeField(message)
-			if size < 0 {
+		for number, field := range encodedFields(message) {
+			_, typ, tagSize := protowire.ConsumeTag(field)
+			if typ != protowire.BytesType {
+				continue
+			}
+			value, _ := protowire.ConsumeBytes(field[tagSize:])
+			if !yield(number, value) {
 				return
 			}
-			if typ == protowire.BytesType {
-				value, _ := protowire.ConsumeBytes(message[protowire.SizeTag(number):size])
-				if !yield(number, value) {
-					return
-				}
-			}
-			message = message[size:]
 		}
 	}
 }

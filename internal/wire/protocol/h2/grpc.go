@@ -14,6 +14,7 @@ import (
 var (
 	grpcRequest  = stream.Framing{HeadLen: 5, Keep: 1024, Size: func(head []byte) int { return scan.BigEndian(head[1:5]) }}
 	grpcResponse = stream.Framing{HeadLen: 5, Keep: 0, Size: grpcRequest.Size}
+	keptResponse = stream.Framing{HeadLen: 5, Keep: 2048, Size: grpcRequest.Size}
 
 	grpcKinds    = map[string]label.Kind{"Auth/Authenticate": label.Handshake, "Health/Check": label.Ping}
 	grpcStatuses = strings.Fields(`OK Canceled Unknown InvalidArgument DeadlineExceeded NotFound AlreadyExists
@@ -47,6 +48,11 @@ func grpcStatusName(status string) string {
 // readGRPC consumes some of a gRPC message. A response answers the latest request of its stream.
 func (s *exchange) readGRPC(in *stream.Input) {
 	f := s.messages.Of(in.Request)
+	response := grpcResponse
+	wantsDigests := in.WantsDigests && s.method.Name == "KV/Range"
+	if wantsDigests {
+		response = keptResponse
+	}
 	switch {
 	case in.Request && f.Read(in, grpcRequest):
 		s.Label = s.method
@@ -57,9 +63,12 @@ func (s *exchange) readGRPC(in *stream.Input) {
 		}
 		in.Ask(s.Label)
 		f.Reset()
-	case !in.Request && f.Read(in, grpcResponse):
+	case !in.Request && f.Read(in, response):
 		in.Answer(s.Label, "response", f.Sum)
 		in.Explain(fact.Reply{Says: fact.Value})
+		if isWhole := f.Head[0] == 0 && len(f.Body) == f.Size; wantsDigests && isWhole {
+			in.Digest(rangeColumns(f.Body))
+		}
 		s.reply.Continued = true
 		f.Reset()
 	}

@@ -56,6 +56,7 @@ type reply struct {
 	outcome label.Label
 	facts   fact.Reply
 	sum     label.Hash
+	digests stream.Columns
 }
 
 func (m *parser) serverPacket(in *stream.Input, f *stream.Frame) {
@@ -91,7 +92,44 @@ func (m *parser) serverPacket(in *stream.Input, f *stream.Frame) {
 		if r.value = ""; r.columns == 1 {
 			r.value = lockResults[string(body)]
 		}
+		if in.WantsDigests {
+			r.addRow(f)
+		}
 	}
+}
+
+// addRow adds the values of a row to the digests. A row that was cut off counts as one value.
+// So does a row of a prepared statement, because only the types of its columns tell where its values end.
+func (r *reply) addRow(f *stream.Frame) {
+	values := textValues(scan.Fields(f.Body), r.columns)
+	if values == nil || len(f.Body) < f.Size {
+		r.digests.AddSum(0, f.Sum)
+		return
+	}
+	for column, value := range values {
+		r.digests.Add(column, value)
+	}
+}
+
+// textValues returns the values of a row in the text protocol, or nil unless row consists of exactly n such values.
+func textValues(row scan.Fields, n int) (values [][]byte) {
+	const null = 0xfb
+	for len(row) > 0 && len(values) < n {
+		if row[0] == null {
+			row.Next(1)
+			values = append(values, nil)
+			continue
+		}
+		size := lengthEncoded(&row)
+		if size < 0 || size > len(row) {
+			return nil
+		}
+		values = append(values, row.Next(size))
+	}
+	if len(row) > 0 || len(values) < n {
+		return nil
+	}
+	return values
 }
 
 // finish ends a result, and the reply unless the status announces more.
@@ -108,6 +146,7 @@ func (m *parser) finish(in *stream.Input, name string, status int) {
 	in.Answer(to, r.outcome.Name, r.sum.Add([]byte(r.outcome.Shape)))
 	r.facts.Says, r.facts.InTransaction = cmp.Or(r.facts.Says, fact.Done), status&inTransaction != 0
 	in.Explain(r.facts)
+	in.Digest(r.digests)
 	*r = reply{}
 }
 

@@ -22,6 +22,7 @@ type reply struct {
 	facts         fact.Reply
 	steps         int
 	sum           label.Hash
+	columns       stream.Columns
 }
 
 func (p *parser) serverFrame(in *stream.Input, f *stream.Frame) {
@@ -48,6 +49,9 @@ func (p *parser) replyFrame(in *stream.Input, f *stream.Frame) {
 		in.Session = scan.BigEndian(f.Body[:min(4, len(f.Body))])
 	case 'D', 'd', 'V': // rows and results
 		r.sum, r.value = r.sum.Mix(uint64(f.Sum)), booleans[string(f.Body)]
+		if in.WantsDigests {
+			r.addRow(f)
+		}
 	case 'C':
 		name, says := commandTag(f.Body, r.value)
 		r.outcome, r.facts.Says = r.outcome.Then(label.Plain(label.Work, name)), r.facts.Says|says
@@ -87,12 +91,25 @@ func (p *parser) replyFrame(in *stream.Input, f *stream.Frame) {
 	}
 }
 
+// addRow adds the values of a row to the digests. A frame that was cut off, or that is no DataRow, counts as one value.
+func (r *reply) addRow(f *stream.Frame) {
+	var row pgproto3.DataRow
+	if f.Head[0] != 'D' || row.Decode(f.Body) != nil {
+		r.columns.AddSum(0, f.Sum)
+		return
+	}
+	for column, value := range row.Values {
+		r.columns.Add(column, value)
+	}
+}
+
 // finish reports the reply, under this name if it has no outcome.
 func (p *parser) finish(in *stream.Input, call request, name string) {
 	r := &p.reply
 	in.Answer(call.Label, cmp.Or(r.outcome.Name, name), r.sum.Add([]byte(r.outcome.Shape)))
 	r.facts.Says = cmp.Or(r.facts.Says, fact.Done)
 	in.Explain(r.facts)
+	in.Digest(r.columns)
 	*r = reply{}
 }
 

@@ -98,6 +98,7 @@ func (r *parser) reply(in *stream.Input, v *value) {
 		}
 		in.Answer(call.Label, name, v.sum)
 		in.Explain(replyFacts(v))
+		in.Digest(stream.Columns{v.sum})
 	case strings.HasSuffix(event, "SUBSCRIBE"):
 		in.Answer(r.confirm(event, v), pushName(event, v), v.sum)
 	default:

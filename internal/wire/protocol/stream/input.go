@@ -16,6 +16,8 @@ type Input struct {
 
 	// Scripts has the scripts that clients have sent, by their hash. It may be nil.
 	Scripts map[string]string
+	// WantsDigests means that replies get Message.Columns.
+	WantsDigests bool
 
 	Session    int         // the number that the server has given the connection, or 0
 	Context    Context     // for the next request

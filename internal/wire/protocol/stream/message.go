@@ -32,6 +32,9 @@ type Message struct {
 	// Sum is a hash of a reply's content without framing. In a handshake, whose content
 	// may be secret, it covers only the Name.
 	Sum uint64
+	// Columns has a digest of DigestSize bytes for each column of a reply. It is "" unless the decoder was asked for
+	// digests, and can read the reply. A short value can be guessed from its digest, so Columns must reach no output.
+	Columns string
 	// Start is an offset in the data of Feed. While data[Start:] is held back, the peer has
 	// the earlier messages in full, but not this one.
 	Start int
