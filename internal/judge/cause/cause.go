@@ -53,6 +53,10 @@ func Find(r *reports.Run) *reports.Diagnosis {
 		return nil
 	}
 	if l := servicelog.Read(r.History.Other); l != nil {
+		lacksRead := l.Window != nil && l.Window.Opens != servicelog.Place{} && l.Window.Read == servicelog.Place{}
+		if lacksRead && r.Diagnosis != nil { // an earlier release has derived the read in another way
+			return r.Diagnosis
+		}
 		return withStoredCause(race.Explain(l, r.Primary()), r.Diagnosis)
 	} else if r.OfProgram() {
 		return nil

@@ -155,7 +155,9 @@ func (r *rerun) play(c explore.Case, _ execute.Pace) (execution, error) {
 
 func planLines(p *plan.Plan, indent string) (lines []string) {
 	for _, s := range p.Stories() {
-		lines = append(lines, indent+s.Theme+": "+s.Summary)
+		if !s.Implied {
+			lines = append(lines, indent+s.Theme+": "+s.Summary)
+		}
 	}
 	return lines
 }

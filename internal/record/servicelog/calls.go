@@ -58,6 +58,8 @@ type Call struct {
 	Digest     uint32 `json:"digest,omitempty"`
 	Shape      string `json:"shape,omitempty"`
 	Background bool   `json:"background,omitempty"`
+	// Columns has the digests of protocol.Message for the reply. Histories have only the Result that follows from them.
+	Columns []byte `json:"columns,omitempty"`
 
 	Sent      int64 `json:"sent"`
 	HeldUntil int64 `json:"held_until,omitempty"` // 0 unless the proxy held it back

@@ -27,6 +27,11 @@ type Facts struct {
 	Says          fact.Says `json:"says,omitempty"`
 	Code          string    `json:"code,omitempty"`
 	InTransaction bool      `json:"in_transaction,omitempty"`
+	// Result is equal for replies that differ at most in their generated values. It is 0 if that is not known.
+	// It is a keyed hash, which reveals no value, and means something only within one test.
+	Result uint32 `json:"result,omitempty"`
+	// Generated means that Result leaves out a value, because that value differs between equal runs.
+	Generated bool `json:"generated,omitempty"`
 }
 
 // Interpret sets the role of a call from its facts, and what follows from that role.

@@ -22,6 +22,8 @@ type Inquiry struct {
 type Window struct {
 	Opens  Place `json:"opens,omitzero"`
 	Closes Place `json:"closes,omitzero"`
+	// Read is the call whose result the other request changes, or else Opens. A history of an earlier release lacks it.
+	Read Place `json:"read,omitzero"`
 }
 
 // Place names a call among those of its copy, in any run.

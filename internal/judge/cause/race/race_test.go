@@ -46,19 +46,13 @@ func TestARaceWithoutAWindowHasNoCause(t *testing.T) {
 	}
 }
 
-// A hold at one of several simultaneous reads lets the others pass, so the window seems to open before all of them.
-func TestOfSimultaneousReadsTheStaleOneIsBlamed(t *testing.T) {
-	for together, want := range map[bool]string{true: "reads accounts", false: "reads views"} {
-		all := callsInTurn(statement("A", servicelog.Reads, "views"), statement("A", servicelog.Reads, "rates"), statement("A", servicelog.Reads, "accounts"),
-			statement("B", servicelog.Writes, "accounts"), statement("A", servicelog.Writes, "accounts"))
-		if together {
-			all[2].Sent, all[2].Connection = all[1].Sent, 1
-		}
-		l := logOf(all)
-		l.Window = &servicelog.Window{Opens: all[0].Place(), Closes: all[4].Place()}
-		if d := Explain(l, violatedState); d.Flaw != "No lock" || d.Statements[0].Text != want {
-			t.Errorf("want %s: %+v", want, d)
-		}
+func TestTheDecidingReadIsBlamed(t *testing.T) {
+	all := callsInTurn(statement("A", servicelog.Reads, "views"), statement("A", servicelog.Reads, "accounts"),
+		statement("B", servicelog.Writes, "accounts"), statement("A", servicelog.Writes, "accounts"))
+	l := logOf(all)
+	l.Window = &servicelog.Window{Opens: all[0].Place(), Read: all[1].Place(), Closes: all[3].Place()}
+	if d := Explain(l, violatedState); d.Flaw != "No lock" || d.Statements[0].Text != "reads accounts" {
+		t.Errorf("%+v", d)
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 type window struct {
 	measured      bool
 	opens, closes *call
-	// first and second are the statements that the edges stand for. See decidingRead and decidingWrite.
+	// first and second are the statements that the edges stand for. See servicelog.Window.Read and decidingWrite.
 	first, second *call
 }
 
@@ -32,7 +32,8 @@ func (e *evidence) findWindow() (w window) {
 	if w.closes == w.opens {
 		w.closes = nil
 	}
-	if w.first = e.decidingRead(w); w.first != nil && w.first.Role == servicelog.Commits {
+	w.first = cmp.Or(e.own.At(e.Window.Read), w.opens)
+	if w.first != nil && w.first.Role == servicelog.Commits {
 		w.first = cmp.Or(e.mainWrite(e.own.Where(func(c *call) bool { return e.own.End(c) == w.first }), nil), w.first)
 	}
 	w.second = cmp.Or(twin, e.decidingWrite(w), w.closes)
@@ -49,20 +50,6 @@ func (e *evidence) between(after, last *call) calls {
 		return rest[:i+1]
 	}
 	return rest
-}
-
-// decidingRead returns the read to blame. Usually that is the call that opens the window. But that call may only fix the
-// moment at which a later read sees the data: it takes the snapshot of their transaction, or the request sends both at
-// once. If the later read is the one that missed a write, decidingRead returns it.
-func (e *evidence) decidingRead(w window) *call {
-	if w.opens == nil || w.opens.Role == servicelog.Writes || w.opens.Role == servicelog.Reads && e.missed(w.opens) != nil {
-		return w.opens
-	}
-	rest := e.between(w.opens, w.closes)
-	return cmp.Or(rest.With(servicelog.Reads).Where(func(read *call) bool {
-		together := read.Connection != rest[0].Connection && read.Sent < rest[0].At() && rest[0].HeldUntil == 0
-		return e.missedAt(read, w.opens.Sent) != nil && (together || e.sharesSnapshot(w.opens, read))
-	}).First(), w.opens)
 }
 
 // sharesSnapshot reports whether two calls are in one transaction that sees the data as of its first statement.

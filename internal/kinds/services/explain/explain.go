@@ -4,6 +4,7 @@ package explain
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/lockcheck/lockcheck/checker"
@@ -42,45 +43,73 @@ type Finding struct {
 
 // Explainer explains the findings of one round.
 type Explainer struct {
-	plan    *plan.Plan
-	harms   map[string][]checker.Harm // the harm of each played story, by plan.Story.Key
-	classes []class
+	plan     *plan.Plan
+	outcomes map[string]outcome // of each played story, by plan.Story.Key
+	classes  []class
 }
 
-// class is a set of stories that all end alike. For a large request, only one story of each class is played.
+// outcome is what a story has shown.
+type outcome struct {
+	harms   []checker.Harm
+	results map[servicelog.Place]uint32 // of the calls of A and the companions
+}
+
+// class is a set of stories that all end alike, so only one of them needs to be played.
 type class struct {
-	has   func(plan.Story) bool
-	harms []checker.Harm
+	plan.Class
+	outcome
 }
 
 // New returns an explainer for the stories of a plan.
 func New(p *plan.Plan) *Explainer {
-	return &Explainer{plan: p, harms: map[string][]checker.Harm{}}
+	return &Explainer{plan: p, outcomes: map[string]outcome{}}
 }
 
-// Remember notes the harm of a story, so that no explanation plays the story again.
+// Remember notes the outcome of a story, so that no explanation plays the story or an equivalent one again.
 func (e *Explainer) Remember(s plan.Story, r *reports.Run) {
-	var harms []checker.Harm
+	var o outcome
 	for _, p := range verdict.Flaws(r) {
-		harms = append(harms, *p.Harm)
+		o.harms = append(o.harms, *p.Harm)
 	}
-	e.harms[s.Key()] = harms
-	if s.Theme == plan.Overtake && e.plan.IsLarge() && r.Status.Conclusive() {
-		isEquivalent := e.plan.EquivalentTo(s, servicelog.Read(r.History.Other))
-		e.classes = append(e.classes, class{has: isEquivalent, harms: harms})
-	}
-}
-
-func (e *Explainer) recall(s plan.Story) (harms []checker.Harm, known bool) {
-	if harms, known := e.harms[s.Key()]; known {
-		return harms, true
-	}
-	for _, c := range e.classes {
-		if c.has(s) {
-			return c.harms, true
+	if log := servicelog.Read(r.History.Other); log != nil && r.Status.Conclusive() {
+		o.results = resultsOf(log.Calls.Where(isOfFirst))
+		if holds, ok := e.plan.ClassOf(s, log); ok {
+			e.classes = append(e.classes, class{Class: holds, outcome: o})
 		}
 	}
-	return nil, false
+	e.outcomes[s.Key()] = o
+}
+
+func isOfFirst(c *servicelog.Call) bool { return c.Copy != learn.Second }
+
+func resultsOf(calls servicelog.Calls) map[servicelog.Place]uint32 {
+	results := map[servicelog.Place]uint32{}
+	for _, c := range calls {
+		results[c.Place()] = c.Result
+	}
+	return results
+}
+
+func (e *Explainer) recall(s plan.Story) (_ outcome, known bool) {
+	if o, known := e.outcomes[s.Key()]; known {
+		return o, true
+	}
+	for _, c := range e.classes {
+		if c.Has(s) {
+			return c.outcome, true
+		}
+	}
+	return outcome{}, false
+}
+
+// rememberSerialRun notes that the holds before the first call that matters are harmless.
+// It does nothing if failed is one of them, because the results then do not explain that story.
+func (e *Explainer) rememberSerialRun(failed plan.Story) {
+	holds, ok := e.plan.SerialClass(failed.Pair)
+	if ok && failed.Theme == plan.Overtake && !holds.Has(failed) {
+		calls := e.plan.Requests[failed.Pair[0]].After[failed.Pair[1]].Calls
+		e.classes = append(e.classes, class{Class: holds, outcome: outcome{results: resultsOf(calls)}})
+	}
 }
 
 // Explain fills in f.Log.Inquiry: the tables, the window and the source lines of the finding.
@@ -110,10 +139,12 @@ func (e *Explainer) blamedCalls(f Finding) (blamed []execute.Blamed) {
 }
 
 func (e *Explainer) measureWindow(ctx context.Context, f Finding, prober Prober) *servicelog.Window {
+	e.Remember(f.Story, f.Run)
+	e.rememberSerialRun(f.Story)
 	deadline := time.Now().Add(f.allowance() - f.Run.Duration)
 	recall := func(s plan.Story) (harmful, ok bool) {
-		harms, known := e.recall(s)
-		return f.Harm.CoveredBy(harms...), known
+		o, known := e.recall(s)
+		return f.Harm.CoveredBy(o.harms...), known
 	}
 	try := func(s plan.Story) (harmful, ok bool) {
 		if _, known := e.recall(s); !known && ctx.Err() == nil && time.Now().Before(deadline) {
@@ -125,7 +156,13 @@ func (e *Explainer) measureWindow(ctx context.Context, f Finding, prober Prober)
 		return recall(s)
 	}
 	calls, offset := e.plan.CallsAroundHold(f.Story)
-	return windowSearch{story: f.Story, calls: calls, offset: offset, recall: recall, try: try}.window()
+	search := windowSearch{story: f.Story, calls: calls, offset: offset, recall: recall, try: try}
+	window := search.window()
+	if window != nil && window.Opens != (servicelog.Place{}) {
+		harmless, _ := e.recall(search.movedTo(slices.Index(calls, calls.At(window.Opens))))
+		window.Read = decidingRead(f.Log.Calls.Where(isOfFirst), *window, harmless.results)
+	}
+	return window
 }
 
 func (f Finding) allowance() time.Duration {

@@ -71,7 +71,9 @@ func (t *Tally) untestedExtra(e Ending) (lines []string) {
 	}
 	left := map[string]int{}
 	for _, s := range e.ExtraLeft {
-		left[s.Theme]++
+		if !s.Implied {
+			left[s.Theme]++
+		}
 	}
 	for _, theme := range plan.Themes(t.config) {
 		if n := left[theme.Name]; n > 0 {

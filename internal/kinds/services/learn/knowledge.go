@@ -42,8 +42,10 @@ type Profile struct {
 	Work servicelog.Calls
 	// Follows[i] lists the steps that this request still sends while the work of an earlier request i is queued.
 	Follows map[int]servicelog.Calls
-	Took    time.Duration
-	Pause   time.Duration // the longest pause between two calls
+	// After[i] describes what this request does when request i has ended before it. An entry may be missing.
+	After map[int]Succession
+	Took  time.Duration
+	Pause time.Duration // the longest pause between two calls
 	// Lingers means that the request sends calls after its answer.
 	Lingers bool
 	Rows    []servicelog.Row // the rows that the request changes; set only for a service

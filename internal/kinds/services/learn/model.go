@@ -38,6 +38,7 @@ type Model struct {
 	Serials   *Serials          // the results that a story may have
 	Deferrals *Deferrals        // the further results that a story may have if queued work waits
 	Traces    *Traces           // the data before each call of a request
+	Results   *Results          // makes the replies to calls comparable
 	Timers    *Timers           // the polls of the idle copies
 	Backlog   *Backlog          // how queued work is found, and when it ends
 	Late      *Late             // the calls that follow an answer
@@ -92,6 +93,7 @@ func (m *Model) forget() {
 		Serials:    serials,
 		Deferrals:  &Deferrals{runs: map[string]Deferred{}, known: known, filter: filter, serials: serials, backlog: backlog},
 		Traces:     &Traces{filter: filter, roles: roles},
+		Results:    &Results{},
 		Timers:     timers,
 		Backlog:    backlog,
 		Late:       &Late{markers: map[int]*servicelog.Call{}, roles: roles, firstTries: tries, timers: timers},

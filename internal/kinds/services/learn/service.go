@@ -101,6 +101,7 @@ func (o Alone) teach(m *Model) error {
 	for i := range m.Requests {
 		m.Requests[i].Rows = m.Serials.Rows(i)
 	}
+	m.learnResults(runs)
 	return m.checkEffects()
 }
 

@@ -24,6 +24,16 @@ func mayWrite(c *servicelog.Call) bool {
 	return changes(c) || (c.Does.Any(fact.Unknown|fact.Writes) && c.Role != servicelog.Denied)
 }
 
+// onlyReads reports whether a call reads data, and neither writes nor locks.
+func onlyReads(c *servicelog.Call) bool { return c.Role == servicelog.Reads && !mayWrite(c) }
+
+// isPlainWrite reports whether a statement writes rows, and takes no lock beyond those rows.
+// In MySQL, only an INSERT does that, because other writes also lock the gaps between rows.
+func isPlainWrite(c *servicelog.Call) bool {
+	locksGaps := c.Protocol == "MySQL" && !c.Does.Any(fact.Inserts)
+	return c.Role == servicelog.Writes && !locksGaps && !c.Does.Any(fact.Subquery|fact.Locks|fact.Defines)
+}
+
 func endsTransaction(c *servicelog.Call) bool {
 	return c.Role == servicelog.Commits || c.Role == servicelog.Aborts
 }

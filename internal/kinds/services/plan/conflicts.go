@@ -9,13 +9,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
-// This file is a partial-order reduction. Two orders of calls end alike unless they swap two calls that conflict.
-// For example, A sends
-//
-//	SELECT stock; SELECT prices; UPDATE stock
-//
-// and B only updates the stock. Holding A at its second call gives the same result as holding A at its third,
-// so only one of these stories is played.
+// This file says which calls may conflict, judging by what they name. overlap.go corrects that with their results.
 
 // likelihood says how likely two calls are to conflict.
 type likelihood int
@@ -39,6 +33,8 @@ func conflict(c, other *servicelog.Call) likelihood {
 	}
 	return impossible
 }
+
+func mayConflict(c, other *servicelog.Call) bool { return conflict(c, other) >= possible }
 
 // hasVagueNames reports whether a call may use other keys than those in c.Objects.
 func hasVagueNames(c *servicelog.Call) bool {
@@ -64,96 +60,61 @@ func worstConflict(c *servicelog.Call, rivals servicelog.Calls) (worst likelihoo
 	return worst
 }
 
-// interferes reports whether the order of c and rival matters. calls lists all calls of c's request, to find c's transaction.
-// rivalWaits means that rival has been sent, but is blocked in its server.
-func interferes(calls servicelog.Calls, c, rival *servicelog.Call, rivalWaits bool) bool {
-	if !mayWrite(c) && !mayWrite(rival) && !endsTransaction(c) { // fast path: skip the search for the transaction
+// action is a call, with what its transaction makes of it.
+type action struct {
+	*servicelog.Call
+	reveals       servicelog.Calls // the writes that become visible, or lose their locks, because the call ends their transaction
+	takesSnapshot bool             // the call fixes what the later reads of its transaction see
+}
+
+// actionsOf returns an action for each call of one request.
+func actionsOf(calls servicelog.Calls) (all []action) {
+	open := map[int]servicelog.Calls{} // by connection: the calls since the last BEGIN, COMMIT or ROLLBACK, including that one
+	for _, c := range calls {
+		earlier := open[c.Connection]
+		x := action{Call: c}
+		if endsTransaction(c) {
+			x.reveals = earlier.Where(func(w *servicelog.Call) bool { return mayWrite(w) && !endsTransaction(w) })
+		}
+		if isFirst := len(earlier) == 1 && earlier[0].Role == servicelog.Begins; isFirst {
+			x.takesSnapshot = c.Protocol == "MySQL" || keepsSnapshot(calls.Beside(c))
+		}
+		if endsTransaction(c) || c.Role == servicelog.Begins {
+			earlier = nil
+		}
+		open[c.Connection] = append(earlier, c)
+		all = append(all, x)
+	}
+	return all
+}
+
+func keepsSnapshot(calls servicelog.Calls) bool {
+	return slices.ContainsFunc(calls, func(c *servicelog.Call) bool { return c.Does.Any(fact.KeepsSnapshot) })
+}
+
+// interferes reports whether the order of x and rival matters. rivalWaits means that rival has been sent, but is blocked
+// in its server. conflicts decides about two single calls, of which the first belongs to the request of x.
+func (x action) interferes(rival *servicelog.Call, rivalWaits bool, conflicts func(c, rival *servicelog.Call) bool) bool {
+	if x.Role == servicelog.Begins || rival.Role == servicelog.Begins || endsTransaction(rival) {
 		return false
 	}
-	if c.Role == servicelog.Begins || rival.Role == servicelog.Begins || endsTransaction(rival) {
-		return false
-	}
-	connection := calls.Beside(c)
-	boundary := connection.Before(c).With(servicelog.Begins, servicelog.Commits, servicelog.Aborts).Last()
 	rivalOnlyReads := !mayWrite(rival) && rival.Role != servicelog.Denied
 	switch {
-	case endsTransaction(c): // the end reveals the transaction's writes, and frees their locks
-		isRevealed := func(earlier *servicelog.Call) bool { return mayWrite(earlier) && conflict(earlier, rival) >= possible }
-		return slices.ContainsFunc(connection.Before(c).After(boundary), isRevealed)
-	case mayWrite(rival) && takesSnapshot(connection, boundary, c):
-		return c.Server == rival.Server
-	case isUncommitted(c) && (rivalWaits || rivalOnlyReads): // the rival sees nothing before the commit
+	case endsTransaction(x.Call):
+		return slices.ContainsFunc(x.reveals, func(write *servicelog.Call) bool { return conflicts(write, rival) })
+	case mayWrite(rival) && x.takesSnapshot:
+		return x.Server == rival.Server
+	case isUncommitted(x.Call) && (rivalWaits || rivalOnlyReads): // the rival sees nothing before the commit
 		return false
-	case rivalWaits && !mayWrite(c): // a blocked write cannot change what c reads
+	case rivalWaits && !mayWrite(x.Call): // a blocked write cannot change what x reads
 		return false
 	}
-	return conflict(c, rival) >= possible
+	return conflicts(x.Call, rival)
 }
 
-// takesSnapshot reports whether c fixes what the later reads of its transaction see.
-// boundary is the last BEGIN, COMMIT or ROLLBACK before c on its connection, or nil.
-func takesSnapshot(connection servicelog.Calls, boundary, c *servicelog.Call) bool {
-	isFirst := boundary != nil && boundary.Role == servicelog.Begins && connection.After(boundary).First() == c
-	keepsSnapshot := func(other *servicelog.Call) bool { return other.Does.Any(fact.KeepsSnapshot) }
-	return isFirst && (c.Protocol == "MySQL" || slices.ContainsFunc(connection, keepsSnapshot))
-}
-
-func interferesWithAny(calls servicelog.Calls, c *servicelog.Call, rivals servicelog.Calls) bool {
-	return slices.ContainsFunc(rivals, func(rival *servicelog.Call) bool { return interferes(calls, c, rival, false) })
-}
-
-// canRace reports for each call whether a hold there can give a result that no serial run has. That needs one conflict with
-// rivals before the hold, and another after it. A conflicting write needs no earlier conflict, because the request
-// may have made its check in memory.
-func (p *Plan) canRace(calls, rivals servicelog.Calls) []bool {
-	if !p.isReduced() {
-		return slices.Repeat([]bool{true}, len(calls))
-	}
-	conflicts := make([]bool, len(calls))
-	for n, c := range calls {
-		conflicts[n] = interferesWithAny(calls, c, rivals)
-	}
-	races := make([]bool, len(calls))
-	if len(calls) > 0 && !slices.Contains(conflicts, true) { // keep one hold: the requests may share a file or a cache
-		races[slices.Index(calls, firstEffect(calls))] = true
-		return races
-	}
-	for n, c := range calls {
-		isBetweenConflicts := slices.Contains(conflicts[:n], true) && slices.Contains(conflicts[n:], true)
-		races[n] = isBetweenConflicts || (changes(c) && conflicts[n])
-	}
-	return races
-}
-
-// EquivalentTo returns a predicate for the stories that would end like played, whose theme must be Overtake. A story is
-// equivalent if no call between its hold and the hold of played interferes with the calls of B.
-func (p *Plan) EquivalentTo(played Story, log *servicelog.Log) func(Story) bool {
-	held := log.Calls.Held()
-	if held == nil || log.Fault() != "" {
-		return func(Story) bool { return false }
-	}
-	calls := p.Requests[played.Pair[0]].Calls()
-	rivals := log.Calls.Of(b).Where(func(c *servicelog.Call) bool { return c.Sent < held.HeldUntil })
-	blocked := rivals.Where(func(c *servicelog.Call) bool { return c.Answered == 0 || c.Answered > held.HeldUntil })
-	// Check all calls of B if no call of A explains where B stopped, because B may get further during another hold.
-	mayStopRival := func(c *servicelog.Call) bool { return changes(c) && interferesWithAny(calls, c, rivals) }
-	if !slices.ContainsFunc(calls[:played.Step], mayStopRival) {
-		rivals = append(rivals, p.Requests[played.Pair[1]].Calls()...)
-	}
-	return func(s Story) bool {
-		if s.Theme != Overtake || s.Pair != played.Pair {
-			return false
-		}
-		for _, c := range calls[min(s.Step, played.Step):max(s.Step, played.Step)] {
-			for _, rival := range rivals {
-				staysBlocked := s.Step > played.Step && slices.Contains(blocked, rival)
-				if interferes(calls, c, rival, staysBlocked) {
-					return false
-				}
-			}
-		}
-		return true
-	}
+// mayInterfere reports whether the names allow x to interfere with one of rivals.
+func (x action) mayInterfere(rivals servicelog.Calls) bool {
+	return slices.ContainsFunc(rivals, func(rival *servicelog.Call) bool { return x.interferes(rival, false, mayConflict) })
 }
 
 // areUnrelated reports whether no call of one request is likely to conflict with the other request.

@@ -68,7 +68,7 @@ func TestWhereAHoldCanRace(t *testing.T) {
 		{held: "SELECT users; UPDATE users; UPDATE logs", rival: "UPDATE stock", want: "[false true false]"},
 	} {
 		p := New(&program.Config{}, learn.Knowledge{})
-		if got := fmt.Sprint(p.canRace(callsOf(c.held), callsOf(c.rival))); got != c.want {
+		if got := fmt.Sprint(p.canRace(overlap{calls: callsOf(c.held), rivals: callsOf(c.rival)})); got != c.want {
 			t.Errorf("%s beside %s: got %s, want %s", c.held, c.rival, got, c.want)
 		}
 	}

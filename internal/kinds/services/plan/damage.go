@@ -3,7 +3,6 @@ package plan
 import (
 	"slices"
 
-	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/plan/move"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
 )
@@ -50,8 +49,7 @@ func repeatsInService(q *Queue, s Story, d damage) bool {
 		return p.IsLarge() || !mayDamageOtherData
 	}
 	isSameFault := s.Theme == d.Theme || (s.OutlastsLease() && d.OutlastsLease())
-	restartsCopy := s.Theme == move.Kill || s.Theme == move.Terminate
-	isTooSlow := restartsCopy && p.Start > learn.SlowStart && !q.options.HasBudget
+	isTooSlow := p.restartsSlowly(s) && !q.options.HasBudget
 	return isSameFault || isTooSlow
 }
 

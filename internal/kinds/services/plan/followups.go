@@ -20,7 +20,7 @@ func (p *Plan) FollowUps(played Story, log *servicelog.Log) []Story {
 }
 
 func (s Story) followUp(theme, summary string, moves ...scenarios.Move) Story {
-	return Story{Theme: theme, Pair: s.Pair, Step: s.Step, Summary: summary, Moves: moves, Extra: s.Extra}
+	return Story{Theme: theme, Pair: s.Pair, Step: s.Step, Summary: summary, Moves: moves, Extra: s.Extra, Implied: s.Implied}
 }
 
 // halfwayStories adds a second preemption to played: B is held back too, and A goes on. The calls at which B can
@@ -32,31 +32,50 @@ func (p *Plan) halfwayStories(played Story, log *servicelog.Log) (all []Story) {
 	if theme == "" || held == nil || hasNotBegun {
 		return nil
 	}
-	atFirstHold := worstConflict(held, p.Requests[played.Pair[1]].Calls())
+	for _, c := range p.secondHolds(played, log.Calls.Of(b), releaseIn(log)) {
+		race := p.halfwayRace(played, held, c)
+		if race == impossible {
+			continue
+		}
+		stories := []Story{p.halfway(played, theme, c, move.Resume, untilB)}
+		if theme == LateHalfway && mayCollide(held, c) { // only after a cut: the bursts already try collisions without a fault
+			stories = append(stories, p.halfway(played, theme, c, move.Collide, "%s until B sends [%s] at the same moment"))
+		}
+		for _, s := range stories {
+			switch {
+			case p.isReduced() && played.Theme == Overtake: // halfway.go chooses the usual ones
+				s = s.asImplied()
+			case race < likely && !p.followsResults(played): // the theme has a limit, and unlikely races must not displace likely ones
+				s.Extra = true
+			}
+			all = append(all, s)
+		}
+	}
+	return all
+}
+
+// untilB is the format of the summary of a halfway story.
+const untilB = "%s until B is at [%s]"
+
+// halfwayRace returns how likely the two holds of a halfway story are to lie inside conflicts.
+func (p *Plan) halfwayRace(played Story, first, second *servicelog.Call) likelihood {
 	calls, offset := p.CallsAroundHold(played)
 	rest := calls[played.Step-offset:]
+	if p.followsResults(played) {
+		rest = unfinishedAt(calls, played.Step)
+	}
+	return min(worstConflict(first, p.Requests[played.Pair[1]].Calls()), worstConflict(second, rest))
+}
+
+// halfway returns played with B held back at c. last is the move with which A goes on. format gets both summaries.
+func (p *Plan) halfway(played Story, theme string, c *servicelog.Call, last, format string) Story {
 	movesOfA := played.Moves[:slices.IndexFunc(played.Moves, func(m scenarios.Move) bool { return m.Client == b })]
 	rival := requestTo(b, played.Pair[1])
 	if p.rules.findsWork {
 		rival = move.New(move.Turn, b)
 	}
-	for _, c := range p.secondHolds(played, log) {
-		race := min(atFirstHold, worstConflict(c, rest))
-		if race == impossible {
-			continue
-		}
-		add := func(last, format string) {
-			moves := append(slices.Clone(movesOfA), move.AtCall(rival, c), move.New(last, a))
-			s := played.followUp(theme, fmt.Sprintf(format, played.Summary, c.Name), moves...)
-			s.Extra = s.Extra || race < likely // the theme has a limit, and unlikely races must not displace likely ones
-			all = append(all, s)
-		}
-		add(move.Resume, "%s until B is at [%s]")
-		if theme == LateHalfway && mayCollide(held, c) { // only after a cut: the bursts already try collisions without a fault
-			add(move.Collide, "%s until B sends [%s] at the same moment")
-		}
-	}
-	return all
+	moves := append(slices.Clone(movesOfA), move.AtCall(rival, c), move.New(last, a))
+	return played.followUp(theme, fmt.Sprintf(format, played.Summary, c.Name), moves...)
 }
 
 // halfwayTheme returns the theme of the halfway stories that follow played, or "" if none do.
@@ -72,12 +91,19 @@ func (p *Plan) halfwayTheme(played Story, log *servicelog.Log) string {
 	return ""
 }
 
-// secondHolds returns the calls that B sent during A's hold, and at which B can be held back too.
-func (p *Plan) secondHolds(played Story, log *servicelog.Log) (holds servicelog.Calls) {
+// releaseIn returns the time after which the calls of B no longer belong to its first request during A's hold.
+func releaseIn(log *servicelog.Log) int64 {
 	released := log.Calls.Held().HeldUntil
-	for n, c := range log.Calls.Of(b) {
-		isOfRetry := len(log.Requests) > 2 && c.Sent > log.Requests[2].Sent
-		if c.Sent > released || isOfRetry || c.Role == servicelog.Waits {
+	if len(log.Requests) > 2 { // a retry
+		return min(released, log.Requests[2].Sent)
+	}
+	return released
+}
+
+// secondHolds returns the calls that B sent until a time, and at which B can be held back too.
+func (p *Plan) secondHolds(played Story, sent servicelog.Calls, until int64) (holds servicelog.Calls) {
+	for n, c := range sent {
+		if c.Sent > until || c.Role == servicelog.Waits {
 			break
 		}
 		hasBegun := n > 0 || p.rules.holdsFirstCall

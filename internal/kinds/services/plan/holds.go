@@ -26,8 +26,8 @@ func jobStories(p *Plan) []Story { return requestStories(p, (*hold).addJobStorie
 func requestStories(p *Plan, addStories func(*hold)) (all []Story) {
 	for i, r := range p.Requests {
 		calls := r.Calls()
-		for j, rival := range p.Requests {
-			races := p.canRace(calls, rival.Calls())
+		for j := range p.Requests {
+			races := p.canRace(p.afterRival([2]int{i, j}))
 			for n := range calls {
 				if isInsideLoop(calls, n) {
 					continue
@@ -78,13 +78,17 @@ func (h *hold) isLastCall() bool { return h.index == len(h.calls)-1 }
 
 func (h *hold) hasEqualRequests() bool { return h.pair[0] == h.pair[1] }
 
-// add adds a story, and appends the name of the held call to its summary.
 func (h *hold) add(theme, summary string, moves ...scenarios.Move) {
+	h.stories = append(h.stories, h.story(theme, summary, moves...))
+}
+
+// story returns a story, and appends the name of the held call to its summary.
+func (h *hold) story(theme, summary string, moves ...scenarios.Move) Story {
 	if start, found := strings.CutSuffix(summary, " at"); found && h.step.Polled && h.plan.rules.findsWork {
 		summary = start + " after"
 	}
 	summary = fmt.Sprintf("%s [%s]", summary, h.step.Name)
-	h.stories = append(h.stories, Story{Theme: theme, Pair: h.pair, Step: h.index, Summary: summary, Moves: moves})
+	return Story{Theme: theme, Pair: h.pair, Step: h.index, Summary: summary, Moves: moves}
 }
 
 // addFault adds a story if --faults allows the fault.
@@ -143,9 +147,15 @@ func (h *hold) addJobStories() {
 }
 
 func (h *hold) addOvertake() {
-	if h.races {
-		h.add(Overtake, h.step.Copy+" held back at", h.held(), h.rival, retry)
+	s := h.overtake()
+	if !h.races {
+		s = s.asImplied()
 	}
+	h.stories = append(h.stories, s)
+}
+
+func (h *hold) overtake() Story {
+	return h.story(Overtake, h.step.Copy+" held back at", h.held(), h.rival, retry)
 }
 
 // addLeaseEnds adds the stories in which A outlasts its lease. cutFault is the entry of --faults that allows the cut.

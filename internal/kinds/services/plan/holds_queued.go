@@ -34,8 +34,8 @@ func heldWork(p *Plan, i, j int) (all []Story) {
 	pair := [2]int{i, j}
 	work := p.Requests[i].Work
 	rival := p.Requests[j]
-	racesWithRequest := p.canRace(work, rival.Calls())
-	racesWithWork := p.canRace(work, rival.Work)
+	racesWithRequest := p.canRace(overlap{calls: work, rivals: rival.Calls()})
+	racesWithWork := p.canRace(overlap{calls: work, rivals: rival.Work})
 	for n, c := range work {
 		isLikeNextHold := c.Polled && n+1 < len(work) // a poll is held at its answer, just before the next call
 		if isInsideLoop(work, n) || isLikeNextHold {
@@ -61,7 +61,7 @@ func heldWork(p *Plan, i, j int) (all []Story) {
 func heldRequest(p *Plan, i, j int) (all []Story) {
 	pair := [2]int{j, i}
 	calls := p.Requests[j].Calls()
-	races := p.canRace(calls, p.Requests[i].Work)
+	races := p.canRace(overlap{calls: calls, rivals: p.Requests[i].Work})
 	for n, c := range calls {
 		if isInsideLoop(calls, n) || !races[n] {
 			continue

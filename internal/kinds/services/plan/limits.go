@@ -32,31 +32,32 @@ func serviceLimit(p *Plan, first Story) int {
 		return fitting(p.Start + p.realWait(first))
 	case LateHalfway:
 		return fitting(max(allowance/mostHalfway, p.realWait(first)))
-	case Halfway:
-		return mostHalfway * len(p.Requests)
 	}
 	return math.MaxInt
 }
 
-// applicationLimit gives each theme a number of calls to spend, so small requests get all their stories.
-// It counts calls instead of time, so that a busy machine gets the same plan.
+// applicationLimit limits the themes that results cannot reduce. It ignores time, so that a busy machine gets the same plan.
 func applicationLimit(p *Plan, first Story) int {
 	const (
-		callsForRaces  = 2000
-		callsForOthers = 150
-		fewestRaces    = 8
+		mostWithWork = 40
+		mostIfSmall  = 8
 	)
-	callsPerStory := max(1, 2*len(p.Steps())/len(p.Requests))
-	limit := max(1, callsForOthers/callsPerStory)
-	switch first.Theme {
-	case Overtake, QueuedWork:
-		limit = max(fewestRaces, callsForRaces/callsPerStory)
-	case move.Terminate, move.Kill:
-		if p.Start > learn.SlowStart {
-			return 0
-		}
+	limit := mostIfSmall
+	switch {
+	case first.Theme == QueuedWork:
+		limit = mostWithWork
+	case first.Theme == Burst:
+	case p.restartsSlowly(first):
+		return 0
+	case p.IsLarge():
+		limit = 1
 	}
 	return min(limit, serviceLimit(p, first))
+}
+
+// restartsSlowly reports whether s ends a copy that takes long to start.
+func (p *Plan) restartsSlowly(s Story) bool {
+	return (s.Theme == move.Kill || s.Theme == move.Terminate) && p.Start > learn.SlowStart
 }
 
 func jobLimit(p *Plan, first Story) int {

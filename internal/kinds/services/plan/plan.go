@@ -60,3 +60,8 @@ func (p *Plan) LearnLease(takeover time.Duration) {
 }
 
 func (p *Plan) isReduced() bool { return p.rules.reduces && !p.Whole }
+
+// followsResults reports whether s belongs to a theme that the results of earlier stories reduce. Such a theme needs no limit.
+func (p *Plan) followsResults(s Story) bool {
+	return p.rules.reduces && (s.Theme == Overtake || s.Theme == Halfway)
+}

@@ -29,9 +29,13 @@ type Queue struct {
 	waiting    []Story  // the rest of the current theme
 	urgent     []Story  // these stories come before all others
 	extra      []Story  // the stories beyond the usual plan
+	implied    []Story  // the rest of the full plan; kept only with a budget
 	playsExtra bool
+	coversGaps bool           // the gaps between lasting effects still need their first faults
 	playing    map[string]int // the number of stories in progress, by theme
 	damage     []damage
+	// overtakings has what the overtakings have shown, until the halfway stories are planned from them.
+	overtakings []overtaking
 }
 
 // NewQueue returns the queue with the stories of a round.
@@ -42,6 +46,7 @@ func NewQueue(p *Plan, r Round, o Options) *Queue {
 		options:    o,
 		byTheme:    map[string][]Story{},
 		playsExtra: r.Extra != nil || (r.Phase == AllThemes && o.HasBudget),
+		coversGaps: p.rules.recorded,
 		playing:    map[string]int{},
 	}
 	for _, theme := range Themes(p.config) {
@@ -60,9 +65,13 @@ func NewQueue(p *Plan, r Round, o Options) *Queue {
 // Add adds stories to their themes.
 func (q *Queue) Add(stories []Story) {
 	for _, s := range stories {
-		if s.Extra {
+		switch {
+		case s.Implied && !q.options.HasBudget:
+		case s.Implied:
+			q.implied = append(q.implied, s)
+		case s.Extra:
 			q.extra = append(q.extra, s)
-		} else {
+		default:
 			q.byTheme[s.Theme] = append(q.byTheme[s.Theme], s)
 		}
 	}
@@ -103,6 +112,9 @@ func (q *Queue) refill() bool {
 		case q.playsExtra && len(q.extra) > 0:
 			q.waiting = []Story{q.extra[0]}
 			q.extra = q.extra[1:]
+		case q.playsExtra && len(q.implied) > 0:
+			q.waiting = []Story{q.implied[0]}
+			q.implied = q.implied[1:]
 		default:
 			return false
 		}
@@ -127,8 +139,15 @@ func (q *Queue) mustWait(next string) bool {
 // beginTheme moves the stories of the next theme to q.waiting. Stories above the theme's limit become extra stories.
 func (q *Queue) beginTheme() {
 	theme := q.themes[0]
+	if q.coversGaps && slices.Contains(gapFaults, theme) {
+		q.beginGaps()
+		return
+	}
 	q.themes = q.themes[1:]
 	q.waiting = nil
+	if theme == Halfway {
+		q.planHalfway()
+	}
 	all := q.byTheme[theme]
 	if len(all) == 0 {
 		return
@@ -140,11 +159,17 @@ func (q *Queue) beginTheme() {
 		}
 		return
 	}
-	if theme == Halfway || theme == LateHalfway {
-		explore.Spread(all, q.options.Seed, func(s Story) string { return fmt.Sprint(s.Pair, s.Step) })
+	limit := len(all)
+	if !p.followsResults(all[0]) { // such stories keep the order of their holds, because each shows the next hold that matters
+		if theme == Halfway || theme == LateHalfway {
+			explore.Spread(all, q.options.Seed, func(s Story) string { return fmt.Sprint(s.Pair, s.Step) })
+		}
+		p.rules.order(p, all)
+		if p.rules.reduces && slices.Contains(gapFaults, theme) {
+			p.alternateGaps(all)
+		}
+		limit = min(limit, p.limit(all[0]))
 	}
-	p.rules.order(p, all)
-	limit := min(len(all), p.limit(all[0]))
 	q.Planned[theme] += limit
 	q.waiting = slices.DeleteFunc(slices.Clone(all), q.isRedundant)
 	if len(q.waiting) <= limit {
@@ -157,6 +182,22 @@ func (q *Queue) beginTheme() {
 		q.extra = append(q.extra, s)
 	}
 	q.waiting = q.waiting[:limit]
+}
+
+// planHalfway adds the halfway stories that follow from all overtakings so far.
+func (q *Queue) planHalfway() {
+	q.Add(q.Plan.halfwayAfter(q.overtakings))
+	q.overtakings = nil
+}
+
+// beginGaps takes one fault for each gap out of the themes, and moves it to q.waiting. No limit applies to these stories.
+func (q *Queue) beginGaps() {
+	q.coversGaps = false
+	q.waiting = q.Plan.oneForEachGap(q.byTheme)
+	for _, s := range q.waiting {
+		q.byTheme[s.Theme] = slices.DeleteFunc(q.byTheme[s.Theme], s.hasMovesOf)
+		q.Planned[s.Theme]++
+	}
 }
 
 // AsPlanned returns the planned story that has the moves of s. If there is none, it returns s.
@@ -172,37 +213,28 @@ func (q *Queue) Prioritize(s Story) {
 	s.Extra = !slices.ContainsFunc(q.waiting, s.hasMovesOf)
 	q.waiting = slices.DeleteFunc(q.waiting, s.hasMovesOf)
 	q.extra = slices.DeleteFunc(q.extra, s.hasMovesOf)
+	q.implied = slices.DeleteFunc(q.implied, s.hasMovesOf)
 	q.urgent = append(q.urgent, s)
 }
 
-// Prune removes the stories that would end like played. Extra stories of the same theme take their places.
+// Prune takes the stories that would end like played out of the usual plan.
 func (q *Queue) Prune(played Story, log *servicelog.Log) {
-	if played.Theme != Overtake || !q.Plan.isReduced() {
+	if played.Implied || !q.Plan.isReduced() {
 		return
 	}
-	isEquivalent := q.Plan.EquivalentTo(played, log)
-	q.extra = slices.DeleteFunc(q.extra, isEquivalent)
-	for _, s := range slices.Clone(q.waiting) {
-		if !isEquivalent(s) {
-			continue
-		}
-		q.waiting = slices.DeleteFunc(q.waiting, s.hasMovesOf)
-		if !s.Extra {
-			q.fillPlace(s.Theme)
-		}
+	isImplied := q.Plan.likeHalfway(played, log)
+	if o, ok := q.Plan.overtakingOf(played, log); ok {
+		q.overtakings = append(q.overtakings, o)
+		isImplied = o.Has
 	}
-}
-
-// fillPlace moves an extra story into the usual plan. If the theme has none, the plan shrinks by one story.
-func (q *Queue) fillPlace(theme string) {
-	i := slices.IndexFunc(q.extra, func(s Story) bool { return s.Theme == theme })
-	if i < 0 {
-		q.Planned[theme]--
-		return
-	}
-	q.extra[i].Extra = false
-	q.waiting = append(q.waiting, q.extra[i])
-	q.extra = slices.Delete(q.extra, i, i+1)
+	q.waiting = slices.DeleteFunc(q.waiting, func(s Story) bool {
+		if s.Extra || !isImplied(s) {
+			return false
+		}
+		q.Planned[s.Theme]--
+		q.Add([]Story{s.asImplied()})
+		return true
+	})
 }
 
 // Update adopts k if the executor has found a further timer. The stories for the timer's work follow the current theme.
@@ -221,8 +253,9 @@ func (q *Queue) Update(k learn.Knowledge) {
 	}
 }
 
-// Left returns the stories that have not been handed out, including those beyond the usual plan.
+// Left returns the stories that have not been handed out, including those beyond the usual plan, but no implied ones.
 func (q *Queue) Left() []Story {
+	q.planHalfway()
 	left := slices.Concat(q.urgent, q.waiting, q.extra)
 	for _, theme := range q.themes {
 		left = append(left, q.byTheme[theme]...)
@@ -236,6 +269,7 @@ func (q *Queue) GiveUp() {
 	q.waiting = nil
 	q.urgent = nil
 	q.extra = nil
+	q.implied = nil
 }
 
 // Close returns the extra stories that were not played. Afterwards, q.Planned also counts the themes that never began.
@@ -243,5 +277,5 @@ func (q *Queue) Close() []Story {
 	for len(q.themes) > 0 {
 		q.beginTheme()
 	}
-	return slices.DeleteFunc(slices.Clone(q.extra), q.isRedundant)
+	return slices.DeleteFunc(slices.Concat(q.extra, q.implied), q.isRedundant)
 }

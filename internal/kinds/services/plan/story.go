@@ -16,6 +16,18 @@ type Story struct {
 	Summary string
 	Moves   []scenarios.Move
 	Extra   bool // the story is beyond the usual plan, and is played only with --budget
+	// Implied means that the story is extra because it repeats a serial run or another story. So leaving it out leaves nothing untested.
+	Implied bool
+
+	// Only the halfway stories of a reduced plan have these.
+	firstHold  *firstHold
+	secondStep int // the index of B's hold in firstHold.second
+}
+
+func (s Story) asImplied() Story {
+	s.Extra = true
+	s.Implied = true
+	return s
 }
 
 // IsRace reports whether the story only chooses the order of calls, and has no fault.
@@ -38,8 +50,10 @@ func (s Story) hasMovesOf(other Story) bool { return slices.Equal(s.Moves, other
 
 // hasRequestsOf reports whether two stories have the same requests, in either order.
 func (s Story) hasRequestsOf(other Story) bool {
-	return s.Pair == other.Pair || s.Pair == [2]int{other.Pair[1], other.Pair[0]}
+	return s.Pair == other.Pair || s.Pair == swap(other.Pair)
 }
+
+func swap(pair [2]int) [2]int { return [2]int{pair[1], pair[0]} }
 
 func (s Story) hasEqualRequests() bool { return s.Pair[0] == s.Pair[1] }
 

@@ -58,6 +58,7 @@ func describe(c *servicelog.Call, m protocol.Message, hide func(string) string) 
 // describeReply adds the facts of the reply m to c, and updates the role of c.
 func describeReply(c *servicelog.Call, m protocol.Message) {
 	c.Answer = m.Name
+	c.Columns = []byte(m.Columns)
 	c.Says = m.Reply.Says
 	c.Code = m.Reply.Code
 	c.InTransaction = m.Reply.InTransaction

@@ -38,6 +38,7 @@ func (t *Traffic) Tap(link proxy.Link) proxy.Tap {
 	t.connections++
 	conn := &connection{Link: link, traffic: t, number: t.connections, decoder: protocol.NewDecoder()}
 	conn.decoder.Remember(t.scripts)
+	conn.decoder.DigestReplies()
 	conn.decoder.Ignore(zookeeper.Name) // stored stories refer to ZooKeeper's traffic as undecoded chunks
 	t.setups[conn] = time.Now()         // the copy may already be waiting, because some servers speak first
 	return conn.feed

@@ -71,6 +71,7 @@ func (o *Oracle) Judge(s *Story) (*Judgement, error) {
 	if j.Recovery != nil {
 		j.Recovery.Failure = o.model.Hide(j.Recovery.Failure)
 	}
+	o.model.Results.Label(j.Calls)
 	for _, c := range j.Calls {
 		o.redact(c)
 	}
@@ -89,6 +90,7 @@ func (o *Oracle) redact(c *servicelog.Call) {
 	}
 	c.Shape = ""
 	c.Digest = 0
+	c.Columns = nil
 	c.Tested = nil
 	c.Matched = nil
 	c.Moved = nil

@@ -1,0 +1,215 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/lockcheck/lockcheck/internal/record/schema"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
+)
+
+// This file is a dynamic partial-order reduction (Flanagan and Godefroid, 2005) with observed dependencies.
+// Moving a hold past a call gives a new story only if that call and the rival do not commute. For example, A sends
+//
+//	0 SELECT user   1 SELECT stock   2 SELECT prices   3 UPDATE stock
+//
+// In the serial run after B, call 1 is the first with another result than alone. So the holds at 0 and 1 repeat that
+// serial run, and the first story holds A at call 2. If call 2 gets its usual result there, the hold at 3 repeats that story.
+//
+// Equal results prove nothing in these cases, which the names of the tables and keys decide:
+//   - the result has a generated value, which hides a change of that value;
+//   - the held request changes the data in several steps, and a later step may undo an earlier one;
+//   - a call takes a lock or a snapshot;
+//   - both calls write, unless each request keeps to the rows that it has added.
+
+// overlap is what one run shows about a request that was held back while its rival ran.
+type overlap struct {
+	calls servicelog.Calls // the calls of the held request, with the results that they get if the rival waits for them
+	from  int              // the index of the held call
+	// overtaken has the same request's calls in the run. It is nil if there is no such run.
+	overtaken servicelog.Calls
+
+	rivals  servicelog.Calls // the calls that the rival sent during the hold
+	blocked servicelog.Calls // those of rivals that waited in their server
+	unsent  servicelog.Calls // the calls that the rival may send too if the hold is elsewhere
+	// later has the rival's calls in a run where all of calls came first. It is nil if there is no such run.
+	later servicelog.Calls
+
+	ownRows map[string]bool // see Plan.ownRows
+	// undisturbed has the rival's calls that are known to get their usual results between the effects of the held request.
+	undisturbed map[servicelog.Place]bool
+}
+
+// verdict says what two runs show about the result of one call.
+type verdict int
+
+const (
+	cannotTell verdict = iota
+	same
+	different
+)
+
+// counterparts indexes the calls of one request by their places.
+type counterparts map[servicelog.Place]*servicelog.Call
+
+func indexByPlace(calls servicelog.Calls) counterparts {
+	index := counterparts{}
+	for _, c := range slices.Backward(calls) {
+		index[c.Place()] = c
+	}
+	return index
+}
+
+// compare compares the result of c with that of its counterpart. A call without a counterpart is different.
+func (run counterparts) compare(c *servicelog.Call) verdict {
+	other := run[c.Place()]
+	switch {
+	case len(run) == 0 || c.Result == 0:
+		return cannotTell
+	case other == nil || other.Form != c.Form:
+		return different
+	case other.Result == 0:
+		return cannotTell
+	case other.Result == c.Result:
+		return same
+	}
+	return different
+}
+
+// dependence decides which calls of an overlap commute with the rival.
+type dependence struct {
+	overlap
+	actions []action
+	changed map[*servicelog.Call]bool // the calls of the held request whose results the rival changes
+	// unaffected has the calls of both requests that do not notice what the other request writes.
+	unaffected map[*servicelog.Call]bool
+	// indirect has the rival's reads whose results change, although they name nothing that the held request writes.
+	// A view or a trigger may lie in between.
+	indirect map[*servicelog.Call]bool
+}
+
+func (o overlap) dependence() dependence {
+	d := dependence{
+		overlap:    o,
+		actions:    actionsOf(o.calls),
+		changed:    map[*servicelog.Call]bool{},
+		unaffected: map[*servicelog.Call]bool{},
+		indirect:   map[*servicelog.Call]bool{},
+	}
+	d.compareHeldRequest()
+	d.compareRival()
+	if keepsSnapshot(o.calls) || keepsSnapshot(o.rivals) { // a serializable transaction can fail because of a read alone
+		clear(d.unaffected)
+	}
+	return d
+}
+
+func (d dependence) compareHeldRequest() {
+	overtaken := indexByPlace(d.overtaken)
+	for _, c := range d.calls[d.from:] {
+		v := overtaken.compare(c)
+		d.changed[c] = v == different
+		d.unaffected[c] = v == same && d.showsChanges(c, d.rivals)
+	}
+}
+
+func (d dependence) compareRival() {
+	later := indexByPlace(d.later)
+	effects := effectsOf(d.actions[d.from:])
+	rest := unfinishedAt(d.calls, d.from)
+	hasSamePath := true // after a different result, an equal one may be the answer to another question
+	for _, c := range d.rivals {
+		v := later.compare(c)
+		hasSamePath = hasSamePath && v != different
+		mayBeUndone := countConflicting(effects, c) > 1 && !d.undisturbed[c.Place()]
+		d.unaffected[c] = v == same && hasSamePath && !mayBeUndone && d.showsChanges(c, rest)
+		d.indirect[c] = v == different && onlyReads(c) && later[c.Place()] != nil && countConflicting(effects, c) == 0
+	}
+}
+
+// showsChanges reports whether the result of c would show any change that the calls of the other request make to its data.
+func (o overlap) showsChanges(c *servicelog.Call, others servicelog.Calls) bool {
+	hasContent := !c.Says.Any(fact.Done | fact.Queued) // WATCH only confirms, and EXEC has the results of a Redis transaction
+	return hasContent && (!c.Generated || o.usesOwnRows(c, others))
+}
+
+// usesOwnRows reports whether each write among others that may affect c only concerns rows that its request has added.
+func (o overlap) usesOwnRows(c *servicelog.Call, others servicelog.Calls) bool {
+	return !slices.ContainsFunc(others, func(write *servicelog.Call) bool {
+		return mayWrite(write) && mayConflict(write, c) && !o.keepApart(write, c)
+	})
+}
+
+// keepApart reports whether two statements share only tables in which each request keeps to its own rows.
+func (o overlap) keepApart(c, other *servicelog.Call) bool {
+	if !c.IsSQL() || (c.Does | other.Does).Any(fact.Unknown) {
+		return false
+	}
+	isContested := func(table string) bool { return other.Uses(table) && !o.ownRows[schema.Fold(table)] }
+	return c.Objects != nil && !slices.ContainsFunc(c.Objects, isContested)
+}
+
+// conflicts is the dependency relation for a call of the held request and a call that the rival has sent.
+func (d dependence) conflicts(c, rival *servicelog.Call) bool {
+	switch {
+	case !mayConflict(c, rival):
+		return d.indirect[rival] && mayWrite(c) && c.Server == rival.Server
+	case onlyReads(c):
+		return !d.unaffected[c]
+	case onlyReads(rival):
+		return !d.unaffected[rival]
+	}
+	areBothPlain := isPlainWrite(c) && isPlainWrite(rival)
+	return !areBothPlain || !d.keepApart(c, rival) || !d.unaffected[c] || !d.unaffected[rival]
+}
+
+// matters reports whether a hold behind call n may end differently from a hold before it.
+func (d dependence) matters(n int) bool {
+	x := d.actions[n]
+	interferes := func(rival *servicelog.Call) bool {
+		return x.interferes(rival, slices.Contains(d.blocked, rival), d.conflicts)
+	}
+	return d.changed[x.Call] || slices.ContainsFunc(d.rivals, interferes) || x.mayInterfere(d.unsent)
+}
+
+// isSeenToMatter reports whether the results show a conflict of call n, whatever the names say.
+func (d dependence) isSeenToMatter(n int) bool {
+	x := d.actions[n]
+	affects := func(rival *servicelog.Call) bool { return d.indirect[rival] && x.interferes(rival, false, d.conflicts) }
+	return d.changed[x.Call] || slices.ContainsFunc(d.rivals, affects)
+}
+
+// lastEquivalent returns the last hold that ends like the hold at d.from: that before the next call that matters.
+// It returns len(d.calls) if no further call matters.
+func (d dependence) lastEquivalent() int {
+	n := d.from
+	for n < len(d.calls) && !d.matters(n) {
+		n++
+	}
+	return n
+}
+
+// firstEquivalent returns the first hold that ends like the hold at d.from.
+// Only the names can tell, because the run does not show the earlier calls after the rival.
+func (d dependence) firstEquivalent() int {
+	rivals := slices.Concat(d.rivals, d.unsent)
+	n := d.from
+	for n > 0 && !d.actions[n-1].mayInterfere(rivals) {
+		n--
+	}
+	return n
+}
+
+// during sets the rival's calls from those that it sent in the run. released is the end of the hold.
+// usual has the calls that the rival sends if nothing stops it.
+func (o overlap) during(sent servicelog.Calls, released int64, usual servicelog.Calls) overlap {
+	o.rivals = sent.Where(func(c *servicelog.Call) bool { return c.Sent < released })
+	o.blocked = o.rivals.Where(func(c *servicelog.Call) bool { return c.Answered == 0 || c.Answered > released })
+	// If no earlier call explains where the rival stopped, it may wait for an unseen lock, and get further during another hold.
+	mayStopRival := func(x action) bool { return changes(x.Call) && x.mayInterfere(o.rivals) }
+	if !slices.ContainsFunc(actionsOf(o.calls[:o.from]), mayStopRival) {
+		places := indexByPlace(o.rivals)
+		o.unsent = usual.Where(func(c *servicelog.Call) bool { return places[c.Place()] == nil })
+	}
+	return o
+}
