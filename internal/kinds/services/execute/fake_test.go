@@ -327,6 +327,7 @@ func (*fake) ResetAge()                                           {}
 func (f *fake) Prove(context.Context) (bool, error)               { return false, f.step("Prove") }
 func (f *fake) Waits(context.Context) ([]contents.Wait, error)    { return nil, f.step("Waits") }
 func (f *fake) IdleLocks(context.Context) (int, error)            { return 0, f.step("IdleLocks") }
+func (*fake) Views(context.Context) (schema.Views, error)         { return nil, nil }
 func (*fake) Tables(context.Context) (schema.Tables, error)       { return nil, nil }
 func (f *fake) Discover(context.Context) error                    { return f.step("Discover") }
 func (f *fake) Advance(context.Context, ...contents.Change) error { return f.step("Advance") }

@@ -110,6 +110,7 @@ type database interface {
 	Waits(context.Context) ([]contents.Wait, error)
 	IdleLocks(context.Context) (int, error)
 	Tables(context.Context) (schema.Tables, error)
+	Views(context.Context) (schema.Views, error)
 	Discover(context.Context) error
 	Advance(ctx context.Context, counters ...contents.Change) error
 	Prolong(ctx context.Context, to time.Duration) error

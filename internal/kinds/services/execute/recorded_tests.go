@@ -163,11 +163,16 @@ func (s recordedService) awaitQueuedWork(ctx context.Context) {
 func (r *recordedRequests) survey(ctx context.Context) {
 	e := r.env
 	awaitEarlierWork := sync.OnceFunc(func() { e.watch.Settle(ctx, e.config.Lingering()) })
+	views, err := e.database.Views(ctx)
+	if err != nil {
+		e.noteUntested("races through views: " + err.Error())
+	}
 	r.app.FindCandidates(e.config, func(recorded *routes.Request, silence time.Duration) routes.Replay {
 		if silence > 0 { // the replays without a silence have not waited for their late work
 			awaitEarlierWork()
 		}
 		replay := r.replayWithRemedies(ctx, recorded, silence)
+		replay.Views = views.Only(replay.Calls.Objects())
 		e.report(Replayed{Index: recorded.Index, Replay: replay})
 		return replay
 	})

@@ -42,31 +42,3 @@ func hasUnknownProtocol(c *servicelog.Call) bool { return c.Protocol == "" }
 func mayChangeUnseen(c *servicelog.Call) bool {
 	return c.Server == servicelog.API || hasUnknownProtocol(c)
 }
-
-// footprint has the tables and key patterns that an operation uses, in the spelling of [schema.Fold].
-type footprint struct {
-	used    map[string]bool // read or written
-	written map[string]bool
-}
-
-func newFootprint() footprint { return footprint{used: map[string]bool{}, written: map[string]bool{}} }
-
-func (f footprint) addWrite(name string) {
-	name = schema.Fold(name)
-	f.used[name] = true
-	f.written[name] = true
-}
-
-func (f footprint) addCalls(calls servicelog.Calls) {
-	for _, c := range calls {
-		if c.Server == servicelog.API {
-			continue
-		}
-		for _, name := range c.Objects {
-			f.used[schema.Fold(name)] = true
-		}
-		for _, name := range c.Written {
-			f.addWrite(name)
-		}
-	}
-}

@@ -44,15 +44,9 @@ func (o *Operation) Unanswered() bool { return o.Requests[0].Status == 0 }
 // MayChange reports whether the operation changes data, or has an HTTP method that allows a change.
 func (o *Operation) MayChange() bool { return o.Changed || !o.Requests[0].isSafe() }
 
-// Affects reports whether o writes a table or a key that other reads or writes.
-func (o *Operation) Affects(other *Operation) bool {
-	for name := range o.footprint.written {
-		if other.footprint.used[name] {
-			return true
-		}
-	}
-	return false
-}
+// Affects reports whether o writes a table or a key that other reads or writes, also through a view.
+// An SQL function may use any table of its server.
+func (o *Operation) Affects(other *Operation) bool { return o.footprint.affects(other.footprint) }
 
 // Representatives returns up to two requests that can be sent again: the first such request, and the operation's
 // last request, whose token is the least likely to have expired. It returns nil if every request has an obstacle.

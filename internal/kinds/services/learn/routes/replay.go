@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockcheck/lockcheck/internal/record/schema"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
@@ -17,6 +18,7 @@ type Replay struct {
 	Answered int64             // the time of the answer, on the same clock as the calls
 	Changes  []contents.Change // the changes that are compared
 	Filtered []contents.Change // the changes that are not compared, for example because of --ignore
+	Views    schema.Views      `json:",omitempty"` // those that the calls reach
 }
 
 // lateCalls returns the calls that were sent after the answer.

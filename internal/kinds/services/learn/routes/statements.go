@@ -123,6 +123,5 @@ func (o *Operation) absorb(other *Operation) {
 	o.Requests = append(o.Requests, other.Requests...)
 	slices.SortFunc(o.Requests, func(a, b *Request) int { return a.Index - b.Index })
 	o.Pause = max(o.Pause, other.Pause)
-	maps.Copy(o.footprint.used, other.footprint.used)
-	maps.Copy(o.footprint.written, other.footprint.written)
+	o.footprint.add(other.footprint)
 }

@@ -195,8 +195,9 @@ func (o *Operation) correctChanged(replay Replay, explained bool) {
 func (f footprint) addReplay(replay Replay) {
 	f.addCalls(replay.Calls.Where(func(c *servicelog.Call) bool { return !c.IsSQL() || c.Written == nil || c.HadNoEffect() }))
 	for _, change := range replay.Changes {
-		f.addWrite(change.Table)
+		f.addWrite(change.Server, change.Table)
 	}
+	f.addViews(replay.Calls, replay.Views)
 }
 
 // leftOutSuspects returns the sorted routes of the suspects of o that the caller has left out of the survey.
