@@ -42,6 +42,7 @@ func TestFunctionsOfUsersAreUnknown(t *testing.T) {
 			"SELECT extract(year FROM paid_at(id)) FROM a":         "reads unknown: a",
 			"SET @seat = take_seat(1)":                             "configures unknown:",
 			"CREATE INDEX by_name ON a (normalized(name))":         "writes defines creates:",
+			"SELECT to_regclass('a') IS NULL":                      "unknown:",
 			"SELECT pg_notify('jobs', '')":                         "unknown:",
 			"SELECT set_config('app.tenant', '1', true)":           "configures:",
 			"SELECT pg_advisory_xact_lock(hashtext(lower('Ada')))": "locks advisory until-commit guarded:",
@@ -68,10 +69,11 @@ func TestTablesOfBothDialects(t *testing.T) {
 			"SELECT * FROM (WITH b AS (SELECT 1) SELECT * FROM b) s WHERE n IN (TABLE b)":    "reads: b",
 			"WITH a AS (SELECT 1) UPDATE a SET n = 1":                                        "writes subquery: a+",
 			"INSERT INTO a (load, copy) TABLE b":                                             "reads writes inserts guarded: a+ b",
-			"TRUNCATE a, b":                                                                  "writes defines: a+ b+",
-			"DROP TABLE IF EXISTS a, b":                                                      "writes defines: a+ b+",
-			"ALTER TABLE a ADD x int, ADD y int":                                             "writes defines: a+",
-			"EXPLAIN ANALYZE DELETE FROM a":                                                  "writes: a+",
+			"WITH x AS (SELECT 1) INSERT INTO a TABLE x":                                     "writes inserts subquery: a+",
+			"TRUNCATE a, b":                      "writes defines: a+ b+",
+			"DROP TABLE IF EXISTS a, b":          "writes defines: a+ b+",
+			"ALTER TABLE a ADD x int, ADD y int": "writes defines: a+",
+			"EXPLAIN ANALYZE DELETE FROM a":      "writes: a+",
 		})
 	}
 }

@@ -71,8 +71,11 @@ func (r *reading) isJoin(i int) bool {
 
 // addAfterNoun adds the tables after the word TABLE, as in "DROP TABLE a, b" or "INSERT INTO a TABLE b".
 func (r *reading) addAfterNoun(i int) {
-	isQuery := dataVerbs.Find(r.verb.text) != ""
-	r.addNames(i+1, !isQuery && r.facts.Does.Any(fact.Writes))
+	if dataVerbs.Find(r.verb.text) != "" {
+		r.add(r.item(i+1), false)
+		return
+	}
+	r.addNames(i+1, r.facts.Does.Any(fact.Writes))
 }
 
 // addNames adds a list of plain names, each of which may have an alias or the mode of a lock.
