@@ -12,6 +12,8 @@ type Table struct {
 	Columns []string    `json:"columns"`
 	Unique  [][]string  `json:"unique,omitempty"` // the columns or expressions of each unique index, the primary key first
 	Parents []Reference `json:"parents,omitempty"`
+	// Triggers means that a write to the table may run code of the application in the server.
+	Triggers bool `json:"triggers,omitempty"`
 }
 
 // Reference is a foreign key of one column.

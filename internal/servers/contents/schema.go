@@ -31,6 +31,7 @@ func (p *postgres) schema(ctx context.Context) (schema.Tables, error) {
 			'columns', (SELECT json_agg(quote_ident(attname) ORDER BY attnum) FROM pg_attribute WHERE attrelid = t.oid AND attnum > 0 AND NOT attisdropped),
 			'unique', (SELECT json_agg((SELECT json_agg(pg_get_indexdef(indexrelid, n, true) ORDER BY n) FROM generate_series(1, indnkeyatts) n) ORDER BY NOT indisprimary, indexrelid)
 				FROM pg_index WHERE indrelid = t.oid AND indisunique),
+			'triggers', EXISTS (SELECT FROM pg_trigger WHERE tgrelid = t.oid AND NOT tgisinternal AND tgname NOT IN ('lockcheck_rows', 'lockcheck_all')),
 			'parents', (SELECT json_agg(json_build_object('column', quote_ident(own.attname), 'table', confrelid::regclass::text, 'key', quote_ident(other.attname)) ORDER BY own.attnum)
 				FROM pg_constraint JOIN pg_attribute own ON (own.attrelid, own.attnum) = (conrelid, conkey[1]) JOIN pg_attribute other ON (other.attrelid, other.attnum) = (confrelid, confkey[1])
 				WHERE conrelid = t.oid AND contype = 'f' AND cardinality(conkey) = 1))
@@ -61,7 +62,11 @@ func (m *mariaDB) schema(ctx context.Context) (all schema.Tables, err error) {
 		WHERE referenced_table_name IS NOT NULL AND table_schema`+notOfMariaDB+` GROUP BY table_schema, table_name, constraint_name HAVING count(*) = 1 ORDER BY 3`,
 		[]any{&database, &name, &parent.Column, &parent.Table, &parent.Key}, func() {
 			table().Parents = append(table().Parents, parent)
-		}))
+		}), m.each(ctx, `
+		SELECT trigger_schema, event_object_table FROM information_schema.triggers
+		WHERE NOT `+isLogTrigger+` AND trigger_schema`+notOfMariaDB, []any{&database, &name}, func() {
+		table().Triggers = true
+	}))
 	for _, key := range slices.Sorted(maps.Keys(tables)) {
 		all = append(all, *tables[key])
 	}

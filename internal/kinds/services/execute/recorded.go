@@ -27,8 +27,9 @@ type recordedRequests struct {
 
 	round        string             // the round that the model belongs to, or ""
 	fixtures     map[string]fixture // the fixture that has worked for each candidate, by the candidate's name
-	vainRestarts int                // how many restarts in a row have not removed an obstacle
-	hasNewCopies bool               // the copies have had no request since such a restart
+	shared       sharedRuns
+	vainRestarts int  // how many restarts in a row have not removed an obstacle
+	hasNewCopies bool // the copies have had no request since such a restart
 }
 
 // fixture is one or two recorded requests, with the data in which they begin.
@@ -39,6 +40,7 @@ type fixture struct {
 
 func (r *recordedRequests) relearn(context.Context, bool) error {
 	r.round = "" // the next story makes a new model
+	r.shared = sharedRuns{}
 	return nil
 }
 
@@ -72,6 +74,7 @@ func (r *recordedRequests) withRemedies(ctx context.Context, c candidate.Candida
 	failure := makeModel()
 	if r.timers.needsLook(ctx) {
 		_, failure = r.timers.lookAtSuspect(ctx)
+		r.shared = sharedRuns{} // the timer may have worked during those runs
 		if failure == nil {
 			failure = makeModel()
 		}
@@ -131,6 +134,9 @@ func (r *recordedRequests) fixtureOf(ctx context.Context, c candidate.Candidate,
 // findLastUnit repeats a request until it is refused, and returns the data before its last success.
 func (r *recordedRequests) findLastUnit(ctx context.Context, f fixture) (beforeSuccess *contents.Point, _ error) {
 	e := r.env
+	if r.shared.of(f, 0).isUnlimited {
+		return nil, candidate.ErrNoRace
+	}
 	if err := r.enter(ctx, f); err != nil {
 		return nil, err
 	}

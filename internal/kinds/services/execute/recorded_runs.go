@@ -24,7 +24,22 @@ var (
 	errUntracked = errors.New("the requests change data without a notification or a trigger")
 )
 
+// makeModel makes the model of a fixture. An obstacle counts only if it also shows without the runs of earlier rounds,
+// because those runs may be out of date.
 func (r *recordedRequests) makeModel(ctx context.Context, f fixture, withFaults bool) error {
+	hadRuns := r.shared.hasAny(f)
+	err := r.makeSerialRuns(ctx, f, withFaults)
+	if err == nil || errors.Is(err, candidate.ErrNoRace) {
+		return err
+	}
+	r.shared.drop(f)
+	if hadRuns && ctx.Err() == nil {
+		return r.makeModel(ctx, f, withFaults)
+	}
+	return err
+}
+
+func (r *recordedRequests) makeSerialRuns(ctx context.Context, f fixture, withFaults bool) error {
 	e := r.env
 	if err := r.enter(ctx, f); err != nil {
 		return err
@@ -34,7 +49,7 @@ func (r *recordedRequests) makeModel(ctx context.Context, f fixture, withFaults 
 		return err
 	}
 	isLarge := len(e.model.Interpret(tries[0].Calls)) > learn.ManyCalls
-	runs, err := r.runInTurn(ctx, tries, isLarge, withFaults)
+	runs, err := r.runInTurn(ctx, f, tries, isLarge, withFaults)
 	if err != nil {
 		return err
 	}
@@ -50,15 +65,20 @@ func (r *recordedRequests) makeModel(ctx context.Context, f fixture, withFaults 
 	if err := inOrder(ctx, e.learnServers, r.experiments.countIdleLocks); err != nil {
 		return err
 	}
-	return e.completeModel(ctx, r.busy...)
+	if err := e.completeModel(ctx, r.busy...); err != nil {
+		return err
+	}
+	if len(f.requests) == 1 {
+		r.shared.of(f, 0).isUnlimited = !e.model.MayUseUp()
+	}
+	return nil
 }
 
 // tryEach gives the model the first try of each request, and returns those tries.
 func (r *recordedRequests) tryEach(ctx context.Context, f fixture) (tries []learn.Run, err error) {
 	tries = make([]learn.Run, len(f.requests))
-	for i, recorded := range slices.Backward(f.requests) { // the second request fails more often, so trying it first saves time
-		inOwnData := i == 0 && f.data == r.points[recorded.Index]
-		if tries[i], err = r.try(ctx, i, recorded, inOwnData); err != nil {
+	for i := range slices.Backward(f.requests) { // the second request fails more often, so trying it first saves time
+		if tries[i], err = r.tryOnce(ctx, f, i); err != nil {
 			return nil, err
 		}
 	}
@@ -68,6 +88,43 @@ func (r *recordedRequests) tryEach(ctx context.Context, f fixture) (tries []lear
 		}
 	}
 	return tries, nil
+}
+
+// tryOnce returns the try of request i from an earlier round with the same data, or else makes that try.
+func (r *recordedRequests) tryOnce(ctx context.Context, f fixture, i int) (learn.Run, error) {
+	known := r.shared.of(f, i)
+	if known.try != nil {
+		return known.try.As(i), nil
+	}
+	recorded := f.requests[i]
+	inOwnData := i == 0 && f.data == r.points[recorded.Index]
+	run, err := r.try(ctx, i, recorded, inOwnData)
+	if err == nil && r.shared.hasRoomFor(run.State) {
+		known.try = &run
+	}
+	return run, err
+}
+
+// traceOnce gives the model the trace of each request. It takes a trace from an earlier round with the same data if it can.
+func (r *recordedRequests) traceOnce(ctx context.Context, f fixture) error {
+	for i := range f.requests {
+		known := r.shared.of(f, i)
+		trace := known.trace
+		if trace == nil {
+			made, err := r.tools.serial.makeTrace(ctx, i)
+			if err != nil {
+				return err
+			}
+			trace = &made
+			if r.shared.hasRoomFor(made.States()...) {
+				known.trace = trace
+			}
+		}
+		if err := r.env.learn(ctx, trace.As(i)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // try sends a recorded request alone, and returns an error unless the request does its work.
@@ -129,11 +186,11 @@ func (r *recordedRequests) sendAlone(ctx context.Context, i int, recorded *route
 }
 
 // runInTurn traces the requests, and makes the serial runs that the round's stories need.
-func (r *recordedRequests) runInTurn(ctx context.Context, tries []learn.Run, isLarge, withFaults bool) ([]learn.Run, error) {
+func (r *recordedRequests) runInTurn(ctx context.Context, f fixture, tries []learn.Run, isLarge, withFaults bool) ([]learn.Run, error) {
 	if len(tries) == 2 && !withFaults {
-		return r.runPair(ctx, tries)
+		return r.runPair(ctx, f, tries)
 	}
-	if err := r.experiments.traceAll(ctx); err != nil {
+	if err := r.traceOnce(ctx, f); err != nil {
 		return nil, err
 	}
 	if withFaults {
@@ -147,7 +204,7 @@ func (r *recordedRequests) runInTurn(ctx context.Context, tries []learn.Run, isL
 }
 
 // runPair runs two different requests in both orders. Most pairs are independent, and end before the costly trace.
-func (r *recordedRequests) runPair(ctx context.Context, tries []learn.Run) ([]learn.Run, error) {
+func (r *recordedRequests) runPair(ctx context.Context, f fixture, tries []learn.Run) ([]learn.Run, error) {
 	forward := []int{0, 1}
 	backward := []int{1, 0}
 	runs, err := r.tools.serial.run(ctx, sequence{first: a, order: forward}, sequence{first: b, order: backward})
@@ -157,7 +214,7 @@ func (r *recordedRequests) runPair(ctx context.Context, tries []learn.Run) ([]le
 	if learn.Independent(r.env.config, r.timers.idle, tries, runs) {
 		return nil, errIndependent
 	}
-	if err := r.experiments.traceAll(ctx); err != nil {
+	if err := r.traceOnce(ctx, f); err != nil {
 		return nil, err
 	}
 	repeats, err := r.tools.serial.run(ctx, sequence{first: b, order: forward}, sequence{first: a, order: backward})

@@ -15,23 +15,32 @@ import (
 const mostTraced = 50
 
 // trace single-steps request i, so that the model learns the request's locks and leases.
-// It retries a failed request, because a short lease may expire during the trace on a busy machine.
 func (r *serialRunner) trace(ctx context.Context, i int) error {
+	trace, err := r.makeTrace(ctx, i)
+	if err != nil {
+		return err
+	}
+	return r.env.learn(ctx, trace)
+}
+
+// makeTrace returns the trace of request i.
+// It retries a failed request, because a short lease may expire during the trace on a busy machine.
+func (r *serialRunner) makeTrace(ctx context.Context, i int) (learn.Trace, error) {
 	const tries = 3
 	e := r.env
 	for try := 1; ; try++ {
 		if err := r.restorer.restore(ctx); err != nil {
-			return err
+			return learn.Trace{}, err
 		}
 		t := &tracer{env: e, backlog: r.backlog, copies: append([]string{a}, e.companions()...), extendsLeases: try > 1}
 		if err := t.run(ctx, r.client, i); err != nil {
-			return err
+			return learn.Trace{}, err
 		}
 		if t.attempt.succeeded() {
-			return t.teachModel(ctx)
+			return t.result(ctx)
 		}
 		if try == tries {
-			return failsAfterRestore(e, t.attempt)
+			return learn.Trace{}, failsAfterRestore(e, t.attempt)
 		}
 	}
 }
@@ -133,9 +142,7 @@ func (t *tracer) step(ctx context.Context) error {
 	return nil
 }
 
-func (t *tracer) teachModel(ctx context.Context) (err error) {
-	if t.trace.Run, err = t.env.snapshot(ctx, t.attempt); err != nil {
-		return err
-	}
-	return t.env.learn(ctx, t.trace)
+func (t *tracer) result(ctx context.Context) (_ learn.Trace, err error) {
+	t.trace.Run, err = t.env.snapshot(ctx, t.attempt)
+	return t.trace, err
 }

@@ -30,6 +30,13 @@ func (r Run) Order() (order []int) {
 	return order
 }
 
+// As returns a run of one request as if that request had the index i.
+func (r Run) As(i int) Run {
+	r.Requests = slices.Clone(r.Requests)
+	r.Requests[0].Index = i
+	return r
+}
+
 // Request is a request, a run of a job, an item or a tick. [Model.Answer] derives its Answer from its Reply.
 type Request struct {
 	servicelog.Request

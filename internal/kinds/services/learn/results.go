@@ -2,9 +2,9 @@ package learn
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"hash/maphash"
+	"maps"
 	"slices"
 
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
@@ -14,65 +14,59 @@ import (
 // Results makes the replies of different runs comparable. It learns from equal runs which columns are generated.
 // For example, INSERT … RETURNING id, total gets another id each time, so only the total counts.
 type Results struct {
-	variations map[resultKey]*variation
+	generated map[resultKey]map[int]bool // the generated columns, for each reply that was seen
 }
 
-// resultKey identifies a call in each run of its request.
+// resultKey identifies a reply in each run of its request. The answer has the number of rows.
 type resultKey struct {
-	place servicelog.Place
-	form  uint32
-}
-
-// variation says how the replies to one call differ between equal runs.
-type variation struct {
-	generated map[int]bool // by column
-	unsteady  bool         // even the number of rows differs, so the replies tell nothing
+	place  servicelog.Place
+	form   uint32
+	answer string
 }
 
 // resultSeed keys the hashes in histories, so that nobody can find a value by hashing guesses.
 var resultSeed = maphash.MakeSeed()
 
-func resultKeyOf(c *servicelog.Call) resultKey { return resultKey{place: c.Place(), form: c.Form} }
+func resultKeyOf(c *servicelog.Call) resultKey {
+	return resultKey{place: c.Place(), form: c.Form, answer: c.Answer}
+}
 
 func columnsOf(c *servicelog.Call) [][]byte {
 	return slices.Collect(slices.Chunk(c.Columns, stream.DigestSize))
 }
 
-// learn takes runs in which one request was alone. Their order does not matter.
-func (r *Results) learn(runs ...Run) {
-	r.variations = map[resultKey]*variation{}
-	firstOf := map[int]map[resultKey]*servicelog.Call{} // by request
+// learn compares the last requests of runs that have the same order. It skips the replies that it has seen in an
+// earlier call of learn. So a value that is steady when a request is alone still counts if another request replaces it.
+func (r *Results) learn(runs []Run) {
+	type sameRuns struct {
+		order string
+		reply resultKey
+	}
+	first := map[sameRuns][][]byte{}
+	found := map[resultKey]map[int]bool{}
 	for _, run := range runs {
-		request := run.Requests[0]
-		if firstOf[request.Index] == nil {
-			firstOf[request.Index] = map[resultKey]*servicelog.Call{}
-		}
-		for _, c := range run.Calls.Of(request.Copy) {
-			if c.Background || len(c.Columns) == 0 {
+		for _, c := range run.Calls.Of(run.Requests[len(run.Requests)-1].Copy) {
+			reply := resultKeyOf(c)
+			if c.Background || r.generated[reply] != nil {
 				continue
 			}
-			key := resultKeyOf(c)
-			first := cmp.Or(firstOf[request.Index][key], c)
-			firstOf[request.Index][key] = first
-			r.compare(first, c)
+			if found[reply] == nil {
+				found[reply] = map[int]bool{}
+			}
+			key := sameRuns{order: orderKey(run.Order()...), reply: reply}
+			if first[key] == nil {
+				first[key] = columnsOf(c)
+			}
+			markDifferent(found[reply], first[key], columnsOf(c))
 		}
 	}
+	maps.Copy(r.generated, found)
 }
 
-func (r *Results) compare(first, again *servicelog.Call) {
-	key := resultKeyOf(first)
-	if r.variations[key] == nil {
-		r.variations[key] = &variation{generated: map[int]bool{}}
-	}
-	v := r.variations[key]
-	if first.Answer != again.Answer || len(first.Columns) != len(again.Columns) {
-		v.unsteady = true
-		return
-	}
-	before := columnsOf(first)
-	for column, digest := range columnsOf(again) {
-		if !bytes.Equal(digest, before[column]) {
-			v.generated[column] = true
+func markDifferent(columns map[int]bool, first, again [][]byte) {
+	for column := range min(len(first), len(again)) {
+		if !bytes.Equal(first[column], again[column]) {
+			columns[column] = true
 		}
 	}
 }
@@ -80,13 +74,13 @@ func (r *Results) compare(first, again *servicelog.Call) {
 // Label sets Result and Generated in each of calls whose reply can be compared.
 func (r *Results) Label(calls servicelog.Calls) {
 	for _, c := range calls {
-		v := cmp.Or(r.variations[resultKeyOf(c)], &variation{})
-		if len(c.Columns) == 0 || v.unsteady {
+		if len(c.Columns) == 0 {
 			continue
 		}
+		generated := r.generated[resultKeyOf(c)]
 		content := fmt.Append(nil, c.Answer, c.Says, c.Code)
 		for column, digest := range columnsOf(c) {
-			if v.generated[column] {
+			if generated[column] {
 				c.Generated = true
 			} else {
 				content = append(content, digest...)

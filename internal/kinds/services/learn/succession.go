@@ -24,7 +24,8 @@ func (m *Model) learnResults(runs []Run) {
 	for _, trace := range m.Traces.byRequest {
 		alone = append(alone, trace.Run)
 	}
-	m.Results.learn(alone...)
+	m.Results.learn(alone)
+	m.Results.learn(slices.DeleteFunc(slices.Clone(runs), func(run Run) bool { return !run.usesEachCopyOnce() }))
 	for j := range m.Requests {
 		p := &m.Requests[j]
 		m.Results.Label(p.All())
@@ -40,9 +41,12 @@ func (m *Model) learnResults(runs []Run) {
 // showsSuccession reports whether a serial run shows what request j would do right after the answer to request i.
 // The run must use both copies, whose calls are numbered apart. It must have no queued work, which a story delays.
 func (m *Model) showsSuccession(i, j int) bool {
-	requests := m.Serial(i, j).Requests
 	queuesWork := m.Requests[i].Work != nil || m.Requests[j].Work != nil
-	return requests != nil && requests[0].Copy != requests[1].Copy && !queuesWork
+	return m.Serial(i, j).usesEachCopyOnce() && !queuesWork
+}
+
+func (r Run) usesEachCopyOnce() bool {
+	return len(r.Requests) == 2 && r.Requests[0].Copy != r.Requests[1].Copy
 }
 
 func (m *Model) succession(i, j int) Succession {
@@ -79,13 +83,9 @@ func (m *Model) keepToOwnRows(i, j int, table string) bool {
 
 // onlyAdds reports whether the request has at no moment changed an older row of a table, or removed one of its own.
 func (o Trace) onlyAdds(table string) bool {
-	states := [][]contents.Change{}
-	for _, stop := range o.Stops {
-		states = append(states, stop.Changes)
-	}
 	added := 0
-	for _, state := range append(states, o.Changes) {
-		changes := changesIn(state, table)
+	for _, state := range o.States() {
+		changes := changesIn(state.Changes, table)
 		if len(changes) < added || slices.ContainsFunc(changes, func(c contents.Change) bool { return c.Old != nil }) {
 			return false
 		}

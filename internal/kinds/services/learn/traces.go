@@ -34,6 +34,20 @@ func (o Trace) teach(m *Model) error {
 	return m.compareWithFirstTry(o.Run)
 }
 
+// As returns the trace as if its request had the index i.
+func (o Trace) As(i int) Trace {
+	o.Run = o.Run.As(i)
+	return o
+}
+
+// States returns the state at each stop, and then the final state.
+func (o Trace) States() (all []normalize.State) {
+	for _, stop := range o.Stops {
+		all = append(all, stop.State)
+	}
+	return append(all, o.State)
+}
+
 // isTraced reports whether a trace stops at c. A trace ignores the second copy.
 func isTraced(c *servicelog.Call) bool { return c.Copy != Second }
 

@@ -28,6 +28,18 @@ func effectsOf(actions []action) (all []effect) {
 	return all
 }
 
+// uncommittedIn returns the writes among calls that no commit among calls makes visible.
+func uncommittedIn(calls servicelog.Calls) map[*servicelog.Call]bool {
+	uncommitted := map[*servicelog.Call]bool{}
+	for _, x := range actionsOf(calls) {
+		uncommitted[x.Call] = isUncommitted(x.Call)
+		for _, write := range x.reveals {
+			uncommitted[write] = uncommitted[write] && x.Role == servicelog.Aborts
+		}
+	}
+	return uncommitted
+}
+
 func isInTransaction(c *servicelog.Call) bool { return c.InTransaction || c.Says == fact.Queued }
 
 // countConflicting returns how many of effects may change the result of c.

@@ -86,6 +86,7 @@ type dependence struct {
 	// indirect has the rival's reads whose results change, although they name nothing that the held request writes.
 	// A view or a trigger may lie in between.
 	indirect map[*servicelog.Call]bool
+	hidden   map[*servicelog.Call]bool // the rival's writes that no read can see, because they were not committed
 }
 
 func (o overlap) dependence() dependence {
@@ -95,11 +96,13 @@ func (o overlap) dependence() dependence {
 		changed:    map[*servicelog.Call]bool{},
 		unaffected: map[*servicelog.Call]bool{},
 		indirect:   map[*servicelog.Call]bool{},
+		hidden:     uncommittedIn(o.rivals),
 	}
 	d.compareHeldRequest()
 	d.compareRival()
 	if keepsSnapshot(o.calls) || keepsSnapshot(o.rivals) { // a serializable transaction can fail because of a read alone
 		clear(d.unaffected)
+		clear(d.hidden)
 	}
 	return d
 }
@@ -155,7 +158,7 @@ func (d dependence) conflicts(c, rival *servicelog.Call) bool {
 	case !mayConflict(c, rival):
 		return d.indirect[rival] && mayWrite(c) && c.Server == rival.Server
 	case onlyReads(c):
-		return !d.unaffected[c]
+		return !d.unaffected[c] && !d.hidden[rival]
 	case onlyReads(rival):
 		return !d.unaffected[rival]
 	}

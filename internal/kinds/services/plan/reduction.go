@@ -24,13 +24,14 @@ func (p *Plan) afterRival(pair [2]int) overlap {
 }
 
 // ownRows returns the tables in which both requests keep to their own rows, in either order. New rows of the other request
-// can only lengthen a result there, which shows. That does not hold if a statement chooses among rows, as max(id) does.
+// can only lengthen a result there, which shows. That does not hold if a statement chooses among rows, as max(id) does,
+// or if a trigger may do anything.
 func (p *Plan) ownRows(pair [2]int) map[string]bool {
 	first := p.Requests[pair[0]]
 	second := p.Requests[pair[1]]
 	tables := map[string]bool{}
 	for table, isOwn := range first.After[pair[1]].OwnRows {
-		tables[table] = isOwn && second.After[pair[0]].OwnRows[table]
+		tables[table] = isOwn && second.After[pair[0]].OwnRows[table] && !p.Tables.Find(table).Triggers
 	}
 	all := slices.Concat(first.Calls(), second.Calls())
 	for _, table := range all.Where(func(c *servicelog.Call) bool { return c.Does.Any(fact.Reduces) }).Objects() {

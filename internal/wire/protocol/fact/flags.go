@@ -49,7 +49,7 @@ const (
 	Unknown
 
 	// Reduces means that the result may stand for rows that it does not list: the statement has an aggregate or window
-	// function, DISTINCT ON, or ORDER BY together with LIMIT, FETCH or OFFSET. Only SQL that names a table has it.
+	// function, DISTINCT ON, OFFSET, or ORDER BY together with LIMIT or FETCH. Only SQL that names a table has it.
 	Reduces
 )
 

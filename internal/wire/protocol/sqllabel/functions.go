@@ -91,7 +91,7 @@ func (r *reading) reduces() bool {
 		isWindow := t.is("OVER") && r.at(i-1).is(")")
 		picksFromGroups := t.is("DISTINCT") && r.at(i+1).is("ON")
 		picksByOrder := isOrdered && r.isOneOf(i, limits)
-		picksRows := picksFromGroups || picksByOrder
+		picksRows := picksFromGroups || picksByOrder || t.is("OFFSET")
 		if isAggregate || isWindow || picksRows {
 			return true
 		}
