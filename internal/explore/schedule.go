@@ -24,7 +24,9 @@ type schedule struct {
 	limit      reports.Gravity // cases must take less
 	stopped    bool
 	dropped    bool               // a case has no trial that counts
-	abort      context.CancelFunc // ends the cases in progress
+	running    context.Context    // of the cases in progress
+	abort      context.CancelFunc // ends running
+	explaining bool               // a trial has left open, and has not counted yet
 	err        error
 	unexamined bool // a violation that the machine may explain had no further chance
 
@@ -77,6 +79,7 @@ func (s *schedule) trials(outer context.Context) iter.Seq[*Trial] {
 	return func(yield func(*Trial) bool) {
 		ctx, abort := context.WithCancel(outer)
 		defer abort()
+		s.running = ctx
 		s.abort = abort
 		for _, t := range s.Played {
 			yield(t)
@@ -114,7 +117,7 @@ func (s *schedule) cut() bool {
 }
 
 func (s *schedule) moment() Moment {
-	m := Moment{Idle: len(s.open) == 0, Left: math.MaxInt64, Limit: s.limit}
+	m := Moment{Idle: len(s.open) == 0 && !s.explaining, Left: math.MaxInt64, Limit: s.limit}
 	if !s.until.IsZero() {
 		m.Left = time.Until(s.until)
 	}

@@ -34,7 +34,7 @@ type Kind struct {
 	Play func(context.Context, *Trial) (*run.Played, error)
 	// Room returns how many cases may be in progress now. The default is Test.Crowd, or DefaultParallel.
 	Room func() int
-	// Roomier receives when Room may have grown although no trial has ended.
+	// Roomier receives when Room may have grown, or Next may have a case, although no trial has ended.
 	Roomier <-chan struct{}
 	// Recheck is how often to ask Room again, if it also grows as time passes; 0 means never.
 	Recheck time.Duration
@@ -45,7 +45,7 @@ type Kind struct {
 	// Notice is called with each trial that counts, before a failure is examined.
 	Notice func(*Trial)
 	// Explain is called with the trial of each finding before its folder is written. It may play further
-	// runs, which do not count, and add what they show with [Trial.Note].
+	// runs, which do not count, and add what they show with [Trial.Note]. See also [Trial.Meanwhile].
 	Explain func(context.Context, *Trial)
 	// Learn is called with the last trial of each case, before it is counted.
 	Learn func(*Trial)
@@ -119,26 +119,31 @@ func (t *Test) Search(ctx context.Context, kind Kind) (*Outcome, error) {
 	}
 	t.Progress.Begin(kind.Planned, s.until, kind.EachRun)
 	for trial := range s.trials(ctx) { // propose, play, retry
-		if kind.Notice != nil && trial.Fate != Dropped {
-			kind.Notice(trial)
-		}
-		switch {
-		case trial.Fate != Failed:
-		case kind.EachRun || s.hasFinding(trial):
-		case trial.Certain || kind.Confirm.Runs == 0:
-			s.found(ctx, trial, &Finding{Trial: trial})
-		case s.needsReview(trial) && s.hasReview(trial):
-			s.beginReview(ctx, trial, nil)
-		default:
-			s.examine(ctx, trial) // repeat, shrink, confirm
-		}
-		s.learn(trial)
-		s.count(trial)
-		s.stopAfter(trial)
-		s.collectReplays(ctx, trial.isVirtual()) // in virtual time, a seed must give the same result
+		s.handle(ctx, trial)
 	}
 	s.conclude(ctx)
 	return &s.Outcome, s.err
+}
+
+// handle examines a trial if it has failed, and counts it.
+func (s *search) handle(ctx context.Context, trial *Trial) {
+	if s.Notice != nil && trial.Fate != Dropped {
+		s.Notice(trial)
+	}
+	switch {
+	case trial.Fate != Failed:
+	case s.EachRun || s.hasFinding(trial):
+	case trial.Certain || s.Confirm.Runs == 0:
+		s.found(ctx, trial, &Finding{Trial: trial})
+	case s.needsReview(trial) && s.hasReview(trial):
+		s.beginReview(ctx, trial, nil)
+	default:
+		s.examine(ctx, trial) // repeat, shrink, confirm
+	}
+	s.learn(trial)
+	s.count(trial)
+	s.stopAfter(trial)
+	s.collectReplays(ctx, trial.isVirtual()) // in virtual time, a seed must give the same result
 }
 
 // search is one call of Search.
@@ -163,7 +168,7 @@ func (s *search) hasFinding(t *Trial) bool {
 // found adds the finding that a trial has led to.
 func (s *search) found(ctx context.Context, t *Trial, f *Finding) {
 	if s.Explain != nil && f.Run.Status == reports.Violation {
-		s.Explain(ctx, f.Trial)
+		s.explain(ctx, f.Trial)
 	}
 	s.nameLease(t, f)
 	if err := f.Keep(); err != nil {

@@ -66,6 +66,8 @@ type Trial struct {
 	complete bool // its history lists the messages
 	progress Follower
 
+	meanwhile func(work func()) // nil unless the trial is being explained
+
 	reviewed   bool   // its failure has had its replays at the production lease
 	unreplayed string // why they did not refute it
 	attempt
