@@ -103,6 +103,9 @@ func (l *Lane) Accept(harms []checker.Harm) { l.options.Accepted = harms }
 // Spoilt reports whether the last story did not reach its end, so that no other may follow.
 func (l *Lane) Spoilt() bool { return l.spoilt || l.running.Err() != nil }
 
+// HasLostServer reports whether a server has died.
+func (l *Lane) HasLostServer() bool { return l.running.Err() != nil }
+
 // Quiet returns for how long nothing has happened on the lane, and whether the last event was a request. It may
 // be called during Play.
 func (l *Lane) Quiet() (_ time.Duration, asked bool) {

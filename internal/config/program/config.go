@@ -107,7 +107,7 @@ func (c *Config) Fields() []settings.Field {
 		{Name: FaultsField, Doc: "faults to try: " + strings.Join(worklog.FaultWords(), ", ") + " (default: all that suit the backend)", Value: settings.List{To: &c.Faults, Split: words}},
 		{Name: AcceptField, Doc: "kinds of harm that do not fail the test: " + strings.Join(servicelog.HarmKinds(), ", "), Value: settings.List{To: &c.Accept, Split: words}},
 		{Name: "timeout", Doc: "time limit of each command, for a daemon to begin its work, and for a takeover", Value: &c.Timeout},
-		{Name: "parallel", Doc: "number of stories at the same time (default: by the kind of program and the processors); a service always plays one at a time, and a job, a worker or a scheduler at most 16", Value: &c.Parallel},
+		{Name: "parallel", Doc: "number of stories at the same time (default: by the kind of program and the processors); at most 16 for a job, a worker, a scheduler or --tests, which then runs once for each; any other service plays one at a time", Value: &c.Parallel},
 	}, slices.Concat(c.Suite.fields(), c.Service.fields(), c.Compose.fields(), c.Companions.fields())...)
 }
 

@@ -27,9 +27,11 @@ import (
 // startWithRecording records the tests of an application, and schedules a round for each race candidate of this shard.
 func (s *search) startWithRecording(ctx context.Context) (ok bool, err error) {
 	showStep(s.test, "starting the copies, and recording requests", 0)
-	tests := caseOf(s.spec, "", plan.Story{Summary: "its tests"})
+	tests := s.testsCase()
+	began := time.Now()
 	x, err := s.executors.play(tests, s.pace(ctx))
 	s.tests = x.Tests
+	s.surveyed = time.Now()
 	if explore.OutOfTime(ctx) && cmp.Or(err, x.NoModel) != nil {
 		s.test.Result.Doubts = append(s.test.Result.Doubts, s.describeShortBudget())
 		if err != nil {
@@ -57,7 +59,13 @@ func (s *search) startWithRecording(ctx context.Context) (ok bool, err error) {
 	}
 	s.tally.AddNotes(app.Notes)
 	s.reportRecording(app, x.Logs)
+	s.growth = growth{wanted: s.executors.wanted() - 1, startUp: s.surveyed.Sub(began), testsFailed: app.Recording.Failure != ""}
 	return true, nil
+}
+
+// testsCase returns the story that starts the copies of a lane, and records the tests.
+func (s *search) testsCase() explore.Case {
+	return caseOf(s.spec, "", plan.Story{Summary: "its tests"})
 }
 
 // acceptFormerNames lets the findings of a baseline match today's names of their routes.
@@ -158,7 +166,15 @@ func (s *search) phases() reports.Phases {
 	now := time.Now()
 	began := cmp.Or(s.tests.Began, now)
 	ended := cmp.Or(s.tests.Ended, now)
-	return reports.Phases{StartUp: began.Sub(s.test.Began()), Recording: ended.Sub(began), Search: now.Sub(ended)}
+	parts := s.times.sum()
+	parts.Survey = max(0, s.surveyed.Sub(ended))
+	return reports.Phases{
+		StartUp:   began.Sub(s.test.Began()),
+		Recording: ended.Sub(began),
+		Search:    now.Sub(ended),
+		Parts:     parts,
+		Lanes:     s.tracksUsed(),
+	}
 }
 
 // describeShortBudget says where the time has gone if the budget has ended early.

@@ -12,7 +12,7 @@ type kindRules struct {
 	// start starts the copies and schedules the rounds. It reports whether the search can go on.
 	start func(*search, context.Context) (ok bool, err error)
 	// lanesPerCore is 0 for a program that always has one lane. A service has short stories, and may have large copies.
-	lanesPerCore int
+	lanesPerCore float64
 
 	answers   bool // the copies answer requests
 	findsWork bool // the copies fetch their work themselves
@@ -20,7 +20,7 @@ type kindRules struct {
 
 var kinds = map[kind.Kind]kindRules{
 	kind.Service:     {start: (*search).startWithControl, answers: true},
-	kind.Application: {start: (*search).startWithRecording, answers: true},
+	kind.Application: {start: (*search).startWithRecording, lanesPerCore: 0.5, answers: true},
 	kind.Job:         {start: (*search).startWithControl, lanesPerCore: 1},
 	kind.Worker:      {start: (*search).startWithControl, lanesPerCore: 2, findsWork: true},
 	kind.Scheduler:   {start: (*search).startWithControl, lanesPerCore: 2, findsWork: true},

@@ -15,11 +15,9 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/services/plan"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/internal/sys/memory"
 	"github.com/lockcheck/lockcheck/reports"
 )
-
-// mostLanes limits --parallel, because each lane has servers of its own.
-const mostLanes = 16
 
 // lane is a set of servers with its executor. Each lane makes its own serial runs, so lanes share nothing.
 type lane struct {
@@ -28,20 +26,29 @@ type lane struct {
 }
 
 // lanes implements executors on real servers. It plays each story on whichever lane is idle.
+// For an application that is always the first lane, because the search addresses the further ones itself.
 type lanes struct {
 	ctx     context.Context // ends the servers of all lanes
 	test    *explore.Test
 	setting execute.Setting
 	control explore.Case
 
-	idle       chan *lane
-	ready      atomic.Int64  // how many lanes take stories
-	grown      chan struct{} // receives when ready has grown
-	closing    chan struct{}
-	opening    sync.WaitGroup
-	sharedFile string // a file that all lanes would write, which keeps the test to one lane; or ""
+	idle        chan *lane
+	ready       atomic.Int64  // how many lanes take stories
+	grown       chan struct{} // receives when ready has grown
+	closing     chan struct{}
+	opening     sync.WaitGroup
+	sharedFile  string        // a file that all lanes would write, which keeps the test to one lane; or ""
+	changedFile func() string // see program.Config.WatchFolder; nil if only one lane is wanted
+
+	// Only an application has these.
+	testing          sync.Mutex // lets the tests run on one lane at a time, because they may share files and ports
+	availableAtFirst int64      // bytes of memory before the first lane started
+	size             int64      // bytes of memory that the first lane needs
+	unreadStore      string
 
 	mu          sync.Mutex
+	further     []*lane // of an application
 	closeErrors []error // from the lanes that have been shut; close returns them
 }
 
@@ -57,42 +64,36 @@ func newLanes(ctx context.Context, t *explore.Test, setting execute.Setting) *la
 		closing: make(chan struct{}),
 	}
 	l.add(&lane{})
-	if wanted := min(lanesFor(c), mostLanes); wanted > 1 {
-		changedFile := c.WatchFolder(t.Out)
-		l.setting.Tried = sync.OnceFunc(func() {
-			if c.Parallel == 0 {
-				l.sharedFile = changedFile()
-			}
-			if l.sharedFile == "" {
-				l.grow(wanted - 1)
-			}
-		})
+	if l.wanted() == 1 {
+		return l
+	}
+	l.changedFile = c.WatchFolder(t.Out)
+	if c.Records() {
+		l.availableAtFirst = memory.Available()
+	} else {
+		l.setting.Tried = sync.OnceFunc(l.growUnlessShared)
 	}
 	return l
 }
 
-// lanesFor returns how many stories should run at a time, regardless of mostLanes.
-func lanesFor(c *program.Config) int {
-	const mostByDefault = 4
-	perCore := rulesOf(c).lanesPerCore
-	switch {
-	case perCore == 0:
-		return 1
-	case c.Parallel > 0:
-		return c.Parallel
-	case c.Reset != "": // all lanes would reset the same store
-		return 1
-	case c.Contained(): // each lane runs all services of the compose file
-		return 2
+func (l *lanes) wanted() int {
+	return min(lanesFor(l.setting.Config, runtime.GOMAXPROCS(0)), mostLanes)
+}
+
+func (l *lanes) growUnlessShared() {
+	if l.setting.Config.Parallel == 0 {
+		l.sharedFile = l.changedFile()
 	}
-	return min(mostByDefault, perCore*runtime.GOMAXPROCS(0))
+	if l.sharedFile == "" {
+		l.grow(l.wanted() - 1)
+	}
 }
 
 func (l *lanes) notes() []string {
 	if l.sharedFile != "" {
 		return []string{program.SharedFileNote(l.sharedFile)}
 	}
-	if wanted := lanesFor(l.setting.Config); wanted > mostLanes {
+	if wanted := lanesFor(l.setting.Config, runtime.GOMAXPROCS(0)); wanted > mostLanes {
 		return []string{fmt.Sprintf("--parallel %d was lowered to %d, because each story needs servers of its own", wanted, mostLanes)}
 	}
 	return nil
@@ -116,8 +117,8 @@ func (l *lanes) grow(n int) {
 	for range n {
 		l.opening.Go(func() {
 			one := &lane{}
-			played, err := l.playOn(one, l.control, execute.Pace{Abort: l.closing})
-			if err == nil && played.Status == reports.Pass {
+			x, err := l.playOn(one, l.control, execute.Pace{Abort: l.closing})
+			if err == nil && x.played.Status == reports.Pass {
 				l.add(one)
 			} else {
 				l.shut(one)
@@ -129,11 +130,12 @@ func (l *lanes) grow(n int) {
 func (l *lanes) play(c explore.Case, pace execute.Pace) (execution, error) {
 	one := <-l.idle
 	defer func() { l.idle <- one }()
-	played, err := l.playOn(one, c, pace)
-	if err != nil {
-		return execution{}, err
+	x, err := l.playOn(one, c, pace)
+	isFirstRecording := x.Application != nil && c.Scenario.Moves == nil
+	if isFirstRecording && l.wanted() > 1 {
+		l.measure(one, x.Application)
 	}
-	return execution{played: played, Result: one.executor.Result()}, nil
+	return x, err
 }
 
 func (l *lanes) locate(ctx context.Context, calls []execute.Blamed) []servicelog.Origin {
@@ -145,24 +147,42 @@ func (l *lanes) locate(ctx context.Context, calls []execute.Blamed) []servicelog
 	return one.executor.Locate(ctx, calls...)
 }
 
-func (l *lanes) playOn(one *lane, c explore.Case, pace execute.Pace) (_ *run.Played, err error) {
+// playOn plays a story, on new servers if the lane has none that it can use.
+func (l *lanes) playOn(one *lane, c explore.Case, pace execute.Pace) (execution, error) {
 	if one.servers != nil && !one.executor.CanPlay() {
 		l.shut(one)
 	}
 	if one.servers == nil {
-		one.executor = &execute.Executor{Setting: l.setting}
-		c.Player = one.executor
-		if one.servers, err = run.OpenLane(l.ctx, c.Scenario, l.test.Options(c)); err != nil {
-			return nil, err
-		}
+		return l.start(one, l.setting, c, pace)
 	}
+	return one.play(c, pace)
+}
+
+// start starts the servers of a lane, and plays its first story. The caller must shut the lane even after an error.
+func (l *lanes) start(one *lane, setting execute.Setting, c explore.Case, pace execute.Pace) (_ execution, err error) {
+	if setting.Config.Records() {
+		l.testing.Lock()
+		defer l.testing.Unlock()
+	}
+	one.executor = &execute.Executor{Setting: setting}
+	c.Player = one.executor
+	if one.servers, err = run.OpenLane(l.ctx, c.Scenario, l.test.Options(c)); err != nil {
+		return execution{}, err
+	}
+	return one.play(c, pace)
+}
+
+func (one *lane) play(c explore.Case, pace execute.Pace) (execution, error) {
 	one.executor.Pace = pace
 	one.servers.Accept(c.Spec.Accepted)
 	played, err := one.servers.Play(c.Scenario, "")
-	if err == nil && played.Status != reports.Pass {
+	if err != nil {
+		return execution{}, err
+	}
+	if played.Status != reports.Pass {
 		keepWithLogs(played, one.executor.Logs())
 	}
-	return played, err
+	return execution{played: played, Result: one.executor.Result()}, nil
 }
 
 // keepWithLogs makes played.Keep write the logs into the run's folder too.
@@ -195,6 +215,9 @@ func (l *lanes) close() error {
 	var shutting sync.WaitGroup
 	for range l.room() {
 		shutting.Go(func() { l.shut(<-l.idle) })
+	}
+	for _, one := range l.further {
+		shutting.Go(func() { l.shut(one) })
 	}
 	shutting.Wait()
 	return errors.Join(l.closeErrors...)

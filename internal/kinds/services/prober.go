@@ -2,6 +2,7 @@ package services
 
 import (
 	"context"
+	"time"
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/explore"
@@ -16,7 +17,7 @@ import (
 // explain adds the window and the source lines to a finding.
 func (s *search) explain(ctx context.Context, t *explore.Trial) {
 	task := t.Data.(task)
-	if task.round != s.current { // skip a rare finding that is reported at the end, when its round's model may be gone
+	if task.round != task.track.round { // skip a rare finding that is reported at the end, when its round's model may be gone
 		return
 	}
 	log := judge.LogOf(t.Run)
@@ -28,7 +29,8 @@ func (s *search) explain(ctx context.Context, t *explore.Trial) {
 	if s.hasBudget() {
 		finding.TimeLeft = s.test.Left()
 	}
-	task.round.explainer.Explain(ctx, finding, prober{search: s, round: task.round, harm: *t.Run.Harm()})
+	defer s.times.add(task.round.Round, explaining, time.Now())
+	task.round.explainer.Explain(ctx, finding, prober{search: s, round: task.round, trial: t, harm: *t.Run.Harm()})
 	t.Note(servicelog.InquiryEvent, log.Inquiry)
 }
 
@@ -36,7 +38,8 @@ func (s *search) explain(ctx context.Context, t *explore.Trial) {
 type prober struct {
 	search *search
 	round  *round
-	harm   checker.Harm // the harm of the finding
+	trial  *explore.Trial // the trial of the finding
+	harm   checker.Harm   // the harm of the finding
 }
 
 // Probe plays a story, and caches a run that has a verdict, so that the search need not play the story again.
@@ -44,7 +47,10 @@ type prober struct {
 func (p prober) Probe(ctx context.Context, story plan.Story) *reports.Run {
 	s := p.search
 	story = p.round.queue.AsPlanned(story)
-	x, err := s.executors.play(s.caseOf(p.round, story), s.pace(ctx))
+	c := s.caseOf(p.round, story)
+	var x execution
+	var err error
+	p.use(func(on *track) { x, err = on.play(c, s.pace(ctx)) })
 	if err != nil {
 		return nil
 	}
@@ -59,6 +65,17 @@ func (p prober) Probe(ctx context.Context, story plan.Story) *reports.Run {
 	return x.played.Run
 }
 
-func (p prober) Locate(ctx context.Context, calls []execute.Blamed) []servicelog.Origin {
-	return p.search.executors.locate(ctx, calls)
+func (p prober) Locate(ctx context.Context, calls []execute.Blamed) (origins []servicelog.Origin) {
+	p.use(func(on *track) { origins = on.locate(ctx, calls) })
+	return origins
+}
+
+// use calls work with the track of the finding. The other tracks of an application go on meanwhile.
+func (p prober) use(work func(*track)) {
+	on := p.round.track
+	if !p.round.HasRoutes() { // the finding may end the only round
+		work(on)
+		return
+	}
+	p.trial.Meanwhile(func() { work(on) })
 }

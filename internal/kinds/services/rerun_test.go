@@ -3,6 +3,7 @@ package services
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -125,6 +126,12 @@ func (*rerun) locate(context.Context, []execute.Blamed) []servicelog.Origin { re
 func (*rerun) room() int                                                    { return 1 }
 func (*rerun) roomier() <-chan struct{}                                     { return nil }
 func (*rerun) notes() []string                                              { return nil }
+
+func (*rerun) wanted() int { return 1 }
+
+func (*rerun) openLane(context.Context, explore.Case, bool) (furtherLane, *execute.Application, error) {
+	return nil, nil, errors.New("a recording has one lane")
+}
 
 func (r *rerun) play(c explore.Case, _ execute.Pace) (execution, error) {
 	i := slices.IndexFunc(r.stories, func(x retold) bool { return slices.Equal(x.Moves, c.Scenario.Moves) })

@@ -1,7 +1,9 @@
 package services
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -18,16 +20,33 @@ import (
 	"github.com/lockcheck/lockcheck/reports"
 )
 
-// executors plays stories, on real servers or from a recording. Its methods may be called concurrently.
-type executors interface {
+// player plays stories, on real servers or from a recording.
+type player interface {
 	play(explore.Case, execute.Pace) (execution, error)
 	// locate returns the source lines that it can find for the calls.
 	locate(context.Context, []execute.Blamed) []servicelog.Origin
+}
+
+// executors is the player with which a search begins. Its methods may be called concurrently.
+type executors interface {
+	player
 	// room returns how many stories can be played at a time now. The channel from roomier receives when that number grows.
 	room() int
 	roomier() <-chan struct{}
 	// notes tells the user why fewer stories run at a time than expected.
 	notes() []string
+
+	// wanted returns how many lanes the program should have.
+	wanted() int
+	// openLane records the tests of an application on a further lane. Its error completes "no lane was opened, because".
+	openLane(ctx context.Context, tests explore.Case, testsMayFail bool) (furtherLane, *execute.Application, error)
+}
+
+// furtherLane is a player with its own recording of an application's tests. Its methods must not be called concurrently.
+type furtherLane interface {
+	player
+	// isLost reports whether the lane can play no more.
+	isLost() bool
 }
 
 // execution is a story that has been played.
@@ -36,7 +55,7 @@ type execution struct {
 	execute.Result
 }
 
-// search plays the rounds of one test, one after another.
+// search plays the rounds of one test, one at a time on each track.
 type search struct {
 	test      *explore.Test
 	spec      run.Spec
@@ -45,15 +64,21 @@ type search struct {
 	wholePlan bool // keep equivalent stories in the plan; only tests set this
 
 	schedule plan.Schedule
-	current  *round    // the round whose model the executors have, or nil
+	tracks   []*track  // the first one has the executors
+	open     []*round  // taken from the schedule and not ended, in that order
 	began    time.Time // when the first round began
 	tally    *judge.Tally
 	findings judge.Findings
+	times    times
+
+	background *background // makes models, and opens lanes
 
 	// Only an application has these.
 	sample   *reports.Run // the run that has recorded the tests
 	tests    execute.Period
+	surveyed time.Time // when the first track had its candidates
 	recorded judge.Recorded
+	growth   growth
 
 	mu       sync.Mutex                        // guards the fields below, which play uses concurrently
 	takeover time.Duration                     // the longest takeover after a kill so far, for execute.Pace
@@ -64,6 +89,7 @@ type search struct {
 type task struct {
 	round *round
 	story plan.Story
+	track *track // where the story is played; the round may move on afterwards
 }
 
 func newSearch(t *explore.Test, e executors) *search {
@@ -75,6 +101,7 @@ func newSearch(t *explore.Test, e executors) *search {
 		spec:      spec,
 		rules:     rulesOf(spec.Program),
 		executors: e,
+		tracks:    []*track{newTrack(e)},
 		tally:     tally,
 		results:   map[*explore.Trial]execute.Result{},
 	}
@@ -86,6 +113,12 @@ func (s *search) run(ctx context.Context) error {
 	}
 	s.test.Result.Notes = append(s.test.Result.Notes, s.executors.notes()...)
 	s.began = time.Now()
+	s.background = newBackground(ctx)
+	defer s.background.stop()
+	roomier := s.executors.roomier()
+	if s.spec.Program.Records() {
+		roomier = s.background.wake
+	}
 	_, err := s.test.Search(ctx, explore.Kind{
 		Rules: explore.Rules{
 			Time:    s.test.Left(),
@@ -95,8 +128,8 @@ func (s *search) run(ctx context.Context) error {
 			Retries: []explore.Retry{{For: explore.ProvedLittle}},
 			Confirm: explore.Quorum{Runs: 2, Hits: 1, Enough: true, Alone: true},
 		},
-		Room:    s.executors.room,
-		Roomier: s.executors.roomier(),
+		Room:    s.room,
+		Roomier: roomier,
 		// Each story passes through these functions, in this order.
 		Next:    func(m explore.Moment) (explore.Case, bool) { return s.next(ctx, m.Idle) },
 		Play:    s.play,
@@ -114,27 +147,45 @@ func (s *search) run(ctx context.Context) error {
 // next returns the next story. idle means that all earlier stories have ended.
 func (s *search) next(ctx context.Context, idle bool) (explore.Case, bool) {
 	for ctx.Err() == nil {
-		if r := s.current; r != nil && !r.ended {
-			if story, ok := r.queue.Take(); ok {
-				s.tally.Gate.Miss(r.Round, story) // until its verdict is counted
+		s.background.collect()
+		for _, r := range slices.Clone(s.open) {
+			if story, ok := s.nextOf(r); ok {
 				return s.caseOf(r, story), true
 			}
-			if !idle { // keep the round open, because a story in progress may add further stories
-				break
-			}
-			s.endRound(r, true)
 		}
-		if !s.tryNextRound(ctx) {
+		s.grow()
+		for _, t := range s.tracks {
+			s.occupy(t)
+		}
+		if !idle || !slices.ContainsFunc(s.tracks, (*track).makesModel) { // the end of a story or of a model makes the search ask again
 			break
 		}
+		s.background.await()
 	}
 	return explore.Case{}, false
+}
+
+// nextOf returns the next story of a round, if one can begin now. It ends a round that has no story left.
+func (s *search) nextOf(r *round) (story plan.Story, ok bool) {
+	isBusy := r.HasRoutes() && r.playing > 0 // the track of such a round is a single lane
+	if !r.hasModel || isBusy {
+		return plan.Story{}, false
+	}
+	story, ok = r.take()
+	switch {
+	case ok:
+		s.tally.Gate.Miss(r.Round, story) // until its verdict is counted
+	case r.playing == 0: // a story in progress may add further stories
+		s.endRound(r, true)
+	}
+	return story, ok
 }
 
 func (s *search) caseOf(r *round, story plan.Story) explore.Case {
 	c := caseOf(s.spec, r.ID(), story)
 	c.Spec.Accepted = s.tally.Gate.AcceptedIn(r.Round, story)
-	c.Data = task{round: r, story: story}
+	c.Optional = !r.track.isFirst() // an error there only hands the round back
+	c.Data = task{round: r, story: story, track: r.track}
 	return c
 }
 
@@ -148,6 +199,7 @@ func (s *search) play(ctx context.Context, t *explore.Trial) (*run.Played, error
 
 func (s *search) playOrReuse(ctx context.Context, t *explore.Trial) (execution, error) {
 	task := t.Data.(task)
+	defer s.times.add(task.round.Round, playing, time.Now())
 	pace := s.pace(ctx)
 	if t.Fresh { // a repeat that confirms a violation waits for the real end of each lease
 		pace.Hurry = false
@@ -155,7 +207,7 @@ func (s *search) playOrReuse(ctx context.Context, t *explore.Trial) (execution, 
 	} else if x, found := task.round.probes.LoadAndDelete(task.story.Key()); found {
 		return x.(execution), nil
 	}
-	return s.executors.play(t.Case, pace)
+	return task.track.play(t.Case, pace)
 }
 
 func (s *search) pace(ctx context.Context) execute.Pace {
@@ -175,16 +227,27 @@ func (s *search) assess(t *explore.Trial) {
 		task.round.noteModel(result)
 	}
 	s.tally.Assess(t, task.round.Round, task.story, result.Missed())
+	if !task.track.isFirst() { // the retry belongs to the first track
+		t.Doubts = 0
+	}
 }
 
 // count passes the last trial of a story to the plan and the tally.
 func (s *search) count(t *explore.Trial) {
 	task := t.Data.(task)
 	r := task.round
+	r.playing--
+	if mustHandBackStory(t, task.track) {
+		t.Fate = explore.Dropped
+		r.again = &task.story
+		r.handBack()
+		return
+	}
 	r.queue.Done(task.story)
 	if t.Fate == explore.Dropped {
 		return
 	}
+	task.track.hasPlayed = true
 	hasVerdict := t.Fate == explore.Passed || judge.IsViolation(t)
 	if hasVerdict {
 		r.explainer.Remember(task.story, t.Run)
@@ -199,11 +262,12 @@ func (s *search) count(t *explore.Trial) {
 	if s.rules.findsWork && task.story.Theme == move.Kill {
 		s.learnTakeover(r)
 	}
-	modelFailed := !t.Run.Status.Conclusive() && t.Doubts&explore.ProvedLittle == 0
-	if modelFailed && r.HasRoutes() {
-		s.tally.Doubt(strings.Join(t.Run.Reasons, "; "))
-		s.tally.Gate.Miss(r.Round, r.queue.Left()...)
-		r.queue.GiveUp()
+	if !r.HasRoutes() {
+		return
+	}
+	r.doubt = cmp.Or(r.doubt, s.tally.TakeDoubt())
+	if modelFailed := !t.Run.Status.Conclusive() && t.Doubts&explore.ProvedLittle == 0; modelFailed {
+		s.giveUp(r, strings.Join(t.Run.Reasons, "; "))
 	}
 }
 
@@ -237,9 +301,8 @@ func (s *search) learnTakeover(r *round) {
 func (s *search) hasBudget() bool { return s.test.Budget > 0 }
 
 func (s *search) conclude(total *explore.Total) {
-	if r := s.current; r != nil && !r.ended {
-		s.endRound(r, false)
-	}
+	s.interruptRounds()
+	s.test.Result.Notes = append(s.test.Result.Notes, s.growth.notes...)
 	rounds, extra := s.schedule.Left()
 	total.Spec = s.spec
 	outOfTime := s.hasBudget() && s.test.Left() < time.Second

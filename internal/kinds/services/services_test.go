@@ -192,8 +192,8 @@ func (x instance) rerunAs(t *testing.T, spec run.Spec, edit func(json.RawMessage
 		return s.run(ctx)
 	}, spec)
 	lines := []string{"# plan"}
-	if s.current != nil {
-		lines = append(lines, planLines(s.current.queue.Plan, "")...)
+	if only := s.tracks[0].round; only != nil {
+		lines = append(lines, planLines(only.queue.Plan, "")...)
 	}
 	lines = slices.Concat(lines, []string{"# verdicts"}, recorded.played, []string{"# result: " + string(result.Status())})
 	for _, f := range result.Findings {

@@ -22,7 +22,7 @@ func (s *search) startWithControl(ctx context.Context) (ok bool, err error) {
 	control := plan.Control(s.spec.Program)
 	var first execution
 	outcome, err := s.test.Search(ctx, explore.Kind{
-		Next: explore.Each(s.caseOf(&round{}, control)),
+		Next: explore.Each(s.caseOf(&round{track: s.tracks[0]}, control)),
 		Room: func() int { return 1 },
 		Play: func(ctx context.Context, t *explore.Trial) (_ *run.Played, err error) {
 			first, err = s.playControl(ctx, t.Case)
@@ -37,7 +37,9 @@ func (s *search) startWithControl(ctx context.Context) (ok bool, err error) {
 		s.test.Result.Cut = !errors.Is(err, ErrByWork)
 		return false, err
 	}
-	s.beginRound(plan.Round{}, first.Result)
+	only := s.openRound(plan.Round{})
+	s.tracks[0].take(only)
+	s.beginRound(only, first.Result)
 	return true, nil
 }
 

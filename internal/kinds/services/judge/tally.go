@@ -64,6 +64,13 @@ func (t *Tally) AddNotes(n learn.Notes) { t.notes.ofModels = t.notes.ofModels.Me
 // Doubt notes why the current round cannot pass, unless it already has a reason.
 func (t *Tally) Doubt(reason string) { t.doubt = cmp.Or(t.doubt, reason) }
 
+// TakeDoubt returns the doubt about the current round and forgets it, so that a story of another round can be counted.
+func (t *Tally) TakeDoubt() string {
+	doubt := t.doubt
+	t.doubt = ""
+	return doubt
+}
+
 // TakeoverAfterKill returns the longest time that a copy has needed to take over after a kill, or 0.
 func (t *Tally) TakeoverAfterKill() time.Duration { return t.takeovers.Longest(move.Kill) }
 

@@ -1,0 +1,48 @@
+package services
+
+import (
+	"sync"
+	"time"
+
+	"github.com/lockcheck/lockcheck/internal/kinds/services/plan"
+	"github.com/lockcheck/lockcheck/reports"
+)
+
+// step is a part of the work of a round.
+type step int
+
+const (
+	modelling step = iota
+	playing
+	explaining
+)
+
+// accountOf returns the entry of all to which a step of a round counts.
+func accountOf(all *reports.SearchTimes, _ plan.Round, s step) *time.Duration {
+	switch s {
+	case modelling:
+		return &all.Models
+	case explaining:
+		return &all.Explanations
+	}
+	return &all.Stories
+}
+
+// times adds up the time of the rounds on all lanes. Its methods may be called concurrently.
+type times struct {
+	mu  sync.Mutex
+	all reports.SearchTimes
+}
+
+// add counts a step of a round that ends now.
+func (t *times) add(r plan.Round, s step, began time.Time) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	*accountOf(&t.all, r, s) += time.Since(began)
+}
+
+func (t *times) sum() reports.SearchTimes {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.all
+}
