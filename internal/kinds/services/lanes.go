@@ -166,7 +166,8 @@ func (l *lanes) start(one *lane, setting execute.Setting, c explore.Case, pace e
 	}
 	one.executor = &execute.Executor{Setting: setting}
 	c.Player = one.executor
-	if one.servers, err = run.OpenLane(l.ctx, c.Scenario, l.test.Options(c)); err != nil {
+	one.servers, err = run.OpenLane(l.ctx, c.Scenario, l.test.Options(c))
+	if err != nil {
 		return execution{}, err
 	}
 	return one.play(c, pace)

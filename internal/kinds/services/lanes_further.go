@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/execute"
@@ -37,7 +38,8 @@ func (l *lanes) openLane(ctx context.Context, tests explore.Case, testsMayFail b
 	}
 	if err != nil {
 		l.shut(one)
-		return nil, nil, fmt.Errorf("another run of the tests failed: %w", err)
+		what, _, _ := strings.Cut(err.Error(), ". ") // the advice that follows is for settings that fail on any lane
+		return nil, nil, fmt.Errorf("its recording failed: %s", what)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -51,7 +53,7 @@ func checkRecording(x execution, testsMayFail bool) error {
 	case x.Application == nil:
 		return cmp.Or(x.NoModel, x.Failure, errors.New("nothing was recorded"))
 	case x.Application.Recording.Failure != "" && !testsMayFail:
-		return errors.New(x.Application.Recording.Failure)
+		return fmt.Errorf("the tests failed (%s)", x.Application.Recording.Failure)
 	}
 	return nil
 }

@@ -49,7 +49,8 @@ func (r *round) noteModel(result execute.Result) {
 // take returns the next story, like plan.Queue.Take.
 func (r *round) take() (story plan.Story, ok bool) {
 	if r.again != nil {
-		story, ok = *r.again, true
+		story = *r.again
+		ok = true
 		r.again = nil
 	} else {
 		story, ok = r.queue.Take()
@@ -89,7 +90,8 @@ func makeModels(on player, models []explore.Case, pace execute.Pace) (last execu
 	for _, c := range models {
 		x, err := on.play(c, pace)
 		last = x.Result
-		if failure = cmp.Or(err, x.Failure); failure != nil {
+		failure = cmp.Or(err, x.Failure)
+		if failure != nil {
 			break
 		}
 	}

@@ -160,7 +160,8 @@ func TestLanesDoNotChangeTheResult(t *testing.T) {
 				if lane.lost {
 					panic("a lost lane got a story")
 				}
-				if lane.lost = isStory(c); lane.lost {
+				lane.lost = isStory(c)
+				if lane.lost {
 					return errors.New("no server")
 				}
 				return nil
@@ -184,6 +185,9 @@ func TestLanesDoNotChangeTheResult(t *testing.T) {
 	eachApplication(t, func(t *testing.T, x instance) {
 		want := outcomeOf(rerunOnLanes(t.Context(), t, x, 1, func(*rerunLanes) {}))
 		for name, trouble := range troubles {
+			if name != "no trouble" && x.subject.name != "boxoffice" { // it has all kinds of stories
+				continue
+			}
 			result := rerunOnLanes(t.Context(), t, x, 3, trouble)
 			if got := outcomeOf(result); got != want {
 				t.Errorf("%s: three lanes give\n%s\n\nand one gives\n%s", name, got, want)
