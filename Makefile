@@ -198,6 +198,8 @@ bench: build examples/workers/node_modules ## measure checkers, readers, simulat
 	$(GO) test ./internal/kinds/services -run '^$$' -bench . -benchtime 1x
 	$(GO) test ./internal/kinds/services/execute/store -run '^$$' -bench . -benchtime 1x -timeout 0
 	scripts/bench-gate $(BIN)
+	scripts/bench-application $(BIN)
+	scripts/bench-frontrun $(BIN)
 	@$(WITH_ENGINE) $(GO) test ./cmd/lockcheck -run '^$$' -bench Compose -benchtime 3x -timeout 0
 
 bench-locks: build ## measure what locks cost, for the table in docs/performance.md

@@ -34,7 +34,18 @@ func conflict(c, other *servicelog.Call) likelihood {
 	return impossible
 }
 
-func mayConflict(c, other *servicelog.Call) bool { return conflict(c, other) >= possible }
+func mayConflict(c, other *servicelog.Call) bool {
+	return conflict(c, other) >= possible && !hasOnlyLongValue(c, other)
+}
+
+// hasOnlyLongValue reports whether two calls name different tables, and seem to conflict only because a long value hides
+// the end of a statement. That end is nearly always a condition. If it uses another table, the results will show that.
+func hasOnlyLongValue(c, other *servicelog.Call) bool {
+	isUnderstood := func(c *servicelog.Call) bool {
+		return !c.Does.Any(fact.Unknown) || (c.Does.Any(fact.LongValue) && c.Result != 0)
+	}
+	return (c.Does | other.Does).Any(fact.LongValue) && isUnderstood(c) && isUnderstood(other) && !c.Shares(other)
+}
 
 // hasVagueNames reports whether a call may use other keys than those in c.Objects.
 func hasVagueNames(c *servicelog.Call) bool {

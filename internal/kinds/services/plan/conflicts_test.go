@@ -90,3 +90,57 @@ func TestWhichRequestsAreAtomic(t *testing.T) {
 		}
 	}
 }
+
+// results sets the result of each call to a digit of text. A star after the digit marks a generated value.
+func results(calls servicelog.Calls, text string) servicelog.Calls {
+	for n, word := range strings.Fields(text) {
+		calls[n].Command = fmt.Sprint(n)
+		calls[n].Result = uint32(word[0] - '0')
+		calls[n].Generated = strings.HasSuffix(word, "*")
+	}
+	return calls
+}
+
+func TestWhichCallMattersFirst(t *testing.T) {
+	const held = "SELECT users; SELECT stock; SELECT summary; UPDATE orders"
+	for name, c := range map[string]struct {
+		alone, overtaken string
+		change           func(*overlap)
+		want             int
+	}{
+		"a changed result":        {alone: "1 1 1 1", overtaken: "1 2 1 1", want: 1},
+		"no changed result":       {alone: "1 1 1 1", overtaken: "1 1 1 1", want: 4},
+		"a read through a view":   {alone: "1 1 1 1", overtaken: "1 1 2 1", want: 2},
+		"a generated value":       {alone: "1 1* 1 1", overtaken: "1 1* 1 1", want: 1},
+		"a result that is unread": {alone: "1 0 1 1", overtaken: "1 0 1 1", want: 1},
+		"a generated value in a row of its own": {alone: "1 1* 1 1", overtaken: "1 1* 1 1", want: 4, change: func(o *overlap) {
+			o.ownRows = map[string]bool{"stock": true}
+		}},
+		"a serializable transaction": {alone: "1 1 1 1", overtaken: "1 1 1 1", want: 1, change: func(o *overlap) {
+			o.calls[0].Does |= fact.KeepsSnapshot
+		}},
+		"a write that the rival sees through a view": {alone: "1 1 1 1", overtaken: "1 1 1 1", want: 3, change: func(o *overlap) {
+			o.later[0].Result = 2
+		}},
+		"a long value": {alone: "1 1 1 1", overtaken: "1 1 1 1", want: 4, change: func(o *overlap) {
+			o.rivals[1].Does |= fact.Unknown | fact.LongValue
+		}},
+		"a long value before a condition on the rival's table": {alone: "1 1 1 1", overtaken: "1 1 1 2", want: 3, change: func(o *overlap) {
+			o.calls[3].Does |= fact.Unknown | fact.LongValue
+		}},
+		"a function": {alone: "1 1 1 1", overtaken: "1 1 1 1", want: 3, change: func(o *overlap) {
+			o.rivals[1].Does |= fact.Unknown
+		}},
+	} {
+		const rival = "SELECT totals; UPDATE stock"
+		o := overlap{calls: results(callsOf(held), c.alone), overtaken: results(callsOf(held), c.overtaken)}
+		o.rivals = results(callsOf(rival), "1 1")
+		o.later = results(callsOf(rival), "1 1")
+		if c.change != nil {
+			c.change(&o)
+		}
+		if got := o.dependence().lastEquivalent(); got != c.want {
+			t.Errorf("%s: got call %d, want %d", name, got, c.want)
+		}
+	}
+}

@@ -83,7 +83,7 @@ type dependence struct {
 	changed map[*servicelog.Call]bool // the calls of the held request whose results the rival changes
 	// unaffected has the calls of both requests that do not notice what the other request writes.
 	unaffected map[*servicelog.Call]bool
-	// indirect has the rival's reads whose results change, although they name nothing that the held request writes.
+	// indirect has the rival's calls whose results change, although they name nothing that the held request writes.
 	// A view or a trigger may lie in between.
 	indirect map[*servicelog.Call]bool
 	hidden   map[*servicelog.Call]bool // the rival's writes that no read can see, because they were not committed
@@ -126,7 +126,7 @@ func (d dependence) compareRival() {
 		hasSamePath = hasSamePath && v != different
 		mayBeUndone := countConflicting(effects, c) > 1 && !d.undisturbed[c.Place()]
 		d.unaffected[c] = v == same && hasSamePath && !mayBeUndone && d.showsChanges(c, rest)
-		d.indirect[c] = v == different && onlyReads(c) && later[c.Place()] != nil && countConflicting(effects, c) == 0
+		d.indirect[c] = v == different && later[c.Place()] != nil && countConflicting(effects, c) == 0
 	}
 }
 

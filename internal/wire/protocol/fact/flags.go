@@ -51,10 +51,13 @@ const (
 	// Reduces means that the result may stand for rows that it does not list: the statement has an aggregate or window
 	// function, DISTINCT ON, OFFSET, or ORDER BY together with LIMIT or FETCH. Only SQL that names a table has it.
 	Reduces
+
+	// LongValue means that an INSERT or UPDATE is Unknown only because the decoder stopped in the middle of a long value.
+	LongValue
 )
 
 var doesWords = strings.Fields(`reads writes inserts deletes defines creates counts locks unlocks advisory row-lock until-commit shared guarded subquery swaps unclear
-	begins commits aborts keeps-snapshot waits awaits-replica upkeep grants-lease renews-lease configures plumbing unanswered unknown reduces`)
+	begins commits aborts keeps-snapshot waits awaits-replica upkeep grants-lease renews-lease configures plumbing unanswered unknown reduces long-value`)
 
 // Any reports whether d has at least one of some flags.
 func (d Does) Any(some Does) bool { return d&some != 0 }

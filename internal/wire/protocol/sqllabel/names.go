@@ -34,7 +34,8 @@ var Unread = label.Plain(label.Work, "statement").Doing(fact.Writes | fact.Unkno
 
 // Label returns the label of the statements in sql, even if their text is incomplete.
 func (d Dialect) Label(sql []byte) (l label.Label) {
-	for tokens := d.tokens(sql); len(tokens) > 0; {
+	all := d.tokens(sql)
+	for tokens := all; len(tokens) > 0; {
 		n := slices.IndexFunc(tokens, func(t token) bool { return t.is(";") })
 		if n < 0 {
 			n = len(tokens)
@@ -48,13 +49,26 @@ func (d Dialect) Label(sql []byte) (l label.Label) {
 	const lostInFrame = 256 // at most, to the fields before the statement
 	switch {
 	case l.Name != "" && len(sql) > stream.MaxBody-lostInFrame:
-		return l.Doing(fact.Unknown)
+		return l.Doing(fact.Unknown | d.longValue(all))
 	case l.Name != "":
 		return l
 	case len(sql) > stream.MaxBody/2: // a statement may follow a comment that was cut off
 		return Unread
 	}
 	return label.Plain(label.Ping, "ping")
+}
+
+// longValue returns fact.LongValue if tokens are a single INSERT or UPDATE without a subquery,
+// which is understood up to an unfinished value.
+func (d Dialect) longValue(tokens []token) fact.Does {
+	last := len(tokens) - 1
+	isWrite := tokens[0].is("INSERT") || tokens[0].is("UPDATE")
+	isSingle := !slices.ContainsFunc(tokens, func(t token) bool { return t.is(";") })
+	endsInValue := tokens[last].kind == literal && tokens[last].text[0] != '/' // an unfinished comment is a literal too
+	if isWrite && isSingle && endsInValue && !d.factsOf(tokens[:last]).Does.Any(fact.Unknown|fact.Subquery) {
+		return fact.LongValue
+	}
+	return 0
 }
 
 func (d Dialect) statement(t []token) label.Label {
