@@ -83,6 +83,11 @@ func (d *service) end(ctx context.Context, s *story) error {
 }
 
 func (d *service) abort(ctx context.Context, s *story) error {
+	if e := d.env; !e.startsQuickly() && s.fault() == "" && len(s.pending()) > 0 { // a short wait may save a slow restart
+		e.releaseAll()
+		e.watch.Await(ctx, second+10*s.profile().Took, func() bool { return len(s.pending()) == 0 })
+		e.watch.Settle(ctx, e.model.Late.Quiet)
+	}
 	mayHoldLocks := len(s.pending()) > 0 || s.isStuck()
 	err := errors.Join(s.abort(ctx), s.faults.retireIfEnded())
 	if mayHoldLocks {

@@ -76,7 +76,8 @@ func (g *Gate) wasUnreached(r plan.Round, s plan.Story) bool {
 		return false
 	}
 	key := storyKey{round: keyOf(r), hash: hashOf(s)}
-	return g.inherited[key] || g.Earlier.Routes[key.round.route].Unreached[key.round.meeting].Has(key.hash)
+	followsOvertaking := s.Theme == plan.Halfway && g.inherited[storyKey{round: key.round, hash: plan.Halfway}]
+	return g.inherited[key] || followsOvertaking || g.Earlier.Routes[key.round.route].Unreached[key.round.meeting].Has(key.hash)
 }
 
 // AcceptedIn returns the harm that does not fail a story.
@@ -98,6 +99,9 @@ func (g *Gate) Follow(r plan.Round, parent plan.Story, followUps []plan.Story) {
 	}
 	if g.inherited == nil {
 		g.inherited = map[storyKey]bool{}
+	}
+	if parent.Theme == plan.Overtake && !parent.Implied { // the halfway stories follow from all overtakings together
+		g.inherited[storyKey{round: keyOf(r), hash: plan.Halfway}] = true
 	}
 	for _, s := range followUps {
 		g.inherited[storyKey{round: keyOf(r), hash: hashOf(s)}] = true

@@ -139,8 +139,21 @@ func TestWhichCallMattersFirst(t *testing.T) {
 		if c.change != nil {
 			c.change(&o)
 		}
-		if got := o.dependence().lastEquivalent(); got != c.want {
+		if got := o.dependence().equivalentHolds().Last; got != c.want {
 			t.Errorf("%s: got call %d, want %d", name, got, c.want)
 		}
+	}
+}
+
+// The request reads the region while it looks for the customer, and then adds the customer.
+func TestAHoldSaysNothingAboutAConcurrentBranch(t *testing.T) {
+	const held = "SELECT customers; SELECT regions; UPDATE customers; SELECT countries; UPDATE carts"
+	o := overlap{calls: results(callsOf(held), "1 1 1 1 1"), from: 1, overtaken: results(callsOf(held), "1 1 1 1 1")}
+	for n, answered := range []int64{1, 11, 3, 12, 13} {
+		o.overtaken[n].Answered = answered
+	}
+	alike := o.during(results(callsOf("SELECT customers; UPDATE carts"), "1 1"), 10, nil).dependence().equivalentHolds()
+	if alike.contain(2) || !alike.contain(3) {
+		t.Errorf("the hold at the regions stands for %+v", alike)
 	}
 }

@@ -38,12 +38,10 @@ func (p *Plan) halfwayAfter(played []overtaking) (all []Story) {
 	}
 	for _, pair := range pairs {
 		undisturbed := p.undisturbedIn(byPair[swap(pair)])
-		covered := 0 // the classes may overlap
-		for _, o := range byPair[pair] {
-			for _, step := range p.firstSteps(o, max(covered, o.First), undisturbed) {
+		for i, o := range byPair[pair] {
+			for _, step := range p.firstSteps(o, byPair[pair][:i], undisturbed) {
 				all = append(all, p.halfwayAt(&firstHold{overtaking: o, step: step, undisturbed: undisturbed})...)
 			}
-			covered = max(covered, o.Last+1)
 		}
 	}
 	return all
@@ -73,18 +71,19 @@ func (p *Plan) undisturbedIn(all []overtaking) map[servicelog.Place]bool {
 	return undisturbed
 }
 
-// firstSteps returns the holds of a class, from the step first on, that can differ once B stops halfway.
+// firstSteps returns the holds of a class that can differ once B stops halfway. It skips the holds of earlier classes.
 // Only a call that may notice a passing state of B sets two holds apart. Of equivalent holds, it chooses the last with a conflict.
-func (p *Plan) firstSteps(o overtaking, first int, undisturbed map[servicelog.Place]bool) (steps []int) {
+func (p *Plan) firstSteps(o overtaking, earlier []overtaking, undisturbed map[servicelog.Place]bool) (steps []int) {
 	calls := p.Requests[o.Pair[0]].Calls()
 	rivals := p.Requests[o.Pair[1]].Calls()
 	effects := effectsOf(actionsOf(o.second))
 	isUsual := indexByPlace(rivals).hasResultsOf(o.second)
 	chosen := 0
 	last := min(o.Last, len(calls)-1)
-	for n := first; n <= last; n++ {
+	for n := o.First; n <= last; n++ {
 		c := calls[n]
-		if worstConflict(c, rivals) >= possible && !isInsideLoop(calls, n) {
+		isNew := o.contain(n) && !slices.ContainsFunc(earlier, func(other overtaking) bool { return other.contain(n) })
+		if isNew && worstConflict(c, rivals) >= possible && !isInsideLoop(calls, n) {
 			chosen = n
 		}
 		mayNotice := countConflicting(effects, c) > 1 && !(isUsual && undisturbed[c.Place()])
@@ -130,14 +129,14 @@ func (p *Plan) simplerHolds(h *firstHold) func(step int) bool {
 	afterA := p.secondOverlap(h)
 	afterA.overtaken = swapped.overtaken
 	afterA.rivals = unfinishedAt(calls, h.step)
-	likeSerial := afterA.dependence().lastEquivalent()
+	likeSerial := afterA.dependence().equivalentHolds()
 
 	beforeA := swapped
 	beforeA.overtaken = h.second
 	beforeA.rivals = calls[:h.step]
-	last := min(beforeA.dependence().lastEquivalent(), len(swapped.calls)-1)
+	last := min(beforeA.dependence().equivalentHolds().Last, len(swapped.calls)-1)
 	likeOvertaking := indexByPlace(swapped.calls[:last+1])
-	return func(step int) bool { return step <= likeSerial || likeOvertaking[h.second[step].Place()] != nil }
+	return func(step int) bool { return likeSerial.contain(step) || likeOvertaking[h.second[step].Place()] != nil }
 }
 
 // secondOverlap returns the part of an overlap that all holds of B after h share.
@@ -163,8 +162,6 @@ func (p *Plan) likeHalfway(played Story, log *servicelog.Log) func(Story) bool {
 	o.overtaken = log.Calls.Of(b)
 	rest := unfinishedAt(sent, slices.Index(sent, sent.Held()))
 	usualRest := p.Requests[h.Pair[0]].Calls()[h.step:]
-	last := o.during(rest, second.HeldUntil, usualRest).dependence().lastEquivalent()
-	return func(s Story) bool {
-		return s.firstHold == h && played.secondStep <= s.secondStep && s.secondStep <= last
-	}
+	alike := o.during(rest, second.HeldUntil, usualRest).dependence().equivalentHolds()
+	return func(s Story) bool { return s.firstHold == h && alike.contain(s.secondStep) }
 }

@@ -28,6 +28,7 @@ type overlap struct {
 	from  int              // the index of the held call
 	// overtaken has the same request's calls in the run. It is nil if there is no such run.
 	overtaken servicelog.Calls
+	released  int64 // the end of the hold in that run, or 0
 
 	rivals  servicelog.Calls // the calls that the rival sent during the hold
 	blocked servicelog.Calls // those of rivals that waited in their server
@@ -81,6 +82,8 @@ type dependence struct {
 	overlap
 	actions []action
 	changed map[*servicelog.Call]bool // the calls of the held request whose results the rival changes
+	// ahead has the calls of the held request that did not wait for the hold, because the request sends them concurrently.
+	ahead map[*servicelog.Call]bool
 	// unaffected has the calls of both requests that do not notice what the other request writes.
 	unaffected map[*servicelog.Call]bool
 	// indirect has the rival's calls whose results change, although they name nothing that the held request writes.
@@ -94,6 +97,7 @@ func (o overlap) dependence() dependence {
 		overlap:    o,
 		actions:    actionsOf(o.calls),
 		changed:    map[*servicelog.Call]bool{},
+		ahead:      map[*servicelog.Call]bool{},
 		unaffected: map[*servicelog.Call]bool{},
 		indirect:   map[*servicelog.Call]bool{},
 		hidden:     uncommittedIn(o.rivals),
@@ -112,6 +116,9 @@ func (d dependence) compareHeldRequest() {
 	for _, c := range d.calls[d.from:] {
 		v := overtaken.compare(c)
 		d.changed[c] = v == different
+		if sent := overtaken[c.Place()]; sent != nil && sent.Answered != 0 {
+			d.ahead[c] = sent.At() < d.released
+		}
 		d.unaffected[c] = v == same && d.showsChanges(c, d.rivals)
 	}
 }
@@ -182,30 +189,53 @@ func (d dependence) isSeenToMatter(n int) bool {
 	return d.changed[x.Call] || slices.ContainsFunc(d.rivals, affects)
 }
 
-// lastEquivalent returns the last hold that ends like the hold at d.from: that before the next call that matters.
-// It returns len(d.calls) if no further call matters.
-func (d dependence) lastEquivalent() int {
-	n := d.from
-	for n < len(d.calls) && !d.matters(n) {
-		n++
-	}
-	return n
+// holds is a set of holds that all end alike: the steps from First to Last, apart from the exceptions.
+type holds struct {
+	First, Last int // Last is the next call that matters, or the number of calls if none does
+	exceptions  []int
 }
 
-// firstEquivalent returns the first hold that ends like the hold at d.from.
-// Only the names can tell, because the run does not show the earlier calls after the rival.
-func (d dependence) firstEquivalent() int {
+func (h holds) contain(step int) bool {
+	return h.First <= step && step <= h.Last && !slices.Contains(h.exceptions, step)
+}
+
+// equivalentHolds returns the holds that end like the hold at d.from.
+// Only the names can tell about the earlier calls, because the run does not show those calls after the rival.
+//
+// A hold stops only its own branch of a request that sends calls concurrently. So the run says nothing about a hold in
+// another branch. And a hold at a concurrent call that matters lets later calls go ahead of it, which is a new order.
+func (d dependence) equivalentHolds() holds {
+	h := holds{First: d.from, Last: d.from}
 	rivals := slices.Concat(d.rivals, d.unsent)
-	n := d.from
-	for n > 0 && !d.actions[n-1].mayInterfere(rivals) {
-		n--
+	for h.First > 0 && !d.actions[h.First-1].mayInterfere(rivals) {
+		h.First--
 	}
-	return n
+	for ; h.Last < len(d.calls); h.Last++ {
+		if d.ahead[d.calls[h.Last]] {
+			h.exceptions = append(h.exceptions, h.Last)
+		} else if d.matters(h.Last) {
+			break
+		}
+	}
+	if h.Last > d.from && d.isConcurrent(h.Last) {
+		h.exceptions = append(h.exceptions, h.Last)
+	}
+	return h
+}
+
+// isConcurrent reports whether the request sends its next call on another connection, before call n has its answer.
+func (o overlap) isConcurrent(n int) bool {
+	if n+1 >= len(o.calls) {
+		return false
+	}
+	next := o.calls[n+1]
+	return next.Connection != o.calls[n].Connection && next.Sent < o.calls[n].Answered
 }
 
 // during sets the rival's calls from those that it sent in the run. released is the end of the hold.
 // usual has the calls that the rival sends if nothing stops it.
 func (o overlap) during(sent servicelog.Calls, released int64, usual servicelog.Calls) overlap {
+	o.released = released
 	o.rivals = sent.Where(func(c *servicelog.Call) bool { return c.Sent < released })
 	o.blocked = o.rivals.Where(func(c *servicelog.Call) bool { return c.Answered == 0 || c.Answered > released })
 	// If no earlier call explains where the rival stopped, it may wait for an unseen lock, and get further during another hold.

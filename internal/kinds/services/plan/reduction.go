@@ -59,23 +59,23 @@ func (p *Plan) canRace(serial overlap) []bool {
 		races[slices.Index(calls, firstEffect(calls))] = true
 		return races
 	}
-	likeSerial := d.lastEquivalent()
+	likeSerial := d.equivalentHolds()
 	for n, c := range calls {
-		isBetweenConflicts := n > likeSerial && slices.Contains(conflicts[n:], true)
+		isBetweenConflicts := !likeSerial.contain(n) && slices.Contains(conflicts[n:], true)
 		races[n] = isBetweenConflicts || (changes(c) && conflicts[n])
 	}
 	return races
 }
 
-// Class is a range of holds that all end alike.
+// Class is a set of overtakings that all end alike.
 type Class struct {
-	Pair        [2]int
-	First, Last int // steps
+	Pair [2]int
+	holds
 }
 
 // Has reports whether s overtakes at one of the holds.
 func (c Class) Has(s Story) bool {
-	return s.Theme == Overtake && s.Pair == c.Pair && c.First <= s.Step && s.Step <= c.Last
+	return s.Theme == Overtake && s.Pair == c.Pair && c.contain(s.Step)
 }
 
 // SerialClass returns the holds that repeat the serial run in which the rival comes first.
@@ -111,7 +111,7 @@ func (p *Plan) overtakingOf(played Story, log *servicelog.Log) (_ overtaking, ok
 	d := o.during(log.Calls.Of(b), held.HeldUntil, o.rivals).dependence()
 	until := releaseIn(log)
 	return overtaking{
-		Class:  Class{Pair: played.Pair, First: d.firstEquivalent(), Last: d.lastEquivalent()},
+		Class:  Class{Pair: played.Pair, holds: d.equivalentHolds()},
 		first:  o.overtaken,
 		second: log.Calls.Of(b).Where(func(c *servicelog.Call) bool { return c.Sent <= until }),
 	}, true
@@ -120,7 +120,7 @@ func (p *Plan) overtakingOf(played Story, log *servicelog.Log) (_ overtaking, ok
 // serialOvertaking returns the holds that repeat the serial run in which the rival comes first.
 func (p *Plan) serialOvertaking(pair [2]int) overtaking {
 	serial := p.afterRival(pair)
-	return overtaking{Class: Class{Pair: pair, Last: serial.dependence().lastEquivalent()}, first: serial.overtaken, second: serial.rivals}
+	return overtaking{Class: Class{Pair: pair, holds: serial.dependence().equivalentHolds()}, first: serial.overtaken, second: serial.rivals}
 }
 
 // unfinishedAt returns the calls from calls[n] on, after the earlier writes that one of them commits.
