@@ -19,6 +19,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/services/plan/move"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/record/recorder"
 	"github.com/lockcheck/lockcheck/internal/record"
+	"github.com/lockcheck/lockcheck/internal/record/schema"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -41,6 +42,7 @@ type testRun struct {
 	Requests  int
 	Failure   string `json:",omitempty"`
 	Exchanges []storedExchange
+	Tables    schema.Tables `json:",omitempty"`
 }
 
 type storedExchange struct {
@@ -68,7 +70,7 @@ func (r *recording) add(event any) {
 	case execute.Replayed:
 		event = replayed(e)
 	case recorder.Recording:
-		stored := testRun{Requests: e.Requests, Failure: e.Failure}
+		stored := testRun{Requests: e.Requests, Failure: e.Failure, Tables: e.Tables}
 		for _, x := range e.Exchanges {
 			stored.Exchanges = append(stored.Exchanges, storedExchange{Exchange: x, Changes: x.Changes()})
 		}

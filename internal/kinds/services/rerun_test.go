@@ -80,7 +80,7 @@ func (r *rerun) learn(o learn.Observation) {
 }
 
 func (r *rerun) addTests(stored testRun) {
-	r.app = &execute.Application{Recording: recorder.Recording{Requests: stored.Requests, Failure: stored.Failure}}
+	r.app = &execute.Application{Recording: recorder.Recording{Requests: stored.Requests, Failure: stored.Failure, Tables: stored.Tables}}
 	for _, x := range stored.Exchanges {
 		x.Exchange.Changes = func() []recorder.Change { return x.Changes }
 		r.app.Recording.Exchanges = append(r.app.Recording.Exchanges, x.Exchange)

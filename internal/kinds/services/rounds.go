@@ -111,7 +111,7 @@ func (s *search) showProgress(next plan.Round) {
 		words += ", now with faults"
 	case next.Type == candidate.LastUnit:
 		words += ", now their last units"
-	case next.Type == candidate.Pair:
+	case next.Type.IsPair():
 		words += ", now in pairs"
 	}
 	showStep(s.test, words, s.schedule.TimeLeft(time.Since(s.began)))

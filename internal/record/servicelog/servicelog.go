@@ -37,6 +37,9 @@ type Model struct {
 	Operations []string `json:"operations,omitempty"`
 	Serial     []Serial `json:"runs"` // with each run, its beginnings are here too
 
+	// Changes has a sentence for each request that differs from those which the tests have sent.
+	Changes []string `json:"changes,omitempty"`
+
 	Service     string        `json:"service,omitempty"`      // the name of the program, if it has companions
 	Data        string        `json:"data,omitempty"`         // software of the second server
 	Took        time.Duration `json:"took_ns"`                // for the story's first request alone

@@ -42,7 +42,7 @@ func (app *Application) FindCandidates(c *program.Config, replay func(*routes.Re
 	isLeftOut := func(o *routes.Operation) bool { return !c.ChoosesByNames(app.Catalog.Names(o.Route)) }
 	chosen := func() []*routes.Operation { return slices.DeleteFunc(slices.Clone(app.Catalog.Operations), isLeftOut) }
 	app.Catalog.Survey(chosen(), c.Lingering(), replay)
-	app.Candidates = candidate.Find(app.Catalog, chosen())
+	app.Candidates = slices.Concat(candidate.Find(app.Catalog, chosen()), candidate.Derive(app.Catalog, chosen(), app.Recording.Tables))
 }
 
 // FilterReplay puts the changes that m compares into replay.Changes, and the others into replay.Filtered.

@@ -78,7 +78,8 @@ func (r *recordedRequests) withRemedies(ctx context.Context, c candidate.Candida
 	} else if errors.Is(failure, errUntracked) {
 		failure = makeModel()
 	}
-	isObstacle := failure != nil && ctx.Err() == nil && !errors.Is(failure, candidate.ErrNoRace)
+	isResult := errors.Is(failure, candidate.ErrNoRace) || errors.Is(failure, candidate.ErrNotAimed)
+	isObstacle := failure != nil && ctx.Err() == nil && !isResult
 	isWorthRestart := r.env.startsQuickly() || c.Type == candidate.Self // without its own race, a route is lost
 	if !isObstacle || !isWorthRestart || r.vainRestarts >= mostRestarts {
 		return failure
@@ -96,6 +97,9 @@ func (r *recordedRequests) withRemedies(ctx context.Context, c candidate.Candida
 func (r *recordedRequests) trySamples(ctx context.Context, c candidate.Candidate, withFaults bool) error {
 	if f, known := r.fixtures[c.Name]; known {
 		return r.makeModel(ctx, f, withFaults)
+	}
+	if c.Type.IsDerived() && c.Samples != nil {
+		return r.tryAims(ctx, c, withFaults)
 	}
 	var obstacle, noRace error
 	for samples := c.Samples; len(samples) > 0 && ctx.Err() == nil; {
@@ -177,6 +181,9 @@ func (r *recordedRequests) enter(ctx context.Context, f fixture) error {
 	var begin learn.Begin
 	for _, recorded := range f.requests {
 		begin.Titles = append(begin.Titles, recorded.Route)
+		if recorded.Change != "" {
+			begin.Changes = append(begin.Changes, e.secrets.Hide(recorded.Change))
+		}
 	}
 	if err := e.learn(ctx, begin, r.timers.idle); err != nil {
 		return err

@@ -69,6 +69,7 @@ func (r *recordedRequests) record(ctx context.Context) error {
 	}
 	r.app.Recording, r.points = rec.Result()
 	r.app.Recording.Failure = failure
+	r.app.Recording.Tables, _ = e.database.Tables(ctx) // without them, only values and names show foreign keys
 	r.busy = r.app.Recording.Companions()
 	return nil
 }

@@ -21,6 +21,7 @@ import (
 type Routes struct {
 	all        []*route
 	operations map[*routes.Operation]*operation
+	met        map[meeting]bool
 	changing   int // the number of routes that change data
 	idle       int // the number of reads that made no call, and so belong to no route
 
@@ -54,7 +55,7 @@ type operation struct {
 
 // NewRoutes returns the routes of a catalog before any round.
 func NewRoutes(c *program.Config, catalog *routes.Catalog) Routes {
-	rs := Routes{operations: map[*routes.Operation]*operation{}}
+	rs := Routes{operations: map[*routes.Operation]*operation{}, met: map[meeting]bool{}}
 	rs.idle = len(catalog.Requests)
 	byRoute := map[string][]*operation{}
 	for _, o := range catalog.Operations {
@@ -140,9 +141,14 @@ func (rs *Routes) CheckPattern(pattern string) error {
 }
 
 // IsRedundant reports whether a round would only repeat the obstacle or the damage of an earlier round.
-// The races of a pair are never redundant, because they begin in other data.
+// The races of a recorded pair are never redundant, because they begin in other data. Those of an aimed pair are
+// redundant if the recorded pair has met in one row already.
 func (rs *Routes) IsRedundant(round plan.Round, exhaustive bool) bool {
-	if round.IsMain() || (round.Type == candidate.Pair && round.Phase == plan.Races) {
+	if round.Type == candidate.Aimed && round.Phase == plan.Races {
+		return rs.met[meetingOf(round, round.Table)]
+	}
+	beginsInOtherData := round.Type == candidate.Pair || round.Type == candidate.Sequence
+	if round.IsMain() || (beginsInOtherData && round.Phase == plan.Races) {
 		return false
 	}
 	return slices.ContainsFunc(round.Operations, func(o *routes.Operation) bool {
@@ -187,8 +193,15 @@ func (rs *Routes) NoteObstacle(round plan.Round, reason string) {
 
 func describeRound(round plan.Round) string {
 	text := strings.Join(round.Routes(), " with ")
-	if round.Type == candidate.LastUnit {
+	switch round.Type {
+	case candidate.LastUnit:
 		text += " at its last unit"
+	case candidate.Varied:
+		text += " with other values"
+	case candidate.Aimed:
+		text += " for one row"
+	case candidate.Sequence:
+		text = round.Operations[0].Route + " and then " + round.Operations[1].Route + " by two clients"
 	}
 	if round.Phase == plan.Faults {
 		text += " under faults"
@@ -205,7 +218,7 @@ func (rs *Routes) count(round plan.Round, played *reports.Run, log *servicelog.L
 	for _, name := range names {
 		rs.find(name).Stories++
 	}
-	racesItself := round.Phase == plan.Races && round.Type != candidate.Pair
+	racesItself := round.Phase == plan.Races && !round.Type.IsPair()
 	for _, p := range verdict.Flaws(played) {
 		accepted := slices.Contains(played.Known, p.Name)
 		isNewDamage := !accepted && p.Harm.Kind == servicelog.Damage

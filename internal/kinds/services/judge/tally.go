@@ -80,6 +80,9 @@ func (t *Tally) EndRound(r plan.Round, q *plan.Queue, finished bool) {
 		t.notes.skippedRepeats = true
 	}
 	if r.HasRoutes() { // apply the doubt to the round's routes, not to the whole test
+		if finished && t.doubt == "" {
+			t.Routes.noteMeetings(r, q.Plan.Requests)
+		}
 		t.Routes.end(r, t.doubt, finished)
 		t.doubt = ""
 	}

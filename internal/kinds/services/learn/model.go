@@ -57,6 +57,7 @@ type Model struct {
 	firstTries  *firstTries
 	processLock bool     // requests exclude each other within a copy, without a server
 	operations  []string // the GraphQL operation of each request
+	changes     []string // how the requests differ from the recorded ones
 	notes       []string
 	refuted     []string // notes that this model has disproved; Notes.Merge drops them
 }
@@ -150,6 +151,7 @@ func (m *Model) Specification(order []int) servicelog.Model {
 		ProcessLock: m.processLock,
 		Remembers:   m.Memory.Split,
 		Operations:  m.operations,
+		Changes:     m.changes,
 		Serial:      slices.Concat(m.Serials.results(order), m.Deferrals.results(order)),
 	}
 	for _, r := range m.Requests {

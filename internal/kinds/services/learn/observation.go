@@ -55,6 +55,7 @@ type Begin struct {
 	Titles     []string // the title of each request
 	Operations []string `json:",omitempty"` // the GraphQL operation of each request
 	Fresh      bool     `json:",omitempty"` // each run gets new copies
+	Changes    []string `json:",omitempty"` // see servicelog.Model
 }
 
 func (o Begin) teach(m *Model) error {
@@ -65,6 +66,7 @@ func (o Begin) teach(m *Model) error {
 		m.firstTries.earlier = earlier
 	}
 	m.operations = o.Operations
+	m.changes = o.Changes
 	for _, title := range o.Titles {
 		m.Requests = append(m.Requests, Profile{Title: title})
 	}

@@ -62,7 +62,7 @@ func (r Round) stories(p *Plan) []Story {
 	if r.Extra != nil { // drop the holds past a request's last call, because the new model may have fewer calls
 		return slices.DeleteFunc(slices.Clone(r.Extra), func(s Story) bool { return s.Step >= len(p.Requests[s.Pair[0]].All()) })
 	}
-	if r.Type != candidate.Pair {
+	if !r.Type.IsPair() {
 		return p.Stories()
 	}
 	return slices.DeleteFunc(p.Stories(), func(s Story) bool {
@@ -80,7 +80,7 @@ func (r Round) needsFaults(q *Queue) bool {
 	if !slices.ContainsFunc(p.Stories(), func(s Story) bool { return !s.IsRace() }) {
 		return false
 	}
-	if r.Type == candidate.Pair { // the end of a lease is the only fault that needs two different requests
+	if r.Type.IsPair() { // the end of a lease is the only fault that needs two different requests
 		return slices.ContainsFunc(p.Requests, func(one learn.Profile) bool { return one.Lease() > 0 })
 	}
 	return !p.isAtomic(0)

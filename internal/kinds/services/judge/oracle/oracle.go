@@ -68,6 +68,9 @@ func (o *Oracle) Judge(s *Story) (*Judgement, error) {
 	if j.Read != nil && o.rules.listsExcuses {
 		j.Remarks = append(j.Remarks, o.excuses(s, l, excused)...)
 	}
+	if j.Changes != nil && !j.isHarmless() {
+		j.Remarks = append(j.Remarks, j.Changes...)
+	}
 	if j.Recovery != nil {
 		j.Recovery.Failure = o.model.Hide(j.Recovery.Failure)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/kinds/services/record/recorder"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/servers/contents"
 )
 
 // Catalog holds the recorded requests of an application, grouped into operations.
@@ -43,6 +44,10 @@ type Request struct {
 	Values []string
 	// DependsOn is the index of the latest request that created an id which this request mentions, or -1.
 	DependsOn int
+	// Replayed has the compared changes of the request's replay in [Catalog.Survey]. It is nil without such a replay.
+	Replayed []contents.Change
+	// Change tells the user how a derived request differs from the recording. It is "" for a recorded request.
+	Change string
 
 	changed  bool     // the request changed data, or called a server whose data cannot be read
 	lasting  []string // the tables and keys that changed until the next request, without the keys that expire

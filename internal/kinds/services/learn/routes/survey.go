@@ -155,6 +155,7 @@ func (s *survey) correct(o *Operation) {
 	replay := s.replays[o]
 	if s.hasRecordedStatus(o) {
 		s.catalog.excuseSideWrites(o, replay)
+		o.firstRepeatable().Replayed = replay.Changes
 	}
 	explained := s.isExplained(o)
 	if s.hasRecordedStatus(o) { // another status is reported later, when the operation is raced

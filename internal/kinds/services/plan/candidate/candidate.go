@@ -18,7 +18,16 @@ const (
 	Self     Type = iota // a request races its own duplicate
 	LastUnit             // a request races its duplicate when only one more can succeed, as for the last seat
 	Pair                 // a request races a later request of the recording
+	Varied               // a request races one of the same operation that has other values
+	Aimed                // a request races one of another operation that was changed to reach the same row
+	Sequence             // two clients each send a check and then a write
 )
+
+// IsPair reports whether the candidate has two different requests.
+func (t Type) IsPair() bool { return t >= Pair }
+
+// IsDerived reports whether the candidate's requests were derived from the recorded ones.
+func (t Type) IsDerived() bool { return t > Pair }
 
 // Candidate is a possible race between the requests of one or two operations.
 type Candidate struct {
@@ -29,6 +38,10 @@ type Candidate struct {
 	Samples []Sample
 	// Obstacle says why there is no sample, or is "".
 	Obstacle string
+
+	// Only derived candidates have these.
+	Table       string // the table in which the requests are to meet
+	MustBeAimed bool   // without a valid sample, the candidate counts as not tested
 }
 
 // Sample is one way to set up a race: the recorded requests to send, and the data to start from.
@@ -38,6 +51,8 @@ type Sample struct {
 	Data *routes.Request
 	// Undone is true if the changes of Requests[0] must be taken out of the starting data.
 	Undone bool
+	// Aim is nil unless the candidate is Varied or Aimed.
+	Aim *Aim
 
 	evidence evidence
 }
@@ -94,6 +109,8 @@ func (c Candidate) HadName(name string) bool {
 		return had(0, name)
 	case LastUnit:
 		return had(0, first) && second == "last-unit"
+	case Varied, Aimed, Sequence:
+		return false
 	}
 	inOrder := had(0, first) && had(1, second)
 	return inOrder || (had(0, second) && had(1, first))

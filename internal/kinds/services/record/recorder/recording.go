@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/config/request"
+	"github.com/lockcheck/lockcheck/internal/record/schema"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
 )
@@ -17,7 +18,8 @@ type Recording struct {
 	Requests  int        // the number of all requests, including the skipped ones
 	Skipped   int        // the number of requests that did not fit into the recording
 	Took      time.Duration
-	Failure   string // how the tests have failed, or ""
+	Failure   string        // how the tests have failed, or ""
+	Tables    schema.Tables // as they were after the tests
 }
 
 // Exchange is a recorded request, with what followed it until the next request began.

@@ -1,0 +1,89 @@
+package execute
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/plan/candidate"
+	"github.com/lockcheck/lockcheck/internal/servers/contents"
+)
+
+// This file tries the requests that were aimed at another row, or have got other values.
+
+// tryAims makes the model from the first sample of c whose changed request is valid.
+func (r *recordedRequests) tryAims(ctx context.Context, c candidate.Candidate, withFaults bool) error {
+	var misses candidate.Misses
+	var obstacle error
+	for _, sample := range c.Samples {
+		if misses.Settles() || ctx.Err() != nil {
+			break
+		}
+		f := fixture{requests: sample.Requests, data: r.points[sample.Data.Index]}
+		shot, err := r.shoot(ctx, f, slices.Index(f.requests, sample.Aim.Request))
+		if err != nil {
+			return err
+		}
+		if miss := sample.Aim.Check(shot); miss != nil {
+			misses.Add(sample.Aim, miss)
+			continue
+		}
+		if sample.Aim.IsVaried() {
+			both, err := r.sendNext(ctx, f, 0)
+			if err != nil {
+				return err
+			}
+			if sample.Aim.IsOverwritten(shot.Changes, both.Changes) {
+				continue
+			}
+		}
+		err = r.makeModel(ctx, f, withFaults)
+		if err == nil {
+			r.fixtures[c.Name] = f
+		}
+		if err == nil || errors.Is(err, errIndependent) {
+			return err
+		}
+		if errors.Is(err, candidate.ErrNoRace) {
+			misses.Add(sample.Aim, errors.New("the requests did not repeat their work"))
+		} else {
+			obstacle = cmp.Or(obstacle, err)
+		}
+	}
+	return cmp.Or(context.Cause(ctx), obstacle, misses.Err(c))
+}
+
+// shoot sends request i of a fixture alone.
+func (r *recordedRequests) shoot(ctx context.Context, f fixture, i int) (candidate.Shot, error) {
+	if err := r.enter(ctx, f); err != nil {
+		return candidate.Shot{}, err
+	}
+	return r.sendNext(ctx, f, i)
+}
+
+// sendNext sends request i of the current fixture without restoring the data.
+// The shot has the calls of that request, and all changes since the last restore.
+func (r *recordedRequests) sendNext(ctx context.Context, f fixture, i int) (candidate.Shot, error) {
+	e := r.env
+	try, err := r.sendAlone(ctx, i, f.requests[i])
+	if err != nil {
+		return candidate.Shot{}, err
+	}
+	x := try.attempt
+	if x.Reply.Hung {
+		hung := learn.Inconclusive("the changed %s got no answer within %v", f.requests[i].Route, e.config.Timeout)
+		return candidate.Shot{}, errors.Join(hung, e.copies.Stop(a, b))
+	}
+	isLeftOut := func(c contents.Change) bool { return !e.model.Filter.Counts(c) }
+	shot := candidate.Shot{
+		Status:  x.Reply.Code,
+		Calls:   sentSince(e.model.Interpret(try.run.Calls), x.Sent),
+		Changes: slices.DeleteFunc(slices.Clone(try.run.Changes), isLeftOut),
+	}
+	if e.model.Answers.FailsAlone(x.Request) {
+		shot.Failure = e.describe(x)
+	}
+	return shot, nil
+}
