@@ -33,6 +33,10 @@ type Response struct {
 	// that answer. Only a preparation has them.
 	Final    string
 	Exported map[string]string
+
+	// Only a [Sequence] has these.
+	Stopped  bool      // a step was not accepted as in the recording
+	LastStep time.Time // when the step with this answer began
 }
 
 // Check returns why a request cannot be sent with some values, or nil.
@@ -47,6 +51,9 @@ func (c *Client) Check(r Request, v Values) error {
 // Send sends a request to the server at host, and never to another one. A preparation follows redirects for their
 // cookies and values. Its response is still the first one, because the page after a login need not exist.
 func (c *Client) Send(ctx context.Context, r Request, host string, v Values) (Response, error) {
+	if r.steps != nil {
+		return c.sendSteps(ctx, r.steps, host)
+	}
 	m, err := c.build(r, v)
 	if err != nil {
 		return Response{}, err

@@ -28,6 +28,7 @@ type Request struct {
 	uploads    map[string]string // the files that are sent unchanged, by their lines in the body
 	exports    map[string]string // the parts of the answer that become variables, by their names
 	recorded   *message          // is sent as it is; nil unless a client has sent the request
+	steps      []Step            // nil unless the request is a [Sequence]
 	pinned     *[]string         // the values that system variables have got; nil unless the request is pinned
 }
 

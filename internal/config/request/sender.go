@@ -90,3 +90,42 @@ func (r Recorded) withForgeryToken(token string) Recorded {
 func (f Field) isForgeryToken() bool {
 	return f.Place != InPath && !f.IsKey && forgeryToken.MatchString(f.Name)
 }
+
+// WithCookies returns r with cookies, each given as NAME=VALUE, in place of its own with those names.
+// It leaves out tokens against forgery, because the request has their old values in other places too.
+func (r Recorded) WithCookies(cookies []string) Recorded {
+	own := r.cookies()
+	for _, cookie := range cookies {
+		name, _, _ := strings.Cut(cookie, "=")
+		if forgeryToken.MatchString(name) {
+			continue
+		}
+		if i := slices.IndexFunc(own, isCookie(name)); i >= 0 {
+			own[i] = cookie
+		} else {
+			own = append(own, cookie)
+		}
+		r.Header = r.Header.Clone()
+		r.Header.Set("Cookie", strings.Join(own, "; "))
+	}
+	return r
+}
+
+// Precedes reports whether next comes from the sender of r, whose answer has set cookies.
+// A new cookie makes a new sender, as a login does. A renewed one does not.
+func (r Recorded) Precedes(next Recorded, cookies []string) bool {
+	own := r.cookies()
+	return r.Sender() == next.Sender() || slices.ContainsFunc(cookies, func(cookie string) bool {
+		name, _, _ := strings.Cut(cookie, "=")
+		isRenewed := slices.ContainsFunc(own, isCookie(name)) && !slices.Contains(own, cookie)
+		return isRenewed && !forgeryToken.MatchString(name) && slices.Contains(next.cookies(), cookie)
+	})
+}
+
+func (r Recorded) cookies() []string {
+	return strings.Fields(strings.ReplaceAll(strings.Join(r.Header.Values("Cookie"), ";"), ";", " "))
+}
+
+func isCookie(name string) func(cookie string) bool {
+	return func(cookie string) bool { return strings.HasPrefix(cookie, name+"=") }
+}

@@ -77,7 +77,13 @@ func (l *Log) hasRowsOf(s Serial) bool {
 }
 
 // Explained reports whether a serial run has the answers and the data of the story.
-func (l *Log) Explained() bool { return l.leadsTo(l.hasRowsOf, asUsual) }
+func (l *Log) Explained() bool { return l.turnsClientAway() || l.leadsTo(l.hasRowsOf, asUsual) }
+
+// turnsClientAway reports whether a client did not get through its sequence. Such a story counts as explained: a client
+// that is refused at its last step leaves a draft behind, which no serial run has.
+func (l *Log) turnsClientAway() bool {
+	return l.Sequences && slices.ContainsFunc(l.Requests, func(r Request) bool { return r.Outcome != Done })
+}
 
 // Explanation returns such a run, if there is one. It prefers one that needs no excuse, and then the longest.
 func (l *Log) Explanation() (best Serial, found bool) {

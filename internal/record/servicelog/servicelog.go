@@ -33,12 +33,14 @@ const (
 type Model struct {
 	Kind   Kind     `json:"kind,omitempty"`
 	Titles []string `json:"requests"`
-	// Operations has the GraphQL operation of each request, or "". It is nil if no request has one.
+	// Operations has the GraphQL operation or the steps of each request, or "". It is nil if no request has one.
 	Operations []string `json:"operations,omitempty"`
 	Serial     []Serial `json:"runs"` // with each run, its beginnings are here too
 
 	// Changes has a sentence for each request that differs from those which the tests have sent.
 	Changes []string `json:"changes,omitempty"`
+	// Sequences means that each request is a client's check and write, and that serial runs refuse the second client.
+	Sequences bool `json:"sequences,omitempty"`
 
 	Service     string        `json:"service,omitempty"`      // the name of the program, if it has companions
 	Data        string        `json:"data,omitempty"`         // software of the second server

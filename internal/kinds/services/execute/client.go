@@ -96,6 +96,9 @@ func (c *client) start(ctx context.Context, i int, r request.Request, to string)
 		x.result = e.sender.Send(ctx, r, to, func() { x.arrived.Store(true) })
 		answered()
 		x.Answered = e.traffic.Now()
+		if began := x.result.LastStep; !began.IsZero() {
+			x.LastStep = e.traffic.Now() - int64(time.Since(began))
+		}
 		x.Method = x.result.Method
 		x.Reply = x.result.Reply
 		e.model.Answer(&x.Request, e.calls()) // safe, because the model learns nothing while a request is in progress

@@ -98,6 +98,9 @@ func (r *recordedRequests) trySamples(ctx context.Context, c candidate.Candidate
 	if f, known := r.fixtures[c.Name]; known {
 		return r.makeModel(ctx, f, withFaults)
 	}
+	if c.Type == candidate.Sequence {
+		return r.trySequences(ctx, c, withFaults)
+	}
 	if c.Type.IsDerived() && c.Samples != nil {
 		return r.tryAims(ctx, c, withFaults)
 	}
@@ -181,6 +184,10 @@ func (r *recordedRequests) enter(ctx context.Context, f fixture) error {
 	var begin learn.Begin
 	for _, recorded := range f.requests {
 		begin.Titles = append(begin.Titles, recorded.Route)
+		if recorded.Steps != nil {
+			begin.Sequences = true
+			begin.Operations = append(begin.Operations, recorded.Label)
+		}
 		if recorded.Change != "" {
 			begin.Changes = append(begin.Changes, e.secrets.Hide(recorded.Change))
 		}

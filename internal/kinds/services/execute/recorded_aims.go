@@ -64,7 +64,7 @@ func (r *recordedRequests) shoot(ctx context.Context, f fixture, i int) (candida
 }
 
 // sendNext sends request i of the current fixture without restoring the data.
-// The shot has the calls of that request, and all changes since the last restore.
+// The shot has the calls of that request or of its last step, and all changes since the last restore.
 func (r *recordedRequests) sendNext(ctx context.Context, f fixture, i int) (candidate.Shot, error) {
 	e := r.env
 	try, err := r.sendAlone(ctx, i, f.requests[i])
@@ -79,7 +79,7 @@ func (r *recordedRequests) sendNext(ctx context.Context, f fixture, i int) (cand
 	isLeftOut := func(c contents.Change) bool { return !e.model.Filter.Counts(c) }
 	shot := candidate.Shot{
 		Status:  x.Reply.Code,
-		Calls:   sentSince(e.model.Interpret(try.run.Calls), x.Sent),
+		Calls:   sentSince(e.model.Interpret(try.run.Calls), max(x.Sent, x.LastStep)),
 		Changes: slices.DeleteFunc(slices.Clone(try.run.Changes), isLeftOut),
 	}
 	if e.model.Answers.FailsAlone(x.Request) {

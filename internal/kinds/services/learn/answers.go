@@ -83,6 +83,8 @@ func (a *Answers) ByStatus(reply Reply) servicelog.Answer {
 	case code >= http.StatusBadRequest && !reply.Usual:
 		answer.Outcome = servicelog.Refused
 		return answer
+	case reply.Stopped:
+		return refusal(answer)
 	case reply.Exit != "":
 		answer = servicelog.Answer{Outcome: servicelog.Unknown, Status: reply.Exit}
 	case code == 0:

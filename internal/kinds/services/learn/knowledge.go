@@ -46,7 +46,9 @@ type Profile struct {
 	Pause   time.Duration // the longest pause between two calls
 	// Lingers means that the request sends calls after its answer.
 	Lingers bool
-	Rows    []servicelog.Row // the rows that the request changes; set only for a service
+	// LastStep is the index in Steps at which the last request of a sequence first touches data. It is 0 for a single request.
+	LastStep int
+	Rows     []servicelog.Row // the rows that the request changes; set only for a service
 }
 
 // Step is a call of a request, with the lease that the request holds just before the call.
@@ -94,6 +96,9 @@ func (m *Model) learnProfile(r Request, calls servicelog.Calls, from int64) {
 		default:
 			p.Steps = append(p.Steps, Step{Call: c, Holds: m.Filter.Lease(stop.State)})
 		}
+	}
+	if r.LastStep != 0 {
+		p.LastStep = max(0, slices.IndexFunc(p.Steps, func(s Step) bool { return s.Sent >= r.LastStep && s.Objects != nil }))
 	}
 	if p.Lease() == 0 && m.config.TTL > 0 { // use --ttl, because no lease was found in the stores
 		for n := 1; n < len(p.Steps); n++ {

@@ -58,6 +58,7 @@ type Model struct {
 	processLock bool     // requests exclude each other within a copy, without a server
 	operations  []string // the GraphQL operation of each request
 	changes     []string // how the requests differ from the recorded ones
+	sequences   bool     // each request is a sequence of requests
 	notes       []string
 	refuted     []string // notes that this model has disproved; Notes.Merge drops them
 }
@@ -152,6 +153,7 @@ func (m *Model) Specification(order []int) servicelog.Model {
 		Remembers:   m.Memory.Split,
 		Operations:  m.operations,
 		Changes:     m.changes,
+		Sequences:   m.sequences,
 		Serial:      slices.Concat(m.Serials.results(order), m.Deferrals.results(order)),
 	}
 	for _, r := range m.Requests {

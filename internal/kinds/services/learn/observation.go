@@ -36,6 +36,8 @@ type Request struct {
 	Reply Reply `json:",omitzero"`
 	// Lonely means that a run had no rival, so its failure is no race between the copies.
 	Lonely bool `json:",omitempty"`
+	// LastStep is when a sequence of requests began the step that has answered. It is 0 for a single request.
+	LastStep int64 `json:",omitempty"`
 }
 
 // Reply is what the sender of a request has seen.
@@ -46,6 +48,7 @@ type Reply struct {
 	Hung       bool   `json:",omitempty"` // the sender gave up at its time limit
 	RetryAfter bool   `json:",omitempty"` // the last HTTP response has a Retry-After header
 	Usual      bool   `json:",omitempty"` // Code is 400 or more, but is the normal status when this request does its work
+	Stopped    bool   `json:",omitempty"` // a step of a sequence was not accepted
 	Body       string `json:",omitempty"`
 	Said       string `json:",omitempty"` // a message that explains a failure better than the body does
 }
@@ -56,6 +59,7 @@ type Begin struct {
 	Operations []string `json:",omitempty"` // the GraphQL operation of each request
 	Fresh      bool     `json:",omitempty"` // each run gets new copies
 	Changes    []string `json:",omitempty"` // see servicelog.Model
+	Sequences  bool     `json:",omitempty"` // likewise
 }
 
 func (o Begin) teach(m *Model) error {
@@ -67,6 +71,7 @@ func (o Begin) teach(m *Model) error {
 	}
 	m.operations = o.Operations
 	m.changes = o.Changes
+	m.sequences = o.Sequences
 	for _, title := range o.Titles {
 		m.Requests = append(m.Requests, Profile{Title: title})
 	}

@@ -62,6 +62,9 @@ func (r Round) stories(p *Plan) []Story {
 	if r.Extra != nil { // drop the holds past a request's last call, because the new model may have fewer calls
 		return slices.DeleteFunc(slices.Clone(r.Extra), func(s Story) bool { return s.Step >= len(p.Requests[s.Pair[0]].All()) })
 	}
+	if r.Type == candidate.Sequence {
+		return sequenceStories(p)
+	}
 	if !r.Type.IsPair() {
 		return p.Stories()
 	}
@@ -73,7 +76,7 @@ func (r Round) stories(p *Plan) []Story {
 
 // needsFaults reports whether a round with faults must follow r.
 func (r Round) needsFaults(q *Queue) bool {
-	if r.Phase != Races || r.Extra != nil || q.SkipsRepeats() {
+	if r.Phase != Races || r.Extra != nil || r.Type == candidate.Sequence || q.SkipsRepeats() {
 		return false
 	}
 	p := q.Plan

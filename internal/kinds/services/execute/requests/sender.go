@@ -7,6 +7,7 @@ import (
 	"context"
 	"net/http/httptrace"
 	"sync/atomic"
+	"time"
 
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/config/request"
@@ -51,6 +52,8 @@ type Result struct {
 	Reply  learn.Reply
 	Method string // the HTTP method, or ""
 	Stray  string // a host outside the test that a shell command has tried to reach, or ""
+	// LastStep is when the last step of a sequence began. It is zero for any other request.
+	LastStep time.Time
 
 	response request.Response
 }
@@ -76,7 +79,7 @@ func (s *Sender) UseJob() {
 func (s *Sender) UseRecorded(recorded []*routes.Request) {
 	s.list = nil
 	for _, r := range recorded {
-		s.list = append(s.list, r.Request(r.Path))
+		s.list = append(s.list, r.Sendable())
 		s.shell.AddSecrets(request.Credentials(r.Texts()...))
 	}
 	s.usualStatus = 0
@@ -154,11 +157,12 @@ func (s *Sender) sendHTTP(ctx context.Context, r request.Request, to string, arr
 		Body:       response.Body,
 		RetryAfter: response.Header["Retry-After"] != nil,
 		Usual:      response.Status != 0 && response.Status == s.usualStatus,
+		Stopped:    response.Stopped,
 	}
 	if response.Status/100 == 3 { // the target of a redirect tells whether a form was accepted
 		reply.Body = response.Header.Get("Location")
 	}
-	return Result{Reply: reply, response: response}, err
+	return Result{Reply: reply, LastStep: response.LastStep, response: response}, err
 }
 
 func (s *Sender) valuesFor(name string) request.Values {

@@ -9,6 +9,8 @@ func (o *Oracle) compileService(s *Story, l *servicelog.Log) {
 		}
 	}
 	o.markUnfinished(s, l)
+	o.noteRefusedSteps(s, l)
+	o.acceptFreshAnswers(l)
 }
 
 // reviewService makes a story inconclusive if it has an unexplained result without any overlap or fault.

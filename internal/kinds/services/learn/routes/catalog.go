@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lockcheck/lockcheck/internal/config/request"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/record/recorder"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers/contents"
@@ -48,6 +49,9 @@ type Request struct {
 	Replayed []contents.Change
 	// Change tells the user how a derived request differs from the recording. It is "" for a recorded request.
 	Change string
+	// Steps is nil unless the request stands for a sequence, whose last step it is. Label then names that sequence.
+	Steps []request.Step
+	Label string
 
 	changed  bool     // the request changed data, or called a server whose data cannot be read
 	lasting  []string // the tables and keys that changed until the next request, without the keys that expire

@@ -19,6 +19,25 @@ func (r *Request) Derive(message request.Recorded, change string) *Request {
 	return &derived
 }
 
+// Sequence returns a new request that sends steps, of which r is the last.
+func (r *Request) Sequence(steps []request.Step, label, change string) *Request {
+	derived := r.Derive(steps[len(steps)-1].Recorded, change)
+	derived.Steps = steps
+	derived.Label = label
+	return derived
+}
+
+// Sendable returns what must be sent for the request.
+func (r *Request) Sendable() request.Request {
+	if r.Steps != nil {
+		return request.Sequence(r.Path, r.Steps)
+	}
+	return r.Request(r.Path)
+}
+
+// IsRead reports whether HTTP defines the request's method as read-only.
+func (r *Request) IsRead() bool { return r.isSafe() }
+
 // Table returns the name by which operations know a table or a key pattern of the recording.
 func (c *Catalog) Table(name string) string { return schema.Fold(c.Generalize(name)) }
 

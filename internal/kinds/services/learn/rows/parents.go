@@ -21,6 +21,11 @@ func (x *Index) Ancestors(row *Row, r *routes.Request) []*Row {
 	return all
 }
 
+// IsReference reports whether a column of row refers to another row in the data before r.
+func (x *Index) IsReference(row *Row, column string, r *routes.Request) bool {
+	return x.parent(row, column, r) != nil
+}
+
 func (x *Index) parents(row *Row, r *routes.Request) (parents []*Row) {
 	for _, name := range slices.Sorted(maps.Keys(row.Values)) {
 		if parent := x.parent(row, name, r); parent != nil && parent != row {

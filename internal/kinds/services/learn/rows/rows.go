@@ -39,6 +39,9 @@ func (row *Row) ExistsBefore(r *routes.Request) bool {
 	return row.born < r.Index && r.Index <= row.died
 }
 
+// IsOlderThan reports whether the row was inserted before other.
+func (row *Row) IsOlderThan(other *Row) bool { return row.born < other.born }
+
 // IsKey reports whether a column is part of the row's primary key.
 func (row *Row) IsKey(column string) bool {
 	return slices.Contains(row.key, column) || strings.HasPrefix(column, wordColumn)

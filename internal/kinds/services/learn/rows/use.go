@@ -81,11 +81,14 @@ func (x *Index) ancestorsOfAll(rows []*Row, u *Use) (all []*Row) {
 	for _, row := range rows {
 		all = appendNew(all, x.Ancestors(row, u.Request)...)
 	}
-	return slices.DeleteFunc(all, u.Inserts)
+	return slices.DeleteFunc(all, u.inserts)
 }
 
-// Inserts reports whether the request has inserted a row with the key of row.
-func (u *Use) Inserts(row *Row) bool {
+// Created reports whether the request has inserted a row of the index.
+func (u *Use) Created(row *Row) bool { return row.born == u.Index && u.Operation.Writes(row.Table) }
+
+// inserts reports whether the request or its replay has inserted a row with the key of row.
+func (u *Use) inserts(row *Row) bool {
 	return row.born == u.Index || slices.ContainsFunc(u.Inserted, func(own *Row) bool {
 		return len(own.key) > 0 && identity(own.Table, own.key, own.Values) == identity(row.Table, row.key, row.Values)
 	})

@@ -53,6 +53,8 @@ type Sample struct {
 	Undone bool
 	// Aim is nil unless the candidate is Varied or Aimed.
 	Aim *Aim
+	// Contest is nil unless the candidate is a Sequence.
+	Contest *Contest
 
 	evidence evidence
 }

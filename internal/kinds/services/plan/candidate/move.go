@@ -77,13 +77,20 @@ func (d *deriver) derive(from, anchor *rows.Use, replacements []replacement, sen
 	message := from.With(edits...)
 	if sender.Sender() != from.Sender() {
 		message = d.senders.sendAs(message, sender)
-		changes = append(changes, "the credentials of "+sender.Route)
+		changes = append(changes, describeSender(sender, anchor.Request))
 	}
 	text := fmt.Sprintf("%s was sent in the data of %s", from.Route, anchor.Route)
 	if changes != nil {
 		text += ", with " + strings.Join(slices.Compact(changes), " and ")
 	}
 	return from.Derive(message, text)
+}
+
+func describeSender(sender, anchor *routes.Request) string {
+	if sender.Sender() == anchor.Sender() {
+		return "that request's credentials"
+	}
+	return "the credentials of an earlier " + sender.Route
 }
 
 // replaceIDs returns the fields of from that must name other rows. ok is false if the anchor's data has no row for a

@@ -47,3 +47,55 @@ func (s senders) nearest(r *routes.Request) *routes.Request {
 func (s senders) isKnownAt(r, other *routes.Request) bool {
 	return s.bySender[r.Sender()][0].Index <= other.Index
 }
+
+// before returns the recent requests of the client that has sent r, the latest first.
+func (s senders) before(r *routes.Request) (own []*routes.Request) {
+	next := r
+	for _, earlier := range slices.Backward(s.requests[max(0, r.Index-mostDistance):r.Index]) {
+		if earlier.Precedes(next.Recorded, earlier.Answer.Cookies) {
+			own = append(own, earlier)
+			next = earlier
+		}
+	}
+	return own
+}
+
+// after returns the next requests of the client that has sent r.
+func (s senders) after(r *routes.Request) (own []*routes.Request) {
+	latest := r
+	for _, later := range s.requests[r.Index+1 : min(len(s.requests), r.Index+1+mostDistance)] {
+		if latest.Precedes(later.Recorded, latest.Answer.Cookies) {
+			own = append(own, later)
+			latest = later
+		}
+	}
+	return own
+}
+
+// otherClient returns a request of a client like the sender of r, or nil. Two clients are alike if the service has
+// accepted the same route from both. It prefers the route of r, and then the latest request before r.
+func (s senders) otherClient(r *routes.Request) *routes.Request {
+	if r.Sender() == "" {
+		return nil
+	}
+	isOwn := map[string]bool{"": true}
+	ownRoutes := map[string]bool{}
+	for _, own := range slices.Concat(s.before(r), s.after(r), s.bySender[r.Sender()]) {
+		isOwn[own.Sender()] = true
+		ownRoutes[own.Route] = own.Operation != nil
+	}
+	earlier := slices.Clone(s.requests[:r.Index])
+	slices.Reverse(earlier)
+	for _, others := range [][]*routes.Request{earlier, s.requests[r.Index:]} {
+		for _, routesOfClient := range []map[string]bool{{r.Route: true}, ownRoutes} {
+			isAlike := func(other *routes.Request) bool {
+				wasAccepted := other.Operation != nil && !other.Operation.Refused()
+				return routesOfClient[other.Route] && wasAccepted && !isOwn[other.Sender()]
+			}
+			if i := slices.IndexFunc(others, isAlike); i >= 0 {
+				return others[i]
+			}
+		}
+	}
+	return nil
+}

@@ -58,3 +58,36 @@ func (a *answeredIDs) in(target string) (ids []string) {
 	}
 	return ids
 }
+
+// keptAnswers has the parts of answers from which a client may take values for its next request.
+// The zero value is ready for concurrent use.
+type keptAnswers struct {
+	mu      sync.Mutex
+	answers map[int]request.Answered // by the index of the exchange
+	bytes   int
+}
+
+func (k *keptAnswers) add(index int, method string, answer httpproxy.Answer) {
+	const (
+		beginning = 16 << 10
+		mostBytes = 16 << 20
+	)
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	var body string
+	if method != http.MethodGet && k.bytes < mostBytes {
+		whole := request.Decompress(answer.Header, answer.Body)
+		body = strings.Clone(whole[:min(len(whole), beginning)])
+	}
+	if k.answers == nil {
+		k.answers = map[int]request.Answered{}
+	}
+	k.answers[index] = request.AnsweredBy(answer.Header, body)
+	k.bytes += len(body)
+}
+
+func (k *keptAnswers) at(index int) request.Answered {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.answers[index]
+}

@@ -62,6 +62,7 @@ type Recorder struct {
 	searched sync.Map // the texts that have been searched for credentials
 
 	answered answeredIDs
+	kept     keptAnswers
 
 	mu        sync.Mutex // guards the fields below, and is held while a request waits for its turn
 	recording Recording
@@ -134,8 +135,10 @@ func (r *Recorder) add(ctx context.Context, sent request.Recorded, whole bool) (
 		return r.searchHeader, nil
 	}
 	status := r.appendExchange(sent, whole)
+	index := len(r.statuses) - 1
 	return func(a httpproxy.Answer) {
 		r.answered.add(a)
+		r.kept.add(index, sent.Method, a)
 		r.searchAnswer(a)
 		status.Store(int64(a.Status))
 		r.Traffic.Wake()
@@ -256,6 +259,7 @@ func (r *Recorder) Result() (_ Recording, points []*contents.Point) {
 	for i, status := range r.statuses {
 		e := &r.recording.Exchanges[i]
 		e.Status = max(0, int(status.Load()))
+		e.Answer = r.kept.at(i)
 		e.Calls = slices.DeleteFunc(e.Calls, r.Traffic.IsBackground)
 	}
 	return r.recording, r.points

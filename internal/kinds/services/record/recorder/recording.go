@@ -27,6 +27,8 @@ type Exchange struct {
 	request.Recorded
 	Status int // 0 if there was no answer
 	Sent   time.Time
+	// Answer has no body if the request is a read, or if the recording has no more room for answers.
+	Answer request.Answered `json:",omitzero"`
 	// Calls has each statement once, and nothing that idle copies send too. Exchanges share equal calls.
 	Calls servicelog.Calls
 	// Changes includes what the tests have written themselves. It is a function, because all changes at once take much memory.

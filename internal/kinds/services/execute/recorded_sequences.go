@@ -1,0 +1,73 @@
+package execute
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"github.com/lockcheck/lockcheck/internal/kinds/services/plan/candidate"
+)
+
+// This file finds the data in which two clients' sequences compete: either gets through alone, but not after the other.
+
+// trySequences makes the model from the first sample of c in which the second client is refused.
+func (r *recordedRequests) trySequences(ctx context.Context, c candidate.Candidate, withFaults bool) error {
+	var obstacle error
+	for _, sample := range c.Samples {
+		f, err := r.findContest(ctx, sample)
+		if err == nil {
+			err = r.makeModel(ctx, f, withFaults)
+		}
+		switch {
+		case err == nil:
+			r.fixtures[c.Name] = f
+			return nil
+		case ctx.Err() != nil:
+			return context.Cause(ctx)
+		case errors.Is(err, errReserved):
+			return err
+		case !errors.Is(err, candidate.ErrNoRace):
+			obstacle = cmp.Or(obstacle, err)
+		}
+	}
+	return cmp.Or(obstacle, candidate.ErrNoRace)
+}
+
+var errReserved = errors.Join(candidate.ErrNoRace, errors.New("the first check makes the second one refuse"))
+
+// findContest returns the fixture of a sample, at its last unit if there are several.
+func (r *recordedRequests) findContest(ctx context.Context, sample candidate.Sample) (fixture, error) {
+	contest := sample.Contest
+	f := fixture{requests: sample.Requests, data: r.points[sample.Data.Index]}
+	for _, undone := range contest.Undo {
+		f.data = f.data.Without(r.points[undone.Index+1])
+	}
+	second, err := r.sendBoth(ctx, f)
+	if err == nil && second.Failure == "" && contest.MayRunOut {
+		if f.data, err = r.findLastUnit(ctx, fixture{requests: f.requests[:1], data: f.data}); err == nil {
+			second, err = r.sendBoth(ctx, f)
+		}
+	}
+	if err != nil || !contest.IsLost(second) {
+		return f, cmp.Or(err, candidate.ErrNoRace)
+	}
+	alone, err := r.shoot(ctx, f, 1)
+	if err != nil || alone.Failure != "" {
+		return f, cmp.Or(err, candidate.ErrNoRace)
+	}
+	second, err = r.sendBoth(ctx, fixture{requests: contest.Checks, data: f.data})
+	if err == nil && second.Failure != "" {
+		return f, errReserved
+	}
+	return f, err
+}
+
+// sendBoth sends the two requests of a fixture in turn, and returns what the second has done.
+// The error is a candidate.ErrNoRace if the first fails.
+func (r *recordedRequests) sendBoth(ctx context.Context, f fixture) (candidate.Shot, error) {
+	first, err := r.shoot(ctx, f, 0)
+	if err != nil || first.Failure != "" {
+		return candidate.Shot{}, cmp.Or(err, candidate.ErrNoRace)
+	}
+	return r.sendNext(ctx, f, 1)
+}

@@ -1,0 +1,82 @@
+package oracle
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+)
+
+// This file has the rules for requests that were derived from recorded ones.
+
+// noteRefusedSteps counts a sequence as refused if its last answer reports an error with a successful status.
+// No serial run shows how the last step refuses, because there an earlier step does.
+func (o *Oracle) noteRefusedSteps(s *Story, l *servicelog.Log) {
+	for i, r := range s.Requests {
+		if l.Sequences && l.Requests[i].Outcome == servicelog.Done && o.model.Answers.FailsAlone(r) {
+			l.Requests[i].Outcome = servicelog.Refused
+		}
+	}
+}
+
+// acceptFreshAnswers excuses an answer that shows the rival's later write. Many ORMs load a row again after the commit:
+// an edit sets the stock to 25, an order takes 3, and the edit answers 22. That is the true stock, and promises nothing.
+//
+// The answer then gets the body of a serial run. Equal requests get no such excuse, because they may draw a number
+// with an update and a read, and must not get the same one.
+func (o *Oracle) acceptFreshAnswers(l *servicelog.Log) {
+	if l.Changes == nil || l.Read == nil || l.Explained() {
+		return
+	}
+	for i, r := range l.Requests {
+		stored := storedValues(l.Rows, readsAfterWrites(o.model.Requests[r.Index]))
+		for _, serial := range l.Serial {
+			if !slices.Equal(serial.Order, []int{r.Index}) || !differsOnlyBy(r.Answer, serial.Answers[0], stored) {
+				continue
+			}
+			l.Requests[i].Answer = serial.Answers[0]
+			if l.Explained() {
+				return
+			}
+			l.Requests[i].Answer = r.Answer
+		}
+	}
+}
+
+// readsAfterWrites returns the reads that follow the last write or commit of a request.
+func readsAfterWrites(p learn.Profile) servicelog.Calls {
+	calls := p.Calls()
+	last := calls.With(servicelog.Writes).Last()
+	if last == nil {
+		return nil
+	}
+	return calls.After(calls.End(last)).With(servicelog.Reads)
+}
+
+// storedValues returns the values that the updated rows in the tables of reads have in the end.
+func storedValues(rows []servicelog.Row, reads servicelog.Calls) map[string]bool {
+	values := map[string]bool{}
+	for _, row := range rows {
+		isRead := slices.ContainsFunc(reads, func(c *servicelog.Call) bool { return c.Uses(row.Table) })
+		if !isRead || row.Change != servicelog.Changed {
+			continue
+		}
+		for _, value := range row.Values {
+			values[value] = true
+		}
+	}
+	return values
+}
+
+// differsOnlyBy reports whether two answers have the same status, and each further field of got has one of values.
+func differsOnlyBy(got, serial servicelog.Answer, values map[string]bool) bool {
+	expected := strings.Split(serial.Body, "\n")
+	for line := range strings.SplitSeq(got.Body, "\n") {
+		_, value, _ := strings.Cut(line, "=")
+		if !slices.Contains(expected, line) && !values[value] {
+			return false
+		}
+	}
+	return got.Outcome == serial.Outcome && got.Status == serial.Status
+}
