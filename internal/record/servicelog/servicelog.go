@@ -100,6 +100,8 @@ type Request struct {
 	Sent     int64 `json:"sent"`
 	Answered int64 `json:"answered"`
 	Ended    int64 `json:"ended"` // a copy may go on working after its answer
+	// LastStep is the time from Sent until a sequence began the step that has answered. It is 0 for a single request.
+	LastStep time.Duration `json:"last_step_ns,omitempty"`
 	// Unfinished means that a fault kept it from some of its writes.
 	Unfinished bool `json:"unfinished,omitempty"`
 	// Later marks the retry or the further item that meets what a fault has left behind.

@@ -97,7 +97,7 @@ func (c *client) start(ctx context.Context, i int, r request.Request, to string)
 		answered()
 		x.Answered = e.traffic.Now()
 		if began := x.result.LastStep; !began.IsZero() {
-			x.LastStep = e.traffic.Now() - int64(time.Since(began))
+			x.LastStep = time.Duration(e.traffic.Now()-x.Sent) - time.Since(began)
 		}
 		x.Method = x.result.Method
 		x.Reply = x.result.Reply

@@ -125,14 +125,23 @@ func (r *recordedRequests) trySamples(ctx context.Context, c candidate.Candidate
 }
 
 func (r *recordedRequests) fixtureOf(ctx context.Context, c candidate.Candidate, sample candidate.Sample) (f fixture, err error) {
-	f = fixture{requests: sample.Requests, data: r.points[sample.Data.Index]}
-	if sample.Undone {
-		f.data = f.data.Without(r.points[sample.Requests[0].Index+1])
-	}
+	f = r.recordedFixture(sample)
 	if c.Type == candidate.LastUnit {
 		f.data, err = r.findLastUnit(ctx, f)
 	}
 	return f, err
+}
+
+// recordedFixture returns the requests of a sample with their starting data.
+func (r *recordedRequests) recordedFixture(sample candidate.Sample) fixture {
+	f := fixture{requests: sample.Requests, data: r.points[sample.Data.Index]}
+	if sample.Undone {
+		f.data = f.data.Without(r.points[sample.Requests[0].Index+1])
+	}
+	for _, undone := range sample.Undo {
+		f.data = f.data.Without(r.points[undone.Index+1])
+	}
+	return f
 }
 
 // findLastUnit repeats a request until it is refused, and returns the data before its last success.

@@ -21,7 +21,7 @@ func (r *recordedRequests) tryAims(ctx context.Context, c candidate.Candidate, w
 		if misses.Settles() || ctx.Err() != nil {
 			break
 		}
-		f := fixture{requests: sample.Requests, data: r.points[sample.Data.Index]}
+		f := r.recordedFixture(sample)
 		shot, err := r.shoot(ctx, f, slices.Index(f.requests, sample.Aim.Request))
 		if err != nil {
 			return err
@@ -30,14 +30,12 @@ func (r *recordedRequests) tryAims(ctx context.Context, c candidate.Candidate, w
 			misses.Add(sample.Aim, miss)
 			continue
 		}
-		if sample.Aim.IsVaried() {
-			both, err := r.sendNext(ctx, f, 0)
-			if err != nil {
-				return err
-			}
-			if sample.Aim.IsOverwritten(shot.Changes, both.Changes) {
-				continue
-			}
+		needless, err := r.isNeedless(ctx, f, sample.Aim, shot)
+		if err != nil {
+			return err
+		}
+		if needless {
+			continue
 		}
 		err = r.makeModel(ctx, f, withFaults)
 		if err == nil {
@@ -53,6 +51,24 @@ func (r *recordedRequests) tryAims(ctx context.Context, c candidate.Candidate, w
 		}
 	}
 	return cmp.Or(context.Cause(ctx), obstacle, misses.Err(c))
+}
+
+// isNeedless reports whether a valid rival can show nothing that a duplicate does not show.
+// shot is what that rival has just done.
+func (r *recordedRequests) isNeedless(ctx context.Context, f fixture, aim *candidate.Aim, shot candidate.Shot) (bool, error) {
+	switch {
+	case aim.IsVaried():
+		both, err := r.sendNext(ctx, f, 0)
+		return aim.IsOverwritten(shot.Changes, both.Changes), err
+	case aim.PassesGuard:
+		once, err := r.shoot(ctx, f, 0)
+		if err != nil {
+			return false, err
+		}
+		twice, err := r.sendNext(ctx, f, 0)
+		return twice.DidWork(once), err
+	}
+	return false, nil
 }
 
 // shoot sends request i of a fixture alone.
@@ -79,7 +95,7 @@ func (r *recordedRequests) sendNext(ctx context.Context, f fixture, i int) (cand
 	isLeftOut := func(c contents.Change) bool { return !e.model.Filter.Counts(c) }
 	shot := candidate.Shot{
 		Status:  x.Reply.Code,
-		Calls:   sentSince(e.model.Interpret(try.run.Calls), max(x.Sent, x.LastStep)),
+		Calls:   sentSince(e.model.Interpret(try.run.Calls), x.Sent+int64(x.LastStep)),
 		Changes: slices.DeleteFunc(slices.Clone(try.run.Changes), isLeftOut),
 	}
 	if e.model.Answers.FailsAlone(x.Request) {

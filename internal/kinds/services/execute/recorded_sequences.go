@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/lockcheck/lockcheck/internal/kinds/services/plan/candidate"
 )
@@ -13,8 +14,9 @@ import (
 // trySequences makes the model from the first sample of c in which the second client is refused.
 func (r *recordedRequests) trySequences(ctx context.Context, c candidate.Candidate, withFaults bool) error {
 	var obstacle error
+	endless := map[int]bool{} // the lengths of the sequences whose repeats were never refused
 	for _, sample := range c.Samples {
-		f, err := r.findContest(ctx, sample)
+		f, err := r.findContest(ctx, sample, endless)
 		if err == nil {
 			err = r.makeModel(ctx, f, withFaults)
 		}
@@ -33,18 +35,20 @@ func (r *recordedRequests) trySequences(ctx context.Context, c candidate.Candida
 	return cmp.Or(obstacle, candidate.ErrNoRace)
 }
 
-var errReserved = errors.Join(candidate.ErrNoRace, errors.New("the first check makes the second one refuse"))
+var errReserved = fmt.Errorf("%w, because the first check makes the second one refuse", candidate.ErrNoRace)
 
 // findContest returns the fixture of a sample, at its last unit if there are several.
-func (r *recordedRequests) findContest(ctx context.Context, sample candidate.Sample) (fixture, error) {
+// It searches for that unit only if endless lacks the length of the sequence, and adds that length if there is none.
+func (r *recordedRequests) findContest(ctx context.Context, sample candidate.Sample, endless map[int]bool) (fixture, error) {
 	contest := sample.Contest
-	f := fixture{requests: sample.Requests, data: r.points[sample.Data.Index]}
-	for _, undone := range contest.Undo {
-		f.data = f.data.Without(r.points[undone.Index+1])
-	}
+	f := r.recordedFixture(sample)
 	second, err := r.sendBoth(ctx, f)
-	if err == nil && second.Failure == "" && contest.MayRunOut {
-		if f.data, err = r.findLastUnit(ctx, fixture{requests: f.requests[:1], data: f.data}); err == nil {
+	length := len(f.requests[0].Steps)
+	bothGetThrough := err == nil && second.Failure == ""
+	if bothGetThrough && contest.MayRunOut && !endless[length] {
+		f.data, err = r.findLastUnit(ctx, fixture{requests: f.requests[:1], data: f.data})
+		endless[length] = errors.Is(err, candidate.ErrNoRace)
+		if err == nil {
 			second, err = r.sendBoth(ctx, f)
 		}
 	}

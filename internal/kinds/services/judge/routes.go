@@ -197,7 +197,7 @@ func describeRound(round plan.Round) string {
 	case candidate.LastUnit:
 		text += " at its last unit"
 	case candidate.Varied:
-		text += " with other values"
+		text += " " + round.Variation
 	case candidate.Aimed:
 		text += " for one row"
 	case candidate.Sequence:

@@ -98,7 +98,7 @@ func (m *Model) learnProfile(r Request, calls servicelog.Calls, from int64) {
 		}
 	}
 	if r.LastStep != 0 {
-		p.LastStep = max(0, slices.IndexFunc(p.Steps, func(s Step) bool { return s.Sent >= r.LastStep && s.Objects != nil }))
+		p.LastStep = max(0, slices.IndexFunc(p.Steps, func(s Step) bool { return s.Sent >= r.Sent+int64(r.LastStep) && s.Objects != nil }))
 	}
 	if p.Lease() == 0 && m.config.TTL > 0 { // use --ttl, because no lease was found in the stores
 		for n := 1; n < len(p.Steps); n++ {

@@ -36,8 +36,6 @@ type Request struct {
 	Reply Reply `json:",omitzero"`
 	// Lonely means that a run had no rival, so its failure is no race between the copies.
 	Lonely bool `json:",omitempty"`
-	// LastStep is when a sequence of requests began the step that has answered. It is 0 for a single request.
-	LastStep int64 `json:",omitempty"`
 }
 
 // Reply is what the sender of a request has seen.

@@ -63,7 +63,7 @@ func (r Round) stories(p *Plan) []Story {
 		return slices.DeleteFunc(slices.Clone(r.Extra), func(s Story) bool { return s.Step >= len(p.Requests[s.Pair[0]].All()) })
 	}
 	if r.Type == candidate.Sequence {
-		return sequenceStories(p)
+		return sequenceStories(p, r.Table)
 	}
 	if !r.Type.IsPair() {
 		return p.Stories()

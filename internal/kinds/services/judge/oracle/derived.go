@@ -1,10 +1,12 @@
 package oracle
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/learn/normalize"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 )
 
@@ -23,14 +25,14 @@ func (o *Oracle) noteRefusedSteps(s *Story, l *servicelog.Log) {
 // acceptFreshAnswers excuses an answer that shows the rival's later write. Many ORMs load a row again after the commit:
 // an edit sets the stock to 25, an order takes 3, and the edit answers 22. That is the true stock, and promises nothing.
 //
-// The answer then gets the body of a serial run. Equal requests get no such excuse, because they may draw a number
-// with an update and a read, and must not get the same one.
+// The answer then gets the body of a serial run. Two requests of one route get no excuse for a number, because they
+// may draw it with an update and a read, and must not get the same one.
 func (o *Oracle) acceptFreshAnswers(l *servicelog.Log) {
-	if l.Changes == nil || l.Read == nil || l.Explained() {
+	if l.Changes == nil || l.Sequences || l.Read == nil || l.Explained() {
 		return
 	}
 	for i, r := range l.Requests {
-		stored := storedValues(l.Rows, readsAfterWrites(o.model.Requests[r.Index]))
+		stored := storedValues(l.Rows, readsAfterWrites(o.model.Requests[r.Index]), l.Titles[0] != l.Titles[1])
 		for _, serial := range l.Serial {
 			if !slices.Equal(serial.Order, []int{r.Index}) || !differsOnlyBy(r.Answer, serial.Answers[0], stored) {
 				continue
@@ -44,6 +46,21 @@ func (o *Oracle) acceptFreshAnswers(l *servicelog.Log) {
 	}
 }
 
+// freshAnswers returns a remark for each answer in l that acceptFreshAnswers has replaced.
+func (o *Oracle) freshAnswers(s *Story, l *servicelog.Log) (remarks []string) {
+	if l.Changes == nil {
+		return nil
+	}
+	view := o.model.Serials.ViewOf(o.model.Answers.Read(s.Run), normalize.Disturbance{})
+	for i, r := range l.Requests {
+		if r.Outcome == servicelog.Done && r.Body != view.Answers[i].Body {
+			name := l.Name(r.Index)
+			remarks = append(remarks, fmt.Sprintf("%sthe answers to %s, %s answers with its rival's later write (it reads again after its commit)", ExcusePrefix, name, name))
+		}
+	}
+	return remarks
+}
+
 // readsAfterWrites returns the reads that follow the last write or commit of a request.
 func readsAfterWrites(p learn.Profile) servicelog.Calls {
 	calls := p.Calls()
@@ -55,7 +72,7 @@ func readsAfterWrites(p learn.Profile) servicelog.Calls {
 }
 
 // storedValues returns the values that the updated rows in the tables of reads have in the end.
-func storedValues(rows []servicelog.Row, reads servicelog.Calls) map[string]bool {
+func storedValues(rows []servicelog.Row, reads servicelog.Calls, withNumbers bool) map[string]bool {
 	values := map[string]bool{}
 	for _, row := range rows {
 		isRead := slices.ContainsFunc(reads, func(c *servicelog.Call) bool { return c.Uses(row.Table) })
@@ -63,7 +80,7 @@ func storedValues(rows []servicelog.Row, reads servicelog.Calls) map[string]bool
 			continue
 		}
 		for _, value := range row.Values {
-			values[value] = true
+			values[value] = withNumbers || !strings.ContainsAny(value, "0123456789")
 		}
 	}
 	return values

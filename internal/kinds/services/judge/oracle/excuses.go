@@ -41,7 +41,7 @@ func (o *Oracle) excuses(s *Story, l *servicelog.Log, excused map[string][]servi
 				ExcusePrefix, l.Name(r.Index), answers.Quote(r)))
 		}
 	}
-	return remarks
+	return append(remarks, o.freshAnswers(s, l)...)
 }
 
 func excuse(d servicelog.Difference, why string) string {

@@ -21,6 +21,17 @@ func (x *Index) Ancestors(row *Row, r *routes.Request) []*Row {
 	return all
 }
 
+// Sibling returns the newest other row that shares a parent with row in the data before r, or nil.
+func (x *Index) Sibling(row *Row, r *routes.Request) *Row {
+	parents := x.parents(row, r)
+	if parents == nil {
+		return nil
+	}
+	return x.Newest(row.Table, r, func(other *Row) bool {
+		return other != row && slices.ContainsFunc(x.parents(other, r), func(parent *Row) bool { return slices.Contains(parents, parent) })
+	})
+}
+
 // IsReference reports whether a column of row refers to another row in the data before r.
 func (x *Index) IsReference(row *Row, column string, r *routes.Request) bool {
 	return x.parent(row, column, r) != nil

@@ -18,7 +18,7 @@ const (
 	Self     Type = iota // a request races its own duplicate
 	LastUnit             // a request races its duplicate when only one more can succeed, as for the last seat
 	Pair                 // a request races a later request of the recording
-	Varied               // a request races one of the same operation that has other values
+	Varied               // a request races one of the same operation that has other values, rows or credentials
 	Aimed                // a request races one of another operation that was changed to reach the same row
 	Sequence             // two clients each send a check and then a write
 )
@@ -41,6 +41,7 @@ type Candidate struct {
 
 	// Only derived candidates have these.
 	Table       string // the table in which the requests are to meet
+	Variation   string // how the rival of a Varied candidate differs, such as "with other values"
 	MustBeAimed bool   // without a valid sample, the candidate counts as not tested
 }
 
@@ -51,6 +52,8 @@ type Sample struct {
 	Data *routes.Request
 	// Undone is true if the changes of Requests[0] must be taken out of the starting data.
 	Undone bool
+	// Undo has further requests whose changes must be taken out of the starting data, the latest first.
+	Undo []*routes.Request
 	// Aim is nil unless the candidate is Varied or Aimed.
 	Aim *Aim
 	// Contest is nil unless the candidate is a Sequence.

@@ -18,8 +18,6 @@ import (
 type Contest struct {
 	// Checks has the sample's requests without their last steps.
 	Checks []*routes.Request
-	// Undo has the recorded requests whose changes must be taken out of the starting data, the latest first.
-	Undo []*routes.Request
 	// MayRunOut is true if repeats of the sequence may use something up.
 	MayRunOut bool
 
@@ -48,14 +46,8 @@ func (d *deriver) samplesOfSequence(s sequence) (samples []Sample) {
 	var twice []Sample
 	for _, setUp := range d.setUps(s) {
 		steps := slices.Concat(setUp, s.steps)
-		first := steps[0].Request
-		if other := d.senders.otherClient(first); other != nil {
-			sample := d.sampleOf(s, steps, other)
-			if other.Index > first.Index { // the other client does not exist yet
-				sample.Data = other
-				sample.Contest.Undo = d.undoable(steps, other)
-			}
-			samples = append(samples, sample)
+		if other := d.senders.otherClient(steps[0].Request); other != nil {
+			samples = append(samples, d.withClient(d.sampleOf(s, steps, other), steps, other))
 		}
 		if s.stake.kind != takesRow {
 			twice = append(twice, d.sampleOf(s, steps, nil))
@@ -99,6 +91,15 @@ func (d *deriver) sampleOf(s sequence, steps []*rows.Use, other *routes.Request)
 			byRead:    s.check().IsRead(),
 		},
 	}
+}
+
+// withClient returns s with data in which the sender of other exists. If that is later data, steps are taken out of it.
+func (d *deriver) withClient(s Sample, steps []*rows.Use, other *routes.Request) Sample {
+	if other.Index > s.Data.Index {
+		s.Data = other
+		s.Undo = d.undoable(steps, other)
+	}
+	return s
 }
 
 // undoable returns the steps before until, the latest first. It returns nil if another request has changed their rows.

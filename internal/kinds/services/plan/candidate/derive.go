@@ -22,5 +22,5 @@ func Derive(catalog *routes.Catalog, operations []*routes.Operation, tables sche
 	working := slices.DeleteFunc(slices.Clone(operations), func(o *routes.Operation) bool {
 		return didNoWork(o) || o.Routine || o.Unanswered() || o.Representatives() == nil
 	})
-	return slices.Concat(d.findVaried(working), d.findAimed(working), d.findSequences(operations, working))
+	return slices.Concat(d.findVaried(working), d.findAimed(working), d.findRivals(working), d.findSequences(operations, working))
 }

@@ -56,7 +56,7 @@ func (d *deriver) move(from, anchor *rows.Use, table string) (versions []*routes
 	}
 	sharesRow := slices.ContainsFunc(from.In(table), func(row *rows.Row) bool { return slices.Contains(anchor.Subjects, row) })
 	for _, sender := range d.sendersFor(from, anchor, table) {
-		if replacements != nil || sender != from.Request || sharesRow {
+		if replacements != nil || sender.Sender() != from.Sender() || sharesRow {
 			versions = append(versions, d.derive(from, anchor, replacements, sender))
 		}
 	}

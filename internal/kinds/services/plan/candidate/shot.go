@@ -3,6 +3,7 @@ package candidate
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"regexp"
 	"slices"
@@ -19,6 +20,8 @@ import (
 // Aim says what the changed request of a sample must do.
 type Aim struct {
 	Request *routes.Request // one of the sample's requests
+	// PassesGuard is true if the request is worth a race only where a duplicate of the recorded request does no work.
+	PassesGuard bool
 
 	table           string
 	rows            []*rows.Row  // the request must change one of these rows; nil if it only reads them
@@ -67,6 +70,18 @@ func (a *Aim) Check(s Shot) error {
 
 func (a *Aim) hits(c contents.Change) bool {
 	return schema.Fold(c.Table) == a.table && slices.ContainsFunc(a.rows, func(row *rows.Row) bool { return row.IsChangedBy(c) })
+}
+
+// DidWork reports whether a request has changed more than times. before is the shot of the request before it.
+func (s Shot) DidWork(before Shot) bool {
+	withoutTimes := func(row contents.Row) contents.Row {
+		row = maps.Clone(row)
+		maps.DeleteFunc(row, func(_, value string) bool { return timeValue.MatchString(value) })
+		return row
+	}
+	return s.Failure == "" && !slices.EqualFunc(s.Changes, before.Changes, func(a, b contents.Change) bool {
+		return a.Table == b.Table && maps.Equal(withoutTimes(a.New), withoutTimes(b.New))
+	})
 }
 
 // IsVaried reports whether the request has got values that the tests never sent.

@@ -18,7 +18,7 @@ import (
 func (d *deriver) findVaried(operations []*routes.Operation) (all []Candidate) {
 	for _, o := range operations {
 		u := d.rows.Use(o.Representatives()[0])
-		c := Candidate{Name: o.Name + "+varied", Type: Varied, Operations: []*routes.Operation{o}}
+		c := Candidate{Name: o.Name + "+varied", Type: Varied, Variation: "with other values", Operations: []*routes.Operation{o}}
 		for _, update := range u.Updates {
 			if c.Samples != nil || !u.ReadsFirst(update.Row.Table) {
 				continue
@@ -36,7 +36,7 @@ func (d *deriver) findVaried(operations []*routes.Operation) (all []Candidate) {
 	return all
 }
 
-// otherRequests moves another request of the operation to the row of u, if that request sets other columns or keys.
+// otherRequests moves another request of the operation to the row of u, if that request sets other columns, keys or states.
 // An ORM that saves whole rows sends the same statement for all of them.
 func (d *deriver) otherRequests(u *rows.Use, update rows.Update) []Sample {
 	const mostCompared = 8
@@ -48,11 +48,19 @@ func (d *deriver) otherRequests(u *rows.Use, update rows.Update) []Sample {
 		}
 		other := d.rows.Use(r)
 		otherUpdate, found := other.UpdateIn(table)
-		if found && !slices.Equal(partsSetBy(u, update), partsSetBy(other, otherUpdate)) {
+		if found && (forks(update, otherUpdate) || !slices.Equal(partsSetBy(u, update), partsSetBy(other, otherUpdate))) {
 			return takeTurns([][]Sample{d.samplesAt(r, u.Request, table), d.samplesAt(u.Request, r, table)}, 3)
 		}
 	}
 	return nil
+}
+
+// forks reports whether two updates lead from one state to different ones, as from "open" to "paid" and to "cancelled".
+func forks(a, b rows.Update) bool {
+	return slices.ContainsFunc(a.Columns(), func(column string) bool {
+		areStates := stateValue.MatchString(a.New[column]) && stateValue.MatchString(b.New[column])
+		return areStates && a.Old[column] == b.Old[column] && a.New[column] != b.New[column]
+	})
 }
 
 // partsSetBy returns the columns that get a value from a field of the request, and the values that it merges into columns.
