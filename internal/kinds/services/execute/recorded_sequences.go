@@ -14,11 +14,16 @@ import (
 // trySequences makes the model from the first sample of c in which the second client is refused.
 func (r *recordedRequests) trySequences(ctx context.Context, c candidate.Candidate, withFaults bool) error {
 	var obstacle error
+	var failures []string // of the first clients
 	endless := map[int]bool{} // the lengths of the sequences whose repeats were never refused
 	for _, sample := range c.Samples {
 		f, err := r.findContest(ctx, sample, endless)
 		if err == nil {
 			err = r.makeModel(ctx, f, withFaults)
+		}
+		if failure := new(firstFails); errors.As(err, failure) {
+			failures = append(failures, string(*failure))
+			continue
 		}
 		switch {
 		case err == nil:
@@ -32,8 +37,16 @@ func (r *recordedRequests) trySequences(ctx context.Context, c candidate.Candida
 			obstacle = cmp.Or(obstacle, err)
 		}
 	}
+	if c.MustBeAimed && len(failures) == len(c.Samples) {
+		return candidate.NotAimed(c, "the repeated sequence got "+failures[len(failures)-1])
+	}
 	return cmp.Or(obstacle, candidate.ErrNoRace)
 }
+
+// firstFails is the error for a sequence that does not get through alone. It describes the answer.
+type firstFails string
+
+func (f firstFails) Error() string { return string(f) }
 
 var errReserved = fmt.Errorf("%w, because the first check makes the second one refuse", candidate.ErrNoRace)
 
@@ -67,11 +80,11 @@ func (r *recordedRequests) findContest(ctx context.Context, sample candidate.Sam
 }
 
 // sendBoth sends the two requests of a fixture in turn, and returns what the second has done.
-// The error is a candidate.ErrNoRace if the first fails.
+// The error is a firstFails if the first fails.
 func (r *recordedRequests) sendBoth(ctx context.Context, f fixture) (candidate.Shot, error) {
 	first, err := r.shoot(ctx, f, 0)
 	if err != nil || first.Failure != "" {
-		return candidate.Shot{}, cmp.Or(err, candidate.ErrNoRace)
+		return candidate.Shot{}, cmp.Or[error](err, firstFails(first.Failure))
 	}
 	return r.sendNext(ctx, f, 1)
 }

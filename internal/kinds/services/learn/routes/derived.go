@@ -59,6 +59,14 @@ func (r *Request) Checks(table string) bool {
 	})
 }
 
+// MayInsert reports whether the request may add rows to a table. Other new rows that were recorded with the request
+// are fixtures of the next test.
+func (r *Request) MayInsert(table string) bool {
+	named := r.Calls.Where(func(c *servicelog.Call) bool { return namesTable(c, table) && c.IsSQL() && hasEffect(c) })
+	inserts := slices.ContainsFunc(named, func(c *servicelog.Call) bool { return c.Does.Any(fact.Inserts | fact.Unknown) })
+	return r.Operation != nil && r.Operation.Writes(table) && (inserts || len(named) == 0)
+}
+
 // ChecksWritesOf reports whether the request checks a table that o writes.
 func (r *Request) ChecksWritesOf(o *Operation) bool {
 	for table := range o.footprint.written {

@@ -58,7 +58,10 @@ func (x *Index) parent(row *Row, name string, r *routes.Request) *Row {
 	}
 	for _, table := range x.tableNames() {
 		found := latestBefore(x.byKey[table+"\x00"+value], r)
-		if found != nil && found != row && (isDistinctive(value) || isNamedAfter(name, table)) {
+		if found == nil || found == row {
+			continue
+		}
+		if isDistinctive(value) || isNamedAfter(name, table) {
 			return found
 		}
 	}

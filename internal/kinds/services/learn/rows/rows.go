@@ -39,6 +39,11 @@ func (row *Row) ExistsBefore(r *routes.Request) bool {
 	return row.born < r.Index && r.Index <= row.died
 }
 
+// HasKeyOf reports whether two rows have the same table and key, although they may belong to different times.
+func (row *Row) HasKeyOf(other *Row) bool {
+	return identity(row.Table, row.key, row.Values) == identity(other.Table, other.key, other.Values)
+}
+
 // IsOlderThan reports whether the row was inserted before other.
 func (row *Row) IsOlderThan(other *Row) bool { return row.born < other.born }
 
@@ -100,12 +105,23 @@ func (x *Index) add(c contents.Change, during *routes.Request) {
 	row := x.changedRow(c, during)
 	if c.New == nil {
 		row.died = during.Index
+	} else if x.changesUniqueValue(c) { // the tests may have emptied the table, and given the key to a new row
+		row.died = during.Index
+		row = x.insert(x.newRow(c, c.New, during.Index))
 	}
 	for name, value := range c.New {
 		if _, known := row.Values[name]; !known && len(value) <= longestValue {
 			row.Values[name] = value
 		}
 	}
+}
+
+// changesUniqueValue reports whether an update replaces the value of a column with a unique index, such as a slug.
+func (x *Index) changesUniqueValue(c contents.Change) bool {
+	return slices.ContainsFunc(x.tables[schema.Fold(c.Table)].Unique, func(index []string) bool {
+		name := strings.Trim(strings.Join(index, ","), "\"`") // several columns give no column's name
+		return c.Old[name] != "" && c.Old[name] != c.New[name]
+	})
 }
 
 // wordColumn begins the names of the columns for the words of a key, such as 17 in stock:17.
@@ -183,7 +199,7 @@ func (x *Index) Creator(row *Row) *routes.Request {
 		return nil
 	}
 	r := x.catalog.Requests[row.born]
-	if r.Operation == nil || !r.Operation.Writes(row.Table) {
+	if !r.MayInsert(row.Table) {
 		return nil
 	}
 	return r

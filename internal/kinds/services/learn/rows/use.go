@@ -69,7 +69,8 @@ func (x *Index) ownChanges(r *routes.Request) (changes []contents.Change) {
 		return r.Replayed
 	}
 	for _, c := range r.Changes() {
-		if r.Operation.Writes(x.catalog.Table(c.Table)) {
+		table := x.catalog.Table(c.Table)
+		if r.MayInsert(table) || (c.Old != nil && r.Operation.Writes(table)) {
 			changes = append(changes, c.Change)
 		}
 	}
@@ -85,13 +86,11 @@ func (x *Index) ancestorsOfAll(rows []*Row, u *Use) (all []*Row) {
 }
 
 // Created reports whether the request has inserted a row of the index.
-func (u *Use) Created(row *Row) bool { return row.born == u.Index && u.Operation.Writes(row.Table) }
+func (u *Use) Created(row *Row) bool { return row.born == u.Index && u.MayInsert(row.Table) }
 
 // inserts reports whether the request or its replay has inserted a row with the key of row.
 func (u *Use) inserts(row *Row) bool {
-	return row.born == u.Index || slices.ContainsFunc(u.Inserted, func(own *Row) bool {
-		return len(own.key) > 0 && identity(own.Table, own.key, own.Values) == identity(row.Table, row.key, row.Values)
-	})
+	return row.born == u.Index || slices.ContainsFunc(u.Inserted, row.HasKeyOf)
 }
 
 // In returns the subjects in one table.

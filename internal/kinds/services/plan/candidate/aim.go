@@ -36,7 +36,7 @@ func (d *deriver) findAimed(operations []*routes.Operation) []Candidate {
 	ranks := map[string]int{}
 	for i, first := range operations {
 		for _, second := range operations[i+1:] {
-			t, found := findTarget(d.rows.Use(first.Representatives()[0]), d.rows.Use(second.Representatives()[0]))
+			t, found := d.targetOf(first, second)
 			if !found {
 				continue
 			}
@@ -49,6 +49,21 @@ func (d *deriver) findAimed(operations []*routes.Operation) []Candidate {
 	}
 	slices.SortStableFunc(all, func(a, b Candidate) int { return ranks[b.Name] - ranks[a.Name] })
 	return all
+}
+
+// targetOf returns the best target of any two representatives. The rows of the first test may be unknown, because
+// they were there before the recording began.
+func (d *deriver) targetOf(first, second *routes.Operation) (best target, found bool) {
+	for _, a := range first.Representatives() {
+		for _, b := range second.Representatives() {
+			t, competes := findTarget(d.rows.Use(a), d.rows.Use(b))
+			if competes && (!found || t.rank() > best.rank()) {
+				best = t
+				found = true
+			}
+		}
+	}
+	return best, found
 }
 
 // findTarget returns the best table in which two requests can compete. They compete if both change a row, if one
@@ -159,6 +174,7 @@ func startApart(a, b *rows.Use, table string) bool {
 		there := other.Old[column]
 		isUnset := here == "" || there == ""
 		isState := isUnset || (stateValue.MatchString(here) && stateValue.MatchString(there))
-		return one.Row != nil && other.Row != nil && here != there && isState
+		bothUpdate := one.Row != nil && other.Row != nil
+		return bothUpdate && here != there && isState
 	})
 }

@@ -31,7 +31,8 @@ func (c *Contest) IsLost(s Shot) bool {
 	looked := slices.ContainsFunc(s.Calls, func(call *servicelog.Call) bool { return call.Uses(c.table) })
 	missesPage := c.byRead && s.Status == http.StatusNotFound
 	isDeliberate := isRefusal(s.Status) || s.Status < http.StatusBadRequest
-	return s.Failure != "" && isDeliberate && looked && !missesPage
+	wasRefused := s.Failure != "" && isDeliberate
+	return wasRefused && looked && !missesPage
 }
 
 // isRefusal reports whether a status refuses a request for another reason than its credentials or its rate.
@@ -136,7 +137,8 @@ func carriesInto(u *rows.Use, earlier []*rows.Use) (all []carry) {
 				words = append(words, u.Names[name].Column)
 			}
 			wasSent := strings.Contains(step.Target, f.Value) || strings.Contains(step.Beginning(), f.Value)
-			isToken := name < 0 && len(f.Value) >= shortestToken && !wasSent && !f.IsKey
+			isLong := len(f.Value) >= shortestToken && !f.IsKey
+			isToken := name < 0 && isLong && !wasSent
 			if !isNewID && !isToken {
 				continue
 			}

@@ -20,7 +20,8 @@ type deriver struct {
 func Derive(catalog *routes.Catalog, operations []*routes.Operation, tables schema.Tables) []Candidate {
 	d := &deriver{catalog: catalog, rows: rows.NewIndex(catalog, tables), senders: newSenders(catalog.Requests)}
 	working := slices.DeleteFunc(slices.Clone(operations), func(o *routes.Operation) bool {
-		return didNoWork(o) || o.Routine || o.Unanswered() || o.Representatives() == nil
+		canRepeat := !o.Unanswered() && o.Representatives() != nil
+		return didNoWork(o) || o.Routine || !canRepeat
 	})
 	return slices.Concat(d.findVaried(working), d.findAimed(working), d.findRivals(working), d.findSequences(operations, working))
 }

@@ -130,6 +130,15 @@ func TestDerive(t *testing.T) {
 			recording: []string{"ada POST /a | jobs ~jobs:id=1&n=1>2", "ada POST /b | jobs ~jobs:id=2&n=1>2"},
 			want:      []string{"post-a+post-b+aimed: not aimed"},
 		},
+		"the tests use a key again": {
+			recording: []string{
+				"ada POST /orders | +orders:id=1&state=new",
+				"ada POST /orders/1/pay | orders ~orders:id=1&state=new>paid",
+				"ada POST /orders | +orders:id=1&state=new",
+				"ada POST /orders/1/cancel | orders ~orders:id=1&state=new>cancelled",
+			},
+			want: []string{"post-orders-id-cancel+post-orders-id-pay+aimed: ada /orders/1/pay"},
+		},
 		"a merged key is varied": {
 			recording: []string{`ada PATCH /things/1 {"meta":{"tier":"gold"}} | things ~things:id=1&meta={}>{"tier":"gold"}`},
 			want:      []string{`patch-things-id+varied: ada /things/1 {"meta":{"ties":"gold"}}`},

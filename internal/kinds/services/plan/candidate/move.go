@@ -30,6 +30,11 @@ func (r replacement) edit() request.Edit {
 	return request.Edit{Field: r.Field, Value: r.by.Values[r.Column]}
 }
 
+func (r replacement) changesField() bool {
+	value := r.edit().Value
+	return value != "" && value != r.Field.Value
+}
+
 func (r replacement) String() string {
 	value := r.edit().Value
 	if r.Row.IsKey(r.Column) && serialID.MatchString(r.Field.Value) && serialID.MatchString(value) {
@@ -54,7 +59,7 @@ func (d *deriver) move(from, anchor *rows.Use, table string) (versions []*routes
 	if !ok {
 		return nil
 	}
-	sharesRow := slices.ContainsFunc(from.In(table), func(row *rows.Row) bool { return slices.Contains(anchor.Subjects, row) })
+	sharesRow := slices.ContainsFunc(from.In(table), func(row *rows.Row) bool { return slices.ContainsFunc(anchor.Subjects, row.HasKeyOf) })
 	for _, sender := range d.sendersFor(from, anchor, table) {
 		if replacements != nil || sender.Sender() != from.Sender() || sharesRow {
 			versions = append(versions, d.derive(from, anchor, replacements, sender))
@@ -110,8 +115,8 @@ func (d *deriver) replaceIDs(from, anchor *rows.Use, table string) (all []replac
 		if row == nil {
 			return nil, false
 		}
-		if value := row.Values[name.Column]; value != name.Field.Value && value != "" {
-			all = append(all, replacement{Name: name, by: row})
+		if r := (replacement{Name: name, by: row}); r.changesField() {
+			all = append(all, r)
 		}
 	}
 	return all, true

@@ -102,7 +102,7 @@ func (d *deriver) withRows(u *rows.Use, substitutes map[*rows.Row]*rows.Row, own
 	for _, name := range u.Names {
 		r := replacement{Name: name, by: d.substitute(name.Row, substitutes, u.Request)}
 		isDoubtful := name.Doubtful && (substitutes[name.Row] == nil || u.NamesRowIn(name.Row.Table))
-		if r.by != nil && !isDoubtful && r.edit().Value != "" && r.edit().Value != name.Field.Value {
+		if r.by != nil && !isDoubtful && r.changesField() {
 			edits = append(edits, r.edit())
 			changes = append(changes, r.String())
 		}
@@ -125,10 +125,12 @@ func (d *deriver) substitute(row *rows.Row, substitutes map[*rows.Row]*rows.Row,
 	if by := substitutes[row]; by != nil {
 		return by
 	}
-	for child, by := range substitutes {
+	for child, by := range substitutes { // there are at most two, and no ancestor of both gets a substitute
 		own := d.rows.Ancestors(child, r)
 		others := d.rows.Ancestors(by, r)
-		if i := slices.Index(own, row); 0 <= i && i < len(others) && others[i].Table == row.Table && others[i] != row {
+		i := slices.Index(own, row)
+		hasPlace := 0 <= i && i < len(others)
+		if hasPlace && others[i].Table == row.Table && others[i] != row {
 			return others[i]
 		}
 	}

@@ -68,7 +68,9 @@ func addSequence(all []Candidate, s sequence, samples []Sample) []Candidate {
 	case samples == nil:
 		return all
 	case i < 0:
-		all = append(all, Candidate{Name: name, Type: Sequence, Operations: operations, Table: s.stake.row.Table})
+		c := Candidate{Name: name, Type: Sequence, Operations: operations, Table: s.stake.row.Table}
+		c.MustBeAimed = s.stake.kind != takesRow // such a candidate has a sample with the recorded client and data
+		all = append(all, c)
 		i = len(all) - 1
 	}
 	samples = slices.Concat(all[i].Samples, samples)
@@ -119,7 +121,8 @@ func (d *deriver) sequencesFrom(check *routes.Request, working []*routes.Operati
 }
 
 func isStep(r *routes.Request) bool {
-	return r.Operation != nil && !r.IsRead() && !r.Operation.Refused() && !r.Operation.Unanswered() && r.Obstacle == ""
+	wasAccepted := r.Operation != nil && !r.Operation.Refused() && !r.Operation.Unanswered()
+	return wasAccepted && !r.IsRead() && r.Obstacle == ""
 }
 
 // namesNewRow reports whether u names a row that one of steps has inserted.
@@ -180,7 +183,8 @@ func (s sequence) completesCheck() bool {
 		return slices.ContainsFunc(write.Updates, func(other rows.Update) bool { return other.Row == u.Row })
 	})
 	onlyChecks := !check.Operation.Changed && len(s.steps) == 2
-	return usesItsRow || usesItsToken || onlyChecks || (sharesState && s.stake.kind >= addsRow)
+	continuesIt := usesItsRow || usesItsToken || (sharesState && s.stake.kind >= addsRow)
+	return continuesIt || onlyChecks
 }
 
 // setUps returns the client's requests before the check that each run must repeat, such as the filling of a cart.

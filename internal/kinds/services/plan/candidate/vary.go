@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"github.com/lockcheck/lockcheck/internal/config/request"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn/routes"
@@ -168,7 +169,7 @@ func neighbour(value string) string {
 	if n, err := strconv.Atoi(value); err == nil {
 		return strconv.Itoa(n + 1)
 	}
-	isASCIIWord := func(r rune) bool { return ('0' <= r && r <= '9') || ('a' <= r && r <= 'z') || ('A' <= r && r <= 'Z') }
+	isASCIIWord := func(r rune) bool { return r <= unicode.MaxASCII && unicode.In(r, unicode.Letter, unicode.Digit) }
 	local, _, _ := strings.Cut(value, "@")
 	i := strings.LastIndexFunc(local, isASCIIWord)
 	if i < 0 {
