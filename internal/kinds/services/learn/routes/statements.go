@@ -90,7 +90,7 @@ func (c *Catalog) excuseSideWrites(o *Operation, replay Replay) {
 	for _, call := range o.statements {
 		setsKey := !call.IsSQL() && !mayChangeUnseen(call) && call.Written != nil
 		expires := setsKey && !slices.ContainsFunc(call.Written, lasts)
-		onlyMayWrite := call.IsSQL() && call.Does == fact.Unknown
+		onlyMayWrite := call.IsSQL() && call.Does.Any(fact.Unknown) && !call.Does.Any(fact.Writes)
 		wroteNothing := onlyMayWrite && !slices.ContainsFunc(r.lasting, isMissing)
 		if (expires && hasOtherPurpose) || wroteNothing {
 			delete(o.effects, call.Command)
@@ -123,6 +123,5 @@ func (o *Operation) absorb(other *Operation) {
 	o.Requests = append(o.Requests, other.Requests...)
 	slices.SortFunc(o.Requests, func(a, b *Request) int { return a.Index - b.Index })
 	o.Pause = max(o.Pause, other.Pause)
-	maps.Copy(o.footprint.used, other.footprint.used)
-	maps.Copy(o.footprint.written, other.footprint.written)
+	o.footprint.add(other.footprint)
 }
