@@ -14,7 +14,7 @@ import (
 // trySequences makes the model from the first sample of c in which the second client is refused.
 func (r *recordedRequests) trySequences(ctx context.Context, c candidate.Candidate, withFaults bool) error {
 	var obstacle error
-	var failures []string // of the first clients
+	var failures []string     // of the first clients
 	endless := map[int]bool{} // the lengths of the sequences whose repeats were never refused
 	for _, sample := range c.Samples {
 		f, err := r.findContest(ctx, sample, endless)
