@@ -101,6 +101,7 @@ type view struct {
 	Writes   []writeRow
 	Faults   []faultRow
 	Requests []requestRow // of a whole program
+	Changes  []string     // how those requests differ from the recorded ones
 	Clients  int
 	Span     string
 	More     string // what the tables omit

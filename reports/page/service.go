@@ -9,6 +9,7 @@ import (
 // showService shows the copies of a service like those of a program. The upper bar of a copy says when
 // it relied on a lock, and the lower one when it had a request.
 func (v *view) showService(l *servicelog.Log) {
+	v.Changes = l.Changes
 	v.OfService, v.kind = true, l.Kind
 	v.showCopies()
 	for _, r := range l.Requests {

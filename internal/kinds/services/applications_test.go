@@ -122,9 +122,9 @@ func TestTheSummaryNamesWhatWasNotTested(t *testing.T) {
 			application: "django", only: []string{"rename", "return"},
 			want: []string{"Passed: 2 of 2 routes tested", "not compared: library_book.edits", "--ignore misspelt matched nothing"},
 		},
-		"a pair": {
+		"a pair": { // the second meeting is the aimed pair, which is then no longer redundant, and which the recording lacks
 			application: "django", only: []string{"rename", "return"}, failedRound: "post-books-id-rename+post-loans-id-return",
-			want: []string{"Passed in part: 2 of 2 routes tested, 1 meeting not reached", "with POST /loans/{id}/return: " + obstacle},
+			want: []string{"Passed in part: 2 of 2 routes tested, 2 meetings not reached", "with POST /loans/{id}/return: " + obstacle},
 		},
 		"a last unit": {
 			application: "django", only: []string{"borrow"}, failedRound: "post-books-id-borrow+last-unit",

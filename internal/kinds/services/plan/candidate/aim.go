@@ -93,12 +93,13 @@ func findTarget(a, b *rows.Use) (best target, found bool) {
 
 // aim returns the candidate in which two operations meet in a row of t. Its samples take turns with either as the anchor.
 func (d *deriver) aim(first, second *routes.Operation, t target) Candidate {
+	canChoose := choosesRow(first.Requests[0]) || choosesRow(second.Requests[0]) // or else the rows are the routes' own
 	c := Candidate{
 		Name:        first.Name + "+" + second.Name + "+aimed",
 		Type:        Aimed,
 		Operations:  []*routes.Operation{first, second},
 		Table:       t.table,
-		MustBeAimed: t.writers > 0 || t.named,
+		MustBeAimed: canChoose && (t.writers > 0 || t.named),
 	}
 	var lists [][]Sample
 	for _, a := range first.Representatives() {

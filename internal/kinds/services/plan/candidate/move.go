@@ -60,8 +60,9 @@ func (d *deriver) move(from, anchor *rows.Use, table string) (versions []*routes
 		return nil
 	}
 	sharesRow := slices.ContainsFunc(from.In(table), func(row *rows.Row) bool { return slices.ContainsFunc(anchor.Subjects, row.HasKeyOf) })
+	mayHitAsItIs := sharesRow || !choosesRow(from.Request) // the data may choose the row, as the oldest job of a queue
 	for _, sender := range d.sendersFor(from, anchor, table) {
-		if replacements != nil || sender.Sender() != from.Sender() || sharesRow {
+		if replacements != nil || sender.Sender() != from.Sender() || mayHitAsItIs {
 			versions = append(versions, d.derive(from, anchor, replacements, sender))
 		}
 	}
@@ -70,6 +71,12 @@ func (d *deriver) move(from, anchor *rows.Use, table string) (versions []*routes
 		versions = append(versions, d.derive(from, anchor, nil, anchor.Request))
 	}
 	return versions
+}
+
+// choosesRow reports whether a request has anything by which a client could choose a row.
+func choosesRow(r *routes.Request) bool {
+	hasInput := r.Body != "" || strings.Contains(r.Target, "?") || strings.Contains(r.Path, routes.Parameter)
+	return hasInput || r.Sender() != ""
 }
 
 func (d *deriver) derive(from, anchor *rows.Use, replacements []replacement, sender *routes.Request) *routes.Request {
