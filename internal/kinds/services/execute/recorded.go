@@ -81,7 +81,8 @@ func (r *recordedRequests) withRemedies(ctx context.Context, c candidate.Candida
 	} else if errors.Is(failure, errUntracked) {
 		failure = makeModel()
 	}
-	isObstacle := failure != nil && ctx.Err() == nil && !errors.Is(failure, candidate.ErrNoRace)
+	isResult := errors.Is(failure, candidate.ErrNoRace) || errors.Is(failure, candidate.ErrNotAimed)
+	isObstacle := failure != nil && ctx.Err() == nil && !isResult
 	isWorthRestart := r.env.startsQuickly() || c.Type == candidate.Self // without its own race, a route is lost
 	if !isObstacle || !isWorthRestart || r.vainRestarts >= mostRestarts {
 		return failure
@@ -99,6 +100,12 @@ func (r *recordedRequests) withRemedies(ctx context.Context, c candidate.Candida
 func (r *recordedRequests) trySamples(ctx context.Context, c candidate.Candidate, withFaults bool) error {
 	if f, known := r.fixtures[c.Name]; known {
 		return r.makeModel(ctx, f, withFaults)
+	}
+	if c.Type == candidate.Sequence {
+		return r.trySequences(ctx, c, withFaults)
+	}
+	if c.Type.IsDerived() && c.Samples != nil {
+		return r.tryAims(ctx, c, withFaults)
 	}
 	var obstacle, noRace error
 	for samples := c.Samples; len(samples) > 0 && ctx.Err() == nil; {
@@ -121,14 +128,23 @@ func (r *recordedRequests) trySamples(ctx context.Context, c candidate.Candidate
 }
 
 func (r *recordedRequests) fixtureOf(ctx context.Context, c candidate.Candidate, sample candidate.Sample) (f fixture, err error) {
-	f = fixture{requests: sample.Requests, data: r.points[sample.Data.Index]}
-	if sample.Undone {
-		f.data = f.data.Without(r.points[sample.Requests[0].Index+1])
-	}
+	f = r.recordedFixture(sample)
 	if c.Type == candidate.LastUnit {
 		f.data, err = r.findLastUnit(ctx, f)
 	}
 	return f, err
+}
+
+// recordedFixture returns the requests of a sample with their starting data.
+func (r *recordedRequests) recordedFixture(sample candidate.Sample) fixture {
+	f := fixture{requests: sample.Requests, data: r.points[sample.Data.Index]}
+	if sample.Undone {
+		f.data = f.data.Without(r.points[sample.Requests[0].Index+1])
+	}
+	for _, undone := range sample.Undo {
+		f.data = f.data.Without(r.points[undone.Index+1])
+	}
+	return f
 }
 
 // findLastUnit repeats a request until it is refused, and returns the data before its last success.
@@ -183,6 +199,13 @@ func (r *recordedRequests) enter(ctx context.Context, f fixture) error {
 	var begin learn.Begin
 	for _, recorded := range f.requests {
 		begin.Titles = append(begin.Titles, recorded.Route)
+		if recorded.Steps != nil {
+			begin.Sequences = true
+			begin.Operations = append(begin.Operations, recorded.Label)
+		}
+		if recorded.Change != "" {
+			begin.Changes = append(begin.Changes, e.secrets.Hide(recorded.Change))
+		}
 	}
 	if err := e.learn(ctx, begin, r.timers.idle); err != nil {
 		return err

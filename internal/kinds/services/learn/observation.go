@@ -53,6 +53,7 @@ type Reply struct {
 	Hung       bool   `json:",omitempty"` // the sender gave up at its time limit
 	RetryAfter bool   `json:",omitempty"` // the last HTTP response has a Retry-After header
 	Usual      bool   `json:",omitempty"` // Code is 400 or more, but is the normal status when this request does its work
+	Stopped    bool   `json:",omitempty"` // a step of a sequence was not accepted
 	Body       string `json:",omitempty"`
 	Said       string `json:",omitempty"` // a message that explains a failure better than the body does
 }
@@ -62,6 +63,8 @@ type Begin struct {
 	Titles     []string // the title of each request
 	Operations []string `json:",omitempty"` // the GraphQL operation of each request
 	Fresh      bool     `json:",omitempty"` // each run gets new copies
+	Changes    []string `json:",omitempty"` // see servicelog.Model
+	Sequences  bool     `json:",omitempty"` // likewise
 }
 
 func (o Begin) teach(m *Model) error {
@@ -72,6 +75,8 @@ func (o Begin) teach(m *Model) error {
 		m.firstTries.earlier = earlier
 	}
 	m.operations = o.Operations
+	m.changes = o.Changes
+	m.sequences = o.Sequences
 	for _, title := range o.Titles {
 		m.Requests = append(m.Requests, Profile{Title: title})
 	}
