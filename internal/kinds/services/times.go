@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/kinds/services/plan"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/plan/candidate"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -18,11 +19,15 @@ const (
 )
 
 // accountOf returns the entry of all to which a step of a round counts.
-func accountOf(all *reports.SearchTimes, _ plan.Round, s step) *time.Duration {
-	switch s {
-	case modelling:
+func accountOf(all *reports.SearchTimes, r plan.Round, s step) *time.Duration {
+	switch {
+	case r.Type == candidate.Sequence:
+		return &all.Sequences
+	case r.Type.IsDerived():
+		return &all.AimedPairs
+	case s == modelling:
 		return &all.Models
-	case explaining:
+	case s == explaining:
 		return &all.Explanations
 	}
 	return &all.Stories

@@ -130,10 +130,18 @@ func (s *Schedule) Pop() {
 	*rounds = (*rounds)[1:]
 }
 
-// AddExtra schedules the unplayed extra stories of r as a further round, which runs only with a budget.
+// AddExtra schedules the unplayed extra stories of r as further rounds, which run only with a budget.
+// The implied stories of all rounds come last.
 func (s *Schedule) AddExtra(r Round, stories []Story) {
-	if len(stories) > 0 {
-		r.Extra = stories
+	isImplied := func(story Story) bool { return story.Implied }
+	if r.Extra = slices.DeleteFunc(slices.Clone(stories), isImplied); len(r.Extra) > 0 {
+		at := slices.IndexFunc(s.extra, func(other Round) bool { return other.Extra[0].Implied })
+		if at < 0 {
+			at = len(s.extra)
+		}
+		s.extra = slices.Insert(s.extra, at, r)
+	}
+	if r.Extra = slices.DeleteFunc(slices.Clone(stories), func(story Story) bool { return !story.Implied }); len(r.Extra) > 0 {
 		s.extra = append(s.extra, r)
 	}
 }
