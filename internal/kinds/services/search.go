@@ -282,6 +282,9 @@ func (s *search) replan(t *explore.Trial, task task, log *servicelog.Log) {
 		queue.Add(followUps)
 	}
 	queue.Prune(task.story, log)
+	if judge.IsViolation(t) {
+		queue.NoteFinding(task.story)
+	}
 	if !damaged {
 		return
 	}

@@ -104,7 +104,13 @@ func (n *engine) failCall(ctx context.Context, c Blamed) (string, error) {
 	}
 	e.traffic.Admit(c.sender())
 	e.traffic.Release(c.sender())
-	e.watch.Await(ctx, e.model.Bound(), func() bool { return e.traffic.Read(held[0]).Answered != 0 && len(s.pending()) == 0 })
+	e.watch.Await(ctx, e.model.Bound(), func() bool { return e.traffic.Read(held[0]).Answered != 0 })
+	hasEnded := func() bool { return len(s.pending()) == 0 }
+	if e.rules.recorded { // an application may have dozens of findings, and may never answer after the error
+		e.watch.AwaitSleep(ctx, c.sender(), second, e.model.Bound(), hasEnded)
+	} else {
+		e.watch.Await(ctx, e.model.Bound(), hasEnded)
+	}
 	return awaitStackTrace(ctx, s, c.sender(), output), nil
 }
 

@@ -83,7 +83,7 @@ func (t *Tally) EndRound(r plan.Round, q *plan.Queue, finished bool) {
 	t.skipped = appendNew(t.skipped, q.Untested...)
 	t.untested = appendNew(t.untested, q.Plan.Untested...)
 	t.unread = appendNew(t.unread, q.Plan.Unread...)
-	if q.SkipsRepeats() {
+	if q.SkipsRepeats() || q.SkipsHalfway() {
 		t.notes.skippedRepeats = true
 	}
 	if r.HasRoutes() { // apply the doubt to the round's routes, not to the whole test

@@ -95,7 +95,7 @@ func (m *Model) forget() {
 		Serials:    serials,
 		Deferrals:  &Deferrals{runs: map[string]Deferred{}, known: known, filter: filter, serials: serials, backlog: backlog},
 		Traces:     &Traces{filter: filter, roles: roles},
-		Results:    &Results{generated: map[resultKey]map[int]bool{}},
+		Results:    &Results{},
 		Timers:     timers,
 		Backlog:    backlog,
 		Late:       &Late{markers: map[int]*servicelog.Call{}, roles: roles, firstTries: tries, timers: timers},

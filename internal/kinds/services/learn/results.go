@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"hash/maphash"
-	"maps"
 	"slices"
 
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
@@ -14,7 +13,8 @@ import (
 // Results makes the replies of different runs comparable. It learns from equal runs which columns are generated.
 // For example, INSERT … RETURNING id, total gets another id each time, so only the total counts.
 type Results struct {
-	generated map[resultKey]map[int]bool // the generated columns, for each reply that was seen
+	alone       map[resultKey]*variation // in the runs of one request
+	afterOthers map[resultKey]*variation // in the second request of a run
 }
 
 // resultKey identifies a reply in each run of its request. The answer has the number of rows.
@@ -22,6 +22,12 @@ type resultKey struct {
 	place  servicelog.Place
 	form   uint32
 	answer string
+}
+
+// variation says how a reply differs between equal runs.
+type variation struct {
+	first     [][]byte     // the digests of its columns in one run
+	generated map[int]bool // by column
 }
 
 // resultSeed keys the hashes in histories, so that nobody can find a value by hashing guesses.
@@ -35,56 +41,58 @@ func columnsOf(c *servicelog.Call) [][]byte {
 	return slices.Collect(slices.Chunk(c.Columns, stream.DigestSize))
 }
 
-// learn compares the last requests of runs that have the same order. It skips the replies that it has seen in an
-// earlier call of learn. So a value that is steady when a request is alone still counts if another request replaces it.
-func (r *Results) learn(runs []Run) {
-	type sameRuns struct {
+// variationsIn compares the last requests of the runs that have the same order.
+func variationsIn(runs []Run) map[resultKey]*variation {
+	type equalRuns struct {
 		order string
 		reply resultKey
 	}
-	first := map[sameRuns][][]byte{}
-	found := map[resultKey]map[int]bool{}
+	first := map[equalRuns][][]byte{}
+	all := map[resultKey]*variation{}
 	for _, run := range runs {
-		for _, c := range run.Calls.Of(run.Requests[len(run.Requests)-1].Copy) {
-			reply := resultKeyOf(c)
-			if c.Background || r.generated[reply] != nil {
-				continue
-			}
-			if found[reply] == nil {
-				found[reply] = map[int]bool{}
-			}
-			key := sameRuns{order: orderKey(run.Order()...), reply: reply}
+		last := run.Requests[len(run.Requests)-1]
+		for _, c := range run.Calls.Of(last.Copy).Where(func(c *servicelog.Call) bool { return !c.Background }) {
+			key := equalRuns{order: orderKey(run.Order()...), reply: resultKeyOf(c)}
+			columns := columnsOf(c)
 			if first[key] == nil {
-				first[key] = columnsOf(c)
+				first[key] = columns
 			}
-			markDifferent(found[reply], first[key], columnsOf(c))
+			if all[key.reply] == nil {
+				all[key.reply] = &variation{first: columns, generated: map[int]bool{}}
+			}
+			for column := range min(len(first[key]), len(columns)) {
+				if !bytes.Equal(first[key][column], columns[column]) {
+					all[key.reply].generated[column] = true
+				}
+			}
 		}
 	}
-	maps.Copy(r.generated, found)
+	return all
 }
 
-func markDifferent(columns map[int]bool, first, again [][]byte) {
-	for column := range min(len(first), len(again)) {
-		if !bytes.Equal(first[column], again[column]) {
-			columns[column] = true
-		}
-	}
+func (v *variation) generates(column int) bool { return v != nil && v.generated[column] }
+
+func (v *variation) has(column int, digest []byte) bool {
+	return v != nil && column < len(v.first) && bytes.Equal(v.first[column], digest)
 }
 
 // Label sets Result and Generated in each of calls whose reply can be compared.
+// A value that only another request generates, such as the time of its update, still differs from the value before that request.
 func (r *Results) Label(calls servicelog.Calls) {
 	for _, c := range calls {
 		if len(c.Columns) == 0 {
 			continue
 		}
-		generated := r.generated[resultKeyOf(c)]
+		alone := r.alone[resultKeyOf(c)]
+		afterOthers := r.afterOthers[resultKeyOf(c)]
 		content := fmt.Append(nil, c.Answer, c.Says, c.Code)
 		for column, digest := range columnsOf(c) {
-			if generated[column] {
+			isFromOthers := afterOthers.generates(column) && !alone.has(column, digest)
+			if alone.generates(column) || isFromOthers {
 				c.Generated = true
-			} else {
-				content = append(content, digest...)
+				digest = make([]byte, stream.DigestSize)
 			}
+			content = append(content, digest...)
 		}
 		c.Result = max(1, uint32(maphash.Bytes(resultSeed, content)))
 	}

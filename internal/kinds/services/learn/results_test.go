@@ -26,16 +26,16 @@ func runOf(row string, copies ...string) (run Run) {
 }
 
 func TestResultsLeaveOutOnlyGeneratedColumns(t *testing.T) {
-	results := newService().Results
-	results.learn([]Run{runOf("axm", First), runOf("aym", Second)})
-	results.learn([]Run{runOf("axn", First, Second), runOf("axo", Second, First)}) // the first request replaces the third value
-	calls := servicelog.Calls{readOf(First, "axm"), readOf(Second, "azm"), readOf(First, "bxm"), readOf(First, "axp"), readOf(First, "")}
+	var results Results
+	results.alone = variationsIn([]Run{runOf("axm", First), runOf("aym", Second)})
+	results.afterOthers = variationsIn([]Run{runOf("axn", First, Second), runOf("axo", Second, First)}) // the first request replaces the third value
+	calls := servicelog.Calls{readOf(First, "axm"), readOf(Second, "azm"), readOf(First, "bxm"), readOf(First, "axp"), readOf(First, ""), readOf(Second, "axq")}
 	results.Label(calls)
 	var equal []bool
 	for _, c := range calls {
 		equal = append(equal, c.Result == calls[0].Result)
 	}
-	if fmt.Sprint(equal) != "[true true false false false]" || !calls[0].Generated || calls[4].Result != 0 {
+	if fmt.Sprint(equal) != "[true true false false false false]" || !calls[0].Generated || calls[4].Result != 0 || calls[3].Result != calls[5].Result {
 		t.Errorf("equal to the first: %v, in %+v", equal, calls)
 	}
 }

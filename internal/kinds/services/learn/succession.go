@@ -11,7 +11,7 @@ import (
 // Succession describes the second request of a serial run.
 type Succession struct {
 	Calls servicelog.Calls // with their results
-	// OwnRows has the tables in which each of the two requests only adds rows, and leaves the rows of the other alone.
+	// OwnRows has the tables in which each of the two requests leaves the rows alone that the other adds or changes.
 	// The names have the spelling of [schema.Fold].
 	OwnRows map[string]bool
 }
@@ -24,8 +24,8 @@ func (m *Model) learnResults(runs []Run) {
 	for _, trace := range m.Traces.byRequest {
 		alone = append(alone, trace.Run)
 	}
-	m.Results.learn(alone)
-	m.Results.learn(slices.DeleteFunc(slices.Clone(runs), func(run Run) bool { return !run.usesEachCopyOnce() }))
+	m.Results.alone = variationsIn(alone)
+	m.Results.afterOthers = variationsIn(slices.DeleteFunc(slices.Clone(runs), func(run Run) bool { return !run.usesEachCopyOnce() }))
 	for j := range m.Requests {
 		p := &m.Requests[j]
 		m.Results.Label(p.All())
@@ -62,10 +62,13 @@ func (m *Model) succession(i, j int) Succession {
 	return s
 }
 
-// keepToOwnRows reports whether requests i and j only add rows to a table, and add the same rows in turn as they do alone.
-// If j is refused after i, it may add none.
+// keepToOwnRows reports whether requests i and j change different rows of a table, and do the same in turn as they do alone.
+// If j is refused after i, it may change none.
 func (m *Model) keepToOwnRows(i, j int, table string) bool {
-	if !m.Traces.byRequest[i].onlyAdds(table) || !m.Traces.byRequest[j].onlyAdds(table) {
+	first, firstLasts := m.Traces.byRequest[i].olderRows(table)
+	second, secondLasts := m.Traces.byRequest[j].olderRows(table)
+	isInSecond := func(row string) bool { return slices.Contains(second, row) }
+	if !firstLasts || !secondLasts || slices.ContainsFunc(first, isInSecond) {
 		return false
 	}
 	rowsOf := func(order ...int) []servicelog.Row {
@@ -81,17 +84,28 @@ func (m *Model) keepToOwnRows(i, j int, table string) bool {
 	return countOf(i, j) == count && servicelog.CompareExactly(want, rowsOf(i, j)) == nil
 }
 
-// onlyAdds reports whether the request has at no moment changed an older row of a table, or removed one of its own.
-func (o Trace) onlyAdds(table string) bool {
-	added := 0
+// olderRows returns the keys of the rows in a table that existed before the request, and that it has changed.
+// lasts is false if the request has taken a change back, as it does with the row of a lock.
+func (o Trace) olderRows(table string) (keys []string, lasts bool) {
+	var changes []contents.Change
 	for _, state := range o.States() {
-		changes := changesIn(state.Changes, table)
-		if len(changes) < added || slices.ContainsFunc(changes, func(c contents.Change) bool { return c.Old != nil }) {
-			return false
+		now := changesIn(state.Changes, table)
+		if len(now) < len(changes) {
+			return nil, false
 		}
-		added = len(changes)
+		changes = now
 	}
-	return true
+	for _, c := range changes {
+		if c.Old == nil {
+			continue
+		}
+		key := "" // all rows of a table without a key count as one
+		for _, column := range c.Key {
+			key += c.Old[column] + "\x00"
+		}
+		keys = append(keys, key)
+	}
+	return keys, true
 }
 
 func changesIn(all []contents.Change, table string) (some []contents.Change) {

@@ -22,7 +22,8 @@ func (m *Model) MayUseUp() bool {
 	calls := profile.Calls()
 	mayProgress := func(c *servicelog.Call) bool {
 		again := second.Calls.At(c.Place())
-		return again == nil || c.Result == 0 || again.Result != c.Result || m.mayCountUnseen(c, calls)
+		hasSameResult := again != nil && c.Result != 0 && again.Result == c.Result
+		return !hasSameResult || m.mayCountUnseen(c, calls)
 	}
 	return slices.ContainsFunc(calls, mayProgress) || !onlyAddsTo(m.Serials.Rows(0), m.Serials.Rows(0, 0))
 }

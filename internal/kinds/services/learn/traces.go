@@ -2,6 +2,7 @@ package learn
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn/normalize"
@@ -142,7 +143,11 @@ func (t *Traces) effects(trace Trace, queued bool, end normalize.State) (all []e
 	states = append(states, end)
 	rows := make([]int, len(states))
 	for i, state := range states {
-		rows[i] = len(t.filter.Rows(state))
+		if i > 0 && slices.EqualFunc(state.Changes, states[i-1].Changes, hasSameValues) { // most calls change nothing
+			rows[i] = rows[i-1]
+		} else {
+			rows[i] = len(t.filter.Rows(state))
+		}
 	}
 	for i, c := range calls {
 		if c.Role == servicelog.Commits { // attribute the effect to the earlier write that the commit made visible
@@ -158,6 +163,12 @@ func (t *Traces) effects(trace Trace, queued bool, end normalize.State) (all []e
 		})
 	}
 	return all
+}
+
+// hasSameValues reports whether two changes differ at most in the time until they expire.
+func hasSameValues(a, b contents.Change) bool {
+	hasSameRows := maps.Equal(a.Old, b.Old) && maps.Equal(a.New, b.New)
+	return a.Table == b.Table && hasSameRows
 }
 
 // learnRole derives the role of e.call from its effect on the locks and the rows.

@@ -44,7 +44,8 @@ func hasOnlyLongValue(c, other *servicelog.Call) bool {
 	isUnderstood := func(c *servicelog.Call) bool {
 		return !c.Does.Any(fact.Unknown) || (c.Does.Any(fact.LongValue) && c.Result != 0)
 	}
-	return (c.Does | other.Does).Any(fact.LongValue) && isUnderstood(c) && isUnderstood(other) && !c.Shares(other)
+	areUnderstood := isUnderstood(c) && isUnderstood(other)
+	return (c.Does | other.Does).Any(fact.LongValue) && areUnderstood && !c.Shares(other)
 }
 
 // hasVagueNames reports whether a call may use other keys than those in c.Objects.

@@ -21,6 +21,17 @@ func (q *Queue) NoteDamage(s Story, withoutFault bool) {
 	q.damage = append(q.damage, damage{Story: s, withoutFault: withoutFault})
 }
 
+// NoteFinding tells the queue that a story has harm which the user has not accepted, of any kind.
+// Two requests with many calls then get no halfway stories. Those are many, and most would repeat that harm.
+func (q *Queue) NoteFinding(s Story) {
+	if s.IsRace() && q.Plan.IsLarge() && !q.options.Exhaustive {
+		q.skipsHalfway = true
+	}
+}
+
+// SkipsHalfway reports whether NoteFinding has ended the halfway stories.
+func (q *Queue) SkipsHalfway() bool { return q.skipsHalfway }
+
 // HasDamage reports whether a story of this round has damaged data.
 func (q *Queue) HasDamage() bool { return q.damage != nil }
 
@@ -28,6 +39,9 @@ func (q *Queue) HasDamage() bool { return q.damage != nil }
 func (q *Queue) SkipsRepeats() bool { return q.HasDamage() && !q.options.Exhaustive }
 
 func (q *Queue) isRedundant(s Story) bool {
+	if q.skipsHalfway && s.Theme == Halfway {
+		return true
+	}
 	return q.SkipsRepeats() && slices.ContainsFunc(q.damage, func(d damage) bool { return q.repeats(s, d) })
 }
 

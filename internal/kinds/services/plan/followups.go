@@ -16,6 +16,9 @@ import (
 
 // FollowUps returns the stories that the log of played makes possible.
 func (p *Plan) FollowUps(played Story, log *servicelog.Log) []Story {
+	if !p.hasHoldOf(played) {
+		return nil
+	}
 	return slices.Concat(p.halfwayStories(played, log), p.keyConflicts(played, log))
 }
 

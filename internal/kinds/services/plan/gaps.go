@@ -52,7 +52,8 @@ func (p *Plan) oneForEachGap(byTheme map[string][]Story) (all []Story) {
 			g, isInGap := finder.gapOf(s)
 			earlier, hasStory := chosen[g]
 			isBetter := !hasStory || (earlier.Theme == theme && earlier.Step < s.Step)
-			if isInGap && isBetter && s.hasEqualRequests() && !p.restartsSlowly(s) {
+			isUsable := s.hasEqualRequests() && !p.restartsSlowly(s)
+			if isInGap && isBetter && isUsable {
 				chosen[g] = s
 			}
 		}

@@ -14,6 +14,10 @@ import (
 // This file limits the themes that have very many stories, or whose stories wait for a lease or restart a copy.
 // Each function takes the first story of a theme, and returns how many stories of the theme are in the usual plan.
 
+// mostHalfwayIfLarge limits the halfway stories of a recorded request with many calls. They grow with the square of the
+// calls that matter, and each takes seconds.
+const mostHalfwayIfLarge = 4
+
 func (p *Plan) limit(first Story) int {
 	if worklog.HitsServers(first.Theme) { // allow only a few, because each story needs new servers and copies
 		return 2 * len(p.Requests)

@@ -20,7 +20,7 @@ import (
 //   - the result has a generated value, which hides a change of that value;
 //   - the held request changes the data in several steps, and a later step may undo an earlier one;
 //   - a call takes a lock or a snapshot;
-//   - both calls write, unless each request keeps to the rows that it has added.
+//   - both calls write, unless each request keeps to rows of its own.
 
 // overlap is what one run shows about a request that was held back while its rival ran.
 type overlap struct {
@@ -132,7 +132,8 @@ func (d dependence) compareRival() {
 		v := later.compare(c)
 		hasSamePath = hasSamePath && v != different
 		mayBeUndone := countConflicting(effects, c) > 1 && !d.undisturbed[c.Place()]
-		d.unaffected[c] = v == same && hasSamePath && !mayBeUndone && d.showsChanges(c, rest)
+		staysSame := v == same && hasSamePath && !mayBeUndone
+		d.unaffected[c] = staysSame && d.showsChanges(c, rest)
 		d.indirect[c] = v == different && later[c.Place()] != nil && countConflicting(effects, c) == 0
 	}
 }
@@ -143,7 +144,7 @@ func (o overlap) showsChanges(c *servicelog.Call, others servicelog.Calls) bool 
 	return hasContent && (!c.Generated || o.usesOwnRows(c, others))
 }
 
-// usesOwnRows reports whether each write among others that may affect c only concerns rows that its request has added.
+// usesOwnRows reports whether each write among others that may affect c keeps to rows of its own.
 func (o overlap) usesOwnRows(c *servicelog.Call, others servicelog.Calls) bool {
 	return !slices.ContainsFunc(others, func(write *servicelog.Call) bool {
 		return mayWrite(write) && mayConflict(write, c) && !o.keepApart(write, c)
@@ -170,7 +171,8 @@ func (d dependence) conflicts(c, rival *servicelog.Call) bool {
 		return !d.unaffected[rival]
 	}
 	areBothPlain := isPlainWrite(c) && isPlainWrite(rival)
-	return !areBothPlain || !d.keepApart(c, rival) || !d.unaffected[c] || !d.unaffected[rival]
+	areBothUnaffected := d.unaffected[c] && d.unaffected[rival]
+	return !areBothPlain || !areBothUnaffected || !d.keepApart(c, rival)
 }
 
 // matters reports whether a hold behind call n may end differently from a hold before it.

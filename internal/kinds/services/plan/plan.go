@@ -50,6 +50,16 @@ func (p *Plan) CallsAroundHold(s Story) (calls servicelog.Calls, offset int) {
 	return r.Work, len(r.Steps)
 }
 
+// hasHoldOf reports whether the held call of a story still exists. When the model gains a timer, the last calls of a request
+// may turn out to be the work of that timer.
+func (p *Plan) hasHoldOf(s Story) bool {
+	r := p.Requests[s.Pair[0]]
+	if s.Theme == Overtake {
+		return s.Step < len(r.Steps)
+	}
+	return s.Step < len(r.All())
+}
+
 // LearnLease uses the takeover time after a kill as the lease, if no lease is known. It ignores a takeover by the
 // next poll or tick, which means that the lock was released when its connection closed.
 func (p *Plan) LearnLease(takeover time.Duration) {

@@ -23,17 +23,18 @@ type Queue struct {
 	Planned  map[string]int // the number of stories in the usual plan, for each theme that has begun
 	Untested []string       // lines for the report, about themes that could not be played
 
-	options    Options
-	byTheme    map[string][]Story
-	themes     []string // the themes that have not begun
-	waiting    []Story  // the rest of the current theme
-	urgent     []Story  // these stories come before all others
-	extra      []Story  // the stories beyond the usual plan
-	implied    []Story  // the rest of the full plan; kept only with a budget
-	playsExtra bool
-	coversGaps bool           // the gaps between lasting effects still need their first faults
-	playing    map[string]int // the number of stories in progress, by theme
-	damage     []damage
+	options      Options
+	byTheme      map[string][]Story
+	themes       []string // the themes that have not begun
+	waiting      []Story  // the rest of the current theme
+	urgent       []Story  // these stories come before all others
+	extra        []Story  // the stories beyond the usual plan
+	implied      []Story  // the rest of the full plan; kept only with a budget
+	playsExtra   bool
+	coversGaps   bool           // the gaps between lasting effects still need their first faults
+	playing      map[string]int // the number of stories in progress, by theme
+	damage       []damage
+	skipsHalfway bool // see NoteFinding
 	// overtakings has what the overtakings have shown, until the halfway stories are planned from them.
 	overtakings []overtaking
 }
@@ -169,6 +170,9 @@ func (q *Queue) beginTheme() {
 			p.alternateGaps(all)
 		}
 		limit = min(limit, p.limit(all[0]))
+	} else if theme == Halfway && p.IsLarge() {
+		limit = min(limit, mostHalfwayIfLarge)
+		explore.Alternate(all, func(s Story) string { return fmt.Sprint(s.Pair, s.Step) })
 	}
 	q.Planned[theme] += limit
 	q.waiting = slices.DeleteFunc(slices.Clone(all), q.isRedundant)
@@ -219,7 +223,7 @@ func (q *Queue) Prioritize(s Story) {
 
 // Prune takes the stories that would end like played out of the usual plan.
 func (q *Queue) Prune(played Story, log *servicelog.Log) {
-	if played.Implied || !q.Plan.isReduced() {
+	if played.Implied || !q.Plan.isReduced() || !q.Plan.hasHoldOf(played) {
 		return
 	}
 	isImplied := q.Plan.likeHalfway(played, log)
@@ -227,6 +231,7 @@ func (q *Queue) Prune(played Story, log *servicelog.Log) {
 		q.overtakings = append(q.overtakings, o)
 		isImplied = o.Has
 	}
+	q.extra = slices.DeleteFunc(q.extra, isImplied)
 	q.waiting = slices.DeleteFunc(q.waiting, func(s Story) bool {
 		if s.Extra || !isImplied(s) {
 			return false
@@ -246,11 +251,24 @@ func (q *Queue) Update(k learn.Knowledge) {
 		return
 	}
 	p.Knowledge = k
+	q.dropVanishedHolds()
 	if newWork > 0 {
 		q.byTheme[QueuedWork] = slices.DeleteFunc(p.Stories(), func(s Story) bool { return s.Theme != QueuedWork })
 		q.themes = slices.DeleteFunc(q.themes, func(theme string) bool { return theme == QueuedWork })
 		q.themes = slices.Insert(q.themes, 0, QueuedWork)
 	}
+}
+
+// dropVanishedHolds forgets the overtakings whose calls the model no longer has.
+func (q *Queue) dropVanishedHolds() {
+	p := q.Plan
+	hasVanished := func(s Story) bool { return s.Theme == Overtake && !p.hasHoldOf(s) }
+	before := len(q.waiting)
+	q.waiting = slices.DeleteFunc(q.waiting, hasVanished)
+	q.Planned[Overtake] -= before - len(q.waiting)
+	q.byTheme[Overtake] = slices.DeleteFunc(q.byTheme[Overtake], hasVanished)
+	q.implied = slices.DeleteFunc(q.implied, hasVanished)
+	q.overtakings = slices.DeleteFunc(q.overtakings, func(o overtaking) bool { return o.Last > len(p.Requests[o.Pair[0]].Steps) })
 }
 
 // Left returns the stories that have not been handed out, including those beyond the usual plan, but no implied ones.

@@ -23,8 +23,8 @@ func (p *Plan) afterRival(pair [2]int) overlap {
 	}
 }
 
-// ownRows returns the tables in which both requests keep to their own rows, in either order. New rows of the other request
-// can only lengthen a result there, which shows. That does not hold if a statement chooses among rows, as max(id) does,
+// ownRows returns the tables in which both requests keep to their own rows, in either order. A generated value in a result
+// then belongs to the request itself. That does not hold if a statement chooses among rows, as max(id) does,
 // or if a trigger may do anything.
 func (p *Plan) ownRows(pair [2]int) map[string]bool {
 	first := p.Requests[pair[0]]
@@ -102,7 +102,8 @@ type overtaking struct {
 
 func (p *Plan) overtakingOf(played Story, log *servicelog.Log) (_ overtaking, ok bool) {
 	held := log.Calls.Held()
-	if !p.rules.reduces || played.Theme != Overtake || held == nil || log.Fault() != "" {
+	isAsPlanned := played.Theme == Overtake && held != nil && log.Fault() == ""
+	if !p.rules.reduces || !isAsPlanned || !p.hasHoldOf(played) {
 		return overtaking{}, false
 	}
 	o := p.afterRival(played.Pair)

@@ -76,7 +76,7 @@ func (r Round) stories(p *Plan) []Story {
 
 // needsFaults reports whether a round with faults must follow r.
 func (r Round) needsFaults(q *Queue) bool {
-	if r.Phase != Races || r.Extra != nil || r.Type == candidate.Sequence || q.SkipsRepeats() {
+	if !r.isUsualRace() || r.Type == candidate.Sequence || q.SkipsRepeats() {
 		return false
 	}
 	p := q.Plan
@@ -133,15 +133,24 @@ func (s *Schedule) Pop() {
 // AddExtra schedules the unplayed extra stories of r as further rounds, which run only with a budget.
 // The implied stories of all rounds come last.
 func (s *Schedule) AddExtra(r Round, stories []Story) {
-	isImplied := func(story Story) bool { return story.Implied }
-	if r.Extra = slices.DeleteFunc(slices.Clone(stories), isImplied); len(r.Extra) > 0 {
-		at := slices.IndexFunc(s.extra, func(other Round) bool { return other.Extra[0].Implied })
-		if at < 0 {
-			at = len(s.extra)
+	var untested, implied []Story
+	for _, story := range stories {
+		if story.Implied {
+			implied = append(implied, story)
+		} else {
+			untested = append(untested, story)
 		}
+	}
+	if untested != nil {
+		at := len(s.extra)
+		for at > 0 && s.extra[at-1].Extra[0].Implied {
+			at--
+		}
+		r.Extra = untested
 		s.extra = slices.Insert(s.extra, at, r)
 	}
-	if r.Extra = slices.DeleteFunc(slices.Clone(stories), func(story Story) bool { return !story.Implied }); len(r.Extra) > 0 {
+	if implied != nil {
+		r.Extra = implied
 		s.extra = append(s.extra, r)
 	}
 }

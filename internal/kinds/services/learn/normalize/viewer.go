@@ -1,6 +1,8 @@
 package normalize
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -239,6 +241,16 @@ func (v *viewer) describe(index int32) string {
 			fields = append(fields, name+"="+values[name])
 		}
 	}
-	v.descriptions[index] = strings.Join(fields, " ")
+	v.descriptions[index] = abbreviate(strings.Join(fields, " "))
 	return v.descriptions[index]
+}
+
+// abbreviate replaces the end of a long description by its hash. Reports show only the beginning, and each value that
+// refers to a row with a large JSON document would otherwise repeat that document.
+func abbreviate(description string) string {
+	const longest = 200
+	if len(description) <= longest {
+		return description
+	}
+	return fmt.Sprintf("%s %x", description[:longest], sha256.Sum256([]byte(description)))
 }
