@@ -65,6 +65,7 @@ func (p *Plan) halfwayRace(played Story, first, second *servicelog.Call) likelih
 	calls, offset := p.CallsAroundHold(played)
 	rest := calls[played.Step-offset:]
 	if p.followsResults(played) {
+		first = calls[played.Step] // a whole B may have made this call fail, which half of B need not do
 		rest = unfinishedAt(calls, played.Step)
 	}
 	return min(worstConflict(first, p.Requests[played.Pair[1]].Calls()), worstConflict(second, rest))

@@ -61,13 +61,18 @@ func indexByPlace(calls servicelog.Calls) counterparts {
 	return index
 }
 
+func (run counterparts) has(c *servicelog.Call) bool {
+	other := run[c.Place()]
+	return other != nil && other.Form == c.Form
+}
+
 // compare compares the result of c with that of its counterpart. A call without a counterpart is different.
 func (run counterparts) compare(c *servicelog.Call) verdict {
 	other := run[c.Place()]
 	switch {
 	case len(run) == 0 || c.Result == 0:
 		return cannotTell
-	case other == nil || other.Form != c.Form:
+	case !run.has(c):
 		return different
 	case other.Result == 0:
 		return cannotTell
@@ -113,6 +118,9 @@ func (o overlap) dependence() dependence {
 
 func (d dependence) compareHeldRequest() {
 	overtaken := indexByPlace(d.overtaken)
+	for _, c := range d.calls[:d.from] { // the commit of such a call may still come
+		d.unaffected[c] = true
+	}
 	for _, c := range d.calls[d.from:] {
 		v := overtaken.compare(c)
 		d.changed[c] = v == different
@@ -132,9 +140,10 @@ func (d dependence) compareRival() {
 		v := later.compare(c)
 		hasSamePath = hasSamePath && v != different
 		mayBeUndone := countConflicting(effects, c) > 1 && !d.undisturbed[c.Place()]
-		staysSame := v == same && hasSamePath && !mayBeUndone
-		d.unaffected[c] = staysSame && d.showsChanges(c, rest)
-		d.indirect[c] = v == different && later[c.Place()] != nil && countConflicting(effects, c) == 0
+		asksSame := hasSamePath || d.usesOwnRows(c, rest)
+		staysSame := v == same && asksSame && !mayBeUndone
+		d.unaffected[c] = staysSame && d.showsChanges(c, rest) && !slices.Contains(d.blocked, c)
+		d.indirect[c] = v == different && later.has(c) && countConflicting(effects, c) == 0
 	}
 }
 

@@ -53,14 +53,15 @@ func (d *deriver) findSequences(chosen, working []*routes.Operation) (all []Cand
 		}
 		for _, check := range slices.Backward(o.Representatives()) { // the later a test, the more other clients exist
 			for _, s := range d.sequencesFrom(check, working) {
-				all = addSequence(all, s, d.samplesOfSequence(s))
+				all = addSequence(all, s, d.samplesOfSequence(s), d.isSeenToRefuse(o))
 			}
 		}
 	}
 	return all
 }
 
-func addSequence(all []Candidate, s sequence, samples []Sample) []Candidate {
+// addSequence adds samples to the candidate of s. isCheck means that the tests show the first step to be a check.
+func addSequence(all []Candidate, s sequence, samples []Sample, isCheck bool) []Candidate {
 	operations := []*routes.Operation{s.check().Operation, s.write().Operation}
 	name := operations[0].Name + "+then+" + operations[1].Name
 	i := slices.IndexFunc(all, func(c Candidate) bool { return c.Name == name })
@@ -69,7 +70,8 @@ func addSequence(all []Candidate, s sequence, samples []Sample) []Candidate {
 		return all
 	case i < 0:
 		c := Candidate{Name: name, Type: Sequence, Operations: operations, Table: s.stake.row.Table}
-		c.MustBeAimed = s.stake.kind != takesRow // such a candidate has a sample with the recorded client and data
+		hasRecordedSample := s.stake.kind == takesRow // with the recorded client and data
+		c.MustBeAimed = isCheck && !hasRecordedSample
 		all = append(all, c)
 		i = len(all) - 1
 	}
@@ -78,13 +80,17 @@ func addSequence(all []Candidate, s sequence, samples []Sample) []Candidate {
 	return all
 }
 
-// canRefuse reports whether an accepted operation may be a check. A read counts only if the tests show that its route
-// refuses for another reason than a login or a missing row.
+// canRefuse reports whether an accepted operation may be a check. A read counts only if it is seen to refuse.
 func (d *deriver) canRefuse(o *routes.Operation) bool {
 	if o.Refused() || o.Unanswered() {
 		return false
 	}
-	return !o.Requests[0].IsRead() || slices.ContainsFunc(d.catalog.Operations, func(other *routes.Operation) bool {
+	return !o.Requests[0].IsRead() || d.isSeenToRefuse(o)
+}
+
+// isSeenToRefuse reports whether the tests show that the route of o refuses for another reason than a login or a missing row.
+func (d *deriver) isSeenToRefuse(o *routes.Operation) bool {
+	return slices.ContainsFunc(d.catalog.Operations, func(other *routes.Operation) bool {
 		status := other.Requests[0].Status
 		return other.Route == o.Route && isRefusal(status) && status != http.StatusNotFound
 	})
