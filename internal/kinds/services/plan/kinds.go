@@ -40,6 +40,7 @@ func rulesOf(c *program.Config) kindRules {
 		rules.recorded = true
 		rules.limit = applicationLimit
 		rules.equalBursts = []string{"AB", "AA"} // skip long bursts: a separate candidate tests the last unit
+		rules.mixedBursts = []string{"AB"}       // both orders of the pair get this burst
 		return rules
 	case kind.Job:
 		return jobRules()
