@@ -141,7 +141,7 @@ func (p *Plan) simplerHolds(h *firstHold) func(step int) bool {
 
 // secondOverlap returns the part of an overlap that all holds of B after h share.
 func (p *Plan) secondOverlap(h *firstHold) overlap {
-	o := overlap{calls: h.second, later: h.first, ownRows: p.ownRows(h.Pair)}
+	o := overlap{calls: h.second, later: h.first, ownRows: p.ownRows(h.Pair), pooled: p.config.Pooled()}
 	if indexByPlace(p.Requests[h.Pair[1]].Calls()).hasResultsOf(h.second) { // otherwise B passes through other states than alone
 		o.undisturbed = h.undisturbed
 	}

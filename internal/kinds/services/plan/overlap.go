@@ -37,6 +37,7 @@ type overlap struct {
 	later servicelog.Calls
 
 	ownRows map[string]bool // see Plan.ownRows
+	pooled  bool            // a pooler lends a session to each transaction, and the rival may get that session afterwards
 	// undisturbed has the rival's calls that are known to get their usual results between the effects of the held request.
 	undisturbed map[servicelog.Place]bool
 }
@@ -187,6 +188,9 @@ func (d dependence) conflicts(c, rival *servicelog.Call) bool {
 // matters reports whether a hold behind call n may end differently from a hold before it.
 func (d dependence) matters(n int) bool {
 	x := d.actions[n]
+	if d.pooled && (x.Role == servicelog.Begins || endsTransaction(x.Call)) {
+		return true
+	}
 	interferes := func(rival *servicelog.Call) bool {
 		return x.interferes(rival, slices.Contains(d.blocked, rival), d.conflicts)
 	}

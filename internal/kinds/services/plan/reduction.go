@@ -20,6 +20,7 @@ func (p *Plan) afterRival(pair [2]int) overlap {
 		rivals:    rival.Calls(),
 		later:     rival.After[pair[0]].Calls,
 		ownRows:   p.ownRows(pair),
+		pooled:    p.config.Pooled(),
 	}
 }
 
