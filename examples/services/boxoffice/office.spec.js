@@ -12,6 +12,8 @@ test("an evening", async ({ page }) => {
   await click("Issue");
   await click("Redeem");
   await expect(body).toContainText("a credit of 100");
+  await page.getByLabel("Amount").fill("50");
+  await click("Issue");
   await page.getByLabel("Seats").fill("8");
   await click("Announce");
 

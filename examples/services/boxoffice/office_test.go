@@ -34,6 +34,7 @@ func TestAnEvening(t *testing.T) {
 	submit("/signup", "name=ada", "a credit of 0")
 	submit("/vouchers", "amount=100", "Worth 100")
 	submit(button("redeem"), "", "a credit of 100")
+	submit("/vouchers", "amount=50", "Worth 50")
 	submit("/events", "seats=8", "8 seats left")
 
 	submit(button("tickets"), "", "a credit of 90")
