@@ -39,7 +39,7 @@ type lanes struct {
 	closing     chan struct{}
 	opening     sync.WaitGroup
 	sharedFile  string        // a file that all lanes would write, which keeps the test to one lane; or ""
-	changedFile func() string // see program.Config.WatchFolder; nil if only one lane is wanted
+	changedFile func() string // returns a file that the program has changed in its folder, or ""; nil if only one lane is wanted
 
 	// Only an application has these.
 	testing          sync.Mutex // lets the tests run on one lane at a time, because they may share files and ports

@@ -175,7 +175,7 @@ func (s *search) nextOf(r *round) (story plan.Story, ok bool) {
 	switch {
 	case ok:
 		s.tally.Gate.Miss(r.Round, story) // until its verdict is counted
-	case r.playing == 0: // a story in progress may add further stories
+	case r.playing == 0: // the round cannot end earlier, because the result of a running story may add stories
 		s.endRound(r, true)
 	}
 	return story, ok

@@ -59,7 +59,10 @@ func (l *Log) Failure() *Failure {
 		}
 	}
 	failed := slices.DeleteFunc(slices.Clone(l.Requests), func(r Request) bool { return r.Failure == "" || l.GaveWay(r) || l.isOverdue(r) })
-	if len(failed) == 0 || l.Sequences || l.Kind == Service && l.failsSerially(failed) {
+	if len(failed) == 0 || l.Sequences {
+		return nil
+	}
+	if l.Kind == Service && l.failsSerially(failed) {
 		return nil
 	}
 	return &Failure{failed[0].Copy, false, failed[0].Failure, l.Calls.During(failed[0]).Where((*Call).wasRejected).Last()}

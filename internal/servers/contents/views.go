@@ -11,7 +11,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/sqllabel"
 )
 
-// Views returns the views in the SQL servers, as they are now.
+// Views reads the current definitions of the views from each SQL server.
 func (d *Data) Views(ctx context.Context) (schema.Views, error) {
 	type relational interface {
 		addViews(context.Context, schema.Views) error

@@ -41,9 +41,12 @@ func (rs *Routes) noteMeetings(round plan.Round, requests []learn.Profile) {
 
 // isSameRow reports whether two updates have the same key, and that key is no generated value.
 func isSameRow(a, b servicelog.Row) bool {
-	areUpdates := a.Change == servicelog.Changed && b.Change == servicelog.Changed && !a.Spare && !b.Spare
+	areUpdates := a.Change == servicelog.Changed && b.Change == servicelog.Changed
+	eitherIsSpare := a.Spare || b.Spare
 	key := unchangedValues(a)
-	return areUpdates && a.Table == b.Table && len(key) > 0 && maps.Equal(key, unchangedValues(b))
+	shareKey := len(key) > 0 && maps.Equal(key, unchangedValues(b))
+	isSameKey := a.Table == b.Table && shareKey
+	return areUpdates && !eitherIsSpare && isSameKey
 }
 
 func unchangedValues(row servicelog.Row) map[string]string {

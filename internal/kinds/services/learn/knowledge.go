@@ -42,7 +42,7 @@ type Profile struct {
 	Work servicelog.Calls
 	// Follows[i] lists the steps that this request still sends while the work of an earlier request i is queued.
 	Follows map[int]servicelog.Calls
-	// After[i] describes what this request does when request i has ended before it. An entry may be missing.
+	// After[i] describes this request in the serial run where it follows request i. Without such a run, there is no entry.
 	After map[int]Succession
 	Took  time.Duration
 	Pause time.Duration // the longest pause between two calls

@@ -13,8 +13,9 @@ import (
 //
 //	0 SELECT user   1 SELECT stock   2 SELECT prices   3 UPDATE stock
 //
-// In the serial run after B, call 1 is the first with another result than alone. So the holds at 0 and 1 repeat that
-// serial run, and the first story holds A at call 2. If call 2 gets its usual result there, the hold at 3 repeats that story.
+// Suppose that B changes the stock. When A runs after B, call 1 is then the first call whose result changes.
+// A hold at call 0 or 1 would only repeat that serial run, so the first story holds A at call 2.
+// If B does not change the result of call 2 in that story, a hold at call 3 would only repeat the story.
 //
 // Equal results prove nothing in these cases, which the names of the tables and keys decide:
 //   - the result has a generated value, which hides a change of that value;
@@ -26,7 +27,8 @@ import (
 type overlap struct {
 	calls servicelog.Calls // the calls of the held request, with the results that they get if the rival waits for them
 	from  int              // the index of the held call
-	// overtaken has the same request's calls in the run. It is nil if there is no such run.
+	// overtaken has the calls of the held request, with the results that they got after the rival had overtaken it.
+	// It is nil if no run has had that order.
 	overtaken servicelog.Calls
 	released  int64 // the end of the hold in that run, or 0
 

@@ -294,7 +294,8 @@ func (s *memoryStore) logValues() (values []int) {
 	return values
 }
 
-// outcome returns the answers and the data. requests has the index of each client's program.
+// outcome returns the clients' answers and the stored data as one text, so that two runs can be compared.
+// Client i has run the program with the index requests[i].
 func (s *memoryStore) outcome(requests [2]int) string {
 	var answers []string
 	for i, c := range s.clients {

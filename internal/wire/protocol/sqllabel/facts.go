@@ -24,7 +24,7 @@ var (
 	innerVerbs = scan.Words("INSERT UPDATE DELETE REPLACE MERGE")
 )
 
-// reading is a statement whose facts are being collected.
+// reading holds the tokens of one statement, and the facts that have been found in them so far.
 type reading struct {
 	dialect Dialect
 	tokens  []token

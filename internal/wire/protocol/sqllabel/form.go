@@ -14,7 +14,8 @@ var constants = scan.Words("NULL TRUE FALSE")
 func form(tokens []token) (h label.Hash) {
 	var masked []byte
 	for i, t := range tokens {
-		if i+1 < len(tokens) && tokens[i+1].kind == literal && !tokens[i+1].gap && t.kind == word { // a prefix, as in E'\n'
+		touchesLiteral := i+1 < len(tokens) && tokens[i+1].kind == literal && !tokens[i+1].gap
+		if t.kind == word && touchesLiteral { // a prefix, as in E'\n'
 			continue
 		}
 		if !isPartOfValues(tokens[max(0, i-1)], t) {

@@ -65,10 +65,13 @@ func (d Dialect) longValue(tokens []token) fact.Does {
 	isWrite := tokens[0].is("INSERT") || tokens[0].is("UPDATE")
 	isSingle := !slices.ContainsFunc(tokens, func(t token) bool { return t.is(";") })
 	endsInValue := tokens[last].kind == literal && tokens[last].text[0] != '/' // an unfinished comment is a literal too
-	if isWrite && isSingle && endsInValue && !d.factsOf(tokens[:last]).Does.Any(fact.Unknown|fact.Subquery) {
-		return fact.LongValue
+	if !isWrite || !isSingle || !endsInValue {
+		return 0
 	}
-	return 0
+	if d.factsOf(tokens[:last]).Does.Any(fact.Unknown | fact.Subquery) {
+		return 0
+	}
+	return fact.LongValue
 }
 
 func (d Dialect) statement(t []token) label.Label {
@@ -85,7 +88,9 @@ func (d Dialect) statement(t []token) label.Label {
 	default:
 		name = commandName(t)
 	}
-	text, lock, facts := statementText(t), lockOf(t), d.factsOf(t)
+	text := statementText(t)
+	lock := lockOf(t)
+	facts := d.factsOf(t)
 	if t[0].is("DO") && len(t) > 1 && t[1].text[0] == '$' { // the literal is code
 		_, code, _ := bytes.Cut(t[1].text[1:], []byte("$"))
 		t = append(t[:1:1], d.tokens(code)...)

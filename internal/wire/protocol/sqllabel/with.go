@@ -39,7 +39,8 @@ func (r *reading) addNamedQueries(with int) {
 	}
 }
 
-// bodyOf returns the index of the parenthesis that opens the query whose name is at an index, or 0 if there is no such query.
+// bodyOf takes the index of name in "name AS (query)", and returns the index of the parenthesis before the query.
+// It returns 0 if the tokens have another form.
 func (r *reading) bodyOf(name int) int {
 	i := name + 1
 	if r.at(i).is("(") {

@@ -28,7 +28,8 @@ func (o *Oracle) noteRefusedSteps(s *Story, l *servicelog.Log) {
 // The answer then gets the body of a serial run. Two requests of one route get no excuse for a number, because they
 // may draw it with an update and a read, and must not get the same one.
 func (o *Oracle) acceptFreshAnswers(l *servicelog.Log) {
-	if l.Changes == nil || l.Sequences || l.Read == nil || l.Explained() {
+	isDerivedPair := l.Changes != nil && !l.Sequences
+	if !isDerivedPair || l.Read == nil || l.Explained() {
 		return
 	}
 	for i, r := range l.Requests {

@@ -64,7 +64,9 @@ func (r *Request) Checks(table string) bool {
 func (r *Request) MayInsert(table string) bool {
 	named := r.Calls.Where(func(c *servicelog.Call) bool { return namesTable(c, table) && c.IsSQL() && hasEffect(c) })
 	inserts := slices.ContainsFunc(named, func(c *servicelog.Call) bool { return c.Does.Any(fact.Inserts | fact.Unknown) })
-	return r.Operation != nil && r.Operation.Writes(table) && (inserts || len(named) == 0)
+	writesTable := r.Operation != nil && r.Operation.Writes(table)
+	writesIndirectly := len(named) == 0 // through a view, a function or a trigger
+	return writesTable && (inserts || writesIndirectly)
 }
 
 // ChecksWritesOf reports whether the request checks a table that o writes.

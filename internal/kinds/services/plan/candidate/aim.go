@@ -91,7 +91,8 @@ func findTarget(a, b *rows.Use) (best target, found bool) {
 	return best, found
 }
 
-// aim returns the candidate in which two operations meet in a row of t. Its samples take turns with either as the anchor.
+// aim returns the candidate that sends both operations to one row of the table of t.
+// Its samples alternate in which operation keeps its recorded row, and which one is moved there.
 func (d *deriver) aim(first, second *routes.Operation, t target) Candidate {
 	canChoose := choosesRow(first.Requests[0]) || choosesRow(second.Requests[0]) // or else the rows are the routes' own
 	c := Candidate{

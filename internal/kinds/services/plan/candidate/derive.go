@@ -8,7 +8,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/record/schema"
 )
 
-// deriver makes new requests from recorded ones.
+// deriver builds aimed pairs and sequences, by changing the ids, values and credentials of recorded requests.
 type deriver struct {
 	catalog *routes.Catalog
 	rows    *rows.Index

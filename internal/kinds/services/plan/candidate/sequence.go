@@ -189,7 +189,8 @@ func (s sequence) completesCheck() bool {
 		return slices.ContainsFunc(write.Updates, func(other rows.Update) bool { return other.Row == u.Row })
 	})
 	onlyChecks := !check.Operation.Changed && len(s.steps) == 2
-	continuesIt := usesItsRow || usesItsToken || (sharesState && s.stake.kind >= addsRow)
+	continuesItsUpdate := sharesState && s.stake.kind >= addsRow
+	continuesIt := usesItsRow || usesItsToken || continuesItsUpdate
 	return continuesIt || onlyChecks
 }
 
