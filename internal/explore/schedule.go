@@ -26,7 +26,7 @@ type schedule struct {
 	dropped    bool               // a case has no trial that counts
 	running    context.Context    // of the cases in progress
 	abort      context.CancelFunc // ends running
-	explaining bool               // a trial has left open, and has not counted yet
+	explaining bool               // a trial is being explained: it is no longer in open, and has not counted yet
 	err        error
 	unexamined bool // a violation that the machine may explain had no further chance
 

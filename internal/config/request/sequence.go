@@ -40,8 +40,8 @@ var leadingID = regexp.MustCompile(`^[\w-]+`)
 // text returns where a value outside JSON is looked for.
 func (a Answered) text() string { return "Location: " + a.Location + "\n" + a.Body }
 
-// Find returns the place of a value in the answer. Among the fields of JSON that have the value, it prefers those
-// with one of words as their last name, the first word most, and then the outermost.
+// Find returns the place of a value in the answer. If several JSON fields have the value, Find prefers a field whose
+// [Field.Word] comes early in words, and then the least nested field.
 func (a Answered) Find(value string, words ...string) (_ Source, found bool) {
 	fields := slices.DeleteFunc(jsonFields(a.Body), func(f Field) bool { return f.IsKey || f.Value != value })
 	rank := func(f Field) int {

@@ -48,7 +48,7 @@ type lanes struct {
 	unreadStore      string
 
 	mu          sync.Mutex
-	further     []*lane // of an application
+	further     []*lane // the lanes of an application besides the first
 	closeErrors []error // from the lanes that have been shut; close returns them
 }
 

@@ -22,7 +22,7 @@ import (
 type round struct {
 	plan.Round
 	track    *track // nil while the round waits for the first track
-	hasModel bool   // on that track
+	hasModel bool   // the track has made the round's model
 	ended    bool
 
 	queue     *plan.Queue // nil until the round has begun

@@ -71,7 +71,7 @@ type growth struct {
 	wanted      int           // further tracks that may still be opened
 	isOpening   bool          // the tests run on a new lane, so no other lane may open
 	startUp     time.Duration // what the first track needed for its start, its recording and its survey
-	testsFailed bool          // on the first track
+	testsFailed bool          // the tests have failed on the first track
 	notes       []string
 }
 

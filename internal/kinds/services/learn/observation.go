@@ -63,8 +63,8 @@ type Begin struct {
 	Titles     []string // the title of each request
 	Operations []string `json:",omitempty"` // the GraphQL operation of each request
 	Fresh      bool     `json:",omitempty"` // each run gets new copies
-	Changes    []string `json:",omitempty"` // see servicelog.Model
-	Sequences  bool     `json:",omitempty"` // likewise
+	Changes    []string `json:",omitempty"` // how the requests differ from the recorded ones
+	Sequences  bool     `json:",omitempty"` // each request is a sequence of requests
 }
 
 func (o Begin) teach(m *Model) error {

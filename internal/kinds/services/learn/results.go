@@ -10,7 +10,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/stream"
 )
 
-// Results makes the replies of different runs comparable. It learns from equal runs which columns are generated.
+// Results makes the replies of different runs comparable. A column that differs between equal runs counts as generated.
 // For example, INSERT … RETURNING id, total gets another id each time, so only the total counts.
 type Results struct {
 	alone       map[resultKey]*variation // in the runs of one request

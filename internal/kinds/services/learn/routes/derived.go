@@ -2,6 +2,7 @@ package routes
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/config/request"
 	"github.com/lockcheck/lockcheck/internal/record/schema"
@@ -37,6 +38,11 @@ func (r *Request) Sendable() request.Request {
 
 // IsRead reports whether HTTP defines the request's method as read-only.
 func (r *Request) IsRead() bool { return r.isSafe() }
+
+// IsFixed reports whether a field of the request is a fixed word of its route, such as "orders" in /orders/{id}.
+func (r *Request) IsFixed(f request.Field) bool {
+	return f.Place == request.InPath && slices.Contains(strings.Split(r.Path, "/"), f.Value)
+}
 
 // Table returns the name by which operations know a table or a key pattern of the recording.
 func (c *Catalog) Table(name string) string { return schema.Fold(c.Generalize(name)) }

@@ -18,7 +18,7 @@ type Replay struct {
 	Answered int64             // the time of the answer, on the same clock as the calls
 	Changes  []contents.Change // the changes that are compared
 	Filtered []contents.Change // the changes that are not compared, for example because of --ignore
-	Views    schema.Views      `json:",omitempty"` // those that the calls reach
+	Views    schema.Views      `json:",omitempty"` // the views that the calls use, directly or through other views
 }
 
 // lateCalls returns the calls that were sent after the answer.

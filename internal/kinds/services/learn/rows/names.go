@@ -62,9 +62,8 @@ func (x *Index) findNames(u *Use, related []*Row) []Name {
 
 // mayName rules out the fixed words of a route, and the names of fields.
 func mayName(f request.Field, r *routes.Request) bool {
-	isFixed := f.Place == request.InPath && slices.Contains(strings.Split(r.Path, "/"), f.Value)
 	isLabel := f.IsKey && !strings.ContainsAny(f.Value, "0123456789")
-	return f.Value != "" && !isFixed && !isLabel
+	return f.Value != "" && !r.IsFixed(f) && !isLabel
 }
 
 // readingsOf returns a Name for each row that f may select.

@@ -108,6 +108,11 @@ func (u *Use) UpdateIn(table string) (_ Update, found bool) {
 	return Update{}, false
 }
 
+// UpdatesRow reports whether the request changes or deletes a row.
+func (u *Use) UpdatesRow(row *Row) bool {
+	return slices.ContainsFunc(u.Updates, func(update Update) bool { return update.Row == row })
+}
+
 // NamesRowIn reports whether a field certainly names a row in a table.
 func (u *Use) NamesRowIn(table string) bool {
 	return slices.ContainsFunc(u.Names, func(n Name) bool { return n.Row.Table == table && !n.Doubtful })

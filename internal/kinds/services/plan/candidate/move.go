@@ -129,7 +129,8 @@ func (d *deriver) replaceIDs(from, anchor *rows.Use, table string) (all []replac
 	return all, true
 }
 
-// counterpart returns the row that is to the anchor what the named row is to from, or nil. It returns none of taken.
+// counterpart returns the row in the anchor's data that should replace the row which from names, or nil.
+// It skips the rows in taken, which replace other rows already.
 func (d *deriver) counterpart(name rows.Name, from, anchor *rows.Use, table string, taken []*rows.Row) *rows.Row {
 	isFree := func(row *rows.Row) bool { return row.Values[name.Column] != "" && !slices.Contains(taken, row) }
 	subjects := anchor.In(name.Row.Table)

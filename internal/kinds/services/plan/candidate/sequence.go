@@ -60,7 +60,7 @@ func (d *deriver) findSequences(chosen, working []*routes.Operation) (all []Cand
 	return all
 }
 
-// addSequence adds samples to the candidate of s. isCheck means that the tests show the first step to be a check.
+// addSequence adds samples to the candidate of s. isCheck means that the tests have seen the first step's route refuse a client.
 func addSequence(all []Candidate, s sequence, samples []Sample, isCheck bool) []Candidate {
 	operations := []*routes.Operation{s.check().Operation, s.write().Operation}
 	name := operations[0].Name + "+then+" + operations[1].Name
@@ -145,7 +145,7 @@ func isInsertedBy(row *rows.Row, steps []*rows.Use) bool {
 func (d *deriver) stakeOf(s sequence) (best stake) {
 	check := s.check()
 	consider := func(kind stakeKind, row *rows.Row) {
-		reserves := slices.ContainsFunc(check.Updates, func(u rows.Update) bool { return u.Row == row })
+		reserves := check.UpdatesRow(row)
 		isBetter := kind > best.kind || (kind == best.kind && row.IsOlderThan(best.row))
 		if isBetter && !reserves && check.Checks(row.Table) {
 			best = stake{kind: kind, row: row}
@@ -185,9 +185,7 @@ func (s sequence) completesCheck() bool {
 	write := s.write()
 	usesItsRow := slices.ContainsFunc(write.Subjects, check.Created)
 	usesItsToken := slices.ContainsFunc(carriesInto(write, s.steps[:1]), func(c carry) bool { return c.isToken })
-	sharesState := slices.ContainsFunc(check.Updates, func(u rows.Update) bool {
-		return slices.ContainsFunc(write.Updates, func(other rows.Update) bool { return other.Row == u.Row })
-	})
+	sharesState := slices.ContainsFunc(check.Updates, func(u rows.Update) bool { return write.UpdatesRow(u.Row) })
 	onlyChecks := !check.Operation.Changed && len(s.steps) == 2
 	continuesItsUpdate := sharesState && s.stake.kind >= addsRow
 	continuesIt := usesItsRow || usesItsToken || continuesItsUpdate
@@ -205,7 +203,7 @@ func (d *deriver) setUps(s sequence) (lists [][]*rows.Use) {
 			continue
 		}
 		u := d.rows.Use(r)
-		writesStake := u.Created(s.stake.row) || slices.ContainsFunc(u.Updates, func(x rows.Update) bool { return x.Row == s.stake.row })
+		writesStake := u.Created(s.stake.row) || u.UpdatesRow(s.stake.row)
 		isEarlierRun := r.Operation == s.write().Operation || r.Operation == s.check().Operation
 		if writesStake || isEarlierRun || len(setUp) == mostSteps {
 			break

@@ -82,13 +82,12 @@ func partsSetBy(u *rows.Use, update rows.Update) (parts []string) {
 // element of a list. A key counts even if the column had it before.
 func mergedFields(u *rows.Use, update rows.Update) (merged []request.Field) {
 	for _, f := range u.Fields() {
-		isFixed := f.Place == request.InPath && slices.Contains(strings.Split(u.Path, "/"), f.Value)
 		selectsRow := slices.ContainsFunc(u.Names, func(n rows.Name) bool { return n.Field.Is(f) && n.Row == update.Row })
 		reaches := func(column string) bool {
 			isNew := f.IsKey || !hasPart(update.Old[column], f.Value)
 			return isNew && hasPart(update.New[column], f.Value)
 		}
-		if !isFixed && !selectsRow && slices.ContainsFunc(update.Columns(), reaches) {
+		if !u.IsFixed(f) && !selectsRow && slices.ContainsFunc(update.Columns(), reaches) {
 			merged = append(merged, f)
 		}
 	}

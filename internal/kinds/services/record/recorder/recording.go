@@ -19,7 +19,7 @@ type Recording struct {
 	Skipped   int        // the number of requests that did not fit into the recording
 	Took      time.Duration
 	Failure   string        // how the tests have failed, or ""
-	Tables    schema.Tables // as they were after the tests
+	Tables    schema.Tables // the schema at the end of the tests
 }
 
 // Exchange is a recorded request, with what followed it until the next request began.
