@@ -21,6 +21,10 @@ type Diagnosis struct {
 	Flaw       string      `json:"flaw,omitempty" jsonschema:"for a service: the name of the cause, such as Read before the lock"`
 	Statements []Statement `json:"statements,omitempty" jsonschema:"for a service: the statements to blame, in their order"`
 	Between    string      `json:"between,omitempty" jsonschema:"what happens between the two statements; missing unless further stories have measured that"`
+
+	Tried   bool     `json:"tried,omitempty" jsonschema:"for a service: with the repair in place, the harm was gone and the other requests answered as before"`
+	Outcome string   `json:"outcome,omitempty" jsonschema:"for a service: what the trial of the repair showed, or why there was none"`
+	Ignore  []string `json:"ignore,omitempty" jsonschema:"for a service: the entries of --ignore that accept this finding; missing if they could hide real damage"`
 }
 
 // Statement is a call to blame, with the line that sends it.

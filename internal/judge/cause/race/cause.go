@@ -9,7 +9,6 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
-	"github.com/lockcheck/lockcheck/internal/sys/shell"
 )
 
 // cause is a flaw with the calls that show it. Any of the calls may be nil, unless the words of the flaw name it.
@@ -50,9 +49,7 @@ func (e *evidence) words(c *cause) (name, text, repair string) {
 	if f := e.Failure(); f != nil && f.Rejected == nil && !f.Crashed && e.Kind == servicelog.Service && e.differences == nil {
 		repair += " " + deliberate
 	}
-	if names := e.Ignorable(); names != nil && (c.flaw == unknown || c.flaw == writeAfterRefusal || c.flaw == refusalIgnored) {
-		repair += " If the difference does no harm, add `--ignore " + shell.Quote(strings.Join(names, ",")) + "`."
-	}
+	repair += e.ignoreAdvice(c)
 	return e.Kind.Reword(name), e.Kind.Reword(text), e.Kind.Reword(repair)
 }
 
