@@ -31,6 +31,7 @@ type Diagnosis struct {
 type Statement struct {
 	Role      string   `json:"role" jsonschema:"read, write, lock, unlock, commit or call"`
 	Client    string   `json:"client"`
+	Request   string   `json:"request,omitempty" jsonschema:"the request that has sent the call; missing if its copy got different ones"`
 	Text      string   `json:"text" jsonschema:"the call without its values; a long one is shortened"`
 	File      string   `json:"file,omitempty" jsonschema:"relative to the root of the checkout, if it is in there; missing if the line is not known"`
 	Line      int      `json:"line,omitempty"`

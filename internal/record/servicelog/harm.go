@@ -164,6 +164,20 @@ func (l *Log) Culprits(kind string) []string {
 	return l.Names()
 }
 
+// RequestOf returns the label of the requests that a copy got, or "" if they differ.
+func (l *Log) RequestOf(copyName string) (label string) {
+	for _, r := range l.Requests {
+		if r.Copy != copyName || r.Later {
+			continue
+		}
+		if label != "" && label != l.Label(r.Index) {
+			return ""
+		}
+		label = l.Label(r.Index)
+	}
+	return label
+}
+
 // Names returns the names of the story's different requests, sorted.
 func (l *Log) Names() []string {
 	names := map[string]bool{}
