@@ -31,6 +31,8 @@ type Case struct {
 	Group string
 	// Warning gives a skipped case a warning on GitHub. Without it, the case gets a notice, or nothing if it has a Group.
 	Warning bool
+
+	defect *Defect // set if the case stands for all findings of a defect
 }
 
 // JudgedBy returns the case for a run. It takes the outcome from the run's status.

@@ -35,6 +35,7 @@ type Coverage struct {
 
 	Requests []string       `json:"requests,omitempty" jsonschema:"for a program that is judged by its data: the requests that were tested"`
 	Harms    []checker.Harm `json:"harms,omitempty" jsonschema:"for such a program: its findings, accepted ones included"`
+	Defects  []DefectRecord `json:"defects,omitempty" jsonschema:"for such a program: the findings that count, grouped by their defect, in the order of the list"`
 	Routes   []Route        `json:"routes,omitempty" jsonschema:"for an application that is tested with --tests or --browse: the result of each route"`
 	Unmet    int            `json:"unmet,omitempty" jsonschema:"for such an application: planned meetings of requests for which no time was left, or which an obstacle ended although their routes were tested"`
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -18,11 +19,12 @@ const (
 )
 
 // GitHubAnnotations writes workflow commands, which GitHub Actions shows beside
-// the workflow: an error for each failed case, a notice or a warning for a skipped one.
+// the workflow: an error for each defect and each other failed case, a notice or a warning for a skipped one.
 // GitHub's documentation describes them and their escapes under "Workflow
 // commands for GitHub Actions".
 func GitHubAnnotations(w io.Writer, cases []Case) error {
 	out := bufio.NewWriter(w)
+	_, cases = byDefect(cases)
 	for _, command := range []string{"error", "warning", "notice"} {
 		var chosen []Case
 		for _, o := range []Outcome{Failed, Errored, Skipped} {
@@ -37,10 +39,7 @@ func GitHubAnnotations(w io.Writer, cases []Case) error {
 				fmt.Fprintf(out, "::%s title=lockcheck::%s\n", command, escapeData(fmt.Sprintf("and %d more: see the summary", left)))
 				break
 			}
-			message := c.Message
-			if c.annotatedLine() != "" { // the reader has the code at hand
-				message += "\nRepair: " + Printable(c.Run.Diagnosis.Repair)
-			}
+			message := strings.Join(slices.Concat([]string{c.Message}, c.findingLines(), c.repairLines()), "\n")
 			if c.Run != nil && c.Run.Replay != "" {
 				message += "\nAgain: " + Printable(c.Run.Replay)
 			}
@@ -86,8 +85,8 @@ func escapeProperty(s string) string {
 	return strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A", ":", "%3A", ",", "%2C").Replace(s)
 }
 
-// GitHubSummary writes the summary of a step in Markdown: a table of the cases,
-// then reports with diagrams of cases that did not pass. Of both it writes as many as fit.
+// GitHubSummary writes the summary of a step in Markdown: the defects, a table of the other cases, and then reports with
+// diagrams of the defects and the other cases that did not pass. Of the last two it writes as many as fit.
 func GitHubSummary(w io.Writer, name string, cases []Case) error {
 	return Overview{}.GitHubSummary(w, name, cases)
 }
@@ -96,19 +95,33 @@ func GitHubSummary(w io.Writer, name string, cases []Case) error {
 func (o Overview) GitHubSummary(w io.Writer, name string, cases []Case) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "## %s\n\n", MarkdownText(name))
-	for _, line := range o.Lines() {
-		fmt.Fprintf(&b, "%s\n\n", MarkdownText(line))
+	defects, cases := byDefect(cases)
+	if defects == nil {
+		for _, line := range o.Lines() {
+			fmt.Fprintf(&b, "%s\n\n", MarkdownText(line))
+		}
+		fmt.Fprintf(&b, "%s.\n\n", summarizeOutcomes(cases))
+		writeSummaryTable(&b, cases)
+	} else {
+		fmt.Fprintf(&b, "%s.\n", MarkdownText(cmp.Or(o.Headline, Counted(len(defects), "defect"))))
+		writeDefectTables(&b, defects)
+		writeOtherCases(&b, cases[len(defects):])
 	}
-	fmt.Fprintf(&b, "%s.\n\n", summarizeOutcomes(cases))
-	writeSummaryTable(&b, cases)
 	left, open := 0, " open"
-	for _, c := range cases {
+	for i, c := range cases {
 		if c.Outcome != Failed && c.Outcome != Errored {
 			continue
 		}
-		fence := fenceFor(c.Text)
+		title, text := c.title(), strings.TrimRight(cmp.Or(c.Text, c.Message), "\n")
+		if c.defect != nil {
+			title = fmt.Sprint("Defect ", i+1)
+		}
+		if findings := c.findingLines(); findings != nil {
+			text += "\n\nFindings  " + strings.Join(findings, "\n          ")
+		}
+		fence := fenceFor(text)
 		part := fmt.Sprintf("\n<details%s><summary>%s: %s</summary>\n\n%stext\n%s\n%s\n\n</details>\n",
-			open, MarkdownText(c.title()), MarkdownText(c.Message), fence, strings.TrimRight(cmp.Or(c.Text, c.Message), "\n"), fence)
+			open, MarkdownText(title), MarkdownText(c.Message), fence, text, fence)
 		if b.Len()+len(part) > maxSummary {
 			left++
 			continue
@@ -121,6 +134,20 @@ func (o Overview) GitHubSummary(w io.Writer, name string, cases []Case) error {
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
+}
+
+// writeOtherCases writes the table of the cases beside the defects. It is folded unless it shows a gap or an error.
+func writeOtherCases(b *strings.Builder, cases []Case) {
+	if len(cases) == 0 {
+		return
+	}
+	open := ""
+	if slices.ContainsFunc(cases, func(c Case) bool { return c.Outcome == Errored || c.Warning }) {
+		open = " open"
+	}
+	fmt.Fprintf(b, "\n<details%s><summary>What was tested</summary>\n\n", open)
+	writeSummaryTable(b, cases)
+	b.WriteString("\n</details>\n")
 }
 
 // writeSummaryTable writes a row for each case, in their order. If there are too many, it leaves

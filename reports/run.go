@@ -209,7 +209,7 @@ func (r *Run) Outline() string {
 	case len(violated) > 0 && r.Status == Pass:
 		return "not counted: " + strings.Join(violated, ", ")
 	case len(violated) > 0:
-		title := cmp.Or(cmp.Or(r.Diagnosis, &Diagnosis{}).Anomaly, r.Report().Story(r.Primary(), r.counts).Title)
+		title := cmp.Or(r.diagnosis().Anomaly, r.Report().Story(r.Primary(), r.counts).Title)
 		return strings.ToLower(title[:1]) + title[1:]
 	case len(unknown) > 0:
 		return strings.Join(unknown, ", ") + " unknown"

@@ -61,7 +61,21 @@ func (t *textReport) writeCause() {
 	if story.Advice != "" {
 		t.writeParagraph("Repair", story.Advice)
 	}
+	if trial := t.r.Trial(); trial != "" && t.r.Diagnosis.Outcome == "" {
+		fmt.Fprintln(t.w, trial+".")
+	} else if trial != "" {
+		t.writeParagraph(trial, t.r.Diagnosis.Outcome)
+	}
+	fmt.Fprint(t.w, ignoreParagraph(t.r.IgnoreLine(), t.o))
 	t.writeRemarks()
+}
+
+// ignoreParagraph returns the advice to paste a line, or "" for no line. The line is not wrapped, so that users can copy it.
+func ignoreParagraph(line string, o Options) string {
+	if line == "" {
+		return ""
+	}
+	return fmt.Sprintf("%-*s%s\n%*s%s\n", indent, "Accept", ignoreAdvice, indent, "", o.sanitize(line))
 }
 
 // writeStatement writes a statement, and its place beside it or else below it. The place is not wrapped, so that a terminal can open it.

@@ -143,7 +143,7 @@ func TestComposeExample(t *testing.T) {
 		m.with("REPAIRED=1").program(t, exitOK, `\d\d planned stories.*Passed`, "compose.yaml", "--request", debit)
 	})
 	t.Run("the service fails with the request of a test", func(t *testing.T) {
-		m.program(t, exitViolation, `balance is -40 instead of 30.*Cause Read before the lock.*Failed: 1 of 1 route tested.*POST /accounts/\{id\}/debit/\{id\} damage`,
+		m.program(t, exitViolation, `balance is -40 instead of 30.*Cause Read before the lock.*1 of 1 route tested.*POST /accounts/\{id\}/debit/\{id\} damage.*Failed: `,
 			"compose.yaml", "--tests", `curl -fsS -X POST "$BASE_URL/accounts/42/debit/70"`, "--linger", "200ms")
 	})
 	t.Run("the worker fails", func(t *testing.T) {

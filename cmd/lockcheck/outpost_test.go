@@ -40,7 +40,7 @@ func TestComposeOnAForeignEngine(t *testing.T) {
 	m.add(t, "laptop")
 	for name, want := range map[string]string{
 		"request": `lockcheck runs there.*balance is -70 instead of 0.*Cause Read before the lock.* service.go:\d+.*Page file://\S+/project/lockcheck-runs/.*returned in 1 of 1 runs`,
-		"tests":   `balance is -40 instead of 30.*Failed: 1 of 1 route tested`,
+		"tests":   `balance is -40 instead of 30.*1 of 1 route tested.*Failed: `,
 		"ctrl-c":  `interrupted.*status 130`,
 		"kill":    `status 137`,
 	} {

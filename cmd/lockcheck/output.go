@@ -142,6 +142,7 @@ func (o *output) runAll(ctx context.Context, parts []explore.Part) (err error) {
 	t.OnTotal = func(total *explore.Total) {
 		r := total.Record()
 		r.Replay = o.plan.commandOf(total)
+		r.Coverage.Defects = o.sum.DefectsOf(r)
 		if o.plan.flags.json && ctx.Err() != nil && r.Status == reports.Pass {
 			r.Status, r.Reasons = reports.Inconclusive, append(r.Reasons, "the stories were interrupted")
 		}
@@ -266,6 +267,11 @@ func (o *output) tell(r *reports.Run, word string) error {
 		return reports.JSON(o.stdout, r)
 	case !o.many():
 		return nil // end prints the full report
+	case o.answers && r.Status == reports.Violation && r.Harm() != nil: // it gets no number, because the list numbers the defects
+		_, err := fmt.Fprintln(o.stdout, "found:", reports.Printable(r.Harm().String()+", "+r.Harm().Cause))
+		return err
+	case r.Coverage != nil && r.Coverage.Defects != nil && r.Status == reports.Pass: // "2 stories pass" would read like a verdict
+		return nil
 	}
 	place := fmt.Sprint(len(o.runs))
 	if n := o.total(); n > 0 && len(o.runs) > n { // a finding of the single faults

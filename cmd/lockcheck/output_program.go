@@ -8,7 +8,12 @@ import (
 )
 
 // endProgram prints the report of the gravest finding, the answers to the four questions, and the summary.
+// With many defects, it prints only the summary.
 func (o *output) endProgram(page string) error {
+	if o.sum.OnlyLists() {
+		fmt.Fprint(o.stdout, o.sum.Text(page))
+		return nil
+	}
 	result, hasReport := o.result, o.shown.Dir != "" || o.shown.Unsaved != nil
 	if hasReport {
 		if err := reports.Text(o.stdout, o.shown, o.reportOptions()); err != nil {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/lockcheck/lockcheck/reports"
@@ -12,11 +13,12 @@ func (o *output) summarizes() bool { return !o.asserts && o.many() }
 // conclude completes the summary, which then decides the headline and the exit status. There must be a run.
 func (o *output) conclude() {
 	s := &o.sum
-	s.Strict = o.gate.strict
+	s.Strict, s.Terminal = o.gate.strict, o.reportOptions()
 	s.Purpose, s.Untested, s.Notes = o.safeTo, o.untested(), o.remarks()
 	s.Conclude(o.result)
 	if o.answers {
 		s.Program = o.runs[0].Scenario
+		o.shown = cmp.Or(s.FirstDefect(), o.shown)
 	}
 }
 

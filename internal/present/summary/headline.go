@@ -48,6 +48,8 @@ func (s *Summary) plainVerdict() (word, meaning string) {
 		if part != "" {
 			meaning += "; " + part
 		}
+	case s.Status == reports.Violation && s.defects() != nil:
+		return "Failed", reports.Counted(len(s.defects()), "defect")
 	case s.Status == reports.Violation:
 		word, meaning = "Failed", "not "+meaning
 	case s.Stopped:

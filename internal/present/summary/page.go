@@ -84,6 +84,7 @@ type view struct {
 
 	Lock, Class, Verdict, Meaning, Tally string
 
+	Lists                                       []listView
 	Findings                                    []findingView
 	Answers                                     []explore.Answer
 	Routes                                      []routeView
@@ -98,18 +99,34 @@ type view struct {
 	UnreachedHeading, UnreachedAdvice string
 }
 
+// listView is the part of the list of defects that has one heading.
+type listView struct {
+	Heading string
+	Rows    []defectRow
+}
+
+type defectRow struct {
+	reports.Defect
+	Number int
+	ID     string // of its details
+}
+
+// harmView is one finding of a defect.
+type harmView struct {
+	*checker.Harm
+	Link string // to the page of its run, or ""
+}
+
 type findingView struct {
 	checker.Story
+	Run         *reports.Run
+	Number      int // in the list of defects, or 0
 	ID, Class   string
 	Where, Also string
-	Takes       string
-	AtLease     string
-	Harm        *checker.Harm
-	Diagnosis   *reports.Diagnosis
-	Seen        *reports.Rate
+	Harms       []harmView
 	Further     []string // reasons and crashes besides the story
 	Diagram     template.HTML
-	Again, Link string
+	Link        string
 }
 
 // Page returns the suite as one HTML file that needs no network.
@@ -121,8 +138,7 @@ func (s *Summary) Page() (string, error) {
 		RoutesHeading: routesHeading, FixHeading: fixHeading, AcceptedHeading: acceptedHeading, LimitsHeading: limitsHeading, UntestedHeading: untestedHeading,
 		Unreached: harmLines(s.unreached()), UnreachedHeading: unreachedHeading, UnreachedAdvice: s.unreachedAdvice(),
 	}
-	c, _ := s.application()
-	v.Recording = reports.Overview{Recorded: c.Recorded, Phases: c.Phases}.Lines()
+	v.Recording = s.scope()
 	if s.Program != "" {
 		v.Lock = s.Program + " on " + v.Lock
 	}
@@ -132,10 +148,14 @@ func (s *Summary) Page() (string, error) {
 	for _, name := range slices.Sorted(maps.Keys(s.versions)) {
 		v.Versions = append(v.Versions, strings.TrimSpace(name+" "+s.versions[name]))
 	}
-	for i, f := range s.worstFirst() {
-		shown, err := s.viewOf(f, i < mostFindings)
+	for i, e := range s.entries() {
+		shown, err := s.viewOf(e, i < mostFindings)
 		if err != nil {
 			return "", err
+		}
+		if e.defect != nil {
+			shown.Number = i + 1
+			v.list(defectRow{Defect: e.defect, Number: shown.Number, ID: shown.ID})
 		}
 		v.Findings = append(v.Findings, shown)
 	}
@@ -144,21 +164,39 @@ func (s *Summary) Page() (string, error) {
 	return b.String(), err
 }
 
+// list adds a row to the list of defects.
+func (v *view) list(row defectRow) {
+	if len(v.Lists) == 0 || v.Lists[len(v.Lists)-1].Heading != row.Heading() {
+		v.Lists = append(v.Lists, listView{Heading: row.Heading()})
+	}
+	last := &v.Lists[len(v.Lists)-1]
+	last.Rows = append(last.Rows, row)
+}
+
+// linkTo returns the address of a run's page, relative to the suite's, or "".
+func linkTo(r *reports.Run) string {
+	if r.Page == "" {
+		return ""
+	}
+	return "./" + url.PathEscape(filepath.Base(r.Dir)) + "/" + run.PageFile
+}
+
 // anchor returns the id of a finding on the page.
 func (s *Summary) anchor(f *finding) string {
 	return fmt.Sprint("finding-", slices.Index(s.findings, f)+1)
 }
 
-func (s *Summary) viewOf(f *finding, withDiagram bool) (findingView, error) {
-	r := f.run
-	v := findingView{Story: r.Story(), ID: s.anchor(f), Class: string(r.Status), Where: nameOf(r), Also: strings.Join(f.also, "; "), Again: r.Replay, Further: f.more}
-	v.Harm, v.Takes, v.Seen, v.Diagnosis = r.Harm(), r.Takes, r.Seen, r.Diagnosis
-	v.AtLease = r.AtLease
+func (s *Summary) viewOf(e entry, withDiagram bool) (findingView, error) {
+	r := e.explanation()
+	v := findingView{
+		Story: r.Story(), Run: r, ID: s.anchor(e.finding), Class: string(r.Status),
+		Where: nameOf(r), Also: strings.Join(e.also, "; "), Further: e.further(), Link: linkTo(r),
+	}
+	for _, one := range e.defect {
+		v.Harms = append(v.Harms, harmView{Harm: one.Harm(), Link: linkTo(one)})
+	}
 	if len(s.locks) > 1 {
 		v.Where += ", on " + r.Backend
-	}
-	if r.Page != "" {
-		v.Link = "./" + url.PathEscape(filepath.Base(r.Dir)) + "/" + run.PageFile
 	}
 	if !withDiagram || len(r.Events) == 0 {
 		return v, nil

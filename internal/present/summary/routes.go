@@ -77,7 +77,7 @@ func (s *Summary) countRoutes(result reports.RouteResult) int {
 }
 
 func (s *Summary) routeViews() (all []routeView) {
-	findings := s.worstFirst()
+	entries := s.entries()
 	for _, r := range s.routes() {
 		v := routeView{Name: r.Name, Reason: r.Reason, Stories: r.Stories, Protection: r.Protection, Result: cell{Text: string(r.Result)}}
 		v.Requests = r.Requests
@@ -94,10 +94,8 @@ func (s *Summary) routeViews() (all []routeView) {
 		case r.Result == reports.RoutePassed:
 			v.Result.Class = "good"
 		}
-		if i := slices.IndexFunc(findings, func(f *finding) bool {
-			return f.run.Harm() != nil && slices.Contains(f.run.Harm().Requests, r.Name)
-		}); i >= 0 {
-			v.Result.Link = s.anchor(findings[i])
+		if i := slices.IndexFunc(entries, func(e entry) bool { return slices.Contains(e.defect.Requests(), r.Name) }); i >= 0 {
+			v.Result.Link = s.anchor(entries[i].finding)
 		}
 		all = append(all, v)
 	}

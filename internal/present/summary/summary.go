@@ -27,7 +27,8 @@ type Summary struct {
 	Untested []string         // scenarios, faults and moves that were left out
 	Notes    []string
 	// Printed is the folder of the run whose whole report stands above the text of the summary, or "".
-	Printed string
+	Printed  string
+	Terminal reports.Options // for Text
 
 	legend    explore.Legend
 	counts    counts

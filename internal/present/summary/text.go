@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/url"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/record"
@@ -27,39 +28,83 @@ const (
 
 // Text returns the end of a suite for a terminal: the notes, the verdict, and the blocks. It
 // leaves out a block that is empty. page is the absolute path of the suite's page, or "".
+// A verdict with defects comes last, with their list, because the end is what a terminal still shows.
 func (s *Summary) Text(page string) string {
-	var b strings.Builder
-	for _, note := range s.notes() {
-		fmt.Fprintln(&b, note)
-	}
-	if b.Len() > 0 {
-		b.WriteString("\n")
-	}
-	for _, line := range s.Overview().Lines() {
-		fmt.Fprintln(&b, line)
-	}
+	notes := joinLines(s.notes()...)
 	if page != "" {
-		fmt.Fprintln(&b, "Page:", reports.Printable((&url.URL{Scheme: "file", Path: page}).String()))
+		page = joinLines("Page: " + reports.Printable((&url.URL{Scheme: "file", Path: page}).String()))
 	}
-	var lines []string
-	for i, f := range s.worstFirst() {
-		if i == mostFindings {
-			lines = append(lines, fmt.Sprintf("and %d more", len(s.findings)-i))
-			break
-		}
-		if r := f.run; r.Harm() != nil && r.Dir == s.Printed && r.Dir != "" && len(f.more) == 0 {
-			lines = append(lines, r.Story().Title+": see above.", "  harm: "+r.Harm().String())
-		} else {
-			lines = append(lines, f.lines()...)
-		}
+	overview, defects := s.Overview(), s.defects()
+	if defects == nil {
+		return paragraphs(notes, joinLines(overview.Lines()...)+page, s.blocks())
 	}
-	return b.String() +
-		block(routesHeading, s.routeLines()) +
-		block(fixHeading, lines) +
+	return paragraphs(notes+joinLines(s.scope()...), s.blocks(), joinLines(overview.Lines()[0]), reports.DefectList(defects, s.Terminal), page)
+}
+
+// scope says what the test of an application has covered, a line for each part. It is empty for any other test.
+func (s *Summary) scope() []string {
+	c, _ := s.application()
+	all := reports.Overview{Recorded: c.Recorded, Phases: c.Phases}.Lines()
+	if routes, _ := s.routesTested(); routes != "" && s.defects() != nil { // otherwise the headline has them
+		all = slices.Insert(all, 0, routes)
+	}
+	return all
+}
+
+func (s *Summary) blocks() string {
+	var routes []string
+	if !s.OnlyLists() {
+		routes = s.routeLines()
+	}
+	return block(routesHeading, routes) +
+		block(fixHeading, s.fixLines()) +
 		block(unreachedHeading, s.unreachedLines()) +
 		block(acceptedHeading, harmLines(s.accepted)) +
 		block(limitsHeading, s.limitSentences()) +
 		block(untestedHeading, s.untested())
+}
+
+func (s *Summary) fixLines() (all []string) {
+	entries := s.entries()
+	if s.OnlyLists() {
+		entries = entries[len(s.defects()):]
+	}
+	for i, e := range entries {
+		switch {
+		case e.defect == nil && i >= mostFindings:
+			return append(all, fmt.Sprintf("and %d more", len(entries)-i))
+		case e.defect == nil:
+			all = append(all, e.lines()...)
+		case e.run.Dir == s.Printed && s.Printed != "" && e.further() == nil:
+			all = append(all, fmt.Sprintf("%d. %s: see above.", i+1, e.run.Story().Title))
+			all = append(all, e.harmLines()...)
+		default:
+			explained := e.lines()
+			explained[0] = fmt.Sprintf("%d. %s", i+1, explained[0])
+			all = append(all, explained...)
+		}
+	}
+	return all
+}
+
+// joinLines ends each text with a line break, and joins them.
+func joinLines(texts ...string) string {
+	var b strings.Builder
+	for _, text := range texts {
+		fmt.Fprintln(&b, text)
+	}
+	return b.String()
+}
+
+// paragraphs puts one empty line between the texts that are not empty.
+func paragraphs(texts ...string) string {
+	var all []string
+	for _, text := range texts {
+		if text != "" {
+			all = append(all, strings.TrimPrefix(text, "\n"))
+		}
+	}
+	return strings.Join(all, "\n")
 }
 
 func block(heading string, lines []string) string {
@@ -73,11 +118,23 @@ func block(heading string, lines []string) string {
 	return text
 }
 
-func (f *finding) lines() []string {
-	r := f.run
+// harmLines returns a line for each finding of a defect.
+func (e entry) harmLines() (all []string) {
+	for _, r := range e.defect {
+		line := "  harm: " + r.Harm().String()
+		if r.Harm().Cause != e.run.Harm().Cause {
+			line += ", " + r.Harm().Cause
+		}
+		all = append(all, line)
+	}
+	return all
+}
+
+func (e entry) lines() []string {
+	r := e.explanation()
 	head := r.Story().String()
 	if r.Status == reports.Violation {
-		head = strings.Join(append([]string{head}, f.more...), " Also, ")
+		head = strings.Join(append([]string{head}, e.further()...), " Also, ")
 	}
 	if !r.OfProgram() || r.Status != reports.Violation { // otherwise the headline names the fault
 		head = r.Title() + ": " + head
@@ -89,13 +146,11 @@ func (f *finding) lines() []string {
 		}
 	}
 	if r.Coverage != nil { // a total has no report that lists its other reasons
-		for _, reason := range f.more {
+		for _, reason := range e.more {
 			add("also:", reason)
 		}
 	}
-	if h := r.Harm(); h != nil {
-		add("harm:", h.String())
-	}
+	lines = append(lines, e.harmLines()...)
 	if r.OfProgram() {
 		add("cause:", r.Story().Reason)
 	}
@@ -105,6 +160,8 @@ func (f *finding) lines() []string {
 		}
 	}
 	add("repair:", r.Story().Advice)
+	add(" ", r.TrialText())
+	add("if the difference does no harm, add this to lockcheck.yaml:", r.IgnoreLine())
 	add("takes:", r.Takes)
 	add("at lease:", r.AtLease)
 	if r.Seen != nil {
@@ -116,7 +173,7 @@ func (f *finding) lines() []string {
 	if isStory(r) && r.Dir != "" {
 		add("saved as", filepath.Join(r.Dir, run.SourceFile))
 	}
-	add("also in:", f.others())
+	add("also in:", e.others())
 	add("see", cmp.Or(r.Page, r.Dir))
 	return lines
 }

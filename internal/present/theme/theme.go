@@ -30,7 +30,8 @@ func Policy(script, style string) string {
 //go:embed statements.html
 var statements string
 
-// Template returns an empty template that has the function "prose", and the template "statements" for a *reports.Diagnosis.
+// Template returns an empty template that has the function "prose", the template "statements" for a *reports.Diagnosis,
+// and the templates "trial" and "ignore" for a *reports.Run.
 func Template(name string) *template.Template {
 	return template.Must(template.New(name).Funcs(template.FuncMap{"prose": Prose, "add": func(a, b int) int { return a + b }}).Parse(statements))
 }

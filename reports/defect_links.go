@@ -1,0 +1,132 @@
+package reports
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/lockcheck/lockcheck/checker"
+)
+
+// clues is what tells the defect of a finding. In doubt, two findings stay apart: a second entry costs the reader a
+// minute, but a defect inside the entry of another is never repaired.
+type clues struct {
+	run        *Run
+	harm       *checker.Harm
+	statements []Statement // each has a Request
+	isRace     bool        // the finding takes no fault
+}
+
+func cluesOf(r *Run) clues {
+	c := clues{run: r, harm: r.Harm(), isRace: r.Gravity() == NoFault}
+	for _, s := range r.diagnosis().Statements {
+		s.Request = cmp.Or(s.Request, strings.Join(c.harm.Requests, " and "))
+		c.statements = append(c.statements, s)
+	}
+	return c
+}
+
+// linkedTo reports whether two findings have one defect. The relation is symmetric, but not transitive.
+func (c clues) linkedTo(other clues) bool {
+	if c.run.Scenario != other.run.Scenario || c.run.Backend != other.run.Backend {
+		return false
+	}
+	return reflect.DeepEqual(c.harm, other.harm) || c.hasStatementsOf(other) || c.hasLinesOf(other) || c.overlaps(other)
+}
+
+// hasStatementsOf reports whether two findings blame the same statements. Two handlers may send equal statements, so
+// findings of different requests also need a common line.
+func (c clues) hasStatementsOf(other clues) bool {
+	deciding := slices.DeleteFunc(slices.Clone(c.statements), Statement.isCommit)
+	if len(deciding) == 0 || !slices.EqualFunc(c.statements, other.statements, Statement.mayBe) {
+		return false
+	}
+	if slices.EqualFunc(c.statements, other.statements, Statement.hasRequestOf) {
+		return true
+	}
+	// A single statement usually marks only where the story held a request back, or where its fault hit.
+	isRacyWrite := len(c.statements) == 1 && deciding[0].isWrite() && c.isRace && other.isRace
+	return (len(deciding) > 1 || isRacyWrite) && c.anyPair(other, Statement.hasLineOf)
+}
+
+// hasLinesOf reports whether two findings blame the same two lines, which may send their statements to any table. All
+// handlers share the lines of a generic repository, so the lines must be in one function, or harm the same data.
+func (c clues) hasLinesOf(other clues) bool {
+	hasTwoLines := len(c.statements) == 2 && !c.statements[0].hasLineOf(c.statements[1])
+	if !hasTwoLines || !slices.EqualFunc(c.statements, other.statements, Statement.hasLineOf) {
+		return false
+	}
+	harmsSameData := len(c.harm.Data) > 0 && slices.Equal(c.harm.Data, other.harm.Data)
+	hasCommit := slices.ContainsFunc(slices.Concat(c.statements, other.statements), Statement.isCommit)
+	return c.inOneFunction() && other.inOneFunction() || harmsSameData && !hasCommit
+}
+
+// overlaps reports whether two races in one handler or function share a statement, as in "check, check again, write".
+// It does not apply after a fault: a missing lock and a missing transaction may meet at one write.
+func (c clues) overlaps(other clues) bool {
+	if !c.isRace || !other.isRace {
+		return false
+	}
+	inFunctions := c.inOneFunction() && other.inOneFunction()
+	return c.anyPair(other, func(a, b Statement) bool {
+		isOneCode := a.hasRequestOf(b) || inFunctions && a.hasLineOf(b)
+		return isOneCode && a.mayBe(b) && !a.isCommit()
+	})
+}
+
+func (c clues) anyPair(other clues, match func(a, b Statement) bool) bool {
+	return slices.ContainsFunc(c.statements, func(a Statement) bool {
+		return slices.ContainsFunc(other.statements, func(b Statement) bool { return match(a, b) })
+	})
+}
+
+// inOneFunction reports whether the excerpts show that two different lines are in one function. In any language,
+// the end of a function or the head of the next would be indented less than both lines.
+func (c clues) inOneFunction() bool {
+	if len(c.statements) != 2 {
+		return false
+	}
+	first, second := c.statements[0], c.statements[1]
+	if first.File != second.File || first.Line >= second.Line {
+		return false
+	}
+	depth := min(indentOf(first.code(first.Line)), indentOf(second.code(second.Line)))
+	for n := first.Line + 1; n < second.Line; n++ {
+		code := cmp.Or(first.code(n), second.code(n))
+		isUnknown := !first.shows(n) && !second.shows(n)
+		if isUnknown || strings.TrimSpace(code) != "" && indentOf(code) < depth {
+			return false
+		}
+	}
+	return depth > 0
+}
+
+func indentOf(code string) int { return len(code) - len(strings.TrimLeft(code, " \t")) }
+
+// shows reports whether the excerpt has a line.
+func (s Statement) shows(line int) bool {
+	return s.FirstLine <= line && line < s.FirstLine+len(s.Source)
+}
+
+// code returns a line of the excerpt, or "".
+func (s Statement) code(line int) string {
+	if !s.shows(line) {
+		return ""
+	}
+	return s.Source[line-s.FirstLine]
+}
+
+// mayBe reports whether two statements have the same text, and no different lines.
+func (s Statement) mayBe(other Statement) bool {
+	lacksLine := s.File == "" || other.File == ""
+	return s.Role == other.Role && s.Text == other.Text && (lacksLine || s.hasLineOf(other))
+}
+
+func (s Statement) hasLineOf(other Statement) bool {
+	return s.File != "" && s.File == other.File && s.Line == other.Line
+}
+
+func (s Statement) hasRequestOf(other Statement) bool { return s.Request == other.Request }
+func (s Statement) isCommit() bool                    { return s.Role == "commit" }
+func (s Statement) isWrite() bool                     { return s.Role == "write" }
