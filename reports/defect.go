@@ -94,11 +94,11 @@ func (d Defect) Heading() string {
 func (d Defect) Harm() string {
 	harm, diagnosis := d[0].Harm(), d[0].diagnosis()
 	text := cmp.Or(strings.ToLower(diagnosis.Anomaly), harm.Kind)
-	if len(diagnosis.Tables) > 0 {
+	switch {
+	case len(diagnosis.Tables) > 0:
 		return text + " in " + diagnosis.Tables[0].Table
-	}
-	if len(harm.Data) > 0 {
-		return text + " (" + harm.Data[0] + ")"
+	case len(harm.Data) > 0 && harm.Kind != servicelog.Error: // the data of an error may be a word such as "deadlock"
+		return text + " in " + harm.Data[0]
 	}
 	return text
 }
@@ -112,18 +112,15 @@ func (d Defect) Takes() string {
 }
 
 // Place returns FILE:LINE of the first statement to blame whose line is known, or "".
-func (d Defect) Place() string { return d.placed().Place() }
-
-// placed returns the first statement with a line, or the zero value.
-func (d Defect) placed() Statement {
+func (d Defect) Place() string {
 	for _, r := range d {
 		for _, s := range r.diagnosis().Statements {
 			if s.File != "" {
-				return s
+				return s.Place()
 			}
 		}
 	}
-	return Statement{}
+	return ""
 }
 
 // Requests returns the requests of all findings, each once. Those that have sent the statements to blame come first.

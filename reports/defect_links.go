@@ -32,7 +32,11 @@ func (c clues) linkedTo(other clues) bool {
 	if c.run.Scenario != other.run.Scenario || c.run.Backend != other.run.Backend {
 		return false
 	}
-	return reflect.DeepEqual(c.harm, other.harm) || c.hasStatementsOf(other) || c.hasLinesOf(other) || c.overlaps(other)
+	if reflect.DeepEqual(c.harm, other.harm) || c.hasStatementsOf(other) || c.hasLinesOf(other) {
+		return true
+	}
+	// After a fault, a part in common proves too little: a missing lock and a missing transaction may meet at one write.
+	return c.isRace && other.isRace && (c.overlaps(other) || c.isEntangledWith(other))
 }
 
 // hasStatementsOf reports whether two findings blame the same statements. Two handlers may send equal statements, so
@@ -63,15 +67,26 @@ func (c clues) hasLinesOf(other clues) bool {
 }
 
 // overlaps reports whether two races in one handler or function share a statement, as in "check, check again, write".
-// It does not apply after a fault: a missing lock and a missing transaction may meet at one write.
 func (c clues) overlaps(other clues) bool {
-	if !c.isRace || !other.isRace {
-		return false
-	}
 	inFunctions := c.inOneFunction() && other.inOneFunction()
 	return c.anyPair(other, func(a, b Statement) bool {
 		isOneCode := a.hasRequestOf(b) || inFunctions && a.hasLineOf(b)
 		return isOneCode && a.mayBe(b) && !a.isCommit()
+	})
+}
+
+// isEntangledWith reports whether two races in one handler harm some of the same data, and each of them also harms what
+// the statements of the other use. A long handler without a lock has many such windows.
+func (c clues) isEntangledWith(other clues) bool {
+	sharesData := slices.ContainsFunc(c.harm.Data, func(name string) bool { return slices.Contains(other.harm.Data, name) })
+	return sharesData && c.anyPair(other, func(own, foreign Statement) bool {
+		return own.hasRequestOf(foreign) && c.harmsDataOf(foreign) && other.harmsDataOf(own)
+	})
+}
+
+func (c clues) harmsDataOf(s Statement) bool {
+	return slices.ContainsFunc(s.Objects, func(object string) bool {
+		return slices.ContainsFunc(c.harm.Data, func(name string) bool { return name == object || strings.HasPrefix(name, object+".") })
 	})
 }
 

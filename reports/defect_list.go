@@ -4,24 +4,30 @@ import (
 	"cmp"
 	"fmt"
 	"path"
-	"slices"
 	"strings"
 )
 
 // DefectList returns the numbered list for a terminal: a line for each defect, with its harm, what that takes, its request
-// and its place. To fit o.Width, it leaves out folders, and then shortens requests and harms. It never cuts a file's name.
+// and its place. To fit o.Width, it leaves out folders, then the requests of defects with a place, and then the ends
+// of harms. It never cuts a request or the name of a file.
 func DefectList(defects []Defect, o Options) string {
-	rows := defectRows(defects, o, func(place string) string { return place })
-	if rows.width() > o.width() {
-		rows = defectRows(defects, o, shortPlace)
+	var table defectTable
+	for _, where := range []func(Defect) []string{
+		func(d Defect) []string { return []string{d.Where(), d.Place()} },
+		func(d Defect) []string { return []string{d.Where(), d.shortPlace()} },
+		func(d Defect) []string { return []string{cmp.Or(d.shortPlace(), d.Where())} },
+	} {
+		if table = defectTableOf(defects, o, where); table.width() <= o.width() {
+			break
+		}
 	}
-	rows.fit(o)
+	table.fitHarms(o)
 	var b strings.Builder
 	for i, d := range defects {
 		if i == 0 || d.Heading() != defects[i-1].Heading() {
 			fmt.Fprintf(&b, "\n%s\n", o.paint(d.style(), d.Heading()))
 		}
-		fmt.Fprintln(&b, rows.line(i))
+		fmt.Fprintln(&b, table.line(i))
 	}
 	return b.String()
 }
@@ -42,33 +48,26 @@ func (d Defect) Where() string {
 	return cmp.Or(requests...)
 }
 
-func shortPlace(place string) string {
-	return place[len(place)-min(len(place), len(path.Base(place))):]
+func (d Defect) shortPlace() string {
+	_, file := path.Split(d.Place())
+	return file
 }
 
-// The columns of the list.
-const (
-	numberColumn = iota
-	harmColumn
-	takesColumn
-	requestColumn
-	placeColumn
-	defectColumns
-)
+// defectTable has a row of printable cells for each defect.
+type defectTable [][]string
 
-type defectTable [][defectColumns]string
+const harmColumn = 1
 
-func defectRows(defects []Defect, o Options, shown func(place string) string) (rows defectTable) {
+func defectTableOf(defects []Defect, o Options, where func(Defect) []string) (table defectTable) {
 	digits := len(fmt.Sprint(len(defects)))
 	for i, d := range defects {
-		row := [defectColumns]string{"", d.Harm(), d.Takes(), d.Where(), shown(d.Place())}
-		for column, text := range row {
-			row[column] = o.sanitize(Printable(text))
+		row := []string{fmt.Sprintf("%*d", digits, i+1)}
+		for _, text := range append([]string{d.Harm(), d.Takes()}, where(d)...) {
+			row = append(row, o.sanitize(Printable(text)))
 		}
-		row[numberColumn] = fmt.Sprintf("%*d", digits, i+1)
-		rows = append(rows, row)
+		table = append(table, row)
 	}
-	return rows
+	return table
 }
 
 func (t defectTable) columnWidth(column int) (width int) {
@@ -93,36 +92,12 @@ func (t defectTable) line(i int) string {
 	return strings.TrimRight(b.String(), " ")
 }
 
-// fit narrows the wider one of the harms and the requests, until the lines fit or those columns would say too little.
-func (t defectTable) fit(o Options) {
-	const narrowest = 18
-	harms, requests := t.columnWidth(harmColumn), t.columnWidth(requestColumn)
-	for excess := t.width() - o.width(); excess > 0 && max(harms, requests) > narrowest; excess-- {
-		if harms > requests {
-			harms--
-		} else {
-			requests--
-		}
+// fitHarms shortens the harms until the lines fit, or until the harms would say too little.
+func (t defectTable) fitHarms(o Options) {
+	const narrowest = 24
+	excess := t.width() - o.width()
+	room := max(t.columnWidth(harmColumn)-excess, narrowest)
+	for _, row := range t {
+		row[harmColumn] = o.truncate(row[harmColumn], room)
 	}
-	for i := range t {
-		t[i][harmColumn] = o.truncate(t[i][harmColumn], harms)
-		t[i][requestColumn] = o.truncateMiddle(t[i][requestColumn], requests)
-	}
-}
-
-// truncateMiddle shortens a request to n columns. It keeps the method and the end of the path, which tell routes apart.
-func (o Options) truncateMiddle(request string, n int) string {
-	if textWidth(request) <= n {
-		return request
-	}
-	method, _, _ := strings.Cut(request, " ")
-	head := o.truncate(request, min(textWidth(method)+2, n/2))
-	tail := []rune(request)
-	for textWidth(head)+textWidth(string(tail)) > n {
-		tail = tail[1:]
-	}
-	if i := slices.Index(tail, '/'); i >= 0 { // half a word only confuses
-		tail = tail[i:]
-	}
-	return head + string(tail)
 }

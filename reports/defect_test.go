@@ -23,11 +23,11 @@ def withdraw(q):
     q(SELECT)
     q(UPDATE)`, "\n")
 
-// at returns a statement with a line in source, or without one for 0. Its first word decides its role.
+// at returns a statement with a line in source, or without one for 0. Its first word decides its role, and its second is the table.
 func at(line int, text string) reports.Statement {
-	verb, _, _ := strings.Cut(text, " ")
-	s := reports.Statement{Role: "write", Text: text}
-	if role, found := map[string]string{"SELECT": "read", "COMMIT": "commit", "UNLOCK": "unlock"}[verb]; found {
+	words := strings.Fields(text)
+	s := reports.Statement{Role: "write", Text: text, Objects: words[1:]}
+	if role, found := map[string]string{"SELECT": "read", "COMMIT": "commit", "UNLOCK": "unlock"}[words[0]]; found {
 		s.Role = role
 	}
 	if line > 0 {
@@ -78,6 +78,10 @@ func TestWhichFindingsAreOneDefect(t *testing.T) {
 		"the same statements after a fault":   {runs{found("error", "/a", count, insert), killed(found("damage a", "/a", count, insert))}, 1},
 		"one function for two tables":         {runs{found("damage a", "/a", at(11, "SELECT a"), at(12, "DELETE a")), found("damage b", "/b", at(11, "SELECT b"), at(12, "DELETE b"))}, 1},
 		"the same lines harm the same data":   {runs{found("damage x", "/a", at(7, "SELECT a"), at(9, "DELETE a")), found("damage x", "/b", at(7, "SELECT b"), at(9, "DELETE b"))}, 1},
+		"two windows of a long handler":       {runs{found("damage a b.n", "/a", at(0, "SELECT a"), commit), found("damage a b", "/a", at(0, "SELECT b"), commit)}, 1},
+		"such windows in two handlers":        {runs{found("damage a b.n", "/a", at(0, "SELECT a"), commit), found("damage a b", "/b", at(0, "SELECT b"), commit)}, 2},
+		"two limits of one order":             {runs{found("damage order stock.n", "/a", at(0, "SELECT stock"), commit), found("damage coupon order stock.n", "/a", at(0, "SELECT coupon"), commit)}, 2},
+		"two columns of one table":            {runs{found("damage a.x", "/a", at(2, "SELECT a"), commit), found("damage a.y", "/a", at(11, "SELECT a"), commit)}, 2},
 		"a generic repository":                {runs{found("damage a", "/a", at(7, "SELECT a"), at(9, "UPDATE a")), found("damage b", "/b", at(7, "SELECT b"), at(9, "UPDATE b"))}, 2},
 		"errors in a generic repository":      {runs{found("error", "/a", at(7, "SELECT a"), at(9, "UPDATE a")), found("error", "/b", at(7, "SELECT b"), at(9, "UPDATE b"))}, 2},
 		"one wrapper for all statements":      {runs{found("damage x", "/a", at(7, "SELECT a"), at(7, "UPDATE a")), found("damage x", "/b", at(7, "SELECT b"), at(7, "UPDATE b"))}, 2},
@@ -140,20 +144,20 @@ Wrong data without a fault
   1  lost update in accounts  no fault    POST /admin/payments/{id}/capture +1  src/modules/payment/service.py:11
 
 Other harm
-  2  half-done (orders)       under kill  POST /orders
+  2  half-done in orders      under kill  POST /orders
 
 Errors with the right data
   3  error                    no fault    POST /users                           app.py:4
 `,
 		80: `
 Wrong data without a fault
-  1  lost update in accounts  no fault    POST /…/{id}/capture +1  service.py:11
+  1  lost update in accounts  no fault    service.py:11
 
 Other harm
-  2  half-done (orders)       under kill  POST /orders
+  2  half-done in orders      under kill  POST /orders
 
 Errors with the right data
-  3  error                    no fault    POST /users              app.py:4
+  3  error                    no fault    app.py:4
 `,
 	} {
 		if got := reports.DefectList(defects, reports.Options{Width: width}); got != want {
@@ -177,7 +181,7 @@ func TestGitHubShowsDefectsAndJUnitShowsFindings(t *testing.T) {
 	}
 	for got, want := range map[string]map[string]int{
 		annotations.String(): {"::error file=app.py,line=3,": 1, "%0Aerror by POST /bans": 1, "Repair: Repair damage bans.%0ANot tried. It is no statement.": 1},
-		summary.String():     {"| 1 | damage (bans) | no fault | POST /bans | app.py:3 |": 1, "report of damage": 1, "report of error": 0, "error by POST /bans": 1},
+		summary.String():     {"| 1 | damage in bans | no fault | POST /bans | app.py:3 |": 1, "report of damage": 1, "report of error": 0, "error by POST /bans": 1},
 		junit.String():       {"<failure": 2},
 	} {
 		for part, n := range want {

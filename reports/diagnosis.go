@@ -33,6 +33,7 @@ type Statement struct {
 	Client    string   `json:"client"`
 	Request   string   `json:"request,omitempty" jsonschema:"the request that has sent the call; missing if its copy got different ones"`
 	Text      string   `json:"text" jsonschema:"the call without its values; a long one is shortened"`
+	Objects   []string `json:"objects,omitempty" jsonschema:"the tables or keys that the call names"`
 	File      string   `json:"file,omitempty" jsonschema:"relative to the root of the checkout, if it is in there; missing if the line is not known"`
 	Line      int      `json:"line,omitempty"`
 	FirstLine int      `json:"first_line,omitempty" jsonschema:"the number of the first line in source"`

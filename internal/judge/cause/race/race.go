@@ -170,7 +170,7 @@ func (e *evidence) statementOf(c *call) reports.Statement {
 	} else if c.Role == "" && c.Does.Any(fact.Reads) {
 		role = "read"
 	}
-	s := reports.Statement{Role: cmp.Or(role, "call"), Client: c.Copy, Request: e.RequestOf(c.Copy), Text: c.Brief()}
+	s := reports.Statement{Role: cmp.Or(role, "call"), Client: c.Copy, Request: e.RequestOf(c.Copy), Text: c.Brief(), Objects: c.Objects}
 	if i := slices.IndexFunc(e.Origins, func(o servicelog.Origin) bool { return o.Copy == c.Copy && o.Place == c.Place() }); i >= 0 {
 		o := e.Origins[i]
 		s.File, s.Line, s.FirstLine, s.Source = o.File, o.Number, o.First, o.Around
