@@ -45,6 +45,8 @@ type end struct {
 	early  []byte      // read before the connection had reached its target
 	wasRST atomic.Bool // reading failed: the peer reset the connection
 	writes atomic.Int64
+
+	writing sync.Mutex // keeps the results of the filters in order; see Scope.Flush
 }
 
 // Read implements io.Reader.
@@ -116,14 +118,19 @@ func (e *end) ReadFrom(r io.Reader) (int64, error) {
 // no error: after an error, toxiproxy would leave the rest of its pipeline blocked forever.
 func (e *end) Write(b []byte) (int, error) {
 	e.writes.Add(1)
-	data := b
+	e.send(b)
+	return len(b), nil
+}
+
+func (e *end) send(data []byte) {
 	if e == e.target {
-		data = e.filters.up(b)
+		e.writing.Lock()
+		defer e.writing.Unlock()
+		data = e.filters.up(data)
 	}
 	if _, err := e.socket.Write(data); err != nil {
 		e.abort()
 	}
-	return len(b), nil
 }
 
 // Close implements io.Closer. toxiproxy calls it when everything for this end

@@ -26,6 +26,10 @@ func (m *Mesh) Filter(open func(Link) Filter) {
 // Stop of a request, the filter's Up begins with the held data.
 func (s *Scope) Filter(f Filter) { s.conn.filters.add(f) }
 
+// Flush calls the Up of the filters without data, and sends the result to the target. So a filter can send bytes of
+// its own while the source is silent. The methods of a filter must not call Flush on their own goroutine.
+func (s *Scope) Flush() { s.conn.target.send(nil) }
+
 // filters are those of one connection. The first is nearest to the target.
 type filters struct {
 	mu  sync.Mutex

@@ -29,6 +29,9 @@ type Request struct {
 	Form uint64
 }
 
+// ShortForm returns Form in the size that histories keep.
+func (r Request) ShortForm() uint32 { return uint32(r.Form>>32 ^ r.Form) }
+
 // Parts of Request.Sought.
 const IsNull, Further = " IS NULL", "…"
 

@@ -2,6 +2,7 @@ package sqllabel
 
 import (
 	"bytes"
+	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/scan"
 )
@@ -35,6 +36,11 @@ func (t token) is(text string) bool { return bytes.EqualFold(t.text, []byte(text
 
 // unquoted returns the text of an identifier without its quotes.
 func (t token) unquoted() string { return string(bytes.Trim(t.text, "\"`")) }
+
+// names reports whether t is an identifier, with or without quotes, that stands for name.
+func (t token) names(name string) bool {
+	return t.kind == word && strings.EqualFold(t.unquoted(), name)
+}
 
 // tokens splits sql and drops the blanks. Adjacent literals count as one, which covers
 // doubled quotes. A string or comment that does not end runs to the end of sql.

@@ -39,7 +39,7 @@ func describe(c *servicelog.Call, m protocol.Message, hide func(string) string) 
 		Origin:  f.Origin,
 		Counter: objectOf(c, f.Counter),
 		Expiry:  f.Lease,
-		Form:    uint32(f.Form>>32 ^ f.Form),
+		Form:    f.ShortForm(),
 	}
 	keys := string(f.Objects)
 	switch c.Protocol {

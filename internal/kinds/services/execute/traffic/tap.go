@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/stage"
+	"github.com/lockcheck/lockcheck/internal/wire/patch"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/stream"
@@ -26,6 +27,9 @@ type connection struct {
 	scope      *proxy.Scope // lets Reset end the connection; nil before the first data
 	unanswered []*Call
 	working    bool // the latest call was not background
+
+	hasLoggedIn bool
+	context     stream.Context // of the login
 }
 
 // Tap returns the function that must see all data of a new connection, or nil if no copy has opened the connection.
@@ -57,6 +61,7 @@ func (conn *connection) feed(up bool, data []byte) (stops []proxy.Stop, _ bool) 
 	isReply := !up
 	messages := conn.decoder.Feed(up, data)
 	for _, m := range messages {
+		conn.attachPatcher(m)
 		c := conn.record(m)
 		if c == nil {
 			continue
@@ -82,6 +87,26 @@ func (conn *connection) stopForScope() proxy.Stop {
 	return proxy.Stop{During: func(scope *proxy.Scope) {
 		conn.traffic.locked(func() { conn.scope = scope })
 	}}
+}
+
+// attachPatcher hands the connection to the patcher if m is the reply that ends its login.
+func (conn *connection) attachPatcher(m protocol.Message) {
+	if m.Kind != protocol.Handshake || conn.hasLoggedIn {
+		return
+	}
+	if m.Request {
+		conn.context = m.Context
+		return
+	}
+	conn.hasLoggedIn = m.Name == "OK"
+	if conn.hasLoggedIn && conn.scope != nil && conn.decoder.Unreadable() == "" {
+		conn.traffic.Patcher.Attach(conn.scope, patch.Link{
+			Client:          conn.Source,
+			Server:          conn.Target,
+			Protocol:        conn.decoder.Protocol(),
+			QueryAttributes: conn.context.QueryAttributes,
+		})
+	}
 }
 
 // record logs a message, and returns the call that the message begins or answers. It returns nil for a login or a ping.

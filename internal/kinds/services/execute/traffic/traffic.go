@@ -9,10 +9,14 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/wire/patch"
 )
 
 // Traffic is the traffic of all copies. Its methods may be called concurrently.
 type Traffic struct {
+	// Patcher changes the statements of the copies behind the tap, so the log has the statements as they were sent.
+	Patcher patch.Patcher
+
 	hide   func(string) string
 	roleOf func(servicelog.Call) *servicelog.Call
 	news   chan struct{}
