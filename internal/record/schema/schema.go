@@ -23,6 +23,22 @@ type Reference struct {
 	Key    string `json:"key"` // the column of that table
 }
 
+// Index is a unique index that a table does not have yet.
+type Index struct {
+	Table     string
+	Keys      []string // columns or expressions
+	Condition string   // of a partial index, or ""
+}
+
+// String returns the index in the words of PostgreSQL, such as: users (lower(email)) WHERE deleted IS NULL.
+func (i Index) String() string {
+	text := i.Table + " (" + strings.Join(i.Keys, ", ") + ")"
+	if i.Condition == "" {
+		return text
+	}
+	return text + " WHERE " + i.Condition
+}
+
 // Same reports whether two spellings name the same table or column. It disregards quotes, case and the schema.
 func Same(a, b string) bool { return a == b || Fold(a) == Fold(b) }
 
