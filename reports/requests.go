@@ -60,6 +60,7 @@ type SearchTimes struct {
 	Models       time.Duration `json:"models_ns" jsonschema:"the serial runs before the stories of each meeting"`
 	Stories      time.Duration `json:"stories_ns" jsonschema:"playing stories, and repeating those that need a confirmation"`
 	Explanations time.Duration `json:"explanations_ns" jsonschema:"finding the windows and the source lines of findings"`
+	Repairs      time.Duration `json:"repairs_ns,omitempty" jsonschema:"trying the repairs of findings"`
 	AimedPairs   time.Duration `json:"aimed_pairs_ns" jsonschema:"serial runs, stories and explanations of two routes that were aimed at one row"`
 	Sequences    time.Duration `json:"sequences_ns" jsonschema:"serial runs, stories and explanations of sequences of requests"`
 }

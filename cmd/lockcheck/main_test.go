@@ -76,7 +76,7 @@ func TestScripts(t *testing.T) {
 				return exec.Command("/usr/bin/python3", "-c", "import "+module).Run() == nil, nil
 			}
 			switch name {
-			case "redis", "etcd", "postgres", "mysql":
+			case "redis", "etcd", "postgres", "mysql", "mariadb":
 				b, err := servers.Find(t.Context(), name, "")
 				return err == nil && b.Path != "embedded", nil
 			case "long":

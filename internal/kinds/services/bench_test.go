@@ -17,6 +17,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/services/judge"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/plan"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/plan/move"
+	"github.com/lockcheck/lockcheck/internal/record/worklog"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
@@ -225,4 +226,34 @@ func BenchmarkRecording(bench *testing.B) {
 		bench.ReportMetric(whole[1]/whole[0], "whole-test-of-10k/1k")
 		bench.ReportMetric(most, "MB")
 	}
+}
+
+// BenchmarkRepairs measures how much the trials of repairs add to the rest of a test, with findings and without.
+func BenchmarkRepairs(bench *testing.B) {
+	for name, faults := range map[string][]string{"all-faults": nil, "only-races": {worklog.Overtaking}} {
+		bench.Run(name, func(bench *testing.B) {
+			for bench.Loop() {
+				result := runTest(bench, false, Test, specOf(bench, "repairs", func(c *program.Config) { c.Faults = faults }))
+				if tried := slices.ContainsFunc(result.Findings, func(f *explore.Finding) bool { return f.Run.Diagnosis.Tried }); !tried {
+					bench.Fatal("no repair has worked")
+				}
+				bench.ReportMetric(float64(len(result.Findings)), "findings")
+				bench.ReportMetric(addedByRepairs(result), "added-with-findings")
+
+				result = runTest(bench, false, Test, specOf(bench, "repairs", func(c *program.Config) {
+					c.Faults = faults
+					c.Env = append(c.Env, "REPAIRED=1")
+				}))
+				if result.Status() != reports.Pass {
+					bench.Fatal(result.Status(), result.Notes)
+				}
+				bench.ReportMetric(addedByRepairs(result), "added-to-a-pass")
+			}
+		})
+	}
+}
+
+func addedByRepairs(result *explore.Result) float64 {
+	p := result.Totals[0].Phases
+	return p.Parts.Repairs.Seconds() / (p.StartUp + p.Recording + p.Search - p.Parts.Repairs).Seconds()
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/execute"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/processes"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/explain"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/plan"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/run"
@@ -145,6 +146,14 @@ func (l *lanes) locate(ctx context.Context, calls []execute.Blamed) []servicelog
 		return nil
 	}
 	return one.executor.Locate(ctx, calls...)
+}
+
+func (l *lanes) withWorkshop(use func(explain.Workshop)) {
+	one := <-l.idle
+	defer func() { l.idle <- one }()
+	if one.servers != nil {
+		use(one.executor)
+	}
 }
 
 // playOn plays a story, on new servers if the lane has none that it can use.

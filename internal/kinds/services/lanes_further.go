@@ -9,6 +9,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/execute"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/explain"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/sys/memory"
 )
@@ -23,6 +24,8 @@ func (r recordedLane) isLost() bool { return r.servers.HasLostServer() || !r.exe
 func (r recordedLane) locate(ctx context.Context, calls []execute.Blamed) []servicelog.Origin {
 	return r.executor.Locate(ctx, calls...)
 }
+
+func (r recordedLane) withWorkshop(use func(explain.Workshop)) { use(r.executor) }
 
 func (l *lanes) openLane(ctx context.Context, tests explore.Case, testsMayFail bool) (furtherLane, *execute.Application, error) {
 	if err := l.checkFurtherLane(); err != nil {

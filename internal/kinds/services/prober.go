@@ -14,7 +14,7 @@ import (
 	"github.com/lockcheck/lockcheck/reports"
 )
 
-// explain adds the window and the source lines to a finding.
+// explain adds the window, the trials of repairs and the source lines to a finding.
 func (s *search) explain(ctx context.Context, t *explore.Trial) {
 	task := t.Data.(task)
 	if task.round != task.track.round { // skip a rare finding that is reported at the end, when its round's model may be gone
@@ -29,9 +29,27 @@ func (s *search) explain(ctx context.Context, t *explore.Trial) {
 	if s.hasBudget() {
 		finding.TimeLeft = s.test.Left()
 	}
-	defer s.times.add(task.round.Round, explaining, time.Now())
-	task.round.explainer.Explain(ctx, finding, prober{search: s, round: task.round, trial: t, harm: *t.Run.Harm()})
+	p := prober{search: s, round: task.round, trial: t, harm: *t.Run.Harm()}
+	explainer := task.round.explainer
+	s.times.measure(task.round.Round, explaining, func() { explainer.FindWindow(ctx, finding, p) })
+	if s.rules.answers { // before the lines are sought, which may end the copies
+		s.times.measure(task.round.Round, repairing, func() { p.tryRepairs(ctx, finding) })
+	}
+	s.times.measure(task.round.Round, explaining, func() { explainer.FindLines(ctx, finding, p) })
 	t.Note(servicelog.InquiryEvent, log.Inquiry)
+}
+
+// repairDeadline returns when the trials of repairs must end if they begin now. All trials of a test get a fifth of its
+// other time so far, but enough for a small test.
+func (s *search) repairDeadline() time.Time {
+	const share, least = 5, 20 * time.Second
+	spent := s.times.sum().Repairs
+	other := time.Since(s.test.Began()) - spent
+	left := max(least, other/share) - spent
+	if s.hasBudget() {
+		left = min(left, s.test.Left())
+	}
+	return time.Now().Add(left)
 }
 
 // prober is the explain.Prober for one finding.
@@ -68,6 +86,18 @@ func (p prober) Probe(ctx context.Context, story plan.Story) *reports.Run {
 func (p prober) Locate(ctx context.Context, calls []execute.Blamed) (origins []servicelog.Origin) {
 	p.use(func(on *track) { origins = on.locate(ctx, calls) })
 	return origins
+}
+
+func (p prober) tryRepairs(ctx context.Context, f explain.Finding) {
+	trials := p.round.explainer.PlanTrials(f, &p.search.checked)
+	if trials.IsEmpty() {
+		return
+	}
+	deadline := p.search.repairDeadline()
+	pace := p.search.pace(ctx)
+	p.use(func(on *track) {
+		on.withWorkshop(func(w explain.Workshop) { f.Log.Trials = trials.Make(ctx, w, pace, deadline) })
+	})
 }
 
 // use calls work with the track of the finding. The other tracks of an application go on meanwhile.

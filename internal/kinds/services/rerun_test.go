@@ -13,6 +13,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/execute"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/explain"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/judge/oracle"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn/routes"
@@ -121,6 +122,8 @@ func (r *rerun) addStory(e ending) {
 	r.refusal = nil
 	r.app = nil
 }
+
+func (*rerun) withWorkshop(func(explain.Workshop)) {}
 
 func (*rerun) locate(context.Context, []execute.Blamed) []servicelog.Origin { return nil }
 func (*rerun) room() int                                                    { return 1 }

@@ -11,6 +11,7 @@ import (
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/execute"
+	"github.com/lockcheck/lockcheck/internal/kinds/services/explain"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/judge"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/plan"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/plan/move"
@@ -25,6 +26,8 @@ type player interface {
 	play(explore.Case, execute.Pace) (execution, error)
 	// locate returns the source lines that it can find for the calls.
 	locate(context.Context, []execute.Blamed) []servicelog.Origin
+	// withWorkshop lends use a lane on which repairs can be tried. It does not call use if there is none.
+	withWorkshop(use func(explain.Workshop))
 }
 
 // executors is the player with which a search begins. Its methods may be called concurrently.
@@ -70,6 +73,7 @@ type search struct {
 	tally    *judge.Tally
 	findings judge.Findings
 	times    times
+	checked  explain.Checked
 
 	background *background // makes models, and opens lanes
 

@@ -16,11 +16,14 @@ const (
 	modelling step = iota
 	playing
 	explaining
+	repairing
 )
 
 // accountOf returns the entry of all to which a step of a round counts.
 func accountOf(all *reports.SearchTimes, r plan.Round, s step) *time.Duration {
 	switch {
+	case s == repairing:
+		return &all.Repairs
 	case r.Type == candidate.Sequence:
 		return &all.Sequences
 	case r.Type.IsDerived():
@@ -44,6 +47,12 @@ func (t *times) add(r plan.Round, s step, began time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	*accountOf(&t.all, r, s) += time.Since(began)
+}
+
+// measure calls work, and counts it as a step of a round.
+func (t *times) measure(r plan.Round, s step, work func()) {
+	defer t.add(r, s, time.Now())
+	work()
 }
 
 func (t *times) sum() reports.SearchTimes {

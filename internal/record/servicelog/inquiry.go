@@ -15,7 +15,27 @@ type Inquiry struct {
 	Tables  schema.Tables `json:"tables,omitempty"`
 	Origins []Origin      `json:"origins,omitempty"`
 	Stories int           `json:"stories"` // how many further stories the window took
+	// Trials has the repairs that were tried, in that order. Only the last one can work.
+	Trials []Trial `json:"trials,omitempty"`
 }
+
+// Trial is what has happened with a repair in place.
+type Trial struct {
+	Repair  string      `json:"repair"` // its kind, such as "a row lock"
+	Advice  string      `json:"advice"` // how to carry it out
+	Result  TrialResult `json:"result"`
+	Outcome string      `json:"outcome"` // what was seen, as a clause
+}
+
+// TrialResult says whether a repair works.
+type TrialResult string
+
+// Results of trials.
+const (
+	RepairWorks   TrialResult = "works"   // the harm is gone, and the other requests answer as before
+	RepairFails   TrialResult = "fails"   // one of the two is not so
+	RepairUntried TrialResult = "untried" // the trial could not be made or finished
+)
 
 // Window is the part of A's request in which a hold gives the harm. A hold before the call Opens does not give it,
 // and neither does a hold after the call Closes. A place is the zero value if the window reaches that end of the request.

@@ -39,7 +39,7 @@ func (e *evidence) words(c *cause) (name, text, repair string) {
 		"{first}", quote(c.first), "{second}", quote(c.second), "{lock}", quote(c.lock), "{rival}", quote(c.rival),
 		"{lease}", e.Lease().String(), "{took}", e.Took.Round(time.Millisecond).String(), "{protect}", e.protection(c),
 	).Replace
-	name, repair = c.flaw.name, fill(c.flaw.repair)
+	name, repair = c.flaw.name, e.withTriedLock(c, fill(c.flaw.repair))
 	if name != "" {
 		text = name + ": " + fill(c.flaw.text)
 	}

@@ -50,6 +50,7 @@ func Explain(l *servicelog.Log, p *checker.Property) *reports.Diagnosis {
 	d := &reports.Diagnosis{}
 	d.Anomaly, d.Headline = e.headline(p, c)
 	d.Flaw, d.Cause, d.Repair = e.words(c)
+	d.Tried, d.Outcome = e.trialOutcome(c)
 	blamed, between := e.blamed(c)
 	for _, one := range blamed {
 		d.Statements = append(d.Statements, e.statementOf(one))

@@ -1,22 +1,169 @@
 package race
 
 import (
-	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/record/schema"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/wire/patch"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
+// Repair is a change to a program's SQL that can be tried without changing the program.
+type Repair struct {
+	Kind   string // such as "a row lock"
+	Advice string // how to carry it out in the source; it has no value from the test's data
+
+	Index    *schema.Index // to create, or nil
+	Rules    []patch.Rule  // to apply to the statements as they pass
+	Compared *Comparison   // nil unless the only rule is a condition
+}
+
+// Key returns a map key that is equal for repairs which change the same statements in the same way.
+func (r Repair) Key() string {
+	rules := slices.Clone(r.Rules)
+	for i := range rules {
+		rules[i].Condition = "" // each request compares with its own value
+	}
+	return fmt.Sprint(r.Kind, r.Index, r.Compared, rules)
+}
+
+// Concerns reports whether the repair can change what happens to some calls.
+func (r Repair) Concerns(some servicelog.Calls) bool { return slices.ContainsFunc(some, r.concerns) }
+
+func (r Repair) concerns(c *call) bool {
+	if r.Index != nil {
+		mayWriteUnseen := c.IsSQL() && c.Does.Any(fact.Unknown)
+		return writes(c, r.Index.Table) || mayWriteUnseen
+	}
+	return slices.ContainsFunc(r.Rules, func(rule patch.Rule) bool { return rule.Server == c.Server && rule.Form == c.Form })
+}
+
+// HasRefused reports whether the repair's index or condition has rejected a call.
+func (r Repair) HasRefused(c *servicelog.Call) bool {
+	byIndex := r.Index != nil && c.ServerError() == servicelog.UniqueViolation
+	return c.Failed && r.concerns(c) && (byIndex || r.Compared != nil)
+}
+
+// Repairs returns the repairs to try for a finding, the best first. holds has the calls of the story at which a hold
+// tests them hardest: the writes that relied on a read, and the commits of those writes.
+func Repairs(l *servicelog.Log, property string) (all []Repair, holds servicelog.Calls) {
+	e, c := investigate(l, property)
+	gap := e.gapOf(c)
+	if gap == nil || l.Sequences { // any refusal lets the story of a sequence pass
+		return nil, nil
+	}
+	all = e.repairsOf(gap)
+	if gap != c { // the database refuses the loser already
+		all = slices.DeleteFunc(all, Repair.refuses)
+	}
+	return all, e.viewOf(gap).contestOf(gap).holds()
+}
+
+func (r Repair) refuses() bool { return r.Index != nil || r.Compared != nil }
+
+// gapOf returns the cause whose two statements a repair must join, or nil if no repair can be tried.
+// If a loser mishandles a refusal, a lock around the window spares it that refusal.
+func (e *evidence) gapOf(c *cause) *cause {
+	switch {
+	case c.flaw.leavesRepairOpen():
+	case c.flaw.mishandlesRefusal() && !e.hasFault():
+		c = &cause{flaw: c.flaw, own: e.own.name, first: e.first, second: e.second}
+	default:
+		return nil
+	}
+	if protectionWithoutTrial(c) != "" {
+		return nil
+	}
+	return c
+}
+
+func (f *flaw) leavesRepairOpen() bool { return strings.Contains(f.repair, "{protect}") }
+
+func (f *flaw) mishandlesRefusal() bool {
+	return slices.Contains([]*flaw{resultIgnored, refusalNotHandled, uniqueViolation, otherRejection}, f)
+}
+
+// withTriedLock puts a lock that has worked before the advice to handle a refusal, which cannot be tried.
+func (e *evidence) withTriedLock(c *cause, advice string) string {
+	trial := e.workingTrial()
+	if trial == nil || !c.flaw.mishandlesRefusal() || e.gapOf(c) == nil {
+		return advice
+	}
+	return trial.Advice + " Another way, which was not tried: " + strings.ToLower(advice[:1]) + advice[1:]
+}
+
+// viewOf returns the view of the copy that has shown a cause.
+func (e *evidence) viewOf(c *cause) *evidence {
+	if c.own != e.own.name {
+		return e.mirrored()
+	}
+	return e
+}
+
+// repairsOf needs a cause whose first statement is a read in SQL. An index protects against all writers, so it comes
+// first. A lock on rows needs no handling of a loser, and a lock on a whole table is the last resort.
+func (e *evidence) repairsOf(c *cause) (all []Repair) {
+	contest := e.viewOf(c).contestOf(c)
+	possible := []*Repair{
+		contest.uniqueIndex(), contest.rowLock(), contest.parentLock(), contest.keyLock(), contest.condition(), contest.tableLock(),
+	}
+	for _, r := range possible {
+		if r != nil {
+			all = append(all, *r)
+		}
+	}
+	return all
+}
+
+func (e *evidence) workingTrial() *servicelog.Trial {
+	i := slices.IndexFunc(e.Trials, func(t servicelog.Trial) bool { return t.Result == servicelog.RepairWorks })
+	if i < 0 {
+		return nil
+	}
+	return &e.Trials[i]
+}
+
+// trialOutcome reports whether the repair of a cause has been tried with success, and tells what the trials have shown.
+func (e *evidence) trialOutcome(c *cause) (tried bool, outcome string) {
+	if e.gapOf(c) == nil { // a replay has the trials of its finding, but may show another cause
+		return false, ""
+	}
+	if trial := e.workingTrial(); trial != nil {
+		return true, "With it, " + trial.Outcome + "."
+	}
+	var sentences []string
+	for _, trial := range e.Trials {
+		format := "With %s, %s."
+		if trial.Result == servicelog.RepairUntried {
+			format = "The trial of %s did not end: %s."
+		}
+		sentences = append(sentences, fmt.Sprintf(format, trial.Repair, trial.Outcome))
+	}
+	return false, strings.Join(sentences, " ")
+}
+
 // protection returns the one change that keeps another request out between the two statements of a cause.
 func (e *evidence) protection(c *cause) string {
-	if c.own != e.own.name {
-		e = e.mirrored()
+	if advice := protectionWithoutTrial(c); advice != "" {
+		return advice
 	}
+	if trial := e.workingTrial(); trial != nil {
+		return trial.Advice
+	}
+	for _, r := range e.repairsOf(c) {
+		hasFailed := func(t servicelog.Trial) bool { return t.Repair == r.Kind && t.Result == servicelog.RepairFails }
+		if !slices.ContainsFunc(e.Trials, hasFailed) {
+			return r.Advice
+		}
+	}
+	return guardWrite
+}
+
+// protectionWithoutTrial returns "" if the cause is a read in SQL, for which repairs can be tried.
+func protectionWithoutTrial(c *cause) string {
 	first, second := c.first, c.second
 	switch {
 	case first == nil || second == nil:
@@ -38,137 +185,5 @@ func (e *evidence) protection(c *cause) string {
 	case !first.IsSQL() || first.Role == servicelog.Writes:
 		return fmt.Sprintf("Hold one lock from %s to %s, in every request that changes this data.", quote(first), quote(second))
 	}
-	return cmp.Or(e.uniqueIndex(first, second), e.condition(first, second), e.rowLock(first, second))
-}
-
-// uniqueIndex advises an index if a check has found no row, and each request has added the row that it looked for.
-// It returns "" if no index can state that check, or if the table has one that would do.
-func (e *evidence) uniqueIndex(read, write *call) string {
-	table := e.Tables.Find(cmp.Or(read.Objects...))
-	if !read.Says.Any(fact.Empty) || !e.adds(table) || slices.Contains(read.Sought, fact.Further) {
-		return ""
-	}
-	var keys, empty []string
-	for _, term := range read.Sought {
-		name, isNull := strings.CutSuffix(term, fact.IsNull)
-		function, argument, isCall := strings.Cut(strings.TrimSuffix(name, ")"), "(")
-		switch column := table.Column(cmp.Or(argument, name)); {
-		case column == "", !e.agreeIn(table, column), isNull && read.Protocol == "MySQL": // MySQL has no partial index
-			return ""
-		case isNull:
-			empty = append(empty, column+fact.IsNull)
-		case isCall && read.Protocol != "MySQL": // there, the collation compares
-			keys = append(keys, function+"("+column+")")
-		default:
-			keys = append(keys, column)
-		}
-	}
-	exists := slices.ContainsFunc(table.Unique, func(index []string) bool {
-		return !slices.ContainsFunc(index, func(key string) bool { return !slices.Contains(keys, strings.ReplaceAll(key, "::text", "")) })
-	})
-	if keys == nil || exists || !e.hasExtraRows(table.Name) {
-		return ""
-	}
-	index := fmt.Sprintf("CREATE UNIQUE INDEX ON %s (%s)", table.Name, strings.Join(keys, ", "))
-	if read.Protocol == "MySQL" {
-		index = fmt.Sprintf("ALTER TABLE %s ADD UNIQUE (%s)", table.Name, strings.Join(keys, ", "))
-	} else if empty != nil {
-		index += " WHERE " + strings.Join(empty, " AND ")
-	}
-	return fmt.Sprintf("Let the database refuse the second row: `%s`. Handle its error at %s like a check that has found the row.", index, quote(write))
-}
-
-func isInsert(c *call) bool { return c.Does.Any(fact.Inserts) }
-
-// adds reports whether the other copy has inserted into a table. A statement that writes several tables counts only for the first of them.
-func (e *evidence) adds(table schema.Table) bool {
-	return slices.ContainsFunc(e.other.writes, func(w *call) bool { return isInsert(w) && schema.Same(cmp.Or(w.Written...), table.Name) })
-}
-
-// agreeIn reports whether all changed rows of a table have the same value in a column. It ignores upper and lower case,
-// and rows whose record lacks that column.
-func (e *evidence) agreeIn(table schema.Table, column string) bool {
-	values := map[string]bool{}
-	for _, row := range e.Rows {
-		if value, known := row.Values[strings.Trim(column, `"`)]; known && schema.Same(row.Table, table.Name) {
-			values[strings.ToLower(value)] = true
-		}
-	}
-	return len(values) < 2
-}
-
-func (e *evidence) hasExtraRows(table string) bool {
-	return slices.ContainsFunc(e.differences, func(d servicelog.Difference) bool { return schema.Same(d.Table, table) && hasSurplus(d) })
-}
-
-// state matches a value that names a state, and that a statement can quote as it is.
-var state = regexp.MustCompile(`^[[:alpha:]][\w -]{0,30}$`)
-
-// condition advises a conditional write if the first write after a read moves the row from one state to another.
-// Otherwise it returns "".
-func (e *evidence) condition(read, write *call) string {
-	if isInsert(write) || len(write.Written) != 1 || !write.Affects(read) || e.own.After(read).With(servicelog.Writes).First() != write || e.losesUpdate() {
-		return ""
-	}
-	table := e.Tables.Find(write.Written[0])
-	rows := slices.DeleteFunc(slices.Clone(e.Rows), func(r servicelog.Row) bool { return !schema.Same(r.Table, table.Name) })
-	if len(rows) != 1 {
-		return ""
-	}
-	var terms []string
-	for name, was := range rows[0].Was {
-		if column := table.Column(name); column != "" && state.MatchString(was) && state.MatchString(rows[0].Values[name]) && !slices.Contains(write.Sought, name) {
-			terms = append(terms, fmt.Sprintf("%s = '%s'", column, was))
-		}
-	}
-	if len(terms) != 1 {
-		return ""
-	}
-	return fmt.Sprintf("Make the write conditional: add `%s` to the WHERE of `%s`, and go on only if that has changed a row.", terms[0], write.Short())
-}
-
-// rowLock advises a lock on the row that a read has found. If the other request adds rows, or may change other ones,
-// it advises a lock on their parent, or else an advisory lock.
-func (e *evidence) rowLock(read, write *call) string {
-	table := e.contestedTable(read)
-	var terms []string
-	for _, term := range read.Sought {
-		if column := table.Column(term); column != "" && !slices.Contains(terms, column+" = …") {
-			terms = append(terms, column+" = …")
-		}
-	}
-	parent := slices.IndexFunc(table.Parents, func(r schema.Reference) bool {
-		return slices.Contains(terms, r.Column+" = …") && e.agreeIn(table, r.Column)
-	})
-	what, lock := "Take an advisory lock", fmt.Sprintf("SELECT pg_advisory_xact_lock(hashtext('%s'))", table.Name)
-	switch exists := !e.adds(table) && !read.Says.Any(fact.Empty) && table.Columns != nil; {
-	case parent >= 0 && (!exists || !strings.HasPrefix(read.Answer, "1 row")):
-		what, lock = "Lock the parent row", fmt.Sprintf("SELECT 1 FROM %s WHERE %s = … FOR UPDATE", table.Parents[parent].Table, table.Parents[parent].Key)
-	case exists && terms == nil:
-		what, lock = "Lock the row", fmt.Sprintf("SELECT 1 FROM %s FOR UPDATE", table.Name)
-	case exists:
-		what, lock = "Lock the row", fmt.Sprintf("SELECT 1 FROM %s WHERE %s FOR UPDATE", table.Name, strings.Join(terms, " AND "))
-	case read.Protocol == "MySQL":
-		return fmt.Sprintf("Take a named lock: send `SELECT GET_LOCK('%s', 10)` before the read and its transaction, and go on only if that returns 1. "+
-			"Release it after `%s` is committed.", table.Name, write.Short())
-	}
-	where := "before the read, in a transaction that"
-	if read.Protocol == "MySQL" { // an earlier read would take the snapshot
-		where = "as the first statement of a transaction that has the read, and that"
-	}
-	return fmt.Sprintf("%s: send `%s` %s lasts until after `%s`.", what, lock, where, write.Short())
-}
-
-// contestedTable returns the first table of a read that the other copy writes, or else its first table.
-func (e *evidence) contestedTable(read *call) schema.Table {
-	for _, name := range read.Objects {
-		if slices.ContainsFunc(e.other.writes, func(w *call) bool { return writes(w, name) }) {
-			return e.Tables.Find(name)
-		}
-	}
-	return e.Tables.Find(cmp.Or(read.Objects...))
-}
-
-func writes(c *call, table string) bool {
-	return slices.ContainsFunc(c.Written, func(name string) bool { return schema.Same(name, table) })
+	return ""
 }

@@ -89,11 +89,13 @@ func (c *client) start(ctx context.Context, i int, r request.Request, to string)
 		e.traffic.Park()
 	}
 	answered := e.traffic.Asked(to)
+	e.traffic.Patcher.BeginRequest(to)
 	go func() {
 		defer e.traffic.Wake()
 		defer close(x.done)
 		defer cancel()
 		x.result = e.sender.Send(ctx, r, to, func() { x.arrived.Store(true) })
+		e.endPatchedRequest(ctx, to, x.result)
 		answered()
 		x.Answered = e.traffic.Now()
 		if began := x.result.LastStep; !began.IsZero() {

@@ -331,8 +331,12 @@ func (*fake) Views(context.Context) (schema.Views, error)         { return nil, 
 func (*fake) Tables(context.Context) (schema.Tables, error)       { return nil, nil }
 func (f *fake) Discover(context.Context) error                    { return f.step("Discover") }
 func (f *fake) Advance(context.Context, ...contents.Change) error { return f.step("Advance") }
-func (f *fake) Prolong(context.Context, time.Duration) error      { return f.step("Prolong") }
-func (f *fake) Postpone(context.Context, time.Duration) error     { return f.step("Postpone") }
+func (f *fake) AddIndex(context.Context, schema.Index) (func(context.Context) error, error) {
+	return func(context.Context) error { return f.step("DropIndex") }, f.step("AddIndex")
+}
+
+func (f *fake) Prolong(context.Context, time.Duration) error  { return f.step("Prolong") }
+func (f *fake) Postpone(context.Context, time.Duration) error { return f.step("Postpone") }
 
 func (f *fake) Mark(context.Context) error {
 	return f.change("Mark", func() { f.marked = maps.Clone(f.data) })

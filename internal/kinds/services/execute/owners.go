@@ -105,7 +105,7 @@ type data interface {
 	Prove(context.Context) (missed bool, err error)
 }
 
-// database asks the servers about their locks and tables, and changes their timing and their counters.
+// database asks the servers about their locks and tables, and changes their timing, their counters and their indexes.
 type database interface {
 	Waits(context.Context) ([]contents.Wait, error)
 	IdleLocks(context.Context) (int, error)
@@ -115,6 +115,7 @@ type database interface {
 	Advance(ctx context.Context, counters ...contents.Change) error
 	Prolong(ctx context.Context, to time.Duration) error
 	Postpone(ctx context.Context, by time.Duration) error
+	AddIndex(context.Context, schema.Index) (drop func(context.Context) error, err error)
 }
 
 // checkpoints saves whole states of the data, and returns to them.

@@ -26,6 +26,7 @@ type recordedRequests struct {
 	busy   []string          // the companions that worked during the tests
 
 	round        string             // the round that the model belongs to, or ""
+	current      fixture            // the one that was entered last
 	fixtures     map[string]fixture // the fixture that has worked for each candidate, by the candidate's name
 	shared       sharedRuns
 	vainRestarts int  // how many restarts in a row have not removed an obstacle
@@ -177,8 +178,8 @@ func (r *recordedRequests) findLastUnit(ctx context.Context, f fixture) (beforeS
 	}
 }
 
-// enter restores the data of a fixture, and begins an empty model for its requests.
-func (r *recordedRequests) enter(ctx context.Context, f fixture) error {
+// load restores the data of a fixture, and chooses its requests. It leaves the model alone.
+func (r *recordedRequests) load(ctx context.Context, f fixture) error {
 	e := r.env
 	err := e.checkpoints.Return(ctx, f.data)
 	if errors.Is(err, contents.ErrLocked) { // an earlier request has left a transaction open
@@ -194,8 +195,18 @@ func (r *recordedRequests) enter(ctx context.Context, f fixture) error {
 		return err
 	}
 	r.timers.excuseLateWork()
-	r.experiments.driver.lastRepeat = time.Time{}
 	e.sender.UseRecorded(f.requests)
+	return nil
+}
+
+// enter loads a fixture, and begins an empty model for its requests.
+func (r *recordedRequests) enter(ctx context.Context, f fixture) error {
+	e := r.env
+	if err := r.load(ctx, f); err != nil {
+		return err
+	}
+	r.current = f
+	r.experiments.driver.lastRepeat = time.Time{}
 	var begin learn.Begin
 	for _, recorded := range f.requests {
 		begin.Titles = append(begin.Titles, recorded.Route)

@@ -75,6 +75,9 @@ func (d *service) end(ctx context.Context, s *story) error {
 	if s.isStuck() {
 		return d.dropLocks()
 	}
+	if s.isTrial {
+		return nil
+	}
 	s.updateLog()
 	if err := d.explainKeys(ctx, s); err != nil || s.log.Explained() {
 		return err

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/lockcheck/lockcheck/internal/judge/cause/race"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/judge/oracle"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -29,6 +30,8 @@ type requestSource interface {
 	relearn(ctx context.Context, recurred bool) error
 	// adapt returns the failure that counts for a story. recheck is the error of a serial run made after the story, or nil.
 	adapt(ctx context.Context, failure, recheck error) error
+	// precedents returns the requests whose answers a repair could change. resume returns to the current round after them.
+	precedents(race.Repair) (all []precedent, resume func(context.Context) error)
 }
 
 func newService(e *env, t *tools) (driver, modeller) {

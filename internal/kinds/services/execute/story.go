@@ -29,6 +29,7 @@ type story struct {
 	heldCompanion string // the companion that the story holds back, or ""
 	holdsWork     bool   // the hold is in queued work
 	isBurst       bool   // the requests wait for a common start
+	isTrial       bool   // a repair is in place, so the model must learn nothing from the story
 	restarts      int    // how often the story has restarted a worker or a scheduler
 }
 

@@ -1,4 +1,5 @@
 // Package explain finds the two calls between which a finding happens, and their lines in the user's source.
+// It also tries the repairs that fit them.
 // Package race names the cause from that evidence.
 package explain
 
@@ -46,6 +47,7 @@ type Explainer struct {
 	plan     *plan.Plan
 	outcomes map[string]outcome // of each played story, by plan.Story.Key
 	classes  []class
+	earlier  []blamedStory // the findings of the round so far
 }
 
 // outcome is what a story has shown.
@@ -112,8 +114,8 @@ func (e *Explainer) rememberSerialRun(failed plan.Story) {
 	}
 }
 
-// Explain fills in f.Log.Inquiry: the tables, the window and the source lines of the finding.
-func (e *Explainer) Explain(ctx context.Context, f Finding, prober Prober) {
+// FindWindow fills in the tables and the window of f.Log.Inquiry. The other steps of an explanation need them.
+func (e *Explainer) FindWindow(ctx context.Context, f Finding, prober Prober) {
 	f.Log.Tables = e.plan.Tables.Only(f.Log.Calls.Objects())
 	if len(f.Harm.Data) > 0 {
 		f.Log.Lead = f.Harm.Data[0]
@@ -122,6 +124,10 @@ func (e *Explainer) Explain(ctx context.Context, f Finding, prober Prober) {
 	if hold == 0 || (hold > 0 && f.Story.Theme == plan.QueuedWork) {
 		f.Log.Window = e.measureWindow(ctx, f, prober)
 	}
+}
+
+// FindLines fills in the source lines of f.Log.Inquiry.
+func (e *Explainer) FindLines(ctx context.Context, f Finding, prober Prober) {
 	if blamed := e.blamedCalls(f); blamed != nil && ctx.Err() == nil {
 		f.Log.Origins = prober.Locate(ctx, blamed)
 	}

@@ -43,6 +43,17 @@ func requestStories(p *Plan, addStories func(*hold)) (all []Story) {
 	return all
 }
 
+// Overtaking returns the story in which request pair[0] is held back at a call while request pair[1] runs.
+// ok is false if the first request does not send that call when it is alone.
+func (p *Plan) Overtaking(pair [2]int, at servicelog.Place) (_ Story, ok bool) {
+	calls := p.Requests[pair[0]].Calls()
+	index := slices.Index(calls, calls.At(at))
+	if index < 0 {
+		return Story{}, false
+	}
+	return newHold(p, pair, index).overtake(), true
+}
+
 // hold collects the stories in which A is held back at one call.
 type hold struct {
 	plan    *Plan

@@ -58,3 +58,10 @@ func swap(pair [2]int) [2]int { return [2]int{pair[1], pair[0]} }
 func (s Story) hasEqualRequests() bool { return s.Pair[0] == s.Pair[1] }
 
 func (s Story) lastMove() scenarios.Move { return s.Moves[len(s.Moves)-1] }
+
+// CanBeRepaired reports whether the story can be played with a repair in place. The end of a repair's transaction is
+// known only if each copy has one request at a time, and a server that fails would keep the repair's index.
+func (s Story) CanBeRepaired() bool {
+	hitsServers := func(m scenarios.Move) bool { return m.Name == move.Restart || m.Name == move.Failover }
+	return s.Theme != OneCopy && s.Theme != Burst && !slices.ContainsFunc(s.Moves, hitsServers)
+}

@@ -1,6 +1,6 @@
 """Races whose causes are easy to mistake. Most were reduced from published applications. The path names the handler.
 
-With REPAIRED=1, the first handlers carry out the repair that lockcheck prints for them.
+With REPAIRED=1, the first handlers carry out a repair that lockcheck prints for them.
 """
 import http.server
 import os
