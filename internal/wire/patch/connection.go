@@ -29,7 +29,6 @@ type syntax struct {
 	dialect   sqllabel.Dialect
 	frameSize func(data []byte) int // of the frame with which data begins, or 0 if that is not known yet
 	begin     string                // begins a transaction that may write
-	idle      string                // does nothing inside a transaction
 }
 
 // connection applies the rules to one connection. It implements proxy.Filter.
@@ -43,7 +42,7 @@ type connection struct {
 	up, down   cutter
 	rewrites   bool // the results of the translator are used
 	isLost     bool // the translator cannot tell any more which reply belongs to which request
-	clientOpen bool // the client believes that it is in a transaction
+	clientOpen bool // the client believes that it is in a transaction; only PostgreSQL keeps this up to date
 	onlyReads  bool // that transaction is READ ONLY
 	begun      begun
 }
@@ -51,6 +50,7 @@ type connection struct {
 // begun is what the rules have done on a connection for the client's current request.
 type begun struct {
 	hasTransaction bool
+	hasSavepoint   bool     // in that transaction
 	after          []string // the values of Rule.After
 }
 
@@ -108,7 +108,7 @@ type edit struct {
 	key      []byte   // the statement's literal or parameter for Key in ahead, or nil
 	text     []byte   // the statement to run in its place, or nil
 	needsRow bool     // the client gets an error unless a row has changed
-	isCommit bool     // text stands for a COMMIT
+	tag      string   // the statement that text stands for, such as COMMIT, or ""
 }
 
 // edit applies the rules to a statement that is about to run. sql is nil if its text is not known.
@@ -120,6 +120,9 @@ func (c *connection) edit(sql []byte) (e edit) {
 	if facts.Does.Any(fact.Begins | fact.Commits | fact.Aborts) {
 		c.onlyReads = readOnly.Match(sql)
 		return c.editTransaction(facts.Does)
+	}
+	if c.begun.hasTransaction && autocommitOff.Match(sql) {
+		return c.editTransaction(fact.Begins)
 	}
 	if facts.Does.Any(fact.Writes) {
 		c.patcher.dissolveBeside(c)
@@ -136,16 +139,27 @@ func (c *connection) edit(sql []byte) (e edit) {
 
 var readOnly = regexp.MustCompile(`(?i)\bREAD\s+ONLY\b`)
 
-// editTransaction lets the client's transactions join the patcher's, as a framework does with nested ones.
+// autocommitOff matches how some drivers begin a transaction in MySQL. Turning autocommit on again would commit the patcher's.
+var autocommitOff = regexp.MustCompile(`(?i)^\s*SET\s+(@@)?(session[ .])?autocommit\s*=\s*(0|off|false)\s*;?\s*$`)
+
+// editTransaction lets the client's transactions join the patcher's with a savepoint, as a framework does with nested ones.
 func (c *connection) editTransaction(does fact.Does) edit {
+	const savepoint = "SAVEPOINT lockcheck"
 	c.clientOpen = !does.Any(fact.Commits | fact.Aborts)
-	if does.Any(fact.Aborts) {
+	switch {
+	case !c.begun.hasTransaction, does.Any(fact.Reads | fact.Writes):
+		return edit{}
+	case does.Any(fact.Aborts) && c.begun.hasSavepoint:
+		return edit{text: []byte("ROLLBACK TO " + savepoint)}
+	case does.Any(fact.Aborts):
 		c.begun.hasTransaction = false
-	}
-	if !c.begun.hasTransaction || does.Any(fact.Reads|fact.Writes) {
 		return edit{}
 	}
-	return edit{text: []byte(c.idle), isCommit: does.Any(fact.Commits)}
+	c.begun.hasSavepoint = true
+	if does.Any(fact.Commits) {
+		return edit{text: []byte(savepoint), tag: "COMMIT"}
+	}
+	return edit{text: []byte(savepoint), tag: "BEGIN"}
 }
 
 func (c *connection) addAhead(e *edit, rule Rule, sql []byte) {
@@ -214,6 +228,9 @@ func (c *connection) endRequest(commit bool) <-chan struct{} {
 		statements = []string{"COMMIT"}
 	case c.begun.hasTransaction:
 		statements = []string{"ROLLBACK"}
+	}
+	if c.begun.hasTransaction && c.clientOpen && c.dialect == sqllabel.PostgreSQL { // the client will not begin it again
+		statements = append(statements, "BEGIN")
 	}
 	statements = append(statements, c.begun.after...)
 	c.begun = begun{}

@@ -200,6 +200,14 @@ func joinsTransactions(c *client) {
 	c.do("BEGIN")
 	c.do(sellOut, "full", 1)
 	c.do("COMMIT")
+	begin, end := "BEGIN", "SELECT 1"
+	if c.isMySQL {
+		begin, end = "SET autocommit=0", "SET autocommit=1"
+	}
+	c.do(begin)
+	c.do(sellOut, "undone", 1)
+	c.do("ROLLBACK")
+	c.do(end)
 	c.wantFreeShows("1")
 	c.endRequest(true)
 	c.wantFreeShows("2")

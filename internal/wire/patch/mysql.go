@@ -62,7 +62,7 @@ func newMySQL(c *connection) *mysql {
 	return &mysql{connection: c, prepared: map[int][]byte{}, sequence: 1}
 }
 
-var mysqlSyntax = syntax{dialect: sqllabel.MySQL, frameSize: mysqlSize, begin: "START TRANSACTION READ WRITE", idle: "DO 0"}
+var mysqlSyntax = syntax{dialect: sqllabel.MySQL, frameSize: mysqlSize, begin: "START TRANSACTION READ WRITE"}
 
 func mysqlSize(data []byte) int {
 	if len(data) < mysqlHead {

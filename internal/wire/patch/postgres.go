@@ -60,7 +60,7 @@ func newPostgres(c *connection) *postgres {
 }
 
 // postgresSyntax relies on a BEGIN inside a transaction, which only gives a warning and sets its modes.
-var postgresSyntax = syntax{dialect: sqllabel.PostgreSQL, frameSize: postgresSize, begin: "BEGIN READ WRITE", idle: "BEGIN"}
+var postgresSyntax = syntax{dialect: sqllabel.PostgreSQL, frameSize: postgresSize, begin: "BEGIN READ WRITE"}
 
 func postgresSize(data []byte) int {
 	if len(data) < postgresHead {
@@ -258,8 +258,8 @@ func (p *postgres) disguise(frame []byte, r postgresRequest) []byte {
 		return encode(&pgproto3.ReadyForQuery{TxStatus: 'I'})
 	case kind == 'Z' && len(p.awaited) == 0 && !p.begun.hasTransaction:
 		p.clientOpen = !bytes.HasSuffix(frame, []byte("I"))
-	case kind == 'C' && r.edit.isCommit:
-		return encode(&pgproto3.CommandComplete{CommandTag: []byte("COMMIT")})
+	case kind == 'C' && r.edit.tag != "":
+		return encode(&pgproto3.CommandComplete{CommandTag: []byte(r.edit.tag)})
 	case kind == 'C' && r.edit.needsRow && bytes.HasSuffix(frame, []byte(" 0\x00")):
 		return encode(&pgproto3.ErrorResponse{Severity: "ERROR", SeverityUnlocalized: "ERROR", Code: "P0001", Message: noRowChanged})
 	}

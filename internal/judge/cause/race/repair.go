@@ -103,13 +103,17 @@ func (e *evidence) viewOf(c *cause) *evidence {
 	return e
 }
 
-// repairsOf needs a cause whose first statement is a read in SQL. An index protects against all writers, so it comes
+// repairsOf needs a cause whose first statement is in SQL. An index protects against all writers, so it comes
 // first. A lock on rows needs no handling of a loser, and a lock on a whole table is the last resort.
 func (e *evidence) repairsOf(c *cause) (all []Repair) {
 	contest := e.viewOf(c).contestOf(c)
-	possible := []*Repair{
-		contest.uniqueIndex(), contest.rowLock(), contest.parentLock(), contest.keyLock(), contest.condition(), contest.tableLock(),
+	possible := []*Repair{contest.transaction(), contest.earlierRowLock()}
+	if c.first.Role != servicelog.Writes {
+		possible = []*Repair{
+			contest.uniqueIndex(), contest.rowLock(), contest.earlierRowLock(), contest.parentLock(), contest.keyLock(), contest.condition(),
+		}
 	}
+	possible = append(possible, contest.tableLock())
 	for _, r := range possible {
 		if r != nil {
 			all = append(all, *r)
@@ -138,7 +142,7 @@ func (e *evidence) trialOutcome(c *cause) (tried bool, outcome string) {
 	for _, trial := range e.Trials {
 		format := "With %s, %s."
 		if trial.Result == servicelog.RepairUntried {
-			format = "The trial of %s did not end: %s."
+			format = "There is no result for %s: %s."
 		}
 		sentences = append(sentences, fmt.Sprintf(format, trial.Repair, trial.Outcome))
 	}
@@ -162,7 +166,7 @@ func (e *evidence) protection(c *cause) string {
 	return guardWrite
 }
 
-// protectionWithoutTrial returns "" if the cause is a read in SQL, for which repairs can be tried.
+// protectionWithoutTrial returns "" if the cause is in SQL, where repairs can be tried.
 func protectionWithoutTrial(c *cause) string {
 	first, second := c.first, c.second
 	switch {
@@ -175,7 +179,7 @@ func protectionWithoutTrial(c *cause) string {
 	case first.Role == servicelog.Writes && second.Role == servicelog.Reads && first.Affects(second):
 		return fmt.Sprintf("Remove %s, and use the value that %s returns. In SQL, add `RETURNING` to that write.", quote(second), quote(first))
 	case first.Role == servicelog.Writes && first.IsSQL() && second.Server == first.Server:
-		return fmt.Sprintf("Send %s and %s in one transaction.", quote(first), quote(second))
+		return ""
 	case first.Protocol == "RESP" && second.Server == first.Server:
 		return fmt.Sprintf("Send %s and %s in one Lua script.", quote(first), quote(second))
 	case first.Protocol == "gRPC" && second.Server == first.Server:

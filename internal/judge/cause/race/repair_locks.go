@@ -16,6 +16,7 @@ import (
 // This file has the repairs with which the loser of a race waits for the winner.
 
 // contest is a read, with the write that has relied on it although the other copy has changed the data.
+// In place of the read, it may have an earlier write of the same request.
 type contest struct {
 	*evidence
 	read, write *call
@@ -27,45 +28,44 @@ func (e *evidence) contestOf(c *cause) contest {
 }
 
 // span is the part of a request that a lock must cover.
-type span struct {
-	first, last *call
-	needsBegin  bool // no transaction lasts from the first call to the last
+type span struct{ first, last *call }
+
+// lasts reports whether the transaction of one call lasts until another. The reply must show that transaction,
+// because MySQL's drivers may begin one without a statement of its own.
+func (e contest) lasts(from, until *call) bool {
+	return from.InTransaction && (from == until || e.inOneTransaction(from, until))
 }
 
-func (e contest) spanOf(first, last *call) span {
-	isAlone := first == last && e.Calls.End(first) != first
-	return span{first: first, last: last, needsBegin: !isAlone && !e.inOneTransaction(first, last)}
-}
-
-// ownSpan begins with the first read that seeks what the deciding read seeks. A handler may check, and its model check again.
-func (e contest) ownSpan() span {
-	isOutside := e.Calls.End(e.read) == e.read
+// firstCheck returns the first read that seeks what the deciding read seeks. A handler may check, and its model check again.
+func (e contest) firstCheck() *call {
 	earlier := e.own.Before(e.read).With(servicelog.Reads).Where(func(c *call) bool {
 		isAlike := c.Server == e.read.Server && slices.Equal(c.Objects, e.read.Objects) && slices.Equal(c.Sought, e.read.Sought)
-		return isAlike && (isOutside || e.inOneTransaction(c, e.read))
+		return isAlike && (!e.read.InTransaction || e.lasts(c, e.read))
 	})
-	return e.spanOf(cmp.Or(earlier.First(), e.read), e.write)
+	return cmp.Or(earlier.First(), e.read)
 }
 
-// rivalWrite returns the other copy's first write that affects the read, or nil.
+// rivalWrite returns the other copy's first write that affects one of the two statements, or nil.
 func (e contest) rivalWrite() *call {
-	return e.other.writes.Where(func(w *call) bool { return w.Affects(e.read) }).First()
+	affects := func(c *call) *call { return e.other.writes.Where(func(w *call) bool { return w.Affects(c) }).First() }
+	return cmp.Or(affects(e.read), affects(e.write))
 }
 
-// spans returns the suspect's span, and that of a different rival. The rival's span begins with its first call for
-// which takesLock is true. Without such a call, the rival has none.
-func (e contest) spans(takesLock func(*call) bool) []span {
-	own := e.ownSpan()
+// spans returns the suspect's span from one of its calls, and the span of a different rival. That begins with the
+// rival's first call for which takesLock is true. Without such a call, the rival has no span.
+func (e contest) spans(from *call, takesLock func(*call) bool) []span {
+	own := span{from, e.write}
 	write := e.rivalWrite()
-	if write == nil {
+	if write == nil || !e.hasTwoRequests() {
 		return []span{own}
 	}
-	upToWrite := append(slices.Clone(e.other.Before(write)), write)
-	first := upToWrite.Where(func(c *call) bool { return c.Copy == write.Copy && c.Server == e.read.Server && takesLock(c) }).First()
-	if first == nil || !e.hasTwoRequests() || slices.ContainsFunc(upToWrite, own.first.Resembles) {
+	upToWrite := append(slices.Clone(e.other.Before(write)), write).Of(write.Copy)
+	mayLock := upToWrite.Where(func(c *call) bool { return c.Server == from.Server && takesLock(c) })
+	first := cmp.Or(upToWrite.Where(from.Resembles).First(), mayLock.First())
+	if first == nil {
 		return []span{own}
 	}
-	return []span{own, e.spanOf(first, write)}
+	return []span{own, {first, write}}
 }
 
 func (e contest) hasTwoRequests() bool { return len(e.Names()) > 1 }
@@ -84,55 +84,92 @@ func ruleFor(c *call) patch.Rule { return patch.Rule{Server: c.Server, Form: c.F
 func (e contest) lock(kind, advice string, like patch.Rule, spans []span) *Repair {
 	r := &Repair{Kind: kind}
 	var places []string
+	needsBegin := false
 	for _, s := range spans {
 		rule := like
 		rule.Server = s.first.Server
 		rule.Form = s.first.Form
-		rule.Begins = s.needsBegin && like.After == "" // a lock that is released by a statement needs no transaction
+		rule.Begins = like.After == "" && !e.lasts(s.first, s.last) // a lock with a release needs no transaction
+		needsBegin = needsBegin || rule.Begins
+		if isShared := len(r.Rules) > 0 && r.Rules[0].Form == rule.Form; isShared {
+			r.Rules[0].Begins = needsBegin
+			places[0] = quote(s.first) + " in both requests"
+			continue
+		}
 		r.Rules = append(r.Rules, rule)
-		places = append(places, quote(s.first)+e.requestOf(s.first, len(spans)))
+		places = append(places, quote(s.first)+e.requestOf(s.first))
 	}
 	r.Advice = strings.Replace(advice, "{places}", strings.Join(places, " and "), 1)
-	if slices.ContainsFunc(r.Rules, func(rule patch.Rule) bool { return rule.Begins }) {
+	if needsBegin {
 		r.Advice += " Run the rest of the request in one transaction with that statement."
 	}
 	return r
 }
 
-// requestOf returns the words that tell in which request a call needs the lock, or "" if the story has only one request.
-func (e contest) requestOf(c *call, places int) string {
+// requestOf returns the words that tell in which request a call is, or "" if the story has only one request.
+func (e contest) requestOf(c *call) string {
 	i := slices.IndexFunc(e.Requests, func(r servicelog.Request) bool { return r.Copy == c.Copy })
-	switch {
-	case !e.hasTwoRequests() || i < 0:
+	if !e.hasTwoRequests() || i < 0 {
 		return ""
-	case places == 1 && slices.ContainsFunc(e.other.calls, c.Resembles):
-		return " in both requests"
 	}
 	return " in " + e.Label(e.Requests[i].Index)
+}
+
+// transaction advises one transaction for two writes that have none.
+func (e contest) transaction() *Repair {
+	if e.lasts(e.read, e.write) {
+		return nil
+	}
+	rule := ruleFor(e.read)
+	rule.Begins = true
+	const advice = "Send %s and the rest of the request, with %s, in one transaction."
+	return &Repair{Kind: "one transaction", Advice: fmt.Sprintf(advice, quote(e.read), quote(e.write)), Rules: []patch.Rule{rule}}
 }
 
 // summarizes matches a read that the server cannot lock, because its result has no rows of the table.
 var summarizes = regexp.MustCompile(`(?i)\b(count|sum|max|min|avg|exists) ?\(|\b(distinct|group by|union)\b`)
 
-// isLockable reports whether FOR UPDATE lets a read lock the rows that it finds in the contested table.
-func (e contest) isLockable(c *call) bool {
-	return c.Role == servicelog.Reads && c.Uses(e.table.Name) && !c.Says.Any(fact.Empty) && !summarizes.MatchString(c.Text)
+// canLock reports whether FOR UPDATE lets a call lock the rows that it finds in a table.
+func canLock(c *call, table string) bool {
+	return c.Role == servicelog.Reads && c.Uses(table) && !c.Says.Any(fact.Empty) && !summarizes.MatchString(c.Text)
 }
+
+func findsOneRow(c *call) bool { return strings.HasPrefix(c.Answer, "1 row") }
 
 // rowLock advises a lock on the rows that the read has found, unless the other request adds rows.
 func (e contest) rowLock() *Repair {
-	spans := e.spans(e.isLockable)
-	hasRows := e.table.Columns != nil && !e.adds(e.table) && e.isLockable(spans[0].first)
+	read := e.firstCheck()
+	hasRows := e.table.Columns != nil && !e.adds(e.table) && canLock(read, e.table.Name)
 	_, hasParent := e.parent()
-	if !hasRows || (hasParent && !strings.HasPrefix(e.read.Answer, "1 row")) {
+	if !hasRows || (hasParent && !findsOneRow(read)) {
 		return nil
 	}
+	return e.lockRows("a row lock", read, e.table.Name)
+}
+
+func (e contest) lockRows(kind string, read *call, table string) *Repair {
 	clause := "FOR UPDATE"
-	if e.read.Protocol == "PostgreSQL" && len(e.read.Objects) > 1 {
-		clause += " OF " + e.table.Name
+	if read.Protocol == "PostgreSQL" && len(read.Objects) > 1 {
+		clause += " OF " + table
 	}
-	rule := patch.Rule{Locks: schema.Fold(e.table.Name)}
-	return e.lock("a row lock", "Lock the row: add `"+clause+"` to {places}.", rule, spans)
+	spans := e.spans(read, func(c *call) bool { return canLock(c, table) })
+	return e.lock(kind, "Lock the row: add `"+clause+"` to {places}.", patch.Rule{Locks: schema.Fold(table)}, spans)
+}
+
+// earlierRowLock advises a lock on a single row that the request has loaded before, and that it changes or that is the
+// parent of the contested rows. A handler that loads an order and then works on its lines has such a row.
+func (e contest) earlierRowLock() *Repair {
+	parent, hasParent := e.parent()
+	for _, read := range e.own.Before(e.firstCheck()).Where(findsOneRow) {
+		table := e.Tables.Find(cmp.Or(read.Objects...)).Name
+		isChanged := slices.ContainsFunc(e.own.After(e.read).With(servicelog.Writes), func(w *call) bool { return writes(w, table) && !isInsert(w) })
+		isParent := hasParent && schema.Same(parent.Table, table) && e.rowLock() == nil
+		isNear := schema.Same(table, e.table.Name) || e.table.RefersTo(table) || writes(e.write, table)
+		if canLock(read, table) && read.Server == e.read.Server && (isParent || (isChanged && isNear)) {
+			return e.lockRows("a lock on the row of "+table, read, table)
+		}
+	}
+	return nil
 }
 
 // parent returns the foreign key by which the read has chosen its rows, if all changed rows have the same parent.
@@ -151,7 +188,7 @@ func seeks(c *call, column string) bool {
 
 func (e contest) parentLock() *Repair {
 	parent, ok := e.parent()
-	if !ok {
+	if !ok || e.rowLock() != nil {
 		return nil
 	}
 	lock := fmt.Sprintf("SELECT 1 FROM %s WHERE %s = %s FOR UPDATE", parent.Table, parent.Key, patch.Key)
@@ -163,7 +200,7 @@ func (e contest) parentLock() *Repair {
 	if e.read.Protocol == "MySQL" && len(e.earlierReads(e.read)) > 0 {
 		advice += " Under REPEATABLE READ, it must be the first statement of its transaction."
 	}
-	spans := e.spans(func(c *call) bool { return c.Uses(e.table.Name) && seeks(c, parent.Column) })
+	spans := e.spans(e.firstCheck(), func(c *call) bool { return c.Uses(e.table.Name) && seeks(c, parent.Column) })
 	return e.lock("a lock on the parent row", advice, rule, spans)
 }
 
@@ -180,7 +217,7 @@ func (e contest) keyLock() *Repair {
 	rule := patch.Rule{Before: fmt.Sprintf(lock, e.lockName(), typed), KeyColumn: schema.Fold(column)}
 	shown := fmt.Sprintf(lock, e.lockName(), servicelog.Varies)
 	advice := "Take an advisory lock: send `" + shown + "`, with the value of `" + column + "`, before {places}."
-	spans := e.spans(func(c *call) bool { return c.Uses(e.table.Name) && seeks(c, column) })
+	spans := e.spans(e.firstCheck(), func(c *call) bool { return c.Uses(e.table.Name) && seeks(c, column) })
 	return e.lock("an advisory lock on "+column, advice, rule, spans)
 }
 
@@ -189,12 +226,12 @@ func (e contest) lockName() string { return strings.ReplaceAll(e.table.Name, "'"
 
 // earlierReads returns the reads before a call in its transaction. In MySQL, the first of them may take a snapshot.
 func (e contest) earlierReads(c *call) calls {
-	return e.Calls.Before(c).With(servicelog.Reads).Where(func(read *call) bool { return e.inOneTransaction(read, c) })
+	return e.Calls.Before(c).With(servicelog.Reads).Where(func(read *call) bool { return e.lasts(read, c) })
 }
 
 // tableLock advises a lock that has the name of the table.
 func (e contest) tableLock() *Repair {
-	spans := e.spans(func(c *call) bool { return c.Shares(e.read) || c.Shares(e.write) })
+	spans := e.spans(e.firstCheck(), func(c *call) bool { return c.Shares(e.read) || c.Shares(e.write) })
 	name := e.lockName()
 	if e.read.Protocol != "MySQL" {
 		lock := fmt.Sprintf("SELECT pg_advisory_xact_lock(hashtext('%s'))", name)

@@ -96,7 +96,7 @@ func (t *Trials) add(s plan.Story, ok bool) {
 // IsEmpty reports whether there is nothing to try.
 func (t Trials) IsEmpty() bool { return len(t.repairs) == 0 }
 
-// Make tries one repair after another until one works. No run begins after the deadline.
+// Make tries one repair after another until one works. No trial begins after the deadline.
 func (t Trials) Make(ctx context.Context, w Workshop, pace execute.Pace, deadline time.Time) (all []servicelog.Trial) {
 	for _, repair := range t.repairs {
 		r := trialRun{Trials: t, workshop: w, repair: repair, pace: pace, deadline: deadline}
@@ -138,6 +138,9 @@ type trialRun struct {
 
 // try returns what the trial has shown, or why the repair is not known to work.
 func (r *trialRun) try(ctx context.Context) (outcome string, _ error) {
+	if time.Now().After(r.deadline) {
+		return "", execute.ErrNoTime
+	}
 	for _, s := range r.failed {
 		if err := r.play(ctx, s); err != nil {
 			return "", err
@@ -157,9 +160,6 @@ func (r *trialRun) try(ctx context.Context) (outcome string, _ error) {
 }
 
 func (r *trialRun) play(ctx context.Context, s plan.Story) error {
-	if time.Now().After(r.deadline) {
-		return execute.ErrNoTime
-	}
 	log, err := r.workshop.PlayRepaired(ctx, r.repair, r.pace, s.Moves)
 	if err != nil {
 		return err
@@ -208,6 +208,9 @@ func (r *trialRun) fateOfLoser() string {
 	return ""
 }
 
+// overtime lets a trial end whose stories have passed, so that their time is not wasted.
+const overtime = 10 * time.Second
+
 // repeatRequests checks the other requests once for each repair.
 func (r *trialRun) repeatRequests(ctx context.Context) (int, error) {
 	key := r.repair.Key()
@@ -215,7 +218,7 @@ func (r *trialRun) repeatRequests(ctx context.Context) (int, error) {
 	if isKnown {
 		return known.requests, known.err
 	}
-	requests, err := r.workshop.RepeatRepaired(ctx, r.repair, r.deadline)
+	requests, err := r.workshop.RepeatRepaired(ctx, r.repair, r.deadline.Add(overtime))
 	if resultOf(err) != servicelog.RepairUntried {
 		if r.checked.byRepair == nil {
 			r.checked.byRepair = map[string]check{}
