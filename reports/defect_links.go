@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 )
 
 // clues is what tells the defect of a finding. In doubt, two findings stay apart: a second entry costs the reader a
@@ -36,7 +37,10 @@ func (c clues) linkedTo(other clues) bool {
 		return true
 	}
 	// After a fault, a part in common proves too little: a missing lock and a missing transaction may meet at one write.
-	return c.isRace && other.isRace && (c.overlaps(other) || c.isEntangledWith(other))
+	if !c.isRace || !other.isRace {
+		return false
+	}
+	return c.overlaps(other) || c.failsAtWriteOf(other) || other.failsAtWriteOf(c) || c.isEntangledWith(other)
 }
 
 // hasStatementsOf reports whether two findings blame the same statements. Two handlers may send equal statements, so
@@ -75,13 +79,35 @@ func (c clues) overlaps(other clues) bool {
 	})
 }
 
+// failsAtWriteOf reports whether a finding is an error without a stale read of its own, at a write that another race of
+// the handler blames. Their lines may differ, because a stack has both the handler and the function that it calls.
+func (c clues) failsAtWriteOf(other clues) bool {
+	if c.harm.Kind != servicelog.Error || slices.ContainsFunc(c.statements, Statement.isRead) {
+		return false
+	}
+	return c.anyPair(other, func(a, b Statement) bool { return a.isWrite() && a.Text == b.Text && a.hasRequestOf(b) })
+}
+
 // isEntangledWith reports whether two races in one handler harm some of the same data, and each of them also harms what
 // the statements of the other use. A long handler without a lock has many such windows.
 func (c clues) isEntangledWith(other clues) bool {
 	sharesData := slices.ContainsFunc(c.harm.Data, func(name string) bool { return slices.Contains(other.harm.Data, name) })
-	return sharesData && c.anyPair(other, func(own, foreign Statement) bool {
+	if !sharesData || c.isWhole() && other.isWhole() {
+		return false
+	}
+	return c.anyPair(other, func(own, foreign Statement) bool {
 		return own.hasRequestOf(foreign) && c.harmsDataOf(foreign) && other.harmsDataOf(own)
 	})
+}
+
+// isWhole reports whether a finding blames a read, and then a write to the same table. Such a race has its own repair.
+func (c clues) isWhole() bool {
+	if len(c.statements) != 2 {
+		return false
+	}
+	read, write := c.statements[0], c.statements[1]
+	sharesTable := slices.ContainsFunc(write.Objects, func(object string) bool { return slices.Contains(read.Objects, object) })
+	return read.isRead() && write.isWrite() && sharesTable
 }
 
 func (c clues) harmsDataOf(s Statement) bool {
@@ -144,4 +170,5 @@ func (s Statement) hasLineOf(other Statement) bool {
 
 func (s Statement) hasRequestOf(other Statement) bool { return s.Request == other.Request }
 func (s Statement) isCommit() bool                    { return s.Role == "commit" }
+func (s Statement) isRead() bool                      { return s.Role == "read" }
 func (s Statement) isWrite() bool                     { return s.Role == "write" }

@@ -164,18 +164,18 @@ func (l *Log) Culprits(kind string) []string {
 	return l.Names()
 }
 
-// RequestOf returns the label of the requests that a copy got, or "" if they differ.
-func (l *Log) RequestOf(copyName string) (label string) {
+// RequestOf returns the name of the requests that a copy got, or "" if they differ.
+func (l *Log) RequestOf(copyName string) (name string) {
 	for _, r := range l.Requests {
 		if r.Copy != copyName || r.Later {
 			continue
 		}
-		if label != "" && label != l.Label(r.Index) {
+		if name != "" && name != l.Name(r.Index) {
 			return ""
 		}
-		label = l.Label(r.Index)
+		name = l.Name(r.Index)
 	}
-	return label
+	return name
 }
 
 // Names returns the names of the story's different requests, sorted.
