@@ -33,7 +33,7 @@ func (c clues) linkedTo(other clues) bool {
 	if c.run.Scenario != other.run.Scenario || c.run.Backend != other.run.Backend {
 		return false
 	}
-	if reflect.DeepEqual(c.harm, other.harm) || c.hasStatementsOf(other) || c.hasLinesOf(other) {
+	if reflect.DeepEqual(c.harm, other.harm) || c.hasStatementsOf(other) || c.differsOnlyInTables(other) {
 		return true
 	}
 	// After a fault, a part in common proves too little: a missing lock and a missing transaction may meet at one write.
@@ -58,21 +58,29 @@ func (c clues) hasStatementsOf(other clues) bool {
 	return (len(deciding) > 1 || isRacyWrite) && c.anyPair(other, Statement.hasLineOf)
 }
 
-// hasLinesOf reports whether two findings blame the same two lines, which may send their statements to any table. All
+// differsOnlyInTables reports whether two findings blame two lines that send their statements to any table. All
 // handlers share the lines of a generic repository, so the lines must be in one function, or harm the same data.
-func (c clues) hasLinesOf(other clues) bool {
+func (c clues) differsOnlyInTables(other clues) bool {
 	hasTwoLines := len(c.statements) == 2 && !c.statements[0].hasLineOf(c.statements[1])
-	if !hasTwoLines || !slices.EqualFunc(c.statements, other.statements, Statement.hasLineOf) {
+	if !hasTwoLines || !c.hasLinesOf(other) {
 		return false
 	}
+	if c.inOneFunction() && other.inOneFunction() && slices.EqualFunc(c.statements, other.statements, Statement.hasFormOf) {
+		return true
+	}
 	harmsSameData := len(c.harm.Data) > 0 && slices.Equal(c.harm.Data, other.harm.Data)
-	hasCommit := slices.ContainsFunc(slices.Concat(c.statements, other.statements), Statement.isCommit)
-	return c.inOneFunction() && other.inOneFunction() || harmsSameData && !hasCommit
+	hasCommit := slices.ContainsFunc(c.statements, Statement.isCommit)
+	return harmsSameData && !hasCommit && slices.EqualFunc(c.statements, other.statements, Statement.hasVerbOf)
+}
+
+func (c clues) hasLinesOf(other clues) bool {
+	return slices.EqualFunc(c.statements, other.statements, Statement.hasLineOf)
 }
 
 // overlaps reports whether two races in one handler or function share a statement, as in "check, check again, write".
 func (c clues) overlaps(other clues) bool {
-	inFunctions := c.inOneFunction() && other.inOneFunction()
+	mayBeWrapper := c.hasLinesOf(other) // the same lines send other statements too
+	inFunctions := c.inOneFunction() && other.inOneFunction() && !mayBeWrapper
 	return c.anyPair(other, func(a, b Statement) bool {
 		isOneCode := a.hasRequestOf(b) || inFunctions && a.hasLineOf(b)
 		return isOneCode && a.mayBe(b) && !a.isCommit()
@@ -162,6 +170,21 @@ func (s Statement) code(line int) string {
 func (s Statement) mayBe(other Statement) bool {
 	lacksLine := s.File == "" || other.File == ""
 	return s.Role == other.Role && s.Text == other.Text && (lacksLine || s.hasLineOf(other))
+}
+
+// hasFormOf reports whether two statements are equal except for the names of their tables.
+func (s Statement) hasFormOf(other Statement) bool {
+	form := func(s Statement) []string {
+		words := strings.FieldsFunc(s.Text, func(r rune) bool { return r == ' ' || r == '.' })
+		return slices.DeleteFunc(words, func(word string) bool { return slices.Contains(s.Objects, word) })
+	}
+	return slices.Equal(form(s), form(other))
+}
+
+func (s Statement) hasVerbOf(other Statement) bool {
+	verb, _, _ := strings.Cut(s.Text, " ")
+	otherVerb, _, _ := strings.Cut(other.Text, " ")
+	return strings.EqualFold(verb, otherVerb)
 }
 
 func (s Statement) hasLineOf(other Statement) bool {

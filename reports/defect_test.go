@@ -88,6 +88,7 @@ func TestWhichFindingsAreOneDefect(t *testing.T) {
 		"a generic repository":                {runs{found("damage a", "/a", at(7, "SELECT a"), at(9, "UPDATE a")), found("damage b", "/b", at(7, "SELECT b"), at(9, "UPDATE b"))}, 2},
 		"errors in a generic repository":      {runs{found("error", "/a", at(7, "SELECT a"), at(9, "UPDATE a")), found("error", "/b", at(7, "SELECT b"), at(9, "UPDATE b"))}, 2},
 		"one wrapper for all statements":      {runs{found("damage x", "/a", at(7, "SELECT a"), at(7, "UPDATE a")), found("damage x", "/b", at(7, "SELECT b"), at(7, "UPDATE b"))}, 2},
+		"a wrapper that calls and commits":    {runs{found("damage x", "/a", at(11, "SELECT user"), at(12, "UPDATE a")), found("damage x", "/b", at(11, "SELECT user"), at(12, "INSERT b"))}, 2},
 		"two handlers read the user":          {runs{found("damage a", "/a", user, insert), found("damage a", "/b", user, at(12, "UPDATE account"))}, 2},
 		"the user, and then a commit":         {runs{found("damage a", "/a", user, commit), found("damage a", "/b", user, commit)}, 2},
 		"the user ends one and opens another": {runs{found("answers", "/a", check, user), found("damage a", "/b", user, at(12, "UPDATE account"))}, 2},

@@ -111,6 +111,15 @@ type defectRow struct {
 	ID     string // of its details
 }
 
+// ShortPlace leaves out the folders of a long place, so that the row keeps to one line.
+func (r defectRow) ShortPlace() string {
+	const longest = 40
+	if len(r.Place()) > longest {
+		return filepath.Base(r.Place())
+	}
+	return r.Place()
+}
+
 // harmView is one finding of a defect.
 type harmView struct {
 	*checker.Harm
