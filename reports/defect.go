@@ -22,10 +22,11 @@ func Defects(runs []*Run) (all []Defect) {
 			left = append(left, cluesOf(r))
 		}
 	}
-	slices.SortStableFunc(left, func(a, b clues) int { return bestExplanationFirst(a.run, b.run) })
+	slices.SortStableFunc(left, func(a, b clues) int { return WorstFirst(a.run, b.run) })
 	for len(left) > 0 {
 		var d Defect
 		d, left = takeDefect(left)
+		slices.SortStableFunc(d, bestExplanationFirst)
 		all = append(all, d)
 	}
 	slices.SortStableFunc(all, func(a, b Defect) int { return cmp.Compare(a.class(), b.class()) })
@@ -92,7 +93,8 @@ func (d Defect) Heading() string {
 
 // Harm names the gravest harm in a few words, such as "lost update in accounts".
 func (d Defect) Harm() string {
-	harm, diagnosis := d[0].Harm(), d[0].diagnosis()
+	harm := d[0].Harm()
+	diagnosis := d[0].diagnosis()
 	text := cmp.Or(strings.ToLower(diagnosis.Anomaly), harm.Kind)
 	switch {
 	case len(diagnosis.Tables) > 0:
@@ -145,7 +147,8 @@ func (d Defect) Explanation() *Run {
 		return &r
 	}
 	diagnosis := *r.Diagnosis
-	r.Diagnosis, diagnosis.Ignore = &diagnosis, nil
+	diagnosis.Ignore = nil
+	r.Diagnosis = &diagnosis
 	for _, finding := range d {
 		entries := finding.diagnosis().Ignore
 		if len(entries) == 0 {

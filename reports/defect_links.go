@@ -3,6 +3,7 @@ package reports
 import (
 	"cmp"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -15,14 +16,18 @@ import (
 type clues struct {
 	run        *Run
 	harm       *checker.Harm
-	statements []Statement // each has a Request
+	statements []Statement // each has a Request, and no ids in its Text
 	isRace     bool        // the finding takes no fault
 }
+
+// idInKey matches a part of a key that has a digit, such as the 42 in "lock:item:42". Each test may have its own item.
+var idInKey = regexp.MustCompile(`([:/])[\w-]*\d[\w-]*`)
 
 func cluesOf(r *Run) clues {
 	c := clues{run: r, harm: r.Harm(), isRace: r.Gravity() == NoFault}
 	for _, s := range r.diagnosis().Statements {
 		s.Request = cmp.Or(s.Request, strings.Join(c.harm.Requests, " and "))
+		s.Text = idInKey.ReplaceAllString(s.Text, "$1*")
 		c.statements = append(c.statements, s)
 	}
 	return c
@@ -33,14 +38,16 @@ func (c clues) linkedTo(other clues) bool {
 	if c.run.Scenario != other.run.Scenario || c.run.Backend != other.run.Backend {
 		return false
 	}
-	if reflect.DeepEqual(c.harm, other.harm) || c.hasStatementsOf(other) || c.differsOnlyInTables(other) {
+	isRepeat := reflect.DeepEqual(c.harm, other.harm)
+	if isRepeat || c.hasStatementsOf(other) || c.differsOnlyInTables(other) {
 		return true
 	}
 	// After a fault, a part in common proves too little: a missing lock and a missing transaction may meet at one write.
 	if !c.isRace || !other.isRace {
 		return false
 	}
-	return c.overlaps(other) || c.failsAtWriteOf(other) || other.failsAtWriteOf(c) || c.isEntangledWith(other)
+	sharesFailedWrite := c.failsAtWriteOf(other) || other.failsAtWriteOf(c)
+	return c.overlaps(other) || sharesFailedWrite || c.isEntangledWith(other)
 }
 
 // hasStatementsOf reports whether two findings blame the same statements. Two handlers may send equal statements, so
@@ -54,7 +61,8 @@ func (c clues) hasStatementsOf(other clues) bool {
 		return true
 	}
 	// A single statement usually marks only where the story held a request back, or where its fault hit.
-	isRacyWrite := len(c.statements) == 1 && deciding[0].isWrite() && c.isRace && other.isRace
+	areRaces := c.isRace && other.isRace
+	isRacyWrite := areRaces && len(c.statements) == 1 && deciding[0].isWrite()
 	return (len(deciding) > 1 || isRacyWrite) && c.anyPair(other, Statement.hasLineOf)
 }
 
@@ -113,7 +121,8 @@ func (c clues) isWhole() bool {
 	if len(c.statements) != 2 {
 		return false
 	}
-	read, write := c.statements[0], c.statements[1]
+	read := c.statements[0]
+	write := c.statements[1]
 	sharesTable := slices.ContainsFunc(write.Objects, func(object string) bool { return slices.Contains(read.Objects, object) })
 	return read.isRead() && write.isWrite() && sharesTable
 }
@@ -136,7 +145,8 @@ func (c clues) inOneFunction() bool {
 	if len(c.statements) != 2 {
 		return false
 	}
-	first, second := c.statements[0], c.statements[1]
+	first := c.statements[0]
+	second := c.statements[1]
 	if first.File != second.File || first.Line >= second.Line {
 		return false
 	}
@@ -169,7 +179,8 @@ func (s Statement) code(line int) string {
 // mayBe reports whether two statements have the same text, and no different lines.
 func (s Statement) mayBe(other Statement) bool {
 	lacksLine := s.File == "" || other.File == ""
-	return s.Role == other.Role && s.Text == other.Text && (lacksLine || s.hasLineOf(other))
+	isEqual := s.Role == other.Role && s.Text == other.Text
+	return isEqual && (lacksLine || s.hasLineOf(other))
 }
 
 // hasFormOf reports whether two statements are equal except for the names of their tables.

@@ -17,7 +17,8 @@ func DefectList(defects []Defect, o Options) string {
 		func(d Defect) []string { return []string{d.Where(), d.shortPlace()} },
 		func(d Defect) []string { return []string{cmp.Or(d.shortPlace(), d.Where())} },
 	} {
-		if table = defectTableOf(defects, o, where); table.width() <= o.width() {
+		table = defectTableOf(defects, o, where)
+		if table.width() <= o.width() {
 			break
 		}
 	}

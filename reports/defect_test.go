@@ -74,6 +74,8 @@ func TestWhichFindingsAreOneDefect(t *testing.T) {
 		"one route beside two others":         {runs{found("damage a", "/a,/b", read, write), found("damage a", "/a,/c", read, write)}, 1},
 		"a line that only one finding has":    {runs{found("error", "/a", at(11, read.Text), write), found("damage a", "/a", read, write)}, 1},
 		"an early unlock":                     {runs{found("damage a", "/a", at(0, "UNLOCK k"), commit), found("damage b", "/a", at(0, "UNLOCK k"), commit)}, 1},
+		"the lock of another item":            {runs{found("damage a", "/a", at(0, "UNLOCK item:1"), commit), found("damage b", "/a", at(0, "UNLOCK item:2"), commit)}, 1},
+		"two locks of one handler":            {runs{found("damage a", "/a", at(0, "UNLOCK item:1"), commit), found("damage b", "/a", at(0, "UNLOCK user:1"), commit)}, 2},
 		"one racy write in two routes":        {runs{found("damage a", "/a", insert), found("damage a", "/b", insert)}, 1},
 		"the same statements after a fault":   {runs{found("error", "/a", count, insert), killed(found("damage a", "/a", count, insert))}, 1},
 		"one function for two tables":         {runs{found("damage a", "/a", at(11, "SELECT a"), at(12, "DELETE a")), found("damage b", "/b", at(11, "SELECT b"), at(12, "DELETE b"))}, 1},

@@ -112,7 +112,8 @@ func (o Overview) GitHubSummary(w io.Writer, name string, cases []Case) error {
 		if c.Outcome != Failed && c.Outcome != Errored {
 			continue
 		}
-		title, text := c.title(), strings.TrimRight(cmp.Or(c.Text, c.Message), "\n")
+		title := c.title()
+		text := strings.TrimRight(cmp.Or(c.Text, c.Message), "\n")
 		if c.defect != nil {
 			title = fmt.Sprint("Defect ", i+1)
 		}

@@ -17,7 +17,8 @@ func byDefect(cases []Case) (defects []Defect, folded []Case) {
 	defects = Defects(failed)
 	for _, d := range defects {
 		c := cases[slices.IndexFunc(cases, func(c Case) bool { return c.Run == d[0] })]
-		c.Run, c.defect = d.Explanation(), &d
+		c.Run = d.Explanation()
+		c.defect = &d
 		c.Text = withIgnoreLine(c.Text, d[0].IgnoreLine(), c.Run.IgnoreLine())
 		folded = append(folded, c)
 	}
