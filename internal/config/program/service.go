@@ -29,6 +29,8 @@ type Service struct {
 	Answers  []string      `json:"api_answers,omitempty"`
 	Mocks    []string      `json:"api_mocks,omitempty"`
 	Linger   time.Duration `json:"linger_ns,omitempty"`
+
+	StrictSessions bool `json:"strict_sessions,omitempty"`
 }
 
 // Lingering returns how long lockcheck looks for work that follows the first answer to a request. The default
@@ -47,6 +49,7 @@ func (s *Service) fields() []settings.Field {
 		{Name: prepareField, Doc: "request or shell command that runs once against a started copy, and hands values to the requests", Value: &s.Prepare},
 		{Name: "refused", Doc: "regular expression for the answers that refuse a request, although their status says success or an error; for a job, its last words when it is refused the lock", Value: &s.Refused},
 		{Name: "ignore", Doc: "data that may differ from a serial run, as TABLE, TABLE.COLUMN or answer.FIELD; * matches any text", Value: settings.List{To: &s.Ignore, Split: words}},
+		{Name: "strict-sessions", Doc: "report an unused session that a fault leaves behind, which the presets for Django, express-session, Flask-Session, Laravel, Rails and Spring Session excuse", Value: &s.StrictSessions},
 		{Name: "api-answer", Doc: "answer of {api}, as '[METHOD] [PATH] STATUS [BODY]'; may be given several times", Value: settings.List{To: &s.Answers}},
 		{Name: MockField, Doc: "mock to which {api} passes on its calls: a URL, or [HOST=]SERVICE[:PORT] in a compose file", Value: settings.List{To: &s.Mocks}},
 		{Name: "linger", Doc: "how long to look for work that a service does after its answer (default 5.25s)", Value: &s.Linger},

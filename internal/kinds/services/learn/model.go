@@ -129,6 +129,9 @@ func (m *Model) Learn(o Observation) error {
 // Kind returns the kind of the program.
 func (m *Model) Kind() kind.Kind { return m.kind }
 
+// ExcusesSessions reports whether the presets for the sessions of web frameworks apply.
+func (m *Model) ExcusesSessions() bool { return !m.config.StrictSessions }
+
 // Hide returns text with its secrets masked.
 func (m *Model) Hide(text string) string { return m.hide(text) }
 

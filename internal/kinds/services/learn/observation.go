@@ -55,6 +55,7 @@ type Reply struct {
 	Usual      bool   `json:",omitempty"` // Code is 400 or more, but is the normal status when this request does its work
 	Stopped    bool   `json:",omitempty"` // a step of a sequence was not accepted
 	Body       string `json:",omitempty"`
+	Cookies    string `json:",omitempty"` // the Set-Cookie headers of the HTTP responses, one on each line
 	Said       string `json:",omitempty"` // a message that explains a failure better than the body does
 }
 

@@ -27,6 +27,9 @@ const longestOutput = 1 << 20
 // progressMeter matches the lines that curl prints unless it gets -s.
 var progressMeter = regexp.MustCompile(`^\r|^ +(?:% Total|Dload) `)
 
+// setCookie matches a header that sets a cookie, and captures its value.
+var setCookie = regexp.MustCompile(`(?im)^set-cookie: *([^\r\n]*)`)
+
 // IsUntrusted reports whether r is a shell command whose destination has not been checked yet. --prepare is exempt.
 // Such a command runs behind a gate that stops requests to other hosts.
 func (s *Sender) IsUntrusted(r request.Request) bool {
@@ -97,9 +100,10 @@ func runCommand(ctx context.Context, command process.Command) (learn.Reply, erro
 type statusReader struct {
 	arrived func()
 
-	mu     sync.Mutex
-	method string            // of the latest request
-	last   *protocol.Message // the latest request or answer, or nil
+	mu       sync.Mutex
+	method   string            // of the latest request
+	last     *protocol.Message // the latest request or answer, or nil
+	received []byte            // the bytes of all answers, up to about longestOutput
 }
 
 func (s *statusReader) tap(proxy.Link) proxy.Tap {
@@ -108,6 +112,9 @@ func (s *statusReader) tap(proxy.Link) proxy.Tap {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.arrived()
+		if !up && len(s.received) < longestOutput {
+			s.received = append(s.received, data...)
+		}
 		for _, m := range decoder.Feed(up, data) {
 			if decoder.Protocol() != "HTTP" || m.Kind != protocol.Work {
 				continue
@@ -131,4 +138,7 @@ func (s *statusReader) addTo(result *Result) {
 	result.Method = s.method
 	result.Reply.Code = cmp.Or(code, -1)
 	result.Reply.RetryAfter = s.last.RetryAfter
+	for _, header := range setCookie.FindAllSubmatch(s.received, -1) {
+		result.Reply.Cookies += string(header[1]) + "\n"
+	}
 }

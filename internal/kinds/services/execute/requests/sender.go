@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"net/http/httptrace"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -155,6 +156,7 @@ func (s *Sender) sendHTTP(ctx context.Context, r request.Request, to string, arr
 	reply := learn.Reply{
 		Code:       response.Status,
 		Body:       response.Body,
+		Cookies:    strings.Join(response.Header.Values("Set-Cookie"), "\n"),
 		RetryAfter: response.Header["Retry-After"] != nil,
 		Usual:      response.Status != 0 && response.Status == s.usualStatus,
 		Stopped:    response.Stopped,

@@ -15,8 +15,8 @@ func (o *Oracle) Log(s *Story) *servicelog.Log {
 	return l
 }
 
-// compile normalizes s into a log. excused has the rows that are left out of the comparison, by reason.
-func (o *Oracle) compile(s *Story) (l *servicelog.Log, excused map[string][]servicelog.Row) {
+// compileAll normalizes s into a log. excused has the rows that are left out of the comparison, by reason.
+func (o *Oracle) compileAll(s *Story) (l *servicelog.Log, excused map[string][]servicelog.Row) {
 	m := o.model
 	l = &servicelog.Log{
 		Model:       m.Specification(s.Order()),

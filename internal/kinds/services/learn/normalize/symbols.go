@@ -83,10 +83,10 @@ func (g *generated) findUsages() {
 			g.compareRuns(second, first)
 		}
 	}
-	for _, u := range g.symbols {
+	for at, u := range g.symbols {
 		// Symbols that both recur and change come from a small set, as the names of copies do.
 		// Recurring alone proves nothing: a restored counter hands out the same numbers in every run.
-		if u.recurs && u.changes {
+		if (u.recurs && u.changes) || isSignedEachSecond(at.column) {
 			u.unique = false
 		}
 	}
