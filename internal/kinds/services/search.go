@@ -279,7 +279,7 @@ func (s *search) count(t *explore.Trial) {
 func (s *search) replan(t *explore.Trial, task task, log *servicelog.Log) {
 	queue := task.round.queue
 	// Damage that the user may ignore must not end the search, because worse harm may lie behind it.
-	damaged := judge.IsViolation(t) && t.Run.Harm().Kind == servicelog.Damage && log.Ignorable() == nil
+	damaged := judge.IsViolation(t) && t.Run.Harm().Kind == servicelog.Damage && !log.MayBeHarmless()
 	if !damaged || s.test.Exhaustive {
 		followUps := queue.Plan.FollowUps(task.story, log)
 		s.tally.Gate.Follow(task.round.Round, task.story, followUps)

@@ -135,13 +135,15 @@ func (x instance) check(t *testing.T, result *explore.Result) {
 	case len(result.Findings) == 0:
 		text = fmt.Sprint(result.Notes, result.Totals[0].Reasons, result.Answers, result.Untested)
 	case x.goesOn:
-		var harms []string
+		var harms, ignorable []string
 		for _, f := range result.Findings {
 			harms = append(harms, fmt.Sprint(f.Run.Harm()))
+			ignorable = append(ignorable, f.Run.Diagnosis.Ignore...)
 		}
 		text = strings.Join(harms, "; ")
-		if i := slices.IndexFunc(result.Notes, func(note string) bool { return strings.Contains(note, "ignore: ") }); i >= 0 && x.family.name == "harmless" {
-			text += "; " + result.Notes[i]
+		if x.family.name == "harmless" {
+			slices.Sort(ignorable)
+			text += "; " + ignoreLine(slices.Compact(ignorable))
 		}
 	default:
 		text = reportOf(t, result.Findings[0].Run) + fmt.Sprint(result.Answers)
@@ -149,6 +151,14 @@ func (x instance) check(t *testing.T, result *explore.Result) {
 	if result.Status() != x.status || !regexp.MustCompile(x.want).MatchString(text) {
 		t.Fatalf("got %s, want %s with %q: %.4000s", result.Status(), x.status, x.want, text)
 	}
+}
+
+// ignoreLine returns the offered entries of --ignore as a line of lockcheck.yaml, or "" if there are none.
+func ignoreLine(entries []string) string {
+	if entries == nil {
+		return ""
+	}
+	return `ignore: ["` + strings.Join(entries, `", "`) + `"]`
 }
 
 // reportOf returns the report of a stored run in one line.
@@ -202,7 +212,7 @@ func (x instance) rerunAs(t *testing.T, spec run.Spec, edit func(json.RawMessage
 			for _, s := range d.Statements {
 				lines = append(lines, fmt.Sprintf("  %s of %s: %s", s.Role, s.Client, s.Text))
 			}
-			lines = append(lines, d.Between, d.Repair)
+			lines = append(lines, d.Between, d.Repair, ignoreLine(d.Ignore))
 		}
 	}
 	return result, strings.Join(slices.DeleteFunc(append(lines, result.Notes...), func(l string) bool { return l == "" }), "\n") + "\n"

@@ -81,7 +81,7 @@ var families = []family{
 		{"shared_basket", "", reports.Violation, `both requests on A.*State shared within a copy`},
 		{"transfer transfer_back", "", reports.Violation, `Takes no fault.*Deadlock.*Take these locks in one order`},
 		{"locked hasty", "sigterm", reports.Violation, `A sent SIGTERM at.*Release on shutdown`},
-		{"audited", "", reports.Violation, "does no harm, add `--ignore audit_log`"},
+		{"audited", "", reports.Violation, `audit_log has 2 added rows instead of 0.*Write nothing after the refusal`},
 		{"cached", "", reports.Violation, `items.stock is 2 instead of 3.*State in each process`},
 		{"remembers", "", reports.Violation, `orders has 2 added rows instead of 1.*No shared lock`},
 

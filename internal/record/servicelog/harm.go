@@ -126,13 +126,20 @@ func (m Model) grows(table string) bool {
 // HarmlessRepeat reports whether the story differs from a serial run only because equal DELETEs or PUTs all
 // succeeded. HTTP allows that, unless the request has a precondition, which a serial run shows by the status 412.
 func (l *Log) HarmlessRepeat() bool {
+	return l.isRepeat() && !l.Explained() && l.leadsTo(l.hasRowsOf, mayRepeat)
+}
+
+// isRepeat reports whether the requests are equal DELETEs or PUTs.
+func (l *Log) isRepeat() bool {
 	equal := !slices.ContainsFunc(l.Requests, func(r Request) bool { return r.Index != l.Requests[0].Index })
-	repeats := equal && slices.ContainsFunc(l.Requests, func(r Request) bool { return r.Method == http.MethodDelete || r.Method == http.MethodPut })
-	return repeats && !l.Explained() && l.leadsTo(l.hasRowsOf, func(op *operation) {
-		if op.Outcome == Done {
-			op.fits = func(serial Answer) bool { return serial.Status != strconv.Itoa(http.StatusPreconditionFailed) }
-		}
-	})
+	return equal && slices.ContainsFunc(l.Requests, func(r Request) bool { return r.Method == http.MethodDelete || r.Method == http.MethodPut })
+}
+
+// mayRepeat lets a request succeed where a serial run refuses it, unless a precondition has failed there.
+func mayRepeat(op *operation) {
+	if op.Outcome == Done {
+		op.fits = func(serial Answer) bool { return serial.Status != strconv.Itoa(http.StatusPreconditionFailed) }
+	}
 }
 
 // Name returns the name of a request in findings. Requests with equal titles are numbered from the second on.

@@ -12,15 +12,19 @@ var (
 	separator = regexp.MustCompile(`[\s,]+`)
 )
 
-// Ignorable returns the entries of --ignore with which a serial run would explain the story. It returns nil if they would
+// MayBeHarmless reports whether a user could accept the story with --ignore, whether or not Ignorable advises that.
+func (l *Log) MayBeHarmless() bool { return l.acceptingEntries() != nil }
+
+// acceptingEntries returns the entries of --ignore with which the story would pass. It returns nil if they would
 // leave no effect to compare, or if they would hide missing work, other than new rows that the program never reads.
-func (l *Log) Ignorable() (names []string) {
+func (l *Log) acceptingEntries() (names []string) {
 	if l.Read == nil || l.Broken() || l.Kind == Scheduler || l.Explained() {
 		return nil
 	}
 	nearest, answersFit := l.Nearest()
 	differing := map[string]bool{}
-	for _, d := range Compare(nearest.Rows, l.Rows) {
+	differences := Compare(nearest.Rows, l.Rows)
+	for _, d := range differences {
 		isRead := slices.ContainsFunc(l.Calls.With(Reads), func(c *Call) bool { return slices.Contains(c.Objects, d.Table[strings.LastIndex(d.Table, ".")+1:]) })
 		if len(d.Now) < len(d.Serial) && (isRead || d.Missing[0].Change != Added) {
 			return nil
@@ -32,9 +36,14 @@ func (l *Log) Ignorable() (names []string) {
 	hasEffect := func(r Row) bool {
 		return !differing[r.Table] && (r.Change != Changed || slices.ContainsFunc(slices.Collect(maps.Keys(r.Was)), func(column string) bool { return !differing[r.Table+"."+column] }))
 	}
+	isNearest := func(end Serial) bool { return slices.Equal(end.Order, nearest.Order) }
+	onlyAddsRows := !slices.ContainsFunc(differences, func(d Difference) bool { return !d.isSurplus() || d.Outside() })
+	if !answersFit && l.isRepeat() && onlyAddsRows {
+		answersFit = l.leadsTo(isNearest, mayRepeat)
+	}
 	if !answersFit {
 		maps.Copy(differing, l.differingFields(nearest))
-		answersFit = l.leadsTo(func(end Serial) bool { return slices.Equal(end.Order, nearest.Order) }, func(op *operation) {
+		answersFit = l.leadsTo(isNearest, func(op *operation) {
 			op.fits = func(serial Answer) bool { return op.Outcome == Unknown || op.Outcome == serial.Outcome }
 		})
 	}

@@ -49,7 +49,6 @@ func (e *evidence) words(c *cause) (name, text, repair string) {
 	if f := e.Failure(); f != nil && f.Rejected == nil && !f.Crashed && e.Kind == servicelog.Service && e.differences == nil {
 		repair += " " + deliberate
 	}
-	repair += e.ignoreAdvice(c)
 	return e.Kind.Reword(name), e.Kind.Reword(text), e.Kind.Reword(repair)
 }
 

@@ -56,6 +56,9 @@ func Explain(l *servicelog.Log, p *checker.Property) *reports.Diagnosis {
 		d.Statements = append(d.Statements, e.statementOf(one))
 	}
 	d.Between = between
+	if p.Name == checker.State {
+		d.Ignore = l.Ignorable()
+	}
 	harmful := slices.Concat(blamed, calls{c.first, c.second})
 	for _, one := range slices.Compact(present(slices.Concat(harmful, e.context(c))...).ByEffect()) {
 		d.Wire = append(d.Wire, reports.Exchange{Time: one.At(), Client: one.Copy, Request: one.Text, Answer: one.Answer, Harmful: slices.Contains(harmful, one)})

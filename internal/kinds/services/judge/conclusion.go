@@ -31,7 +31,7 @@ func (t *Tally) Conclude(total *explore.Total, result *explore.Result, e Ending)
 	roundsLeft := e.RoundsLeft + t.Routes.interrupted
 	result.Answers = t.answers()
 	result.Absent = t.lastModel.Absent
-	result.Notes = append(result.Notes, t.notes.lines(t.config.Ignore)...)
+	result.Notes = append(result.Notes, t.notes.lines()...)
 	result.Untested = slices.Concat(
 		t.untestedRequests(total),
 		result.Untested,

@@ -2,7 +2,6 @@ package judge
 
 import (
 	"cmp"
-	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
@@ -20,7 +19,6 @@ type notes struct {
 	ofModels       learn.Notes
 	remarks        map[string]string // the first remark on each topic
 	excuses        map[string]string // the first excused difference in each table
-	ignorable      []string          // the entries of --ignore that would accept the findings
 	skippedRepeats bool
 }
 
@@ -41,9 +39,6 @@ func (n *notes) addRemarks(remarks []string) {
 
 // addTrial adds the notes on a trial that has a verdict.
 func (n *notes) addTrial(trial *explore.Trial, s plan.Story, log *servicelog.Log) {
-	if IsViolation(trial) {
-		n.ignorable = append(n.ignorable, log.Ignorable()...)
-	}
 	neverReturned := trial.Again.Runs > 0 && trial.Again.Hits == 0
 	if trial.Fate == explore.Failed && neverReturned && log.Fault() != "" {
 		n.remark("rare", worklog.RareNote(s.Summary))
@@ -53,25 +48,14 @@ func (n *notes) addTrial(trial *explore.Trial, s plan.Story, log *servicelog.Log
 	}
 }
 
-// lines returns the notes for the report. ignored has the user's entries of --ignore.
-func (n *notes) lines(ignored []string) []string {
+// lines returns the notes for the report.
+func (n *notes) lines() []string {
 	lines := slices.Concat(n.ofModels.Lines(), slices.Sorted(maps.Values(n.remarks)))
 	if len(n.excuses) > 0 {
 		lines = append(lines, "excused: "+strings.Join(slices.Sorted(maps.Values(n.excuses)), "; "))
-	}
-	if n.ignorable != nil {
-		list := yamlList(slices.Concat(ignored, n.ignorable))
-		lines = append(lines, "if the differences in this data do no harm, put this line into lockcheck.yaml: ignore: "+list)
 	}
 	if n.skippedRepeats {
 		lines = append(lines, "after damage, the stories that would mostly repeat it are left out: repair it, or accept it in a baseline")
 	}
 	return lines
-}
-
-// yamlList sorts names, and returns them without duplicates as a list on one line.
-func yamlList(names []string) string {
-	slices.Sort(names)
-	list, _ := json.Marshal(slices.Compact(names)) // encoding strings cannot fail
-	return strings.ReplaceAll(string(list), `","`, `", "`)
 }

@@ -222,7 +222,7 @@ func (rs *Routes) count(round plan.Round, played *reports.Run, log *servicelog.L
 	for _, p := range verdict.Flaws(played) {
 		accepted := slices.Contains(played.Known, p.Name)
 		isNewDamage := !accepted && p.Harm.Kind == servicelog.Damage
-		if racesItself && isNewDamage && log.Ignorable() == nil {
+		if racesItself && isNewDamage && !log.MayBeHarmless() {
 			rs.operations[round.Operations[0]].damaged = true
 		}
 		for _, name := range names {
