@@ -39,6 +39,9 @@ type client struct {
 
 // eachDriver runs the tests with each way in which a driver sends statements.
 func eachDriver(t *testing.T, tests map[string]func(*client)) {
+	if testing.Short() {
+		t.Skip("needs servers")
+	}
 	for software, modes := range map[string][]string{
 		"postgres": {"simple_protocol", "exec", "cache_statement", "describe_exec"},
 		"mariadb":  {"text", "prepared"},
@@ -46,6 +49,7 @@ func eachDriver(t *testing.T, tests map[string]func(*client)) {
 	} {
 		t.Run(software, func(t *testing.T) {
 			t.Parallel()
+			serverstest.Need(t, software)
 			server := serverstest.Start(t, serverstest.NewLocal(t, nil), serverstest.One(software))[0]
 			for _, mode := range modes {
 				for name, test := range tests {

@@ -124,10 +124,10 @@ func (m *mysql) send(packet []byte, r mysqlRequest) []byte {
 
 func (m *mysql) query(packet, sql []byte) []byte {
 	if m.link.QueryAttributes {
-		var isPlain bool
-		if sql, isPlain = bytes.CutPrefix(sql, []byte(noAttributes)); !isPlain {
+		if !bytes.HasPrefix(sql, []byte(noAttributes)) {
 			return m.send(packet, mysqlRequest{})
 		}
+		sql = sql[len(noAttributes):]
 	}
 	e := m.edit(sql)
 	out := m.sendAhead(e)
@@ -205,7 +205,8 @@ func statementID(packet []byte) []byte {
 }
 
 func (m *mysql) isAtRest() bool {
-	return len(m.awaited) == 0 && m.commands == nil && !m.waits && m.current.execution == nil
+	isChanging := m.waits || m.current.execution != nil
+	return len(m.awaited) == 0 && m.commands == nil && !isChanging
 }
 
 func (m *mysql) reply(packet []byte) []byte {

@@ -167,7 +167,7 @@ func (p *postgres) runAhead(statement string, client pgproto3.Parse, values pgpr
 	bind := &pgproto3.Bind{DestinationPortal: aheadName, PreparedStatement: aheadName}
 	number, isParameter := bytes.CutPrefix(p.bound.key, []byte("$"))
 	n, err := strconv.Atoi(string(number))
-	isBound := isParameter && err == nil && 1 <= n && n <= len(values.Parameters)
+	isBound := isParameter && err == nil && nth(values.Parameters, n) != nil
 	if isBound && strings.Contains(statement, Key) {
 		parse.Query = withKey(statement, []byte("$1"))
 		parse.ParameterOIDs = nth(client.ParameterOIDs, n)

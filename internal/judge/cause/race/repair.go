@@ -44,7 +44,8 @@ func (r Repair) concerns(c *call) bool {
 // HasRefused reports whether the repair's index or condition has rejected a call.
 func (r Repair) HasRefused(c *servicelog.Call) bool {
 	byIndex := r.Index != nil && c.ServerError() == servicelog.UniqueViolation
-	return c.Failed && r.concerns(c) && (byIndex || r.Compared != nil)
+	mayRefuse := byIndex || r.Compared != nil
+	return c.Failed && mayRefuse && r.concerns(c)
 }
 
 // Repairs returns the repairs to try for a finding, the best first. holds has the calls of the story at which a hold
@@ -168,7 +169,8 @@ func (e *evidence) protection(c *cause) string {
 
 // protectionWithoutTrial returns "" if the cause is in SQL, where repairs can be tried.
 func protectionWithoutTrial(c *cause) string {
-	first, second := c.first, c.second
+	first := c.first
+	second := c.second
 	switch {
 	case first == nil || second == nil:
 		return guardWrite

@@ -131,7 +131,8 @@ var summarizes = regexp.MustCompile(`(?i)\b(count|sum|max|min|avg|exists) ?\(|\b
 
 // canLock reports whether FOR UPDATE lets a call lock the rows that it finds in a table.
 func canLock(c *call, table string) bool {
-	return c.Role == servicelog.Reads && c.Uses(table) && !c.Says.Any(fact.Empty) && !summarizes.MatchString(c.Text)
+	findsRows := !c.Says.Any(fact.Empty) && !summarizes.MatchString(c.Text)
+	return c.Role == servicelog.Reads && c.Uses(table) && findsRows
 }
 
 func findsOneRow(c *call) bool { return strings.HasPrefix(c.Answer, "1 row") }
@@ -165,7 +166,8 @@ func (e contest) earlierRowLock() *Repair {
 		isChanged := slices.ContainsFunc(e.own.After(e.read).With(servicelog.Writes), func(w *call) bool { return writes(w, table) && !isInsert(w) })
 		isParent := hasParent && schema.Same(parent.Table, table) && e.rowLock() == nil
 		isNear := schema.Same(table, e.table.Name) || e.table.RefersTo(table) || writes(e.write, table)
-		if canLock(read, table) && read.Server == e.read.Server && (isParent || (isChanged && isNear)) {
+		standsForData := isParent || (isChanged && isNear)
+		if standsForData && read.Server == e.read.Server && canLock(read, table) {
 			return e.lockRows("a lock on the row of "+table, read, table)
 		}
 	}

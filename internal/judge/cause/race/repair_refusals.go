@@ -102,7 +102,8 @@ func (r Repair) WithOldRow(row map[string]string) Repair {
 func (e contest) condition() *Repair {
 	write := e.write
 	isFirstWrite := e.own.After(e.read).With(servicelog.Writes).First() == write
-	if isInsert(write) || len(write.Written) != 1 || !write.Affects(e.read) || !isFirstWrite {
+	changesWhatWasRead := !isInsert(write) && len(write.Written) == 1 && write.Affects(e.read)
+	if !changesWhatWasRead || !isFirstWrite {
 		return nil
 	}
 	table := e.Tables.Find(write.Written[0])

@@ -108,7 +108,8 @@ func (d Dialect) Operand(sql []byte, column string) []byte {
 	for i := where + 1; where >= 0 && i+2 < len(all); i++ {
 		value := all[i+2]
 		isValue := value.kind == literal || value.text[0] == '$' || value.is("?")
-		if !all[i].names(column) || !all[i+1].is("=") || !isValue || value.unread {
+		comparesColumn := all[i].names(column) && all[i+1].is("=")
+		if !comparesColumn || !isValue || value.unread {
 			continue
 		}
 		if value.kind != literal {
