@@ -27,7 +27,7 @@ func (r Repair) Key() string {
 	for i := range rules {
 		rules[i].Condition = "" // each request compares with its own value
 	}
-	return fmt.Sprint(r.Kind, r.Index, r.Compared, rules)
+	return fmt.Sprint(r.Index, r.Compared, rules)
 }
 
 // Concerns reports whether the repair can change what happens to some calls.

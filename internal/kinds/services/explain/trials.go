@@ -13,6 +13,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/plan"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -50,19 +51,19 @@ type Trials struct {
 
 // PlanTrials returns the repairs that can be tried for a finding, with the stories that must pass. It needs the window.
 func (e *Explainer) PlanTrials(f Finding, checked *Checked) Trials {
+	if !f.Story.CanBeRepaired() {
+		return Trials{}
+	}
 	property := f.Run.Primary().Name
-	own := blamedStory{Story: f.Story}
+	own := blamedStory{Story: e.pastSettings(f.Story)}
 	for _, c := range race.Blamed(f.Log, property) {
 		own.places = append(own.places, c.Place())
 	}
-	t := Trials{failed: []plan.Story{f.Story}, isError: f.Harm.Kind == servicelog.Error, checked: checked}
+	t := Trials{failed: []plan.Story{own.Story}, isError: f.Harm.Kind == servicelog.Error, checked: checked}
 	for _, other := range e.earlier {
 		if other.sharesStatement(own) {
 			t.failed = append(t.failed, other.Story)
 		}
-	}
-	if !f.Story.CanBeRepaired() {
-		return Trials{}
 	}
 	e.earlier = append(e.earlier, own)
 	var holds servicelog.Calls
@@ -71,6 +72,21 @@ func (e *Explainer) PlanTrials(f Finding, checked *Checked) Trials {
 		t.add(e.overtakingAt(f.Story, c))
 	}
 	return t
+}
+
+// pastSettings moves the hold of an overtaking from a setting to the next call, which gives the same race.
+// A driver may leave out a setting, such as that of autocommit, inside the transaction of a repair.
+func (e *Explainer) pastSettings(s plan.Story) plan.Story {
+	if s.Theme != plan.Overtake {
+		return s
+	}
+	calls, _ := e.plan.CallsAroundHold(s)
+	next := calls[min(s.Step, len(calls)):].Where(func(c *servicelog.Call) bool { return c.Does != fact.Configures }).First()
+	if next == nil || next == calls[s.Step] {
+		return s
+	}
+	moved, _ := e.plan.Overtaking(s.Pair, next.Place())
+	return moved
 }
 
 func (s blamedStory) sharesStatement(other blamedStory) bool {
