@@ -45,6 +45,7 @@ type connection struct {
 	clientOpen bool // the client believes that it is in a transaction; only PostgreSQL keeps this up to date
 	onlyReads  bool // that transaction is READ ONLY
 	begun      begun
+	settled    chan struct{} // is closed when the server has answered what endRequest has sent last; nil before that
 }
 
 // begun is what the rules have done on a connection for the client's current request.
@@ -220,8 +221,8 @@ func withKey(statement string, key []byte) string {
 	return strings.ReplaceAll(statement, Key, string(key))
 }
 
-// endRequest sends what the request owes. The result is closed when the server has answered.
-func (c *connection) endRequest(commit bool) <-chan struct{} {
+// endRequest sends what the request owes.
+func (c *connection) endRequest(commit bool) {
 	var statements []string
 	switch {
 	case c.begun.hasTransaction && commit:
@@ -234,15 +235,18 @@ func (c *connection) endRequest(commit bool) <-chan struct{} {
 	}
 	statements = append(statements, c.begun.after...)
 	c.begun = begun{}
-	delete(c.patcher.owing, c)
-	replied := make(chan struct{})
-	if statements == nil {
-		close(replied)
-		return replied
+	if statements != nil {
+		c.settled = make(chan struct{})
+		c.translator.interject(statements, c.settled)
+		c.flush()
 	}
-	c.translator.interject(statements, replied)
-	c.flush()
-	return replied
+}
+
+// beforeQuit returns what must precede the client's last frame. A framework may close its connection before the
+// answer is complete, and the server would then roll the request back.
+func (c *connection) beforeQuit() []byte {
+	c.endRequest(true)
+	return c.translator.queued()
 }
 
 // flush has the translator's queued bytes sent. The proxy calls Up for that, which needs the patcher's lock.

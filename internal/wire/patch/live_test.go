@@ -2,6 +2,7 @@ package patch_test
 
 import (
 	"database/sql"
+	"database/sql/driver"
 	"fmt"
 	"net/url"
 	"strings"
@@ -83,12 +84,12 @@ func newClient(t *testing.T, address, mode string) *client {
 
 func (c *client) connect(u *url.URL, mode string) *sql.Conn {
 	name := fmt.Sprintf("postgres://%s@%s%s?sslmode=disable&default_query_exec_mode=%s", u.User, u.Host, u.Path, mode)
-	driver := "pgx"
+	kind := "pgx"
 	if c.isMySQL {
 		name = fmt.Sprintf("%s@tcp(%s)%s?interpolateParams=true", u.User, u.Host, u.Path)
-		driver = "mysql"
+		kind = "mysql"
 	}
-	db := must(sql.Open(driver, name))
+	db := must(sql.Open(kind, name))
 	conn := must(db.Conn(c.Context()))
 	c.Cleanup(func() {
 		conn.Close()
@@ -165,6 +166,7 @@ func TestRulesOnRealServers(t *testing.T) {
 		"a row lock lasts until the request ends, and leaves nothing": locksRow,
 		"the client's own transactions join the request's":            joinsTransactions,
 		"a request without an answer is rolled back":                  rollsBack,
+		"a client that quits before its answer commits":               commitsBeforeQuit,
 		"a lock ahead takes its key from the statement":               locksParent,
 		"a condition that changes no row gives an error":              refusesLoser,
 		"a rejected change leaves the connection usable":              survivesRejection,
@@ -225,6 +227,15 @@ func rollsBack(c *client) {
 	c.endRequest(false)
 	c.wantFreeShows("2")
 	c.want(firstState, "new")
+}
+
+func commitsBeforeQuit(c *client) {
+	c.apply(patch.Rule{Begins: true, Locks: "shows"}, readShow, 1)
+	c.do(readShow, 1)
+	c.do(sellOut, "full", 1)
+	_ = c.conn.Raw(func(any) error { return driver.ErrBadConn }) // the pool closes such a connection
+	c.endRequest(true)
+	serverstest.Eventually(c.T, "the write is committed", func() bool { return c.ask(c.witness, firstState) == "full" })
 }
 
 func locksParent(c *client) {

@@ -105,7 +105,9 @@ func (m *mysql) request(packet []byte) []byte {
 	case comClose:
 		delete(m.prepared, body.LittleEndian(4))
 		return packet
-	case comQuit, comParameter:
+	case comQuit:
+		return joined(m.beforeQuit(), packet)
+	case comParameter:
 		return packet
 	case comPrepare:
 		if len(packet) == mysqlSize(packet) {

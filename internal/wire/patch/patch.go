@@ -8,8 +8,6 @@ package patch
 import (
 	"cmp"
 	"context"
-	"maps"
-	"slices"
 	"sync"
 
 	"github.com/lockcheck/lockcheck/nemesis/network/proxy"
@@ -122,13 +120,18 @@ func (p *Patcher) EndRequest(ctx context.Context, client string, commit bool) {
 func (p *Patcher) settle(ctx context.Context, isChosen func(*connection) bool, commit bool) {
 	p.mu.Lock()
 	var replies []<-chan struct{}
-	for _, c := range slices.Collect(maps.Keys(p.owing)) {
+	for c := range p.owing {
 		if isChosen(c) {
-			replies = append(replies, c.endRequest(commit))
+			c.endRequest(commit)
+			delete(p.owing, c)
+			replies = append(replies, c.settled)
 		}
 	}
 	p.mu.Unlock()
 	for _, replied := range replies {
+		if replied == nil { // the client has rolled the transaction back itself
+			continue
+		}
 		select {
 		case <-replied:
 		case <-ctx.Done():

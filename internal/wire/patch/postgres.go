@@ -83,6 +83,8 @@ func (p *postgres) request(frame []byte) []byte {
 		return p.bind(frame)
 	case 'E':
 		return p.execute(frame)
+	case 'X':
+		return joined(p.beforeQuit(), frame)
 	case 'P':
 		p.remember(string(body.Text()), frame)
 	case 'C':
