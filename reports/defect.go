@@ -140,7 +140,7 @@ func (d Defect) Requests() []string {
 }
 
 // Explanation returns a copy of the first finding that speaks for all. Its Diagnosis.Ignore has the entries of all
-// findings, and is empty unless each has some.
+// findings, and is empty unless each has some. Its Diagnosis.Outcome says if a tried repair does not cover all findings.
 func (d Defect) Explanation() *Run {
 	r := *d[0]
 	if r.Diagnosis == nil {
@@ -148,6 +148,9 @@ func (d Defect) Explanation() *Run {
 	}
 	diagnosis := *r.Diagnosis
 	diagnosis.Ignore = nil
+	if n := d.beyondTrial(); diagnosis.Tried && n > 0 {
+		diagnosis.Outcome += " That is not shown for " + Counted(n, "more finding") + " of this defect."
+	}
 	r.Diagnosis = &diagnosis
 	for _, finding := range d {
 		entries := finding.diagnosis().Ignore
@@ -158,6 +161,16 @@ func (d Defect) Explanation() *Run {
 		diagnosis.Ignore = appendNew(diagnosis.Ignore, entries...)
 	}
 	return &r
+}
+
+// beyondTrial counts the findings for which the repair of the first one has not been tried with success.
+func (d Defect) beyondTrial() (n int) {
+	for _, r := range d[1:] {
+		if own := r.diagnosis(); !own.Tried || own.Repair != d[0].diagnosis().Repair {
+			n++
+		}
+	}
+	return n
 }
 
 // DefectRecord is the JSON form of a Defect.

@@ -136,6 +136,21 @@ func TestADefectHasAnIgnoreLineOnlyIfAllItsFindingsHave(t *testing.T) {
 	}
 }
 
+func TestATriedRepairSaysWhichFindingsItLeaves(t *testing.T) {
+	repaired := func(repair string, tried bool) *reports.Run {
+		return &reports.Run{Diagnosis: &reports.Diagnosis{Repair: repair, Tried: tried, Outcome: "Gone."}}
+	}
+	index := repaired("index", true)
+	for want, d := range map[string]reports.Defect{
+		"Gone.": {index, index},
+		"Gone. That is not shown for 2 more findings of this defect.": {index, repaired("index", false), repaired("lock", true), index},
+	} {
+		if got := d.Explanation().Diagnosis.Outcome; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 func TestTheListOfDefects(t *testing.T) {
 	deep := at(11, "SELECT account")
 	deep.File = "src/modules/payment/service.py"
