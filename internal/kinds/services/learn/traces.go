@@ -139,7 +139,7 @@ func (t *Traces) effects(trace Trace, queued bool, end normalize.State) (all []e
 		}
 		lockStates = append(lockStates, stop.State)
 	}
-	locks := append(t.filter.LearnLocks(lockStates, end), 0)
+	locks := withoutReceipts(append(t.filter.LearnLocks(lockStates, end), nil), calls)
 	states = append(states, end)
 	rows := make([]int, len(states))
 	for i, state := range states {
@@ -158,11 +158,29 @@ func (t *Traces) effects(trace Trace, queued bool, end normalize.State) (all []e
 			call:     c,
 			before:   states[i],
 			after:    states[i+1],
-			newLocks: locks[i+1] - locks[i],
+			newLocks: len(locks[i+1]) - len(locks[i]),
 			writes:   rows[i+1] > rows[i],
 		})
 	}
 	return all
+}
+
+// withoutReceipts removes from held, the locks before each of calls and at the end, those keys that a script has
+// written while it freed a lock. Such a key comes and goes like a lock, but it only records the release, in case the
+// answer is lost. Redisson's latch is one.
+func withoutReceipts(held [][]string, calls servicelog.Calls) [][]string {
+	for i, c := range calls {
+		before, after := held[i], slices.Clone(held[i+1])
+		frees := slices.ContainsFunc(before, func(id string) bool { return !slices.Contains(after, id) })
+		if !frees || !c.Does.Any(fact.Guarded) || c.Does.Any(fact.Locks) || c.IsSQL() {
+			continue
+		}
+		isReceipt := func(id string) bool { return slices.Contains(after, id) && !slices.Contains(before, id) }
+		for later := i + 1; later < len(held); later++ {
+			held[later] = slices.DeleteFunc(held[later], isReceipt)
+		}
+	}
+	return held
 }
 
 // hasSameValues reports whether two changes differ at most in the time until they expire.

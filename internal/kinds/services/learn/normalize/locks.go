@@ -58,18 +58,18 @@ func (e ending) finalOf(c contents.Change) contents.Change {
 }
 
 // LearnLocks finds locks by comparing middles, the states during one request, with the state at the request's end.
-// held[i] is the number of locks in middles[i]. LearnCalls must have seen the request's calls.
-func (f *Filter) LearnLocks(middles []State, end State) (held []int) {
+// held[i] identifies the locks in middles[i]. LearnCalls must have seen the request's calls.
+func (f *Filter) LearnLocks(middles []State, end State) (held [][]string) {
 	final := f.learnEnding(end)
 	for _, middle := range middles {
-		count := 0
+		var ids []string
 		for _, c := range flatten(middle.Changes) {
 			isHeld := f.learnLock(c, middle.Time, final)
 			if isHeld {
-				count++
+				ids = append(ids, identity(c))
 			}
 		}
-		held = append(held, count)
+		held = append(held, ids)
 	}
 	return held
 }
