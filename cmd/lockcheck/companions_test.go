@@ -16,7 +16,7 @@ func TestComposeWorkerShipsACancelledOrder(t *testing.T) {
 		return briefly(append(args, "--request", "POST /orders/1/release", "--request", "POST /orders/1/cancel")...)
 	}
 	const found = `worker takes part.*shipments has 1 added row instead of 0.*api A redis api B db worker.*` +
-		`Cause Request without the lock: worker locked with .* shop.py:52 .* shop.py:55`
+		`Cause Request without the lock: worker had the lock from .* write UPDATE orders .* shop.py:42`
 	t.Run("the stack fails, and again in a replay", func(t *testing.T) {
 		out := m.program(t, exitViolation, found, requests("compose.yaml")...)
 		m.expect(t, lockcheck(t, "replay", regexp.MustCompile(`lockcheck replay (\S+)`).FindStringSubmatch(out)[1]), exitOK, `returned in 1 of 1 runs`)

@@ -222,7 +222,9 @@ func (x instance) rerunAs(t *testing.T, spec run.Spec, edit func(json.RawMessage
 func TestRecordings(t *testing.T) {
 	eachSubject(t, func(instance) bool { return true }, func(t *testing.T, x instance) {
 		result, got := x.rerun(t)
-		if x.check(t, result); x.family.name != "probe" && x.family.name != "queues" && x.faults != "api-conflict" { // earlier releases lost the text of those statements, and lacked companions and this fault
+		x.check(t, result)
+		// Earlier releases lost the text of those statements, and lacked companions, the evidence for those causes, and this fault.
+		if !slices.Contains([]string{"probe", "queues", "named"}, x.family.name) && x.faults != "api-conflict" {
 			for _, f := range result.Findings {
 				checkWithoutFacts(t, f.Run)
 			}

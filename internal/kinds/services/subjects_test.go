@@ -31,6 +31,9 @@ const (
 
 	twice, late = `debits has 2 added rows instead of 1.*`, `Takes a delay longer than the lease.*`
 	ordinary    = twice + `Takes an ordinary fault.*`
+
+	clearedEarly = `Stale cache.*Cause Cache cleared before commit: .*write DEL price:1.*Repair Send .DEL price:1. only after the commit`
+	nextNumber   = `Cause Next number from the highest.*`
 )
 
 // whole has the subjects whose whole search is live in each run of the tests: a broken and a correct one of each kind.
@@ -135,7 +138,7 @@ var families = []family{
 		{"release cancel LOCKS=1 QUEUE=nats backend=nats", onlyRaces, reports.Pass, `the data in nats, which lockcheck cannot read`},
 		{"release LOCKS=1 QUEUE=nats DELAYS=1 backend=nats", onlyRaces, reports.Inconclusive, `obstacle may be nats.*Drain it with --reset`},
 		{"release check_and_cancel LOCKS=statement", onlyRaces, reports.Violation, `A held back at .* while earlier work runs.*keeps worker out between A's .SELECT status`},
-		{"release_before_commit LOCKS=1 QUEUE=blocking", onlyRaces, reports.Violation, `overlapped with the work that it had queued.*shipments has 0 added rows instead of 1`},
+		{"release_before_commit LOCKS=1 QUEUE=blocking", onlyRaces, reports.Violation, `overlapped with the work that it had queued.*shipments has 0 added rows instead of 1.*Cause Task queued before commit`},
 		{"spend", "", reports.Violation, `came before the work.*accounts.balance is -40 instead of 30.*Checked before the queue`},
 		{"spend LOCKS=1", onlyRaces, reports.Pass, `serial run\? Yes`},
 		{"top_up TIMER=credit", "", reports.Violation, `came before the work.*meters.billed is 10 instead of 20.*Item lost in the queue`},
@@ -207,6 +210,27 @@ var families = []family{
 		{"ignores", onlyRaces, reports.Violation, `Cause Result ignored.*Repair Go on only if`},
 		{"refused_late", onlyRaces, reports.Violation, `unique violation.*Cause Write before an error.*Repair Send .* in one transaction`},
 		{"unlocks_early", onlyRaces, reports.Violation, `Lost update.*Cause Write after the lock.*unlock SELECT pg_advisory_unlock`},
+	}},
+	{name: "named", folder: "named", choose: chooseWork, subjects: []subject{
+		{"buy", "overtake", reports.Violation, "Cause Release before commit: A released the lock .product:.*read SELECT stock.*write UPDATE products.*put the transaction inside the lock"},
+		{"reprice show", "overtake", reports.Violation, clearedEarly},
+		{"reprice show EARLY=1", "overtake", reports.Violation, clearedEarly},
+		{"reprice show REPAIRED=1 TRUSTING=1", "overtake", reports.Violation, `Stale cache.*Cause No lock.*read SELECT price.*write SET price:1`},
+		{"invoice", "overtake", reports.Violation, nextNumber + "read SELECT max.*write INSERT INTO invoices.*Lock the parent row.*sequence"},
+		{"invoice INDEX=UNIQUE", "overtake", reports.Violation, "Unique violation.*" + nextNumber + "read SELECT max.*write INSERT INTO invoices.*Lock the parent row"},
+		{"invoice_at_once", "overtake", reports.Violation, nextNumber + "write INSERT INTO invoices"},
+		{"ticket", "overtake", reports.Violation, nextNumber + "read SELECT code.*write INSERT INTO tickets"},
+		{"note", "overtake", reports.Violation, "Unique violation.*" + nextNumber + "read SELECT max.*write INSERT INTO notes"},
+		{"deposit", "overtake", reports.Violation, `Cause No lock`},
+		{"order refund", "overtake", reports.Violation, `Cause Request without the lock.* read SELECT stock FROM products WHERE id = … write UPDATE products.*Lock the row`},
+		{"restock", "overtake", reports.Violation, `Cause No lock.*read SELECT stock.*write UPDATE products`},
+		{"revert pay", "overtake", reports.Violation, `moves.by_commit.*The calls do not show the cause`},
+
+		{"buy REPAIRED=1", "overtake", reports.Pass, `serial run\? Yes`},
+		{"reprice show REPAIRED=1", "overtake", reports.Pass, `serial run\? Yes`},
+		{"invoice INDEX=UNIQUE REPAIRED=1", "overtake", reports.Pass, `serial run\? Yes`},
+		{"order refund REPAIRED=1", "overtake", reports.Pass, `serial run\? Yes`},
+		{"restock REPAIRED=1", "overtake", reports.Pass, `serial run\? Yes`},
 	}},
 	{name: "bank", folder: "bank", choose: chooseRoutes, subjects: []subject{
 		{"transfer.1.2 transfer.2.1", onlyRaces, reports.Violation, `got 500.*ERROR 40P01 \(deadlock\).*Harm error.*Takes no fault.*Cause Deadlock`},

@@ -34,9 +34,10 @@ var serverErrors = map[string]ServerError{
 func (c *Call) ServerError() ServerError { return serverErrors[c.Code] }
 
 // wasRejected reports whether the call got an error of its own. Clients load a missing script by themselves,
-// and 25P02 only follows an earlier error in the transaction.
+// and 25P02 only follows an earlier error in the transaction. So does the loss of a savepoint in MySQL.
 func (c *Call) wasRejected() bool {
-	return c.Failed && !c.LacksScript() && c.Code != "25P02" || c.ServerError() == Deadlock
+	followsError := c.Code == "25P02" || c.isSavepoint()
+	return c.Failed && !c.LacksScript() && !followsError || c.ServerError() == Deadlock
 }
 
 // Failure is a request that has failed, or a copy that has crashed, without a fault.

@@ -17,6 +17,7 @@ type cause struct {
 	own           string // the copy that has shown the flaw; "" means the one that the rule suspects
 	first, second *call  // the statements to blame, in their order
 	lock, rival   *call  // a lock of that copy, and its counterpart in the other copy
+	early, write  *call  // a call that has not waited for a commit, and the write that the flaw is about
 }
 
 // flaw is a kind of cause. Its texts may have the placeholders that evidence.words fills in.
@@ -37,6 +38,7 @@ func (e *evidence) words(c *cause) (name, text, repair string) {
 	fill := strings.NewReplacer(
 		"{own}", c.own, "{other}", other, "{mishap}", e.mishap(), "{outside}", "`"+outside+"`",
 		"{first}", quote(c.first), "{second}", quote(c.second), "{lock}", quote(c.lock), "{rival}", quote(c.rival),
+		"{early}", quote(c.early), "{write}", quote(c.write), "{held}", nameOf(cmp.Or(c.lock, c.rival)),
 		"{lease}", e.Lease().String(), "{took}", e.Took.Round(time.Millisecond).String(), "{protect}", e.protection(c),
 	).Replace
 	name, repair = c.flaw.name, e.withTriedLock(c, fill(c.flaw.repair))
@@ -61,6 +63,14 @@ func quote(c *call) string {
 		return "`" + text + "`"
 	}
 	return "`" + c.Short() + "`"
+}
+
+// nameOf returns the words for the lock that a call takes. A key says more than the script of a library.
+func nameOf(lock *call) string {
+	if lock != nil && !lock.IsSQL() && lock.Objects != nil {
+		return "the lock `" + lock.Objects[0] + "`"
+	}
+	return "the lock from " + quote(lock)
 }
 
 // mishap says in a clause what has happened to the first copy.

@@ -16,6 +16,9 @@ func blameError(e *evidence) *cause {
 	if c.second == nil {
 		return cmp.Or(blameWindow(e), c)
 	}
+	if number := blameNumber(e); number != nil {
+		return number
+	}
 	c.flaw = cmp.Or(map[servicelog.ServerError]*flaw{
 		servicelog.Deadlock: deadlockInServer, servicelog.UniqueViolation: uniqueViolation, servicelog.SerializationFailure: serializationFailure,
 	}[c.second.ServerError()], otherRejection)

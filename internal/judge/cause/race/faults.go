@@ -60,6 +60,9 @@ func blameCall(e *evidence) *cause {
 	} else if row.Values[servicelog.KeyedColumn] != "" {
 		return &cause{flaw: callWithNewKey, first: e.outsideWrites().First()}
 	}
+	if len(e.Requests) == 1 && e.Had(servicelog.WorkRuns) {
+		return &cause{flaw: workWithoutKey, first: e.outsideWrites().First()}
+	}
 	return &cause{flaw: callWithoutKey, first: e.outsideWrites().First()}
 }
 

@@ -36,8 +36,8 @@ var (
 		repair: "Take the lock first: send {first} again after {lock}, and check that result."}
 	unlockedEarly = &flaw{name: "Write after the lock", text: "{own}'s lock from {lock} ends with {first}, so {other} gets in before {second}.",
 		repair: "Keep the lock until {second} has taken effect."}
-	releaseBeforeCommit = &flaw{name: "Release before commit", text: "{own} freed the lock with {first} before its {second} took effect, so {other} got the lock and read old data.",
-		repair: "Release the lock only after the write is committed: put the transaction inside the lock, and wait for it.", ownEdges: true}
+	releasedBetween = &flaw{name: unlockedEarly.name, text: "{own} releases {held} after {first}, so {other} gets in before {second}.",
+		repair: unlockedEarly.repair, ownEdges: true}
 	lockOutsideTransaction = &flaw{name: "Lock outside a transaction", text: "{lock} locks only until its transaction ends, and {own} had begun none on that connection.",
 		repair: "Begin a transaction before {lock}, and send {first} and {second} on its connection."}
 	oldSnapshot = &flaw{name: "Snapshot older than the lock", text: "{own}'s transaction took its snapshot at {first}, before {other} committed. So {second} saw old data under the lock.",
@@ -48,9 +48,10 @@ var (
 	missingRow    = &flaw{name: "Lock on a missing row", text: "{lock} found no row, so it locked nothing.", repair: "{protect}"}
 	differentKeys = &flaw{name: "Different keys", text: "{own} locked with {lock}, and {other} took another lock with {rival}, so neither waited.",
 		repair: "Build the key only from what {first} reads, in one spelling, and use it in every request that changes that data."}
-	oneSidedLock = &flaw{name: "Request without the lock", text: "{own} locked with {lock}, but {other} sent {rival} without that lock.",
-		repair: "Take the same lock in the request that sends {rival}, before its first read."}
-	resultIgnored = &flaw{name: "Result ignored", text: "{own}'s {second} changed no row, because {other} had been quicker, and {own} went on as if it had.",
+	oneSidedLock = &flaw{name: "Request without the lock", text: "{other} had {held}, but {own} sent {write} without that lock.",
+		repair: "Take the same lock in the request that sends {write}, before its first read."}
+	oneSidedRowLock = &flaw{name: oneSidedLock.name, text: "{other} had {held}, but {own} sent {first} and {second} without that lock.", repair: "{protect}"}
+	resultIgnored   = &flaw{name: "Result ignored", text: "{own}'s {second} changed no row, because {other} had been quicker, and {own} went on as if it had.",
 		repair: "Go on only if {second} has changed a row, and otherwise refuse the request."}
 	refusalNotHandled = &flaw{name: "Refusal not handled", text: "{own}'s {second} changed no row, because {other} had been quicker, and {own} failed on that.",
 		repair: "If {second} changes no row, give way as after a check that has failed."}
@@ -87,6 +88,7 @@ var (
 		"That client has the lock too, and an unlock may go to another session.",
 		repair: "Take `pg_advisory_xact_lock` in the transaction that writes, or use a connection that is not pooled by transaction.", ownEdges: true}
 	callWithoutKey = &flaw{name: "Outside call without an idempotency key", text: "both requests sent {outside}.", repair: sendKey}
+	workWithoutKey = &flaw{name: callWithoutKey.name, text: "both copies did the queued work, and sent {outside}.", repair: sendKey}
 	callWithNewKey = &flaw{name: "Outside call with a new idempotency key each time", text: callWithoutKey.text, repair: sendKey}
 )
 

@@ -21,7 +21,7 @@ func (e *evidence) headline(p *checker.Property, c *cause) (anomaly, text string
 	switch {
 	case c.flaw.name == deadlock.name:
 		anomaly = "Deadlock"
-	case c.flaw == uniqueViolation:
+	case kind == servicelog.Error && e.failsOnIndex():
 		anomaly = "Unique violation"
 	case kind == servicelog.WrongAnswers:
 		anomaly, joint = "Wrong answer", ", and "
@@ -34,6 +34,12 @@ func (e *evidence) headline(p *checker.Property, c *cause) (anomaly, text string
 		return anomaly, p.Why + "."
 	}
 	return anomaly, cmp.Or(e.occasionOfWork(), e.occasion()) + joint + p.Why + "."
+}
+
+// failsOnIndex reports whether a request or a worker has failed because a unique index rejected its row.
+func (e *evidence) failsOnIndex() bool {
+	f := e.Failure()
+	return e.Kind != servicelog.Job && f != nil && f.Rejected != nil && f.Rejected.ServerError() == servicelog.UniqueViolation
 }
 
 // occasion says in a clause what has happened to which requests.
@@ -72,6 +78,8 @@ func (e *evidence) anomaly(c *cause) string {
 	switch {
 	case e.differences == nil, e.differences[0].Outside():
 		return ""
+	case c.flaw == clearedBeforeCommit:
+		return "Stale cache"
 	case c.first != nil && c.second != nil && c.first.IsSQL() && c.second.Protocol == "RESP" && e.differences[0].IsWrittenBy(c.second) && !surplus:
 		return "Stale cache"
 	case e.losesUpdate():

@@ -18,7 +18,8 @@ func blameMemory(e *evidence) *cause {
 
 // blameSharedProcess applies if all requests went to one copy. The search has tried them on two before.
 func blameSharedProcess(e *evidence) *cause {
-	if e.Kind != servicelog.Service || slices.ContainsFunc(e.Requests, func(r servicelog.Request) bool { return r.Copy != e.own.name }) {
+	wentElsewhere := slices.ContainsFunc(e.Requests, func(r servicelog.Request) bool { return r.Copy != e.own.name })
+	if e.Kind != servicelog.Service || len(e.Requests) < 2 || wentElsewhere {
 		return nil
 	}
 	if lock, again := grantedTwice(e.own.ByEffect()); lock != nil {

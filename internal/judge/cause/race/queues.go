@@ -18,7 +18,8 @@ var (
 )
 
 func newSide(name string, own calls) side {
-	return side{name, own, own.With(servicelog.Locks), own.With(servicelog.Writes)}
+	writes := own.With(servicelog.Writes).Where(func(c *call) bool { return !own.IsUpkeep(c) })
+	return side{name, own, own.With(servicelog.Locks), writes}
 }
 
 // sidesOf returns what the held copy or companion has done, and what its rivals have done. A companion that

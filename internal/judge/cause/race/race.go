@@ -38,10 +38,11 @@ type evidence struct {
 // rules are tried in order, each with both copies. Those about the story's fault come first, because the
 // search has tried the same story without it.
 var rules = []func(*evidence) *cause{
-	blameSequence, blamePooler, blameBacklog, blameMemory, blameConflict, blameError, blameCollision, blameRetry, blameRedelivery, blameServer, blameRepeatedCall, blameSteps, blameFailedRun,
+	blameSequence, blamePooler, blameBacklog, blameMemory, blameConflict, blameEarlyRelease, blameEarlyTask, blameEarlyClearing,
+	blameError, blameCollision, blameRetry, blameRedelivery, blameServer, blameRepeatedCall, blameSteps, blameFailedRun,
 	blameShortLease, blameCallAfterFault, blameToken, blameLateWrite, blameConnection, blameShutdown,
 	blameSharedProcess, blameRefusedRequest, blameForeignRelease, blameIgnoredRefusal, blameEarlyCommit, blameCall,
-	blameWindow, blameTimer, blameStatement,
+	blameNumber, blameWindow, blameTimer, blameStatement,
 }
 
 // Explain returns the diagnosis for a violated property.
@@ -108,6 +109,9 @@ func (e *evidence) mirrored() *evidence {
 	return &evidence{Log: e.Log, differences: e.differences, own: e.other, other: e.own}
 }
 
+// isMirrored reports whether this view lacks a window that the other view has.
+func (e *evidence) isMirrored() bool { return e.Window != nil && !e.measured }
+
 // by completes a cause with the copy that this view suspects, unless the cause has one.
 func (e *evidence) by(c *cause) *cause {
 	c.own = cmp.Or(c.own, e.own.name)
@@ -121,7 +125,7 @@ func (e *evidence) blamed(c *cause) (_ calls, between string) {
 	case c.first != nil && (c.flaw.ownEdges || c.own != e.own.name), len(edges) < 2 && cmp.Or(c.first, c.second) != nil:
 		return present(c.first, c.second), ""
 	case len(edges) < 2:
-		return present(cmp.Or(e.second, e.first, e.held())), ""
+		return present(cmp.Or(e.second, e.first, e.Calls.AtOrAfter(e.held()))), ""
 	case e.hasFault():
 		return edges, "between these two, " + e.mishap()
 	case e.Kind != servicelog.Service:

@@ -29,14 +29,15 @@ func (e *evidence) findWindow() (w window) {
 		}
 		w.closes = cmp.Or(w.closes, e.held())
 	}
+	w.opens, w.closes = e.own.AtOrBefore(w.opens), e.Calls.AtOrAfter(w.closes)
 	if w.closes == w.opens {
 		w.closes = nil
 	}
-	w.first = cmp.Or(e.own.At(e.Window.Read), w.opens)
+	w.first = cmp.Or(e.own.AtOrBefore(e.own.At(e.Window.Read)), w.opens)
 	if w.first != nil && w.first.Role == servicelog.Commits {
 		w.first = cmp.Or(e.mainWrite(e.own.Where(func(c *call) bool { return e.own.End(c) == w.first }), nil), w.first)
 	}
-	w.second = cmp.Or(twin, e.decidingWrite(w), w.closes)
+	w.second = cmp.Or(e.other.AtOrAfter(twin), e.decidingWrite(w), w.closes)
 	return w
 }
 
@@ -103,10 +104,7 @@ func blameWindow(e *evidence) *cause {
 	case e.opens == nil:
 		return nil
 	case e.releasedBy(e.opens) != nil:
-		c.flaw, c.lock, c.first = unlockedEarly, e.releasedBy(e.opens), e.opens
-		if e.closes.Role == servicelog.Commits && e.opens.Role == servicelog.Unlocks && e.own.End(e.own.Before(e.opens).With(servicelog.Writes).Last()) == e.closes {
-			c.flaw, c.second = releaseBeforeCommit, e.closes
-		}
+		c = e.afterRelease(e.releasedBy(e.opens))
 	case e.second.Role == servicelog.Locks && e.second.Shares(e.opens) && isBlind(e.second):
 		c.flaw, c.lock, c.rival = lockNotAtomic, e.second, e.rivalOf(e.second)
 	case e.wasRefused(e.second) && e.Failure() != nil && e.differences == nil:
@@ -128,6 +126,17 @@ func blameWindow(e *evidence) *cause {
 // releasedBy returns the suspect's lock that ends with a call, or nil.
 func (e *evidence) releasedBy(c *call) *call {
 	return e.own.locks.Where(func(lock *call) bool { return lock != c && e.own.Release(lock) == c && !lock.Says.Any(fact.Empty) }).Last()
+}
+
+// afterRelease returns the cause of a window that opens where a lock ends. Unless the database provides that lock,
+// its release is a library's call, so the last statement under the lock stands for it.
+func (e *evidence) afterRelease(lock *call) *cause {
+	guarded := e.own.under(lock)
+	first := cmp.Or(guarded.Where(e.second.Affects).Last(), guarded.Last())
+	if first == nil || lock.UntilCommit || lock.Does.Any(fact.Advisory) {
+		return &cause{flaw: unlockedEarly, first: e.opens, second: e.second, lock: lock}
+	}
+	return &cause{flaw: releasedBetween, first: first, second: e.second, lock: lock}
 }
 
 // isBlind reports whether a call takes a lock without a check that the lock is free.
@@ -190,7 +199,7 @@ func (e *evidence) unguarded(c *cause) *cause {
 	switch waited := e.waitedCall(); {
 	case brief != nil:
 		c.flaw, c.lock = lockOutsideTransaction, brief
-	case e.first.ChecksAndWrites() && e.inOneTransaction(e.first, e.closes):
+	case e.first.ChecksAndWrites() && e.inOneTransaction(e.first, e.closes) && e.isCheckedByRival(e.first):
 		c.flaw = insideStatement
 	case e.first.Role == servicelog.Writes && e.inOneTransaction(e.first, e.closes): // only the other copy can have read old data
 		return e.mirrored().onlyStaleRead(noLock, waited)
@@ -202,6 +211,11 @@ func (e *evidence) unguarded(c *cause) *cause {
 		c.flaw = noLock
 	}
 	return c
+}
+
+// isCheckedByRival reports whether a write of the other copy has a check on the data that a write of the suspect changes.
+func (e *evidence) isCheckedByRival(write *call) bool {
+	return slices.ContainsFunc(e.other.calls, func(c *call) bool { return c.MayCheck() && write.Affects(c) })
 }
 
 // waitedCall returns the call of the other copy that got its reply only when the suspect went on, or nil.
@@ -235,7 +249,7 @@ func (e *evidence) guardedInVain(c *cause, lock *call) *cause {
 	case c.rival == nil && !isRow && len(others) > 0:
 		c.flaw, c.rival = differentKeys, others[0]
 	case c.rival == nil && len(e.other.With(servicelog.Denied)) == 0 && len(e.other.writes) > 0:
-		c.flaw, c.rival = oneSidedLock, cmp.Or(e.missed(e.first), e.damaged(e.other.writes).First())
+		return e.mirrored().withoutLock(lock, cmp.Or(e.missed(e.first), e.damaged(e.other.writes).First()))
 	case c.rival == nil:
 		return nil
 	case c.rival.At() > e.closes.From(): // it has got the lock only after the window
@@ -248,6 +262,19 @@ func (e *evidence) guardedInVain(c *cause, lock *call) *cause {
 		c.flaw = lockNotAtomic
 	default:
 		c.flaw = differentKeys
+	}
+	return c
+}
+
+// withoutLock blames a write that the suspect has sent without the other copy's lock, and the stale read before that write.
+func (e *evidence) withoutLock(rival, write *call) *cause {
+	reads := e.own.Before(write).With(servicelog.Reads).Where(func(read *call) bool { return e.missed(read) != nil })
+	read := cmp.Or(reads.Where(write.Affects).Last(), reads.Last())
+	c := &cause{flaw: oneSidedLock, own: e.own.name, first: read, second: write, write: write, rival: rival}
+	if read == nil {
+		c.first, c.second = write, nil
+	} else if rival.Does.Any(fact.RowLock) && rival.Shares(read) {
+		c.flaw = oneSidedRowLock
 	}
 	return c
 }
