@@ -64,15 +64,16 @@ func (l *Log) mayBeByProduct(d Difference) bool {
 		return l.mayBeTraceOfAttempt(d)
 	}
 	inSomeColumns := len(d.Missing) == len(d.Extra) && !slices.Contains(d.Names(), d.Table)
-	if !inSomeColumns || l.hasStaleRead() {
+	// A key may be a cache, whose value must agree with its source.
+	isTable := slices.ContainsFunc(l.Calls, func(c *Call) bool { return c.IsSQL() && c.Uses(d.Table) })
+	if !inSomeColumns || !isTable || l.hasStaleRead() {
 		return false
 	}
 	switch {
 	case d.hasOnly(Added): // such as the number of retries in a new row
 		return !d.repeatsValue()
 	case d.hasOnly(Changed):
-		isTable := slices.ContainsFunc(l.Calls, func(c *Call) bool { return c.IsSQL() && c.Uses(d.Table) })
-		return isTable && l.lastWriterWins(d) // a key may be a cache, which must agree with its source
+		return l.lastWriterWins(d)
 	}
 	return false
 }

@@ -40,6 +40,7 @@ func twoEntries(serial, now [2]string) *Log {
 	l.Serial[1].Rows = rows(serial)[:2]
 	l.Serial[2] = Serial{Order: []int{0, 0}, Answers: []Answer{created, created}, Rows: rows(serial)}
 	l.Rows = rows(now)
+	l.send("B", fact.Writes, "entries")
 	return l
 }
 
@@ -86,11 +87,13 @@ func TestIgnorable(t *testing.T) {
 			l.send("A", fact.Writes, "entries")
 		}},
 		"a column in a condition": {story: retried(), edit: func(l *Log) { l.send("A", fact.Writes, "entries").Sought = []string{"n"} }},
+		"a value in a cache":      {story: retried(), edit: func(l *Log) { l.Calls[0].Protocol = "Redis" }},
 		"one number in two rows":  {story: twoEntries([2]string{"1", "2"}, [2]string{"1", "1"})},
 
 		"a lost update of a value in memory": {story: sale(created, created), edit: func(l *Log) {
 			l.Serial[2] = Serial{Order: []int{0, 0}, Answers: []Answer{created, created}, Rows: []Row{order, order, stock("-1")}}
 			l.Rows = []Row{order, order, stock("0")}
+			l.send("A", fact.Writes, "items")
 		}},
 	} {
 		if c.edit != nil {
