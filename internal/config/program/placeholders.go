@@ -111,7 +111,8 @@ func (c *Config) Environment(v Values) []string {
 
 // WithLongTraces returns the variables of a copy, which let Node print more than ten frames of a stack trace.
 // A driver and an ORM use up those ten, and the line of a finding is in a later one. The user's own options come last, so they win.
-func WithLongTraces(variables []string) []string {
+// extra has further options for Node, or is "".
+func WithLongTraces(variables []string, extra string) []string {
 	const name = "NODE_OPTIONS="
 	options := ""
 	for _, variable := range variables {
@@ -120,5 +121,5 @@ func WithLongTraces(variables []string) []string {
 		}
 	}
 	others := slices.DeleteFunc(slices.Clone(variables), func(variable string) bool { return strings.HasPrefix(variable, name) })
-	return append(others, name+"--stack-trace-limit=50"+options)
+	return append(others, name+strings.TrimSpace("--stack-trace-limit=50 "+extra)+options)
 }

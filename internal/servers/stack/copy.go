@@ -44,7 +44,7 @@ type Copy struct {
 }
 
 // describeCopy returns the pattern with the service's own program, in the pod of a copy.
-func (s *Stack) describeCopy(name string) client.ContainerCreateOptions {
+func (s *Stack) describeCopy(name, nodeOptions string) client.ContainerCreateOptions {
 	like, chosen := s.patterns[s.options.Copies[name]], *s.images.config
 	service := s.source.Services[like.service]
 	if like.service != s.source.Subject {
@@ -60,7 +60,7 @@ func (s *Stack) describeCopy(name string) client.ContainerCreateOptions {
 			c.Env[i], _ = values.Expand(variable)
 		}
 	}
-	if c.Env = program.WithLongTraces(c.Env); len(chosen.Command) > 0 {
+	if c.Env = program.WithLongTraces(c.Env, nodeOptions); len(chosen.Command) > 0 {
 		c.Cmd = values.ExpandAll(chosen.Command)
 	}
 	host.NetworkMode, host.RestartPolicy, host.LogConfig = container.NetworkMode(s.networkOf(s.copies[name])), container.RestartPolicy{}, container.LogConfig{Type: "none"}
@@ -71,17 +71,13 @@ func (s *Stack) describeCopy(name string) client.ContainerCreateOptions {
 }
 
 // StartCopy starts a copy's service in the pod of that copy. The caller must kill the result unless there is an error.
-func (s *Stack) StartCopy(name string) (*Copy, error) {
+// nodeOptions is added to NODE_OPTIONS.
+func (s *Stack) StartCopy(name, nodeOptions string) (*Copy, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), engineLimit) // the engine would go on with a cancelled start
 	defer cancel()
-	var described client.ContainerCreateOptions
-	select {
-	case described = <-s.copies[name].spare:
-	default:
-		described = s.describeCopy(name)
-		if _, err := s.engine.ContainerCreate(ctx, described); err != nil {
-			return nil, err
-		}
+	described, err := s.createCopy(ctx, name, nodeOptions)
+	if err != nil {
+		return nil, err
 	}
 	attached, err := s.engine.ContainerAttach(ctx, described.Name, client.ContainerAttachOptions{Stream: true, Stdout: true, Stderr: true})
 	if err != nil {
@@ -97,15 +93,29 @@ func (s *Stack) StartCopy(name string) (*Copy, error) {
 	if err := errors.Join(s.mirrorPorts(), x.run(ctx)); err != nil {
 		return nil, errors.Join(err, output.Close(), s.engine.Remove(ctx, x.name))
 	}
-	s.background.Go(func() { s.createSpare(name) })
+	s.background.Go(func() { s.createSpare(name, nodeOptions) })
 	return x, nil
 }
 
+// createCopy returns the spare container of a copy if that has the right variables, and else creates a container.
+func (s *Stack) createCopy(ctx context.Context, name, nodeOptions string) (client.ContainerCreateOptions, error) {
+	described := s.describeCopy(name, nodeOptions)
+	select {
+	case spare := <-s.copies[name].spare:
+		if slices.Equal(spare.Config.Env, described.Config.Env) { // Close removes any other spare
+			return spare, nil
+		}
+	default:
+	}
+	_, err := s.engine.ContainerCreate(ctx, described)
+	return described, err
+}
+
 // createSpare creates the container for the next start of a copy, so that no story waits for that.
-func (s *Stack) createSpare(name string) {
+func (s *Stack) createSpare(name, nodeOptions string) {
 	ctx, cancel := context.WithTimeout(context.Background(), engineLimit)
 	defer cancel()
-	described := s.describeCopy(name)
+	described := s.describeCopy(name, nodeOptions)
 	if _, err := s.engine.ContainerCreate(ctx, described); err != nil {
 		return // the next start tries again, and reports the error
 	}

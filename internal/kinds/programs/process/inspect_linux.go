@@ -43,13 +43,18 @@ func OpenFiles(pids []int) (paths []string) {
 }
 
 // WorkingFolders returns the working folders of some processes.
-func WorkingFolders(pids []int) (dirs []string) {
+func WorkingFolders(pids []int) []string { return readLinks(pids, "cwd") }
+
+// Executables returns the paths of the programs that some processes run.
+func Executables(pids []int) []string { return readLinks(pids, "exe") }
+
+func readLinks(pids []int, name string) (paths []string) {
 	for _, pid := range pids {
-		if dir, err := os.Readlink(fmt.Sprintf("/proc/%d/cwd", pid)); err == nil {
-			dirs = append(dirs, dir)
+		if path, err := os.Readlink(fmt.Sprintf("/proc/%d/%s", pid, name)); err == nil {
+			paths = append(paths, path)
 		}
 	}
-	return dirs
+	return paths
 }
 
 // HasEnded reports whether a process is gone, or is a zombie.

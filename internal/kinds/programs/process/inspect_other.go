@@ -16,3 +16,6 @@ func Runnable([]int) bool { return false }
 
 // WorkingFolders returns nothing, because only Linux tells them.
 func WorkingFolders([]int) []string { return nil }
+
+// Executables returns nothing, because only Linux tells them.
+func Executables([]int) []string { return nil }

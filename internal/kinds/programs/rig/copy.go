@@ -24,6 +24,8 @@ type Copy struct {
 	Launch func(process.Command) (*process.Process, error)
 	// Forks means that the copy starts new processes all the time, as a script does.
 	Forks bool
+	// NodeOptions is added to NODE_OPTIONS from the next start on.
+	NodeOptions string
 
 	rig *Rig
 
@@ -67,7 +69,8 @@ func (c *Copy) Start(see func(line string), done func()) (*process.Process, erro
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	x, err := c.Launch(process.Command{
-		Args: c.Values.ExpandAll(c.Config.Command), Dir: c.Config.Dir, Env: program.WithLongTraces(environmentOf(c.Config, c.Values)),
+		Args: c.Values.ExpandAll(c.Config.Command), Dir: c.Config.Dir,
+		Env:      program.WithLongTraces(environmentOf(c.Config, c.Values), c.NodeOptions),
 		Terminal: c.Config.Ready != "" || c.Config.Work != "" && !c.Config.ByData(), Done: done,
 		Line: func(line string) string {
 			see(line)

@@ -23,7 +23,8 @@ type engine struct {
 
 	started   bool
 	modelLost bool
-	traces    map[callOrigin]string // see traceOf
+	traces    map[callOrigin]string // see locator.outputOf
+	preloaded map[string]bool       // the senders for which locator.preloadTracer has been tried
 }
 
 // tools has the parts that all drivers share. Each part uses only those above it.
@@ -33,6 +34,7 @@ type tools struct {
 	client   *client
 	restorer *restorer
 	serial   *serialRunner
+	recorded *recordedRequests // nil unless the requests come from a recording
 
 	// hopeless has the hangs and leftovers from which the program has failed to recover. Later stories wait less for them.
 	hopeless map[string]bool
@@ -45,7 +47,7 @@ func newEngine(e *env, open func(context.Context) error) *engine {
 	t.client = &client{env: e, launcher: t.launcher, backlog: t.backlog}
 	t.restorer = &restorer{env: e, launcher: t.launcher, backlog: t.backlog}
 	t.serial = &serialRunner{env: e, launcher: t.launcher, backlog: t.backlog, client: t.client, restorer: t.restorer}
-	n := &engine{env: e, tools: t, open: open, traces: map[callOrigin]string{}}
+	n := &engine{env: e, tools: t, open: open, traces: map[callOrigin]string{}, preloaded: map[string]bool{}}
 	n.driver, n.modeller = e.rules.newDriver(e, t)
 	return n
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/processes"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/explain/callsite"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/judge/oracle"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
@@ -32,35 +33,102 @@ type callOrigin struct {
 	form    uint32
 }
 
-// Locate returns the source lines that it can find for the calls. To get a stack trace, it lets each call fail in a run
-// that is not judged.
+// Locate returns the source lines that it can find for the calls. To get stack traces, it lets calls fail in runs that
+// are not judged.
 func (x *Executor) Locate(ctx context.Context, calls ...Blamed) []servicelog.Origin {
 	n := x.engine
 	known := len(n.traces)
+	l := &locator{engine: n, ctx: ctx, group: x.live.group, checkout: x.live.group.Checkout(ctx)}
 	var suspects []callsite.Suspect
 	for _, c := range calls {
-		suspects = append(suspects, callsite.Suspect{Call: c.Call, Output: n.traceOf(ctx, c)})
+		suspects = append(suspects, callsite.Suspect{Call: c.Call, Request: failingRequest{locator: l, index: c.Request}})
 	}
-	origins := x.live.group.Checkout(ctx).Locate(suspects...)
+	origins := l.checkout.Locate(suspects...)
 	if len(n.traces) > known {
 		n.recoverFromFailedCalls(ctx, calls)
 	}
 	return origins
 }
 
-// traceOf returns what the program prints when a call fails, or "". Each call is made to fail only once.
-func (n *engine) traceOf(ctx context.Context, c Blamed) string {
-	if c.Origin != "" || !n.canPlay() || !n.env.model.Requests[c.Request].Has(c.Call) {
+// locator makes the runs for one call of Locate.
+type locator struct {
+	*engine
+	ctx      context.Context
+	group    *processes.Group
+	checkout *callsite.Checkout
+	sawNode  bool // the latest failed call came from Node
+}
+
+// failingRequest is the callsite.Request for a request of the model.
+type failingRequest struct {
+	*locator
+	index int
+}
+
+func (r failingRequest) Calls() servicelog.Calls { return r.env.model.Requests[r.index].All() }
+
+func (r failingRequest) Fail(call *servicelog.Call) string {
+	profile := r.env.model.Requests[r.index]
+	if !profile.Has(call) {
 		return ""
 	}
-	key := callOrigin{request: n.env.model.Requests[c.Request].Title, place: learn.PlaceOf(c.Call), form: c.Form}
-	if _, known := n.traces[key]; !known {
-		output, err := n.failCall(ctx, c)
-		n.traces[key] = output
-		// Do not report the error, because the finding is valid without its source line. Only mark the servers as tainted.
-		n.env.tainted = err != nil && !errors.Is(err, oracle.ErrMissed)
+	c := Blamed{Call: call, Request: r.index}
+	return r.outputOf(profile.Title, c, func(s *story) (string, error) {
+		if err := r.holdBefore(r.ctx, s, c); err != nil {
+			return "", err
+		}
+		output, err := r.failHeldCall(s, c.sender())
+		if call.Role == servicelog.Commits { // the transaction stays open, and an ORM may put its connection back into the pool
+			err = errors.Join(err, r.env.copies.Stop(c.sender()))
+		}
+		return output, err
+	})
+}
+
+// outputOf returns what the program prints when a call of the named request fails, or "". Each call is made to fail only
+// once. fail does that in a story that has begun.
+func (l *locator) outputOf(request string, c Blamed, fail func(*story) (string, error)) string {
+	key := callOrigin{request: request, place: learn.PlaceOf(c.Call), form: c.Form}
+	if output, known := l.traces[key]; known || !l.canPlay() {
+		return output
 	}
-	return n.traces[key]
+	output, err := l.runUnjudged(fail)
+	needsTracer := err == nil && l.sawNode && c.IsSQL() && !l.checkout.NamesCaller(output)
+	if needsTracer && !l.preloaded[c.sender()] {
+		var traced string
+		traced, err = l.preloadTracer(c.sender(), fail)
+		output = cmp.Or(traced, output)
+	}
+	l.traces[key] = output
+	// Do not report the error, because the finding is valid without its source line. Only mark the servers as tainted.
+	l.env.tainted = err != nil && !errors.Is(err, oracle.ErrMissed)
+	return output
+}
+
+// preloadTracer restarts a sender with callsite.NodeTracer, and repeats a run. The copies keep the tracer only if this
+// run names a caller, which also proves that the program works with the tracer.
+func (l *locator) preloadTracer(sender string, fail func(*story) (string, error)) (output string, err error) {
+	l.preloaded[sender] = true
+	l.group.SetNodeOptions(sender, callsite.NodeTracer())
+	if err = l.env.copies.Stop(sender); err == nil {
+		output, err = l.runUnjudged(fail)
+	}
+	if !l.checkout.NamesCaller(output) {
+		l.group.SetNodeOptions(sender, "")
+	}
+	return output, err
+}
+
+// runUnjudged begins a story, and lets fail play it.
+func (l *locator) runUnjudged(fail func(*story) (string, error)) (string, error) {
+	s := newStory(l.env, l.tools, Pace{}, nil)
+	defer s.abandonAll()
+	defer l.env.releaseAll()
+	l.sawNode = false
+	if err := l.driver.begin(l.ctx, s); err != nil {
+		return "", err
+	}
+	return fail(s)
 }
 
 // recoverFromFailedCalls stops the copies that have seen a failed call. An application that starts slowly keeps its
@@ -82,36 +150,29 @@ func (n *engine) recoverFromFailedCalls(ctx context.Context, calls []Blamed) {
 	}
 }
 
-// failCall makes the server reject a call of a lone request, and returns the program's error output.
-func (n *engine) failCall(ctx context.Context, c Blamed) (string, error) {
-	e := n.env
-	s := newStory(e, n.tools, Pace{}, nil)
-	defer s.abandonAll()
-	defer e.releaseAll()
-	if err := n.driver.begin(ctx, s); err != nil {
-		return "", err
-	}
-	if err := n.holdBefore(ctx, s, c); err != nil {
-		return "", err
-	}
-	held := e.traffic.Held(c.sender())
+// failHeldCall makes the server reject the call at which a sender is held, and returns the program's error output.
+func (l *locator) failHeldCall(s *story, sender string) (string, error) {
+	e := l.env
+	ctx := l.ctx
+	held := e.traffic.Held(sender)
 	if len(held) == 0 || !e.traffic.Spoil(held[0]) {
 		return "", nil
 	}
-	output, err := e.inspector.Listen(c.sender(), "lockcheck: to find the line of a finding, it now lets one call fail")
+	l.sawNode = l.group.RunsNode(sender)
+	output, err := e.inspector.Listen(sender, "lockcheck: to find the line of a finding, it now lets one call fail")
 	if err != nil {
 		return "", err
 	}
-	e.traffic.Admit(c.sender())
-	e.traffic.Release(c.sender())
+	e.traffic.Admit(sender)
+	e.traffic.Release(sender)
 	e.watch.Await(ctx, e.model.Bound(), func() bool { return e.traffic.Read(held[0]).Answered != 0 })
 	hasEnded := func() bool { return len(s.pending()) == 0 }
 	if e.rules.recorded { // an application may have dozens of findings, and may never answer after the error
-		e.watch.AwaitSleep(ctx, c.sender(), second, e.model.Bound(), hasEnded)
+		e.watch.AwaitSleep(ctx, sender, second, e.model.Bound(), hasEnded)
 	} else {
 		e.watch.Await(ctx, e.model.Bound(), hasEnded)
 	}
-	return awaitStackTrace(ctx, s, c.sender(), output), nil
+	return awaitStackTrace(ctx, s, sender, output), nil
 }
 
 // holdBefore starts the work, and holds it back before a call.

@@ -43,6 +43,7 @@ func newService(e *env, t *tools) (driver, modeller) {
 func newApplication(e *env, t *tools) (driver, modeller) {
 	x := newExperiments(e, t)
 	source := &recordedRequests{env: e, tools: t, timers: x.timers, experiments: x, fixtures: map[string]fixture{}}
+	t.recorded = source
 	return x.driver, &serviceModeller{env: e, tools: t, timers: x.timers, source: source}
 }
 

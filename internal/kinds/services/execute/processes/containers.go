@@ -99,7 +99,7 @@ func (p *containers) standIn(from string) (string, error) {
 
 func (p *containers) place(c *instance) {
 	c.Launch = func(command process.Command) (*process.Process, error) {
-		container, err := p.stack.StartCopy(c.id())
+		container, err := p.stack.StartCopy(c.id(), c.NodeOptions)
 		if err != nil {
 			return nil, err
 		}

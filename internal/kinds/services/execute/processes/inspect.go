@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -84,6 +85,22 @@ func (g *Group) Servers(calls servicelog.Calls) (o learn.Servers) {
 		}
 	}
 	return o
+}
+
+// RunsNode reports whether a process of a copy is Node.
+func (g *Group) RunsNode(name string) bool {
+	return slices.ContainsFunc(process.Executables(g.find(name).Processes()), func(path string) bool {
+		return filepath.Base(path) == "node" || filepath.Base(path) == "nodejs"
+	})
+}
+
+// SetNodeOptions adds options to NODE_OPTIONS for all copies of the program that the named copy runs, from their next starts on.
+func (g *Group) SetNodeOptions(name, options string) {
+	for _, c := range g.copies {
+		if c.Config == g.find(name).Config {
+			c.NodeOptions = options
+		}
+	}
 }
 
 // Checkout returns the source code of the copies.

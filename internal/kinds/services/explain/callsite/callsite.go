@@ -1,112 +1,134 @@
 // Package callsite finds the line of a program's source that sends a call. It has three kinds of evidence: a tag in the
-// statement's comment, the stack trace that the program prints when the call fails, and the statement's text in the source.
+// statement's comment, the stack traces that the program prints when calls fail, and the statement's text in the source.
 // A call without such evidence gets no line.
 package callsite
 
 import (
 	"cmp"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 )
 
-// Suspect is a call to locate, with the output that the program printed when the call was made to fail.
+// Suspect is a call to locate, with the request that sends it.
 type Suspect struct {
 	*servicelog.Call
-	Output string // "" if the call was not made to fail, or if the program did not mention the failure
+	Request Request
+}
+
+// Request makes the calls of one request fail. Each failure costs a run, so Locate asks only for those that it needs.
+// An output is "" if the call could not be made to fail, or if the program did not mention the failure.
+type Request interface {
+	// Calls returns the calls that the request sends when it runs alone.
+	Calls() servicelog.Calls
+	// Fail returns what the program prints when one of those calls fails.
+	Fail(*servicelog.Call) (output string)
+	// FailStrangers returns what the program prints when the strangers of a call fail. See [Stranger].
+	FailStrangers(*servicelog.Call) (outputs []string)
 }
 
 // Locate returns the origins of one or two suspects, and skips a suspect whose line cannot be found.
 // Pass two related calls together: their stack traces diverge in the code that sends both, which is the code to show.
 func (c *Checkout) Locate(suspects ...Suspect) (all []servicelog.Origin) {
-	traces := make([]trace, len(suspects))
+	traced := make([]*failure, len(suspects))
 	for i, s := range suspects {
-		t := readTrace(s.Output)
-		c.assignOwners(t)
-		traces[i] = t.originalsFirst()
+		traced[i] = c.fail(s.Request, s.Call)
 	}
-	diverging := make([]frame, len(suspects))
-	if len(suspects) == 2 {
-		diverging[0], diverging[1] = divergence(traces[0], traces[1])
-	}
-	for i, s := range suspects {
-		f := cmp.Or(tagged(s.Origin), diverging[i])
-		if f == (frame{}) {
-			f = cmp.Or(c.findStatement(s.Call), innermost(traces[i]))
-		}
-		if line, ok := c.lineOf(f); ok {
+	for i, s := range traced {
+		partner := traced[len(traced)-1-i] // a lone suspect is its own partner
+		if line, ok := c.lineOf(c.frameOf(s, partner)); ok {
 			all = append(all, servicelog.Origin{Copy: s.Copy, Place: s.Place(), Line: line})
 		}
 	}
 	return all
 }
 
-// tagged parses origin, the FILE:LINE from a statement's comment. It returns the zero frame for "".
+// NamesCaller reports whether the stack trace in output reaches beyond the driver and the framework.
+func (c *Checkout) NamesCaller(output string) bool { return c.traceIn(output).callers() != nil }
+
+// failure is a call with the stack trace that its failure has caused.
+type failure struct {
+	Suspect
+	trace trace
+}
+
+func (c *Checkout) fail(r Request, call *servicelog.Call) *failure {
+	f := &failure{Suspect: Suspect{Call: call, Request: r}}
+	if call.Origin == "" { // a tag makes the run unnecessary
+		f.trace = c.traceIn(r.Fail(call))
+	}
+	return f
+}
+
+func (c *Checkout) traceIn(output string) trace {
+	t := readTrace(output)
+	c.assignOwners(t)
+	return t.originalsFirst()
+}
+
+// frameOf returns the place to show for s, or the zero frame.
+func (c *Checkout) frameOf(s, partner *failure) frame {
+	if s.Origin != "" {
+		return tagged(s.Origin)
+	}
+	if own, other, ok := diverge(s, partner); ok {
+		if f := c.choose(own, other); f.isInSource() {
+			return f
+		}
+		return c.findStatement(s.Call)
+	}
+	if f := c.findStatement(s.Call); f.isInSource() {
+		return f
+	}
+	return c.chooseAlone(s, partner)
+}
+
+// tagged parses origin, the FILE:LINE from a statement's comment.
 func tagged(origin string) frame {
 	path, number, _ := strings.Cut(origin, ":")
 	line, _ := strconv.Atoi(number) // the decoder has validated the number
 	return frame{path: path, line: line}
 }
 
-// divergence returns the frames at which the traces a and b diverge, or zero frames. Shared frames are skipped, because
-// they belong to a common caller, to a helper that sends all statements, or to an error handler.
-// For example, [db.js:7 shop.js:11 server.js:40] and [db.js:7 shop.js:22 server.js:40] give shop.js:11 and shop.js:22.
-//
-// The original exception is preferred to an exception that wraps it, and the application's frames to a package's frames.
-func divergence(a, b trace) (frame, frame) {
-	for n := 1; n <= max(len(a), len(b)); n++ {
-		framesA := a.first(n)
-		framesB := b.first(n)
-		product := cmp.Or(productOf(framesA), productOf(framesB))
-		for _, owner := range preferredOwners(product) {
-			if inA, inB, ok := divergingFrames(ownedBy(owner, framesA), ownedBy(owner, framesB)); ok {
-				return inA, inB
-			}
-		}
+// choose returns the frame of own to show beside other, or the zero frame. That is the frame in the function which sends
+// both calls, unless this function is a wrapper. Without such a function, it is the innermost frame that belongs to the call.
+func (c *Checkout) choose(own, other side) frame {
+	ownFork, otherFork, ok := forkOf(own.stack, other.stack)
+	if !ok {
+		return c.innermost(own, other)
 	}
-	return frame{}, frame{}
+	ownBranch := own.branchAt(ownFork)
+	otherBranch := other.branchAt(otherFork)
+	if c.isWrapper(ownBranch, otherBranch) || c.isWrapper(otherBranch, ownBranch) {
+		return c.innermost(ownBranch.side, other)
+	}
+	if ownFork.isAt(otherFork) { // one line sends a call, and calls the function that sends the other
+		return cmp.Or(ownBranch.stack.without(other.stack).outermost(), ownFork)
+	}
+	return ownFork
 }
 
-// divergingFrames picks one frame from a and one from b, which both begin with their innermost frame. Among the unshared
-// frames, it picks the outermost pair in one file, or else the innermost frame of each list.
-// ok is false if a list is empty, or if all frames are shared.
-func divergingFrames(a, b []frame) (inA, inB frame, ok bool) {
-	onlyA := without(a, b)
-	onlyB := without(b, a)
-	if len(a) == 0 || len(b) == 0 || len(onlyA)+len(onlyB) == 0 {
-		return frame{}, frame{}, false
+// chooseAlone returns the frame to show for s if the trace of partner is missing or equal, as when one call of an ORM
+// sends both statements. A neighbouring call of the request then stands in for the partner.
+func (c *Checkout) chooseAlone(s, partner *failure) frame {
+	own := side{failure: s, stack: s.trace.callers()}
+	if own.stack == nil {
+		return frame{}
 	}
-	for _, inA := range slices.Backward(onlyA) {
-		for _, inB := range slices.Backward(onlyB) {
-			if inA.path == inB.path {
-				return inA, inB, true
-			}
-		}
+	if partner.Role == servicelog.Reads && own.stack.equals(partner.trace.callers()) {
+		own.failure = partner // both calls have one line, and a read is never sent by a commit
 	}
-	return firstOr(onlyA, a[0]), firstOr(onlyB, b[0]), true
-}
-
-func without(frames, unwanted []frame) []frame {
-	return slices.DeleteFunc(slices.Clone(frames), func(f frame) bool { return slices.Contains(unwanted, f) })
-}
-
-func firstOr(frames []frame, fallback frame) frame {
-	if len(frames) == 0 {
-		return fallback
+	call := neighbour(own.failure, s.Call, partner.Call)
+	if call == nil {
+		return c.innermost(own, side{})
 	}
-	return frames[0]
-}
-
-// innermost returns the innermost frame worth showing in the original exceptions of t, or the zero frame.
-// This is the fallback for traces that do not diverge, as when one call of an ORM sends both statements.
-func innermost(t trace) frame {
-	frames := slices.Concat(t.originals()...)
-	for _, owner := range preferredOwners(productOf(frames)) {
-		if owned := ownedBy(owner, frames); len(owned) > 0 {
-			return owned[0]
-		}
+	next := c.fail(own.Request, call)
+	if own, other, ok := diverge(own.failure, next); ok {
+		return c.choose(own, other)
 	}
-	return frame{}
+	if !call.Shares(own.Call) && own.stack.isIn(next.trace.callers()) { // the trace ends in a function that sends any statement
+		return frame{}
+	}
+	return c.innermost(own, side{})
 }

@@ -34,6 +34,11 @@ func statement(text string, tables ...string) *servicelog.Call {
 	return &servicelog.Call{Protocol: "PostgreSQL", Text: text, Objects: tables}
 }
 
+// printing returns a suspect whose request sends nothing else, and prints output when the call fails.
+func printing(call *servicelog.Call, output string) Suspect {
+	return Suspect{Call: call, Request: &played{outputs: map[*servicelog.Call]string{call: output}}}
+}
+
 func placesOf(origins []servicelog.Origin) string {
 	var all []string
 	for _, o := range origins {
@@ -103,12 +108,32 @@ Caused by: org.postgresql.util.PSQLException: ERROR: syntax error
 			return string(b)
 		}
 		for form, logged := range map[string]func(string) string{"plain": strings.Clone, "JSON": inJSON} {
-			read := Suspect{Call: statement("a"), Output: logged(fmt.Sprintf(c.trace, 11))}
-			write := Suspect{Call: statement("b"), Output: logged(fmt.Sprintf(c.trace, 22))}
+			read := printing(statement("a"), logged(fmt.Sprintf(c.trace, 11)))
+			write := printing(statement("b"), logged(fmt.Sprintf(c.trace, 22)))
 			got := checkoutWith(t, files).Locate(read, write)
 			if want := c.want + ":11 " + c.want + ":22"; placesOf(got) != want {
 				t.Errorf("%s, %s: got %q, want %q", name, form, placesOf(got), want)
 			}
+		}
+	}
+}
+
+func TestAPathMayHaveParenthesesAndSpaces(t *testing.T) {
+	for text, want := range map[string]frame{
+		"at async debit (/app/(shop)/a.js:2:3)":                  {path: "/app/(shop)/a.js", function: "debit"},
+		"at async /app/(shop)/[id]/a.js:2:3":                     {path: "/app/(shop)/[id]/a.js"},
+		"at /app/Copy (2)/a.js:2:3":                              {path: "/app/Copy (2)/a.js"},
+		"at Object.pay [as handler] (/app/Copy (2)/a.ts:2:3) {":  {path: "/app/Copy (2)/a.ts", function: "pay"},
+		"at Server.<anonymous> (file:///my%20app/(x)/a.mjs:2:3)": {path: "/my app/(x)/a.mjs"},
+		"at POST (webpack-internal:///(rsc)/./app/(x)/a.ts:2:3)": {path: "webpack-internal:///(rsc)/./app/(x)/a.ts", function: "POST"},
+		`File "/app/(shop)/a.py", line 2, in pay`:                {path: "/app/(shop)/a.py", function: "pay"},
+		"/app/(shop)/a.rb:2:in `block in pay!'":                  {path: "/app/(shop)/a.rb", function: "pay"},
+		"#1 /app/(shop)/a.php(2): Orders->query()":               {path: "/app/(shop)/a.php"},
+		"main.pay()\n\t/app/(shop)/a.go:2 +0x7f":                 {path: "/app/(shop)/a.go"},
+	} {
+		want.line = 2
+		if got := readTrace("syntax error\n" + text).first(1); len(got) != 1 || got[0] != want {
+			t.Errorf("%s: got %v, want %v", text, got, want)
 		}
 	}
 }
@@ -121,7 +146,7 @@ func TestEqualTracesGiveALineUnlessAHandlerOfErrorsHasMadeThem(t *testing.T) {
 		"main.logError\n\t/build/main.go:12\nmain.handle\n\t/build/main.go:40":                                                                        "",
 		"error: syntax error\n    at parse (/app/node_modules/pg-protocol/parser.js:287:98)\nError: internal\n    at sanitize (/app/errors.js:27:10)": "",
 	} {
-		got := placesOf(checkoutWith(t, nil).Locate(Suspect{Call: statement("a"), Output: trace}, Suspect{Call: statement("b"), Output: trace}))
+		got := placesOf(checkoutWith(t, nil).Locate(printing(statement("a"), trace), printing(statement("b"), trace)))
 		if got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
@@ -131,7 +156,7 @@ func TestEqualTracesGiveALineUnlessAHandlerOfErrorsHasMadeThem(t *testing.T) {
 func TestATagGivesTheLine(t *testing.T) {
 	c := statement("a")
 	c.Origin = "/srv/app/models/user.rb:12"
-	got := placesOf(checkoutWith(t, map[string]string{"app/models/user.rb": manyLines}).Locate(Suspect{Call: c}))
+	got := placesOf(checkoutWith(t, map[string]string{"app/models/user.rb": manyLines}).Locate(printing(c, "")))
 	if got != "app/models/user.rb:12" {
 		t.Errorf("got %q", got)
 	}
@@ -149,7 +174,7 @@ func TestAStatementGivesTheLineOnlyIfItStandsOnce(t *testing.T) {
 		"# SELECT balance FROM accounts WHERE id = $1 AND state = $2\nq('SELECT name FROM accounts')": "",
 	} {
 		c := checkoutWith(t, map[string]string{"app.py": source, "node_modules/x/x.js": source})
-		got := placesOf(c.Locate(Suspect{Call: statement(read, "accounts")}))
+		got := placesOf(c.Locate(printing(statement(read, "accounts"), "")))
 		if got != want {
 			t.Errorf("%s: got %q, want %q", source, got, want)
 		}
@@ -161,7 +186,7 @@ func TestAFileInAContainerIsKnownByItsText(t *testing.T) {
 	c.Folders[0] = filepath.Join(c.Folders[0], "web")
 	for text, want := range map[string]string{"api": "api/src/index.js:7", "compiled": "/app/index.js:7"} {
 		c.Open = func(string) (string, string) { return manyLines + text, "" }
-		got := c.Locate(Suspect{Call: statement("a"), Output: "at query (/app/node_modules/pg/client.js:1:1)\nat f (/app/index.js:7:1)"})
+		got := c.Locate(printing(statement("a"), "at query (/app/node_modules/pg/client.js:1:1)\nat f (/app/index.js:7:1)"))
 		if placesOf(got) != want || len(got[0].Around) != 7 {
 			t.Errorf("got %v, want %q", got, want)
 		}
@@ -169,7 +194,7 @@ func TestAFileInAContainerIsKnownByItsText(t *testing.T) {
 }
 
 func TestALineThatTheFileLacksIsNoPlace(t *testing.T) {
-	got := checkoutWith(t, map[string]string{"app.py": "one\n"}).Locate(Suspect{Call: statement("a"), Output: `File "/app/app.py", line 2, in f`})
+	got := checkoutWith(t, map[string]string{"app.py": "one\n"}).Locate(printing(statement("a"), `File "/app/app.py", line 2, in f`))
 	if got != nil {
 		t.Errorf("got %v", got)
 	}
@@ -183,7 +208,7 @@ rows = q("SELECT balance FROM accounts")
 $config = ['secret' => 'tiger-lily'];
 stripe("sk_live_4eC39HqLyjWDarjtT1zdp7dc")
 ` + strings.Repeat("x ", 75) + `token = "cut-in-the-middle"`
-	got := checkoutWith(t, map[string]string{"app.py": source}).Locate(Suspect{Call: statement("SELECT balance FROM accounts", "accounts")})
+	got := checkoutWith(t, map[string]string{"app.py": source}).Locate(printing(statement("SELECT balance FROM accounts", "accounts"), ""))
 	shown := strings.Join(got[0].Around, "\n")
 	for _, secret := range []string{"known-value", "horse", "fallback", "tiger", "4eC39", "cut-"} {
 		if strings.Contains(shown, secret) {

@@ -9,10 +9,10 @@ import (
 )
 
 // lineOf returns the place of f for a report, with the surrounding lines if the file can be read. Secrets are hidden.
-// ok is false for the zero frame, and for a line beyond the end of the file.
+// ok is false for a frame that is in no source file, and for a line beyond the end of the file.
 func (c *Checkout) lineOf(f frame) (_ servicelog.Line, ok bool) {
 	const around = 3 // lines on each side
-	if f.line == 0 {
+	if !f.isInSource() {
 		return servicelog.Line{}, false
 	}
 	text, local := c.fileOf(f)
@@ -30,6 +30,16 @@ func (c *Checkout) lineOf(f frame) (_ servicelog.Line, ok bool) {
 		line.Around = append(line.Around, c.shownCode(code))
 	}
 	return line, true
+}
+
+// codeAt returns the text of the line of f, or "" if that is unknown.
+func (c *Checkout) codeAt(f frame) string {
+	text, _ := c.fileOf(f)
+	lines := strings.Split(text, "\n")
+	if !f.isInSource() || f.line > len(lines) {
+		return ""
+	}
+	return lines[f.line-1]
 }
 
 // fileOf returns the content of the file of f, and the file's path on the user's machine. An unknown result is "".

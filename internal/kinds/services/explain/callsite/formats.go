@@ -1,7 +1,9 @@
 package callsite
 
 import (
+	"cmp"
 	"html"
+	"net/url"
 	"path"
 	"regexp"
 	"slices"
@@ -15,34 +17,40 @@ import (
 
 // format describes how one runtime prints stack traces.
 type format struct {
-	frame          *regexp.Regexp // matches one frame; has the groups file and line, and optionally gem or class
+	frame          *regexp.Regexp // matches one frame; has the groups file and line, and optionally function, gem or class
 	between        *regexp.Regexp // matches the separator between two exceptions; may be nil
 	outermostFirst bool           // the runtime prints a caller before the function that it calls
 }
 
+// nodePlace matches the place in a frame of Node. A path may have parentheses, so only the end of a frame tells
+// "at /app/(shop)/a.js:1:2" from "at f (/app/a.js:1:2)".
+const nodePlace = `(?P<file>(?:[\w-]+://)?[^:"<\n]+\.[cm]?[jt]sx?)(?:\?[^:\s]*)?:(?P<line>\d+):\d+`
+
 var formats = []format{
 	{ // Node
-		frame:   regexp.MustCompile(`\bat (?:async )?(?:[^(\n]*\()?(?:file://)?(?P<file>[^():\n]+\.[cm]?[jt]sx?):(?P<line>\d+):\d+`),
+		frame: regexp.MustCompile(`\bat (?:async )?(?:(?:[^(\n]*?(?P<function>[\w$]*)(?: \[as [^\]\n]*\])? ?\()` + nodePlace + `\)|` +
+			nodePlace + `)`),
 		between: regexp.MustCompile(`(?m)^[ \t]*(?:[^a\s]|a[^t]|at\S)`),
 	},
 	{ // Node, with frames logged as JSON objects
-		frame: regexp.MustCompile(`"file(?:Name)?": ?"(?:file://)?(?P<file>[^"\n]+\.[cm]?[jt]sx?)"` +
+		frame: regexp.MustCompile(`"file(?:Name)?": ?"(?P<file>[^"\n]+\.[cm]?[jt]sx?)"` +
 			`[^{}]*"line(?:Number)?": ?(?P<line>\d+)`),
 	},
 	{ // Python
-		frame:          regexp.MustCompile(`File "(?P<file>[^"<\n]+\.py)", line (?P<line>\d+)`),
+		frame:          regexp.MustCompile(`File "(?P<file>[^"<\n]+\.py)", line (?P<line>\d+)(?:, in (?P<function>[\w<>]+))?`),
 		between:        regexp.MustCompile(`Traceback \(most`),
 		outermostFirst: true,
 	},
 	{ // Ruby
-		frame: regexp.MustCompile(`(?:(?P<gem>[\w-]+) \([\w.]+\) )?(?P<file>[^\s:"'\[(]+\.rb):(?P<line>\d+):in `),
+		frame: regexp.MustCompile(`(?:(?P<gem>[\w-]+) \([\w.]+\) )?(?P<file>(?:[^\s:"'\[(]|\([^\s:()]*\))+\.rb):(?P<line>\d+):in ` +
+			`(?:.[^'\n]*?(?P<function>\w+)[?!=]?')?`),
 	},
 	{ // PHP
-		frame:   regexp.MustCompile(`(?:#\d+ | in | at )(?P<file>/[^\n:()]+?\.php)[(:](?P<line>\d+)`),
+		frame:   regexp.MustCompile(`(?:#\d+ | in | at )(?P<file>/[^\n:]+?\.php)[(:](?P<line>\d+)`),
 		between: regexp.MustCompile(`\nNext |PHP (?:Fatal error|Warning|Notice|Deprecated):`),
 	},
 	{ // JVM
-		frame: regexp.MustCompile(`\bat (?:[\w.@/-]*/)?(?P<class>[\w.$]+)\.[\w$<>-]+` +
+		frame: regexp.MustCompile(`\bat (?:[\w.@/-]*/)?(?P<class>[\w.$]+)\.(?P<function>[\w$<>-]+)` +
 			`\((?P<file>\w+\.(?:java|kt|scala|groovy)):(?P<line>\d+)\)`),
 		between: regexp.MustCompile(`Caused by: `),
 	},
@@ -89,23 +97,33 @@ func (f format) readExceptions(output string) trace {
 }
 
 // readFrames returns the frames in the text of one exception, innermost first.
-func (f format) readFrames(text string) (frames []frame) {
+func (f format) readFrames(text string) (frames stack) {
 	for _, m := range f.frame.FindAllStringSubmatch(text, -1) {
 		groups := map[string]string{}
 		for i, name := range f.frame.SubexpNames() {
-			groups[name] = m[i]
+			groups[name] += m[i] // only one of the groups with a name matches
 		}
-		file := groups["file"]
+		file := pathOf(groups["file"])
 		if groups["gem"] != "" { // Rails prints the path relative to the gem
 			file = path.Join("gems", groups["gem"], file)
 		} else if groups["class"] != "" {
 			file = path.Join(path.Dir(strings.ReplaceAll(groups["class"], ".", "/")), file)
 		}
 		line, _ := strconv.Atoi(groups["line"]) // an overflow gives a line that no file has
-		frames = append(frames, frame{path: file, line: line})
+		frames = append(frames, frame{path: file, line: line, function: groups["function"]})
 	}
 	if f.outermostFirst {
 		slices.Reverse(frames)
 	}
 	return frames
+}
+
+// pathOf returns the path in a file URL. It returns any other text unchanged.
+func pathOf(file string) string {
+	escaped, isURL := strings.CutPrefix(file, "file://")
+	if !isURL {
+		return file
+	}
+	decoded, _ := url.PathUnescape(escaped) // "" if the URL was not escaped
+	return cmp.Or(decoded, escaped)
 }

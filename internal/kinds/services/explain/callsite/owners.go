@@ -61,13 +61,19 @@ func (c *Checkout) ownerOf(path string) string {
 	return application
 }
 
-func ownedBy(owner string, frames []frame) []frame {
+// ownedBy returns the frames of one owner. A package that calls the application is a framework, so it has none.
+func ownedBy(owner string, frames stack) stack {
+	inApplication := slices.IndexFunc(frames, func(f frame) bool { return f.owner == application })
+	inOwner := slices.IndexFunc(frames, func(f frame) bool { return f.owner == owner })
+	if inApplication >= 0 && inOwner > inApplication {
+		return nil
+	}
 	return slices.DeleteFunc(slices.Clone(frames), func(f frame) bool { return f.owner != owner })
 }
 
 // productOf returns the innermost installed package in frames that is not plumbing, or "".
 // A product such as Vendure is itself installed as a package, so the lines of interest are in that package.
-func productOf(frames []frame) string {
+func productOf(frames stack) string {
 	i := slices.IndexFunc(frames, func(f frame) bool { return f.owner != application && f.owner != plumbing })
 	if i < 0 {
 		return ""
