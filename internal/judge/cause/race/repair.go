@@ -16,9 +16,10 @@ type Repair struct {
 	Kind   string // such as "a row lock"
 	Advice string // how to carry it out in the source; it has no value from the test's data
 
-	Index    *schema.Index // to create, or nil
-	Rules    []patch.Rule  // to apply to the statements as they pass
-	Compared *Comparison   // nil unless the only rule is a condition
+	Index    *schema.Index    // to create, or nil
+	Rules    []patch.Rule     // to apply to the statements as they pass
+	Compared *Comparison      // nil unless the only rule is a condition
+	Calls    servicelog.Calls // the story's calls that get a lock
 }
 
 // Key returns a map key that is equal for repairs which change the same statements in the same way.
@@ -93,7 +94,7 @@ func (e *evidence) withTriedLock(c *cause, advice string) string {
 	if trial == nil || !c.flaw.mishandlesRefusal() || e.gapOf(c) == nil {
 		return advice
 	}
-	return trial.Advice + " Another way, which was not tried: " + strings.ToLower(advice[:1]) + advice[1:]
+	return trial.Advice + e.furtherLines(e.gapOf(c)) + " Another way, which was not tried: " + strings.ToLower(advice[:1]) + advice[1:]
 }
 
 // viewOf returns the view of the copy that has shown a cause.
@@ -121,6 +122,36 @@ func (e *evidence) repairsOf(c *cause) (all []Repair) {
 		}
 	}
 	return all
+}
+
+// Locked returns the calls that get a lock in the repair which has worked, other than the blamed ones.
+func Locked(l *servicelog.Log, property string) servicelog.Calls {
+	e, c := investigate(l, property)
+	return e.furtherCalls(e.gapOf(c))
+}
+
+// furtherCalls is Locked for a result of gapOf.
+func (e *evidence) furtherCalls(gap *cause) calls {
+	trial := e.workingTrial()
+	if trial == nil || gap == nil {
+		return nil
+	}
+	for _, r := range e.repairsOf(gap) {
+		if r.Kind == trial.Repair {
+			return r.Calls.Where(func(c *call) bool { return c != gap.first })
+		}
+	}
+	return nil
+}
+
+// furtherLines returns a sentence for each known line of the further calls, with a space before it.
+func (e *evidence) furtherLines(gap *cause) (text string) {
+	for _, c := range e.furtherCalls(gap) {
+		if place := e.statementOf(c).Place(); place != "" {
+			text += fmt.Sprintf(" That `%s` is sent at %s.", c.Short(), place)
+		}
+	}
+	return text
 }
 
 func (e *evidence) workingTrial() *servicelog.Trial {
@@ -156,7 +187,7 @@ func (e *evidence) protection(c *cause) string {
 		return advice
 	}
 	if trial := e.workingTrial(); trial != nil {
-		return trial.Advice
+		return trial.Advice + e.furtherLines(c)
 	}
 	for _, r := range e.repairsOf(c) {
 		hasFailed := func(t servicelog.Trial) bool { return t.Repair == r.Kind && t.Result == servicelog.RepairFails }

@@ -93,17 +93,27 @@ func (e contest) lock(kind, advice string, like patch.Rule, spans []span) *Repai
 		needsBegin = needsBegin || rule.Begins
 		if isShared := len(r.Rules) > 0 && r.Rules[0].Form == rule.Form; isShared {
 			r.Rules[0].Begins = needsBegin
-			places[0] = quote(s.first) + " in both requests"
+			places[0] = e.describe(r.Calls[0]) + " in both requests"
 			continue
 		}
 		r.Rules = append(r.Rules, rule)
-		places = append(places, quote(s.first)+e.requestOf(s.first))
+		r.Calls = append(r.Calls, s.first)
+		places = append(places, e.describe(s.first)+e.requestOf(s.first))
 	}
 	r.Advice = strings.Replace(advice, "{places}", strings.Join(places, " and "), 1)
 	if needsBegin {
-		r.Advice += " Run the rest of the request in one transaction with that statement."
+		r.Advice += " From there on, send all statements of the request in one transaction, on one connection."
 	}
 	return r
+}
+
+// describe quotes a statement with its conditions, because a request may send several for one table.
+func (e contest) describe(c *call) string {
+	text := "`" + c.Brief() + "`"
+	if c != e.read && c.Copy == e.read.Copy {
+		return "the earlier " + text
+	}
+	return text
 }
 
 // requestOf returns the words that tell in which request a call is, or "" if the story has only one request.

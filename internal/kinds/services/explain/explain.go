@@ -126,15 +126,22 @@ func (e *Explainer) FindWindow(ctx context.Context, f Finding, prober Prober) {
 	}
 }
 
-// FindLines fills in the source lines of f.Log.Inquiry.
+// FindLines fills in the source lines of f.Log.Inquiry: those of the blamed calls, and of the calls that the repair locks.
 func (e *Explainer) FindLines(ctx context.Context, f Finding, prober Prober) {
-	if blamed := e.blamedCalls(f); blamed != nil && ctx.Err() == nil {
-		f.Log.Origins = prober.Locate(ctx, blamed)
+	locate := func(calls ...*servicelog.Call) {
+		if len(calls) > 0 && ctx.Err() == nil {
+			f.Log.Origins = append(f.Log.Origins, prober.Locate(ctx, e.withRequests(f, calls))...)
+		}
+	}
+	property := f.Run.Primary().Name
+	locate(race.Blamed(f.Log, property)...)
+	for _, c := range race.Locked(f.Log, property) {
+		locate(c)
 	}
 }
 
-func (e *Explainer) blamedCalls(f Finding) (blamed []execute.Blamed) {
-	for _, c := range race.Blamed(f.Log, f.Run.Primary().Name) {
+func (e *Explainer) withRequests(f Finding, calls servicelog.Calls) (blamed []execute.Blamed) {
+	for _, c := range calls {
 		sender := f.Story.Pair[0]
 		if c.Copy == learn.Second || !e.plan.Requests[sender].Has(c) {
 			sender = f.Story.Pair[1]
