@@ -59,7 +59,7 @@ func TestAnIndexIsTriedAndLeavesNothingBehind(t *testing.T) {
 		"POST /signup":  index,
 		"POST /welcome": index,
 		// The route that needs equal rows is not among the raced ones.
-		"POST /subscribe": `^damage \| a unique index fails: POST /import got 500 instead of 201 \| an advisory lock on email works: [^|]* \| ` +
+		"POST /subscribe": `^damage \| a unique index fails: a second POST /import got 500 instead of 201 \| an advisory lock on email works: [^|]* \| ` +
 			`tried: Take an advisory lock.*with the value of .email.*in one transaction`,
 	})
 }

@@ -56,17 +56,35 @@ func (x *Executor) RepeatRepaired(ctx context.Context, repair race.Repair, deadl
 
 func (n *engine) checkPrecedent(ctx context.Context, p precedent) error {
 	repaired, err := n.repeat(ctx, p, p.repair)
-	if err != nil || (repaired.status == p.status && repaired.rejection == "") {
+	if err != nil || (repaired[0].status == p.status && repaired[len(repaired)-1].rejection == "") {
 		return err
 	}
 	plain, err := n.repeat(ctx, p, race.Repair{}) // the request may depend on more than the data, such as on a token's age
-	switch {
-	case err != nil, plain == repaired:
+	if err != nil {
 		return err
-	case plain.status != repaired.status:
-		return Refutation(fmt.Sprintf("%s got %s instead of %d", p.title, repaired, plain.status))
 	}
-	return Refutation(fmt.Sprintf("the server rejected a statement of %s (%s)", p.title, repaired.rejection))
+	for i, now := range repaired[:min(len(repaired), len(plain))] {
+		title := p.title
+		if i > 0 {
+			title = "a second " + title
+		}
+		if now.status != plain[i].status {
+			return Refutation(fmt.Sprintf("%s got %s instead of %s", title, now, plain[i]))
+		}
+		if now != plain[i] {
+			return Refutation(fmt.Sprintf("the server rejected a statement of %s (%s)", title, now.rejection))
+		}
+	}
+	return nil
+}
+
+// sendings returns how often the request is sent in a row. A request that may add an equal row refutes an index,
+// even if the tests never do that.
+func (p precedent) sendings() int {
+	if p.repair.Index != nil {
+		return 2
+	}
+	return 1
 }
 
 // repetition is how a precedent has ended.
@@ -82,23 +100,26 @@ func (r repetition) String() string {
 	return fmt.Sprint(r.status)
 }
 
-func (n *engine) repeat(ctx context.Context, p precedent, repair race.Repair) (r repetition, err error) {
+// repeat returns a repetition for each sending, up to the first that hangs.
+func (n *engine) repeat(ctx context.Context, p precedent, repair race.Repair) (all []repetition, err error) {
 	e := n.env
 	if err := p.restore(ctx); err != nil {
-		return r, err
+		return nil, err
 	}
 	_, err = n.withRepair(ctx, repair, func() error {
-		x, err := p.send(ctx)
-		if err != nil {
-			return err
-		}
-		r = repetition{status: x.Reply.Code, rejection: newRejection(p.calls, e.calls())}
-		if x.Reply.Hung {
-			return e.copies.Stop(a, b)
+		for range p.sendings() {
+			x, err := p.send(ctx)
+			if err != nil {
+				return err
+			}
+			all = append(all, repetition{status: x.Reply.Code, rejection: newRejection(p.calls, e.calls())})
+			if x.Reply.Hung {
+				return e.copies.Stop(a, b)
+			}
 		}
 		return nil
 	})
-	return r, err
+	return all, err
 }
 
 func (g *givenRequests) precedents(repair race.Repair) (all []precedent, resume func(context.Context) error) {
