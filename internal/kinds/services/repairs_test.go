@@ -60,7 +60,7 @@ func TestAnIndexIsTriedAndLeavesNothingBehind(t *testing.T) {
 		"POST /welcome": index,
 		// The route that needs equal rows is not among the raced ones.
 		"POST /subscribe": `^damage \| a unique index fails: a second POST /import got 500 instead of 201 \| an advisory lock on email works: [^|]* \| ` +
-			`tried: Take an advisory lock.*with the value of .email.*in one transaction`,
+			`tried: Take an advisory lock.*with the value of .email.*commit it after .INSERT INTO subscribers`,
 	})
 }
 
@@ -68,7 +68,7 @@ func TestLocksAndConditionsAreTried(t *testing.T) {
 	result := raceRepairs(t, func(c *program.Config) { c.Only = []string{"/book", "/advance", "/debit", "/claim"} })
 	wantTrials(t, result, map[string]string{
 		"POST /book":  `^damage \| a lock on the parent row works: [^|]* \| tried: .*FROM shows WHERE id = … FOR UPDATE. before [^.]*\.$`,
-		"POST /debit": `^damage \| a row lock works: [^|]* \| tried: Lock the row: add .FOR UPDATE.*in one transaction`,
+		"POST /debit": `^damage \| a row lock works: [^|]* \| tried: Lock the row: add .FOR UPDATE.*commit it after .UPDATE accounts`,
 		"POST /advance": `^damage \| a row lock untried: .*several connections.* \| a condition on the write works: .* 2 requests .* \| ` +
 			`tried: .*AND state = …. to`,
 		"POST /claim": `^damage \| an advisory lock on the table fails: the harm stayed \| untried: Make the write conditional on what was read`,

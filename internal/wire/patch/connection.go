@@ -44,6 +44,7 @@ type connection struct {
 	isLost     bool // the translator cannot tell any more which reply belongs to which request
 	clientOpen bool // the client believes that it is in a transaction; only PostgreSQL keeps this up to date
 	onlyReads  bool // that transaction is READ ONLY
+	epoch      int  // of the patcher, when these two were last noted
 	begun      begun
 	settled    chan struct{} // is closed when the server has answered what endRequest has sent last; nil before that
 }
@@ -52,6 +53,8 @@ type connection struct {
 type begun struct {
 	hasTransaction bool
 	hasSavepoint   bool     // in that transaction
+	until          []uint32 // see Rule.Until
+	hasPassed      bool     // a statement of one of those forms
 	after          []string // the values of Rule.After
 }
 
@@ -117,6 +120,11 @@ func (c *connection) edit(sql []byte) (e edit) {
 	if !c.rewrites || c.patcher.rules == nil || sql == nil {
 		return edit{}
 	}
+	if c.epoch != c.patcher.epoch { // statements are not read while there are no rules
+		c.epoch = c.patcher.epoch
+		c.onlyReads = false
+		c.clientOpen = c.clientOpen && c.dialect == sqllabel.PostgreSQL
+	}
 	facts := c.dialect.Label(sql).Facts
 	if facts.Does.Any(fact.Begins | fact.Commits | fact.Aborts) {
 		c.onlyReads = readOnly.Match(sql)
@@ -125,17 +133,26 @@ func (c *connection) edit(sql []byte) (e edit) {
 	if c.begun.hasTransaction && autocommitOff.Match(sql) {
 		return c.editTransaction(fact.Begins)
 	}
-	if facts.Does.Any(fact.Writes) {
-		c.patcher.dissolveBeside(c)
+	c.patcher.dissolveBeside(c, facts.Does.Any(fact.Writes))
+	if c.isComplete() {
+		c.begun = begun{after: c.begun.after}
+		e.ahead = []string{"COMMIT"}
 	}
 	for _, rule := range c.patcher.rules {
-		if rule.Server == c.link.Server && rule.Form == facts.ShortForm() {
+		needsNoLock := c.onlyReads && !rule.Begins // such as a page that shares the statement
+		if rule.Server == c.link.Server && rule.Form == facts.ShortForm() && !needsNoLock {
 			c.patcher.report.Matches++
 			c.addAhead(&e, rule, sql)
 			c.change(&e, rule, sql)
 		}
 	}
+	c.begun.hasPassed = c.begun.hasPassed || slices.Contains(c.begun.until, facts.ShortForm())
 	return e
+}
+
+// isComplete reports whether the patcher's transaction has had its last statement, and the client has ended its own.
+func (c *connection) isComplete() bool {
+	return c.begun.hasTransaction && c.begun.hasPassed && !c.clientOpen
 }
 
 var readOnly = regexp.MustCompile(`(?i)\bREAD\s+ONLY\b`)
@@ -171,6 +188,7 @@ func (c *connection) addAhead(e *edit, rule Rule, sql []byte) {
 	}
 	if rule.Begins && !c.begun.hasTransaction {
 		c.begun.hasTransaction = true
+		c.begun.until = rule.Until
 		c.patcher.noteOwing(c)
 		if c.onlyReads { // such a transaction cannot lock, and loses nothing by ending early
 			e.ahead = append(e.ahead, "COMMIT")

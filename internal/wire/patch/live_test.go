@@ -165,6 +165,8 @@ func TestRulesOnRealServers(t *testing.T) {
 	eachDriver(t, map[string]func(*client){
 		"a row lock lasts until the request ends, and leaves nothing": locksRow,
 		"the client's own transactions join the request's":            joinsTransactions,
+		"a transaction ends after its last statement":                 endsAfterWrite,
+		"a transaction that only reads gets no lock":                  sparesReaders,
 		"a request without an answer is rolled back":                  rollsBack,
 		"a client that quits before its answer commits":               commitsBeforeQuit,
 		"a lock ahead takes its key from the statement":               locksParent,
@@ -218,6 +220,34 @@ func joinsTransactions(c *client) {
 	c.endRequest(true)
 	c.wantFreeShows("2")
 	c.want(firstState, "full")
+}
+
+func endsAfterWrite(c *client) {
+	c.do(sellOut, "new", 1)
+	write := c.traffic.Calls(true).Last().Form
+	c.apply(patch.Rule{Begins: true, Until: []uint32{write}, Locks: "shows"}, readShow, 1)
+	c.do(readShow, 1)
+	c.do("BEGIN")
+	c.do(sellOut, "full", 1)
+	c.do(countSeats, 1, 1)
+	c.do("COMMIT")
+	c.want(firstState, "new")
+	c.do(countSeats, 1, 1)
+	c.want(firstState, "full")
+	c.wantFreeShows("2")
+	c.do(sellOut, "late", 1)
+	c.want(firstState, "late")
+}
+
+func sparesReaders(c *client) {
+	c.apply(patch.Rule{Locks: "shows"}, readShow, 1)
+	c.do("START TRANSACTION READ ONLY")
+	c.do(readShow, 1)
+	c.do("COMMIT")
+	c.do("BEGIN")
+	c.do(readShow, 1)
+	c.wantFreeShows("1")
+	c.do("COMMIT")
 }
 
 func rollsBack(c *client) {

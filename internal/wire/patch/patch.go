@@ -18,8 +18,9 @@ type Rule struct {
 	Server string
 	Form   uint32 // see fact.Request.ShortForm
 
-	// Begins puts the statement and the rest of its request into one transaction.
+	// Begins starts a transaction at the statement. It ends after a statement of a form in Until, or else with the request.
 	Begins bool
+	Until  []uint32
 	// Before is sent ahead of the statement. On MySQL it must return no rows.
 	Before string
 	// KeyColumn is a column in the statement's WHERE. The value that the statement seeks there replaces [Key] in Before.
@@ -62,6 +63,7 @@ type Patcher struct {
 	mu     sync.Mutex // also guards all connections
 	rules  []Rule
 	report Report
+	epoch  int                  // how often rules have been applied
 	serves map[string]bool      // the clients that have a request
 	owing  map[*connection]bool // the connections that must send something at the end of their client's request
 }
@@ -86,6 +88,7 @@ func (p *Patcher) Apply(rules []Rule) {
 	defer p.mu.Unlock()
 	p.rules = rules
 	p.report = Report{}
+	p.epoch++
 }
 
 // Remove ends the rules, and rolls back the transactions that they have left open. It waits for that until ctx ends.
@@ -151,11 +154,16 @@ func (p *Patcher) noteOwing(c *connection) {
 }
 
 // dissolveBeside commits the transactions that rules have begun on the other connections between the same client and
-// server. A write on c could otherwise wait forever for the locks of its own request.
-func (p *Patcher) dissolveBeside(c *connection) {
+// server, if they are complete. It does so in any case before a write on c, which could otherwise wait forever for
+// the locks of its own request.
+func (p *Patcher) dissolveBeside(c *connection, writes bool) {
 	for other := range p.owing {
 		isBeside := other != c && other.link.Client == c.link.Client && other.link.Server == c.link.Server
-		if isBeside && other.begun.hasTransaction {
+		switch {
+		case !isBeside, !other.begun.hasTransaction:
+		case other.isComplete():
+			other.endRequest(true)
+		case writes:
 			p.noteObstacle("the request's statements go over several connections, so lockcheck cannot put them into one transaction")
 			other.endRequest(true)
 		}

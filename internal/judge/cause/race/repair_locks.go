@@ -83,16 +83,20 @@ func ruleFor(c *call) patch.Rule { return patch.Rule{Server: c.Server, Form: c.F
 // lock returns a repair that gives each span a rule like one. The advice gets the places of the spans.
 func (e contest) lock(kind, advice string, like patch.Rule, spans []span) *Repair {
 	r := &Repair{Kind: kind}
-	var places []string
-	needsBegin := false
+	var places, ends []string
 	for _, s := range spans {
 		rule := like
 		rule.Server = s.first.Server
 		rule.Form = s.first.Form
 		rule.Begins = like.After == "" && !e.lasts(s.first, s.last) // a lock with a release needs no transaction
-		needsBegin = needsBegin || rule.Begins
+		if rule.Begins {
+			end := e.lastWrite(s)
+			ends = append(ends, e.describeLast(end))
+			rule.Until = e.until(s.first, end)
+		}
 		if isShared := len(r.Rules) > 0 && r.Rules[0].Form == rule.Form; isShared {
-			r.Rules[0].Begins = needsBegin
+			r.Rules[0].Begins = r.Rules[0].Begins || rule.Begins
+			r.Rules[0].Until = append(r.Rules[0].Until, rule.Until...)
 			places[0] = e.describe(r.Calls[0]) + " in both requests"
 			continue
 		}
@@ -101,10 +105,38 @@ func (e contest) lock(kind, advice string, like patch.Rule, spans []span) *Repai
 		places = append(places, e.describe(s.first)+e.requestOf(s.first))
 	}
 	r.Advice = strings.Replace(advice, "{places}", strings.Join(places, " and "), 1)
-	if needsBegin {
-		r.Advice += " From there on, send all statements of the request in one transaction, on one connection."
+	if ends != nil {
+		r.Advice += " Begin a transaction there, and commit it after " + strings.Join(slices.Compact(ends), " or ") + "."
 	}
 	return r
+}
+
+// lastWrite returns the last call of a span's request that writes the contested or the damaged data, or else the span's last call.
+func (e contest) lastWrite(s span) *call {
+	later := e.Calls.After(s.last).Of(s.last.Copy).With(servicelog.Writes).Where(func(w *call) bool {
+		isDamaged := slices.ContainsFunc(e.differences, func(d servicelog.Difference) bool { return d.IsWrittenBy(w) })
+		return w.Server == s.first.Server && (isDamaged || w.Affects(e.read))
+	})
+	return cmp.Or(later.Last(), s.last)
+}
+
+// until returns the form after which a transaction from one call to another can end. It returns nil if the form is
+// no sign of that end, because the last call goes to another server, or because its request sends it several times.
+func (e contest) until(first, last *call) []uint32 {
+	if last.Server != first.Server || e.isRepeated(last) {
+		return nil
+	}
+	return []uint32{last.Form}
+}
+
+func (e contest) isRepeated(c *call) bool { return len(e.Calls.Of(c.Copy).Where(c.Resembles)) > 1 }
+
+// describeLast names the end of a transaction that until has chosen.
+func (e contest) describeLast(last *call) string {
+	if e.until(e.read, last) == nil {
+		return "the request's last statement"
+	}
+	return "`" + last.Brief() + "`"
 }
 
 // describe quotes a statement with its conditions, because a request may send several for one table.
@@ -130,10 +162,12 @@ func (e contest) transaction() *Repair {
 	if e.lasts(e.read, e.write) {
 		return nil
 	}
+	last := e.lastWrite(span{e.read, e.write})
 	rule := ruleFor(e.read)
 	rule.Begins = true
-	const advice = "Send %s and the rest of the request, with %s, in one transaction."
-	return &Repair{Kind: "one transaction", Advice: fmt.Sprintf(advice, quote(e.read), quote(e.write)), Rules: []patch.Rule{rule}}
+	rule.Until = e.until(e.read, last)
+	const advice = "Send everything from %s to %s in one transaction."
+	return &Repair{Kind: "one transaction", Advice: fmt.Sprintf(advice, quote(e.read), e.describeLast(last)), Rules: []patch.Rule{rule}}
 }
 
 // summarizes matches a read that the server cannot lock, because its result has no rows of the table.
