@@ -58,16 +58,23 @@ func (t *textReport) writeCause() {
 			t.writeStatement(s)
 		}
 	}
-	if story.Advice != "" {
-		t.writeParagraph("Repair", story.Advice)
-	}
-	if trial := t.r.Trial(); trial != "" && t.r.Diagnosis.Outcome == "" {
-		fmt.Fprintln(t.w, trial+".")
-	} else if trial != "" {
-		t.writeParagraph(trial, t.r.Diagnosis.Outcome)
-	}
+	t.writeRepair(story.Advice)
 	fmt.Fprint(t.w, ignoreParagraph(t.r.IgnoreLine(), t.o))
 	t.writeRemarks()
+}
+
+// writeRepair writes the advice, and whether it was tried. Without an outcome, that takes no line of its own.
+func (t *textReport) writeRepair(advice string) {
+	outcome := t.r.diagnosis().Outcome
+	if outcome == "" {
+		advice = strings.TrimSpace(advice + " " + t.r.TrialText())
+	}
+	if advice != "" {
+		t.writeParagraph("Repair", advice)
+	}
+	if outcome != "" {
+		t.writeParagraph(t.r.Trial(), outcome)
+	}
 }
 
 // ignoreParagraph returns the advice to paste a line, or "" for no line. The line is not wrapped, so that users can copy it.

@@ -71,7 +71,9 @@ func (l *locator) failInOwnData(s *story, recorded *routes.Request, call *servic
 	if err := source.restore(l.ctx, own); err != nil {
 		return "", err
 	}
-	e.traffic.Hold(a, func(c *traffic.Call, reply bool) bool { return !reply && c.Server == call.Server && c.Form == call.Form })
+	e.traffic.Hold(a, func(c *traffic.Call, reply bool) bool {
+		return !reply && c.Server == call.Server && c.Form == call.Form
+	})
 	x := addAttempt(l.ctx, s, 0, a)
 	e.watch.Await(l.ctx, e.model.Bound(), func() bool { return e.watch.Holds(a) || x.hasEnded() })
 	return l.failHeldCall(s, a)
