@@ -18,6 +18,12 @@ var (
 		repair:   "Release the lock only after the write is committed: put the transaction inside the lock, and wait for it.",
 		ownEdges: true,
 	}
+	releaseWithinCopy = &flaw{
+		name:     releaseBeforeCommit.name,
+		text:     "{own} released {held} before its {write} was committed, so another request got the lock and read old data.",
+		repair:   releaseBeforeCommit.repair,
+		ownEdges: true,
+	}
 	queuedBeforeCommit = &flaw{
 		name:     "Task queued before commit",
 		text:     "{own} queued work with {early} before its {write} was committed, so that work ran on old data.",

@@ -25,7 +25,21 @@ func blameSharedProcess(e *evidence) *cause {
 	if lock, again := grantedTwice(e.own.ByEffect()); lock != nil {
 		return &cause{flaw: lockWithinCopy, first: lock, lock: lock, rival: again}
 	}
+	if c := blameEarlyRelease(e.splitAtHold()); c != nil { // on a busy machine, the stories with two copies may have missed it
+		c.flaw = releaseWithinCopy
+		return c
+	}
 	return &cause{flaw: stateWithinCopy, first: e.lateWrite()}
+}
+
+// splitAtHold returns a view of a story with one copy, in which the calls during the hold are those of the rival.
+func (e *evidence) splitAtHold() *evidence {
+	held := e.held()
+	isRival := func(c *call) bool { return held != nil && held.Sent < c.Sent && c.Sent < held.HeldUntil }
+	view := *e
+	view.own = newSide(e.own.name, e.own.Where(func(c *call) bool { return !isRival(c) }))
+	view.other = newSide(e.own.name, e.own.Where(isRival))
+	return &view
 }
 
 // grantedTwice returns two grants of one lock without a release between them, or nil. The calls must be

@@ -61,6 +61,21 @@ func TestAnEarlyReleaseHasTheSameStatementsWhereverItsWindowOpens(t *testing.T) 
 	}
 }
 
+func TestAnEarlyReleaseShowsWithinOneCopy(t *testing.T) {
+	own, rival := purchase("A"), purchase("B")
+	l := logOf(callsInTurn(slices.Concat(own[:5], rival, own[5:])...))
+	for _, c := range rival {
+		c.Copy = "A"
+		c.Number++
+	}
+	for i := range l.Requests {
+		l.Requests[i].Copy = "A"
+	}
+	own[4].HeldUntil = own[5].Sent
+	l.Window = &servicelog.Window{Opens: own[3].Place(), Closes: own.Last().Place()}
+	expectBlame(t, l, "Release before commit", "SELECT … FROM item", "UPDATE item")
+}
+
 func TestALockForOtherDataIsNotReleasedTooEarly(t *testing.T) {
 	request := func(from string) calls {
 		all := purchase(from)
