@@ -229,27 +229,24 @@ func BenchmarkRecording(bench *testing.B) {
 }
 
 // BenchmarkRepairs measures how much the trials of repairs add to the rest of a test, with findings and without.
+// Seven of eight routes have a race, and no faults lengthen the rest, so this is a hard case.
 func BenchmarkRepairs(bench *testing.B) {
-	for name, faults := range map[string][]string{"all-faults": nil, "only-races": {worklog.Overtaking}} {
-		bench.Run(name, func(bench *testing.B) {
-			for bench.Loop() {
-				result := runTest(bench, false, Test, specOf(bench, "repairs", func(c *program.Config) { c.Faults = faults }))
-				if tried := slices.ContainsFunc(result.Findings, func(f *explore.Finding) bool { return f.Run.Diagnosis.Tried }); !tried {
-					bench.Fatal("no repair has worked")
-				}
-				bench.ReportMetric(float64(len(result.Findings)), "findings")
-				bench.ReportMetric(addedByRepairs(result), "added-with-findings")
-
-				result = runTest(bench, false, Test, specOf(bench, "repairs", func(c *program.Config) {
-					c.Faults = faults
-					c.Env = append(c.Env, "REPAIRED=1")
-				}))
-				if result.Status() != reports.Pass {
-					bench.Fatal(result.Status(), result.Notes)
-				}
-				bench.ReportMetric(addedByRepairs(result), "added-to-a-pass")
-			}
-		})
+	race := func(environment ...string) *explore.Result {
+		return runTest(bench, true, Test, specOf(bench, "repairs", func(c *program.Config) {
+			c.Faults = []string{worklog.Overtaking}
+			c.Env = append(c.Env, environment...)
+		}))
+	}
+	for bench.Loop() {
+		broken := race()
+		repaired := race("REPAIRED=1")
+		hasTried := slices.ContainsFunc(broken.Findings, func(f *explore.Finding) bool { return f.Run.Diagnosis.Tried })
+		if !hasTried || repaired.Status() != reports.Pass {
+			bench.Fatal(hasTried, repaired.Status())
+		}
+		bench.ReportMetric(float64(len(broken.Findings)), "findings")
+		bench.ReportMetric(addedByRepairs(broken), "added-with-findings")
+		bench.ReportMetric(addedByRepairs(repaired), "added-to-a-pass")
 	}
 }
 
