@@ -114,7 +114,7 @@ modules: ## build and test the nested Go modules
 compat: api-diff compat-runs ## check that programs and files of the releases still work: see docs/compatibility.md
 
 api-diff:
-	scripts/api-diff
+	scripts/api-diff $(APIFLAGS)
 
 compat-runs: clients/node/node_modules
 	@scripts/install-servers tests

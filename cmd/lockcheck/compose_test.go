@@ -140,6 +140,7 @@ func TestComposeExample(t *testing.T) {
 		m.expect(t, lockcheck(t, "replay", run), exitOK, `returned in 1 of 1 runs`)
 	})
 	t.Run("the repaired service passes", func(t *testing.T) {
+		serverstest.Whole(t)
 		m.with("REPAIRED=1").program(t, exitOK, `\d\d planned stories.*Passed`, "compose.yaml", "--request", debit)
 	})
 	t.Run("the service fails with the request of a test", func(t *testing.T) {

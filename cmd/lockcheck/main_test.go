@@ -81,6 +81,8 @@ func TestScripts(t *testing.T) {
 				return err == nil && b.Path != "embedded", nil
 			case "long":
 				return serverstest.WantsLong(), nil
+			case "whole":
+				return serverstest.WantsWhole(), nil
 			case "root":
 				return os.Geteuid() == 0, nil
 			}
