@@ -1,12 +1,14 @@
 package patch_test
 
 import (
+	"context"
 	"database/sql"
 	"database/sql/driver"
 	"fmt"
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
 	_ "github.com/go-sql-driver/mysql"
 	_ "github.com/jackc/pgx/v5/stdlib"
@@ -130,7 +132,14 @@ func (c *client) apply(rule patch.Rule, statement string, values ...any) {
 	c.traffic.Patcher.BeginRequest("A")
 }
 
-func (c *client) endRequest(commit bool) { c.traffic.Patcher.EndRequest(c.Context(), "A", commit) }
+func (c *client) endRequest(commit bool) {
+	patient, cancel := context.WithTimeout(c.Context(), 20*time.Second)
+	defer cancel()
+	c.traffic.Patcher.EndRequest(patient, "A", commit)
+	if patient.Err() != nil {
+		c.Error("the end of the request got no reply")
+	}
+}
 
 func (c *client) remove() patch.Report { return c.traffic.Patcher.Remove(c.Context()) }
 

@@ -127,6 +127,9 @@ func (e *end) send(data []byte) {
 		e.writing.Lock()
 		defer e.writing.Unlock()
 		data = e.filters.up(data)
+		if len(data) == 0 { // even an empty write fails after the source has ended its stream, and would lose the last replies
+			return
+		}
 	}
 	if _, err := e.socket.Write(data); err != nil {
 		e.abort()
