@@ -9,8 +9,8 @@ import (
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 )
 
-// Defect has the findings that one place in a program causes. It is never empty. The first finding explains it: that is
-// the gravest, and among equally grave ones a finding whose repair was tried.
+// Defect lists the findings that one place in a program causes, and is never empty. Reports show its first finding,
+// which is the gravest. Among equally grave findings, one with a tried repair comes first.
 type Defect []*Run
 
 // Defects groups the violations of programs that are judged by their data, and leaves out all other runs. Wrong data
@@ -99,7 +99,7 @@ func (d Defect) Harm() string {
 	switch {
 	case len(diagnosis.Tables) > 0:
 		return text + " in " + diagnosis.Tables[0].Table
-	case len(harm.Data) > 0 && harm.Kind != servicelog.Error: // the data of an error may be a word such as "deadlock"
+	case len(harm.Data) > 0 && harm.Kind != servicelog.Error: // for an error, Data may hold "deadlock" in place of a table
 		return text + " in " + harm.Data[0]
 	}
 	return text

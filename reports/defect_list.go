@@ -8,8 +8,8 @@ import (
 )
 
 // DefectList returns the numbered list for a terminal: a line for each defect, with its harm, what that takes, its request
-// and its place. To fit o.Width, it leaves out folders, then the requests of defects with a place, and then the ends
-// of harms. It never cuts a request or the name of a file.
+// and its place. If the list is wider than o.Width, it first drops the folders from the places. It then drops the request
+// of each defect that has a place, and at last shortens the harms. Requests and file names are never shortened.
 func DefectList(defects []Defect, o Options) string {
 	var table defectTable
 	for _, where := range []func(Defect) []string{
@@ -40,7 +40,7 @@ func (d Defect) style() style {
 	return bad
 }
 
-// Where returns the first request, and the number of the others, as in "POST /orders +2".
+// Where names the defect's first request. "POST /orders +2" means that two more requests are involved.
 func (d Defect) Where() string {
 	requests := d.Requests()
 	if len(requests) > 1 {

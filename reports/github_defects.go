@@ -50,7 +50,8 @@ func (c Case) findingLines() (lines []string) {
 	return lines
 }
 
-// repairLines returns what an annotation says about the repair of a defect, or of a run with a line to blame.
+// repairLines returns the repair, its trial and the ignore line, for an annotation.
+// It returns nil unless the case is a defect or has a source line.
 func (c Case) repairLines() (lines []string) {
 	if c.defect == nil && c.annotatedLine() == "" {
 		return nil

@@ -13,7 +13,8 @@ func (o *output) summarizes() bool { return !o.asserts && o.many() }
 // conclude completes the summary, which then decides the headline and the exit status. There must be a run.
 func (o *output) conclude() {
 	s := &o.sum
-	s.Strict, s.Terminal = o.gate.strict, o.reportOptions()
+	s.Strict = o.gate.strict
+	s.Terminal = o.reportOptions()
 	s.Purpose, s.Untested, s.Notes = o.safeTo, o.untested(), o.remarks()
 	s.Conclude(o.result)
 	if o.answers {

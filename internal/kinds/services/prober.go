@@ -32,7 +32,7 @@ func (s *search) explain(ctx context.Context, t *explore.Trial) {
 	p := prober{search: s, round: task.round, trial: t, harm: *t.Run.Harm()}
 	explainer := task.round.explainer
 	s.times.measure(task.round.Round, explaining, func() { explainer.FindWindow(ctx, finding, p) })
-	if s.rules.answers { // before the lines are sought, which may end the copies
+	if s.rules.answers { // FindLines may stop the copies, so the trials come first
 		s.times.measure(task.round.Round, repairing, func() { p.tryRepairs(ctx, finding) })
 	}
 	s.times.measure(task.round.Round, explaining, func() { explainer.FindLines(ctx, finding, p) })

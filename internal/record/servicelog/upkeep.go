@@ -30,8 +30,9 @@ func (all Calls) lockCallOf(c *Call) *Call {
 	return all.Before(c).Of(c.Copy).With(Locks, Unlocks).Where(c.staysWithin).Last()
 }
 
-// staysWithin reports whether a call touches only keys or tables of a call that takes or frees a lock. The keys of a lock and
-// of its data may share a pattern, so a call with a role must have exactly the same keys, or delete nothing.
+// staysWithin reports whether c touches only the keys or tables of lock, which is an acquire or a release.
+// A lock's key and a key of its data may have the same pattern, such as item:*. So a read or a write counts only if
+// it names exactly the lock's keys, or if it is a delete that has removed nothing.
 func (c *Call) staysWithin(lock *Call) bool {
 	hasOtherKey := slices.ContainsFunc(c.Objects, func(key string) bool { return !lock.Uses(key) })
 	if c.Server != lock.Server || c.Objects == nil || hasOtherKey {

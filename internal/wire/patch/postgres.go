@@ -29,7 +29,7 @@ var lastReplies = map[byte]string{'P': "1", 'B': "2", 'C': "3", 'D': "Tn", 'E': 
 // postgres is the translator for PostgreSQL.
 type postgres struct {
 	*connection
-	prepared map[string][]byte // the Parse frames of the client, by the names of their statements
+	prepared map[string][]byte // maps the name of each statement that the client has prepared to its Parse frame
 	awaited  []postgresRequest
 
 	inBatch bool // the client has sent frames of the extended protocol, and no Sync yet

@@ -41,7 +41,8 @@ func (e *evidence) words(c *cause) (name, text, repair string) {
 		"{early}", quote(c.early), "{write}", quote(c.write), "{held}", nameOf(cmp.Or(c.lock, c.rival)),
 		"{lease}", e.Lease().String(), "{took}", e.Took.Round(time.Millisecond).String(), "{protect}", e.protection(c),
 	).Replace
-	name, repair = c.flaw.name, e.withTriedLock(c, fill(c.flaw.repair))
+	name = c.flaw.name
+	repair = e.withTriedLock(c, fill(c.flaw.repair))
 	if name != "" {
 		text = name + ": " + fill(c.flaw.text)
 	}

@@ -43,7 +43,8 @@ var (
 func tooEarly(f *flaw, early, write *call) *cause {
 	c := &cause{flaw: f, early: early, write: write, first: early, second: write}
 	if write.Sent < early.Sent {
-		c.first, c.second = write, early
+		c.first = write
+		c.second = early
 	}
 	return c
 }
@@ -55,8 +56,11 @@ func blameEarlyRelease(e *evidence) *cause {
 		return nil
 	}
 	for _, lock := range e.own.locks {
-		release, rival := e.own.Release(lock), e.rivalOf(lock)
-		if lock.UntilCommit || release == nil || rival == nil || rival.At() < release.From() || !e.opensUnder(lock) {
+		release := e.own.Release(lock)
+		rival := e.rivalOf(lock)
+		hasOwnRelease := !lock.UntilCommit && release != nil
+		isHandedOver := hasOwnRelease && rival != nil && rival.At() >= release.From()
+		if !isHandedOver || !e.opensUnder(lock) {
 			continue
 		}
 		for _, guarded := range e.own.under(lock) {
@@ -132,15 +136,16 @@ func (e *evidence) queuingCall(request, work calls) *call {
 	return feeding.Last()
 }
 
-// blameEarlyClearing applies if the other copy has filled a key with old data, after the suspect had cleared that key
-// and before the suspect's commit.
+// blameEarlyClearing applies to this order: the suspect clears a cache key, the other copy fills the key with old data,
+// and only then the suspect commits.
 func blameEarlyClearing(e *evidence) *cause {
 	if e.hasFault() || e.differences == nil {
 		return nil
 	}
 	for _, fill := range e.other.writes.Where(e.differences[0].IsWrittenBy) {
 		clearing := e.own.Where(func(c *call) bool { return c.Does.Any(fact.Writes) && c.Affects(fill) }).Last()
-		if clearing == nil || clearing.IsSQL() || clearing.From() > fill.At() || !e.clears(clearing) {
+		precedesFill := clearing != nil && clearing.From() <= fill.At()
+		if !precedesFill || clearing.IsSQL() || !e.clears(clearing) {
 			continue
 		}
 		for _, read := range slices.Backward(e.other.Before(fill).With(servicelog.Reads)) {

@@ -39,7 +39,8 @@ func (e *evidence) headline(p *checker.Property, c *cause) (anomaly, text string
 // failsOnIndex reports whether a request or a worker has failed because a unique index rejected its row.
 func (e *evidence) failsOnIndex() bool {
 	f := e.Failure()
-	return e.Kind != servicelog.Job && f != nil && f.Rejected != nil && f.Rejected.ServerError() == servicelog.UniqueViolation
+	wasRejected := f != nil && f.Rejected != nil
+	return e.Kind != servicelog.Job && wasRejected && f.Rejected.ServerError() == servicelog.UniqueViolation
 }
 
 // occasion says in a clause what has happened to which requests.

@@ -94,7 +94,7 @@ func (e *evidence) withTriedLock(c *cause, advice string) string {
 	if trial == nil || !c.flaw.mishandlesRefusal() || e.gapOf(c) == nil {
 		return advice
 	}
-	return trial.Advice + e.furtherLines(e.gapOf(c)) + " Another way, which was not tried: " + strings.ToLower(advice[:1]) + advice[1:]
+	return trial.Advice + e.linesOfLocks(e.gapOf(c)) + " Another way, which was not tried: " + strings.ToLower(advice[:1]) + advice[1:]
 }
 
 // viewOf returns the view of the copy that has shown a cause.
@@ -127,11 +127,11 @@ func (e *evidence) repairsOf(c *cause) (all []Repair) {
 // Locked returns the calls that get a lock in the repair which has worked, other than the blamed ones.
 func Locked(l *servicelog.Log, property string) servicelog.Calls {
 	e, c := investigate(l, property)
-	return e.furtherCalls(e.gapOf(c))
+	return e.otherLockedCalls(e.gapOf(c))
 }
 
-// furtherCalls is Locked for a result of gapOf.
-func (e *evidence) furtherCalls(gap *cause) calls {
+// otherLockedCalls returns the calls that the working repair locks, except the first statement of gap. gap may be nil.
+func (e *evidence) otherLockedCalls(gap *cause) calls {
 	trial := e.workingTrial()
 	if trial == nil || gap == nil {
 		return nil
@@ -144,9 +144,9 @@ func (e *evidence) furtherCalls(gap *cause) calls {
 	return nil
 }
 
-// furtherLines returns a sentence for each known line of the further calls, with a space before it.
-func (e *evidence) furtherLines(gap *cause) (text string) {
-	for _, c := range e.furtherCalls(gap) {
+// linesOfLocks tells where each of the otherLockedCalls is sent, if that is known. Each sentence begins with a space.
+func (e *evidence) linesOfLocks(gap *cause) (text string) {
+	for _, c := range e.otherLockedCalls(gap) {
 		if place := e.statementOf(c).Place(); place != "" {
 			text += fmt.Sprintf(" That `%s` is sent at %s.", c.Short(), place)
 		}
@@ -187,7 +187,7 @@ func (e *evidence) protection(c *cause) string {
 		return advice
 	}
 	if trial := e.workingTrial(); trial != nil {
-		return trial.Advice + e.furtherLines(c)
+		return trial.Advice + e.linesOfLocks(c)
 	}
 	for _, r := range e.repairsOf(c) {
 		hasFailed := func(t servicelog.Trial) bool { return t.Repair == r.Kind && t.Result == servicelog.RepairFails }

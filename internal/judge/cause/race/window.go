@@ -29,7 +29,8 @@ func (e *evidence) findWindow() (w window) {
 		}
 		w.closes = cmp.Or(w.closes, e.held())
 	}
-	w.opens, w.closes = e.own.AtOrBefore(w.opens), e.Calls.AtOrAfter(w.closes)
+	w.opens = e.own.AtOrBefore(w.opens)
+	w.closes = e.Calls.AtOrAfter(w.closes)
 	if w.closes == w.opens {
 		w.closes = nil
 	}
@@ -272,7 +273,8 @@ func (e *evidence) withoutLock(rival, write *call) *cause {
 	read := cmp.Or(reads.Where(write.Affects).Last(), reads.Last())
 	c := &cause{flaw: oneSidedLock, own: e.own.name, first: read, second: write, write: write, rival: rival}
 	if read == nil {
-		c.first, c.second = write, nil
+		c.first = write
+		c.second = nil
 	} else if rival.Does.Any(fact.RowLock) && rival.Shares(read) {
 		c.flaw = oneSidedRowLock
 	}

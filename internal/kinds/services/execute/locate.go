@@ -93,7 +93,8 @@ func (l *locator) outputOf(request string, c Blamed, fail func(*story) (string, 
 		return output
 	}
 	output, err := l.runUnjudged(fail)
-	needsTracer := err == nil && l.sawNode && c.IsSQL() && !l.checkout.NamesCaller(output)
+	isNodeStatement := l.sawNode && c.IsSQL()
+	needsTracer := err == nil && isNodeStatement && !l.checkout.NamesCaller(output)
 	if needsTracer && !l.preloaded[c.sender()] {
 		var traced string
 		traced, err = l.preloadTracer(c.sender(), fail)

@@ -170,9 +170,11 @@ func (t *Traces) effects(trace Trace, queued bool, end normalize.State) (all []e
 // answer is lost. Redisson's latch is one.
 func withoutReceipts(held [][]string, calls servicelog.Calls) [][]string {
 	for i, c := range calls {
-		before, after := held[i], slices.Clone(held[i+1])
+		before := held[i]
+		after := slices.Clone(held[i+1])
 		frees := slices.ContainsFunc(before, func(id string) bool { return !slices.Contains(after, id) })
-		if !frees || !c.Does.Any(fact.Guarded) || c.Does.Any(fact.Locks) || c.IsSQL() {
+		isGuardedScript := c.Does.Any(fact.Guarded) && !c.Does.Any(fact.Locks) && !c.IsSQL()
+		if !frees || !isGuardedScript {
 			continue
 		}
 		isReceipt := func(id string) bool { return slices.Contains(after, id) && !slices.Contains(before, id) }

@@ -17,7 +17,7 @@ type Suspect struct {
 	Request Request
 }
 
-// Request makes the calls of one request fail. Each failure costs a run, so Locate asks only for those that it needs.
+// Request gets stack traces for the calls of one request, by making each call fail. Each trace costs a run.
 // An output is "" if the call could not be made to fail, or if the program did not mention the failure.
 type Request interface {
 	// Calls returns the calls that the request sends when it runs alone.
@@ -117,7 +117,7 @@ func (c *Checkout) chooseAlone(s, partner *failure) frame {
 		return frame{}
 	}
 	if partner.Role == servicelog.Reads && own.stack.equals(partner.trace.callers()) {
-		own.failure = partner // both calls have one line, and a read is never sent by a commit
+		own.failure = partner // the callers are equal, so use the read: unlike a write, it is never put off until the commit
 	}
 	call := neighbour(own.failure, s.Call, partner.Call)
 	if call == nil {

@@ -45,7 +45,8 @@ func diverge(a, b *failure) (inA, inB side, ok bool) {
 // differingStacks returns the frames of the best owner that is in both a and b, but with different frames. It may return nil.
 func differingStacks(a, b stack) (inA, inB stack) {
 	for _, owner := range preferredOwners(cmp.Or(productOf(a), productOf(b))) {
-		inA, inB = ownedBy(owner, a), ownedBy(owner, b)
+		inA = ownedBy(owner, a)
+		inB = ownedBy(owner, b)
 		if len(inA) > 0 && len(inB) > 0 && !inA.equals(inB) {
 			return inA, inB
 		}

@@ -66,7 +66,8 @@ func (c *Checkout) isWrapper(own, other branch) bool {
 	code := c.codeAt(own.fork)
 	isByName := slices.ContainsFunc(handler, func(f frame) bool { return f.isNamedIn(code) })
 	callee := own.trace.calleeOf(own.fork)
-	isByVariable := code != "" && !isByName && handler.has(callee) && callee.hasName()
+	callsNamedHandler := handler.has(callee) && callee.hasName()
+	isByVariable := code != "" && !isByName && callsNamedHandler
 	if isByVariable { // the function is given its handler, as a decorator is
 		return true
 	}

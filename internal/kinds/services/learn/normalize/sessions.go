@@ -120,7 +120,8 @@ func (p sessionPreset) session(id string, main contents.Change, changes Changes)
 	for _, c := range changes {
 		isPart := p.parts.MatchString(schema.Fold(c.Table)) || p.parts.MatchString(c.New[contents.KeyColumn])
 		namesSession := slices.ContainsFunc(names, func(name string) bool { return mentions(c, name) })
-		if p.idOf(c) == id || (c.Old == nil && isPart && namesSession) {
+		isNewPart := c.Old == nil && isPart && namesSession
+		if p.idOf(c) == id || isNewPart {
 			s.Changes = append(s.Changes, c)
 		} else {
 			s.Rest = append(s.Rest, c)
