@@ -34,7 +34,8 @@ func (s *Summary) Text(page string) string {
 	if page != "" {
 		page = joinLines("Page: " + reports.Printable((&url.URL{Scheme: "file", Path: page}).String()))
 	}
-	overview, defects := s.Overview(), s.defects()
+	overview := s.Overview()
+	defects := s.defects()
 	if defects == nil {
 		return paragraphs(notes, joinLines(overview.Lines()...)+page, s.blocks())
 	}

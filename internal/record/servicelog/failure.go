@@ -37,7 +37,8 @@ func (c *Call) ServerError() ServerError { return serverErrors[c.Code] }
 // and 25P02 only follows an earlier error in the transaction. So does the loss of a savepoint in MySQL.
 func (c *Call) wasRejected() bool {
 	followsError := c.Code == "25P02" || c.isSavepoint()
-	return c.Failed && !c.LacksScript() && !followsError || c.ServerError() == Deadlock
+	hasOwnError := c.Failed && !c.LacksScript() && !followsError
+	return hasOwnError || c.ServerError() == Deadlock
 }
 
 // Failure is a request that has failed, or a copy that has crashed, without a fault.

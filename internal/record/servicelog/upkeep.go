@@ -18,7 +18,8 @@ func (c *Call) isSavepoint() bool {
 // beside its acquire and its release: a subscription, a renewal, a look at its keys, or the removal of a helper key.
 func (all Calls) IsUpkeep(c *Call) bool {
 	isSubscription := c.Role == "" && c.Does.Any(fact.Upkeep)
-	return c.isSavepoint() || c.LacksScript() || isSubscription || all.lockCallOf(c) != nil
+	isBookkeeping := c.isSavepoint() || c.LacksScript() || isSubscription
+	return isBookkeeping || all.lockCallOf(c) != nil
 }
 
 // lockCallOf returns the earlier acquire or release that c is a part of, or nil.

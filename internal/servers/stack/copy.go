@@ -60,7 +60,8 @@ func (s *Stack) describeCopy(name, nodeOptions string) client.ContainerCreateOpt
 			c.Env[i], _ = values.Expand(variable)
 		}
 	}
-	if c.Env = program.WithLongTraces(c.Env, nodeOptions); len(chosen.Command) > 0 {
+	c.Env = program.WithLongTraces(c.Env, nodeOptions)
+	if len(chosen.Command) > 0 {
 		c.Cmd = values.ExpandAll(chosen.Command)
 	}
 	host.NetworkMode, host.RestartPolicy, host.LogConfig = container.NetworkMode(s.networkOf(s.copies[name])), container.RestartPolicy{}, container.LogConfig{Type: "none"}
