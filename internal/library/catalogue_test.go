@@ -159,6 +159,8 @@ func TestFindSaysWhatIsWrong(t *testing.T) {
 		"kazoo@2.8/..":  "not an exact version",
 		"kazoo@1.0":     "or later",
 		"etcdctl@3.5.0": "leave out the version",
+
+		"redis-semaphore@5.1.0": "needs version 5.2.0 or later",
 	} {
 		_, err := Find(text)
 		wantError(t, err, want)

@@ -1,6 +1,7 @@
 package library
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -50,9 +51,10 @@ var ecosystems = map[string]ecosystem{
 // site is the folder of one installation.
 type site struct {
 	Lock
-	dir     string
-	runtime string // path of ecosystem.runtime
-	files   []File
+	dir      string
+	runtime  string // path of ecosystem.runtime
+	files    []File
+	progress io.Writer
 }
 
 // Install returns the command of the adapter. Unless the cache has the library, Install first tells
@@ -67,9 +69,10 @@ func (l Lock) Install(ctx context.Context, progress io.Writer) ([]string, error)
 	if err != nil {
 		return nil, err
 	}
+	s.progress = progress
 	command, err := s.installed()
 	if err != nil {
-		command, err = s.installInTurn(ctx, progress)
+		command, err = s.installInTurn(ctx)
 	}
 	if err != nil {
 		return nil, err
@@ -117,25 +120,49 @@ func cacheDir() (string, error) {
 
 func (s *site) path(name string) string { return filepath.Join(s.dir, name) }
 
-func (s *site) installed() (command []string, err error) {
-	text, err := os.ReadFile(s.path(commandFile))
-	if err == nil {
-		err = json.Unmarshal(text, &command)
+// decode reads a file of JSON in the folder.
+func (s *site) decode(name string, to any) error {
+	text, err := os.ReadFile(s.path(name))
+	if err != nil {
+		return err
 	}
-	return command, err
+	return json.Unmarshal(text, to)
+}
+
+// installed returns the command of the adapter, or an error unless the installation is whole.
+func (s *site) installed() (command []string, err error) {
+	if err := s.decode(commandFile, &command); err != nil {
+		return nil, err
+	}
+	return command, s.checkInventory()
+}
+
+// worksWithoutInventory reports whether an installation of an older lockcheck still works. Other processes may be using it.
+func (s *site) worksWithoutInventory(ctx context.Context, command []string) bool {
+	_, err := os.Stat(s.path(inventoryFile))
+	return command != nil && errors.Is(err, os.ErrNotExist) && s.rehearse(ctx, command) == nil
 }
 
 // installInTurn waits for other processes that install the same, and installs unless one of them has.
-func (s *site) installInTurn(ctx context.Context, progress io.Writer) ([]string, error) {
+func (s *site) installInTurn(ctx context.Context) ([]string, error) {
 	turn, err := awaitTurn(ctx, s.dir+".lock")
 	if err != nil {
 		return nil, fmt.Errorf("%w: set %s to a folder for libraries", err, CacheVariable)
 	}
 	defer turn.Close()
-	if command, err := s.installed(); err == nil {
+	command, err := s.installed()
+	switch {
+	case err == nil:
 		return command, nil
+	case s.worksWithoutInventory(ctx, command):
+		return command, s.writeInventory()
+	case ctx.Err() != nil:
+		return nil, ctx.Err()
 	}
-	command, err := s.install(ctx, progress)
+	command, err = s.install(ctx)
+	if err == nil {
+		err = s.writeInventory()
+	}
 	if err != nil {
 		return nil, errors.Join(err, os.RemoveAll(s.dir))
 	}
@@ -163,21 +190,15 @@ func awaitTurn(ctx context.Context, path string) (io.Closer, error) {
 	}
 }
 
-func (s *site) install(ctx context.Context, progress io.Writer) ([]string, error) {
+func (s *site) install(ctx context.Context) ([]string, error) {
 	e := ecosystems[s.Ecosystem]
 	for _, tool := range e.tools {
 		if err := toolchain.Installed(tool); err != nil {
 			return nil, err
 		}
 	}
-	var names []string
-	for _, p := range s.Packages() {
-		names = append(names, p.Name+" "+p.Version)
-	}
-	if len(names) == 0 {
-		names = []string{"the adapter of " + s.Name}
-	}
-	fmt.Fprintf(progress, "installing %s (%s) into %s\n", strings.Join(names, ", "), s.Ecosystem, s.dir)
+	what := cmp.Or(listed(s.Packages()), "the adapter of "+s.Name)
+	fmt.Fprintf(s.progress, "installing %s (%s) into %s\n", what, s.Ecosystem, s.dir)
 	if err := os.RemoveAll(s.dir); err != nil { // an interrupted installation may have left files
 		return nil, err
 	}
@@ -187,6 +208,15 @@ func (s *site) install(ctx context.Context, progress io.Writer) ([]string, error
 		}
 	}
 	return e.install(ctx, s)
+}
+
+// listed returns the names and versions of packages, for a message.
+func listed(packages []Package) string {
+	var names []string
+	for _, p := range packages {
+		names = append(names, p.Name+" "+p.Version)
+	}
+	return strings.Join(names, ", ")
 }
 
 func (s *site) write(f File) error {
@@ -227,7 +257,7 @@ func (s *site) checkVersion(installed string) error {
 
 // unavailable explains the failure of the tool that fetches the packages.
 func (s *site) unavailable(err error) error {
-	return fmt.Errorf("cannot install %s %s. Check that this version exists, and that the tool reaches its registry.\n%w", s.Package, s.Version, err)
+	return fmt.Errorf("cannot install %s. Check that each version exists, and that the tool reaches its registry.\n%w", listed(s.Packages()), err)
 }
 
 // misfit explains why the adapter could not be compiled or started.

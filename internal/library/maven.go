@@ -9,6 +9,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"github.com/lockcheck/lockcheck/internal/sys/runtimeenv"
 )
 
 // DependencyPlugin is Maven's plugin that resolves a project's libraries.
@@ -17,6 +19,7 @@ const DependencyPlugin = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1
 // JVMFlags suit a client, which must start quickly and then computes little.
 var JVMFlags = []string{
 	"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xms8m", "-Xmx128m",
+	"-XX:-UseG1GC", "-XX:-UseParallelGC", "-XX:-UseZGC", // JAVA_TOOL_OPTIONS may choose one, and the JVM refuses two
 	"-Xlog:disable", "-Xlog:all=warning:stderr", // on standard output, a warning would pass for an answer
 }
 
@@ -61,13 +64,26 @@ func installWithMaven(ctx context.Context, s *site) ([]string, error) {
 	// An archive of the classes that the rehearsal loads saves most of each start, and clients share its memory.
 	loaded := s.path("classes.list")
 	archive := "-XX:SharedArchiveFile=" + s.path("classes.jsa")
-	if err := s.rehearse(ctx, with("-XX:DumpLoadedClassList="+loaded, main)); err != nil {
-		return nil, err
+	rehearse := func() error { return s.rehearse(ctx, with("-XX:DumpLoadedClassList="+loaded, main)) }
+	if err := rehearse(); err != nil {
+		java = append(java, openPackages()...) // only now, because these flags slow down each start
+		if rehearse() != nil {
+			return nil, err
+		}
 	}
-	if s.run(ctx, nil, with("-Xshare:dump", "-XX:SharedClassListFile="+loaded, archive)...) != nil {
+	if s.run(ctx, runtimeenv.Overrides(), with("-Xshare:dump", "-XX:SharedClassListFile="+loaded, archive)...) != nil {
 		return with(main), ctx.Err() // not every JVM has archives
 	}
 	return with(archive, main), nil
+}
+
+// openPackages returns the flags that allow the reflection that JDK 8 allowed, and on which older serializers rely.
+func openPackages() []string {
+	flags := []string{"--add-opens=java.sql/java.sql=ALL-UNNAMED"}
+	for name := range strings.FieldsSeq("io lang lang.reflect math net nio text time util util.concurrent util.concurrent.atomic") {
+		flags = append(flags, "--add-opens=java.base/java."+name+"=ALL-UNNAMED")
+	}
+	return flags
 }
 
 // withoutMavenHints removes the colour codes, and the advice on flags that the user cannot pass.

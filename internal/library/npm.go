@@ -3,8 +3,9 @@ package library
 import (
 	"context"
 	"encoding/json"
-	"os"
+	"fmt"
 	"path"
+	"strings"
 )
 
 // PackageJSON returns a package.json that depends on the packages of a lock.
@@ -35,15 +36,22 @@ func fetchWithNPM(ctx context.Context, s *site) error {
 	// Without --prefix, npm would join a workspace around the cache.
 	err := s.run(ctx, nil, "npm", "install", "--prefix", ".", "--ignore-scripts", "--no-audit", "--no-fund", "--no-update-notifier", "--loglevel=error")
 	if err != nil {
-		return s.unavailable(err)
-	}
-	text, err := os.ReadFile(s.path(path.Join("node_modules", s.Package, "package.json")))
-	if err != nil {
-		return err
+		return explainNPM(s, err)
 	}
 	var installed struct{ Version string }
-	if err := json.Unmarshal(text, &installed); err != nil {
+	if err := s.decode(path.Join("node_modules", s.Package, "package.json"), &installed); err != nil {
 		return err
 	}
 	return s.checkVersion(installed.Version) // npm reads 4.1 as a range
+}
+
+// explainNPM names the obstacle that the code of npm's error stands for.
+func explainNPM(s *site, err error) error {
+	switch said := err.Error(); {
+	case strings.Contains(said, "code ERESOLVE"):
+		return fmt.Errorf("these versions do not accept each other: %s. %s\n%w", listed(s.Packages()), s.adviceToCopy(), err)
+	case strings.Contains(said, "code EBADENGINE"):
+		return fmt.Errorf("a package needs another version of Node than %s. Put another node first on PATH.\n%w", s.runtime, err)
+	}
+	return s.unavailable(err)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
+	"github.com/lockcheck/lockcheck/internal/sys/runtimeenv"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
 )
 
@@ -43,7 +44,7 @@ func (s *site) rehearse(ctx context.Context, command []string) (err error) {
 	if endpoints := s.startServers(ctx, local); endpoints != nil {
 		err = s.useOnce(ctx, command, endpoints, dir)
 	} else {
-		err = s.run(ctx, nil, command...)
+		err = s.run(ctx, runtimeenv.Overrides(), command...)
 	}
 	if err != nil {
 		return s.misfit(err)
@@ -82,7 +83,8 @@ func (s *site) useOnce(ctx context.Context, command []string, endpoints []backen
 	}
 	defer events.Close()
 	p, err := client.Start(client.Options{
-		Name: "A", Command: command, Recorder: events, Stderr: filepath.Join(dir, "client.log"), Secrets: secret.Find(nil, os.Environ()),
+		Name: "A", Command: command, Env: runtimeenv.Overrides(), Recorder: events,
+		Stderr: filepath.Join(dir, "client.log"), Secrets: secret.Find(nil, os.Environ()),
 	})
 	if err != nil {
 		return err

@@ -3,6 +3,7 @@ manual: https://github.com/swarthy/redis-semaphore
 ecosystem: npm
 package: redis-semaphore
 version: 5.8.0
+since: 5.2.0 # earlier versions ignore acquireAttemptsLimit, and try for 10 s
 with: [ioredis@5.11.1]
 adapter: [../../node/redis-semaphore.js]
 backends: [redis, redis-aof-*]

@@ -110,6 +110,24 @@ func useOf(l library.Lock, all List) (use Use, ok bool) {
 	return use, true
 }
 
+// WithDrivers returns the lock with the project's versions of its further packages, and the mentions that made a
+// difference. A project that lacks the library, or has another version of it, makes none.
+func (l List) WithDrivers(lock library.Lock) (_ library.Lock, drivers []Dependency) {
+	use, ok := useOf(lock, l)
+	if !ok || use.Version != "" && use.Version != lock.Version {
+		return lock, nil
+	}
+	lock.With = slices.Clone(lock.With)
+	for i, p := range lock.Packages()[1:] {
+		driver, _ := useOf(library.Lock{Ecosystem: lock.Ecosystem, Package: p.Name}, l)
+		if driver.Version != "" && driver.Version != p.Version {
+			lock.With[i] = p.Name + "@" + driver.Version
+			drivers = append(drivers, driver.Dependency)
+		}
+	}
+	return lock, drivers
+}
+
 func trueFirst(a, b bool) int {
 	switch {
 	case a == b:

@@ -86,3 +86,21 @@ func TestProjectsAsPeopleSaveThem(t *testing.T) {
 		}
 	}
 }
+
+func TestALibraryGetsTheDriversOfItsProject(t *testing.T) {
+	lock := library.Lock{Ecosystem: library.PyPI, Package: "redis-lock", Version: "4.0.0", With: []string{"redis@8.0.0", "six@1.17.0"}}
+	for requirements, want := range map[string]string{
+		"redis-lock==4.0.0\nredis==4.6.0": "redis@4.6.0 six@1.17.0",
+		"redis-lock\nsix==1.16.0\nredis":  "redis@8.0.0 six@1.16.0",
+		"redis-lock==3.0.0\nredis==2.0.0": "redis@8.0.0 six@1.17.0",
+		"redis==4.6.0":                    "redis@8.0.0 six@1.17.0",
+	} {
+		dir := t.TempDir()
+		must(t, os.WriteFile(filepath.Join(dir, "requirements.txt"), []byte(requirements), 0o600))
+		packages, _ := Read(dir)
+		own, _ := packages.WithDrivers(lock)
+		if got := strings.Join(own.With, " "); got != want {
+			t.Errorf("%q gives %s, want %s", requirements, got, want)
+		}
+	}
+}

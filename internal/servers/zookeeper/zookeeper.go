@@ -156,6 +156,7 @@ func (z *zookeeper) Command() (*exec.Cmd, error) {
 	}, ":")
 	return exec.Command(java(script),
 		"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", // it starts faster, and needs less memory
+		"-XX:-UseG1GC", "-XX:-UseParallelGC", "-XX:-UseZGC", // JAVA_TOOL_OPTIONS may choose one, and the JVM refuses two
 		// Members that start at the same time miss each other's first messages. By default, a
 		// member doubles its pause before each retry, up to a minute.
 		"-Dzookeeper.fastleader.maxNotificationInterval=400",
