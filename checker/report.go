@@ -68,6 +68,10 @@ type Property struct {
 	// the name of a client, Service or Resource. It is empty if the history does not show it.
 	Cause   string `json:"cause,omitempty"`
 	Culprit string `json:"culprit,omitempty"`
+	// Call is the deciding call of that violation in a story of moves: an operation, such as "release"; an operation
+	// with the command at which a fault hit it, such as "release: delete"; or NoCall. Like Cause, it does not depend on
+	// names or times. The judge of a run sets it, and Check does not.
+	Call string `json:"call,omitempty"`
 	// Unnoticeable means that no client could have noticed that it had lost its lock, in any
 	// of the violations.
 	Unnoticeable bool `json:"unnoticeable,omitempty"`

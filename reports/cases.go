@@ -71,6 +71,9 @@ func (c Case) name() string {
 	if h := c.Run.Harm(); h != nil { // findings in different requests may have the same story
 		name += ": " + Printable(h.String())
 	}
+	if call := c.Run.Call(); call != "" {
+		name += ", at " + Printable(call)
+	}
 	if c.Run.Repeat > 1 {
 		name += fmt.Sprintf(", repeat %d", c.Run.Repeat)
 	}

@@ -27,7 +27,7 @@ type Coverage struct {
 	ByStory     bool           `json:"-"` // the plan is that of a program: it counts stories, not pairs
 
 	Assumed    []string `json:"assumed,omitempty" jsonschema:"capabilities that the lock showed, although the client does not declare them"`
-	Violations []string `json:"violations,omitempty" jsonschema:"violations that count, known ones included, as property: cause"`
+	Violations []string `json:"violations,omitempty" jsonschema:"violations that count, known ones included, as property: cause, and for a lock as property: cause (deciding call)"`
 	Doubt      string   `json:"doubt,omitempty" jsonschema:"the first violation that was not confirmed"`
 	Refuted    []string `json:"refuted,omitempty" jsonschema:"failures that a replay at the production lease has refuted; their stories count as passed"`
 	Timeouts   []string `json:"timeouts,omitempty" jsonschema:"what the client did when a call got no answer, and after how long"`

@@ -81,6 +81,16 @@ func (r *Run) Primary() *checker.Property {
 	return r.Properties[root.Name]
 }
 
+// Call returns the deciding call of the run's primary violation, such as "release: delete". It returns "" if the run
+// did not fail, or no call decides. See checker.Property.Call.
+func (r *Run) Call() string {
+	p := r.Primary()
+	if r.Status != Violation || p == nil || p.Call == checker.NoCall {
+		return ""
+	}
+	return p.Call
+}
+
 // counts reports whether a violation of the property counts, and is new.
 func (r *Run) counts(property string) bool {
 	return r.Counts(property) && !slices.Contains(r.Known, property)

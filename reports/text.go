@@ -124,6 +124,9 @@ func (t *textReport) writeTakes() {
 	if t.r.Takes != "" {
 		t.writeParagraph("Takes", t.r.Takes)
 	}
+	if call := t.r.Call(); call != "" {
+		t.writeParagraph("Call", call)
+	}
 	if t.r.AtLease != "" {
 		t.writeParagraph("At lease", t.r.AtLease)
 	}

@@ -247,7 +247,7 @@ func (o *output) done(run reports.Run, judgement explore.Judgement) {
 	r.History, r.Events = nil, nil
 	r.Findings, r.Assumptions, r.Remarks, r.Versions = nil, nil, nil, nil
 	for name, p := range r.Properties {
-		bare := checker.Property{Name: name, Verdict: p.Verdict, Cause: p.Cause, FollowsFrom: p.FollowsFrom, Harm: p.Harm}
+		bare := checker.Property{Name: name, Verdict: p.Verdict, Cause: p.Cause, Call: p.Call, FollowsFrom: p.FollowsFrom, Harm: p.Harm}
 		if o.verdicts[bare] == nil {
 			o.verdicts[bare] = &bare
 		}

@@ -73,7 +73,7 @@ func (t *Total) add(trial *Trial) {
 		t.addPassed(r)
 	}
 	for _, p := range verdict.Flaws(r) {
-		t.Violations = withName(t.Violations, p.Identity())
+		t.Violations = withName(t.Violations, p.Signature())
 		if p.Harm != nil && !p.Harm.CoveredBy(t.Harms...) {
 			t.Harms = append(t.Harms, *p.Harm)
 		}
@@ -102,7 +102,7 @@ func (t *Total) addPassed(r *reports.Run) {
 	ranks := []checker.Verdict{checker.NotApplicable, checker.Held, checker.Violated}
 	for name, p := range r.Properties {
 		if rank, was := slices.Index(ranks, p.Verdict), t.properties[name]; rank >= 0 && (was == nil || rank > slices.Index(ranks, was.Verdict)) {
-			t.properties[name] = &checker.Property{Name: name, Convention: p.Convention, Verdict: p.Verdict, Why: p.Why, Cause: p.Cause}
+			t.properties[name] = &checker.Property{Name: name, Convention: p.Convention, Verdict: p.Verdict, Why: p.Why, Cause: p.Cause, Call: p.Call}
 		}
 		switch {
 		case p.Verdict != checker.Violated:

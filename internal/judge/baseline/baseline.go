@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/lockcheck/lockcheck/checker"
@@ -37,6 +36,7 @@ type KnownViolation struct {
 	Resource string        `json:"resource" jsonschema:"as --resource names it"`
 	Property string        `json:"property" jsonschema:"name of the violated property"`
 	Cause    string        `json:"cause,omitempty" jsonschema:"cause of the violation, for generated stories; any cause if left out"`
+	Call     string        `json:"call,omitempty" jsonschema:"deciding call of the violation, for the stories of a lock, such as release: delete; any call if left out"`
 	Harm     *checker.Harm `json:"harm,omitempty" jsonschema:"for a program that is judged by its data: the one finding that the entry accepts"`
 	Note     string        `json:"note,omitempty" jsonschema:"why the violation is accepted; kept when the file is written again"`
 }
@@ -113,7 +113,7 @@ func (v KnownViolation) identity() string {
 	} else if v.Cause == "" {
 		return v.Property
 	}
-	return (&checker.Property{Name: v.Property, Cause: v.Cause}).Identity()
+	return (&checker.Property{Name: v.Property, Cause: v.Cause, Call: v.Call}).Signature()
 }
 
 // isOf reports whether the violation belongs to a case. A former name of a scenario matches
@@ -128,7 +128,8 @@ func (v KnownViolation) matches(w KnownViolation) bool {
 	case !v.isOf(w.Scenario, w.Backend, w.Resource) || v.Property != w.Property:
 		return false
 	case v.Harm == nil:
-		return v.Cause == "" || slices.Contains(v.causes(), w.Cause)
+		sameCause := v.Cause == "" || slices.Contains(v.causes(), w.Cause)
+		return sameCause && (v.Call == "" || v.Call == w.Call)
 	case w.Harm == nil:
 		return false
 	}
@@ -141,6 +142,7 @@ func (v KnownViolation) matches(w KnownViolation) bool {
 type seen struct {
 	violated, held, undecided int  // numbers of runs
 	wide                      bool // the entry has accepted a finding without naming its harm
+	anyCall                   bool // the entry has accepted a finding without naming its deciding call
 }
 
 func (v KnownViolation) in(runs []*reports.Run) (s seen) {
@@ -150,7 +152,9 @@ func (v KnownViolation) in(runs []*reports.Run) (s seen) {
 		}
 		violated, held := r.Verdict(v.Property) == checker.Violated, r.Verdict(v.Property) == checker.Held
 		if generated(r) {
-			violated = slices.ContainsFunc(violationsOf(r), v.matches)
+			accepted := slices.DeleteFunc(violationsOf(r), func(w KnownViolation) bool { return !v.matches(w) })
+			violated = len(accepted) > 0
+			s.anyCall = s.anyCall || slices.ContainsFunc(accepted, func(w KnownViolation) bool { return w.Call != v.Call })
 			if v.Harm == nil && r.Coverage != nil && r.Coverage.Harms != nil { // a finding has only the first of its causes
 				violated = slices.ContainsFunc(causesIn(r), v.matches)
 				s.wide = s.wide || violated
@@ -173,23 +177,23 @@ func (v KnownViolation) in(runs []*reports.Run) (s seen) {
 // generated reports whether a run is that of a generated story, or stands for many.
 func generated(r *reports.Run) bool { return r.Scenario == record.Stories || r.OfProgram() }
 
-// violationsOf returns the violations of a run that count. Those of stories have their harm or their cause,
-// which are the same under every seed.
+// violationsOf returns the violations of a run that count. Those of stories have their harm, or their cause and
+// their deciding call, which are the same under every seed.
 func violationsOf(r *reports.Run) (all []KnownViolation) {
 	switch {
 	case r.Coverage != nil && r.Coverage.Harms == nil:
 		return causesIn(r)
 	case r.Coverage != nil:
 		for _, h := range r.Coverage.Harms {
-			all = append(all, entryOf(r, h.Property(), h.Cause, &h))
+			all = append(all, entryOf(r, checker.Property{Name: h.Property(), Cause: h.Cause, Harm: &h}))
 		}
 	case !generated(r):
 		for _, property := range r.Violated() {
-			all = append(all, entryOf(r, property, "", nil))
+			all = append(all, entryOf(r, checker.Property{Name: property}))
 		}
 	default:
 		for _, p := range verdict.Flaws(r) {
-			all = append(all, entryOf(r, p.Name, p.Cause, p.Harm))
+			all = append(all, entryOf(r, *p))
 		}
 	}
 	return all
@@ -197,15 +201,14 @@ func violationsOf(r *reports.Run) (all []KnownViolation) {
 
 // causesIn returns the violations in the coverage of a run, by their causes.
 func causesIn(r *reports.Run) (all []KnownViolation) {
-	for _, identity := range r.Coverage.Violations {
-		property, cause, _ := strings.Cut(identity, ": ")
-		all = append(all, entryOf(r, property, cause, nil))
+	for _, signature := range r.Coverage.Violations {
+		all = append(all, entryOf(r, checker.ParseSignature(signature)))
 	}
 	return all
 }
 
-func entryOf(r *reports.Run, property, cause string, h *checker.Harm) KnownViolation {
-	return KnownViolation{Scenario: r.Scenario, Backend: r.Backend, Resource: r.Resource, Property: property, Cause: cause, Harm: h}
+func entryOf(r *reports.Run, p checker.Property) KnownViolation {
+	return KnownViolation{Scenario: r.Scenario, Backend: r.Backend, Resource: r.Resource, Property: p.Name, Cause: p.Cause, Call: p.Call, Harm: p.Harm}
 }
 
 // vanished reports whether the property held in at least one run and was violated in none.
@@ -224,6 +227,9 @@ func (k *Baseline) Compare(runs []*reports.Run) (lines []string) {
 		case s.wide:
 			again++
 			lines = append(lines, fmt.Sprintf("warning: the baseline's entry %q is wide: it accepts any such harm, in all requests and data. Add --write-baseline to replace it by one entry for each finding", v.identity()))
+		case s.anyCall:
+			again++
+			lines = append(lines, fmt.Sprintf("warning: the baseline's entry %q names no call, so it also accepts a new finding with the same cause. Add --write-baseline to replace it by one entry for each finding", v.identity()))
 		case s.violated > 0:
 			again++
 		case s.vanished():
@@ -253,7 +259,7 @@ func (k *Baseline) After(runs []*reports.Run) *Baseline {
 	next.Covers = slices.Clone(cmp.Or(k, next).Covers)
 	var wide []KnownViolation
 	for _, v := range cmp.Or(k, next).Violations {
-		if s := v.in(runs); s.wide {
+		if s := v.in(runs); s.wide || s.anyCall {
 			wide = append(wide, v)
 		} else if !s.vanished() {
 			next.Violations = append(next.Violations, v)
@@ -261,7 +267,8 @@ func (k *Baseline) After(runs []*reports.Run) *Baseline {
 	}
 	for _, r := range runs {
 		for _, v := range violationsOf(r) {
-			if i := slices.IndexFunc(wide, func(entry KnownViolation) bool { return entry.matches(v) }); i >= 0 {
+			hasNote := func(entry KnownViolation) bool { return entry.matches(v) && entry.Note != "" }
+			if i := slices.IndexFunc(wide, hasNote); i >= 0 {
 				v.Note = wide[i].Note
 			}
 			if v.Harm != nil { // the harm has the cause

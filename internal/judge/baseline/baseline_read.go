@@ -70,6 +70,8 @@ func (v KnownViolation) check() error {
 		return errors.New("the name of the scenario is not UTF-8: save the file as UTF-8")
 	case !slices.Contains(checker.PropertyNames(), v.Property):
 		return fmt.Errorf("unknown property %q: there are %s", v.Property, strings.Join(checker.PropertyNames(), ", "))
+	case v.Call != "" && (v.Cause == "" || v.Harm != nil):
+		return errors.New("a call needs a cause, and goes with no harm: copy the entry from a file that --write-baseline has written")
 	case v.Harm == nil:
 		return nil
 	case len(v.Harm.Requests) == 0 || v.Harm.Cause == "":

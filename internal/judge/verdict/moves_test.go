@@ -26,6 +26,7 @@ import (
 //	10-460 A acquire ok valid=300   also: read, token=N, lease=MS, key=K, false, error=TEXT, waited
 //	10..900 B acquire fail          every 20 ms
 //	10-460 pause A                  a fault; also: minority, divides, lags, forgets
+//	10-20 hit A release DEL         a move disturbs this call, and ends at 20
 //	10 close A                      also: closed, started, lost, crash, crash with heard=MS
 //
 // The capability "semaphore" means two permits. Grants state what the capabilities promise.
@@ -111,6 +112,9 @@ func moves(t *testing.T, capabilities, story string) []history.Event {
 			note(from, f[1], on)
 		case f[1] == record.TakesEvent:
 			note(from, f[1], reports.Gravity(number(f[2])).Takes())
+		case f[1] == record.HitEvent:
+			note(from, f[1], record.Hit{Client: f[2], Operation: f[3], Command: f[4]})
+			note(to, record.MoveEvent, "the next move")
 		case f[1] == record.HangEvent:
 			note(from, f[1], record.Hang{Client: f[2], Wait: number(f[3])})
 		case f[1] == record.OvercameEvent, f[1] == record.GaveUpEvent:

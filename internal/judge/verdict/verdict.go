@@ -17,8 +17,8 @@ import (
 )
 
 // Judge checks a history, and fills in the run's verdicts, figures, status, reasons and remarks.
-// r.Gate, r.Known and r.Accepted say which violations count. An entry of r.Known is a property, or a property
-// with one cause, as in checker.Property.Identity. Afterwards r.Known has only properties.
+// r.Gate, r.Known and r.Accepted say which violations count. An entry of r.Known is a property, a property
+// with one cause, or a checker.Property.Signature. Afterwards r.Known has only properties.
 //
 // Unless o names a model, the capabilities of the clients choose it.
 func Judge(r *reports.Run, h *history.History, o checker.Options) *checker.Report {
@@ -32,7 +32,7 @@ func JudgeLog(r *reports.Run, h *history.History, o checker.Options, reading *Re
 		o.Bound = time.Duration(f.Bound) * time.Millisecond
 	}
 	o.Drift = max(o.Drift, f.drift)
-	o.Known = strings.Join(r.Known, "\n")
+	o.Known = knownCauses(r.Known)
 	o = reading.Options(o)
 	rep := checkModels(h, o)
 	r.Limits = nil
@@ -45,6 +45,7 @@ func JudgeLog(r *reports.Run, h *history.History, o checker.Options, reading *Re
 		m.withdraw(rep, len(f.faults) > 0)
 		doubts = append(doubts, m.why)
 	}
+	nameCalls(rep, h)
 	r.SetReport(rep)
 	r.History, r.Timeless = h, h.Timeless
 	r.Faults, r.GrantsUnderFault = len(f.effects), f.grantsUnderFault()
@@ -98,16 +99,28 @@ func newViolations(r *reports.Run) []string {
 }
 
 // knownProperties returns the properties whose violations a baseline accepts. An entry "property"
-// accepts any violation. An entry "property: cause" accepts only a violation with that cause.
+// accepts any violation. An entry "property: cause" accepts only a violation with that cause,
+// and an entry "property: cause (call)" only one with that deciding call too.
 func knownProperties(known []string, accepted []checker.Harm, rep *checker.Report) []string {
 	names := slices.DeleteFunc(slices.Clone(known), func(entry string) bool { return strings.Contains(entry, ":") })
 	for _, p := range rep.Properties {
-		isKnown := slices.Contains(known, p.Identity()) || p.Harm != nil && p.Harm.CoveredBy(accepted...)
+		isListed := slices.Contains(known, p.Identity()) || slices.Contains(known, p.Signature())
+		isKnown := isListed || p.Harm != nil && p.Harm.CoveredBy(accepted...)
 		if p.Verdict == checker.Violated && isKnown && !slices.Contains(names, p.Name) {
 			names = append(names, p.Name)
 		}
 	}
 	return names
+}
+
+// knownCauses returns the entries of a baseline as checker.Options.Known has them: without their calls.
+func knownCauses(known []string) string {
+	var lines []string
+	for _, entry := range known {
+		p := checker.ParseSignature(entry)
+		lines = append(lines, p.Identity())
+	}
+	return strings.Join(lines, "\n")
 }
 
 // withConsequences adds the properties that are violated only because a known one is.

@@ -146,7 +146,8 @@ func (s *Summary) rowOf(r *reports.Run) *row {
 	return s.rows[i]
 }
 
-// addFinding returns the finding of a run that did not pass. A lock's violations with the same repair are one finding.
+// addFinding returns the finding of a run that did not pass. A lock's violations with the same repair and the
+// same deciding call are one finding.
 func (s *Summary) addFinding(r *reports.Run) *finding {
 	id := string(r.Status) + " " + r.Scenario
 	if h := r.Harm(); h != nil && r.Status == reports.Violation {
@@ -156,6 +157,7 @@ func (s *Summary) addFinding(r *reports.Run) *finding {
 		if !r.OfProgram() || r.Diagnosis != nil { // without a diagnosis, the cause of a program names its fault
 			id = cmp.Or(r.Story().Advice, id)
 		}
+		id += " " + r.Call()
 	}
 	id = lockOf(r) + " " + r.Resource + " " + id
 	if i := slices.IndexFunc(s.findings, func(f *finding) bool { return f.id == id }); i >= 0 {

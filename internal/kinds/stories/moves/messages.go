@@ -80,6 +80,9 @@ func (p *player) disturb(made scenarios.Move, h wire.Hit) {
 	i := p.index(made.Client)
 	at := made.At
 	p.unknown = true
+	command := p.stage.Secrets.Hide(strings.TrimSuffix(h.Command, ";"))
+	hit := record.Hit{Client: made.Client, Operation: find(made.Name).operation(), Command: command}
+	record.Note(p.stage.Events, history.Event{F: record.HitEvent, Value: record.Encode(hit)})
 	if at.By != "" {
 		f, err := p.stage.Overtake(p.ctx, h)
 		p.fail(err)

@@ -1,0 +1,25 @@
+package record
+
+// MoveEvent is an event of the process "harness": a move of a story begins. Its value describes the move.
+const MoveEvent = "move"
+
+// TraceEvent is an event of the process "harness": the moves of a story are over, and its ending begins.
+const TraceEvent = "moves"
+
+// HitEvent is an event of the process "harness", whose value is a Hit.
+const HitEvent = "hit"
+
+// Hit is the call whose request or answer the present move disturbs.
+type Hit struct {
+	Client    string `json:"client"`
+	Operation string `json:"operation"`         // what the client does in the move, such as "acquire"
+	Command   string `json:"command,omitempty"` // the first word of the request; "" if the move counts chunks of traffic
+}
+
+// Call names the call without its client, as in "release: delete".
+func (h Hit) Call() string {
+	if h.Command == "" {
+		return h.Operation
+	}
+	return h.Operation + ": " + h.Command
+}
