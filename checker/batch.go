@@ -37,7 +37,7 @@ func (cs *claims) batches() iter.Seq[*batch] {
 		if len(keys) == 0 {
 			return
 		}
-		ops, grants := cs.survey(rank, len(keys))
+		ops, grants, leases := cs.survey(rank, len(keys))
 		batchOf := func(key int32) int32 {
 			if rank[key] == group.None {
 				return group.None
@@ -50,7 +50,7 @@ func (cs *claims) batches() iter.Seq[*batch] {
 			first := int(i) * batchSize
 			b := &batch{locks: make([]lock, min(batchSize, len(keys)-first)), ops: ops[i], notices: notices.Of(i), applied: applied.Of(i), rank: rank}
 			for j := range b.locks {
-				b.locks[j] = lock{id: keys[first+j], holds: make([]hold, 0, grants[first+j])}
+				b.locks[j] = lock{id: keys[first+j], holds: make([]hold, 0, grants[first+j]), leases: leases[first+j]}
 			}
 			cs.read(b)
 			if !yield(b) {
@@ -61,12 +61,13 @@ func (cs *claims) batches() iter.Seq[*batch] {
 }
 
 // survey finds what all batches share: the faults, the end of the history and the longest lease.
-// In the same pass, it finds the positions of the operations of each batch, and the number of
-// granted acquires of each suspect lock, by its rank.
-func (cs *claims) survey(rank []int32, suspects int) (ops [][]int32, grants []int32) {
+// In the same pass, it finds the positions of the operations of each batch, and by the rank of
+// each suspect lock, its number of granted acquires and whether it has leases.
+func (cs *claims) survey(rank []int32, suspects int) (ops [][]int32, grants []int32, leases []bool) {
 	cs.readOthers()
 	cs.end = cs.h.End()
 	ops, grants = make([][]int32, (suspects+batchSize-1)/batchSize), make([]int32, suspects)
+	leases = make([]bool, suspects)
 	for i := range ops {
 		ops[i] = make([]int32, 0, len(cs.h.Ops)/len(ops))
 	}
@@ -85,11 +86,12 @@ func (cs *claims) survey(rank []int32, suspects int) (ops [][]int32, grants []in
 		}
 		if lease, _ := cs.termOf(op); lease > 0 {
 			cs.longest = max(cs.longest, lease+op.Ret-op.Call)
+			leases[n] = true
 		}
 	}
 	if cs.moves {
 		// Stories wait for many leases, so the time that a grant took says little about its lease.
 		cs.longest = max(cs.requested, cs.stated)
 	}
-	return ops, grants
+	return ops, grants, leases
 }

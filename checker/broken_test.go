@@ -29,6 +29,8 @@ var broken = []struct {
 	{config: simulation{Flaw: RepeatsToken, Tokens: true, Writes: true}, named: Token, alone: true},
 	{config: simulation{Flaw: LowersToken, Tokens: true, Writes: true}, named: Token, alone: true},
 	{config: simulation{Flaw: LowersToken, Tokens: true, TTL: simulatedLease, Renew: true}, named: Token, alone: true},
+	{config: simulation{Flaw: LowersToken, Tokens: true, TTL: simulatedLease, Renew: true, Mixed: true}, named: Token, alone: true},
+	{config: simulation{Flaw: RepeatsToken, Tokens: true, TTL: simulatedLease, Mixed: true}, named: Token, alone: true},
 	{config: simulation{Flaw: DeletesOther, Try: true, TTL: simulatedLease, Deadline: true, Dawdle: 0.4}, named: Release, mostly: true},
 	{config: simulation{Flaw: DeletesOther, Try: true, TTL: simulatedLease, Deadline: true, Dawdle: 0.4, Tokens: true}, named: Release, mostly: true},
 	{config: simulation{Flaw: AcceptsStale, Tokens: true, Writes: true, Late: 0.3}, named: Fence, alone: true},
@@ -87,6 +89,8 @@ func TestCorrectLocks(t *testing.T) {
 		"lease, all features":   {TTL: simulatedLease, Renew: true, Tokens: true, Deadline: true, Writes: true, Late: 0.1, Unknown: 0.1},
 		"lease, late releases":  {TTL: simulatedLease, Deadline: true, Dawdle: 0.3, Unknown: 0.05},
 		"lease, several locks":  {TTL: simulatedLease, Renew: true, Tokens: true, Unknown: 0.1, Keys: 3},
+		"mixed":                 {TTL: simulatedLease, Tokens: true, Mixed: true},
+		"mixed, all features":   {TTL: simulatedLease, Renew: true, Tokens: true, Deadline: true, Writes: true, Late: 0.1, Unknown: 0.1, Mixed: true},
 		"lease, tries, unknown": {TTL: simulatedLease, Renew: true, Unknown: 0.2, Try: true, Deadline: true},
 	}
 	for name, c := range configs {

@@ -46,10 +46,44 @@ func (r *fenceResult) add(newer, older write, appliedAt int64) {
 	r.count++
 }
 
+// newest has the accepted writes that may prove by their times that another write is stale.
+type newest struct {
+	late write // belongs to the grant that was requested last
+	sure write // belongs to the grant that certainly lasted longest
+}
+
+var noneYet = write{hold: -1}
+
+// add records an accepted write of a known grant.
+func (n *newest) add(k *lock, low *bounds, w write) {
+	if n.late.hold < 0 || k.holds[w.hold].asked > k.holds[n.late.hold].asked {
+		n.late = w
+	}
+	if n.sure.hold < 0 || low.heldUntil(k, w.hold) > low.heldUntil(k, n.sure.hold) {
+		n.sure = w
+	}
+}
+
+// newerThan returns a write whose grant certainly came after that of h, and whether there is one.
+func (n *newest) newerThan(k *lock, low *bounds, h *hold, leasesKept bool) (write, bool) {
+	var newer write
+	switch {
+	case n.late.hold < 0, h.unsure > 0: // a request without an answer may have renewed the grant
+		return noneYet, false
+	case h.confirmed < k.holds[n.late.hold].asked:
+		newer = n.late
+	case leasesKept && h.confirmed < low.heldUntil(k, n.sure.hold):
+		newer = n.sure
+	default:
+		return noneYet, false
+	}
+	return newer, k.holds[newer.hold].acquire != h.acquire
+}
+
 // fencing decides whether the resource accepted a write of an older grant after one
 // of a newer grant, in the order in which it applied writes.
 //
-// If the tokens are sound, they give the order of the grants. Otherwise the times do, so
+// If two writes have sound tokens, these give the order of the grants. Otherwise the times do, so
 // locks without tokens are judged too: a grant is newer if it was requested after the
 // other one was confirmed or, if no lease was broken, if its hold certainly came later. A
 // renewal does not create a newer grant.
@@ -59,12 +93,9 @@ func (cs *claims) fencing(k *lock, low *bounds, applied []int32, soundTokens, le
 		return r
 	}
 	f := cs.finder(k)
-	// The accepted writes so far: top has the highest token, late belongs to the grant that
-	// was requested last, sure belongs to the grant that certainly lasted longest, and any is
-	// the most recent write.
-	var top, late, sure, any write
-	top.hold, late.hold, sure.hold, any.hold = -1, -1, -1, -1
-	topToken, seen := int64(0), false
+	// The accepted writes so far: top has the highest token, and timed are those that no token orders.
+	top, topToken, hasTop := noneYet, int64(0), false
+	all, timed := newest{noneYet, noneYet}, newest{noneYet, noneYet}
 	for _, i := range applied {
 		a := &cs.h.Applied[i]
 		if a.Kind != history.KindWrite {
@@ -74,64 +105,47 @@ func (cs *claims) fencing(k *lock, low *bounds, applied []int32, soundTokens, le
 		if a.Accepted {
 			r.accepted++
 		}
-		if soundTokens && a.HasToken {
-			switch {
-			case !a.Accepted:
-				if !seen || a.Token >= topToken {
-					r.rejected = append(r.rejected, i)
-				} else {
-					r.refuse(top, w)
-				}
-			default:
-				r.judged++
-				if seen && a.Token < topToken {
-					r.add(top, w, a.Time)
-				} else {
-					top, topToken, seen = w, a.Token, true
-				}
-			}
+		byToken := soundTokens && a.HasToken
+		newer, stale := top, byToken && hasTop && a.Token < topToken
+		switch {
+		case !byToken && w.hold < 0:
 			continue
+		case !byToken:
+			newer, stale = all.newerThan(k, low, &k.holds[w.hold], leasesKept)
+		case !stale && w.hold >= 0 && k.holds[w.hold].mayHaveToken(a.Token):
+			newer, stale = timed.newerThan(k, low, &k.holds[w.hold], leasesKept)
 		}
-		if w.hold < 0 {
-			continue
-		}
-		h := &k.holds[w.hold]
-		newer := write{hold: -1}
-		if late.hold >= 0 && h.confirmed < k.holds[late.hold].asked {
-			newer = late
-		} else if leasesKept && sure.hold >= 0 && h.confirmed < low.heldUntil(k, sure.hold) {
-			newer = sure
-		}
-		if newer.hold >= 0 && (k.holds[newer.hold].acquire == h.acquire || h.unsure > 0) {
-			newer.hold = -1 // same grant, or a request without an answer may have renewed it
-		}
-		if !a.Accepted {
-			if newer.hold >= 0 {
-				r.refuse(newer, w)
-			} else if any.hold >= 0 && !a.HasToken {
+		switch {
+		case !a.Accepted && stale:
+			r.refuse(newer, w)
+		case !a.Accepted:
+			if byToken || !a.HasToken && r.judged > 0 {
 				r.rejected = append(r.rejected, i)
 			}
-			continue
-		}
-		r.judged++
-		any = w
-		if newer.hold >= 0 {
+		case stale:
+			r.judged++
 			r.add(newer, w, a.Time)
-			continue
-		}
-		if late.hold < 0 || h.asked > k.holds[late.hold].asked {
-			late = w
-		}
-		if sure.hold < 0 || low.heldUntil(k, w.hold) > low.heldUntil(k, sure.hold) {
-			sure = w
+		default:
+			r.judged++
+			if byToken {
+				top, topToken, hasTop = w, a.Token, true
+			} else {
+				timed.add(k, low, w)
+			}
+			if w.hold >= 0 {
+				all.add(k, low, w)
+			}
 		}
 	}
 	return r
 }
 
+// mayHaveToken reports whether the grant of a hold has the token, or states none.
+func (h *hold) mayHaveToken(token int64) bool { return !h.hasToken || h.token == token }
+
 // fenceVerdict returns the verdict on the property Fence.
 func (cs *claims) fenceVerdict(js []judged) Property {
-	p := Property{Name: Fence, Convention: cs.o.convention(Fence, "3")}
+	p := Property{Name: Fence, Convention: cs.o.convention(Fence, "4")}
 	accepted, judgedWrites, best := cs.tally.accepted, cs.tally.traced, -1
 	for i := range js {
 		f := &js[i].fence
@@ -291,7 +305,7 @@ func (f *finder) grant(a *history.Applied) int32 {
 		client, sent = op.Process, op.Call
 	}
 	i := f.lastBefore(client, sent)
-	if !a.HasToken || i < 0 || f.k.holds[i].token == a.Token {
+	if !a.HasToken || i < 0 || f.k.holds[i].hasToken && f.k.holds[i].token == a.Token {
 		return i
 	}
 	if n, ok := f.withToken(a.Token); ok && f.k.holds[n].process == client {

@@ -101,6 +101,15 @@ func (h *hold) protectedUntil(x int64) int64 {
 	return max(x, min(h.endedAt, h.expiry(x)))
 }
 
+// promisedUntil returns the time until which the service has promised to keep others out of a hold
+// granted at x. A grant without a lease promises nothing: its session may end at once, unnoticed.
+func (h *hold) promisedUntil(x int64) int64 {
+	if h.lease == 0 {
+		return x
+	}
+	return h.protectedUntil(x)
+}
+
 // close ends a hold at t unless it ended earlier.
 func (h *hold) close(t int64, event int32, why reason) {
 	if t < h.endedAt {
@@ -132,6 +141,9 @@ func (h *hold) renewedBy(op *history.Op, lease, until int64) bool {
 	if op.Ret > h.expiry(h.asked) || h.endedAt < never || h.believed < op.Ret || lease > 0 && op.Call+lease < h.seen+h.lease {
 		return false
 	}
+	if h.lease == 0 && lease > 0 {
+		return false // the first lease promises nothing about the time before it
+	}
 	h.renewed, h.seen = op.Call, op.Ret
 	if lease > 0 {
 		h.lease = lease
@@ -152,7 +164,8 @@ type lock struct {
 	ghosts  []ghost
 	unowned []int32 // renewals confirmed after a release
 	denied  []int32 // failed releases that the convention ignores
-	leases  bool    // some hold has a lease
+	leases  bool    // some grant or renewal has a lease
+	endless bool    // some hold began without a lease
 	resumed bool    // some hold continues another one
 	tokens  int     // number of holds with a token
 	finder  *finder // built on first use
@@ -282,9 +295,6 @@ func (cs *claims) read(b *batch) {
 				if x.hasToken {
 					k.tokens++
 				}
-			}
-			if x.lease > 0 {
-				k.leases = true
 			}
 			if cs.o.Drift > 0 && x.lease > 0 {
 				// A client that gave the lock up before the end of the lease that it was
@@ -445,6 +455,7 @@ func (r *reading) beginHold(k *lock, s *slot, i int32, op *history.Op, lease, un
 	s.last, s.depth, s.miss, s.released, s.doubtful, s.gaveUp, s.sentRelease = s.open, 1, -1, false, false, false, false
 	h := &k.holds[s.open]
 	h.grant(op, lease, until)
+	k.endless = k.endless || lease == 0
 	return h
 }
 
@@ -477,7 +488,9 @@ func (r *reading) readRenewal(i int32, op *history.Op) {
 		return
 	}
 	lease, until := r.termOf(op)
-	if s.open >= 0 && k.holds[s.open].renewedBy(op, lease, until) {
+	// Without a lease, no renewal is certainly in time. That matters only where it may break another grant's lease.
+	mayBeInTime := s.open >= 0 && (k.holds[s.open].lease > 0 || !k.leases)
+	if mayBeInTime && k.holds[s.open].renewedBy(op, lease, until) {
 		return
 	}
 	if s.last < 0 {
@@ -657,7 +670,11 @@ func (k *lock) joinHolds(ops []history.Op) {
 			late, _ := others.latestOther(h.process)
 			first, _ := unaware.latestOther(h.process)
 			free := last.expiry(last.asked) // the lock may have been free from here on
-			alone := late < free && h.asked <= last.seen+last.lease && -first >= h.confirmed && k.aloneWithin(i)
+			inTime := h.asked <= last.seen+last.lease
+			if last.lease == 0 {
+				free, inTime = last.asked, true
+			}
+			alone := late < free && inTime && -first >= h.confirmed && k.aloneWithin(i)
 			if alone && last.end == byRenewal && last.believed == h.confirmed && h.asked+h.lease >= free {
 				into[i] = h.previous
 				last.renewed, last.seen, last.lease = h.asked, h.seen, h.lease

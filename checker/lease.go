@@ -76,7 +76,7 @@ func (k *lock) grantBounds() *bounds {
 		h := &k.holds[j]
 		low, predecessor := h.asked, int32(-1)
 		for known := 0; ; {
-			end := h.protectedUntil(min(low, h.confirmed))
+			end := h.promisedUntil(min(low, h.confirmed))
 			next := j
 			if end <= h.confirmed {
 				next = known + sort.Search(j-known, func(i int) bool { return k.holds[known+i].confirmed >= end })
@@ -98,10 +98,11 @@ func (k *lock) grantBounds() *bounds {
 	return l
 }
 
-// heldUntil returns a time until which hold i certainly lasted.
+// heldUntil returns a time until which hold i certainly lasted at the service, if no lease was broken.
+// What its client believed proves nothing about that.
 func (l *bounds) heldUntil(k *lock, i int32) int64 {
 	h := &k.holds[i]
-	return h.protectedUntil(min(l.low[i], h.confirmed))
+	return h.promisedUntil(min(l.low[i], h.confirmed))
 }
 
 // sure reports whether hold i certainly lasted beyond its confirmation.
@@ -173,8 +174,8 @@ func (k *lock) schedule(order []int32, l *bounds, sureOnly bool) overlaps {
 		} else if !forced {
 			x[i] = l.low[i]
 		}
-		if forced && h.lease > 0 {
-			before = before.withEnd(h.protectedUntil(x[i]), h.process, i)
+		if forced { // even a grant without a lease comes before the next one
+			before = before.withEnd(h.promisedUntil(x[i]), h.process, i)
 		}
 	}
 	return r

@@ -56,9 +56,28 @@ func (cs *claims) liveness(k *lock, bound int64) livenessResult {
 func (cs *claims) entitlements(k *lock) []entitlement {
 	held := make([]entitlement, len(k.holds))
 	for i := range k.holds {
-		held[i] = entitlement{k.holds[i].asked, cs.entitledUntil(&k.holds[i]), i}
+		h := &k.holds[i]
+		held[i] = entitlement{h.asked, cs.entitledUntil(h), i}
+		if h.lease == 0 && h.freed == 0 && cs.unlimited(k) {
+			held[i].to = cs.supersededAt(k, h.seen)
+		}
 	}
 	return held
+}
+
+// unlimited reports whether the service may keep a grant of the lock for ever. The default bound
+// follows from the leases of other grants, so it does not limit a grant without a lease. If the
+// harness asked for a lease, each grant has one, even if its answer does not state it.
+func (cs *claims) unlimited(k *lock) bool { return k.endless && cs.o.Bound == 0 && cs.requested == 0 }
+
+// supersededAt returns the time by which a later grant has proved the end of a hold that stood at t, or never.
+func (cs *claims) supersededAt(k *lock, t int64) int64 {
+	for n := k.confirmedBefore(t); n < len(k.holds) && !cs.shares(); n++ {
+		if k.holds[n].asked >= t {
+			return k.holds[n].confirmed
+		}
+	}
+	return never
 }
 
 // refusals finds, among the misses, the acquires that were refused although the lock must
@@ -72,6 +91,7 @@ func (cs *claims) entitlements(k *lock) []entitlement {
 //     been granted at any later time
 //   - a client that a fault hit during an acquire, until that acquire failed or its client must have recovered
 //   - a client that held it before the record began, for one lease
+//   - each of these for longer, if the lock is unlimited
 //   - any client during a fault on servers or the network
 //   - in a story, any client until the servers have recovered: a new leader may restart all leases
 func (cs *claims) refusals(k *lock, misses []int32, held []entitlement, bound int64) livenessResult {
@@ -99,9 +119,14 @@ func (cs *claims) refusals(k *lock, misses []int32, held []entitlement, bound in
 	}
 	for _, i := range k.pending {
 		// Without a lease, the service keeps such a grant until it hears from the client again.
-		if op := &ops[i]; cs.moves && !k.leases {
+		if op := &ops[i]; cs.unlimited(k) {
+			held = append(held, entitlement{op.Call, never, -1})
+		} else if cs.moves && !k.leases {
 			held = append(held, entitlement{op.Call, cs.lastDisturbed(op.Process, op.Call, op.Ret), -1})
 		}
+	}
+	if cs.unlimited(k) {
+		held = append(held, entitlement{cs.h.Begin(), cs.supersededAt(k, cs.h.Begin()), -1})
 	}
 	for _, i := range refused {
 		op := &ops[i]

@@ -195,6 +195,9 @@ func (cs *claims) doubleHolder(k *lock, j *judged, pair [2]int) (cause, culprit,
 		return InnerRelease, Service, last + "; in between, " + A + " had released only a nested acquire"
 	case a.lease == 0:
 		cause, culprit = cs.sessionCause(k, a, b, TwoHolders)
+		if cause == TwoHolders && j.low.heldUntil(k, int32(pair[1])) <= a.confirmed && b.lease > 0 {
+			return LeaseOver, "", fmt.Sprintf("%s. Either %s's grant, which had no lease, had ended, or the answer to %s came after the lease in it had ended", last, A, B)
+		}
 		return cause, culprit, last + "; the grant had no lease, so the service either granted the lock twice, or had ended " + A + "'s session"
 	case j.lease.contains(pair[1]):
 		return cs.brokenLeaseCause(a, b), Service, fmt.Sprintf("%s; %s's lease was valid until at least %s: the service broke its promise", last, A, formatMillis(leaseEnd))

@@ -29,6 +29,11 @@ type grantInput struct {
 	isEnd    bool  // this is the end of the hold, not the grant
 }
 
+// lasts reports whether the hold certainly excluded others beyond its confirmation.
+func (t *grantInput) lasts() bool {
+	return t.excludes && min(t.end, t.expiry(t.asked)) > t.confirmed
+}
+
 // lockState is the state of the lock for porcupine.
 type lockState struct {
 	last    int64 // earliest possible time of the last operation
@@ -230,7 +235,7 @@ func (q *question) pieces() [][]grantInput {
 	for i := n - 1; i >= 0; i-- {
 		t := &q.grants[i]
 		request[i] = request[i+1]
-		if min(t.end, t.expiry(t.asked)) <= t.confirmed {
+		if !t.lasts() {
 			request[i] = min(request[i], t.asked)
 		}
 	}
@@ -239,8 +244,7 @@ func (q *question) pieces() [][]grantInput {
 	for i := 1; i < n; i++ {
 		t := &q.grants[i]
 		static := t.end <= t.expiry(t.asked) || t.renewed >= 0
-		lasted := min(t.end, t.expiry(t.asked)) > t.confirmed
-		if i-from >= piece && static && lasted && request[i+1] > t.confirmed {
+		if i-from >= piece && static && t.lasts() && request[i+1] > t.confirmed {
 			ps = append(ps, q.grants[from:i+1])
 			from = i
 		}

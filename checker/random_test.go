@@ -26,6 +26,8 @@ func random(rng *rand.Rand) *history.History {
 	}
 	ttl := int64(rng.IntN(2) * (2 + rng.IntN(14)))
 	tokens := rng.IntN(2) == 0
+	mixed := rng.IntN(3) == 0 // each answer may lack its lease or its token
+	states := func() bool { return !mixed || rng.IntN(2) == 0 }
 	untils := rng.IntN(4) == 0
 	wild := rng.IntN(4) == 0
 	open := make([]int, processes) // 1 + index of the open operation
@@ -76,7 +78,7 @@ func random(rng *rand.Rand) *history.History {
 				continue
 			}
 			holds[p] = true
-			if tokens && rng.IntN(12) > 0 {
+			if tokens && rng.IntN(12) > 0 && states() {
 				tok += int64(rng.IntN(6)) - 1
 				op.Token, op.HasToken = max(tok, 0), true
 				if rng.IntN(8) > 0 {
@@ -94,7 +96,10 @@ func random(rng *rand.Rand) *history.History {
 				continue
 			}
 		}
-		term := history.Term{TTL: ttl}
+		var term history.Term
+		if states() {
+			term.TTL = ttl
+		}
 		if untils {
 			term.Until = op.Call + 1 + int64(rng.IntN(12))
 		}

@@ -133,7 +133,8 @@ func (cs *claims) wronglyConfirmed(k *lock, low *bounds, s stray, leasesKept boo
 		if j := k.successor(s.ownHold, op.Call, low, leasesKept); j >= 0 {
 			return j, true
 		}
-		return k.otherHold(s.ownHold), leasesKept && cs.impossible(k, s.strayRelease, true)
+		leased := k.holds[s.ownHold].lease > 0 // without a lease, nothing shows that the hold had ended
+		return k.otherHold(s.ownHold), leased && leasesKept && cs.impossible(k, s.strayRelease, true)
 	}
 	// If the release lies within another client's hold, its process did not hold the
 	// lock.
@@ -189,6 +190,11 @@ func (k *lock) successor(i int, t int64, low *bounds, leasesKept bool) int {
 	}
 	if h.late >= 0 {
 		return int(h.late)
+	}
+	if i > 0 && !leasesKept {
+		if n := &k.holds[i-1]; n.process != h.process && h.seen < n.renewed && n.seen < t {
+			return i - 1 // an earlier hold was renewed after this one
+		}
 	}
 	for j := i + 1; j < len(k.holds) && k.holds[j].confirmed < t; j++ {
 		switch n := &k.holds[j]; {

@@ -46,7 +46,10 @@ type simulation struct {
 	// Late is the share of writes that reach the resource long after the client
 	// gave up on them.
 	Late float64
-	Flaw Flaw
+	// Mixed lets each grant draw whether it has the lease TTL or lasts as long as a session, whether
+	// it states its token, and whether the end of its lease is reported. The end of a session always is.
+	Mixed bool
+	Flaw  Flaw
 	// Plant grants one lock, about halfway, to a second client.
 	Plant bool
 }
@@ -99,6 +102,7 @@ type simulatedLock struct {
 	second  int32 // second holder because of a flaw, -1 for none
 	grant   int64 // counts grants
 	expiry  int64
+	reports bool // the holder gets a notice if it loses the lock
 	token   int64
 	waiters []int32 // requests
 	highest int64   // highest token that the resource has seen
@@ -121,6 +125,8 @@ type clientState struct {
 	until   int64 // end of its work
 	lease   int64 // end of its lease, as far as it knows
 	token   int64
+	// session means that its grant has no lease, and tokenless that the grant states no token.
+	session, tokenless bool
 }
 
 type sim struct {
@@ -136,6 +142,7 @@ type sim struct {
 	clients []clientState
 	fates   []fate
 	granted []int64 // by operation: token of the grant, or -1 if refused
+	session []bool  // by operation: its grant has no lease
 	planted bool
 	term    int32
 }
@@ -176,6 +183,7 @@ func simulate(c simulation) *history.History {
 				if s.now < l.expiry {
 					s.schedule(l.expiry-s.now, e)
 				} else {
+					s.reportLoss(e.op)
 					s.freeLock(e.op)
 				}
 			}
@@ -190,6 +198,9 @@ func simulate(c simulation) *history.History {
 func (s *sim) randomDelay(mean int64) int64 { return 1 + s.rng.Int64N(2*mean) }
 
 func (s *sim) chance(p float64) bool { return p > 0 && s.rng.Float64() < p }
+
+// lacks draws whether a grant lacks one of its traits.
+func (s *sim) lacks() bool { return s.Mixed && s.chance(0.4) }
 
 func (s *sim) schedule(after int64, e event) {
 	s.serial++
@@ -227,7 +238,7 @@ func (s *sim) stepClient(i int32) {
 	case s.now >= c.until || s.now >= c.lease-margin && !c.dawdles || len(s.h.Ops) >= s.Ops:
 		c.holding = false
 		s.invoke(i, history.KindRelease)
-	case s.Writes && s.now < c.lease-margin && s.rng.IntN(2) == 0:
+	case s.Writes && !c.tokenless && s.now < c.lease-margin && s.rng.IntN(2) == 0:
 		s.invoke(i, history.KindWrite)
 	case s.Renew && s.now < c.lease-margin:
 		s.invoke(i, history.KindRenew)
@@ -259,6 +270,7 @@ func (s *sim) invoke(i int32, k history.Kind) {
 	}
 	s.fates = append(s.fates, f)
 	s.granted = append(s.granted, 0)
+	s.session = append(s.session, k == history.KindAcquire && s.lacks())
 	c.waiting = n
 	delay := s.randomDelay(messageTime)
 	to := arrive
@@ -351,10 +363,26 @@ func (s *sim) grant(l *simulatedLock, n int32) {
 		if s.Flaw == ExpiresEarly {
 			ttl /= 2
 		}
-		l.expiry = s.now + ttl
+		if s.session[n] {
+			ttl = s.randomDelay(holdTime)
+		}
+		l.expiry, l.reports = s.now+ttl, s.session[n] || s.Mixed && !s.lacks()
 		s.schedule(ttl+s.randomDelay(messageTime), event{kind: expire, op: op.Key, grant: l.grant})
 	}
 	s.reply(n)
+}
+
+// reportLoss tells the holder that it loses the lock, if its grant is one of those that do so.
+func (s *sim) reportLoss(key int32) {
+	l := &s.locks[key]
+	if !l.reports {
+		return
+	}
+	t, index := s.stamp()
+	s.h.Notices = append(s.h.Notices, history.Notice{Time: t, Process: l.holder, Key: key, Index: index})
+	if c := &s.clients[l.holder]; c.key == key {
+		c.holding = false
+	}
 }
 
 // freeLock ends a hold and grants the lock to a waiter.
@@ -388,6 +416,7 @@ func (s *sim) readAnswer(i, n int32) {
 	}
 	switch {
 	case op.Kind == history.KindAcquire && op.Outcome == history.Done:
+		c.session, c.tokenless = s.session[n], s.lacks()
 		s.beginHold(c, op, s.granted[n])
 		s.schedule(s.randomDelay(holdTime/4), event{kind: wake, client: i})
 		return
@@ -406,7 +435,7 @@ func (s *sim) readAnswer(i, n int32) {
 // beginHold starts a hold of a client.
 func (s *sim) beginHold(c *clientState, op *history.Op, token int64) {
 	c.holding, c.token = true, token
-	if s.Tokens {
+	if s.Tokens && !c.tokenless {
 		if token < -1 {
 			c.token = -token / 2
 		}
@@ -418,7 +447,7 @@ func (s *sim) beginHold(c *clientState, op *history.Op, token int64) {
 	}
 	c.until = s.now + s.randomDelay(holdTime)
 	c.lease, c.dawdles = never, false
-	if s.TTL > 0 {
+	if s.TTL > 0 && !c.session {
 		s.recordLease(c, op)
 		switch {
 		case s.chance(s.Dawdle):
@@ -435,6 +464,9 @@ func (s *sim) beginHold(c *clientState, op *history.Op, token int64) {
 // recordLease records the lease that an answer states. A client with a deadline
 // stops believing when that lease may have ended.
 func (s *sim) recordLease(c *clientState, op *history.Op) {
+	if c.session {
+		return
+	}
 	op.Term = s.term
 	c.lease = op.Call + s.TTL
 	if s.Deadline {

@@ -100,7 +100,7 @@ func (k *lock) tokenOrder() []int32 {
 
 // tokenVerdict returns the verdict on the property Token.
 func (cs *claims) tokenVerdict(js []judged) Property {
-	p, none := cs.noGrants(Token, "2")
+	p, none := cs.noGrants(Token, "3")
 	if none {
 		return p
 	}

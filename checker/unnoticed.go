@@ -94,7 +94,7 @@ func (cs *claims) displacer(k *lock, low *bounds, n int, from, to int64) int {
 	h := &k.holds[n]
 	for i := 0; i < len(k.holds) && k.holds[i].confirmed < to; i++ {
 		x := &k.holds[i]
-		later := x.asked > from || x.lease > 0 && low.heldUntil(k, int32(i)) > max(from, x.confirmed)
+		later := x.asked > from || low.heldUntil(k, int32(i)) > max(from, x.confirmed)
 		if x.process == h.process || !later || x.shared && h.shared {
 			continue
 		}

@@ -95,8 +95,9 @@ func disagreement(events []history.Event, property string, o checker.Options, gr
 
 // TestOracleCorrect judges histories of correct services. Only what the simulation
 // knows to be broken may be violated, such as mutex when two clients believe at once.
+// Porcupine must agree on each history.
 func TestOracleCorrect(t *testing.T) {
-	n := oracleHistories(t, 50_000)
+	n := oracleHistories(t, 20_000)
 	var alarms, misses, disagreements [7]mistakes // by property
 	for seed := range n {
 		r := oracleSource(seed)
@@ -104,8 +105,7 @@ func TestOracleCorrect(t *testing.T) {
 		events, truth := Simulate(r, traits)
 		options := oracleOptions(traits)
 		exact := options
-		options.NoSecondOpinion = seed%10 != 0
-		options.Timeout = 100 * time.Millisecond
+		options.NoSecondOpinion, options.Timeout = false, 10*time.Minute
 		report := checker.Check(Build(events), options)
 		for i, p := range report.Properties {
 			if p.Second != nil && p.Second.Outcome == checker.Disagrees {
@@ -129,7 +129,7 @@ func TestOracleCorrect(t *testing.T) {
 		t.Run(p.Name, func(t *testing.T) {
 			alarms[i].report(t, "false alarm", n)
 			misses[i].report(t, "missed", n)
-			disagreements[i].report(t, "the second opinion disagrees", n/10)
+			disagreements[i].report(t, "the second opinion disagrees", n)
 		})
 	}
 }
@@ -197,6 +197,7 @@ func TestOracleBroken(t *testing.T) {
 				traits.Lease = max(traits.Lease, 100*time.Millisecond)
 				traits.Tokens, traits.Resource, traits.Fenced = true, true, true
 				traits.Drift, traits.Reentrant = 0, false
+				traits.Sessions, traits.Unstated, traits.Tokenless = 0, 0, 0 // the floors are those of full records
 				switch want.defect {
 				case KeepsCrashed:
 					traits.Die = 0.5

@@ -74,16 +74,28 @@ func newLock(h *history.History, key int32) *lock {
 		if !granted(op) {
 			continue
 		}
-		lease := h.Terms[op.Term].TTL
-		if lease > 0 {
-			l.lease = max(l.lease, lease+op.Ret-op.Call)
+		if stated := h.Terms[op.Term].TTL; stated > 0 {
+			l.lease = max(l.lease, stated+op.Ret-op.Call)
 		}
 		l.grants = append(l.grants, grant{
-			client: op.Process, from: op.Call, to: op.Ret, lease: lease, end: l.endOf(op),
+			client: op.Process, from: op.Call, to: op.Ret, lease: l.leaseOf(op), end: l.endOf(op),
 			token: op.Token, hasToken: op.HasToken && op.Kind == history.KindAcquire,
 		})
 	}
 	return l
+}
+
+// leaseOf returns the lease of a grant, or 0. A renewal that states none repeats its client's last one.
+func (l *lock) leaseOf(g history.Op) (lease int64) {
+	for _, op := range l.ops {
+		if op.Process != g.Process || op.Call > g.Call || !granted(op) {
+			continue
+		}
+		if stated := l.h.Terms[op.Term].TTL; stated > 0 || op.Kind == history.KindAcquire {
+			lease = stated
+		}
+	}
+	return lease
 }
 
 func asks(op history.Op) bool {
@@ -233,7 +245,9 @@ func (l *lock) mayRelease(release history.Op, leases bool) bool {
 		if op.Process != client || !granted(op) || op.Ret > release.Call || released > op.Call {
 			continue
 		}
-		if lease := l.h.Terms[op.Term].TTL; lease == 0 || !leases && release.Call < op.Ret+lease {
+		lease := l.leaseOf(op)
+		current := l.latestGrant(client, release.Call) == op.Index && (l.lease == 0 || l.endOf(op) >= release.Call)
+		if lease == 0 && current || lease > 0 && !leases && release.Call < op.Ret+lease {
 			return true
 		}
 	}
@@ -260,6 +274,16 @@ func (l *lock) mayRelease(release history.Op, leases bool) bool {
 	return slices.ContainsFunc(unknown, func(from int64) bool {
 		return l.possible(leases, holds, y, grant{client: client, from: from, to: release.Ret, unknown: true})
 	})
+}
+
+// latestGrant returns the index of the last request that was granted to a client before t.
+func (l *lock) latestGrant(client int32, t int64) (index int32) {
+	for _, op := range l.ops {
+		if op.Process == client && granted(op) && op.Ret < t {
+			index = op.Index
+		}
+	}
+	return index
 }
 
 // overlapping reports whether two clients believed at once that they held the lock.
@@ -355,6 +379,11 @@ func (l *lock) live(grace int64) bool {
 	}
 	bound := l.lease + grace
 	spans := []span{{0, l.first + l.lease}}
+	// A lock that makes grants without a lease may also have made those that the record lacks.
+	endless := slices.ContainsFunc(l.grants, func(g grant) bool { return g.lease == 0 })
+	if endless {
+		spans = append(spans, span{0, l.superseded(0)})
+	}
 	var unknown []int64 // calls
 	for _, op := range l.ops {
 		if granted(op) {
@@ -364,6 +393,9 @@ func (l *lock) live(grace int64) bool {
 		// renewal may make the service grant the lock anew.
 		if asks(op) && op.Outcome == history.Unknown {
 			unknown = append(unknown, op.Call)
+			if endless {
+				spans = append(spans, span{op.Call, history.Never - bound})
+			}
 		}
 	}
 	var refusals []span
@@ -379,7 +411,7 @@ func (l *lock) live(grace int64) bool {
 // heldUntil returns the time until which the client of a confirmed grant may have held
 // the lock.
 func (l *lock) heldUntil(g history.Op) int64 {
-	until := g.Ret + l.lease
+	until := l.lastsUntil(g)
 	for _, op := range l.ops {
 		if op.Process != g.Process || op.Call < g.Call || op.Index == g.Index {
 			continue
@@ -393,10 +425,30 @@ func (l *lock) heldUntil(g history.Op) int64 {
 		case op.Kind == history.KindAcquire && granted(op):
 			return until
 		case granted(op):
-			until = op.Ret + l.lease
+			until = l.lastsUntil(op)
 		}
 	}
 	return until
+}
+
+// lastsUntil returns the latest end of a grant that is neither renewed nor released.
+func (l *lock) lastsUntil(g history.Op) int64 {
+	if l.leaseOf(g) == 0 {
+		return l.superseded(g.Ret)
+	}
+	return g.Ret + l.lease
+}
+
+// superseded returns the first confirmation of a grant that was requested after t. Without one, it
+// returns a time after all events.
+func (l *lock) superseded(t int64) int64 {
+	first := l.h.End() + 1
+	for _, g := range l.grants {
+		if g.from >= t {
+			first = min(first, g.to)
+		}
+	}
+	return first
 }
 
 // explained reports whether the unknown grants can explain all refusals. The refusals

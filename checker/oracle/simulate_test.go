@@ -42,6 +42,12 @@ type Traits struct {
 	Notices   bool // clients are told of losses
 	Keyless   bool // notices name no lock
 
+	// Each grant draws whether it lacks what the other grants have. These are the probabilities.
+	Sessions  float64 // it has no lease, and ends with its client's session
+	Unstated  float64 // an answer does not state the lease
+	Tokenless float64
+	Silent    float64 // its loss is not reported
+
 	Resource bool // clients write to what the lock protects
 	Fenced   bool // it rejects tokens older than one it accepted
 
@@ -93,6 +99,12 @@ func RandomTraits(r *rand.Rand) Traits {
 	t.Fenced = t.Tokens && maybe(0.5)
 	t.Deadline = t.Deadline && t.Lease > 0
 	t.Cut = t.Cut && !t.Reentrant // otherwise nobody can tell which release is the last
+	if maybe(0.5) {
+		t.Unstated, t.Tokenless, t.Silent = 0.6*r.Float64(), 0.6*r.Float64(), 0.6*r.Float64()
+		if !t.Cut { // otherwise nothing may show that a session from before the record holds the lock
+			t.Sessions = 0.6 * r.Float64()
+		}
+	}
 	return t
 }
 
@@ -219,6 +231,21 @@ type claim struct {
 	depth    int   // number of releases needed
 	ends     int64 // when the service will end it
 	promised int64 // until when the lock is promised to this client alone
+
+	session  bool // it has no lease
+	hasToken bool // its client gets the token
+	notifies bool // its client is told of the loss
+	known    bool // its client has heard of the grant
+}
+
+// newClaim draws the traits of a grant.
+func (w *world) newClaim(c *client, l *lockState) *claim {
+	return &claim{
+		client: c, lock: l,
+		session:  w.Lease == 0 || w.chance(w.Sessions),
+		hasToken: w.Tokens && !w.chance(w.Tokenless),
+		notifies: w.Notices && !w.chance(w.Silent),
+	}
 }
 
 type waiter struct {
@@ -298,14 +325,21 @@ func (w *world) grant(c *claim) {
 	l.top = max(l.top, l.token)
 	c.token, c.epoch, c.depth = l.token, l.epoch, 1
 	w.extend(c)
-	if w.Lease == 0 && w.chance(0.2) { // the session will end
+	if c.session && w.chance(0.2) { // the session will end
 		w.schedule(w.thinkTime(), func() { w.lose(c) })
+	}
+	if c.session && w.Lease > 0 { // no record could show that an unknown grant has no lease
+		w.schedule(w.Lease, func() {
+			if !c.known {
+				w.lose(c)
+			}
+		})
 	}
 }
 
 // extend begins a new lease.
 func (w *world) extend(c *claim) {
-	if w.Lease == 0 {
+	if c.session {
 		return
 	}
 	lease := float64(w.Lease) * w.skew
@@ -329,7 +363,7 @@ func (w *world) lose(c *claim) {
 	if c.lock.owner != c {
 		return
 	}
-	if w.Notices {
+	if c.notifies {
 		w.schedule(w.travelTime(), func() { w.notify(c) })
 	}
 	w.vacate(c.lock, w.Defect == KeepsCrashed && c.client.dead)
@@ -398,13 +432,16 @@ func (w *world) write(c *claim, grant int, e history.Event) answer {
 	l := c.lock
 	e.Process, e.Client, e.Type = history.Resource, c.client.name, history.OK
 	result := done
-	if w.Fenced && c.token < l.accepted && !(w.Defect == StaleWrites && w.chance(0.5)) {
+	if w.Fenced && c.hasToken && c.token < l.accepted && !(w.Defect == StaleWrites && w.chance(0.5)) {
 		e.Type, result = history.Fail, rejected
 	} else {
 		if grant < l.written {
 			w.brokenProperties["fence"] = true
 		}
-		l.accepted, l.written = max(l.accepted, c.token), max(l.written, grant)
+		l.written = max(l.written, grant)
+		if c.hasToken {
+			l.accepted = max(l.accepted, c.token)
+		}
 	}
 	w.record(e)
 	return result
@@ -475,15 +512,13 @@ func (w *world) kill(c *client) {
 	w.schedule(time.Millisecond, func() {
 		w.record(history.Event{Process: history.Nemesis, Type: history.OK, F: "kill", Value: on})
 	})
-	if w.Lease == 0 {
-		w.schedule(w.scale(), func() { // its sessions end
-			for _, l := range w.locks {
-				if l.owner != nil && l.owner.client == c {
-					w.lose(l.owner)
-				}
+	w.schedule(w.scale(), func() { // its sessions end
+		for _, l := range w.locks {
+			if l.owner != nil && l.owner.client == c && l.owner.session {
+				w.lose(l.owner)
 			}
-		})
-	}
+		}
+	})
 }
 
 // request runs one operation of a client: the service handles the request in serve, and
@@ -526,16 +561,20 @@ func (w *world) request(c *client, e history.Event, claim *claim, serve func(op 
 
 // promise adds the service's promises to the answer.
 func (w *world) promise(c *claim, called int64, e *history.Event) {
-	if w.Tokens && e.F == history.Acquire {
+	c.known = true
+	if c.hasToken && e.F == history.Acquire {
 		token := c.token
 		e.Token = &token
 	}
-	if w.Lease == 0 {
+	if c.session {
 		return
 	}
 	e.TTL = int64(w.Lease)
 	if w.LeaseLeft {
 		e.TTL = max(1, e.TTL-(w.now+1-called))
+	}
+	if w.chance(w.Unstated) {
+		e.TTL = 0
 	}
 	if w.Deadline {
 		e.Until = called + int64(float64(w.Lease)*(1-w.Drift))
@@ -554,7 +593,7 @@ func (w *world) step(c *client) {
 	case s.cleanUp != nil:
 		w.releaseLock(c, s, s.cleanUp)
 	case s.claim == nil:
-		w.acquireLock(c, lock, &claim{client: c, lock: w.locks[lock]})
+		w.acquireLock(c, lock, w.newClaim(c, w.locks[lock]))
 	case what < 0.15 && w.Reentrant && s.nested < 2:
 		w.acquireLock(c, lock, s.claim)
 	case what < 0.45:
@@ -620,7 +659,7 @@ func (w *world) renewOrCheck(c *client, lock int, f string) {
 func (w *world) writeResource(c *client, s *slot) {
 	claim, grant := s.claim, s.claim.epoch
 	e := history.Event{F: history.Write, Value: strconv.AppendInt(nil, int64(len(w.events)), 10)}
-	if w.Tokens {
+	if claim.hasToken {
 		token := claim.token
 		e.Token = &token
 	}

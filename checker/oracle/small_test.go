@@ -23,7 +23,9 @@ func RandomSmall(r *rand.Rand) []history.Event {
 		leases    = r.IntN(4) > 0
 		tokens    = r.IntN(2) == 0
 		deadline  = leases && r.IntN(4) == 0
+		mixed     = r.IntN(2) == 0 // each answer may lack its lease or its token
 	)
+	states := func() bool { return !mixed || r.IntN(3) > 0 }
 	for remaining > 0 || r.IntN(8) > 0 {
 		now += 1 + r.Int64N(200*ms)
 		if r.IntN(8) == 0 {
@@ -50,13 +52,13 @@ func RandomSmall(r *rand.Rand) []history.Event {
 			case history.Check:
 				e.Value = strconv.AppendBool(nil, r.IntN(2) == 0)
 			case history.Acquire, history.Renew:
-				if leases {
+				if leases && states() {
 					e.TTL = (1 + r.Int64N(5)) * 100 * ms
 				}
 				if deadline {
 					e.Until = now + r.Int64N(500*ms)
 				}
-				if tokens && e.F == history.Acquire {
+				if tokens && e.F == history.Acquire && states() {
 					token += r.Int64N(5) - 1
 					t := token
 					e.Token = &t
