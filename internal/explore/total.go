@@ -21,6 +21,7 @@ type Total struct {
 	Skipped  []string // what the subject does not allow to test
 	Limits   []reports.Limit
 	Accepted []checker.Harm // the findings that occurred, and that the user accepts
+	Violated []string       // the properties that any trial has violated, whatever became of that trial
 
 	began time.Time
 	took  time.Duration
@@ -58,6 +59,11 @@ func (t *Total) add(trial *Trial) {
 	r := trial.Run
 	if t.Stories++; t.like == nil {
 		t.like = settingsOf(r)
+	}
+	for name, p := range r.Properties {
+		if p.Verdict == checker.Violated {
+			t.Violated = withName(t.Violated, name)
+		}
 	}
 	switch trial.Fate {
 	case Unproved:

@@ -43,15 +43,10 @@ func (s *Summary) plainVerdict() (word, meaning string) {
 	routes, _ := s.routesTested()
 	known := s.accepted != nil || s.known && s.unreached() == nil // the runs of unreached findings call them known too
 	switch part := s.partTested(); {
-	case s.Status == reports.Violation && s.onlyNarrow():
-		word, meaning = "Failed in one narrow case", "not "+meaning+" if the answer to an acquire takes longer than the lease"
-		if part != "" {
-			meaning += "; " + part
-		}
 	case s.Status == reports.Violation && s.defects() != nil:
 		return "Failed", reports.Counted(len(s.defects()), "defect")
 	case s.Status == reports.Violation:
-		word, meaning = "Failed", "not "+meaning
+		word, meaning = s.failedWord(), s.despiteFlaws()
 	case s.Stopped:
 		word, meaning = "Not finished", "not shown to be "+meaning
 	case s.Status == reports.Error:
@@ -67,11 +62,11 @@ func (s *Summary) plainVerdict() (word, meaning string) {
 	case s.accepted != nil:
 		return "Passed, with known violations", clauses(routes, s.acceptedKinds())
 	case known:
-		word, meaning = "Passed, with known violations", "not "+meaning
+		word, meaning = "Passed, with known violations", s.despiteFlaws()
 	case part != "":
 		return "Passed in part", part
-	case len(s.Untested)+len(s.ungated)+len(s.findings) > 0:
-		meaning = "no problem found with using it to " + s.Purpose
+	default:
+		meaning = s.withoutFlaws()
 	}
 	if s.Purpose == "" {
 		meaning = routes
@@ -109,10 +104,4 @@ func (s *Summary) acceptedKinds() string {
 		return ""
 	}
 	return "accepted " + strings.Join(kinds, ", ")
-}
-
-// onlyNarrow reports whether the suite has ended, and a late grant is all that it found.
-func (s *Summary) onlyNarrow() bool {
-	other := func(f *finding) bool { return f.run.Gravity() != reports.Narrow }
-	return !s.Stopped && !s.known && len(s.findings) > 0 && !slices.ContainsFunc(s.findings, other)
 }

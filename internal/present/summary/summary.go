@@ -32,6 +32,7 @@ type Summary struct {
 
 	legend    explore.Legend
 	counts    counts
+	fitness   fitness
 	findings  []*finding
 	limits    []string        // properties that were violated under an excuse
 	ofServers []reports.Limit // further limits, which the servers set
@@ -92,6 +93,7 @@ func (s *Summary) Add(r *reports.Run) {
 			s.limits = withNew(s.limits, p.Name)
 		}
 	}
+	s.fitness.add(r)
 	s.ofServers = reports.WithLimits(s.ofServers, r.Limits...)
 	own := s.rowOf(r)
 	own.runs = append(own.runs, r)
@@ -105,12 +107,14 @@ func (s *Summary) Conclude(r *explore.Result) {
 	s.Status, s.Answers, s.Untested = r.Status(), r.Answers, append(s.Untested, r.Untested...)
 	s.unseen, s.absent = r.Unseen, r.Absent
 	s.testsFailed = r.TestsFailed
+	s.fitness.cut = r.Cut || len(r.Doubts) > 0
 	s.Count(reports.Pass, r.Passed)
 	s.Count(reports.Violation, r.Alike)
 	notes := r.Covered
 	for _, t := range r.Totals {
 		s.Coverage, s.legend = append(s.Coverage, t.Coverage), t.Legend
 		s.accepted = append(s.accepted, t.Accepted...)
+		s.fitness.violated = withNew(s.fitness.violated, t.Violated...)
 		if t.Stories+t.Planned > 0 {
 			notes = append(notes, strings.Split(t.Coverage.String(), "\n")...)
 		}
