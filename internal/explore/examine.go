@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -37,12 +38,17 @@ func (s *search) examine(ctx context.Context, t *Trial) {
 	}
 	f, again := s.reduce(ctx, t, i < 0)
 	t.Again = again
+	if f != nil && t.calmLease == 0 {
+		f.clearSlow()
+	}
 	// A violation that has returned is kept if the end of the test prevents its confirmation.
 	cutShort := ctx.Err() != nil && again.Hits > 0 && t.Run.Status == reports.Violation
+	// A replay cannot refute a rare failure. But this one may be the machine's, or its repeats were cut off.
+	mayNotBeRare := t.calmLease > 0 || ctx.Err() != nil
 	switch stands := again.Hits >= t.Needs || cutShort; {
 	case f != nil && !t.reviewed && s.needsReview(f.Trial):
 		f.Group = t.Group
-		s.beginReview(ctx, t, f) // a rarity stays, because this failure may be refuted
+		s.addReview(ctx, t, f) // a rarity stays, because this failure may be refuted
 	case f != nil:
 		if i >= 0 {
 			s.release(s.rare[i])
@@ -50,6 +56,10 @@ func (s *search) examine(ctx context.Context, t *Trial) {
 		}
 		f.Group = t.Group
 		s.found(ctx, t, f)
+	case mayNotBeRare && s.needsReview(t):
+		if i < 0 {
+			s.addReview(ctx, t, nil)
+		}
 	case stands && i < 0:
 		t.held, s.rare = true, append(s.rare, &rarity{Finding: &Finding{Trial: t, Rate: again}})
 	case stands && len(t.Scenario.Moves) < len(s.rare[i].Scenario.Moves):
@@ -60,7 +70,7 @@ func (s *search) examine(ctx context.Context, t *Trial) {
 		if t.Fate = Unproved; t.Run.Status == reports.Violation {
 			t.Fate, s.unexamined = Unconfirmed, s.unexamined || ctx.Err() != nil
 		}
-		if !t.reviewed { // otherwise the kind has learnt of the case already
+		if !t.reviewed && !t.isReplay { // otherwise the kind has learnt of the case already
 			s.retry(t, NotConfirmed)
 		}
 	}
@@ -76,7 +86,7 @@ func (s *search) release(r *rarity) {
 func (s *search) reportRare(ctx context.Context) {
 	explains := func(f *Finding) bool { return f.Run.Status == reports.Violation && f.Run.Gravity() != reports.Narrow }
 	for _, r := range s.rare {
-		replaced := s.hasReview(r.Trial) && s.hasFinding(r.Trial)
+		replaced := s.Replays != nil && s.hasFinding(r.Trial)
 		if replaced || r.NeedsNeighbours() && slices.ContainsFunc(s.Findings, explains) {
 			s.release(r)
 			continue
@@ -97,7 +107,7 @@ func (s *search) reduce(ctx context.Context, t *Trial, withPast bool) (_ *Findin
 	}
 	tooLong := s.ShrinkTime > 0 && t.Run.Duration > s.ShrinkTime // one run would use up the time for shrinking
 	notWorthIt := t.Minimal && t.Run.Duration > s.ShrinkTime/4
-	if (tooLong || notWorthIt) && t.Doubts&Slow == 0 {
+	if tooLong || notWorthIt {
 		f, r := s.confirm(ctx, t, t.Symptom)
 		if count(r); f != nil {
 			return f, again
@@ -156,7 +166,7 @@ func (s *search) standalone(t *Trial) Case {
 func (s *search) shrink(ctx context.Context, whole *Trial) (trail []*Trial) {
 	if !s.test.until.IsZero() { // the overtime is for the confirmation
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithDeadline(ctx, s.test.until)
+		ctx, cancel = context.WithDeadline(ctx, s.shrinkDeadline(whole))
 		defer cancel()
 	}
 	began, tried := time.Now(), map[string]bool{}
@@ -184,6 +194,14 @@ func (s *search) shrink(ctx context.Context, whole *Trial) (trail []*Trial) {
 		}
 	}
 	return trail
+}
+
+// shrinkDeadline returns when the budget leaves no more time to shrink a failure.
+func (s *search) shrinkDeadline(t *Trial) time.Time {
+	if s.needsReview(t) {
+		return s.test.until.Add(-s.Replays.reserve(s.Time))
+	}
+	return s.test.until
 }
 
 // repeats is what the repeats of a case have shown.
@@ -243,7 +261,7 @@ func (t *Test) repeat(ctx context.Context, kind Kind, q Quorum, hit func(*Trial)
 			s.fail(trial.err)
 		case hit(trial):
 			r.Hits, r.Runs = r.Hits+1, r.Runs+1
-			if r.shown == nil || reports.WorstFirst(trial.Run, r.shown.Run) < 0 {
+			if r.shown == nil || showsBetter(trial, r.shown) {
 				r.shown, trial = trial, r.shown
 			}
 		default:
@@ -252,6 +270,11 @@ func (t *Test) repeat(ctx context.Context, kind Kind, q Quorum, hit func(*Trial)
 		s.fail(trial.Discard())
 	}
 	return all, s.err
+}
+
+// showsBetter reports whether a trial is graver than another one, or as grave with shorter delays.
+func showsBetter(a, b *Trial) bool {
+	return cmp.Or(reports.WorstFirst(a.Run, b.Run), cmp.Compare(a.calmLease, b.calmLease)) < 0
 }
 
 // Repeat plays a case on new processes as often as a quorum wants, and counts the runs with any violation.

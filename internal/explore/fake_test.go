@@ -21,7 +21,7 @@ import (
 // letter stands for all further ones:
 //
 //	p  pass        i  inconclusive    e  error    x  cannot be played    l  pass, but late
-//	v  violation   w  another one     s  violation that a slow machine may explain
+//	v  violation   w  another one     s, t  v and w if a slow machine may explain them
 //
 // A run takes a second of virtual time, or as many as a digit after the letters says.
 type fake struct {
@@ -45,6 +45,7 @@ type fake struct {
 
 var fakeStatuses = map[byte]reports.Status{
 	'p': reports.Pass, 'l': reports.Pass, 'i': reports.Inconclusive, 'e': reports.Error, 'v': reports.Violation, 'w': reports.Violation, 's': reports.Violation,
+	't': reports.Violation,
 	'o': reports.Violation, // like w, and the property of v has held
 }
 
@@ -84,7 +85,7 @@ func (f *fake) play(ctx context.Context, t *Trial) (*run.Played, error) {
 	}
 	r := &reports.Run{Scenario: "fake", Summary: string(letter), Status: fakeStatuses[letter], TTL: t.Spec.TTL, Takes: t.Takes.Takes(), History: &history.History{}}
 	if r.Status == reports.Violation {
-		name := map[bool]string{false: checker.Lease, true: checker.Token}[letter == 'w' || letter == 'o']
+		name := map[bool]string{false: checker.Lease, true: checker.Token}[letter == 'w' || letter == 'o' || letter == 't']
 		r.Properties = map[string]*checker.Property{name: {Name: name, Verdict: checker.Violated}}
 	}
 	if letter == 'o' {
@@ -114,8 +115,11 @@ func (f *fake) search(t *testing.T, cases ...Case) (result *Result, outcome *Out
 	}
 	f.Assess = func(t *Trial) {
 		switch t.Run.Summary {
-		case "s":
+		case "s", "t":
 			t.Doubts, t.Needs = t.Doubts|Slow, Never
+			if f.Replays != nil && t.Run.TTL < time.Minute {
+				t.calmLease = 4 * t.Run.TTL
+			}
 		case "l":
 			t.Doubts |= Late
 		}

@@ -80,7 +80,7 @@ type Retry struct {
 
 // Usual retries.
 var (
-	// Patiently rules out a slow machine with ever longer leases.
+	// Patiently rules out a slow machine with ever longer leases. A story gets the lease that dwarfs its delays.
 	Patiently = []Retry{{For: Slow, Lease: 4}, {For: Slow, Lease: 4}, {For: Slow, Lease: 4}}
 	// Alone rules out other runs.
 	Alone = []Retry{{For: Disturbed, Most: 1}}

@@ -22,6 +22,7 @@ type schedule struct {
 	until  time.Time // when Rules.Time is over, or zero
 
 	limit      reports.Gravity // cases must take less
+	hurry      *time.Timer     // ends the search after GraverTime; nil until FailFast has a finding
 	stopped    bool
 	dropped    bool               // a case has no trial that counts
 	running    context.Context    // of the cases in progress
@@ -117,9 +118,9 @@ func (s *schedule) cut() bool {
 }
 
 func (s *schedule) moment() Moment {
-	m := Moment{Idle: len(s.open) == 0 && !s.explaining, Left: math.MaxInt64, Limit: s.limit}
+	m := Moment{Idle: len(s.open) == 0 && !s.explaining, Left: math.MaxInt64, Limit: s.limit, Decided: s.hurry != nil}
 	if !s.until.IsZero() {
-		m.Left = time.Until(s.until)
+		m.Left = time.Until(s.until) - s.Replays.reserve(s.Time)
 	}
 	return m
 }
@@ -259,11 +260,7 @@ func (s *schedule) end(ctx context.Context, t *Trial) bool {
 	t.state, t.Doubts = ended, Unplayed
 	word := fmt.Sprint("failed: ", t.err)
 	if t.err == nil {
-		t.Run = t.played.Run
-		t.Judgement = s.test.judge(t.Case, t.Run)
-		if t.assess(); s.Assess != nil {
-			s.Assess(t)
-		}
+		s.assess(t)
 		word = fmt.Sprintf("%s in %v", t.Word, t.Run.Duration.Round(time.Millisecond))
 	} else if ctx.Err() != nil {
 		t.err = nil // it only says that the case was ended
@@ -281,6 +278,16 @@ func (s *schedule) end(ctx context.Context, t *Trial) bool {
 	return t.retried
 }
 
+// assess judges a trial that has a run.
+func (s *schedule) assess(t *Trial) {
+	t.Run = t.played.Run
+	t.Judgement = s.test.judge(t.Case, t.Run)
+	t.assess()
+	if s.Assess != nil {
+		s.Assess(t)
+	}
+}
+
 // retry gives the case of a trial its next chance for some doubts, and reports whether there is one.
 func (s *schedule) retry(t *Trial, doubts Doubt) bool {
 	for i, r := range s.Retries {
@@ -288,7 +295,9 @@ func (s *schedule) retry(t *Trial, doubts Doubt) bool {
 			continue
 		}
 		again := &Trial{Case: t.Case, attempt: t.attempt}
-		if r.Lease > 0 {
+		if r.For&doubts == Slow && t.calmLease > 0 {
+			again.Spec.TTL = t.calmLease
+		} else if r.Lease > 0 {
 			if again.Spec.TTL = longerLease(t.Scenario, t.Spec.Lease(t.Scenario), r.Lease); again.Spec.TTL == 0 {
 				continue
 			}
@@ -312,10 +321,11 @@ func (s *schedule) retry(t *Trial, doubts Doubt) bool {
 }
 
 // decide returns the trial that counts for a case, with its fate. That is an earlier one if the retries
-// have not cleared up its doubt.
+// have confirmed its failure, or have not cleared up its doubt.
 func (s *schedule) decide(ctx context.Context, t *Trial) *Trial {
 	unplayed := t.Run == nil && t.err == nil || t.cutOff && OutOfTime(ctx)
-	i := slices.IndexFunc(t.replaces, func(e *Trial) bool { return unplayed || e.why&t.Doubts == Slow })
+	returned := func(e *Trial) bool { return e.calmLease > 0 && e.Symptom == t.Symptom }
+	i := slices.IndexFunc(t.replaces, func(e *Trial) bool { return unplayed || e.why&t.Doubts == Slow || returned(e) })
 	switch {
 	case i < 0:
 	case unplayed && t.replaces[i].why == Slow:
@@ -325,6 +335,9 @@ func (s *schedule) decide(ctx context.Context, t *Trial) *Trial {
 		t.replaces = slices.Delete(t.replaces, i, i+1)
 		s.fail(t.Discard())
 		first.retried, first.Took = false, t.Took
+		if returned(first) && t.calmLease == 0 {
+			first.clearSlow()
+		}
 		t, unplayed = first, false
 	}
 	switch {

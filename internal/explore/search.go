@@ -55,8 +55,8 @@ type Kind struct {
 	// Standalone returns the case of a failed trial in the form in which users get it, as a file.
 	Standalone func(*Trial) (Case, error)
 
-	// Production has the lease at which failures are judged. It is nil if each counts at its own lease.
-	Production *Production
+	// Replays confirm the failures that depend on time. It is nil if each failure counts at its own lease.
+	Replays *Replays
 
 	// Conclude completes the total, which the result then has in place of the trials that passed.
 	Conclude func(*Total)
@@ -67,8 +67,10 @@ type Kind struct {
 // Moment is the state of a search when it asks for a case.
 type Moment struct {
 	Idle  bool            // all earlier cases have ended
-	Left  time.Duration   // of Rules.Time; the largest duration if there is no limit
+	Left  time.Duration   // of Rules.Time, without what is kept for replays; the largest duration if there is no limit
 	Limit reports.Gravity // a case must take less than this
+	// Decided means that Test.FailFast has a finding, so the kind must not add cases to its plan.
+	Decided bool
 }
 
 // Each returns a function for Kind.Next that proposes the given cases.
@@ -130,20 +132,33 @@ func (s *search) handle(ctx context.Context, trial *Trial) {
 	if s.Notice != nil && trial.Fate != Dropped {
 		s.Notice(trial)
 	}
-	switch {
-	case trial.Fate != Failed:
-	case s.EachRun || s.hasFinding(trial):
-	case trial.Certain || s.Confirm.Runs == 0:
-		s.found(ctx, trial, &Finding{Trial: trial})
-	case s.needsReview(trial) && s.hasReview(trial):
-		s.beginReview(ctx, trial, nil)
-	default:
-		s.examine(ctx, trial) // repeat, shrink, confirm
+	if trial.Fate == Failed {
+		s.handleFailure(ctx, trial)
 	}
 	s.learn(trial)
 	s.count(trial)
+	if s.hasTooManyFailures() { // replays may refute them
+		s.collectReplays(ctx, true)
+	}
 	s.stopAfter(trial)
 	s.collectReplays(ctx, trial.isVirtual()) // in virtual time, a seed must give the same result
+}
+
+// handleFailure finds out whether a failed trial is a new finding.
+func (s *search) handleFailure(ctx context.Context, trial *Trial) {
+	switch {
+	case s.EachRun || s.hasFinding(trial):
+	case trial.Certain || s.Confirm.Runs == 0:
+		s.found(ctx, trial, &Finding{Trial: trial})
+	case s.needsReview(trial) && s.firstReview(trial) != nil:
+		s.addReview(ctx, trial, nil)
+	default:
+		s.examine(ctx, trial) // repeat, shrink, confirm
+	}
+}
+
+func (s *search) hasTooManyFailures() bool {
+	return s.MostFailures > 0 && s.Failed-s.narrow >= s.MostFailures
 }
 
 // search is one call of Search.
@@ -154,8 +169,7 @@ type search struct {
 	reviews  reviews
 	unproved *Trial // the first trial, while no trial has proved anything
 	proved   bool
-	narrow   int         // failed trials that show only a late grant
-	hurry    *time.Timer // ends the search after GraverTime; nil until FailFast has a finding
+	narrow   int // failed trials that show only a late grant
 }
 
 // hasFinding reports whether a finding already stands for a trial.
@@ -237,7 +251,7 @@ func (s *search) stopAfter(t *Trial) {
 	}
 	failed := s.EachRun && t.Fate == Failed || shown != nil && t.Symptom != Inconclusive
 	switch {
-	case t.Fatal && t.Fate != Dropped, s.MostFailures > 0 && s.Failed-s.narrow >= s.MostFailures:
+	case t.Fatal && t.Fate != Dropped, s.hasTooManyFailures():
 		s.stop()
 	case !failed || !s.test.FailFast:
 	case s.Graded:
@@ -258,9 +272,9 @@ func (s *search) conclude(ctx context.Context) {
 	s.collectReplays(ctx, true)
 	s.reportRare(ctx)
 	if t := s.Fallback; t != nil && !slices.ContainsFunc(s.Findings, func(f *Finding) bool { return f.Symptom != Inconclusive }) {
-		if s.needsReview(t) && s.hasReview(t) {
+		if s.needsReview(t) {
 			s.Total.add(t)
-			s.beginReview(ctx, t, &Finding{Trial: t})
+			s.addReview(ctx, t, &Finding{Trial: t})
 			s.collectReplays(ctx, true)
 		} else {
 			s.found(ctx, t, &Finding{Trial: t})

@@ -68,8 +68,11 @@ type Trial struct {
 
 	meanwhile func(work func()) // nil unless the trial is being explained
 
-	reviewed   bool   // its failure has had its replays at the production lease
-	unreplayed string // why they did not refute it
+	calmLease  time.Duration   // see verdict.CalmLease
+	isReplay   bool            // it is the replay of another trial's failure, so the kind does not know it
+	reviewed   bool            // its failure has had its replays
+	returnedAt []time.Duration // the leases of those that showed the failure again
+	unreplayed string          // why they did not refute it
 	attempt
 }
 
@@ -133,6 +136,9 @@ func (t *Trial) assess() {
 	if mustRepeat {
 		t.Needs = 1
 	}
+	if !t.isVirtual() {
+		t.calmLease = verdict.CalmLease(r)
+	}
 	unexpected := t.Doubtful && !t.OK
 	hadNeighbours := !t.Alone && !t.isVirtual()
 	for doubt, applies := range map[Doubt]bool{
@@ -150,10 +156,18 @@ func (t *Trial) assess() {
 	}
 }
 
+// clearSlow notes that the trial's failure has also shown in a run whose delays cannot explain it.
+func (t *Trial) clearSlow() {
+	t.calmLease = 0
+	t.Doubts &^= Slow
+}
+
 // NeedsNeighbours reports whether the trial's failure never returned on servers of its own, so that another case
-// may have caused it. It is a failure all the same, but its story may not show why.
+// may have caused it. It is a failure all the same, but its story may not show why. If a slow machine may explain
+// the failure, its replays decide instead.
 func (t *Trial) NeedsNeighbours() bool {
-	return t.Shared && t.Again.Runs > 0 && t.Again.Hits == 0 && t.Finding == nil
+	neverReturned := t.Again.Runs > 0 && t.Again.Hits == 0
+	return t.Shared && neverReturned && t.Finding == nil && t.calmLease == 0
 }
 
 // isVirtual reports whether a case runs in virtual time, where no machine is slow and no run disturbs another.

@@ -403,38 +403,6 @@ func TestKnownCauses(t *testing.T) {
 	}
 }
 
-func TestMovesMayBeTooSlow(t *testing.T) {
-	for _, c := range []struct {
-		can, story string
-		want       bool
-	}{
-		{keeper, held + replaced, false},
-		{keeper, held + replaced + "500 stall 100", true},
-		{"keepalive", held + replaced + "500 stall 100", true},
-		{"keepalive", "10 A acquire ok; 12 B acquire ok; 500 stall 100", false},
-		{"lease", held + replaced + "410 A check ok; 500 stall 100", false},
-		{"lease", used + "19-471 A acquire ok; 400 B acquire ok", true},
-		{"lease", used + "20-470 latency A; 19-471 A acquire ok; 400 B acquire ok", false},
-		{"lease", held + replaced + "410 B acquire ok; 412 C acquire ok; 500 stall 100", false},
-		{"lease", used + "20-100 restart n1; 110..6500 A acquire info error=timeout", false},
-		{"lease", used + "20-100 restart n1; 110..6500 A acquire info error=timeout; 6600 stall 40", true},
-		{"lease", used + "16 A acquire ok; 18 A release info; 20..2000 B acquire fail; 2100 stall 100", false},
-		{"lease", used + "16 A acquire ok; 18 A release info; 20..2000 B acquire fail; 2020 B acquire ok", false},
-		{"lease", used + "16 A acquire ok; 18 A release info; 20..2000 B acquire fail; 2020 B acquire ok; 2100 stall 100", true},
-		{"lease", used + "16 A acquire ok; 18 A release info; 20-120 B acquire fail; 140..2000 B acquire fail; 2020 B acquire ok", true},
-		{"lease", used + "16 A acquire ok; 18 A release info; 20-120 B acquire fail; 140..2000 B acquire fail", false},
-		{"lease", used + "16 A acquire ok; 18 A release info; 19-121 latency B; 20-120 B acquire fail; 140..7100 B acquire fail; 7120 B acquire ok", false},
-		{"lease", used + "16 A acquire ok; 18 A release info; 1700-1760 B acquire fail; 2100 stall 100", true},
-		{keeper, held + "20-600 partition A; 400 B acquire ok; 610 lost A; 700 stall 20", false},
-		{keeper, held + "20-600 partition A; 400 B acquire ok; 410 lost A; 700 stall 20", true},
-		{"lease", held + "20-260 B acquire ok; 250 A release ok; 330 C acquire ok; 400 stall 200", false},
-	} {
-		if r := judgeMoves(t, c.can, c.story); r.Status != reports.Violation || MayBeTooSlow(r) != c.want {
-			t.Errorf("%s: %s, and too slow is not %v", c.story, r.Headline(), c.want)
-		}
-	}
-}
-
 func TestMayHideStuckLock(t *testing.T) {
 	const (
 		// A's acquire takes the lock, but a reset loses the answer. B is then refused.

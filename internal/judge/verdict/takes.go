@@ -15,16 +15,10 @@ func takes(r *reports.Run) (words string) {
 	if !record.HeaderOf(r.History).Moves {
 		return ""
 	}
-	failed := int64(history.Never)
-	switch p := r.Primary(); {
-	case r.Status == reports.Violation && p.Witness != nil:
-		failed = p.First
-		for _, h := range p.Witness.Holds { // an earlier overlap may have been excused
-			failed = max(failed, h.From)
-		}
-	case r.Status != reports.Violation && len(Crashes(r)) == 0:
+	if r.Status != reports.Violation && len(Crashes(r)) == 0 {
 		return ""
 	}
+	failed := FailedAt(r)
 	for _, e := range r.History.Other {
 		if e.Process == history.Harness && e.F == record.TakesEvent && e.Time <= failed {
 			_ = json.Unmarshal(e.Value, &words) // this program wrote the event
@@ -35,4 +29,17 @@ func takes(r *reports.Run) (words string) {
 		return reports.LongDelay.Takes()
 	}
 	return words
+}
+
+// FailedAt returns the time of a run's primary violation, or history.Never if that is not known.
+func FailedAt(r *reports.Run) int64 {
+	p := r.Primary()
+	if r.Status != reports.Violation || p.Witness == nil {
+		return history.Never
+	}
+	failed := p.First
+	for _, h := range p.Witness.Holds { // an earlier overlap may have been excused
+		failed = max(failed, h.From)
+	}
+	return failed
 }

@@ -18,16 +18,20 @@ func DependsOnTime(r *reports.Run) bool {
 		return false
 	}
 	flaw, _ := FirstFlaw(r)
+	return flaw != nil && needsTime(flaw, r.TTL)
+}
+
+// needsTime reports whether a violation needs time to pass: a lease or a session had to end, or a lock to be free in
+// time. The service's own promises, such as rising tokens, hold under any delay.
+func needsTime(p *checker.Property, lease time.Duration) bool {
 	switch {
-	case flaw == nil, flaw.Cause == checker.ReleaseThrows:
+	case p.Name == checker.Liveness:
+		return p.Cause != checker.ReleaseThrows
+	case p.Name != checker.Mutex || p.FollowsFrom != "":
 		return false
-	case flaw.Name == checker.Liveness:
-		return true
-	case flaw.Name != checker.Mutex || flaw.FollowsFrom != "":
-		return false
-	case slices.Contains([]string{checker.TwoHolders, checker.TooMany, checker.WriterShared}, flaw.Cause):
-		heldFor := time.Duration(flaw.First - flaw.Witness.Holds[0].From)
-		return heldFor >= r.TTL/2 // a session may have timed out
+	case slices.Contains([]string{checker.TwoHolders, checker.TooMany, checker.WriterShared}, p.Cause):
+		heldFor := time.Duration(p.First - p.Witness.Holds[0].From)
+		return heldFor >= lease/2 // a session may have timed out
 	}
 	return true
 }

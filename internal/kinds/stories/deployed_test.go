@@ -140,8 +140,9 @@ func TestALateGrantCountsOnlyIfTheClientWaitsForItInProduction(t *testing.T) {
 		says                string
 	}{
 		{3 * time.Second, 0, reports.Violation, "1.5s; to check this at your own lease"},
-		{3 * time.Second, 30 * time.Second, reports.Pass, "at a lease of 1.5s, but not at 30s, the production lease"},
-		{3 * time.Second, 10 * time.Minute, reports.Pass, "but not at 12s, which stands for the production lease of 10m0s"},
+		{3 * time.Second, 30 * time.Second, reports.Pass, "at a lease of 1.5s, but not at 9s, which stands for the production lease of 30s"},
+		{3 * time.Second, 5 * time.Second, reports.Pass, "at a lease of 1.5s, but not at 5s, the production lease"},
+		{3 * time.Second, 10 * time.Minute, reports.Pass, "but not at 9s, which stands for the production lease of 10m0s"},
 		{time.Hour, 30 * time.Second, reports.Violation, "30s, the production lease"},
 	} {
 		s := agedStories(t, "trusts its timeout", c.timeout)

@@ -12,7 +12,6 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/lockcheck/lockcheck/internal/explore"
-	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/reports"
@@ -149,7 +148,7 @@ func (l *lanes) paced() int {
 
 // adapt changes the pace after a story. played is nil if the story could not be played.
 func (l *lanes) adapt(lease time.Duration, played *run.Played) {
-	lagged := played == nil || l.pace.lags(lease, timingOf(played.History)) || verdict.MayBeTooSlow(played.Run)
+	lagged := played == nil || l.pace.lags(lease, timingOf(played.History))
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.pace.adapt(lagged, l.most, time.Now())

@@ -96,7 +96,6 @@ type search struct {
 	plan       *moves.Plan
 	gate       *moves.Coverage // of the plan before it was extended; nil until then
 	played     bool
-	decided    bool // a finding is more than inconclusive
 	crowded    bool // see verdict.Crowded
 }
 
@@ -137,7 +136,7 @@ func (s *search) run(ctx context.Context) (err error) {
 
 	kind := explore.Kind{
 		Rules: rules, Next: s.next, Prepare: s.prepare, Room: func() int { return virtualRoom }, Assess: s.assess, Learn: s.learn,
-		Smaller: passes, Standalone: standalone, Conclude: s.conclude, Production: s.production(),
+		Smaller: passes, Standalone: standalone, Conclude: s.conclude, Replays: s.replays(),
 	}
 	if flawed { // the plan has the same story, and shows its flaw better
 		opening.Run.Seen, kind.Fallback = &reports.Rate{Hits: 1, Runs: 1}, opening
@@ -161,7 +160,7 @@ func (s *search) run(ctx context.Context) (err error) {
 
 // useLanes changes a kind so that it plays in real time.
 func (s *search) useLanes(kind *explore.Kind) {
-	kind.Order, kind.Retries, kind.Confirm.Retries = explore.AsTheyEnd, retries(s.lanes.usual.lease), explore.Patiently
+	kind.Order, kind.Retries = explore.AsTheyEnd, retries(s.lanes.usual.lease)
 	kind.Room, kind.Recheck, kind.Yields = s.lanes.room, pause/2, s.lanes.yields
 	if s.test.FailFast {
 		kind.ShrinkTime = hastyShrink
@@ -215,7 +214,7 @@ func (s *search) next(m explore.Moment) (explore.Case, bool) {
 		s.plan.FitInto(m.Left)
 	}
 	story := s.plan.Next(m.Limit)
-	if story == nil && m.Idle && m.Left > 0 && s.test.Budget > 0 && s.played && !(s.test.FailFast && s.decided) {
+	if story == nil && m.Idle && m.Left > 0 && s.test.Budget > 0 && s.played && !m.Decided {
 		s.gate = cmp.Or(s.gate, new(s.plan.Coverage()))
 		for end := time.Now().Add(m.Left); story == nil && time.Now().Before(end); story = s.plan.Next(m.Limit) {
 			s.plan.Extend()
@@ -287,7 +286,7 @@ func (s *search) learn(t *explore.Trial) {
 	if t.Fate == explore.Passed {
 		s.vanishings = append(s.vanishings, traceOf(t).Vanishings...)
 	}
-	s.played, s.decided = true, s.decided || t.Finding != nil && t.Symptom != explore.Inconclusive
+	s.played = true
 	s.crowded = s.crowded || t.Fate == explore.Passed && verdict.Crowded(t.Run.History)
 }
 

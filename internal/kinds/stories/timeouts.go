@@ -11,17 +11,15 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/kinds/scenario/player"
 	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
 	"github.com/lockcheck/lockcheck/internal/virtual/bubble"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
-// Leases of replays. A replay lasts for several leases, so one of minutes gets a shorter stand-in.
-const (
-	longestReplay    = time.Minute
-	shortestStandIn  = 10 * time.Second
-	timeoutsPerLease = 4
-)
+// timeoutsPerLease says when a lease is well above a timeout. A client that renews after half a lease can then
+// give up on one renewal, and still has time for another.
+const timeoutsPerLease = 3
 
 // timeouts collects what the stories that withhold a message have shown.
 type timeouts struct {
@@ -41,24 +39,22 @@ func (ts *timeouts) add(all []moves.Timeout) {
 	}
 }
 
-// replayLease returns the lease at which findings are judged. Beyond longestReplay, only the proportion of lease and
-// timeouts matters. A client that has not been seen to give up counts as one that waits for as long as stories do.
-func (ts *timeouts) replayLease(production time.Duration) time.Duration {
-	if production <= longestReplay {
-		return production
-	}
+// standIn implements explore.Replays.StandIn. Once a lease is well above the client's timeouts, a longer one changes
+// nothing. A client that has not been seen to give up counts as one that waits for as long as stories do.
+func (ts *timeouts) standIn() (lease time.Duration, final bool) {
 	var longest time.Duration
-	if ts.open > 0 || len(ts.seen) == 0 {
-		longest = moves.UsualPatience
-	}
 	for _, t := range ts.seen {
 		longest = max(longest, t.After)
 		if t.Reaction == moves.SentAgain {
 			longest = max(longest, moves.UsualPatience)
 		}
 	}
-	standIn := max(shortestStandIn, timeoutsPerLease*longest).Round(time.Second)
-	return min(production, standIn)
+	final = ts.open == 0 || longest >= moves.UsualPatience
+	if ts.open > 0 || len(ts.seen) == 0 {
+		longest = max(longest, moves.UsualPatience)
+	}
+	// Nobody measures the time for an election, or for which a client pauses before it connects again.
+	return max(moves.FailoverLease, timeoutsPerLease*longest).Round(time.Second), final
 }
 
 // describe returns the reactions of the client, and what remains untested.
@@ -122,21 +118,28 @@ func (s *search) productionLease(lock moves.Lock) time.Duration {
 	return cmp.Or(s.spec.ProductionTTL, lock.ProductionTTL)
 }
 
-// production returns how findings are replayed.
-func (s *search) production() *explore.Production {
-	lease := s.productionLease(s.lock)
-	p := &explore.Production{
-		Lease:       lease,
-		ReplayLease: func() time.Duration { return s.timeouts.replayLease(lease) },
+// replays returns how failures that depend on time are confirmed.
+func (s *search) replays() *explore.Replays {
+	p := &explore.Replays{
+		Production: s.productionLease(s.lock),
+		StandIn:    s.timeouts.standIn,
+		Shorten:    shorten,
 		Whole: func(failed, replay *reports.Run) bool {
 			before := moves.TraceOf(failed.History)
 			now := moves.TraceOf(replay.History)
 			return before != nil && now != nil && now.Repeats(before)
 		},
-		Room: 1,
+		Room:    1,
+		Instant: s.virtual(),
 	}
 	if !s.virtual() {
 		p.Room = s.lanes.replays()
 	}
 	return p
+}
+
+// shorten implements explore.Replays.Shorten. The clients' last turns can take several leases.
+func shorten(c explore.Case, failed *reports.Run) explore.Case {
+	c.Player = player.Player{Endings: &moves.Endings{QuickTurns: verdict.FailedAt(failed) < moves.TurnsBegan(failed.History)}}
+	return c
 }

@@ -220,7 +220,7 @@ func (p *player) useTurn(i int, slowly bool) {
 		return
 	}
 	p.use(i)
-	if p.longLease {
+	if p.quickTurns {
 		return
 	}
 	if p.cast[i].hasLost && !p.cast[i].familiar && p.can(client.CanKeep) {
@@ -235,6 +235,9 @@ func (p *player) useTurn(i int, slowly bool) {
 // takeTurns lets each client take the lock. The one that moved last comes last, because its next
 // acquire may remove what it has left behind.
 func (p *player) takeTurns() {
+	if !p.rehearsing() {
+		record.Note(p.stage.Events, history.Event{F: turnsEvent})
+	}
 	p.left = seat{}
 	for n := range players {
 		i := (p.mover + 1 + n) % players

@@ -42,7 +42,7 @@ type player struct {
 	minorityFault *stage.Fault
 	lagFault      *stage.Fault
 	failedOver    bool // the primary has changed during this move
-	longLease     bool // the lease is too long to wait for without need
+	quickTurns    bool // no client keeps the lock in its last turn, because the lease is long
 	vanishings    []Vanishing
 	broken        bool // a fault has hit links or servers
 	late          bool // see Made
@@ -91,7 +91,7 @@ func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario, endings *
 	}
 	p.Lock, p.together = DescribeLock(s, sc.Clients[0]), s.NodeOf(sc.Clients[0]) == s.NodeOf(sc.Clients[1])
 	p.byHand = sc.Source != nil
-	p.longLease = NeedsLongLease(sc)
+	p.quickTurns = NeedsLongLease(sc) || endings != nil && endings.QuickTurns
 	if s.Lease > LongLease && !Withholds(sc) { // a deadline of our own kits must not save a client from a long fault
 		p.callLimit = 3 * s.Lease
 	}

@@ -15,6 +15,7 @@ import (
 const (
 	moveEvent  = "move"  // a move begins
 	traceEvent = "moves" // the ending begins; the value is a Trace
+	turnsEvent = "turns" // the last part of the ending begins, in which each client takes the lock
 )
 
 // Trace is what a plan learns from a story.
@@ -61,6 +62,16 @@ func TraceOf(h *history.History) (t *Trace) {
 		}
 	}
 	return t
+}
+
+// TurnsBegan returns when the clients of a story first began their last turns, or history.Never.
+func TurnsBegan(h *history.History) int64 {
+	for _, e := range h.Other {
+		if e.Process == history.Harness && e.F == turnsEvent {
+			return e.Time
+		}
+	}
+	return history.Never
 }
 
 // pairName names a pair of situation and move.
