@@ -50,9 +50,18 @@ func (r *Routes) rewrite(tokens []token) {
 			if host, port, ok := r.route(t.text, tokens[at].text); ok {
 				t.replace([]byte(host))
 				tokens[at].replace([]byte(port))
+				replaceEndpoint(tokens[i+1:], host)
 				break
 			}
 		}
+	}
+}
+
+// replaceEndpoint takes the tokens after a rewritten host. In CLUSTER SHARDS, the next field names the
+// server again, by its address or by its host name, and clients connect there.
+func replaceEndpoint(after []token, host string) {
+	if len(after) >= 2 && string(after[0].text) == "endpoint" && len(after[1].text) > 0 {
+		after[1].replace([]byte(host))
 	}
 }
 

@@ -36,7 +36,7 @@ func replies(host, port string) map[string]string {
 		"+switch-master":          ">3\r\n" + bulk("message", "+switch-master", "m 10.0.0.7 6380 "+host+" "+port),
 		"MOVED":                   "-MOVED 6379 " + host + ":" + port + "\r\n",
 		"SLOTS":                   "*1\r\n*3\r\n:0\r\n:6379\r\n*2\r\n" + bulk(host) + ":" + port + "\r\n",
-		"SHARDS":                  "*4\r\n" + bulk("port") + ":" + port + "\r\n" + bulk("ip", host),
+		"SHARDS":                  "*8\r\n" + bulk("port") + ":" + port + "\r\n" + bulk("ip", host, "endpoint", host, "role", "master"),
 		"NODES":                   bulk("id " + host + ":" + port + "@16379 master - 0 0 1 connected 0-6379\n"),
 		"INFO":                    bulk("master_host:" + host + "\r\nmaster_port:" + port + "\r\nslave0:ip=" + host + ",port=" + port + ",offset=6379"),
 		"after a long value":      "*2\r\n$-1\r\n" + bulk(strings.Repeat("x", mostHeld+1)) + "*2\r\n" + bulk(host, port),
@@ -53,6 +53,14 @@ func TestEachAnnouncedAddressLeadsToTheProxy(t *testing.T) {
 				t.Errorf("%s, in chunks of %d: got %.200q", name, chunk, got)
 			}
 		}
+	}
+}
+
+func TestAShardsHostNameGivesWayToTheProxy(t *testing.T) {
+	reply := "%4\r\n" + bulk("port") + ":6379\r\n" + bulk("ip", "10.0.0.7", "endpoint", "a.example", "hostname", "a.example")
+	want := "%4\r\n" + bulk("port") + ":40001\r\n" + bulk("ip", "127.0.0.1", "endpoint", "127.0.0.1", "hostname", "a.example")
+	if got := filtered(toProxy, reply, 7); got != want {
+		t.Errorf("got %q", got)
 	}
 }
 

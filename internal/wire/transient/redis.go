@@ -26,16 +26,39 @@ var redisErrors = []kind{
 // command is what decides the errors of a request to Redis.
 type command struct{ usesData, writes, usesChannel, clustered bool }
 
-func commandOf(r Request, verb string) command {
-	c := command{clustered: r.Software == cluster}
+// flagsOf returns whether Redis counts a command as a write, as a read, or as neither. words has at least the verb.
+func flagsOf(words [][]byte) fact.Does {
+	withSubcommand := bytes.Join(words[:min(len(words), 2)], []byte("|"))
+	switch {
+	case redisWrites.Find(words[0]) != "", redisWrites.Find(withSubcommand) != "":
+		return fact.Writes
+	case redisReads.Find(words[0]) != "":
+		return fact.Reads
+	}
+	return 0
+}
+
+// redisDoes returns what a request adds to a transaction. The decoder takes each command that it does not know for a write.
+func redisDoes(r Request) fact.Does {
+	if words, _ := respWords(r.data); len(words) > 0 && flagsOf(words) != 0 {
+		return flagsOf(words)
+	}
+	return r.Facts.Does
+}
+
+func commandOf(r Request, verb string, flags fact.Does) command {
+	c := command{clustered: r.Software == cluster && redisKeyless[verb] == ""}
+	if flags != 0 {
+		c.usesData = true
+		c.writes = flags.Any(fact.Writes)
+		return c
+	}
 	switch verb {
 	case "PUBLISH", "SPUBLISH", "SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE":
 		c.usesChannel = true
 	case "EXEC":
 		c.usesData = r.did.Any(fact.Reads | fact.Writes)
 		c.writes = r.did.Any(fact.Writes)
-	case "TOUCH", "EVAL_RO", "EVALSHA_RO", "FCALL_RO":
-		c.usesData = true
 	default:
 		c.usesData = r.Facts.Objects != "" && r.Facts.Does.Any(fact.Reads|fact.Writes)
 		queuedScript := r.begun && strings.HasPrefix(verb, "EVAL") // Redis finds its writes only when it runs
@@ -52,7 +75,7 @@ func redisError(text string, given func(command) bool) kind {
 			return nil
 		}
 		verb := strings.ToUpper(string(words[0]))
-		if !given(commandOf(r, verb)) {
+		if !given(commandOf(r, verb, flagsOf(words))) {
 			return nil
 		}
 		s := &swap{request: r.data[:size], substitute: respCommand(marker), size: lineSize}

@@ -3,9 +3,12 @@ package transient_test
 import (
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/redis/go-redis/v9"
 
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
@@ -16,6 +19,7 @@ var redisTalks = []string{
 	"!SET k 1 NX PX 100000", "!GET k", "!DEL k", "!PUBLISH c x",
 	"!EVAL return(redis.call('set',KEYS[1],1)) 1 k", "!EVAL return(redis.call('get',KEYS[1])) 1 k",
 	"!MULTI|SET k 1|EXEC", "MULTI|SET k 1|!INCR k|EXEC", "MULTI|SET k 1|!EXEC|EXEC",
+	"!ZINCRBY k 1 a", "!STRLEN k", "!DBSIZE", "MULTI|STRLEN k|!EXEC",
 }
 
 // redisSession is one connection, which go-redis would close after READONLY.
@@ -102,6 +106,32 @@ func TestRedisErrorsAreReal(t *testing.T) {
 		admin.do("CONFIG SET key-load-delay 0")
 		running.Wait()
 	})
+}
+
+func TestEachWriteOfRedisCanGetReadOnly(t *testing.T) {
+	t.Parallel()
+	server := start(t, "redis")
+	direct := redis.NewClient(must(redis.ParseURL(server.Endpoint().URL)))
+	defer direct.Close()
+	in := newInjector(t, server, "redis")
+	s := dialRedis(t, in)
+	checked := 0
+	for name, info := range must(direct.Command(t.Context()).Result()) {
+		writes := slices.Contains(info.Flags, "write")
+		isNewer := servers.CompareNumbers(server.Version(), "7.4") >= 0 // the table may lack its commands
+		if !writes && !info.ReadOnly || isNewer && writes || name == "lolwut" {
+			continue
+		}
+		checked++
+		var reply string
+		in.gives("READONLY")(func() { reply = s.do(name + " k") })
+		if strings.HasPrefix(reply, "-READONLY") != writes {
+			t.Errorf("%s has the flags %v, and gets %q", name, info.Flags, reply)
+		}
+	}
+	if checked < 50 {
+		t.Errorf("COMMAND lists only %d reads and writes", checked)
+	}
 }
 
 func TestClusterErrorsAreReal(t *testing.T) {

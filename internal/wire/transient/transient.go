@@ -89,13 +89,21 @@ func (c *Connection) Read(name string, data []byte, decoded []protocol.Message) 
 		switch {
 		case m.Kind != protocol.Work:
 		case m.Request:
-			requests = append(requests, Request{m, *c, name, data[m.Start:]})
-			c.note(m.Facts.Does)
+			r := Request{m, *c, name, data[m.Start:]}
+			requests = append(requests, r)
+			c.note(r.does())
 		case m.Answers != "":
 			c.spoiled = m.Reply.InTransaction && m.Reply.Says.Any(fact.Failed)
 		}
 	}
 	return requests
+}
+
+func (r Request) does() fact.Does {
+	if r.protocol == "RESP" {
+		return redisDoes(r)
+	}
+	return r.Facts.Does
 }
 
 func (c *Connection) note(does fact.Does) {
