@@ -6,7 +6,7 @@ branding:
 
 inputs:
   scenarios:
-    description: Names or files of scenarios, separated by spaces or lines
+    description: Names or files of scenarios, separated by spaces or lines; use ci to gate a change. The default only demonstrates a failure that every lock with a lease has
     default: no-fault gc-pause
   backend:
     description: Lock system whose servers to start; empty for the library's own, or else redis
@@ -169,13 +169,17 @@ runs:
           unset TESTS ONLY SKIP SHARD # test runners read variables with such names
         else
           command=(run "${scenarios[@]}")
+          if [ "$SCENARIOS" = "no-fault gc-pause" ]; then
+            echo "::notice title=lockcheck::The default scenarios only demonstrate lockcheck: in gc-pause, even a correct lock lets a frozen holder write. To gate a change, set scenarios: ci"
+          fi
           [ -n "$BACKEND$LIBRARY" ] || BACKEND=redis
           [ -z "$BACKEND" ] || command+=(--backend "$BACKEND")
           add --library "$LIBRARY"
           [ -z "$CLIENT" ] || args+=(--client "$CLIENT")
         fi
         mkdir -p lockcheck-runs
-        "$LOCKCHECK" "${command[@]}" --out lockcheck-runs --junit lockcheck-runs/junit.xml "${args[@]}"
+        # With exec, because GitHub signals only this shell when it cancels the job.
+        exec "$LOCKCHECK" "${command[@]}" --out lockcheck-runs --junit lockcheck-runs/junit.xml "${args[@]}"
     - name: Keep the runs
       if: always() && inputs.artifact != ''
       uses: actions/upload-artifact@v7

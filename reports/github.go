@@ -122,7 +122,7 @@ func (o Overview) GitHubSummary(w io.Writer, name string, cases []Case) error {
 		}
 		fence := fenceFor(text)
 		part := fmt.Sprintf("\n<details%s><summary>%s: %s</summary>\n\n%stext\n%s\n%s\n\n</details>\n",
-			open, MarkdownText(title), MarkdownText(c.Message), fence, text, fence)
+			open, htmlText(title), htmlText(c.Message), fence, text, fence)
 		if b.Len()+len(part) > maxSummary {
 			left++
 			continue
@@ -136,6 +136,12 @@ func (o Overview) GitHubSummary(w io.Writer, name string, cases []Case) error {
 	_, err := io.WriteString(w, b.String())
 	return err
 }
+
+// backslashEscapes replaces the escapes of [MarkdownText] that work only in Markdown.
+var backslashEscapes = strings.NewReplacer(`\|`, "&#124;", "\\`", "&#96;", `\*`, "&#42;", `\_`, "&#95;")
+
+// htmlText is [MarkdownText] for a block of HTML, in which a backslash escapes nothing.
+func htmlText(text string) string { return backslashEscapes.Replace(MarkdownText(text)) }
 
 // writeOtherCases writes the table of the cases beside the defects. It is folded unless it shows a gap or an error.
 func writeOtherCases(b *strings.Builder, cases []Case) {

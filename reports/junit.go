@@ -136,7 +136,7 @@ func junitCaseOf(scenario string, c Case) junitCase {
 			}
 		}
 	}
-	problem := &junitProblem{Message: c.Message, Text: xmlText(c.Text)}
+	problem := &junitProblem{Message: c.Message, Text: xmlText(textWithMessage(c))}
 	switch c.Outcome {
 	case Failed:
 		problem.Type = "violation"
@@ -160,6 +160,17 @@ func junitCaseOf(scenario string, c Case) junitCase {
 		}
 	}
 	return j
+}
+
+// textWithMessage returns the text of a case, with its message first unless the text has it. GitLab shows only the text.
+func textWithMessage(c Case) string {
+	switch {
+	case c.Text == "":
+		return c.Message
+	case strings.Contains(strings.Join(strings.Fields(c.Text), " "), c.Message): // a report wraps its lines
+		return c.Text
+	}
+	return c.Message + "\n\n" + c.Text
 }
 
 func seconds(d time.Duration) string { return fmt.Sprintf("%.3f", d.Seconds()) }

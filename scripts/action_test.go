@@ -1,9 +1,12 @@
 package scripts_test
 
 import (
+	"errors"
 	"os"
 	"strings"
 	"testing"
+
+	"go.yaml.in/yaml/v3"
 )
 
 func TestTheActionPassesItsInputsAsText(t *testing.T) {
@@ -70,6 +73,38 @@ func TestTheActionInstallsTheServersOfALibrary(t *testing.T) {
 		env := []string{"PATH=" + os.Getenv("PATH"), "INSTALL=./install", "LOCKCHECK=./lockcheck", "LIBRARY=" + library}
 		if got := run(t, dir, env, step(t, "Install servers")...); got != want {
 			t.Errorf("for %s, the action installs %q", library, got)
+		}
+	}
+}
+
+func TestTheActionSaysThatItsDefaultOnlyDemonstrates(t *testing.T) {
+	text, err := os.ReadFile("../action.yml")
+	var action struct {
+		Inputs map[string]struct{ Default string }
+	}
+	if err := errors.Join(err, yaml.Unmarshal(text, &action)); err != nil {
+		t.Fatal(err)
+	}
+	dir := folder(t, map[string]string{"lockcheck": ""})
+	for input, want := range map[string]bool{"LIBRARY=redsync": true, "SCENARIOS=ci": false, "PROGRAM=.": false} {
+		env := []string{"PATH=" + os.Getenv("PATH"), "LOCKCHECK=./lockcheck", "SCENARIOS=" + action.Inputs["scenarios"].Default, input}
+		if got := run(t, dir, env, step(t, "Run")...); strings.Contains(got, "only demonstrate") != want {
+			t.Errorf("with %s, the action says %q", input, got)
+		}
+	}
+}
+
+// GitHub runs a step as a file, and cancels it with signals to that one process.
+func TestTheSignalsOfACancelledJobReachLockcheck(t *testing.T) {
+	command := step(t, "Run")
+	for _, signal := range []string{"INT", "TERM"} {
+		dir := folder(t, map[string]string{
+			"step":      command[len(command)-1],
+			"lockcheck": `trap 'echo interrupted' INT TERM; kill -s "$SIGNAL" "$STEP"`,
+		})
+		env := []string{"PATH=" + os.Getenv("PATH"), "LOCKCHECK=./lockcheck", "SCENARIOS=ci", "SIGNAL=" + signal}
+		if got := run(t, dir, env, "sh", "-c", "STEP=$$ exec bash -eo pipefail step"); got != "interrupted\n" {
+			t.Errorf("after SIG%s, lockcheck says %q", signal, got)
 		}
 	}
 }

@@ -32,6 +32,43 @@ func (f *ciFlags) add(c *cobra.Command) {
 		"annotate the GitHub Actions workflow, and write the step summary to $GITHUB_STEP_SUMMARY (default: on in GitHub Actions)")
 }
 
+// reportFlags returns the flags of a command that choose its reports, or false if it writes none.
+func reportFlags(c *cobra.Command) (f runFlags, ok bool) {
+	if flag := c.Flag("junit"); flag == nil || flag.Hidden {
+		return f, false
+	}
+	fs := c.Flags()
+	f.ci.junit, _ = fs.GetString("junit") // a flag that the command lacks stays empty
+	f.ci.tap, _ = fs.GetString("tap")
+	f.ci.github, _ = fs.GetBool("github")
+	f.json, _ = fs.GetBool("json")
+	return f, true
+}
+
+// emptyReports empties the reports of an earlier test, which CI would read if this process were killed.
+// It keeps no file open, because a build may remove or create their folder.
+func emptyReports(c *cobra.Command) {
+	if f, ok := reportFlags(c); ok && !home.Away() {
+		_ = os.Truncate(f.ci.junit, 0) // openCI reports a file that cannot be written
+		_ = os.Truncate(f.ci.tap, 0)
+	}
+}
+
+// reportEarlyEnd writes the reports of a command that has ended before its test, such as in a build or an installation.
+func (a *app) reportEarlyEnd(c *cobra.Command, why error) {
+	f, ok := reportFlags(c)
+	if !ok || a.ciOpened {
+		return
+	}
+	files, err := a.openCI("lockcheck "+c.Name(), f)
+	if err == nil {
+		err = files.write(a.unfinished(why))
+	}
+	if err != nil {
+		fmt.Fprintln(a.stderr, "lockcheck:", printableLines(a.hide(err)))
+	}
+}
+
 // ci writes the results for continuous integration. It creates its files before the runs,
 // so that a wrong file name is reported at once.
 type ci struct {
@@ -47,6 +84,7 @@ type ciOutput struct {
 }
 
 func (a *app) openCI(name string, f runFlags) (*ci, error) {
+	a.ciOpened = true
 	c := &ci{name: name}
 	junit := func(w io.Writer, cases []reports.Case) error { return c.overview.JUnit(w, name, cases) }
 	tap := func(w io.Writer, cases []reports.Case) error { return c.overview.TAP(w, cases) }

@@ -47,6 +47,7 @@ type app struct {
 	args           []string // of the command line
 	quiet          bool     // show no progress
 	verbose        bool     // show the details of reports
+	ciOpened       bool     // the command has tried to open its files for continuous integration
 	// described is the program as the user's machine has read it. It is nil except in an outpost.
 	described *program.Config
 }
@@ -57,10 +58,11 @@ func (a *app) execute(ctx context.Context, args []string) int {
 	root := a.root()
 	root.SetFlagErrorFunc(explainFlag)
 	root.SetArgs(args)
-	err := root.ExecuteContext(ctx)
+	c, err := root.ExecuteContextC(ctx)
 	var s silent
 	if err != nil && !errors.As(err, &s) {
 		fmt.Fprintln(a.stderr, "lockcheck:", printableLines(a.hide(err)))
+		a.reportEarlyEnd(c, err)
 	}
 	return exitStatus(err)
 }
@@ -107,6 +109,7 @@ Glossary: https://github.com/lockcheck/lockcheck/blob/main/docs/glossary.md`,
 		// If a script passes an unset variable, as in --client "$CLIENT", refuse it instead of
 		// using the default.
 		PersistentPreRunE: func(c *cobra.Command, _ []string) error {
+			emptyReports(c)
 			var err error
 			c.Flags().Visit(func(f *pflag.Flag) {
 				list, isList := f.Value.(pflag.SliceValue)

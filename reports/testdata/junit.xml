@@ -48,7 +48,9 @@ Again     lockcheck reproduce gc-pause --backend redis --resource unfenced --ttl
         <property name="folder" value="lockcheck-runs/gc-pause-redis-1"></property>
         <property name="again" value="lockcheck reproduce gc-pause --backend redis --resource unfenced --ttl 200ms --seed 1"></property>
       </properties>
-      <failure message="not as expected: mutex is held, expected violated" type="not as expected"><![CDATA[gc-pause on redis, resource unfenced, lease 200ms, seed 1
+      <failure message="not as expected: mutex is held, expected violated" type="not as expected"><![CDATA[not as expected: mutex is held, expected violated
+
+gc-pause on redis, resource unfenced, lease 200ms, seed 1
 
 No violation: 9 operations and 2 grants were checked.
 
@@ -63,7 +65,9 @@ Again     lockcheck reproduce gc-pause --backend redis --resource unfenced --ttl
         <property name="folder" value="lockcheck-runs/gc-pause-redis-1"></property>
         <property name="again" value="lockcheck reproduce gc-pause --backend redis --resource fenced --ttl 200ms --seed 1"></property>
       </properties>
-      <error message="error: redis-server did not start: port 6379 is taken; client A &lt;did&gt; not start &amp; \x1b[31mexited" type="error"><![CDATA[gc-pause on redis, resource fenced, lease 200ms, seed 1, repeat 2
+      <error message="error: redis-server did not start: port 6379 is taken; client A &lt;did&gt; not start &amp; \x1b[31mexited" type="error"><![CDATA[error: redis-server did not start: port 6379 is taken; client A <did> not start & \x1b[31mexited
+
+gc-pause on redis, resource fenced, lease 200ms, seed 1, repeat 2
 
 The run failed: redis-server did not start: port 6379 is taken; client A <did> not start &
 \x1b[31mexited
@@ -78,7 +82,9 @@ Again     lockcheck reproduce gc-pause --backend redis --resource fenced --ttl 2
         <property name="folder" value="lockcheck-runs/gc-pause-etcd-1"></property>
         <property name="again" value="lockcheck reproduce gc-pause --backend etcd --resource fenced --ttl 200ms --seed 1"></property>
       </properties>
-      <error message="inconclusive: 100 % of a|b: the fault pause did not take effect" type="inconclusive"><![CDATA[gc-pause on etcd, resource fenced, lease 200ms, seed 1
+      <error message="inconclusive: 100 % of a|b: the fault pause did not take effect" type="inconclusive"><![CDATA[inconclusive: 100 % of a|b: the fault pause did not take effect
+
+gc-pause on etcd, resource fenced, lease 200ms, seed 1
 
 Inconclusive: 100 % of a|b: the fault pause did not take effect
 
@@ -96,7 +102,7 @@ Again     lockcheck reproduce gc-pause --backend etcd --resource fenced --ttl 20
   </testsuite>
   <testsuite name="left out" tests="1" failures="0" errors="0" skipped="1" time="0.000">
     <testcase name="backend postgres-session" classname="lockcheck.left out" time="0.000">
-      <skipped message="no program postgres #1 was found"></skipped>
+      <skipped message="no program postgres #1 was found"><![CDATA[no program postgres #1 was found]]></skipped>
     </testcase>
   </testsuite>
 </testsuites>
