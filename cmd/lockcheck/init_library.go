@@ -48,6 +48,7 @@ type libraryChoice struct {
 	lock   library.Lock
 	use    dependencies.Use // without a file if the project does not have the library
 	pinned bool             // the version is from the user or the project
+	guess  bool             // the version is only the oldest one in the project's range
 	tooOld bool             // the adapter needs a later version
 }
 
@@ -60,11 +61,23 @@ func chooseLibrary(text string, uses []dependencies.Use) (c libraryChoice, err e
 	if i := slices.IndexFunc(uses, func(u dependencies.Use) bool { return u.Lock.Name == c.lock.Name }); i >= 0 {
 		c.use = uses[i]
 	}
-	if !byHand && c.use.Version == "" {
+	switch {
+	case byHand:
+	case c.use.File == "":
 		return c, nil
-	}
-	if !byHand {
+	case c.use.Disputed:
+		return c, unknownVersionError{c.use}
+	case c.use.Version != "":
 		version = c.use.Version
+	default:
+		version = c.use.StandIn()
+		if version == "" {
+			return c, unknownVersionError{c.use}
+		}
+		if version == c.lock.Version {
+			return c, nil
+		}
+		c.guess = true
 	}
 	exact := dependencies.Exact(version)
 	c.pinned = true
@@ -78,10 +91,20 @@ func chooseLibrary(text string, uses []dependencies.Use) (c libraryChoice, err e
 	return c, err
 }
 
+// unknownVersionError asks the user for the version of a library.
+type unknownVersionError struct{ dependencies.Use }
+
+func (e unknownVersionError) Error() string {
+	return fmt.Sprintf("cannot tell which version you use: found %s\nThis shows yours: %s\nThen run: lockcheck init --library %s@VERSION",
+		describeUse(e.Use), e.Ask, e.Lock.Name)
+}
+
 // initLibrary writes the lockcheck.yaml for NAME[@VERSION], with or without a copy of the adapter.
 func (a *app) initLibrary(name string, copies bool, uses []dependencies.Use) error {
 	c, err := chooseLibrary(name, uses)
-	if err != nil {
+	if errors.As(err, new(unknownVersionError)) {
+		return usage(err)
+	} else if err != nil {
 		return usagef("--library: %w", err)
 	}
 	a.printUses(c, uses)
@@ -93,6 +116,8 @@ func (a *app) initLibrary(name string, copies bool, uses []dependencies.Use) err
 			return environment(err)
 		}
 		next = fmt.Sprintf("Put your own settings into the adapter, which begins in %s.", s.Edit)
+	case c.tooOld && c.guess:
+		return usagef("the adapter of %s needs version %s or later, which your range excludes. Change a copy of it: lockcheck init --library %[1]s@VERSION --copy", c.lock.Name, c.lock.Since)
 	case c.tooOld:
 		return usagef("the adapter of %s needs version %s or later. Change a copy of it: lockcheck init --library %v --copy", c.lock.Name, c.lock.Since, c.lock)
 	}
@@ -123,10 +148,13 @@ func (c libraryChoice) aboutVersion(s starter.Starter) string {
 	case c.tooOld:
 		return fmt.Sprintf("The adapter was written for version %s and later, so it will need changes for %s.\n"+
 			"First check that it connects to the servers that lockcheck names, and not to a default address.\n\n", c.lock.Since, c.lock.Version)
-	case c.pinned, c.lock.Version == "":
+	case c.pinned && !c.guess, c.lock.Version == "":
 		return ""
 	}
 	text := fmt.Sprintf("Your version is not known, so lockcheck will test its default, %s.\n", c.lock.Version)
+	if c.guess {
+		text = fmt.Sprintf("Your version is not known, so lockcheck will test %s, the oldest that it can test in your range.\n", c.lock.Version)
+	}
 	if c.use.Ask != "" {
 		text += "This shows yours: " + c.use.Ask + "\n"
 	}
@@ -172,7 +200,7 @@ func describeUse(u dependencies.Use) string {
 	}
 	text := fmt.Sprintf("%s %s in %s", u.Package, cmp.Or(u.Version, version), u.File)
 	for _, other := range u.Others {
-		text += fmt.Sprintf(", and %s in %s", other.Version, other.File)
+		text += fmt.Sprintf(", and %s in %s", cmp.Or(other.Version, other.Written), other.File)
 	}
 	if !u.Direct {
 		text += " (not as a direct dependency)"
@@ -187,12 +215,16 @@ func (a *app) mentionLibrary() {
 		return
 	}
 	u := uses[0]
-	command := fmt.Sprintf("lockcheck run ci --library %s@%s", u.Lock.Name, cmp.Or(u.Version, "VERSION"))
+	version := u.Version
+	if u.Disputed {
+		version = ""
+	}
+	command := fmt.Sprintf("lockcheck run ci --library %s@%s", u.Lock.Name, cmp.Or(version, "VERSION"))
 	if c, err := chooseLibrary(u.Lock.Name, uses); err == nil && c.tooOld {
 		command = "mkdir lock-test && cd lock-test && " + c.command(true)
 	}
 	text := fmt.Sprintf("\nalso found %s\nTo test its lock alone: %s", describeUse(u), command)
-	if u.Version == "" {
+	if version == "" {
 		text += "\nThis shows your version: " + u.Ask
 	}
 	fmt.Fprintln(a.stdout, printableLines(text))

@@ -1,6 +1,7 @@
 package dependencies
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -50,7 +51,10 @@ func summary(dir string) string {
 			text.WriteString(" indirect")
 		}
 		for _, other := range u.Others {
-			fmt.Fprintf(&text, " and %s", other.Version)
+			fmt.Fprintf(&text, " and %s", cmp.Or(other.Version, other.Written))
+		}
+		if u.Disputed {
+			text.WriteString(" disputed")
 		}
 		text.WriteString("\n")
 	}

@@ -23,6 +23,8 @@ import (
 // maxSize is in bytes. Lock files grow far beyond the files that people type.
 const maxSize = 64 << 20
 
+var hashComment = regexp.MustCompile(`(?:^|\s)#.*`)
+
 // project collects what the files in a folder say. Its methods take and return paths from that folder.
 type project struct {
 	dir      string

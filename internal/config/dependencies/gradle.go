@@ -25,6 +25,10 @@ var (
 	gradleShortForm       = regexp.MustCompile(`"([\w.-]+):([\w.-]+)(?::([^":@\n]*)[^"\n]*)?"(?:\)\s*\{\s*version\s*\{\s*(?:strictly|require)[ (]*"([^"]+)")?`)
 	gradleLongForm        = regexp.MustCompile(`(?:group\s*[:=]|\()\s*"([\w.-]+)"\s*,\s*(?:name\s*[:=]\s*)?"([\w.-]+)"(?:\s*,\s*(?:version\s*[:=]\s*)?(?:"([^"]*)"|([\w.]+)))?`)
 	gradleExclusion       = regexp.MustCompile(`\bexclude\b[^\n;}]*`)
+	gradleForce           = regexp.MustCompile(`\b(?:force|(?:setF|f)orcedModules)\b[\s=+(\[]*(?:"[^"\n]*"[\s,]*)+`)
+	gradleRule            = regexp.MustCompile(`requested\.(?:group|name)\s*==\s*"([\w.-]+)"[^}]*?\buseVersion[\s(]*(?:"([^"]*)"|([\w.]+))`)
+	gradleAccessor        = regexp.MustCompile(`(?:^|[^\w."])(?:(?:rootProject|project)\.)?\w+\.([\w.]+)`)
+	gradleFinder          = regexp.MustCompile(`\bfind(Library|Bundle)\("([\w.-]+)"`)
 	gradleLockLine        = regexp.MustCompile(`(?m)^([\w.-]+):([\w.-]+):([^=\s]+)`)
 )
 
@@ -33,6 +37,7 @@ type gradleMention struct {
 	artifact
 	file           string
 	direct, locked bool
+	forced, unused bool
 }
 
 func (p *project) readGradle() {
@@ -47,8 +52,9 @@ func (p *project) readGradle() {
 		ofRoot.addGradleVariables(shared, file)
 	}
 	var listed []gradleMention
+	isUsed := p.catalogUses(scripts)
 	for _, file := range ofRoot.glob("gradle/*.toml", "*versions.toml", "dependencies.toml") {
-		listed = append(listed, p.readCatalog(filepath.Join(root, file), shared)...)
+		listed = append(listed, p.readCatalog(filepath.Join(root, file), shared, isUsed)...)
 	}
 	var mentions []gradleMention
 	for _, file := range scripts {
@@ -78,7 +84,8 @@ func (p *project) addGradle(mentions []gradleMention) {
 		}
 		p.found = append(p.found, Dependency{
 			Package: m.name(), Version: mavenVersion(written), Written: written, File: m.file, Direct: m.direct,
-			Ask: command + " dependencyInsight --dependency " + m.name(), ecosystem: library.Maven, locked: m.locked,
+			Ask: command + " dependencyInsight --dependency " + m.name(), ecosystem: library.Maven,
+			locked: m.locked, final: m.locked || m.forced, unused: m.unused,
 		})
 	}
 }
@@ -157,21 +164,58 @@ func (p *project) readGradleScript(file string, variables map[string]string) (me
 		}
 		return cmp.Or(variables[name], variables[key])
 	}
-	add := func(group, id, version string) {
+	add := func(group, id, version string, forced bool) {
 		a := artifact{Group: group, ID: id, Version: expand(version, gradleVariable, value)}
-		mentions = append(mentions, gradleMention{artifact: a, file: file, direct: true})
+		mentions = append(mentions, gradleMention{artifact: a, file: file, direct: !forced, forced: forced})
 	}
-	for _, m := range gradleShortForm.FindAllStringSubmatch(script, -1) {
-		add(m[1], m[2], cmp.Or(m[4], m[3]))
+	for _, m := range gradleShortForm.FindAllStringSubmatch(gradleForce.ReplaceAllString(script, ""), -1) {
+		add(m[1], m[2], cmp.Or(m[4], m[3]), false)
 	}
 	for _, m := range gradleLongForm.FindAllStringSubmatch(script, -1) {
-		version := m[3]
-		if m[4] != "" {
-			version = "${" + m[4] + "}"
+		add(m[1], m[2], textOrVariable(m[3], m[4]), false)
+	}
+	declared := slices.Clone(mentions)
+	for _, rule := range gradleRule.FindAllStringSubmatch(script, -1) {
+		for _, m := range declared {
+			if rule[1] == m.Group || rule[1] == m.ID { // the rule may have further conditions, so it only raises a doubt
+				add(m.Group, m.ID, textOrVariable(rule[2], rule[3]), false)
+			}
 		}
-		add(m[1], m[2], version)
+	}
+	forces := strings.Join(gradleForce.FindAllString(script, -1), "\n")
+	for _, m := range gradleShortForm.FindAllStringSubmatch(forces, -1) {
+		add(m[1], m[2], m[3], true)
 	}
 	return mentions
+}
+
+func textOrVariable(text, variable string) string {
+	if variable != "" {
+		return "${" + variable + "}"
+	}
+	return text
+}
+
+// accessorOf returns the name by which scripts refer to an entry of a version catalog.
+var accessorOf = strings.NewReplacer("-", ".", "_", ".").Replace
+
+// catalogUses returns a test of whether the scripts refer to an entry of a version catalog. The name of
+// a bundle begins with "bundles.". Without scripts, every entry counts as used.
+func (p *project) catalogUses(scripts []string) func(alias string) bool {
+	used := map[string]bool{}
+	for _, file := range scripts {
+		script := plainScript(p.text(file))
+		for _, m := range gradleAccessor.FindAllStringSubmatch(script, -1) {
+			used[strings.TrimSuffix(strings.TrimSuffix(m[1], ".get"), ".asProvider")] = true
+		}
+		for _, m := range gradleFinder.FindAllStringSubmatch(script, -1) {
+			if m[1] == "Bundle" {
+				m[2] = "bundles." + m[2]
+			}
+			used[accessorOf(m[2])] = true
+		}
+	}
+	return func(alias string) bool { return len(scripts) == 0 || used[accessorOf(alias)] }
 }
 
 func (p *project) readGradleLock(folder string) (mentions []gradleMention) {
@@ -186,15 +230,23 @@ func (p *project) readGradleLock(folder string) (mentions []gradleMention) {
 }
 
 // readCatalog returns the libraries of a version catalog, and adds its versions to the variables.
-func (p *project) readCatalog(file string, variables map[string]string) (mentions []gradleMention) {
-	var catalog struct{ Versions, Libraries map[string]any }
+func (p *project) readCatalog(file string, variables map[string]string, isUsed func(alias string) bool) (mentions []gradleMention) {
+	var catalog struct {
+		Versions, Libraries map[string]any
+		Bundles             map[string][]string
+	}
 	if !p.decode(file, fromTOML, &catalog) {
 		return nil
 	}
 	written := func(version any) string { return textIn(version, "strictly", "require", "prefer") }
 	for name, version := range catalog.Versions {
-		accessor := strings.NewReplacer("-", ".", "_", ".").Replace(name)
-		variables[strings.TrimSuffix(filepath.Base(file), "toml")+accessor] = written(version)
+		variables[strings.TrimSuffix(filepath.Base(file), "toml")+accessorOf(name)] = written(version)
+	}
+	bundled := map[string]bool{}
+	for name, aliases := range catalog.Bundles {
+		for _, alias := range aliases {
+			bundled[accessorOf(alias)] = bundled[accessorOf(alias)] || isUsed("bundles."+name)
+		}
 	}
 	for _, alias := range sortedKeys(catalog.Libraries) {
 		entry := catalog.Libraries[alias]
@@ -206,7 +258,8 @@ func (p *project) readCatalog(file string, variables map[string]string) (mention
 			referred := catalog.Versions[textIn(table["version"], "ref")]
 			version = cmp.Or(written(table["version"]), written(referred))
 		}
-		mentions = append(mentions, gradleMention{artifact: artifact{Group: group, ID: id, Version: version}, file: file, direct: true})
+		used := isUsed(alias) || bundled[accessorOf(alias)]
+		mentions = append(mentions, gradleMention{artifact: artifact{Group: group, ID: id, Version: version}, file: file, direct: used, unused: !used})
 	}
 	return mentions
 }

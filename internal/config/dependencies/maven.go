@@ -50,7 +50,8 @@ type pom struct {
 		Active string `xml:"activation>activeByDefault"`
 	} `xml:"profiles>profile"`
 
-	file string
+	file    string
+	defined map[string]string // properties that Maven's command line sets, and that override all others
 }
 
 func fromXML(text []byte, to any) error {
@@ -75,6 +76,7 @@ func (p *project) pom(file string) *pom {
 	if !p.firstVisit(file) || !p.decode(file, fromXML, m) {
 		return p.poms[file]
 	}
+	m.defined = p.mavenConfig()
 	for _, profile := range m.Profiles {
 		if strings.TrimSpace(profile.Active) == "true" {
 			m.Properties.All = append(m.Properties.All, profile.Properties.All...)
@@ -85,6 +87,20 @@ func (p *project) pom(file string) *pom {
 	}
 	p.poms[file] = m
 	return m
+}
+
+var mavenDefinition = regexp.MustCompile(`(?:^|\s)["']?(?:-D\s*|--define[\s=]+)["']?([^\s=]+)=["']?([^\s"']*)`)
+
+// mavenConfig returns the properties that the project adds to each command of Maven.
+func (p *project) mavenConfig() map[string]string {
+	defined := map[string]string{}
+	for _, name := range []string{".mvn/jvm.config", ".mvn/maven.config"} {
+		text := hashComment.ReplaceAllString(p.text(p.nearest(".", name)), "")
+		for _, m := range mavenDefinition.FindAllStringSubmatch(text, -1) {
+			defined[m[1]] = m[2]
+		}
+	}
+	return defined
 }
 
 // beside resolves a path that the POM has.
@@ -182,6 +198,9 @@ func (l lineage) property(name string) string {
 			return m.coordinates().Group
 		case "project.parent.version":
 			return m.Parent.Version
+		}
+		if value, ok := m.defined[name]; ok {
+			return value
 		}
 		for _, property := range slices.Backward(m.Properties.All) {
 			if property.XMLName.Local == name {

@@ -15,7 +15,6 @@ var (
 	pythonSeparators = regexp.MustCompile(`[-_.]+`)
 	// requirement finds the name and the versions in a requirement of PEP 508.
 	requirement = regexp.MustCompile(`^\s*(\w[\w.-]*)\s*(?:\[[^\]]*\])?\s*\(?((?:[<>@]|[=~!]=)[^;)]*)?\)?\s*(?:;.*)?$`)
-	pipComment  = regexp.MustCompile(`(?:^|\s)#.*`)
 	pipOptions  = regexp.MustCompile(`(?:^|\s)-.*`)
 	pipInclude  = regexp.MustCompile(`^(?:--(r)equirement|--constraint|-(r)|-c)[\s=]*(.+)`)
 	pipLocation = regexp.MustCompile(`^[.$]|[/\\]`)
@@ -86,7 +85,7 @@ func (p *project) readRequirements(source Dependency) {
 	}
 	begun := ""
 	for i, line := range strings.Split(p.text(source.File)+"\n", "\n") {
-		line = strings.TrimSpace(begun + pipComment.ReplaceAllString(line, ""))
+		line = strings.TrimSpace(begun + hashComment.ReplaceAllString(line, ""))
 		if start, continues := strings.CutSuffix(line, `\`); continues {
 			begun = start
 			continue
@@ -145,7 +144,11 @@ func (p *project) readPyproject() string {
 
 // readPythonLock reads a lock file of uv, Poetry or PDM. Unless member is "", the file counts only if it has that package.
 func (p *project) readPythonLock(file, member string) {
-	type locked struct{ Name, Version string }
+	type locked struct {
+		Name, Version string
+		Source        map[string]any // of uv and Poetry
+		Git           string         // of PDM
+	}
 	var lock struct{ Package []locked }
 	if !p.decode(file, fromTOML, &lock) {
 		return
@@ -156,6 +159,11 @@ func (p *project) readPythonLock(file, member string) {
 	}
 	// A package may have one version for each version of Python. The newest is last.
 	for _, l := range slices.Backward(lock.Package) {
-		p.addPython(Dependency{File: file, locked: true}, l.Name, l.Version)
+		version := l.Version
+		isFork := l.Git != "" || l.Source["git"] != nil || l.Source["type"] == "git"
+		if isFork { // its version is none of the library's
+			version = "from Git"
+		}
+		p.addPython(Dependency{File: file, locked: true}, l.Name, version)
 	}
 }
