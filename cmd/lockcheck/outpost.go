@@ -52,6 +52,7 @@ func (a *app) moveToEngine(ctx context.Context, e errand) (moved bool, err error
 	}
 	a.remark("The engine at %s %s, so lockcheck runs there.", engine.Address, sign)
 	status, err := a.serveOutpost(ctx, e, engine.Arch)
+	a.ciOpened = status != exitOK // the outpost has reported why
 	if err != nil && ctx.Err() != nil {
 		return true, exitError{exitInterrupted, fmt.Errorf("interrupted: %w", err)}
 	} else if err != nil {
