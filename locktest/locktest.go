@@ -85,8 +85,9 @@ type Config struct {
 	// seconds.
 	TTL time.Duration
 	// ProductionTTL is the lease that the lock has in production, such as 30*time.Second. A
-	// finding of a generated story that depends on time is played again at this lease, and is
-	// only a note if that refutes it. Default: findings stand at the lease at which they were made.
+	// failure of a generated story that depends on time is played again at this lease, or at a
+	// shorter one that stands for it, and is only a note if that refutes it. Default: findings
+	// stand at the lease at which they were made.
 	ProductionTTL time.Duration
 	// NoLease means that a grant ends only with its release or its session, like Postgres'
 	// advisory locks. Otherwise a grant lasts for Env.TTL, counted from the call, unless
