@@ -20,11 +20,11 @@ var redisErrors = []kind{
 	redisError("LOADING Redis is loading the dataset in memory", func(c command) bool { return c.usesData }),
 	redisError("BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.",
 		func(c command) bool { return c.usesData || c.usesChannel }),
-	redisError("CLUSTERDOWN The cluster is down", func(c command) bool { return c.usesData && c.clustered }),
+	redisError("CLUSTERDOWN The cluster is down", func(c command) bool { return c.usesData && c.clustered && !c.keyless }),
 }
 
 // command is what decides the errors of a request to Redis.
-type command struct{ usesData, writes, usesChannel, clustered bool }
+type command struct{ usesData, writes, usesChannel, clustered, keyless bool }
 
 // flagsOf returns whether Redis counts a command as a write, as a read, or as neither. words has at least the verb.
 func flagsOf(words [][]byte) fact.Does {
@@ -47,7 +47,7 @@ func redisDoes(r Request) fact.Does {
 }
 
 func commandOf(r Request, verb string, flags fact.Does) command {
-	c := command{clustered: r.Software == cluster && redisKeyless[verb] == ""}
+	c := command{clustered: r.Software == cluster, keyless: redisKeyless[verb] != ""}
 	if flags != 0 {
 		c.usesData = true
 		c.writes = flags.Any(fact.Writes)

@@ -24,6 +24,6 @@ var (
 		ZRANDMEMBER ZRANGE ZRANGEBYLEX ZRANGEBYSCORE ZRANK ZREVRANGE ZREVRANGEBYLEX ZREVRANGEBYSCORE ZREVRANK ZSCAN ZSCORE
 		ZUNION
 		HEXPIRETIME HPEXPIRETIME HPTTL HTTL`)
-	// redisKeyless are those of them that name no key, so that a cluster treats them as a single server does.
+	// redisKeyless are those of them that name no key, and so work in a cluster that is down.
 	redisKeyless = scan.Words("DBSIZE FLUSHALL FLUSHDB FUNCTION KEYS LOLWUT RANDOMKEY SCAN SWAPDB")
 )
