@@ -14,6 +14,8 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/config/program"
+	"github.com/lockcheck/lockcheck/internal/judge/baseline"
 	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/reports"
@@ -28,6 +30,11 @@ import (
 //	rejudged/              these runs lose no value either, but may get another status
 //	flawed/                programs with one race each: their runs are checked as in runs/, and lockcheck run
 //	                       fails, but passes with the baseline. A compose file is run only if there is an engine.
+//	                       Each baseline.json here and in the next two folders loses no value.
+//	libraries/             the run of a published library loses no value, and check fails it. With the lockcheck.yaml,
+//	                       its story fails again, but passes with the baseline, which lockcheck advises writing again.
+//	frameworks/            each lockcheck.yaml that init wrote is read. A run loses no value, check fails it,
+//	                       and the baseline accepts its harm.
 //	logs/                  with the file of phrases, check passes one log and fails the other
 //	baseline.json          it accepts the run that wrote it
 //	baseline-stories.json  it accepts the story in runs/stories, but not if its causes are changed
@@ -40,7 +47,8 @@ import (
 //
 // For a new release, add a folder, and copy the examples and adapters there in which a file has changed. Make a
 // symbolic link for a file that an older release has. Add runs, baselines and projects that the release's binary
-// wrote. In run.json, replace the run's folder with "run", and in options.json, a program's folder with ".". Then run
+// wrote. In run.json, replace the run's folder with "run", and in options.json, a program's folder with ".".
+// Cut the paths of an interpreter and of the cache off a client's command. Then run
 //
 //	go test -tags compat -run TestCompatNames ./cmd/lockcheck -write-names "$PWD/compat/testdata/COMMIT/names.txt"
 
@@ -185,6 +193,49 @@ func TestCompatFlawedPrograms(t *testing.T) {
 		wantStatusIn(t, dir, exitOK, "replay", "run")
 		wantStatusIn(t, dir, exitViolation, "run", "--fail-fast")
 		wantStatusIn(t, dir, exitOK, "run", "--baseline", "baseline.json")
+	})
+}
+
+func TestCompatBaselinesOpenWhole(t *testing.T) {
+	eachStored(t, "*/*/baseline.json", func(t *testing.T, file string) {
+		known, err := baseline.ReadBaseline(file)
+		mustWork(t, err)
+		written, err := json.Marshal(known)
+		mustWork(t, err)
+		var old, now any
+		mustWork(t, errors.Join(json.Unmarshal(contents(t, file), &old), json.Unmarshal(written, &now)))
+		wantAllOf(t, "baseline.json", old, now)
+	})
+}
+
+func TestCompatLibraries(t *testing.T) {
+	eachStored(t, "libraries/*", func(t *testing.T, stored string) {
+		dir := copyOf(t, stored)
+		openWhole(t, filepath.Join(dir, "run"))
+		wantStatusIn(t, dir, exitViolation, "check", "run")
+		wantStatusIn(t, dir, exitViolation, "run", "run/scenario.yaml")
+		cmd := lockcheck(t, "run", "run/scenario.yaml", "--baseline", "baseline.json")
+		cmd.Dir = dir
+		if out, err := cmd.CombinedOutput(); err != nil || !bytes.Contains(out, []byte("Add --write-baseline")) {
+			t.Errorf("%v; want a pass, and advice to write the baseline again:\n%s", err, out)
+		}
+	})
+}
+
+func TestCompatFrameworks(t *testing.T) {
+	eachStored(t, "frameworks/*", func(t *testing.T, stored string) {
+		dir := copyOf(t, stored)
+		mustWork(t, new(program.Config).Read(dir, func(string) bool { return false }))
+		if _, err := os.Stat(filepath.Join(dir, "run")); err != nil {
+			return
+		}
+		r := openWhole(t, filepath.Join(dir, "run")).Run
+		wantStatusIn(t, dir, exitViolation, "check", "run")
+		known, err := baseline.ReadBaseline(filepath.Join(dir, "baseline.json"))
+		mustWork(t, err)
+		if !r.Harm().CoveredBy(known.Accepted(r.Scenario, r.Backend, r.Resource)...) {
+			t.Errorf("the baseline does not accept %v", r.Harm())
+		}
 	})
 }
 

@@ -1,0 +1,1 @@
+../../../../022bb808/clients/go/goredis/main.go

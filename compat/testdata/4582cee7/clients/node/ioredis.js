@@ -1,0 +1,1 @@
+../../../022bb808/clients/node/ioredis.js

@@ -1,0 +1,1 @@
+../../../902fee7/clients/python/redis_lock.py

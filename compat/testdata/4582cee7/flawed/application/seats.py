@@ -1,0 +1,1 @@
+../../../9261e95a/flawed/application/seats.py
