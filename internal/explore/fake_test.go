@@ -46,6 +46,8 @@ type fake struct {
 var fakeStatuses = map[byte]reports.Status{
 	'p': reports.Pass, 'l': reports.Pass, 'i': reports.Inconclusive, 'e': reports.Error, 'v': reports.Violation, 'w': reports.Violation, 's': reports.Violation,
 	't': reports.Violation,
+	'c': reports.Violation, // like v, with a deciding call
+	'd': reports.Violation, // like v, with another deciding call
 	'o': reports.Violation, // like w, and the property of v has held
 }
 
@@ -87,6 +89,9 @@ func (f *fake) play(ctx context.Context, t *Trial) (*run.Played, error) {
 	if r.Status == reports.Violation {
 		name := map[bool]string{false: checker.Lease, true: checker.Token}[letter == 'w' || letter == 'o' || letter == 't']
 		r.Properties = map[string]*checker.Property{name: {Name: name, Verdict: checker.Violated}}
+	}
+	if letter == 'c' || letter == 'd' {
+		r.Properties[checker.Lease].Call = string(letter)
 	}
 	if letter == 'o' {
 		r.Properties[checker.Lease] = &checker.Property{Name: checker.Lease, Verdict: checker.Held}

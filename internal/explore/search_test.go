@@ -41,6 +41,7 @@ func TestWhatASearchPlaysAndReports(t *testing.T) {
 	}{
 		"each run":                     {each, false, "p v i v", "p v i v", "pviv", violation},
 		"each run, until one fails":    {each, true, "p i p", "p i", "pi", inconclusive},
+		"each deciding call once":      {Rules{}, false, "c d c d", "c d c d", "cd", violation},
 		"each symptom once":            {Rules{}, false, "v p w v e e", "v p w v e e", "vwe", violation},
 		"until a finding":              {Rules{}, true, "p i v w", "p i v", "iv", violation},
 		"until too many fail":          {Rules{MostFailures: 2}, false, "v p v v", "v p v", "v", violation},

@@ -132,6 +132,10 @@ func (t *Trial) assess() {
 	r := t.Run
 	t.Assessment = Assessment{Fatal: r.Unusable}
 	t.Symptom, t.known = symptomOf(r)
+	// The call is no part of the symptom, so that shrinking can drop a fault which the failure does not need.
+	if flaw, _ := verdict.FirstFlaw(r); flaw != nil && flaw.Call != "" && t.Symptom == flaw.Identity() {
+		t.Group = flaw.Signature()
+	}
 	mustRepeat := verdict.MustRepeat(r) && !t.isVirtual()
 	if mustRepeat {
 		t.Needs = 1

@@ -107,7 +107,7 @@ func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario, endings *
 	trace.Outlived = p.outlived
 	trace.Timeouts = p.timeouts
 	trace.Vanishings = p.vanishings
-	record.Note(s.Events, history.Event{F: traceEvent, Value: record.Encode(trace)})
+	record.Note(s.Events, history.Event{F: record.TraceEvent, Value: record.Encode(trace)})
 	p.claimExperiences(endings, sc)
 	p.finish()
 	p.awaitHangs()
@@ -141,7 +141,7 @@ func (p *player) make(m scenarios.Move) (made Made) {
 		p.leaveOut(m, p.obstacle(mv, who))
 		return made
 	}
-	record.Note(p.stage.Events, history.Event{F: moveEvent, Value: record.Encode(m.String())})
+	record.Note(p.stage.Events, history.Event{F: record.MoveEvent, Value: record.Encode(m.String())})
 	made.Pair = pairName(p.state, mv, who)
 	p.mover = max(who, 0)
 	if mv.warmUp != nil {

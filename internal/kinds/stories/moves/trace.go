@@ -6,19 +6,16 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/nemesis"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
-// Events of the process "harness".
-const (
-	moveEvent  = "move"  // a move begins
-	traceEvent = "moves" // the ending begins; the value is a Trace
-	turnsEvent = "turns" // the last part of the ending begins, in which each client takes the lock
-)
+// turnsEvent is an event of the process "harness": the last part of the ending begins, in which each client takes the lock.
+const turnsEvent = "turns"
 
-// Trace is what a plan learns from a story.
+// Trace is what a plan learns from a story. It is the value of a record.TraceEvent.
 type Trace struct {
 	Lock  Lock   `json:"lock"`
 	Moves []Made `json:"moves"` // fewer than the scenario has, if the story was cut short
@@ -57,7 +54,7 @@ func (t *Trace) Repeats(other *Trace) bool {
 // TraceOf returns the trace in the history of a story, or nil if the story never began.
 func TraceOf(h *history.History) (t *Trace) {
 	for _, e := range h.Other {
-		if e.Process == history.Harness && e.F == traceEvent {
+		if e.Process == history.Harness && e.F == record.TraceEvent {
 			_ = json.Unmarshal(e.Value, &t) // this program wrote the event
 		}
 	}
