@@ -28,7 +28,7 @@ func (s *search) endReplay(ctx context.Context, one replay) {
 		s.assess(one.Trial)
 	}
 	switch {
-	case one.Run == nil || one.Run.Status != reports.Violation:
+	case !one.showsFlaw():
 		s.noteObstacle(ctx, one)
 	case verdict.WithinDelay(one.Run): // the machine explains this violation at any lease
 	case one.Symptom == r.failed.Symptom:
@@ -41,6 +41,9 @@ func (s *search) endReplay(ctx context.Context, one replay) {
 		s.endReview(ctx, r)
 	}
 }
+
+// showsFlaw reports whether a replay has a violation, or a client that crashed.
+func (one replay) showsFlaw() bool { return one.hasVerdict() && one.Symptom != "" }
 
 // noteReturn handles a replay that has shown the failure again. The replay may itself need a replay, because it had
 // longer delays, or because its lease does not stand for production.
@@ -87,7 +90,7 @@ func seenOnce(t *Trial) *Finding {
 func (s *search) noteObstacle(ctx context.Context, one replay) {
 	r := one.review
 	obstacle := s.obstacleOf(ctx, one)
-	failedOtherwise := one.Run != nil && one.Run.Status == reports.Violation && one.calmLease == 0
+	failedOtherwise := one.showsFlaw() && one.calmLease == 0
 	ofShrunk := r.isShrunk() && one.of != r.failed
 	switch {
 	case obstacle == "":
