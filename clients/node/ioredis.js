@@ -1,10 +1,12 @@
 // Tests our own lock with ioredis: SET NX PX, and scripts that compare the value
 // before they renew or delete it.
+// With the argument "ioredis-defaults", ioredis repeats commands and has no timeout.
 import { randomUUID } from 'node:crypto'
 import { createRequire } from 'node:module'
 import Redis from 'ioredis'
 import { notHeld, poll, serve } from './adapter.js'
 
+const connection = process.argv.includes('ioredis-defaults') ? {} : { commandTimeout: 5000, maxRetriesPerRequest: 0 }
 const held = new Map()
 let redis, ttl
 
@@ -18,7 +20,7 @@ async function ifMine(key, command, ...args) {
 serve({
   async open(servers, ms) {
     ttl = ms
-    redis = new Redis(servers[0].url, { commandTimeout: 5000, maxRetriesPerRequest: 0 })
+    redis = new Redis(servers[0].url, connection)
     redis.on('error', e => console.error(e.message))
   },
   async acquire(key, wait) {

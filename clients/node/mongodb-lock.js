@@ -16,7 +16,7 @@ let ttl = 0
 
 /** @type {(key: string, method: string, ...args: string[]) => Promise<any>} */
 function call(key, method, ...args) {
-  const lock = mongoLock(collection, key, { timeout: ttl, removeExpired: true })
+  const lock = mongoLock(collection, key, { timeout: ttl })
   return promisify(lock[method]).call(lock, ...args)
 }
 
@@ -24,7 +24,7 @@ serve({
   /** @type {(servers: {url: string}[], lease: number) => Promise<void>} */
   async open(servers, lease) {
     ttl = lease
-    const client = await MongoClient.connect(servers[0].url, { useUnifiedTopology: true, socketTimeoutMS: 5000, serverSelectionTimeoutMS: 5000 })
+    const client = await MongoClient.connect(servers[0].url, { useUnifiedTopology: true })
     collection = client.db().collection('locks')
     await call('any', 'ensureIndexes')
   },

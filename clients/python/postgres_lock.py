@@ -1,4 +1,6 @@
-"""Tests PostgreSQL's advisory locks as one uses them with psycopg2."""
+"""Tests PostgreSQL's advisory locks as one uses them with psycopg2. They last as long as their session."""
+
+from collections import Counter
 
 import psycopg2
 
@@ -7,12 +9,12 @@ import adapter
 
 class Lock:
     def open(self, servers, ttl):
-        self.url, self.ttl, self.conn, self.held = servers[0]["url"], ttl, None, set()
+        self.url, self.conn, self.held = servers[0]["url"], None, Counter()
         self.connect()
 
     def connect(self):
         if self.conn is None or self.conn.closed:
-            self.conn, self.held = psycopg2.connect(self.url), set()
+            self.conn, self.held = psycopg2.connect(self.url), Counter()
             self.conn.autocommit = True
 
     def query(self, sql, *args):
@@ -23,28 +25,26 @@ class Lock:
     def acquire(self, key, wait):
         self.connect()
         adapter.poll(lambda: self.query("SELECT pg_try_advisory_lock(hashtextextended(%s, 0))", key), wait)
-        self.held.add(key)
-        # Frees the lock of a client that hangs. Else the server waits for ever.
-        self.query("SET idle_session_timeout = %s", int(self.ttl * 1000))
+        self.held[key] += 1  # the server counts too, and wants as many unlocks
 
     def renew(self, key):
-        if key not in self.held:
+        if not self.held[key]:
             raise adapter.NotHeld("never acquired")
-        self.query("SELECT 1")  # shows the server that the session is not idle
+        self.query("SELECT 1")  # fails if the session has ended
 
     def release(self, key):
-        if key not in self.held:
+        if not self.held[key]:
             raise adapter.NotHeld("never acquired")
-        self.held.discard(key)
+        self.held[key] -= 1
         try:
             had = self.query("SELECT pg_advisory_unlock(hashtextextended(%s, 0))", key)
-        except (psycopg2.OperationalError, psycopg2.InterfaceError) as e:
+        except psycopg2.Error as e:
             if self.conn.closed:  # and with it the session and all that it held
                 raise adapter.NotHeld(repr(e)) from e
+            self.conn.close()  # else the session would keep the lock
             raise
         if not had:
             raise adapter.NotHeld("the session does not hold it")
-        self.query("SET idle_session_timeout = 0")
 
 
-adapter.main(Lock(), "psycopg2-advisory", psycopg2.__version__.split()[0], ["wait", "renew"])
+adapter.main(Lock(), "psycopg2-advisory", psycopg2.__version__.split()[0], ["wait", "renew", "reentrant"])

@@ -107,14 +107,10 @@ func (l *lock) Acquire(ctx context.Context, key string, wait time.Duration) (ada
 		}
 		return adapter.Grant{}, errors.Join(err, closed)
 	}
-	r, err := l.client.Get(ctx, h.mutex.Key())
-	if err != nil || len(r.Kvs) == 0 {
-		return adapter.Grant{}, errors.Join(err, l.closeSession(s), errors.New("granted, but lost before its revision was read"))
-	}
 	l.held[key] = h
-	// The library renews the lease by itself. It does not say how much of the lease is
-	// left after a wait.
-	g := adapter.Grant{Token: r.Kvs[0].CreateRevision, Lost: s.Done()}
+	// The token is a revision at which this client owned the lock. The library renews the
+	// lease by itself. It does not say how much of the lease is left after a wait.
+	g := adapter.Grant{Token: h.mutex.Header().Revision, Lost: s.Done()}
 	if wait == 0 {
 		g.Lease = time.Duration(l.ttl) * time.Second
 	}

@@ -22,13 +22,11 @@ func main() {
 	})
 }
 
-// lock is a session. The server keeps a session's locks until the session ends, and
-// ends a session that is idle for longer than the TTL. That frees the lock of a client
-// that hangs. Most applications set such a timeout, or keepalives.
+// lock is a session. The server keeps a session's locks until the session ends, so they
+// have no lease. By default, the server waits for ever for a holder that hangs.
 type lock struct {
 	conn   *pgx.Conn
 	config *pgx.ConnConfig
-	ttl    time.Duration
 }
 
 func open(ctx context.Context, c adapter.Config) (adapter.Lock, error) {
@@ -37,7 +35,7 @@ func open(ctx context.Context, c adapter.Config) (adapter.Lock, error) {
 		return nil, err
 	}
 	config.RuntimeParams["application_name"] = c.Process // identifies its session on the server
-	l := &lock{config: config, ttl: c.TTL}
+	l := &lock{config: config}
 	return l, l.connect(ctx)
 }
 
@@ -61,7 +59,7 @@ func (l *lock) Acquire(ctx context.Context, key string, wait time.Duration) (ada
 	if wait == 0 {
 		err = l.conn.QueryRow(ctx, "SELECT pg_try_advisory_lock(hashtextextended($1, 0))", key).Scan(&got)
 	} else {
-		err = l.set(ctx, "lock_timeout", wait)
+		_, err = l.conn.Exec(ctx, fmt.Sprintf("SET lock_timeout = %d", wait.Milliseconds()))
 		if err == nil {
 			_, err = l.conn.Exec(ctx, "SELECT pg_advisory_lock(hashtextextended($1, 0))", key)
 		}
@@ -70,18 +68,15 @@ func (l *lock) Acquire(ctx context.Context, key string, wait time.Duration) (ada
 	if errors.As(err, &refused) && refused.Code == "55P03" { // lock_not_available
 		// The server may have granted the lock just as the wait ended, and the error does not free it.
 		got = false
-		_, err = l.conn.Exec(ctx, "SELECT pg_advisory_unlock(hashtextextended($1, 0))", key)
+		_, err = l.unlock(ctx, key)
 	}
 	if !got && err == nil {
 		return adapter.Grant{}, adapter.ErrBusy
 	}
-	if err != nil {
-		return adapter.Grant{}, err
-	}
-	return adapter.Grant{}, l.set(ctx, "idle_session_timeout", l.ttl)
+	return adapter.Grant{}, err
 }
 
-// Renew shows the server that the session is not idle.
+// Renew asks the server whether the session still has the lock.
 func (l *lock) Renew(ctx context.Context, key string) (adapter.Grant, error) {
 	var holds bool
 	err := l.conn.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()
@@ -92,24 +87,23 @@ func (l *lock) Renew(ctx context.Context, key string) (adapter.Grant, error) {
 	return adapter.Grant{}, err
 }
 
-func (l *lock) set(ctx context.Context, name string, d time.Duration) error {
-	_, err := l.conn.Exec(ctx, fmt.Sprintf("SET %s = %d", name, d.Milliseconds()))
+func (l *lock) Release(ctx context.Context, key string) error {
+	had, err := l.unlock(ctx, key)
+	if err == nil && !had {
+		return adapter.ErrNotHeld
+	}
 	return err
 }
 
-func (l *lock) Release(ctx context.Context, key string) error {
-	var had bool
-	err := l.conn.QueryRow(ctx, "SELECT pg_advisory_unlock(hashtextextended($1, 0))", key).Scan(&had)
+// unlock ends the session if the statement fails, because the session would keep the lock.
+func (l *lock) unlock(ctx context.Context, key string) (had bool, err error) {
+	err = l.conn.QueryRow(ctx, "SELECT pg_advisory_unlock(hashtextextended($1, 0))", key).Scan(&had)
 	var ended *pgconn.PgError
 	switch {
+	case err == nil:
+		return had, nil
 	case l.conn.IsClosed() && (errors.As(err, &ended) || pgconn.SafeToRetry(err)):
-		return fmt.Errorf("%w: the session has ended: %w", adapter.ErrNotHeld, err)
-	case err != nil:
-		return err
-	case !had:
-		return adapter.ErrNotHeld
+		return false, fmt.Errorf("%w: the session has ended: %w", adapter.ErrNotHeld, err)
 	}
-	// The session may be idle from now on: it holds no lock, unless the client acquired
-	// the lock several times.
-	return l.set(ctx, "idle_session_timeout", 0)
+	return false, errors.Join(err, l.conn.Close(ctx))
 }
