@@ -9,7 +9,7 @@ TTL         ?= 1s
 VERSION     :=
 
 .DEFAULT_GOAL := help
-.PHONY: help build linux image run application service compose program verify servers kubernetes kubernetes-test kube-apiserver test quick compile modules compat api-diff compat-runs deciding gate recordings race docker-test lint lint-clients node-modules cross fuzz soak vuln bench bench-locks matrix libraries mutants track-record try-docs try-install screenshots docs man fmt clean
+.PHONY: help build linux image run application service compose program verify servers kubernetes kubernetes-test kube-apiserver test quick compile modules compat api-diff compat-runs deciding gate recordings race docker-test lint lint-clients node-modules cross fuzz soak vuln bench bench-locks matrix libraries catalogue mutants track-record try-docs try-install screenshots docs man fmt clean
 
 help: ## list all targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -220,6 +220,14 @@ LIBRARIES ?=
 libraries: build kube-apiserver ## test each library under four faults, for docs/choose.md and the README (LIBRARIES="kazoo redisson": only these)
 	@scripts/install-servers zookeeper
 	$(GO) run ./lab/libraries/cmd -lockcheck $(BIN) $(LIBRARIES)
+
+# CATALOGUE keeps the output and the time of each lock. With REUSE=1, a lock that is already there is only compared.
+CATALOGUE ?= dist/catalogue
+SLICE     ?= 1/1
+SEED      ?= 1
+catalogue: build kube-apiserver ## play the whole suite ci on each library, and compare with its expected verdict (SLICE=3/8, LIBRARIES="etcd pgx", SEED=2)
+	@scripts/install-servers zookeeper
+	$(GO) run ./lab/libraries/catalogue -lockcheck $(BIN) -out $(CATALOGUE) -slice $(SLICE) -seed $(SEED) $(if $(REUSE),-reuse) $(LIBRARIES)
 
 mutants: build ## show that the suite ci rejects every lock that is broken on purpose, and passes the correct ones
 	$(BIN) mutants --stories --out $${TMPDIR:-/tmp}/lockcheck-mutants

@@ -109,7 +109,7 @@ func (a *app) initLibrary(name string, copies bool, uses []dependencies.Use) err
 	}
 	a.printUses(c, uses)
 	s := starter.ForLibrary(c.lock, c.pinned)
-	next := fmt.Sprintf("It tests the library with its default settings. For your own, copy the adapter out:\nremove %s, and run lockcheck init --library %s --copy", settings.FileName, name)
+	next := fmt.Sprintf("Each verdict says where the adapter departs from the library's defaults. For your own settings, copy the adapter out:\nremove %s, and run lockcheck init --library %s --copy", settings.FileName, name)
 	switch {
 	case copies:
 		if s, err = starter.CopyOf(c.lock); err != nil {

@@ -305,6 +305,7 @@ func (o *output) end() error {
 		if o.sum.Outcome() != o.sum.Status {
 			printLines(o.stderr, o.sum.Overview().Lines())
 		}
+		fmt.Fprint(o.stderr, summary.Departures(o.plan.flags.library))
 		return nil
 	}
 	if len(reports.Groups(o.runs)) < len(o.runs) && len(o.plan.Subjects) == 0 && (!o.addsFaults() || o.plan.Repeats > 1) { // otherwise the lines above already show everything
@@ -337,6 +338,7 @@ func (o *output) end() error {
 		fmt.Fprintf(o.stdout, "Not tested: %s.\n", strings.Join(o.untested(), ", "))
 	}
 	printLines(o.stdout, o.remarks())
+	fmt.Fprint(o.stdout, summary.Departures(o.plan.flags.library))
 	return nil
 }
 

@@ -14,6 +14,7 @@ func (o *output) summarizes() bool { return !o.asserts && o.many() }
 func (o *output) conclude() {
 	s := &o.sum
 	s.Strict = o.gate.strict
+	s.Library = o.plan.flags.library
 	s.Terminal = o.reportOptions()
 	s.Purpose, s.Untested, s.Notes = o.safeTo, o.untested(), o.remarks()
 	s.Conclude(o.result)

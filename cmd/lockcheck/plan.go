@@ -37,6 +37,7 @@ type runFlags struct {
 	out       string
 	json      bool
 	client    string             // command line
+	library   library.Lock       // the lock of --library, or zero
 	version   map[string]*string // versions of images, by software
 	server    serverFlags
 	endpoints endpointFlags
@@ -148,6 +149,7 @@ func (f *runFlags) complete() error {
 		return err
 	}
 	if l, err := library.Find(f.Library); err == nil {
+		f.library = l
 		f.LibraryFailover = l.FailoverBackend()
 	}
 	f.Seed = cmp.Or(f.Seed, int64(rand.Uint32()))

@@ -45,6 +45,9 @@ func (e entry) at(version string) Lock {
 			e = older
 		}
 	}
+	if version != e.Version {
+		e.Expected = nil
+	}
 	e.Version = version
 	return e.Lock
 }

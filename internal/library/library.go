@@ -46,6 +46,12 @@ type Lock struct {
 	Lease    time.Duration `yaml:"lease"`    // the library's default, or 0 if its locks have none
 	TTL      time.Duration `yaml:"ttl"`      // lease to request, if that of the scenarios is too short
 
+	// Departures says, a sentence each, where the adapter departs from the library's defaults, apart from the lease.
+	Departures []string `yaml:"departures"`
+	// Expected has the findings of the suite ci on the default backend. It is empty for a lock that passes,
+	// and nil for another version than the pinned one.
+	Expected []Finding `yaml:"expected"`
+
 	folder string // of the manifest, inside clients
 }
 

@@ -28,7 +28,7 @@ var (
 	seeds      = flag.Int("seeds", 1, "how many seeds each lock gets")
 	records    = flag.Bool("record", false, "replace the stories in testdata/deciding")
 	production = flag.Duration("production-ttl", 0, "the lease at which broken locks must fail too")
-	everything = flag.Bool("all", false, "play all correct locks and all libraries, and run --named on all broken ones")
+	everything = flag.Bool("all", false, "play all correct locks, and run --named on all broken ones")
 )
 
 const program = "../../bin/lockcheck"

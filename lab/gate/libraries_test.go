@@ -68,19 +68,13 @@ func TestStoriesOfLibraries(t *testing.T) {
 	}
 }
 
-// With -all, each lock also plays its whole plan, which takes hours.
+// make catalogue plays their whole plans.
 func TestEachLockOfTheCatalogueRuns(t *testing.T) {
 	serverstest.Whole(t)
 	for _, l := range library.All() {
 		t.Run(l.Name, func(t *testing.T) {
 			t.Parallel()
 			published(l.Name).expect(t, []string{"run", "no-fault", "--ttl", "10s"}, 0, "No violation")
-			if !*everything {
-				return
-			}
-			if out, status := published(l.Name).run(t, "run", "ci", "--seed", "1"); status > 1 {
-				t.Errorf("ci has no verdict:\n%s", out)
-			}
 		})
 	}
 }

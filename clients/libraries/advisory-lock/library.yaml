@@ -6,3 +6,4 @@ version: 2.0.0
 since: 2.0.0
 adapter: [../../node/advisory-lock.js]
 backends: [postgres-session, pgbouncer-*-session]
+expected: [] # it passes

@@ -1,4 +1,3 @@
-# The adapter looks for stalled jobs four times in a lease in place of once, and lets a job stall 100 times in place of once.
 summary: BullMQ's job locks
 manual: https://docs.bullmq.io/guide/workers/stalled-jobs
 ecosystem: npm
@@ -10,3 +9,7 @@ with: [ioredis@5.11.1]
 adapter: [../../node/bullmq.js]
 backends: [redis, redis-aof-*]
 lease: 30s # lockDuration
+departures:
+  - Workers look for stalled jobs four times in a lease, in place of once.
+  - A job may stall 100 times, in place of once.
+expected: [] # it passes

@@ -1,4 +1,3 @@
-# The adapter scales all timings with the lease, and therefore turns off the client's rate limit.
 summary: client-go's leader election on a Lease
 manual: https://pkg.go.dev/k8s.io/client-go/tools/leaderelection
 ecosystem: go
@@ -9,3 +8,14 @@ adapter: [../../kubernetes/main.go]
 backends: [kubernetes]
 lease: 15s # there is no default; this is LeaseDuration in Kubernetes's own components
 ttl: 1s
+departures:
+  - ReleaseOnCancel is on, because the election has no other release.
+  - RenewDeadline and RetryPeriod scale with the lease, and the client has no rate limit.
+  - The client speaks JSON.
+expected:
+  - property: release
+    cause: foreign release
+    calls: [release]
+    kind: defect
+    why: A former leader decides from an outdated record that it still leads, and releases its successor's Lease.
+    source: tools/leaderelection/leaderelection.go, tryRelease

@@ -9,12 +9,18 @@ locks:
   - name: curator
     summary: Curator's InterProcessMutex
     args: [mutex]
+    expected: [] # it passes
   - name: curator-read-write
     summary: Curator's InterProcessReadWriteLock
     args: [read-write]
+    expected: [] # it passes
   - name: curator-semaphore
     summary: Curator's InterProcessSemaphoreV2, with two leases
     adapter: [CuratorSemaphore.java, CuratorSession.java]
+    expected: [] # it passes
   - name: curator-leader-latch
     summary: Curator's LeaderLatch
     adapter: [CuratorLatch.java, CuratorSession.java]
+    departures:
+      - A latch that has lost the lead does not act as the leader again before its next acquire, even if the lead returns.
+    expected: [] # it passes

@@ -1,4 +1,3 @@
-# Each acquire has its own session.
 manual: https://pkg.go.dev/go.etcd.io/etcd/client/v3/concurrency
 ecosystem: go
 package: go.etcd.io/etcd/client/v3
@@ -8,10 +7,45 @@ since: 3.5.0
 backends: [etcd]
 lease: 60s # of a session
 ttl: 1s
+departures:
+  - &session Each acquire has its own session, which the adapter closes after a release or a failed acquire.
+  - Each call has a deadline of 5 s, in addition to its waiting time.
 locks:
   - name: etcd
     summary: the Mutex of etcd's package concurrency
     adapter: [../../go/etcd/main.go]
-  - name: etcd-read-write # the recipe cannot give up, so the adapter adds time limits
+    expected:
+      - property: mutex
+        cause: late answer
+        calls: [acquire]
+        kind: defect
+        why: Lock reports success however long its last answer took, also after the session has ended.
+        source: concurrency/mutex.go, Mutex.Lock
+      - property: mutex
+        cause: held on while cut off
+        calls: [no call]
+        may-occur: true
+        kind: defect
+        why: The client counts a lease from the answer to its renewal and checks it once a second, so it reports a loss up to a second late.
+        source: lease.go, recvKeepAlive and deadlineLoop
+  - name: etcd-read-write
     summary: etcd's experimental RWMutex
     adapter: [../../go/etcdrw/main.go]
+    departures:
+      - *session
+      - The recipe takes no context and cannot give up, so the adapter limits its waiting time, and gives each call a deadline of 5 s more.
+    expected:
+      - property: mutex
+        cause: late answer
+        calls: [acquire]
+        may-occur: true
+        kind: defect
+        why: After a wait, the recipe does not check that its own key still exists.
+        source: experimental/recipes/rwmutex.go, waitOnLastRev
+      - property: mutex
+        cause: held on while cut off
+        calls: [no call]
+        may-occur: true
+        kind: defect
+        why: The client counts a lease from the answer to its renewal and checks it once a second, so it reports a loss up to a second late.
+        source: lease.go, recvKeepAlive and deadlineLoop

@@ -6,3 +6,6 @@ programs: [etcdctl, jq, curl]
 backends: [etcd]
 lease: 10s
 ttl: 1s
+departures:
+  - The command cannot try once, so a try interrupts it after half a second.
+expected: [] # it passes

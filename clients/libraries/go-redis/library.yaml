@@ -8,7 +8,16 @@ version: 9.23.0
 since: 8.0.0
 adapter: [../../go/goredis/main.go]
 backends: [redis, redis-aof-*]
+departures:
+  - Each call has a deadline of 5 s, in addition to its waiting time.
 older:
   - below: 9.0.0
     package: github.com/go-redis/redis/v8
     imports: [{from: github.com/redis/go-redis/v9, to: github.com/go-redis/redis/v8}]
+expected:
+  - property: mutex
+    cause: late answer
+    calls: [acquire]
+    kind: defect
+    why: A plain SetNX reports success however long the answer took, also after the lease has ended.
+    source: the adapter's Acquire, in clients/go/goredis/main.go

@@ -1,4 +1,3 @@
-# For short leases, the adapter tries every 20 ms, and repeats a release only once.
 summary: goose's table locker for migrations
 manual: https://github.com/pressly/goose
 ecosystem: go
@@ -11,3 +10,8 @@ adapter: [../../go/goose/main.go]
 backends: [postgres-lease, postgres-async-commit-lease]
 lease: 30s
 ttl: 1s
+departures:
+  - An acquire tries every 20 ms, in place of every 5 s.
+  - A release is repeated once after 20 ms, in place of every 2 s for a minute.
+  - Each call has a deadline of 5 s, in addition to its waiting time.
+expected: [] # it passes

@@ -1,4 +1,3 @@
-# The adapter turns off ioredis's retries, and gives commands a timeout of 5 s.
 # There is no default lease: state yours with --production-ttl.
 summary: SET NX PX through ioredis, with scripts that compare the value
 manual: https://redis.io/docs/latest/commands/set/
@@ -7,4 +6,12 @@ package: ioredis
 driver: true
 version: 5.11.1
 adapter: [../../node/ioredis.js]
+args: [ioredis-defaults]
 backends: [redis, redis-aof-*]
+expected:
+  - property: mutex
+    cause: late answer
+    calls: [acquire]
+    kind: defect
+    why: A plain SET NX reports success however long the answer took, also after the lease has ended.
+    source: the adapter's acquire, in clients/node/ioredis.js

@@ -12,9 +12,30 @@ locks:
   - name: kazoo
     summary: kazoo's Lock
     args: [lock]
+    expected:
+      - property: liveness
+        cause: never freed
+        calls: ["acquire: delete"]
+        kind: defect
+        why: A refused contender does not repeat a delete that was lost, so its node blocks all others for as long as its session lives.
+        source: kazoo/recipe/lock.py, Lock._best_effort_cleanup
   - name: kazoo-read-write
     summary: kazoo's ReadLock and WriteLock
     args: [read-write]
+    expected:
+      - property: liveness
+        cause: never freed
+        calls: ["acquire: delete"]
+        kind: defect
+        why: A refused contender does not repeat a delete that was lost, so its node blocks all others for as long as its session lives.
+        source: kazoo/recipe/lock.py, Lock._best_effort_cleanup
   - name: kazoo-semaphore
     summary: kazoo's Semaphore, with two leases
     args: [semaphore]
+    expected:
+      - property: liveness
+        cause: never freed
+        calls: ["acquire: delete"]
+        kind: defect
+        why: A refused contender does not repeat a delete that was lost, so its node blocks all others for as long as its session lives.
+        source: kazoo/recipe/lock.py, Lock._best_effort_cleanup

@@ -1,4 +1,3 @@
-# The adapter turns on removeExpired, and gives the driver timeouts of 5 s.
 summary: mongodb-lock, whose locks expire by the clients' clocks
 manual: https://github.com/chilts/mongodb-lock
 ecosystem: npm
@@ -8,3 +7,16 @@ with: [mongodb@3.7.4]
 adapter: [../../node/mongodb-lock.js]
 server: mongodb
 lease: 30s
+expected:
+  - property: lease
+    cause: granted twice
+    calls: [no call]
+    kind: defect
+    why: Each client dates and expires locks by its own clock, so one whose clock is ahead takes a held lock.
+    source: mongodb-lock.js, Lock.prototype.acquire
+  - property: mutex
+    cause: late answer
+    calls: [acquire]
+    kind: defect
+    why: acquire reports success however long the answer took, also after the lease has ended.
+    source: mongodb-lock.js, Lock.prototype.acquire

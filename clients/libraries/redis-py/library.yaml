@@ -1,4 +1,3 @@
-# The adapter tries every 10 ms in place of 100 ms, and gives all versions a socket timeout of 5 s.
 # There is no default lease: state yours with --production-ttl.
 summary: redis-py's Lock
 manual: https://redis.readthedocs.io/en/stable/lock.html
@@ -9,3 +8,15 @@ version: 8.2.1
 since: 3.1.0
 adapter: [../../python/redis_lock.py]
 backends: [redis, redis-aof-*]
+departures:
+  - The lock has a timeout. By default, it never expires.
+  - An acquire tries every 10 ms, in place of every 100 ms.
+  - The client comes from Redis.from_url, which repeats no command. Redis(host=...) repeats one up to ten times in redis-py 8.
+  - socket_timeout is 5 s, as in redis-py 8.2.1, also in versions that have none by default.
+expected:
+  - property: mutex
+    cause: late answer
+    calls: [acquire]
+    kind: defect
+    why: acquire reports success however long the answer took, also after the lease has ended.
+    source: redis/lock.py, Lock.acquire

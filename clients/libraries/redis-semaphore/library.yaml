@@ -1,4 +1,3 @@
-# The adapter makes one attempt for each acquire, and lockcheck repeats it.
 manual: https://github.com/swarthy/redis-semaphore
 ecosystem: npm
 package: redis-semaphore
@@ -8,9 +7,44 @@ with: [ioredis@5.11.1]
 adapter: [../../node/redis-semaphore.js]
 backends: [redis, redis-aof-*]
 lease: 10s # lockTimeout
+departures:
+  - An acquire makes one attempt, which lockcheck repeats. By default, it tries for 10 s.
+  - onLockLost tells the holder. By default, it throws.
 locks:
   - name: redis-semaphore
     summary: redis-semaphore's Mutex
+    expected:
+      - property: mutex
+        cause: held on while cut off
+        calls: [no call]
+        kind: defect
+        why: A loss is reported only when a renewal returns, and no timer watches the lease meanwhile.
+        source: lib/Lock.js, _processRefresh
+      - property: mutex
+        cause: late answer
+        calls: [acquire]
+        kind: defect
+        why: tryAcquire reports success however long the answer took, also after the lease has ended.
+        source: lib/Lock.js, tryAcquire
   - name: redis-semaphore-permits
     summary: redis-semaphore's Semaphore, with two permits
     args: [semaphore, "2"]
+    expected:
+      - property: mutex
+        cause: held on while cut off
+        calls: [no call]
+        kind: defect
+        why: A loss is reported only when a renewal returns, and no timer watches the lease meanwhile.
+        source: lib/Lock.js, _processRefresh
+      - property: mutex
+        cause: late answer
+        calls: [acquire]
+        kind: defect
+        why: tryAcquire reports success however long the answer took, also after the lease has ended.
+        source: lib/Lock.js, tryAcquire
+      - property: lease
+        cause: too many holders
+        calls: [no call]
+        kind: limit
+        why: Each client dates and expires permits by its own clock, so the clocks must differ by less than lockTimeout.
+        source: lib/semaphore/acquire/index.js, acquireSemaphore, and the README under "Semaphore"

@@ -1,4 +1,3 @@
-# The adapter turns on go-redis's ContextTimeoutEnabled.
 # There is no default lease: state yours with --production-ttl.
 summary: bsm/redislock's Lock
 manual: https://github.com/bsm/redislock
@@ -9,3 +8,13 @@ since: 0.9.0
 with: [github.com/redis/go-redis/v9@9.23.0]
 adapter: [../../go/redislock/main.go]
 backends: [redis, redis-aof-*, redis-replicated]
+departures:
+  - go-redis's ContextTimeoutEnabled is on. By default, go-redis ignores deadlines.
+  - Each call has a deadline of 5 s, in addition to its waiting time. Without one, Obtain takes the lease as its deadline.
+expected:
+  - property: mutex
+    cause: late answer
+    calls: [acquire]
+    kind: defect
+    why: Obtain reports success however long the answer took, also after the lease has ended.
+    source: redislock.go, ObtainMulti

@@ -10,16 +10,40 @@ locks:
   - name: redisson
     summary: Redisson's RLock, with its watchdog
     args: [plain]
+    expected: [] # it passes
   - name: redisson-fair
     summary: Redisson's fair lock
     args: [fair]
+    expected:
+      - property: liveness
+        cause: never freed
+        calls: [no call]
+        kind: defect
+        why: A waiter that dies keeps its place in the queue for its whole waiting time, although the manual says 5 s.
+        source: RedissonFairLock.java, tryLockInnerAsync
+      - property: liveness
+        cause: never freed
+        calls: ["acquire: EVALSHA"]
+        may-occur: true
+        kind: defect
+        why: tryLock leaves the queue if a later call times out, but not if the first call does.
+        source: RedissonLock.java, tryLock
   - name: redisson-read-write
     summary: Redisson's RReadWriteLock
     args: [read-write]
+    expected: [] # it passes
   - name: redisson-fenced
     summary: Redisson's RFencedLock
     since: 3.19.0
     adapter: [RedissonFenced.java, RedissonLocks.java, RedissonClients.java]
+    expected: [] # it passes
   - name: redisson-semaphore # a permit has no default lease, so it gets that of the locks
     summary: Redisson's RPermitExpirableSemaphore, with two permits
     adapter: [RedissonSemaphore.java, RedissonClients.java]
+    expected:
+      - property: lease
+        cause: too many holders
+        calls: [no call]
+        kind: defect
+        why: Each client dates and expires permits by its own clock, so one whose clock is ahead takes a held permit.
+        source: RedissonPermitExpirableSemaphore.java, calcTimeout and tryAcquireAsync

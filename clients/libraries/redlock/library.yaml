@@ -1,5 +1,3 @@
-# The adapter tries every 20 ms while it may wait, and never repeats a renewal or a release.
-# By default, the library repeats each of them ten times, about 200 ms apart.
 summary: node-redlock's locks, on ioredis
 manual: https://github.com/mike-marcacci/node-redlock
 ecosystem: npm
@@ -12,5 +10,14 @@ imports: [{from: redlock5, to: redlock}]
 args: [ioredis-defaults]
 backends: [redis, redis-aof-*, redlock]
 lease: 5s # there is no default; each lease is that of the manual's example
+departures:
+  - An acquire tries every 20 ms while it may wait, and a renewal or a release is never repeated. By default, each is repeated ten times, about 200 ms apart.
 older:
   - {below: 5.0.0, adapter: [../../node/redlock.js], lease: 1s}
+expected:
+  - property: mutex
+    cause: late answer
+    calls: [acquire]
+    kind: defect
+    why: acquire returns a lock whose expiration may already have passed.
+    source: dist/esm/index.js, Redlock.acquire

@@ -1,5 +1,3 @@
-# For short leases, the adapter tries every 20 ms, and a try may take 25 % of the lease in place of 5 %.
-# It turns on go-redis's ContextTimeoutEnabled.
 summary: redsync's Mutex, on go-redis
 manual: https://github.com/go-redsync/redsync
 ecosystem: go
@@ -11,3 +9,9 @@ adapter: [../../go/redsync/main.go]
 args: [-client-retries]
 backends: [redis, redis-aof-*, redlock]
 lease: 8s
+departures:
+  - An acquire tries every 20 ms while it may wait, in place of 32 times with random pauses.
+  - A try may take 25 % of the lease, in place of 5 %.
+  - go-redis's ContextTimeoutEnabled is on. By default, go-redis ignores deadlines.
+  - Each call has a deadline of 5 s, in addition to its waiting time.
+expected: [] # it passes

@@ -1,4 +1,3 @@
-# As in the manual's example for one server, KeyMajority is 1 and NoLoopTracking is on.
 summary: rueidis's Locker
 manual: https://github.com/redis/rueidis/tree/main/rueidislock
 ecosystem: go
@@ -8,3 +7,18 @@ version: 1.0.80
 adapter: [../../go/rueidislock/main.go]
 backends: [redis, redis-aof-*]
 lease: 5s # KeyValidity
+departures:
+  - KeyMajority is 1 in place of 2, and NoLoopTracking is on, as in the manual's example for one server.
+expected:
+  - property: mutex
+    cause: held on while cut off
+    calls: [no call]
+    kind: defect
+    why: A renewal times out at the end of the new lease, and not of the present one, so a cut-off holder stops half a lease late.
+    source: rueidislock/lock.go, monitoring in locker.try
+  - property: lease
+    cause: granted twice
+    calls: [no call]
+    kind: defect
+    why: The key expires at a time from the client's clock (PXAT), so a holder whose clock is behind loses its lock early.
+    source: rueidislock/lock.go, locker.try and locker.acquire

@@ -1,4 +1,3 @@
-# For short leases, the adapter renews after half of the lease, and sets retryCount to 0.
 summary: using() of @sesamecare-oss/redlock
 manual: https://github.com/sesamecare/redlock
 ecosystem: npm
@@ -8,3 +7,19 @@ with: [ioredis@5.11.1]
 adapter: [../../node/sesame-redlock.js]
 backends: [redis, redis-aof-*, redlock]
 lease: 5s # there is no default; this is the manual's example
+departures:
+  - The lease is renewed when half of it is left, in place of 500 ms.
+  - retryCount is 0, in place of 10.
+expected:
+  - property: mutex
+    cause: held on while cut off
+    calls: [no call]
+    kind: defect
+    why: The work is aborted only when a renewal returns, and no timer watches the lease meanwhile.
+    source: build/index.js, extend in Redlock.using
+  - property: mutex
+    cause: late answer
+    calls: [acquire]
+    kind: defect
+    why: using starts the work on a lock whose expiration may already have passed.
+    source: build/index.js, Redlock.acquire and Redlock.using

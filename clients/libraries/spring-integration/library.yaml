@@ -10,8 +10,23 @@ locks:
     adapter: [SpringJdbc.java, JdbcBeans.java, SpringLocks.java, ../connections/Postgres.java]
     backends: [postgres-lease, postgres-*-lease]
     lease: 10s
+    departures:
+      - The pool keeps one idle connection, in place of HikariCP's ten.
     older:
       - {below: 7.0.0, adapter: [SpringJdbc.java, before-7/JdbcBeans.java, SpringLocks.java, ../connections/Postgres.java]}
+    expected:
+      - property: lease
+        cause: granted twice
+        calls: [no call]
+        kind: defect
+        why: Each client dates and expires locks by its own clock, so one whose clock is ahead takes a held lock.
+        source: DefaultLockRepository.java, acquire and currentTime
+      - property: mutex
+        cause: late answer
+        calls: [acquire]
+        kind: defect
+        why: tryLock reports success however long the answer took, also after the lease has ended.
+        source: JdbcLockRegistry.java, JdbcLock.tryLock
   - name: spring-integration-redis
     summary: Spring Integration's RedisLockRegistry
     package: org.springframework.integration:spring-integration-redis
@@ -21,3 +36,11 @@ locks:
     lease: 60s
     older:
       - {below: 7.1.0, with: [io.lettuce:lettuce-core@6.8.1.RELEASE]}
+    expected:
+      - property: mutex
+        cause: late answer
+        calls: [acquire]
+        may-occur: true
+        kind: defect
+        why: tryLock reports success however long the answer took, also after the lease has ended.
+        source: RedisLockRegistry.java, RedisLock.tryRedisLock

@@ -97,6 +97,9 @@ type view struct {
 
 	Unreached                         []string
 	UnreachedHeading, UnreachedAdvice string
+
+	Departures        []string
+	DeparturesHeading string
 }
 
 // listView is the part of the list of defects that has one heading.
@@ -134,6 +137,7 @@ type findingView struct {
 	Where, Also string
 	Harms       []harmView
 	Further     []string // reasons and crashes besides the story
+	Catalogue   []labelled
 	Diagram     template.HTML
 	Link        string
 }
@@ -146,6 +150,7 @@ func (s *Summary) Page() (string, error) {
 		Answers: s.Answers, Routes: s.routeViews(), Grids: s.grids(), Accepted: harmLines(s.accepted), Limits: s.limitSentences(), Untested: s.untested(), Notes: s.notes(),
 		RoutesHeading: routesHeading, FixHeading: fixHeading, AcceptedHeading: acceptedHeading, LimitsHeading: limitsHeading, UntestedHeading: untestedHeading,
 		Unreached: harmLines(s.unreached()), UnreachedHeading: unreachedHeading, UnreachedAdvice: s.unreachedAdvice(),
+		Departures: s.Library.Departures, DeparturesHeading: departuresHeading,
 	}
 	v.Recording = s.scope()
 	if s.Program != "" {
@@ -200,6 +205,7 @@ func (s *Summary) viewOf(e entry, withDiagram bool) (findingView, error) {
 	v := findingView{
 		Story: r.Story(), Run: r, ID: s.anchor(e.finding), Class: string(r.Status),
 		Where: nameOf(r), Also: strings.Join(e.also, "; "), Further: e.further(), Link: linkTo(r),
+		Catalogue: s.fromCatalogue(e.finding),
 	}
 	for _, one := range e.defect {
 		v.Harms = append(v.Harms, harmView{Harm: one.Harm(), Link: linkTo(one)})

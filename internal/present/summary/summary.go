@@ -11,7 +11,9 @@ import (
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/judge/baseline"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/library"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -26,6 +28,7 @@ type Summary struct {
 	Answers  []explore.Answer // about a whole program
 	Untested []string         // scenarios, faults and moves that were left out
 	Notes    []string
+	Library  library.Lock // what was tested, or zero if that is no lock of the catalogue
 	// Printed is the folder of the run whose whole report stands above the text of the summary, or "".
 	Printed  string
 	Terminal reports.Options // for Text
@@ -58,6 +61,8 @@ type finding struct {
 	run  *reports.Run // the first of the gravest, with its events
 	more []string     // what else went wrong in it
 	also []string     // titles of the others
+
+	entries []baseline.KnownViolation // what a baseline needs to accept all its stories
 }
 
 // row has the runs of one scenario on one lock.
@@ -98,7 +103,9 @@ func (s *Summary) Add(r *reports.Run) {
 	own := s.rowOf(r)
 	own.runs = append(own.runs, r)
 	if r.Status != reports.Pass {
-		own.findings = withNew(own.findings, s.addFinding(r))
+		f := s.addFinding(r)
+		f.entries = withNew(f.entries, entriesFor(r)...)
+		own.findings = withNew(own.findings, f)
 	}
 }
 

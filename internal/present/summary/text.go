@@ -57,7 +57,8 @@ func (s *Summary) blocks() string {
 	if !s.OnlyLists() {
 		routes = s.routeLines()
 	}
-	return block(routesHeading, routes) +
+	return Departures(s.Library) +
+		block(routesHeading, routes) +
 		block(fixHeading, s.fixLines()) +
 		block(unreachedHeading, s.unreachedLines()) +
 		block(acceptedHeading, harmLines(s.accepted)) +
@@ -76,6 +77,7 @@ func (s *Summary) fixLines() (all []string) {
 			return append(all, fmt.Sprintf("and %d more", len(entries)-i))
 		case e.defect == nil:
 			all = append(all, e.lines()...)
+			all = append(all, s.catalogueLines(e.finding)...)
 		case e.run.Dir == s.Printed && s.Printed != "" && e.further() == nil:
 			all = append(all, fmt.Sprintf("%d. %s: see above.", i+1, e.run.Story().Title))
 			all = append(all, e.harmLines()...)

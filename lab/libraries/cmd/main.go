@@ -12,7 +12,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/library"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 	"github.com/lockcheck/lockcheck/lab/libraries"
 )
@@ -39,7 +38,7 @@ func main() {
 }
 
 func (o options) make(ctx context.Context, names []string) error {
-	locks, err := choose(names)
+	locks, err := libraries.Choose(names)
 	if err != nil {
 		return err
 	}
@@ -76,21 +75,4 @@ func (o options) make(ctx context.Context, names []string) error {
 		return errors.New("interrupted: the other locks keep their rows")
 	}
 	return errors.Join(failures...)
-}
-
-func choose(names []string) (locks []library.Lock, err error) {
-	if len(names) == 0 {
-		return library.All(), nil
-	}
-	for _, name := range names {
-		l, err := library.Find(name)
-		if err != nil {
-			return nil, err
-		}
-		if l.Name != name {
-			return nil, fmt.Errorf("the table shows pinned versions: write %s in place of %s", l.Name, name)
-		}
-		locks = append(locks, l)
-	}
-	return locks, nil
 }

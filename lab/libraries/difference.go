@@ -1,0 +1,38 @@
+package libraries
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/library"
+)
+
+// Differences says how a verdict differs from the expected one. A new finding comes as an entry for the manifest.
+func (v Verdict) Differences(l library.Lock) (all []string) {
+	for _, doubt := range v.Doubts {
+		all = append(all, "not confirmed: "+doubt)
+	}
+	if want := min(len(v.Findings), 1); v.Status != want {
+		all = append(all, fmt.Sprintf("the exit status is %d, with %d listed findings", v.Status, len(v.Findings)))
+	}
+	for _, f := range l.Expected {
+		occurred := slices.ContainsFunc(f.Signatures(), func(s string) bool { return slices.Contains(v.Findings, s) })
+		if !occurred && !f.MayOccur && v.Findings != nil {
+			all = append(all, "missing: "+strings.Join(f.Signatures(), ", or "))
+		}
+	}
+	for _, signature := range v.Findings {
+		if _, known := l.Known(signature); !known {
+			all = append(all, "new: "+signature+"\n"+manifestEntry(signature))
+		}
+	}
+	return all
+}
+
+// manifestEntry leaves empty what only the library's source can tell, which the catalogue's tests then demand.
+func manifestEntry(signature string) string {
+	p := checker.ParseSignature(signature)
+	return fmt.Sprintf("  - property: %s\n    cause: %s\n    calls: [%q]\n    kind: # %s or %s\n    why:\n    source:", p.Name, p.Cause, p.Call, library.Defect, library.Limit)
+}
