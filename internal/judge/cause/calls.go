@@ -56,6 +56,12 @@ func (c *call) touches(other *call) bool {
 	return (c.Server == other.Server || c.AnyServer) && (shares || len(c.Keys) == 0 || len(other.Keys) == 0)
 }
 
+// removes reports whether the call asks to delete what another call has written. A script may delete only other keys.
+func (c *call) removes(written *call) bool {
+	namesOthers := len(c.Deleted) > 0 && !slices.ContainsFunc(c.Deleted, func(key string) bool { return slices.Contains(written.Keys, key) })
+	return c.Any(effect.Deletes) && c.touches(written) && !namesOthers
+}
+
 // calls are ordered by the time at which they were sent.
 type calls []*call
 

@@ -37,12 +37,13 @@ var rules = []func(*evidence) *finding{
 	mishandledError,
 	grantedWithoutAnswer, grantedByMinority, differentNames, differentNumbers, lockedAsReader, freedWithOtherLock, endedWithTransaction,
 	countsFailedAcquire, countsResentAcquire, acquiredTwice, renewsAfterRelease, renewsAfterFailedAcquire, removedByOther, removedByOldRelease, releasedTwice, freedByInnerRelease,
+	removedByRenewal,
 	renewedBlindly, overwritten, mistookForOwn, trustedCount, grantedDespiteRefusal, shortLease, renewalRefused,
 	grantedOutOfTurn, nodeOutlivedClient, deleteLost, createUnanswered, neverDeleted,
 	threadsShareOwner, sharedExpiry, releasedLate,
 	unlockedElsewhere, lockedTwice, waitWentOn, deadWaiter, namesCollide, scriptForgotten, neverReconnects, neverInsertsAgain,
 	staysWithOldPrimary, ignoredWait,
-	clientClock, serverForgot, longLease, extendedByLoser, noExpiry, ownToken, counterDeleted, countedApart, committedAfterRelease,
+	clientClock, serverForgot, renewedNothing, longLease, extendedByLoser, noExpiry, ownToken, counterDeleted, countedApart, committedAfterRelease,
 	waitOutlivedLease, neverRenewed, lateGrant, noLocalDeadline, needsFencing,
 }
 

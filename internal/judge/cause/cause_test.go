@@ -33,12 +33,16 @@ func (s *script) add(e history.Event) {
 	s.events = append(s.events, e)
 }
 
-// step plays "wait MS", "fault KIND TARGET", "lasting KIND TARGET", or "CLIENT OPERATION OUTCOME [TOKEN] | REQUEST → ANSWER | ...".
+// step plays "wait MS", "fault KIND TARGET", "lasting KIND TARGET", "background CLIENT | REQUEST → ANSWER", or
+// "CLIENT OPERATION OUTCOME [TOKEN] | REQUEST → ANSWER | ...".
 // A request may end with " #N", its Call.Lock. Grants of advisory locks have no lease.
 func (s *script) step(line string) {
 	parts := strings.Split(line, " | ")
 	words := strings.Fields(parts[0])
 	switch words[0] {
+	case "background":
+		s.send(words[1], parts[1:])
+		return
 	case "wait":
 		n, _ := strconv.ParseInt(words[1], 10, 64)
 		s.now += n * ms
@@ -54,17 +58,8 @@ func (s *script) step(line string) {
 	}
 	e := history.Event{Process: words[0], Type: history.Invoke, F: words[1], Key: "k"}
 	s.add(e)
-	for _, exchange := range parts[1:] {
-		request, answer, _ := strings.Cut(exchange, " → ")
-		request, number, _ := strings.Cut(request, " #")
-		lock, _ := strconv.Atoi(number)
-		s.now += 2 * ms
-		s.calls = append(s.calls, wire.Call{
-			Node: e.Process, Client: e.Process, Server: "s", Connection: int(e.Process[0]), Protocol: s.protocol,
-			Text: request, Same: len(s.calls) + 1, Lock: lock, Sent: s.now - ms, Answered: s.now, Answer: answer,
-		})
-	}
-	if e.Type = history.Type(words[2]); e.Type == history.OK && e.F == history.Acquire && !strings.Contains(line, "advisory") {
+	s.send(e.Process, parts[1:])
+	if e.Type = history.Type(words[2]); e.Type == history.OK && (e.F == history.Acquire || e.F == history.Renew) && !strings.Contains(line, "advisory") {
 		e.TTL = 390 * ms
 	}
 	if len(words) > 3 {
@@ -72,6 +67,19 @@ func (s *script) step(line string) {
 		e.Token = &token
 	}
 	s.add(e)
+}
+
+func (s *script) send(client string, exchanges []string) {
+	for _, exchange := range exchanges {
+		request, answer, _ := strings.Cut(exchange, " → ")
+		request, number, _ := strings.Cut(request, " #")
+		lock, _ := strconv.Atoi(number)
+		s.now += 2 * ms
+		s.calls = append(s.calls, wire.Call{
+			Node: client, Client: client, Server: "s", Connection: int(client[0]), Protocol: s.protocol,
+			Text: request, Same: len(s.calls) + 1, Lock: lock, Sent: s.now - ms, Answered: s.now, Answer: answer,
+		})
+	}
 }
 
 func judge(t *testing.T, protocol, story string) *reports.Run {

@@ -99,6 +99,7 @@ func (e *evidence) read(transcript []wire.Call) {
 	}
 	e.readInvertedScripts()
 	e.readCounts()
+	e.readScriptAnswers()
 	e.calls = e.all.where(func(c *call) bool { return c.key == e.key || c.key < 0 })
 }
 

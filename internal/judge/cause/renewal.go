@@ -117,7 +117,7 @@ func renewedBlindly(e *evidence) *finding {
 func renewalRefused(e *evidence) *finding {
 	for _, h := range e.holds {
 		renewals := e.calls.of(e.node(h.Process)).between(h.op.Call, min(h.To, e.until())).where(func(c *call) bool {
-			return c.Any(effect.Extends) && !c.in(history.KindAcquire)
+			return c.Any(effect.Extends) && !c.in(history.KindAcquire) && !c.in(history.KindRelease)
 		})
 		refused := renewals.first(func(c *call) bool {
 			confirmed := c.in(history.KindRenew) && c.op.Outcome == history.Done && !e.during(c.op).some(did(effect.Extends|effect.Takes))
