@@ -90,7 +90,7 @@ func Run(ctx context.Context, o Options) error {
 		{"acquire gives up when its wait is over", (*check).checkWaitTimeout},
 		{"write posts to the resource, once", (*check).checkWrite},
 		{"read returns what the resource answers", (*check).checkRead},
-		{"renew extends the holder's lease", (*check).checkRenew},
+		{"renew by the holder keeps the lock", (*check).checkRenew},
 		{"acquire of a lock that the client holds is granted", (*check).checkReentrant},
 		{"release by the holder frees the lock", (*check).checkRelease},
 		{"acquire that waits is granted on release", (*check).checkHandOver},
@@ -137,6 +137,9 @@ type check struct {
 	d     *peer   // nil until a check needs it
 	crowd []*peer // of a semaphore: they hold all permits but one, with long leases
 	token *int64  // token of the previous grant
+
+	excludes     bool // B's latest acquire was refused while A held the lock
+	renewalFrees bool // a renewal has freed the lock, which is already reported
 
 	what     string // the current step
 	reported bool   // a line about the current step was reported
@@ -361,7 +364,8 @@ func (c *check) checkForeignRelease() {
 	if !c.releaseWithoutLock(c.b, "B never had it") {
 		return
 	}
-	if c.expect(c.b, c.request(c.b, client.Request{F: history.Acquire}), history.Fail, "A still holds it: only the holder's release may free the lock") {
+	e := c.request(c.b, client.Request{F: history.Acquire})
+	if c.excludes = c.expect(c.b, e, history.Fail, "A still holds it: only the holder's release may free the lock"); c.excludes {
 		c.reportRight()
 	}
 }
@@ -479,9 +483,55 @@ func (c *check) checkRenew() {
 	if e.TTL <= 0 && c.a.hello.Can(client.CanLease) {
 		c.report(Note, "its renewal states no lease_ms: the new end of the lease is unknown", e.messages())
 	}
-	if c.expect(c.b, c.request(c.b, client.Request{F: history.Renew}), history.Fail, "B does not hold it") {
+	if !c.stillHeld("A's renew answered ok, and freed the lock", e) {
+		return
+	}
+	e = c.request(c.b, client.Request{F: history.Renew})
+	if c.expect(c.b, e, history.Fail, "B does not hold it") && c.stillHeld("B's renew freed the lock of A", e) {
 		c.reportRight()
 	}
+}
+
+// stillHeld reports whether A's lock has survived a renewal. If not, it blames that renewal, and gives the lock
+// back to A, so that the later steps are not blamed too.
+func (c *check) stillHeld(blame string, renewal *exchange) bool {
+	if !c.excludes { // a grant would prove nothing about the renewal
+		return true
+	}
+	e := c.request(c.b, client.Request{F: history.Acquire})
+	if e == nil || e.Type != history.OK {
+		return e != nil
+	}
+	c.renewalFrees = true
+	c.reportWrong(blame+": B was refused it before, and was granted it right after", slices.Concat(renewal.messages(), e.messages()))
+	c.request(c.b, client.Request{F: history.Release})
+	c.request(c.a, client.Request{F: history.Release}) // A still believes that it is the holder
+	again := c.request(c.a, client.Request{F: history.Acquire})
+	if again == nil || again.Type != history.OK {
+		c.stopped = true
+		return false
+	}
+	c.token = again.Token
+	return false
+}
+
+// renewLate lets a holder renew in the middle of its lease. It returns the answer, and the time before which the
+// new lease cannot end. The answer is nil if no new lease was promised.
+func (c *check) renewLate(holder *peer, lease time.Duration) (*exchange, time.Time) {
+	if !holder.hello.Can(client.CanRenew) || holder.hello.Can(client.CanKeep) || c.renewalFrees {
+		return nil, time.Time{}
+	}
+	select {
+	case <-time.After(lease / 2):
+	case <-c.ctx.Done():
+	}
+	asked := time.Now()
+	e := c.request(holder, client.Request{F: history.Renew})
+	if e == nil || e.Type != history.OK || e.TTL <= 0 { // on a slow machine, the lease may be over
+		return nil, time.Time{}
+	}
+	promised := time.Duration(e.TTL) * time.Millisecond
+	return e, asked.Add(promised - promised/10) // servers round, and clocks drift
 }
 
 func (c *check) checkRelease() {
@@ -594,9 +644,16 @@ func (c *check) checkLeaseEnd() {
 	if renews {
 		within = 2 * c.TTL
 	}
+	renewal, promisedUntil := c.renewLate(holder, lease)
 	lost := c.takeOver(rival, within)
 	if c.err != nil || c.stopped {
 		return
+	}
+	if cutShort := lost && time.Now().Before(promisedUntil); cutShort && c.excludes {
+		step := c.what
+		c.what = "renew extends the holder's lease"
+		c.reportWrong(fmt.Sprintf("E's renew answered ok with a lease of %d ms, but D was granted the lock before that lease had ended", renewal.TTL), renewal.messages())
+		c.what, c.reported = step, false
 	}
 	switch {
 	case lost && renews:

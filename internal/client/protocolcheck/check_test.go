@@ -145,6 +145,23 @@ func TestBadAdapters(t *testing.T) {
 	}
 }
 
+func TestABrokenRenewalIsTheOnlyStepBlamed(t *testing.T) {
+	for kind, want := range map[string]string{
+		"renew-deletes": "renew by the holder keeps the lock: A's renew answered ok, and freed the lock",
+		"renew-evicts":  "renew by the holder keeps the lock: B's renew freed the lock of A",
+		"renew-idles":   "renew extends the holder's lease: E's renew answered ok with a lease of",
+	} {
+		t.Run(kind, func(t *testing.T) {
+			t.Parallel()
+			lines := talk(t, kind, func(l protocolcheck.Line) bool { return strings.HasPrefix(l.What, "a lease ends") })
+			wrong := slices.DeleteFunc(lines, func(l protocolcheck.Line) bool { return l.Result != protocolcheck.Wrong })
+			if len(wrong) != 1 || !strings.Contains(text(wrong), want) {
+				t.Errorf("want only %q, got\n%s", want, text(wrong))
+			}
+		})
+	}
+}
+
 func text(lines []protocolcheck.Line) string {
 	var b strings.Builder
 	for _, l := range lines {
@@ -307,10 +324,17 @@ func (a *fileLock) serve(q client.Request, line string) fields {
 		return fields{"type": "ok", "token": a.tokens[q.Key], "lease_ms": a.ttl.Milliseconds()}
 	case "renew":
 		if !a.mine(q.Key) {
+			if a.kind == "renew-evicts" {
+				os.Remove(a.path(q.Key))
+			}
 			return fail("not held")
 		}
 		now := time.Now()
-		if os.Chtimes(a.path(q.Key), now, now) != nil {
+		if a.kind == "renew-deletes" {
+			os.Remove(a.path(q.Key))
+		} else if a.kind == "renew-idles" {
+			return fields{"type": "ok", "lease_ms": time.Hour.Milliseconds()} // no machine is so slow that this ends first
+		} else if os.Chtimes(a.path(q.Key), now, now) != nil {
 			return fields{"type": "info"}
 		}
 		return fields{"type": "ok", "lease_ms": a.ttl.Milliseconds()}
