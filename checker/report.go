@@ -123,6 +123,7 @@ const (
 	HolderRefused = "holder refused"               // an undisturbed holder could not renew, check or release its lock early in its lease
 	CallHangs     = "call hangs"                   // a call had no answer long after its own limit and the last fault
 	ReleaseThrows = "release throws"               // a release overcame a server's error, freed the lock, and still reported a failure
+	Crashed       = "crashed"                      // after a fault that cost no lock, an uncaught exception in a library's background ended its process
 )
 
 // Identity names a violation in a way that is the same in other runs: "property: cause".

@@ -51,6 +51,7 @@ var causeTitles = map[string]string{
 	NotRecovered:  "Client does not recover",
 	HolderRefused: "Holder cannot use its lock",
 	CallHangs:     "Call hangs",
+	Crashed:       "Library crashes its process",
 	ReleaseThrows: "Release frees the lock and still fails",
 }
 
@@ -78,6 +79,7 @@ var advice = map[string]string{
 	KeptAtExit:    "Release all locks before the client ends, and wait for the answers.",
 	NotRecovered:  "After a request has failed, forget what the client has concluded from it, and ask the servers again.",
 	CallHangs:     "Give every wait and every retry inside the call a deadline of less than 15 s, also the wait for a connection from a pool.",
+	Crashed:       "Catch every error in the library's timers and background tasks. Try again while the lease lasts, and otherwise tell the holder that the lock is lost.",
 	ReleaseThrows: "Repeat only the request. Clean up local state once, after the last attempt, and report the outcome of that attempt.",
 }
 

@@ -10,7 +10,7 @@ func Converse(o Options, conn net.Conn) *Conversation {
 	go func() {
 		<-read
 		conn.Close()
-		c.end("it closed its connection")
+		c.end("it closed its connection", "")
 	}()
 	return c
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
 	"github.com/lockcheck/lockcheck/internal/sys/logfile"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
@@ -231,10 +232,15 @@ func (p *process) reap(c *Conversation, read <-chan struct{}) {
 		why = ended.Error()
 	}
 	p.finishLog()
+	var uncaught record.Thrower
 	if p.log != nil {
-		if words := LastWordsIn(p.log.End(lastWordsWithin)); words != "" {
+		log := p.log.End(lastWordsWithin)
+		if words := LastWordsIn(log); words != "" {
 			why += ": " + words
 		}
+		if p.cmd.ProcessState.ExitCode() > 0 {
+			uncaught = throwerIn(log, filesOf(p.cmd))
+		}
 	}
-	c.end(why)
+	c.end(why, uncaught)
 }

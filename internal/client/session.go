@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
 )
 
@@ -84,7 +85,7 @@ func (s *session) actor(name string) *Conversation {
 }
 
 // end completes the open operations of a program that has ended.
-func (s *session) end(why string) {
+func (s *session) end(why string, uncaught record.Thrower) {
 	ended := fmt.Errorf("client %s %w (%s)", s.process, ErrEnded, why)
 	s.mu.Lock()
 	byItself := !s.closed && s.err == nil // otherwise the harness closed it, or killed it for breaking the protocol
@@ -93,7 +94,7 @@ func (s *session) end(why string) {
 	}
 	for _, a := range s.actors {
 		if !s.closed {
-			on, _ := json.Marshal(map[string]string{"on": a.name}) // strings can always be encoded
+			on, _ := json.Marshal(record.Ending{On: a.name, Uncaught: uncaught}) // strings can always be encoded
 			e := history.Event{Process: history.Harness, Type: history.Info, F: history.Close, Value: on, Until: s.heard}
 			if byItself {
 				e.Error = ended.Error()

@@ -62,6 +62,9 @@ func Find(r *reports.Run) *reports.Diagnosis {
 	} else if r.OfProgram() {
 		return nil
 	}
+	if r.Primary().Cause == checker.Crashed { // the exception says it all
+		return nil
+	}
 	primary := gather(r, r.Primary())
 	all := []*evidence{primary}
 	// A frozen holder often shows its flaw only after the overlap that no lock prevents.

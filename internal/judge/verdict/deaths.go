@@ -9,16 +9,13 @@ import (
 	"github.com/lockcheck/lockcheck/reports"
 )
 
-// Crashes describes the clients of a run that ended when they should not. The run must still
-// have its history.
-func Crashes(r *reports.Run) []string {
-	crashes, _ := read(r.History).deaths()
-	return crashes
-}
+// Crashes describes the clients of a run that ended when they should not. It leaves out a crash that
+// counts as the run's violation. The run must still have its history.
+func Crashes(r *reports.Run) []string { return read(r.History).otherCrashes(r) }
 
 // deaths describes the clients that ended before they were closed. A crash fails the run. An
 // exit does not: the client declared it, or somebody else may have caused it.
-func (f *facts) deaths() (crashes, exits []string) {
+func (f *facts) deaths() (crashes []crash, exits []string) {
 	if f.clients == nil {
 		return nil, nil // the run has already failed with the same error
 	}
@@ -44,11 +41,9 @@ func (f *facts) deaths() (crashes, exits []string) {
 		case declared && lost:
 			exits = append(exits, e.Error+`, which its capability "exits" allows`)
 		case declared:
-			crashes = append(crashes, e.Error+`. It declares "exits", but had not lost a lock`)
-		case lost:
-			crashes = append(crashes, e.Error+`. If it exits on purpose when it loses a lock, declare the capability "exits" (in locktest: Config.Exits)`)
+			crashes = append(crashes, crash{Event: e, advice: `. It declares "exits", but had not lost a lock`})
 		default:
-			crashes = append(crashes, e.Error)
+			crashes = append(crashes, f.examine(e, lost))
 		}
 	}
 	return crashes, exits

@@ -15,7 +15,7 @@ func (f *facts) missingEvidence() (doubts []string) {
 	if f.clients == nil {
 		return nil
 	}
-	missed := strings.Join(f.missed, "; ")
+	missed := eachOnce(f.missed)
 	switch {
 	case f.Workload && f.Scheduled > 0 && len(f.faults) == 0:
 		doubts = append(doubts, "no fault took effect: "+missed)
@@ -37,6 +37,23 @@ func (f *facts) missingEvidence() (doubts []string) {
 		doubts = append(doubts, "the clients did not contend: no client asked for a lock that it had to wait for, such as a semaphore with all permits taken")
 	}
 	return doubts
+}
+
+// eachOnce joins texts, and gives a count in place of the repeats of a text.
+func eachOnce(texts []string) string {
+	counts := map[string]int{}
+	var distinct []string
+	for _, text := range texts {
+		if counts[text]++; counts[text] == 1 {
+			distinct = append(distinct, text)
+		}
+	}
+	for i, text := range distinct {
+		if n := counts[text]; n > 1 {
+			distinct[i] = fmt.Sprintf("%s, %d times", text, n)
+		}
+	}
+	return strings.Join(distinct, "; ")
 }
 
 // operations are the kinds of operations that stories ask for.

@@ -45,6 +45,7 @@ func JudgeLog(r *reports.Run, h *history.History, o checker.Options, reading *Re
 		m.withdraw(rep, len(f.faults) > 0)
 		doubts = append(doubts, m.why)
 	}
+	f.blameLibrary(rep)
 	nameCalls(rep, h)
 	r.SetReport(rep)
 	r.History, r.Timeless = h, h.Timeless
@@ -57,8 +58,8 @@ func JudgeLog(r *reports.Run, h *history.History, o checker.Options, reading *Re
 	r.Known = withConsequences(knownProperties(r.Known, r.Accepted, rep), rep)
 	counted := slices.DeleteFunc(slices.Clone(rep.Properties), func(p checker.Property) bool { return !r.Counts(p.Name) })
 
-	crashes, exits := f.deaths()
-	failures := slices.Concat(f.failures, crashes)
+	_, exits := f.deaths()
+	failures := slices.Concat(f.failures, f.otherCrashes(r))
 	doubts = append(doubts, f.doubts...)
 	if len(doubts) == 0 { // a story that did not reach its end lacks evidence anyway
 		doubts = f.missingEvidence()
