@@ -20,9 +20,10 @@ import (
 )
 
 const (
-	redrawEvery = 100 * time.Millisecond
-	plainEvery  = 15 * time.Second // interval of progress lines if the display is not redrawn
-	mostActive  = 8                // largest number of runs shown at once
+	redrawEvery    = 100 * time.Millisecond
+	plainEvery     = 15 * time.Second // interval of progress lines if the display is not redrawn
+	longestSilence = 5 * time.Minute  // some CI systems end a job that writes nothing for ten minutes
+	mostActive     = 8                // largest number of runs shown at once
 )
 
 // live shows the progress of a long command on standard error. On a terminal it
@@ -46,7 +47,9 @@ type live struct {
 	step        string    // see Step
 	expected    time.Time // when the search may end, by its latest step
 	active      []*activity
-	drawn       []string // what is on the terminal now
+	drawn       []string  // what is on the terminal now
+	told        []string  // the news of the last plain update, without times
+	changed     time.Time // when a plain update last had news
 	interrupted bool
 
 	quit, gone chan struct{}
@@ -277,18 +280,33 @@ func (l *live) tick() {
 		l.draw(l.picture(now), columns)
 		return
 	}
-	if now.Sub(l.wrote) < plainEvery {
-		return
+	if now.Sub(l.wrote) >= plainEvery {
+		l.tellNews(now)
 	}
-	var states []string // already written; parallel runs of one story would otherwise repeat a line
-	for _, act := range l.active[:min(len(l.active), mostActive)] {
-		if state := act.name() + ": " + act.state(now); !slices.Contains(states, state) {
-			states = append(states, state)
-			l.line(state, "")
+}
+
+// tellNews writes the lines of progress that have changed in more than their times. Without news, it shows
+// ever more rarely that the command is alive.
+func (l *live) tellNews(now time.Time) {
+	var current []string
+	tell := func(news, line string) {
+		if !slices.Contains(l.told, news) && !slices.Contains(current, news) { // parallel runs may be in the same state
+			l.line(line, "")
+			l.changed = now
 		}
+		current = append(current, news)
+	}
+	for _, act := range l.active[:min(len(l.active), mostActive)] {
+		tell(act.name()+": "+act.state(act.begun), act.name()+": "+act.state(now))
 	}
 	if s := l.summary(now); s != "" || len(l.active) == 0 {
-		l.line(cmp.Or(s, "no run has ended yet"), "")
+		tell(l.results(), cmp.Or(s, "no run has ended yet"))
+	}
+	l.told = current
+	unchanged := now.Sub(l.changed)
+	pause := min(max(unchanged/2, 2*plainEvery), longestSilence)
+	if now.Sub(l.wrote) >= pause {
+		l.line(fmt.Sprintf("still at work after %v", now.Sub(l.begun).Round(time.Second)), "")
 	}
 }
 
@@ -322,21 +340,33 @@ func (l *live) picture(now time.Time) []string {
 
 // summary returns the results so far and the time left.
 func (l *live) summary(now time.Time) string {
+	results, left := l.results(), l.left(now)
+	switch {
+	case left <= 0:
+		return results
+	case results == "":
+		return roughly(left) + " left"
+	}
+	return results + ", " + roughly(left) + " left"
+}
+
+// results returns the current step and the results so far.
+func (l *live) results() string {
 	var parts []string
 	if l.step != "" {
 		parts = append(parts, l.step)
 	}
+	noVerdict := l.made > 0 && l.unproved == l.made && l.bad == 0
 	switch {
+	case noVerdict: // "no violation" would sound like a pass
+		parts = append(parts, "no verdict in "+reports.Counted(l.made, "run")+" so far")
 	case l.made > 0 && l.counts == "":
 		parts = append(parts, reports.Counted(l.made, "run")+" so far")
 	case l.made > 0:
 		parts = append(parts, fmt.Sprintf("%s in %s so far", reports.Counted(l.bad, l.counts), reports.Counted(l.made, "run")))
 	}
-	if l.unproved > 0 {
+	if l.unproved > 0 && !noVerdict {
 		parts = append(parts, fmt.Sprintf("%d proved nothing", l.unproved))
-	}
-	if left := l.left(now); left > 0 {
-		parts = append(parts, roughly(left)+" left")
 	}
 	return strings.Join(parts, ", ")
 }

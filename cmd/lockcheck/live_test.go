@@ -134,6 +134,40 @@ func TestLiveWritesEqualStatesOnce(t *testing.T) {
 	}
 }
 
+func TestLiveRepeatsNoLine(t *testing.T) {
+	s := newScreen(liveOptions{counts: "violation", reported: true, deadline: time.Unix(1000, 0).Add(2 * time.Hour)}, 0)
+	s.begin("stories on redis", 0).End("", false, false)
+	act := s.begin("stories on redis", 0)
+	if got, want := s.shown(plainEvery), "stories on redis: starting for 15s\nno violation in 1 run so far, 2h0m left\n"; got != want {
+		t.Errorf("at first %q, want %q", got, want)
+	}
+	seen := map[string]bool{}
+	for range time.Hour / time.Second {
+		line := s.shown(time.Second)
+		if line != "" && (seen[line] || !strings.HasPrefix(line, "still at work after ")) {
+			t.Fatalf("without news: %q", line)
+		}
+		if seen[line] = true; s.at.Sub(s.wrote) > longestSilence {
+			t.Fatal("it is silent for too long")
+		}
+	}
+	if len(seen) > 20 {
+		t.Errorf("%d lines in an hour without news", len(seen))
+	}
+	act.enter("checking")
+	if got := s.shown(plainEvery); !strings.HasPrefix(got, "stories on redis: checking") || strings.Count(got, "\n") != 1 {
+		t.Errorf("with news: %q", got)
+	}
+}
+
+func TestLiveDoesNotPraiseRunsWithoutAVerdict(t *testing.T) {
+	s := newScreen(liveOptions{counts: "violation", reported: true}, 0)
+	s.begin("stories on redis", 0).End("", false, true)
+	if got, want := s.shown(plainEvery), "no verdict in 1 run so far\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 // Runs that standard output reports are not reported here again.
 func TestLiveIsSilentAboutWhatIsTold(t *testing.T) {
 	s := newScreen(liveOptions{total: 2, counts: "violation", reported: true}, 0)
