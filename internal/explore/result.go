@@ -3,6 +3,7 @@ package explore
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/lockcheck/lockcheck/checker"
@@ -17,8 +18,8 @@ type Result struct {
 	Answers  []Answer
 
 	// Generated cases that were not reported by themselves.
-	Passed int // those that passed, and that no total has
-	Alike  int // those that failed like a finding
+	Passed int                    // those that passed, and that no total has
+	Alike  map[reports.Status]int // those that ended like a finding, by their status
 
 	Covered  []string // what searches without a total have tried, a line each
 	Untested []string
@@ -145,7 +146,7 @@ func (t *Test) addOutcome(o *Outcome, kind Kind) {
 		r.Doubts = append(r.Doubts, o.Reasons...)
 	}
 	if !kind.EachRun {
-		r.Alike += max(0, o.Failed-len(o.Findings))
+		r.addAlike(o)
 	}
 	switch {
 	case kind.EachRun:
@@ -156,5 +157,20 @@ func (t *Test) addOutcome(o *Outcome, kind Kind) {
 		if t.OnTotal != nil {
 			t.OnTotal(o.Total)
 		}
+	}
+}
+
+// addAlike counts the trials for which a finding stands. A finding need not be a violation: its stories may
+// have proved nothing, or ended in an error.
+func (r *Result) addAlike(o *Outcome) {
+	if r.Alike == nil {
+		r.Alike = map[reports.Status]int{}
+	}
+	left := maps.Clone(o.failedAs)
+	for _, f := range o.Findings {
+		left[f.Run.Status]--
+	}
+	for status, n := range left {
+		r.Alike[status] += max(0, n)
 	}
 }

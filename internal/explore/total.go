@@ -23,9 +23,11 @@ type Total struct {
 	Accepted []checker.Harm // the findings that occurred, and that the user accepts
 	Violated []string       // the properties that any trial has violated, whatever became of that trial
 
-	began time.Time
-	took  time.Duration
-	like  *reports.Run // the first run, for the settings that all share
+	began      time.Time
+	took       time.Duration
+	failedAs   map[reports.Status]int // splits Failed by the status of the run
+	firstDoubt string                 // why the first trial without a verdict had none
+	like       *reports.Run           // the first run, for the settings that all share
 
 	// Of the trials that passed.
 	operations, grants, faults, grantsUnderFault int
@@ -46,7 +48,9 @@ type Legend struct {
 // Term is a name with its meaning.
 type Term struct{ Name, Meaning string }
 
-func newTotal() *Total { return &Total{began: time.Now(), properties: map[string]*checker.Property{}} }
+func newTotal() *Total {
+	return &Total{began: time.Now(), failedAs: map[reports.Status]int{}, properties: map[string]*checker.Property{}}
+}
 
 func settingsOf(r *reports.Run) *reports.Run {
 	return &reports.Run{
@@ -68,6 +72,7 @@ func (t *Total) add(trial *Trial) {
 	switch trial.Fate {
 	case Unproved:
 		t.Unproved++
+		t.firstDoubt = cmp.Or(t.firstDoubt, cmp.Or(r.Reasons...))
 		return
 	case Unconfirmed:
 		t.Unconfirmed++
@@ -75,6 +80,7 @@ func (t *Total) add(trial *Trial) {
 		return
 	case Failed:
 		t.Failed++
+		t.failedAs[r.Status]++
 	default:
 		t.addPassed(r)
 	}
@@ -92,6 +98,7 @@ func (t *Total) add(trial *Trial) {
 // retract corrects the count of a trial that was added as failed, and has another fate now.
 func (t *Total) retract(trial *Trial) {
 	t.Failed--
+	t.failedAs[trial.Run.Status]--
 	switch trial.Fate {
 	case Unproved:
 		t.Unproved++
@@ -134,6 +141,9 @@ func withName(names []string, name string) []string {
 func (t *Total) end(conclude func(*Total)) {
 	if t.took = time.Since(t.began); t.Passed() == 0 && t.Reasons == nil {
 		t.Reasons = []string{"no story proved anything"}
+		if t.firstDoubt != "" {
+			t.Reasons[0] += ": " + t.firstDoubt
+		}
 	}
 	conclude(t)
 }

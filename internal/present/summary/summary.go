@@ -116,7 +116,9 @@ func (s *Summary) Conclude(r *explore.Result) {
 	s.testsFailed = r.TestsFailed
 	s.fitness.cut = r.Cut || len(r.Doubts) > 0
 	s.Count(reports.Pass, r.Passed)
-	s.Count(reports.Violation, r.Alike)
+	for status, n := range r.Alike {
+		s.Count(status, n)
+	}
 	notes := r.Covered
 	for _, t := range r.Totals {
 		s.Coverage, s.legend = append(s.Coverage, t.Coverage), t.Legend
