@@ -26,7 +26,7 @@ func DependsOnTime(r *reports.Run) bool {
 func needsTime(p *checker.Property, lease time.Duration) bool {
 	switch {
 	case p.Name == checker.Liveness:
-		return p.Cause != checker.ReleaseThrows
+		return p.Cause != checker.ReleaseThrows && p.Cause != checker.Crashed
 	case p.Name != checker.Mutex || p.FollowsFrom != "":
 		return false
 	case slices.Contains([]string{checker.TwoHolders, checker.TooMany, checker.WriterShared}, p.Cause):

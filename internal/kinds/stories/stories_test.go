@@ -381,7 +381,7 @@ func TestAWrittenStoryMustHappenAsWritten(t *testing.T) {
 		{"{client: B, move: freeze}, {move: outlast}, {client: C, move: cut}, {client: A, move: wait}", false, ""},
 		{"{client: A, move: die}, {client: A, move: start-cut-off}", false, "move A start-cut-off (not available with these servers and clients)"},
 		{restarted, true, "move B start (the machine took so long that a lease ended"},
-		{"{client: A, move: mend}", false, "move A mend (not possible when idle"},
+		{"{client: A, move: mend}", false, "move A mend (not possible when A neither holds the lock nor waits for it)"},
 		{"{client: A, move: try}, {client: A, move: renew}", false, `move A renew (the client does not declare "renew")`},
 		{"{client: A, move: try, fault: reset, to: redis, command: DEL}", false, "(that message was never sent)"},
 	} {

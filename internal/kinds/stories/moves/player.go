@@ -181,7 +181,7 @@ func (p *player) obstacle(m *move, who int) string {
 	case p.unanswered():
 		return "an earlier request still had no answer"
 	}
-	return "not possible when " + p.situation(who)
+	return "not possible when " + p.circumstances(who)
 }
 
 // unanswered reports whether nobody knows the situation until an answer has come.
