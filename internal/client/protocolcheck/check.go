@@ -503,7 +503,7 @@ func (c *check) stillHeld(blame string, renewal *exchange) bool {
 		return e != nil
 	}
 	c.renewalFrees = true
-	c.reportWrong(blame+": B was refused it before, and was granted it right after", slices.Concat(renewal.messages(), e.messages()))
+	c.reportWrong(blame+": B was refused the lock before that renewal, and was granted it right after", slices.Concat(renewal.messages(), e.messages()))
 	c.request(c.b, client.Request{F: history.Release})
 	c.request(c.a, client.Request{F: history.Release}) // A still believes that it is the holder
 	again := c.request(c.a, client.Request{F: history.Acquire})

@@ -62,7 +62,9 @@ func (s *script) step(line string) {
 	if e.Type = history.Type(words[2]); e.Type == history.OK && (e.F == history.Acquire || e.F == history.Renew) && !strings.Contains(line, "advisory") {
 		e.TTL = 390 * ms
 	}
-	if len(words) > 3 {
+	if e.F == history.Check {
+		e.Value = []byte(words[3])
+	} else if len(words) > 3 {
 		token, _ := strconv.ParseInt(words[3], 10, 64)
 		e.Token = &token
 	}

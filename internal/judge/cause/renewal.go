@@ -121,7 +121,8 @@ func renewalRefused(e *evidence) *finding {
 		})
 		refused := renewals.first(func(c *call) bool {
 			confirmed := c.in(history.KindRenew) && c.op.Outcome == history.Done && !e.during(c.op).some(did(effect.Extends|effect.Takes))
-			wentOn := h == e.culprit() && (e.Cause == checker.UnnoticedLoss || min(h.To, e.last)-c.at() > e.lease())
+			lingered := min(h.To, e.last)-c.at() > e.lease() && !e.admitsLoss(h, c.at())
+			wentOn := h == e.culprit() && (e.Cause == checker.UnnoticedLoss || lingered)
 			silent := c.Any(effect.Script) && c.Answer == "nil" && !renewals.some(did(effect.Extends)) // it may never return anything
 			return c.Outcome == effect.No && !silent && (confirmed || wentOn)
 		})
@@ -133,6 +134,17 @@ func renewalRefused(e *evidence) *finding {
 		}
 	}
 	return nil
+}
+
+// admitsLoss reports whether a holder denied having the lock when it was first asked after t.
+func (e *evidence) admitsLoss(h *hold, t int64) bool {
+	for _, op := range e.h.Ops {
+		asked := op.Kind == history.KindCheck && op.Process == h.op.Process && op.Key == e.key
+		if asked && op.Call > t {
+			return op.Outcome == history.Done && op.Value >= 0 && e.h.Values[op.Value] == "false"
+		}
+	}
+	return false
 }
 
 // noLocalDeadline applies if a client that was awake went on as the holder after its lease, or after the
