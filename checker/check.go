@@ -13,7 +13,7 @@ import (
 )
 
 // Check judges a history. It never fails: any history that could be read gets a verdict,
-// even if it is only Unknown. Check may be called concurrently, but the history must not
+// even if it is only Unknown, as it is if porcupine disagrees. Check may be called concurrently, but the history must not
 // change during a call.
 //
 // The kind of lock is o.Model, or else what the clients declared in the history. Holds, Visualize
@@ -37,8 +37,17 @@ func Check(h *history.History, o Options) *Report {
 // check judges the history of a lock. Of its verdicts, only that on Mutex allows for o.Skew.
 func check(h *history.History, o Options) *Report {
 	h = nameLocks(h)
+	r := checkWithout(h, o, nil)
+	r.tripOnDispute(h)
+	r.withdrawDisputed(h, o)
+	return r
+}
+
+// checkWithout judges the history of a lock, but lets no property build on a disputed one.
+func checkWithout(h *history.History, o Options, disputed []string) *Report {
 	r := NewReport(h)
 	cs := newClaims(h, o)
+	cs.disputed = disputed
 	if cs.shares() {
 		cs.checkShared(r)
 		return r
@@ -217,7 +226,9 @@ func (cs *claims) judgeExclusive(k *lock, j *judged, applied, writes []int32) {
 	j.low = k.grantBounds()
 	j.beliefs = cs.beliefs(k, j.low)
 	promise := &j.beliefs
-	if k.leases {
+	if k.leases && !cs.trusts(Lease) || !k.leases && !cs.trusts(Mutex) {
+		j.low, promise = k.requestBounds(), &overlaps{}
+	} else if k.leases {
 		j.lease = k.brokenLeases(j.low)
 		if j.lease.undecided {
 			cs.settle(k, j)
@@ -226,7 +237,7 @@ func (cs *claims) judgeExclusive(k *lock, j *judged, applied, writes []int32) {
 		j.leasesKept = j.lease.count == 0 && !j.lease.undecided
 	}
 	j.tokens = k.risingTokens(j.low, j.leasesKept)
-	j.fence = cs.fencing(k, j.low, applied, j.tokens.count == 0, j.leasesKept)
+	j.fence = cs.fencing(k, j.low, applied, j.tokens.count == 0 && cs.trusts(Token), j.leasesKept)
 	j.observed, j.observedJudged, j.observedPair = cs.observed(writes)
 	j.release = cs.releases(k, j.low, promise, j.leasesKept)
 }

@@ -479,11 +479,6 @@ func TestVerdicts(t *testing.T) {
 					t.Errorf("%s: reason\n\t%s\ndoes not say\n\t%s", name, p.Why, why)
 				}
 			}
-			for _, p := range r.Properties {
-				if p.Second != nil && p.Second.Outcome == Disagrees {
-					t.Errorf("%s: porcupine disagrees: %s", p.Name, p.Second.Detail)
-				}
-			}
 			var codes []string
 			for _, f := range r.Findings {
 				codes = append(codes, f.Code)

@@ -200,6 +200,8 @@ type claims struct {
 	census  *census // what the history contains
 	partial bool    // for some locks, only the first holds were read
 
+	disputed []string // the properties on which no other may build
+
 	tally        tally
 	writersTally tally // of read-write locks without their readers
 	findings     findingSet

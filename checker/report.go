@@ -191,7 +191,7 @@ const EndDeadline = "deadline"
 // Outcomes of porcupine's second opinion.
 const (
 	Agrees     = "agrees"
-	Disagrees  = "disagrees"   // porcupine or the exact checker is wrong: do not rely on the verdict
+	Disagrees  = "disagrees"   // porcupine or the exact checker is wrong, so the verdict is Unknown
 	NotDecided = "not decided" // the budget ran out; the exact checker's verdict remains
 )
 

@@ -53,8 +53,5 @@ func TestTheLeaseOfAResumedHoldCountsFromTheCallOfItsRenewal(t *testing.T) {
 		if p.Verdict != c.lease {
 			t.Errorf("%s: %s, want %s: %s", c.what, p.Verdict, c.lease, p.Why)
 		}
-		if p.Second != nil && p.Second.Outcome == "disagrees" {
-			t.Errorf("%s: porcupine disagrees: %s", c.what, p.Second.Detail)
-		}
 	}
 }

@@ -71,7 +71,7 @@ func (cs *claims) judgeShared(k *lock, j *judged, applied []int32) {
 	})
 	w.low = w.lock.requestBounds()
 	w.tokens = w.lock.risingTokens(w.low, false)
-	w.fence = cs.fencing(&w.lock, w.low, applied, w.tokens.count == 0, false)
+	w.fence = cs.fencing(&w.lock, w.low, applied, w.tokens.count == 0 && cs.trusts(Token), false)
 	j.writers = w
 }
 

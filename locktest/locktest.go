@@ -454,6 +454,9 @@ func (s *suite) run(t *testing.T, u unit) {
 	for _, r := range result.TooSlow {
 		t.Logf("repeated with a longer lease, because the machine was too slow for %v", r.TTL)
 	}
+	if len(result.Doubts) > 0 && last != nil && last.Status == reports.Pass {
+		s.end(t, result, strings.Join(result.Doubts, "; "))
+	}
 	if last == nil || last.Status == reports.Pass {
 		if runs < test.Repeats {
 			t.Fatalf("%s (%d of %d runs made)", outOfTime, runs, test.Repeats)

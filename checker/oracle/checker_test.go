@@ -98,7 +98,7 @@ func disagreement(events []history.Event, property string, o checker.Options, gr
 // Porcupine must agree on each history.
 func TestOracleCorrect(t *testing.T) {
 	n := oracleHistories(t, 20_000)
-	var alarms, misses, disagreements [7]mistakes // by property
+	var alarms, misses [7]mistakes // by property
 	for seed := range n {
 		r := oracleSource(seed)
 		traits := RandomTraits(r)
@@ -108,8 +108,8 @@ func TestOracleCorrect(t *testing.T) {
 		options.NoSecondOpinion, options.Timeout = false, 10*time.Minute
 		report := checker.Check(Build(events), options)
 		for i, p := range report.Properties {
-			if p.Second != nil && p.Second.Outcome == checker.Disagrees {
-				disagreements[i].add(seed, events, says(&p)+"\nbut: "+p.Second.Detail, nil)
+			if p.Second != nil && p.Second.Outcome != checker.Agrees {
+				t.Fatalf("seed %d: porcupine has %s on %s: %s", seed, p.Second.Outcome, p.Name, p.Second.Detail)
 			}
 			var wrong func([]history.Event) string
 			if slices.Contains(Properties, p.Name) && traits.Drift == 0 && !traits.Reentrant {
@@ -129,7 +129,6 @@ func TestOracleCorrect(t *testing.T) {
 		t.Run(p.Name, func(t *testing.T) {
 			alarms[i].report(t, "false alarm", n)
 			misses[i].report(t, "missed", n)
-			disagreements[i].report(t, "the second opinion disagrees", n)
 		})
 	}
 }

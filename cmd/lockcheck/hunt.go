@@ -125,6 +125,10 @@ func (a *app) hunt(ctx context.Context, t explore.Test, h *faults.Hunt) (reports
 			c.Message = "interrupted: " + c.Message
 			return c, exitError{exitInterrupted, errors.New("interrupted")}
 		}
+		if len(result.Doubts) > 0 {
+			c.Message += "; " + strings.Join(result.Doubts, "; ")
+			return c, exitError{exitInconclusive, errors.New(strings.Join(result.Doubts, "; "))}
+		}
 		if status == reports.Pass {
 			c.Outcome = reports.Passed
 		}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime/debug"
 	"strconv"
 	"strings"
 	"testing"
@@ -24,7 +25,31 @@ var update = flag.Bool("update", false, "rewrite the expected output in testdata
 func TestMain(m *testing.M) {
 	selfexec.Main() // the test binary also runs as the clients and servers of its runs
 	serverstest.UseAllPlaces()
-	testscript.Main(m, map[string]func(){"lockcheck": func() { os.Exit(runApp()) }, "hostile": hostile, "spoilt": spoilt})
+	testscript.Main(m, map[string]func(){"lockcheck": scriptedApp, "hostile": hostile, "spoilt": spoilt})
+}
+
+// crashVariable names the file that gets a copy of each crash of the program in a script.
+const crashVariable = "LOCKCHECK_TEST_CRASHES"
+
+// scriptedApp is the program as scripts run it. It crashes if porcupine disagrees.
+func scriptedApp() {
+	if f, err := os.OpenFile(os.Getenv(crashVariable), os.O_WRONLY|os.O_APPEND, 0); err == nil {
+		_ = debug.SetCrashOutput(f, debug.CrashOptions{})
+	}
+	os.Exit(runApp())
+}
+
+// failOnDisagreement fails a script in which porcupine disagrees, even if it ignores the program's status.
+func failOnDisagreement(e *testscript.Env) error {
+	t := e.T().(testing.TB)
+	crashes := filepath.Join(t.TempDir(), "crashes")
+	e.Setenv(crashVariable, crashes)
+	e.Defer(func() {
+		if text, _ := os.ReadFile(crashes); strings.Contains(string(text), "porcupine disagrees") {
+			t.Errorf("%s", text)
+		}
+	})
+	return os.WriteFile(crashes, nil, 0o600)
 }
 
 // TestScripts runs the real program on the scripts in testdata/script. They
@@ -65,7 +90,7 @@ func TestScripts(t *testing.T) {
 			examples, err := filepath.Abs("../../examples/programs")
 			e.Setenv("EXAMPLES", examples)
 			e.Setenv("NODE_CLIENTS", filepath.Join(examples, "../../clients/node"))
-			return err
+			return errors.Join(err, failOnDisagreement(e))
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": exits, "conforms": conforms, "build": build, "action": action, "unpack": unpack, "guide": guide},
 		Condition: func(name string) (bool, error) {

@@ -62,6 +62,9 @@ the runs proved nothing, and 4 if all runs ended with an error.`,
 			if err == nil && c.Context().Err() != nil {
 				err = exitError{exitInterrupted, errors.New("interrupted")}
 			}
+			for _, doubt := range result.Doubts {
+				fmt.Fprintln(a.stdout, doubt)
+			}
 			return finally(exitOf[result.Status()], errors.Join(w.err, err))
 		},
 	}

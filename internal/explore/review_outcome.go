@@ -25,7 +25,7 @@ func (s *search) endReplay(ctx context.Context, one replay) {
 		return
 	}
 	if one.err == nil {
-		s.assess(one.Trial)
+		s.assess(ctx, one.Trial)
 	}
 	switch {
 	case !one.showsFlaw():

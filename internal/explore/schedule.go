@@ -260,7 +260,7 @@ func (s *schedule) end(ctx context.Context, t *Trial) bool {
 	t.state, t.Doubts = ended, Unplayed
 	word := fmt.Sprint("failed: ", t.err)
 	if t.err == nil {
-		s.assess(t)
+		s.assess(ctx, t)
 		word = fmt.Sprintf("%s in %v", t.Word, t.Run.Duration.Round(time.Millisecond))
 	} else if ctx.Err() != nil {
 		t.err = nil // it only says that the case was ended
@@ -279,8 +279,9 @@ func (s *schedule) end(ctx context.Context, t *Trial) bool {
 }
 
 // assess judges a trial that has a run.
-func (s *schedule) assess(t *Trial) {
+func (s *schedule) assess(ctx context.Context, t *Trial) {
 	t.Run = t.played.Run
+	s.fail(noteDispute(ctx, t))
 	t.Judgement = s.test.judge(t.Case, t.Run)
 	t.assess()
 	if s.Assess != nil {

@@ -81,6 +81,8 @@ func OutOfTime(ctx context.Context) bool { return context.Cause(ctx) == errBudge
 // Run runs parts until one fails or cuts the test short. The result is valid even after an error.
 func (t Test) Run(interrupt context.Context, parts ...Part) (_ *Result, err error) {
 	t.began = time.Now()
+	interrupt, disputed := withDispute(interrupt)
+	defer disputed.addTo(&t.Result)
 	t.Result, t.announced = Result{tolerated: t.Tolerate}, map[news]bool{}
 	t.Repeats, t.Expect, t.Progress = max(t.Repeats, 1), cmp.Or[Expectation](t.Expect, Gate{}), cmp.Or[Progress](t.Progress, unfollowed{})
 	if t.Out, err = filepath.Abs(t.Out); err != nil {

@@ -72,6 +72,7 @@ func JudgeLog(r *reports.Run, h *history.History, o checker.Options, reading *Re
 	default:
 		r.Reasons = slices.Concat(doubts, doubtsAbout(h, rep, counted))
 	}
+	r.Reasons = slices.Insert(r.Reasons, len(failures), Disputes(r)...) // whether or not their properties count
 	r.Remarks = slices.Concat(f.remarks, exits, f.caveats(rep), notes)
 	for _, limit := range r.Limits {
 		r.Remarks = append(r.Remarks, limit.Text)
@@ -83,7 +84,7 @@ func JudgeLog(r *reports.Run, h *history.History, o checker.Options, reading *Re
 	case len(newViolations(r)) > 0:
 		r.Status = reports.Violation
 		r.Remarks = slices.Concat(r.Remarks, failures, f.doubts, reading.Gaps) // the violation stands, but readers should know
-	case len(failures) > 0, slices.ContainsFunc(rep.Properties, disputed):
+	case len(failures) > 0:
 		r.Status = reports.Error
 	case len(r.Reasons) > 0:
 		r.Status = reports.Inconclusive
@@ -163,20 +164,23 @@ func checkModels(h *history.History, o checker.Options) *checker.Report {
 	return rep
 }
 
-// disputed reports whether the second checker came to another verdict.
-func disputed(p checker.Property) bool { return p.Second != nil && p.Second.Outcome == "disagrees" }
+// Disputes returns a sentence for each property of a run on which the two checkers disagree.
+// No gate, baseline or excuse makes such a run pass.
+func Disputes(r *reports.Run) (disputes []string) {
+	for _, p := range r.Ordered() {
+		if p.Disputed() {
+			disputes = append(disputes, fmt.Sprintf("%s is unknown: %s", p.Name, p.Why))
+		}
+	}
+	return disputes
+}
 
 // doubtsAbout returns what the checker could not decide or did not test. counted are the
 // properties whose verdict counts.
 func doubtsAbout(h *history.History, rep *checker.Report, counted []checker.Property) []string {
 	var doubts []string
-	for _, p := range rep.Properties {
-		if disputed(p) {
-			doubts = append(doubts, fmt.Sprintf("%s: porcupine disagrees: %s", p.Name, p.Second.Detail))
-		}
-	}
 	for _, p := range counted {
-		if p.Verdict == checker.Unknown {
+		if p.Verdict == checker.Unknown && !p.Disputed() {
 			doubts = append(doubts, fmt.Sprintf("%s is unknown: %s", p.Name, p.Why))
 		}
 	}
