@@ -3,7 +3,6 @@ package checker
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/lockcheck/lockcheck/history"
@@ -196,7 +195,7 @@ type claims struct {
 	end     int64   // time of the last event
 	longest int64   // upper limit of all leases, since a grant may report only what was left of its lease when it was answered
 	stated  int64   // the longest lease that the options or a grant state
-	unsent  []bool  // by index in Errors: whether the request was never sent
+	unsent  []bool  // by index in Errors: whether the words say that the request was never sent
 	census  *census // what the history contains
 	partial bool    // for some locks, only the first holds were read
 
@@ -222,20 +221,6 @@ func newClaims(h *history.History, o Options) *claims {
 		cs.unsent[i] = neverSent(text)
 	}
 	return cs
-}
-
-// neverSent reports whether an error means that the request was never sent for lack
-// of a connection. Such a failure says nothing about the lock.
-func neverSent(text string) bool {
-	text = strings.ToLower(text)
-	return slices.ContainsFunc([]string{
-		"no connection", "no-connection", "not connected", "connection refused", "econnrefused", "connect: ", "dial tcp", "no route to host",
-	}, func(s string) bool { return strings.Contains(text, s) })
-}
-
-// refused reports whether an operation failed because the service refused it.
-func (cs *claims) refused(op *history.Op) bool {
-	return op.Outcome == history.Failed && !cs.unsent[op.Error]
 }
 
 // termOf returns what a grant or a renewal promises: the lease, and the time at which the

@@ -93,6 +93,9 @@ type Event struct {
 	Op *int64 `json:"op,omitempty"`
 	// Error says why an operation failed or has an unknown outcome.
 	Error string `json:"error,omitempty"`
+	// Sent says whether the request of a failed operation was sent, so that the failure is a refusal.
+	// If it is nil, checkers go by the words of Error.
+	Sent *bool `json:"sent,omitempty"`
 }
 
 // String returns the event as a line of a history, for messages.

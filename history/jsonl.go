@@ -299,6 +299,7 @@ type jsonEvent struct {
 	Client  textOrNumber    `json:"client"`
 	Op      *int64          `json:"op"`
 	Error   string          `json:"error"`
+	Sent    json.RawMessage `json:"sent"` // older histories may use this name for something else
 
 	// Other names for the time. They are only noticed.
 	Timestamp json.RawMessage `json:"timestamp"`
@@ -328,6 +329,12 @@ func parseJSON(line []byte, r *record) error {
 	r.token, r.hasToken = optional(w.Token)
 	r.op, r.hasOp = optional(w.Op)
 	r.ttl, r.until = w.TTL, w.Until
+	switch string(w.Sent) {
+	case "true":
+		r.delivery = Sent
+	case "false":
+		r.delivery = NotSent
+	}
 	if w.Value != nil {
 		var b bytes.Buffer
 		if err := json.Compact(&b, w.Value); err != nil {
@@ -399,6 +406,9 @@ func appendEvent(dst []byte, e *Event) ([]byte, error) {
 	}
 	if e.Error != "" {
 		dst = appendText(append(dst, `,"error":`...), e.Error)
+	}
+	if e.Sent != nil {
+		dst = strconv.AppendBool(append(dst, `,"sent":`...), *e.Sent)
 	}
 	return append(dst, '}', '\n'), err
 }

@@ -35,6 +35,15 @@ const (
 	Failed                 // fail
 )
 
+// Delivery says whether the request of a failed operation was sent: Event.Sent in one byte.
+type Delivery uint8
+
+const (
+	MaybeSent Delivery = iota // the event does not say
+	Sent
+	NotSent
+)
+
 // Op is an operation: an invocation paired with its completion. Its times are those
 // of the events, and the interval [Call, Ret] is closed. It is kept small (56
 // bytes), since memory bandwidth limits the checkers.
@@ -51,6 +60,7 @@ type Op struct {
 	Kind      Kind
 	Outcome   Outcome
 	HasToken  bool
+	Delivery  Delivery
 }
 
 // Term is what a grant or renewal promised, or how long a refused acquire waited.

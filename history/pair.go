@@ -330,6 +330,7 @@ func (p *pairing) addCompletion(r *record, id int32, index, time int64) {
 		op.Term = p.termID(r)
 	case Fail:
 		op.Ret, op.Outcome, op.Term = time, Failed, p.termID(r)
+		op.Delivery = r.delivery
 	default:
 		p.h.unclear = append(p.h.unclear, completion{index: op.RetIndex, time: time})
 	}

@@ -13,6 +13,7 @@ type record struct {
 	value              []byte // JSON text; nil if missing
 	hasIndex, hasTime  bool
 	hasToken, hasOp    bool
+	delivery           Delivery
 	otherTime          bool // a field that is not read seems to hold the time
 	unterminated       bool // the last line of a log, without a line break
 }
@@ -42,6 +43,9 @@ func (r *record) event(index, time int64) Event {
 	if r.hasOp {
 		op := r.op
 		e.Op = &op
+	}
+	if r.delivery != MaybeSent {
+		e.Sent = new(r.delivery == Sent)
 	}
 	return e
 }

@@ -221,7 +221,9 @@ public final class Adapter {
         String answer;
         try {
             answer = "\"type\":\"ok\"" + perform(text(q, "f"), q);
-        } catch (NoEffect | ConnectException e) {
+        } catch (ConnectException e) {
+            answer = "\"type\":\"fail\",\"sent\":false,\"error\":" + quote("" + e.getMessage());
+        } catch (NoEffect e) {
             answer = "\"type\":\"fail\",\"error\":" + quote("" + e.getMessage());
         } catch (Exception e) {
             answer = "\"type\":\"info\",\"error\":" + quote("" + e);

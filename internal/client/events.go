@@ -34,6 +34,9 @@ func invocationEvent(actor string, r Request, client Hello) history.Event {
 // milliseconds. The event's TTL is the whole lease that the client has reported.
 func completionEvent(invoked history.Event, r Response, wait, answeredAt int64) history.Event {
 	e := history.Event{Process: invoked.Process, Type: r.Type, F: invoked.F, Key: invoked.Key, Error: r.Error}
+	if r.Type == history.Fail {
+		e.Sent = r.Sent
+	}
 	if e.F == history.Acquire {
 		e.Value = invoked.Value
 	}

@@ -40,8 +40,11 @@ func Parse(line []byte) (Response, error) {
 	err = json.Unmarshal(line, &r)
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		want := "a string"
-		if wrong.Field == "capabilities" {
+		switch wrong.Field {
+		case "capabilities":
 			want = "a list of strings"
+		case "sent":
+			want = "true or false"
 		}
 		return Response{}, fmt.Errorf("%q must be %s", wrong.Field, want)
 	}

@@ -87,6 +87,8 @@ type Response struct {
 	Key   string `json:"key,omitempty"`   // name of the lost lock
 	Actor string `json:"actor,omitempty"` // who lost it, if the client declared CanActors
 	Error string `json:"error,omitempty"`
+	// Sent says of an answer "fail" whether the request went to a server, or is nil.
+	Sent *bool `json:"sent,omitempty"`
 
 	// An agent adds when the client sent this: Elapsed nanoseconds after the agent had read
 	// request After.

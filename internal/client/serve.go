@@ -193,6 +193,9 @@ func (s *server) answer(ctx context.Context, r Request, execute func(context.Con
 		answer.Type = history.OK
 	case backends.IsFailed(err):
 		answer.Type, answer.Error = history.Fail, err.Error()
+		if backends.NotDialed(err) {
+			answer.Sent = new(false)
+		}
 	default:
 		answer.Type, answer.Error = history.Info, err.Error()
 	}

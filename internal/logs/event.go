@@ -49,6 +49,7 @@ type detail struct {
 	text                  *texts
 	untilStamp            stamp
 	hasToken, hasOp       bool
+	delivery              history.Delivery
 }
 
 type texts struct{ f, client, error, value string }
@@ -178,6 +179,12 @@ func (r *reader) readFields(f *file, e *event, process, key []byte) (err error) 
 	}
 	if dated := func(s stamp) bool { return s >= epochMicros }; d.until != 0 && dated(e.stamp) && d.untilStamp == relative || d.untilStamp > localDate {
 		return wrongCell(c.get(fieldUntil), errors.New("want the date at which the client stops believing that it holds the lock"))
+	}
+	switch strings.ToLower(string(c.get(fieldSent).Text)) { // logs may use this name for something else
+	case "true":
+		d.delivery = history.Sent
+	case "false":
+		d.delivery = history.NotSent
 	}
 	t := texts{error: string(c.get(fieldError).Text), value: jsonValue(c.get(fieldValue), e.op)}
 	if e.op == noOperation {

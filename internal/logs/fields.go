@@ -26,10 +26,11 @@ const (
 	fieldIndex
 	fieldClient
 	fieldOp
+	fieldSent
 	fieldCount
 )
 
-var fieldNames = [fieldCount]string{"time", "process", "type", "f", "key", "token", "ttl", "until", "value", "error", "index", "client", "op"}
+var fieldNames = [fieldCount]string{"time", "process", "type", "f", "key", "token", "ttl", "until", "value", "error", "index", "client", "op", "sent"}
 
 func (f field) String() string { return fieldNames[f] }
 

@@ -85,6 +85,9 @@ func (w *writer) writeEvent(e *event) {
 	if d.until != 0 {
 		out.Until = min(max(d.until-w.zero, 1), longestLog)
 	}
+	if d.delivery != history.MaybeSent && out.Type == history.Fail {
+		out.Sent = new(d.delivery == history.Sent)
+	}
 	if d.hasOp {
 		if op, found := w.indexes[int32(d.op)]; found {
 			out.Op = new(op)
