@@ -74,6 +74,7 @@ func renewedNothing(e *evidence) *finding {
 	tooShort := asked != nil && asked.HasLease && asked.Sent+int64(asked.Lease) <= b.From
 	switch {
 	case tooShort:
+		f.repair = fullLease
 		f.cause = fmt.Sprintf("%s's renewal %v set a lease of only %s, and reported a longer one.", a.Process, asked, millis(int64(asked.Lease)))
 	case b.From < grant.Call+e.h.Terms[grant.Term].TTL: // the first lease was broken too
 		return nil

@@ -31,7 +31,7 @@ func TestRenewals(t *testing.T) {
 		"it only reads":                {"RESP", held + "A renew ok | EVAL {GET k} → 1" + expired, extendReally, "A's renewal `EVAL {GET …}` reported success, but did not extend"},
 		"it extends another key":       {"RESP", held + "A renew ok | EVAL {GET k; PEXPIRE kx 400} → 1" + expired, extendReally, "did not extend"},
 		"it sends nothing":             {"RESP", held + "A renew ok" + expired, extendReally, "sent nothing"},
-		"it shortens the lease":        {"RESP", held + "A renew ok | EVAL {GET k; PEXPIRE k 4} → 1\nwait 9" + taken, extendReally, "set a lease of only 4 ms"},
+		"it shortens the lease":        {"RESP", held + "A renew ok | EVAL {GET k; PEXPIRE k 4} → 1\nwait 9" + taken, fullLease, "set a lease of only 4 ms"},
 		"its protocol is unknown":      {"HTTP", "A acquire ok | PUT /k → 200 OK\nC acquire fail\nwait 200\nA renew ok | GET /k → 200 OK\nwait 250\nB acquire ok", extendReally, "`GET /k`"},
 		"the first lease broke too":    {"RESP", held + renewed + "1" + taken, "", ""},
 		"a restart has lost the lease": {"RESP", held + renewed + "1\nfault restart s" + expired, durableLock, "restarted"},
