@@ -9,7 +9,8 @@ const TraceEvent = "moves"
 // HitEvent is an event of the process "harness", whose value is a Hit.
 const HitEvent = "hit"
 
-// Hit is the call whose request or answer the present move disturbs.
+// Hit is the call whose request or answer gets the fault of the present move. An overtaken call is no hit: clients
+// that merely run at the same time reach the same order.
 type Hit struct {
 	Client    string `json:"client"`
 	Operation string `json:"operation"`         // what the client does in the move, such as "acquire"

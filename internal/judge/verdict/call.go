@@ -78,7 +78,8 @@ type hit struct {
 }
 
 func sceneOf(p *checker.Property, h *history.History) *scene {
-	s := &scene{h: h, witness: p.Witness, faults: Faults(h)}
+	s := &scene{h: h, witness: p.Witness}
+	s.faults = slices.DeleteFunc(Faults(h), func(f Fault) bool { return f.Kind == record.Overtaking })
 	last := int64(-1)
 	for _, index := range p.Witness.Events {
 		last = max(last, index)

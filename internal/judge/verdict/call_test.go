@@ -36,6 +36,7 @@ func TestDecidingCall(t *testing.T) {
 		{"a late grant at any command", "lease", used + "19-480 hit A acquire Txn;" + lateGrant, "mutex: late answer (acquire)"},
 		{"no exclusion", "lease", harmlessHit + "10 A acquire ok; 12 B acquire ok", "lease: granted twice (no call)"},
 		{"a renewal frees the lock", "lease", harmlessHit + held + "20 A renew ok; 30 B acquire ok", "lease: granted twice (renew)"},
+		{"an overtaken renewal", "lease", held + "20-26 A renew ok; 21-25 overtaking A; 30 B acquire ok", "lease: granted twice (renew)"},
 		{"a restart after a renewal", "lease", held + "20 A renew ok; 22-28 restart redis; 30 B acquire ok", "lease: granted twice (no call)"},
 		{"an error counts as a grant", "lease", held + "19-30 hit B acquire SET; 20-22 reset B; 19-25 B acquire ok", "lease: granted twice (acquire: SET)"},
 	} {

@@ -80,9 +80,6 @@ func (p *player) disturb(made scenarios.Move, h wire.Hit) {
 	i := p.index(made.Client)
 	at := made.At
 	p.unknown = true
-	command := p.stage.Secrets.Hide(strings.TrimSuffix(h.Command, ";"))
-	hit := record.Hit{Client: made.Client, Operation: find(made.Name).operation(), Command: command}
-	record.Note(p.stage.Events, history.Event{F: record.HitEvent, Value: record.Encode(hit)})
 	if at.By != "" {
 		f, err := p.stage.Overtake(p.ctx, h)
 		p.fail(err)
@@ -96,6 +93,9 @@ func (p *player) disturb(made scenarios.Move, h wire.Hit) {
 		p.heal(f)
 		return
 	}
+	command := p.stage.Secrets.Hide(strings.TrimSuffix(h.Command, ";"))
+	hit := record.Hit{Client: made.Client, Operation: find(made.Name).operation(), Command: command}
+	record.Note(p.stage.Events, history.Event{F: record.HitEvent, Value: record.Encode(hit)})
 	p.escalate(reports.OrdinaryFault)
 	h.Fault, p.broken, p.cast[i].mayLose = at.Fault, true, true
 	if at.Fault == record.ServerError {
