@@ -165,7 +165,8 @@ func (s *scene) operationBeforeStuck() string {
 	release := slices.IndexFunc(s.ops, isRelease)
 	leftBehind := func(op history.Op) bool {
 		endedLater := op.Ret >= grant.Call
-		return op.Kind == history.KindAcquire && !isGrant(op) && endedLater && s.disturbed(op)
+		emptyHanded := op.Kind == history.KindAcquire && !isGrant(op)
+		return emptyHanded && endedLater && s.disturbed(op)
 	}
 	switch {
 	case release < 0 && grant.Process >= 0:

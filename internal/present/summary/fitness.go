@@ -125,13 +125,16 @@ func (s *Summary) allDecided() bool {
 // isWhole reports whether enough was tested to say that a lock has no further flaw.
 func (s *Summary) isWhole() bool {
 	ranAllScenarios := len(s.Coverage) > 0 || len(s.Untested) == 0
-	return s.allDecided() && !s.fitness.cut && s.partTested() == "" && ranAllScenarios
+	ranAll := ranAllScenarios && s.partTested() == ""
+	return ranAll && s.allDecided() && !s.fitness.cut
 }
 
 // protectsData reports whether a whole test has shown that tokens rise, and that no late write gets through.
 func (s *Summary) protectsData() bool {
 	f := &s.fitness
-	return s.isWhole() && f.kept(checker.Token) && f.kept(checker.Fence) && !slices.Contains(f.violated, checker.State)
+	fenced := f.kept(checker.Token) && f.kept(checker.Fence)
+	lostUpdate := slices.Contains(f.violated, checker.State)
+	return s.isWhole() && fenced && !lostUpdate
 }
 
 // failedWord returns the first words of the headline of a lock that has failed.
