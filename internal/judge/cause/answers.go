@@ -81,7 +81,8 @@ func (e *evidence) readScriptAnswers() {
 func keepsOrFrees(c *call) bool {
 	answered := c.Answer != "" && c.Outcome != effect.Error
 	takes := c.Any(effect.Takes) || c.in(history.KindAcquire)
-	return answered && !takes && c.Any(effect.Script) && c.Any(effect.Extends|effect.Deletes)
+	changesLock := c.Any(effect.Script) && c.Any(effect.Extends|effect.Deletes)
+	return answered && changesLock && !takes
 }
 
 // commands names a script by its commands, without their keys and values.
@@ -113,7 +114,8 @@ func (e *evidence) observe(t *turn, scripts map[string]*answers) {
 			s.toLoser[c.Answer] = s.toLoser[c.Answer] || !e.shared && c.Sent > t.took.at()
 		case !wasIntact:
 		case t.removedBy(c):
-			s.worked[c.Answer] = s.worked[c.Answer] || !e.shared && t.next != nil && t.next.at() < t.earliestEnd
+			freed := t.next != nil && t.next.at() < t.earliestEnd
+			s.worked[c.Answer] = s.worked[c.Answer] || freed && !e.shared
 		default:
 			s.toHolder[c.Answer] = true
 			s.worked[c.Answer] = s.worked[c.Answer] || !e.shared && t.outlastedLease()
@@ -128,7 +130,8 @@ func (t *turn) removedBy(c *call) bool { return c.removes(t.took) }
 // outlastedLease reports whether the server refused the lock to another client after the first lease.
 func (t *turn) outlastedLease() bool {
 	return t.calls.some(func(c *call) bool {
-		return c.Any(effect.Takes) && c.Outcome == effect.No && c.Node != t.took.Node && c.Sent > t.latestEnd
+		keptOut := c.Any(effect.Takes) && c.Outcome == effect.No
+		return keptOut && c.Node != t.took.Node && c.Sent > t.latestEnd
 	})
 }
 
@@ -162,5 +165,6 @@ func (s *answers) correct() {
 func (s *answers) meansSuccess(answer string) bool {
 	alwaysRefuses := s.toLoser[answer] || s.lapsed[answer] && !s.different
 	holdersAgree := len(s.toHolder) == 1 && s.toHolder[answer]
-	return s.worked[answer] && len(s.toHolder) <= 1 || holdersAgree && !alwaysRefuses
+	proved := s.worked[answer] && len(s.toHolder) <= 1
+	return proved || holdersAgree && !alwaysRefuses
 }

@@ -30,7 +30,8 @@ func removedByRenewal(e *evidence) *finding {
 		}
 		since := own.between(took.at(), history.Never)
 		gone := since.last(func(c *call) bool { return c.removes(took) && !c.refused() && c.Answered != 0 })
-		if gone == nil || !gone.in(history.KindRenew) || gone.op.Outcome != history.Done || gone.Any(effect.Takes) {
+		byRenewal := gone != nil && gone.in(history.KindRenew) && gone.op.Outcome == history.Done
+		if !byRenewal || gone.Any(effect.Takes) {
 			continue
 		}
 		restored := since.between(gone.at(), history.Never).some(did(effect.Takes | effect.Extends))
@@ -59,11 +60,13 @@ func renewedNothing(e *evidence) *finding {
 			return op.Process == a.op.Process && is(kind, history.Done)(op) && op.Ret < b.From
 		})
 	}
-	grants, renewals := confirmed(history.KindAcquire), confirmed(history.KindRenew)
+	grants := confirmed(history.KindAcquire)
+	renewals := confirmed(history.KindRenew)
 	if len(grants) == 0 || len(renewals) == 0 {
 		return nil
 	}
-	grant, renewal := grants[len(grants)-1], renewals[len(renewals)-1]
+	grant := grants[len(grants)-1]
+	renewal := renewals[len(renewals)-1]
 	promised := e.h.Terms[renewal.Term].TTL
 	if renewal.Call < grant.Ret || b.From >= renewal.Ret+promised || e.mayBeRemoved(grant, b) {
 		return nil
