@@ -11,7 +11,8 @@ import (
 
 const (
 	// quickJava has the options with which a JVM starts fastest, because a suite starts hundreds.
-	quickJava = "java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC"
+	// JAVA_TOOL_OPTIONS may choose another collector, and the JVM refuses two.
+	quickJava = "java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UseG1GC -XX:-UseParallelGC -XX:-UseZGC"
 	javaOut   = buildDir + "/java"
 	clientJar = javaOut + "/client.jar"
 )

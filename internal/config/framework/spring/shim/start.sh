@@ -20,5 +20,5 @@ fi
 
 launcher=$(sed -n 's/^Main-Class: \([[:alnum:].]*\).*/\1/p' "$application/META-INF/MANIFEST.MF")
 # The two options of the JVM shorten its start. MockMvc's requests have no context path.
-exec java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp "$application" "$launcher" \
+exec java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UseG1GC -XX:-UseParallelGC -XX:-UseZGC -cp "$application" "$launcher" \
 	--server.address=127.0.0.1 --server.port="$port" --server.servlet.context-path= "$@"
