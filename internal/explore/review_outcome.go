@@ -169,6 +169,7 @@ func (s *search) endReview(ctx context.Context, r *review) {
 // uphold makes a finding of a failure that a replay has proved.
 func (s *search) uphold(ctx context.Context, r *review, f *Finding) {
 	if !s.hasFinding(f.Trial) {
+		f.Group = r.failed.Group
 		s.found(ctx, r.failed, f)
 	}
 	s.settle(r, upheld)
