@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -39,7 +40,8 @@ func wantEverywhere(t *testing.T, s *Summary, total *reports.Run, texts ...strin
 	if err != nil {
 		t.Fatal(err)
 	}
-	if strings.Contains(page+junit.String(), "<blink>") {
+	markup := regexp.MustCompile(`(?s)<!\[CDATA\[.*?\]\]>`).ReplaceAllString(junit.String(), "") // such a section is text
+	if strings.Contains(page+markup, "<blink>") {
 		t.Error("a user's text has become markup")
 	}
 	if strings.Contains(s.Text("")+tap.String()+github.String()+annotations(t, s), "\x1b") {
