@@ -47,6 +47,7 @@ func (e entry) at(version string) Lock {
 	}
 	if version != e.Version {
 		e.Expected = nil
+		e.Crash = ""
 	}
 	e.Version = version
 	return e.Lock

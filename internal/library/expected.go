@@ -2,8 +2,10 @@ package library
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/client"
 )
 
 // Kinds of findings, the values of Finding.Kind.
@@ -46,3 +48,6 @@ func (l Lock) Known(signature string) (f Finding, ok bool) {
 func (l Lock) ExpectsOn(backend string) bool {
 	return l.Expected != nil && (l.Server != "" || backend == l.Backends[0])
 }
+
+// IsCrash reports whether the reason of a failed run is that a client has ended by itself.
+func IsCrash(reason string) bool { return strings.Contains(reason, client.ErrEnded.Error()) }

@@ -51,6 +51,9 @@ type Lock struct {
 	// Expected has the findings of the suite ci on the default backend. It is empty for a lock that passes,
 	// and nil for another version than the pinned one.
 	Expected []Finding `yaml:"expected"`
+	// Crash says why the library ends its process under a fault, if lockcheck cannot tell that from an exit
+	// on purpose. The suite then ends in an error. Like Expected, Crash is only set for the pinned version.
+	Crash string `yaml:"crash"`
 
 	folder string // of the manifest, inside clients
 }

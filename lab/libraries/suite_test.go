@@ -44,6 +44,18 @@ func TestDifferences(t *testing.T) {
 	}
 }
 
+func TestOnlyAnExpectedCrashIsNoDifference(t *testing.T) {
+	crashing := library.Lock{Crash: "It has no listener."}
+	crashed := Verdict{Status: 4, Doubts: []string{"client A ended by itself (exit status 1)"}}
+	if got := crashed.Differences(crashing); got != nil {
+		t.Errorf("the expected crash differs: %q", got)
+	}
+	noServer := Verdict{Status: 4, Doubts: []string{"postgres did not start"}}
+	if crashed.Differences(library.Lock{}) == nil || noServer.Differences(crashing) == nil || (Verdict{}).Differences(crashing) == nil {
+		t.Error("another outcome passes for the expected one")
+	}
+}
+
 func TestANewFindingFitsIntoTheManifest(t *testing.T) {
 	var l library.Lock
 	must(t, yaml.Unmarshal([]byte("expected:\n"+manifestEntry(lostCreate)), &l))

@@ -6,4 +6,5 @@ version: 2.0.0
 since: 2.0.0
 adapter: [../../node/advisory-lock.js]
 backends: [postgres-session, pgbouncer-*-session]
-expected: [] # it passes
+crash: The library's pg.Client has no listener for error, and the caller cannot add one, so a broken connection ends the process. See src/index.ts, newClient.
+expected: []

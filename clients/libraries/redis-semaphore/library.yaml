@@ -26,6 +26,12 @@ locks:
         kind: defect
         why: tryAcquire reports success however long the answer took, also after the lease has ended.
         source: lib/Lock.js, tryAcquire
+      - property: liveness
+        cause: crashed
+        calls: [no call]
+        kind: defect
+        why: Nothing catches the error of a renewal, so Node ends the process.
+        source: lib/Lock.js, _processRefresh and _startRefresh
   - name: redis-semaphore-permits
     summary: redis-semaphore's Semaphore, with two permits
     args: [semaphore, "2"]
@@ -48,3 +54,9 @@ locks:
         kind: limit
         why: Each client dates and expires permits by its own clock, so the clocks must differ by less than lockTimeout.
         source: lib/semaphore/acquire/index.js, acquireSemaphore, and the README under "Semaphore"
+      - property: liveness
+        cause: crashed
+        calls: [no call]
+        kind: defect
+        why: Nothing catches the error of a renewal, so Node ends the process.
+        source: lib/Lock.js, _processRefresh and _startRefresh

@@ -17,7 +17,7 @@ locks:
     expected:
       - property: liveness
         cause: never freed
-        calls: [no call]
+        calls: [acquire]
         kind: defect
         why: A waiter that dies keeps its place in the queue for its whole waiting time, although the manual says 5 s.
         source: RedissonFairLock.java, tryLockInnerAsync

@@ -82,6 +82,24 @@ func TestAKnownFindingNamesANewOneWithTheSameRepair(t *testing.T) {
 	}
 }
 
+func TestOnlyACrashUnderAFaultIsTheKnownOne(t *testing.T) {
+	const crash = "client A ended by itself (exit status 1)"
+	for _, c := range []struct {
+		reason string
+		faults int
+		known  bool
+	}{{crash, 1, true}, {crash, 0, false}, {"redis did not start", 1, false}} {
+		r := runOf(record.Stories, reports.Error)
+		r.Reasons = []string{c.reason}
+		r.Faults = c.faults
+		s := ofLibrary(reports.Error, r)
+		s.Library.Crash = "It has no listener."
+		if text := s.Text(""); strings.Contains(text, "known in this version: a defect. It has no listener.") != c.known {
+			t.Errorf("%+v: got\n%s", c, text)
+		}
+	}
+}
+
 func TestThePrintedEntryAcceptsTheFinding(t *testing.T) {
 	text := ofLibrary(reports.Violation, stuckStory("redis", checker.NeverFreed, "acquire: delete")).Text("")
 	entry := regexp.MustCompile(`\{.*\}`).FindString(text)
