@@ -13,9 +13,9 @@ departures:
   - RenewDeadline and RetryPeriod scale with the lease, and the client has no rate limit.
   - The client speaks JSON.
 expected:
-  - property: release
-    cause: foreign release
-    calls: [release]
+  - property: lease
+    cause: granted twice
+    calls: [no call]
     kind: defect
     why: A former leader decides from an outdated record that it still leads, and releases its successor's Lease.
     source: tools/leaderelection/leaderelection.go, tryRelease
