@@ -9,7 +9,7 @@ lease: 60s # of a session
 ttl: 1s
 departures:
   - &session Each acquire has its own session, which the adapter closes after a release or a failed acquire.
-  - Each call has a deadline of 5 s, in addition to its waiting time.
+  - Each call has a deadline of 5 s, or of three leases in a replay, in addition to its waiting time.
 locks:
   - name: etcd
     summary: the Mutex of etcd's package concurrency

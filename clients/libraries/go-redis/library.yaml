@@ -9,7 +9,7 @@ since: 8.0.0
 adapter: [../../go/goredis/main.go]
 backends: [redis, redis-aof-*]
 departures:
-  - Each call has a deadline of 5 s, in addition to its waiting time.
+  - Each call has a deadline of 5 s, or of three leases in a replay, in addition to its waiting time.
 older:
   - below: 9.0.0
     package: github.com/go-redis/redis/v8

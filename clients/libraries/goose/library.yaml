@@ -13,5 +13,11 @@ ttl: 1s
 departures:
   - An acquire tries every 20 ms, in place of every 5 s.
   - A release is repeated once after 20 ms, in place of every 2 s for a minute.
-  - Each call has a deadline of 5 s, in addition to its waiting time.
-expected: [] # it passes
+  - Each call has a deadline of 5 s, or of three leases in a replay, in addition to its waiting time.
+expected:
+  - property: mutex
+    cause: late answer
+    calls: [acquire]
+    kind: defect
+    why: Lock reports success however long the answer took, also after the lease has ended.
+    source: lock/internal/table/locker.go, Locker.Lock

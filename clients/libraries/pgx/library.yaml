@@ -10,7 +10,7 @@ backends: [postgres-session, pgbouncer-*-session]
 departures:
   - A wait is limited by lock_timeout, and one that times out is followed by an unlock.
   - An unlock that fails closes the connection, whose session would keep the lock.
-  - Each call has a deadline of 5 s, in addition to its waiting time.
+  - Each call has a deadline of 5 s, or of three leases in a replay, in addition to its waiting time.
 older:
   - below: 5.0.0
     package: github.com/jackc/pgx/v4

@@ -10,7 +10,7 @@ adapter: [../../go/redislock/main.go]
 backends: [redis, redis-aof-*, redis-replicated]
 departures:
   - go-redis's ContextTimeoutEnabled is on. By default, go-redis ignores deadlines.
-  - Each call has a deadline of 5 s, in addition to its waiting time. Without one, Obtain takes the lease as its deadline.
+  - Each call has a deadline of 5 s, or of three leases in a replay, in addition to its waiting time. Without one, Obtain takes the lease as its deadline.
 expected:
   - property: mutex
     cause: late answer

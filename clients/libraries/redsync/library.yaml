@@ -13,5 +13,5 @@ departures:
   - An acquire tries every 20 ms while it may wait, in place of 32 times with random pauses.
   - A try may take 25 % of the lease, in place of 5 %.
   - go-redis's ContextTimeoutEnabled is on. By default, go-redis ignores deadlines.
-  - Each call has a deadline of 5 s, in addition to its waiting time.
+  - Each call has a deadline of 5 s, or of three leases in a replay, in addition to its waiting time.
 expected: [] # it passes
