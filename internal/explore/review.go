@@ -127,7 +127,8 @@ func (s *search) hasReasonToWait(r *review) bool {
 // beginReviews begins the replays of the reviews that have none yet. Unless all is set, some of them wait.
 func (s *search) beginReviews(all bool) {
 	for _, r := range s.reviews.all {
-		if r.outcome == undecided && r.leases == nil && (all || !s.hasReasonToWait(r)) {
+		waits := r.outcome == undecided && r.leases == nil
+		if waits && (all || !s.hasReasonToWait(r)) {
 			s.beginReview(r)
 		}
 	}
