@@ -46,6 +46,7 @@ type fake struct {
 var fakeStatuses = map[byte]reports.Status{
 	'p': reports.Pass, 'l': reports.Pass, 'i': reports.Inconclusive, 'e': reports.Error, 'v': reports.Violation, 'w': reports.Violation, 's': reports.Violation,
 	't': reports.Violation,
+	'n': reports.Violation, // an overlap that a loss notice ends
 	'c': reports.Violation, // like v, with a deciding call
 	'd': reports.Violation, // like v, with another deciding call
 	'o': reports.Violation, // like w, and the property of v has held
@@ -92,6 +93,10 @@ func (f *fake) play(ctx context.Context, t *Trial) (*run.Played, error) {
 	}
 	if letter == 'c' || letter == 'd' {
 		r.Properties[checker.Lease].Call = string(letter)
+	}
+	if letter == 'n' {
+		witness := &checker.Witness{Holds: []checker.Hold{{End: "loss notice"}}}
+		r.Properties = map[string]*checker.Property{checker.Mutex: {Name: checker.Mutex, Verdict: checker.Violated, Witness: witness}}
 	}
 	if letter == 'o' {
 		r.Properties[checker.Lease] = &checker.Property{Name: checker.Lease, Verdict: checker.Held}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -16,8 +17,11 @@ import (
 //
 // Each failed case gets its own review: if one of them is refuted, another with the same symptom may still be true.
 
-// unsteadyReplays is how often a failure is replayed if only some of its repeats have shown it.
-const unsteadyReplays = 3
+// How often a failure is replayed, if one replay may miss it.
+const (
+	unsteadyReplays = 3 // only some of its repeats have shown it
+	luckyReplays    = 8 // see verdict.NeedsLuck; half of the replays miss the late notice of etcd's client
+)
 
 // review is a failure with its replays.
 type review struct {
@@ -97,21 +101,29 @@ func (s *search) addReview(ctx context.Context, t *Trial, f *Finding) {
 	if s.reviews.all == nil {
 		s.reviews = reviews{room: make(chan struct{}, s.Replays.Room), ended: make(chan replay), newly: map[string]int{}}
 	}
-	r := &review{failed: t, finding: f, rare: f == nil && t.calmLease > 0 && t.Again.Hits < t.Again.Runs, times: 1}
-	seen := t.Again
-	if f != nil {
-		seen = reports.Rate{Hits: seen.Hits + f.Hits, Runs: seen.Runs + f.Runs}
-	}
-	if seen.Hits > 0 && seen.Hits < seen.Runs {
-		r.times = unsteadyReplays
-	}
-	if first := s.firstReview(t); first != nil {
-		r.times = max(r.times, first.times)
-	}
+	r := &review{failed: t, finding: f, rare: f == nil && t.calmLease > 0 && t.Again.Hits < t.Again.Runs}
+	r.times = s.timesFor(r)
 	r.ctx, r.cancel = context.WithCancel(ctx)
 	s.reviews.all = append(s.reviews.all, r)
 	t.held = true
 	t.reviewed = true
+}
+
+// timesFor returns how many replays must pass before a new review may refute its failure.
+func (s *search) timesFor(r *review) int {
+	seen := r.failed.Again
+	if f := r.finding; f != nil {
+		seen = reports.Rate{Hits: seen.Hits + f.Hits, Runs: seen.Runs + f.Runs}
+	}
+	switch first := s.firstReview(r.failed); {
+	case first != nil:
+		return min(first.times, unsteadyReplays)
+	case r.finding != nil && verdict.NeedsLuck(r.finding.Run):
+		return luckyReplays
+	case seen.Hits > 0 && seen.Hits < seen.Runs:
+		return unsteadyReplays
+	}
+	return 1
 }
 
 // hasReasonToWait reports whether the replays of a review may soon be shorter, or needless.

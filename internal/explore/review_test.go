@@ -110,6 +110,16 @@ func TestARareFailureIsReplayedOnlyIfADelayMayExplainIt(t *testing.T) {
 	}
 }
 
+func TestARaceWithALossNoticeGetsManyReplays(t *testing.T) {
+	for runs, want := range map[string]reports.Status{"nnnnpppppppn": reports.Violation, "nnnnp": reports.Pass} {
+		f, cases := inProduction("p " + runs)
+		f.plays = nil
+		if result, _, _ := f.search(t, cases...); result.Status() != want || strings.Count(f.played(), "30s") != luckyReplays {
+			t.Errorf("%s: %s after %s", runs, result.Status(), f.played())
+		}
+	}
+}
+
 func TestWhatAReplayNewlyFindsIsExamined(t *testing.T) {
 	for runs, want := range map[string]reports.Status{
 		"vvvvt":  reports.Violation, // it returns, at a lease that is longer still

@@ -71,3 +71,12 @@ func TestOnlyANoticeThatIsLateByTheDelaysIsWithinThem(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAnOverlapThatANoticeEndsNeedsLuck(t *testing.T) {
+	const cut = held + "20-600 partition A; 400 B acquire ok;"
+	for story, want := range map[string]bool{cut + "410 lost A": true, cut + "700 A release fail": false} {
+		if r := judgeMoves(t, keeper, story); r.Status != reports.Violation || NeedsLuck(r) != want {
+			t.Errorf("%s: %s, and it is not %v that this needs luck", story, r.Headline(), want)
+		}
+	}
+}

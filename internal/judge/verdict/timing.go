@@ -45,3 +45,13 @@ func MustRepeat(r *reports.Run) bool {
 	flaw, _ := FirstFlaw(r)
 	return flaw != nil && slices.Contains([]string{checker.CallHangs, checker.HolderRefused, checker.ReleaseThrows}, flaw.Cause)
 }
+
+// NeedsLuck reports whether a run's violation is an overlap that the holder's own loss notice has ended. The notice races
+// with a grant, and a longer lease does not widen that window. So a replay can miss a real flaw.
+func NeedsLuck(r *reports.Run) bool {
+	flaw, _ := FirstFlaw(r)
+	if flaw == nil || flaw.Name != checker.Mutex || flaw.Witness == nil {
+		return false
+	}
+	return slices.ContainsFunc(flaw.Witness.Holds, func(h checker.Hold) bool { return h.End == "loss notice" })
+}
