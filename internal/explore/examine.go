@@ -86,7 +86,7 @@ func (s *search) release(r *rarity) {
 func (s *search) reportRare(ctx context.Context) {
 	explains := func(f *Finding) bool { return f.Run.Status == reports.Violation && f.Run.Gravity() != reports.Narrow }
 	for _, r := range s.rare {
-		replaced := s.Replays != nil && s.hasFinding(r.Trial)
+		replaced := s.Production != nil && s.hasFinding(r.Trial)
 		if replaced || r.NeedsNeighbours() && slices.ContainsFunc(s.Findings, explains) {
 			s.release(r)
 			continue
@@ -199,7 +199,7 @@ func (s *search) shrink(ctx context.Context, whole *Trial) (trail []*Trial) {
 // shrinkDeadline returns when the budget leaves no more time to shrink a failure.
 func (s *search) shrinkDeadline(t *Trial) time.Time {
 	if s.needsReview(t) {
-		return s.test.until.Add(-s.Replays.reserve(s.Time))
+		return s.test.until.Add(-s.Production.reserve(s.Time))
 	}
 	return s.test.until
 }

@@ -127,7 +127,7 @@ func (f *fake) search(t *testing.T, cases ...Case) (result *Result, outcome *Out
 		switch t.Run.Summary {
 		case "s", "t":
 			t.Doubts, t.Needs = t.Doubts|Slow, Never
-			if f.Replays != nil && t.Run.TTL < time.Minute {
+			if f.Production != nil && t.Run.TTL < time.Minute {
 				t.calmLease = 4 * t.Run.TTL
 			}
 		case "l":

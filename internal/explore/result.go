@@ -18,8 +18,10 @@ type Result struct {
 	Answers  []Answer
 
 	// Generated cases that were not reported by themselves.
-	Passed int                    // those that passed, and that no total has
-	Alike  map[reports.Status]int // those that ended like a finding, by their status
+	Passed int // those that passed, and that no total has
+	Alike  int // those that failed like a finding
+	// AlikeAs splits Alike by status.
+	AlikeAs map[reports.Status]int
 
 	Covered  []string // what searches without a total have tried, a line each
 	Untested []string
@@ -163,14 +165,15 @@ func (t *Test) addOutcome(o *Outcome, kind Kind) {
 // addAlike counts the trials for which a finding stands. A finding need not be a violation: its stories may
 // have proved nothing, or ended in an error.
 func (r *Result) addAlike(o *Outcome) {
-	if r.Alike == nil {
-		r.Alike = map[reports.Status]int{}
+	if r.AlikeAs == nil {
+		r.AlikeAs = map[reports.Status]int{}
 	}
 	left := maps.Clone(o.failedAs)
 	for _, f := range o.Findings {
 		left[f.Run.Status]--
 	}
 	for status, n := range left {
-		r.Alike[status] += max(0, n)
+		r.AlikeAs[status] += max(0, n)
+		r.Alike += max(0, n)
 	}
 }

@@ -83,7 +83,7 @@ func (r *review) isShrunk() bool {
 
 // needsReview reports whether a replay at another lease may refute a failure.
 func (s *search) needsReview(t *Trial) bool {
-	return s.Replays != nil && !t.reviewed && s.Replays.leaseAfter(t) > 0
+	return s.Production != nil && !t.reviewed && s.Production.leaseAfter(t) > 0
 }
 
 // firstReview returns the first review of a reliable failure in the group of a trial, or nil.
@@ -99,7 +99,7 @@ func (s *search) firstReview(t *Trial) *review {
 // addReview keeps a failed trial for its replays, which collectReplays begins. f is its finding, or nil.
 func (s *search) addReview(ctx context.Context, t *Trial, f *Finding) {
 	if s.reviews.all == nil {
-		s.reviews = reviews{room: make(chan struct{}, s.Replays.Room), ended: make(chan replay), newly: map[string]int{}}
+		s.reviews = reviews{room: make(chan struct{}, s.Production.Room), ended: make(chan replay), newly: map[string]int{}}
 	}
 	r := &review{failed: t, finding: f, rare: f == nil && t.calmLease > 0 && t.Again.Hits < t.Again.Runs}
 	r.times = s.timesFor(r)
@@ -132,8 +132,8 @@ func (s *search) hasReasonToWait(r *review) bool {
 		return true
 	}
 	run := r.shown().Run
-	_, final := s.Replays.StandIn()
-	return !final && !r.rare && s.Replays.productionLease(run) != run.TTL
+	measuring := s.Production.Measuring != nil && s.Production.Measuring()
+	return measuring && !r.rare && s.Production.productionLease(run) != run.TTL
 }
 
 // beginReviews begins the replays of the reviews that have none yet. Unless all is set, some of them wait.
@@ -163,10 +163,10 @@ func (s *search) beginReview(r *review) {
 // lease that shows this is enough. A measured timeout may have made the failure's own lease long enough meanwhile.
 func (s *search) firstLease(r *review) time.Duration {
 	t := r.shown()
-	production := s.Replays.Production
+	production := s.Production.Lease
 	switch {
 	case !r.rare:
-		return cmp.Or(s.Replays.leaseAfter(t), t.Run.TTL)
+		return cmp.Or(s.Production.leaseAfter(t), t.Run.TTL)
 	case production > t.Run.TTL:
 		return min(t.calmLease, production)
 	}
@@ -185,8 +185,8 @@ func (s *search) beginReplays(r *review, failed *Trial, lease time.Duration) {
 func (s *search) beginReplay(one replay, lease time.Duration) {
 	c := s.standalone(one.of)
 	c.Spec.TTL = lease
-	if s.Replays.Shorten != nil {
-		c = s.Replays.Shorten(c, one.of.Run)
+	if s.Production.Shorten != nil {
+		c = s.Production.Shorten(c, one.of.Run)
 	}
 	if s.Prepare != nil {
 		c = s.Prepare(c)

@@ -50,7 +50,7 @@ func (one replay) showsFlaw() bool { return one.hasVerdict() && one.Symptom != "
 func (s *search) noteReturn(ctx context.Context, one replay) {
 	r := one.review
 	r.failed.returnedAt = append(r.failed.returnedAt, one.Run.TTL)
-	next := s.Replays.leaseAfter(one.Trial)
+	next := s.Production.leaseAfter(one.Trial)
 	if s.failsInProduction(r) {
 		next = one.calmLease
 	}
@@ -68,14 +68,14 @@ func (s *search) noteReturn(ctx context.Context, one replay) {
 
 // failsInProduction reports whether a failure has shown more than once, and once at exactly the production lease.
 func (s *search) failsInProduction(r *review) bool {
-	production := s.Replays.Production
+	production := s.Production.Lease
 	return slices.Contains(r.failed.returnedAt, production) || r.finding != nil && r.finding.Run.TTL == production
 }
 
 // proofOf returns the finding for a replay that proves a failure. If only the machine was in doubt, that is the
 // shrunk failure itself, which is quicker to repeat.
 func (s *search) proofOf(one replay) *Finding {
-	if f := one.review.finding; f != nil && s.Replays.productionLease(f.Run) == f.Run.TTL {
+	if f := one.review.finding; f != nil && s.Production.productionLease(f.Run) == f.Run.TTL {
 		return f
 	}
 	return seenOnce(one.Trial)
@@ -114,9 +114,9 @@ func (s *search) obstacleOf(ctx context.Context, one replay) string {
 		return "did not finish: " + one.Spec.Secrets().Hide(one.err.Error())
 	case !rulesOut(one.Run, one.of.Run):
 		return "ended in another way: " + one.Run.Outline()
-	case !s.Replays.Whole(one.of.Run, one.Run):
+	case !s.Production.Whole(one.of.Run, one.Run):
 		return "did not make all moves"
-	case one.Run.TTL > s.Replays.Production && s.failsInProduction(one.review):
+	case one.Run.TTL > s.Production.Lease && s.failsInProduction(one.review):
 		return "passed, but this machine is too slow to judge the production lease: run fewer other programs"
 	}
 	return ""
@@ -241,6 +241,6 @@ func (s *search) describeDismissal(r *review) {
 		s.Refuted = append(s.Refuted, fmt.Sprintf("%s, but %s; moves: %s", seen, r.obstacle, shown.Summary))
 	default:
 		last := r.leases[len(r.leases)-1]
-		s.Refuted = append(s.Refuted, fmt.Sprintf("%s, but not at %s; moves: %s", seen, s.Replays.describeLease(last), shown.Summary))
+		s.Refuted = append(s.Refuted, fmt.Sprintf("%s, but not at %s; moves: %s", seen, s.Production.describeLease(last), shown.Summary))
 	}
 }

@@ -24,10 +24,10 @@ func replaying(names string, lease time.Duration) (*fake, []Case) {
 		return letters[0]
 	}}
 	f.Confirm, f.Conclude = Quorum{Runs: 3, Hits: 2}, func(*Total) {}
-	f.Replays = &Replays{
-		Production: lease, Room: 8,
-		StandIn: func() (time.Duration, bool) { return production, true },
-		Whole:   func(_, replay *reports.Run) bool { return replay.Summary != "l" },
+	f.Production = &Production{
+		Lease: lease, Room: 8,
+		ReplayLease: func() time.Duration { return production },
+		Whole:       func(_, replay *reports.Run) bool { return replay.Summary != "l" },
 	}
 	cases := fakeCases(names)
 	for i := range cases {
@@ -163,11 +163,12 @@ func TestAReplayWaitsForTheTimeoutsThatMayShortenIt(t *testing.T) {
 	f, cases := inProduction("vp pp pp")
 	measured := false
 	f.Learn = func(t *Trial) { measured = measured || t.Scenario.Key == "1" }
-	f.Replays.StandIn = func() (time.Duration, bool) {
+	f.Production.Measuring = func() bool { return !measured }
+	f.Production.ReplayLease = func() time.Duration {
 		if measured {
-			return 9 * time.Second, true
+			return 9 * time.Second
 		}
-		return production, false
+		return production
 	}
 	if f.search(t, cases...); !strings.Contains(f.played(), "p9s") || strings.Contains(f.played(), "30s") {
 		t.Error(f.played())

@@ -120,7 +120,7 @@ func (s *schedule) cut() bool {
 func (s *schedule) moment() Moment {
 	m := Moment{Idle: len(s.open) == 0 && !s.explaining, Left: math.MaxInt64, Limit: s.limit, Decided: s.hurry != nil}
 	if !s.until.IsZero() {
-		m.Left = time.Until(s.until) - s.Replays.reserve(s.Time)
+		m.Left = time.Until(s.until) - s.Production.reserve(s.Time)
 	}
 	return m
 }

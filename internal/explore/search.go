@@ -55,8 +55,8 @@ type Kind struct {
 	// Standalone returns the case of a failed trial in the form in which users get it, as a file.
 	Standalone func(*Trial) (Case, error)
 
-	// Replays confirm the failures that depend on time. It is nil if each failure counts at its own lease.
-	Replays *Replays
+	// Production says how replays confirm the failures that depend on time. It is nil if each counts at its own lease.
+	Production *Production
 
 	// Conclude completes the total, which the result then has in place of the trials that passed.
 	Conclude func(*Total)

@@ -288,7 +288,7 @@ func TestATotalCountsEachTrialOnce(t *testing.T) {
 	f := &fake{Kind: Kind{Rules: with(examining, func(r *Rules) { r.Retries = []Retry{{For: ProvedLittle | NotConfirmed}} }), Conclude: func(*Total) {}}}
 	result, _, _ := f.search(t, fakeCases("p ip sp w w")...)
 	c := result.Totals[0].Coverage
-	if c.Stories != 7 || c.Passed() != 3 || c.Unproved != 1 || c.Unconfirmed != 1 || c.Failed != 2 || result.Alike[reports.Violation] != 1 || len(c.Violations) != 1 {
+	if c.Stories != 7 || c.Passed() != 3 || c.Unproved != 1 || c.Unconfirmed != 1 || c.Failed != 2 || result.Alike != 1 || len(c.Violations) != 1 {
 		t.Errorf("%+v, and %v alike", c, result.Alike)
 	}
 }
@@ -296,7 +296,7 @@ func TestATotalCountsEachTrialOnce(t *testing.T) {
 func TestStoriesThatProveNothingAreNotCountedAsViolations(t *testing.T) {
 	f := &fake{Kind: Kind{Rules: with(examining, func(r *Rules) { r.Retries = nil }), Conclude: func(*Total) {}}}
 	result, _, _ := f.search(t, fakeCases("i i i")...)
-	if len(result.Findings) != 1 || result.Alike[reports.Inconclusive] != 2 || result.Alike[reports.Violation] != 0 {
+	if len(result.Findings) != 1 || result.AlikeAs[reports.Inconclusive] != 2 || result.AlikeAs[reports.Violation] != 0 {
 		t.Errorf("%d findings, and %v alike", len(result.Findings), result.Alike)
 	}
 }

@@ -136,7 +136,7 @@ func (s *search) run(ctx context.Context) (err error) {
 
 	kind := explore.Kind{
 		Rules: rules, Next: s.next, Prepare: s.prepare, Room: func() int { return virtualRoom }, Assess: s.assess, Learn: s.learn,
-		Smaller: passes, Standalone: standalone, Conclude: s.conclude, Replays: s.replays(),
+		Smaller: passes, Standalone: standalone, Conclude: s.conclude, Production: s.production(),
 	}
 	if flawed { // the plan has the same story, and shows its flaw better
 		opening.Run.Seen, kind.Fallback = &reports.Rate{Hits: 1, Runs: 1}, opening

@@ -39,22 +39,30 @@ func (ts *timeouts) add(all []moves.Timeout) {
 	}
 }
 
-// standIn implements explore.Replays.StandIn. Once a lease is well above the client's timeouts, a longer one changes
-// nothing. A client that has not been seen to give up counts as one that waits for as long as stories do.
-func (ts *timeouts) standIn() (lease time.Duration, final bool) {
-	var longest time.Duration
+// longest returns the longest timeout so far. A client that has only sent its call again may wait for any time, so
+// it counts as one that waits for as long as stories do.
+func (ts *timeouts) longest() (longest time.Duration) {
 	for _, t := range ts.seen {
 		longest = max(longest, t.After)
 		if t.Reaction == moves.SentAgain {
 			longest = max(longest, moves.UsualPatience)
 		}
 	}
-	final = ts.open == 0 || longest >= moves.UsualPatience
-	if ts.open > 0 || len(ts.seen) == 0 {
-		longest = max(longest, moves.UsualPatience)
+	return longest
+}
+
+// measuring implements explore.Production.Measuring.
+func (ts *timeouts) measuring() bool { return ts.open > 0 && ts.longest() < moves.UsualPatience }
+
+// replayLease implements explore.Production.ReplayLease. Once a lease is well above the client's timeouts, a longer
+// one changes nothing.
+func (ts *timeouts) replayLease() time.Duration {
+	longest := ts.longest()
+	if ts.measuring() || len(ts.seen) == 0 {
+		longest = moves.UsualPatience
 	}
 	// Nobody measures the time for an election, or for which a client pauses before it connects again.
-	return max(moves.FailoverLease, timeoutsPerLease*longest).Round(time.Second), final
+	return max(moves.FailoverLease, timeoutsPerLease*longest).Round(time.Second)
 }
 
 // describe returns the reactions of the client, and what remains untested.
@@ -118,12 +126,13 @@ func (s *search) productionLease(lock moves.Lock) time.Duration {
 	return cmp.Or(s.spec.ProductionTTL, lock.ProductionTTL)
 }
 
-// replays returns how failures that depend on time are confirmed.
-func (s *search) replays() *explore.Replays {
-	p := &explore.Replays{
-		Production: s.productionLease(s.lock),
-		StandIn:    s.timeouts.standIn,
-		Shorten:    shorten,
+// production returns how failures that depend on time are confirmed.
+func (s *search) production() *explore.Production {
+	p := &explore.Production{
+		Lease:       s.productionLease(s.lock),
+		ReplayLease: s.timeouts.replayLease,
+		Measuring:   s.timeouts.measuring,
+		Shorten:     shorten,
 		Whole: func(failed, replay *reports.Run) bool {
 			before := moves.TraceOf(failed.History)
 			now := moves.TraceOf(replay.History)
@@ -138,7 +147,7 @@ func (s *search) replays() *explore.Replays {
 	return p
 }
 
-// shorten implements explore.Replays.Shorten. The clients' last turns can take several leases.
+// shorten implements explore.Production.Shorten. The clients' last turns can take several leases.
 func shorten(c explore.Case, failed *reports.Run) explore.Case {
 	c.Player = player.Player{Endings: &moves.Endings{QuickTurns: verdict.FailedAt(failed) < moves.TurnsBegan(failed.History)}}
 	return c

@@ -30,7 +30,7 @@ func TestTheStandInIsWellAboveEveryTimeoutThatMayExist(t *testing.T) {
 	} {
 		ts := timeouts{open: c.open}
 		ts.add([]moves.Timeout{{Call: "SET in acquire", Reaction: c.reaction, After: c.after}})
-		if lease, final := ts.standIn(); lease != c.want || final != c.final {
+		if lease, final := ts.replayLease(), !ts.measuring(); lease != c.want || final != c.final {
 			t.Errorf("%s: got %v and %v, want %v and %v", name, lease, final, c.want, c.final)
 		}
 	}

@@ -116,7 +116,7 @@ func (s *Summary) Conclude(r *explore.Result) {
 	s.testsFailed = r.TestsFailed
 	s.fitness.cut = r.Cut || len(r.Doubts) > 0
 	s.Count(reports.Pass, r.Passed)
-	for status, n := range r.Alike {
+	for status, n := range r.AlikeAs {
 		s.Count(status, n)
 	}
 	notes := r.Covered
