@@ -13,14 +13,14 @@ import (
 // This file finds the deciding call of a violation in a story. Baselines store the result, so it depends only on the
 // order of events, and has no key, no client and no time.
 
-// nameCalls sets the Call of each violated property, if the history is that of a story.
-func nameCalls(rep *checker.Report, h *history.History) {
-	if !record.HeaderOf(h).Moves {
+// nameCalls sets the Call of each violated property, if the history is that of a lock's story.
+func (f *facts) nameCalls(rep *checker.Report) {
+	if !f.Moves || f.ofCopies {
 		return
 	}
 	for i := range rep.Properties {
 		if p := &rep.Properties[i]; p.Verdict == checker.Violated {
-			p.Call = cmp.Or(decidingCall(p, h), checker.NoCall)
+			p.Call = cmp.Or(decidingCall(p, f.h), checker.NoCall)
 		}
 	}
 }

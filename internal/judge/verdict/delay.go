@@ -59,14 +59,14 @@ func WithinDelay(r *reports.Run) bool {
 	return overlap <= 2*delay
 }
 
-// explainingDelay returns the longest delay before the violations of a story, and reports whether some delay can
+// explainingDelay returns the longest delay before the violations of a lock's story, and reports whether some delay can
 // make a correct lock show all of them.
 func explainingDelay(r *reports.Run) (f *facts, delay int64, explains bool) {
 	if r.Status != reports.Violation || !record.HeaderOf(r.History).Moves {
 		return nil, 0, false
 	}
 	f = read(r.History)
-	if crashes, _ := f.deaths(); len(crashes) > 0 || f.lease <= 0 {
+	if crashes, _ := f.deaths(); len(crashes) > 0 || f.ofCopies || f.lease <= 0 {
 		return nil, 0, false
 	}
 	for _, name := range newViolations(r) {

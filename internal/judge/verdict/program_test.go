@@ -96,3 +96,11 @@ func TestVerdictsOnAProgram(t *testing.T) {
 		t.Errorf("one copy at a time: %q", got)
 	}
 }
+
+// A baseline knows a program's findings by their harm or their cause, and refuses an entry that also has a call.
+func TestAProgramHasNoDecidingCallAndNoReplay(t *testing.T) {
+	r := judgeProgram(t, false, "work A 1 5; work B 3 5; stall 4")
+	if r.Status != reports.Violation || r.Primary().Call != "" || CalmLease(r) != 0 {
+		t.Errorf("%s, with the call %q and the calm lease %v", r.Status, r.Primary().Call, CalmLease(r))
+	}
+}

@@ -46,7 +46,7 @@ func JudgeLog(r *reports.Run, h *history.History, o checker.Options, reading *Re
 		doubts = append(doubts, m.why)
 	}
 	f.blameLibrary(rep)
-	nameCalls(rep, h)
+	f.nameCalls(rep)
 	r.SetReport(rep)
 	r.History, r.Timeless = h, h.Timeless
 	r.Faults, r.GrantsUnderFault = len(f.effects), f.grantsUnderFault()
