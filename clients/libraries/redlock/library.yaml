@@ -21,3 +21,16 @@ expected:
     kind: defect
     why: acquire returns a lock whose expiration may already have passed.
     source: dist/esm/index.js, Redlock.acquire
+  - property: liveness
+    cause: holder refused
+    calls: [renew]
+    kind: defect
+    why: &early acquire counts the lease from before its first try, so a lock for which it has waited longer than the lease looks expired at once.
+    source: dist/esm/index.js, Redlock.acquire and Redlock.extend
+  - property: liveness
+    cause: holder refused
+    calls: [check]
+    may-occur: true
+    kind: defect
+    why: *early
+    source: dist/esm/index.js, Redlock.acquire
