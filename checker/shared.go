@@ -208,7 +208,19 @@ func (cs *claims) crowdedBeliefs(k *lock, j *judged, i int, others []int) *viola
 	default:
 		v.cause, v.culprit = cs.outlivedCause(k, a, b), cs.processName(a.process)
 	}
+	// A history has no renewals in the background, so the lease of such a holder only seems to have ended.
+	if v.cause == NotRenewed && cs.cameLate(k, b, others) {
+		v.cause, v.culprit = LateAnswer, cs.processName(b.process)
+	}
 	return v
+}
+
+// cameLate reports whether a fault may have held back the answer to hold b until its lease had ended, and whether
+// that explains a crowd: the others left room for b when b asked.
+func (cs *claims) cameLate(k *lock, b *hold, others []int) bool {
+	earlier := slices.DeleteFunc(slices.Clone(others), func(n int) bool { return k.holds[n].confirmed > b.asked })
+	over := b.lease > 0 && cs.standsUntil(b) <= b.confirmed
+	return over && cs.exposed(b.process, b.asked, b.confirmed) && !cs.fill(k, earlier)
 }
 
 // brokenSharedLease describes the first grant for which valid leases left no room.

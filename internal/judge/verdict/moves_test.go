@@ -511,3 +511,17 @@ func TestAReconnectionIsNoDelayOfTheMachine(t *testing.T) {
 		}
 	}
 }
+
+func TestALatePermitIsNotBlamedOnAHolderThatRenews(t *testing.T) {
+	const late = "20-470 partition B; 19-471 B acquire ok;"
+	for story, want := range map[string]string{
+		"10 A acquire ok;" + late + "400 C acquire ok":           checker.LateAnswer,
+		"10 A acquire ok; 12 C acquire ok;" + late:               checker.NotRenewed, // both permits were taken when B asked
+		"10 A acquire ok; 400 C acquire ok; 19-471 B acquire ok": checker.NotRenewed, // B has only waited
+	} {
+		r := judgeMoves(t, "lease keepalive semaphore", story)
+		if r.Status != reports.Violation || r.Primary().Cause != want {
+			t.Errorf("%s: %s, want %s", story, r.Headline(), want)
+		}
+	}
+}
