@@ -15,6 +15,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
 	"github.com/lockcheck/lockcheck/internal/virtual/bubble"
 	"github.com/lockcheck/lockcheck/reports"
+	"github.com/lockcheck/lockcheck/scenarios"
 )
 
 // timeoutsPerLease says when a lease is well above a timeout. A client that renews after half a lease can then
@@ -147,8 +148,11 @@ func (s *search) production() *explore.Production {
 	return p
 }
 
-// shorten implements explore.Production.Shorten. The clients' last turns can take several leases.
+// shorten implements explore.Production.Shorten. An ending can wait for several leases. It must still do so if the
+// failure came during such a wait, as in a story that joins several with their endings.
 func shorten(c explore.Case, failed *reports.Run) explore.Case {
-	c.Player = player.Player{Endings: &moves.Endings{QuickTurns: verdict.FailedAt(failed) < moves.TurnsBegan(failed.History)}}
+	joined := slices.ContainsFunc(c.Scenario.Moves, func(m scenarios.Move) bool { return m.Name == moves.BeginAgain })
+	quick := !joined && verdict.FailedAt(failed) < moves.EndingBegan(failed.History)
+	c.Player = player.Player{Endings: &moves.Endings{Quick: quick}}
 	return c
 }

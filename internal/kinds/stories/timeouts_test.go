@@ -36,7 +36,7 @@ func TestTheStandInIsWellAboveEveryTimeoutThatMayExist(t *testing.T) {
 	}
 }
 
-func TestAReplayLeavesOutOnlyTheTurnsThatFollowedItsFailure(t *testing.T) {
+func TestAReplayLeavesOutOnlyTheWaitsThatFollowedItsFailure(t *testing.T) {
 	sc, err := scenarios.Parse("story.yaml", []byte("name: x\nclients: [A, B, C]\nmoves: [{client: A, move: try}, {client: A, move: reset}]"))
 	if err != nil {
 		t.Fatal(err)
@@ -46,18 +46,18 @@ func TestAReplayLeavesOutOnlyTheTurnsThatFollowedItsFailure(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	turns := moves.TurnsBegan(whole.History)
-	for failedAt, wantShorter := range map[int64]bool{turns - 1: true, turns + 1: false} {
+	ending := moves.EndingBegan(whole.History)
+	for failedAt, wantShorter := range map[int64]bool{ending - 1: true, ending + 1: false} {
 		failed := *whole.Run
 		failed.Status = reports.Violation
 		failed.Properties = map[string]*checker.Property{checker.Lease: {Name: checker.Lease, Verdict: checker.Violated, First: failedAt, Witness: &checker.Witness{}}}
-		replay, err := run.Play(t.Context(), sc, run.Options{Spec: s.Spec, Serve: s.Serve, Player: shorten(explore.Case{}, &failed).Player})
+		replay, err := run.Play(t.Context(), sc, run.Options{Spec: s.Spec, Serve: s.Serve, Player: shorten(explore.Case{Scenario: sc}, &failed).Player})
 		if err != nil {
 			t.Fatal(err)
 		}
 		shorter := replay.Duration < whole.Duration-whole.TTL/2
 		if replay.Status != reports.Pass || shorter != wantShorter {
-			t.Errorf("a failure at %d, with turns at %d: %s after %v, and the whole story took %v", failedAt, turns, replay.Status, replay.Duration, whole.Duration)
+			t.Errorf("a failure at %d, with the ending at %d: %s after %v, and the whole story took %v", failedAt, ending, replay.Status, replay.Duration, whole.Duration)
 		}
 	}
 }

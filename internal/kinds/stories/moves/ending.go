@@ -155,8 +155,9 @@ func (p *player) recover() {
 // question lets another client have the lock if its holder may have lost it, and then asks the
 // holder what it believes.
 func (p *player) question() {
-	for i := range p.seats {
-		if a := p.seats[i]; a.grip.stands() && p.cast[i].mayLose && !p.cast[i].familiar && p.can(client.CanKeep) {
+	for i, a := range p.seats {
+		examined := !p.cast[i].familiar && !p.quickEnding
+		if examined && a.grip.stands() && p.cast[i].mayLose && p.can(client.CanKeep) {
 			p.pass(2) // it may have stopped renewing
 			break
 		}
@@ -220,7 +221,7 @@ func (p *player) useTurn(i int, slowly bool) {
 		return
 	}
 	p.use(i)
-	if p.quickTurns {
+	if p.longLease || p.quickEnding {
 		return
 	}
 	if p.cast[i].hasLost && !p.cast[i].familiar && p.can(client.CanKeep) {
@@ -235,9 +236,6 @@ func (p *player) useTurn(i int, slowly bool) {
 // takeTurns lets each client take the lock. The one that moved last comes last, because its next
 // acquire may remove what it has left behind.
 func (p *player) takeTurns() {
-	if !p.rehearsing() {
-		record.Note(p.stage.Events, history.Event{F: turnsEvent})
-	}
 	p.left = seat{}
 	for n := range players {
 		i := (p.mover + 1 + n) % players

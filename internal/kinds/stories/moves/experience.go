@@ -16,8 +16,8 @@ import (
 // Endings knows which story examines each experience at its end. Its methods may be called concurrently.
 // The zero value is ready for use, and a nil pointer lets each story have its whole ending.
 type Endings struct {
-	// QuickTurns lets no client keep the lock in its last turn. It is for the replay of a failure that came earlier.
-	QuickTurns bool
+	// Quick leaves out the waits for background renewals. It is for the replay of a failure that came before the ending.
+	Quick bool
 
 	examiners sync.Map // *scenarios.Scenario by experience
 }

@@ -42,7 +42,8 @@ type player struct {
 	minorityFault *stage.Fault
 	lagFault      *stage.Fault
 	failedOver    bool // the primary has changed during this move
-	quickTurns    bool // no client keeps the lock in its last turn, because the lease is long
+	longLease     bool // the lease is too long to wait for without need
+	quickEnding   bool // see Endings.Quick
 	vanishings    []Vanishing
 	broken        bool // a fault has hit links or servers
 	late          bool // see Made
@@ -91,7 +92,8 @@ func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario, endings *
 	}
 	p.Lock, p.together = DescribeLock(s, sc.Clients[0]), s.NodeOf(sc.Clients[0]) == s.NodeOf(sc.Clients[1])
 	p.byHand = sc.Source != nil
-	p.quickTurns = NeedsLongLease(sc) || endings != nil && endings.QuickTurns
+	p.longLease = NeedsLongLease(sc)
+	p.quickEnding = endings != nil && endings.Quick
 	if s.Lease > LongLease && !Withholds(sc) { // a deadline of our own kits must not save a client from a long fault
 		p.callLimit = 3 * s.Lease
 	}

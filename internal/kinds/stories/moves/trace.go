@@ -12,9 +12,6 @@ import (
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
-// turnsEvent is an event of the process "harness": the last part of the ending begins, in which each client takes the lock.
-const turnsEvent = "turns"
-
 // Trace is what a plan learns from a story. It is the value of a record.TraceEvent.
 type Trace struct {
 	Lock  Lock   `json:"lock"`
@@ -61,10 +58,10 @@ func TraceOf(h *history.History) (t *Trace) {
 	return t
 }
 
-// TurnsBegan returns when the clients of a story first began their last turns, or history.Never.
-func TurnsBegan(h *history.History) int64 {
+// EndingBegan returns when a story had made its last move, or history.Never.
+func EndingBegan(h *history.History) int64 {
 	for _, e := range h.Other {
-		if e.Process == history.Harness && e.F == turnsEvent {
+		if e.Process == history.Harness && e.F == record.TraceEvent {
 			return e.Time
 		}
 	}
