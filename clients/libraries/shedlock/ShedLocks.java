@@ -1,4 +1,6 @@
 import java.time.*;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import net.javacrumbs.shedlock.core.*;
 
 /** The calls that ShedLock makes around a scheduled task. A subclass sets the provider in open. */
@@ -6,10 +8,13 @@ abstract class ShedLocks implements Adapter.Lock {
     static final String VERSION = Adapter.versionOf(LockProvider.class);
 
     private final Adapter.Held<SimpleLock> held = new Adapter.Held<>();
+    // A task's name is a constant of its program. ShedLock forgets what it knows of a name once that string is garbage.
+    private final Map<String, String> names = new ConcurrentHashMap<>();
     protected LockProvider provider;
 
     public Adapter.Grant acquire(String key, long waitMillis) throws Exception {
-        var wanted = new LockConfiguration(Instant.now(), key, lease(), Duration.ZERO);
+        String name = names.computeIfAbsent(key, first -> first);
+        var wanted = new LockConfiguration(Instant.now(), name, lease(), Duration.ZERO);
         held.put(key, provider.lock(wanted).orElseThrow(() -> new Adapter.NoEffect("held by another")));
         return new Adapter.Grant(0, Adapter.ttlMillis());
     }

@@ -26,6 +26,19 @@ locks:
         kind: limit
         why: The lock's owner is the host, so an unlock after lockAtMostFor frees the lock of another thread on that host.
         source: SqlStatementsSource.java, getUnlockStatement, and the README under "Behavior"
+      - &extension
+        property: lease
+        cause: lost lock renewed
+        calls: [renew]
+        kind: limit
+        why: The lock's owner is the host, so an extension after lockAtMostFor succeeds on the lock of another thread on that host.
+        source: SqlStatementsSource.java, getExtendStatement, and the README under "Behavior"
+      - property: lease
+        cause: granted twice
+        calls: [no call]
+        kind: limit
+        why: The lock's owner is the host, so an unlock after lockAtMostFor frees a lock that another thread on that host takes meanwhile.
+        source: SqlStatementsSource.java, getUnlockStatement, and the README under "Behavior"
       - property: mutex
         cause: late answer
         calls: [acquire]
@@ -59,6 +72,7 @@ locks:
         kind: defect
         why: lock reports success however long the answer took, also after the lease has ended.
         source: StorageBasedLockProvider.java, doLock
+      - *extension
       - property: lease
         cause: granted twice
         calls: [no call]
