@@ -25,7 +25,7 @@ type Production struct {
 	Whole func(failed, replay *reports.Run) bool
 	// Room limits the replays in progress.
 	Room int
-	// Instant means that replays take no time from the budget.
+	// Instant means that replays run in virtual time, so a budget keeps no time for them.
 	Instant bool
 }
 

@@ -113,7 +113,7 @@ func hitsIn(h *history.History) (all []hit) {
 	return all
 }
 
-// attempt returns the last operation of the witness that began until some time.
+// attempt returns the last operation of the witness that began at or before the time until.
 func (s *scene) attempt(until int64) history.Op {
 	for _, op := range slices.Backward(s.ops) {
 		if op.Call <= until && slices.Contains(s.witness.Events, int64(op.Index)) {
