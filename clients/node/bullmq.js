@@ -29,14 +29,19 @@ serve({
     const worker = new Worker(queue.name, () => late || new Promise(resolve => { finish = resolve }), { ...options, name, autorun: false })
     worker.on('error', log)
     const stopped = worker.run()
-    for (const end = performance.now() + wait; !finish; await setTimeout(10)) {
-      // This does nothing while there is a job with this id.
-      const job = await queue.add('work', {}, { jobId: 'work', removeOnComplete: true, removeOnFail: true })
-      if (performance.now() < end || finish || !await job.isActive()) continue
-      if ((await queue.getJob('work'))?.processedBy === name) continue // it is about to run here
+    try {
+      for (const end = performance.now() + wait; !finish; await setTimeout(10)) {
+        // This does nothing while there is a job with this id.
+        const job = await queue.add('work', {}, { jobId: 'work', removeOnComplete: true, removeOnFail: true })
+        if (performance.now() < end || finish || !await job.isActive()) continue
+        if ((await queue.getJob('work'))?.processedBy !== name) throw busy() // else it is about to run here
+      }
+    } catch (e) {
+      // A worker that stays would take the job, and renew its lock for ever.
       late = true
+      finish?.()
       worker.close().catch(log)
-      throw busy()
+      throw e
     }
     worker.pause(true) // after this job, it takes no other
     held.set(key, { worker, finish, stopped })
