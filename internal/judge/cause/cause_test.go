@@ -145,6 +145,8 @@ func TestRules(t *testing.T) {
 			A release ok | DELETE /k → 200 OK`, ""},
 		"milliseconds for seconds":           {"RESP", "A acquire ok | SET k NX EX 400 → OK\n" + polls("B acquire fail | SET k NX EX 400 → nil"), rightUnit},
 		"losers set the expiry":              {"RESP", "A acquire ok | SETNX k → 1 | PEXPIRE k 400 → 1\n" + polls("B acquire fail | SETNX k → 0 | PEXPIRE k 400 → 1"), expireAtOnce},
+		"a lock without an expiry":           {"RESP", "A acquire ok | SETNX k → 1\n" + polls("B acquire fail | SETNX k → 0"), expireAtOnce},
+		"other data without an expiry":       {"RESP", "A acquire ok | HSET k:meta → 1\n" + polls("B acquire fail | HSET k:meta → 0 | GET k → value"), ""},
 		"refusals without a reason":          {"RESP", "A acquire ok | SET k NX PX 400 → OK\n" + polls("B acquire fail | SET k NX PX 400 → nil"), ""},
 		"a release deletes the counter":      {"RESP", "A acquire ok 1 | " + count + " → 1\nA release ok | EVAL {GET k; DEL k k:n} → 1\nB acquire ok 1 | " + count + " → 1", keepCounter},
 		"the client keeps an old token":      {"RESP", "A acquire ok 1 | " + count + " → 1\nA release ok\nB acquire ok 1 | " + count + " → 2", serverToken},

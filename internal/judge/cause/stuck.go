@@ -30,13 +30,24 @@ const (
 func noExpiry(e *evidence) *finding {
 	before := e.calls.between(0, e.First)
 	took := before.last(did(effect.Takes))
-	if !e.stuck() || took == nil || !took.Any(effect.Forever) || before.between(took.at(), e.First).some(func(c *call) bool { return c.touches(took) && did(effect.Extends|effect.Deletes)(c) }) {
+	if !e.stuck() || took == nil || !took.Any(effect.Forever) {
+		return nil
+	}
+	since := before.between(took.at(), e.First).where(took.touches)
+	if since.some(did(effect.Extends|effect.Deletes)) || since.some(overwritesWhileRefused) {
 		return nil
 	}
 	return &finding{
 		cause:  fmt.Sprintf("%s's %v created the lock without an expiry.", took.Client, took),
 		repair: expireAtOnce, harmful: calls{took}, context: calls{e.refusal()},
 	}
+}
+
+// overwritesWhileRefused reports whether a refused acquire wrote a key without any condition. Such a key holds the
+// library's other data, and is not the lock.
+func overwritesWhileRefused(c *call) bool {
+	refused := c.in(history.KindAcquire) && c.op.Outcome == history.Failed
+	return refused && c.Any(effect.Takes) && !c.Any(effect.Guarded|effect.Script)
 }
 
 // longLease applies if the last grant asked for far more time than the client was told to.
