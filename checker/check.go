@@ -226,8 +226,13 @@ func (cs *claims) judgeExclusive(k *lock, j *judged, applied, writes []int32) {
 	j.low = k.grantBounds()
 	j.beliefs = cs.beliefs(k, j.low)
 	promise := &j.beliefs
-	if k.leases && !cs.trusts(Lease) || !k.leases && !cs.trusts(Mutex) {
-		j.low, promise = k.requestBounds(), &overlaps{}
+	promised := Mutex
+	if k.leases {
+		promised = Lease
+	}
+	if !cs.trusts(promised) {
+		j.low = k.requestBounds()
+		promise = &overlaps{}
 	} else if k.leases {
 		j.lease = k.brokenLeases(j.low)
 		if j.lease.undecided {

@@ -3,6 +3,7 @@ package checker
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/lockcheck/lockcheck/history"
@@ -94,8 +95,10 @@ func (cs *claims) fencing(k *lock, low *bounds, applied []int32, soundTokens, le
 	}
 	f := cs.finder(k)
 	// The accepted writes so far: top has the highest token, and timed are those that no token orders.
-	top, topToken, hasTop := noneYet, int64(0), false
-	all, timed := newest{noneYet, noneYet}, newest{noneYet, noneYet}
+	top := noneYet
+	topToken := int64(math.MinInt64)
+	all := newest{noneYet, noneYet}
+	timed := all
 	for _, i := range applied {
 		a := &cs.h.Applied[i]
 		if a.Kind != history.KindWrite {
@@ -106,7 +109,8 @@ func (cs *claims) fencing(k *lock, low *bounds, applied []int32, soundTokens, le
 			r.accepted++
 		}
 		byToken := soundTokens && a.HasToken
-		newer, stale := top, byToken && hasTop && a.Token < topToken
+		newer := top
+		stale := byToken && a.Token < topToken
 		switch {
 		case !byToken && w.hold < 0:
 			continue
@@ -128,7 +132,8 @@ func (cs *claims) fencing(k *lock, low *bounds, applied []int32, soundTokens, le
 		default:
 			r.judged++
 			if byToken {
-				top, topToken, hasTop = w, a.Token, true
+				top = w
+				topToken = a.Token
 			} else {
 				timed.add(k, low, w)
 			}

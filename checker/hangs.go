@@ -9,14 +9,6 @@ import (
 	"github.com/lockcheck/lockcheck/internal/record"
 )
 
-// lockCalls names the operations that a lock's library carries out.
-var lockCalls = map[history.Kind]string{
-	history.KindAcquire: history.Acquire,
-	history.KindRenew:   history.Renew,
-	history.KindCheck:   history.Check,
-	history.KindRelease: history.Release,
-}
-
 // HangLimit returns how long a call may stay open after its own limit and all faults have ended. lease is the
 // requested one. A client may first have to reconnect, and to wait for the end of an old lease.
 func HangLimit(lease time.Duration) time.Duration { return max(3*Recovery, 2*lease) }
@@ -33,7 +25,7 @@ func (cs *claims) hangs(k *lock) (found []window) {
 			continue
 		}
 		op := &cs.h.Ops[i]
-		if op.Key != k.id || lockCalls[op.Kind] == "" {
+		if op.Key != k.id || record.LockCall(op.Kind) == "" {
 			continue
 		}
 		due := op.Call + hang.Wait*int64(time.Millisecond)

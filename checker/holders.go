@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/record"
 )
 
 // refusedHolders finds the holders that could not renew, check or release their lock in the first half of a
@@ -42,7 +43,7 @@ func (cs *claims) firstFailure(k *lock, n int) (_ window, lease int64, found boo
 	for i := h.answer + 1; int(i) < len(cs.h.Ops); i++ {
 		op := &cs.h.Ops[i]
 		switch {
-		case op.Process != h.process || op.Key != k.id || lockCalls[op.Kind] == "":
+		case op.Process != h.process || op.Key != k.id || record.LockCall(op.Kind) == "":
 		case op.Kind == history.KindAcquire:
 			return window{}, 0, false
 		case !cs.worked(op):
@@ -84,7 +85,7 @@ func (cs *claims) workedBefore(position int32) bool {
 func (cs *claims) meddled(k *lock, h *hold, t int64) bool {
 	began := cs.earliestGrant(k, h)
 	return slices.ContainsFunc(cs.h.Ops, func(op history.Op) bool {
-		changes := op.Outcome != history.Failed && op.Kind != history.KindCheck && lockCalls[op.Kind] != ""
+		changes := op.Outcome != history.Failed && op.Kind != history.KindCheck && record.LockCall(op.Kind) != ""
 		madeRoom := op.Kind == history.KindRelease && op.Call <= began
 		meanwhile := op.Call <= t && op.Ret > began
 		waitedOn := op.Kind == history.KindAcquire && op.Ret > t

@@ -659,9 +659,11 @@ func (k *lock) joinHolds(ops []history.Op) {
 			free := last.expiry(last.asked) // the lock may have been free from here on
 			inTime := h.asked <= last.seen+last.lease
 			if last.lease == 0 {
-				free, inTime = last.asked, true
+				free = last.asked
+				inTime = true
 			}
-			alone := late < free && inTime && -first >= h.confirmed && k.aloneWithin(i)
+			nobodyBetween := late < free && -first >= h.confirmed
+			alone := nobodyBetween && inTime && k.aloneWithin(i)
 			if alone && last.end == byRenewal && last.believed == h.confirmed && h.asked+h.lease >= free {
 				into[i] = h.previous
 				last.renewed, last.seen, last.lease = h.asked, h.seen, h.lease

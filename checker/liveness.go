@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/record"
 )
 
 // livenessResult describes how soon one lock could be acquired again.
@@ -355,11 +356,11 @@ func (cs *claims) describeWindow(k *lock, low *bounds, w window, bound int64) vi
 		v.story = fmt.Sprintf("%s was refused a free lock for %s after a fault, and %s then got it at once", who, long, other)
 	case HolderRefused:
 		v.time = w.to
-		v.why = fmt.Sprintf("%s could not %s %s at %s, although its lease had begun at %s at the earliest, and nothing had disturbed it", who, lockCalls[op.Kind], name, to, from)
+		v.why = fmt.Sprintf("%s could not %s %s at %s, although its lease had begun at %s at the earliest, and nothing had disturbed it", who, record.LockCall(op.Kind), name, to, from)
 		if text := cs.h.Errors[op.Error]; text != "" {
 			v.why += fmt.Sprintf("; it says %q", text)
 		}
-		v.story = fmt.Sprintf("%s could not %s its lock, at most %s into its lease and without any fault", who, lockCalls[op.Kind], long)
+		v.story = fmt.Sprintf("%s could not %s its lock, at most %s into its lease and without any fault", who, record.LockCall(op.Kind), long)
 		if cs.disturbed(op.Process, 0, w.from) {
 			v.story += " since the grant"
 		}
@@ -373,8 +374,8 @@ func (cs *claims) describeWindow(k *lock, low *bounds, w window, bound int64) vi
 		}
 	case CallHangs:
 		v.time = w.to
-		v.why = fmt.Sprintf("%s's %s of %s had no answer at %s, although its own limit and all faults had ended at %s", who, lockCalls[op.Kind], name, to, from)
-		v.story = fmt.Sprintf("%s's %s still had no answer %s after its own limit and all faults had ended", who, lockCalls[op.Kind], long)
+		v.why = fmt.Sprintf("%s's %s of %s had no answer at %s, although its own limit and all faults had ended at %s", who, record.LockCall(op.Kind), name, to, from)
+		v.story = fmt.Sprintf("%s's %s still had no answer %s after its own limit and all faults had ended", who, record.LockCall(op.Kind), long)
 	case ReaderRefused:
 		v.why = fmt.Sprintf("%s was refused %s as a reader at %s, although no writer can have held it or waited for it since %s: %s", who, name, to, from, limit)
 		v.story = fmt.Sprintf("%s could not join the readers, although no writer had come for %s", who, long)

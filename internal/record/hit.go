@@ -1,5 +1,7 @@
 package record
 
+import "github.com/lockcheck/lockcheck/history"
+
 // MoveEvent is an event of the process "harness": a move of a story begins. Its value describes the move.
 const MoveEvent = "move"
 
@@ -23,4 +25,14 @@ func (h Hit) Call() string {
 		return h.Operation
 	}
 	return h.Operation + ": " + h.Command
+}
+
+// LockCall returns the name of an operation that a lock's library carries out, or "" for any other operation.
+func LockCall(k history.Kind) string { return lockCalls[k] }
+
+var lockCalls = map[history.Kind]string{
+	history.KindAcquire: history.Acquire,
+	history.KindRenew:   history.Renew,
+	history.KindCheck:   history.Check,
+	history.KindRelease: history.Release,
 }

@@ -365,7 +365,8 @@ func (c *check) checkForeignRelease() {
 		return
 	}
 	e := c.request(c.b, client.Request{F: history.Acquire})
-	if c.excludes = c.expect(c.b, e, history.Fail, "A still holds it: only the holder's release may free the lock"); c.excludes {
+	c.excludes = c.expect(c.b, e, history.Fail, "A still holds it: only the holder's release may free the lock")
+	if c.excludes {
 		c.reportRight()
 	}
 }

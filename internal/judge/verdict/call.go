@@ -43,7 +43,7 @@ func decidingCall(p *checker.Property, h *history.History) string {
 	case checker.EndlessErrors:
 		return history.Acquire
 	case checker.HolderRefused, checker.CallHangs:
-		return operationNames[s.attempt(p.First).Kind]
+		return record.LockCall(s.attempt(p.First).Kind)
 	case checker.NotRecovered:
 		return s.hitOn(s.attempt(history.Never).Process)
 	case checker.NeverFreed, checker.StillTaken, checker.FreedLate:
@@ -52,13 +52,6 @@ func decidingCall(p *checker.Property, h *history.History) string {
 		return s.callBetweenGrants()
 	}
 	return ""
-}
-
-var operationNames = map[history.Kind]string{
-	history.KindAcquire: history.Acquire,
-	history.KindRenew:   history.Renew,
-	history.KindCheck:   history.Check,
-	history.KindRelease: history.Release,
 }
 
 // scene is what a story did to a lock until a violation.

@@ -84,7 +84,8 @@ func (f *facts) lastFaultOn(e history.Event) *Fault {
 func (f *facts) lockWasInDanger(e history.Event) bool {
 	harmful := *f
 	harmful.faults = slices.DeleteFunc(slices.Clone(f.faults), func(x Fault) bool {
-		return x.Kind == record.Overtaking || x.Kind == record.ServerError || x.Kind == "reset" && f.leased()
+		leaseSurvives := x.Kind == "reset" && f.leased()
+		return x.Kind == record.Overtaking || x.Kind == record.ServerError || leaseSurvives
 	})
 	names := f.clientsEndedBy(e)
 	start := f.startOf(names[0], e.Time)
@@ -107,7 +108,8 @@ func (f *facts) blameLibrary(rep *checker.Report) {
 	if i < 0 || p == nil || p.Verdict == checker.Violated {
 		return
 	}
-	c, name := crashes[i], crashes[i].Targets()[0]
+	c := crashes[i]
+	name := c.Targets()[0]
 	_, how, _ := strings.Cut(c.Error, client.ErrEnded.Error()+" ")
 	fault := fmt.Sprintf("the fault %q", c.fault.Kind)
 	if c.fault.Kind == record.ServerError {
@@ -117,7 +119,8 @@ func (f *facts) blameLibrary(rep *checker.Report) {
 	witness := &checker.Witness{Why: story, Events: []int64{c.Index}}
 	for _, op := range f.h.Ops {
 		if f.h.Processes[op.Process] == name && op.Kind == history.KindAcquire && op.Call <= c.Time {
-			witness.Key, witness.Events = f.h.Keys[op.Key], []int64{int64(op.Index), c.Index}
+			witness.Key = f.h.Keys[op.Key]
+			witness.Events = []int64{int64(op.Index), c.Index}
 		}
 	}
 	*p = checker.Property{

@@ -185,7 +185,8 @@ func (f *facts) isPrompt(op *history.Op) bool {
 		return true
 	}
 	inUse := func(s *section) bool {
-		return s.grant != op && s.grant.Key == op.Key && s.grant.Call <= op.Ret && op.Call-f.lease <= s.end
+		ofSameLock := s.grant != op && s.grant.Key == op.Key
+		return ofSameLock && s.grant.Call <= op.Ret && op.Call-f.lease <= s.end
 	}
 	mayWait := f.can(f.h.Processes[op.Process], client.CanWait) && slices.ContainsFunc(f.sections, inUse)
 	return op.Outcome == history.Done && !mayWait

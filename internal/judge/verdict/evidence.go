@@ -44,7 +44,8 @@ func eachOnce(texts []string) string {
 	counts := map[string]int{}
 	var distinct []string
 	for _, text := range texts {
-		if counts[text]++; counts[text] == 1 {
+		counts[text]++
+		if counts[text] == 1 {
 			distinct = append(distinct, text)
 		}
 	}

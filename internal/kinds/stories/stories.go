@@ -214,7 +214,9 @@ func (s *search) next(m explore.Moment) (explore.Case, bool) {
 		s.plan.FitInto(m.Left)
 	}
 	story := s.plan.Next(m.Limit)
-	if story == nil && m.Idle && m.Left > 0 && s.test.Budget > 0 && s.played && !m.Decided {
+	planIsOver := story == nil && m.Idle && s.played
+	budgetIsLeft := s.test.Budget > 0 && m.Left > 0
+	if planIsOver && budgetIsLeft && !m.Decided {
 		s.gate = cmp.Or(s.gate, new(s.plan.Coverage()))
 		for end := time.Now().Add(m.Left); story == nil && time.Now().Before(end); story = s.plan.Next(m.Limit) {
 			s.plan.Extend()

@@ -60,7 +60,8 @@ func (s *Summary) fromCatalogue(f *finding) (facts []labelled) {
 // isKnownCrash reports whether a client has ended under a fault, as the catalogue says that it does.
 func (s *Summary) isKnownCrash(r *reports.Run) bool {
 	expected := s.Library.Crash != "" && s.Library.ExpectsOn(r.Backend)
-	return expected && r.Status == reports.Error && r.Faults > 0 && slices.ContainsFunc(r.Reasons, library.IsCrash)
+	failedUnderFault := r.Status == reports.Error && r.Faults > 0
+	return expected && failedUnderFault && slices.ContainsFunc(r.Reasons, library.IsCrash)
 }
 
 func (s *Summary) catalogueLines(f *finding) (lines []string) {

@@ -157,7 +157,8 @@ func (p *player) recover() {
 func (p *player) question() {
 	for i, a := range p.seats {
 		examined := !p.cast[i].familiar && !p.quickEnding
-		if examined && a.grip.stands() && p.cast[i].mayLose && p.can(client.CanKeep) {
+		inDanger := a.grip.stands() && p.cast[i].mayLose
+		if examined && inDanger && p.can(client.CanKeep) {
 			p.pass(2) // it may have stopped renewing
 			break
 		}
