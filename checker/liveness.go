@@ -217,7 +217,7 @@ func (cs *claims) causeInHindsight(k *lock, w window) string {
 	})
 	// A client that has left the lock behind may get it again, although it is not free.
 	heldLast := n > 0 && k.holds[n-1].process == next.process
-	mayOwn := heldLast || cs.disturbed(next.process, cs.h.Begin(), next.asked)
+	mayOwn := heldLast || cs.disturbed(next.process, cs.firstAsked(k, next), next.asked)
 	switch {
 	case next.process == attempt.Process, refusedToo:
 		return FreedLate
@@ -225,6 +225,22 @@ func (cs *claims) causeInHindsight(k *lock, w window) string {
 		return NotRecovered
 	}
 	return w.cause
+}
+
+// firstAsked returns when the client of a hold first asked for the lock.
+func (cs *claims) firstAsked(k *lock, h *hold) int64 {
+	first := h.asked
+	for i := range k.holds {
+		if k.holds[i].process == h.process {
+			first = min(first, k.holds[i].asked)
+		}
+	}
+	for _, i := range k.misses {
+		if op := &cs.h.Ops[i]; op.Process == h.process {
+			first = min(first, op.Call)
+		}
+	}
+	return first
 }
 
 // countWaits counts the grants requested while another client held the lock.

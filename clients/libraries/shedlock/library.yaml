@@ -16,7 +16,7 @@ locks:
     expected:
       - property: liveness
         cause: not recovered
-        calls: ["acquire: COMMIT", "acquire: INSERT"]
+        calls: ["acquire: BEGIN", "acquire: COMMIT", "acquire: INSERT", no call]
         kind: defect
         why: After an insert that failed, the provider assumes that the row exists, and only sends updates.
         source: StorageBasedLockProvider.java, doLock
@@ -56,7 +56,7 @@ locks:
     expected:
       - property: liveness
         cause: not recovered
-        calls: ["acquire: COMMIT", "acquire: INSERT"]
+        calls: ["acquire: BEGIN", "acquire: COMMIT", "acquire: INSERT", no call]
         kind: defect
         why: After an insert that failed, the provider assumes that the row exists, and only sends updates.
         source: StorageBasedLockProvider.java, doLock
