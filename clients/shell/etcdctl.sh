@@ -59,10 +59,11 @@ acquire() {
 	finish && say fail 'held by another' || say info 'etcdctl did not end in order'
 }
 
-# finish makes etcdctl give up the lock, or its place in the queue.
+# finish makes etcdctl give up the lock, or its place in the queue. A background job
+# ignores SIGINT until it handles signals, which etcdctl does only once it has a session.
 finish() {
 	rm -f "$dir/held"
-	kill -INT "$(cat "$dir/pid")" 2>/dev/null || return 1
+	kill -TERM "$(cat "$dir/pid")" 2>/dev/null || return 1
 	wait "$holder"
 	token=''
 }
