@@ -45,14 +45,16 @@ type lock struct {
 	duration    time.Duration // of a Lease
 	client      client.CoordinationV1Interface
 	transitions bool
-	candidacies int // number of acquires so far
+	candidacies int // number of electors so far
 	held        map[string]*candidacy
+	// An elector takes over a Lease only after it has itself seen no change for a lease. So the next acquire
+	// goes on with the elector that was refused.
+	refused map[string]*candidacy
 }
 
 // candidacy is an elector from its start to its end.
 type candidacy struct {
 	*leaderelection.LeaderElector
-	cancel  context.CancelFunc
 	leading chan context.Context // receives the context in which this client leads
 	lost    <-chan struct{}      // closed when the elector says that it does not lead any more
 	ended   chan struct{}
@@ -64,7 +66,7 @@ const namespace = "default"
 
 func open(ctx context.Context, c adapter.Config, transitions bool) (adapter.Lock, error) {
 	l := &lock{
-		process: c.Process, transitions: transitions, held: map[string]*candidacy{},
+		process: c.Process, transitions: transitions, held: map[string]*candidacy{}, refused: map[string]*candidacy{},
 		duration: time.Duration(math.Ceil(c.TTL.Seconds())) * time.Second,
 	}
 	server, err := url.Parse(c.URLs[len(c.URLs)-1]) // the first is that of its etcd server
@@ -97,10 +99,11 @@ func (l *lock) retryPeriod() time.Duration   { return l.duration * 2 / 15 }
 
 func (l *lock) Acquire(ctx context.Context, key string, wait time.Duration) (adapter.Grant, error) {
 	asked := time.Now()
-	c, err := l.stand(key, wait == 0)
+	c, err := l.candidacyFor(key)
 	if err != nil {
 		return adapter.Grant{}, err
 	}
+	c.stand(wait == 0)
 	if wait > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, wait)
@@ -123,43 +126,51 @@ func (l *lock) Acquire(ctx context.Context, key string, wait time.Duration) (ada
 	if c.unknown != nil || c.IsLeader() {
 		return adapter.Grant{}, errors.Join(errors.New("nobody knows whether it was elected"), c.unknown)
 	}
+	l.refused[key] = c
+	if c.interrupted && ctx.Err() == nil {
+		return l.Acquire(ctx, key, wait)
+	}
 	return adapter.Grant{}, adapter.ErrBusy
 }
 
-// stand starts an elector. With once, it gives up if another client leads.
-func (l *lock) stand(key string, once bool) (*candidacy, error) {
+// candidacyFor returns the elector that was last refused a lock, or else a new one.
+func (l *lock) candidacyFor(key string) (*candidacy, error) {
+	if c := l.refused[key]; c != nil {
+		delete(l.refused, key)
+		return c, nil
+	}
 	l.candidacies++
-	identity := fmt.Sprintf("%s_%d", l.process, l.candidacies)
-	ctx, cancel := context.WithCancel(context.Background())
-	c := &candidacy{cancel: cancel, leading: make(chan context.Context, 1), ended: make(chan struct{})}
+	c := &candidacy{leading: make(chan context.Context, 1)}
+	c.identity = fmt.Sprintf("%s_%d", l.process, l.candidacies)
 	c.LeasesGetter = l.client
 	var err error
 	c.LeaderElector, err = leaderelection.NewLeaderElector(leaderelection.LeaderElectionConfig{
 		Lock: &resourcelock.LeaseLock{
 			LeaseMeta:  metav1.ObjectMeta{Namespace: namespace, Name: fmt.Sprintf("lockcheck-%x", sha256.Sum224([]byte(key)))},
 			Client:     &c.record,
-			LockConfig: resourcelock.ResourceLockConfig{Identity: identity},
+			LockConfig: resourcelock.ResourceLockConfig{Identity: c.identity},
 		},
 		LeaseDuration: l.duration, RenewDeadline: l.renewDeadline(), RetryPeriod: l.retryPeriod(),
 		ReleaseOnCancel: true,
 		Callbacks: leaderelection.LeaderCallbacks{
 			OnStartedLeading: func(leads context.Context) { c.leading <- leads },
 			OnStoppedLeading: func() {},
-			OnNewLeader: func(leader string) {
-				if once && leader != identity {
-					cancel()
-				}
-			},
 		},
 	})
-	if err != nil {
-		return nil, err
-	}
+	return c, err
+}
+
+// stand starts the elector. With once, it gives up if another client leads.
+func (c *candidacy) stand(once bool) {
+	ctx, cancel := context.WithCancel(context.Background())
+	c.cancel = cancel
+	c.once = once
+	c.interrupted = false
+	c.ended = make(chan struct{})
 	go func() {
 		defer close(c.ended)
 		c.Run(ctx)
 	}()
-	return c, nil
 }
 
 // Release ends the elector, as the end of a program does.
@@ -195,17 +206,40 @@ func (l *lock) Check(key string) bool {
 }
 
 // record passes requests on, and remembers those by which a client was elected.
+//
+// An elector cannot try once, so record cancels it when it reads that another client leads. If the elector still
+// begins to write, it has found that Lease expired, and gets another round.
 type record struct {
 	client.LeasesGetter
 	client.LeaseInterface
 	granted   *coordination.Lease // as the server stored it when the client was elected
 	requested time.Time           // when the client sent that request
 	unknown   error               // of a request that may have taken effect
+
+	identity    string
+	cancel      context.CancelFunc // of the elector
+	once        bool
+	interrupted bool   // the elector was cancelled when it wanted to write
+	expired     string // the resourceVersion that it wanted to replace
 }
 
 func (r *record) Leases(namespace string) client.LeaseInterface {
 	r.LeaseInterface = r.LeasesGetter.Leases(namespace)
 	return r
+}
+
+func (r *record) Get(ctx context.Context, name string, o metav1.GetOptions) (*coordination.Lease, error) {
+	lease, err := r.LeaseInterface.Get(ctx, name, o)
+	trying := r.once && r.granted == nil
+	if err == nil && trying && r.anotherLeads(lease) {
+		r.cancel()
+	}
+	return lease, err
+}
+
+func (r *record) anotherLeads(lease *coordination.Lease) bool {
+	leader := resourcelock.LeaseSpecToLeaderElectionRecord(&lease.Spec).HolderIdentity
+	return leader != "" && leader != r.identity && lease.ResourceVersion != r.expired
 }
 
 func (r *record) Create(ctx context.Context, lease *coordination.Lease, o metav1.CreateOptions) (*coordination.Lease, error) {
@@ -215,6 +249,11 @@ func (r *record) Create(ctx context.Context, lease *coordination.Lease, o metav1
 }
 
 func (r *record) Update(ctx context.Context, lease *coordination.Lease, o metav1.UpdateOptions) (*coordination.Lease, error) {
+	if r.granted == nil && ctx.Err() != nil {
+		r.interrupted = true
+		r.expired = lease.ResourceVersion
+		return nil, ctx.Err()
+	}
 	begin := time.Now()
 	stored, err := r.LeaseInterface.Update(ctx, lease, o)
 	return r.note(begin, stored, err)

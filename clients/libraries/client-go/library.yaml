@@ -10,6 +10,7 @@ lease: 15s # there is no default; this is LeaseDuration in Kubernetes's own comp
 ttl: 1s
 departures:
   - ReleaseOnCancel is on, because the election has no other release.
+  - An elector cannot try once, so a try stops it when it finds a leader. The next acquire starts the same elector again.
   - RenewDeadline and RetryPeriod scale with the lease, and the client has no rate limit.
   - The client speaks JSON.
 expected:
