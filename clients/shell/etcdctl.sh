@@ -48,6 +48,7 @@ acquire() {
 		fi
 		left=$(( end - now ))
 		IFS=' :' read -r -t "$(printf '%d.%03d' $(( left / 1000 )) $(( left % 1000 )))" name value <&4 || continue
+		end=$(( now + 5000 )) # etcdctl prints only when it holds the lock, so the rest follows
 		[ "$name" != '"CreateRevision"' ] || token=$value
 		if [ "$name" = '"Count"' ]; then
 			: >"$dir/held"
@@ -79,7 +80,7 @@ while IFS= read -r line; do
 		;;
 	acquire)
 		if [ -e "$dir/held" ]; then
-			say fail 'this client holds one lock at a time'
+			answer '{type: "fail", sent: false, error: "this client holds one lock at a time"}'
 			continue
 		fi
 		key=$(jq -r .key <<<"$line")
