@@ -7,7 +7,7 @@ version: 0.37.4
 adapter: [../../kubernetes/main.go]
 backends: [kubernetes]
 lease: 15s # there is no default; this is LeaseDuration in Kubernetes's own components
-ttl: 1s
+ttl: 2s # candidates compare renewals in whole seconds, so they may miss those of a lease of 1 s
 departures:
   - ReleaseOnCancel is on, because the election has no other release.
   - An elector cannot try once, so a try stops it when it finds a leader. The next acquire starts the same elector again.
@@ -16,7 +16,27 @@ departures:
 expected:
   - property: lease
     cause: granted twice
+    calls: [acquire, the background, no call]
+    may-occur: true
+    kind: defect
+    why: &releases With ReleaseOnCancel, a former leader decides from an outdated record that it still leads, and releases its successor's Lease.
+    source: tools/leaderelection/leaderelection.go, tryRelease
+  - property: release
+    cause: foreign release
+    calls: [release]
+    may-occur: true
+    kind: defect
+    why: *releases
+    source: tools/leaderelection/leaderelection.go, tryRelease
+  - property: mutex
+    cause: held on while cut off
     calls: [no call]
     kind: defect
-    why: A former leader decides from an outdated record that it still leads, and releases its successor's Lease.
-    source: tools/leaderelection/leaderelection.go, tryRelease
+    why: With ReleaseOnCancel, a leader that cannot renew first tries to release, and ends its context only after that request has timed out.
+    source: tools/leaderelection/leaderelection.go, renew
+  - property: mutex
+    cause: unnoticed loss
+    calls: [no call]
+    kind: defect
+    why: After a pause, a leader takes a free Lease again as if it renewed it, and never learns that another client has led meanwhile.
+    source: tools/leaderelection/leaderelection.go, tryAcquireOrRenew

@@ -43,6 +43,13 @@ locks:
         why: After a wait, the recipe does not check that its own key still exists.
         source: experimental/recipes/rwmutex.go, waitOnLastRev
       - property: mutex
+        cause: writer not alone
+        calls: ["acquire: Lease/LeaseGrant", "shared acquire: Lease/LeaseGrant"]
+        may-occur: true
+        kind: defect
+        why: After a wait, the recipe does not check that its own key still exists, so a waiter whose session has ended gets the lock.
+        source: experimental/recipes/rwmutex.go, waitOnLastRev
+      - property: mutex
         cause: held on while cut off
         calls: [no call]
         may-occur: true

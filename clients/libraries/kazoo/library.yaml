@@ -25,7 +25,7 @@ locks:
     expected:
       - property: liveness
         cause: never freed
-        calls: ["acquire: delete"]
+        calls: ["acquire: delete", "shared acquire: delete"]
         kind: defect
         why: A refused contender does not repeat a delete that was lost, so its node blocks all others for as long as its session lives.
         source: kazoo/recipe/lock.py, Lock._best_effort_cleanup

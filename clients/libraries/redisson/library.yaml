@@ -26,8 +26,8 @@ locks:
         calls: ["acquire: EVALSHA"]
         may-occur: true
         kind: defect
-        why: tryLock leaves the queue if a later call times out, but not if the first call does.
-        source: RedissonLock.java, tryLock
+        why: A waiter keeps its place in the queue for its whole waiting time if it dies during its first call, or if that call times out.
+        source: RedissonFairLock.java, tryLockInnerAsync, and RedissonLock.java, tryLock
   - name: redisson-read-write
     summary: Redisson's RReadWriteLock
     args: [read-write]

@@ -100,6 +100,25 @@ locks:
         kind: limit
         why: Without safeUpdate, an unlock after lockAtMostFor deletes the key of the next holder.
         source: InternalRedisLockProvider.java, deleteLock, and the README under "Behavior"
+      - property: lease
+        cause: granted twice
+        calls: ["release: DEL", no call]
+        kind: limit
+        why: Without safeUpdate, an unlock that arrives after lockAtMostFor deletes the key of the next holder.
+        source: InternalRedisLockProvider.java, deleteLock, and the README under "Behavior"
+      - property: lease
+        cause: lost lock renewed
+        calls: [renew]
+        kind: limit
+        why: &overwrites Without safeUpdate, an extension after lockAtMostFor overwrites the key of the next holder.
+        source: &extends InternalRedisLockProvider.java, setKeyExpiration, and the README under "Behavior"
+      - property: lease
+        cause: granted twice
+        calls: [renew]
+        may-occur: true
+        kind: limit
+        why: *overwrites
+        source: *extends
       - property: mutex
         cause: late answer
         calls: [acquire]
