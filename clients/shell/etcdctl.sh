@@ -17,6 +17,7 @@ hold() {
 	etcdctl --endpoints "$endpoints" -w fields lock --ttl "$ttl" "$key" >"$dir/out" &
 	echo $! >"$dir/pid"
 	wait $!
+	rm -f "$dir/pid" # another process may get that number
 	[ ! -e "$dir/held" ] || line --arg key "$key" '{f: "lost", key: $key}'
 	rm -f "$dir/held"
 }
@@ -52,7 +53,7 @@ acquire() {
 		[ "$name" != '"CreateRevision"' ] || token=$value
 		if [ "$name" = '"Count"' ]; then
 			: >"$dir/held"
-			kill -0 "$(cat "$dir/pid")" 2>/dev/null || break # it ended too early for a loss notice
+			[ -e "$dir/pid" ] || break # it ended too early for a loss notice
 			answer "{type: \"ok\", token: $token, lease_ms: $(( ttl * 1000 ))}"
 			return
 		fi
@@ -64,7 +65,7 @@ acquire() {
 # ignores SIGINT until it handles signals, which etcdctl does only once it has a session.
 finish() {
 	rm -f "$dir/held"
-	kill -TERM "$(cat "$dir/pid")" 2>/dev/null || return 1
+	kill -TERM "$(cat "$dir/pid" 2>/dev/null)" 2>/dev/null || return 1
 	wait "$holder"
 	token=''
 }
