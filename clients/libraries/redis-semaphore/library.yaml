@@ -54,6 +54,13 @@ locks:
         kind: limit
         why: Each client dates and expires permits by its own clock, so the clocks must differ by less than lockTimeout.
         source: lib/semaphore/acquire/index.js, acquireSemaphore, and the README under "Semaphore"
+      - property: mutex
+        cause: not renewed
+        calls: [no call]
+        may-occur: true
+        kind: limit
+        why: A holder whose clock is behind dates its renewals in the past, so the other clients expire its permit.
+        source: lib/semaphore/refresh/index.js, refreshSemaphore, and the README under "Semaphore"
       - property: liveness
         cause: crashed
         calls: [no call]
