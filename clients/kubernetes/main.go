@@ -47,8 +47,8 @@ type lock struct {
 	transitions bool
 	candidacies int // number of electors so far
 	held        map[string]*candidacy
-	// An elector takes over a Lease only after it has itself seen no change for a lease. So the next acquire
-	// goes on with the elector that was refused.
+	// refused keeps the elector of a refused acquire for the next acquire. An elector takes over only after it has
+	// watched the Lease stay unchanged for the whole duration, so a new elector would never succeed in a try.
 	refused map[string]*candidacy
 }
 
@@ -133,7 +133,7 @@ func (l *lock) Acquire(ctx context.Context, key string, wait time.Duration) (ada
 	return adapter.Grant{}, adapter.ErrBusy
 }
 
-// candidacyFor returns the elector that was last refused a lock, or else a new one.
+// candidacyFor removes the candidacy for a key from refused and returns it. If there is none, it returns a new one.
 func (l *lock) candidacyFor(key string) (*candidacy, error) {
 	if c := l.refused[key]; c != nil {
 		delete(l.refused, key)
@@ -160,7 +160,7 @@ func (l *lock) candidacyFor(key string) (*candidacy, error) {
 	return c, err
 }
 
-// stand starts the elector. With once, it gives up if another client leads.
+// stand starts the elector. If once is set, the elector gives up when another client leads.
 func (c *candidacy) stand(once bool) {
 	ctx, cancel := context.WithCancel(context.Background())
 	c.cancel = cancel
@@ -207,8 +207,9 @@ func (l *lock) Check(key string) bool {
 
 // record passes requests on, and remembers those by which a client was elected.
 //
-// An elector cannot try once, so record cancels it when it reads that another client leads. If the elector still
-// begins to write, it has found that Lease expired, and gets another round.
+// An elector cannot try once. So during a try, Get cancels the elector if the Lease names another leader. A cancelled
+// elector still calls Update if it considers that Lease expired. Acquire then starts the elector again, and Get lets
+// that version of the Lease pass.
 type record struct {
 	client.LeasesGetter
 	client.LeaseInterface
@@ -218,9 +219,9 @@ type record struct {
 
 	identity    string
 	cancel      context.CancelFunc // of the elector
-	once        bool
-	interrupted bool   // the elector was cancelled when it wanted to write
-	expired     string // the resourceVersion that it wanted to replace
+	once        bool               // this acquire is a try
+	interrupted bool               // the elector called Update after it was cancelled
+	expired     string             // resourceVersion of the Lease in that call
 }
 
 func (r *record) Leases(namespace string) client.LeaseInterface {

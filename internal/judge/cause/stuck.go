@@ -43,8 +43,8 @@ func noExpiry(e *evidence) *finding {
 	}
 }
 
-// overwritesWhileRefused reports whether a refused acquire wrote a key without any condition. Such a key holds the
-// library's other data, and is not the lock.
+// overwritesWhileRefused reports whether a refused acquire wrote a key without any condition. Such a key cannot be
+// the lock, because the write would have taken it.
 func overwritesWhileRefused(c *call) bool {
 	refused := c.in(history.KindAcquire) && c.op.Outcome == history.Failed
 	return refused && c.Any(effect.Takes) && !c.Any(effect.Guarded|effect.Script)

@@ -307,7 +307,7 @@ func TestMoves(t *testing.T) {
 		{"freed in the end", "lease", held + "20..2000 B acquire fail; 2020 B acquire ok", "liveness: freed late"},
 		{"only its owner gets it again", "lease", held + "20..2000 B acquire fail; 2020 A acquire ok", "liveness: never freed"},
 		{"only the victim is refused", "lease", used + "20-22 reset B; 30..7000 B acquire fail; 7020 C acquire ok", "liveness: not recovered"},
-		{"the next holder had a fault before it knew the lock", "lease", used + "17-18 reset C; 20-22 reset B; 30..7000 B acquire fail; 7020 C acquire ok", "liveness: not recovered"},
+		{"the next holder had a fault before it first asked for the lock", "lease", used + "17-18 reset C; 20-22 reset B; 30..7000 B acquire fail; 7020 C acquire ok", "liveness: not recovered"},
 		{"the next holder may have left the lock behind", "lease", used + "16-19 C acquire fail; 17-18 reset C; 20-22 reset B; 30..7000 B acquire fail; 7020 C acquire ok", "liveness: never freed"},
 
 		{"a renewal stops working", "lease", held + "20 A renew ok; 30 A renew fail", "liveness: holder refused"},
