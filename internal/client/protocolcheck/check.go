@@ -173,6 +173,9 @@ func (c *check) requestWith(p *peer, r client.Request, more map[string]any) *exc
 	if r.F != "open" && r.F != "close" && r.Key == "" {
 		r.Key = c.key
 	}
+	if r.F == history.Acquire {
+		p.acquired = time.Now()
+	}
 	e, err := p.request(c.ctx, r, more, c.reportStray(p))
 	return c.reliable(p, e, err)
 }
@@ -583,11 +586,26 @@ func (c *check) checkHandOver() {
 	c.reportRight()
 }
 
-// releaseLock makes a holder release the lock.
+// releaseLock makes a holder release the lock. The release may fail if the lease can be over.
 func (c *check) releaseLock(p *peer) {
-	if !c.stopped {
-		c.expect(p, c.request(p, client.Request{F: history.Release}), history.OK, p.name+" holds it")
+	if c.stopped {
+		return
 	}
+	e := c.request(p, client.Request{F: history.Release})
+	if e != nil && e.Type == history.Fail && p.mayHaveLapsed() {
+		return
+	}
+	c.expect(p, e, history.OK, p.name+" holds it")
+}
+
+// acquireBriefly asks for a free lock with a short lease. If the lease can be over when the answer comes,
+// a client is right not to claim the lock, and so it is asked again.
+func (c *check) acquireBriefly(p *peer) *exchange {
+	e := c.request(p, client.Request{F: history.Acquire})
+	if e != nil && e.Type != history.OK && p.mayHaveLapsed() {
+		return c.keepAsking(p, p.ttl+settle) // the first request may have taken the lock
+	}
+	return e
 }
 
 // checkUnknownFields checks that a client ignores fields of a later version. Nobody may
@@ -634,7 +652,7 @@ func (c *check) checkLeaseEnd() {
 	if rival == nil || c.stopped {
 		return
 	}
-	e := c.request(holder, client.Request{F: history.Acquire})
+	e := c.acquireBriefly(holder)
 	if !c.expect(holder, e, history.OK, "the lock is free") || !c.fill(crowd, c.key) {
 		return
 	}
@@ -682,7 +700,7 @@ func (c *check) checkFreeze() {
 	if rival == nil || c.stopped {
 		return
 	}
-	e := c.request(holder, client.Request{F: history.Acquire})
+	e := c.acquireBriefly(holder)
 	if !c.expect(holder, e, history.OK, "the lock is free") || !c.fill(crowd, c.key) {
 		return
 	}
@@ -765,19 +783,27 @@ func (c *check) connectRival() *peer {
 // takeOver lets the rival try to acquire the holder's lock for some time. It reports whether
 // the rival was granted the lock.
 func (c *check) takeOver(rival *peer, within time.Duration) bool {
-	for end := time.Now().Add(within); time.Now().Before(end); {
+	e := c.keepAsking(rival, within)
+	if e == nil || e.Type != history.OK {
+		return false
+	}
+	c.checkGrant(rival, e, false)
+	return true
+}
+
+// keepAsking repeats an acquire for some time, until it is granted. It returns the last answer, or nil if the check has ended.
+func (c *check) keepAsking(p *peer, within time.Duration) *exchange {
+	for end := time.Now().Add(within); ; {
 		next := time.After(pollEvery)
-		e := c.request(rival, client.Request{F: history.Acquire})
+		e := c.request(p, client.Request{F: history.Acquire})
 		if e == nil || c.err != nil || c.stopped {
-			return false
+			return nil
 		}
-		if e.Type == history.OK {
-			c.checkGrant(rival, e, false)
-			return true
+		if e.Type == history.OK || time.Now().After(end) {
+			return e
 		}
 		<-next
 	}
-	return false
 }
 
 // afterLoss checks how a client behaves after it has lost its lock to another client.

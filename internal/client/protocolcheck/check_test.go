@@ -66,9 +66,14 @@ func talkTo(t *testing.T, role, kind string, enough func(protocolcheck.Line) boo
 	return lines
 }
 
-func TestGoodAdapter(t *testing.T) {
+func TestGoodAdapter(t *testing.T) { checkIsGood(t, "good") }
+
+// A cold JVM on a busy machine needs longer for its first acquire, and for a release, than a short lease lasts.
+func TestASlowAdapterIsGoodToo(t *testing.T) { checkIsGood(t, "cold") }
+
+func checkIsGood(t *testing.T, kind string) {
 	undeclared := regexp.MustCompile(`^skipped: .* "(reentrant|semaphore|actors|shared|shutdown)"$`)
-	lines := talk(t, "good", func(protocolcheck.Line) bool { return false })
+	lines := talk(t, kind, func(protocolcheck.Line) bool { return false })
 	for _, l := range lines {
 		if l.Result != protocolcheck.Right && !undeclared.MatchString(l.Why) {
 			t.Errorf("%+v", l)
@@ -117,6 +122,7 @@ func TestBadAdapters(t *testing.T) {
 		{"plain-keys", wrong, "keys may contain any characters", "A answered fail, want ok", `\"b\"`},
 		{"keeps", wrong, "a lease ends unless the client renews it", `declare "keepalive"`, ""},
 		{"lazy", wrong, "a lease ends unless the client renews it", `E declares "keepalive", but D was granted the lock`, ""},
+		{"cold-for-good", wrong, "a lease ends unless the client renews it", "E answered fail, want ok: the lock is free", ""},
 		{"no-notice", wrong, "a frozen client continues when it thaws", `C declares "lost", but sent no notice`, ""},
 		{"stays", wrong, "close ends the client", "A still runs 3s after it answered close", ""},
 		{"orphan", wrong, "the end of its standard input ends the client", "B still runs 3s after its standard input ended", ""},
@@ -299,6 +305,14 @@ func (a *fileLock) serve(q client.Request, line string) fields {
 	}
 	if a.kind == "plain-keys" && strings.ContainsAny(q.Key, `"ä`) {
 		return fail("bad key")
+	}
+	if isCold := strings.HasPrefix(a.kind, "cold") && a.ttl == ttl; isCold && (q.F == "release" || q.ID == 2) {
+		time.Sleep(2 * ttl)
+		if q.F == "acquire" {
+			return fail("the lease was over when the answer came")
+		}
+	} else if isCold && a.kind == "cold-for-good" && q.F == "acquire" {
+		return fail("still cold")
 	}
 	switch q.F {
 	case "open":

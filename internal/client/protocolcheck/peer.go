@@ -41,17 +41,24 @@ type peer struct {
 	lines    chan []byte
 	exited   chan struct{} // closed when the process and its group have ended
 
-	hello   client.Hello
-	ttl     time.Duration // lease that the client must request
-	last    int64         // id of the last request
-	awaited int64         // id of the request whose answer must come next
-	stray   int
+	hello    client.Hello
+	ttl      time.Duration // lease that the client must request
+	acquired time.Time     // when its last acquire was sent
+	last     int64         // id of the last request
+	awaited  int64         // id of the request whose answer must come next
+	stray    int
 
 	mu            sync.Mutex
 	rest          []byte // output after the last newline
 	broken        error  // why its output is no longer read
 	status        error  // exit status
 	leftProcesses bool   // the program left processes of its group behind
+}
+
+// mayHaveLapsed reports whether the lease of the client's last acquire can have ended by now.
+func (p *peer) mayHaveLapsed() bool {
+	ends := p.hello.Can(client.CanLease) && !p.hello.Can(client.CanKeep)
+	return ends && time.Since(p.acquired) >= p.ttl
 }
 
 // faulty is a violation of the protocol by a client. After a fatal one, the
