@@ -97,7 +97,7 @@ func TestStrayIsDeletedByItsOwnValueOnly(t *testing.T) {
 func TestDeadlineIsKeptWhileAReplyIsDue(t *testing.T) {
 	b, url := server(t)
 	p := newProxy(t, url)
-	a := client(t, b, p.url, time.Hour)
+	a := client(t, b, p.url+"?read_timeout=1m", time.Hour) // the only other end of the call
 	p.hold.Store(true)
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
@@ -105,7 +105,7 @@ func TestDeadlineIsKeptWhileAReplyIsDue(t *testing.T) {
 	if _, err := a.Acquire(ctx, "k", 0); err == nil || backends.IsFailed(err) {
 		t.Errorf("error %v, want an unknown outcome", err)
 	}
-	if took := time.Since(began); took > 2*time.Second {
+	if took := time.Since(began); took >= time.Minute {
 		t.Errorf("took %v with a deadline of 50ms", took)
 	}
 }

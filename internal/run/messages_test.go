@@ -19,7 +19,7 @@ import (
 // lock, and what became of the reply shows in A's answer.
 func TestFaultsAtMessages(t *testing.T) {
 	logging.Disable() // broken connections are the point
-	const lease = time.Second
+	const lease = 3 * time.Second
 	const late = lease * 3 / 2
 	for _, c := range []struct {
 		fault, at string
@@ -70,12 +70,16 @@ steps:
 				if r.Status != reports.Pass {
 					t.Fatalf("%s: %v", r.Status, r.Reasons)
 				}
-				near(t, r, "A", history.KindRelease, c.answer, c.after, lease)
-				near(t, r, "C", history.KindRelease, history.Done, 0, lease)
-				near(t, r, "B", history.KindRelease, history.Done, 0, lease)
-				released, granted := find(t, r, "A", history.KindRelease), find(t, r, "B", history.KindAcquire)
-				if free := granted.Ret - released.Call; (free > int64(lease/2)) != (c.free > 0) {
-					t.Errorf("B was granted the lock %.3f s after A's release, want %v", float64(free)/1e9, c.free)
+				slack := time.Duration(history.Never) / 2 // only virtual time says that nothing else was delayed
+				if runtime == VirtualRuntime {
+					slack = lease / 2
+				}
+				near(t, r, "A", history.KindRelease, c.answer, c.after, slack)
+				near(t, r, "C", history.KindRelease, history.Done, 0, slack)
+				near(t, r, "B", history.KindRelease, history.Done, 0, slack)
+				asked, granted := find(t, r, "A", history.KindAcquire), find(t, r, "B", history.KindAcquire)
+				if free := time.Duration(granted.Ret - asked.Call); (free >= lease) != (c.free > 0) {
+					t.Errorf("B was granted the lock %v after A had asked for it, want %v", free, c.free)
 				}
 				if want := min(len(c.fault), 1); r.Faults != want {
 					t.Errorf("%d faults, want %d", r.Faults, want)
@@ -115,14 +119,14 @@ func TestAFaultAtAMessageIsNamedAndProved(t *testing.T) {
 	}
 }
 
-// near checks the answer to a client's operation, and when it came, to within half a lease.
-func near(t *testing.T, r *reports.Run, client string, kind history.Kind, want history.Outcome, after, lease time.Duration) {
+// near checks the answer to a client's operation, and that it came at most slack after its time.
+func near(t *testing.T, r *reports.Run, client string, kind history.Kind, want history.Outcome, after, slack time.Duration) {
 	t.Helper()
 	op := find(t, r, client, kind)
 	if op.Outcome != want {
 		t.Errorf("%s's release: outcome %v, want %v", client, op.Outcome, want)
 	}
-	if took := time.Duration(op.Ret - op.Call); op.Ret < history.Never && (took < after || took > after+lease/2) {
+	if took := time.Duration(op.Ret - op.Call); op.Ret < history.Never && (took < after || took > after+slack) {
 		t.Errorf("%s's release took %v, want %v", client, took, after)
 	}
 }

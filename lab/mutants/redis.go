@@ -1,6 +1,7 @@
 package mutants
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -345,10 +346,18 @@ func (l *redisLock) keep(key, value string, asked time.Time) {
 			// The client reports the loss at once and unlocks soon after, even if work goes on.
 			time.AfterFunc(margin(l.ttl), func() { _, _ = l.unlock(context.Background(), l.name(key), value) })
 			return false, nil
+		case releaseGetDel:
+			// The holder relies on its lease after a refusal. Otherwise its next renewal would race the grant that shows the flaw.
+			if stood, err := l.extend(ctx, key, value); !stood {
+				return false, cmp.Or(err, errRefused)
+			}
+			return true, nil
 		}
 		return l.extend(ctx, key, value)
 	})}
 }
+
+var errRefused = errors.New("the renewal was refused")
 
 func (l *redisLock) extend(ctx context.Context, key, value string) (bool, error) {
 	if l.flaw == renewAnyone {

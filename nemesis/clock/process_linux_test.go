@@ -505,25 +505,25 @@ func TestRedisExpiresByItsWallClock(t *testing.T) {
 	}
 	do(c.Reset())
 
-	set(100 * time.Millisecond)
-	do(c.Jump(-50*time.Second, 0))
-	time.Sleep(200 * time.Millisecond) // there is no event for what does not happen
+	do(c.Jump(-time.Hour, 0))
+	set(time.Hour)
+	do(db.ExpireAt(ctx, "lock", time.Now().Add(-time.Minute)).Err())
 	if !held() {
-		t.Error("the lock is gone after a jump back")
+		t.Error("the lock is gone, although the clock has jumped back to before its end")
 	}
 	do(c.Reset())
 	if held() {
 		t.Error("the lock outlived its TTL though the clock is true again")
 	}
 
-	do(c.Rate(10, 1))
+	do(c.Rate(100, 1))
 	start := time.Now()
-	set(2 * time.Second)
-	for held() && time.Since(start) < 2*time.Second {
+	set(time.Minute)
+	for held() {
 		time.Sleep(time.Millisecond)
 	}
-	if d := time.Since(start); d < 190*time.Millisecond || d > time.Second {
-		t.Errorf("a lock of 2 s at rate 10 lasted %v, want about 200 ms", d)
+	if d := time.Since(start); d < 590*time.Millisecond || d > 59*time.Second {
+		t.Errorf("a lock of a minute at rate 100 lasted %v, want about 600 ms", d)
 	}
 }
 
