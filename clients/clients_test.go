@@ -168,7 +168,7 @@ func TestAdaptersInScenarios(t *testing.T) {
 	for _, a := range adapters() {
 		t.Run(a.name, func(t *testing.T) {
 			if t.Parallel(); !a.checked {
-				serverstest.Long(t)
+				serverstest.Gate(t)
 			}
 			b := find(t, a.backend)
 			command := append(a.command(t), a.args...)

@@ -233,7 +233,7 @@ func TestABrokenLockFailsTheTest(t *testing.T) {
 }
 
 func TestAViolationCanBeConfirmedOnRealServers(t *testing.T) {
-	serverstest.Long(t)
+	serverstest.Gate(t)
 	t.Parallel()
 	out, passed := runInner(t, "late-delete", "LOCKCHECK_REAL=1")
 	if strings.Contains(out, "cannot be repeated on real servers") {

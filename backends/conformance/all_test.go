@@ -63,10 +63,10 @@ func TestBackends(t *testing.T) {
 }
 
 // TestBackendsInContainers runs the servers in containers: for two backends, or for
-// all if LOCKCHECK_DOCKER_TESTS is set.
+// all in the gate.
 func TestBackendsInContainers(t *testing.T) {
 	names := []string{"redis", "etcd"}
-	if os.Getenv("LOCKCHECK_DOCKER_TESTS") != "" {
+	if serverstest.WantsGate() {
 		names = backends.Names()
 	}
 	for _, name := range names {
@@ -82,8 +82,10 @@ func runOn(t *testing.T, name string, start func(*testing.T, backends.Backend, b
 	if why := exempt[name]; why != "" {
 		t.Skip("exempt:", why)
 	}
-	if name == "kubernetes" || slices.Contains(brief, name) { // client-go takes minutes to compile
+	if name == "kubernetes" || name == "mysql-session" { // client-go takes minutes to compile, and MySQL seconds to start
 		serverstest.Long(t)
+	} else if slices.Contains(brief, name) {
+		serverstest.Gate(t)
 	}
 	b, err := backends.Find(name)
 	if err != nil {

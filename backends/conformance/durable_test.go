@@ -14,7 +14,7 @@ import (
 )
 
 func TestDurableLocksSurviveACrashOfAllServers(t *testing.T) {
-	serverstest.Long(t)
+	serverstest.Gate(t)
 	for _, name := range backends.Names() {
 		if b, _ := backends.Find(name); b.Has(backends.Durable) {
 			t.Run(name, func(t *testing.T) {

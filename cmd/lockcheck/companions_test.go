@@ -25,7 +25,6 @@ func TestComposeWorkerShipsACancelledOrder(t *testing.T) {
 		m.with("BLOCKING=1").program(t, exitViolation, found, briefly("compose.yaml", "--tests", `for step in release cancel; do curl -sS -X POST "$BASE_URL/orders/1/$step"; done`)...)
 	})
 	t.Run("the repaired stack passes, although the API depends on the worker", func(t *testing.T) {
-		serverstest.Whole(t)
 		m.with("REPAIRED=1").program(t, exitOK, `Ran all \d+ planned stories.*Passed\. .*faults in worker`, requests("compose.yaml", "keep-worker.yaml")...)
 	})
 	t.Run("a worker that does not start leaves no plain pass", func(t *testing.T) {

@@ -28,9 +28,9 @@ import (
 
 const debit = "POST /accounts/42/debit/70"
 
-// beginLong begins a long test that runs beside others when the machine has room for it.
+// beginLong begins a test of the gate that runs beside others when the machine has room for it.
 func beginLong(t *testing.T) {
-	serverstest.Long(t)
+	serverstest.Gate(t)
 	t.Parallel()
 	serverstest.Admit(t)
 }
@@ -127,7 +127,9 @@ func objectsOf(t *testing.T, cmd *exec.Cmd) (all []string) {
 }
 
 func TestComposeExample(t *testing.T) {
-	beginLong(t)
+	serverstest.Long(t)
+	t.Parallel()
+	serverstest.Admit(t)
 	m := exampleTeam(t)
 	t.Run("the service fails in the GitHub Action, and again in a replay", func(t *testing.T) {
 		script, err := actionScript()
@@ -140,18 +142,20 @@ func TestComposeExample(t *testing.T) {
 		m.expect(t, lockcheck(t, "replay", run), exitOK, `returned in 1 of 1 runs`)
 	})
 	t.Run("the repaired service passes", func(t *testing.T) {
-		serverstest.Whole(t)
+		serverstest.Gate(t)
 		m.with("REPAIRED=1").program(t, exitOK, `\d\d planned stories.*Passed`, "compose.yaml", "--request", debit)
 	})
 	t.Run("the service fails with the request of a test", func(t *testing.T) {
+		serverstest.Gate(t)
 		m.program(t, exitViolation, `balance is -40 instead of 30.*Cause Read before the lock.*1 of 1 route tested.*POST /accounts/\{id\}/debit/\{id\} damage.*Failed: `,
 			"compose.yaml", "--tests", `curl -fsS -X POST "$BASE_URL/accounts/42/debit/70"`, "--linger", "200ms")
 	})
 	t.Run("the worker fails", func(t *testing.T) {
+		serverstest.Gate(t)
 		m.program(t, exitViolation, `mail replaced by \{api\}.*POST /mails was called 2 times instead of 1.*Claim not exclusive`, "worker.yaml", "--parallel", "1", "--fail-fast")
 	})
 	t.Run("the repaired worker passes", func(t *testing.T) {
-		serverstest.Whole(t)
+		serverstest.Gate(t)
 		m.with("REPAIRED=1").program(t, exitOK, `Ran all \d\d .*Passed`, "worker.yaml")
 	})
 }

@@ -44,7 +44,7 @@ func succeedsIn(t *testing.T, dir string, args ...string) {
 }
 
 func TestInitCopiesAnAdapterThatRuns(t *testing.T) {
-	serverstest.Whole(t)
+	serverstest.Gate(t)
 	for _, name := range []string{"redisson", "python-redis-lock", "redlock", "redsync", "etcdctl"} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -55,7 +55,7 @@ func TestInitCopiesAnAdapterThatRuns(t *testing.T) {
 }
 
 func TestInitJavaJoinsAMavenProject(t *testing.T) {
-	serverstest.Whole(t)
+	serverstest.Gate(t)
 	archive, err := txtar.ParseFile("testdata/maven-project.txtar")
 	if err != nil {
 		t.Fatal(err)

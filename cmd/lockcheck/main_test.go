@@ -5,8 +5,10 @@ import (
 	"flag"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -36,6 +38,7 @@ func scriptedApp() {
 	if f, err := os.OpenFile(os.Getenv(crashVariable), os.O_WRONLY|os.O_APPEND, 0); err == nil {
 		_ = debug.SetCrashOutput(f, debug.CrashOptions{})
 	}
+	useRecordings()
 	os.Exit(runApp())
 }
 
@@ -60,10 +63,13 @@ func failOnDisagreement(e *testscript.Env) error {
 //	build FOLDER              compile a program of $EXAMPLES into the working folder
 //	action FILE               write the script with which the GitHub Action runs lockcheck
 //	guide PAGE FIELD          print the configuration in a page of docs that has this field
+//	recorded                  from here on, searches of programs run on recordings, except in the gate
 //	[redis] [etcd] [postgres]  the server is installed
 //	[npm-tools]                the packages of $EXAMPLES are installed
 //	[npm-clients]              the packages of $NODE_CLIENTS are installed
-//	[long]                     LOCKCHECK_LONG_TESTS is set
+//	[long]                     CI or the gate is running
+//	[gate]                     the gate is running
+//	[live]                     the command recorded uses real servers: in the gate, and with -record
 //	[root]                     these tests run as root
 func TestScripts(t *testing.T) {
 	t.Parallel()
@@ -76,7 +82,7 @@ func TestScripts(t *testing.T) {
 		UpdateScripts:       *update,
 		RequireExplicitExec: true,
 		Setup: func(e *testscript.Env) error {
-			serverstest.Admit(e.T().(testing.TB))
+			admitScript(e.T().(testing.TB))
 			// Servers that do not run as root must be able to enter it.
 			e.Setenv("TMPDIR", os.TempDir())
 			if cache, err := os.UserCacheDir(); err == nil {
@@ -92,7 +98,7 @@ func TestScripts(t *testing.T) {
 			e.Setenv("NODE_CLIENTS", filepath.Join(examples, "../../clients/node"))
 			return errors.Join(err, failOnDisagreement(e))
 		},
-		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": exits, "conforms": conforms, "build": build, "action": action, "unpack": unpack, "guide": guide},
+		Cmds: map[string]func(*testscript.TestScript, bool, []string){"exits": exits, "conforms": conforms, "build": build, "action": action, "unpack": unpack, "guide": guide, "recorded": recorded},
 		Condition: func(name string) (bool, error) {
 			if folder, ok := npmFolders[name]; ok {
 				_, err := os.Stat(folder)
@@ -107,14 +113,37 @@ func TestScripts(t *testing.T) {
 				return err == nil && b.Path != "embedded", nil
 			case "long":
 				return serverstest.WantsLong(), nil
-			case "whole":
-				return serverstest.WantsWhole(), nil
+			case "live":
+				return isLive(), nil
+			case "gate":
+				return serverstest.WantsGate(), nil
 			case "root":
 				return os.Geteuid() == 0, nil
 			}
 			return false, errors.New("unknown condition " + name)
 		},
 	})
+}
+
+// admitScript skips a script that this kind of run does not need, and otherwise waits for room for it.
+func admitScript(t testing.TB) {
+	archive, err := txtar.ParseFile(filepath.Join("testdata", "script", path.Base(t.Name())+".txtar"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	commands := string(archive.Comment)
+	isRecorded := slices.Contains(strings.Split(commands, "\n"), "recorded")
+	switch {
+	case testing.Short() && !isRecorded:
+		t.Skip("-short runs only the scripts that use recordings")
+	case *records && !isRecorded:
+		t.Skip("the script uses no recordings")
+	case serverstest.WantsGate() && !isRecorded && !strings.Contains(commands, "gate]"):
+		t.Skip("run by .ci/run")
+	case serverstest.WantsGate():
+		serverstest.Gate(t)
+	}
+	serverstest.Admit(t)
 }
 
 // npmFolders maps a condition of the scripts to the folder that must exist for it.

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/lockcheck/lockcheck/internal/servers"
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 )
 
 // needContainers skips a test if servers cannot run in containers.
@@ -66,7 +67,7 @@ func TestPartitionedContainers(t *testing.T) {
 // TestFaultsInContainers checks that every fault takes effect or is unavailable for a
 // reason. It takes a while: see make docker-test.
 func TestFaultsInContainers(t *testing.T) {
-	needAll(t)
+	serverstest.Gate(t)
 	for _, backend := range []string{"redis", "etcd", "postgres-session"} {
 		t.Run(backend, func(t *testing.T) {
 			software, _, _ := strings.Cut(backend, "-")
@@ -83,14 +84,6 @@ func TestFaultsInContainers(t *testing.T) {
 				}
 			}
 		})
-	}
-}
-
-// needAll skips long tests unless all are requested: see make docker-test.
-func needAll(t *testing.T) {
-	t.Helper()
-	if os.Getenv("LOCKCHECK_DOCKER_TESTS") == "" {
-		t.Skip("takes long: run by make docker-test")
 	}
 }
 

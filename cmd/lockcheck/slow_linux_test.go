@@ -67,7 +67,7 @@ func TestABudgetAndASignalEndATestWhoseLanesNeverOpen(t *testing.T) {
 // TestManyCostlyClientsAllStart asks for so many clients at once that two processors cannot start them
 // within the time that each has.
 func TestManyCostlyClientsAllStart(t *testing.T) {
-	serverstest.Whole(t)
+	serverstest.Gate(t)
 	const burnsTwoSeconds = `(ulimit -t 2; while :; do :; done); exec "$@"`
 	cmd := lockcheck(t, "run", "no-fault", "--backend", "memory", "--ttl", "30s", "--repeat", "9", "--parallel", "9", "--out", t.TempDir())
 	cmd.Args = append(cmd.Args, "--client", asArray([]string{"sh", "-c", burnsTwoSeconds, "sh", cmd.Path, "worker", "memory"}))

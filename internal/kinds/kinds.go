@@ -48,17 +48,20 @@ var OfLocks = []explore.Part{
 	stories.Test,
 }
 
+// ByData tests a program by its data. The tests of the command replace it, to run on recordings.
+var ByData explore.Part = services.Test
+
 // OfProgram is the only part of lockcheck program. Each of its two tests may find that the program suits the other.
 func OfProgram(ctx context.Context, t *explore.Test) error {
 	if t.Subjects[0].Program.ByData() {
-		if err := services.Test(ctx, t); !errors.Is(err, services.ErrByWork) {
+		if err := ByData(ctx, t); !errors.Is(err, services.ErrByWork) {
 			return err
 		}
 	}
 	if err := programs.Test(ctx, t); !errors.Is(err, programs.ErrService) {
 		return err
 	}
-	return services.Test(ctx, t)
+	return ByData(ctx, t)
 }
 
 // PlayerOf returns the player of a run that is stored in a folder.

@@ -29,7 +29,7 @@ const schedulesVariable = "LOCKCHECK_SCHEDULES"
 // with its toxics), goroutine, firewall rule, namespace, or control group. The
 // machine's clock must be unchanged.
 func TestRandomSchedulesLeaveNothing(t *testing.T) {
-	serverstest.Long(t)
+	serverstest.Gate(t)
 	n := 10
 	if text := os.Getenv(schedulesVariable); text != "" {
 		var err error

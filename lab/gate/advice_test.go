@@ -1,10 +1,9 @@
-//go:build gate
-
 package gate_test
 
 import (
 	"slices"
 	"strings"
+	"testing"
 
 	"github.com/lockcheck/lockcheck/reports"
 )
@@ -117,4 +116,10 @@ func advises(r *reports.Run, words []string) bool {
 func (l lock) hasWrongRepair(r *reports.Run) bool {
 	want, labelled := remedies[l.name]
 	return labelled && r.Story().Advice != "" && !advises(r, slices.Concat(want.right, want.alsoTrue))
+}
+
+func (l lock) checkRepair(t *testing.T, r *reports.Run) {
+	if l.hasWrongRepair(r) {
+		t.Errorf("%s: want a repair with %q: %s Repair: %s", l.name, remedies[l.name].right, r.Headline(), r.Story().Advice)
+	}
 }

@@ -1,23 +1,30 @@
-//go:build gate
-
 package gate_test
 
 import (
+	"bytes"
+	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
-	"sync/atomic"
+	"strings"
 	"testing"
 
+	"github.com/rogpeppe/go-internal/diff"
+
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
 	"github.com/lockcheck/lockcheck/internal/record"
+	"github.com/lockcheck/lockcheck/internal/record/recordings"
 	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
 func (l lock) decidingFile() string { return filepath.Join("testdata", "deciding", l.name+".yaml") }
+func (l lock) historyFile() string  { return filepath.Join("testdata", "deciding", l.name+".jsonl.gz") }
 
 // record saves the story of a finding if it fails each time, and gets no wrong repair. It reports whether it has. The
 // first line of the file describes the lock, so that a test of package moves can look for the story in the plan.
@@ -45,35 +52,88 @@ func (l lock) record(t *testing.T, found *reports.Run) bool {
 	return true
 }
 
-// Each broken lock fails the story with which the suite ci has shown its flaw. The repair must be right for four
-// locks in five, and wrong for none.
+// Each broken lock fails the story with which the suite ci has shown its flaw. With -record, the history is kept.
 func TestDecidingStories(t *testing.T) {
-	var tried, advised atomic.Int64
-	t.Run("locks", func(t *testing.T) {
-		for _, l := range broken(t) {
-			t.Run(l.name, func(t *testing.T) {
-				t.Parallel()
-				story := l.decidingFile()
-				if slices.Contains(outOfReach, l.name) {
-					story = l.scenario
-				}
-				// Some flaws need an order that a story cannot force, and show in half of its runs. The first hit ends the test.
-				found, others := l.search(t, story, "--repeat", "8", "--parallel", "1")
-				if found == nil && !slices.Contains(outOfReach, l.name) {
-					t.Fatalf("%s does not show the flaw:%s", story, others)
-				}
-				if want, labelled := remedies[l.name]; !labelled {
-					return
-				} else if tried.Add(1); found != nil && l.hasWrongRepair(found) {
-					t.Errorf("the repair is wrong: want one with %q: %s Repair: %s", want.right, found.Headline(), found.Story().Advice)
-				} else if found != nil && advises(found, want.right) {
-					advised.Add(1)
-				}
-			})
+	t.Parallel()
+	for _, l := range violating(t) {
+		t.Run(l.name, func(t *testing.T) {
+			serverstest.Gate(t)
+			t.Parallel()
+			story := l.decidingFile()
+			if slices.Contains(outOfReach, l.name) {
+				story = l.scenario
+			}
+			// Some flaws need an order that a story cannot force, and show in half of its runs. The first hit ends the test.
+			found, others := l.search(t, story, "--repeat", "8", "--parallel", "1")
+			if found == nil {
+				t.Fatalf("%s does not show the flaw:%s", story, others)
+			}
+			l.checkRepair(t, found)
+			if !*records {
+				return
+			}
+			text, err := os.ReadFile(filepath.Join(found.Dir, "history.jsonl"))
+			if err = errors.Join(err, recordings.Write(l.historyFile(), text)); err != nil {
+				t.Fatal(err)
+			}
+		})
+	}
+}
+
+// The recorded history of each deciding story shows the lock's flaw. The repair must be right for four locks in five,
+// and wrong for none. testdata/deciding.txt has all verdicts, causes and repairs.
+func TestDecidingHistories(t *testing.T) {
+	var all strings.Builder
+	advised := 0
+	for _, l := range violating(t) {
+		r := l.judgeHistory(t)
+		if r.Status != reports.Violation || !l.flaw(r) {
+			t.Errorf("%s: the history does not show the flaw: %s", l.name, r.Headline())
+			continue
 		}
-	})
-	t.Logf("the repair is right for %d of %d locks", advised.Load(), tried.Load())
-	if tried.Load() == int64(len(remedies)) && 5*advised.Load() < 4*tried.Load() {
-		t.Error("too few locks get the right repair")
+		l.checkRepair(t, r)
+		if advises(r, remedies[l.name].right) {
+			advised++
+		}
+		fmt.Fprintf(&all, "%s\n  %s; takes %s\n", l.name, r.Primary().Signature(), r.Takes)
+		fmt.Fprintf(&all, "  violated: %s\n  %s\n", strings.Join(r.Violated(), ", "), r.Headline())
+		fmt.Fprintf(&all, "  Repair: %s\n", cmp.Or(r.Story().Advice, "none"))
+	}
+	if 5*advised < 4*len(remedies) {
+		t.Errorf("only %d of %d locks get the right repair", advised, len(remedies))
+	}
+	fmt.Fprintf(&all, "\nThe repair is right for %d of the %d labelled locks.\n", advised, len(remedies))
+	compareText(t, "testdata/deciding.txt", all.String())
+}
+
+func (l lock) judgeHistory(t *testing.T) *reports.Run {
+	text, err := recordings.Read(l.historyFile())
+	if err != nil {
+		t.Fatal(err)
+	}
+	h, err := history.Decode(bytes.NewReader(text), history.ReadOptions{Name: l.historyFile()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := run.CheckLog(h, bytes.NewReader(text), &verdict.Reading{}, run.CheckOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+// compareText compares got with the text in a file. With -update, it replaces that text.
+func compareText(t *testing.T, file, got string) {
+	if *updates {
+		if err := os.WriteFile(file, []byte(got), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	want, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if differences := diff.Diff(file, want, "now", []byte(got)); differences != nil {
+		t.Errorf("if these results are right, run this test with -update:\n%s", differences)
 	}
 }

@@ -1,5 +1,3 @@
-//go:build gate
-
 package gate_test
 
 import (
@@ -31,6 +29,7 @@ func (l lock) expect(t *testing.T, args []string, wanted int, texts ...string) {
 }
 
 func TestAClientFollowsFailoversThroughItsProxies(t *testing.T) {
+	serverstest.Gate(t)
 	t.Parallel()
 	for _, backend := range replicatedRedis {
 		t.Run(backend, func(t *testing.T) {
@@ -42,17 +41,19 @@ func TestAClientFollowsFailoversThroughItsProxies(t *testing.T) {
 
 // Sentinels that connect the replica past its proxy would turn this into a pass.
 func TestALatePartitionStillCutsTheReplicaOff(t *testing.T) {
+	serverstest.Gate(t)
 	t.Parallel()
 	lock{backend: "redis-sentinel"}.expect(t, []string{"run", "testdata/late-failover.yaml"}, 1, "granted twice")
 }
 
 func TestAServiceThatStartsSlowlyStillLosesItsLockInAFailover(t *testing.T) {
-	serverstest.Whole(t)
+	serverstest.Gate(t)
 	t.Parallel()
 	lock{}.expect(t, []string{"program", "testdata/slow-wallet.yaml", "--fail-fast"}, 1, "Lock lost in a failover")
 }
 
 func TestASynchronousStandbyStaysSoAfterAFailover(t *testing.T) {
+	serverstest.Gate(t)
 	t.Parallel()
 	story := []string{"run", "testdata/second-failover.yaml"}
 	lock{backend: "postgres-synchronous-lease"}.expect(t, story, 0)
@@ -60,7 +61,7 @@ func TestASynchronousStandbyStaysSoAfterAFailover(t *testing.T) {
 }
 
 func TestTheHeadlineSaysThatAFailoverLosesTheLock(t *testing.T) {
-	serverstest.Whole(t)
+	t.Parallel()
 	for _, backend := range replicatedRedis {
 		l := lock{name: backend, backend: backend, client: redisPy}
 		eachSeed(t, l, func(t *testing.T, seed int) {
@@ -71,7 +72,7 @@ func TestTheHeadlineSaysThatAFailoverLosesTheLock(t *testing.T) {
 }
 
 func TestOneServerSaysWhatAFailoverAndAVanishedHostWouldDo(t *testing.T) {
-	serverstest.Whole(t)
+	serverstest.Gate(t)
 	t.Parallel()
 	ci := []string{"run", "ci", "--seed", "1"}
 	lock{backend: "redis", client: redisPy}.expect(t, ci, 0,
@@ -81,7 +82,7 @@ func TestOneServerSaysWhatAFailoverAndAVanishedHostWouldDo(t *testing.T) {
 }
 
 func TestRedissonGetsAVerdictInTheScenariosWithAFailover(t *testing.T) {
-	serverstest.Whole(t)
+	serverstest.Gate(t)
 	t.Parallel()
 	for _, backend := range []string{"redis-sentinel", "redis-cluster"} {
 		published("redisson", "--backend", backend).expect(t, []string{"run", backend + "-failover"}, 0)

@@ -1,8 +1,6 @@
-//go:build gate
-
 // Package gate_test guards the suite ci: it must fail each broken lock that this project keeps, and pass a
-// correct one. The tests run bin/lockcheck in real time. `make gate` plays each whole search, which takes long.
-// `make deciding` plays a few of those, and of the others only the story that shows the flaw.
+// correct one. The tests of `make gate` run bin/lockcheck in real time. One test needs no server: it judges the
+// recorded history of the story that shows each flaw.
 package gate_test
 
 import (
@@ -25,10 +23,11 @@ import (
 
 var (
 	firstSeed  = flag.Int("seed", 1, "the first seed")
-	seeds      = flag.Int("seeds", 1, "how many seeds each lock gets")
-	records    = flag.Bool("record", false, "replace the stories in testdata/deciding")
+	seeds      = flag.Int("seeds", 1, "how many seeds each lock gets at least")
+	records    = flag.Bool("record", false, "replace the stories (TestBrokenLocksFail) and the histories (TestDecidingStories) in testdata/deciding")
+	updates    = flag.Bool("update", false, "rewrite testdata/deciding.txt")
 	production = flag.Duration("production-ttl", 0, "the lease at which broken locks must fail too")
-	everything = flag.Bool("all", false, "play all correct locks, and run --named on all broken ones")
+	named      = flag.Bool("named", false, "also run --named on each broken lock, which must find no more than the stories")
 )
 
 const program = "../../bin/lockcheck"
@@ -91,10 +90,15 @@ func (l lock) search(t *testing.T, scenario string, flags ...string) (found *rep
 	return found, others
 }
 
-// eachSeed runs a parallel subtest for each seed of a lock.
+// eachSeed runs a parallel subtest of the gate for each seed of a lock.
 func eachSeed(t *testing.T, l lock, test func(t *testing.T, seed int)) {
-	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
+	count := *seeds
+	if slices.Contains(timed, l.name) {
+		count = max(count, serverstest.TimedRuns)
+	}
+	for seed := *firstSeed; seed < *firstSeed+count; seed++ {
 		t.Run(fmt.Sprint(l.name, "/", seed), func(t *testing.T) {
+			serverstest.Gate(t)
 			t.Parallel()
 			test(t, seed)
 		})
@@ -102,8 +106,9 @@ func eachSeed(t *testing.T, l lock, test func(t *testing.T, seed int)) {
 }
 
 func TestBrokenLocksFail(t *testing.T) {
+	t.Parallel()
 	for _, l := range broken(t) {
-		if !serverstest.WantsWhole() && l.name != "dellock" || slices.Contains(outOfReach, l.name) && !*everything {
+		if slices.Contains(outOfReach, l.name) && !*named { // TestDecidingStories plays its scenario
 			continue
 		}
 		eachSeed(t, l, func(t *testing.T, seed int) {
@@ -126,7 +131,7 @@ func TestBrokenLocksFail(t *testing.T) {
 			} else if !slices.Contains(outOfReach, l.name) {
 				t.Errorf("ci does not show the flaw:%s", others)
 			}
-			if found != nil && !*everything || *production > 0 {
+			if found != nil && !*named || *production > 0 {
 				return
 			}
 			out, status := l.run(t, "run", "ci", "--named", "--fail-fast", "--seed", fmt.Sprint(seed))
@@ -138,10 +143,8 @@ func TestBrokenLocksFail(t *testing.T) {
 }
 
 func TestCorrectLocksPassTheWholePlan(t *testing.T) {
-	for i, l := range correct {
-		if i > 0 && !*everything {
-			break
-		}
+	t.Parallel()
+	for _, l := range correct {
 		eachSeed(t, l, func(t *testing.T, seed int) {
 			out, status := l.run(t, "run", "ci", "--seed", fmt.Sprint(seed))
 			if t.Log(out); status != 0 || !strings.Contains(out, "\nPassed: ") {
@@ -153,7 +156,7 @@ func TestCorrectLocksPassTheWholePlan(t *testing.T) {
 
 // A late grant is the defect of most locks on Redis, and must not hide a graver one.
 func TestFailFastEndsWithTheGravestFinding(t *testing.T) {
-	serverstest.Whole(t)
+	serverstest.Gate(t)
 	t.Parallel()
 	l := lock{backend: "redis", client: python + "testdata/dellock.py"}
 	out, status := l.run(t, "run", "ci", "--fail-fast", "--seed", "2932643641")
@@ -164,7 +167,7 @@ func TestFailFastEndsWithTheGravestFinding(t *testing.T) {
 }
 
 func TestALeaseInWholeSecondsIsNoFlawAndHidesNone(t *testing.T) {
-	serverstest.Whole(t)
+	serverstest.Gate(t)
 	t.Parallel()
 	l := lock{backend: "redis", client: python + "testdata/whole_seconds.py", flags: []string{"--production-ttl", "3s"}}
 	if out, status := l.run(t, "run", "ci", "--seed", "1"); status != 0 || !strings.Contains(out, "so the search used 1s") {
@@ -178,6 +181,7 @@ func TestALeaseInWholeSecondsIsNoFlawAndHidesNone(t *testing.T) {
 }
 
 func TestALostSessionIsNotBlamedOnARelease(t *testing.T) {
+	serverstest.Gate(t)
 	t.Parallel()
 	l := lock{backend: "postgres-session", client: python + "testdata/xact.py"}
 	if out, status := l.run(t, "run", "testdata/second-release.yaml"); status != 0 {
@@ -187,6 +191,7 @@ func TestALostSessionIsNotBlamedOnARelease(t *testing.T) {
 
 // Each lane of ZooKeeper starts a Java process, so its stories are the slowest to begin and to end.
 func TestABudgetEndsTheSearchAndTheHeadlineSaysSo(t *testing.T) {
+	serverstest.Gate(t)
 	const budget = 20 * time.Second
 	began := time.Now()
 	out, status := lock{backend: "zookeeper"}.run(t, "run", "ci", "--seed", "1", "--budget", budget.String())

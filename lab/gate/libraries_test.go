@@ -1,5 +1,3 @@
-//go:build gate
-
 package gate_test
 
 import (
@@ -12,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/lockcheck/lockcheck/checker"
-	"github.com/lockcheck/lockcheck/internal/library"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -28,10 +25,9 @@ func TestStoriesOfLibraries(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		story, says, fixed string
-		inCI               bool
 	}{
-		{story: "shedlock-first-insert", says: "Client does not recover", inCI: true},
-		{story: "kazoo-lost-delete", says: "did not send it again", inCI: true},
+		{story: "shedlock-first-insert", says: "Client does not recover"},
+		{story: "kazoo-lost-delete", says: "did not send it again"},
 		{story: "shedlock-late-unlock", says: "removed B's lock"},
 		{story: "shedlock-same-host", says: "removed A2's lock"},
 		{story: "spring-clock", says: "Lock granted twice"},
@@ -48,9 +44,7 @@ func TestStoriesOfLibraries(t *testing.T) {
 		{story: "curator-old-session", says: "Loss not noticed", fixed: "curator-leader-latch@5.7.0"},
 	} {
 		t.Run(c.story, func(t *testing.T) {
-			if !c.inCI {
-				serverstest.Whole(t)
-			}
+			serverstest.Gate(t)
 			t.Parallel()
 			file := "../../examples/libraries/" + c.story + ".yaml"
 			text, err := os.ReadFile(file)
@@ -68,19 +62,8 @@ func TestStoriesOfLibraries(t *testing.T) {
 	}
 }
 
-// make catalogue plays their whole plans.
-func TestEachLockOfTheCatalogueRuns(t *testing.T) {
-	serverstest.Whole(t)
-	for _, l := range library.All() {
-		t.Run(l.Name, func(t *testing.T) {
-			t.Parallel()
-			published(l.Name).expect(t, []string{"run", "no-fault", "--ttl", "10s"}, 0, "No violation")
-		})
-	}
-}
-
 func TestShedLockDoesNotRecoverFromAFailedFirstInsert(t *testing.T) {
-	serverstest.Whole(t)
+	t.Parallel()
 	l := published("shedlock")
 	l.flaw = cause(checker.NotRecovered)
 	eachSeed(t, l, func(t *testing.T, seed int) {
@@ -96,7 +79,7 @@ func TestShedLockDoesNotRecoverFromAFailedFirstInsert(t *testing.T) {
 }
 
 func TestRedissonFailsTwoStoriesAtMostWithAShortLease(t *testing.T) {
-	serverstest.Whole(t)
+	serverstest.Gate(t)
 	t.Parallel()
 	l := published("redisson")
 	for _, c := range []struct {
@@ -115,7 +98,7 @@ func TestRedissonFailsTwoStoriesAtMostWithAShortLease(t *testing.T) {
 
 // kazoo 2.8.0 leaves the node of a refused contender behind if its delete is lost.
 func TestKazooFailsWithinABudget(t *testing.T) {
-	serverstest.Whole(t)
+	serverstest.Gate(t)
 	t.Parallel()
 	l := lock{backend: "zookeeper", client: python + "testdata/kazoo_lock.py", flaw: violated(checker.Liveness)}
 	found, others := l.search(t, "ci", "--seed", "1", "--budget", "180s")
@@ -128,7 +111,7 @@ func TestKazooFailsWithinABudget(t *testing.T) {
 }
 
 func TestAViolationIsKeptWhenTheUserInterrupts(t *testing.T) {
-	serverstest.Whole(t)
+	serverstest.Gate(t)
 	t.Parallel()
 	l := lock{backend: "redis", client: python + "testdata/release_frees_nothing.py"}
 	cmd := l.command(t, "run", "ci", "--seed", "1")

@@ -1,5 +1,3 @@
-//go:build gate
-
 package gate_test
 
 import (
@@ -67,7 +65,7 @@ var cases = []lock{
 	{name: "keeps-session", backend: "postgres-session", client: python + "testdata/sql_errors.py keeps-session", flaw: cause(checker.NeverFreed)},
 }
 
-// correct has the locks that must pass. CI plays the first.
+// correct has the locks that must pass.
 var correct = []lock{
 	{name: "starts-without-server", backend: "redis", client: python + "testdata/starts_without_server.py ok"},
 	{name: "short-lease", backend: "redis", client: python + "testdata/short_lease.py ok"},
@@ -95,10 +93,6 @@ var correct = []lock{
 var libraries = []lock{
 	{name: "redis-py", backend: "redis", client: python + "../../clients/python/redis_lock.py", flaw: cause(checker.LateAnswer), safeAbove: 5 * time.Second}, // its socket timeout
 	{name: "etcd", backend: "etcd", flaw: cause(checker.HeldWhileCut)},
-}
-
-// slowLibraries take minutes each, because Node is slow to start.
-var slowLibraries = []lock{
 	{name: "redis-semaphore", backend: "redis", client: "node ../../clients/node/redis-semaphore.js", flaw: cause(checker.HeldWhileCut)},
 	{name: "sesame-redlock", backend: "redis", client: "node ../../clients/node/sesame-redlock.js", flaw: cause(checker.HeldWhileCut)},
 }
@@ -106,9 +100,6 @@ var slowLibraries = []lock{
 // broken returns all broken locks that are programs. Package reported has the others.
 func broken(t *testing.T) []lock {
 	all := slices.Concat(cases, libraries)
-	if *everything {
-		all = append(all, slowLibraries...)
-	}
 	for _, m := range slices.Concat(mutants.All(), mutants.Published()) {
 		all = append(all, lock{name: m.Name, backend: m.Backend(), client: program + " mutant " + m.Name, scenario: m.Scenario, flaw: anyFlaw})
 	}
@@ -129,4 +120,18 @@ func broken(t *testing.T) []lock {
 
 // outOfReach has the flaws that only the scenario of their public report shows. They need data in the lock's
 // database, two names with the same hash, or a measurement of time.
-var outOfReach = []string{"commit-after-unlock", "lock-name-is-crc32", "timed-out-acquire-taken-as-refused"}
+var outOfReach = []string{"commit-after-unlock", "lock-name-is-crc32", measured}
+
+// measured is the lock whose flaw violates no property. A test of package trackrecord measures that flaw.
+const measured = "timed-out-acquire-taken-as-refused"
+
+// violating returns the broken locks that have a deciding story.
+func violating(t *testing.T) []lock {
+	return slices.DeleteFunc(broken(t), func(l lock) bool { return l.name == measured })
+}
+
+// timed has the locks whose search depends on timing: the flaw needs an order that a story cannot force, or it lasts
+// for less than a second. The gate plays each of them with several seeds.
+var timed = []string{
+	"acquire-get-then-set", "release-get-then-delete", "takeover_race", "quorum-without-majority", "starts-without-server", "etcd",
+}

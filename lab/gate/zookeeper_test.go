@@ -1,5 +1,3 @@
-//go:build gate
-
 package gate_test
 
 import (
@@ -8,12 +6,14 @@ import (
 	"testing"
 
 	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
 // The story names its message by the number of a chunk, as stories did before ZooKeeper's messages had names. That
 // number must still mean the delete.
 func TestKazooLeavesItsNodeAfterALostDelete(t *testing.T) {
+	serverstest.Gate(t)
 	t.Parallel()
 	l := lock{backend: "zookeeper", client: python + "testdata/kazoo_lock.py", flaw: cause(checker.NeverFreed)}
 	// A ping within the acquire is a chunk too, and then the reset hits another request. The first hit ends the test.

@@ -89,7 +89,7 @@ func TestMutantsOfOneReport(t *testing.T) {
 
 // Tests some mutants and their twins for real; `make mutants` runs all.
 func TestMutantsAreCaughtAndTheirTwinsAreNot(t *testing.T) {
-	serverstest.Long(t)
+	serverstest.Gate(t)
 	cache := servers.NewCache()
 	t.Cleanup(func() { cache.Close() })
 	for _, name := range []string{

@@ -37,7 +37,7 @@ func TestSimulationsFindMutants(t *testing.T) {
 		}
 		t.Run(m.Name, func(t *testing.T) {
 			if kinds[m.Kind]++; kinds[m.Kind] > 1 { // lab/gate shows each flaw in real time
-				serverstest.Whole(t)
+				serverstest.Gate(t)
 			}
 			sc, err := scenarios.Load(m.Scenario)
 			if err != nil {

@@ -1,5 +1,3 @@
-//go:build gate
-
 package reported_test
 
 import (
@@ -7,6 +5,8 @@ import (
 	"os/exec"
 	"regexp"
 	"testing"
+
+	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 )
 
 var takes = regexp.MustCompile(`(?m)^ *Takes .*`)
@@ -18,6 +18,7 @@ func TestStoriesFindTheReportedFlaws(t *testing.T) {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {
+			serverstest.Gate(t)
 			t.Parallel()
 			cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.v", "-test.failfast", "-test.run=^TestLock$")
 			cmd.Env = append(os.Environ(), tested+"="+name, withStories+"=1")

@@ -189,7 +189,7 @@ func TestTheReadmeCountsAsThePageDoes(t *testing.T) {
 
 // Tests some reports for real; `make track-record` runs each of them ten times.
 func TestReportsAreReproduced(t *testing.T) {
-	serverstest.Long(t)
+	serverstest.Gate(t)
 	cache := servers.NewCache()
 	t.Cleanup(func() {
 		if err := cache.Close(); err != nil {
@@ -200,7 +200,7 @@ func TestReportsAreReproduced(t *testing.T) {
 	if err := clients.Build(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	all, err := trackrecord.Choose([]string{"bug-shedlock-2583", "bug-redlock-py-6", "bug-mockforge-968", "bug-redsync-126"})
+	all, err := trackrecord.Choose([]string{"bug-shedlock-2583", "bug-redlock-py-6", "bug-mockforge-968", "bug-redsync-126", "bug-sim-6864"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,7 +19,7 @@ import (
 // Simulations leave no goroutine, no file and no memory behind. LOCKCHECK_SOAK is the number
 // of runs.
 func TestSimulationsLeaveNothing(t *testing.T) {
-	serverstest.Long(t)
+	serverstest.Gate(t)
 	runs, err := strconv.Atoi(os.Getenv("LOCKCHECK_SOAK"))
 	if err != nil {
 		runs = 200

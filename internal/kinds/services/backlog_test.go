@@ -16,7 +16,7 @@ import (
 
 // Later items are silent for much longer than the first. If a serial run ended in that silence, the next would get its calls.
 func TestASlowItemCountsForItsOwnRun(t *testing.T) {
-	serverstest.Long(t)
+	serverstest.Gate(t)
 	needServers(t)
 	t.Parallel()
 	for _, name := range []string{"release QUEUE=blocking", "release QUEUE=table", "use TIMER=sweep"} {
@@ -35,7 +35,7 @@ func TestASlowItemCountsForItsOwnRun(t *testing.T) {
 
 // The only tick during the serial runs falls into a request. Unless the timer is found, the column that it resets seems random.
 func TestATimerIsFoundAfterItRanDuringARequest(t *testing.T) {
-	serverstest.Whole(t)
+	serverstest.Gate(t)
 	t.Parallel()
 	isSweeper := func(x instance) bool { return x.String() == "queues/use TIMER=sweep SLEEPS=3.5" }
 	eachSubject(t, isSweeper, func(t *testing.T, x instance) {
@@ -53,7 +53,7 @@ func TestATimerIsFoundAfterItRanDuringARequest(t *testing.T) {
 
 // The very first try ends before any tick. If its data counted as a serial run, the copies would seem to remember requests.
 func TestATryWithoutItsTimerIsNoSerialRun(t *testing.T) {
-	serverstest.Whole(t)
+	serverstest.Gate(t)
 	needServers(t)
 	t.Parallel()
 	spec := specOf(t, "queues", func(c *program.Config) {

@@ -8,12 +8,10 @@ import (
 	"testing"
 
 	"github.com/lockcheck/lockcheck/internal/explore"
-	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 )
 
 // The recordings have the stories of the whole plan, so both plans can be played on them.
 func TestTheReducedPlanFindsWhatTheWholeOneFinds(t *testing.T) {
-	serverstest.Long(t)
 	var played [2]atomic.Int64
 	t.Cleanup(func() {
 		if t.Logf("the reduced plan has played %d of %d stories", played[0].Load(), played[1].Load()); played[0].Load() > played[1].Load() {

@@ -56,7 +56,7 @@ func TestALaneNeedsMemory(t *testing.T) {
 }
 
 func TestTwoLanesOnRealServers(t *testing.T) {
-	serverstest.Long(t)
+	serverstest.Gate(t)
 	t.Parallel()
 	x := instance{family: &applications, subject: applications.subjects[0]}
 	spec := x.spec(t, true)

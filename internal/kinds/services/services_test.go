@@ -1,6 +1,7 @@
 package services
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -20,8 +21,8 @@ import (
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/execute"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/judge"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/plan"
+	"github.com/lockcheck/lockcheck/internal/record/recordings"
 	"github.com/lockcheck/lockcheck/internal/run"
 	_ "github.com/lockcheck/lockcheck/internal/servers/all"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
@@ -173,19 +174,25 @@ func reportOf(t *testing.T, found *reports.Run) string {
 	return strings.Join(strings.Fields(report.String()), " ")
 }
 
-func verdictOf(r *reports.Run) string {
-	if h := r.Harm(); h != nil {
-		return fmt.Sprintf("%s, takes %s", h, r.Takes)
-	}
-	return string(r.Status)
-}
-
 // causeOf returns the cause of a stored run, or "".
 func causeOf(r *reports.Run) string {
 	if r.Diagnosis != nil {
 		return r.Diagnosis.Cause
 	}
 	return ""
+}
+
+// readRecording returns the events in a recording. edit may change the JSON of each.
+func readRecording(t testing.TB, path string, edit func(json.RawMessage) json.RawMessage) []any {
+	text, err := recordings.Read(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	events, err := readEvents(bytes.NewReader(text), edit)
+	if err != nil {
+		t.Fatalf("%s: %v", path, err)
+	}
+	return events
 }
 
 // rerun makes the subject's search on its recording. It also returns the plan, the verdicts and the causes as a text.
@@ -266,23 +273,6 @@ func flawOf(r *reports.Run) string {
 	return name
 }
 
-// TestRecordings shows that the search gets to the story of each finding. This test shows that the story still fails on real servers.
-func TestDecidingStories(t *testing.T) {
-	serverstest.Long(t)
-	t.Parallel()
-	eachSubject(t, func(x instance) bool { return x.status != reports.Pass && !slices.Contains(whole, x.String()) }, func(t *testing.T, x instance) {
-		recorded, _ := x.rerun(t)
-		if len(recorded.Findings) == 0 { // only the whole search shows why it proves too little
-			return
-		}
-		want := recorded.Findings[0]
-		got := playLive(t, execute.Setting{Inquiry: &judge.LogOf(want.Run).Inquiry}, []run.Spec{x.spec(t, true)}, want.Data.(task).story)[0]
-		if verdictOf(got) != verdictOf(want.Run) || flawOf(got) != flawOf(want.Run) {
-			t.Errorf("want %s (%s): %s", verdictOf(want.Run), flawOf(want.Run), reportOf(t, got))
-		}
-	})
-}
-
 // playLive plays some stories on one lane, and returns their stored runs. It repeats a story that has not come about.
 func playLive(t *testing.T, setting execute.Setting, subjects []run.Spec, stories ...plan.Story) (runs []*reports.Run) {
 	const tries = 3
@@ -311,41 +301,50 @@ func playLive(t *testing.T, setting execute.Setting, subjects []run.Spec, storie
 
 func TestWholeSearches(t *testing.T) {
 	t.Parallel()
-	all := serverstest.WantsWhole() || *records
-	eachSubject(t, func(x instance) bool { return all || slices.Contains(whole, x.String()) }, func(t *testing.T, x instance) {
-		if x.family.name != "wallet" && !all {
+	search := func(t *testing.T, x instance) {
+		switch {
+		case *records:
+		case serverstest.WantsGate():
+			serverstest.Gate(t)
+		case !slices.Contains(whole, x.String()):
+			t.Skip("run by make gate")
+		case x.family.name != "wallet":
 			serverstest.Long(t)
 		}
-		searchLive(t, x)
-	})
-	if all {
-		eachApplication(t, searchLive)
+		if !serverstest.WantsGate() || !x.dependsOnTiming(t) {
+			searchLive(t, x)
+			return
+		}
+		for n := range serverstest.TimedRuns {
+			t.Run(fmt.Sprint(n+1), func(t *testing.T) {
+				t.Parallel()
+				searchLive(t, x)
+			})
+		}
 	}
+	eachSubject(t, func(instance) bool { return true }, search)
+	eachApplication(t, search)
+}
+
+// dependsOnTiming reports whether the subject chooses by itself when it works: a worker, a scheduler, or a service with a timer.
+func (x instance) dependsOnTiming(t *testing.T) bool {
+	hasTimer := strings.Contains(x.subject.name, "TIMER=") || strings.Contains(x.subject.name, "sweeper")
+	return hasTimer || rulesOf(x.spec(t, false).Program).findsWork
 }
 
 // searchLive makes the subject's whole search on real servers. With -record, it replaces the recording.
 func searchLive(t *testing.T, x instance) {
 	spec := x.spec(t, true)
-	var setting execute.Setting
-	var events recording
-	if *records {
-		spec.Program.Parallel = 1
-		setting.Observe = events.add
-	}
 	serverstest.Admit(t)
-	result := runTest(t, x.goesOn, func(ctx context.Context, test *explore.Test) error {
-		return withLanes(ctx, test, setting, func(l *lanes) error {
-			s := newSearch(test, l)
-			// The limits of an application choose other stories from the whole plan than from the reduced one.
-			s.wholePlan = *records && !spec.Program.Records()
-			return s.run(ctx)
-		})
-	}, spec)
+	search := Test
 	if *records {
-		if err := errors.Join(os.MkdirAll(filepath.Dir(x.file()), 0o755), events.save(x.file()+".jsonl.gz")); err != nil {
-			t.Fatal(err)
+		search = func(ctx context.Context, test *explore.Test) error {
+			// The limits of an application choose other stories from the whole plan than from the reduced one.
+			text, err := recordSearch(ctx, test, !spec.Program.Records())
+			return errors.Join(err, recordings.Write(x.file()+".jsonl.gz", text))
 		}
 	}
+	result := runTest(t, x.goesOn, search, spec)
 	x.check(t, result)
 }
 

@@ -26,7 +26,7 @@ func heldAt(m scenarios.Move, server, command string, number int) scenarios.Move
 
 // In these stories B returns the expired item to the queue, but cannot claim it before A goes on.
 func TestALeaseHasEndedWhenAnotherWorkerRequeuesTheItem(t *testing.T) {
-	serverstest.Long(t)
+	serverstest.Gate(t)
 	needServers(t)
 	t.Parallel()
 	spec := specOf(t, "cases", func(c *program.Config) { chooseScript(c, "requeued") })

@@ -36,13 +36,9 @@ const (
 	nextNumber   = `Cause Next number from the highest.*`
 )
 
-// whole has the subjects whose whole search is live in each run of the tests: a broken and a correct one of each kind.
+// whole has the subjects whose whole search is live outside the gate too: one of each kind, and a correct service.
 // All but the first two are long tests.
-var whole = []string{
-	"wallet/read-before-lock", "wallet/conditional", "nightly/two-steps", "nightly/locked-index",
-	"mailer/stream plain", "mailer/stream once", "clock/advances_late", "clock/due_row",
-	"wallet-outage/session, data=pgbouncer", // the pooler decides which story fails
-}
+var whole = []string{"wallet/read-before-lock", "wallet/conditional", "nightly/two-steps", "mailer/stream plain", "clock/advances_late"}
 
 var families = []family{
 	{name: "wallet", folder: "wallet", choose: func(c *program.Config, name string) { chooseVariant(c, name+", LEASE=4") }, subjects: []subject{

@@ -16,7 +16,6 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/services/plan"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/plan/move"
 	"github.com/lockcheck/lockcheck/internal/record"
-	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 )
 
 // rerunLanes implements executors with one copy of a recording for each lane.
@@ -146,7 +145,6 @@ func (l *rerunLane) spoil(chosen func(retold) bool) {
 }
 
 func TestLanesDoNotChangeTheResult(t *testing.T) {
-	serverstest.Long(t)
 	troubles := map[string]func(*rerunLanes){
 		"no trouble":           func(*rerunLanes) {},
 		"the recording fails":  func(l *rerunLanes) { l.refusal = errors.New("the tests failed") },
@@ -206,7 +204,6 @@ func TestLanesDoNotChangeTheResult(t *testing.T) {
 }
 
 func TestAnInterruptLosesNoRound(t *testing.T) {
-	serverstest.Long(t)
 	eachApplication(t, func(t *testing.T, x instance) {
 		var unmet []int
 		for _, n := range []int{1, 3} {

@@ -117,7 +117,7 @@ func TestFlawsOfLastingUseFailAtTheProductionLease(t *testing.T) {
 	} {
 		t.Run(flaw, func(t *testing.T) {
 			if want[0] != checker.HolderRefused { // the others need a fault, so most of the plan comes first
-				serverstest.Whole(t)
+				serverstest.Gate(t)
 			}
 			s := agedStories(t, flaw, 3*time.Second)
 			s.Spec.ProductionTTL = 30 * time.Second
@@ -133,7 +133,7 @@ func TestFlawsOfLastingUseFailAtTheProductionLease(t *testing.T) {
 }
 
 func TestALateGrantCountsOnlyIfTheClientWaitsForItInProduction(t *testing.T) {
-	serverstest.Whole(t)
+	serverstest.Gate(t)
 	for _, c := range []struct {
 		timeout, production time.Duration
 		status              reports.Status
@@ -159,7 +159,7 @@ func TestALateGrantCountsOnlyIfTheClientWaitsForItInProduction(t *testing.T) {
 }
 
 func TestTheResultNamesTimeoutsOrSaysWhyItHasNone(t *testing.T) {
-	serverstest.Whole(t)
+	serverstest.Gate(t)
 	for _, c := range []struct {
 		flaw    string
 		timeout time.Duration

@@ -147,7 +147,7 @@ func TestAnErrorThatWasNotGivenProvesNothing(t *testing.T) {
 }
 
 func TestSearchesFindBadReactionsToErrors(t *testing.T) {
-	serverstest.Whole(t)
+	serverstest.Gate(t)
 	for habit, want := range badHabits {
 		result := tell(t, erringStories(t, habit))
 		if len(result.Findings) == 0 {

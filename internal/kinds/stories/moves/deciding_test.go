@@ -60,7 +60,7 @@ func messagesUpTo(at scenarios.At, servers []string) (all []scenarios.Message) {
 	return all
 }
 
-// The tests of lab/gate play only these stories, unless they are asked for whole searches.
+// Only the gate plays whole searches. This test shows without servers that each search still has the story that it needs.
 func TestThePlanHasTheDecidingStoryOfEachBrokenLock(t *testing.T) {
 	files, _ := filepath.Glob("../../../../lab/gate/testdata/deciding/*.yaml")
 	if len(files) < 50 {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"time"
@@ -13,7 +14,6 @@ import (
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/execute"
-	"github.com/lockcheck/lockcheck/internal/kinds/services/explain"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/judge/oracle"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn/routes"
@@ -22,10 +22,22 @@ import (
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/run"
+	"github.com/lockcheck/lockcheck/reports"
 )
+
+// Rerun is Test on a recording from Record. It starts no server and no program.
+func Rerun(ctx context.Context, t *explore.Test, recorded io.Reader) error {
+	events, err := readEvents(recorded, slices.Clone)
+	if err != nil {
+		return err
+	}
+	return newSearch(t, newRerun(t, events)).run(ctx)
+}
 
 // rerun implements executors with a recording. Today's rules learn from its observations, and judge its stories.
 type rerun struct {
+	answers
+
 	test    *explore.Test
 	config  *program.Config
 	stories []retold
@@ -57,6 +69,8 @@ func newRerun(test *explore.Test, events []any) *rerun {
 			r.replays[e.Index] = append(r.replays[e.Index], r.app.FilterReplay(r.model, e.Replay, slices.Concat(e.Changes, e.Filtered)))
 		case ending:
 			r.addStory(e)
+		case answer:
+			r.answers = append(r.answers, e)
 		}
 	}
 	return r
@@ -82,7 +96,7 @@ func (r *rerun) learn(o learn.Observation) {
 }
 
 func (r *rerun) addTests(stored testRun) {
-	r.app = &execute.Application{Recording: recorder.Recording{Requests: stored.Requests, Failure: stored.Failure, Tables: stored.Tables}}
+	r.app = &execute.Application{Recording: recorder.Recording{Requests: stored.Requests, Failure: stored.Failure, Note: stored.Note, Tables: stored.Tables}}
 	for _, x := range stored.Exchanges {
 		x.Exchange.Changes = func() []recorder.Change { return x.Changes }
 		r.app.Recording.Exchanges = append(r.app.Recording.Exchanges, x.Exchange)
@@ -123,12 +137,9 @@ func (r *rerun) addStory(e ending) {
 	r.app = nil
 }
 
-func (*rerun) withWorkshop(func(explain.Workshop)) {}
-
-func (*rerun) locate(context.Context, []execute.Blamed) []servicelog.Origin { return nil }
-func (*rerun) room() int                                                    { return 1 }
-func (*rerun) roomier() <-chan struct{}                                     { return nil }
-func (*rerun) notes() []string                                              { return nil }
+func (*rerun) room() int                { return 1 }
+func (*rerun) roomier() <-chan struct{} { return nil }
+func (*rerun) notes() []string          { return nil }
 
 func (*rerun) wanted() int { return 1 }
 
@@ -139,7 +150,7 @@ func (*rerun) openLane(context.Context, explore.Case, bool) (furtherLane, *execu
 func (r *rerun) play(c explore.Case, _ execute.Pace) (execution, error) {
 	i := slices.IndexFunc(r.stories, func(x retold) bool { return slices.Equal(x.Moves, c.Scenario.Moves) })
 	if i < 0 {
-		return execution{}, fmt.Errorf("the recording lacks the story %q. If the search is right to play it, run make recordings", c.Scenario.Summary)
+		return execution{}, fmt.Errorf("the recording lacks the story %q. If the search is right to play it, record it again: see docs/testing.md", c.Scenario.Summary)
 	}
 	x := r.stories[i]
 	r.stories = slices.Delete(r.stories, i, i+1)
@@ -161,6 +172,13 @@ func (r *rerun) play(c explore.Case, _ execute.Pace) (execution, error) {
 		r.played = append(r.played, planLines(plan.New(r.config, x.result.Knowledge), "  ")...)
 	}
 	return execution{played: played, Result: x.result}, err
+}
+
+func verdictOf(r *reports.Run) string {
+	if h := r.Harm(); h != nil {
+		return fmt.Sprintf("%s, takes %s", h, r.Takes)
+	}
+	return string(r.Status)
 }
 
 func planLines(p *plan.Plan, indent string) (lines []string) {

@@ -1,17 +1,17 @@
 package services
 
 import (
-	"compress/gzip"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
+	"io"
 	"reflect"
 	"slices"
 	"strings"
-	"testing"
+	"sync"
 
+	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/execute"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/judge/oracle"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
@@ -23,7 +23,26 @@ import (
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
-// A recording has a line of JSON for each event of execute.Setting.Observe in one search, in gzip.
+// Record is Test on one lane. It also returns a recording of all that the search has observed, for Rerun.
+// Only tests use recordings, which keep secrets and have no stable format.
+func Record(ctx context.Context, t *explore.Test) ([]byte, error) {
+	return recordSearch(ctx, t, false)
+}
+
+// recordSearch is Record. With wholePlan, the recording also has the stories that a reduced plan leaves out.
+func recordSearch(ctx context.Context, t *explore.Test, wholePlan bool) ([]byte, error) {
+	t.Subjects[0].Program.Parallel = 1
+	events := &recording{}
+	setting := execute.Setting{Tell: func(line string) { tell(t, line) }, Observe: events.add}
+	err := withLanes(ctx, t, setting, func(l *lanes) error {
+		s := newSearch(t, recordingLanes{lanes: l, events: events})
+		s.wholePlan = wholePlan
+		return s.run(ctx)
+	})
+	return events.text(), err
+}
+
+// line is the stored form of an event: one of execute.Setting.Observe, or an answer to an inquiry.
 type line struct {
 	Type  string
 	Value json.RawMessage
@@ -41,6 +60,7 @@ type ending struct {
 type testRun struct {
 	Requests  int
 	Failure   string `json:",omitempty"`
+	Note      string `json:",omitempty"`
 	Exchanges []storedExchange
 	Tables    schema.Tables `json:",omitempty"`
 }
@@ -53,7 +73,8 @@ type storedExchange struct {
 type replayed execute.Replayed
 
 var lineTypes = []any{
-	ending{}, testRun{}, replayed{}, learn.Begin{}, learn.Trace{}, learn.Servers{}, learn.Copies{}, learn.Repeat{},
+	ending{}, testRun{}, replayed{}, answer{},
+	learn.Begin{}, learn.Trace{}, learn.Servers{}, learn.Copies{}, learn.Repeat{},
 	learn.Idle{}, learn.FirstTry{}, learn.InTurn{}, learn.Counters{}, learn.Unlocked{}, learn.Alone{},
 	learn.Restarted{}, learn.Apart{}, learn.Deferred{}, learn.Remembers{},
 	learn.FirstRun{}, learn.RunsInTurn{}, learn.Advanced{},
@@ -61,7 +82,10 @@ var lineTypes = []any{
 }
 
 // recording collects the events of one lane.
-type recording struct{ lines []line }
+type recording struct {
+	mu    sync.Mutex
+	lines []line
+}
 
 func (r *recording) add(event any) {
 	switch e := event.(type) {
@@ -70,13 +94,23 @@ func (r *recording) add(event any) {
 	case execute.Replayed:
 		event = replayed(e)
 	case recorder.Recording:
-		stored := testRun{Requests: e.Requests, Failure: e.Failure, Tables: e.Tables}
+		stored := testRun{Requests: e.Requests, Failure: e.Failure, Note: e.Note, Tables: e.Tables}
 		for _, x := range e.Exchanges {
 			stored.Exchanges = append(stored.Exchanges, storedExchange{Exchange: x, Changes: x.Changes()})
 		}
 		event = stored
 	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	r.lines = append(r.lines, line{Type: reflect.TypeOf(event).Name(), Value: record.Encode(event)})
+}
+
+// text returns a line of JSON for each event.
+func (r *recording) text() (all []byte) {
+	for _, l := range r.lines {
+		all = fmt.Appendf(all, "%s\n", record.Encode(l))
+	}
+	return all
 }
 
 // endingOf leaves out a failure that the model can find again from the observations.
@@ -112,43 +146,22 @@ func (e ending) failure() error {
 	return nil
 }
 
-func (r *recording) save(path string) error {
-	root, _ := filepath.Abs("../../..") // the programs' error messages name their files
-	f, err := os.Create(path)
-	if err != nil {
-		return err
-	}
-	packed, _ := gzip.NewWriterLevel(f, gzip.BestCompression)
-	for _, l := range r.lines {
-		_, failure := fmt.Fprintln(packed, strings.ReplaceAll(string(record.Encode(l)), root+"/", ""))
-		err = errors.Join(err, failure)
-	}
-	return errors.Join(err, packed.Close(), f.Close())
-}
-
-// readRecording returns the observations and the endings in a recording. edit may change the JSON of each.
-func readRecording(t testing.TB, path string, edit func(json.RawMessage) json.RawMessage) (all []any) {
-	f, err := os.Open(path)
-	if err != nil {
-		t.Fatalf("%v: make recordings writes it", err)
-	}
-	defer f.Close()
-	packed, err := gzip.NewReader(f)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for lines := json.NewDecoder(packed); lines.More(); {
+// readEvents returns the events in a recording. edit may change the JSON of each.
+func readEvents(recorded io.Reader, edit func(json.RawMessage) json.RawMessage) (all []any, err error) {
+	for lines := json.NewDecoder(recorded); lines.More(); {
 		var l line
-		err := lines.Decode(&l)
+		if err := lines.Decode(&l); err != nil {
+			return nil, err
+		}
 		i := slices.IndexFunc(lineTypes, func(x any) bool { return reflect.TypeOf(x).Name() == l.Type })
-		if err != nil || i < 0 {
-			t.Fatalf("%s has a line of the type %q: %v", path, l.Type, err)
+		if i < 0 {
+			return nil, fmt.Errorf("the recording has a line of the unknown type %q", l.Type)
 		}
 		value := reflect.New(reflect.TypeOf(lineTypes[i]))
 		if err := json.Unmarshal(edit(l.Value), value.Interface()); err != nil {
-			t.Fatal(err)
+			return nil, err
 		}
 		all = append(all, value.Elem().Interface())
 	}
-	return all
+	return all, nil
 }
