@@ -9,7 +9,7 @@ TTL         ?= 1s
 VERSION     :=
 
 .DEFAULT_GOAL := help
-.PHONY: help build linux image run application service compose program verify servers kubernetes kubernetes-test kube-apiserver test quick compile modules compat api-diff compat-runs deciding gate recordings race docker-test lint lint-clients node-modules cross fuzz soak vuln bench bench-locks matrix libraries catalogue mutants track-record try-docs try-install screenshots docs man fmt clean
+.PHONY: help build linux image run application service compose program verify servers kubernetes kubernetes-test kube-apiserver test quick compile modules compat api-diff compat-runs gate touched gate-locks gate-programs gate-scripts gate-containers gate-rest claims recordings race lint lint-clients node-modules cross fuzz soak vuln bench bench-locks matrix libraries catalogue mutants track-record try-docs try-install screenshots docs man fmt clean
 
 help: ## list all targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -82,31 +82,28 @@ kube-apiserver: ## get a Kubernetes API server unless there is one (without micr
 TESTFLAGS := -ldflags='-s -w' -vet=off -p 4 -timeout 60m
 MODULES   := clients/node/node_modules examples/programs/node_modules examples/services/boxoffice/node_modules examples/services/payments/node_modules examples/workers/node_modules \
 	examples/express/node_modules cmd/lockcheck/testdata/supertest/node_modules
-# These packages have tests that call serverstest.Whole.
-WHOLE := ./internal/kinds/services ./internal/kinds/stories ./cmd/lockcheck ./lab/mutants
 # Compilers, linkers and clients end soon, so they need not collect much garbage.
 build compile test quick modules api-diff compat-runs lint cross: export GOGC := 400
 # The slowest packages start first, so that none of them runs alone at the end.
 SLOWEST := ./cmd/lockcheck ./internal/kinds/services ./internal/run ./backends/conformance ./lab/... ./clients ./locktest/... ./internal/kinds/... ./internal/servers/... ./nemesis/...
-test: ## run the tests of the main module (LOCKCHECK_LONG_TESTS=1: the long ones too); first installs missing servers, if this user may
+test: ## run the tests of the main module (LOCKCHECK_LONG_TESTS=1: all that CI runs); first installs missing servers, if this user may
 	@scripts/install-servers tests
 	@echo "compiling and running the tests: the first results come after some minutes"
 	@mkdir -p bin/templates
 	TMPDIR=$$(scripts/test-tmpdir) LOCKCHECK_TEST_TEMPLATES=$$PWD/bin/templates $(GOTEST) $(TESTFLAGS) $(SLOWEST) ./...
 
 compile: ## compile all tests without running them
-	$(GO) list -export -test -tags compat,gate ./... >/dev/null
 	$(GO) list -export -test ./... >/dev/null
-	$(GO) list -export -test -race $(RACE) >/dev/null
-	$(GO) list -export -test -race -tags gate ./internal/kinds/services ./locktest >/dev/null
+	$(GO) list -export -test -tags compat ./cmd/lockcheck ./locktest >/dev/null
 	$(GO) -C clients/go list -export -test ./... >/dev/null
 
 QUICK := ./checker/... ./history ./scenarios ./reports ./reports/plot ./backends ./backends/memory ./nemesis/network/proxy \
 	./internal ./internal/explore ./internal/kinds/... ./internal/judge/... ./internal/record/... ./internal/config/... ./internal/logs/... ./internal/present/summary \
 	./internal/client ./internal/client/agent ./internal/servers/address ./internal/servers/custom ./internal/stage/... ./internal/virtual/... ./internal/wire/... \
-	./internal/sys/fresh ./internal/sys/guard ./internal/sys/home ./internal/sys/registry ./internal/sys/secret ./internal/sys/shell
-quick: ## run the tests of packages that need no server
+	./internal/sys/fresh ./internal/sys/guard ./internal/sys/home ./internal/sys/registry ./internal/sys/secret ./internal/sys/shell ./lab/gate ./lab/slices
+quick: ## run the tests that need no server, with those on recordings
 	$(GO) test $(TESTFLAGS) -short $(QUICK)
+	$(GO) test $(TESTFLAGS) -short -run '^TestScripts$$' ./cmd/lockcheck
 
 modules: ## build and test the nested Go modules
 	cd clients/go && $(GOTEST) $(TESTFLAGS) ./...
@@ -121,23 +118,46 @@ compat-runs: clients/node/node_modules
 	@scripts/install-servers tests
 	$(GOTEST) $(TESTFLAGS) -count=1 -tags compat -run '^TestCompat' ./cmd/lockcheck ./locktest
 
-deciding: build ## check that each broken lock that we keep fails its deciding story, and that a correct one passes the suite ci
-	@scripts/install-servers tests
-	$(GOTEST) $(TESTFLAGS) -parallel 4 -count=1 -tags gate ./lab/gate
+SLICE ?= 1/1
+gate: ## run a slice of all the checks that .ci/run leaves out, such as SLICE=3/31; the whole gate takes hours
+	scripts/with-test-machine $(GO) run ./lab/slices run $(SLICE)
 
-# GATEFLAGS='-all -seeds 5' also plays the other correct locks, and compares all broken ones with --named.
-# GATEFLAGS='-production-ttl 30s' wants the broken locks to fail at that lease.
-# GATEFLAGS=-record replaces the deciding stories of the locks.
-gate recordings: export LOCKCHECK_LONG_TESTS := 1
-gate: export LOCKCHECK_WHOLE_SEARCHES := 1
-gate: build $(MODULES) ## play the whole search for each lock and each program that we keep, in real time
-	@scripts/install-servers tests
-	$(GOTEST) -vet=off -timeout 0 -parallel 2 -count=1 -tags gate ./lab/gate $(GATEFLAGS)
-	$(GOTEST) $(TESTFLAGS) -count=1 -tags gate -run TestStories ./lab/reported
-	$(GOTEST) $(TESTFLAGS) -count=1 -p 1 $(WHOLE)
+BASE ?= HEAD
+touched: ## say which slices of the gate the changes since BASE touch (by default those that are not committed)
+	@{ git diff --name-only --no-renames $(BASE) && git ls-files --others --exclude-standard; } | $(GO) run ./lab/slices touched
+
+# These targets divide the gate's Go tests: gate-rest runs what the others leave out. PART=2/3 runs the second of three parts of one.
+PART       ?= 1/1
+GATETEST   := LOCKCHECK_GATE=$(PART) LOCKCHECK_TEST_TEMPLATES=$$PWD/bin/templates $(GOTEST) $(TESTFLAGS) -count=1
+PROGRAMS   := ^TestWholeSearches$$
+SCRIPTS    := ^TestScripts$$
+CONTAINERS := ^Test(Compose|BackendsInContainers)
+gate-locks gate-programs gate-scripts gate-containers gate-rest recordings: build $(MODULES) bin/templates
+
+bin/templates:
+	mkdir -p $@
+
+# docs/testing.md lists the GATEFLAGS.
+gate-locks:
+	$(GATETEST) -parallel 3 ./lab/gate $(GATEFLAGS)
+
+gate-programs:
+	$(GATETEST) -run '$(PROGRAMS)' ./internal/kinds/services
+
+gate-scripts:
+	$(GATETEST) -run '$(SCRIPTS)' ./cmd/lockcheck
+
+gate-containers:
+	$(GATETEST) -p 2 -run '$(CONTAINERS)' ./cmd/lockcheck ./backends/conformance
+
+gate-rest:
+	$(GATETEST) -skip '$(PROGRAMS)|$(SCRIPTS)|$(CONTAINERS)' $$($(GO) list $(SLOWEST) ./... | grep -v /lab/gate)
+
+claims: build kube-apiserver ## run the scenario of each common claim about locks: see docs/claims.md
+	$(BIN) verify claims --out $${TMPDIR:-/tmp}/lockcheck-claims
 
 SUBJECTS ?= .
-recordings: $(MODULES) ## record the test programs again (SUBJECTS=shop/sell: only these), and rewrite their expected results
+recordings: ## record the test programs again (SUBJECTS=shop/sell: only these), and rewrite their expected results
 	@scripts/install-servers tests
 	$(GO) test $(TESTFLAGS) -count=1 ./internal/kinds/services -run 'TestWholeSearches/$(SUBJECTS)' -record
 	$(GO) test $(TESTFLAGS) -count=1 ./internal/kinds/services -run 'TestRecordings/$(SUBJECTS)' -update
@@ -150,16 +170,13 @@ race: ## run the tests of code whose goroutines share memory, with the race dete
 	$(GO) test -race -short -vet=off -p 4 -timeout 15m $(RACE)
 	LOCKCHECK_LONG_TESTS=1 $(GOTEST) -race -vet=off -tags gate -run '$(RACE_WHOLE)' ./locktest ./internal/kinds/services
 
-docker-test: ## run all tests with containers; starts a container engine if none is running, and stops it afterwards
-	@$(WITH_ENGINE) LOCKCHECK_DOCKER_TESTS=1 LOCKCHECK_LONG_TESTS=1 $(GO) test -timeout 40m -run 'Contain|Engine|Cleanup|Cleaned|Runtime|Compose' \
-		./internal/servers/... ./backends/conformance ./cmd/lockcheck
-
-lint: vuln ## vet, staticcheck, govulncheck and gofmt
+lint: vuln ## vet, staticcheck, govulncheck, gofmt and the links in the docs
 	$(GO) vet -tags compat,gate,e2e ./...
 	$(GO) run $(STATICCHECK) -tags compat,gate,e2e ./...
+	scripts/try-docs --links
 	@test -z "$$(gofmt -l .)" || { gofmt -l . ; echo "these files are not formatted: run make fmt"; exit 1; }
 
-lint-clients: clients/node/node_modules examples/services/boxoffice/node_modules examples/services/payments/node_modules examples/workers/node_modules examples/express/node_modules ## lint and type-check Python, JavaScript, shell and the nested Go modules
+lint-clients: clients/node/node_modules examples/services/boxoffice/node_modules examples/services/payments/node_modules examples/workers/node_modules examples/express/node_modules ## lint and type-check Python, JavaScript, shell, the workflows and the nested Go modules
 	scripts/lint $(STATICCHECK)
 
 node-modules: $(MODULES) ## install the npm packages that the tests and the examples need
@@ -223,7 +240,6 @@ libraries: build kube-apiserver ## test each library under four faults, for docs
 
 # CATALOGUE keeps the output and the time of each lock. With REUSE=1, a lock that is already there is only compared.
 CATALOGUE ?= dist/catalogue
-SLICE     ?= 1/1
 SEED      ?= 1
 catalogue: build kube-apiserver ## play the whole suite ci on each library, and compare with its expected verdict (SLICE=3/8, LIBRARIES="etcd pgx", SEED=2)
 	@scripts/install-servers zookeeper

@@ -26,18 +26,18 @@ func Choose(names []string) (locks []library.Lock, err error) {
 	return locks, nil
 }
 
-// Slice returns the part of the locks that a text such as 3/8 names. The locks are dealt in turn,
-// so that those of a slow library go into different slices.
-func Slice(locks []library.Lock, text string) (part []library.Lock, err error) {
+// Slice returns the part of a list that a text such as 3/8 names. The items are dealt in turn,
+// so that the locks of a slow library go into different slices.
+func Slice[T any](all []T, text string) (part []T, err error) {
 	before, after, _ := strings.Cut(text, "/")
 	number, _ := strconv.Atoi(before) // 0 if it is no number
 	count, _ := strconv.Atoi(after)
 	if number < 1 || number > count {
 		return nil, fmt.Errorf("%q is no slice: write 3/8 for the third of eight", text)
 	}
-	for i, l := range locks {
+	for i, item := range all {
 		if i%count == number-1 {
-			part = append(part, l)
+			part = append(part, item)
 		}
 	}
 	return part, nil
