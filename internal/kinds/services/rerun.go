@@ -107,7 +107,7 @@ func (r *rerun) addTests(stored testRun) {
 func (r *rerun) nextReplay(recorded *routes.Request, _ time.Duration) routes.Replay {
 	left := r.replays[recorded.Index]
 	if len(left) == 0 {
-		panic("the recording lacks a replay of " + recorded.Route + ": run make recordings")
+		panic("the recording lacks a replay of " + recorded.Route + ": record it again")
 	}
 	r.replays[recorded.Index] = left[1:]
 	return left[0]
@@ -150,7 +150,7 @@ func (*rerun) openLane(context.Context, explore.Case, bool) (furtherLane, *execu
 func (r *rerun) play(c explore.Case, _ execute.Pace) (execution, error) {
 	i := slices.IndexFunc(r.stories, func(x retold) bool { return slices.Equal(x.Moves, c.Scenario.Moves) })
 	if i < 0 {
-		return execution{}, fmt.Errorf("the recording lacks the story %q. If the search is right to play it, record it again: see docs/testing.md", c.Scenario.Summary)
+		return execution{}, fmt.Errorf("the recording lacks the story %q. If the search is right to play it, record it again", c.Scenario.Summary)
 	}
 	x := r.stories[i]
 	r.stories = slices.Delete(r.stories, i, i+1)
