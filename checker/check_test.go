@@ -66,6 +66,20 @@ func TestVerdicts(t *testing.T) {
 			C release 700-701 ok`,
 		want: map[string]Verdict{Mutex: Violated, Lease: Violated},
 	}, {
+		name: "a grant that was confirmed late may have come first",
+		history: `
+			A acquire 0-1500 ok ttl=1000
+			B acquire 1100-1200 ok ttl=1000`,
+		want: map[string]Verdict{Lease: Held},
+	}, {
+		name: "an uncertain order is no pass if porcupine's budget cannot settle it",
+		history: `
+			A acquire 0-1500 ok ttl=1000
+			B acquire 1100-1200 ok ttl=1000`,
+		options: Options{Budget: 1},
+		want:    map[string]Verdict{Lease: Unknown},
+		why:     map[string]string{Lease: "one possible order breaks a lease"},
+	}, {
 		name: "a renewal extends from its invocation",
 		history: `
 			A acquire 0-2 ok ttl=1000

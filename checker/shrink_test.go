@@ -200,6 +200,29 @@ func TestShrinkInventsNothing(t *testing.T) {
 	}
 }
 
+// Without their loss notices, A and B would overlap too, and C would overlap for longer.
+func TestShrinkKeepsLossNotices(t *testing.T) {
+	h := read(t, `
+		A acquire 0-2 ok ttl=1000
+		A lost 900
+		B acquire 20-1001 ok ttl=1000
+		A release 1200-1201 fail
+		B release 1300-1301 ok
+		C acquire 2000-2002 ok ttl=1000
+		D acquire 2020-3001 ok ttl=1000
+		C lost 3100
+		C release 3200-3201 fail
+		D release 3300-3301 ok`)
+	s, err := Shrink(h, Options{}, Mutex)
+	if err != nil {
+		t.Fatal(err)
+	}
+	whole := Check(h, Options{}).Property(Mutex)
+	if s.Verdict.Why != whole.Why || !slices.Contains(s.Events, int64(h.Notices[1].Index)) {
+		t.Errorf("kept the events %v, which show\n\t%s\nwant the notice of C, and\n\t%s", s.Events, s.Verdict.Why, whole.Why)
+	}
+}
+
 func TestShrinkRefuses(t *testing.T) {
 	h := sections(100, 3, 0, 3)
 	for property, want := range map[string]string{

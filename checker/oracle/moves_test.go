@@ -338,6 +338,8 @@ func TestOracleMoves(t *testing.T) {
 					switch counts := p.Verdict == checker.Violated && !p.Unnoticeable; {
 					case counts && !w.shown, p.Verdict == checker.Unknown, p.Second != nil && p.Second.Outcome == checker.Disagrees:
 						alarms.add(seed, w.events, says(&p), nil)
+					case counts && p.Why == "":
+						t.Fatalf("seed %d: %s is violated without a reason", seed, p.Name)
 					case counts:
 						violated = append(violated, p.Cause)
 					}

@@ -65,6 +65,9 @@ func (l *agedLock) Renew(ctx context.Context, key string) (backends.Grant, error
 	if err == nil && time.Since(asked) >= l.ttl {
 		err = errors.New("the answer took as long as the lease")
 	}
+	if l.flaw == "ignores a refused renewal" && errors.Is(err, backends.ErrNotHeld) {
+		err = nil
+	}
 	return backends.Grant{TTL: l.ttl}, err
 }
 

@@ -39,6 +39,28 @@ func TestABudgetPlaysTheUsualPlanFirst(t *testing.T) {
 	}
 }
 
+func TestATimerThatIsFoundLateGetsItsStories(t *testing.T) {
+	write := &servicelog.Call{Copy: a, Server: servicelog.API, Role: servicelog.Writes, Number: 1}
+	profile := learn.Profile{Steps: []learn.Step{{Call: write}}}
+	known := learn.Knowledge{Requests: []learn.Profile{profile}, Start: time.Second}
+	q := NewQueue(New(&program.Config{Service: program.Service{Requests: []string{"POST /"}}}, known), Round{}, Options{})
+	first, _ := q.Take()
+	q.Done(first)
+
+	profile.Work = servicelog.Calls{{Copy: a, Server: servicelog.API, Role: servicelog.Writes, Number: 2, Polled: true}}
+	known.Requests = []learn.Profile{profile}
+	known.Backlogs = [][2]int{{0, 0}}
+	q.Update(known)
+	var themes []string
+	for next, ok := q.Take(); ok; next, ok = q.Take() {
+		themes = append(themes, next.Theme)
+		q.Done(next)
+	}
+	if !slices.Contains(themes, QueuedWork) {
+		t.Errorf("after %s, the themes are %v", first.Theme, themes)
+	}
+}
+
 func TestEachRequestGetsItsShareOfALimitedTheme(t *testing.T) {
 	all, _ := takeAll(0)
 	kills := map[int]int{}
