@@ -28,8 +28,8 @@ type slice struct {
 
 // gate has all slices. If one grows too long, raise the number of its area's parts, or move a lock of the catalogue.
 var gate = slices.Concat(
-	inParts(locks, 3),
-	inParts(programs, 5),
+	inParts(locks, 6),
+	inParts(programs, 2),
 	inParts(scripts, 2),
 	inParts(containers, 1),
 	[]slice{
