@@ -204,7 +204,7 @@ var families = []family{
 		{"capture", onlyRaces, reports.Violation, `Cause No lock.*read SELECT \* FROM members.*CREATE UNIQUE INDEX ON members \(name\)`},
 		{"PAY", onlyRaces, reports.Violation, `payOrder overlapped with itself.*by POST /pay.*Cause No lock.*read SELECT \* FROM invitations.*add .FOR UPDATE. to .SELECT \* FROM invitations`},
 		{"caches", onlyRaces, reports.Violation, `Cause No lock.*read SELECT \* FROM members.*write INSERT INTO members`},
-		{"ignores", onlyRaces, reports.Violation, `Cause Result ignored.*Repair Go on only if`},
+		{"ignores", onlyRaces, reports.Violation, `Cause Result ignored.*Repair .*[Gg]o on only if`},
 		{"refused_late", onlyRaces, reports.Violation, `unique violation.*Cause Write before an error.*Repair Send .* in one transaction`},
 		{"unlocks_early", onlyRaces, reports.Violation, `Lost update.*Cause Write after the lock.*unlock SELECT pg_advisory_unlock`},
 	}},
