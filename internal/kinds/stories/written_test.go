@@ -92,3 +92,26 @@ func TestAStoryWaitsForASlowClientThatNothingDisturbs(t *testing.T) {
 		t.Error(r.Headline())
 	}
 }
+
+// pickyLock never grants the lock whose name is that of the story's lock and a zero. Each refusal takes some time.
+type pickyLock struct {
+	backends.Client
+	refusal time.Duration
+}
+
+func (l pickyLock) Acquire(ctx context.Context, key string, wait time.Duration) (backends.Grant, error) {
+	if key != "k0" {
+		return l.Client.Acquire(ctx, key, wait)
+	}
+	time.Sleep(l.refusal)
+	return backends.Grant{}, backends.ErrBusy
+}
+
+func TestAFreeLockThatIsRefusedFailsAtAnySpeed(t *testing.T) {
+	for refusal := time.Duration(0); refusal < run.VirtualLease/10; refusal += 2 * time.Millisecond {
+		s := wrappedStories(t, func(c backends.Client) backends.Client { return pickyLock{c, refusal} })
+		if r := playMoves(t, s, "{client: A, move: try}, {client: B, move: visit-others}"); r.Status != reports.Violation {
+			t.Errorf("if a refusal takes %v: %s", refusal, r.Headline())
+		}
+	}
+}

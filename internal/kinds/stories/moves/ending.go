@@ -299,8 +299,10 @@ func (p *player) carryOn(i int) {
 	if p.rehearsing() || len(rivals) == 0 || p.take(rivals[0], false, 0) {
 		return
 	}
-	for end := time.Now().Add(p.patience()); time.Now().Before(end) && !p.stopped(); {
+	end := time.Now().Add(p.patience())
+	for last := false; !last && !p.stopped(); {
 		p.idle(p.leases(halfLease), nil)
+		last = !time.Now().Before(end) // only an attempt that begins after the end proves a violation
 		if p.take(rivals[0], false, 0) {
 			return
 		}

@@ -106,8 +106,10 @@ func (p *player) visitOthers(i int) { p.visitKeys(i, p.similarKeys()) }
 func (p *player) visitKeys(i int, keys []string) {
 	for _, key := range keys {
 		granted := false
-		for end := time.Now().Add(p.patience()); !granted && time.Now().Before(end) && !p.stopped(); {
+		end := time.Now().Add(p.patience())
+		for last := false; !granted && !last && !p.stopped(); {
 			within := p.leases(renewPause)
+			last = time.Until(end) <= within // only an attempt that begins after the end proves a violation
 			p.begin(i, p.repeat(acquire(key, false, 0), within), func(answer history.Event) {
 				granted = answer.Type == history.OK
 				if granted {
