@@ -158,6 +158,9 @@ and then the program's command. "lockcheck run" accepts these arguments and flag
 	return c
 }
 
+// checkInstalled fails if a server of a program is missing. Tests on recordings replace it, because they start none.
+var checkInstalled = run.Spec.Available
+
 // programSpec returns the spec for a program that can run here. c must be valid.
 func programSpec(shared run.Spec, c *program.Config) (spec run.Spec, err error) {
 	if err := scenario.CheckProperties(shared.Gate); err != nil {
@@ -166,7 +169,7 @@ func programSpec(shared run.Spec, c *program.Config) (spec run.Spec, err error) 
 	if spec, err = shared.ForProgram(c); err != nil {
 		return spec, err
 	}
-	if err := spec.Available(); err != nil {
+	if err := checkInstalled(spec); err != nil {
 		return spec, scenario.UnavailableError{Err: err}
 	}
 	return spec, nil

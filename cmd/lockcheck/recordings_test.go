@@ -15,6 +15,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds"
 	"github.com/lockcheck/lockcheck/internal/kinds/services"
 	"github.com/lockcheck/lockcheck/internal/record/recordings"
+	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
 )
 
@@ -48,6 +49,7 @@ func recorded(ts *testscript.TestScript, _ bool, _ []string) {
 func useRecordings() {
 	if os.Getenv(recordingsVariable) != "" {
 		kinds.ByData = searchWithRecording
+		checkInstalled = func(run.Spec) error { return nil } // the script's [live] lines check that
 	}
 }
 
