@@ -76,7 +76,8 @@ func (cs *claims) keptAfterHandback(k *lock, held []entitlement) (found []window
 				if x.process == h.process && x.asked <= back.began {
 					// If an earlier release may have failed, the service may have counted this grant as a nested one.
 					unreleased := x.release >= 0 && cs.h.Ops[x.release].Outcome == history.Unknown
-					return cs.reentrant && unreleased && e.to >= h.asked
+					mayBeLeft := unreleased && e.to >= h.asked || x.surplus && e.to >= h.asked-cs.longest
+					return cs.reentrant && mayBeLeft
 				}
 				return e.from <= op.Ret && (e.to >= back.done || lingers)
 			}

@@ -47,6 +47,7 @@ type hold struct {
 	shared   bool // the client holds a read-write lock as a reader
 	mixed    bool // nested acquires had both modes, so a reader may also be a writer
 	inner    bool // a nested acquire was released during the hold
+	surplus  bool // such a release has an unknown outcome, so the service may count one more acquire
 }
 
 // reason says how a hold ended.
@@ -585,6 +586,7 @@ func (r *reading) leaveInner(k *lock, s *slot, op *history.Op) {
 	for n := s.open; n >= 0; n = k.holds[n].previous {
 		h := &k.holds[n]
 		h.inner = true
+		h.surplus = h.surplus || op.Outcome == history.Unknown
 		if !s.doubtful {
 			continue
 		}
@@ -669,6 +671,7 @@ func (k *lock) joinHolds(ops []history.Op) {
 				last.renewed, last.seen, last.lease = h.asked, h.seen, h.lease
 				last.endedAt, last.believed, last.early = h.endedAt, h.believed, h.early
 				last.end, last.event, last.release, last.freed = h.end, h.event, h.release, h.freed
+				last.surplus = last.surplus || h.surplus
 				last.unsure, last.pending, last.inner = last.unsure+h.unsure, h.pending, last.inner || h.inner
 				continue
 			}

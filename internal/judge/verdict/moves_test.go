@@ -176,6 +176,7 @@ func TestMoves(t *testing.T) {
 		// A dies, and B renews its own grant for two seconds.
 		outlived         = "12 B acquire ok; 20-21 kill A; 30..2000 B renew ok;"
 		outlivedByReader = "12 B acquire ok read; 20-21 kill A; 30..2000 B renew ok;"
+		lostInner        = "14 A acquire ok; 19-21 reset A; 20-3000 A release info;"
 		deadHolder       = "liveness: " + checker.KeptForDead
 	)
 	for _, c := range []struct{ name, can, story, want string }{
@@ -303,6 +304,9 @@ func TestMoves(t *testing.T) {
 		{"an open release holds its lock", keeper, held + "19-21 reset A; 20-7000 A release info; 30..7280 B acquire fail; 7320 B acquire ok", "pass"},
 		{"renewed after a slow release", keeper, held + "19-21 reset A; 20-7000 A release info; 30..9000 B acquire fail", "liveness: never freed"},
 		{"nested in a failed release", keeper + " reentrant", held + "19-21 reset A; 20-3000 A release info; 3010 A acquire ok; 3020 A release ok; 3030..3300 B acquire fail", "pass"},
+		{"nested in a failed inner release", keeper + " reentrant", held + lostInner + "3010 A release ok; 3020 A acquire ok; 3030 A release ok; 3040..3300 B acquire fail", "pass"},
+		{"long after a failed inner release", keeper + " reentrant", held + lostInner + "3010 A release ok; 3400 A acquire ok; 3410 A release ok; 3420..3700 B acquire fail", "liveness: not freed by release"},
+		{"after a good inner release", keeper + " reentrant", held + "14 A acquire ok; 19-21 reset A; 20-3000 A release ok; 3010 A release ok; 3020 A acquire ok; 3030 A release ok; 3040..3300 B acquire fail", "liveness: not freed by release"},
 		{"long after a failed release", keeper + " reentrant", held + "19-21 reset A; 20-2000 A release info; 3010 A acquire ok; 3020 A release ok; 3030..3300 B acquire fail", "liveness: not freed by release"},
 		{"freed in the end", "lease", held + "20..2000 B acquire fail; 2020 B acquire ok", "liveness: freed late"},
 		{"only its owner gets it again", "lease", held + "20..2000 B acquire fail; 2020 A acquire ok", "liveness: never freed"},
