@@ -20,7 +20,7 @@ import (
 
 func TestEtcdErrorsAreReal(t *testing.T) {
 	t.Parallel()
-	members := serverstest.Start(t, serverstest.NewLocal(t, nil), serverstest.Etcds(2))
+	members := startAll(t, serverstest.Etcds(2))
 	in, ctx := newInjector(t, members[0], "etcd"), t.Context()
 	conn := must(grpc.NewClient(in.Host, grpc.WithTransportCredentials(insecure.NewCredentials())))
 	defer conn.Close()

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	_ "github.com/lockcheck/lockcheck/internal/servers/all"
 	"github.com/lockcheck/lockcheck/internal/servers/serverstest"
@@ -27,7 +28,14 @@ func must[T any](value T, err error) T {
 }
 
 func start(t *testing.T, software string, options ...string) *servers.Node {
-	return serverstest.Start(t, serverstest.NewLocal(t, nil), serverstest.One(software, options...))[0]
+	return startAll(t, serverstest.One(software, options...))[0]
+}
+
+func startAll(t *testing.T, wanted []backends.Server) []*servers.Node {
+	if testing.Short() {
+		t.Skip("needs servers")
+	}
+	return serverstest.Start(t, serverstest.NewLocal(t, nil), wanted)
 }
 
 // injector is a proxy that gives errors.
