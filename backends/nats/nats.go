@@ -45,6 +45,8 @@ const (
 	defaultNodes   = 3
 	minTTL         = 100 * time.Millisecond // of a bucket
 	connectTimeout = 10 * time.Second       // the library's 2 seconds are too short for a busy machine
+	bucketTimeout  = 30 * time.Second       // three elections
+	attemptTimeout = 5 * time.Second        // the library's default for a request
 )
 
 func init() {
@@ -129,17 +131,15 @@ func dial(ctx context.Context, c backends.Config) (*bucket, error) {
 }
 
 // createBucket creates a bucket, or opens it if it exists. Servers that have just started may not
-// know each other yet. They refuse to create a bucket with replicas until they do, so createBucket
-// tries again for up to connectTimeout.
+// know each other yet. They refuse to create a bucket with replicas until they do, and they may not
+// answer while the new bucket has no leader. So createBucket tries again for up to bucketTimeout.
 func createBucket(ctx context.Context, js jetstream.JetStream, config jetstream.KeyValueConfig) (jetstream.KeyValue, error) {
-	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+	ctx, cancel := context.WithTimeout(ctx, bucketTimeout)
 	defer cancel()
 	for {
-		b, err := js.CreateKeyValue(ctx, config)
-		switch {
-		case errors.Is(err, jetstream.ErrBucketExists): // with another number of replicas
-			return js.KeyValue(ctx, config.Bucket)
-		case !hasCode(err, noPeers):
+		b, err := askForBucket(ctx, js, config)
+		unanswered := errors.Is(err, context.DeadlineExceeded)
+		if !unanswered && !hasCode(err, noPeers) {
 			return b, err
 		}
 		select {
@@ -148,6 +148,17 @@ func createBucket(ctx context.Context, js jetstream.JetStream, config jetstream.
 			return nil, err
 		}
 	}
+}
+
+// askForBucket is one attempt of createBucket.
+func askForBucket(ctx context.Context, js jetstream.JetStream, config jetstream.KeyValueConfig) (jetstream.KeyValue, error) {
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	defer cancel()
+	b, err := js.CreateKeyValue(ctx, config)
+	if errors.Is(err, jetstream.ErrBucketExists) { // with another number of replicas
+		return js.KeyValue(ctx, config.Bucket)
+	}
+	return b, err
 }
 
 // noPeers is the server's error code for too few servers to store the replicas. The library has

@@ -72,6 +72,32 @@ func TestNothingIsSentLater(t *testing.T) {
 	}
 }
 
+// Servers may never answer the request for a new bucket. The client must ask again.
+func TestTheRequestForTheBucketIsRepeated(t *testing.T) {
+	open := server(t)
+	var dropped atomic.Bool
+	a := open("A", func(ctx context.Context, network, address string) (net.Conn, error) {
+		c, err := new(net.Dialer).DialContext(ctx, network, address)
+		return dropsCreate{c, &dropped}, err
+	})
+	if _, err := a.Acquire(t.Context(), "k", 0); err != nil || !dropped.Load() {
+		t.Errorf("acquire: %v; a request was dropped: %v", err, dropped.Load())
+	}
+}
+
+// dropsCreate drops the first request to create a bucket.
+type dropsCreate struct {
+	net.Conn
+	dropped *atomic.Bool
+}
+
+func (d dropsCreate) Write(b []byte) (int, error) {
+	if bytes.Contains(b, []byte("STREAM.CREATE")) && !d.dropped.Swap(true) {
+		return len(b), nil
+	}
+	return d.Conn.Write(b)
+}
+
 // server starts a server, and returns a function that opens a client of it.
 func server(t *testing.T) func(name string, dial backends.Dialer) backends.Client {
 	t.Helper()
