@@ -45,7 +45,7 @@ const (
 	defaultNodes   = 3
 	minTTL         = 100 * time.Millisecond // of a bucket
 	connectTimeout = 10 * time.Second       // the library's 2 seconds are too short for a busy machine
-	bucketTimeout  = 30 * time.Second       // three elections
+	bucketTimeout  = 30 * time.Second       // outlasts three elections of a leader
 	attemptTimeout = 5 * time.Second        // the library's default for a request
 )
 
@@ -130,9 +130,9 @@ func dial(ctx context.Context, c backends.Config) (*bucket, error) {
 	return b, nil
 }
 
-// createBucket creates a bucket, or opens it if it exists. Servers that have just started may not
-// know each other yet. They refuse to create a bucket with replicas until they do, and they may not
-// answer while the new bucket has no leader. So createBucket tries again for up to bucketTimeout.
+// createBucket creates a bucket, or opens it if it exists. A new cluster refuses a bucket with
+// replicas until its servers know each other, and sometimes leaves the request unanswered.
+// In both cases, createBucket tries again until bucketTimeout has passed.
 func createBucket(ctx context.Context, js jetstream.JetStream, config jetstream.KeyValueConfig) (jetstream.KeyValue, error) {
 	ctx, cancel := context.WithTimeout(ctx, bucketTimeout)
 	defer cancel()

@@ -72,7 +72,7 @@ func TestNothingIsSentLater(t *testing.T) {
 	}
 }
 
-// Servers may never answer the request for a new bucket. The client must ask again.
+// The client must repeat its request for a new bucket if no answer comes.
 func TestTheRequestForTheBucketIsRepeated(t *testing.T) {
 	open := server(t)
 	var dropped atomic.Bool
@@ -80,12 +80,15 @@ func TestTheRequestForTheBucketIsRepeated(t *testing.T) {
 		c, err := new(net.Dialer).DialContext(ctx, network, address)
 		return dropsCreate{c, &dropped}, err
 	})
-	if _, err := a.Acquire(t.Context(), "k", 0); err != nil || !dropped.Load() {
-		t.Errorf("acquire: %v; a request was dropped: %v", err, dropped.Load())
+	if _, err := a.Acquire(t.Context(), "k", 0); err != nil {
+		t.Errorf("acquire in the new bucket: %v", err)
+	}
+	if !dropped.Load() {
+		t.Error("the connection has dropped no request, so the test proves nothing")
 	}
 }
 
-// dropsCreate drops the first request to create a bucket.
+// dropsCreate is a connection that loses the first request to create a bucket.
 type dropsCreate struct {
 	net.Conn
 	dropped *atomic.Bool
