@@ -55,6 +55,13 @@ locks:
         why: Each client dates and expires permits by its own clock, so the clocks must differ by less than lockTimeout.
         source: lib/semaphore/acquire/index.js, acquireSemaphore, and the README under "Semaphore"
       - property: mutex
+        cause: too many holders
+        calls: [no call]
+        may-occur: true
+        kind: limit
+        why: A holder whose clock is behind loses its permit at once, and believes in that permit until its next renewal.
+        source: lib/semaphore/acquire/index.js, acquireSemaphore, and the README under "Semaphore"
+      - property: mutex
         cause: not renewed
         calls: [no call]
         may-occur: true
