@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 )
@@ -44,11 +45,12 @@ type asker func(client.Request) history.Event
 // calls then with the result. The client's field asked has the time from which a lease in its last answer
 // counts: that of the request or, after a wait, that of the answer.
 func (p *player) begin(i int, work func(asker) history.Event, then func(history.Event)) {
-	if p.rehearsing() || p.stopped() {
+	if p.stopped() {
 		return
 	}
 	m := p.cast[i]
-	c, a := &call{before: m.open, done: make(chan struct{}), then: then}, p.stage.Client(m.name)
+	c := &call{before: m.open, done: make(chan struct{}), then: then}
+	a := p.stage.Client(m.name)
 	m.open = c
 	p.calls.Go(func() {
 		defer close(c.done)
@@ -93,19 +95,16 @@ const answerTimeout = 10 * time.Second
 // await waits for the work of a client that should take about as long as expected. If that takes
 // much longer, as it may under a fault, the work stays open, and await returns false.
 func (p *player) await(i int, expected time.Duration) bool {
-	if p.rehearsing() {
-		return true
-	}
 	patience := answerTimeout + p.callLimit
 	if p.disturbed() {
 		patience = cmp.Or(p.hurry, p.lease)
-	} else if p.lagging {
+	} else if p.Lagging {
 		patience = replicaPatience
 	}
 	if c := p.cast[i].open; c != nil {
 		p.idle(expected+patience, c.done)
 	}
-	p.unknown = p.unknown || p.cast[i].open != nil
+	p.Doubt(p.cast[i].open != nil)
 	return p.cast[i].open == nil
 }
 
@@ -128,7 +127,7 @@ func (p *player) awaitOrRelease(i int, key string) bool {
 
 // disturbed reports whether a fault in effect may keep a client from answering.
 func (p *player) disturbed() bool {
-	return p.hurry > 0 || p.some(func(a seat) bool { return !a.health.connected() && a.health != down })
+	return p.hurry > 0 || p.Some(func(a ideal.Seat) bool { return a.Health.Stalled() })
 }
 
 // ask lets a client make one request, and calls then with the answer.
@@ -142,10 +141,8 @@ func ignore(history.Event) {}
 
 // idle waits for some time, or until done is closed. It handles the awaited message if that comes.
 func (p *player) idle(d time.Duration, done <-chan struct{}) {
-	if p.rehearsing() {
-		return
-	}
-	began, timer := time.Now(), time.NewTimer(d)
+	began := time.Now()
+	timer := time.NewTimer(d)
 	defer timer.Stop()
 	for waiting := p.err == nil; waiting; {
 		select {
@@ -187,14 +184,14 @@ func (p *player) collect() {
 		}
 		a := p.stage.Client(m.name)
 		switch err := a.Err(); {
-		case err == nil || i < players && p.seats[i].health == down:
+		case err == nil || p.seat(i).Health == ideal.Down:
 		case !a.Ended(err):
 			p.fail(err)
-		case !a.Can(client.CanExit) || i >= players:
+		case !a.Can(client.CanExit) || i >= ideal.Players:
 			p.fail(record.Inconclusive(errors.New(m.name + " ended before the story did"))) // the verdict decides whether it crashed
 		default:
 			p.bury(i)
-			p.unknown = true
+			p.Unknown = true
 		}
 	}
 }
@@ -206,7 +203,9 @@ func (p *player) repeat(r client.Request, within time.Duration) func(asker) hist
 	return func(ask asker) history.Event {
 		for {
 			last := !time.Now().Before(end)
-			if answer := ask(r); answer.Type == history.OK || answer.Type == "" || last || !p.sleep(pause) {
+			answer := ask(r)
+			decided := answer.Type == history.OK || answer.Type == ""
+			if decided || last || !p.sleep(pause) {
 				return answer
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -24,7 +25,7 @@ const roommate = "A2"
 // Cast returns all clients that the stories for a lock need, and those that share a node. A
 // semaphore needs enough to fill it while two clients are busy.
 func (l *Lock) Cast() (clients []string, nodes map[string]string) {
-	for i := range max(players, min(l.Permits, MostPermits)+2) {
+	for i := range max(ideal.Players, min(l.Permits, MostPermits)+2) {
 		clients = append(clients, string(rune('A'+i)))
 	}
 	if l.can(client.CanActors) {
@@ -47,7 +48,7 @@ func (p *Plan) Scenario(s *Story) *scenarios.Scenario {
 	sc := &scenarios.Scenario{Name: Name, Assume: p.lock.Assumed}
 	sc.Clients, sc.Nodes = p.lock.Cast()
 	sc.Clients = slices.DeleteFunc(sc.Clients, func(name string) bool { return name == roommate })
-	if s.edges[0].from.together {
+	if s.edges[0].from.Together {
 		sc.Clients[1] = roommate
 	} else {
 		sc.Nodes = nil
@@ -96,7 +97,8 @@ func NeedsLongLease(sc *scenarios.Scenario) bool { return Withholds(sc) || Needs
 func (l *Lock) NeedsOwnServers(sc *scenarios.Scenario) bool {
 	return NeedsReplicas(sc) || slices.ContainsFunc(sc.Moves, func(made scenarios.Move) bool {
 		m := find(made.Name)
-		return m.fault.onServers || m.strains || m.divides && l.Quorum
+		dividesCluster := m.divides && l.Quorum
+		return m.fault.onServers || m.strains || dividesCluster
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/sys/registry"
 	"github.com/lockcheck/lockcheck/internal/wire/transient"
@@ -34,10 +35,10 @@ func Check(sc *scenarios.Scenario) error {
 		wrong := func(format string, args ...any) {
 			errs = append(errs, scenarios.Error{File: sc.File, Line: m.Line, Msg: fmt.Sprintf(format, args...)})
 		}
-		plays := func(name string) bool { return slices.Index(sc.Clients, name) < players }
+		plays := func(name string) bool { return slices.Index(sc.Clients, name) < ideal.Players }
 		switch known := find(m.Name); {
-		case len(sc.Clients) < players && n == 0:
-			wrong("moves need at least %d clients, because some of them probe: add more to \"clients\"", players)
+		case len(sc.Clients) < ideal.Players && n == 0:
+			wrong("moves need at least %d clients, because some of them probe: add more to \"clients\"", ideal.Players)
 		case n == 0 && len(sc.Nodes) > 0 && !maps.Equal(sc.Nodes, map[string]string{sc.Clients[1]: sc.Clients[0]}):
 			wrong("with moves, only the second client can share the node of the first: change \"nodes\" or the order of \"clients\"")
 		case known == nil:
@@ -47,7 +48,7 @@ func Check(sc *scenarios.Scenario) error {
 		case !known.general && m.Client == "":
 			wrong("who makes the move %s? Add \"client\"", m.Name)
 		case !plays(m.Client) || !plays(m.At.By):
-			wrong("only the first %d clients make moves, and the others probe: change the order of \"clients\"", players)
+			wrong("only the first %d clients make moves, and the others probe: change the order of \"clients\"", ideal.Players)
 		case m.At != scenarios.At{} && !known.talks:
 			wrong("the messages of %s cannot be disturbed%s", m.Name, registry.Hint(m.Name, talking))
 		case m.At.By != "" && !slices.Contains(overtaking, m.At.Doing):

@@ -5,6 +5,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -41,34 +42,28 @@ func acquire(key string, shared bool, wait time.Duration) client.Request {
 
 // try asks for the lock once. It asks for a little longer if the lock should be free.
 func (p *player) try(i int, shared bool) {
-	a := p.seats[i]
-	expected := (a.grip.stands() || p.admits(shared)) && a.health.connected()
-	if p.rehearsing() {
-		if expected {
-			p.grant(i, shared, plain)
-		}
-		if shared && expected && !a.grip.stands() && p.some(isWaiting) {
-			p.unknown = true // a writer that waits may keep new readers out
-		}
-		return
-	}
 	var within time.Duration
-	undisturbed := p.hurry == 0 && p.hits == nil && !p.lagging
-	if expected && undisturbed {
+	undisturbed := p.hurry == 0 && p.hits == nil && !p.Lagging
+	if p.WouldGrant(i, shared) && undisturbed {
 		within = p.grace()
 	}
 	if !p.take(i, shared, within) && within > 0 {
-		p.outlived = p.outlived || p.some(func(a seat) bool { return a.grip == expired && a.health == up })
+		p.outlived = p.outlived || p.Some(func(a ideal.Seat) bool { return a.Grip == ideal.Expired && a.Health == ideal.Up })
 	}
 }
 
 // take asks for the lock until it is granted or the time is over, and then writes.
 func (p *player) take(i int, shared bool, within time.Duration) (granted bool) {
-	tries, work := 0, p.repeat(acquire(p.key, shared, 0), within)
+	tries := 0
+	work := p.repeat(acquire(p.key, shared, 0), within)
 	p.begin(i, func(ask asker) history.Event {
-		return work(func(r client.Request) history.Event { tries++; return ask(r) })
+		return work(func(r client.Request) history.Event {
+			tries++
+			return ask(r)
+		})
 	}, func(answer history.Event) {
-		granted, p.retried = p.accept(i, answer, shared, plain), p.retried || tries > 1
+		granted = p.accept(i, answer, shared, ideal.Plain)
+		p.retried = p.retried || tries > 1
 	})
 	if p.await(i, within) && granted {
 		p.write(i)
@@ -77,21 +72,21 @@ func (p *player) take(i int, shared bool, within time.Duration) (granted bool) {
 }
 
 // accept applies the answer to an acquire, and reports whether it is a grant.
-func (p *player) accept(i int, answer history.Event, shared bool, how past) bool {
-	if p.seats[i].health == down || answer.Type != history.OK {
+func (p *player) accept(i int, answer history.Event, shared bool, how ideal.Past) bool {
+	if p.Seats[i].Health == ideal.Down || answer.Type != history.OK {
 		return false
 	}
 	p.noteTakeover(i)
-	p.grant(i, shared, how)
-	p.cast[i].mayLose = p.cast[i].mayLose && p.wasHit() || !p.seats[i].health.connected()
+	p.Grant(i, shared, how)
+	p.cast[i].mayLose = p.cast[i].mayLose && p.wasHit() || !p.Seats[i].Health.Connected()
 	p.noteLease(i, answer)
 	return true
 }
 
 // noteTakeover notes that others who believe that they hold the lock may learn of a loss from now on.
 func (p *player) noteTakeover(by int) {
-	for i, a := range p.seats {
-		if i != by && a.grants > 0 && a.grip != superseded {
+	for i, a := range p.Seats {
+		if i != by && a.Grants > 0 && a.Grip != ideal.Superseded {
 			p.cast[i].learns = time.Now()
 		}
 	}
@@ -105,40 +100,23 @@ func (p *player) noteLease(i int, answer history.Event) {
 
 func (p *player) visit(i int) {
 	p.try(i, false)
-	if p.seats[i].grants > 0 {
+	if p.Seats[i].Grants > 0 {
 		p.release(i)
 	}
 }
 
-func (p *player) forget(i int) {
-	p.try(i, p.seats[i].shared)
-	p.unknown = true // a re-entrant lock may or may not count the old grant
-}
+// forget asks again without a release. A re-entrant lock may or may not count the old grant.
+func (p *player) forget(i int) { p.try(i, p.Seats[i].Shared) }
 
 func (p *player) renew(i int) {
-	extend := func() {
-		a := &p.seats[i]
-		a.grip = holds
-		if a.past != several {
-			a.past = renewed
-		}
-	}
-	if p.rehearsing() {
-		a := p.seats[i]
-		if a.grip.stands() {
-			extend()
-		}
-		p.unknown = p.unknown || a.health == apart || a.grip.lost() && p.admits(a.shared) // some locks grant a free lock anew
-		return
-	}
 	p.ask(i, history.Renew, p.key, func(answer history.Event) {
-		switch a := &p.seats[i]; {
-		case a.grants == 0:
+		switch a := &p.Seats[i]; {
+		case a.Grants == 0:
 		case answer.Type == history.OK:
-			extend()
+			p.Extend(i)
 			p.noteLease(i, answer)
-		case a.grip.stands():
-			a.grip = expired
+		case a.Grip.Stands():
+			a.Grip = ideal.Expired
 		}
 	})
 	for _, key := range p.cast[i].sample() {
@@ -147,18 +125,16 @@ func (p *player) renew(i int) {
 }
 
 func (p *player) check(i int) {
-	if p.rehearsing() {
-		return
-	}
 	p.letLearn(i)
 	p.ask(i, history.Check, p.key, ignore)
 }
 
 // letLearn gives a client that watches its lock in the background the time to learn that it has lost the lock.
 func (p *player) letLearn(i int) {
-	if a := p.seats[i]; (p.can(client.CanKeep) || p.can(client.CanNotify)) && a.grip == superseded && a.health.connected() {
+	watches := p.Can(client.CanKeep) || p.Can(client.CanNotify)
+	if a := p.Seats[i]; watches && a.Grip == ideal.Superseded && a.Health.Connected() {
 		leases := 2 * halfLease
-		if !p.can(client.CanCheck) {
+		if !p.Can(client.CanCheck) {
 			leases++ // only its silence shows what it believes
 		}
 		p.idle(time.Until(p.cast[i].learns.Add(p.leases(leases))), nil)
@@ -166,21 +142,17 @@ func (p *player) letLearn(i int) {
 }
 
 func (p *player) write(i int) {
-	if p.writes(p.seats[i]) {
+	if p.Writes(p.Seats[i]) {
 		p.ask(i, history.Write, p.key, ignore)
 	}
 }
 
 func (p *player) release(i int) {
-	a := p.seats[i]
-	p.unknown = p.unknown || a.health == apart || a.grants > 1 && a.grip.lost()
-	p.ideal.release(i)
-	if p.rehearsing() {
-		return
-	}
-	p.cast[i].hasLost = p.cast[i].hasLost || a.grip.lost()
+	a := p.Seats[i]
+	p.Release(i)
+	p.cast[i].hasLost = p.cast[i].hasLost || a.Grip.Lost()
 	p.ask(i, history.Release, p.key, ignore)
-	if p.seats[i].grants == 0 && len(p.cast[i].others) > 0 {
+	if p.Seats[i].Grants == 0 && len(p.cast[i].others) > 0 {
 		p.probe() // the release must have left them alone
 		p.releaseOthers(i)
 	}
@@ -188,12 +160,12 @@ func (p *player) release(i int) {
 
 // pass lets halves of a lease pass.
 func (p *player) pass(halves int) {
-	if p.outlasts(halves) {
+	p.Pass(halves)
+	if p.Delayed {
 		p.escalate(reports.LongDelay)
 	}
-	p.ideal.pass(halves)
 	for range halves {
-		if !p.rehearsing() && !p.can(client.CanLease) {
+		if !p.Can(client.CanLease) {
 			p.renewAll() // no lease is meant to end
 		}
 		p.idle(p.lease/2+p.briefly(halfLease-0.5), nil)
@@ -203,10 +175,11 @@ func (p *player) pass(halves int) {
 // keep lets a client hold on to the lock for two leases, and probes meanwhile.
 func (p *player) keep(i int) {
 	const rounds = 6
-	renews, before := p.mustRenew(p.seats[i]), p.seats[i]
+	renews := p.MustRenew(p.Seats[i])
+	before := p.Seats[i]
 	for range rounds {
 		p.idle(p.leases(renewPause), nil)
-		if !p.seats[i].grip.stands() || p.wasHit() {
+		if !p.Seats[i].Grip.Stands() || p.wasHit() {
 			break
 		}
 		p.probe()
@@ -214,35 +187,26 @@ func (p *player) keep(i int) {
 			p.renew(i)
 		}
 	}
-	kept := p.seats[i]
-	p.ideal.pass(2)
-	if kept.grip.stands() {
-		kept.past = before.past
+	if p.Seats[i].Grip.Stands() {
+		p.Seats[i].Past = before.Past
 	}
-	p.seats[i] = kept
-}
-
-// mustRenew reports whether a holder keeps the lock only by renewals on request. Without a lease,
-// they may be what keeps its session alive.
-func (m *ideal) mustRenew(a seat) bool {
-	return a.grip.stands() && a.health.connected() && m.can(client.CanRenew) && !m.can(client.CanKeep)
+	p.Keep(i)
 }
 
 // renewAll lets each holder renew the lock, if it must.
 func (p *player) renewAll() {
-	for i, a := range p.seats {
-		if p.mustRenew(a) {
+	for i, a := range p.Seats {
+		if p.MustRenew(a) {
 			p.renew(i)
-			p.seats[i].past = a.past
+			p.Seats[i].Past = a.Past
 		}
 	}
 }
 
 func (p *player) race(int) {
-	p.unknown = true
-	racers := p.askers()
+	racers := p.Askers()
 	for _, i := range racers {
-		p.begin(i, p.repeat(acquire(p.key, false, 0), 0), func(answer history.Event) { p.accept(i, answer, false, plain) })
+		p.begin(i, p.repeat(acquire(p.key, false, 0), 0), func(answer history.Event) { p.accept(i, answer, false, ideal.Plain) })
 	}
 	for _, i := range racers {
 		p.await(i, 0)
@@ -251,8 +215,9 @@ func (p *player) race(int) {
 
 func (p *player) contend(int) {
 	const tries = 40
-	p.forgetRelease()
-	key, shares := p.key, p.can(client.CanShare)
+	p.ForgetRelease()
+	key := p.key
+	shares := p.Can(client.CanShare)
 	for i := range p.cast {
 		p.begin(i, func(ask asker) (answer history.Event) {
 			for n := range tries {
@@ -260,7 +225,7 @@ func (p *player) contend(int) {
 				if ask(acquire(key, shared, 0)).Type != history.OK {
 					continue
 				}
-				if p.writes(seat{shared: shared}) {
+				if p.Writes(ideal.Seat{Shared: shared}) {
 					ask(client.Request{F: history.Write, Key: key})
 				}
 				ask(client.Request{F: history.Release, Key: key})

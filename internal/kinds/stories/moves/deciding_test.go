@@ -22,7 +22,7 @@ func (p *Plan) lacks(sc *scenarios.Scenario) *scenarios.Move {
 		}
 		who := -1
 		if client := slices.Index(sc.Clients, m.Client); client >= 0 {
-			who = slices.IndexFunc([]int{0, 1, 2}, func(seat int) bool { return n.alike(seat, seats[client]) })
+			who = slices.IndexFunc([]int{0, 1, 2}, func(seat int) bool { return n.Alike(seat, seats[client]) })
 			other := slices.Index(seats, who)
 			seats[client], seats[other] = who, seats[client]
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/reports"
 )
@@ -19,7 +20,8 @@ func (p *player) warmUp() {
 		if a.Warm {
 			continue
 		}
-		key, granted := p.key+"-"+fmt.Sprint(i), false
+		key := p.key + "-" + fmt.Sprint(i)
+		granted := false
 		p.begin(i, p.repeat(acquire(key, false, 0), 0), func(answer history.Event) { granted = answer.Type == history.OK })
 		if !p.awaitOrRelease(i, key) || !granted {
 			continue
@@ -33,11 +35,19 @@ func (p *player) warmUp() {
 	}
 }
 
+// seat returns the state of any client of the cast. One that only probes is idle.
+func (p *player) seat(i int) ideal.Seat {
+	if i >= ideal.Players {
+		return ideal.Seat{}
+	}
+	return p.Seats[i]
+}
+
 // probers returns the clients that can probe, the least involved first.
 func (p *player) probers() (all []int) {
-	for _, g := range []grip{idle, done} {
+	for _, g := range []ideal.Grip{ideal.Idle, ideal.Done} {
 		for i := len(p.cast) - 1; i >= 0; i-- {
-			if p.cast[i].open == nil && (i >= players && g == idle || i < players && p.seats[i] == seat{grip: g}) {
+			if p.cast[i].open == nil && p.seat(i) == (ideal.Seat{Grip: g}) {
 				all = append(all, i)
 			}
 		}
@@ -48,13 +58,10 @@ func (p *player) probers() (all []int) {
 // probe lets free clients ask for each lock that is held, so that a flaw shows at the move that
 // caused it. The checker judges the answers.
 func (p *player) probe() {
-	if p.rehearsing() {
-		return
-	}
-	if p.taken() {
+	if p.Taken() {
 		p.fill(p.key, false)
 	}
-	if p.can(client.CanShare) && !p.admits(true) {
+	if p.Can(client.CanShare) && !p.Admits(true) {
 		p.fill(p.key, true)
 	}
 	for _, m := range p.cast {
@@ -69,7 +76,7 @@ func (p *player) probe() {
 func (p *player) fill(key string, shared bool) (full bool) {
 	inside := 0
 	probers := p.probers()
-	for _, i := range probers[:min(len(probers), max(1, p.Permits))] {
+	for _, i := range probers[:min(len(probers), p.Permits())] {
 		before := inside
 		p.begin(i, p.repeat(acquire(key, shared, 0), 0), func(answer history.Event) {
 			if answer.Type != history.OK {
@@ -78,7 +85,7 @@ func (p *player) fill(key string, shared bool) (full bool) {
 			inside++
 			if key == p.key {
 				p.noteTakeover(i)
-				p.supersede(i, shared)
+				p.Supersede(i, shared)
 			}
 		})
 		if !p.awaitOrRelease(i, key) || inside == before {
@@ -86,20 +93,21 @@ func (p *player) fill(key string, shared bool) (full bool) {
 		}
 	}
 	for _, i := range probers[:inside] {
-		if p.writes(seat{shared: shared}) {
+		if p.Writes(ideal.Seat{Shared: shared}) {
 			p.ask(i, history.Write, key, ignore)
 		}
 		p.ask(i, history.Release, key, ignore)
 	}
-	return inside == max(1, p.Permits)
+	return inside == p.Permits()
 }
 
 // strand keeps a holder that reports its losses cut off, until another client has had the lock for half a
 // lease. A plan cannot know when the servers end a silent session, so another client asks here.
 func (p *player) strand() {
-	for i, a := range p.seats {
-		silent := a.health == cut && a.grip == expired && p.can(client.CanNotify) && !p.can(client.CanLease)
-		if rivals := p.askers(); silent && len(rivals) > 0 {
+	for i, a := range p.Seats {
+		watchesSession := p.Can(client.CanNotify) && !p.Can(client.CanLease)
+		silent := a.Health == ideal.Cut && a.Grip == ideal.Expired && watchesSession
+		if rivals := p.Askers(); silent && len(rivals) > 0 {
 			p.escalate(reports.LongDelay)
 			p.take(rivals[0], false, p.lease+p.grace())
 		}
@@ -110,7 +118,7 @@ func (p *player) strand() {
 // prolongCut waits for half a lease, if a client that reports its losses is cut off and another has taken
 // its lock. A late report then stands out from the delays of the machine.
 func (p *player) prolongCut(i int) {
-	if a := p.seats[i]; a.health == cut && a.grip == superseded && p.can(client.CanNotify) {
+	if a := p.Seats[i]; a.Health == ideal.Cut && a.Grip == ideal.Superseded && p.Can(client.CanNotify) {
 		p.idle(p.leases(halfLease), nil)
 	}
 }
@@ -127,7 +135,7 @@ func (p *player) finish() {
 
 func (p *player) beginAgain(int) {
 	p.finish()
-	p.state = state{together: p.together}
+	p.State = ideal.State{Together: p.Together}
 	p.newKey()
 	p.warmUp()
 }
@@ -140,13 +148,13 @@ func (p *player) patience() time.Duration { return verdict.Patience(p.lease, p.b
 // servers stays down, because the lock must work without them.
 func (p *player) recover() {
 	p.endLag()
-	for i, a := range p.seats {
-		if !a.health.connected() && a.health != down {
+	for i, a := range p.Seats {
+		if a.Health.Stalled() {
 			p.mend(i)
 		}
 	}
 	for i, m := range p.cast {
-		if (i >= players || p.seats[i].grip != waits) && !p.await(i, 0) {
+		if !ideal.IsWaiting(p.seat(i)) && !p.await(i, 0) {
 			p.fail(record.Inconclusive(fmt.Errorf("%s did not answer within %v, although nothing disturbed it", m.name, answerTimeout+p.callLimit)))
 		}
 	}
@@ -155,32 +163,32 @@ func (p *player) recover() {
 // question lets another client have the lock if its holder may have lost it, and then asks the
 // holder what it believes.
 func (p *player) question() {
-	for i, a := range p.seats {
+	for i, a := range p.Seats {
 		examined := !p.cast[i].familiar && !p.quickEnding
-		inDanger := a.grip.stands() && p.cast[i].mayLose
-		if examined && inDanger && p.can(client.CanKeep) {
+		inDanger := a.Grip.Stands() && p.cast[i].mayLose
+		if examined && inDanger && p.Can(client.CanKeep) {
 			p.pass(2) // it may have stopped renewing
 			break
 		}
 	}
 	p.handOver()
-	if !p.taken() && p.some(func(a seat) bool { return a.grip == expired }) {
+	if !p.Taken() && p.Some(func(a ideal.Seat) bool { return a.Grip == ideal.Expired }) {
 		p.fill(p.key, false)
 	} else {
 		p.probe()
 	}
-	for i := range p.seats {
-		if !believes(nil, p.seats[i]) {
+	for i := range p.Seats {
+		if !ideal.Believes(nil, p.Seats[i]) {
 			continue
 		}
 		switch {
 		case p.cast[i].familiar:
-		case p.can(client.CanCheck):
+		case p.Can(client.CanCheck):
 			p.check(i)
-		case p.can(client.CanNotify):
+		case p.Can(client.CanNotify):
 			p.letLearn(i)
 		}
-		if p.can(client.CanRenew) && p.seats[i].grip.lost() {
+		if p.Can(client.CanRenew) && p.Seats[i].Grip.Lost() {
 			p.renew(i)
 			p.probe()
 		}
@@ -192,17 +200,17 @@ func (p *player) vacate() {
 	for !p.stopped() {
 		var waiting []int
 		for i := range p.cast {
-			for i < players && p.seats[i].grants > 0 && p.cast[i].open == nil && !p.stopped() {
+			for p.seat(i).Grants > 0 && p.cast[i].open == nil && !p.stopped() {
 				p.release(i)
 			}
-			if i < players && p.seats[i].grip == waits {
+			if p.seat(i).Grip == ideal.Waits {
 				waiting = append(waiting, i)
 			} else {
 				p.releaseOthers(i)
 			}
 		}
 		switch within := p.patience() + p.leases(longWait) + p.callLimit; {
-		case p.some(func(a seat) bool { return a.grants > 0 }):
+		case p.Some(ideal.HasGrant):
 			p.recover()
 		case len(waiting) == 0:
 			return
@@ -218,14 +226,14 @@ func (p *player) vacate() {
 // of these calls. If slowly is set, the holder also keeps the lock for half a lease, so that its
 // background renewals run. After a loss it keeps the lock for more than a lease, to show that they work again.
 func (p *player) useTurn(i int, slowly bool) {
-	if p.seats[i].grants == 0 {
+	if p.Seats[i].Grants == 0 {
 		return
 	}
 	p.use(i)
 	if p.longLease || p.quickEnding {
 		return
 	}
-	if p.cast[i].hasLost && !p.cast[i].familiar && p.can(client.CanKeep) {
+	if p.cast[i].hasLost && !p.cast[i].familiar && p.Can(client.CanKeep) {
 		p.pass(2)
 		p.probe()
 	} else if slowly {
@@ -237,18 +245,18 @@ func (p *player) useTurn(i int, slowly bool) {
 // takeTurns lets each client take the lock. The one that moved last comes last, because its next
 // acquire may remove what it has left behind.
 func (p *player) takeTurns() {
-	p.left = seat{}
-	for n := range players {
-		i := (p.mover + 1 + n) % players
-		if p.seats[i].health == down {
+	p.Left = ideal.Seat{}
+	for n := range ideal.Players {
+		i := (p.mover + 1 + n) % ideal.Players
+		if p.Seats[i].Health == ideal.Down {
 			p.start(i)
 		}
 		p.takeFree(i)
-		p.useTurn(i, n == players-1 && p.broken && !p.allFamiliar())
+		p.useTurn(i, n == ideal.Players-1 && p.broken && !p.allFamiliar())
 		p.vacate()
 	}
-	for i, a := range p.seats {
-		if a.health == down {
+	for i, a := range p.Seats {
+		if a.Health == ideal.Down {
 			p.start(i)
 		}
 		p.mend(i)
@@ -260,10 +268,10 @@ func (p *player) takeTurns() {
 // another client, which shows whether the lock or the client is stuck.
 func (p *player) takeFree(i int) {
 	within := p.patience()
-	if p.take(i, false, within) || p.seats[i].health == down {
+	if p.take(i, false, within) || p.Seats[i].Health == ideal.Down {
 		return
 	}
-	for _, rival := range p.rivalsOf(i) {
+	for _, rival := range p.RivalsOf(i) {
 		if p.cast[rival] != p.lastGranted.Load() && rival != p.mover {
 			p.take(rival, false, 0)
 			break
@@ -274,18 +282,14 @@ func (p *player) takeFree(i int) {
 
 // goFirst gives a client its turn before all others, whose requests might mend what a fault has done to it.
 func (p *player) goFirst(i int) {
-	p.unknown = true
-	if p.rehearsing() {
-		return
-	}
 	p.recover()
 	p.vacate()
-	if p.stopped() || p.seats[i].health == down {
+	if p.stopped() || p.Seats[i].Health == ideal.Down {
 		return
 	}
-	p.left = seat{}
+	p.Left = ideal.Seat{}
 	p.takeFree(i)
-	if p.seats[i].grants > 0 {
+	if p.Seats[i].Grants > 0 {
 		p.use(i)
 	}
 	p.vacate()
@@ -295,8 +299,8 @@ func (p *player) goFirst(i int) {
 // failed acquire of that client, each use extends the lease and no release frees the lock.
 func (p *player) carryOn(i int) {
 	p.goFirst(i)
-	rivals := p.rivalsOf(i)
-	if p.rehearsing() || len(rivals) == 0 || p.take(rivals[0], false, 0) {
+	rivals := p.RivalsOf(i)
+	if len(rivals) == 0 || p.take(rivals[0], false, 0) {
 		return
 	}
 	end := time.Now().Add(p.patience())

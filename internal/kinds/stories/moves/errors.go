@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/wire"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -67,14 +68,14 @@ func (p *player) answerWithError(i int, m scenarios.Move, h wire.Hit) {
 
 // emptyHandedAfterError reports whether an error has hit the foreground work of a client, which now has no lock.
 func (p *player) emptyHandedAfterError(m scenarios.Move) bool {
-	return m.At.Error != "" && !find(m.Name).background && !p.seats[p.index(m.Client)].grip.stands()
+	return m.At.Error != "" && !find(m.Name).background && !p.Seats[p.index(m.Client)].Grip.Stands()
 }
 
 // failsRenewal reports whether a move gives an error to the renewal of a fresh lease that nothing else extends.
 func (p *player) failsRenewal(m scenarios.Move) bool {
-	lapses := p.can(client.CanLease) && !p.can(client.CanKeep)
+	lapses := p.Can(client.CanLease) && !p.Can(client.CanKeep)
 	fails := m.At.Error != "" && m.Name == "renew"
-	return fails && lapses && p.seats[p.index(m.Client)].grip == holds
+	return fails && lapses && p.Seats[p.index(m.Client)].Grip == ideal.Holds
 }
 
 // prepareError lets a part of the lease pass before a renewal fails. Otherwise the old lease would be as good as
@@ -100,7 +101,7 @@ func (p *player) examineError(m scenarios.Move, overcame bool) {
 	}
 	// Only a grant within the old lease shows that the release has freed the lock. A client's pause before its
 	// second attempt does not shrink with the lease.
-	if !p.taken() {
+	if !p.Taken() {
 		p.fill(p.key, false)
 	}
 	usedUp := time.Since(p.cast[p.index(m.Client)].since) > p.leases(mostPause)

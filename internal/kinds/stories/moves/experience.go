@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -43,21 +44,21 @@ func (e *Endings) ForgetAll() { e.examiners.Clear() }
 
 // noteExperiences adds a move that has been made to the experience of each player.
 func (p *player) noteExperiences(m scenarios.Move) {
-	for i, a := range p.seats {
+	for i, a := range p.Seats {
 		c := p.cast[i]
 		var moved string
 		switch by := p.index(m.At.By); {
-		case m.Client == "" || p.shareProcess(i, p.index(m.Client)):
+		case m.Client == "" || p.ShareProcess(i, p.index(m.Client)):
 			moved = m.String()
-		case by >= 0 && p.shareProcess(i, by):
+		case by >= 0 && p.ShareProcess(i, by):
 			moved = "overtakes with " + m.At.Doing
 		}
-		others := p.state
-		others.seats[i] = seat{}
-		rivals := ideal{state: others}
-		sees := fmt.Sprintf("%v, taken %t, awaited %t, together %t", a, rivals.taken(), rivals.some(isWaiting), p.together)
+		others := p.State
+		others.Seats[i] = ideal.Seat{}
+		sees := fmt.Sprintf("%v, taken %t, awaited %t, together %t", a, others.Taken(), others.Some(ideal.IsWaiting), p.Together)
 		if moved != "" || sees != c.sees {
-			c.sees, c.experience = sees, c.experience+moved+": "+sees+"; "
+			c.sees = sees
+			c.experience += moved + ": " + sees + "; "
 		}
 	}
 }
@@ -71,12 +72,12 @@ func (p *player) claimExperiences(e *Endings, sc *scenarios.Scenario) {
 		return slow && !find(m.Name).background
 	})
 	hasty = hasty || slices.ContainsFunc(sc.Moves, p.emptyHandedAfterError) // the stories with a reset examine that
-	for _, c := range p.cast[:players] {
+	for _, c := range p.cast[:ideal.Players] {
 		c.familiar = hasty || !e.claim(c.experience, sc)
 	}
 }
 
 // allFamiliar reports whether other stories examine the experiences of all players.
 func (p *player) allFamiliar() bool {
-	return !slices.ContainsFunc(p.cast[:players], func(c *member) bool { return !c.familiar })
+	return !slices.ContainsFunc(p.cast[:ideal.Players], func(c *member) bool { return !c.familiar })
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/internal/wire"
@@ -37,11 +38,7 @@ func NeedsReplicas(sc *scenarios.Scenario) bool {
 }
 
 func (p *player) lag(int) {
-	p.lagging = true
-	p.unknown = true // a client may refuse or wait
-	if p.rehearsing() {
-		return
-	}
+	p.Lagging = true
 	f, err := p.stage.Lag(p.ctx)
 	p.fail(err)
 	p.lagFault = f
@@ -51,7 +48,7 @@ func (p *player) lag(int) {
 func (p *player) endLag() {
 	p.heal(p.lagFault)
 	p.lagFault = nil
-	p.lagging = false
+	p.Lagging = false
 }
 
 func (p *player) catchUp(int) {
@@ -61,24 +58,21 @@ func (p *player) catchUp(int) {
 
 // awaitAnswers collects the answers of the connected clients that do not wait for the lock.
 func (p *player) awaitAnswers() {
-	for i, a := range p.seats {
-		if a.health.connected() && !isWaiting(a) {
+	for i, a := range p.Seats {
+		if a.Health.Connected() && !ideal.IsWaiting(a) {
 			p.await(i, 0)
 		}
 	}
 }
 
 func (p *player) failOver(planned bool) {
-	p.unknown = true
-	if !p.rehearsing() {
-		p.rejoin(p.replacePrimary(planned))
-	}
+	p.rejoin(p.replacePrimary(planned))
 }
 
 // failOverAt replaces the primary while a message is held back. A crash takes the message with it.
 func (p *player) failOverAt(m scenarios.Move, h wire.Hit) {
-	if mv := find(m.At.Fault); !p.offers(mv) {
-		p.leaveOut(m, p.obstacle(mv, -1))
+	if mv := find(m.At.Fault); !p.lock.offers(mv) {
+		p.leaveOut(m, p.obstacle(mv, ideal.Nobody))
 		return
 	}
 	planned := m.At.Fault == switchOver
@@ -97,7 +91,7 @@ func (p *player) replacePrimary(planned bool) *stage.Fault {
 	if planned {
 		p.endLag() // a primary that steps down waits for its replica
 	}
-	f, err := p.stage.FailOver(p.ctx, stage.Failover{Planned: planned, Lagging: p.lagging})
+	f, err := p.stage.FailOver(p.ctx, stage.Failover{Planned: planned, Lagging: p.Lagging})
 	p.fail(err)
 	p.endLag()
 	p.broken = true
@@ -141,8 +135,8 @@ func (p *player) visitAside(i int, name string, within time.Duration) (granted b
 func (p *player) challenge() {
 	p.failedOver = false
 	p.awaitAnswers()
-	rivals := p.askers()
-	if len(rivals) == 0 || !p.taken() {
+	rivals := p.Askers()
+	if len(rivals) == 0 || !p.Taken() {
 		return
 	}
 	rival := rivals[len(rivals)-1]

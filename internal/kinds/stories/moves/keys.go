@@ -7,21 +7,20 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
 	"github.com/lockcheck/lockcheck/internal/record"
 )
 
 // newKey makes the story go on with a lock that nobody has used.
 func (p *player) newKey() {
-	p.keys, p.freed = p.keys+1, nil
+	p.keys++
+	p.freed = nil
 	p.key = fmt.Sprintf("%s-%da", p.stem, p.keys)
 }
 
 // similarKeys returns two names that a careless lock takes for the story's key: one of the same
 // length, and one that begins with it.
 func (p *player) similarKeys() []string {
-	if p.rehearsing() {
-		return nil
-	}
 	last := "b"
 	if strings.HasSuffix(p.key, last) {
 		last = "c"
@@ -38,14 +37,15 @@ func KeyStem(key string) string {
 // takeMore lets a holder take more locks. It stops at the first that is not granted, because a
 // client may have a limit.
 func (p *player) takeMore(i int, keys []string) {
-	p.seats[i].past = several
+	p.TakeMore(i)
 	for _, key := range keys {
-		m, granted := p.cast[i], false
-		if slices.ContainsFunc(p.cast, func(m *member) bool { return slices.Contains(m.others, key) }) {
+		m := p.cast[i]
+		granted := false
+		if p.heldAside(key) {
 			continue
 		}
 		p.ask(i, history.Acquire, key, func(answer history.Event) {
-			granted = answer.Type == history.OK && p.seats[i].health != down
+			granted = answer.Type == history.OK && p.Seats[i].Health != ideal.Down
 			if granted {
 				m.others = append(m.others, key)
 			}
@@ -56,22 +56,26 @@ func (p *player) takeMore(i int, keys []string) {
 	}
 }
 
+// heldAside reports whether a key is among the further locks of any client.
+func (p *player) heldAside(key string) bool {
+	return slices.ContainsFunc(p.cast, func(m *member) bool { return slices.Contains(m.others, key) })
+}
+
 func (p *player) takeHundreds(i int) {
 	keys := p.manyKeys("no", 200)
 	p.takeMore(i, keys)
-	lapses := p.lapses(p.seats[i])
+	lapses := p.Lapses(p.Seats[i])
 	if !lapses {
 		p.pass(2)
 	}
 	for _, key := range keys { // a flaw may hit any one of them
-		if !p.seats[i].grip.stands() || !slices.Contains(p.cast[i].others, key) || p.fill(key, false) {
+		if !p.Seats[i].Grip.Stands() || !slices.Contains(p.cast[i].others, key) || p.fill(key, false) {
 			break
 		}
 	}
 	if lapses {
 		p.pass(2)
-	}
-	if lapses && !p.rehearsing() { // only a release within the lease shows whether it frees the lock
+		// Only a release within the lease shows whether it frees the lock.
 		expired := len(p.cast[i].others)
 		// A slow client uses up too much of the lease for twenty locks, so a few go first.
 		for _, fresh := range [][]string{p.manyKeys("few", 5), p.manyKeys("fresh", 20)} {
@@ -80,11 +84,10 @@ func (p *player) takeHundreds(i int) {
 			p.tryFreed()
 		}
 	}
-	p.unknown = true
 }
 
 func (p *player) manyKeys(word string, n int) (keys []string) {
-	for len(keys) < n && !p.rehearsing() {
+	for len(keys) < n {
 		keys = append(keys, fmt.Sprintf("%s-%s%d", p.key, word, len(keys)))
 	}
 	return keys
@@ -142,13 +145,15 @@ func (p *player) releaseOthers(i int) { p.releaseAllBut(i, 0) }
 // releaseAllBut releases a client's other locks, except the first n. It ends the story rather than wait for
 // hundreds of timeouts.
 func (p *player) releaseAllBut(i, n int) {
-	m, answered := p.cast[i], time.Now()
+	m := p.cast[i]
+	answered := time.Now()
 	for len(m.others) > n && m.open == nil && !p.stopped() {
 		if time.Since(answered) > answerTimeout {
 			p.fail(record.Inconclusive(fmt.Errorf("no release by %s had a known outcome in the last %v", m.name, answerTimeout)))
 		}
 		key := m.others[n]
-		m.others, p.freed = slices.Delete(m.others, n, n+1), append(p.freed, release{key, i})
+		m.others = slices.Delete(m.others, n, n+1)
+		p.freed = append(p.freed, release{key, i})
 		p.ask(i, history.Release, key, func(answer history.Event) {
 			if answer.Type != history.Info {
 				answered = time.Now()
@@ -161,16 +166,19 @@ func (p *player) releaseAllBut(i, n int) {
 // any one of them taken.
 func (p *player) tryFreed() {
 	for ; len(p.freed) > 0 && !p.stopped(); p.freed = p.freed[1:] {
-		r, granted, within := p.freed[0], false, p.patience()
-		rivals := p.rivalsOf(r.by)
-		if len(rivals) == 0 || slices.ContainsFunc(p.cast, func(m *member) bool { return slices.Contains(m.others, r.key) }) {
+		r := p.freed[0]
+		granted := false
+		within := p.patience()
+		rivals := p.RivalsOf(r.by)
+		if len(rivals) == 0 || p.heldAside(r.key) {
 			continue
 		}
 		i := rivals[0]
 		p.begin(i, p.repeat(acquire(r.key, false, 0), within), func(answer history.Event) { granted = answer.Type == history.OK })
-		if p.await(i, within); granted {
+		p.await(i, within)
+		if granted {
 			p.ask(i, history.Release, r.key, ignore)
-		} else if p.seats[i].health != down {
+		} else if p.Seats[i].Health != ideal.Down {
 			p.fail(record.Inconclusive(fmt.Errorf("%s did not get the free lock %s within %v", p.cast[i].name, r.key, within)))
 		}
 	}

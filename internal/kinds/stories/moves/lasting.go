@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
 )
 
 // This file has the moves that use a lock for longer, or more often, without any fault.
@@ -11,13 +12,8 @@ import (
 // repetitions is how often a move repeats its sequence. It exceeds the usual size of a pool of connections.
 const repetitions = 32
 
-// often repeats a sequence for as long as that reports success. The plan goes on only with the move's sequels.
+// often repeats a sequence for as long as that reports success.
 func (p *player) often(sequence func() bool) {
-	p.unknown = true
-	if p.rehearsing() {
-		sequence()
-		return
-	}
 	for range repetitions {
 		if !sequence() || p.stopped() || p.unanswered() {
 			return
@@ -27,18 +23,18 @@ func (p *player) often(sequence func() bool) {
 
 // stay lets a holder begin a new lease, if its present one would end.
 func (p *player) stay(i int) {
-	switch a := p.seats[i]; {
-	case p.mustRenew(a):
+	switch a := p.Seats[i]; {
+	case p.MustRenew(a):
 		p.renew(i)
-	case p.lapses(a):
+	case p.Lapses(a):
 		p.release(i)
-		p.try(i, a.shared)
+		p.try(i, a.Shared)
 	}
 }
 
 // stayInTime is stay for a holder that has used a part of its lease.
 func (p *player) stayInTime(i int) {
-	if !p.rehearsing() && time.Since(p.cast[i].since) > p.leases(shortWait) {
+	if time.Since(p.cast[i].since) > p.leases(shortWait) {
 		p.stay(i)
 	}
 }
@@ -46,7 +42,7 @@ func (p *player) stayInTime(i int) {
 func (p *player) visitOften(i int) {
 	p.often(func() bool {
 		p.try(i, false)
-		if p.seats[i].grants == 0 {
+		if p.Seats[i].Grants == 0 {
 			return false
 		}
 		p.release(i)
@@ -57,65 +53,64 @@ func (p *player) visitOften(i int) {
 func (p *player) renewOften(i int) {
 	p.often(func() bool {
 		p.renew(i)
-		return p.seats[i].grip.stands()
+		return p.Seats[i].Grip.Stands()
 	})
 }
 
 func (p *player) reenterOften(i int) {
 	p.often(func() bool {
-		p.try(i, p.seats[i].shared)
-		if p.seats[i].grants < 2 {
+		p.try(i, p.Seats[i].Shared)
+		if p.Seats[i].Grants < 2 {
 			return false
 		}
 		p.release(i)
-		return p.seats[i].grip.stands()
+		return p.Seats[i].Grip.Stands()
 	})
 }
 
 func (p *player) giveUpOften(i int) {
-	holder := p.fitHolders()[0]
+	holder := p.FitHolders()[0]
 	var wait time.Duration
-	if p.can(client.CanWait) {
+	if p.Can(client.CanWait) {
 		wait = 5 * time.Millisecond
 	}
 	p.often(func() bool {
 		p.giveUpAfter(i, wait)
 		p.stayInTime(holder)
-		return p.seats[i].grip.free() && p.seats[holder].grip.stands()
+		return p.Seats[i].Grip.Free() && p.Seats[holder].Grip.Stands()
 	})
 }
 
 // queueOften passes the lock from waiter to waiter, so that the queue is never empty. Client i waits at the end.
 func (p *player) queueOften(i int) {
-	for _, waiter := range p.askers() {
+	for _, waiter := range p.Askers() {
 		p.wait(waiter, false)
 	}
 	passOn := func() bool {
-		holders := p.fitHolders()
+		holders := p.FitHolders()
 		if len(holders) != 1 {
 			return false
 		}
 		p.release(holders[0])
 		p.handOver()
-		if p.admits(false) {
+		if p.Admits(false) {
 			return false
 		}
 		p.wait(holders[0], false)
 		return true
 	}
 	p.often(passOn)
-	if isFit(p.seats[i]) {
+	if ideal.IsFit(p.Seats[i]) {
 		passOn()
 	}
 }
 
 // waitLong lets a client wait for as long as the holder can stay, up to four leases, and then use its grant.
 func (p *player) waitLong(i int) {
-	p.unknown = true
-	holder := p.fitHolders()[0]
+	holder := p.FitHolders()[0]
 	p.use(holder) // shows that these calls work without a wait
 	p.wait(i, false)
-	if canKeep(&p.ideal, p.seats[holder]) {
+	if ideal.CanKeep(&p.Model, p.Seats[holder]) {
 		p.keep(holder)
 		p.keep(holder)
 	} else {
@@ -141,17 +136,13 @@ func (p *player) chain(i int) {
 	}
 	m := p.cast[i]
 	p.key, m.others[0] = m.others[0], p.key
-	p.seats[i].shared = false
+	p.Seats[i].Shared = false
 	p.releaseOthers(i)
 	p.useAWhile(i)
 }
 
 // takeInner lets a holder use its lock and take one more. It reports whether the holder has both.
 func (p *player) takeInner(i int) bool {
-	p.unknown = true
-	if p.rehearsing() {
-		return false
-	}
 	p.use(i) // shows that these calls work by themselves
 	p.takeMore(i, []string{p.key + "-inner"})
 	return len(p.cast[i].others) > 0
@@ -159,10 +150,10 @@ func (p *player) takeInner(i int) bool {
 
 // use lets a holder make each call that its lock has, because a flaw may break only one of them.
 func (p *player) use(i int) {
-	if p.can(client.CanRenew) {
+	if p.Can(client.CanRenew) {
 		p.renew(i)
 	}
-	if p.can(client.CanCheck) {
+	if p.Can(client.CanCheck) {
 		p.check(i)
 	}
 	p.probe()
@@ -170,13 +161,13 @@ func (p *player) use(i int) {
 
 // useAWhile lets a client use the lock if it has it. One that renews in the background keeps it for over a lease.
 func (p *player) useAWhile(i int) {
-	if p.seats[i].grants == 0 {
+	if p.Seats[i].Grants == 0 {
 		return
 	}
 	p.probe() // first, because a renewal could hide that the grant has expired
 	p.use(i)
 	p.write(i)
-	if p.can(client.CanKeep) {
+	if p.Can(client.CanKeep) {
 		p.pass(2)
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/wire"
 	"github.com/lockcheck/lockcheck/reports"
@@ -33,7 +34,8 @@ func (p *player) follow(m scenarios.Move, move func()) (_ []scenarios.Message, _
 	}
 	move()
 	hit := p.wasHit()
-	p.hits, p.atHit = nil, nil
+	p.hits = nil
+	p.atHit = nil
 	var all []wire.Message
 	if traffic != nil {
 		all = traffic.End()
@@ -79,12 +81,13 @@ func worthDisturbing(all []wire.Message) []scenarios.Message {
 func (p *player) disturb(made scenarios.Move, h wire.Hit) {
 	i := p.index(made.Client)
 	at := made.At
-	p.unknown = true
+	p.Unknown = true
 	if at.By != "" {
 		f, err := p.stage.Overtake(p.ctx, h)
 		p.fail(err)
 		p.hurry = p.leases(renewPause)
-		if rival, m := p.index(at.By), find(at.Doing); p.allows(m, rival) {
+		rival := p.index(at.By)
+		if m := find(at.Doing); p.allows(m, rival) {
 			m.do(p, rival)
 		} else if p.byHand {
 			p.leaveOut(scenarios.Move{Client: at.By, Name: at.Doing}, p.obstacle(m, rival))
@@ -97,7 +100,9 @@ func (p *player) disturb(made scenarios.Move, h wire.Hit) {
 	hit := record.Hit{Client: made.Client, Operation: find(made.Name).operation(), Command: command}
 	record.Note(p.stage.Events, history.Event{F: record.HitEvent, Value: record.Encode(hit)})
 	p.escalate(reports.OrdinaryFault)
-	h.Fault, p.broken, p.cast[i].mayLose = at.Fault, true, true
+	h.Fault = at.Fault
+	p.broken = true
+	p.cast[i].mayLose = true
 	if at.Fault == record.ServerError {
 		p.answerWithError(i, made, h)
 		return
@@ -129,33 +134,29 @@ func (p *player) disturb(made scenarios.Move, h wire.Hit) {
 // lock if it can, so that the message arrives at the worst moment.
 func (p *player) outwait(i int) {
 	p.stopRenewals(i)
-	health := p.seats[i].health
-	p.seats[i].health, p.hurry = cut, p.leases(renewPause)
+	health := p.Seats[i].Health
+	p.Seats[i].Health = ideal.Cut
+	p.hurry = p.leases(renewPause)
 	p.pass(2)
-	if rivals := p.askers(); len(rivals) > 0 && p.admits(false) {
+	if rivals := p.Askers(); len(rivals) > 0 && p.Admits(false) {
 		within := p.leases(shortWait)
-		if p.can(client.CanKeep) {
+		if p.Can(client.CanKeep) {
 			within = p.grace()
 		}
 		p.take(rivals[0], false, within)
 	}
 	p.prolongCut(i)
 	p.hurry = 0
-	if p.seats[i].health == cut {
-		p.seats[i].health = health
+	if p.Seats[i].Health == ideal.Cut {
+		p.Seats[i].Health = health
 	}
 }
 
 // trySlowly holds back all answers to an acquire. A client that needs only a majority of them does not
 // miss a single one.
 func (p *player) trySlowly(i int) {
-	p.unknown = true
-	p.escalate(reports.LongDelay)
-	if p.rehearsing() {
-		return
-	}
-	f := p.inject(partition, map[string]string{"peers": strings.Join(p.Servers, ","), "direction": "replies"}, []string{p.cast[i].name})
-	p.begin(i, p.repeat(acquire(p.key, false, 0), 0), func(answer history.Event) { p.accept(i, answer, false, plain) })
+	f := p.inject(partition, map[string]string{"peers": strings.Join(p.lock.Servers, ","), "direction": "replies"}, []string{p.cast[i].name})
+	p.begin(i, p.repeat(acquire(p.key, false, 0), 0), func(answer history.Event) { p.accept(i, answer, false, ideal.Plain) })
 	p.outwait(i)
 	p.heal(f)
 	p.await(i, 0)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -29,7 +30,7 @@ type Plan struct {
 	patience time.Duration // for which stories withhold a message
 	hurried  bool          // no time is left for such stories
 
-	nodes     map[state]*node
+	nodes     map[ideal.State]*node
 	starts    []*node
 	reachable []*node // nil if it must be found again
 	pairs     map[string]*pair
@@ -41,7 +42,7 @@ type Plan struct {
 
 // node is a state with the moves that the plan makes in it.
 type node struct {
-	state
+	ideal.State
 	edges []*edge
 
 	path       // the best one from a start
@@ -78,8 +79,8 @@ func (e *edge) path() path { return path{max(e.from.takes, e.takes), e.from.dist
 type theme struct {
 	move  *move
 	at    scenarios.At
-	grip  grip // of the client
-	taken bool // any grant is valid
+	grip  ideal.Grip // of the client
+	taken bool       // any grant is valid
 }
 
 // pair is what the plan covers.
@@ -107,7 +108,9 @@ const attempts = 3
 
 func (p *pair) possible() bool { return p.covered || p.absent < attempts && !p.message.accidental() }
 func (p *pair) open() bool {
-	return (!p.covered || p.again) && !p.claimed && p.possible() && p.unproved < attempts
+	wanted := !p.covered || p.again
+	worthTrying := p.possible() && p.unproved < attempts
+	return wanted && !p.claimed && worthTrying
 }
 
 // leads reports whether stories can go on after the edge.
@@ -166,37 +169,37 @@ func (p *Plan) Extend() {
 
 // build rehearses each move in each state up to the plan's weight.
 func (p *Plan) build() {
-	p.nodes, p.reachable = map[state]*node{}, nil
+	p.nodes = map[ideal.State]*node{}
+	p.reachable = nil
 	p.withheld = map[withheldCall]bool{}
 	var fresh []*node
-	nodeOf := func(s state) *node {
+	nodeOf := func(s ideal.State) *node {
 		if p.nodes[s] == nil {
-			p.nodes[s] = &node{state: s}
+			p.nodes[s] = &node{State: s}
 			fresh = append(fresh, p.nodes[s])
 		}
 		return p.nodes[s]
 	}
-	p.starts = []*node{nodeOf(state{})}
+	p.starts = []*node{nodeOf(ideal.State{})}
 	if p.lock.can(client.CanActors) {
-		p.starts = append(p.starts, nodeOf(state{together: true}))
+		p.starts = append(p.starts, nodeOf(ideal.State{Together: true}))
 	}
 	for ; len(fresh) > 0; fresh = fresh[1:] {
 		n := fresh[0]
-		from := ideal{Lock: &p.lock, state: n.state}
 		for i := range table {
 			m := &table[i]
-			if n.weight()+m.cost > p.weight {
+			if n.Weight()+m.cost > p.weight {
 				continue
 			}
 			for _, who := range n.movers(m) {
-				if !from.allows(m, who) {
+				if !p.allows(n.State, m, who) {
 					continue
 				}
-				next, takes := rehearse(from, m, who)
+				next, takes := p.rehearse(n.State, m, who)
 				e := &edge{from: n, move: m, who: who, takes: takes}
-				e.pair = p.pairOf(e, pairName(n.state, m, who), m.name)
+				e.pair = p.pairOf(e, pairName(n.State, m, who), m.name)
 				e.plain = e.pair
-				if !next.unknown && next.weight() <= p.weight {
+				if !next.Unknown && next.Weight() <= p.weight {
 					e.to = nodeOf(next)
 				}
 				n.edges = append(n.edges, e)
@@ -209,21 +212,42 @@ func (p *Plan) build() {
 	}
 }
 
+// allows reports whether the plan may have a move in a state.
+func (p *Plan) allows(s ideal.State, m *move, who int) bool {
+	model := p.lock.model(s)
+	return p.lock.offers(m) && m.fits(&model, who, false)
+}
+
+// rehearse returns the state after a move on the ideal lock, and what the move takes.
+func (p *Plan) rehearse(from ideal.State, m *move, who int) (ideal.State, reports.Gravity) {
+	model := p.lock.model(from)
+	model.Begin(who)
+	model.Doubt(m.ends)
+	if m.effect != nil {
+		m.effect(&model, who)
+	}
+	model.HandOver()
+	model.Settle()
+	if model.Delayed {
+		return model.State, reports.LongDelay
+	}
+	return model.State, m.takes()
+}
+
 // addSequel adds a copy of an edge after which some moves follow, if the lock has them. after is where the edge leads.
-func (p *Plan) addSequel(plain *edge, after state, sequel []string) {
+func (p *Plan) addSequel(plain *edge, after ideal.State, sequel []string) {
 	e := *plain
 	for _, name := range sequel {
-		from := ideal{Lock: &p.lock, state: after}
 		m := find(name)
 		who := max(e.who, 0)
 		if m.general {
-			who = -1
+			who = ideal.Nobody
 		}
-		if !from.allows(m, who) {
+		if !p.allows(after, m, who) {
 			return
 		}
 		var takes reports.Gravity
-		after, takes = rehearse(from, m, who)
+		after, takes = p.rehearse(after, m, who)
 		e.takes = max(e.takes, takes)
 	}
 	e.to = nil
@@ -234,28 +258,24 @@ func (p *Plan) addSequel(plain *edge, after state, sequel []string) {
 }
 
 // movers returns who may make a move. Of clients that are alike, the first stands for all.
-func (s state) movers(m *move) (all []int) {
+func (n *node) movers(m *move) (all []int) {
 	if m.general {
-		return []int{-1}
+		return []int{ideal.Nobody}
 	}
-	for i := range s.seats {
-		if !slices.ContainsFunc(all, func(other int) bool { return s.alike(i, other) }) {
+	for i := range n.Seats {
+		if !slices.ContainsFunc(all, func(other int) bool { return n.Alike(i, other) }) {
 			all = append(all, i)
 		}
 	}
 	return all
 }
 
-func (s state) alike(i, j int) bool {
-	return s.seats[i] == s.seats[j] && (!s.together || i < 2 == (j < 2))
-}
-
 // pairOf returns the pair with a name. A new one gets the theme of the edge.
 func (p *Plan) pairOf(e *edge, name, move string) *pair {
 	if p.pairs[name] == nil {
-		t := theme{move: e.move, at: e.at, taken: (&ideal{state: e.from.state}).taken()}
+		t := theme{move: e.move, at: e.at, taken: e.from.Taken()}
 		if e.who >= 0 {
-			t.grip = e.from.seats[e.who].grip
+			t.grip = e.from.Seats[e.who].Grip
 		}
 		p.themes[t] = cmp.Or(p.themes[t], new(bool))
 		p.pairs[name] = &pair{name: name, move: move, told: p.themes[t], message: p.sightingsOf(e)}
@@ -270,7 +290,8 @@ func (p *Plan) reach() []*node {
 		return p.reachable
 	}
 	for _, n := range p.nodes {
-		n.path, n.via = path{distance: -1}, nil
+		n.path = path{distance: -1}
+		n.via = nil
 	}
 	for _, n := range p.starts {
 		n.distance = 0
@@ -284,11 +305,13 @@ func (p *Plan) reach() []*node {
 			if e.to.distance < 0 {
 				p.reachable = append(p.reachable, e.to)
 			}
-			e.to.path, e.to.via, changed = e.path(), e, append(changed, e.to)
+			e.to.path = e.path()
+			e.to.via = e
+			changed = append(changed, e.to)
 		}
 	}
 	p.rng.Shuffle(len(p.reachable), func(i, j int) { p.reachable[i], p.reachable[j] = p.reachable[j], p.reachable[i] })
-	slices.SortStableFunc(p.reachable, func(a, b *node) int { return a.weight() - b.weight() })
+	slices.SortStableFunc(p.reachable, func(a, b *node) int { return a.Weight() - b.Weight() })
 	return p.reachable
 }
 
@@ -400,27 +423,32 @@ func (p *Plan) extend(s *Story) {
 		e := p.choose(n, s.Takes, len(s.edges) < mostMoves-1)
 		if e == nil && len(s.edges) < mostMoves-1 {
 			e = pick(p.rng, n.edges, func(e *edge) bool {
-				quick := e.move.cost == 0 && !e.move.general && !e.injects() && e.takes <= s.Takes
-				return quick && e.leads() && e.to.calm() == n.calm() && p.choose(e.to, s.Takes, true) != nil
+				quick := e.move.cost == 0 && !e.move.general && !e.injects()
+				harmless := e.takes <= s.Takes && e.leads() && e.to.calm() == n.calm()
+				return quick && harmless && p.choose(e.to, s.Takes, true) != nil
 			})
 		}
 		if e == nil {
 			return
 		}
-		s.edges, last = append(s.edges, e), e
+		s.edges = append(s.edges, e)
+		last = e
 		s.claim(e.pair)
 	}
 }
 
 func (s *Story) claim(p *pair) {
 	if p.open() {
-		p.claimed, *p.told, s.claims = true, true, append(s.claims, p)
+		p.claimed = true
+		*p.told = true
+		s.claims = append(s.claims, p)
 	}
 }
 
 func (s *Story) unclaim() {
 	for _, p := range s.claims {
-		p.claimed, p.again = false, false
+		p.claimed = false
+		p.again = false
 	}
 }
 
@@ -451,8 +479,10 @@ func pick(rng *rand.Rand, edges []*edge, condition func(*edge) bool) (picked *ed
 
 // followed returns how many moves happened as planned.
 func (s *Story) followed(t *Trace) (n int) {
-	for n < min(len(s.edges), len(t.Moves)) && t.Moves[n].Pair == s.edges[n].plain.name && !t.Moves[n].Missed && !t.Moves[n].Late {
-		n++
+	for ; n < min(len(s.edges), len(t.Moves)); n++ {
+		if m := t.Moves[n]; m.Pair != s.edges[n].plain.name || m.Missed || m.Late {
+			break
+		}
 	}
 	return n
 }
@@ -542,7 +572,8 @@ func (p *Plan) Missing(limit reports.Gravity) int {
 
 // Coverage counts the pairs.
 func (p *Plan) Coverage() Coverage {
-	c, planned := Coverage{Missing: map[string]int{}, Grid: reports.Grid{}}, map[*pair]bool{}
+	c := Coverage{Missing: map[string]int{}, Grid: reports.Grid{}}
+	planned := map[*pair]bool{}
 	for _, n := range p.reach() {
 		for _, e := range n.edges {
 			planned[e.pair] = e.pair.possible()

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -13,8 +14,8 @@ import (
 // and once for a held one, because a client may clean up after an error. Errors and resets both need
 // the proxies, so the plan has errors only if it has resets.
 func (p *Plan) addErrors(plain *edge) {
-	m := ideal{Lock: &p.lock, state: plain.from.state}
-	unusual := m.seats[plain.who].grip.lost() || m.together || m.some(isWaiting)
+	m := plain.from.State
+	unusual := m.Seats[plain.who].Grip.Lost() || m.Together || m.Some(ideal.IsWaiting)
 	if unusual || !slices.Contains(p.lock.Faults, reset.id()) {
 		return
 	}
@@ -23,13 +24,13 @@ func (p *Plan) addErrors(plain *edge) {
 	if plain.move.background {
 		limit = 1 // the rest repeats it
 	}
-	path := fmt.Sprintf(" taken %t,", m.taken())
+	path := fmt.Sprintf(" taken %t,", m.Taken())
 	for _, c := range calls[:min(len(calls), limit)] {
 		path += fmt.Sprintf(" %s/%d", c.Command, c.Number)
 		for _, name := range c.Errors {
 			at := scenarios.At{Fault: record.ServerError, Error: name, To: c.To, Command: c.Command, Number: c.Number}
 			p.addError(plain, at, path, nil)
-			if plain.move.name == "try" && !m.taken() { // the others' acquires might mend what the error has done to the client
+			if plain.move.name == "try" && !m.Taken() { // the others' acquires might mend what the error has done to the client
 				p.addError(plain, at, path, []string{p.lock.moveAfterError()})
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
 	"github.com/lockcheck/lockcheck/nemesis"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -48,17 +49,24 @@ func (p *Plan) LearnOpening(t *Trace) {
 // teaches reports whether the plan disturbs the messages of an edge. The disturbance adds to the
 // weight of its situation, and stands in for all other faults.
 func (p *Plan) teaches(e *edge) bool {
-	s := e.from.state
-	unusual := func(a seat) bool { return a.health != up || a.past != plain || a.grip == aging }
-	if !e.move.talks || s.weight() >= p.weight || s.minority || s.restarted || s.left.grip != idle || slices.ContainsFunc(s.seats[:], unusual) {
+	s := e.from.State
+	unusual := func(a ideal.Seat) bool { return a.Health != ideal.Up || a.Past != ideal.Plain || a.Grip == ideal.Aging }
+	serversDisturbed := s.Minority || s.Restarted
+	disturbed := serversDisturbed || s.Left.Grip != ideal.Idle || s.Some(unusual)
+	if !e.move.talks || s.Weight() >= p.weight || disturbed {
 		return false
 	}
-	for i, a := range s.seats {
-		if a.grip == superseded && i != e.who || a.grip == done && i == e.who { // the servers have forgotten both
+	for i, a := range s.Seats {
+		forgotten := ideal.Superseded // by the servers
+		if i == e.who {
+			forgotten = ideal.Done
+		}
+		if a.Grip == forgotten {
 			return false
 		}
 	}
-	return !e.move.background || !(&ideal{Lock: &p.lock, state: s}).mustRenew(s.seats[e.who]) && s.weight()+1 < p.weight
+	model := p.lock.model(s)
+	return !e.move.background || !model.MustRenew(s.Seats[e.who]) && s.Weight()+1 < p.weight
 }
 
 // disturb adds an edge for each way to disturb each known message of an edge.
@@ -74,7 +82,8 @@ func (p *Plan) disturb(plain *edge) {
 		return !slices.ContainsFunc(messages, func(m scenarios.Message) bool { return m.Server() == server })
 	})
 	if p.lock.serverMayDiffer(servers) {
-		messages, servers = toAnyServer(messages), []string{scenarios.AnyServer}
+		messages = toAnyServer(messages)
+		servers = []string{scenarios.AnyServer}
 	}
 	// The servers of a lock all do the same. A client that asks them in turn can be overtaken halfway.
 	for _, server := range slices.Compact([]string{servers[0], servers[len(servers)/2]}) {
@@ -111,7 +120,8 @@ func toAnyServer(messages []scenarios.Message) (all []scenarios.Message) {
 	for _, m := range messages {
 		place := scenarios.Message{Command: m.Command, To: scenarios.AnyServer}
 		if m.To == "" {
-			place.To, place.From = "", scenarios.AnyServer
+			place.To = ""
+			place.From = scenarios.AnyServer
 		}
 		counts[place]++
 		place.Number = counts[place]
@@ -123,9 +133,9 @@ func toAnyServer(messages []scenarios.Message) (all []scenarios.Message) {
 // addFaults adds each single fault at a message. These take a lease, so a message counts once for
 // a free lock and once for a held one. path names the message by all that came before it.
 func (p *Plan) addFaults(plain *edge, at scenarios.At, path string) {
-	m := ideal{Lock: &p.lock, state: plain.from.state}
-	own := m.seats[plain.who]
-	if own.grip.lost() || m.together || m.some(isWaiting) {
+	m := plain.from.State
+	own := m.Seats[plain.who]
+	if own.Grip.Lost() || m.Together || m.Some(ideal.IsWaiting) {
 		return
 	}
 	if plain.move.onlyTimeouts {
@@ -137,16 +147,19 @@ func (p *Plan) addFaults(plain *edge, at scenarios.At, path string) {
 			continue
 		}
 		e := *plain
-		e.to, e.at, e.at.Fault, e.takes = nil, at, k.Name, max(e.takes, reports.OrdinaryFault)
+		e.to = nil
+		e.at = at
+		e.at.Fault = k.Name
+		e.takes = max(e.takes, reports.OrdinaryFault)
 		if k.AtMessage.Holds {
 			e.takes = reports.LongDelay
 		}
-		e.pair = p.pairOf(&e, fmt.Sprintf("%s at%s of %s when %s, taken %v", k.Name, path, e.move.name, own, m.taken()), k.Name+" at a message")
+		e.pair = p.pairOf(&e, fmt.Sprintf("%s at%s of %s when %s, taken %v", k.Name, path, e.move.name, own, m.Taken()), k.Name+" at a message")
 		e.pair.of = e.move.name
 		e.from.edges = append(e.from.edges, &e)
 		if k.AtMessage.Instant { // during a longer fault, another client takes the lock
-			after := m.state
-			after.unknown = true
+			after := m
+			after.Unknown = true
 			p.addSequel(&e, after, []string{goFirst})
 		}
 	}
@@ -169,25 +182,32 @@ func (p *Plan) addOrdinaryFault(plain *edge, at scenarios.At, sequel []string, n
 
 // redundant reports whether another fault has nearly the same effect at a message.
 func redundant(k nemesis.Kind, at scenarios.At) bool {
-	return at.To != "" && k.AtMessage.SkipRequests || at.From != "" && k.AtMessage.SkipReplies
+	if at.To != "" {
+		return k.AtMessage.SkipRequests
+	}
+	return k.AtMessage.SkipReplies
 }
 
 // addOvertaking adds each whole move that another client can make while a message waits. A client
 // can overtake what its own client does in the background, too.
 func (p *Plan) addOvertaking(plain *edge, at scenarios.At, path string) {
-	m := ideal{Lock: &p.lock, state: plain.from.state}
-	for rival, a := range m.seats {
-		if a.grip == done {
-			a.grip = idle // as in the name of the plain pair
+	m := plain.from.State
+	for rival, a := range m.Seats {
+		if a.Grip == ideal.Done {
+			a.Grip = ideal.Idle // as in the name of the plain pair
 		}
 		for i := range table {
 			doing := &table[i]
-			if rival == plain.who && !plain.move.background || !doing.overtakes || !m.allows(doing, rival) {
+			busy := rival == plain.who && !plain.move.background
+			if busy || !doing.overtakes || !p.allows(m, doing, rival) {
 				continue
 			}
 			e := *plain
-			e.to, e.rival, e.at, e.at.Doing = nil, rival, at, doing.name
-			beside := m.shareProcess(rival, plain.who)
+			e.to = nil
+			e.rival = rival
+			e.at = at
+			e.at.Doing = doing.name
+			beside := m.ShareProcess(rival, plain.who)
 			e.pair = p.pairOf(&e, fmt.Sprintf("%s, overtaken at %s by %s (%s, %v)", plain.plain.name, path, doing.name, a, beside), "overtaking")
 			e.pair.of = e.move.name
 			e.from.edges = append(e.from.edges, &e)

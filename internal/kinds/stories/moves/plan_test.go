@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	_ "github.com/lockcheck/lockcheck/nemesis/network"
 	"github.com/lockcheck/lockcheck/reports"
@@ -300,7 +301,7 @@ func TestOnlyANewCallIsWithheldAfterAnExpiry(t *testing.T) {
 	set := scenarios.Message{To: "a", Command: "SET", Number: 1}
 	for _, n := range p.reach() {
 		messages := []scenarios.Message{set}
-		if slices.ContainsFunc(n.seats[:], func(a seat) bool { return a.grip.lost() }) {
+		if slices.ContainsFunc(n.Seats[:], func(a ideal.Seat) bool { return a.Grip.Lost() }) {
 			messages = []scenarios.Message{get, set}
 		}
 		for _, e := range n.edges {

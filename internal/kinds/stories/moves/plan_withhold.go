@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
@@ -25,7 +26,7 @@ func (p *Plan) addWithholding(plain *edge, at scenarios.At, path string) {
 	at.Fault = record.Withhold
 	// A story with an expired lock is slow, because it must wait out its long lease. Only a new call is worth that.
 	call := withheldCall{plain.move.operation(), at}
-	followsExpiry := slices.ContainsFunc(plain.from.seats[:], func(a seat) bool { return a.grip.lost() })
+	followsExpiry := slices.ContainsFunc(plain.from.Seats[:], func(a ideal.Seat) bool { return a.Grip.Lost() })
 	if followsExpiry && p.withheld[call] {
 		return
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
@@ -18,14 +19,15 @@ import (
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
-// player makes moves. With a stage, its state follows the answers of the real lock. Without one
-// it rehearses: nothing is sent, no time passes, and each answer is that of the ideal lock.
+// player makes moves on a stage. Its model follows the answers of the real lock.
 //
 // Only the goroutine of the story changes a player. Requests run in others, and are collected.
 type player struct {
-	ideal
+	ideal.Model
 
-	stage   *stage.Stage // nil in a rehearsal
+	lock    *Lock
+	byHand  bool // the story comes from a file, and not from a plan
+	stage   *stage.Stage
 	ctx     context.Context
 	cast    []*member // the players, and then those who only probe
 	stem    string    // of all keys
@@ -90,14 +92,15 @@ func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario, endings *
 	for _, name := range sc.Clients {
 		p.cast = append(p.cast, &member{name: name})
 	}
-	p.Lock, p.together = DescribeLock(s, sc.Clients[0]), s.NodeOf(sc.Clients[0]) == s.NodeOf(sc.Clients[1])
+	p.lock = DescribeLock(s, sc.Clients[0])
+	p.Model = p.lock.model(ideal.State{Together: s.NodeOf(sc.Clients[0]) == s.NodeOf(sc.Clients[1])})
 	p.byHand = sc.Source != nil
 	p.longLease = NeedsLongLease(sc)
 	p.quickEnding = endings != nil && endings.Quick
 	if s.Lease > LongLease && !Withholds(sc) { // a deadline of our own kits must not save a client from a long fault
 		p.callLimit = 3 * s.Lease
 	}
-	trace := Trace{Lock: *p.Lock}
+	trace := Trace{Lock: *p.lock}
 	p.noteTakes()
 	p.warmUp()
 	for _, m := range sc.Moves {
@@ -116,35 +119,29 @@ func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario, endings *
 	return cmp.Or(context.Cause(ctx), p.err)
 }
 
-// rehearse returns the state after a move on the ideal lock, and what the move takes.
-func rehearse(from ideal, m *move, who int) (state, reports.Gravity) {
-	p := player{ideal: from}
-	p.step(m, who)
-	return p.state, p.takes
-}
-
-func (p *player) rehearsing() bool { return p.stage == nil }
-
 // stopped reports whether the story cannot go on.
-func (p *player) stopped() bool { return !p.rehearsing() && (p.err != nil || p.ctx.Err() != nil) }
+func (p *player) stopped() bool { return p.err != nil || p.ctx.Err() != nil }
 
 func (p *player) fail(err error) { p.err = cmp.Or(p.err, err) }
 
 // make makes a move of a scenario, if the situation allows it, and probes.
 func (p *player) make(m scenarios.Move) (made Made) {
 	defer func() {
-		if made.Late, p.late = p.late, false; made.Late && p.byHand {
+		made.Late = p.late
+		p.late = false
+		if made.Late && p.byHand {
 			record.Note(p.stage.Events, history.Event{F: record.LateEvent, Error: fmt.Sprintf("move %s (the machine took so long that a lease ended: choose a longer ttl)", m)})
 		}
 	}()
 	p.collect()
-	mv, who := find(m.Name), p.index(m.Client)
+	mv := find(m.Name)
+	who := p.index(m.Client)
 	if !p.ready(mv, who) || m.At.By != "" && !p.ready(find(m.At.Doing), p.index(m.At.By)) {
 		p.leaveOut(m, p.obstacle(mv, who))
 		return made
 	}
 	record.Note(p.stage.Events, history.Event{F: record.MoveEvent, Value: record.Encode(m.String())})
-	made.Pair = pairName(p.state, mv, who)
+	made.Pair = pairName(p.State, mv, who)
 	p.mover = max(who, 0)
 	if mv.warmUp != nil {
 		mv.warmUp(p, who)
@@ -176,9 +173,9 @@ func (p *player) leaveOut(m scenarios.Move, why string) {
 // obstacle says why a move cannot be made now.
 func (p *player) obstacle(m *move, who int) string {
 	switch {
-	case m.needs != "" && !p.can(m.needs):
+	case m.needs != "" && !p.Can(m.needs):
 		return fmt.Sprintf("the client does not declare %q", m.needs)
-	case !p.offers(m):
+	case !p.lock.offers(m):
 		return "not available with these servers and clients"
 	case p.unanswered():
 		return "an earlier request still had no answer"
@@ -188,8 +185,8 @@ func (p *player) obstacle(m *move, who int) string {
 
 // unanswered reports whether nobody knows the situation until an answer has come.
 func (p *player) unanswered() bool {
-	for i, a := range p.seats {
-		if p.cast[i].open != nil && !isWaiting(a) {
+	for i, a := range p.Seats {
+		if p.cast[i].open != nil && !ideal.IsWaiting(a) {
 			return true
 		}
 	}
@@ -201,23 +198,21 @@ func (p *player) ready(m *move, who int) bool {
 	return (m.settles || !p.unanswered()) && p.allows(m, who)
 }
 
-// step makes a move, and lets waiters have the lock if it has become free.
-func (p *player) step(m *move, who int) {
-	if who >= 0 && p.seats[who].health == shaken {
-		p.seats[who].health = up
-	}
-	p.restarted = p.restarted && m.general
-	if m.fault != (fault{}) {
-		p.escalate(reports.OrdinaryFault)
-	}
-	m.do(p, who)
-	p.handOver()
-	if p.weight() > 1 {
-		p.forgetRelease() // it matters only while little else has happened
-	}
+func (p *player) allows(m *move, who int) bool {
+	return p.lock.offers(m) && m.fits(&p.Model, who, p.byHand)
 }
 
-// index returns the place of a client in the cast, or -1.
+// step makes a move, and lets waiters have the lock if it has become free.
+func (p *player) step(m *move, who int) {
+	p.Begin(who)
+	p.Doubt(m.ends)
+	p.escalate(m.takes())
+	m.do(p, who)
+	p.handOver()
+	p.Settle()
+}
+
+// index returns the place of a client in the cast, or ideal.Nobody.
 func (p *player) index(name string) int {
 	return slices.IndexFunc(p.cast, func(m *member) bool { return m.name == name })
 }
@@ -231,7 +226,5 @@ func (p *player) escalate(g reports.Gravity) {
 }
 
 func (p *player) noteTakes() {
-	if !p.rehearsing() {
-		record.Note(p.stage.Events, history.Event{F: record.TakesEvent, Value: record.Encode(p.takes.Takes())})
-	}
+	record.Note(p.stage.Events, history.Event{F: record.TakesEvent, Value: record.Encode(p.takes.Takes())})
 }

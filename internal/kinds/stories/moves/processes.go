@@ -5,64 +5,47 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/checker"
-	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
 )
 
 // This file has the moves that end and start the processes of clients.
 
 func (p *player) die(i int) {
-	if !p.rehearsing() {
-		p.mend(i)
-		p.heal(p.inject(kill, nil, []string{p.cast[i].name}))
-	}
+	p.mend(i)
+	p.heal(p.inject(kill, nil, []string{p.cast[i].name}))
 	p.bury(i)
 	p.await(i, 0)
 }
 
 // bury notes that the process of a client has ended.
 func (p *player) bury(i int) {
-	for other := range p.seats {
-		if !p.shareProcess(i, other) {
-			continue
-		}
+	for _, other := range p.Process(i) {
 		p.stopRenewals(other)
-		left := p.end(other)
-		if p.rehearsing() {
-			continue
-		}
 		p.cast[other].others = nil
-		if left {
+		if left := p.End(other); left {
 			p.leftSince = p.cast[other].since
 		}
 	}
 }
 
 func (p *player) shutDown(i int) {
-	held := p.seats[i].grants > 0
+	held := p.Seats[i].Grants > 0
 	p.bury(i)
-	if !p.rehearsing() {
-		p.fail(p.stage.ShutDown(p.ctx, p.cast[i].name))
-		p.await(i, 0)
-	}
-	if !held || !p.can(client.CanLease) {
+	p.fail(p.stage.ShutDown(p.ctx, p.cast[i].name))
+	p.await(i, 0)
+	if !held {
 		return
 	}
-	if !p.can(client.CanShutDown) {
-		p.unknown = true // it may release without having promised to
-		return
-	}
-	// The lock must be free long before the lease would have ended.
-	p.left = seat{}
-	if others := p.askers(); len(others) > 0 && p.admits(false) && !p.some(isWaiting) {
-		p.visit(others[0])
+	if successor := p.FreeAtExit(); successor != ideal.Nobody {
+		p.visit(successor)
 	}
 }
 
 func (p *player) dieSharing(i int) {
 	p.die(i)
-	if p.unknown = true; !p.rehearsing() && len(p.fitHolders()) > 0 {
-		p.outlive(p.fitHolders()[0])
+	if len(p.FitHolders()) > 0 {
+		p.outlive(p.FitHolders()[0])
 	}
 }
 
@@ -70,33 +53,27 @@ func (p *player) dieSharing(i int) {
 // that grant, so other clients must then get the permits that are left, or a writer the lock.
 func (p *player) outlive(i int) {
 	end := time.Now().Add(verdict.Patience(p.lease, false))
-	for last := false; !last && p.seats[i].grip.stands() && !p.stopped(); last = time.Now().After(end) {
+	for last := false; !last && p.Seats[i].Grip.Stands() && !p.stopped(); last = time.Now().After(end) {
 		p.idle(p.leases(renewPause), nil)
 		p.stay(i)
 	}
-	if p.Permits > 1 {
+	if p.Permits() > 1 {
 		return // the probe after each move takes all free permits
 	}
 	p.release(i)
-	if rivals := p.rivalsOf(i); len(rivals) > 0 {
+	if rivals := p.RivalsOf(i); len(rivals) > 0 {
 		p.try(rivals[0], false)
 	}
 }
 
 // start starts the process of a client again. Holders keep the lock meanwhile, if they can.
 func (p *player) start(i int) {
-	if !p.rehearsing() {
-		p.await(i, answerTimeout)
-		p.renewAll()
-		p.mend(i)
-		p.fail(p.startAgain(p.cast[i].name))
-	}
-	for other := range p.seats {
-		if p.shareProcess(i, other) {
-			p.seats[other] = seat{}
-		}
-	}
-	if p.left.grip.stands() { // nobody knows how much of its lease the start has taken
+	p.await(i, answerTimeout)
+	p.renewAll()
+	p.mend(i)
+	p.fail(p.startAgain(p.cast[i].name))
+	p.Revive(i)
+	if p.Left.Grip.Stands() { // nobody knows how much of its lease the start has taken
 		p.probe()
 		p.pass(2)
 	}
@@ -117,22 +94,18 @@ func (p *player) startCutOff(i int) { p.startWithoutServers(i, func() { p.refuse
 
 func (p *player) startFirst(i int) {
 	p.prepareRestart()
-	p.startWithoutServers(i, func() { p.cast[i].fault = p.inject(outage, nil, p.Servers) })
+	p.startWithoutServers(i, func() { p.cast[i].fault = p.inject(outage, nil, p.lock.Servers) })
 }
 
 // startWithoutServers starts the process of a client under a fault that keeps it from all servers, and
 // lets it ask for the lock. A correct client may refuse to start, or wait for its servers. It is then
 // started again after the fault.
 func (p *player) startWithoutServers(i int, harm func()) {
-	p.unknown = true
-	if p.rehearsing() {
-		return
-	}
 	p.await(i, answerTimeout)
 	p.renewAll()
 	p.mend(i)
 	harm()
-	p.seats[i].health = down
+	p.Seats[i].Health = ideal.Down
 	began := time.Now()
 	within := checker.Recovery + 2*p.stage.Client(p.cast[i].name).StartCost()
 	starting, cancel := context.WithTimeout(p.ctx, within)
@@ -142,7 +115,7 @@ func (p *player) startWithoutServers(i int, harm func()) {
 		p.start(i)
 		return
 	}
-	p.seats[i] = seat{health: apart}
+	p.Seats[i] = ideal.Seat{Health: ideal.Apart}
 	p.take(i, false, 0)
 	p.mend(i)
 }

@@ -4,21 +4,13 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/checker"
-	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
-	"github.com/lockcheck/lockcheck/reports"
 )
 
 // This file has the moves in which a waiter loses its session, and must find its place in the queue again.
 
 // absence is the time, in leases, for which the waiter reaches no server. Libraries give up a session within two leases.
 const absence = 3
-
-// waitsInSession reports whether a client would wait behind one holder, with a library that watches its session.
-func waitsInSession(m *ideal, a seat) bool {
-	watchesSession := m.can(client.CanKeep) && m.can(client.CanNotify)
-	return watchesSession && m.can(client.CanWait) && facesHolder(m, a)
-}
 
 // missTurn cuts a waiter off until the servers may have removed all traces of the lock.
 func (p *player) missTurn(i int) {
@@ -34,12 +26,12 @@ func (p *player) missTurn(i int) {
 func (p *player) waitOut(i int) {
 	p.waitThrough(i, func(holder int) {
 		p.prepareRestart()
-		down := p.inject(outage, nil, p.Servers)
+		down := p.inject(outage, nil, p.lock.Servers)
 		p.idle(p.leases(absence), nil)
 		p.heal(down)
 		p.release(holder)
 	})
-	if p.seats[i].grants > 0 { // until then, the outage excuses a holder that has not noticed a loss
+	if p.Seats[i].Grants > 0 { // until then, the outage excuses a holder that has not noticed a loss
 		p.idle(time.Until(p.calmSince.Add(checker.Recovery)), nil)
 		p.useAWhile(i)
 	}
@@ -48,12 +40,7 @@ func (p *player) waitOut(i int) {
 // waitThrough lets a client wait during a fault that ends with a free lock, and then use its grant. One call covers
 // the whole time, and no other client asks meanwhile, because any new request might repair the queue.
 func (p *player) waitThrough(i int, harm func(holder int)) {
-	p.unknown = true
-	p.escalate(reports.LongDelay)
-	if p.rehearsing() {
-		return
-	}
-	holder := p.fitHolders()[0]
+	holder := p.FitHolders()[0]
 	limit := p.leases(absence+1) + checker.HangLimit(p.lease) + verdict.Patience(p.lease, true)
 	p.waitUpTo(i, false, limit)
 	p.idle(p.briefly(halfLease), nil) // joining a queue may take several calls

@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/nemesis"
@@ -69,11 +70,12 @@ func EndingBegan(h *history.History) int64 {
 }
 
 // pairName names a pair of situation and move.
-func pairName(s state, m *move, who int) string { return m.name + " when " + s.situation(who) }
+func pairName(s ideal.State, m *move, who int) string { return m.name + " when " + s.Situation(who) }
 
 // DescribeLock asks the stage what the lock declares, and which of its faults can hit the lock.
 func DescribeLock(s *stage.Stage, who string) *Lock {
-	a, servers := s.Client(who), s.Endpoints()
+	a := s.Client(who)
+	servers := s.Endpoints()
 	l := &Lock{Can: a.Declared(), Permits: a.Permits(), Servers: s.Servers(), Borrowed: len(s.Given) > 0, Virtual: !s.RealTime()}
 	l.Quorum = len(servers) >= 3 && !slices.ContainsFunc(servers, func(e backends.Endpoint) bool { return e.Software != servers[0].Software })
 	l.Replication = s.Replication()
@@ -81,7 +83,8 @@ func DescribeLock(s *stage.Stage, who string) *Lock {
 	l.ProductionTTL = a.ProductionTTL()
 	for _, use := range s.Faults {
 		kind, err := nemesis.Find(use.Fault)
-		f, target := fault{use.Fault, use.On[0] == onServers}, who
+		f := fault{use.Fault, use.On[0] == onServers}
+		target := who
 		if len(servers) == 0 && (f.onServers || slices.Contains(kind.Needs, nemesis.Links)) {
 			continue
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
 )
 
 // Vanishing is what became of the lock after the host of a client had vanished.
@@ -29,22 +30,18 @@ func (v Vanishing) Leases() float64 {
 
 // vanish kills a client behind a cut that drops all data, so that the servers never see its connections end.
 func (p *player) vanish(i int) {
-	p.unknown = true
-	if p.rehearsing() {
-		return
-	}
-	v := Vanishing{Waited: isWaiting(p.seats[i]), Lease: p.lease}
-	wasFull := !p.admits(false)
+	v := Vanishing{Waited: ideal.IsWaiting(p.Seats[i]), Lease: p.lease}
+	wasFull := !p.Admits(false)
 	began := time.Now()
-	silence := p.inject(partition, map[string]string{"mode": "drop", "peers": strings.Join(p.Servers, ",")}, []string{p.cast[i].name})
+	silence := p.inject(partition, map[string]string{"mode": "drop", "peers": strings.Join(p.lock.Servers, ",")}, []string{p.cast[i].name})
 	p.die(i)
 
 	p.hurry = p.lease // the dead client's transaction may block others
-	if holder := slices.IndexFunc(p.seats[:], func(a seat) bool { return a.grants > 0 }); v.Waited && holder >= 0 {
+	if holder := slices.IndexFunc(p.Seats[:], ideal.HasGrant); v.Waited && holder >= 0 {
 		p.release(holder)
 	}
-	p.left = seat{}
-	measurable := wasFull && p.admits(false)
+	p.Left = ideal.Seat{}
+	measurable := wasFull && p.Admits(false)
 	freed := !measurable || p.awaitSuccessor(verdict.Patience(p.lease, false))
 	v.Taken = time.Since(began)
 	p.hurry = 0
@@ -59,9 +56,9 @@ func (p *player) vanish(i int) {
 // awaitSuccessor reports whether the lock is full again within some time. A free client asks for it, unless one waits.
 func (p *player) awaitSuccessor(within time.Duration) bool {
 	p.awaitAnswers()
-	waiter := slices.IndexFunc(p.seats[:], isWaiting)
-	switch askers := p.askers(); {
-	case !p.admits(false):
+	waiter := slices.IndexFunc(p.Seats[:], ideal.IsWaiting)
+	switch askers := p.Askers(); {
+	case !p.Admits(false):
 		return true
 	case waiter >= 0:
 		return p.awaitAny([]int{waiter}, within)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
 )
 
 // wait lets a client wait for the lock while the story goes on.
@@ -14,7 +15,7 @@ func (p *player) wait(i int, shared bool) { p.waitUpTo(i, shared, p.leases(longW
 // waitUpTo is wait, with the time after which the client asks again.
 func (p *player) waitUpTo(i int, shared bool, limit time.Duration) {
 	var wait time.Duration
-	if p.can(client.CanWait) {
+	if p.Can(client.CanWait) {
 		wait = limit
 	}
 	p.beginWaiting(i, shared, p.repeat(acquire(p.key, shared, wait), time.Hour))
@@ -22,8 +23,7 @@ func (p *player) waitUpTo(i int, shared bool, limit time.Duration) {
 
 // waitOnce is wait for a client that walks away after an error, as most applications do.
 func (p *player) waitOnce(i int) {
-	p.unknown = true
-	if !p.seats[i].grip.free() {
+	if !p.Seats[i].Grip.Free() {
 		return // its warm-up has got the lock
 	}
 	p.beginWaiting(i, false, p.repeat(acquire(p.key, false, p.leases(longWait)), 0))
@@ -38,12 +38,11 @@ func (p *player) warmUpWaiting(i int) { p.giveUpAfter(i, p.briefly(tryPause)) }
 
 // beginWaiting makes a client a waiter until its work has ended.
 func (p *player) beginWaiting(i int, shared bool, work func(asker) history.Event) {
-	p.seats[i].grip = waits
-	p.seats[i].shared = shared
+	p.Queue(i, shared)
 	p.begin(i, work, func(answer history.Event) {
-		if a := &p.seats[i]; a.grip == waits {
-			*a = seat{health: a.health}
-			p.accept(i, answer, shared, waited)
+		if a := &p.Seats[i]; a.Grip == ideal.Waits {
+			*a = ideal.Seat{Health: a.Health}
+			p.accept(i, answer, shared, ideal.Waited)
 		}
 	})
 	p.idle(p.briefly(tryPause), nil) // nothing shows when a server has queued a waiter
@@ -52,24 +51,12 @@ func (p *player) beginWaiting(i int, shared bool, work func(asker) history.Event
 // handOver gives a free lock to those who wait for it.
 func (p *player) handOver() {
 	for p.hurry == 0 {
-		var next []int
-		for i, a := range p.seats {
-			switch {
-			case a.grip != waits || !p.admits(a.shared):
-			case a.health.connected():
-				next = append(next, i)
-			case !p.can(client.CanLease):
-				p.unknown = true // the server may grant the lock to a client that cannot know
-			}
-		}
+		next := p.NextWaiters()
 		if len(next) == 0 {
 			return
 		}
-		p.unknown = p.unknown || len(next) > 1
-		if p.rehearsing() {
-			p.grant(next[0], p.seats[next[0]].shared, waited)
-		} else if !p.awaitAny(next, p.lease+p.grace()) {
-			p.unknown = true
+		if !p.awaitAny(next, p.lease+p.grace()) {
+			p.Unknown = true
 			return
 		}
 	}
@@ -77,7 +64,7 @@ func (p *player) handOver() {
 
 // awaitAny reports whether one of some waiting clients got an answer in time.
 func (p *player) awaitAny(clients []int, within time.Duration) bool {
-	answered := func(i int) bool { return p.seats[i].grip != waits }
+	answered := func(i int) bool { return p.Seats[i].Grip != ideal.Waits }
 	for end := time.Now().Add(within); time.Now().Before(end) && !p.stopped(); {
 		var done <-chan struct{}
 		if c := p.cast[clients[0]].open; c != nil {
@@ -94,7 +81,7 @@ func (p *player) awaitAny(clients []int, within time.Duration) bool {
 func (p *player) giveUp(i int) { p.giveUpAfter(i, p.leases(shortWait)) }
 
 func (p *player) giveUpAfter(i int, wait time.Duration) {
-	p.begin(i, p.repeat(acquire(p.key, false, wait), 0), func(answer history.Event) { p.accept(i, answer, false, waited) })
+	p.begin(i, p.repeat(acquire(p.key, false, wait), 0), func(answer history.Event) { p.accept(i, answer, false, ideal.Waited) })
 	p.idle(wait, nil)
 	p.await(i, 0)
 }

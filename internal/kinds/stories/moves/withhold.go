@@ -70,7 +70,7 @@ func (p *player) withhold(i int, m scenarios.Move, h wire.Hit) {
 
 	// A release that arrives late does most harm when another client has the lock.
 	released := m.Name == "release" && p.cast[i].pending.Load() == nil
-	if rivals := p.rivalsOf(i); released && m.At.To != "" && len(rivals) > 0 {
+	if rivals := p.RivalsOf(i); released && m.At.To != "" && len(rivals) > 0 {
 		p.hurry = p.briefly(renewPause)
 		p.take(rivals[0], false, 0)
 		p.hurry = 0
