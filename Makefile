@@ -97,7 +97,7 @@ compile: ## compile all tests without running them
 	$(GO) list -export -test -tags compat ./cmd/lockcheck ./locktest >/dev/null
 	$(GO) -C clients/go list -export -test ./... >/dev/null
 
-QUICK := ./checker/... ./history ./scenarios ./reports ./reports/plot ./backends ./backends/memory ./nemesis/network/proxy \
+QUICK := ./checker/... ./internal/check/... ./history ./scenarios ./reports ./reports/plot ./backends ./backends/memory ./nemesis/network/proxy \
 	./internal ./internal/explore ./internal/kinds/... ./internal/judge/... ./internal/record/... ./internal/config/... ./internal/logs/... ./internal/present/summary \
 	./internal/client ./internal/client/agent ./internal/servers/address ./internal/servers/custom ./internal/stage/... ./internal/virtual/... ./internal/wire/... \
 	./internal/sys/fresh ./internal/sys/guard ./internal/sys/home ./internal/sys/registry ./internal/sys/secret ./internal/sys/shell ./lab/gate ./lab/slices
