@@ -9,6 +9,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/record"
 )
 
 var large = flag.Bool("large", false, "benchmarks: also 10^7 operations, and porcupine on 10^5, which takes 8 GB")
@@ -25,14 +26,28 @@ func sizes() []int {
 }
 
 var benched = []struct {
-	name   string
-	config simulation
+	name    string
+	config  simulation
+	watched bool
 }{
-	{"mutex", simulation{}},
-	{"fenced", simulation{Tokens: true}},
-	{"lease", simulation{TTL: simulatedLease, Renew: true, Tokens: true}},
-	{"deadline", simulation{TTL: simulatedLease, Renew: true, Tokens: true, Deadline: true}},
-	{"fence", simulation{Tokens: true, Writes: true}},
+	{"mutex", simulation{}, false},
+	{"fenced", simulation{Tokens: true}, false},
+	{"lease", simulation{TTL: simulatedLease, Renew: true, Tokens: true}, false},
+	{"deadline", simulation{TTL: simulatedLease, Renew: true, Tokens: true, Deadline: true}, false},
+	{"fence", simulation{Tokens: true, Writes: true}, false},
+	{"watched", simulation{TTL: simulatedLease, Renew: true, Tokens: true}, true},
+}
+
+// watch makes a history that of a run which lockcheck has watched.
+func watch(h *history.History) {
+	clients := map[string][]string{}
+	for _, name := range h.Processes {
+		clients[name] = []string{"lease", "renew", "token"}
+	}
+	note := func(f string, value any) history.Event {
+		return history.Event{Process: history.Harness, Type: history.Info, F: f, Value: record.Encode(value)}
+	}
+	h.Other = append(h.Other, note(history.Run, record.Header{TTL: int64(simulatedLease) / 1e6}), note(history.Clients, clients))
 }
 
 // eachHistory benchmarks f on generated histories.
@@ -47,6 +62,9 @@ func eachHistory(b *testing.B, f func(b *testing.B, h *history.History)) {
 							c.Ops, c.Clients, c.Keys, c.Unknown, c.Plant = n, clients, keys, unknown, kind == "planted"
 							b.Run(fmt.Sprintf("%s/n=%d/clients=%d/keys=%d/unknown=%v/%s", k.name, n, clients, keys, unknown, kind), func(b *testing.B) {
 								h := simulate(c)
+								if k.watched {
+									watch(h)
+								}
 								b.ReportAllocs()
 								b.ResetTimer()
 								f(b, h)

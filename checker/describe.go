@@ -21,29 +21,29 @@ func Verdicts() []Info {
 // definition is a property with the function that gives its verdict on a lock.
 type definition struct {
 	Info
-	risk      string                           // what can happen if it is violated
-	limit     string                           // why even a correct lock may violate it
-	byService bool                             // only the service can break it, however slow its clients and the machine are
-	verdict   func(*claims, []judged) Property // nil for State, which is about the data
+	risk      string                  // what can happen if it is violated
+	limit     string                  // why even a correct lock may violate it
+	byService bool                    // only the service can break it, however slow its clients and the machine are
+	verdict   func(*results) Property // nil for State, which is about the data
 }
 
 // definitions returns the properties in report order.
 func definitions() []definition {
 	return []definition{
 		{Info{Mutex, "at any moment, at most one client believes that it holds the lock"}, "a client can go on working after it lost the lock",
-			"a holder that is frozen, cut off or late cannot know in time that its lock is gone", false, (*claims).mutexVerdict},
+			"a holder that is frozen, cut off or late cannot know in time that its lock is gone", false, (*results).mutexVerdict},
 		{Info{Lease, "the lock server grants the lock to another client only after the holder has released it or the holder's lease has expired"}, "two clients can be granted the lock at once",
-			"a server that loses its data or its clock forgets who holds the lock", true, (*claims).leaseVerdict},
+			"a server that loses its data or its clock forgets who holds the lock", true, (*results).leaseVerdict},
 		{Info{Token, "each time the lock is granted, its fencing token is higher than all earlier tokens"}, "fencing tokens cannot tell old grants from new ones",
-			"a server that loses its data counts its tokens again", true, (*claims).tokenVerdict},
+			"a server that loses its data counts its tokens again", true, (*results).tokenVerdict},
 		{Info{Fence, "once the protected data store has accepted a write from a new holder, the store rejects all writes from earlier holders"}, "a late write can still get through",
-			"without a fencing token, the data accepts a write that was delayed", false, (*claims).fenceVerdict},
+			"without a fencing token, the data accepts a write that was delayed", false, (*results).fenceVerdict},
 		{Info{State, "the protected data behaves as if it were read and written by one client at a time, so that no update is lost"}, "updates can be lost",
 			"without a fencing token on reads and writes, one holder can undo the update of another", false, nil},
 		{Info{Release, "a client's release never frees a lock that another client holds"}, "a release can free the lock of another client",
-			"a release that arrives late may find the lock taken again", true, (*claims).releaseVerdict},
+			"a release that arrives late may find the lock taken again", true, (*results).releaseVerdict},
 		{Info{Liveness, "a client that asks for a free lock gets the lock within a time limit"}, "the lock can stay taken although nobody holds it",
-			"nobody gets the lock until the servers have noticed that its holder is gone", false, (*claims).livenessVerdict},
+			"nobody gets the lock until the servers have noticed that its holder is gone", false, (*results).livenessVerdict},
 	}
 }
 

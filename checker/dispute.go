@@ -41,6 +41,3 @@ func (r *Report) withdrawDisputed(h *history.History, o Options) {
 		}
 	}
 }
-
-// trusts reports whether other properties may build on what the exact checker says of a property.
-func (cs *claims) trusts(property string) bool { return !slices.Contains(cs.disputed, property) }

@@ -54,10 +54,13 @@ func (h Harm) CoveredBy(known ...Harm) bool {
 			return true
 		}
 		takesAsMuch := k.Cause == withoutFaults || h.Cause != withoutFaults && (k.Cause == OutlivedLease) == (h.Cause == OutlivedLease)
-		if k.Kind != h.Kind || !takesAsMuch || !slices.Equal(k.Requests, h.Requests) || len(h.Data) == 0 && len(k.Data) > 0 {
+		sameStory := k.Kind == h.Kind && takesAsMuch && slices.Equal(k.Requests, h.Requests)
+		onlyForData := len(h.Data) == 0 && len(k.Data) > 0
+		if !sameStory || onlyForData {
 			continue
 		}
-		if left = slices.DeleteFunc(left, func(name string) bool { return slices.Contains(k.Data, name) }); len(left) == 0 {
+		left = slices.DeleteFunc(left, func(name string) bool { return slices.Contains(k.Data, name) })
+		if len(left) == 0 {
 			return true
 		}
 	}

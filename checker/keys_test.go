@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/check/holds"
 )
 
 // oneAfterAnother joins histories of one lock each into a history with a key for each. Each gets its
@@ -44,7 +45,7 @@ func oneAfterAnother(parts []*history.History) *history.History {
 // The violations of many keys are those of the keys judged one by one.
 func TestManyKeysEqualOneByOne(t *testing.T) {
 	rng := rand.New(rand.NewPCG(33, 33))
-	parts := make([]*history.History, 3*batchSize)
+	parts := make([]*history.History, 3*holds.BatchSize)
 	o := Options{NoSecondOpinion: true}
 	counts, first := map[string]int{}, map[string]string{}
 	grants, periods := 0, 0
@@ -94,7 +95,7 @@ func keyLines(n int, story string) string {
 
 // Locks that are not kept still count in the verdicts and in porcupine's opinion.
 func TestManyKeysWithoutViolation(t *testing.T) {
-	const keys = 2*batchSize + 1
+	const keys = 2*holds.BatchSize + 1
 	h := read(t, keyLines(keys, "A acquire @1-@2 ok ttl=5 token=1\nA write @3-@4 ok token=1\nA release @5-@6 ok\nB release @7-@8 fail"))
 	r := Check(h, Options{Budget: 40})
 	for name, want := range map[string]string{Mutex: "2049 grants", Lease: "2049 grants", Token: "2049 grants", Fence: "2049 writes", Release: "2049 were tried"} {
@@ -117,7 +118,7 @@ func TestOneViolationAmongManyKeys(t *testing.T) {
 	const double = "A acquire 100001-100002 ok key=x\nB acquire 100003-100004 ok key=x\nA release 100005-100006 ok key=x\nB release 100007-100008 ok key=x"
 	want := Check(read(t, double), Options{}).Property(Mutex)
 	for name, story := range map[string]string{"released": "A acquire @1-@2 ok\nA release @3-@4 ok", "never released": "A acquire @1-@2 ok"} {
-		h := read(t, keyLines(2*batchSize, story)+double)
+		h := read(t, keyLines(2*holds.BatchSize, story)+double)
 		got := Check(h, Options{Budget: 40}).Property(Mutex)
 		if got.Why != want.Why || got.Count != 1 || got.Overlap != want.Overlap || !reflect.DeepEqual(got.Second, want.Second) {
 			t.Errorf("%s: mutex is\n%+v, want\n%+v", name, got, want)
@@ -125,7 +126,7 @@ func TestOneViolationAmongManyKeys(t *testing.T) {
 		if p := CheckModel(h, Options{}); p.Count != 1 || p.Witness.Key != "x" {
 			t.Errorf("%s: the model says %+v, want one violation on x", name, p)
 		}
-		if s, err := Shrink(h, Options{}, Mutex); err != nil || s.Sections != 2 || s.Before != 2*batchSize+2 {
+		if s, err := Shrink(h, Options{}, Mutex); err != nil || s.Sections != 2 || s.Before != 2*holds.BatchSize+2 {
 			t.Errorf("%s: shrunk to %+v, %v; want 2 sections", name, s, err)
 		}
 	}
@@ -133,7 +134,7 @@ func TestOneViolationAmongManyKeys(t *testing.T) {
 
 // The listed writes without a lock are the earliest ones, whichever batch has their keys.
 func TestEarliestWorkloadFindings(t *testing.T) {
-	const keys = batchSize + 3
+	const keys = holds.BatchSize + 3
 	text := keyLines(keys, "A acquire @1-@2 ok")
 	for i := range keys {
 		text += fmt.Sprintf("B write %d-%d ok key=k%d\n", 100_000+2*i, 100_001+2*i, keys-1-i)

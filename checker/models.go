@@ -17,12 +17,9 @@ const Linearizable = "linearizable"
 // Model names a kind of lock or object.
 type Model = models.Model
 
-const (
-	modelMutex           = models.Mutex
-	modelReentrant       = models.Reentrant
-	modelReentrantFenced = models.ReentrantFenced
-	modelRWLock          = models.RWLock
-)
+// ModelOf returns the kind of lock that the clients of a history declared, or else the plain
+// mutex. A lock that is also a read-write lock or a semaphore is returned as that.
+func ModelOf(h *history.History) Model { return Options{}.read(h).Kind }
 
 // Classes of violations of a model, which shrinking preserves.
 const (
@@ -67,7 +64,10 @@ func checkModel(h *history.History, o Options) (Property, string) {
 	}
 	switch {
 	case r.Outcome == porcupine.Illegal:
-		p.Verdict, p.Count, p.First, p.Why = Violated, r.Keys, r.Last.Ret, illegal(h, m, &r)
+		p.Verdict = Violated
+		p.Count = r.Keys
+		p.First = r.Last.Ret
+		p.Why = illegal(h, m, &r)
 		p.Cause = classSearch
 		p.Witness = &Witness{Why: p.Why, Key: h.Keys[r.Last.Key], Events: r.Events}
 		if m.Lock() && !r.Strangers {
@@ -76,17 +76,23 @@ func checkModel(h *history.History, o Options) (Property, string) {
 		}
 		return p, classSearch
 	case r.Outcome == porcupine.Unknown:
-		p.Verdict, p.Why = Unknown, "not decided: "+r.Why
+		p.Verdict = Unknown
+		p.Why = "not decided: " + r.Why
 	case r.Operations == 0:
-		p.Verdict, p.Why = Unknown, "the history has no "+m.String()+" operations"
+		p.Verdict = Unknown
+		p.Why = "the history has no " + m.String() + " operations"
 	case r.Informative == 0 && m.Lock():
-		p.Verdict, p.Why = NotApplicable, "no acquire in the history succeeded"
+		p.Verdict = NotApplicable
+		p.Why = "no acquire in the history succeeded"
 	case r.Informative == 0:
-		p.Verdict, p.Why = NotApplicable, "no read or comparison shows what the "+m.String()+" held"
+		p.Verdict = NotApplicable
+		p.Why = "no read or comparison shows what the " + m.String() + " held"
 	case m.Lock():
-		p.Verdict, p.Why = Held, fmt.Sprintf("%s one %s", plural(r.Informative, "grant fits", "grants fit"), m)
+		p.Verdict = Held
+		p.Why = fmt.Sprintf("%s one %s", plural(r.Informative, "grant fits", "grants fit"), m)
 	default:
-		p.Verdict, p.Why = Held, fmt.Sprintf("%s, %s, fit one %s", plural(r.Operations, "operation", "operations"), plural(r.Informative, "of them a read", "of them reads"), m)
+		p.Verdict = Held
+		p.Why = fmt.Sprintf("%s, %s, fit one %s", plural(r.Operations, "operation", "operations"), plural(r.Informative, "of them a read", "of them reads"), m)
 	}
 	return p, ""
 }

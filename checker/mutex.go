@@ -4,234 +4,246 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/lockcheck/lockcheck/internal/check/excuse"
+	"github.com/lockcheck/lockcheck/internal/check/spec"
 )
 
-// overlaps describes the grants of one lock that were made during an earlier hold.
-type overlaps struct {
-	count int
-	total int64 // time with two or more holders
-	first int64
-	// pair is the first overlap: the indexes in holds of the earlier hold and of the
-	// grant.
-	pair [2]int
-	// grants lists the indexes in holds of all these grants. They ascend if the holds
-	// were visited in order.
-	grants []int
-	// earlier[i] is the index of the hold that grants[i] overlaps.
-	earlier []int
-}
-
-func (o *overlaps) add(earlier, later int, start int64) {
-	if o.count == 0 || start < o.first {
-		o.first, o.pair = start, [2]int{earlier, later}
-	}
-	o.count++
-	o.grants = append(o.grants, later)
-	o.earlier = append(o.earlier, earlier)
-}
-
-// contains reports whether a grant is in grants, which must be ascending.
-func (o *overlaps) contains(grant int) bool {
-	_, found := slices.BinarySearch(o.grants, grant)
-	return found
-}
-
-// beliefs finds the grants that a client received while another client believed that it
-// held the lock.
-//
-// A belief begins when the client reads the answer that its acquire succeeded. The
-// harness itself observed both ends of each belief, so nothing is uncertain here. With
-// holds ordered by confirmation, a grant overlaps an earlier hold if and only if it was
-// confirmed before the latest end so far.
-func (cs *claims) beliefs(k *lock, low *bounds) overlaps {
-	var o overlaps
-	last, covered := -1, int64(-1) // hold with the latest end; end of the time counted in total
-	for i := range k.holds {
-		h := &k.holds[i]
-		if !h.everBelieved() {
-			continue
-		}
-		if last >= 0 {
-			l := &k.holds[last]
-			if h.confirmed < l.believed && overlapDespite(cs.o.Skew, l, h) {
-				o.add(cs.worstBeliever(k, low, last, i), i, h.confirmed)
-				end := min(h.believed, l.believed, max(cs.end, h.confirmed))
-				if from := max(h.confirmed, covered); end > from {
-					o.total += end - from
-					covered = end
-				}
-			}
-			if h.believed <= l.believed {
-				continue
-			}
-		}
-		last = i
-	}
-	return o
-}
-
-// worstBeliever returns the hold to blame for the overlap of hold i with the earlier hold last. In a
-// story of moves, a client often goes on believing for long without being to blame, and must not
-// hide the overlaps of others.
-func (cs *claims) worstBeliever(k *lock, low *bounds, last, i int) int {
-	h := &k.holds[i]
-	for n := i - 1; n >= 0 && cs.moves; n-- {
-		if x := &k.holds[n]; x.process != h.process && x.believed > h.confirmed && !cs.couldNotNotice(k, low, [2]int{n, i}) {
-			return n
-		}
-	}
-	return last
-}
-
-// sumOverlap adds up the overlaps of all locks. first is the lock with the first
-// overlap, or -1.
-func sumOverlap(locks []*overlaps) (sum overlaps, first int) {
-	first = -1
-	for i, k := range locks {
-		if k.count == 0 {
-			continue
-		}
-		if first < 0 || k.first < sum.first {
-			sum.first, sum.pair, first = k.first, k.pair, i
-		}
-		sum.count += k.count
-		sum.total += k.total
-	}
-	return sum, first
-}
-
-// mutexVerdict returns the verdict on the property Mutex.
-func (cs *claims) mutexVerdict(js []judged) Property {
+// mutexVerdict returns the verdict on the property Mutex. An overlap without an excuse comes before a wrong claim,
+// unless the reader knows only the cause of the overlap.
+func (r *results) mutexVerdict() Property {
 	version := "2"
-	if cs.moves || cs.shares() {
+	if r.Watched || r.Shared() {
 		version = "3"
 	}
-	p, none := cs.noGrants(Mutex, version)
-	switch {
-	case none:
+	p, applies := r.begin(Mutex, version)
+	if !applies {
 		return p
-	case cs.shares():
-		p = cs.sharedBeliefVerdict(p, js)
-	default:
-		p = cs.beliefVerdict(p, js)
 	}
-	var claims []violation
-	for i := range js {
-		claims = append(claims, js[i].claims...)
-	}
-	v := cs.firstOf(Mutex, claims)
+	claimed := p
+	r.judgeBeliefs(&p)
+	r.judgeClaims(&claimed)
 	stands := p.Verdict == Violated && !p.Unnoticeable
-	if v == nil || stands && (!cs.o.knows(Mutex, p.Cause) || cs.o.knows(Mutex, v.cause)) {
-		return p
+	onlyClaimIsNew := r.options.knows(Mutex, p.Cause) && !r.options.knows(Mutex, claimed.Cause)
+	if claimed.Verdict == Violated && (!stands || onlyClaimIsNew) {
+		return claimed
 	}
-	p.Count, p.Overlap, p.Unnoticeable, p.FollowsFrom = len(claims), 0, false, ""
-	v.describe(&p)
 	return p
 }
 
-// beliefVerdict completes the verdict on Mutex from the overlaps of beliefs.
-func (cs *claims) beliefVerdict(p Property, js []judged) Property {
-	all := make([]*overlaps, len(js))
-	for i := range js {
-		all[i] = &js[i].beliefs
+// judgeBeliefs gives the verdict that follows from the overlaps of beliefs.
+func (r *results) judgeBeliefs(p *Property) {
+	var all, standing []crowd
+	for _, k := range r.locks {
+		crowds := k.overlaps()
+		p.Overlap += time.Duration(crowdedTime(crowds))
+		all = append(all, crowds...)
 	}
-	sum, i := sumOverlap(all)
-	if i < 0 {
-		p.Verdict = Held
-		p.Why = fmt.Sprintf("none of %s was made while another client still believed that it held the lock", plural(cs.grants, "grant", "grants"))
-		return p
-	}
-	place := "the first"
-	if pair, lock := cs.noticeable(js); lock < 0 {
-		p.Unnoticeable = true
-	} else if lock != i || pair != sum.pair {
-		i, sum.pair, place = lock, pair, "one"
-	}
-	k := &cs.locks[i]
-	a, b := &k.holds[sum.pair[0]], &k.holds[sum.pair[1]]
-	p.Verdict, p.Count, p.Overlap, p.First = Violated, sum.count, time.Duration(sum.total), sum.first
-	p.FollowsFrom = cs.mutexFollows(js, p.Unnoticeable)
-	p.Cause, p.Culprit, p.Why = cs.doubleHolder(k, &js[i], sum.pair)
-	p.Story = fmt.Sprintf("%s and %s both believed", cs.processName(a.process), cs.processName(b.process))
-	if !cs.h.Timeless {
-		p.Story += " for "
-		if cs.cutShort(a, b) {
-			p.Story += "at least "
+	if len(all) == 0 {
+		others := "another client still believed that it held the lock"
+		if r.Shared() {
+			others = "the clients that believed that they held the lock left no room for it"
 		}
-		p.Story += formatMillis(min(a.believed, b.believed, max(cs.end, b.confirmed)) - b.confirmed)
+		p.decide(Held, fmt.Sprintf("none of %s was made while %s", plural(r.tested.Grants, "grant", "grants"), others))
+		return
 	}
-	p.Story += " that they held the lock"
-	if p.Count > 1 {
-		p.Story += fmt.Sprintf(", %s of %d times", place, p.Count)
+	for _, c := range all {
+		if counted, stands := c.standing(); stands {
+			standing = append(standing, counted)
+		}
 	}
-	low := js[i].low.low
-	p.Witness = cs.witness(k, p.Why, []Hold{cs.describe(a, low[sum.pair[0]]), cs.describe(b, low[sum.pair[1]])}, cs.events(a), cs.grantEvents(b))
-	return p
-}
-
-// cutShort reports whether the overlap of hold a with the later hold b would have lasted longer
-// if the story had gone on: the client of a never stopped believing, or b ended while a fault
-// still kept the news from that client.
-func (cs *claims) cutShort(a, b *hold) bool {
-	return a.believed >= min(cs.closed, cs.end+1) || b.believed < a.believed && cs.exposed(a.process, b.believed, b.believed)
-}
-
-// doubleHolder explains why two clients believed at once that they held the lock, and
-// who broke a promise.
-func (cs *claims) doubleHolder(k *lock, j *judged, pair [2]int) (cause, culprit, why string) {
-	a, b := &k.holds[pair[0]], &k.holds[pair[1]]
-	A, B := cs.processName(a.process), cs.processName(b.process)
-	end := min(a.believed, b.believed, max(cs.end, b.confirmed))
-	got := "got"
-	if cs.alreadyHeld(b) {
-		got = "renewed"
+	p.Count = len(all)
+	p.Unnoticeable = len(standing) == 0
+	first := earliestCrowd(all)
+	chosen := first
+	counted := all
+	if !p.Unnoticeable {
+		chosen = r.choose(standing)
+		counted = standing
 	}
-	last := fmt.Sprintf("%s still believed that it held %s at %s, %s after %s had %s it", A, cs.lockName(k), formatMillis(end), formatMillis(end-b.confirmed), B, got)
-	leaseEnd := j.low.heldUntil(k, int32(pair[0]))
+	p.FollowsFrom = commonRoot(counted)
+	r.shown[Mutex] = shown{chosen.lock, append(chosen.earlier(), chosen.rival)}
+	if r.Shared() {
+		v := chosen.describeShared("still believed that they held it", "still believed that it held it")
+		v.blame = chosen.blame()
+		v.describe(p)
+		return
+	}
+	chosen.describeOverlap().describe(p)
+	p.First = first.time()
 	switch {
-	case j.release.explains(pair[1]):
-		return ForeignRelease, Service, last + "; in between, a client that did not hold the lock had released it"
-	case a.inner && (a.lease == 0 || cs.keepers[a.process]) && !cs.exposed(a.process, a.asked, b.confirmed) && cs.releasedBetween(a, a.asked, b.confirmed):
-		return InnerRelease, Service, last + "; in between, " + A + " had released only a nested acquire"
-	case a.lease == 0:
-		cause, culprit = cs.sessionCause(k, a, b, TwoHolders)
-		if cause == TwoHolders && j.low.heldUntil(k, int32(pair[1])) <= a.confirmed && b.lease > 0 {
-			return LeaseOver, "", fmt.Sprintf("%s. Either %s's grant, which had no lease, had ended, or the answer to %s came after the lease in it had ended", last, A, B)
-		}
-		return cause, culprit, last + "; the grant had no lease, so the service either granted the lock twice, or had ended " + A + "'s session"
-	case j.lease.contains(pair[1]):
-		return cs.brokenLeaseCause(a, b), Service, fmt.Sprintf("%s; %s's lease was valid until at least %s: the service broke its promise", last, A, formatMillis(leaseEnd))
-	case leaseEnd > b.confirmed:
-		// The grant that was confirmed last was made first.
-		return LateAnswer, B, fmt.Sprintf("%s heard only at %s that it had been granted %s. Its lease had ended by then, and %s had held the lock since %s: %s relied on an answer that came too late, the service kept its promise",
-			B, formatMillis(b.confirmed), cs.lockName(k), A, formatMillis(a.confirmed), B)
+	case p.Count == 1:
+	case chosen.time() == first.time():
+		p.Story += fmt.Sprintf(", the first of %d times", p.Count)
+	default:
+		p.Story += fmt.Sprintf(", one of %d times", p.Count)
 	}
-	if a.confirmed < b.asked || j.low.heldUntil(k, int32(pair[1])) > a.confirmed {
-		return cs.outlivedCause(k, a, b), A, fmt.Sprintf("%s; %s's lease had ended by then: the client outlived its lease, the service kept its promise", last, A)
-	}
-	return LeaseOver, "", fmt.Sprintf("%s. Either %s outlived its lease, or the answer to %s came after the lease in it had ended: the service kept its promise", last, A, B)
 }
 
-// mutexFollows returns the property whose violations explain all overlapping beliefs, or
-// "" if none does. If clients should have noticed some overlaps, the others do not count.
-func (cs *claims) mutexFollows(js []judged, unnoticeable bool) string {
-	follows := func(explains func(j *judged, grant int) bool) bool {
-		for i := range js {
-			j := &js[i]
-			for n, later := range j.beliefs.grants {
-				pair := [2]int{j.beliefs.earlier[n], later}
-				if !explains(j, later) && (unnoticeable || !cs.couldNotNotice(&cs.locks[i], j.low, pair)) {
-					return false
-				}
-			}
+func earliestCrowd(all []crowd) crowd {
+	first := all[0]
+	for _, c := range all {
+		if c.time() < first.time() {
+			first = c
 		}
-		return true
 	}
+	return first
+}
+
+// choose returns the crowd of beliefs that the verdict describes.
+func (r *results) choose(all []crowd) (chosen crowd) {
+	best := choice{property: Mutex, options: &r.options}
+	for _, c := range all {
+		if !best.settled(c.time()) && best.takes(c.time(), c.blame().cause) {
+			chosen = c
+		}
+	}
+	return chosen
+}
+
+// commonRoot returns the property whose violations explain all crowds of beliefs, or "" if none does.
+func commonRoot(all []crowd) string {
 	switch {
-	case follows(func(j *judged, grant int) bool { return j.release.explains(grant) }):
+	case every(all, crowd.intrudes):
 		return Release
-	case follows(func(j *judged, grant int) bool { return j.lease.contains(grant) }):
+	case every(all, crowd.breaksLease):
 		return Lease
 	}
 	return ""
+}
+
+func every(all []crowd, condition func(crowd) bool) bool {
+	return !slices.ContainsFunc(all, func(c crowd) bool { return !condition(c) })
+}
+
+// describeOverlap describes that two clients believed at once that they held a lock with one holder.
+func (c crowd) describeOverlap() *violation {
+	o := c.blamed()
+	v := &violation{time: c.time(), blame: c.blame()}
+	v.why = c.overlapWhy(o, v.cause)
+	v.story = fmt.Sprintf("%s and %s both believed", c.owner(o.Hold), c.owner(c.rival))
+	switch {
+	case c.Timeless:
+	case c.cutShort(o.Hold):
+		v.story += " for at least " + formatMillis(o.To-o.From)
+	default:
+		v.story += " for " + formatMillis(o.To-o.From)
+	}
+	v.story += " that they held the lock"
+	v.witness = c.witness(v.why, c.describeAll(o.Hold, c.rival), c.events(o.Hold), c.grantEvents(c.rival))
+	return v
+}
+
+// cutShort reports whether the overlap with an earlier hold would have lasted longer if the run had gone on: the
+// earlier client never stopped believing, or the grant ended while a fault still kept the news from that client.
+func (c crowd) cutShort(hold int) bool {
+	a := &c.Holds[hold]
+	b := &c.Holds[c.rival]
+	return a.Believed >= min(c.ClosedAt, c.End()+1) || b.Believed < a.Believed && c.Exposed(a.Client, b.Believed, b.Believed)
+}
+
+func (c crowd) overlapWhy(o excuse.Outcome, cause string) string {
+	a := &c.Holds[o.Hold]
+	earlier := c.owner(o.Hold)
+	later := c.owner(c.rival)
+	got := "got"
+	if c.alreadyHeld(c.rival) {
+		got = "renewed"
+	}
+	seen := fmt.Sprintf("%s still believed that it held %s at %s, %s after %s had %s it", earlier, c.name(), formatMillis(o.To), formatMillis(o.To-o.From), later, got)
+	switch {
+	case cause == ForeignRelease:
+		return seen + "; in between, a client that did not hold the lock had released it"
+	case c.freedByInnerRelease(o.Hold):
+		return seen + "; in between, " + earlier + " had released only a nested acquire"
+	case cause == LeaseOver && a.Lease == 0:
+		return fmt.Sprintf("%s. Either %s's grant, which had no lease, had ended, or the answer to %s came after the lease in it had ended", seen, earlier, later)
+	case a.Lease == 0:
+		return seen + "; the grant had no lease, so the service either granted the lock twice, or had ended " + earlier + "'s session"
+	case c.breaksLease():
+		return fmt.Sprintf("%s; %s's lease was valid until at least %s: the service broke its promise", seen, earlier, formatMillis(c.HeldUntil(c.Lock, o.Hold)))
+	case cause == LateAnswer:
+		return fmt.Sprintf("%s heard only at %s that it had been granted %s. Its lease had ended by then, and %s had held the lock since %s: %[1]s relied on an answer that came too late, the service kept its promise",
+			later, formatMillis(c.time()), c.name(), earlier, formatMillis(a.Confirmed))
+	case cause == LeaseOver:
+		return fmt.Sprintf("%s. Either %s outlived its lease, or the answer to %s came after the lease in it had ended: the service kept its promise", seen, earlier, later)
+	}
+	return fmt.Sprintf("%s; %s's lease had ended by then: the client outlived its lease, the service kept its promise", seen, earlier)
+}
+
+// claimDescribers has the rules of Mutex that one client breaks by what it claims.
+var claimDescribers = map[spec.Rule]func(*lock, *excuse.Outcome) *violation{
+	spec.UnnoticedLoss: (*lock).describeUnnoticedLoss,
+	spec.ExpiredGrant:  (*lock).describeExpiredGrant,
+	spec.OverOnArrival: (*lock).describeOverOnArrival,
+}
+
+// judgeClaims makes a property violated if a client has claimed a lock that it did not have, and has no excuse.
+func (r *results) judgeClaims(p *Property) {
+	best := choice{property: Mutex, options: &r.options}
+	for _, k := range r.locks {
+		for i := range k.outcomes {
+			o := &k.outcomes[i]
+			describe := claimDescribers[o.Rule]
+			if describe == nil || o.Excuse != "" {
+				continue
+			}
+			p.Count++
+			if best.settled(o.To) {
+				continue
+			}
+			if v := describe(k, o); best.takes(v.time, v.cause) {
+				v.describe(p)
+			}
+		}
+	}
+}
+
+func (k *lock) describeUnnoticedLoss(o *excuse.Outcome) *violation {
+	verb := "believed"
+	events := k.events(o.Hold)
+	if o.Op != nil {
+		verb = "said"
+		events = operationEvents(o.Op)
+	}
+	who := k.owner(o.Hold)
+	rival := k.owner(o.Rival)
+	lost := k.Holds[o.Rival].Confirmed
+	why := fmt.Sprintf("%s still %s at %s that it held %s, although %s had got it in its place at %s, and %[1]s had had time and a connection to learn of that",
+		who, verb, formatMillis(o.To), k.name(), rival, formatMillis(lost))
+	return &violation{
+		time: o.To, blame: blame{UnnoticedLoss, who}, why: why,
+		story:   fmt.Sprintf("%s still %s that it held the lock, %s after it had lost it to %s", who, verb, formatMillis(o.To-lost), rival),
+		witness: k.witness(why, k.describeAll(o.Hold, o.Rival), k.grantEvents(o.Hold), k.grantEvents(o.Rival), events),
+	}
+}
+
+func (k *lock) describeExpiredGrant(o *excuse.Outcome) *violation {
+	who := k.owner(o.Hold)
+	v := &violation{time: o.To, blame: blame{LateAnswer, who}}
+	limit := "the lease"
+	if k.HasDeadline(o.Op) {
+		v.cause = ExpiredGrant
+		limit = "its own deadline"
+	}
+	v.why = fmt.Sprintf("%s accepted a grant of %s at %s, although a fault had held the answer back until after the end of %s", who, k.name(), formatMillis(o.To), limit)
+	v.story = fmt.Sprintf("%s was told that it had the lock at least %s after the grant had ended", who, formatMillis(o.To-o.From))
+	v.witness = k.lateGrantWitness(v.why, o)
+	return v
+}
+
+func (k *lock) describeOverOnArrival(o *excuse.Outcome) *violation {
+	who := k.owner(o.Hold)
+	why := fmt.Sprintf("%s accepted a grant of %s at %s, after its own deadline had passed while it waited; %s got the lock at %s",
+		who, k.name(), formatMillis(o.To), k.owner(o.Rival), formatMillis(k.Holds[o.Rival].Confirmed))
+	return &violation{
+		time: o.To, blame: blame{UsedUp, who}, why: why, witness: k.lateGrantWitness(why, o),
+		story: fmt.Sprintf("%s waited for %s, and got a grant that was already over", who, formatMillis(o.To-o.From)),
+	}
+}
+
+// lateGrantWitness returns the witness of a grant that was over when it arrived. Its lease counts from its request.
+func (k *lock) lateGrantWitness(why string, o *excuse.Outcome) *Witness {
+	late := []Hold{k.describeAt(o.Hold, k.Holds[o.Hold].Asked)}
+	return k.witness(why, append(late, k.describeAll(o.Rival)...), k.events(o.Hold), k.grantEvents(o.Rival))
 }

@@ -26,7 +26,7 @@ type observation struct {
 // holders that the service itself showed. If the service does not show a client as the
 // holder, that proves nothing, because the client's request may still be under way.
 func observed(h *history.History) []Finding {
-	f := &findingSet{count: map[string]int{}}
+	f := &findingSet{}
 	reported := map[int32]bool{} // operations already reported, by invocation
 	before := requests{remaining: h.Ops, last: map[[2]int32]*history.Op{}, received: map[grantedToken]bool{}, unanswered: map[int32][]*history.Op{}}
 	for i := range h.Other {
@@ -56,7 +56,8 @@ func observed(h *history.History) []Finding {
 		}
 		reported[op.Index] = true
 		events := append(operationEvents(op), e.Index)
-		who, lock := h.Processes[op.Process], quoteOr(e.Key, "the lock")
+		who := h.Processes[op.Process]
+		lock := quoteOr(e.Key, "the lock")
 		switch {
 		case op.Kind == history.KindAcquire && op.Outcome == history.Unknown:
 			f.add(Ghost, events, func() string {

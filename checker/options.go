@@ -5,6 +5,9 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/check/evidence"
 )
 
 // Conventions for a release that failed.
@@ -60,7 +63,13 @@ type Options struct {
 // DefaultGrace is the value of Options.Grace that 0 stands for.
 const DefaultGrace = time.Second
 
-func (o Options) grace() int64 { return int64(cmp.Or(o.Grace, DefaultGrace)) }
+// read returns the run of a history.
+func (o Options) read(h *history.History) *evidence.Run {
+	return evidence.Read(h, evidence.Options{
+		Model: o.Model, TTL: o.TTL, Drift: o.Drift, Strict: o.strict(),
+		Grace: int64(cmp.Or(o.Grace, DefaultGrace)), Bound: int64(o.Bound), Skew: int64(o.Skew),
+	})
+}
 
 func (o Options) withSkew(skew time.Duration) Options {
 	o.Skew = skew
@@ -78,14 +87,6 @@ func (o Options) budget() int { return cmp.Or(o.Budget, 20000) }
 // knows reports whether Known has the violation of a property for a cause.
 func (o Options) knows(property, cause string) bool {
 	return slices.Contains(strings.Split(o.Known, "\n"), identify(property, cause))
-}
-
-// lease shortens a lease by the allowance for drift. A lease never becomes 0.
-func (o Options) lease(ttl int64) int64 {
-	if o.Drift <= 0 || ttl == 0 {
-		return ttl
-	}
-	return max(1, int64(float64(ttl)*(1-min(o.Drift, 1))))
 }
 
 // convention names the rule by which unknown outcomes were read.

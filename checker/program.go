@@ -24,12 +24,15 @@ func causeUnder(kind string) string { return "under " + worklog.FaultWord(kind) 
 // (State), and whether a later run succeeded (Liveness).
 func checkProgram(l *worklog.Log, o Options) *Report {
 	r := &Report{Operations: len(l.Requests), Grants: len(l.Stretches)}
-	cause, situation := withoutFaults, "without any fault, "
+	cause := withoutFaults
+	situation := "without any fault, "
 	switch {
 	case l.Fault != nil:
-		cause, situation = causeUnder(l.Fault.Kind), "with "+l.Situation()+", "
+		cause = causeUnder(l.Fault.Kind)
+		situation = "with " + l.Situation() + ", "
 	case l.Alone:
-		cause, situation = secondRun, "after one run had ended, "
+		cause = secondRun
+		situation = "after one run had ended, "
 	}
 	state := judgeCheck(State, l.Invariant, "no invariant was checked", "the invariant holds")
 	recovered := "a later run succeeded"
@@ -38,13 +41,17 @@ func checkProgram(l *worklog.Log, o Options) *Report {
 	}
 	liveness := judgeCheck(Liveness, l.Recovery, "no later run was tried", recovered)
 	if state.Verdict == Violated {
-		state.Cause, state.Why = cause, "the invariant fails: "+l.Invariant.Failure
-		if state.Story = situation + "the check fails: " + l.Invariant.Failure; cause == secondRun {
+		state.Cause = cause
+		state.Why = "the invariant fails: " + l.Invariant.Failure
+		state.Story = situation + "the check fails: " + l.Invariant.Failure
+		if cause == secondRun {
 			state.Story = "one run passes the check, but a second run after it does not: " + l.Invariant.Failure
 		}
 	}
 	if liveness.Verdict == Violated {
-		liveness.Cause, liveness.Why, liveness.Story = cause, l.Recovery.Failure, situation+l.Recovery.Failure
+		liveness.Cause = cause
+		liveness.Why = l.Recovery.Failure
+		liveness.Story = situation + l.Recovery.Failure
 		if state.Verdict == Violated {
 			state.FollowsFrom = Liveness // the job may only be unfinished
 		}
@@ -57,9 +64,13 @@ func judgeCheck(property string, c *worklog.Check, missing, held string) Propert
 	p := Property{Name: property, Convention: programConvention, Verdict: Held, Why: held}
 	switch {
 	case c == nil:
-		p.Verdict, p.Why = NotApplicable, missing
+		p.Verdict = NotApplicable
+		p.Why = missing
 	case c.Failure != "":
-		p.Verdict, p.Count, p.First, p.Witness = Violated, 1, c.Time, &Witness{Why: c.Failure, Events: []int64{c.Index}}
+		p.Verdict = Violated
+		p.Count = 1
+		p.First = c.Time
+		p.Witness = &Witness{Why: c.Failure, Events: []int64{c.Index}}
 	}
 	return p
 }
@@ -67,7 +78,8 @@ func judgeCheck(property string, c *worklog.Check, missing, held string) Propert
 func judgeOverlaps(l *worklog.Log, options Options) Property {
 	p := Property{Name: Mutex, Convention: programConvention, Verdict: Held, Why: "no two copies worked at the same time"}
 	if !slices.ContainsFunc(l.Stretches, func(s worklog.Stretch) bool { return s.From < s.To }) {
-		p.Verdict, p.Why = NotApplicable, "nothing showed when a copy worked"
+		p.Verdict = NotApplicable
+		p.Why = "nothing showed when a copy worked"
 	}
 	for _, o := range l.Overlaps() {
 		switch {
@@ -75,24 +87,32 @@ func judgeOverlaps(l *worklog.Log, options Options) Property {
 			p.Why = fmt.Sprintf("%s was in the middle of its work, and stopped as soon as it could know", l.Fault.On)
 		case !o.Counts():
 		case o.Suspected() && p.Verdict != Violated:
-			p.Verdict, p.Why = Unknown, fmt.Sprintf("an overlap of %v is only suspected, because log lines without a timestamp may arrive late: "+
+			p.Verdict = Unknown
+			p.Why = fmt.Sprintf("an overlap of %v is only suspected, because log lines without a timestamp may arrive late: "+
 				"print the time in each line that shows work, or use {payload} or --probe", rounded(o.To-o.From))
 		case o.InTurns && p.Verdict != Violated:
-			p.Verdict, p.Why = Unknown, "the log lines of A and B alternate, but the program seems to take its lock for each piece of work: "+
+			p.Verdict = Unknown
+			p.Why = "the log lines of A and B alternate, but the program seems to take its lock for each piece of work: " +
 				"name the line that ends a piece with --idle, and check the data with --invariant"
 		case !o.Suspected() && !o.InTurns:
 			if cause, story := describeOverlap(l, o); p.Verdict != Violated || options.knows(Mutex, p.Cause) && !options.knows(Mutex, cause) {
-				p.Verdict, p.First, p.Cause, p.Why, p.Story = Violated, o.From, cause, story, story
+				p.Verdict = Violated
+				p.First = o.From
+				p.Cause = cause
+				p.Why = story
+				p.Story = story
 				p.Witness = &Witness{Why: story, Events: []int64{}}
 			}
-			p.Count, p.Overlap = p.Count+1, p.Overlap+time.Duration(o.To-o.From)
+			p.Count = p.Count + 1
+			p.Overlap = p.Overlap + time.Duration(o.To-o.From)
 		}
 	}
 	return p
 }
 
 func describeOverlap(l *worklog.Log, o worklog.Overlap) (cause, story string) {
-	a, b := o.Earlier.Copy, o.Later.Copy
+	a := o.Earlier.Copy
+	b := o.Later.Copy
 	both := fmt.Sprintf("%s and %s both worked for at least %v", min(a, b), max(a, b), rounded(o.To-o.From))
 	switch f := l.Fault; {
 	case o.Faulted && f.Kind == worklog.Freeze:

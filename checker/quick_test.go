@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/check/holds"
 )
 
 // For each lock that the quick check clears, judging every hold must give the
@@ -18,20 +19,21 @@ func TestQuickCheck(t *testing.T) {
 	same := func(h *history.History, o Options) {
 		t.Helper()
 		all++
-		quick := newClaims(h, o)
-		qjs := quick.judgeAll(quick.quickCheck())
-		if slices.Contains(quick.suspect, false) {
+		run := o.read(h)
+		glances := holds.QuickCheck(run, func(*history.Op) {})
+		if slices.ContainsFunc(glances, func(g holds.Glance) bool { return !g.Suspect }) {
 			clear++
-			if slices.Contains(quick.suspect, true) {
+			if slices.ContainsFunc(glances, func(g holds.Glance) bool { return g.Suspect }) {
 				mixed++
 			}
 		}
-		full := allHolds(h, o)
-		fjs := full.judge()
-		if got, want := quick.verdicts(qjs), full.verdicts(fjs); !reflect.DeepEqual(got, want) {
+		quick, full := &results{Run: run, options: o}, &results{Run: run, options: o}
+		quick.examine(glances)
+		full.examine(slices.Repeat([]holds.Glance{{Suspect: true}}, len(glances)))
+		if got, want := quick.verdicts(), full.verdicts(); !reflect.DeepEqual(got, want) {
 			t.Fatalf("the quick check says\n%s\njudging every hold says\n%s\n%s", reasonsOf(&Report{Properties: got}), reasonsOf(&Report{Properties: want}), dump(h))
 		}
-		if got, want := quick.findings.list(), full.findings.list(); !reflect.DeepEqual(got, want) {
+		if got, want := quick.notes.list(), full.notes.list(); !reflect.DeepEqual(got, want) {
 			t.Fatalf("the quick check finds\n%v\njudging every hold\n%v\n%s", got, want, dump(h))
 		}
 	}

@@ -159,19 +159,15 @@ func TestAgreement(t *testing.T) {
 
 func agree(t *testing.T, h *history.History, o Options, ask bool, count map[string]int) {
 	t.Helper()
-	cs := allHolds(h, o)
-	js := cs.judge()
-	for _, p := range []Property{cs.mutexVerdict(js), cs.leaseVerdict(js), cs.tokenVerdict(js)} {
+	o.NoSecondOpinion = !ask
+	for _, p := range Check(h, o).Properties[:len(searched)] {
 		count[p.Name+string(p.Verdict)]++
-		if ask {
-			cs.second(&p, js)
-			if p.Second != nil && p.Second.Outcome != Agrees {
-				t.Errorf("%s is %s (%s), porcupine %s: %s\n%s", p.Name, p.Verdict, p.Why, p.Second.Outcome, p.Second.Detail, dump(h))
-				return
-			}
+		if p.Second != nil && p.Second.Outcome != Agrees {
+			t.Errorf("%s is %s (%s), porcupine %s: %s\n%s", p.Name, p.Verdict, p.Why, p.Second.Outcome, p.Second.Detail, dump(h))
+			return
 		}
 		if p.Verdict == Violated {
-			if err := minimal(cs, js, p); err != "" {
+			if err := minimal(p); err != "" {
 				t.Errorf("%s: %s: %s\n%s", p.Name, p.Why, err, dump(h))
 				return
 			}
@@ -180,7 +176,7 @@ func agree(t *testing.T, h *history.History, o Options, ask bool, count map[stri
 }
 
 // minimal returns what is wrong with a witness.
-func minimal(cs *claims, js []judged, p Property) string {
+func minimal(p Property) string {
 	switch {
 	case p.Witness == nil:
 		return "no witness"
@@ -203,10 +199,9 @@ func minimal(cs *claims, js []judged, p Property) string {
 // Irrelevant changes must not change a verdict.
 func TestMetamorphic(t *testing.T) {
 	verdicts := func(h *history.History) (s []Verdict) {
-		cs := allHolds(h, Options{})
-		js := cs.judge()
-		for _, p := range []Property{cs.mutexVerdict(js), cs.leaseVerdict(js), cs.tokenVerdict(js), cs.fenceVerdict(js)} {
-			s = append(s, p.Verdict)
+		r := Check(h, Options{NoSecondOpinion: true})
+		for _, name := range []string{Mutex, Lease, Token, Fence} {
+			s = append(s, r.Property(name).Verdict)
 		}
 		return s
 	}

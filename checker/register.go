@@ -113,46 +113,59 @@ func (z *registerZones) gather(ops []int32) (unique bool) {
 		}
 		if o.Kind == history.KindWrite {
 			z.gone = min(z.gone, o.Ret)
-			if c.written++; c.written > 1 {
+			c.written++
+			if c.written > 1 {
 				unique = false
 			} else {
-				c.write, c.called, c.unknown = i, o.Call, o.Outcome == history.Unknown
+				c.write = i
+				c.called = o.Call
+				c.unknown = o.Outcome == history.Unknown
 			}
 		} else {
 			c.reads++
 		}
 		if o.Ret < c.lo || c.hi == -history.Never {
-			c.lo, c.first = o.Ret, i
+			c.lo = o.Ret
+			c.first = i
 		}
 		if o.Call > c.hi {
-			c.hi, c.last = o.Call, i
+			c.hi = o.Call
+			c.last = i
 		}
 	}
 	z.order = order
 	initial := z.initial(order)
-	if z.initialRead = initial >= 0; z.initialRead {
+	z.initialRead = initial >= 0
+	if z.initialRead {
 		c := z.cluster(initial)
-		if c.written++; c.written > 1 {
+		c.written++
+		if c.written > 1 {
 			return false
 		}
-		c.write, c.called, c.lo, c.first = initialWrite, -history.Never, -history.Never, initialWrite
+		c.write = initialWrite
+		c.called = -history.Never
+		c.lo = -history.Never
+		c.first = initialWrite
 	}
 	return unique
 }
 
 // check judges the gathered key and reports each breach to found.
 func (z *registerZones) check(found func(breach)) {
-	h, order := z.h, z.order
+	h := z.h
+	order := z.order
 	if cap(z.zones) < len(order) {
 		z.zones = make([]zone, len(order))
 	}
 	zones := z.zones[:len(order)]
-	n, m := 0, len(order)
+	n := 0
+	m := len(order)
 	for _, v := range order {
 		c := &z.clusters[v]
 		switch {
 		case c.write == noWrite:
-			o, who := &h.Ops[c.first], "but nobody had written it"
+			o := &h.Ops[c.first]
+			who := "but nobody had written it"
 			if c.tried <= o.Ret {
 				who = "but only a write that failed had tried to write it"
 			}
@@ -172,7 +185,8 @@ func (z *registerZones) check(found func(breach)) {
 			zones[m] = zone{c.hi, c.lo, v}
 		}
 	}
-	z.forward, z.backward = zones[:n], zones[m:]
+	z.forward = zones[:n]
+	z.backward = zones[m:]
 	sortZones(z.forward)
 	widest := 0
 	for k := 1; k < n; k++ {
@@ -210,7 +224,8 @@ func (z *registerZones) text(v int32) string {
 
 func (z *registerZones) overlapBreach(a, b zone) breach {
 	h := z.h
-	x, y := z.cluster(a.value), z.cluster(b.value)
+	x := z.cluster(a.value)
+	y := z.cluster(b.value)
 	late := &h.Ops[x.last]
 	bre := breach{class: classStale, key: late.Key, time: late.Call, ops: z.proof(x, y)}
 	bre.why = fmt.Sprintf("process %s still read %s from %s at %s, although clients had seen %s at %s and then %s at %s",
@@ -240,13 +255,15 @@ func (z *registerZones) reportContained(found func(breach)) {
 	for _, b := range z.backward {
 		// j becomes the number of forward zones that begin before b.
 		for steps := 0; j < n && z.forward[j].lo < b.lo; j++ {
-			if steps++; steps > 64 {
+			steps++
+			if steps > 64 {
 				j = sort.Search(n, func(k int) bool { return z.forward[k].lo >= b.lo })
 				break
 			}
 		}
 		for steps := 0; j > 0 && z.forward[j-1].lo >= b.lo; j-- {
-			if steps++; steps > 64 {
+			steps++
+			if steps > 64 {
 				j = sort.Search(n, func(k int) bool { return z.forward[k].lo >= b.lo })
 				break
 			}
@@ -255,7 +272,8 @@ func (z *registerZones) reportContained(found func(breach)) {
 			continue
 		}
 		f := z.forward[j-1]
-		x, y := z.cluster(f.value), z.cluster(b.value)
+		x := z.cluster(f.value)
+		y := z.cluster(b.value)
 		late := &z.h.Ops[x.last]
 		found(breach{class: classStale, key: late.Key, time: late.Call, ops: z.proof(x, y),
 			why: fmt.Sprintf("process %s still read %s from %s at %s, although clients had seen %s at %s, and %s was written between %s and %s",

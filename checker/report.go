@@ -1,8 +1,9 @@
 // Package checker decides which promises of a lock a history keeps and which it
 // breaks. It knows nothing about servers or how the history was recorded.
 //
-// docs/reference/properties.md explains what each property means, how unknown outcomes are
-// read, and why.
+// It works in three steps, on the holds that internal/check/holds derives once. internal/check/find finds the
+// violations, internal/check/excuse excuses some, and this package explains the rest. internal/check/spec is the
+// specification of the rules, and docs/reference/properties.md explains them for users.
 package checker
 
 import (
@@ -75,6 +76,9 @@ type Property struct {
 	// Unnoticeable means that no client could have noticed that it had lost its lock, in any
 	// of the violations.
 	Unnoticeable bool `json:"unnoticeable,omitempty"`
+	// Excuses names the excuses that cover violations of this property, separated by commas. An excused violation of
+	// Liveness, and an excused claim to a lost lock, leave the verdict Held. Other excused violations keep the verdict Violated.
+	Excuses string `json:"excuses,omitempty"`
 	// Count is the number of violations; the fields below describe them together.
 	Count   int           `json:"count,omitempty"`
 	Overlap time.Duration `json:"overlap_ns,omitempty"` // total time with two holders
@@ -86,6 +90,12 @@ type Property struct {
 	Skew time.Duration `json:"skew_ns,omitempty"`
 	// Harm is set for a violation in a program that is judged by its data.
 	Harm *Harm `json:"harm,omitempty"`
+}
+
+// decide sets the verdict and its reason.
+func (p *Property) decide(v Verdict, why string) {
+	p.Verdict = v
+	p.Why = why
 }
 
 // Causes of violations.
@@ -152,15 +162,20 @@ func (r *Report) Root(counts func(property string) bool) *Property {
 		p := &r.Properties[i]
 		switch {
 		case p.Verdict != Violated || !counts(p.Name):
-		case root == nil, root.FollowsFrom != "" && (p.FollowsFrom == "" || p.Name == root.FollowsFrom):
-			root = p
-		case root.LateGrant() && p.FollowsFrom == "" && (ServiceBreaks(p.Name) || p.Name == Liveness):
-			root = p
-		case CompareHarm(p.Harm, root.Harm) < 0:
+		case root == nil, p.outranks(root):
 			root = p
 		}
 	}
 	return root
+}
+
+// outranks reports whether a violation explains a report better than an earlier one does.
+func (p *Property) outranks(earlier *Property) bool {
+	independent := p.FollowsFrom == ""
+	explains := earlier.FollowsFrom != "" && (independent || p.Name == earlier.FollowsFrom)
+	ofService := ServiceBreaks(p.Name) || p.Name == Liveness
+	graver := earlier.LateGrant() && independent && ofService
+	return explains || graver || CompareHarm(p.Harm, earlier.Harm) < 0
 }
 
 // Witness is the smallest part of a history that proves a violation.

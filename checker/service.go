@@ -42,17 +42,20 @@ func (w verdictWords) title(p *Property) string {
 // checkService judges whether a serial run explains the answers and the data (State), and whether the
 // work went on afterwards (Liveness).
 func checkService(l *servicelog.Log) *Report {
-	r, convention := &Report{Operations: len(l.Requests), Grants: len(l.Calls.Holds())}, l.Kind.String()+"/1"
+	r := &Report{Operations: len(l.Requests), Grants: len(l.Calls.Holds())}
+	convention := l.Kind.String() + "/1"
 	cause := withoutFaults
 	if l.Outlived() {
 		cause = OutlivedLease
 	} else if l.Fault() != "" {
 		cause = causeUnder(l.Fault())
 	}
-	data, harms := l.Read, map[string]*Harm{Liveness: {Kind: servicelog.Stuck, Cause: cause, Requests: l.Culprits(servicelog.Stuck)}}
+	data := l.Read
+	harms := map[string]*Harm{Liveness: {Kind: servicelog.Stuck, Cause: cause, Requests: l.Culprits(servicelog.Stuck)}}
 	if h := l.Harm(); h != nil {
 		seen := cmp.Or(l.Read, l.Invariant)
-		data, harms[State] = &worklog.Check{Index: seen.Index, Time: seen.Time, Failure: h.Why}, &Harm{h.Kind, cause, l.Culprits(h.Kind), h.Data}
+		data = &worklog.Check{Index: seen.Index, Time: seen.Time, Failure: h.Why}
+		harms[State] = &Harm{h.Kind, cause, l.Culprits(h.Kind), h.Data}
 	} else if data != nil {
 		r.Findings = excusedIn(l)
 	}
@@ -60,8 +63,11 @@ func checkService(l *servicelog.Log) *Report {
 		judgeCheck(State, data, cmp.Or(l.Unreadable, "the data was not read"), serviceWords[convention].sound),
 		judgeCheck(Liveness, l.Recovery, cmp.Or(l.Unreadable, "nothing was tried afterwards"), serviceWords[convention].live),
 	} {
-		if p.Convention = convention; p.Verdict == Violated {
-			p.Harm, p.Cause, p.Why = harms[p.Name], cause, p.Witness.Why
+		p.Convention = convention
+		if p.Verdict == Violated {
+			p.Harm = harms[p.Name]
+			p.Cause = cause
+			p.Why = p.Witness.Why
 			if p.Harm.Kind == servicelog.Error {
 				p.Cause = failedRun
 			}

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockcheck/lockcheck/checker/internal/group"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/check/group"
 )
 
 // Shrunk is the smallest part of a history that still violates a property.
@@ -112,8 +112,12 @@ func (s *shrinking) divide() {
 	open := map[place][]int32{}  // indexes of sections, the innermost last
 	byIndex := map[int32]int32{} // section of each invocation, for applied requests
 	// These have the section of each event.
-	ofOp, ofApplied, ofNotice := make([]int32, len(h.Ops)), make([]int32, len(h.Applied)), make([]int32, len(h.Notices))
-	if m, err := ParseModel(s.o.Model); s.property == State || s.property == Linearizable && err == nil && !m.Lock() {
+	ofOp := make([]int32, len(h.Ops))
+	ofApplied := make([]int32, len(h.Applied))
+	ofNotice := make([]int32, len(h.Notices))
+	m, err := ParseModel(s.o.Model)
+	ofObject := s.property == Linearizable && err == nil && !m.Lock()
+	if s.property == State || ofObject {
 		s.writers = map[[2]int32][]int32{}
 	}
 	add := func(key int32) int32 {
@@ -192,7 +196,9 @@ func (s *shrinking) divide() {
 	bySection := func(of []int32) group.Groups {
 		return group.By(len(of), len(s.sections), func(i int) int32 { return of[i] })
 	}
-	s.ops, s.applied, s.notices = bySection(ofOp), bySection(ofApplied), bySection(ofNotice)
+	s.ops = bySection(ofOp)
+	s.applied = bySection(ofApplied)
+	s.notices = bySection(ofNotice)
 }
 
 // startingPart returns the first of these parts that violates the property: the sections
@@ -338,7 +344,8 @@ func (s *shrinking) reduce(pinned, free []int32) []int32 {
 			to := min(from+size, len(free))
 			rest := slices.Concat(free[:from], free[to:])
 			if part := slices.Concat(pinned, rest); len(part) > 0 && s.violates(part) {
-				free, removed = rest, true
+				free = rest
+				removed = true
 				continue
 			}
 			from = to

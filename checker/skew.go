@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/check/evidence"
+	"github.com/lockcheck/lockcheck/internal/check/find"
 )
 
 // This file decides which violations remain if the clients took their times from different clocks.
@@ -23,8 +25,10 @@ func (r *Report) allowSkew(h *history.History, o Options) {
 		if root := r.Property(p.FollowsFrom); root == nil || root.Verdict == Violated {
 			continue
 		}
-		if p.FollowsFrom = ""; p.Name == Mutex { // the overlap is certain, but not who is to blame
-			p.Cause, p.Culprit = TwoHolders, ""
+		p.FollowsFrom = ""
+		if p.Name == Mutex { // the overlap is certain, but not who is to blame
+			p.Cause = TwoHolders
+			p.Culprit = ""
 			p.Why, _, _ = strings.Cut(p.Why, "; ")
 		}
 	}
@@ -37,17 +41,13 @@ func despiteSkew(h *history.History, o Options, p Property) Property {
 		return p
 	}
 	skew := o.Skew
-	o.Skew, o.NoSecondOpinion = 0, true
+	o.Skew = 0
+	o.NoSecondOpinion = true
 	var proven Property
 	if comparesHolds(h, o, p.Name) {
 		proven = *check(h, o.withSkew(skew)).Property(Mutex)
-	} else if proven, _, _ = judge(delayAnswers(h, skew), o, p.Name); proven.Verdict == Violated {
-		// Describe the violation with the times of the input.
-		described, _, _ := judge(witnessed(h, o, skew, proven), o, p.Name)
-		if described.Verdict != Violated {
-			described = p
-		}
-		described.Count, proven = proven.Count, described
+	} else {
+		proven = despiteDelays(h, o, skew, p)
 	}
 	if proven.Verdict == Violated {
 		proven.Second = p.Second
@@ -61,26 +61,15 @@ func despiteSkew(h *history.History, o Options, p Property) Property {
 
 // comparesHolds reports whether a property is violated by the overlap of two holds.
 func comparesHolds(h *history.History, o Options, property string) bool {
-	s := settingOf(h, o)
-	return property == Mutex && !s.shares()
+	return property == Mutex && !o.read(h).Shared()
 }
-
-// overlapDespite reports whether hold a and the later hold b prove a double holder, although their
-// clocks may differ by skew. A short hold inside a long one overlaps it only briefly, however far
-// from its ends it lies. It counts if not even twice the skew would move it out.
-func overlapDespite(skew time.Duration, a, b *hold) bool {
-	overlap := min(a.believed, b.believed) - b.confirmed
-	return overlap > int64(skew) || separation(a.confirmed, a.believed, b.confirmed, b.believed)/2 > int64(skew)
-}
-
-// separation returns how far one of two intervals must move to lie outside the other.
-func separation(from1, to1, from2, to2 int64) int64 { return min(to1-from2, to2-from1) }
 
 // delayAnswers returns h with every answer later by d. One operation then comes before another
 // only if it does so on any two clocks that differ by d.
 func delayAnswers(h *history.History, d time.Duration) *history.History {
 	out := *h
-	out.Ops, out.Terms = slices.Clone(h.Ops), slices.Clip(h.Terms)
+	out.Ops = slices.Clone(h.Ops)
+	out.Terms = slices.Clip(h.Terms)
 	for i := range out.Ops {
 		op := &out.Ops[i]
 		if op.Ret >= never {
@@ -88,7 +77,7 @@ func delayAnswers(h *history.History, d time.Duration) *history.History {
 		}
 		if op.Kind == history.KindCheck || op.Outcome == history.Failed && op.Kind != history.KindAcquire {
 			// News of a loss ends a belief, which must not become longer.
-			out.Terms = append(out.Terms, history.Term{Until: earliest(op.Ret, h.Terms[op.Term].Until)})
+			out.Terms = append(out.Terms, history.Term{Until: evidence.Earliest(op.Ret, h.Terms[op.Term].Until)})
 			op.Term = int32(len(out.Terms) - 1)
 		}
 		op.Ret += int64(d)
@@ -114,12 +103,13 @@ func SkewToExplain(h *history.History, o Options, p *Property) time.Duration {
 	if p.Verdict != Violated || p.Witness == nil || h.Timeless {
 		return 0
 	}
-	o.Skew, o.NoSecondOpinion = 0, true
+	o.Skew = 0
+	o.NoSecondOpinion = true
 	if holds := p.Witness.Holds; comparesHolds(h, o, p.Name) && len(holds) == 2 {
 		if min(holds[0].To, holds[1].To) >= never {
 			return 0
 		}
-		return time.Duration(separation(holds[0].From, holds[0].To, holds[1].From, holds[1].To)).Round(time.Microsecond)
+		return time.Duration(find.Separation(holds[0].From, holds[0].To, holds[1].From, holds[1].To)).Round(time.Microsecond)
 	}
 	part := witnessed(h, o, 0, *p)
 	longest := int((part.End()-part.Begin())/int64(time.Microsecond)) + 2
@@ -131,4 +121,19 @@ func SkewToExplain(h *history.History, o Options, p *Property) time.Duration {
 		return 0
 	}
 	return time.Duration(least) * time.Microsecond
+}
+
+// despiteDelays returns the verdict on a violated property if each answer may have come later by the skew.
+func despiteDelays(h *history.History, o Options, skew time.Duration, p Property) Property {
+	proven, _, _ := judge(delayAnswers(h, skew), o, p.Name)
+	if proven.Verdict != Violated {
+		return proven
+	}
+	// Describe the violation with the times of the input.
+	described, _, _ := judge(witnessed(h, o, skew, proven), o, p.Name)
+	if described.Verdict != Violated {
+		described = p
+	}
+	described.Count = proven.Count
+	return described
 }

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/lockcheck/lockcheck/checker/internal/group"
 	"github.com/lockcheck/lockcheck/checker/models"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/check/group"
 )
 
 // Classes of violations of a protected register, which shrinking preserves.
@@ -83,7 +83,8 @@ func stateOf(h *history.History, o Options, seen *census) (Property, string) {
 	h = resolve(h)
 	c := &stateCase{h: h}
 	var open []history.Op // operations on keys that need a search
-	reads, n := 0, 0
+	reads := 0
+	n := 0
 	groups := byKey(h)
 	var ops []int32
 	for key := range h.Keys {
@@ -112,8 +113,12 @@ func stateOf(h *history.History, o Options, seen *census) (Property, string) {
 		}
 	}
 	if b := c.first; b != nil {
-		p.Verdict, p.Why, p.Count, p.First = Violated, b.why, c.breaches, b.time
-		p.Story, p.Cause = classStories[b.class], b.class
+		p.Verdict = Violated
+		p.Why = b.why
+		p.Count = c.breaches
+		p.First = b.time
+		p.Story = classStories[b.class]
+		p.Cause = b.class
 		if c.breaches > 1 {
 			p.Why += fmt.Sprintf(" (the first of %d violations)", c.breaches)
 		}
@@ -126,13 +131,15 @@ func stateOf(h *history.History, o Options, seen *census) (Property, string) {
 		part.Ops = open
 		o.Model = models.Register
 		if q, class := checkModel(&part, o); q.Verdict == Violated || q.Verdict == Unknown {
-			q.Name, q.Convention = State, p.Convention
+			q.Name = State
+			q.Convention = p.Convention
 			return q, class
 		}
 	}
 	switch {
 	case reads > 0:
-		p.Verdict, p.Why = Held, fmt.Sprintf("%s, %s, fit one register", plural(n, "operation", "operations"), plural(reads, "of them a read", "of them reads"))
+		p.Verdict = Held
+		p.Why = fmt.Sprintf("%s, %s, fit one register", plural(n, "operation", "operations"), plural(reads, "of them a read", "of them reads"))
 	case other != "":
 		p.Why = other
 	default:
@@ -149,7 +156,8 @@ func (c *stateCase) register(all, ops []int32) bool {
 	if c.zones == nil {
 		c.zones = newRegisterZones(c.h)
 	}
-	unique, before := c.zones.gather(ops), c.breaches
+	unique := c.zones.gather(ops)
+	before := c.breaches
 	us := updates(c.h, all)
 	c.lostUpdates(us, unique)
 	if c.breaches > before || !unique {
@@ -208,7 +216,8 @@ func updates(h *history.History, all []int32) []update {
 // update can be based on it. If there are more updates than that, one of them was lost.
 // It counts only updates that certainly happened.
 func (c *stateCase) lostUpdates(us []update, unique bool) {
-	h, z := c.h, c.zones
+	h := c.h
+	z := c.zones
 	for n, u := range us {
 		b := &h.Ops[u.write]
 		if b.Outcome != history.Done && (!unique || z.cluster(z.value(b)).reads == 0) {
@@ -216,7 +225,8 @@ func (c *stateCase) lostUpdates(us []update, unique bool) {
 		}
 		v := z.value(&h.Ops[u.base])
 		x := z.cluster(v)
-		if x.based++; x.written > 0 && x.based > x.written {
+		x.based++
+		if x.written > 0 && x.based > x.written {
 			w := us[x.update-1]
 			a := &h.Ops[w.write]
 			if !z.initialRead && h.Ops[w.base].Call <= z.gone {
@@ -242,7 +252,13 @@ func (c *stateCase) overwritten(us []update, ops []int32) {
 			writes = append(writes, i)
 		}
 	}
-	if len(us) >= len(writes) {
+	confirmed := 0
+	for _, u := range us {
+		if h.Ops[u.write].Outcome == history.Done {
+			confirmed++
+		}
+	}
+	if confirmed == len(writes) {
 		return
 	}
 	soonest := slices.Clone(writes) // soonest[k] is the write in writes[k:] that returned first
@@ -252,7 +268,8 @@ func (c *stateCase) overwritten(us []update, ops []int32) {
 		}
 	}
 	for _, u := range us {
-		from, w := &h.Ops[u.base], &h.Ops[u.write]
+		from := &h.Ops[u.base]
+		w := &h.Ops[u.write]
 		k := sort.Search(len(writes), func(k int) bool { return h.Ops[writes[k]].Call > from.Ret })
 		if w.Outcome != history.Done || k == len(writes) || h.Ops[soonest[k]].Ret >= w.Call {
 			continue
@@ -305,7 +322,8 @@ func resolve(h *history.History) *history.History {
 		}
 		op = &out.Ops[i]
 		if a != nil && a.Accepted {
-			op.Outcome, op.Ret = history.Done, max(a.Time, op.Call)
+			op.Outcome = history.Done
+			op.Ret = max(a.Time, op.Call)
 		} else {
 			op.Outcome = history.Failed
 		}
@@ -338,7 +356,8 @@ func otherObjects(h *history.History, seen *census) (skip []bool, why string) {
 		} else if why == "" {
 			why = fmt.Sprintf("the operation at index %d is of an unknown kind, and may have changed the register", op.Index)
 		}
-		if skip[op.Key] = true; h.Keys[op.Key] == "" {
+		skip[op.Key] = true
+		if h.Keys[op.Key] == "" {
 			for k := range skip {
 				skip[k] = true // the operation does not name its key
 			}

@@ -97,18 +97,23 @@ func (r *Report) Story(p *Property, counts func(property string) bool) Story {
 		s.Reason = fmt.Sprintf(reason, p.Culprit)
 	}
 	data := func(property string, verdict Verdict) string {
-		if q := r.Property(property); q != nil && q.Verdict == verdict && (verdict == Held || counts(property)) {
+		relevant := verdict == Held || counts(property)
+		if q := r.Property(property); q != nil && q.Verdict == verdict && relevant {
 			return q.Story
 		}
 		return ""
 	}
 	if p.Name != Fence && p.Name != State {
 		if harm := data(Fence, Violated); harm != "" {
-			s.Title, s.Text = s.Title+", data overwritten", s.Text+", and "+harm
+			s.Title = s.Title + ", data overwritten"
+			s.Text = s.Text + ", and " + harm
 		} else if harm := data(State, Violated); harm != "" {
-			s.Title, s.Text = s.Title+", data corrupted", s.Text+", and "+harm
+			s.Title = s.Title + ", data corrupted"
+			s.Text = s.Text + ", and " + harm
 		} else if refused := data(Fence, Held); refused != "" {
-			s.Title, s.Text, s.DataSafe = s.Title+", data safe", s.Text+"; "+refused, true
+			s.Title = s.Title + ", data safe"
+			s.Text = s.Text + "; " + refused
+			s.DataSafe = true
 		}
 	}
 	s.Text += "."

@@ -2,6 +2,7 @@ package checker
 
 import (
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/check/spec"
 )
 
 // Timeline says who held which lock, for drawing and counting. The properties are
@@ -41,48 +42,54 @@ type Overlap struct {
 
 // Holds returns who held which lock.
 func Holds(h *history.History, o Options) *Timeline {
-	cs := allHolds(nameLocks(h), o)
+	all := &results{Run: o.read(nameLocks(h)), options: o}
 	t := &Timeline{}
-	for b := range cs.batches() {
-		cs.extend(t, b.locks, cs.judgeBatch(b))
+	for k := range all.each(func(int32) bool { return true }) {
+		t.add(k)
 	}
 	return t
 }
 
-// extend adds judged locks to a timeline.
-func (cs *claims) extend(t *Timeline, locks []lock, js []judged) {
-	for n := range locks {
-		k, j := &locks[n], &js[n]
-		first := int32(len(t.Periods))
-		for i := range k.holds {
-			h := &k.holds[i]
-			low := min(j.low.low[i], h.confirmed)
-			d := cs.describe(h, low)
-			p := Period{
-				Process: h.process, Key: k.id, Acquire: cs.h.Ops[h.answer].Index, Asked: h.asked, Confirmed: h.confirmed,
-				Believed: min(h.believed, max(cs.end, h.confirmed)), From: low, Until: min(h.endedAt, max(cs.end, h.confirmed)), Expiry: d.Expiry,
-				Token: h.token, HasToken: h.hasToken, Resumed: h.resumed(), AlreadyHeld: d.AlreadyHeld, End: d.End,
-			}
-			if p.Expiry > 0 {
-				p.Until = h.protectedUntil(low)
-			}
-			if i > 0 && h.lease == 0 && !cs.shares() {
-				if last := &t.Periods[len(t.Periods)-1]; last.Expiry == 0 && last.Until > h.confirmed {
-					last.Until, last.Vague = h.confirmed, true
-				}
-			}
-			t.Periods = append(t.Periods, p)
+func (t *Timeline) add(k *lock) {
+	first := int32(len(t.Periods))
+	for i := range k.Holds {
+		p := k.period(i)
+		if i > 0 && p.Expiry == 0 && !k.Shared() {
+			t.Periods[len(t.Periods)-1].endWith(p.Confirmed)
 		}
-		for i, b := range j.beliefs.grants {
-			a := j.beliefs.earlier[i]
-			t.Overlaps = append(t.Overlaps, Overlap{
-				A: first + int32(a), B: first + int32(b), From: k.holds[b].confirmed,
-				To: min(k.holds[a].believed, k.holds[b].believed, max(cs.end, k.holds[b].confirmed)),
-			})
+		t.Periods = append(t.Periods, p)
+	}
+	for _, c := range k.overlaps() {
+		o := c.blamed()
+		t.Overlaps = append(t.Overlaps, Overlap{A: first + int32(o.Hold), B: first + int32(o.Rival), From: o.From, To: o.To})
+	}
+	for v := range k.breaches(spec.StaleWrite) {
+		if len(k.Applied) > 0 {
+			t.Stale = append(t.Stale, v.Stale)
 		}
-		t.Stale = append(t.Stale, j.fence.stale...)
-		if j.writers != nil {
-			t.Stale = append(t.Stale, j.writers.fence.stale...)
-		}
+	}
+}
+
+func (k *lock) period(i int) Period {
+	h := &k.Holds[i]
+	granted := min(k.Earliest[i], h.Confirmed)
+	end := max(k.End(), h.Confirmed)
+	d := k.describeAt(i, granted)
+	p := Period{
+		Process: h.Client, Key: k.Key, Acquire: int32(d.Acquire), Asked: h.Asked, Confirmed: h.Confirmed,
+		Believed: min(h.Believed, end), From: granted, Until: min(h.Ended, end), Expiry: d.Expiry,
+		Token: h.Token, HasToken: h.HasToken, Resumed: h.Resumed(), AlreadyHeld: d.AlreadyHeld, End: d.End,
+	}
+	if p.Expiry > 0 {
+		p.Until = h.ProtectedUntil(granted)
+	}
+	return p
+}
+
+// endWith ends a period without a lease when the next grant was confirmed, unless it has ended before.
+func (p *Period) endWith(next int64) {
+	if p.Expiry == 0 && p.Until > next {
+		p.Until = next
+		p.Vague = true
 	}
 }

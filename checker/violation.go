@@ -1,36 +1,48 @@
 package checker
 
-import "slices"
-
 // violation is one violation of a property, in words.
 type violation struct {
-	time           int64
-	cause, culprit string
-	why, story     string
-	witness        *Witness
+	time int64
+	blame
+	why, story string
+	witness    *Witness
 }
+
+// blame says what went wrong, and who broke a promise. The culprit is "" if the history does not show that.
+type blame struct{ cause, culprit string }
 
 // describe marks the property as violated, and copies the violation into it.
 func (v *violation) describe(p *Property) {
-	p.Verdict, p.First, p.Cause, p.Culprit = Violated, v.time, v.cause, v.culprit
-	p.Why, p.Story, p.Witness = v.why, v.story, v.witness
+	p.decide(Violated, v.why)
+	p.First = v.time
+	p.Cause = v.cause
+	p.Culprit = v.culprit
+	p.Story = v.story
+	p.Witness = v.witness
 }
 
-// describes reports whether the violation in the property is one of all.
-func describes(p *Property, all []violation) bool {
-	return slices.ContainsFunc(all, func(v violation) bool { return v.witness == p.Witness })
+// choice picks the violation that a verdict describes: the earliest whose cause the reader does not know, or else the earliest.
+type choice struct {
+	property string
+	options  *Options
+
+	made  bool
+	time  int64
+	fresh bool // the reader does not know the cause of the chosen violation
 }
 
-// firstOf returns the earliest violation of a property whose cause is not known, or else the
-// earliest one. It returns nil if there is none.
-func (cs *claims) firstOf(property string, all []violation) *violation {
-	var first *violation
-	fresh := false
-	for i := range all {
-		v := &all[i]
-		if unknown := !cs.o.knows(property, v.cause); first == nil || unknown && !fresh || unknown == fresh && v.time < first.time {
-			first, fresh = v, unknown
-		}
+// settled reports whether no violation at time t can be better than the chosen one.
+func (c *choice) settled(t int64) bool { return c.fresh && t >= c.time }
+
+// takes reports whether a violation is better than the chosen one, and then chooses it.
+func (c *choice) takes(t int64, cause string) bool {
+	fresh := !c.options.knows(c.property, cause)
+	better := !c.made || fresh && !c.fresh
+	if !better && (fresh != c.fresh || t >= c.time) {
+		return false
 	}
-	return first
+	c.made = true
+	c.time = t
+	c.fresh = fresh
+	return true
 }

@@ -1,118 +1,131 @@
 package checker
 
 import (
-	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/check/holds"
 )
 
-// formatMillis formats a duration in milliseconds, with one decimal. Durations below 1 ms
-// get three decimals, those below 1 µs six.
-func formatMillis(d int64) string {
-	digits := 1
-	switch size := max(d, -d); {
-	case size == 0:
-	case size < 1_000:
-		digits = 6
-	case size < 1_000_000:
-		digits = 3
-	}
-	return strconv.FormatFloat(float64(d)/1e6, 'f', digits, 64) + " ms"
+// This file turns holds into the names, the holds and the events of a witness. Functions that return lists accept none.
+
+// name names the lock in a sentence.
+func (k *lock) name() string { return quoteOr(k.Keys[k.Key], "the lock") }
+
+// owner names the client of a hold.
+func (k *lock) owner(i int) string { return k.Processes[k.Holds[i].Client] }
+
+// caller names the client of an operation.
+func (k *lock) caller(op *history.Op) string { return k.Processes[op.Process] }
+
+// ends has, for each reason, the value of Hold.End, and the words before the time at which the belief ended.
+var ends = [...]struct{ name, until string }{
+	holds.StillOpen:       {"end of history", ""},
+	holds.ByRelease:       {"release", "until it released the lock at "},
+	holds.ByFailedRelease: {"failed release", "until it tried to release the lock at "},
+	holds.ByNotice:        {"loss notice", "until it was told of the loss at "},
+	holds.ByFailedRenewal: {"failed renewal", "until a renewal failed at "},
+	holds.ByCheck:         {"check", "until a check told it of the loss at "},
+	holds.ByReacquire:     {"acquired again", "until it asked for the lock again at "},
+	holds.ByRenewal:       {"renewed after its lease may have ended", "until it renewed the lock at "},
+	holds.ByShutdown:      {"shutdown", "until it was asked to shut down at "},
+	holds.ByEndOfLog:      {"the hold's log ends there", "at least until its last line at "},
 }
 
-func (cs *claims) processName(i int32) string { return cs.h.Processes[i] }
+// describe returns a hold for a witness.
+func (k *lock) describe(i int) Hold { return k.describeAt(i, k.Earliest[i]) }
 
-// lockName names a lock in a sentence.
-func (cs *claims) lockName(k *lock) string { return quoteOr(cs.h.Keys[k.id], "the lock") }
-
-// describe returns a hold for a witness. x is the earliest time of its grant.
-func (cs *claims) describe(h *hold, x int64) Hold {
+// describeAt is describe with another earliest time of the grant.
+func (k *lock) describeAt(i int, granted int64) Hold {
+	h := &k.Holds[i]
 	d := Hold{
-		Process: cs.processName(h.process),
-		Acquire: int64(cs.h.Ops[h.answer].Index),
-		From:    h.confirmed,
-		To:      h.believed,
-		End:     reasons[h.end],
-
-		AlreadyHeld: cs.alreadyHeld(h),
+		Process:     k.owner(i),
+		Acquire:     int64(k.Op(h.Answer).Index),
+		From:        h.Confirmed,
+		To:          h.Believed,
+		End:         ends[h.End].name,
+		AlreadyHeld: k.alreadyHeld(i),
 	}
-	switch h.early {
-	case byDeadline:
+	switch h.Early {
+	case holds.ByDeadline:
 		d.End = EndDeadline
-	case byDeath:
+	case holds.ByDeath:
 		d.End = "killed"
 	}
-	if h.hasToken {
-		t := h.token
-		d.Token = &t
+	if h.HasToken {
+		d.Token = new(h.Token)
 	}
-	if h.lease > 0 {
-		d.Expiry = h.expiry(x)
+	if h.Lease > 0 {
+		d.Expiry = h.Expiry(granted)
 	}
 	return d
 }
 
-func (cs *claims) alreadyHeld(h *hold) bool {
-	n := cs.h.Ops[h.answer].Error
-	return n > 0 && cs.h.Errors[n] == history.AlreadyHeld
-}
-
-// events returns the indexes of the events that prove that a hold was granted
-// and how long it lasted.
-func (cs *claims) events(h *hold) []int64 {
-	es := cs.grantEvents(h)
-	if h.event >= 0 {
-		es = append(es, int64(h.event))
+func (k *lock) describeAll(some ...int) (all []Hold) {
+	for _, i := range some {
+		if i != none {
+			all = append(all, k.describe(i))
+		}
 	}
-	return es
+	return all
 }
 
-// grantEvents returns the events of the grant.
-func (cs *claims) grantEvents(h *hold) []int64 { return operationEvents(&cs.h.Ops[h.answer]) }
-
-func operationEvents(op *history.Op) []int64 {
-	es := []int64{int64(op.Index)}
-	if op.RetIndex >= 0 {
-		es = append(es, int64(op.RetIndex))
-	}
-	return es
-}
-
-func (cs *claims) witness(k *lock, why string, holds []Hold, events ...[]int64) *Witness {
-	all := slices.Concat(events...)
-	slices.Sort(all)
-	return &Witness{Why: why, Key: cs.h.Keys[k.id], Events: slices.Compact(all), Holds: holds}
+func (k *lock) alreadyHeld(i int) bool {
+	n := k.Op(k.Holds[i].Answer).Error
+	return n > 0 && k.Errors[n] == history.AlreadyHeld
 }
 
 // describeBeliefEnd says how long a client kept its belief.
-func (cs *claims) describeBeliefEnd(h *hold) string {
+func (k *lock) describeBeliefEnd(i int) string {
+	h := &k.Holds[i]
 	switch {
-	case h.believed >= never:
+	case h.Believed >= never:
 		return "to the end of the history"
-	case h.early == byDeadline:
-		return "until its own deadline at " + formatMillis(h.believed)
-	case h.early == byDeath:
-		return "until it was killed at " + formatMillis(h.believed)
+	case h.Early == holds.ByDeadline:
+		return "until its own deadline at " + formatMillis(h.Believed)
+	case h.Early == holds.ByDeath:
+		return "until it was killed at " + formatMillis(h.Believed)
 	}
-	how := map[reason]string{
-		byRelease:       "until it released the lock at ",
-		byFailedRelease: "until it tried to release the lock at ",
-		byNotice:        "until it was told of the loss at ",
-		byFailedRenewal: "until a renewal failed at ",
-		byCheck:         "until a check told it of the loss at ",
-		byReacquire:     "until it asked for the lock again at ",
-		byClose:         "until it was asked to shut down at ",
-		byEndOfLog:      "at least until its last line at ",
-		byRenewal:       "until it renewed the lock at ",
-	}
-	return how[h.end] + formatMillis(h.believed)
+	return ends[h.End].until + formatMillis(h.Believed)
 }
 
-func plural(n int, one, many string) string {
-	if n == 1 {
-		return "1 " + one
+// events returns the indexes of the events that prove that a hold was granted, and how long it lasted.
+func (k *lock) events(i int) []int64 {
+	if i == none || k.Holds[i].Event == none {
+		return k.grantEvents(i)
 	}
-	return fmt.Sprintf("%d %s", n, many)
+	return append(k.grantEvents(i), int64(k.Holds[i].Event))
+}
+
+// grantEvents returns the events of the grant.
+func (k *lock) grantEvents(i int) []int64 {
+	if i == none {
+		return nil
+	}
+	return operationEvents(k.Op(k.Holds[i].Answer))
+}
+
+// renewalEvents returns the events of the last renewal that certainly came in time.
+func (k *lock) renewalEvents(i int) []int64 {
+	h := &k.Holds[i]
+	for n := int(h.Answer); n < len(k.Ops) && k.Ops[n].Call <= h.Renewed; n++ {
+		if op := &k.Ops[n]; op.Call == h.Renewed && op.Process == h.Client {
+			return operationEvents(op)
+		}
+	}
+	return nil
+}
+
+func operationEvents(op *history.Op) []int64 {
+	events := []int64{int64(op.Index)}
+	if op.RetIndex >= 0 {
+		events = append(events, int64(op.RetIndex))
+	}
+	return events
+}
+
+func (k *lock) witness(why string, described []Hold, events ...[]int64) *Witness {
+	all := slices.Concat(events...)
+	slices.Sort(all)
+	return &Witness{Why: why, Key: k.Keys[k.Key], Events: slices.Compact(all), Holds: described}
 }

@@ -2,6 +2,7 @@ package checker
 
 import (
 	"fmt"
+	"strconv"
 
 	"github.com/lockcheck/lockcheck/history"
 )
@@ -37,4 +38,25 @@ func shorten(s string) string {
 		return s[:37] + "..."
 	}
 	return s
+}
+
+// formatMillis formats a duration in milliseconds, with one decimal. Durations below 1 ms
+// get three decimals, those below 1 µs six.
+func formatMillis(d int64) string {
+	digits := 1
+	switch size := max(d, -d); {
+	case size == 0:
+	case size < 1_000:
+		digits = 6
+	case size < 1_000_000:
+		digits = 3
+	}
+	return strconv.FormatFloat(float64(d)/1e6, 'f', digits, 64) + " ms"
+}
+
+func plural(n int, one, many string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return fmt.Sprintf("%d %s", n, many)
 }

@@ -8,8 +8,8 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"github.com/lockcheck/lockcheck/checker/internal/group"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/check/group"
 )
 
 // Options say how to read a history.
@@ -52,19 +52,22 @@ func Check(h *history.History, m Model, o Options) Result {
 	}
 	d := divide(h, m, o)
 	all := d.decideAll()
-	r.Operations, r.Informative, r.Keys = d.ops.Len(), all.informative, all.illegal
+	r.Operations = d.ops.Len()
+	r.Informative = all.informative
+	r.Keys = all.illegal
 	switch {
 	case all.illegal > 0:
 		r.Outcome = porcupine.Illegal
 		r.prove(d.part(all.firstIllegal), min(o.Timeout, 2*time.Second))
 	case all.why != "":
-		r.Outcome, r.Why = porcupine.Unknown, all.why
+		r.Outcome = porcupine.Unknown
+		r.Why = all.why
 	}
 	return r
 }
 
 func isInformative(k history.Kind) bool {
-	return k == history.KindAcquire || k == history.KindRead || k == history.KindCAS || k == history.KindTxn
+	return slices.Contains([]history.Kind{history.KindAcquire, history.KindRead, history.KindCAS, history.KindTxn}, k)
 }
 
 // part holds the operations on one key, or a piece of them.
@@ -108,7 +111,9 @@ func divide(h *history.History, m Model, o Options) *division {
 
 // part returns the part of a key. It may have no operations.
 func (d *division) part(key int32) part {
-	p, ops, notices := d.whole, d.ops.Of(key), d.notices.Of(key)
+	p := d.whole
+	ops := d.ops.Of(key)
+	notices := d.notices.Of(key)
 	p.ops = make([]history.Op, len(ops), len(ops)+len(notices))
 	for n, i := range ops {
 		p.ops[n] = p.h.Ops[i]
@@ -161,15 +166,19 @@ func (p part) translate() (problem, string) {
 // have taken effect outside the piece.
 func (p part) cut(from, to int64) part {
 	piece := p
-	piece.inside, piece.ops = from > p.ops[0].Call, nil
+	piece.inside = from > p.ops[0].Call
+	piece.ops = nil
 	for _, op := range p.ops {
 		switch {
 		case op.Call > to || op.Ret < from:
 			continue
 		case op.Ret > to:
-			op.Outcome, op.Ret, op.RetIndex = history.Unknown, history.Never, -1
+			op.Outcome = history.Unknown
+			op.Ret = history.Never
+			op.RetIndex = -1
 		case op.Call < from && op.Outcome == history.Done:
-			op.Outcome, op.Ret = history.Unknown, history.Never
+			op.Outcome = history.Unknown
+			op.Ret = history.Never
 		}
 		piece.ops = append(piece.ops, op)
 	}
@@ -193,7 +202,8 @@ func (r *Result) prove(p part, limit time.Duration) {
 		}
 	}
 	slices.Sort(ends)
-	begin, end := p.ops[0].Call, ends[len(ends)-1]
+	begin := p.ops[0].Call
+	end := ends[len(ends)-1]
 	if i := sort.Search(len(ends), func(i int) bool { return illegal(p.cut(begin, ends[i])) }); i < len(ends) {
 		end = ends[i]
 	}
@@ -201,7 +211,8 @@ func (r *Result) prove(p part, limit time.Duration) {
 	// latest finds the illegal piece with the same end that begins last.
 	latest := func(p part) bool {
 		from := func(i int) bool { return illegal(p.cut(least.ops[i].Call, end)) }
-		n, last := len(least.ops), 1
+		n := len(least.ops)
+		last := 1
 		for last < n && !from(n-last) {
 			last *= 2
 		}
@@ -211,10 +222,12 @@ func (r *Result) prove(p part, limit time.Duration) {
 		}
 		return last < n
 	}
-	r.Whole, r.Strangers = true, p.m.Name == Mutex && strangers(least.ops)
+	r.Whole = true
+	r.Strangers = p.m.Name == Mutex && strangers(least.ops)
 	if p.m.Lock() || p.m.Register() || p.m.Name == Multi {
 		if latest(p) {
-			begin, r.Whole = least.ops[0].Call, false
+			begin = least.ops[0].Call
+			r.Whole = false
 		} else if p.m.Name == Mutex && !r.Strangers {
 			// An unanswered release may have freed the mutex at any time, so every later
 			// piece is legal. If processes released only their own holds, the stricter
@@ -223,7 +236,8 @@ func (r *Result) prove(p part, limit time.Duration) {
 			latest(p)
 		}
 	}
-	r.From, r.Last = begin, p.ops[slices.IndexFunc(p.ops, func(op history.Op) bool { return op.Ret == end })]
+	r.From = begin
+	r.Last = p.ops[slices.IndexFunc(p.ops, func(op history.Op) bool { return op.Ret == end })]
 	used, _ := least.translate() // without uninformative operations
 	for _, x := range used.ops {
 		if n := x.Output.(int); n >= 0 {

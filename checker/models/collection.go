@@ -23,7 +23,8 @@ func (p part) collection() (porcupine.CheckResult, string) {
 	}
 	var reads []content
 	for i := range p.ops {
-		op, text := &p.ops[i], p.text(&p.ops[i])
+		op := &p.ops[i]
+		text := p.text(&p.ops[i])
 		switch {
 		case op.Outcome == history.Failed:
 		case op.Kind != history.KindRead:

@@ -32,34 +32,45 @@ func lossesAsChecks(h *history.History, ops []history.Op, notices []int32, stric
 	slices.SortStableFunc(ops, func(a, b history.Op) int { return cmp.Compare(a.Call, b.Call) })
 	kept := ops[:0]
 	for _, op := range ops {
-		c, failed, news := clients[op.Process], op.Outcome == history.Failed, false
+		c := clients[op.Process]
+		failed := op.Outcome == history.Failed
+		news := false
 		switch op.Kind {
 		case history.KindOther: // a notice
-			news, op.Outcome = true, history.Done
+			news = true
+			op.Outcome = history.Done
 			if c.answered > op.Call { // the notice overtook the answer, or belongs to an earlier grant
-				op.Outcome, op.Ret = history.Unknown, history.Never
+				op.Outcome = history.Unknown
+				op.Ret = history.Never
 			}
 		case history.KindAcquire:
-			if c.holds = max(c.holds, 0) + 1; op.Outcome == history.Done {
+			c.holds = max(c.holds, 0) + 1
+			if op.Outcome == history.Done {
 				c.answered = op.Ret
 			}
 		case history.KindRelease:
 			if op.Outcome == history.Done {
-				if c.holds--; c.holds < 0 && c.knowsLoss {
+				c.holds--
+				if c.holds < 0 && c.knowsLoss {
 					op.Outcome = history.Failed
 				}
 			}
 			news = op.Outcome == history.Failed && (!failed || !strict)
 		case history.KindRenew:
-			news, op.Outcome = failed, history.Done
+			news = failed
+			op.Outcome = history.Done
 		case history.KindCheck:
 			news = op.Outcome == history.Done && op.Value >= 0 && h.Values[op.Value] == "false"
 		}
 		if news {
-			op.Kind, c.knowsLoss, c.holds = history.KindCheck, true, 0
+			op.Kind = history.KindCheck
+			c.knowsLoss = true
+			c.holds = 0
 		}
-		if news || !failed && (op.Kind == history.KindAcquire || op.Kind == history.KindRelease) {
-			kept, clients[op.Process] = append(kept, op), c
+		changes := op.Kind == history.KindAcquire || op.Kind == history.KindRelease
+		if news || !failed && changes {
+			kept = append(kept, op)
+			clients[op.Process] = c
 		}
 	}
 	return kept
@@ -98,8 +109,10 @@ func (p part) lock() (q problem, why string) {
 	if p.m.Name == Mutex {
 		begin.grants = heldOrFree
 	}
-	q.begin, q.step = begin, p.m.stepLock
-	holds, released := map[int32]int{}, map[int32]int{} // by process: number of holds, and position of the last release
+	q.begin = begin
+	q.step = p.m.stepLock
+	holds := map[int32]int{}    // by process: the number of its holds
+	released := map[int32]int{} // by process: the position of its last release
 	for i := range p.ops {
 		if op := &p.ops[i]; op.Kind == history.KindRelease && op.Outcome == history.Done {
 			released[op.Process] = i
@@ -107,7 +120,8 @@ func (p part) lock() (q problem, why string) {
 	}
 	var turns [history.KindRelease + 1]int32
 	for i := range p.ops {
-		op, mode := &p.ops[i], p.text(&p.ops[i])
+		op := &p.ops[i]
+		mode := p.text(&p.ops[i])
 		if p.m.Name != RWLock || mode == "false" {
 			mode = "null"
 		}
@@ -123,8 +137,9 @@ func (p part) lock() (q problem, why string) {
 			*n++
 			turn = *n
 		}
+		mayNotCount := op.Kind == history.KindAcquire && op.Outcome == history.Unknown && p.m.Name != Mutex
 		switch {
-		case op.Kind == history.KindAcquire && op.Outcome == history.Unknown && p.m.Name != Mutex && released[op.Process] < i:
+		case mayNotCount && released[op.Process] < i:
 			continue // without a later release, it need not have been granted
 		case op.Kind == history.KindAcquire:
 			holds[op.Process]++
@@ -148,33 +163,41 @@ func (p part) lock() (q problem, why string) {
 // stepLock is the step function of all lock models. A release ends an earlier grant of
 // the same process. In the model mutex, it ends the grant of any process.
 func (m Model) stepLock(state, input any) (bool, any) {
-	s, in := state.(lockState), input.(*lockInput)
+	s := state.(lockState)
+	in := input.(*lockInput)
 	if in.turn > 0 {
 		// Any client may release a mutex, so it does not matter which unanswered
 		// operations took effect. Trying them in one order is enough.
 		n := &s.turns[in.kind]
-		if *n++; *n != in.turn {
+		*n++
+		if *n != in.turn {
 			return false, state
 		}
 	}
 	position := 8 * sort.Search(len(s.grants)/8, func(i int) bool { return s.grants[8*i:] >= in.id })
-	before, after := s.grants[:position], s.grants[position:]
+	before := s.grants[:position]
+	after := s.grants[position:]
 	fits := in.kind == history.KindAcquire || !in.stated || in.shared == s.shared
 	earlier := func() bool { return fits && len(before) > 0 && before[position-8:position-4] == in.id[:4] }
 	switch {
 	case in.kind == history.KindAcquire:
 		if s.grants == heldOrFree {
-			s.grants, before, after = "", "", ""
+			s.grants = ""
+			before = ""
+			after = ""
 		}
 		if mine := earlier() || strings.HasPrefix(after, in.id[:4]); !m.grants(&s, in, mine) {
 			return false, state
 		}
-		s.grants, s.shared, s.lostBy = before+in.id+after, in.shared, ""
+		s.grants = before + in.id + after
+		s.shared = in.shared
+		s.lostBy = ""
 	case in.refused && m.Name == Mutex && s.grants != "":
 		s.grants = heldOrFree // the lock was free, or the release was never sent
 	case in.kind == history.KindCheck:
 		for ; earlier(); position -= 8 {
-			before, s.lostBy = before[:position-8], in.id[:4]
+			before = before[:position-8]
+			s.lostBy = in.id[:4]
 		}
 		s.grants = before + after
 	case earlier():
@@ -192,8 +215,11 @@ func (m Model) stepLock(state, input any) (bool, any) {
 // that the requester already holds it.
 func (m Model) grants(s *lockState, in *lockInput, mine bool) bool {
 	reentrant := m.Name == Reentrant || m.Name == ReentrantFenced
-	free := s.grants == "" || reentrant && mine || m.Name == RWLock && s.shared && in.shared ||
-		m.Name == Semaphore && len(s.grants) < 8*m.Permits
+	readsBeside := m.Name == RWLock && s.shared && in.shared
+	hasPermit := m.Name == Semaphore && len(s.grants) < 8*m.Permits
+	shares := readsBeside || hasPermit
+	reenters := reentrant && mine
+	free := s.grants == "" || reenters || shares
 	if !free || m.Name != Fenced && m.Name != ReentrantFenced {
 		return free
 	}
@@ -204,7 +230,8 @@ func (m Model) grants(s *lockState, in *lockInput, mine bool) bool {
 	case nested && in.token != s.token, !nested && in.token <= s.token:
 		return false
 	default:
-		s.token, s.blank = in.token, false
+		s.token = in.token
+		s.blank = false
 	}
 	return true
 }

@@ -27,41 +27,54 @@ type transaction struct{ key, find, leave string }
 // operations did not happen. A failed compare and set proves nothing, because its reason
 // is unknown.
 func (p part) object() (q problem, why string) {
-	q.step, q.begin = stepRegister, p.o.Initial
+	q.step = stepRegister
+	q.begin = p.o.Initial
 	switch {
 	case p.m.Name == Counter:
-		q.step, q.begin = stepCounter, int64(0)
+		q.step = stepCounter
+		q.begin = int64(0)
 	case p.m.Name == KV:
-		q.step, q.begin = stepKV, ""
+		q.step = stepKV
+		q.begin = ""
 	case p.m.Name == Multi:
-		q.step, q.begin = stepMulti, "{}"
+		q.step = stepMulti
+		q.begin = "{}"
 	case p.inside:
 		q.begin = ""
 	}
 	inputs := make([]*objectInput, len(p.ops))
-	found, left := map[string]bool{}, map[string]bool{}
+	found := map[string]bool{}
+	left := map[string]bool{}
 	refused := map[string]int64{} // by value: first call of a failed write
 	for i := range p.ops {
-		op, text := &p.ops[i], p.text(&p.ops[i])
+		op := &p.ops[i]
+		text := p.text(&p.ops[i])
 		if _, again := refused[text]; op.Outcome == history.Failed && op.Kind == history.KindWrite && !again {
 			refused[text] = op.Call
 		}
-		if op.Outcome == history.Failed || op.Kind == history.KindRead && (op.Outcome != history.Done || p.notKnown(op)) {
+		blindRead := op.Kind == history.KindRead && (op.Outcome != history.Done || p.notKnown(op))
+		if op.Outcome == history.Failed || blindRead {
 			continue
 		}
 		in := &objectInput{kind: op.Kind}
 		if !in.parse(p.m, text, op.Outcome == history.Unknown) {
 			return q, fmt.Sprintf("the operation at index %d has a value that a %s cannot have: %s", op.Index, p.m, text)
 		}
-		inputs[i], found[in.find], left[in.leave] = in, true, true
+		inputs[i] = in
+		found[in.find] = true
+		left[in.leave] = true
 	}
 	for i, in := range inputs {
 		op := &p.ops[i]
-		if in == nil || op.Outcome == history.Unknown && p.m.Register() && !found[in.leave] {
+		if in == nil {
+			continue
+		}
+		if op.Outcome == history.Unknown && p.m.Register() && !found[in.leave] {
 			continue // if nobody read it later, the write may not have happened
 		}
 		call, tried := refused[in.find]
-		in.dirty = tried && call <= op.Ret && !left[in.find] && !p.inside
+		onlyFailed := tried && call <= op.Ret && !left[in.find]
+		in.dirty = onlyFailed && !p.inside
 		q.add(i, op, in)
 	}
 	return q, ""
@@ -71,7 +84,9 @@ func (p part) object() (q problem, why string) {
 // histories, such a read returns nil if the register has a known initial value other
 // than nil.
 func (p part) notKnown(op *history.Op) bool {
-	return op.Kind == history.KindRead && p.text(op) == "null" && p.o.Initial != "" && p.o.Initial != "null" && p.h.Format != history.FormatJSONL
+	readsNull := op.Kind == history.KindRead && p.text(op) == "null"
+	beginsWithValue := p.o.Initial != "" && p.o.Initial != "null"
+	return readsNull && beginsWithValue && p.h.Format != history.FormatJSONL
 }
 
 // parse reads the value of an operation and reports whether it suits the model. If the
@@ -92,7 +107,10 @@ func (in *objectInput) parse(m Model, text string, unknown bool) bool {
 		var steps [][3]json.RawMessage
 		err = json.Unmarshal([]byte(text), &steps)
 		for _, s := range steps {
-			switch what, key, value := string(s[0]), string(s[1]), string(s[2]); {
+			what := string(s[0])
+			key := string(s[1])
+			value := string(s[2])
+			switch {
 			case what == `"w"` || what == `"write"`:
 				in.steps = append(in.steps, transaction{key: key, leave: value})
 			case what != `"r"` && what != `"read"`:
@@ -104,7 +122,8 @@ func (in *objectInput) parse(m Model, text string, unknown bool) bool {
 	case in.kind == history.KindCAS:
 		var pair [2]json.RawMessage
 		err = json.Unmarshal([]byte(text), &pair)
-		in.find, in.leave = string(pair[0]), string(pair[1])
+		in.find = string(pair[0])
+		in.leave = string(pair[1])
 		if in.leave == "" {
 			return false
 		}
@@ -152,7 +171,8 @@ func stepMulti(state, input any) (bool, any) {
 }
 
 func stepKV(state, input any) (bool, any) {
-	held, in := state.(string), input.(*objectInput)
+	held := state.(string)
+	in := input.(*objectInput)
 	switch in.kind {
 	case history.KindRead:
 		return held == in.find, state
@@ -163,7 +183,8 @@ func stepKV(state, input any) (bool, any) {
 }
 
 func stepCounter(state, input any) (bool, any) {
-	n, in := state.(int64), input.(*objectInput)
+	n := state.(int64)
+	in := input.(*objectInput)
 	if in.kind == history.KindRead {
 		return n == in.number, n
 	}

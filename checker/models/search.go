@@ -35,13 +35,15 @@ func (p *problem) add(n int, op *history.Op, input any) {
 
 // fitsInOrder reports whether the operations are possible in the order in which they were added.
 func (p *problem) fitsInOrder() bool {
-	state, called := p.begin, int64(math.MinInt64)
+	state := p.begin
+	called := int64(math.MinInt64)
 	for _, op := range p.ops {
 		possible, next := p.step(state, op.Input)
 		if !possible || op.Return < called {
 			return false
 		}
-		state, called = next, max(called, op.Call)
+		state = next
+		called = max(called, op.Call)
 	}
 	return true
 }
@@ -71,7 +73,8 @@ func (s *searches) run(p problem) (porcupine.CheckResult, string) {
 		return porcupine.Ok, "" // starting a search for each of a million short keys would use up the time
 	}
 	ops := append(p.ops, porcupine.Operation{Call: history.Never - 2, Return: history.Never - 1}) // the end
-	each, used := int64(len(ops)/8+200), atomic.Int64{}
+	each := int64(len(ops)/8 + 200)
+	used := atomic.Int64{}
 	seed := maphash.MakeSeed()
 	model := porcupine.Model{
 		Init: func() any { return p.begin },
@@ -122,18 +125,21 @@ type answers struct {
 func (a *answers) add(key int32, result porcupine.CheckResult, why string) {
 	switch {
 	case result == porcupine.Illegal:
-		if a.illegal++; a.illegal == 1 || key < a.firstIllegal {
+		a.illegal++
+		if a.illegal == 1 || key < a.firstIllegal {
 			a.firstIllegal = key
 		}
 	case result == porcupine.Unknown && (a.why == "" || key < a.firstUnknown):
-		a.firstUnknown, a.why = key, why
+		a.firstUnknown = key
+		a.why = why
 	}
 }
 
 // decideAll decides the parts side by side within the time limit. Once one part is illegal,
 // the others get at most as much time as has passed by then.
 func (d *division) decideAll() (all answers) {
-	start, keys := time.Now(), int32(len(d.whole.h.Keys))
+	start := time.Now()
+	keys := int32(len(d.whole.h.Keys))
 	s := &searches{until: start.Add(d.whole.o.Timeout)}
 	var next atomic.Int32
 	var workers sync.WaitGroup

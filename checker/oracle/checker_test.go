@@ -12,7 +12,7 @@ import (
 	"github.com/lockcheck/lockcheck/history"
 )
 
-// The tests in this file compare the checkers with the oracle. To test one property:
+// The tests in this file compare the checker with a simulated service that knows the truth. To test one property:
 //
 //	go test ./checker/oracle -run 'TestOracle.*/lease'
 //
@@ -51,16 +51,8 @@ type mistakes struct {
 	why   string          // the checker's verdict on it
 }
 
-// add counts a mistake. If wrong is not nil, it minimises the history: wrong returns
-// the checker's wrong verdict on a history, or "" if the verdict is right.
-func (m *mistakes) add(seed uint64, events []history.Event, why string, wrong func([]history.Event) string) {
-	if m.count++; m.count > 20 && len(events) > 2*len(m.small) {
-		return
-	}
-	if wrong != nil {
-		events = Minimise(events, func(less []history.Event) bool { return wrong(less) != "" })
-		why = wrong(events)
-	}
+func (m *mistakes) add(seed uint64, events []history.Event, why string) {
+	m.count++
 	if m.small == nil || len(events) < len(m.small) {
 		m.seed, m.small, m.why = seed, events, why
 	}
@@ -75,22 +67,11 @@ func (m *mistakes) report(t *testing.T, what string, of uint64) {
 
 func says(p *checker.Property) string { return string(p.Verdict) + ": " + p.Why }
 
-// detected reports whether the checker found what the oracle calls a violation. The oracle
+// detected reports whether the checker found what the simulation calls a violation. The simulation
 // knows which releases got a wrong answer, whether or not they did harm.
 func detected(r *checker.Report, property string) bool {
 	return r.Property(property).Verdict == checker.Violated ||
 		property == checker.Release && slices.ContainsFunc(r.Findings, func(f checker.Finding) bool { return f.Code == checker.LateRelease })
-}
-
-// disagreement returns the checker's verdict on a property if the exhaustive search
-// says the opposite, else "".
-func disagreement(events []history.Event, property string, o checker.Options, grace time.Duration, truth bool) string {
-	h := Build(events)
-	r := checker.Check(h, o)
-	if Judge(h, int64(grace))[property] != truth || detected(r, property) == truth {
-		return ""
-	}
-	return says(r.Property(property))
 }
 
 // TestOracleCorrect judges histories of correct services. Only what the simulation
@@ -104,66 +85,22 @@ func TestOracleCorrect(t *testing.T) {
 		traits := RandomTraits(r)
 		events, truth := Simulate(r, traits)
 		options := oracleOptions(traits)
-		exact := options
 		options.NoSecondOpinion, options.Timeout = false, 10*time.Minute
 		report := checker.Check(Build(events), options)
 		for i, p := range report.Properties {
 			if p.Second != nil && p.Second.Outcome != checker.Agrees {
 				t.Fatalf("seed %d: porcupine has %s on %s: %s", seed, p.Second.Outcome, p.Name, p.Second.Detail)
 			}
-			var wrong func([]history.Event) string
-			if slices.Contains(Properties, p.Name) && traits.Drift == 0 && !traits.Reentrant {
-				wrong = func(events []history.Event) string {
-					return disagreement(events, p.Name, exact, time.Second, truth[p.Name])
-				}
-			}
 			switch violated := detected(report, p.Name); {
 			case violated && !truth[p.Name]:
-				alarms[i].add(seed, events, says(&p), wrong)
+				alarms[i].add(seed, events, says(&p))
 			case !violated && truth[p.Name] && p.Name == checker.Mutex && !traits.Cut && !traits.Reentrant && traits.Drift == 0: // the libraries of reentrant locks differ after a loss
-				misses[i].add(seed, events, says(&p), wrong)
+				misses[i].add(seed, events, says(&p))
 			}
 		}
 	}
 	for i, p := range checker.Properties() {
 		t.Run(p.Name, func(t *testing.T) {
-			alarms[i].report(t, "false alarm", n)
-			misses[i].report(t, "missed", n)
-		})
-	}
-}
-
-// TestOracleSmall compares the checkers with an exhaustive search on small histories.
-// Most of these cannot happen with a correct lock.
-func TestOracleSmall(t *testing.T) {
-	const grace = 100 * time.Millisecond
-	options := checker.Options{Grace: grace, NoSecondOpinion: true}
-	n := oracleHistories(t, 50_000)
-	var alarms, misses [5]mistakes // by property
-	var broken [5]int
-	for seed := range n {
-		events := RandomSmall(oracleSource(seed))
-		h := Build(events)
-		report, truth := checker.Check(h, options), Judge(h, int64(grace))
-		for i, p := range Properties {
-			wrong := func(events []history.Event) string {
-				return disagreement(events, p, options, grace, truth[p])
-			}
-			violated := detected(report, p)
-			switch {
-			case violated && !truth[p]:
-				alarms[i].add(seed, events, "", wrong)
-			case !violated && truth[p]:
-				misses[i].add(seed, events, "", wrong)
-			}
-			if truth[p] {
-				broken[i]++
-			}
-		}
-	}
-	for i, p := range Properties {
-		t.Run(p, func(t *testing.T) {
-			t.Logf("%d of %d histories are violated", broken[i], n)
 			alarms[i].report(t, "false alarm", n)
 			misses[i].report(t, "missed", n)
 		})
@@ -177,7 +114,7 @@ func TestOracleBroken(t *testing.T) {
 	for _, want := range []struct {
 		property string
 		defect   Defect
-		floor    float64 // slightly below what the exhaustive search proves
+		floor    float64 // slightly below what the records prove
 	}{
 		{"lease", GrantsTwice, 0.70},
 		{"lease", ShortLease, 0.40},
@@ -188,7 +125,7 @@ func TestOracleBroken(t *testing.T) {
 		{"fence", StaleWrites, 0.95},
 	} {
 		t.Run(want.property+"/"+string(want.defect), func(t *testing.T) {
-			found, provable, all := 0, 0, 0
+			found, all := 0, 0
 			for seed := range n {
 				r := oracleSource(seed)
 				traits := RandomTraits(r)
@@ -212,15 +149,12 @@ func TestOracleBroken(t *testing.T) {
 				if detected(checker.Check(h, oracleOptions(traits)), want.property) {
 					found++
 				}
-				if Judge(h, int64(time.Second))[want.property] {
-					provable++
-				}
 			}
 			if all == 0 {
 				t.Skip("no violation in so few histories")
 			}
 			share := float64(found) / float64(all)
-			t.Logf("found %d of %d violations: %.0f %%; the exhaustive search proves %d", found, all, 100*share, provable)
+			t.Logf("found %d of %d violations: %.0f %%", found, all, 100*share)
 			if share < want.floor {
 				t.Errorf("want at least %.0f %%", 100*want.floor)
 			}

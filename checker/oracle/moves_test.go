@@ -337,7 +337,7 @@ func TestOracleMoves(t *testing.T) {
 				for _, p := range checker.Check(Build(w.events), checker.Options{}).Properties {
 					switch counts := p.Verdict == checker.Violated && !p.Unnoticeable; {
 					case counts && !w.shown, p.Verdict == checker.Unknown, p.Second != nil && p.Second.Outcome == checker.Disagrees:
-						alarms.add(seed, w.events, says(&p), nil)
+						alarms.add(seed, w.events, says(&p))
 					case counts && p.Why == "":
 						t.Fatalf("seed %d: %s is violated without a reason", seed, p.Name)
 					case counts:
@@ -347,7 +347,7 @@ func TestOracleMoves(t *testing.T) {
 				if slices.Contains(violated, c.flaw) {
 					found++
 				} else if w.evident && len(violated) == 0 {
-					misses.add(seed, w.events, "", nil)
+					misses.add(seed, w.events, "")
 				}
 			}
 			alarms.report(t, "false alarms", n)

@@ -37,32 +37,38 @@ func parts(h *history.History) string {
 	return fmt.Sprintf("%+v", []any{h.Ops, h.Applied, h.Notices, h.Other, h.Processes, h.Keys, h.Values, h.Errors, h.Terms, h.Events})
 }
 
-// TestCorrect checks that a correct service breaks nothing, according to both the
-// simulation and the exhaustive search.
-func TestCorrect(t *testing.T) {
-	bad := map[string]int{}
-	for seed := range uint64(20000) {
+// TestTheSpecificationKnowsTheTruth compares the specification with what the simulation of a correct service knows.
+// The rules of liveness need their excuses, so TestOracleCorrect tests them.
+func TestTheSpecificationKnowsTheTruth(t *testing.T) {
+	var alarms, misses mistakes
+	n := oracleHistories(t, 20_000)
+	for seed := range n {
 		r := source(seed)
 		traits := RandomTraits(r)
+		traits.Keyless = false // package checker names the lock of each notice before any rule reads it
 		events, truth := Simulate(r, traits)
 		for _, p := range []string{"lease", "token", "release", "liveness"} {
 			if truth[p] {
 				t.Fatalf("seed %d: the simulated service breaks %s\n%s", seed, p, Lines(events))
 			}
 		}
-		if traits.Drift > 0 || traits.Reentrant {
-			continue
-		}
-		for p, broken := range Judge(Build(events), 1e9) {
-			missed := p == "mutex" && truth[p] && !traits.Cut
-			if broken != truth[p] && (broken || missed) {
-				if bad[p]++; bad[p] <= 2 {
-					t.Errorf("seed %d: %s %+v\n%s", seed, p, traits, Lines(events))
+		run := runOf(Build(events), oracleOptions(traits))
+		broken := map[string]bool{}
+		for key := range run.Keys {
+			for _, v := range specOf(run, int32(key)).Violations() {
+				p := v.Rule.Property()
+				if broken[p] = true; !truth[p] && p != "liveness" {
+					alarms.add(seed, events, string(v.Rule))
 				}
 			}
 		}
+		evident := !traits.Cut && !traits.Reentrant && traits.Drift == 0
+		if truth["mutex"] && evident && !broken["mutex"] {
+			misses.add(seed, events, "")
+		}
 	}
-	t.Log(bad)
+	alarms.report(t, "false alarm", n)
+	misses.report(t, "missed", n)
 }
 
 func BenchmarkSimulate(b *testing.B) {

@@ -32,7 +32,8 @@ func (f *facts) deaths() (crashes []crash, exits []string) {
 			return sameProcess(other) && f.mayHaveLostLock(other.Targets()[0], other.Time)
 		})
 		killed := func(x Fault) bool {
-			return x.mayKill && x.From < e.Time && x.From > f.startOf(name, e.Time) && slices.Contains(x.On, name)
+			inItsLife := f.startOf(name, e.Time) < x.From && x.From < e.Time
+			return x.mayKill && inItsLife && slices.Contains(x.On, name)
 		}
 		switch declared := f.can(name, client.CanExit); {
 		case slices.ContainsFunc(f.faults, killed), f.failedToStart(name, e.Time):
@@ -53,7 +54,9 @@ func (f *facts) deaths() (crashes []crash, exits []string) {
 // down, and had not answered "open" yet. The story decides whether it may fail so.
 func (f *facts) failedToStart(name string, t int64) bool {
 	return f.Moves && slices.ContainsFunc(f.closings, func(e history.Event) bool {
-		return e.F == history.Close && e.Until == 0 && e.Error == "" && e.Time > f.startOf(name, t) && e.Time < t && slices.Contains(e.Targets(), name)
+		shutdown := e.F == history.Close && e.Until == 0 && e.Error == ""
+		sinceStart := f.startOf(name, t) < e.Time && e.Time < t
+		return shutdown && sinceStart && slices.Contains(e.Targets(), name)
 	})
 }
 
@@ -70,11 +73,13 @@ func (f *facts) startOf(name string, t int64) int64 {
 // mayHaveLostLock reports whether a client had reason to believe at t that it had lost a lock:
 // during its last grant of that lock, a fault disturbed it or most of a lease passed.
 func (f *facts) mayHaveLostLock(name string, t int64) bool {
-	seen, start := map[int32]bool{}, f.startOf(name, t)
+	seen := map[int32]bool{}
+	start := f.startOf(name, t)
 	harmful := *f // a message that is overtaken costs no lock, unless that takes long
 	harmful.faults = slices.DeleteFunc(slices.Clone(f.faults), func(x Fault) bool { return x.Kind == record.Overtaking })
 	for _, s := range slices.Backward(f.sections) {
-		if s.client != name || s.grant.Call < start || s.grant.Call > t || seen[s.grant.Key] {
+		ofThisProcess := s.client == name && start <= s.grant.Call && s.grant.Call <= t
+		if !ofThisProcess || seen[s.grant.Key] {
 			continue
 		}
 		seen[s.grant.Key] = true

@@ -128,7 +128,8 @@ func (f *facts) faultHeldAnswer(p *checker.Property) bool {
 // spanOf returns the time from the first use of a witness's lock until the witness's last answer. That leaves out
 // the clients' warm-up, whose first calls are slow on any machine.
 func (f *facts) spanOf(w *checker.Witness) (from, to int64) {
-	from, to = history.Never, -1
+	from = history.Never
+	to = -1
 	for _, op := range f.h.Ops {
 		if w == nil || op.Key < 0 || f.h.Keys[op.Key] != w.Key {
 			continue

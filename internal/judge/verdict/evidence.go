@@ -108,7 +108,10 @@ func (f *facts) succeeded(kind history.Kind) bool {
 		return slices.ContainsFunc(f.h.Applied, func(a history.Applied) bool { return a.Kind == kind && a.Accepted })
 	}
 	return slices.ContainsFunc(f.h.Ops, func(op history.Op) bool {
-		return op.Kind == kind && op.Outcome == history.Done && (kind != history.KindCheck || op.Value >= 0 && f.h.Values[op.Value] == "true")
+		if kind == history.KindCheck {
+			return f.run.Says(&op, "true")
+		}
+		return op.Kind == kind && op.Outcome == history.Done
 	})
 }
 
@@ -124,10 +127,14 @@ func (f *facts) describeFailure(name string, op *history.Op) string {
 	return fmt.Sprintf("no %s succeeded; %s %s", name, f.h.Processes[op.Process], why)
 }
 
+// hasSteps reports whether the run follows the written steps of a scenario.
+func (f *facts) hasSteps() bool { return !f.Workload && !f.Moves }
+
 // needsContention reports whether the story is about exclusion. One client cannot show it. Steps
 // may be about something else, if they have a fault or say what they expect.
 func (f *facts) needsContention() bool {
-	return len(f.clients) > 1 && (f.Workload || f.Moves || len(f.faults) == 0 && !f.Expects)
+	plainSteps := len(f.faults) == 0 && !f.Expects
+	return len(f.clients) > 1 && (!f.hasSteps() || plainSteps)
 }
 
 // Crowded reports whether a client asked for a lock while its holders left no room for it: all
@@ -147,7 +154,8 @@ func (f *facts) contended(crowded bool) bool {
 		for _, s := range f.sections {
 			// Under a fault, an acquire without an answer may have taken the lock.
 			open := s.grant.Index < op.RetIndex || op.Outcome == history.Unknown && len(f.faults) > 0
-			if open && op.Call < s.end && s.grant.Process != op.Process && (s.grant.Key == op.Key || !f.Workload && !f.Moves) {
+			byRival := s.grant.Process != op.Process && (s.grant.Key == op.Key || f.hasSteps())
+			if open && op.Call < s.end && byRival {
 				if crowded && s.shared && f.reads(op) {
 					continue
 				}

@@ -4,38 +4,63 @@ import (
 	"slices"
 
 	"github.com/lockcheck/lockcheck/checker"
-	"github.com/lockcheck/lockcheck/history"
-	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/check/excuse"
 	"github.com/lockcheck/lockcheck/internal/record"
 )
 
-// excused returns the properties that do not count, because an excuse covers what happened.
+// This file decides which violated properties do not count in a run. The excuses are those of excuse.Table.
+
+// allowance is an excuse for a whole property.
+type allowance struct {
+	record.Excuse        // its conditions
+	name          string // in excuse.Table
+}
+
+func (f *facts) allow(a allowance, properties ...string) {
+	for _, name := range properties {
+		f.excuses[name] = append(f.excuses[name], a)
+	}
+}
+
+// allowForStory adds the excuses of a story that lockcheck has generated.
+func (f *facts) allowForStory() {
+	f.allow(allowance{Excuse: record.Excuse{Unnoticeable: true}}, checker.Mutex)
+	for _, row := range excuse.Table {
+		if row.Applies != nil && row.Applies(f.run) {
+			f.allow(allowance{name: row.Name}, row.Properties...)
+		}
+	}
+}
+
+// excused returns the properties that do not count. It leaves in each violated property the names of the excuses
+// that it has used.
 func (f *facts) excused(rep *checker.Report) (names []string) {
-	for _, p := range rep.Properties {
-		noticeable := p.Verdict == checker.Held || p.Verdict == checker.Violated && (!p.Unnoticeable || !f.Moves && f.overlookedLoss())
-		covers := func(e record.Excuse) bool { return !(e.Unnoticeable && noticeable) && !(e.Leased && !f.leased()) }
-		if slices.ContainsFunc(f.excuses[p.Name], covers) {
+	for i := range rep.Properties {
+		p := &rep.Properties[i]
+		a, covered := f.allowanceFor(p)
+		if covered {
 			names = append(names, p.Name)
+		}
+		switch {
+		case p.Verdict != checker.Violated:
+		case covered && !a.Unnoticeable:
+			p.Excuses = a.name
+		case !covered && p.Unnoticeable: // the scenario is about this very overlap
+			p.Excuses = ""
 		}
 	}
 	return names
 }
 
-// overlookedLoss reports whether a client that watches its lock never learned that another one
-// had got it, although nothing disturbed it in the last two leases before its release. In a story
-// of moves, the checker judges that itself.
-func (f *facts) overlookedLoss() bool {
-	for a, b := range f.takeovers {
-		calm := a.end - 2*f.lease
-		if !f.can(a.client, client.CanKeep) || !f.can(a.client, client.CanNotify) || a.end == history.Never || calm < b.grant.Ret {
-			continue
-		}
-		noticed := slices.ContainsFunc(f.h.Notices, func(n history.Notice) bool {
-			return n.Time > a.grant.Call && (n.Process == a.grant.Process || n.Process == b.grant.Process) // b may be the one that lost it
-		})
-		if !noticed && !f.exposed(a.client, calm, a.end) {
-			return true
-		}
+// allowanceFor returns the first excuse whose conditions a property meets, and whether there is one.
+func (f *facts) allowanceFor(p *checker.Property) (allowance, bool) {
+	noticeable := p.Verdict == checker.Held || blames(p)
+	i := slices.IndexFunc(f.excuses[p.Name], func(a allowance) bool {
+		lacksLease := a.Leased && !f.leased()
+		return !lacksLease && !(a.Unnoticeable && noticeable)
+	})
+	if i < 0 {
+		return allowance{}, false
 	}
-	return false
+	return f.excuses[p.Name][i], true
 }

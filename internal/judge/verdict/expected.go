@@ -30,7 +30,8 @@ func SubjectOf(r *reports.Run) scenarios.Subject {
 func Unexpected(sc *scenarios.Scenario, r *reports.Run) []string {
 	subject := SubjectOf(r)
 	want := sc.ExpectedStatus(subject)
-	if got := string(r.Status); got != want && (want != "" || r.Status == reports.Error || r.Status == reports.Inconclusive) {
+	undecided := r.Status == reports.Error || r.Status == reports.Inconclusive
+	if got := string(r.Status); got != want && (want != "" || undecided) {
 		reasons := r.Reasons
 		if len(reasons) == 0 {
 			reasons = []string{r.Outline()}

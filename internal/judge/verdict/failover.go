@@ -6,6 +6,8 @@ import (
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/check/evidence"
+	"github.com/lockcheck/lockcheck/internal/check/excuse"
 	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/reports"
@@ -65,7 +67,7 @@ func (f *facts) separateLoss(rep *checker.Report, o checker.Options) (limits []r
 		return nil
 	}
 	sessionEnded := endedSession(rep.Property(checker.Mutex), gaps)
-	if f.allCan(client.CanSurvive) {
+	if f.run.AllCan(client.CanSurvive) {
 		if sessionEnded {
 			delete(f.excuses, checker.Mutex)
 		}
@@ -86,20 +88,14 @@ func (f *facts) separateLoss(rep *checker.Report, o checker.Options) (limits []r
 			*p = *remaining
 		case !blames(p):
 		case name == checker.Token: // a resource cannot tell two holders with one token apart
-			f.excuse(checker.Token, checker.Fence, checker.State)
+			f.allow(allowance{name: excuse.Failover}, checker.Token, checker.Fence, checker.State)
 			limits = []reports.Limit{lostGrant}
 		default:
-			f.excuse(name)
+			f.allow(allowance{name: excuse.Failover}, name)
 			limits = []reports.Limit{lostGrant}
 		}
 	}
 	return limits
-}
-
-func (f *facts) excuse(properties ...string) {
-	for _, name := range properties {
-		f.excuses[name] = append(f.excuses[name], record.Excuse{})
-	}
 }
 
 // endedSession reports whether a lock without a lease had two holders, with a failover between their grants.
@@ -119,9 +115,8 @@ func withoutPromises(h *history.History, gaps []gap) *history.History {
 	changed.Terms = slices.Clone(h.Terms)
 	for i := range changed.Ops {
 		op := &changed.Ops[i]
-		promises := op.Outcome == history.Done && (op.Kind == history.KindAcquire || op.Kind == history.KindRenew)
 		at := slices.IndexFunc(gaps, func(g gap) bool { return op.Ret > g.from && op.Call < g.to })
-		if !promises || at < 0 {
+		if !evidence.Granted(op) || at < 0 {
 			continue
 		}
 		op.HasToken = false

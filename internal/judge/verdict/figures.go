@@ -41,7 +41,8 @@ func Measure(h *history.History, names []string) []reports.Figure {
 		if err != nil {
 			f.Missing = err.Error()
 		} else {
-			f.Value, f.Of = value, observations
+			f.Value = value
+			f.Of = observations
 		}
 		measured = append(measured, f)
 	}
@@ -108,7 +109,8 @@ func longestAcquire(h *history.History) (float64, int, error) {
 }
 
 func leastValidity(h *history.History) (float64, int, error) {
-	least, n := int64(history.Never), 0
+	least := int64(history.Never)
+	n := 0
 	for _, g := range h.Grants() {
 		if until := h.Terms[g.Term].Until; until != 0 {
 			least = min(least, until-g.Ret)
@@ -171,7 +173,8 @@ func releases(h *history.History) []history.Op {
 	first, last, err := readings(h)
 	var all []history.Op
 	for _, op := range h.Ops {
-		if op.Kind == history.KindRelease && (err != nil || op.Call >= first.time && op.Call < last.time) {
+		inWindow := err != nil || first.time <= op.Call && op.Call < last.time
+		if op.Kind == history.KindRelease && inWindow {
 			all = append(all, op)
 		}
 	}

@@ -41,7 +41,8 @@ func lostUpdates(h *history.History) (float64, int, error) {
 				continue // not an update
 			}
 			delete(read, k)
-			last[a.Key], byValue[id{a.Key, a.Value}] = len(updates), len(updates)
+			last[a.Key] = len(updates)
+			byValue[id{a.Key, a.Value}] = len(updates)
 			updates = append(updates, update{on, acknowledged[a.Op]})
 		}
 	}
@@ -51,7 +52,8 @@ func lostUpdates(h *history.History) (float64, int, error) {
 			kept[at] = true
 		}
 	}
-	acked, lost := 0, 0
+	acked := 0
+	lost := 0
 	for i, u := range updates {
 		if u.acked {
 			acked++
@@ -69,14 +71,17 @@ func lostUpdates(h *history.History) (float64, int, error) {
 // lostGrants returns the percentage of grants that the service forgot. It only considers a
 // grant if another client asked for the lock before the lease ended and before the release.
 func lostGrants(h *history.History) (float64, int, error) {
-	asked, lost := 0, 0
+	asked := 0
+	lost := 0
 	for _, g := range checker.Holds(h, checker.Options{}).Periods {
 		if g.Expiry == 0 || g.Resumed {
 			continue // the end of the grant is unknown
 		}
-		others, granted := false, false
+		others := false
+		granted := false
 		for _, op := range h.Ops {
-			if op.Kind == history.KindAcquire && op.Key == g.Key && op.Process != g.Process && op.Call > g.Confirmed && op.Ret < g.Until {
+			byRival := op.Kind == history.KindAcquire && op.Key == g.Key && op.Process != g.Process
+			if byRival && op.Call > g.Confirmed && op.Ret < g.Until {
 				others = true
 				granted = granted || op.Outcome == history.Done
 			}

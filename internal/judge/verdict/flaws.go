@@ -14,10 +14,12 @@ func Flaws(r *reports.Run) []*checker.Property {
 	if root == nil {
 		return nil
 	}
-	flaws, violated := []*checker.Property{root}, r.Violated()
+	flaws := []*checker.Property{root}
+	violated := r.Violated()
 	for _, name := range violated {
 		p := r.Properties[name]
-		if name != root.Name && name != checker.Fence && (name != checker.State || p.Harm != nil) && !slices.Contains(violated, p.FollowsFrom) {
+		damage := name == checker.Fence || name == checker.State && p.Harm == nil
+		if name != root.Name && !damage && !slices.Contains(violated, p.FollowsFrom) {
 			flaws = append(flaws, p)
 		}
 	}

@@ -119,18 +119,23 @@ func (f *facts) wrongGrants() (all []mistake) {
 	if quick == nil {
 		return nil
 	}
-	name, op, term := quick.client, quick.grant, f.h.Terms[quick.grant.Term]
+	name := quick.client
+	op := quick.grant
+	term := f.h.Terms[quick.grant.Term]
 	add := func(explains []string, format string, args ...any) {
 		all = append(all, mistake{why: name + fmt.Sprintf(format, args...), explains: explains})
 	}
 	requested := time.Duration(f.lease)
 	// The history has what was left of the lease at the answer, or 1 ns.
-	stated, bound := time.Duration(term.TTL+took(op)).Round(time.Millisecond), ""
+	stated := time.Duration(term.TTL + took(op)).Round(time.Millisecond)
+	bound := ""
 	if term.TTL == 1 {
 		bound = "at most "
 	}
 	const misfit = "'s lease is %s%v, but %v was requested: is the unit right? State lease_ms in milliseconds, and request a lease that the lock grants (--ttl)"
-	switch fit, valid := client.CompareLease(stated, requested), time.Duration(term.Until-op.Call); {
+	fit := client.CompareLease(stated, requested)
+	valid := time.Duration(term.Until - op.Call)
+	switch {
 	case term.TTL == 0 && f.can(name, client.CanLease) && !f.can(name, client.CanWait): // a library that waits may not know it
 		add(ofLateHolders, ` declares "lease", but its grant has no lease_ms`)
 	case term.TTL > 0 && fit < 0:
@@ -143,7 +148,9 @@ func (f *facts) wrongGrants() (all []mistake) {
 		add(nil, " relies on a lease of %v for only %v: is the unit right? State valid_ms in milliseconds", requested, valid)
 	}
 	carriesToken := func(a history.Applied) bool { return a.HasToken }
-	if f.can(name, client.CanToken) && !quick.shared && (!op.HasToken || f.succeeded(history.KindWrite) && !slices.ContainsFunc(f.h.Applied, carriesToken)) {
+	writesLackToken := f.succeeded(history.KindWrite) && !slices.ContainsFunc(f.h.Applied, carriesToken)
+	lacksToken := !op.HasToken || writesLackToken
+	if f.can(name, client.CanToken) && !quick.shared && lacksToken {
 		add([]string{checker.Fence, checker.State}, ` declares "token", but its grants or its writes carry none`)
 	}
 	if f.can(name, client.CanCount) && f.permits == 0 {

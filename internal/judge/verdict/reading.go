@@ -64,7 +64,8 @@ func (r *Reading) qualify(rep *checker.Report, h *history.History, o checker.Opt
 	if p := rep.Root(func(string) bool { return true }); p != nil && p.Witness != nil {
 		notes = r.evidence(p.Witness)
 		if r.Clocks && !h.Timeless {
-			if p.Skew = checker.SkewToExplain(h, o, p); p.Skew == 0 {
+			p.Skew = checker.SkewToExplain(h, o, p)
+			if p.Skew == 0 {
 				notes = append(notes, "no difference between the hosts' clocks would explain this")
 			}
 		}

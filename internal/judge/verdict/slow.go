@@ -27,7 +27,8 @@ func MayBeTooSlow(r *reports.Run) bool {
 	if crashes, _ := f.deaths(); len(crashes) > 0 || r.Verdict(checker.Lease) == checker.Violated {
 		return false // another run must not hide these
 	}
-	delay, slow := f.longestDelay(), false
+	delay := f.longestDelay()
+	slow := false
 	for a, b := range f.takeovers {
 		// If a did not outlive its lease, b may have heard of its grant too late.
 		switch t := b.grant.Ret; cmp.Or(f.lateness(a, t, delay), f.lateness(b, t, delay)) {
@@ -123,10 +124,12 @@ func (f *facts) longestDelayOf(recovery time.Duration, outcomes ...history.Outco
 // refusalDelay returns how much longer the slowest undisturbed refusal took than the fastest. It measures
 // the machine while nobody holds the lock. Acquires that were told to wait do not count.
 func (f *facts) refusalDelay() int64 {
-	fastest, slowest := int64(history.Never), int64(0)
+	fastest := int64(history.Never)
+	slowest := int64(0)
 	for _, op := range f.h.Ops {
 		if f.undisturbedRefusal(&op) && f.h.Terms[op.Term].Until == 0 {
-			fastest, slowest = min(fastest, took(&op)), max(slowest, took(&op))
+			fastest = min(fastest, took(&op))
+			slowest = max(slowest, took(&op))
 		}
 	}
 	return max(0, slowest-fastest)

@@ -25,7 +25,9 @@ func takes(r *reports.Run) (words string) {
 		}
 	}
 	// A late grant and a cut-off holder need a delay longer than the lease, even if the story planned none.
-	if p := r.Primary(); words != "" && p != nil && (r.Gravity() == reports.Narrow || p.Cause == checker.HeldWhileCut) {
+	p := r.Primary()
+	needsDelay := p != nil && (r.Gravity() == reports.Narrow || p.Cause == checker.HeldWhileCut)
+	if words != "" && needsDelay {
 		return reports.LongDelay.Takes()
 	}
 	return words

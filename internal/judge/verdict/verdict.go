@@ -47,18 +47,40 @@ func JudgeLog(r *reports.Run, h *history.History, o checker.Options, reading *Re
 	}
 	f.blameLibrary(rep)
 	f.nameCalls(rep)
-	r.SetReport(rep)
-	r.History, r.Timeless = h, h.Timeless
-	r.Faults, r.GrantsUnderFault = len(f.effects), f.grantsUnderFault()
-	r.Figures = append(Measure(h, f.Figures), f.takeover()...)
-	r.Excused, r.Skipped = nil, f.skipped
+	r.Excused = nil
 	if len(r.Gate) == 0 {
 		r.Excused = f.excused(rep)
 	}
+	r.SetReport(rep)
+	r.History = h
+	r.Timeless = h.Timeless
+	r.Faults = len(f.effects)
+	r.GrantsUnderFault = f.grantsUnderFault()
+	r.Figures = append(Measure(h, f.Figures), f.takeover()...)
+	r.Skipped = f.skipped
 	r.Known = withConsequences(knownProperties(r.Known, r.Accepted, rep), rep)
-	counted := slices.DeleteFunc(slices.Clone(rep.Properties), func(p checker.Property) bool { return !r.Counts(p.Name) })
+	r.Remarks = f.allRemarks(r, rep, notes)
+	f.conclude(r, rep, reading, doubts)
+	r.Takes = takes(r)
+	return rep
+}
 
+// allRemarks returns what the reader of a run should know, whatever its status.
+func (f *facts) allRemarks(r *reports.Run, rep *checker.Report, notes []string) []string {
 	_, exits := f.deaths()
+	remarks := slices.Concat(f.remarks, exits, f.caveats(rep), notes)
+	for _, limit := range r.Limits {
+		remarks = append(remarks, limit.Text)
+	}
+	if i := slices.IndexFunc(rep.Findings, func(x checker.Finding) bool { return x.Code == checker.LateRelease }); i >= 0 {
+		remarks = append(remarks, rep.Findings[i].Why)
+	}
+	return remarks
+}
+
+// conclude sets the status of a run, and its reasons. doubts are those about the logs and the set-up.
+func (f *facts) conclude(r *reports.Run, rep *checker.Report, reading *Reading, doubts []string) {
+	counted := slices.DeleteFunc(slices.Clone(rep.Properties), func(p checker.Property) bool { return !r.Counts(p.Name) })
 	failures := slices.Concat(f.failures, f.otherCrashes(r))
 	doubts = append(doubts, f.doubts...)
 	if len(doubts) == 0 { // a story that did not reach its end lacks evidence anyway
@@ -70,16 +92,9 @@ func JudgeLog(r *reports.Run, h *history.History, o checker.Options, reading *Re
 	case f.ofCopies && len(doubts) > 0, len(reading.Unread) > 0: // the checker's doubts only follow from these
 		r.Reasons = doubts
 	default:
-		r.Reasons = slices.Concat(doubts, doubtsAbout(h, rep, counted))
+		r.Reasons = slices.Concat(doubts, doubtsAbout(f.h, rep, counted))
 	}
 	r.Reasons = slices.Insert(r.Reasons, len(failures), Disputes(r)...) // whether or not their properties count
-	r.Remarks = slices.Concat(f.remarks, exits, f.caveats(rep), notes)
-	for _, limit := range r.Limits {
-		r.Remarks = append(r.Remarks, limit.Text)
-	}
-	if i := slices.IndexFunc(rep.Findings, func(x checker.Finding) bool { return x.Code == checker.LateRelease }); i >= 0 {
-		r.Remarks = append(r.Remarks, rep.Findings[i].Why)
-	}
 	switch {
 	case len(newViolations(r)) > 0:
 		r.Status = reports.Violation
@@ -91,8 +106,6 @@ func JudgeLog(r *reports.Run, h *history.History, o checker.Options, reading *Re
 	default:
 		r.Status = reports.Pass
 	}
-	r.Takes = takes(r)
-	return rep
 }
 
 // newViolations returns the violated properties that count and are not in the baseline.

@@ -48,6 +48,7 @@ const (
 	thawed   = "130 nemesis pause info \"value\":{\"on\":[\"A\"]}\n"
 	dies     = "40 harness close info \"value\":{\"on\":\"A\"},\"error\":\"A ended\"\n"
 
+	renews         = "3 harness keep info \"value\":{\"on\":[\"A\"]}\n"
 	ifLeased       = "2 harness excused info \"key\":\"mutex\",\"value\":{\"leased\":true}\n"
 	ifUnnoticeable = "2 harness excused info \"key\":\"mutex\",\"value\":true\n"
 )
@@ -75,7 +76,7 @@ func TestJudge(t *testing.T) {
 		{"never granted", "", "10 A acquire fail \"error\":\"no table\"\n900 A acquire fail", inconclusive, "no table"},
 		{"a key on another node", "lease", contend + `2000 B acquire fail "error":"MOVED 1 127.0.0.1:1"`, inconclusive, "MOVED"},
 		{"never freed", "lease", contend + `2000 B acquire fail "error":"busy"`, violation, "never freed"},
-		{"never freed after the very first acquire", "", "10 A acquire info\n" + frozen + "900 B acquire fail\n1800 B acquire fail", violation, "never freed"},
+		{"never freed after the very first acquire", "", "10 A acquire info\n" + frozen + thawed + "900 B acquire fail\n1800 B acquire fail", violation, "never freed"},
 
 		{"a crash under a fault", "lease", contend + frozen + dies, failed, `declare the capability "exits"`},
 		{"a declared exit", "lease exits", contend + frozen + dies, pass, ""},
@@ -85,9 +86,9 @@ func TestJudge(t *testing.T) {
 		{"a semaphore without permits", "lease semaphore", contend + "12 B acquire ok \"ttl\":100000000", inconclusive, "no number of permits"},
 		{"a lease ends", "lease", ifLeased + contend + takeOver, pass, ""},
 		{"a lock without a lease ends", "", ifLeased + "10 A acquire ok\n120 B acquire ok", violation, "Double holder"},
-		{"an undisturbed client fails to renew", "lease keepalive", ifUnnoticeable + "3 harness keep info \"value\":{\"on\":[\"A\"]}\n" + contend + takeOver, violation, "Double holder"},
-		{"a frozen client notices its loss", "lease keepalive lost", ifUnnoticeable + contend + frozen + takeOver + thawed + "140 A lost info\n400 A release fail", pass, ""},
-		{"a frozen client overlooks its loss", "lease keepalive lost", ifUnnoticeable + contend + frozen + takeOver + thawed + "400 A release ok", violation, "Double holder"},
+		{"an undisturbed client fails to renew", "lease keepalive", ifUnnoticeable + renews + contend + takeOver, violation, "Double holder"},
+		{"a frozen client notices its loss", "lease keepalive lost", ifUnnoticeable + renews + contend + frozen + takeOver + thawed + "140 A lost info\n400 A release fail", pass, ""},
+		{"a frozen client overlooks its loss", "lease keepalive lost", ifUnnoticeable + renews + contend + frozen + takeOver + thawed + "400 A release ok", violation, "still believed"},
 	} {
 		if r := judged(t, c.can, c.story); r.Status != c.want || !strings.Contains(r.Headline(), c.says) {
 			t.Errorf("%s: %s (%s), want %s and %q", c.name, r.Status, r.Headline(), c.want, c.says)
