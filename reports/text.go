@@ -103,6 +103,7 @@ func (t *textReport) writeVerdict() {
 	}
 	t.writeTakes()
 	t.writeRemarks()
+	t.writeBasis()
 }
 
 // writeQuote shows the lines of a log that explain why the run has no verdict. They are not wrapped, so that users can search for them.

@@ -38,6 +38,8 @@ Double holder, data overwritten: A and B both believed for 2.6 ms that they held
 late write replaced B's.
 A's lease had ended, so the lock service was right to grant the lock again. A did not notice.
 
+Checked   for linearizability by porcupine, which agrees on mutex
+
 Files     lockcheck-runs/gc-pause-redis-1
 Again     lockcheck reproduce gc-pause --backend redis --resource unfenced --ttl 200ms --seed 1
 ]]></failure>
