@@ -229,8 +229,9 @@ func (c *stateCase) lostUpdates(us []update, unique bool) {
 		if x.written > 0 && x.based > x.written {
 			w := us[x.update-1]
 			a := &h.Ops[w.write]
-			if !z.initialRead && h.Ops[w.base].Call <= z.gone {
-				continue // it may have read the same value as the initial one, before anybody wrote
+			mayBeFirst := a.Call <= z.gone && a.Call <= h.Ops[u.base].Ret
+			if !z.initialRead && mayBeFirst {
+				continue // the initial value may equal v, which was then written again between the two updates
 			}
 			c.found(breach{class: classLostUpdate, key: b.Key, time: max(a.Call, b.Call), ops: []int32{w.base, w.write, u.base, u.write},
 				why: fmt.Sprintf("an update of %s is lost: process %s wrote %s (invoked at %s) and process %s wrote %s (invoked at %s), both from %s, which they had seen at %s and %s",

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/anishathalye/porcupine"
+	"golang.org/x/tools/txtar"
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/history"
@@ -145,31 +146,44 @@ func shrinkSketch(text string, condition func(string) bool) string {
 	return strings.Join(lines, "\n")
 }
 
-// TestAllThreeAgree compares the fast checker, the specification and porcupine on wild histories.
-func TestAllThreeAgree(t *testing.T) {
-	n := oracleHistories(t, 20_000)
-	broken, counts, smallest := map[string]int{}, map[string]int{}, map[string]string{}
+// disagreements returns, for each rule on which the three differ, a shrunk history that shows it.
+func disagreements(text string, broken map[string]int) (all []string) {
 	differ := func(text string, broken map[string]int) map[string]string {
 		h, o := parseSketch(text)
 		return differences(h, o, broken)
 	}
-	for seed := range n {
-		text := wildSketch(seed)
-		for rule := range differ(text, broken) {
-			if counts[rule]++; counts[rule] > 10 {
-				continue
-			}
-			small := shrinkSketch(text, func(less string) bool {
-				return strings.Contains(less, "-") && differ(less, map[string]int{})[rule] != ""
-			})
-			small = fmt.Sprintf("seed %d: %s\n%s", seed, differ(small, map[string]int{})[rule], small)
-			if smallest[rule] == "" || len(small) < len(smallest[rule]) {
-				smallest[rule] = small
-			}
+	for rule := range differ(text, broken) {
+		small := shrinkSketch(text, func(less string) bool {
+			return strings.Contains(less, "-") && differ(less, map[string]int{})[rule] != ""
+		})
+		all = append(all, fmt.Sprintf("%s: %s\n%s", rule, differ(small, map[string]int{})[rule], small))
+	}
+	return all
+}
+
+// The seeds that CI draws do not reach the histories of this archive.
+func TestAllThreeAgreeOnRareHistories(t *testing.T) {
+	archive, err := txtar.ParseFile("testdata/rare.txtar")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range archive.Files {
+		for _, difference := range disagreements(strings.TrimSpace(string(file.Data)), map[string]int{}) {
+			t.Errorf("%s: %s", file.Name, difference)
 		}
 	}
-	for _, rule := range slices.Sorted(maps.Keys(counts)) {
-		t.Errorf("%s: %d of %d histories differ. The smallest is of %s", rule, counts[rule], n, smallest[rule])
+}
+
+// TestAllThreeAgree compares the fast checker, the specification and porcupine on wild histories.
+func TestAllThreeAgree(t *testing.T) {
+	n := oracleHistories(t, 20_000)
+	broken := map[string]int{}
+	failures := 0
+	for seed := uint64(0); seed < n && failures < 20; seed++ {
+		for _, difference := range disagreements(wildSketch(seed), broken) {
+			t.Errorf("seed %d, %s", seed, difference)
+			failures++
+		}
 	}
 	t.Logf("the locks on which each rule is broken: %v", broken)
 	for _, rule := range spec.Rules {

@@ -40,9 +40,9 @@ func keptAliveUntil(k *holds.Lock, h *holds.Hold) int64 {
 		end = never
 	}
 	if exit := k.ExitAfter(h.Client, k.First(h).Ret); exit.Time <= end {
-		return max(exit.Time, exit.Seen) // it may have held on long after it was last heard
+		end = max(exit.Time, exit.Seen) // it may have held on long after it was last heard
 	}
-	return end
+	return max(end, h.Seen)
 }
 
 // superseded returns the time by which a later grant has proved the end of a hold that stood at t, or never.

@@ -65,29 +65,43 @@ func (k *draft) allowDrift() {
 func (k *draft) join() {
 	unaware := k.earliestUnaware()
 	into := make([]int32, len(k.Holds)) // the new index of each hold
-	confirmations := NoLatest           // of the earlier requests
-	ends := NoLatest
+	earlier := bounds{NoLatest, NoLatest, NoLatest}
 	joined := k.Holds[:0]
 	for i, h := range k.Holds {
+		into[i] = int32(len(joined))
 		if h.previous != None {
 			h.previous = into[h.previous]
 			last := &joined[h.previous]
-			rivalConfirmed, _ := confirmations.OfOthers(h.Client)
-			rivalOver, _ := ends.OfOthers(h.Client)
 			negated, _ := unaware.OfOthers(h.Client)
-			nobodyBetween := rivalConfirmed < last.Asked && rivalOver < last.maybeFreeFrom() && -negated >= h.Confirmed
-			if nobodyBetween && k.aloneWithin(i) && last.continuesWith(&h) {
+			nobodyBetween := earlier.precede(last) && -negated >= h.Confirmed && k.aloneWithin(i)
+			if nobodyBetween && last.continuesWith(&h) {
 				into[i] = h.previous
 				last.absorb(&h)
-				continue
 			}
 		}
-		into[i] = int32(len(joined))
-		joined = append(joined, h)
-		confirmations = confirmations.With(h.Confirmed, h.Client, int32(i))
-		ends = ends.With(k.overAt(&h), h.Client, int32(i))
+		if int(into[i]) == len(joined) {
+			joined = append(joined, h)
+		}
+		earlier.add(&joined[into[i]], k.overAt(&joined[into[i]]))
 	}
 	k.Holds = joined
+}
+
+// bounds has the latest times of some holds.
+type bounds struct{ confirmed, promised, over Latest }
+
+func (b *bounds) add(h *Hold, over int64) {
+	b.confirmed = b.confirmed.With(h.Confirmed, h.Client, None)
+	b.promised = b.promised.With(h.PromisedUntil(h.Asked), h.Client, None)
+	b.over = b.over.With(over, h.Client, None)
+}
+
+// precede reports whether the holds of all other clients certainly came before h, and left room for it.
+func (b *bounds) precede(h *Hold) bool {
+	confirmed, _ := b.confirmed.OfOthers(h.Client)
+	promised, _ := b.promised.OfOthers(h.Client)
+	over, _ := b.over.OfOthers(h.Client)
+	return confirmed < h.Asked && promised <= h.Confirmed && over < h.maybeFreeFrom()
 }
 
 // overAt returns the last known time of the release of a hold, or else the end of its promise.
@@ -139,10 +153,11 @@ func (h *Hold) maybeFreeFrom() int64 {
 func (h *Hold) continuesWith(next *Hold) bool {
 	believedOn := h.End == ByRenewal && h.Believed == next.Confirmed
 	maybeInTime := h.Lease == 0 || next.Asked <= h.Seen+h.Lease
-	if h.HasToken != next.HasToken || h.Token != next.Token {
+	sameToken := h.HasToken == next.HasToken && h.Token == next.Token
+	if !sameToken || h.Unsure > 0 { // an unanswered request casts doubt on this hold alone
 		return false
 	}
-	noShorter := next.Asked+next.Lease >= h.maybeFreeFrom()
+	noShorter := h.Lease == 0 || next.Asked+next.Lease >= h.Seen+h.Lease
 	return believedOn && maybeInTime && noShorter
 }
 
@@ -159,7 +174,7 @@ func (h *Hold) absorb(next *Hold) {
 	h.Release = next.Release
 	h.Freed = next.Freed
 	h.Pending = next.Pending
-	h.Unsure += next.Unsure
+	h.Unsure = next.Unsure
 	h.Continued = next.Continued
 }
 

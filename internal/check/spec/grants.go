@@ -37,7 +37,7 @@ type Grant struct {
 	origin  *Grant      // the grant that this one certainly extends, or itself
 	seen    int64       // the last answer that may have extended the lease
 	freed   int64       // an answer shows that the grant was over by then; 0 if no answer does
-	told    int64       // when the client heard that the grant was lost, or never
+	told    int64       // when the client heard that this grant, its last one, was lost; or never
 	release *history.Op // the one that ended the grant, or nil
 	token   *int64      // that of the origin, or nil
 	unsure  bool        // of an origin: a request without an answer may have renewed it
@@ -77,10 +77,10 @@ func (s *section) last() *Grant { return s.grants[len(s.grants)-1] }
 // end ends all promises and beliefs of a section at t. told is when the client heard of a loss, or never.
 func (s *section) end(t, told int64) {
 	for _, g := range s.grants {
-		if t < g.Ended {
-			g.Ended = t
+		if t < g.Ended && g == s.last() {
 			g.told = told
 		}
+		g.Ended = min(g.Ended, t)
 		g.Believed = min(g.Believed, t)
 	}
 }
@@ -297,6 +297,7 @@ func (l *Lock) releaseLast(s *section, op *history.Op) {
 func (l *Lock) releaseInner(s *section, op *history.Op) {
 	if l.Refused(op) {
 		s.last().release = op
+		s.end(l.ToldAt(op), op.Ret)
 		l.lose(op.Process, l.ToldAt(op))
 		return
 	}

@@ -69,13 +69,13 @@ func (l *Lock) heldUntil(g *Grant) int64 {
 }
 
 // grantedFrom returns the earliest instant of a grant, if the service keeps its promises. The grant had to wait
-// for each one that was confirmed before its own promise could end.
+// for each one that was confirmed before its own promise could end. A renewal that came in time did not wait.
 func (l *Lock) grantedFrom(g *Grant) int64 {
 	if x, known := l.instants[g]; known {
 		return x
 	}
 	x := g.Call
-	for again := !l.Shared(); again; {
+	for again := !l.Shared() && g.origin == g; again; {
 		again = false
 		for _, other := range l.Grants {
 			cameFirst := other.Excludes(g) && other.Ret < min(g.Ret, max(x, l.PromisedUntil(g, x)))

@@ -145,9 +145,9 @@ func (l *Lock) keptAliveUntil(g *Grant) int64 {
 		end = never
 	}
 	if exit := l.ExitAfter(g.Process, s.first.Ret); exit.Time <= end {
-		return max(exit.Time, exit.Seen)
+		end = max(exit.Time, exit.Seen)
 	}
-	return end
+	return max(end, g.seen) // the service may have made the grant after all that
 }
 
 // unlimited reports whether a grant may last for ever: it has no lease, and neither the user nor lockcheck has set a limit.

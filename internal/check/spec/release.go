@@ -146,8 +146,17 @@ func (l *Lock) opensDoor(release *history.Op) bool {
 		late := own != nil && own.Lease > 0 && own.Call+own.Lease <= confirmed
 		hits := release.Call >= confirmed || late && release.Ret > confirmed
 		return holder.Process != release.Process && hits && slices.ContainsFunc(l.Grants, func(rival *Grant) bool {
-			return release.Call < rival.Ret && l.intrudes(rival, holder)
+			return release.Call < rival.Ret && l.intrudes(rival, holder) && !l.unnests(holder, release.Ret, rival.Ret)
 		})
+	})
+}
+
+// unnests reports whether a holder with nested acquires called a release between two times. That release may have
+// freed its lock too early, and is the nearer cause.
+func (l *Lock) unnests(holder *Grant, from, to int64) bool {
+	return holder.section.inner && slices.ContainsFunc(l.Calls, func(op *history.Op) bool {
+		own := op.Process == holder.Process && op.Kind == history.KindRelease
+		return own && max(from, holder.origin.Call) <= op.Call && op.Call < to
 	})
 }
 

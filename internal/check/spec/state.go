@@ -6,7 +6,7 @@ import (
 	"github.com/lockcheck/lockcheck/history"
 )
 
-// corruptData is the property state, for a register to which each value is written at most once. It is violated if the
+// corruptData is the property state, for a register that never gets the same value twice. It is violated if the
 // reads and writes fit no order, or if an update is lost.
 //
 //	A write 0-1 ok value=1
