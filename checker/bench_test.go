@@ -81,6 +81,8 @@ func eachHistory(b *testing.B, f func(b *testing.B, h *history.History)) {
 // BenchmarkCheck measures only the exact checkers, on decoded histories.
 //
 // One core of an idle AMD EPYC checks 68 to 168 million operations a second, or 6 to 55 million if there is a violation.
+// A watched run has more rules. It takes up to three times as long as another history with a violation, also if it only
+// has many calls without an answer.
 func BenchmarkCheck(b *testing.B) {
 	eachHistory(b, func(b *testing.B, h *history.History) {
 		for b.Loop() {

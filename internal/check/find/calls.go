@@ -46,7 +46,7 @@ func (s *search) failedHolders() {
 
 // changes returns the times of the calls that may have taken, renewed or released the lock.
 func (s *search) changes() *evidence.Periods {
-	var all []evidence.Period
+	all := make([]evidence.Period, 0, len(s.Calls))
 	for _, i := range s.Calls {
 		if op := s.Op(i); op.Kind != history.KindCheck && op.Outcome != history.Failed {
 			all = append(all, period(op.Call, op.Ret, int(i)))
