@@ -389,9 +389,6 @@ func countKinds(h *history.History) *census {
 	return &n
 }
 
-// hasNoReads reports whether no operation reads an object.
-func (n *census) hasNoReads() bool { return n.counts[history.KindRead] == 0 }
-
 // byKey returns the positions of the operations that State needs, grouped by key and in
 // the order of their calls.
 func byKey(h *history.History) group.Groups {
