@@ -26,10 +26,10 @@ func reportText(r *reports.Run, kept bool) (string, error) {
 	if t.Operations == 0 {
 		t.Properties, t.Events = nil, nil // without operations, these say nothing
 	}
-	var excused []string
+	var ungated []string // the report itself names the other violations that do not count, with their excuses
 	for _, p := range t.Ordered() {
-		if p.Verdict == checker.Violated && !t.Counts(p.Name) {
-			excused = append(excused, p.Name)
+		if len(t.Gate) > 0 && p.Verdict == checker.Violated && !t.Counts(p.Name) {
+			ungated = append(ungated, p.Name)
 		}
 	}
 	var b bytes.Buffer
@@ -39,12 +39,8 @@ func reportText(r *reports.Run, kept bool) (string, error) {
 	if named := namedLibraries(r.Versions); named != "" {
 		fmt.Fprintf(&b, "%-10s%s\n", "With", named)
 	}
-	if len(excused) > 0 {
-		why := "in this scenario, violations are possible even with a correct lock"
-		if len(t.Gate) > 0 {
-			why = "not in Config.Gate"
-		}
-		fmt.Fprintf(&b, "%-10s%s: %s\n", "Excused", strings.Join(excused, ", "), why)
+	if len(ungated) > 0 {
+		fmt.Fprintf(&b, "%-10s%s: not in Config.Gate\n", "Excused", strings.Join(ungated, ", "))
 	}
 	if !kept {
 		fmt.Fprintf(&b, "%-10s%s\n", "Files", "are removed; go test -artifacts or LOCKCHECK_OUT=DIR keeps them")
