@@ -30,7 +30,7 @@ var locks = map[string]struct {
 	"extend-unchecked":    {locktest.Config{Lock: newExtendUnchecked, Servers: locktest.Redlock}, "frozen-holder", "Lock granted twice"},
 	"late-quorum":         {locktest.Config{Lock: newLateQuorum, Servers: locktest.Redlock}, "slow-grant", "Double holder"},
 	"late-subscriber":     {locktest.Config{Lock: newLateSubscriber}, "turns", "Lock never freed"},
-	"silent-reacquire":    {locktest.Config{Lock: newSilentReacquire, KeepAlive: true}, "unnoticed-loss", "Double holder"},
+	"silent-reacquire":    {locktest.Config{Lock: newSilentReacquire, KeepAlive: true}, "unnoticed-loss", "Loss not noticed"},
 	"stale-timestamp":     {locktest.Config{Lock: newStaleTimestamp}, "turns", "Lock granted twice"},
 	"waiter-unit":         {locktest.Config{Lock: newWaiterUnit}, "turns", "Lock freed late"},
 	"watch-without-multi": {locktest.Config{Lock: newWatchWithoutMulti}, "turns", "Lock granted twice"},
