@@ -42,7 +42,7 @@ func (l *lock) loser(v *find.Violation) *holds.Hold {
 	switch {
 	case l.found.HeldUntil(l.Lock, v.Hold) <= later.Confirmed:
 		return earlier
-	case later.Resumed(): // its lease had ended before it learned that its renewal had succeeded
+	case later.Resumed(): // the answer to its renewal arrived after the renewed lease had ended
 		return later
 	}
 	return nil

@@ -125,7 +125,7 @@ func (s *search) wronglyConfirmed(r stray, overtakers []int32) (proof int, wrong
 		return none, false // an earlier request, perhaps made before the record began, may have been granted by then
 	case r.Released:
 		return r.own, true
-	case r.own != none: // it had been told of the loss
+	case r.own != none: // the client had heard that its last hold was lost
 		next := s.successor(r.own, op.Call, overtakers)
 		return next, next != none
 	}

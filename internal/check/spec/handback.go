@@ -37,9 +37,9 @@ func (l *Lock) handbackOf(s *section) *handback {
 	return &handback{NotReleased, op.Call, op.Ret, op.Ret + l.Requested/2, s.first.Call - l.longest()}
 }
 
-// keptAfterHandback has two rules of liveness. The lock is refused half a lease after a release, or a quarter of
-// a lease after a shutdown, and no other grant can be in the way. A service may end a lease late, so a grant that was
-// not released is in the way.
+// keptAfterHandback has two rules of liveness. The lock must not be refused half a lease after a release, or a
+// quarter of a lease after a shutdown, unless another grant may still stand. Any grant that was not released may
+// still stand, because a service may end a lease late.
 //
 //	watched lease=10
 //	A acquire 0-1 ok lease=10

@@ -103,7 +103,7 @@ func (l *Lock) before(release *history.Op) (released int64, unknown bool) {
 	released = -1
 	asked := false
 	for _, op := range l.Calls {
-		last := l.releases[op] != nil || slices.Contains(l.strays, op) // not the release of a nested acquire
+		last := l.releases[op] != nil || slices.Contains(l.strays, op) // false for the release of a nested acquire
 		switch {
 		case op.Process != release.Process || op.Call >= release.Call:
 		case last && op.Outcome == history.Done:

@@ -73,7 +73,7 @@ func (p *player) start(i int) {
 	p.mend(i)
 	p.fail(p.startAgain(p.cast[i].name))
 	p.Revive(i)
-	if p.Left.Grip.Stands() { // nobody knows how much of its lease the start has taken
+	if p.Left.Grip.Stands() { // the restart has used up an unknown part of the dead holder's lease
 		p.probe()
 		p.pass(2)
 	}
