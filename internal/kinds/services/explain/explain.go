@@ -54,6 +54,7 @@ type Explainer struct {
 type outcome struct {
 	harms   []checker.Harm
 	results map[servicelog.Place]uint32 // of the calls of A and the companions
+	order   []servicelog.Place          // of the same calls
 }
 
 // class is a set of stories that all end alike, so only one of them needs to be played.
@@ -74,7 +75,9 @@ func (e *Explainer) Remember(s plan.Story, r *reports.Run) {
 		o.harms = append(o.harms, *p.Harm)
 	}
 	if log := servicelog.Read(r.History.Other); log != nil && r.Status.Conclusive() {
-		o.results = resultsOf(log.Calls.Where(isOfFirst))
+		own := log.Calls.Where(isOfFirst)
+		o.results = resultsOf(own)
+		o.order = placesOf(own)
 		if holds, ok := e.plan.ClassOf(s, log); ok {
 			e.classes = append(e.classes, class{Class: holds, outcome: o})
 		}
@@ -90,6 +93,13 @@ func resultsOf(calls servicelog.Calls) map[servicelog.Place]uint32 {
 		results[c.Place()] = c.Result
 	}
 	return results
+}
+
+func placesOf(calls servicelog.Calls) (places []servicelog.Place) {
+	for _, c := range calls {
+		places = append(places, c.Place())
+	}
+	return places
 }
 
 func (e *Explainer) recall(s plan.Story) (_ outcome, known bool) {
@@ -183,8 +193,9 @@ func (e *Explainer) measureWindow(ctx context.Context, f Finding, prober Prober)
 		}
 		return recall(s)
 	}
+	order := func(s plan.Story) []servicelog.Place { return e.outcomes[s.Key()].order }
 	calls, offset := e.plan.CallsAroundHold(f.Story)
-	search := windowSearch{story: f.Story, calls: calls, offset: offset, recall: recall, try: try}
+	search := windowSearch{story: f.Story, calls: calls, offset: offset, recall: recall, try: try, order: order}
 	window := search.window()
 	if window != nil && window.Opens != (servicelog.Place{}) {
 		harmless, _ := e.recall(search.movedTo(slices.Index(calls, calls.At(window.Opens))))

@@ -26,6 +26,8 @@ type windowSearch struct {
 	recall func(plan.Story) (harmful, ok bool)
 	// try reports whether a story does the harm, and plays it if need be. ok is false if no time is left.
 	try func(plan.Story) (harmful, ok bool)
+	// order returns the calls of a story in the order in which they were sent, or nil if the story has not been played.
+	order func(plan.Story) []servicelog.Place
 }
 
 // found returns the step of the original hold.
@@ -95,7 +97,7 @@ func (w windowSearch) edge(limit int, guesses ...int) (_ int, ok bool) {
 	outside := limit
 	direction := cmp.Compare(limit, inside)
 	for step := inside + direction; step != outside; step += direction {
-		harmful, known := w.recall(w.movedTo(step))
+		harmful, known := w.harmAt(step, w.recall)
 		if !known {
 			continue
 		}
@@ -107,7 +109,7 @@ func (w windowSearch) edge(limit int, guesses ...int) (_ int, ok bool) {
 	}
 	for inside+direction != outside {
 		step := stepBetween(min(inside, outside), max(inside, outside), guesses)
-		harmful, ok := w.try(w.movedTo(step))
+		harmful, ok := w.harmAt(step, w.try)
 		switch {
 		case !ok:
 			return 0, false
@@ -118,6 +120,30 @@ func (w windowSearch) edge(limit int, guesses ...int) (_ int, ok bool) {
 		}
 	}
 	return inside, true
+}
+
+// harmAt asks whether a hold at a step does the harm. If the call of that step has come out of turn, the next step stands for it.
+func (w windowSearch) harmAt(step int, ask func(plan.Story) (harmful, ok bool)) (harmful, ok bool) {
+	harmful, ok = ask(w.movedTo(step))
+	if ok && step < w.found() && w.cameOutOfTurn(step) {
+		return w.harmAt(step+1, ask)
+	}
+	return harmful, ok
+}
+
+// cameOutOfTurn reports whether the call of a step has changed places with a call on the data of the original hold.
+// Such a call comes from another thread, as the acknowledgement of a task does, and has no fixed place among the steps.
+func (w windowSearch) cameOutOfTurn(step int) bool {
+	order := w.order(w.movedTo(step))
+	held := slices.Index(order, w.calls[step].Place())
+	for other, c := range w.calls[:w.found()] {
+		sent := slices.Index(order, c.Place())
+		isComparable := held >= 0 && sent >= 0 && !c.Polled && c.Shares(w.calls[w.found()])
+		if isComparable && cmp.Compare(sent, held) != cmp.Compare(other, step) {
+			return true
+		}
+	}
+	return false
 }
 
 // stepBetween returns the first guess between low and high, or else their middle.

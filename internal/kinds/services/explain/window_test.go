@@ -2,6 +2,7 @@ package explain
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
@@ -20,6 +21,7 @@ func simulated(n, first, found, last int) (h windowSearch, played *int) {
 	h.story = plan.Story{Theme: plan.Overtake, Step: found, Moves: []scenarios.Move{move.AtCall(move.Send(move.Request, 0, learn.First), h.calls[found]), move.Send(move.Request, 0, learn.Second)}}
 	played = new(0)
 	h.recall = func(plan.Story) (harmful, ok bool) { return false, false }
+	h.order = func(plan.Story) []servicelog.Place { return placesOf(h.calls) }
 	h.try = func(x plan.Story) (harmful, ok bool) {
 		*played++
 		step := x.Moves[0].At.Number - 1
@@ -67,6 +69,32 @@ func TestAWindowReusesTheStoriesThatWerePlayed(t *testing.T) {
 	}
 	if got := edgesOf(h.window()); got != "41 61" || *played != 0 {
 		t.Errorf("got %s after %d stories", got, *played)
+	}
+}
+
+// A worker's main process acknowledges a task while its child runs it, so the acknowledgement comes before the read
+// in some runs, and after it in others. A hold does harm if it begins between the read and the write.
+func TestACallOfAnotherThreadOpensNoWindow(t *testing.T) {
+	ack := &servicelog.Call{Server: "redis", Command: "HDEL:unacked", Number: 1}
+	lock := &servicelog.Call{Server: "redis", Command: "SET:lock", Number: 1}
+	read := &servicelog.Call{Server: "postgres", Command: "SELECT:a", Number: 1}
+	write := &servicelog.Call{Server: "postgres", Command: "UPDATE:a", Number: 1}
+	early := servicelog.Calls{lock, ack, read, write}
+	late := servicelog.Calls{lock, read, ack, write}
+	for name, c := range map[string]struct{ serial, played servicelog.Calls }{
+		"late in the serial run": {late, early},
+		"late in the stories":    {early, late},
+	} {
+		h := windowSearch{calls: c.serial}
+		h.story = plan.Story{Theme: plan.QueuedWork, Step: 3, Moves: []scenarios.Move{move.AtCall(move.Send(move.Request, 0, learn.First), write)}}
+		h.recall = func(plan.Story) (harmful, ok bool) { return false, false }
+		h.try = func(x plan.Story) (harmful, ok bool) {
+			return slices.Index(c.played, c.serial[x.Step]) > slices.Index(c.played, read), true
+		}
+		h.order = func(plan.Story) []servicelog.Place { return placesOf(c.played) }
+		if w := h.window(); w == nil || w.Opens != read.Place() || w.Closes != write.Place() {
+			t.Errorf("%s: got %+v", name, w)
+		}
 	}
 }
 
