@@ -26,7 +26,7 @@ func reportText(r *reports.Run, kept bool) (string, error) {
 	if t.Operations == 0 {
 		t.Properties, t.Events = nil, nil // without operations, these say nothing
 	}
-	var ungated []string // the report itself names the other violations that do not count, with their excuses
+	var ungated []string // violations outside Config.Gate; reports.Text lists those that have an excuse
 	for _, p := range t.Ordered() {
 		if len(t.Gate) > 0 && p.Verdict == checker.Violated && !t.Counts(p.Name) {
 			ungated = append(ungated, p.Name)

@@ -59,8 +59,8 @@ func (s *search) earliestGrant(h *holds.Hold) int64 {
 	return h.Asked
 }
 
-// displacer returns the first hold which proves that hold n did not stand at some instant after the time from.
-// Only holds that were confirmed before the time to count. It returns none if there is no such hold.
+// displacer returns the first hold which proves that hold n did not stand at some instant after the time "from".
+// It looks only at the holds that were confirmed before the time "to", and returns none if no hold proves that.
 func (s *search) displacer(n int, from, to int64) int {
 	h := &s.Holds[n]
 	for i := s.firstReaching(from); i < len(s.Holds) && s.Holds[i].Confirmed < to; i++ {

@@ -32,8 +32,8 @@ func (f *facts) allowForStory() {
 	}
 }
 
-// excused returns the properties that do not count. It also sets Excuses of each violated property to the names of
-// the excuses that the property has used.
+// excused returns the properties that do not count. For each violated property, it also stores the names of the
+// excuses that applied in Property.Excuses.
 func (f *facts) excused(rep *checker.Report) (names []string) {
 	for i := range rep.Properties {
 		p := &rep.Properties[i]

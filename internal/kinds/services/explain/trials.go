@@ -55,10 +55,7 @@ func (e *Explainer) PlanTrials(f Finding, checked *Checked) Trials {
 		return Trials{}
 	}
 	property := f.Run.Primary().Name
-	own := blamedStory{Story: e.pastSettings(f.Story)}
-	for _, c := range race.Blamed(f.Log, property) {
-		own.places = append(own.places, c.Place())
-	}
+	own := blamedStory{Story: e.pastSettings(f.Story), places: placesOf(race.Blamed(f.Log, property))}
 	t := Trials{failed: []plan.Story{own.Story}, isError: f.Harm.Kind == servicelog.Error, checked: checked}
 	for _, other := range e.earlier {
 		if other.sharesStatement(own) {

@@ -26,7 +26,7 @@ type windowSearch struct {
 	recall func(plan.Story) (harmful, ok bool)
 	// try reports whether a story does the harm, and plays it if need be. ok is false if no time is left.
 	try func(plan.Story) (harmful, ok bool)
-	// order returns the calls of a story in the order in which they were sent, or nil if the story has not been played.
+	// order returns the calls that a story has sent, earliest first. It returns nil if the story has not been played.
 	order func(plan.Story) []servicelog.Place
 }
 
@@ -122,7 +122,8 @@ func (w windowSearch) edge(limit int, guesses ...int) (_ int, ok bool) {
 	return inside, true
 }
 
-// harmAt asks whether a hold at a step does the harm. If the call of that step has come out of turn, the next step stands for it.
+// harmAt asks whether a hold at a step does the harm. If the held call came out of turn, its story says nothing about
+// that step, so harmAt asks about the next step.
 func (w windowSearch) harmAt(step int, ask func(plan.Story) (harmful, ok bool)) (harmful, ok bool) {
 	harmful, ok = ask(w.movedTo(step))
 	if ok && step < w.found() && w.cameOutOfTurn(step) {
@@ -131,15 +132,18 @@ func (w windowSearch) harmAt(step int, ask func(plan.Story) (harmful, ok bool)) 
 	return harmful, ok
 }
 
-// cameOutOfTurn reports whether the call of a step has changed places with a call on the data of the original hold.
-// Such a call comes from another thread, as the acknowledgement of a task does, and has no fixed place among the steps.
+// cameOutOfTurn reports whether the story that holds a step has sent its calls in another order than w.calls.
+// It compares the held call only with the calls that use the same tables or keys as the original hold.
+// The order varies if another thread sends the held call, as when a worker acknowledges a task that is already running.
 func (w windowSearch) cameOutOfTurn(step int) bool {
 	order := w.order(w.movedTo(step))
 	held := slices.Index(order, w.calls[step].Place())
 	for other, c := range w.calls[:w.found()] {
 		sent := slices.Index(order, c.Place())
-		isComparable := held >= 0 && sent >= 0 && !c.Polled && c.Shares(w.calls[w.found()])
-		if isComparable && cmp.Compare(sent, held) != cmp.Compare(other, step) {
+		bothWereSent := held >= 0 && sent >= 0
+		usesRacedData := !c.Polled && c.Shares(w.calls[w.found()])
+		changedPlaces := cmp.Compare(sent, held) != cmp.Compare(other, step)
+		if bothWereSent && usesRacedData && changedPlaces {
 			return true
 		}
 	}
