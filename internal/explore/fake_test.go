@@ -49,6 +49,7 @@ var fakeStatuses = map[byte]reports.Status{
 	'n': reports.Violation, // an overlap that a loss notice ends
 	'c': reports.Violation, // like v, with a deciding call
 	'd': reports.Violation, // like v, with another deciding call
+	'b': reports.Violation, // like v and w in one run
 	'o': reports.Violation, // like w, and the property of v has held
 }
 
@@ -97,6 +98,9 @@ func (f *fake) play(ctx context.Context, t *Trial) (*run.Played, error) {
 	if letter == 'n' {
 		witness := &checker.Witness{Holds: []checker.Hold{{End: "loss notice"}}}
 		r.Properties = map[string]*checker.Property{checker.Mutex: {Name: checker.Mutex, Verdict: checker.Violated, Witness: witness}}
+	}
+	if letter == 'b' {
+		r.Properties[checker.Token] = &checker.Property{Name: checker.Token, Verdict: checker.Violated}
 	}
 	if letter == 'o' {
 		r.Properties[checker.Lease] = &checker.Property{Name: checker.Lease, Verdict: checker.Held}

@@ -56,6 +56,7 @@ func TestWhatTheReplaysOfAFailureShow(t *testing.T) {
 		says       string
 	}{
 		{"pp vp", production, pass, "at a lease of 100ms, but not at 30s, the production lease"},
+		{"pp bp", production, pass, "but not at 30s"},
 		{"pp vp vp", production, pass, "but not at 30s"},
 		{"pp vp", time.Hour, pass, "but not at 30s, which stands for the production lease of 1h"},
 		{"pp vv", production, violation, "v at 30s, the production lease"},

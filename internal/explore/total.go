@@ -26,6 +26,7 @@ type Total struct {
 	began      time.Time
 	took       time.Duration
 	failedAs   map[reports.Status]int // splits Failed by the status of the run
+	flawed     map[string]int         // the number of trials behind each of Violations
 	firstDoubt string                 // why the first trial without a verdict had none
 	like       *reports.Run           // the first run, for the settings that all share
 
@@ -49,7 +50,7 @@ type Legend struct {
 type Term struct{ Name, Meaning string }
 
 func newTotal() *Total {
-	return &Total{began: time.Now(), failedAs: map[reports.Status]int{}, properties: map[string]*checker.Property{}}
+	return &Total{began: time.Now(), failedAs: map[reports.Status]int{}, flawed: map[string]int{}, properties: map[string]*checker.Property{}}
 }
 
 func settingsOf(r *reports.Run) *reports.Run {
@@ -86,6 +87,7 @@ func (t *Total) add(trial *Trial) {
 	}
 	for _, p := range verdict.Flaws(r) {
 		t.Violations = withName(t.Violations, p.Signature())
+		t.flawed[p.Signature()]++
 		if p.Harm != nil && !p.Harm.CoveredBy(t.Harms...) {
 			t.Harms = append(t.Harms, *p.Harm)
 		}
@@ -95,10 +97,15 @@ func (t *Total) add(trial *Trial) {
 	}
 }
 
-// retract corrects the count of a trial that was added as failed, and has another fate now.
+// retract corrects the count of a trial that was added as failed, and has another fate now. A baseline must not
+// get the flaws that only this trial has shown.
 func (t *Total) retract(trial *Trial) {
 	t.Failed--
 	t.failedAs[trial.Run.Status]--
+	for _, p := range verdict.Flaws(trial.Run) {
+		t.flawed[p.Signature()]--
+	}
+	t.Violations = slices.DeleteFunc(t.Violations, func(signature string) bool { return t.flawed[signature] == 0 })
 	switch trial.Fate {
 	case Unproved:
 		t.Unproved++
