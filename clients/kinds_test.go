@@ -59,7 +59,7 @@ class Lock:
 adapter.main(Lock(), "test", "1", ["actors", "lost"], permits=2)`,
 		`{"id":1,"f":"open"}`, `{"id":2,"f":"acquire","key":"k","actor":"A"}`, `{"id":3,"f":"acquire","key":"k","actor":"A2"}`,
 		`{"id":4,"f":"acquire","key":"other","actor":"A3"}`, `{"id":5,"f":"close"}`)
-	for _, want := range []string{`"semaphore"],"permits":2}`, `"key":"k","actor":"A"}`, `"key":"k","actor":"A2"}`} {
+	for _, want := range []string{`"semaphore"]`, `"permits":2}`, `"key":"k","actor":"A"}`, `"key":"k","actor":"A2"}`} {
 		if err != nil || strings.Count(out, want) != 1 || strings.Contains(out, "A3") {
 			t.Errorf("want %s once in\n%s(%v)", want, out, err)
 		}

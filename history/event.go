@@ -84,7 +84,8 @@ type Event struct {
 	// no longer believes that it holds a granted lock. For a refused acquire, it is the time
 	// until which the client had waited. For other news of a loss, it is the earliest time at
 	// which the client can have known it, if that is before Time. For a client that ended by
-	// itself, it is the last time at which the harness heard from it. 0 means none.
+	// itself, it is the last time at which the harness heard from it. For the invocation of an acquire,
+	// it is the time at which the client must stop waiting. 0 means none.
 	Until int64 `json:"until,omitempty"`
 	// Client is the process whose request a resource event applied.
 	Client string `json:"client,omitempty"`
@@ -96,6 +97,24 @@ type Event struct {
 	// Sent says whether the request of a failed operation was sent, so that the failure is a refusal.
 	// If it is nil, checkers go by the words of Error.
 	Sent *bool `json:"sent,omitempty"`
+	// Thrown is the exception that has left the outcome of an operation unknown; nil if the client has named none.
+	Thrown *Exception `json:"thrown,omitempty"`
+}
+
+// Exception is an error that a library has thrown or returned.
+type Exception struct {
+	Type string `json:"type"`         // such as "redis.exceptions.LockError"
+	At   string `json:"at,omitempty"` // its place in the library, such as "redis/lock.py:253"
+}
+
+// ParseException reads an Exception from JSON. It returns nil for any other value, because
+// older histories and clients may use the name "thrown" for something else.
+func ParseException(text json.RawMessage) *Exception {
+	var e Exception
+	if len(text) == 0 || json.Unmarshal(text, &e) != nil || e.Type == "" {
+		return nil
+	}
+	return &e
 }
 
 // String returns the event as a line of a history, for messages.

@@ -300,6 +300,7 @@ type jsonEvent struct {
 	Op      *int64          `json:"op"`
 	Error   string          `json:"error"`
 	Sent    json.RawMessage `json:"sent"` // older histories may use this name for something else
+	Thrown  json.RawMessage `json:"thrown"`
 
 	// Other names for the time. They are only noticed.
 	Timestamp json.RawMessage `json:"timestamp"`
@@ -329,6 +330,7 @@ func parseJSON(line []byte, r *record) error {
 	r.token, r.hasToken = optional(w.Token)
 	r.op, r.hasOp = optional(w.Op)
 	r.ttl, r.until = w.TTL, w.Until
+	r.thrown = ParseException(w.Thrown)
 	switch string(w.Sent) {
 	case "true":
 		r.delivery = Sent
@@ -409,6 +411,10 @@ func appendEvent(dst []byte, e *Event) ([]byte, error) {
 	}
 	if e.Sent != nil {
 		dst = strconv.AppendBool(append(dst, `,"sent":`...), *e.Sent)
+	}
+	if e.Thrown != nil {
+		thrown, _ := json.Marshal(e.Thrown) // texts can always be encoded
+		dst = append(append(dst, `,"thrown":`...), thrown...)
 	}
 	return append(dst, '}', '\n'), err
 }

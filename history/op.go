@@ -128,13 +128,34 @@ type History struct {
 
 	places  []place      // where a Scanner can start
 	unclear []completion // the answers that left an outcome unknown, in the order of the events
+	waits   []wait       // the acquires that state their limit, in the order of the events
 }
 
 // completion is the event that ended an operation.
 type completion struct {
-	index int32
-	time  int64
+	index  int32
+	time   int64
+	thrown *Exception
 }
+
+// wait is the limit of an acquire.
+type wait struct {
+	index int32
+	until int64
+}
+
+// WaitLimit returns when the client of an acquire had to stop waiting, and whether the history says so.
+// For a single try, that is the time of the call.
+func (h *History) WaitLimit(op *Op) (until int64, known bool) {
+	i, known := slices.BinarySearchFunc(h.waits, op.Index, func(w wait, index int32) int { return int(w.index - index) })
+	if !known {
+		return 0, false
+	}
+	return max(op.Call, h.waits[i].until), true
+}
+
+// Thrown returns the exception that has left the outcome of an operation unknown, or nil if its client has named none.
+func (h *History) Thrown(op *Op) *Exception { return h.unclearAnswer(op).thrown }
 
 // AnsweredAt returns when the client answered an operation, even if the answer left the outcome unknown.
 // It returns Never if the history has no answer.
@@ -142,11 +163,15 @@ func (h *History) AnsweredAt(op *Op) int64 {
 	if op.Outcome != Unknown {
 		return op.Ret
 	}
+	return h.unclearAnswer(op).time
+}
+
+func (h *History) unclearAnswer(op *Op) completion {
 	i, found := slices.BinarySearchFunc(h.unclear, op.RetIndex, func(c completion, index int32) int { return int(c.index - index) })
 	if !found {
-		return Never
+		return completion{time: Never}
 	}
-	return h.unclear[i].time
+	return h.unclear[i]
 }
 
 // Grants returns the acquires that were granted, in the order of their answers.

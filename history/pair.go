@@ -276,6 +276,9 @@ func (p *pairing) addInvocation(r *record, id int32, index, time int64) {
 	if op.Kind != KindRead { // the value of a read is known only when it returns
 		op.Value = p.valueID(r.value)
 	}
+	if op.Kind == KindAcquire && r.until > 0 {
+		p.h.waits = appendDoubling(p.h.waits, wait{index: op.Index, until: r.until})
+	}
 	c.open, c.called = int32(len(p.h.Ops)), r.time
 	if !r.hasTime {
 		c.called = math.MinInt64
@@ -332,7 +335,7 @@ func (p *pairing) addCompletion(r *record, id int32, index, time int64) {
 		op.Ret, op.Outcome, op.Term = time, Failed, p.termID(r)
 		op.Delivery = r.delivery
 	default:
-		p.h.unclear = append(p.h.unclear, completion{index: op.RetIndex, time: time})
+		p.h.unclear = append(p.h.unclear, completion{index: op.RetIndex, time: time, thrown: r.thrown})
 	}
 }
 

@@ -11,6 +11,7 @@ type record struct {
 	process, typ, f    []byte
 	key, client, error []byte
 	value              []byte // JSON text; nil if missing
+	thrown             *Exception
 	hasIndex, hasTime  bool
 	hasToken, hasOp    bool
 	delivery           Delivery
@@ -32,6 +33,7 @@ func (r *record) event(index, time int64) Event {
 		Until:   r.until,
 		Client:  string(r.client),
 		Error:   string(r.error),
+		Thrown:  r.thrown,
 	}
 	if r.value != nil {
 		e.Value = append(e.Value, r.value...)

@@ -170,6 +170,10 @@ public final class Adapter {
     public static void serve(Lock lock, String name, String version, String... capabilities) throws IOException {
         declared.addAll(List.of(capabilities));
         System.setOut(System.err); // a print by mistake must not be taken for an answer
+        Thread.setDefaultUncaughtExceptionHandler((thread, e) -> {
+            out.println("{\"f\":\"crashed\"" + thrown(e) + "}");
+            e.printStackTrace();
+        });
         var adapter = new Adapter(lock, name, version);
         var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String q = in.readLine(); q != null; q = in.readLine()) {
@@ -226,7 +230,7 @@ public final class Adapter {
         } catch (NoEffect e) {
             answer = "\"type\":\"fail\",\"error\":" + quote("" + e.getMessage());
         } catch (Exception e) {
-            answer = "\"type\":\"info\",\"error\":" + quote("" + e);
+            answer = "\"type\":\"info\"" + thrown(e);
         } catch (Error e) { // it would end only this thread, and leave the request open
             e.printStackTrace();
             Runtime.getRuntime().halt(1);
@@ -256,6 +260,7 @@ public final class Adapter {
                 ask("POST", token == 0 ? url : url + "&token=" + token);
                 return field("token", token);
             case "read": return ",\"value\":" + quote(ask("GET", url));
+            case "measure": return ",\"value\":" + measure();
             case "close":
                 lock.close();
                 return "";
@@ -267,7 +272,7 @@ public final class Adapter {
         if (lock.permits() > 0) declared.add("semaphore");
         var can = new StringJoiner(",", "[", "]");
         for (String capability : declared) can.add(quote(capability));
-        return ",\"protocol\":1,\"name\":" + quote(name) + ",\"version\":" + quote(version) + ",\"capabilities\":" + can
+        return ",\"protocol\":1,\"name\":" + quote(name) + ",\"version\":" + quote(version) + ",\"measures\":true,\"capabilities\":" + can
             + field("permits", lock.permits()) + field("production_ttl_ms", lock.productionTtlMillis());
     }
 
@@ -280,6 +285,23 @@ public final class Adapter {
         untold.add(new Holder(actor(), key));
         long lease = grant.leaseMillis() == 0 ? 0 : grant.leaseMillis() + tried.get() - asked;
         return new Grant(grant.token(), lease, grant.validMillis());
+    }
+
+    // thrown returns the fields that describe an exception, with its innermost place outside the JDK.
+    private static String thrown(Throwable e) {
+        boolean wraps = e instanceof ExecutionException || e instanceof CompletionException;
+        Throwable cause = wraps && e.getCause() != null ? e.getCause() : e;
+        String at = "";
+        for (StackTraceElement frame : cause.getStackTrace()) {
+            if (at.isEmpty() && frame.getModuleName() == null) at = frame.toString();
+        }
+        return ",\"error\":" + quote("" + e) + ",\"thrown\":{\"type\":" + quote(cause.getClass().getName()) + ",\"at\":" + quote(at) + "}";
+    }
+
+    private static String measure() {
+        System.gc();
+        long memory = Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
+        return "{\"threads\":" + Thread.getAllStackTraces().size() + ",\"memory\":" + memory + "}";
     }
 
     private long token(String key) throws NoEffect { return tokens.has(key) ? tokens.get(key) : 0; }

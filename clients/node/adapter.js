@@ -4,6 +4,8 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import http from 'node:http'
 import readline from 'node:readline'
+import v8 from 'node:v8'
+import vm from 'node:vm'
 
 // NoEffect means that the operation certainly had no effect: another client holds the
 // lock, or this one did not. After any other error, nobody knows.
@@ -50,7 +52,7 @@ export function serve(lock, { name, version, capabilities, permits = 0, producti
     switch (q.f) {
       case 'open':
         await lock.open(q.servers ?? [], q.ttl_ms ?? 0)
-        return { protocol: 1, name, version, capabilities, production_ttl_ms, ...semaphore }
+        return { protocol: 1, name, version, capabilities, measures: true, production_ttl_ms, ...semaphore }
       case 'acquire': {
         const asked = q.tried = performance.now()
         const grant = { ...await lock[q.mode === 'shared' ? 'acquireShared' : 'acquire'](q.key, q.wait_ms ?? 0) }
@@ -75,6 +77,8 @@ export function serve(lock, { name, version, capabilities, permits = 0, producti
         return { token }
       case 'read':
         return { value: await ask('GET', q.url) }
+      case 'measure':
+        return { value: measure() }
       case 'close':
         if (lock.close) {
           await Promise.all(open) // the earlier ones: an acquire could leave a lock behind
@@ -91,6 +95,7 @@ export function serve(lock, { name, version, capabilities, permits = 0, producti
       r = { type: 'ok', ...(await perform(q)) }
     } catch (e) {
       r = { type: e instanceof NoEffect ? 'fail' : 'info', error: String(e?.message ?? e) || 'unknown' }
+      if (r.type === 'info') r = { ...r, thrown: thrown(e) }
     }
     send({ id: q.id, ...r }, () => q.f === 'close' && process.exit(0))
   }
@@ -102,6 +107,27 @@ export function serve(lock, { name, version, capabilities, permits = 0, producti
       open.add(answered)
     })
     .on('close', () => process.exit(0)) // the harness is gone
+}
+
+// thrown describes an exception by its type, and by its innermost place outside Node itself.
+function thrown(e) {
+  const frames = String(e?.stack).split('\n').filter(line => /^\s+at /.test(line) && !line.includes(import.meta.url))
+  const place = frames.map(line => /[/\\][^()]*:\d+(?=:\d+\)?$)/.exec(line.includes('node:') ? '' : line)?.[0]).find(Boolean) ?? ''
+  const at = place.includes('/node_modules/') ? place.split('/node_modules/').at(-1) : place.split('/').at(-1)
+  return { type: e?.constructor?.name || typeof e, at }
+}
+
+let collectGarbage
+
+// measure counts the timers and handles that keep the event loop alive, and the bytes in use.
+function measure() {
+  v8.setFlagsFromString('--expose-gc')
+  collectGarbage ??= vm.runInNewContext('gc')
+  collectGarbage()
+  const { heapUsed, external } = process.memoryUsage()
+  const code = v8.getHeapCodeStatistics() // it grows while the compiler warms up
+  const memory = heapUsed + external - code.code_and_metadata_size - code.bytecode_and_metadata_size
+  return { threads: process.getActiveResourcesInfo().length, memory }
 }
 
 // poll calls attempt until it returns something true or wait milliseconds have

@@ -6,7 +6,7 @@ See https://github.com/lockcheck/lockcheck/blob/main/docs/client-protocol.md.
 
 from __future__ import annotations
 
-import json, os, queue, socket, sys, threading, time
+import gc, json, os, queue, socket, sys, threading, time
 
 TYPE_CHECKING = False  # importing typing would slow down the start of every client
 if TYPE_CHECKING:
@@ -78,6 +78,40 @@ def lost(key: str, actor: str | None = None) -> None:
             send({"f": "lost", "key": key, "actor": holder})
 
 
+def thrown(e: BaseException) -> Message:
+    """Describes an exception by its type, and by its innermost place outside the standard library."""
+    standard, at, trace = os.path.dirname(os.__file__), "", e.__traceback__
+    while trace:
+        path, package = trace.tb_frame.f_code.co_filename, trace.tb_frame.f_globals.get("__package__") or ""
+        if "-packages" in path or not (path.startswith((standard, "<")) or path == __file__):
+            at = "%s:%d" % (os.path.join(*package.split("."), os.path.basename(path)), trace.tb_lineno)
+        trace = trace.tb_next
+    kind = type(e)
+    module = "" if kind.__module__ in ("builtins", "__main__") else kind.__module__ + "."
+    return {"type": module + kind.__qualname__, "at": at}
+
+
+def report_crash(crash: threading.ExceptHookArgs, log: Callable[..., object] = threading.excepthook) -> None:
+    """Reports an exception that has ended a thread of the library."""
+    e = crash.exc_value
+    if e is not None and not isinstance(e, SystemExit):
+        send({"f": "crashed", "thrown": thrown(e), "error": repr(e)})
+    log(crash)
+
+
+def measure(last: bool) -> Message:
+    """Counts the threads, and the bytes that were allocated since the experiment began and are still in use."""
+    import tracemalloc  # only now, because the import takes long
+
+    if not tracemalloc.is_tracing():
+        tracemalloc.start()
+    gc.collect()
+    footprint = {"threads": threading.active_count(), "memory": tracemalloc.get_traced_memory()[0]}
+    if last:
+        tracemalloc.stop()
+    return footprint
+
+
 def main(
     lock: Any, name: str, version: str, capabilities: list[str], permits: int = 0, production_ttl_ms: int | None = None
 ) -> None:
@@ -97,7 +131,8 @@ def main(
     With "actors", each actor calls lock from a thread of its own. permits makes the lock a
     semaphore with that many permits. production_ttl_ms is the lease that the lock has in production.
     """
-    hello = {"protocol": 1, "name": name, "version": version, "capabilities": capabilities}
+    hello = {"protocol": 1, "name": name, "version": version, "capabilities": capabilities, "measures": True}
+    threading.excepthook = report_crash
     if permits:
         hello.update(permits=permits, capabilities=sorted({*capabilities, "semaphore"}))
     if production_ttl_ms is not None:
@@ -136,6 +171,8 @@ def main(
             return {} if hold.token is None else {"token": hold.token}
         if f == "read":
             return {"value": ask("GET", q["url"])}
+        if f == "measure":
+            return {"value": measure(q.get("last", False))}
         if f == "close":
             if hasattr(lock, "close"):
                 lock.close()
@@ -148,7 +185,7 @@ def main(
         except (Busy, NotHeld, Rejected) as e:
             result = {"type": "fail", "error": str(e) or type(e).__name__}
         except Exception as e:  # such as a timeout or a lost connection: it may have happened
-            result = {"type": "info", "error": repr(e)}
+            result = {"type": "info", "error": repr(e), "thrown": thrown(e)}
         send({"id": q["id"], **result})
 
     for line in sys.stdin:

@@ -114,7 +114,7 @@ func (c *Conversation) send(ctx context.Context, r Request) (*Pending, error) {
 	}
 	n := &Pending{done: make(chan struct{})}
 	if isOperation(r.F) {
-		n.invoked = c.rec.Record(invocationEvent(c.name, r, c.hello))
+		n.invoked = c.rec.Record(invocationEvent(c.name, r, c.hello, c.rec.Now()))
 		r.Op = n.invoked.Index
 		if r.URL != "" {
 			r.URL = fmt.Sprintf("%s&op=%d", r.URL, r.Op)
@@ -144,6 +144,9 @@ func (c *Conversation) complete(r Response, err error) {
 	n.response, n.err = r, err
 	if isOperation(n.request.F) {
 		e := completionEvent(n.invoked, r, n.request.Wait, c.rec.Now())
+		if r.Type == history.Info {
+			e.Thrown = c.thrown(r)
+		}
 		if e.Until == 0 && e.F != history.Acquire && (r.Type == history.Fail || e.F == history.Check) {
 			e.Until = c.known(r) // the answer may say that the lock is lost
 		}

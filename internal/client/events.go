@@ -8,16 +8,19 @@ import (
 )
 
 // isOperation reports whether requests of this kind are part of the history.
-func isOperation(f string) bool { return f != "open" && f != "close" }
+func isOperation(f string) bool { return f != "open" && f != "close" && f != Measure }
 
 func jsonString(s string) json.RawMessage {
 	b, _ := json.Marshal(s) // marshalling a string cannot fail
 	return b
 }
 
-// invocationEvent returns the event with which an operation begins.
-func invocationEvent(actor string, r Request, client Hello) history.Event {
+// invocationEvent returns the event with which an operation begins at the time now.
+func invocationEvent(actor string, r Request, client Hello, now int64) history.Event {
 	e := history.Event{Process: actor, Type: history.Invoke, F: r.F, Key: r.Key}
+	if r.F == history.Acquire {
+		e.Until = max(1, now+r.Wait*int64(time.Millisecond))
+	}
 	switch {
 	case r.F == history.Write:
 		e.Value = jsonString(r.Value)

@@ -43,7 +43,7 @@ func Parse(line []byte) (Response, error) {
 		switch wrong.Field {
 		case "capabilities":
 			want = "a list of strings"
-		case "sent":
+		case "sent", "measures":
 			want = "true or false"
 		}
 		return Response{}, fmt.Errorf("%q must be %s", wrong.Field, want)

@@ -21,7 +21,7 @@ const Version = 1
 // answer. Only close may come at any time.
 type Request struct {
 	ID int64 `json:"id"`
-	// F is "open", "acquire", "renew", "release", "check", "write", "read" or "close".
+	// F is "open", "acquire", "renew", "release", "check", "write", "read", "measure" or "close".
 	F string `json:"f"`
 
 	// fields of open
@@ -50,15 +50,26 @@ type Request struct {
 	// Invoke adds "&op=N" to the resource's URL.
 	URL   string `json:"url,omitempty"`
 	Value string `json:"value,omitempty"`
+	// Last marks the last Measure of an experiment, after which the client may stop tracing its memory.
+	Last bool `json:"last,omitempty"`
 	// Op is the index of the invocation in the history. Invoke sets it.
 	Op int64 `json:"op,omitempty"`
+}
+
+// Measure is the request for a client's [Footprint]. It is no operation, so histories do not have it.
+const Measure = "measure"
+
+// Footprint is what a client's process uses. Only its growth matters, so a client may count from any zero.
+type Footprint struct {
+	Threads int64 `json:"threads"` // or goroutines, or the timers and handles of an event loop
+	Memory  int64 `json:"memory"`  // in bytes, after a collection of garbage
 }
 
 // Shared is the value of Request.Mode for a reader of a read-write lock.
 const Shared = "shared"
 
 // Response answers the request with the same ID. With F "lost" and no ID it
-// is a loss notice.
+// is a loss notice, and with F "crashed" a crash notice.
 type Response struct {
 	ID   int64        `json:"id,omitempty"`
 	Type history.Type `json:"type,omitempty"` // ok, fail, info
@@ -71,6 +82,7 @@ type Response struct {
 	Permits      int      `json:"permits,omitempty"`      // of a semaphore
 	// ProductionTTL is the lease with which the lock is deployed, or nil if the client does not state it.
 	ProductionTTL *int64 `json:"production_ttl_ms,omitempty"`
+	Measures      bool   `json:"measures,omitempty"` // the client answers Measure
 
 	// fields of acquire and renew; a write has the token too
 	Token *int64 `json:"token,omitempty"`
@@ -80,15 +92,17 @@ type Response struct {
 	TTL   int64 `json:"lease_ms,omitempty"` // promised lease
 	Valid int64 `json:"valid_ms,omitempty"` // how long the client believes that it holds the lock
 
-	// fields of check and read
+	// fields of check, read and measure
 	Value json.RawMessage `json:"value,omitempty"`
 
-	F     string `json:"f,omitempty"`     // "lost"
+	F     string `json:"f,omitempty"`     // "lost" or "crashed"
 	Key   string `json:"key,omitempty"`   // name of the lost lock
 	Actor string `json:"actor,omitempty"` // who lost it, if the client declared CanActors
 	Error string `json:"error,omitempty"`
 	// Sent says of an answer "fail" whether the request went to a server, or is nil.
 	Sent *bool `json:"sent,omitempty"`
+	// Thrown is the history.Exception behind an answer "info" or a crash notice.
+	Thrown json.RawMessage `json:"thrown,omitempty"`
 
 	// An agent adds when the client sent this: Elapsed nanoseconds after the agent had read
 	// request After.

@@ -9,6 +9,7 @@ import (
 	"github.com/google/jsonschema-go/jsonschema"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/record"
 )
 
 // Names of the messages in the schema. A request is named after its f. An answer is named
@@ -19,6 +20,8 @@ const (
 	CheckOK   = "check-ok"
 	ReadOK    = "read-ok"
 	WriteOK   = "write-ok"
+	MeasureOK = "measure-ok"
+	CrashNote = record.CrashEvent
 	PlainOK   = "ok" // answers release and close
 	NotOK     = "not-ok"
 	LostNote  = "lost"
@@ -40,6 +43,8 @@ func AnswerTo(f string, t history.Type) string {
 		return ReadOK
 	case history.Write:
 		return WriteOK
+	case Measure:
+		return MeasureOK
 	}
 	return PlainOK
 }
@@ -100,6 +105,13 @@ func protocolSchema() *jsonschema.Schema {
 	wait := property{"wait_ms", integer(0, "how long to wait for the lock; if it is missing, the client tries once"), false}
 	timeout := property{"timeout_ms", integer(1, "replaces a shorter limit that the adapter sets for the operation; the library keeps its own timeouts"), false}
 
+	thrown := property{"thrown", object("the exception, if the client knows it",
+		property{"type", nonEmptyText("its type, such as redis.exceptions.LockError"), true},
+		property{"at", &jsonschema.Schema{Type: "string", Description: "its place in the library, such as redis/lock.py:253"}, false}), false}
+	footprint := object("what the process uses",
+		property{"threads", integer(0, "threads, goroutines, or the timers and handles of an event loop"), true},
+		property{"memory", integer(0, "bytes in use after a collection of garbage, counted from any zero"), true})
+
 	server := object("a server of the lock",
 		property{"name", nonEmptyText("name, which is unique in the run"), true},
 		property{"software", nonEmptyText("server program, such as redis, etcd or postgres; server for your own"), true},
@@ -129,6 +141,8 @@ func protocolSchema() *jsonschema.Schema {
 		{history.Write, request(history.Write, "Request: POST to url.", key, actor, url, op,
 			property{"value", &jsonschema.Schema{Type: "string", Description: "what is written; it is part of url"}, false})},
 		{history.Read, request(history.Read, "Request: GET url.", key, actor, url, op)},
+		{Measure, request(Measure, "Request: say what the process uses. It comes only if the answer to open has measures.", actor,
+			property{"last", &jsonschema.Schema{Type: "boolean", Description: "the experiment ends, so the client may stop tracing its memory"}, false})},
 		{"close", request("close", "Request: answer, then exit.")},
 
 		{OpenOK, ok("Answer to open: connected.",
@@ -137,6 +151,7 @@ func protocolSchema() *jsonschema.Schema {
 			property{"version", &jsonschema.Schema{Type: "string", Description: "version of the client"}, false},
 			property{"capabilities", capabilities, false},
 			property{"production_ttl_ms", integer(1, "lease that the lock has in production"), false},
+			property{"measures", &jsonschema.Schema{Type: "boolean", Description: "the client answers measure"}, false},
 			property{"permits", integer(1, "how many may hold the lock at a time; required with semaphore, and only then"), false})},
 		{GrantedOK, ok("Answer to acquire or renew: granted.", token,
 			property{"lease_ms", integer(1, "lease that the service promises, from the moment at which the request was read"), false},
@@ -144,11 +159,15 @@ func protocolSchema() *jsonschema.Schema {
 		{CheckOK, ok("Answer to check.", property{"value", &jsonschema.Schema{Type: "boolean", Description: "whether the client believes that it holds the lock"}, true})},
 		{ReadOK, ok("Answer to read.", property{"value", &jsonschema.Schema{Type: "string", Description: "body of the resource's answer"}, true})},
 		{WriteOK, ok("Answer to write: the resource accepted it.", token)},
+		{MeasureOK, ok("Answer to measure.", property{"value", footprint, true})},
 		{PlainOK, ok("Answer to release or close: done.")},
 		{NotOK, object("Answer to any request: the operation certainly had no effect (fail), or its outcome is unknown (info).", id,
 			property{"type", &jsonschema.Schema{Type: "string", Enum: []any{string(history.Fail), string(history.Info)}}, true},
 			property{"error", &jsonschema.Schema{Type: "string", Description: "why"}, false},
-			property{"sent", &jsonschema.Schema{Type: "boolean", Description: "with fail: false if the request was never sent, and true if it was refused"}, false}, token)},
+			property{"sent", &jsonschema.Schema{Type: "boolean", Description: "with fail: false if the request was never sent, and true if it was refused"}, false}, thrown, token)},
+		{CrashNote, object("Crash notice: an exception has ended a thread in the background. It may come at any time.",
+			property{"f", constant(record.CrashEvent), true}, thrown,
+			property{"error", &jsonschema.Schema{Type: "string", Description: "the exception's message"}, false})},
 		{LostNote, object("Loss notice: it may come at any time, at most once per grant.",
 			property{"f", constant(history.Lost), true}, key, actor,
 			property{"error", &jsonschema.Schema{Type: "string", Description: "why"}, false})},

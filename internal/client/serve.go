@@ -14,6 +14,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/record"
 )
 
 // operationTimeout is how long an operation may take. An acquire may take longer by the
@@ -122,6 +123,8 @@ func (s *server) dispatch(ctx context.Context, r Request) {
 		s.answer(ctx, r, s.shutDown)
 	case s.opened == nil:
 		s.send(Response{ID: r.ID, Type: history.Fail, Error: "not opened yet"})
+	case r.F == Measure:
+		s.send(Response{ID: r.ID, Type: history.OK, Value: record.Encode(ownFootprint())})
 	case s.hello.Can(CanActors):
 		s.actor(ctx, cmp.Or(r.Actor, s.config.Process)).inbox <- r
 	default:
@@ -198,6 +201,9 @@ func (s *server) answer(ctx context.Context, r Request, execute func(context.Con
 		}
 	default:
 		answer.Type, answer.Error = history.Info, err.Error()
+		if !endsWait(err, read, r.Wait) {
+			answer.Thrown = record.Encode(exceptionOf(err))
+		}
 	}
 	s.send(answer)
 }
@@ -221,7 +227,7 @@ func (s *server) open(ctx context.Context, r Request, _ time.Time) (Response, er
 		return Response{}, err
 	}
 	s.opened, s.hello = c, describe(s.backend, c)
-	return Response{Protocol: Version, Name: s.backend.Name, Version: fmt.Sprint(Version), Capabilities: s.hello.Capabilities, Permits: s.hello.Permits}, nil
+	return Response{Protocol: Version, Name: s.backend.Name, Version: fmt.Sprint(Version), Capabilities: s.hello.Capabilities, Permits: s.hello.Permits, Measures: true}, nil
 }
 
 func (s *server) shutDown(ctx context.Context, _ Request, _ time.Time) (Response, error) {

@@ -23,9 +23,13 @@ type lock struct {
 	lost  chan struct{}
 	wrote []backends.Write
 	block bool // Acquire blocks until its context ends
+	waits bool // Acquire uses all of its wait
 }
 
-func (l *lock) Acquire(ctx context.Context, _ string, _ time.Duration) (backends.Grant, error) {
+func (l *lock) Acquire(ctx context.Context, _ string, wait time.Duration) (backends.Grant, error) {
+	if l.waits {
+		time.Sleep(wait)
+	}
 	if l.block {
 		<-ctx.Done()
 		return backends.Grant{}, ctx.Err()
@@ -90,7 +94,7 @@ func (s *session) expect(request, answer string) {
 
 const (
 	openLine  = `{"id":1,"f":"open","protocol":1,"process":"A","ttl_ms":100}`
-	openReply = `{"id":1,"type":"ok","protocol":1,"name":"test","version":"1","capabilities":["wait","token","lost"]}`
+	openReply = `{"id":1,"type":"ok","protocol":1,"name":"test","version":"1","capabilities":["wait","token","lost"],"measures":true}`
 )
 
 func TestServe(t *testing.T) {
@@ -102,7 +106,7 @@ func TestServe(t *testing.T) {
 	s.expect(`{"id":2,"f":"acquire","key":"k"}`, `{"id":2,"type":"ok","token":7,"lease_ms":100}`)
 	s.expect(`{"id":3,"f":"renew","key":"k"}`, `{"id":3,"type":"fail","error":"backend test cannot renew"}`)
 	l.err = fmt.Errorf("connection reset")
-	s.expect(`{"id":4,"f":"release","key":"k"}`, `{"id":4,"type":"info","error":"connection reset"}`)
+	s.expect(`{"id":4,"f":"release","key":"k"}`, `{"id":4,"type":"info","error":"connection reset","thrown":{"type":"errors.errorString"}}`)
 	l.err = fmt.Errorf("%w: expired", backends.ErrNotHeld)
 	s.expect(`{"id":5,"f":"release","key":"k"}`, `{"id":5,"type":"fail","error":"lock is not held: expired"}`)
 	l.err = backends.ErrBusy
@@ -112,6 +116,17 @@ func TestServe(t *testing.T) {
 	if err := <-s.ended; err != nil {
 		t.Error(err)
 	}
+}
+
+func TestServeNamesADeadlineUnlessItEndsAWait(t *testing.T) {
+	l := &lock{err: context.DeadlineExceeded}
+	s := serve(t, l)
+	s.expect(openLine, openReply)
+	const named = `{"id":2,"type":"info","error":"context deadline exceeded","thrown":{"type":"context.deadlineExceededError"}}`
+	s.expect(`{"id":2,"f":"acquire","key":"k"}`, named)
+	s.expect(`{"id":2,"f":"acquire","key":"k","wait_ms":60000}`, named)
+	l.waits = true
+	s.expect(`{"id":3,"f":"acquire","key":"k","wait_ms":5}`, `{"id":3,"type":"info","error":"context deadline exceeded"}`)
 }
 
 func TestServeRefusesAnotherProtocol(t *testing.T) {
@@ -165,7 +180,7 @@ func TestServePassesOnLossNotices(t *testing.T) {
 func TestServeReentrant(t *testing.T) {
 	l := &lock{lost: make(chan struct{})}
 	s := serveBackend(t, l, backends.Backend{Name: "test", Traits: []string{backends.Lease, backends.Deadline, backends.KeepAlive, backends.Reentrant}})
-	s.expect(openLine, `{"id":1,"type":"ok","protocol":1,"name":"test","version":"1","capabilities":["wait","lease","lost","deadline","reentrant","keepalive"]}`)
+	s.expect(openLine, `{"id":1,"type":"ok","protocol":1,"name":"test","version":"1","capabilities":["wait","lease","lost","deadline","reentrant","keepalive"],"measures":true}`)
 	s.expect(`{"id":2,"f":"acquire","key":"k"}`, `{"id":2,"type":"ok"}`)
 	s.expect(`{"id":3,"f":"acquire","key":"k"}`, `{"id":3,"type":"ok"}`)
 	s.expect(`{"id":4,"f":"release","key":"k"}`, `{"id":4,"type":"ok"}`)
@@ -216,7 +231,7 @@ func TestServeWritesToTheResource(t *testing.T) {
 	status = http.StatusConflict
 	s.expect(write, `{"id":2,"type":"fail","token":7,"error":"rejected by the resource: stale token (body)"}`)
 	status = http.StatusInternalServerError
-	s.expect(write, `{"id":2,"type":"info","token":7,"error":"the resource answered 500 Internal Server Error: body"}`)
+	s.expect(write, `{"id":2,"type":"info","token":7,"error":"the resource answered 500 Internal Server Error: body","thrown":{"type":"errors.errorString"}}`)
 	gone := httptest.NewServer(nil)
 	gone.Close()
 	if got := s.ask(strings.Replace(write, resource.URL, gone.URL, 1)); !strings.Contains(got, `"type":"fail"`) {
@@ -236,7 +251,7 @@ func TestServeWritesThroughTheLock(t *testing.T) {
 	s := serve(t, l)
 	s.expect(`{"id":1,"f":"open","protocol":1,"process":"A","ttl_ms":100,"resource_dsn":"postgres://x"}`, openReply)
 	s.expect(`{"id":2,"f":"write","key":"k","value":"v","url":"http://127.0.0.1:1/","op":5}`,
-		`{"id":2,"type":"info","error":"takes effect when the release commits"}`)
+		`{"id":2,"type":"info","error":"takes effect when the release commits","thrown":{"type":"errors.errorString"}}`)
 	if len(l.wrote) != 1 || l.wrote[0].Op != 5 || l.wrote[0].Value != "v" || l.wrote[0].Process != "A" {
 		t.Errorf("wrote %+v", l.wrote)
 	}

@@ -38,6 +38,7 @@ type session struct {
 	closed  bool     // Close was called
 	closing int64    // ID of the close request, or 0
 	killed  bool     // the harness has begun to kill the program
+	crashes int      // notices of them
 	clean   bool     // see Conversation.ClosedCleanly
 }
 
@@ -204,6 +205,10 @@ func (s *session) handleLine(l []byte) error {
 	s.heard = s.rec.Now()
 	if r.F == history.Lost && r.ID == 0 {
 		return s.handleNotice(r)
+	}
+	if r.F == record.CrashEvent && r.ID == 0 {
+		s.noteCrash(r)
+		return nil
 	}
 	return s.handleAnswer(r)
 }

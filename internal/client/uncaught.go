@@ -61,7 +61,7 @@ func throwerInGo(report []string) record.Thrower {
 		case strings.HasPrefix(line, "main."):
 			return record.ByAdapter
 		default:
-			return record.ByLibrary
+			return record.ByPanic
 		}
 	}
 	return ""

@@ -25,7 +25,7 @@ func TestWhoseExceptionEndedTheProcess(t *testing.T) {
 		"the adapter does not listen":     {"node:events:502\n" + reply + "Emitted 'error' event on Client instance at:\n" + trailer, record.ByAdapter},
 		"an error that was only logged":   {reply, ""},
 		"a crash of the previous process": {header + reply + trailer + "lost the lock\n", ""},
-		"a panic in the library":          {panics + "example.com/lock.(*Lock).renew(0xc0)\n\t/lock.go:3 +0x1\nmain.main()\n", record.ByLibrary},
+		"a panic in the library":          {panics + "example.com/lock.(*Lock).renew(0xc0)\n\t/lock.go:3 +0x1\nmain.main()\n", record.ByPanic},
 		"a panic in the adapter":          {panics + "main.watch(...)\n\t/main.go:3\n", record.ByAdapter},
 		"only the word":                   {"panic: lost the lock\n", ""},
 		"nothing":                         {"", ""},

@@ -13,5 +13,6 @@ type Thrower string
 // Throwers.
 const (
 	ByLibrary Thrower = "library"
+	ByPanic   Thrower = "panic" // of a library in Go, which no caller has to catch
 	ByAdapter Thrower = "adapter"
 )

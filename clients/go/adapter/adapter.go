@@ -15,6 +15,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -198,15 +199,43 @@ func (s *server) answer(q request, serve func(context.Context, request) (answer,
 	timeout := max(operationTimeout, time.Duration(q.Timeout)*time.Millisecond)
 	ctx, cancel := context.WithTimeout(context.Background(), time.Duration(q.Wait)*time.Millisecond+timeout)
 	defer cancel()
+	began := time.Now()
 	r, err := serve(ctx, q)
 	r["id"], r["type"] = q.ID, "ok"
 	if err != nil {
 		r["type"], r["error"] = "info", err.Error()
 		if errors.Is(err, ErrBusy) || errors.Is(err, ErrNotHeld) || errors.Is(err, errNoEffect) {
 			r["type"] = "fail"
+		} else if !endsWait(err, began, q.Wait) {
+			r["thrown"] = answer{"type": typeOf(err)}
 		}
 	}
 	s.send(r)
+}
+
+// endsWait reports whether an error is Go's way to end a wait of ms milliseconds whose time is up.
+func endsWait(err error, began time.Time, ms int64) bool {
+	return ms > 0 && time.Since(began).Milliseconds() >= ms && errors.Is(err, context.DeadlineExceeded)
+}
+
+// typeOf names an error by the type of its innermost cause.
+func typeOf(err error) string {
+	if joined, ok := err.(interface{ Unwrap() []error }); ok && len(joined.Unwrap()) > 0 {
+		return typeOf(joined.Unwrap()[0])
+	}
+	if cause := errors.Unwrap(err); cause != nil {
+		return typeOf(cause)
+	}
+	return strings.TrimPrefix(fmt.Sprintf("%T", err), "*")
+}
+
+// measure counts the goroutines of the process, and the bytes in use.
+func measure() answer {
+	runtime.GC()
+	runtime.GC() // only the second collection empties a sync.Pool
+	var stats runtime.MemStats
+	runtime.ReadMemStats(&stats)
+	return answer{"threads": runtime.NumGoroutine(), "memory": stats.HeapAlloc}
 }
 
 func (a *actor) serve(ctx context.Context, q request) (answer, error) {
@@ -271,6 +300,8 @@ func (a *actor) serve(ctx context.Context, q request) (answer, error) {
 		}
 		_, err := requestResource(ctx, http.MethodPost, q.URL)
 		return r, err
+	case "measure":
+		return answer{"value": measure()}, nil
 	case "read":
 		body, err := requestResource(ctx, http.MethodGet, q.URL)
 		return answer{"value": body}, err
@@ -288,7 +319,7 @@ func (s *server) open(ctx context.Context, q request) (answer, error) {
 		return answer{}, err
 	}
 	s.opened = lock
-	r := answer{"protocol": 1, "name": s.adapter.Name, "version": version(s.adapter.Module)}
+	r := answer{"protocol": 1, "name": s.adapter.Name, "version": version(s.adapter.Module), "measures": true}
 	can := append([]string{}, s.adapter.Capabilities...)
 	declare := func(capability string, has bool) {
 		if has && !slices.Contains(can, capability) {

@@ -314,6 +314,9 @@ func (p *peer) parse(e *exchange, line []byte, r client.Request) (answer bool, e
 	if head.F == history.Lost && head.ID == nil {
 		return false, p.checkNotice(line)
 	}
+	if head.F == client.CrashNote && head.ID == nil {
+		return false, client.Validate(client.CrashNote, line)
+	}
 	if head.ID == nil {
 		return false, errors.New("its line has no id: an answer repeats the id of its request")
 	}
