@@ -59,6 +59,7 @@ type Wire struct {
 	latest     int64 // time of the last event of a client, which in virtual time may be ahead of the clock
 	exchanges  map[proxy.Link]*exchange
 	following  []*Following
+	ears       []*ear
 	listener   func(Message) // nil for none
 	messages   []Message
 	transcript *transcriber
@@ -103,6 +104,7 @@ func (w *Wire) Tap(l proxy.Link) proxy.Tap {
 		w.transcript.add(connection, chunk, decoded, w.operations.of(l.Source).who, max(w.Events.Now(), w.latest))
 		stops := w.number(chunk, decoded, decoder.Unreadable())
 		if w.Followed {
+			w.tell(chunk, decoded)
 			requests := transactions.Read(decoder.Protocol(), data, decoded)
 			for _, f := range w.following {
 				stops = append(stops, f.number(chunk, decoded, requests, decoder.Unreadable())...)

@@ -65,6 +65,7 @@ var _ interface {
 	servers.Streamer
 	servers.Clock
 	servers.Evicter
+	servers.Lister
 } = (*redis)(nil)
 
 type redis struct {

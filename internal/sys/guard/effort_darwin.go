@@ -32,3 +32,6 @@ func EffortOf(pids []int) (e Effort) {
 	}
 	return e
 }
+
+// Threads counts the threads of some processes. Here it counts one for each process.
+func Threads(pids []int) int64 { return int64(len(pids)) }

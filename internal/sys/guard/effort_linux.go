@@ -29,3 +29,12 @@ func Runnable(pids []int) bool {
 	}
 	return false
 }
+
+// Threads counts the threads of some processes.
+func Threads(pids []int) (n int64) {
+	for _, pid := range pids {
+		threads, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid)) // it may have ended
+		n += int64(len(threads))
+	}
+	return n
+}
