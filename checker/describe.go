@@ -44,6 +44,14 @@ func definitions() []definition {
 			"a release that arrives late may find the lock taken again", true, (*results).releaseVerdict},
 		{Info{Liveness, "a client that asks for a free lock gets the lock within a time limit"}, "the lock can stay taken although nobody holds it",
 			"nobody gets the lock until the servers have noticed that its holder is gone", false, (*results).livenessVerdict},
+		{Info{Wait, "a wait lasts as long as the client asks for, and a waiter gets a released lock promptly"}, "a wait can end too early or too late",
+			"a client that is disturbed cannot keep its time", false, (*results).waitVerdict},
+		{Info{Holding, "an undisturbed holder keeps its lock, and each renewal gives the lease that it promises"}, "a holder can lose its lock, or get another lease than it was promised",
+			"a holder that is disturbed may lose its lock", false, (*results).holdVerdict},
+		{Info{Errors, "an undisturbed call ends in a grant or a refusal, and no thread of the library crashes"}, "the library can throw an exception without any fault",
+			"a call that is disturbed may end in an exception", false, (*results).errorsVerdict},
+		{Info{Leaks, "a client's threads, connections, memory and traffic level off, however often it uses locks"}, "a client can grow without bound",
+			"a client that is disturbed may keep what it cannot clean up", false, (*results).leaksVerdict},
 	}
 }
 
@@ -60,6 +68,11 @@ func Properties() []Info {
 // clients and the machine are.
 func ServiceBreaks(property string) bool {
 	return slices.ContainsFunc(definitions(), func(d definition) bool { return d.Name == property && d.byService })
+}
+
+// OfUndisturbed reports whether a property says what an undisturbed client may expect.
+func OfUndisturbed(property string) bool {
+	return slices.Contains([]string{Wait, Holding, Errors, Leaks}, property)
 }
 
 // Risk says what can happen to the users of a lock that violates a property.

@@ -10,7 +10,7 @@ import (
 func (r *results) livenessVerdict() Property {
 	version := "2"
 	if r.Watched {
-		version = "4"
+		version = "5"
 	}
 	p, applies := r.begin(Liveness, version)
 	best := choice{property: Liveness, options: &r.options}
@@ -90,6 +90,9 @@ func (k *lock) describeRefusal(w *window) (why, story string) {
 	case KeptForDead:
 		why = fmt.Sprintf("%s, although only %s can have been in its way, which had ended, and whose lease was over at %s: %s", refused, k.owner(w.Hold), from, limit)
 		return why, fmt.Sprintf("%s was still refused the lock %s after the lease of the dead holder %s had ended", who, long, k.owner(w.Hold))
+	case NoProgress:
+		why = fmt.Sprintf("%s waited for %s from %s to %s, although nobody held it: %s", who, k.name(), from, to, limit)
+		return why, fmt.Sprintf("%s waited for more than %s for a lock that nobody held", who, long)
 	case NotRecovered:
 		why = fmt.Sprintf("after a fault, %s was refused %s until %s, although nobody can have held it since %s: %s; %s then got it at its first attempt",
 			who, k.name(), to, from, limit, k.owner(next))

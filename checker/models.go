@@ -134,6 +134,9 @@ func verdictsByModel(h *history.History, o Options, m Model) []Property {
 	for _, name := range []string{Lease, Token, Fence, Release, Liveness} {
 		ps = append(ps, needsOneHolder(name, o, m))
 	}
+	for _, name := range []string{Wait, Holding, Errors, Leaks} {
+		ps = append(ps, Property{Name: name, Convention: o.convention(name, "1"), Verdict: NotApplicable, Why: notWatched})
+	}
 	return ps
 }
 

@@ -158,7 +158,7 @@ func (k *lock) noteStuck(f *findingSet) {
 		w := &k.stuck[i]
 		f.add(Stuck, operationEvents(w.Op), func() string {
 			switch {
-			case w.ofOneCall():
+			case w.ofOneCall(), w.cause == NoProgress:
 				return k.describeWindow(w).why
 			case w.cause == EndlessErrors:
 				return fmt.Sprintf("acquires of %s ended in errors from %s to %s, although nobody held it", k.name(), formatMillis(w.From), formatMillis(w.To))

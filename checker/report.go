@@ -29,6 +29,12 @@ const (
 	State    = "state"
 	Release  = "release"
 	Liveness = "liveness"
+
+	// These say what an undisturbed client may expect. Only a run that lockcheck has watched shows them.
+	Wait    = "wait"
+	Holding = "hold"
+	Errors  = "errors"
+	Leaks   = "leaks"
 )
 
 // Report is the outcome of checking one history.
@@ -133,7 +139,30 @@ const (
 	HolderRefused = "holder refused"               // an undisturbed holder could not renew, check or release its lock early in its lease
 	CallHangs     = "call hangs"                   // a call had no answer long after its own limit and the last fault
 	ReleaseThrows = "release throws"               // a release overcame a server's error, freed the lock, and still reported a failure
-	Crashed       = "crashed"                      // after a fault that cost no lock, an uncaught exception in a library's background ended its process
+	Crashed       = "crashed"                      // an uncaught exception in a library ended its process, although no fault had cost it a lock
+	NoProgress    = "no progress"                  // a client waited for longer than the bound while nobody held the lock
+)
+
+// Causes of the violations of Wait, Holding, Errors and Leaks.
+const (
+	GaveUpEarly  = "gave up early"  // a wait ended in a refusal long before its limit
+	Overdue      = "overdue"        // an acquire returned long after its limit
+	SlowHandOver = "slow hand-over" // a waiter got a released lock only after a large part of a lease
+
+	LostWithoutFault   = "lost without a fault" // an undisturbed holder lost its lock, or was told so
+	NoticeAfterRelease = "notice after release" // a client was told that it had lost a lock which it had released
+	ShortLease         = "lease too short"      // a call left less on the server than it declared
+	LongLease          = "lease too long"       // a call left far more on the server than it declared
+	ShrinkingLease     = "lease shrinks"        // each renewal left less than the one before
+
+	// These two causes go on with the type of the exception, if the client has named it: "exception KeyError".
+	Exception   = "exception"    // a call ended in an exception
+	ThreadCrash = "thread crash" // an exception ended a thread in the background
+
+	ThreadLeak     = "threads grow"
+	ConnectionLeak = "connections grow"
+	MemoryLeak     = "memory grows"
+	EndlessTraffic = "traffic after release" // a client went on sending requests for locks that it had released
 )
 
 // Identity names a violation in a way that is the same in other runs: "property: cause".

@@ -35,7 +35,8 @@ type results struct {
 	options  Options
 	disputed []string // the properties on which no other may build
 
-	locks    []*lock // those that a verdict may have to describe, ordered by key
+	locks    []*lock          // those that a verdict may have to describe, ordered by key
+	clients  []excuse.Outcome // the violations of spec.Client
 	tested   find.Tested
 	notes    findingSet
 	excuses  map[string][]string // by property
@@ -65,6 +66,10 @@ func (r *results) examine(glances []holds.Glance) {
 	}
 	for k := range r.each(func(key int32) bool { return glances[key].Suspect }) {
 		r.add(k)
+	}
+	r.clients = excuse.ApplyToClients(r.Run, spec.Client{Run: r.Run}.Violations())
+	for _, o := range r.clients {
+		r.addExcuse(o)
 	}
 }
 
@@ -108,11 +113,8 @@ func (r *results) add(k *lock) {
 	k.addNotes(&r.notes)
 	needed := k.Undecided || k.Prevented != nil
 	for _, o := range k.outcomes {
-		property := o.Rule.Property()
-		needed = needed || o.Excuse == "" || property == Mutex
-		if o.Excuse != "" && !slices.Contains(r.excuses[property], o.Excuse) {
-			r.excuses[property] = append(r.excuses[property], o.Excuse)
-		}
+		needed = needed || o.Excuse == "" || o.Rule.Property() == Mutex
+		r.addExcuse(o)
 	}
 	if k.Leases && !k.AllOrders {
 		r.pairwise[k.Key] = true
@@ -121,6 +123,13 @@ func (r *results) add(k *lock) {
 		kept := *k // a copy, so that the rest of its batch can be freed
 		kept.Lock = new(*k.Lock)
 		r.locks = append(r.locks, &kept)
+	}
+}
+
+func (r *results) addExcuse(o excuse.Outcome) {
+	property := o.Rule.Property()
+	if o.Excuse != "" && !slices.Contains(r.excuses[property], o.Excuse) {
+		r.excuses[property] = append(r.excuses[property], o.Excuse)
 	}
 }
 
@@ -134,6 +143,7 @@ func (r *results) verdicts() (all []Property) {
 			all = append(all, p)
 		}
 	}
+	relate(all)
 	return all
 }
 

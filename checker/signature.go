@@ -14,6 +14,16 @@ func (p *Property) Signature() string {
 	return p.Identity() + " (" + p.Call + ")"
 }
 
+// Kind returns the Cause without the type of an exception.
+func (p *Property) Kind() string {
+	for _, kind := range []string{Exception, ThreadCrash} {
+		if p.Name == Errors && strings.HasPrefix(p.Cause, kind) {
+			return kind
+		}
+	}
+	return p.Cause
+}
+
 // ParseSignature returns a property with the Name, the Cause and the Call in a result of Property.Signature.
 func ParseSignature(signature string) Property {
 	identity, call, _ := strings.Cut(signature, " (")

@@ -53,6 +53,22 @@ var causeTitles = map[string]string{
 	CallHangs:     "Call hangs",
 	Crashed:       "Library crashes its process",
 	ReleaseThrows: "Release frees the lock and still fails",
+	NoProgress:    "Waiters stuck at a free lock",
+
+	GaveUpEarly:        "Wait ends early",
+	Overdue:            "Wait outlasts its limit",
+	SlowHandOver:       "Waiter not woken",
+	LostWithoutFault:   "Lock lost without a fault",
+	NoticeAfterRelease: "Released lock reported as lost",
+	ShortLease:         "Lease shorter than declared",
+	LongLease:          "Lease longer than declared",
+	ShrinkingLease:     "Lease shrinks with each renewal",
+	Exception:          "Exception without a fault",
+	ThreadCrash:        "Background thread crashes",
+	ThreadLeak:         "Threads leak",
+	ConnectionLeak:     "Connections leak",
+	MemoryLeak:         "Memory leaks",
+	EndlessTraffic:     "Traffic after release",
 }
 
 // reasonFor says, by cause, who is to blame for a violation. %s stands for the culprit's name.
@@ -81,6 +97,22 @@ var advice = map[string]string{
 	CallHangs:     "Give every wait and every retry inside the call a deadline of less than 15 s, also the wait for a connection from a pool.",
 	Crashed:       "Catch every error in the library's timers and background tasks. Try again while the lease lasts, and otherwise tell the holder that the lock is lost.",
 	ReleaseThrows: "Repeat only the request. Clean up local state once, after the last attempt, and report the outcome of that attempt.",
+	NoProgress:    "Let each waiter wait only for those that came before it, and try again once it has subscribed and after each wake-up.",
+
+	GaveUpEarly:        `Keep trying until the caller's limit. If the library cannot wait, do not declare "wait": lockcheck then repeats the acquire.`,
+	Overdue:            "Compute one deadline when the call begins, and let no sleep or request outlast it.",
+	SlowHandOver:       "Wake a waiter at each release, or poll at an interval that does not depend on the lease.",
+	LostWithoutFault:   "Renew well before the lease ends, for as long as the lock is held. Report a loss only if a renewal is refused or a lease has passed without one.",
+	NoticeAfterRelease: "Mark the lock as released before the release is sent, and ignore the result of a renewal that ends after that.",
+	ShortLease:         "Set the expiry to one whole lease from now, in the unit that the command expects.",
+	LongLease:          "Replace the expiry in place of adding to it, and give the lease in the unit that the command expects.",
+	ShrinkingLease:     "Count each new expiry from the present time, and not from the previous expiry.",
+	Exception:          `If this exception is the library's way to refuse, let the adapter answer "fail". Otherwise mend its cause, or accept its type in a baseline.`,
+	ThreadCrash:        "Catch every exception in the thread. Go on if the lock is still held, and otherwise tell the holder.",
+	ThreadLeak:         "End each thread or timer of a lock when the lock is released, and when a wait gives up.",
+	ConnectionLeak:     "Return each connection to its pool or close it, on every path of the call.",
+	MemoryLeak:         "Forget a lock when its last user has released it or has given up, or limit the cache.",
+	EndlessTraffic:     "Stop the renewals of a lock when it is released.",
 }
 
 // Story describes the violation of a property and what it did to the data. counts reports
@@ -92,7 +124,7 @@ func (r *Report) Story(p *Property, counts func(property string) bool) Story {
 	if words, ok := serviceWords[p.Convention]; ok {
 		return Story{Title: cmp.Or(words.title(p), "Violation"), Text: p.Why + "."}
 	}
-	s := Story{Title: cmp.Or(causeTitles[p.Cause], titles[p.Name], p.Name+" is violated"), Text: cmp.Or(p.Story, strings.TrimSuffix(p.Why, ".")), Advice: advice[p.Cause]}
+	s := Story{Title: cmp.Or(causeTitles[p.Kind()], titles[p.Name], p.Name+" is violated"), Text: cmp.Or(p.Story, strings.TrimSuffix(p.Why, ".")), Advice: advice[p.Kind()]}
 	if reason := reasonFor[p.Cause]; reason != "" {
 		s.Reason = fmt.Sprintf(reason, p.Culprit)
 	}

@@ -26,6 +26,7 @@ var causeOfRule = map[spec.Rule]string{
 	spec.CallHangs:     CallHangs,
 	spec.HolderRefused: HolderRefused,
 	spec.ReleaseThrows: ReleaseThrows,
+	spec.NoProgress:    NoProgress,
 }
 
 // windows returns the violations of Liveness that have no excuse. The outcomes have the more general rules first.
@@ -57,7 +58,7 @@ func (w *window) shows(v *find.Violation) bool {
 	switch v.Rule {
 	case spec.ReaderRefused:
 		return w.Rule == spec.RefusedWhileFree
-	case spec.Starved, spec.KeptForDead:
+	case spec.Starved, spec.KeptForDead, spec.NoProgress:
 		return v.From <= w.To && w.From <= v.To
 	case spec.NotReleased:
 		return v.From <= w.To

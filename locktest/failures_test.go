@@ -247,7 +247,7 @@ func TestAViolationCanBeConfirmedOnRealServers(t *testing.T) {
 func TestALockThatCannotBeTestedFailsTheTest(t *testing.T) {
 	t.Parallel()
 	for name, wants := range map[string][]string{
-		"panics":         {"The run failed: ", "client A ended by itself (exit status 2:", "Client A wrote:", "panic: no such shard", "panics.Acquire"},
+		"panics":         {"Library crashes its process: ", "(exit status 2:", "Client A wrote:", "panic: no such shard", "panics.Acquire"},
 		"hangs":          {"Inconclusive: ", "A did not answer the release in time"},
 		"no-connection":  {"The run failed: ", "Config.Lock: wrong password"},
 		"no-lock":        {"The run failed: ", "Config.Lock: it returned neither a lock nor an error"},
@@ -264,7 +264,7 @@ func TestALockThatCannotBeTestedFailsTheTest(t *testing.T) {
 			t.Parallel()
 			out, passed := runInner(t, name)
 			if passed || strings.Contains(out, "Double holder") {
-				t.Fatalf("want a failure that is no violation:\n%s", out)
+				t.Fatalf("want a failure that is no double holder:\n%s", out)
 			}
 			for _, want := range wants {
 				if !strings.Contains(out, want) {

@@ -45,7 +45,7 @@ func reportText(r *reports.Run, kept bool) (string, error) {
 	if !kept {
 		fmt.Fprintf(&b, "%-10s%s\n", "Files", "are removed; go test -artifacts or LOCKCHECK_OUT=DIR keeps them")
 	}
-	if r.Status != reports.Violation {
+	if r.Status != reports.Violation || r.Primary().Cause == checker.Crashed {
 		if err := writeLogs(&b, r.Dir); err != nil {
 			return "", err
 		}

@@ -32,6 +32,8 @@ type Coverage struct {
 	Refuted    []string `json:"refuted,omitempty" jsonschema:"failures that a replay at the production lease has refuted; their stories count as passed"`
 	Timeouts   []string `json:"timeouts,omitempty" jsonschema:"what the client did when a call got no answer, and after how long"`
 	Vanished   string   `json:"vanished,omitempty" jsonschema:"how long the lock stayed taken after the host of a client had vanished, and what bounds that"`
+	Waiting    string   `json:"waiting,omitempty" jsonschema:"how quickly a waiter got a released lock, and how many calls a second it sent"`
+	Notes      []string `json:"notes,omitempty" jsonschema:"habits of the lock that violate nothing, but may harm a deployment"`
 
 	Requests []string       `json:"requests,omitempty" jsonschema:"for a program that is judged by its data: the requests that were tested"`
 	Harms    []checker.Harm `json:"harms,omitempty" jsonschema:"for such a program: its findings, accepted ones included"`
@@ -101,8 +103,11 @@ func (c Coverage) String() string {
 	if c.Vanished != "" {
 		text += "\n" + Printable(c.Vanished)
 	}
-	for _, failure := range c.Refuted {
-		text += "\nnote: " + Printable(failure)
+	if c.Waiting != "" {
+		text += "\n" + Printable(c.Waiting)
+	}
+	for _, note := range slices.Concat(c.Notes, c.Refuted) {
+		text += "\nnote: " + Printable(note)
 	}
 	for _, capability := range c.Assumed {
 		text += fmt.Sprintf("\nnote: the lock behaves like one with the capability %q, and was tested as one; its client should declare that", capability)

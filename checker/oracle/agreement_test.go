@@ -87,6 +87,10 @@ func differences(h *history.History, o checker.Options, broken map[string]int) m
 			comparePorcupine(l, want, all)
 		}
 	}
+	for _, v := range (spec.Client{Run: r}).Violations() {
+		bySpec[v.Rule.Property()] = true
+		broken[string(v.Rule)]++
+	}
 	byModelAlone := r.Shared() && !r.Watched && r.Stated == 0
 	if len(all) > 0 || byModelAlone {
 		return all

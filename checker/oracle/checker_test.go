@@ -79,7 +79,8 @@ func detected(r *checker.Report, property string) bool {
 // Porcupine must agree on each history.
 func TestOracleCorrect(t *testing.T) {
 	n := oracleHistories(t, 20_000)
-	var alarms, misses [7]mistakes // by property
+	alarms := make([]mistakes, len(checker.Properties())) // by property
+	misses := slices.Clone(alarms)
 	for seed := range n {
 		r := oracleSource(seed)
 		traits := RandomTraits(r)

@@ -49,6 +49,10 @@ func TestEachExampleOfTheSpecificationBreaksItsRule(t *testing.T) {
 		"refusedWhileFree": {spec.RefusedWhileFree}, "readersRefused": {spec.ReaderRefused}, "starved": {spec.Starved},
 		"keptAfterHandback": {spec.NotReleased, spec.KeptAtExit}, "keptForTheDead": {spec.KeptForDead},
 		"holderRefused": {spec.HolderRefused}, "releaseThrows": {spec.ReleaseThrows}, "hangs": {spec.CallHangs},
+		"earlyRefusals": {spec.EarlyRefusal}, "overdueAnswers": {spec.OverdueAnswer}, "idleWaits": {spec.NoProgress, spec.SlowHandOver},
+		"unfoundedLosses": {spec.UnprovokedLoss, spec.NoticeAfterRelease},
+		"shortLeases":     {spec.ShortLease}, "longLeases": {spec.LongLease}, "shrinkingLeases": {spec.ShrinkingLease},
+		"exceptions": {spec.Exception}, "crashes": {spec.ThreadCrash}, "leaks": {spec.Leak}, "endlessTraffic": {spec.EndlessTraffic},
 	}
 	shown := map[spec.Rule]bool{}
 	for function, texts := range examples(t) {
@@ -59,7 +63,8 @@ func TestEachExampleOfTheSpecificationBreaksItsRule(t *testing.T) {
 			rule := rules[function][i]
 			shown[rule] = true
 			h, o := parseSketch(text)
-			if found := specOf(runOf(h, o), keyOf(h)).Violations(); !slices.ContainsFunc(found, func(v spec.Violation) bool { return v.Rule == rule }) {
+			r := runOf(h, o)
+			if found := append(specOf(r, keyOf(h)).Violations(), spec.Client{Run: r}.Violations()...); !slices.ContainsFunc(found, func(v spec.Violation) bool { return v.Rule == rule }) {
 				t.Errorf("the example of %s does not break the rule %q: %v", function, rule, found)
 			}
 			if p := checker.Check(h, o).Property(rule.Property()); p.Verdict != checker.Violated || p.Unnoticeable {

@@ -76,9 +76,58 @@ var excuseCases = map[string]struct{ property, correct, broken string }{
 		A acquire 30-31 ok lease=10
 		A release 32-33 ok
 		B acquire 39-40 fail`},
+	"recovery": {"hold", `
+		watched lease=5 can=keepalive,lost
+		reset A 2-3
+		A acquire 4-5 ok lease=5
+		A lost 9`, `
+		watched lease=5 can=keepalive,lost
+		reset A 2-3
+		A acquire 14-15 ok lease=5
+		A lost 19`},
+	"cancelled": {"errors", `
+		watched lease=10 can=wait
+		A acquire 0-1 ok lease=10
+		B acquire 2-3.1 unknown limit=3 thrown=Timeout
+		B acquire 4-5.1 fail limit=5`, `
+		watched lease=10 can=wait
+		A acquire 0-1 ok lease=10
+		B acquire 2-3.1 unknown limit=3 thrown=TypeError
+		B acquire 4-5.1 unknown limit=5 thrown=TypeError`},
+	"timeout": {"errors", `
+		watched lease=10
+		A acquire 0-0.4 unknown thrown=Timeout
+		overtaking A 0.1-0.3
+		B acquire 0.2-0.25 ok lease=10
+		A acquire 1-1.6 unknown thrown=Timeout
+		overtaking A 1.1-1.5`, `
+		watched lease=10
+		A acquire 0-0.4 unknown thrown=DuplicateKey
+		overtaking A 0.1-0.3
+		B acquire 0.2-0.25 ok lease=10
+		A acquire 1-1.6 fail
+		overtaking A 1.1-1.5`},
+	"capacity": {"errors", `
+		watched lease=10
+		A acquire 0-1 ok key=a
+		A acquire 1-2 ok key=b
+		A acquire 2-3 ok key=c
+		A acquire 3-4 ok key=d
+		B acquire 5-6 unknown thrown=TooManyClients`, `
+		watched lease=10
+		A acquire 0-1 ok key=a
+		A acquire 1-2 ok key=b
+		A acquire 2-3 ok key=c
+		A acquire 3-4 ok key=d
+		A release 4-4.1 ok key=a
+		A release 4.2-4.3 ok key=b
+		A release 4.4-4.5 ok key=c
+		A release 4.6-4.7 ok key=d
+		B acquire 5-6 unknown thrown=TooManyClients`},
 	"unanswered-request": {"liveness", `
 		watched lease=5
 		A acquire 0-1 ok lease=5
+		reset C 19-20
 		C acquire 20-21 unknown
 		B acquire 30-31 fail`, `
 		watched lease=5

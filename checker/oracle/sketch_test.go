@@ -21,6 +21,11 @@ import (
 //	watched lease=10 can=keepalive,lost permits=2
 //	A acquire 0-1 ok lease=10 deadline=9 token=7 value="read" key=other
 //	A acquire 0-5 fail waited=5        also: unsent, and known=T for the news of a loss
+//	A acquire 0-5 unknown limit=9 thrown=KeyError
+//	threw A 5 thrown=KeyError          in the background
+//	left A 5 9.9 9.8                   leases that were read from the server, one each second
+//	usage A 5 threads=4,36,68 rested=4 also: connections, memory, and the word names
+//	idle A 5 uses=128 before=0 after=9 also: named
 //	A release 2-? unknown              no answer at all
 //	A lost 5 known=4
 //	partition A 4-9                    also: pause, clock, kill, reset, error; on a server: lag, failover, and the word minority
@@ -30,6 +35,7 @@ import (
 type sketch struct {
 	events  []history.Event
 	options checker.Options
+	lease   int64
 }
 
 var sketchClients = []string{"A", "B", "C", "D", "E"}
@@ -76,6 +82,18 @@ func (w words) token() *int64 {
 	return new(w.time("token") / int64(time.Second))
 }
 
+func (w words) thrown() *history.Exception {
+	if !w.has("thrown") {
+		return nil
+	}
+	return &history.Exception{Type: w["thrown"], At: "lock.py:7"}
+}
+
+func number64(text string) int64 {
+	n, _ := strconv.ParseInt(text, 10, 64)
+	return n
+}
+
 func seconds(text string) int64 {
 	if text == "?" {
 		return history.Never
@@ -111,6 +129,8 @@ func (s *sketch) read(f []string) {
 	case f[0] == "resource":
 		outcome := map[string]history.Type{"accept": history.OK, "reject": history.Fail}[f[2]]
 		s.events = append(s.events, history.Event{Time: seconds(f[1]), Process: history.Resource, Type: outcome, F: history.Write, Key: w["key"], Client: f[3], Token: w.token()})
+	case slices.Contains([]string{"threw", "left", "usage", "idle"}, f[0]):
+		s.readObservation(f, w)
 	case f[1] == history.Lost:
 		s.events = append(s.events, history.Event{Time: seconds(f[2]), Process: f[0], Type: history.Info, F: f[1], Key: w["key"], Until: w.time("known")})
 	case slices.Contains(sketchClients, f[0]):
@@ -135,6 +155,7 @@ func (s *sketch) readOptions(w words) {
 
 func (s *sketch) readWatched(w words) {
 	can := strings.Split(w["can"], ",")
+	s.lease = w.time("lease")
 	declared := map[string][]string{}
 	for _, name := range sketchClients {
 		declared[name] = can
@@ -153,6 +174,8 @@ func (s *sketch) readOperation(f []string, w words) {
 	answer := call
 	answer.Time = to
 	answer.Type = map[string]history.Type{"ok": history.OK, "fail": history.Fail, "unknown": history.Info}[f[3]]
+	answer.Thrown = w.thrown()
+	call.Until = w.time("limit")
 	answer.TTL = w.time("lease")
 	answer.Until = max(w.time("deadline"), w.time("waited"), w.time("known"))
 	answer.Token = w.token()
@@ -169,6 +192,47 @@ func (s *sketch) readOperation(f []string, w words) {
 	if to < history.Never {
 		s.events = append(s.events, answer)
 	}
+}
+
+func (s *sketch) readObservation(f []string, w words) {
+	who, at := f[1], seconds(f[2])
+	switch f[0] {
+	case "threw":
+		s.note(at, record.CrashEvent, record.Crash{Client: who, Thrown: w.thrown()})
+	case "left":
+		for i, text := range f[3:] {
+			least, most := interval(text)
+			lease := record.Lease{Client: who, Call: history.Renew, Declared: s.lease, Least: least, Most: most}
+			s.note(at+int64(i)*int64(time.Second), record.LeaseEvent, lease).Key = "k"
+		}
+	case "idle":
+		s.note(at, record.IdleEvent, record.Idle{Client: who, Uses: number64(w["uses"]), Before: number64(w["before"]), After: number64(w["after"]), Named: w["named"]})
+	default:
+		s.note(at, record.UsageEvent, w.usage(who))
+	}
+}
+
+func (w words) usage(who string) record.Usage {
+	u := record.Usage{Client: who, Use: record.Visits}
+	if w.has("names") {
+		u.Use = record.NewNames
+	}
+	sample := func(uses int64, text string) record.Sample {
+		of := func(resource string) int64 {
+			if !w.has(resource) {
+				return 0
+			}
+			return number64(text)
+		}
+		return record.Sample{Uses: uses, Threads: of("threads"), Connections: of("connections"), Memory: of("memory")}
+	}
+	uses := int64(0)
+	for text := range strings.SplitSeq(w["threads"]+w["connections"]+w["memory"], ",") {
+		u.Rounds = append(u.Rounds, sample(uses, text))
+		u.Rested = new(sample(uses, cmp.Or(w["rested"], text)))
+		uses = max(32, 2*uses)
+	}
+	return u
 }
 
 func (s *sketch) readDisturbance(kind, target string, during evidence.Span, w words) {

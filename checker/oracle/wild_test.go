@@ -65,7 +65,22 @@ func wildSketch(seed uint64) string {
 			grants++
 		}
 	}
+	if w.chance(0.1) {
+		w.observe(pick(r, clients...))
+	}
 	return strings.Join(w.lines, "\n")
+}
+
+// observe writes something that lockcheck has measured of a client.
+func (w *wild) observe(who string) {
+	what := pick(w.r, "threw", "left", "left", "left", "usage", "idle")
+	values := map[string][]string{
+		"threw": {"", "thrown=KeyError"},
+		"left":  {"3.9-4", "1", "9", "9", "4 3.9 3.8 3.7 3.6 3.5 3.4 3.3 3.2"},
+		"usage": {"threads=1,33,65,129,257,513", "connections=1,9,9"},
+		"idle":  {"uses=128 after=3", "uses=128 after=300", "uses=128 after=1 named=GET"},
+	}
+	w.add("%s %s %.4f %s", what, who, w.r.Float64()*w.now, pick(w.r, values[what]...))
 }
 
 // begin draws the kind of run, the kind of lock, and the options.
@@ -75,7 +90,7 @@ func (w *wild) begin() {
 	w.watched = w.chance(0.6)
 	options := "options"
 	if w.watched {
-		can := slices.DeleteFunc([]string{"keepalive", "lost", "check", "shutdown"}, func(string) bool { return w.chance(0.5) })
+		can := slices.DeleteFunc([]string{"keepalive", "lost", "check", "shutdown", "wait", "renew"}, func(string) bool { return w.chance(0.5) })
 		w.add("watched lease=%d permits=2 can=%s", wildLease, strings.Join(append(can, kind), ","))
 	} else {
 		models := map[string]string{"": pick(w.r, "", "", "mutex"), "reentrant": "reentrant-mutex", "semaphore": "semaphore:2"}
@@ -200,6 +215,12 @@ func (w *wild) details(f, outcome string, end float64) (words string) {
 		return fmt.Sprint(" value=", w.value, w.someToken())
 	case f == "read":
 		return fmt.Sprint(" value=", max(0, w.value-pick(w.r, 0, 0, 0, 1, 2)))
+	}
+	if f == "acquire" && w.chance(0.6) {
+		words += fmt.Sprintf(" limit=%.4f", w.now+pick(w.r, 0, 1, end-w.now, 30))
+	}
+	if outcome == "unknown" && w.chance(0.5) {
+		words += " thrown=KeyError"
 	}
 	switch {
 	case outcome != "fail":

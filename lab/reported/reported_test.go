@@ -29,7 +29,7 @@ var locks = map[string]struct {
 	"etcd-mutex":          {locktest.Config{Lock: newEtcdSession, Servers: etcdtest.Servers, KeepAlive: true, TTL: 2 * time.Second}, "turns", "Double holder"},
 	"extend-unchecked":    {locktest.Config{Lock: newExtendUnchecked, Servers: locktest.Redlock}, "frozen-holder", "Lock granted twice"},
 	"late-quorum":         {locktest.Config{Lock: newLateQuorum, Servers: locktest.Redlock}, "slow-grant", "Double holder"},
-	"late-subscriber":     {locktest.Config{Lock: newLateSubscriber}, "turns", "Lock never freed"},
+	"late-subscriber":     {locktest.Config{Lock: newLateSubscriber}, "turns", "Waiters stuck at a free lock"},
 	"silent-reacquire":    {locktest.Config{Lock: newSilentReacquire, KeepAlive: true}, "unnoticed-loss", "Loss not noticed"},
 	"stale-timestamp":     {locktest.Config{Lock: newStaleTimestamp}, "turns", "Lock granted twice"},
 	"waiter-unit":         {locktest.Config{Lock: newWaiterUnit}, "turns", "Lock freed late"},

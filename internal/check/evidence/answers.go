@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sort"
 	"strings"
+	"time"
 
 	"github.com/lockcheck/lockcheck/history"
 )
@@ -33,6 +34,27 @@ func MayChange(op *history.Op, s Span) bool {
 
 // Granted reports whether an operation is an acquire or a renewal that succeeded.
 func Granted(op *history.Op) bool { return Asks(op) && op.Outcome == history.Done }
+
+// Released reports whether an operation is a release that succeeded.
+func Released(op *history.Op) bool {
+	return op.Kind == history.KindRelease && op.Outcome == history.Done
+}
+
+// WaitedUntil returns until when the client of an acquire has certainly waited for the lock. It returns the time of the
+// call for a single try, for any other operation, and if the history does not state the limit.
+func (r *Run) WaitedUntil(op *history.Op) int64 {
+	limit, _ := r.WaitLimit(op)
+	if limit <= op.Call {
+		return op.Call
+	}
+	end := min(limit, r.AnsweredAt(op), r.End())
+	for _, e := range r.exits[op.Process] {
+		if max(e.Time, e.Seen) >= op.Call {
+			end = min(end, e.Time)
+		}
+	}
+	return max(op.Call, end)
+}
 
 // Reads reports whether an acquire is that of a reader.
 func (r *Run) Reads(op *history.Op) bool { return r.readMode >= 0 && op.Value == r.readMode }
@@ -193,3 +215,6 @@ func hasWords(text, phrase string) bool {
 		}
 	}
 }
+
+// ShortTimeout is the longest timeout that an overtaking or a busy machine may outlast without a fault.
+const ShortTimeout = 500 * time.Millisecond

@@ -34,6 +34,16 @@ func (f Fault) Recovered() int64 {
 	return f.To
 }
 
+// Injection is a fault for its whole time, with its targets.
+type Injection struct {
+	Fault
+	Clients   []int32
+	Overtakes bool // it holds back one message while a client makes a move
+}
+
+// Hits reports whether the fault hits a client or its servers.
+func (f Injection) Hits(client int32) bool { return f.Servers || slices.Contains(f.Clients, client) }
+
 // Exit is the end of a client's process.
 type Exit struct {
 	Time   int64 // the earliest at which it can have ended
@@ -50,6 +60,8 @@ type Disturbances struct {
 	Outages []Fault
 	// Upsets are the outages and the faults on any client. A client's death is an instant here.
 	Upsets []Fault
+	// Injections are all faults, each for its whole time.
+	Injections []Injection
 	// ClosedAt is when lockcheck closed the clients at the end of the run, or Never.
 	ClosedAt int64
 

@@ -112,6 +112,7 @@ func (r *reader) addFault(s *record.Span) {
 	if f.Fatal && f.To == Never {
 		r.addExit(s.On, Exit{Time: f.From}) // the record may end before the fault was confirmed
 	}
+	r.Injections = append(r.Injections, Injection{f, r.clients(s.On), s.Kind == record.Overtaking})
 	phases := []Fault{f}
 	bearable := general && e.HitsMinority() || f.Jumps()
 	if bearable && s.Effective < f.To {

@@ -19,6 +19,9 @@ const Never = history.Never
 // Capabilities of the client protocol that change how a history is judged.
 const (
 	CanReenter  = "reentrant"
+	CanWait     = "wait"
+	CanLease    = "lease"
+	CanRenew    = "renew"
 	CanShare    = "shared"
 	CanCount    = "semaphore"
 	CanNotify   = "lost"
@@ -61,12 +64,15 @@ type Run struct {
 	unsent   []bool // by index in Errors: whether the words say that the request was never sent
 	end      func() int64
 	worked   func() map[history.Kind]int64 // the call of the first operation of each kind that worked
+
+	observations func() []*Observation
 }
 
 // Read returns the run of a history. It reads no operation. A value that cannot be parsed counts as missing.
 func Read(h *history.History, o Options) *Run {
 	r := &Run{History: h, Options: o, Stated: o.TTL, readMode: -1, end: sync.OnceValue(h.End)}
 	r.worked = sync.OnceValue(r.findFirstWorked)
+	r.observations = sync.OnceValue(r.readObservations)
 	permits := 0
 	for i := range h.Other {
 		switch e := &h.Other[i]; {

@@ -23,6 +23,15 @@ func Apply(k *holds.Lock, found *find.Found) (outcomes []Outcome) {
 	return outcomes
 }
 
+// ApplyToClients is Apply for the violations of spec.Client.
+func ApplyToClients(r *evidence.Run, violations []spec.Violation) (outcomes []Outcome) {
+	l := &lock{Lock: &holds.Lock{Run: r, LongestLease: r.Longest(0)}}
+	for _, v := range violations {
+		outcomes = append(outcomes, l.judge(find.Violation{Violation: v, Hold: holds.None, Rival: holds.None, From: v.Span.From, To: v.Span.To}))
+	}
+	return outcomes
+}
+
 func (l *lock) judge(v find.Violation) Outcome {
 	for i := range Table {
 		covers := Table[i].Covers[v.Rule]

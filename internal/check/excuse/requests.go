@@ -67,10 +67,20 @@ func rivalAtExit(l *lock, v *find.Violation) covered {
 // rivalOrQueue also covers a place in the queue. A client that waited may leave one behind, and so may a writer among readers.
 func rivalOrQueue(l *lock, v *find.Violation) covered {
 	competed := l.failedToo(v.Op, v.To-l.Requested/2, func(*history.Op) bool { return true })
-	queued := l.failedToo(v.Op, v.Op.Call-l.LongestLease, func(rival *history.Op) bool {
-		return l.Terms[rival.Term].Until > rival.Call || l.Reads(v.Op) && !l.Reads(rival)
-	})
+	queued := l.failedToo(v.Op, v.Op.Call-l.LongestLease, func(rival *history.Op) bool { return l.leavesPlace(rival, v.Op) })
 	return wholly(competed || queued || l.queuedByError(v.Op))
+}
+
+// queueAhead covers a waiter for a lease after another has given up.
+func queueAhead(l *lock, v *find.Violation) covered {
+	return wholly(l.failedToo(v.Op, v.Span.From-l.LongestLease, func(rival *history.Op) bool {
+		return rival.Ret < v.Span.To && l.leavesPlace(rival, v.Op)
+	}))
+}
+
+// leavesPlace reports whether a failed acquire may have left a place in the queue ahead of op.
+func (l *lock) leavesPlace(rival, op *history.Op) bool {
+	return l.Terms[rival.Term].Until > rival.Call || l.Reads(op) && !l.Reads(rival)
 }
 
 // failedToo reports whether another client's acquire has failed that meets a condition, and was in progress

@@ -79,15 +79,50 @@ var Table = []Excuse{
 			spec.HolderRefused: disturbance, spec.CallHangs: disturbance,
 		},
 	}, {
+		Name:  "recovery",
+		Fault: "any fault. The death of another client counts only for a waiter's progress, and a message that is overtaken only if it waits for a quarter of a lease",
+		Whom:  "all clients, because one that is frozen or cut off may block the others with an open transaction",
+		Lasts: "until a lease after the fault, and 5 s longer if the fault may have broken connections. For the calls of a client whose " +
+			"connections may be broken: until a call of the same sort has worked again",
+		MustNotHide: "a library that loses an undisturbed lock, long after a reset",
+		Covers: map[spec.Rule]cover{
+			spec.NoProgress: recoveryOfAll, spec.SlowHandOver: recoveryOfAll,
+			spec.EarlyRefusal: recoveryOfCall, spec.OverdueAnswer: recoveryOfCall, spec.Exception: recoveryOfCall,
+			spec.UnprovokedLoss: recovery, spec.NoticeAfterRelease: recovery, spec.ThreadCrash: recovery,
+			spec.ShortLease: recovery, spec.LongLease: recovery, spec.ShrinkingLease: recovery, spec.Leak: recovery, spec.EndlessTraffic: recovery,
+		},
+	}, {
+		Name:        "cancelled",
+		Fault:       "none: a wait has reached its limit, and its client may have abandoned an open request",
+		Whom:        "that wait, if its answer names no exception, if it was shorter than 50 ms, or if another wait of its client was refused at its limit",
+		Lasts:       "for that call",
+		MustNotHide: "a library that throws whenever a wait times out",
+		Covers:      map[spec.Rule]cover{spec.Exception: cancelled},
+	}, {
+		Name:        "timeout",
+		Fault:       "none: an overtaking or a busy machine has outlasted a timeout of at most 500 ms",
+		Whom:        "that client, if it throws the same exception when such a call is delayed for about as long while nobody else acts",
+		Lasts:       "for that call",
+		MustNotHide: "a library that throws when it loses a race",
+		Covers:      map[spec.Rule]cover{spec.Exception: timeout},
+	}, {
+		Name:        "capacity",
+		Fault:       "none: a lock without a lease may need a connection for each grant, and a pool or a server has only so many",
+		Whom:        "each acquire that begins while clients hold four or more other locks without a lease",
+		Lasts:       "for that call",
+		MustNotHide: "a library that leaks a connection with each lock that it has released",
+		Covers:      map[spec.Rule]cover{spec.Exception: capacity, spec.EarlyRefusal: capacity, spec.OverdueAnswer: capacity},
+	}, {
 		Name:  "unanswered-request",
 		Fault: "an acquire or a renewal without an answer, which the service may grant at any later time",
 		Whom:  "all clients. For an unnoticed loss, only the client that sent the request",
 		Lasts: "a refusal of a free lock: once, for one lease, or for ever if nothing limits a grant. A release or a shutdown: if the request came " +
-			"within the time that the rule looks back. A dead holder or an unnoticed loss: for ever",
+			"within the time that the rule looks back. A dead holder, an unnoticed loss or a waiter: for ever",
 		MustNotHide: "a lock that stays taken for many leases after one lost answer",
 		Covers: map[spec.Rule]cover{
 			spec.RefusedWhileFree: ghostGrant, spec.ReaderRefused: ghostGrant, spec.UnnoticedLoss: ownRequest,
 			spec.NotReleased: recentRequest, spec.KeptAtExit: recentRequest, spec.KeptForDead: anyRequest,
+			spec.NoProgress: anyRequest, spec.SlowHandOver: anyRequest,
 		},
 	}, {
 		Name:        "reconnecting",
@@ -105,14 +140,14 @@ var Table = []Excuse{
 		Whom:        "all other clients",
 		Lasts:       "for as long as the rule lets a lock stay taken. A place in the queue: for a lease, or after an error until its client has had the lock",
 		MustNotHide: "a release that frees nothing, while only one client asks for the lock",
-		Covers:      map[spec.Rule]cover{spec.NotReleased: rivalOrQueue, spec.KeptForDead: rivalOrQueue, spec.KeptAtExit: rivalAtExit},
+		Covers:      map[spec.Rule]cover{spec.NotReleased: rivalOrQueue, spec.KeptForDead: rivalOrQueue, spec.KeptAtExit: rivalAtExit, spec.SlowHandOver: queueAhead},
 	}, {
 		Name:        "miscount",
 		Fault:       "a call of the holder with an unknown outcome, or a nested acquire after the lease may have ended",
 		Whom:        "that holder's later releases, because the service may count more acquires than the holder",
 		Lasts:       "for a lease, if the lock is re-entrant and the holder has released each of its grants; otherwise for ever",
 		MustNotHide: "a re-entrant lock that counts a failed acquire for ever",
-		Covers:      map[spec.Rule]cover{spec.NotReleased: miscount, spec.KeptAtExit: lostRelease},
+		Covers:      map[spec.Rule]cover{spec.NotReleased: miscount, spec.KeptAtExit: lostRelease, spec.NoProgress: miscount, spec.SlowHandOver: miscount},
 	}, {
 		Name:        "no-token",
 		Fault:       "none: without a token, the resource cannot recognise a late write",

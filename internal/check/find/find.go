@@ -125,6 +125,7 @@ func (s *search) liveness() {
 		s.keptForTheDead()
 		s.hangs()
 		s.failedHolders()
+		s.idleWaits()
 	}
 }
 

@@ -68,6 +68,7 @@ type quick struct {
 	*evidence.Run
 	locks    []Glance
 	patience int64 // for so long after a grant, no refusal breaks a rule
+	idle     int64 // an acquire that waits for no longer breaks no rule
 	calm     int64 // until this time, a holder's call without an answer breaks a rule
 
 	clients []*current // by client; &none if it has no hold of its own
@@ -91,7 +92,9 @@ const manyClients = 1024
 func newQuick(r *evidence.Run) *quick {
 	q := &quick{Run: r, locks: make([]Glance, len(r.Keys)), clients: make([]*current, len(r.Processes))}
 	q.patience = r.BoundFor(r.Longest(0))
+	q.idle = never
 	if r.Watched {
+		q.idle = min(q.patience, evidence.Slack(r.Requested))
 		q.patience = min(q.patience, r.Requested/2)
 		q.calm = r.CalmUntil()
 	}
@@ -113,6 +116,8 @@ func newQuick(r *evidence.Run) *quick {
 
 func (q *quick) acquire(l *Glance, c *current, op *history.Op) bool {
 	switch {
+	case op.Ret-op.Call > q.idle && q.WaitedUntil(op)-op.Call > q.idle:
+		return false
 	case op.Outcome == history.Done:
 		return q.grant(l, c, op)
 	case q.Refused(op):

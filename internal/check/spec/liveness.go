@@ -70,7 +70,7 @@ func (l *Lock) starved() (found []Violation) {
 		effort = append(effort, op)
 		efforts[op.Process] = effort
 		if span, long := l.lastBound(effort); long && !slices.ContainsFunc(l.mayBeHeld(l.Grants), span.Meets) {
-			found = append(found, Violation{Starved, op, span})
+			found = append(found, violation(Starved, op, span.From, span.To))
 		}
 	}
 	return found

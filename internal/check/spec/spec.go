@@ -3,12 +3,16 @@
 // unless the table of package excuse covers it.
 //
 // Read grants.go first. It says what each answer promises, and what each client believes. Then read a file for each
-// property: mutex.go, lease.go, token.go, fence.go, state.go, release.go and liveness.go.
+// property: mutex.go, lease.go, token.go, fence.go, state.go, release.go and liveness.go. What an undisturbed client may
+// expect beyond those is in wait.go, hold.go, errors.go and leaks.go.
 //
 // The comment of each rule has a history that breaks it, and a test checks these examples. Times are in seconds.
 //
 //	A acquire 0-1 ok lease=10 token=7   A called at 0 s, and had its answer at 1 s
 //	A release 2-3 fail                  the service refused; "unknown" stands for an error or a timeout
+//	B acquire 2-9 fail limit=9          B was told to wait until 9 s
+//	left A 5 9.9 9.8                    from 5 s on, lockcheck read from the server what each renewal had left
+//	usage A 9 threads=4,36,68           A had so many threads after 0, 32 and 64 uses
 //	A lost 5                            the library told A that it had lost the lock
 //	pause A 4-9                         a fault; its target is a client, or else a server
 //	watched lease=10 can=keepalive      lockcheck has recorded all faults, and asked for this lease
@@ -56,13 +60,35 @@ const (
 	HolderRefused    Rule = "holder refused"
 	ReleaseThrows    Rule = "release throws"
 	CallHangs        Rule = "call hangs"
+	NoProgress       Rule = "no progress"
+)
+
+// The rules of the properties wait, hold, errors and leaks.
+const (
+	EarlyRefusal  Rule = "early refusal"
+	OverdueAnswer Rule = "overdue answer"
+	SlowHandOver  Rule = "slow hand-over"
+
+	UnprovokedLoss     Rule = "unprovoked loss"
+	NoticeAfterRelease Rule = "notice after release"
+	ShortLease         Rule = "short lease"
+	LongLease          Rule = "long lease"
+	ShrinkingLease     Rule = "shrinking lease"
+
+	Exception   Rule = "exception"
+	ThreadCrash Rule = "thread crash"
+
+	Leak           Rule = "leak"
+	EndlessTraffic Rule = "endless traffic"
 )
 
 // Rules lists all rules.
 var Rules = []Rule{
 	Overlap, HeldWhileCut, UsedUp, UnnoticedLoss, ExpiredGrant, OverOnArrival,
 	BrokenLease, TokenOrder, StaleWrite, CorruptData, ForeignRelease,
-	RefusedWhileFree, ReaderRefused, Starved, NotReleased, KeptAtExit, KeptForDead, HolderRefused, ReleaseThrows, CallHangs,
+	RefusedWhileFree, ReaderRefused, Starved, NotReleased, KeptAtExit, KeptForDead, HolderRefused, ReleaseThrows, CallHangs, NoProgress,
+	EarlyRefusal, OverdueAnswer, SlowHandOver, UnprovokedLoss, NoticeAfterRelease, ShortLease, LongLease, ShrinkingLease,
+	Exception, ThreadCrash, Leak, EndlessTraffic,
 }
 
 // Property returns the name of the property that a breach of the rule violates.
@@ -80,6 +106,14 @@ func (r Rule) Property() string {
 		return "state"
 	case ForeignRelease:
 		return "release"
+	case EarlyRefusal, OverdueAnswer, SlowHandOver:
+		return "wait"
+	case UnprovokedLoss, NoticeAfterRelease, ShortLease, LongLease, ShrinkingLease:
+		return "hold"
+	case Exception, ThreadCrash:
+		return "errors"
+	case Leak, EndlessTraffic:
+		return "leaks"
 	}
 	return "liveness"
 }
@@ -91,6 +125,16 @@ type Violation struct {
 	Op *history.Op
 	// Span is the time on which the violation rests. An excuse that covers any part of it excuses the violation.
 	Span evidence.Span
+	// Seen is the observation or the loss notice that shows the violation, or nil.
+	Seen *evidence.Observation
+}
+
+// Client returns the client of the operation or else of the observation. The violation must have one of them.
+func (v *Violation) Client() int32 {
+	if v.Op != nil {
+		return v.Op.Process
+	}
+	return v.Seen.Client
 }
 
 // Violations returns all violations on a lock. It tries every order of the grants, so the history must be small.
@@ -102,7 +146,7 @@ func (l *Lock) Violations() []Violation {
 	}
 	if l.Watched { // these rules blame the lock because nothing else happened
 		rules = append(rules, l.unnoticedLosses, l.expiredGrants, l.overOnArrival,
-			l.starved, l.keptAfterHandback, l.keptForTheDead, l.failedHolders, l.hangs)
+			l.starved, l.keptAfterHandback, l.keptForTheDead, l.failedHolders, l.hangs, l.idleWaits)
 	}
 	var all []Violation
 	for _, rule := range rules {
@@ -112,7 +156,7 @@ func (l *Lock) Violations() []Violation {
 }
 
 func violation(rule Rule, op *history.Op, from, to int64) Violation {
-	return Violation{rule, op, evidence.Span{From: from, To: to}}
+	return Violation{Rule: rule, Op: op, Span: evidence.Span{From: from, To: to}}
 }
 
 // violationIf returns a violation that no single operation shows, if a rule is broken.

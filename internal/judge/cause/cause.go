@@ -67,9 +67,12 @@ func Find(r *reports.Run) *reports.Diagnosis {
 	}
 	primary := gather(r, r.Primary())
 	all := []*evidence{primary}
+	if checker.OfUndisturbed(primary.Name) { // the rules below argue from faults and from rivals
+		all = nil
+	}
 	// A frozen holder often shows its flaw only after the overlap that no lock prevents.
 	for _, p := range r.Ordered() {
-		if p != primary.Property && p.Witness != nil && p.Witness.Key == primary.Witness.Key && p.FollowsFrom == "" && checker.ServiceBreaks(p.Name) && r.Counts(p.Name) {
+		if all != nil && p != primary.Property && p.Witness != nil && p.Witness.Key == primary.Witness.Key && p.FollowsFrom == "" && checker.ServiceBreaks(p.Name) && r.Counts(p.Name) {
 			all = append(all, gather(r, p))
 		}
 	}

@@ -35,14 +35,16 @@ func decidingCall(p *checker.Property, h *history.History) string {
 		return ""
 	}
 	s := sceneOf(p, h)
-	switch p.Cause {
+	switch p.Kind() {
 	case checker.ForeignRelease, checker.InnerRelease, checker.NotReleased, checker.ReleaseThrows:
 		return history.Release
 	case checker.LostRenewed:
 		return history.Renew
-	case checker.EndlessErrors:
+	case checker.EndlessErrors, checker.GaveUpEarly, checker.Overdue:
 		return history.Acquire
-	case checker.HolderRefused, checker.CallHangs:
+	case checker.ShortLease, checker.LongLease, checker.ShrinkingLease:
+		return history.Renew
+	case checker.HolderRefused, checker.CallHangs, checker.Exception:
 		return record.LockCall(s.attempt(p.First).Kind)
 	case checker.NotRecovered:
 		return s.hitOn(s.attempt(history.Never).Process)

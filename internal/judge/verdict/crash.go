@@ -13,13 +13,14 @@ import (
 	"github.com/lockcheck/lockcheck/reports"
 )
 
-// This file tells a library that crashes under a fault from a broken adapter, and from an exit on purpose.
+// This file tells a library that crashes from a broken adapter, and from an exit on purpose.
 
 // crash is the end of a client that should have gone on.
 type crash struct {
 	history.Event
 	advice string // follows the event's error in the reason of a failed run
-	fault  *Fault // the one that the library did not survive; nil unless the library is to blame
+	blamed bool   // the library is to blame
+	fault  *Fault // the one that the library did not survive, or nil
 }
 
 // examine returns what the history says about an undeclared end of a client. lost is mayHaveLostLock.
@@ -35,10 +36,11 @@ func (f *facts) examine(e history.Event, lost bool) crash {
 		return crash{Event: e, advice: ". The adapter has thrown that exception, or does not listen for it"}
 	case ending.Uncaught == "":
 		return crash{Event: e}
-	case interrupted != "":
+	case interrupted != "" && ending.Uncaught != record.ByPanic:
 		return crash{Event: e, advice: fmt.Sprintf(". Nothing caught that exception during %s. If the library throws it to its caller, the adapter must catch it and answer", interrupted)}
 	}
-	return crash{Event: e, fault: f.lastFaultOn(e)}
+	fault := f.lastFaultOn(e)
+	return crash{Event: e, blamed: fault != nil || len(f.failures) == 0, fault: fault}
 }
 
 // clientsEndedBy returns the clients of the process whose end an event records.
@@ -103,7 +105,7 @@ func (f *facts) lockWasInDanger(e history.Event) bool {
 // liveness stays, and the crash is then a failure of the run.
 func (f *facts) blameLibrary(rep *checker.Report) {
 	crashes, _ := f.deaths()
-	i := slices.IndexFunc(crashes, func(c crash) bool { return c.fault != nil })
+	i := slices.IndexFunc(crashes, func(c crash) bool { return c.blamed })
 	p := rep.Property(checker.Liveness)
 	if i < 0 || p == nil || p.Verdict == checker.Violated {
 		return
@@ -111,11 +113,11 @@ func (f *facts) blameLibrary(rep *checker.Report) {
 	c := crashes[i]
 	name := c.Targets()[0]
 	_, how, _ := strings.Cut(c.Error, client.ErrEnded.Error()+" ")
-	fault := fmt.Sprintf("the fault %q", c.fault.Kind)
-	if c.fault.Kind == record.ServerError {
-		fault = "one error from the server"
+	where := "the background of the library"
+	if f.interruptedCall(c.Event) != "" {
+		where = "the library"
 	}
-	story := fmt.Sprintf("after %s, an uncaught exception in the background of the library ended %s's whole process %s", fault, name, how)
+	story := fmt.Sprintf("%s, an uncaught exception in %s ended %s's whole process %s", c.occasion(name), where, name, how)
 	witness := &checker.Witness{Why: story, Events: []int64{c.Index}}
 	for _, op := range f.h.Ops {
 		if f.h.Processes[op.Process] == name && op.Kind == history.KindAcquire && op.Call <= c.Time {
@@ -127,6 +129,16 @@ func (f *facts) blameLibrary(rep *checker.Report) {
 		Name: p.Name, Convention: p.Convention, Verdict: checker.Violated, Cause: checker.Crashed, Culprit: checker.Service,
 		Why: story, Story: story, Count: 1, First: c.Time, Witness: witness,
 	}
+}
+
+func (c crash) occasion(client string) string {
+	switch {
+	case c.fault == nil:
+		return "although no fault had touched " + client
+	case c.fault.Kind == record.ServerError:
+		return "after one error from the server"
+	}
+	return fmt.Sprintf("after the fault %q", c.fault.Kind)
 }
 
 // otherCrashes describes the crashes of a judged run, without the one that counts as its violation.

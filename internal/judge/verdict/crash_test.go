@@ -31,8 +31,10 @@ func TestWhoIsToBlameForACrash(t *testing.T) {
 		{"a declared exit", keeps + " exits", fault("error") + ends("library"), reports.Pass, ""},
 		{"the adapter's exception", keeps, fault("error") + ends("adapter"), reports.Error, "The adapter has thrown"},
 		{"the adapter lets it through", keeps, fault("error") + "90 A release info " + failure + "\n" + ends("library"), reports.Error, "the adapter must catch it"},
-		{"no fault", keeps, ends("library"), reports.Error, "READONLY"},
-		{"a fault on another client", keeps, strings.ReplaceAll(fault("error"), "A", "B") + ends("library"), reports.Error, "READONLY"},
+		{"no fault", keeps, ends("library"), reports.Violation, "although no fault had touched A"},
+		{"a fault on another client", keeps, strings.ReplaceAll(fault("error"), "A", "B") + ends("library"), reports.Violation, "although no fault had touched A"},
+		{"a server that ends by itself", keeps, ends("library") + `91 harness error info "error":"server redis ended"`, reports.Error, "server redis ended"},
+		{"a panic during a call", keeps, "90 A release info " + failure + "\n" + ends("panic"), reports.Violation, "an uncaught exception in the library"},
 	} {
 		r := judged(t, c.can, contend+c.story)
 		told := r.Headline() + strings.Join(r.Remarks, " ")

@@ -19,6 +19,8 @@ const (
 	delaysPerLease = 20
 	// longestCalmLease ends the doubt: a violation that returns at such a lease stands, whatever the delays.
 	longestCalmLease = 32 * time.Second
+	// pollingLease is the lease from which a waiter's delay counts as growing with the lease, and not as a polling interval.
+	pollingLease = 8 * time.Second
 )
 
 func dwarfs(lease, delay int64) bool { return lease > delaysPerLease*delay }
@@ -34,13 +36,30 @@ func CalmLease(r *reports.Run) time.Duration {
 		return 0
 	}
 	calm := f.lease
-	for !dwarfs(calm, delay) && 2*calm <= int64(longestCalmLease) {
+	least := f.leaseBeyondPolling(r)
+	for (!dwarfs(calm, delay) || calm < least) && 2*calm <= int64(longestCalmLease) {
 		calm *= 2
 	}
 	if calm == f.lease {
 		return 0
 	}
 	return time.Duration(calm)
+}
+
+// leaseBeyondPolling returns the lease at which a waiter's delay must return to show that it grows with the lease.
+// It returns 0 if the run has no such delay.
+func (f *facts) leaseBeyondPolling(r *reports.Run) int64 {
+	p, _ := FirstFlaw(r)
+	switch {
+	case p == nil || f.lease >= int64(pollingLease):
+		return 0
+	case p.Cause == checker.NoProgress:
+		return int64(pollingLease)
+	case p.Cause != checker.SlowHandOver && p.Cause != checker.Overdue:
+		return 0
+	}
+	handOvers, overdue := WaitTimes(f.h)
+	return int64(max(pollingLease, 4*slices.Max(append(handOvers, overdue)))) // a third of that lease is more than the delay
 }
 
 // WithinDelay reports whether the only violation of a story is a loss notice that came late by no more than the
@@ -74,9 +93,24 @@ func explainingDelay(r *reports.Run) (f *facts, delay int64, explains bool) {
 		if !f.delayMayExplain(p) {
 			return nil, 0, false
 		}
-		delay = max(delay, f.delayDuring(f.spanOf(p.Witness)))
+		from, to := f.spanOf(p.Witness)
+		if needsCalm(p) {
+			to = p.First
+			delay = max(delay, f.longestOvertaking())
+		}
+		delay = max(delay, f.delayDuring(from, to))
 	}
 	return f, delay, true
+}
+
+// longestOvertaking returns for how long a message was held back at most, among those that count as no fault.
+func (f *facts) longestOvertaking() (longest int64) {
+	for _, x := range f.faults {
+		if held := x.To - x.From; x.Kind == record.Overtaking && held < f.lease/4 {
+			longest = max(longest, held)
+		}
+	}
+	return longest
 }
 
 // delayMayExplain reports whether a correct lock can show a violation if the machine delays it for long enough.

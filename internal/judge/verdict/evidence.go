@@ -64,7 +64,7 @@ var operations = []struct {
 	// explains lists the violations that follow if every operation of the kind ends in an error.
 	explains []string
 }{
-	{history.KindAcquire, history.Acquire, []string{checker.Liveness}},
+	{history.KindAcquire, history.Acquire, []string{checker.Liveness, checker.Errors, checker.Wait}},
 	{history.KindWrite, history.Write, nil},
 	{history.KindRead, history.Read, nil},
 	{history.KindRenew, history.Renew, ofLateHolders},

@@ -50,7 +50,7 @@ func TestAFailoverExcusesOnlyWhatTheReplicaMissed(t *testing.T) {
 func TestAFailedAcquireMayCountOnlyForALease(t *testing.T) {
 	const failed = used + "20 A acquire info; 30 A acquire ok; 32 A release ok; 200 B acquire fail; 210 A acquire ok; 212 A release ok; 380 B acquire fail;"
 	for story, want := range map[string]string{
-		"520 B acquire ok; 522 B release ok":                     "pass",
+		"520 B acquire ok; 522 B release ok":                     "errors: exception",
 		"390 A acquire ok; 392 A release ok; 560 B acquire fail": "liveness: not freed by release",
 	} {
 		if got := outcome(judgeMoves(t, "lease reentrant", failed+story)); got != want {

@@ -40,6 +40,17 @@ func (m mistake) withdraw(rep *checker.Report, faults bool) {
 	}
 }
 
+// withdrawIfFailed turns the violations that need an undisturbed client into unknown verdicts if the run has failed.
+// A server that ends by itself is no fault in the history, and its clients notice the end before lockcheck does.
+func (f *facts) withdrawIfFailed(rep *checker.Report) {
+	for i := range rep.Properties {
+		p := &rep.Properties[i]
+		if len(f.failures) > 0 && p.Verdict == checker.Violated && needsCalm(p) {
+			*p = checker.Property{Name: p.Name, Convention: p.Convention, Verdict: checker.Unknown, Why: "the failure of the run may have disturbed the clients"}
+		}
+	}
+}
+
 func (f *facts) mistakes() []mistake {
 	all := append(f.refusedByServer(), f.stalledProxies()...)
 	if f.clients == nil {
@@ -75,7 +86,7 @@ func (f *facts) refusedByServer() []mistake {
 	}
 	for _, op := range f.h.Ops {
 		if matches[op.Error] && op.Kind == history.KindAcquire && f.precedesFaults(&op) {
-			return []mistake{{why: "the servers are not set up for this lock: " + f.h.Errors[op.Error], explains: []string{checker.Liveness}}}
+			return []mistake{{why: "the servers are not set up for this lock: " + f.h.Errors[op.Error], explains: []string{checker.Liveness, checker.Errors, checker.Wait}}}
 		}
 	}
 	return nil
@@ -103,7 +114,7 @@ func (f *facts) bypassedServers() []mistake {
 	}
 	return []mistake{{
 		why:      who + ` the servers of this run: connect to the addresses in the request "open", or use --backend memory for a lock without servers`,
-		explains: []string{checker.Liveness}, // an earlier run may have left its lock on the other servers
+		explains: []string{checker.Liveness, checker.Wait}, // an earlier run may have left its lock on the other servers
 	}}
 }
 
@@ -139,9 +150,9 @@ func (f *facts) wrongGrants() (all []mistake) {
 	case term.TTL == 0 && f.can(name, client.CanLease) && !f.can(name, client.CanWait): // a library that waits may not know it
 		add(ofLateHolders, ` declares "lease", but its grant has no lease_ms`)
 	case term.TTL > 0 && fit < 0:
-		add(append([]string{checker.Liveness}, ofLateHolders...), misfit, bound, stated, requested)
+		add(append([]string{checker.Liveness, checker.Wait, checker.Holding}, ofLateHolders...), misfit, bound, stated, requested)
 	case term.TTL > 0 && fit > 0:
-		add(append([]string{checker.Lease, checker.Release}, ofLateHolders...), misfit, bound, stated, requested)
+		add(append([]string{checker.Lease, checker.Release, checker.Holding}, ofLateHolders...), misfit, bound, stated, requested)
 	case term.Until == 0 && f.can(name, client.CanDeadline):
 		add(ofLateHolders, ` declares "deadline", but its grant has no valid_ms`)
 	case term.Until > 0 && valid < requested/10:

@@ -244,7 +244,7 @@ func TestMoves(t *testing.T) {
 		{"a broken connection looks like a refusal", "lease", used + "20-21 reset B; 9000 B acquire fail; 9100 B acquire ok", "pass"},
 		{"errors while the servers are down", "lease", used + "20-9000 kill n1; 110..8000 A acquire info", "pass"},
 		{"errors while a minority is down", "lease", used + "20-9000 kill n1 minority; 110..8000 A acquire info", "liveness: endless errors"},
-		{"errors while another holds", keeper, held + "20..9000 B acquire info", "pass"},
+		{"errors while another holds", keeper, held + "20..9000 B acquire info", "errors: exception"},
 		{"errors without a fault or a grant", "lease", "20..3000 B acquire info", "inconclusive"},
 		{"a session outlives a partition", "", held + "20-3000 partition A; 30 A release info; 40..2900 B acquire fail", "pass"},
 		{"refused after the release", "lease", used + "20..1700 B acquire fail", "liveness: refused after release"},
@@ -267,7 +267,7 @@ func TestMoves(t *testing.T) {
 		{"a release in the background", "lease", used + "20..140 B acquire fail; 160 B acquire ok", "pass"},
 		{"a release without an answer", "lease", held + "14 A release info; 20..300 B acquire fail; 320 A acquire ok; 322 A release ok", "pass"},
 		{"a release under a fault", "lease", held + "13-16 partition A; 14 A release ok; 20..300 B acquire fail", "pass"},
-		{"a release before an unanswered acquire", "lease", used + "16 C acquire info; 20..300 B acquire fail", "pass"},
+		{"a release before an unanswered acquire", "lease", used + "16 C acquire info; 20..300 B acquire fail", "errors: exception"},
 		{"a release after the lease", "lease", held + "400 A release ok; 410..700 B acquire fail", "pass"},
 
 		{"cut off, and never told", keeper, held + "20-600 partition A; 400 B acquire ok; 610 lost A", "mutex: held on while cut off"},
@@ -321,7 +321,7 @@ func TestMoves(t *testing.T) {
 		{"a renewal after a fault", "lease", held + "20 A renew ok; 22-24 reset A; 30 A renew fail", "pass"},
 
 		{"a hang", "lease", used + "20-500 partition B; 19-20000 B acquire info; 19000 hang B 2400", "liveness: call hangs"},
-		{"a hang soon after the call's limit", "lease", used + "19-20000 B acquire info; 19000 hang B 10000", "pass"},
+		{"a hang soon after the call's limit", "lease", used + "19-20000 B acquire info; 19000 hang B 10000", "errors: exception"},
 		{"a waiter never gets the free lock after a fault", "lease", used + "20-500 partition B; 19-20000 B acquire fail waited", "liveness: never freed"},
 		{"a wait that ends soon after a fault", "lease", used + "20-9000 partition B; 19-20000 B acquire fail waited", "pass"},
 		{"a hang soon after a fault", "lease", used + "20-9000 partition B; 19-20000 B acquire info; 19000 hang B 0", "pass"},

@@ -20,12 +20,18 @@ func MayBeTooSlow(r *reports.Run) bool {
 	if (r.Status == reports.Violation || r.Status == reports.Inconclusive) && record.HeaderOf(r.History).Moves {
 		return CalmLease(r) > 0 || r.Status == reports.Inconclusive && read(r.History).late
 	}
-	if r.Status != reports.Violation || slices.ContainsFunc(newViolations(r), func(p string) bool { return !slices.Contains(ofLateHolders, p) }) {
+	others := slices.DeleteFunc(newViolations(r), func(name string) bool {
+		return needsCalm(r.Properties[name]) && needsTime(r.Properties[name], r.TTL)
+	})
+	if r.Status != reports.Violation || slices.ContainsFunc(others, func(p string) bool { return !slices.Contains(ofLateHolders, p) }) {
 		return false
 	}
 	f := read(r.History)
 	if crashes, _ := f.deaths(); len(crashes) > 0 || r.Verdict(checker.Lease) == checker.Violated {
 		return false // another run must not hide these
+	}
+	if len(others) == 0 { // a busy machine is a disturbance that the history does not have
+		return true
 	}
 	delay := f.longestDelay()
 	slow := false

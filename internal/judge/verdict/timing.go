@@ -27,6 +27,8 @@ func needsTime(p *checker.Property, lease time.Duration) bool {
 	switch {
 	case p.Name == checker.Liveness:
 		return p.Cause != checker.ReleaseThrows && p.Cause != checker.Crashed
+	case checker.OfUndisturbed(p.Name):
+		return p.Name != checker.Leaks && p.Cause != checker.ShrinkingLease
 	case p.Name != checker.Mutex || p.FollowsFrom != "":
 		return false
 	case slices.Contains([]string{checker.TwoHolders, checker.TooMany, checker.WriterShared}, p.Cause):
@@ -43,7 +45,15 @@ func MustRepeat(r *reports.Run) bool {
 		return false
 	}
 	flaw, _ := FirstFlaw(r)
-	return flaw != nil && slices.Contains([]string{checker.CallHangs, checker.HolderRefused, checker.ReleaseThrows}, flaw.Cause)
+	if flaw == nil {
+		return false
+	}
+	return needsCalm(flaw) || slices.Contains([]string{checker.CallHangs, checker.HolderRefused, checker.ReleaseThrows}, flaw.Cause)
+}
+
+// needsCalm reports whether a violation breaks a rule that holds only for an undisturbed client.
+func needsCalm(p *checker.Property) bool {
+	return checker.OfUndisturbed(p.Name) || p.Cause == checker.NoProgress
 }
 
 // NeedsLuck reports whether a run's violation is an overlap that the holder's own loss notice has ended. The notice races

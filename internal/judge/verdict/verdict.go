@@ -45,6 +45,7 @@ func JudgeLog(r *reports.Run, h *history.History, o checker.Options, reading *Re
 		m.withdraw(rep, len(f.faults) > 0)
 		doubts = append(doubts, m.why)
 	}
+	f.withdrawIfFailed(rep)
 	f.blameLibrary(rep)
 	f.nameCalls(rep)
 	r.Excused = nil
@@ -68,7 +69,9 @@ func JudgeLog(r *reports.Run, h *history.History, o checker.Options, reading *Re
 // allRemarks returns what the reader of a run should know, whatever its status.
 func (f *facts) allRemarks(r *reports.Run, rep *checker.Report, notes []string) []string {
 	_, exits := f.deaths()
-	remarks := slices.Concat(f.remarks, exits, f.caveats(rep), notes)
+	var habits Habits
+	habits.addNotes(f.run)
+	remarks := slices.Concat(f.remarks, exits, f.caveats(rep), notes, habits.Notes())
 	for _, limit := range r.Limits {
 		remarks = append(remarks, limit.Text)
 	}

@@ -1,6 +1,7 @@
 package summary
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/lockcheck/lockcheck/checker"
@@ -41,13 +42,20 @@ const (
 	ifLateGrant  = "if the answer to an acquire takes longer than the lease"
 )
 
-// unavailable has the words for the violations of liveness that checker.Risk does not describe.
+// unavailable has the words for the violations that checker.Risk does not describe.
 var unavailable = map[string]string{
 	checker.CallHangs:     "a call can hang",
 	checker.EndlessErrors: "a client can get errors instead of a free lock",
 	checker.NotRecovered:  "a client can be refused a free lock after a fault",
 	checker.ReaderRefused: "a reader can be refused although no writer is there",
 	checker.ReleaseThrows: "a release can report a failure although it has freed the lock",
+	checker.NoProgress:    "clients can wait in vain beside a free lock",
+
+	checker.GaveUpEarly:        "a wait can end long before its limit",
+	checker.Overdue:            "a wait can outlast its limit",
+	checker.SlowHandOver:       "a waiter can sleep beside a free lock",
+	checker.LostWithoutFault:   "a holder can lose its lock without any fault, and is told",
+	checker.NoticeAfterRelease: "a released lock can be reported as lost",
 }
 
 // flawOf classifies a violation. A late grant that took no fault is no narrow case.
@@ -57,6 +65,8 @@ func flawOf(p *checker.Property, underFault bool) flaw {
 		return flaw{class: lateGrant}
 	case p.Cause == checker.HeldWhileCut, p.Cause == checker.UnnoticedLoss:
 		return flaw{class: lateNotice}
+	case checker.OfUndisturbed(p.Name):
+		return flaw{availability, cmp.Or(unavailable[p.Cause], checker.Risk(p.Name))}
 	case p.Name != checker.Liveness:
 		return flaw{class: exclusion}
 	case p.Cause == checker.HolderRefused:
