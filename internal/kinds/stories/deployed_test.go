@@ -34,7 +34,11 @@ const (
 	takeOnce = `if redis.call('set', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then redis.call('set', KEYS[2], ARGV[1]) return 1 end return 0`
 )
 
-func (l *agedLock) Acquire(ctx context.Context, key string, _ time.Duration) (backends.Grant, error) {
+func (l *agedLock) Acquire(ctx context.Context, key string, wait time.Duration) (backends.Grant, error) {
+	return backends.Poll(ctx, wait, func(ctx context.Context) (backends.Grant, error) { return l.try(ctx, key) })
+}
+
+func (l *agedLock) try(ctx context.Context, key string) (backends.Grant, error) {
 	if l.stuck[key] && l.Exists(ctx, "row-"+key).Val() == 0 { // any other client's grant mends this
 		return backends.Grant{}, backends.ErrBusy
 	}

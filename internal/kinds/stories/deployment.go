@@ -72,6 +72,22 @@ func (s *search) describeVanishings(t *explore.Total) {
 	}
 }
 
+// describeHabits adds what the stories have measured of waits and of growth, and what they could not measure.
+func (s *search) describeHabits(t *explore.Total) {
+	t.Notes = s.habits.Notes()
+	if !s.virtual() {
+		t.Waiting = s.habits.Waiting()
+	}
+	switch {
+	case s.lock.Virtual:
+		t.Skipped = append(t.Skipped, "leaks (the clients are no processes)")
+	case s.lock.Borrowed:
+		t.Skipped = append(t.Skipped, "leaks (lockcheck strains only servers that it has started)")
+	case !s.lock.Measures:
+		t.Skipped = append(t.Skipped, `the growth of memory (the client does not answer "measure", as the current kits do)`)
+	}
+}
+
 // silence returns the settings of the server to which clients connect.
 func (s *search) silence() servers.Silence {
 	if s.spec.Backend.Servers == nil {

@@ -57,8 +57,8 @@ return 1`
 
 func (l *testLock) has(kind string) bool { return l.flawed && l.kind == kind }
 
-func (l *testLock) Acquire(ctx context.Context, key string, _ time.Duration) (backends.Grant, error) {
-	return l.take(ctx, key, "w")
+func (l *testLock) Acquire(ctx context.Context, key string, wait time.Duration) (backends.Grant, error) {
+	return backends.Poll(ctx, wait, func(ctx context.Context) (backends.Grant, error) { return l.take(ctx, key, "w") })
 }
 
 func (l *testLock) take(ctx context.Context, key, mode string) (backends.Grant, error) {
@@ -139,8 +139,8 @@ func (l withActors) Actor(string) backends.Client {
 
 type withReaders struct{ *testLock }
 
-func (l withReaders) AcquireShared(ctx context.Context, key string, _ time.Duration) (backends.Grant, error) {
-	return l.take(ctx, key, "r")
+func (l withReaders) AcquireShared(ctx context.Context, key string, wait time.Duration) (backends.Grant, error) {
+	return backends.Poll(ctx, wait, func(ctx context.Context) (backends.Grant, error) { return l.take(ctx, key, "r") })
 }
 
 type withPermits struct{ *testLock }

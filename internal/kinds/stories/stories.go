@@ -91,6 +91,8 @@ type search struct {
 	lanes      *lanes // nil in virtual time
 	endings    moves.Endings
 	timeouts   timeouts
+	slowWaits  slowWaits
+	habits     verdict.Habits
 	vanishings []moves.Vanishing
 	tooShort   string // the note that says why the search uses a lease of one second, or ""
 	plan       *moves.Plan
@@ -167,6 +169,9 @@ func (s *search) useLanes(kind *explore.Kind) {
 	}
 	kind.Shrink.Warm = s.lanes.costly()
 	kind.Play = func(ctx context.Context, trial *explore.Trial) (*run.Played, error) {
+		if moves.NeedsNewProcesses(trial.Scenario) {
+			return s.test.Play(ctx, trial)
+		}
 		if trial.Warm { // the end of the time for shrinking must not end all lanes
 			return s.lanes.play(context.WithoutCancel(ctx), trial)
 		}
@@ -257,7 +262,7 @@ func (s *search) assess(t *explore.Trial) {
 	switch {
 	case refusesLease(t):
 		t.Assessment = explore.Assessment{}
-	case t.Symptom == "" && !t.Fresh && !s.virtual() && (traceOf(t).Late() || verdict.MayHideStuckLock(t.Run.History)):
+	case t.Symptom == "" && !t.Fresh && !s.virtual() && s.needsLongerLease(t):
 		t.Doubts |= explore.Late
 	case t.Symptom != "" && t.Shared && !s.lanes.usual.guest: // it began before the sharing ended
 		t.Doubts |= explore.NotConfirmed
@@ -272,7 +277,17 @@ func (s *search) assess(t *explore.Trial) {
 	}
 }
 
+// needsLongerLease reports whether a story on a lane may have passed only because its lease was short.
+func (s *search) needsLongerLease(t *explore.Trial) bool {
+	if traceOf(t).Late() || verdict.MayHideStuckLock(t.Run.History) {
+		return true
+	}
+	_, planned := t.Data.(*moves.Story)
+	return planned && s.slowWaits.needsLongerLease(t)
+}
+
 func (s *search) learn(t *explore.Trial) {
+	s.slowWaits.learn(t)
 	story := t.Data.(*moves.Story)
 	if moves.Withholds(t.Scenario) {
 		s.learnTimeouts(t)
@@ -288,6 +303,7 @@ func (s *search) learn(t *explore.Trial) {
 	if t.Fate == explore.Passed {
 		s.vanishings = append(s.vanishings, traceOf(t).Vanishings...)
 	}
+	s.habits.Add(t.Run.History)
 	s.played = true
 	s.crowded = s.crowded || t.Fate == explore.Passed && verdict.Crowded(t.Run.History)
 }
@@ -314,6 +330,7 @@ func (s *search) conclude(t *explore.Total) {
 	}
 	t.Timeouts, t.Skipped = s.timeouts.describe()
 	s.describeVanishings(t)
+	s.describeHabits(t)
 	if why := s.withoutFailover(); why != "" {
 		t.Skipped = append(t.Skipped, "failover ("+why+")")
 	}

@@ -285,7 +285,7 @@ func TestAStoryEndsIfHundredsOfReleasesTimeOut(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		gaveUp := r.Status == reports.Inconclusive && strings.Contains(r.Headline(), "no release by A")
+		gaveUp := r.Status == reports.Violation && strings.Contains(r.Headline(), "release ended in")
 		if gaveUp != timesOut || !timesOut && r.Status != reports.Pass {
 			t.Errorf("timesOut=%t: %s", timesOut, r.Headline())
 		}

@@ -151,15 +151,19 @@ func (s State) Weight() (n int) {
 		}
 	}
 	for _, a := range s.Seats {
-		count(!a.Grip.Free(), a.Grip == Aging, a.Past != Plain, a.Grants > 1)
+		count(a.Grip == Aging, a.Past != Plain, a.Grants > 1)
 		count(a.Health != Up, a.Health != Up && a.Health <= Apart) // these leave all moves possible
 	}
-	readers := s.Some(func(a Seat) bool { return a.Shared })
-	writers := s.Some(func(a Seat) bool { return !a.Shared && !a.Grip.Free() })
-	count(readers && writers)
 	// Each process that ends must be started again, which costs more than a whole story.
 	ended := s.Left.Grip != Idle || s.Some(func(a Seat) bool { return a.Health == Down })
 	count(ended, s.Left.Grip != Idle, s.Together, s.Minority, s.Minority, s.Restarted, s.Restarted)
+	// Readers and writers in one queue are the ordinary use of a read-write lock, so alone they add nothing.
+	readers := s.Some(func(a Seat) bool { return a.Shared })
+	writers := s.Some(func(a Seat) bool { return !a.Shared && !a.Grip.Free() })
+	count(n > 0 && readers && writers)
+	for _, a := range s.Seats {
+		count(!a.Grip.Free())
+	}
 	return n
 }
 

@@ -78,6 +78,9 @@ func (p *player) begin(i int, work func(asker) history.Event, then func(history.
 				return history.Event{}
 			}
 			open.ok = answer.Type == history.OK
+			if answer.Type == history.Info {
+				m.noteException(r.F, time.Since(open.sent))
+			}
 			if r.F == history.Acquire && open.ok {
 				p.lastGranted.Store(m)
 			}

@@ -93,6 +93,14 @@ func NeedsCluster(sc *scenarios.Scenario) bool {
 // NeedsLongLease reports whether a story mostly waits for something that does not shrink with the lease.
 func NeedsLongLease(sc *scenarios.Scenario) bool { return Withholds(sc) || NeedsReplicas(sc) }
 
+// NeedsNewProcesses reports whether a client's release overtakes a request that its library sends in the background.
+// The first such request may take further round trips, as for a script that the server does not know yet.
+func NeedsNewProcesses(sc *scenarios.Scenario) bool {
+	return slices.ContainsFunc(sc.Moves, func(m scenarios.Move) bool {
+		return m.At.By == m.Client && m.At.Doing == "release" && m.At.To != ""
+	})
+}
+
 // NeedsOwnServers reports whether a story would disturb other stories on the same servers.
 func (l *Lock) NeedsOwnServers(sc *scenarios.Scenario) bool {
 	return NeedsReplicas(sc) || slices.ContainsFunc(sc.Moves, func(made scenarios.Move) bool {

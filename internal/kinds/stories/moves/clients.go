@@ -95,7 +95,15 @@ func (p *player) noteTakeover(by int) {
 // noteLease notes the lease of a grant or a renewal.
 func (p *player) noteLease(i int, answer history.Event) {
 	p.lease = max(p.lease, min(time.Duration(answer.TTL), 10*p.stage.Lease)) // some locks round leases up
-	p.cast[i].since = *p.cast[i].asked.Load()
+	m := p.cast[i]
+	m.since = *m.asked.Load()
+	m.declared = p.lease
+	if answer.TTL > 0 && answer.F == history.Renew {
+		m.declared = time.Duration(answer.TTL)
+	} else if answer.TTL > 0 { // the history has what was left of the lease at the answer
+		answered := time.Now().Add(time.Duration(answer.Time - p.stage.Events.Now()))
+		m.declared = time.Duration(answer.TTL) + max(0, answered.Sub(m.since)).Round(time.Millisecond)
+	}
 }
 
 func (p *player) visit(i int) {

@@ -3,6 +3,7 @@ package moves
 import (
 	"time"
 
+	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
 )
@@ -50,11 +51,56 @@ func (p *player) visitOften(i int) {
 	})
 }
 
+// Times of a long hold.
+const (
+	readingPause = 1.0 / 16 // as a part of a lease: between two looks at the server
+	longHold     = 12       // leases
+
+	usualHold   = 6 * time.Second  // limits the hold
+	longestHold = 24 * time.Second // limits it if the lease can be read: a trend needs many renewals
+)
+
+// renewOften lets a lease be renewed many times, and reads from the servers what each renewal has left.
 func (p *player) renewOften(i int) {
+	g := p.gaugeOf(i)
+	if p.Can(client.CanKeep) {
+		p.holdLong(i, g)
+	}
+	if !p.Can(client.CanRenew) {
+		return
+	}
 	p.often(func() bool {
+		if g != nil {
+			p.idle(p.leases(readingPause), nil) // a renewal that extends nothing then shows
+		}
+		r := renewal{from: time.Now(), call: history.Renew}
 		p.renew(i)
+		r.to = time.Now()
+		renewed := p.Seats[i].Grip.Stands() && p.cast[i].since.After(r.from)
+		if g != nil && renewed && !p.Can(client.CanKeep) {
+			g.note(r, g.expiry())
+		}
 		return p.Seats[i].Grip.Stands()
 	})
+}
+
+// holdLong lets a library renew in the background for many leases, and then uses the lock. g may be nil.
+func (p *player) holdLong(i int, g *gauge) {
+	limit := usualHold
+	if g != nil {
+		limit = longestHold
+	}
+	end := time.Now().Add(max(p.leases(2), min(p.leases(longHold), limit)))
+	if g != nil {
+		g.followRenewals(func() bool {
+			p.idle(p.briefly(readingPause), nil)
+			return time.Now().Before(end) && !p.stopped()
+		})
+	}
+	p.idle(time.Until(end), nil)
+	if p.Seats[i].Grants > 0 {
+		p.use(i)
+	}
 }
 
 func (p *player) reenterOften(i int) {
@@ -110,12 +156,14 @@ func (p *player) waitLong(i int) {
 	holder := p.FitHolders()[0]
 	p.use(holder) // shows that these calls work without a wait
 	p.wait(i, false)
-	if ideal.CanKeep(&p.Model, p.Seats[holder]) {
-		p.keep(holder)
-		p.keep(holder)
-	} else {
-		p.pass(1)
-	}
+	p.notePolling(i, holder, func() {
+		if ideal.CanKeep(&p.Model, p.Seats[holder]) {
+			p.keep(holder)
+			p.keep(holder)
+		} else {
+			p.pass(1)
+		}
+	})
 	p.release(holder)
 	p.handOver()
 	p.useAWhile(i)

@@ -23,6 +23,7 @@ type Lock struct {
 	Quorum   bool     `json:"quorum,omitempty"`   // the servers are three or more of one kind
 	Borrowed bool     `json:"borrowed,omitempty"` // the servers are the user's, and all stories share them
 	Virtual  bool     `json:"virtual,omitempty"`  // the clients are goroutines
+	Measures bool     `json:"measures,omitempty"` // the clients report their own threads and memory
 	// OneService means that a client may ask any of the servers, and gets the same answer.
 	OneService bool     `json:"-"`
 	Faults     []string `json:"faults,omitempty"` // see fault.id

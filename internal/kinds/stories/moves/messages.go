@@ -85,8 +85,8 @@ func (p *player) disturb(made scenarios.Move, h wire.Hit) {
 	if at.By != "" {
 		f, err := p.stage.Overtake(p.ctx, h)
 		p.fail(err)
-		p.hurry = p.leases(renewPause)
 		rival := p.index(at.By)
+		p.hurry = p.timeToOvertake(i, rival)
 		if m := find(at.Doing); p.allows(m, rival) {
 			m.do(p, rival)
 		} else if p.byHand {
@@ -128,6 +128,16 @@ func (p *player) disturb(made scenarios.Move, h wire.Hit) {
 	}
 	p.heal(f)
 	p.cast[i].learns = time.Now()
+}
+
+// timeToOvertake returns how long a message of client i waits for the move of a rival. A client's own call may queue
+// behind its renewal, on one connection. That renewal must then go on in time, or the loss of the lock is real.
+func (p *player) timeToOvertake(i, rival int) time.Duration {
+	if rival != i {
+		return p.leases(renewPause)
+	}
+	left := p.lease - time.Since(p.cast[i].since)
+	return min(max(left/2, p.briefly(tryPause)), p.briefly(shortWait))
 }
 
 // outwait lets the leases end while a message of a client is held. Another client then takes the

@@ -328,11 +328,11 @@ type Story struct {
 // gets a story before any gets a second one, the quickest first. Next returns nil if there is no story
 // now; one in progress may yet add some.
 //
-// In real time, stories that mostly wait come before all others.
+// In real time, stories that mostly wait come before all others. Those that look for leaks come next.
 func (p *Plan) Next(limit reports.Gravity) *Story {
 	var wanted *edge
 	if !p.hurried && !p.lock.Virtual {
-		wanted = p.bestEdge(limit, p.mostlyWaits)
+		wanted = cmp.Or(p.bestEdge(limit, p.mostlyWaits), p.bestEdge(limit, (*edge).looksForLeaks))
 	}
 	if wanted == nil {
 		wanted = p.bestEdge(limit, func(e *edge) bool { return !p.hurried || !e.withholds() })
@@ -359,6 +359,12 @@ func (p *Plan) Next(limit reports.Gravity) *Story {
 // elect by majority do not qualify: their failover needs a whole cluster, where other stories share one member.
 func (p *Plan) mostlyWaits(e *edge) bool {
 	return e.withholds() || e.needsReplicas() && p.lock.Replication.Streams
+}
+
+// looksForLeaks reports whether an edge is the first of its theme that experiments may follow. A client that leaks
+// gets slower with each story, so a late experiment would take long.
+func (e *edge) looksForLeaks() bool {
+	return e.move.uses != nil && e.sequel == nil && !*e.pair.told && e.path().takes == reports.NoFault
 }
 
 // bestEdge returns the open edge with the best rank that meets a condition and takes less than limit, or nil.

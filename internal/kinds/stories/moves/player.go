@@ -57,6 +57,7 @@ type player struct {
 	timeouts      []Timeout // of the withheld messages
 	calmSince     time.Time // when a fault last began or ended
 	leftSince     time.Time // when the lease of state.left began
+	examined      []string  // the moves whose uses have had their experiments
 	err           error
 
 	hits  <-chan wire.Hit // receives the message that the move awaits, if any
@@ -66,16 +67,19 @@ type player struct {
 
 // member is a client on the stage.
 type member struct {
-	name    string
-	open    *call                     // nil if it has no request
-	fault   *stage.Fault              // the one that its health stands for
-	asked   atomic.Pointer[time.Time] // see begin
-	pending atomic.Pointer[request]   // nil while the client owes no answer
-	since   time.Time                 // when its lease began
-	mayLose bool                      // something has disturbed its grant
-	hasLost bool                      // it has released a lock that it had lost
-	learns  time.Time                 // since when it can have known that it has lost the lock
-	others  []string                  // further locks that it holds
+	name     string
+	open     *call                      // nil if it has no request
+	fault    *stage.Fault               // the one that its health stands for
+	asked    atomic.Pointer[time.Time]  // see begin
+	pending  atomic.Pointer[request]    // nil while the client owes no answer
+	threw    atomic.Pointer[thrownCall] // see noteException
+	suspect  *thrownCall                // see collectExceptions
+	since    time.Time                  // when its lease began
+	declared time.Duration              // the length of that lease
+	mayLose  bool                       // something has disturbed its grant
+	hasLost  bool                       // it has released a lock that it had lost
+	learns   time.Time                  // since when it can have known that it has lost the lock
+	others   []string                   // further locks that it holds
 
 	experience string // see Endings
 	sees       string // the end of its experience
@@ -115,6 +119,8 @@ func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario, endings *
 	record.Note(s.Events, history.Event{F: record.TraceEvent, Value: record.Encode(trace)})
 	p.claimExperiences(endings, sc)
 	p.finish()
+	p.examineGrowth(endings, sc)
+	p.examineExceptions()
 	p.awaitHangs()
 	return cmp.Or(context.Cause(ctx), p.err)
 }
@@ -140,6 +146,7 @@ func (p *player) make(m scenarios.Move) (made Made) {
 		p.leaveOut(m, p.obstacle(mv, who))
 		return made
 	}
+	p.collectExceptions()
 	record.Note(p.stage.Events, history.Event{F: record.MoveEvent, Value: record.Encode(m.String())})
 	made.Pair = pairName(p.State, mv, who)
 	p.mover = max(who, 0)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/reports"
 )
 
@@ -28,6 +29,9 @@ type move struct {
 	// sequels are moves of the same client (after a general move, of the first), or general ones.
 	// Each list gets a story in which it follows this move.
 	sequels [][]string
+
+	// uses are repeated after the story for as long as the client grows: see examineGrowth.
+	uses []record.Use
 
 	// cost keeps a slow move out of unusual situations: it adds to their weight.
 	cost int
@@ -241,13 +245,17 @@ func init() {
 			effect: (*ideal.Model).Visit,
 			ends:   true,
 			do:     (*player).visitOften,
+			uses:   []record.Use{record.Visits, record.NewNames},
 		}, {
-			name: "renew-often", summary: "extends its lease 32 times in a row", needs: client.CanRenew, cost: 2, alone: true, inProcess: true,
+			name: "renew-often", summary: "extends its lease 32 times in a row. If its library renews in the background, it keeps the lock for up to twelve leases. lockcheck reads from Redis which lease each renewal has left",
+			cost: 2, alone: true, inProcess: true,
 			sequels: [][]string{{"die"}, {"cut", "outlast"}},
-			when:    ideal.HoldsAlone,
-			effect:  (*ideal.Model).Renew,
-			ends:    true,
-			do:      (*player).renewOften,
+			when: func(m *ideal.Model, a ideal.Seat) bool {
+				return ideal.HoldsAlone(m, a) && (m.Can(client.CanRenew) || m.Can(client.CanKeep))
+			},
+			effect: (*ideal.Model).Renew,
+			ends:   true,
+			do:     (*player).renewOften,
 		}, {
 			name: "re-enter-often", summary: "acquires and releases a re-entrant lock 32 more times while it already holds that lock", needs: client.CanReentrant, cost: 2, alone: true, inProcess: true,
 			sequels: [][]string{{"keep"}, {"die"}},
@@ -261,6 +269,7 @@ func init() {
 			when:    ideal.FacesHolder,
 			ends:    true,
 			do:      (*player).giveUpOften,
+			uses:    []record.Use{record.FailedWait},
 		}, {
 			name: "queue-often", summary: "waits for the lock together with the other clients. The lock changes hands 32 times. Each client rejoins the queue after it releases the lock", needs: client.CanWait, cost: 2, alone: true, inProcess: true,
 			sequels: [][]string{{"die"}},
@@ -268,6 +277,7 @@ func init() {
 			effect:  (*ideal.Model).Rotate,
 			ends:    true,
 			do:      (*player).queueOften,
+			uses:    []record.Use{record.HandOvers},
 		},
 
 		// Time.

@@ -80,6 +80,7 @@ func DescribeLock(s *stage.Stage, who string) *Lock {
 	l.Quorum = len(servers) >= 3 && !slices.ContainsFunc(servers, func(e backends.Endpoint) bool { return e.Software != servers[0].Software })
 	l.Replication = s.Replication()
 	l.Quorum = l.Quorum && !l.Replication.Streams // a lock may refuse without its replica
+	l.Measures = a.Measures()
 	l.ProductionTTL = a.ProductionTTL()
 	for _, use := range s.Faults {
 		kind, err := nemesis.Find(use.Fault)

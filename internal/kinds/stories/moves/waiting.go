@@ -81,7 +81,14 @@ func (p *player) awaitAny(clients []int, within time.Duration) bool {
 func (p *player) giveUp(i int) { p.giveUpAfter(i, p.leases(shortWait)) }
 
 func (p *player) giveUpAfter(i int, wait time.Duration) {
-	p.begin(i, p.repeat(acquire(p.key, false, wait), 0), func(answer history.Event) { p.accept(i, answer, false, ideal.Waited) })
+	request := acquire(p.key, false, wait)
+	p.begin(i, func(ask asker) history.Event {
+		answer := ask(request)
+		if answer.Type == history.Info && wait > 0 { // the limit may have come during a request, which seldom happens twice
+			return ask(request)
+		}
+		return answer
+	}, func(answer history.Event) { p.accept(i, answer, false, ideal.Waited) })
 	p.idle(wait, nil)
 	p.await(i, 0)
 }
