@@ -15,6 +15,11 @@ function connect(key) {
   const queue = new Queue(encodeURIComponent(key), options)
   queue.on('error', log)
   queues.set(key, queue)
+  if (queues.size > 64) { // each has a connection
+    const [[name, oldest]] = queues
+    queues.delete(name)
+    oldest.close().catch(log)
+  }
   return queue
 }
 

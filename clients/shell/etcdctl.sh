@@ -49,7 +49,7 @@ acquire() {
 		fi
 		left=$(( end - now ))
 		IFS=' :' read -r -t "$(printf '%d.%03d' $(( left / 1000 )) $(( left % 1000 )))" name value <&4 || continue
-		end=$(( now + 5000 )) # etcdctl prints only when it holds the lock, so the rest follows
+		end=$(( $(date +%s%3N) + 5000 )) # etcdctl prints only when it holds the lock, so the rest follows
 		[ "$name" != '"CreateRevision"' ] || token=$value
 		if [ "$name" = '"Count"' ]; then
 			: >"$dir/held"

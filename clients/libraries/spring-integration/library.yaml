@@ -44,3 +44,10 @@ locks:
         kind: defect
         why: tryLock reports success however long the answer took, also after the lease has ended.
         source: RedisLockRegistry.java, RedisLock.tryRedisLock
+      - property: liveness
+        cause: not freed by release
+        calls: [release]
+        may-occur: true
+        kind: limit
+        why: A thread that outlives its lease keeps the local lock, so the other threads of its process are refused a lock that is free on Redis.
+        source: RedisLockRegistry.java, RedisLock.tryLock
