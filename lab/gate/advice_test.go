@@ -101,6 +101,22 @@ var remedies = map[string]remedy{
 
 	"retries-on-timeout": right("Make the acquire idempotent"),
 
+	"never-waits":       right("Keep trying until the caller's limit"),
+	"waits-on":          right("Compute one deadline"),
+	"wakes-nobody":      right("Wake a waiter at each release"),
+	"tires":             right("for as long as the lock is held"),
+	"tells-late":        right("Mark the lock as released"),
+	"renews-less":       right("one whole lease from now"),
+	"adds-up":           right("in place of adding to it"),
+	"drifts":            right("from the present time"),
+	"throws":            right(`let the adapter answer "fail"`),
+	"throws-in-race":    right(`let the adapter answer "fail"`),
+	"crashes":           right("Catch every exception in the thread"),
+	"leaks-threads":     right("End each thread"),
+	"leaks-connections": right("Return each connection"),
+	"leaks-memory":      right("Forget a lock"),
+	"renews-on":         right("Stop the renewals"),
+
 	"takeover_race":         right(checkDelete),
 	"reentry_without_count": right("Count the acquires"),
 	"scripts_loaded_once":   right("After NOSCRIPT"),

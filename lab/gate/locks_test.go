@@ -81,6 +81,8 @@ var correct = []lock{
 	{name: "watchdog-gives-up", backend: "redis", client: python + "testdata/watchdog_gives_up.py ok"},
 	{name: "roommates", backend: "redis", client: python + "testdata/roommates.py ok"},
 	{name: "waits-for-replica", backend: "redis-replicated", client: python + "testdata/waits_for_replica.py"},
+	undisturbed("keepalive", ""),
+	undisturbed("pooled", ""),
 	{name: "etcd-lock", backend: "etcd", client: python + "testdata/etcd_lock.py ok"},
 	{name: "python-starter", backend: "etcd", client: python + "../../clients/python/my_lock.py"},
 	{name: "redis", backend: "redis"},
@@ -99,7 +101,7 @@ var libraries = []lock{
 
 // broken returns all broken locks that are programs. Package reported has the others.
 func broken(t *testing.T) []lock {
-	all := slices.Concat(cases, libraries)
+	all := slices.Concat(cases, needNoFault, libraries)
 	for _, m := range slices.Concat(mutants.All(), mutants.Published()) {
 		all = append(all, lock{name: m.Name, backend: m.Backend(), client: program + " mutant " + m.Name, scenario: m.Scenario, flaw: anyFlaw})
 	}
