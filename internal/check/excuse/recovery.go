@@ -75,7 +75,8 @@ func cancelled(l *lock, v *find.Violation) covered {
 	limit, _ := l.WaitLimit(v.Op)
 	timedOut := v.Op.Call < limit && limit <= v.Span.To
 	tooShort := limit-v.Op.Call < roundTrips
-	return wholly(timedOut && (l.Thrown(v.Op) == nil || tooShort || l.refusedAtLimit(v.Op.Process)))
+	plausible := l.Thrown(v.Op) == nil || tooShort || l.refusedAtLimit(v.Op.Process)
+	return wholly(timedOut && plausible)
 }
 
 // refusedAtLimit reports whether a wait of a client has lasted until its limit, and ended in a refusal.
@@ -132,7 +133,8 @@ func (l *lock) onlyDelayOf(op *history.Op) int64 {
 	for _, f := range l.Injections {
 		during := op.Call <= f.From && f.From <= l.AnsweredAt(op)
 		meanwhile := func(other history.Op) bool { return f.From < other.Call && other.Call < f.To }
-		if f.Overtakes && during && f.Hits(op.Process) && !slices.ContainsFunc(l.Ops, meanwhile) {
+		delaysCall := f.Overtakes && during && f.Hits(op.Process)
+		if delaysCall && !slices.ContainsFunc(l.Ops, meanwhile) {
 			return f.To - f.From
 		}
 	}
