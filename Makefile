@@ -200,7 +200,7 @@ SOAKTIME ?= 2h
 soak: build ## run for SOAKTIME under random faults, and check that the harness's memory does not grow
 	scripts/soak $(BIN) $(SOAKTIME)
 
-GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.9.0
+GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.11.0
 GOVULNDB    ?= https://vuln.go.dev
 vuln: ## look for known vulnerabilities, if the database at GOVULNDB can be reached
 	@if why=$$(curl -fsS -m 10 -o /dev/null $(GOVULNDB)/index/db.json 2>&1); then \

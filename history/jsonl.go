@@ -466,7 +466,7 @@ func appendText(dst []byte, s string) []byte {
 			r, size = utf8.DecodeRuneInString(s[i:])
 			switch {
 			case r == utf8.RuneError && size == 1:
-				escaped = `\ufffd`
+				escaped = string(utf8.RuneError)
 			case r == '\u2028':
 				escaped = `\u2028`
 			case r == '\u2029':

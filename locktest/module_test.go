@@ -15,7 +15,7 @@ import (
 // userModule is the go.mod of a user who follows docs/go-test.md.
 const userModule = `module example.com/user
 
-go 1.26.0
+go 1.27.0
 
 require github.com/lockcheck/lockcheck v0.0.0
 

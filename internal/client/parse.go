@@ -40,13 +40,14 @@ func Parse(line []byte) (Response, error) {
 	err = json.Unmarshal(line, &r)
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		want := "a string"
-		switch wrong.Field {
+		field, _, _ := strings.Cut(wrong.Field, ".") // without the index of an element
+		switch field {
 		case "capabilities":
 			want = "a list of strings"
 		case "sent", "measures":
 			want = "true or false"
 		}
-		return Response{}, fmt.Errorf("%q must be %s", wrong.Field, want)
+		return Response{}, fmt.Errorf("%q must be %s", field, want)
 	}
 	return r, err
 }

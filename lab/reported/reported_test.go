@@ -32,7 +32,7 @@ var locks = map[string]struct {
 	"late-subscriber":     {locktest.Config{Lock: newLateSubscriber}, "turns", "Waiters stuck at a free lock"},
 	"silent-reacquire":    {locktest.Config{Lock: newSilentReacquire, KeepAlive: true}, "unnoticed-loss", "Loss not noticed"},
 	"stale-timestamp":     {locktest.Config{Lock: newStaleTimestamp}, "turns", "Lock granted twice"},
-	"waiter-unit":         {locktest.Config{Lock: newWaiterUnit}, "turns", "Lock freed late"},
+	"waiter-unit":         {locktest.Config{Lock: newWaiterUnit}, "turns", "a lock that nobody had held"}, // its title depends on whether anybody asks again
 	"watch-without-multi": {locktest.Config{Lock: newWatchWithoutMulti}, "turns", "Lock granted twice"},
 	"watchdog-gone":       {locktest.Config{Lock: newWatchdogGone, KeepAlive: true}, "long-turns", "Double holder"},
 	"watchdog-orphan":     {locktest.Config{Lock: newWatchdogOrphan, KeepAlive: true}, "slow-grant", "Lock never freed"},

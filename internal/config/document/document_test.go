@@ -158,11 +158,11 @@ var slipsInJSON = map[string]string{
 	"{\n'names': []}":                "f:2: JSON has no single quotes",
 	"{\r\n“names”: []}":              "f:2: not JSON: this line has curly quotes",
 	"```json\n{}\n```":               "f:1: not JSON: this line is a code fence",
-	"{\n\"names\": \"a\"}":           "f:2: Names must be a list in brackets, not a JSON string",
+	"{\n\"names\": \"a\"}":           "f:2: names must be a list in brackets, not a JSON string",
 	"{\"names\": [\"x\"],\n\"x\":1}": `f:2: unknown field "x"`,
 	"{\n\"names\": [\n":              "f:2: the file ends too early",
 	"{}\n\n{}":                       "f:3: unexpected data",
-	strings.Repeat("[", 100_000):     "f:1: not JSON: invalid character '[' exceeded max depth",
+	strings.Repeat("[", 100_000):     "f:1: not JSON: exceeded max depth",
 }
 
 func TestSlipsInJSONNameTheirLineAndCause(t *testing.T) {

@@ -13,7 +13,6 @@ import (
 )
 
 func TestRun(t *testing.T) {
-	t.Setenv("GODEBUG", "tracebacklabels=1") // the default from Go 1.27 on
 	for _, test := range []struct {
 		name string
 		f    func()

@@ -16,7 +16,6 @@ import (
 func TestWhatTheServerLacksFailsTheRun(t *testing.T) {
 	for _, c := range []struct{ commands, want string }{ // ";" separates commands, and "|" their arguments
 		{"function|load|text", "the command FUNCTION"},
-		{"blmpop|0|1|k|left", "the command BLMPOP"},
 		{"client|tracking|on", "the command CLIENT TRACKING"},
 		{"info|server", "the command INFO SERVER"},
 		{"script|kill", "the command SCRIPT KILL"},

@@ -29,7 +29,7 @@ import (
 )
 
 func init() {
-	virtual.Register(virtual.Software{Name: "redis", Version: "miniredis 2.40.0", Scheme: "redis", Primary: "replicaof", Serve: serve})
+	virtual.Register(virtual.Software{Name: "redis", Version: "miniredis 2.41.0", Scheme: "redis", Primary: "replicaof", Serve: serve})
 }
 
 type server struct {
@@ -95,7 +95,7 @@ func (s *server) before(c *redis.Peer, command string, args ...string) bool {
 	defer s.mu.Unlock()
 	s.setTime(s.site.Now())
 	waits := slices.Contains(blocking, command)
-	if waits && len(s.replicas) == 0 && s.redis.Server().IsRegisteredCommand(command) {
+	if waits && len(s.replicas) == 0 {
 		return false
 	}
 	s.served.Store(c)
