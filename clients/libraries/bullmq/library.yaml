@@ -3,9 +3,9 @@ manual: https://docs.bullmq.io/guide/workers/stalled-jobs
 ecosystem: npm
 package: bullmq
 driver: true
-version: 6.7.12
+version: 6.9.14
 since: 5.21.0 # earlier connections may ignore the option url, and go to the default port
-with: [ioredis@5.11.1]
+with: [ioredis@6.2.0]
 adapter: [../../node/bullmq.js]
 backends: [redis, redis-aof-*]
 lease: 30s # lockDuration

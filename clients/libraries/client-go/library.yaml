@@ -3,7 +3,7 @@ manual: https://pkg.go.dev/k8s.io/client-go/tools/leaderelection
 ecosystem: go
 package: k8s.io/client-go
 driver: true
-version: 0.37.4
+version: 0.38.0
 adapter: [../../kubernetes/main.go]
 backends: [kubernetes]
 lease: 15s # there is no default; this is LeaseDuration in Kubernetes's own components

@@ -2,7 +2,7 @@ manual: https://pkg.go.dev/go.etcd.io/etcd/client/v3/concurrency
 ecosystem: go
 package: go.etcd.io/etcd/client/v3
 driver: true
-version: 3.7.3
+version: 3.7.5
 since: 3.5.0
 backends: [etcd]
 lease: 60s # of a session

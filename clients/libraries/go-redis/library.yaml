@@ -4,7 +4,7 @@ manual: https://redis.io/docs/latest/commands/set/
 ecosystem: go
 package: github.com/redis/go-redis/v9
 driver: true
-version: 9.23.0
+version: 9.24.1
 since: 8.0.0
 adapter: [../../go/goredis/main.go]
 backends: [redis, redis-aof-*]

@@ -5,7 +5,7 @@ package: github.com/pressly/goose/v3
 driver: true
 version: 3.30.2
 since: 3.26.0
-with: [github.com/jackc/pgx/v5@5.12.0]
+with: [github.com/jackc/pgx/v5@5.14.1]
 adapter: [../../go/goose/main.go]
 backends: [postgres-lease, postgres-async-commit-lease]
 lease: 30s

@@ -4,7 +4,7 @@ manual: https://redis.io/docs/latest/commands/set/
 ecosystem: npm
 package: ioredis
 driver: true
-version: 5.11.1
+version: 6.2.0
 adapter: [../../node/ioredis.js]
 args: [ioredis-defaults]
 backends: [redis, redis-aof-*]

@@ -3,7 +3,7 @@ manual: https://www.postgresql.org/docs/current/explicit-locking.html#ADVISORY-L
 ecosystem: go
 package: github.com/jackc/pgx/v5
 driver: true
-version: 5.12.0
+version: 5.14.1
 since: 4.0.0
 adapter: [../../go/pgx/main.go]
 backends: [postgres-session, pgbouncer-*-session]

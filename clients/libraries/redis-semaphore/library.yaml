@@ -3,7 +3,7 @@ ecosystem: npm
 package: redis-semaphore
 version: 5.8.0
 since: 5.2.0 # earlier versions ignore acquireAttemptsLimit, and try for 10 s
-with: [ioredis@5.11.1]
+with: [ioredis@6.2.0]
 adapter: [../../node/redis-semaphore.js]
 backends: [redis, redis-aof-*]
 lease: 10s # lockTimeout

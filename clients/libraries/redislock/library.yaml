@@ -5,7 +5,7 @@ ecosystem: go
 package: github.com/bsm/redislock
 version: 0.10.0
 since: 0.9.0
-with: [github.com/redis/go-redis/v9@9.23.0]
+with: [github.com/redis/go-redis/v9@9.24.1]
 adapter: [../../go/redislock/main.go]
 backends: [redis, redis-aof-*, redis-replicated]
 departures:

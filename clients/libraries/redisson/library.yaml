@@ -1,7 +1,7 @@
 manual: https://redisson.pro/docs/data-and-services/locks-and-synchronizers/
 ecosystem: maven
 package: org.redisson:redisson
-version: 4.8.0
+version: 4.9.0
 used-as: [org.redisson:redisson-spring-boot-starter, org.redisson:redisson-all]
 adapter: [RedissonLocks.java, RedissonClients.java]
 backends: [redis, redis-aof-*, redis-sentinel, redis-cluster]

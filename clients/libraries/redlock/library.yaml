@@ -4,7 +4,7 @@ ecosystem: npm
 package: redlock
 version: 5.0.0-beta.2
 since: 4.2.0
-with: [ioredis@5.11.1]
+with: [ioredis@6.2.0]
 adapter: [../../node/redlock5.js]
 imports: [{from: redlock5, to: redlock}]
 args: [ioredis-defaults]

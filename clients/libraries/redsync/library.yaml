@@ -4,7 +4,7 @@ ecosystem: go
 package: github.com/go-redsync/redsync/v4
 version: 4.18.1
 since: 4.12.0
-with: [github.com/redis/go-redis/v9@9.23.0]
+with: [github.com/redis/go-redis/v9@9.24.1]
 adapter: [../../go/redsync/main.go]
 args: [-client-retries]
 backends: [redis, redis-aof-*, redlock]

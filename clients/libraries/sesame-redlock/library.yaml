@@ -3,7 +3,7 @@ manual: https://github.com/sesamecare/redlock
 ecosystem: npm
 package: "@sesamecare-oss/redlock"
 version: 1.4.0
-with: [ioredis@5.11.1]
+with: [ioredis@6.2.0]
 adapter: [../../node/sesame-redlock.js]
 backends: [redis, redis-aof-*, redlock]
 lease: 5s # there is no default; this is the manual's example

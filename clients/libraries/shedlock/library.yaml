@@ -1,12 +1,12 @@
 manual: https://github.com/lukas-krecan/ShedLock
 ecosystem: maven
-version: 7.10.1
+version: 7.12.0
 lease: 10m # ShedLock has no default; this is defaultLockAtMostFor in its manual
 locks:
   - name: shedlock
     summary: ShedLock on JDBC, with the database's time
     package: net.javacrumbs.shedlock:shedlock-provider-jdbc-template
-    with: [org.postgresql:postgresql@42.7.4, com.zaxxer:HikariCP@5.1.0]
+    with: [org.postgresql:postgresql@42.7.15, com.zaxxer:HikariCP@7.1.0]
     adapter: [ShedLockJdbc.java, ShedLocks.java, ../connections/Postgres.java]
     backends: [postgres-lease, postgres-*-lease]
     departures:
@@ -48,7 +48,7 @@ locks:
   - name: shedlock-client-clock
     summary: ShedLock on JDBC, with its default of the clients' clocks
     package: net.javacrumbs.shedlock:shedlock-provider-jdbc-template
-    with: [org.postgresql:postgresql@42.7.4, com.zaxxer:HikariCP@5.1.0]
+    with: [org.postgresql:postgresql@42.7.15, com.zaxxer:HikariCP@7.1.0]
     adapter: [ShedLockJdbc.java, ShedLocks.java, ../connections/Postgres.java]
     args: [client-clock]
     backends: [postgres-lease, postgres-*-lease]
@@ -88,6 +88,7 @@ locks:
   - name: shedlock-redis
     summary: ShedLock on Spring Data Redis
     package: net.javacrumbs.shedlock:shedlock-provider-redis-spring
+    version: 7.10.1
     with: [io.lettuce:lettuce-core@7.5.2.RELEASE]
     adapter: [ShedLockRedis.java, ShedLocks.java, ../connections/Lettuce.java]
     backends: [redis, redis-aof-*, redis-sentinel, redis-cluster]

@@ -6,7 +6,7 @@ locks:
   - name: spring-integration-jdbc
     summary: Spring Integration's JdbcLockRegistry
     package: org.springframework.integration:spring-integration-jdbc
-    with: [org.postgresql:postgresql@42.7.4, com.zaxxer:HikariCP@5.1.0]
+    with: [org.postgresql:postgresql@42.7.15, com.zaxxer:HikariCP@7.1.0]
     adapter: [SpringJdbc.java, JdbcBeans.java, SpringLocks.java, ../connections/Postgres.java]
     backends: [postgres-lease, postgres-*-lease]
     lease: 10s
