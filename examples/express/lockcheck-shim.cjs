@@ -28,7 +28,7 @@ const DRIVERS = [
 
 if (env.LOCKCHECK_URL) {
   // A child process may start in another folder.
-  env.NODE_OPTIONS = env.NODE_OPTIONS?.replace('./lockcheck-shim.cjs', () => JSON.stringify(module.filename)) ?? ''
+  env.NODE_OPTIONS = env.NODE_OPTIONS?.replace('./lockcheck-shim.cjs', () => JSON.stringify(__filename)) ?? ''
   // Vitest gives its workers a BASE_URL of its own.
   env.LOCKCHECK_BASE_URL ||= env.BASE_URL?.startsWith('http://') ? env.BASE_URL : ''
 
@@ -195,6 +195,6 @@ function callingPackage() {
   const files = trace.stack.map(frame => frame.getFileName())
   Object.assign(Error, { prepareStackTrace, stackTraceLimit })
 
-  const caller = files.find(file => file && file !== module.filename && !file.startsWith('node:'))
+  const caller = files.find(file => file && file !== __filename && !file.startsWith('node:'))
   return caller?.match(/.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/)?.[1] ?? ''
 }

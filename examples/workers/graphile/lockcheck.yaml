@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../../../docs/program.schema.json
 # Run npm ci in examples/workers first.
-# Finding (0.17.3, fault kill): the job of a killed worker stays locked. Its lease is four hours, and lockcheck waited for 30
+# Finding (0.18.1, fault kill): the job of a killed worker stays locked. Its lease is four hours, and lockcheck waited for 30
 # s.
 backend: postgres
 program: [node, worker.js]
