@@ -23,3 +23,17 @@ expected:
     kind: defect
     why: using starts the work on a lock whose expiration may already have passed.
     source: build/index.js, Redlock.acquire and Redlock.using
+  - property: hold
+    cause: notice after release
+    calls: [no call]
+    may-occur: true
+    kind: defect
+    why: If the work ends during a renewal, that renewal sets a timer that nobody clears, and the timer aborts the signal after the release.
+    source: &timer build/index.js, extend and the finally block in Redlock.using
+  - property: hold
+    cause: lost without a fault
+    calls: [no call]
+    may-occur: true
+    kind: defect
+    why: If the work ends during a renewal, a leftover timer aborts its signal later, when the client may hold the same lock again.
+    source: *timer
