@@ -77,7 +77,7 @@ func (e *Explainer) Remember(s plan.Story, r *reports.Run) {
 	if log := servicelog.Read(r.History.Other); log != nil && r.Status.Conclusive() {
 		own := log.Calls.Where(isOfFirst)
 		o.results = resultsOf(own)
-		o.order = placesOf(own)
+		o.order = placesOf(own.ByEffect())
 		if holds, ok := e.plan.ClassOf(s, log); ok {
 			e.classes = append(e.classes, class{Class: holds, outcome: o})
 		}

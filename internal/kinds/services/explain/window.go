@@ -26,7 +26,7 @@ type windowSearch struct {
 	recall func(plan.Story) (harmful, ok bool)
 	// try reports whether a story does the harm, and plays it if need be. ok is false if no time is left.
 	try func(plan.Story) (harmful, ok bool)
-	// order returns the calls that a story has sent, earliest first. It returns nil if the story has not been played.
+	// order returns the calls of a story in the order of their effects. It returns nil if the story has not been played.
 	order func(plan.Story) []servicelog.Place
 }
 
@@ -133,12 +133,12 @@ func (w windowSearch) harmAt(step int, ask func(plan.Story) (harmful, ok bool)) 
 }
 
 // cameOutOfTurn reports whether the story that holds a step has sent its calls in another order than w.calls.
-// It compares the held call only with the calls that use the same tables or keys as the original hold.
+// It compares the held call only with the call of the original hold, and with earlier calls on the same tables or keys.
 // The order varies if another thread sends the held call, as when a worker acknowledges a task that is already running.
 func (w windowSearch) cameOutOfTurn(step int) bool {
 	order := w.order(w.movedTo(step))
 	held := slices.Index(order, w.calls[step].Place())
-	for other, c := range w.calls[:w.found()] {
+	for other, c := range w.calls[:w.found()+1] {
 		sent := slices.Index(order, c.Place())
 		bothWereSent := held >= 0 && sent >= 0
 		usesRacedData := !c.Polled && c.Shares(w.calls[w.found()])

@@ -2,7 +2,6 @@ package explain
 
 import (
 	"fmt"
-	"slices"
 	"testing"
 
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
@@ -84,14 +83,21 @@ func TestACallOfAnotherThreadOpensNoWindow(t *testing.T) {
 	for name, c := range map[string]struct{ serial, played servicelog.Calls }{
 		"late in the serial run": {late, early},
 		"late in the stories":    {early, late},
+		"late in both":           {late, late},
+		"early in both":          {early, early},
 	} {
 		h := windowSearch{calls: c.serial}
 		h.story = plan.Story{Theme: plan.QueuedWork, Step: 3, Moves: []scenarios.Move{move.AtCall(move.Send(move.Request, 0, learn.First), write)}}
 		h.recall = func(plan.Story) (harmful, ok bool) { return false, false }
 		h.try = func(x plan.Story) (harmful, ok bool) {
-			return slices.Index(c.played, c.serial[x.Step]) > slices.Index(c.played, read), true
+			return c.serial[x.Step] == write, true
 		}
-		h.order = func(plan.Story) []servicelog.Place { return placesOf(c.played) }
+		h.order = func(x plan.Story) []servicelog.Place {
+			if c.serial[x.Step] == ack { // the child does not wait for it
+				return placesOf(servicelog.Calls{lock, read, write, ack})
+			}
+			return placesOf(c.played)
+		}
 		if w := h.window(); w == nil || w.Opens != read.Place() || w.Closes != write.Place() {
 			t.Errorf("%s: got %+v", name, w)
 		}
