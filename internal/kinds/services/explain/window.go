@@ -26,7 +26,7 @@ type windowSearch struct {
 	recall func(plan.Story) (harmful, ok bool)
 	// try reports whether a story does the harm, and plays it if need be. ok is false if no time is left.
 	try func(plan.Story) (harmful, ok bool)
-	// order returns the calls of a story in the order of their effects. It returns nil if the story has not been played.
+	// order returns a story's calls, sorted by when they took effect. It returns nil if the story has not been played.
 	order func(plan.Story) []servicelog.Place
 }
 
@@ -132,8 +132,8 @@ func (w windowSearch) harmAt(step int, ask func(plan.Story) (harmful, ok bool)) 
 	return harmful, ok
 }
 
-// cameOutOfTurn reports whether the story that holds a step has sent its calls in another order than w.calls.
-// It compares the held call only with the call of the original hold, and with earlier calls on the same tables or keys.
+// cameOutOfTurn reports whether the story that holds a step ran its calls in another order than w.calls.
+// Only the calls up to and including step w.found() count, and only if they share a table or key with that step.
 // The order varies if another thread sends the held call, as when a worker acknowledges a task that is already running.
 func (w windowSearch) cameOutOfTurn(step int) bool {
 	order := w.order(w.movedTo(step))

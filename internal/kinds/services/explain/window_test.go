@@ -2,6 +2,7 @@ package explain
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
@@ -80,24 +81,31 @@ func TestACallOfAnotherThreadOpensNoWindow(t *testing.T) {
 	write := &servicelog.Call{Server: "postgres", Command: "UPDATE:a", Number: 1}
 	early := servicelog.Calls{lock, ack, read, write}
 	late := servicelog.Calls{lock, read, ack, write}
-	for name, c := range map[string]struct{ serial, played servicelog.Calls }{
-		"late in the serial run": {late, early},
-		"late in the stories":    {early, late},
-		"late in both":           {late, late},
-		"early in both":          {early, early},
+	ackLast := servicelog.Calls{lock, read, write, ack}
+	// ackHeld is the order in the story that holds the acknowledgement, and played is the order in the other stories.
+	for name, c := range map[string]struct{ serial, played, ackHeld servicelog.Calls }{
+		"late in the serial run":                       {late, early, early},
+		"late in the stories":                          {early, late, late},
+		"late in the serial run, and passed when held": {late, early, ackLast},
+		"late in the stories, and passed when held":    {early, late, ackLast},
+		"always late, and passed when held":            {late, late, ackLast},
+		"always early, and passed when held":           {early, early, ackLast},
 	} {
+		playedIn := func(x plan.Story) servicelog.Calls {
+			if c.serial[x.Step] == ack {
+				return c.ackHeld
+			}
+			return c.played
+		}
 		h := windowSearch{calls: c.serial}
 		h.story = plan.Story{Theme: plan.QueuedWork, Step: 3, Moves: []scenarios.Move{move.AtCall(move.Send(move.Request, 0, learn.First), write)}}
 		h.recall = func(plan.Story) (harmful, ok bool) { return false, false }
 		h.try = func(x plan.Story) (harmful, ok bool) {
-			return c.serial[x.Step] == write, true
+			played := playedIn(x)
+			held := slices.Index(played, c.serial[x.Step])
+			return slices.Index(played, read) < held && held <= slices.Index(played, write), true
 		}
-		h.order = func(x plan.Story) []servicelog.Place {
-			if c.serial[x.Step] == ack { // the child does not wait for it
-				return placesOf(servicelog.Calls{lock, read, write, ack})
-			}
-			return placesOf(c.played)
-		}
+		h.order = func(x plan.Story) []servicelog.Place { return placesOf(playedIn(x)) }
 		if w := h.window(); w == nil || w.Opens != read.Place() || w.Closes != write.Place() {
 			t.Errorf("%s: got %+v", name, w)
 		}
