@@ -8,7 +8,7 @@ import (
 )
 
 // isOperation reports whether requests of this kind are part of the history.
-func isOperation(f string) bool { return f != "open" && f != "close" && f != Measure }
+func isOperation(f string) bool { return f != "open" && f != "close" && f != Measure && f != End }
 
 func jsonString(s string) json.RawMessage {
 	b, _ := json.Marshal(s) // marshalling a string cannot fail

@@ -22,6 +22,7 @@ type Hello struct {
 	Permits       int           // of a semaphore; 0 for other locks
 	ProductionTTL time.Duration // lease with which the lock is deployed; 0 if it is not stated
 	Measures      bool          // the client answers Measure
+	Ends          bool          // the client answers End
 }
 
 // Can reports whether the client declared the capability.
@@ -96,7 +97,7 @@ func (c *Conversation) greet(ctx context.Context, o OpenOptions) (Hello, error) 
 	if r.Protocol != Version {
 		return Hello{}, fmt.Errorf("it speaks protocol %d, wanted %d (see https://github.com/lockcheck/lockcheck/blob/main/docs/client-protocol.md)", r.Protocol, Version)
 	}
-	h := Hello{Protocol: r.Protocol, Name: c.secrets.Hide(r.Name), Version: c.secrets.Hide(r.Version), Capabilities: r.Capabilities, Permits: r.Permits, Measures: r.Measures}
+	h := Hello{Protocol: r.Protocol, Name: c.secrets.Hide(r.Name), Version: c.secrets.Hide(r.Version), Capabilities: r.Capabilities, Permits: r.Permits, Measures: r.Measures, Ends: r.Ends}
 	if h.ProductionTTL, err = r.ProductionLease(); err != nil {
 		return Hello{}, err
 	}

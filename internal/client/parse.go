@@ -44,7 +44,7 @@ func Parse(line []byte) (Response, error) {
 		switch field {
 		case "capabilities":
 			want = "a list of strings"
-		case "sent", "measures":
+		case "sent", "measures", "ends":
 			want = "true or false"
 		}
 		return Response{}, fmt.Errorf("%q must be %s", field, want)

@@ -18,10 +18,10 @@ const Version = 1
 
 // Request is a request from the harness to a client. An actor has at most one
 // open operation: the harness sends its next request after it has read the last
-// answer. Only close may come at any time.
+// answer. Only close and [Cancel] may come at any time.
 type Request struct {
 	ID int64 `json:"id"`
-	// F is "open", "acquire", "renew", "release", "check", "write", "read", "measure" or "close".
+	// F is "open", "acquire", "renew", "release", "check", "write", "read", "measure", "cancel", "end" or "close".
 	F string `json:"f"`
 
 	// fields of open
@@ -40,6 +40,10 @@ type Request struct {
 	Actor string `json:"actor,omitempty"`
 	// Wait is how long an acquire waits for the lock; 0 is a single try.
 	Wait int64 `json:"wait_ms,omitempty"`
+	// Block lets an acquire wait without any limit, if the client declared CanBlock. Wait is then far away.
+	Block bool `json:"block,omitempty"`
+	// Cancelled means that the caller is cancelled before it calls the library. It needs CanCancel.
+	Cancelled bool `json:"cancelled,omitempty"`
 	// Timeout replaces a shorter limit that the adapter, and not its library, sets for the operation.
 	Timeout int64 `json:"timeout_ms,omitempty"`
 	// Mode is Shared for an acquire that other such acquires may join. Otherwise it is "".
@@ -58,6 +62,12 @@ type Request struct {
 
 // Measure is the request for a client's [Footprint]. It is no operation, so histories do not have it.
 const Measure = "measure"
+
+// Cancel is the notice that cancels the caller of an open request, whose ID it repeats. It gets no answer of its own.
+const Cancel = "cancel"
+
+// End is the request that ends the main thread of a client, without a call of its library.
+const End = "end"
 
 // Footprint is what a client's process uses. Only its growth matters, so a client may count from any zero.
 type Footprint struct {
@@ -83,6 +93,7 @@ type Response struct {
 	// ProductionTTL is the lease with which the lock is deployed, or nil if the client does not state it.
 	ProductionTTL *int64 `json:"production_ttl_ms,omitempty"`
 	Measures      bool   `json:"measures,omitempty"` // the client answers Measure
+	Ends          bool   `json:"ends,omitempty"`     // the client answers End
 
 	// fields of acquire and renew; a write has the token too
 	Token *int64 `json:"token,omitempty"`
@@ -138,6 +149,12 @@ const (
 	CanShutDown = "shutdown"
 	// CanSurvive means that grants and tokens survive a restart of the servers.
 	CanSurvive = "durable"
+	// CanCancel means that the client passes a [Cancel] on to its library.
+	CanCancel = "cancel"
+	// CanBlock means that an acquire may wait without a limit: see Request.Block.
+	CanBlock = "block"
+	// CanConfirm means that a release fails if the lock was gone.
+	CanConfirm = "confirms"
 )
 
 // Capabilities returns all capabilities, in the order of the
@@ -145,7 +162,7 @@ const (
 func Capabilities() []string {
 	return []string{
 		CanWait, CanToken, CanLease, CanRenew, CanCheck, CanNotify, CanDeadline, CanReentrant, CanKeep, CanExit,
-		CanActors, CanShare, CanCount, CanShutDown, CanSurvive,
+		CanActors, CanShare, CanCount, CanShutDown, CanSurvive, CanCancel, CanBlock, CanConfirm,
 	}
 }
 

@@ -125,6 +125,13 @@ func (s *session) request(r Request) int64 {
 	r.ID = s.last
 	room := len(s.actors) + 2 // an answer may come before writeQueued has removed its request
 	s.sent = append(s.sent[max(0, len(s.sent)-room):], s.rec.Now())
+	s.write(r)
+	return r.ID
+}
+
+// write writes a request or a notice, as [session.request] describes. Callers hold mu.
+func (s *session) write(r Request) {
+	room := 2 * (len(s.actors) + 2) // each request may have a Cancel
 	l, err := json.Marshal(r)
 	if err != nil {
 		panic(err) // marshalling a Request cannot fail
@@ -140,7 +147,6 @@ func (s *session) request(r Request) int64 {
 		default:
 		}
 	}
-	return r.ID
 }
 
 // writeQueued writes the queued requests to the client, however slowly it reads.

@@ -18,6 +18,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/config/request"
 	"github.com/lockcheck/lockcheck/internal/config/settings"
+	"github.com/lockcheck/lockcheck/internal/config/shard"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/servers/address"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
@@ -74,6 +75,10 @@ type Spec struct {
 
 	// Library is the entry of the catalogue that Client is the adapter of, as NAME@VERSION, or "".
 	Library string `json:"library,omitempty"`
+	// Variant names the options of the lock that Client has, or is "" for the usual ones.
+	Variant string `json:"variant,omitempty"`
+	// Shard is the part of the generated stories that this test plays.
+	Shard shard.Part `json:"-"`
 	// LibraryFailover is a backend with replicas on which that adapter runs, or "".
 	LibraryFailover string `json:"-"`
 	// Libraries are the versions of the libraries in Client, by module. The report names them.
