@@ -24,6 +24,8 @@ type Lock struct {
 	Borrowed bool     `json:"borrowed,omitempty"` // the servers are the user's, and all stories share them
 	Virtual  bool     `json:"virtual,omitempty"`  // the clients are goroutines
 	Measures bool     `json:"measures,omitempty"` // the clients report their own threads and memory
+	Ends     bool     `json:"ends,omitempty"`     // the clients can end their main thread
+	Evicts   bool     `json:"evicts,omitempty"`   // lockcheck can delete the lock's entry from the servers
 	// OneService means that a client may ask any of the servers, and gets the same answer.
 	OneService bool     `json:"-"`
 	Faults     []string `json:"faults,omitempty"` // see fault.id
@@ -57,6 +59,8 @@ func (l *Lock) has(m *move) bool {
 func (l *Lock) offers(m *move) bool {
 	switch {
 	case m.strains && l.Borrowed, m.leaks && l.Virtual, m.needs == client.CanSurvive && !l.survivesRestart():
+		return false
+	case m.offered != nil && !m.offered(l):
 		return false
 	}
 	return l.has(m) && l.canInject(m.fault) && l.canInject(m.further)

@@ -26,6 +26,8 @@ type move struct {
 	settles       bool   // it waits for the open requests itself
 	alone         bool   // earlier moves could hide what the move finds, so it gets its own story
 
+	offered func(*Lock) bool // whether the move can be made on these clients and servers; nil means always
+
 	// sequels are moves of the same client (after a general move, of the first), or general ones.
 	// Each list gets a story in which it follows this move.
 	sequels [][]string
@@ -470,6 +472,7 @@ func init() {
 			do:   (*player).beginAgain,
 		},
 	}
+	table = slices.Concat(table, mishaps())
 }
 
 // BeginAgain is the move that joins two stories.
