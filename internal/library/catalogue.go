@@ -48,6 +48,7 @@ func (e entry) at(version string) Lock {
 	if version != e.Version {
 		e.Expected = nil
 		e.Crash = ""
+		e.Variants = withoutExpected(e.Variants)
 	}
 	e.Version = version
 	return e.Lock

@@ -88,6 +88,12 @@ func checkLock(t *testing.T, l Lock) {
 			t.Errorf("%v is not pinned", p)
 		}
 	}
+	for i, v := range l.Variants {
+		must(t, v.Check(l.Variants[:i]))
+		if v.Summary == "" {
+			t.Errorf("the variant %s needs a summary", v.Name)
+		}
+	}
 	files, err := l.Files()
 	must(t, err)
 	if bytes.Contains(files[0].Text, []byte(goKit)) {

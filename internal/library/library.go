@@ -41,6 +41,8 @@ type Lock struct {
 	Imports  []Import `yaml:"imports"`
 	Programs []string `yaml:"programs"` // what the adapter starts from PATH
 
+	Variants []Variant `yaml:"variants"`
+
 	Backends []string      `yaml:"backends"` // the default, and then patterns of others
 	Server   string        `yaml:"server"`   // a ready server, in place of Backends
 	Lease    time.Duration `yaml:"lease"`    // the library's default, or 0 if its locks have none
