@@ -24,12 +24,15 @@ public final class Adapter {
         public Grant(long token, long leaseMillis) { this(token, leaseMillis, 0); }
     }
 
-    /** One client of a lock. One thread calls its methods or, with the capability "actors", one thread for each actor. */
+    /**
+     * One client of a lock. One thread calls its methods or, with the capability "actors", one thread for each actor.
+     * With the capability "cancel", that thread may be interrupted before or during a call.
+     */
     public interface Lock {
         /** Connects to the servers. ttlMillis is the lease to request. */
         void open(List<String> urls, long ttlMillis) throws Exception;
 
-        /** Takes the lock within waitMillis; 0: tries once. */
+        /** Takes the lock within waitMillis; 0: tries once. With the capability "block", it also asks Adapter.blocks(). */
         Grant acquire(String key, long waitMillis) throws Exception;
 
         /** Takes the lock as a reader. It needs the capability "shared". */
@@ -64,10 +67,16 @@ public final class Adapter {
 
         /** Takes a lock, and keeps it for the release. acquireShared can pass a read lock. */
         protected final Grant take(String key, L lock, long waitMillis) throws Exception {
-            boolean granted = waitMillis == 0 ? lock.tryLock() : lock.tryLock(waitMillis, TimeUnit.MILLISECONDS);
-            if (!granted) throw new NoEffect("held by another");
+            if (!await(lock, waitMillis)) throw new NoEffect("held by another");
             held.put(key, lock);
             return new Grant(0, can("lease") ? ttlMillis() : 0);
+        }
+
+        private boolean await(L lock, long waitMillis) throws InterruptedException {
+            if (!blocks()) return waitMillis == 0 ? lock.tryLock() : lock.tryLock(waitMillis, TimeUnit.MILLISECONDS);
+            if (can("cancel")) lock.lockInterruptibly();
+            else lock.lock();
+            return true;
         }
 
         public void release(String key) throws Exception {
@@ -82,29 +91,45 @@ public final class Adapter {
 
     /** The library's objects for the locks of the calling actor, by key. With "reentrant", it keeps one for each acquire. */
     public static final class Held<T> {
-        private final ThreadLocal<Map<String, Deque<T>>> mine = ThreadLocal.withInitial(HashMap::new);
+        // A ThreadLocal would let the objects go when their thread ends.
+        private final Map<Thread, Map<String, Deque<T>>> all = new ConcurrentHashMap<>();
+
+        private Map<String, Deque<T>> mine() { return all.computeIfAbsent(Thread.currentThread(), t -> new HashMap<>()); }
 
         public void put(String key, T handle) {
-            Deque<T> handles = mine.get().computeIfAbsent(key, k -> new ArrayDeque<>());
+            Deque<T> handles = mine().computeIfAbsent(key, k -> new ArrayDeque<>());
             if (!can("reentrant")) handles.clear();
             handles.push(handle);
         }
 
-        public boolean has(String key) { return mine.get().containsKey(key); }
+        public boolean has(String key) { return mine().containsKey(key); }
 
         /** Returns the newest object. */
         public T get(String key) throws NoEffect {
             if (!has(key)) throw new NoEffect("never acquired");
-            return mine.get().get(key).peek();
+            return mine().get(key).peek();
         }
 
         /** Returns the newest object, and forgets it. */
         public T remove(String key) throws NoEffect {
             T handle = get(key);
-            Deque<T> handles = mine.get().get(key);
+            Deque<T> handles = mine().get(key);
             handles.pop();
-            if (handles.isEmpty()) mine.get().remove(key);
+            if (handles.isEmpty()) mine().remove(key);
             return handle;
+        }
+    }
+
+    /** The library's objects for the keys that were used last. All actors share them, as threads share a field. */
+    public static final class Recent<T> {
+        private static final int KEPT = 16; // more would look like a leak of the library
+        private final Map<String, T> objects = new LinkedHashMap<>(KEPT, 0.75f, true);
+
+        /** Returns the object for a key, and creates it if there is none. */
+        public synchronized T get(String key, java.util.function.Function<String, T> create) {
+            T object = objects.computeIfAbsent(key, create);
+            if (objects.size() > KEPT) objects.remove(objects.keySet().iterator().next());
+            return object;
         }
     }
 
@@ -129,6 +154,9 @@ public final class Adapter {
 
     /** The actor whose request this thread serves, or "" without "actors". */
     public static String actor() { return actor.get(); }
+
+    /** Whether the acquire that this thread serves must wait without a limit. It needs the capability "block". */
+    public static boolean blocks() { return blocks.get(); }
 
     /**
      * Says that the library has told an actor of the loss of its lock. Call it once for each grant, from any thread,
@@ -166,7 +194,10 @@ public final class Adapter {
         return m.find() ? m.group(1) : "unknown";
     }
 
-    /** Answers the requests on standard input. The page on the protocol explains the capabilities. */
+    /**
+     * Answers the requests on standard input. The page on the protocol explains the capabilities. It returns if the
+     * program is asked to end as an application does, so call it last in main.
+     */
     public static void serve(Lock lock, String name, String version, String... capabilities) throws IOException {
         declared.addAll(List.of(capabilities));
         System.setOut(System.err); // a print by mistake must not be taken for an answer
@@ -175,27 +206,52 @@ public final class Adapter {
             e.printStackTrace();
         });
         var adapter = new Adapter(lock, name, version);
-        var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-        for (String q = in.readLine(); q != null; q = in.readLine()) {
-            adapter.dispatch(q);
-            if (text(q, "f").equals("close")) break;
-        }
-        System.exit(0); // threads of a library must not keep the client alive
+        startDaemon(adapter::read);
+        adapter.work();
     }
 
     private record Holder(String actor, String key) {}
+
+    /** An open request. A cancel interrupts its thread only between begin and finish, so it reaches no other request. */
+    private static final class Call {
+        final String request;
+        private Thread thread;
+        private boolean cancelled;
+
+        Call(String request) { this.request = request; }
+
+        synchronized void begin() {
+            thread = Thread.currentThread();
+            if (cancelled) thread.interrupt();
+        }
+
+        synchronized void cancel() {
+            cancelled = can("cancel");
+            if (cancelled && thread != null) thread.interrupt();
+        }
+
+        synchronized void finish() {
+            thread = null;
+            Thread.interrupted();
+        }
+    }
+
+    private static final Call END_OF_INPUT = new Call("");
 
     private static final PrintStream out = new PrintStream(new FileOutputStream(FileDescriptor.out), true, StandardCharsets.UTF_8);
     private static final Set<String> declared = new CopyOnWriteArraySet<>();
     private static final Set<Holder> untold = ConcurrentHashMap.newKeySet(); // holders that have had no loss notice
     private static final ThreadLocal<String> actor = ThreadLocal.withInitial(() -> "");
+    private static final ThreadLocal<Boolean> blocks = ThreadLocal.withInitial(() -> false);
     private static final ThreadLocal<Long> tried = new ThreadLocal<>(); // when the last attempt of an acquire began
     private static volatile String opening = ""; // the request "open"
 
     private final Lock lock;
     private final String name, version;
     private final Held<Long> tokens = new Held<>();
-    private final Map<String, Executor> threads = new HashMap<>(); // by actor
+    private final BlockingQueue<Call> unserved = new LinkedBlockingQueue<>();
+    private final Map<Long, Call> unanswered = new ConcurrentHashMap<>(); // by id
+    private final Map<String, ExecutorService> threads = new HashMap<>(); // by actor
     private final Map<String, CompletableFuture<Void>> lastRequests = new HashMap<>(); // by actor
 
     private Adapter(Lock lock, String name, String version) {
@@ -208,21 +264,81 @@ public final class Adapter {
 
     private static long now() { return System.nanoTime() / 1_000_000; }
 
+    private static void startDaemon(Runnable task) {
+        var thread = new Thread(task);
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    // read has a thread of its own, so that a cancel arrives during a call.
+    private void read() {
+        try (var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
+            for (String q = in.readLine(); q != null; q = in.readLine()) receive(q);
+        } catch (IOException e) {
+            e.printStackTrace();
+        }
+        boolean mayWaitForEver = unanswered.values().stream().anyMatch(call -> flag(call.request, "block"));
+        if (mayWaitForEver) System.exit(0);
+        unserved.add(END_OF_INPUT);
+    }
+
+    private void receive(String q) {
+        long id = number(q, "id");
+        if (text(q, "f").equals("cancel")) {
+            Call open = unanswered.get(id);
+            if (open != null) open.cancel();
+            return;
+        }
+        var call = new Call(q);
+        if (flag(q, "cancelled")) call.cancel();
+        unanswered.put(id, call);
+        unserved.add(call);
+    }
+
+    // work serves requests until the program ends.
+    private void work() {
+        for (Call call = next(); call != END_OF_INPUT; call = next()) {
+            dispatch(call);
+            String f = text(call.request, "f");
+            if (f.equals("close")) break;
+            if (f.equals("end")) {
+                threads.values().forEach(ExecutorService::shutdown);
+                threads.clear();
+                startDaemon(this::work); // if the library keeps the process alive, close must still end it
+                return;
+            }
+        }
+        System.exit(0); // threads of a library must not keep the client alive
+    }
+
+    private Call next() {
+        while (true) {
+            try {
+                return unserved.take();
+            } catch (InterruptedException e) {
+                continue; // a library has interrupted its holder, which makes no call now
+            }
+        }
+    }
+
     // dispatch keeps each actor on one thread, because many libraries know an owner by its thread.
-    private void dispatch(String q) {
-        String who = text(q, "actor");
+    private void dispatch(Call call) {
+        String who = text(call.request, "actor");
         if (who.isEmpty()) {
             lastRequests.values().forEach(CompletableFuture::join); // close comes after the open requests
-            answer(q);
+            answer(call);
             return;
         }
         Executor thread = threads.computeIfAbsent(who, w -> Executors.newSingleThreadExecutor());
-        lastRequests.put(who, CompletableFuture.runAsync(() -> answer(q), thread));
+        lastRequests.put(who, CompletableFuture.runAsync(() -> answer(call), thread));
     }
 
-    private void answer(String q) {
+    private void answer(Call call) {
+        String q = call.request;
         actor.set(text(q, "actor"));
+        blocks.set(can("block") && flag(q, "block"));
         String answer;
+        call.begin();
         try {
             answer = "\"type\":\"ok\"" + perform(text(q, "f"), q);
         } catch (ConnectException e) {
@@ -236,7 +352,10 @@ public final class Adapter {
             Runtime.getRuntime().halt(1);
             return;
         }
-        out.println("{\"id\":" + number(q, "id") + "," + answer + "}");
+        call.finish();
+        long id = number(q, "id");
+        unanswered.remove(id);
+        out.println("{\"id\":" + id + "," + answer + "}");
     }
 
     // perform returns the further fields of the answer, each after a comma.
@@ -261,6 +380,7 @@ public final class Adapter {
                 return field("token", token);
             case "read": return ",\"value\":" + quote(ask("GET", url));
             case "measure": return ",\"value\":" + measure();
+            case "end": return "";
             case "close":
                 lock.close();
                 return "";
@@ -272,7 +392,8 @@ public final class Adapter {
         if (lock.permits() > 0) declared.add("semaphore");
         var can = new StringJoiner(",", "[", "]");
         for (String capability : declared) can.add(quote(capability));
-        return ",\"protocol\":1,\"name\":" + quote(name) + ",\"version\":" + quote(version) + ",\"measures\":true,\"capabilities\":" + can
+        return ",\"protocol\":1,\"name\":" + quote(name) + ",\"version\":" + quote(version)
+            + ",\"measures\":true,\"ends\":true,\"capabilities\":" + can
             + field("permits", lock.permits()) + field("production_ttl_ms", lock.productionTtlMillis());
     }
 
@@ -353,6 +474,8 @@ public final class Adapter {
             e.group(2) != null ? "" + (char) Integer.parseInt(e.group(2), 16)
                 : switch (e.group(1)) { case "n" -> "\n"; case "t" -> "\t"; case "r" -> "\r"; default -> e.group(1); }));
     }
+
+    private static boolean flag(String json, String name) { return json.contains("\"" + name + "\":true"); }
 
     private static long number(String json, String name) {
         Matcher m = pattern("\"" + name + "\":(-?\\d+)").matcher(json);

@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net"
 	"net/http"
 	"os"
@@ -47,8 +48,12 @@ type Config struct {
 //
 // An error that wraps ErrBusy or ErrNotHeld means that the operation certainly had no
 // effect. After any other error, the outcome is unknown.
+//
+// With the capability "cancel", the context may be cancelled before or during a call.
+// Pass it on to the library in both cases.
 type Lock interface {
 	// Acquire waits for the lock for up to wait. If wait is 0, it tries once.
+	// With the capability "block", wait may be Forever.
 	Acquire(ctx context.Context, key string, wait time.Duration) (Grant, error)
 	Release(ctx context.Context, key string) error
 }
@@ -86,6 +91,59 @@ type Grant struct {
 	Lost  <-chan struct{} // closed when the library learns that it lost the lock
 }
 
+// Forever is the wait of an acquire without a limit. Its context has no deadline.
+const Forever time.Duration = math.MaxInt64
+
+// Handles keeps the library's objects of one actor, by key. It also keeps the few that were
+// released last, so that they can be used again, or be released twice. The zero value is empty.
+type Handles[T any] struct {
+	held     map[string]T
+	released []handle[T] // the newest is last
+}
+
+type handle[T any] struct {
+	key    string
+	object T
+}
+
+// keptHandles is small, because more would look like a leak of the library.
+const keptHandles = 4
+
+// Put keeps the object of a grant.
+func (h *Handles[T]) Put(key string, object T) {
+	if h.held == nil {
+		h.held = map[string]T{}
+	}
+	h.held[key] = object
+}
+
+// Held returns the object of an unreleased grant.
+func (h *Handles[T]) Held(key string) (T, bool) {
+	object, ok := h.held[key]
+	return object, ok
+}
+
+// Latest returns the object of the latest grant, even if that was released.
+func (h *Handles[T]) Latest(key string) (T, bool) {
+	object, ok := h.held[key]
+	for i := len(h.released) - 1; i >= 0 && !ok; i-- {
+		if h.released[i].key == key {
+			return h.released[i].object, true
+		}
+	}
+	return object, ok
+}
+
+// Release returns what Latest does. From then on, the object is not held.
+func (h *Handles[T]) Release(key string) (T, bool) {
+	if object, ok := h.held[key]; ok {
+		delete(h.held, key)
+		surplus := max(0, len(h.released)+1-keptHandles)
+		h.released = append(slices.Delete(h.released, 0, surplus), handle[T]{key, object})
+	}
+	return h.Latest(key)
+}
+
 var (
 	ErrBusy    = errors.New("lock is held by another")
 	ErrNotHeld = errors.New("lock is not held")
@@ -101,19 +159,35 @@ func Main(a Adapter) {
 	s := &server{adapter: a, out: json.NewEncoder(os.Stdout)}
 	actors := map[string]chan request{} // the first has no name, unless the lock is a MultiActor
 	var working sync.WaitGroup
+	closing := false
 	for in := bufio.NewReader(os.Stdin); ; {
 		line, err := in.ReadBytes('\n')
 		var q request
 		if err != nil || json.Unmarshal(line, &q) != nil {
+			if closing && !s.mayWaitForEver() {
+				select {} // close exits when it has answered
+			}
 			os.Exit(0) // the harness is gone, so no operation matters any more
 		}
+		if q.F == "cancel" {
+			s.cancel(q.ID)
+			continue
+		}
+		if closing {
+			continue
+		}
+		s.admit(&q)
 		if q.F == "close" {
+			closing = true
 			for _, requests := range actors {
 				close(requests)
 			}
-			working.Wait()
-			s.answer(q, s.close)
-			os.Exit(0)
+			go func() { // the open requests may still be cancelled
+				working.Wait()
+				s.answer(q, s.close)
+				os.Exit(0)
+			}()
+			continue
 		}
 		requests := actors[q.Actor]
 		if requests == nil {
@@ -145,6 +219,20 @@ type request struct {
 	URL   string `json:"url"`
 
 	Timeout int64 `json:"timeout_ms"` // may extend operationTimeout
+
+	Block     bool `json:"block"`
+	Cancelled bool `json:"cancelled"`
+
+	ctx    context.Context // of the caller
+	cancel context.CancelFunc
+}
+
+// wait returns how long an acquire may wait.
+func (q request) wait() time.Duration {
+	if q.Block {
+		return Forever
+	}
+	return time.Duration(q.Wait) * time.Millisecond
 }
 
 type answer = map[string]any
@@ -152,6 +240,8 @@ type answer = map[string]any
 type server struct {
 	adapter Adapter
 	opened  Lock
+
+	unanswered sync.Map // requests, by id
 
 	mu  sync.Mutex // guards out, since loss notices come at any time
 	out *json.Encoder
@@ -180,6 +270,36 @@ var errNoEffect = errors.New("it had no effect")
 
 func noEffect(err error) error { return fmt.Errorf("%w (%w)", err, errNoEffect) }
 
+func (s *server) can(capability string) bool {
+	return slices.Contains(s.adapter.Capabilities, capability)
+}
+
+// admit gives a request its own context, so that a cancel reaches no other request.
+func (s *server) admit(q *request) {
+	q.Block = q.Block && s.can("block")
+	q.ctx, q.cancel = context.WithCancel(context.Background())
+	s.unanswered.Store(q.ID, *q)
+	if q.Cancelled {
+		s.cancel(q.ID)
+	}
+}
+
+// cancel cancels the caller of a request, unless that is answered.
+func (s *server) cancel(id int64) {
+	if q, ok := s.unanswered.Load(id); ok && s.can("cancel") {
+		q.(request).cancel()
+	}
+}
+
+// mayWaitForEver reports whether an acquire without a limit is open.
+func (s *server) mayWaitForEver() (found bool) {
+	s.unanswered.Range(func(_, q any) bool {
+		found = q.(request).Block
+		return !found
+	})
+	return found
+}
+
 // act answers the requests of one actor.
 func (s *server) act(name string, requests <-chan request) {
 	a := &actor{server: s, name: name, grants: map[string]*grant{}}
@@ -196,11 +316,17 @@ func (s *server) act(name string, requests <-chan request) {
 
 // answer serves a request and sends the answer.
 func (s *server) answer(q request, serve func(context.Context, request) (answer, error)) {
-	timeout := max(operationTimeout, time.Duration(q.Timeout)*time.Millisecond)
-	ctx, cancel := context.WithTimeout(context.Background(), time.Duration(q.Wait)*time.Millisecond+timeout)
-	defer cancel()
+	defer q.cancel()
+	ctx := q.ctx
+	if !q.Block {
+		timeout := max(operationTimeout, time.Duration(q.Timeout)*time.Millisecond)
+		limited, cancel := context.WithTimeout(ctx, q.wait()+timeout)
+		defer cancel()
+		ctx = limited
+	}
 	began := time.Now()
 	r, err := serve(ctx, q)
+	s.unanswered.Delete(q.ID)
 	r["id"], r["type"] = q.ID, "ok"
 	if err != nil {
 		r["type"], r["error"] = "info", err.Error()
@@ -254,11 +380,11 @@ func (a *actor) serve(ctx context.Context, q request) (answer, error) {
 		if q.Mode == "shared" {
 			acquire = a.lock.(SharedLocker).AcquireShared
 		}
-		g, err := acquire(ctx, q.Key, time.Duration(q.Wait)*time.Millisecond)
+		g, err := acquire(ctx, q.Key, q.wait())
 		if err != nil {
 			return answer{}, err
 		}
-		if k := a.grants[q.Key]; k != nil && slices.Contains(a.adapter.Capabilities, "reentrant") && !closed(k.lost) {
+		if k := a.grants[q.Key]; k != nil && a.can("reentrant") && !closed(k.lost) {
 			k.nested, k.token, k.until = k.nested+1, cmp.Or(g.Token, k.token), g.Until
 		} else {
 			a.forgetGrant(q.Key)

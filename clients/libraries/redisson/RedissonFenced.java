@@ -4,7 +4,7 @@ import org.redisson.api.RFencedLock;
 /** Redisson's lock with fencing tokens. */
 public class RedissonFenced extends RedissonLocks {
     public static void main(String[] args) throws Exception {
-        Adapter.serve(new RedissonFenced(), "redisson-fenced", RedissonClients.VERSION, "wait", "token", "lease", "keepalive", "check", "reentrant", "actors");
+        Adapter.serve(new RedissonFenced(), "redisson-fenced", RedissonClients.VERSION, "wait", "token", "lease", "keepalive", "check", "reentrant", "actors", "cancel");
     }
 
     protected RFencedLock lock(String key) { return redisson.getFencedLock(key); }

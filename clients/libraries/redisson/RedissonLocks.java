@@ -8,7 +8,7 @@ public class RedissonLocks extends Adapter.StandardLock<RLock> {
 
     public static void main(String[] args) throws Exception {
         kind = args[0];
-        var can = new ArrayList<>(List.of("wait", "lease", "keepalive", "check", "reentrant", "actors"));
+        var can = new ArrayList<>(List.of("wait", "lease", "keepalive", "check", "reentrant", "actors", "cancel", "block", "confirms"));
         if (kind.equals("read-write")) can.add("shared");
         Adapter.serve(new RedissonLocks(), "redisson-" + kind, RedissonClients.VERSION, can.toArray(String[]::new));
     }

@@ -9,7 +9,7 @@ public class RedissonSemaphore implements Adapter.Lock {
     private RedissonClient redisson;
 
     public static void main(String[] args) throws Exception {
-        Adapter.serve(new RedissonSemaphore(), "redisson-semaphore", RedissonClients.VERSION, "wait", "lease", "renew", "actors");
+        Adapter.serve(new RedissonSemaphore(), "redisson-semaphore", RedissonClients.VERSION, "wait", "lease", "renew", "actors", "cancel");
     }
 
     public int permits() { return 2; }

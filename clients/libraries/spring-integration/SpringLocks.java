@@ -8,7 +8,7 @@ abstract class SpringLocks extends Adapter.StandardLock<Lock> {
     protected LockRegistry registry;
 
     void serve(String name, Class<?> registryClass) throws Exception {
-        var can = new ArrayList<>(List.of("wait", "lease", "reentrant", "actors"));
+        var can = new ArrayList<>(List.of("wait", "lease", "reentrant", "actors", "cancel", "block"));
         if (RenewableLockRegistry.class.isAssignableFrom(registryClass)) can.add("renew");
         Adapter.serve(this, name, Adapter.versionOf(registryClass), can.toArray(String[]::new));
     }
