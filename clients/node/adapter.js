@@ -15,8 +15,11 @@ export const notHeld = why => new NoEffect(why ?? 'lock is not held')
 
 const send = (message, sent) => process.stdout.write(JSON.stringify(message) + '\n', sent)
 
-// The request that is being served: its actor, and when the last attempt of its acquire began.
+// The request that is being served: its actor, its signal, and when the last attempt of its acquire began.
 const current = new AsyncLocalStorage()
+
+// The adapters, which stay referenced after "end".
+const served = new Set()
 
 // actor returns the actor whose request is being served, or undefined without "actors".
 export const actor = () => current.getStore()?.actor
@@ -29,7 +32,8 @@ export const lost = (key, holder = actor()) => send({ f: 'lost', key, actor: hol
 // serve answers requests with lock, an object of async functions:
 //
 //   open(servers, ttl)        connect: an array of {name, software, url}, milliseconds
-//   acquire(key, wait)        take the lock within wait milliseconds; 0: try once
+//   acquire(key, wait)        take the lock within wait milliseconds; 0: try once;
+//                             with "block", Infinity: no limit
 //   acquireShared(key, wait)  with "shared": the same for a reader
 //   release(key)              give it up
 //   renew(key), check(key)    if capabilities name them
@@ -38,6 +42,9 @@ export const lost = (key, holder = actor()) => send({ f: 'lost', key, actor: hol
 // acquire and renew return an object with token, lease_ms and valid_ms, as far as the
 // lock has them.
 //
+// With "cancel", all functions but open get an AbortSignal as one more argument. Pass it to the
+// library even if it is aborted already, and let the library's error pass.
+//
 // With "actors", calls of different actors run at the same time. permits makes the lock a
 // semaphore with that many permits. production_ttl_ms is the lease that the lock has in production.
 export function serve(lock, { name, version, capabilities, permits = 0, production_ttl_ms = /** @type {number | undefined} */ (undefined) }) {
@@ -45,17 +52,21 @@ export function serve(lock, { name, version, capabilities, permits = 0, producti
   const semaphore = permits ? { permits, capabilities: [...new Set([...capabilities, 'semaphore'])] } : {}
   const holds = new Map() // by actor and key: the token, and how many acquires are not released
   const open = new Set() // promises of the requests that are not answered
+  const controllers = new Map() // with "cancel": of the same requests, by id
+  served.add(lock)
 
   async function perform(q) {
     const mine = `${q.actor} ${q.key}`
     const { token, depth = 0 } = holds.get(mine) ?? {}
+    const signal = q.signal ? [q.signal] : []
     switch (q.f) {
       case 'open':
         await lock.open(q.servers ?? [], q.ttl_ms ?? 0)
-        return { protocol: 1, name, version, capabilities, measures: true, production_ttl_ms, ...semaphore }
+        return { protocol: 1, name, version, capabilities, measures: true, ends: true, production_ttl_ms, ...semaphore }
       case 'acquire': {
+        const wait = q.block && capabilities.includes('block') ? Infinity : q.wait_ms ?? 0
         const asked = q.tried = performance.now()
-        const grant = { ...await lock[q.mode === 'shared' ? 'acquireShared' : 'acquire'](q.key, q.wait_ms ?? 0) }
+        const grant = { ...await lock[q.mode === 'shared' ? 'acquireShared' : 'acquire'](q.key, wait, ...signal) }
         // lease_ms must count from the request, but the lease began with the last attempt.
         if (grant.lease_ms) grant.lease_ms += Math.floor(q.tried - asked)
         const nested = capabilities.includes('reentrant')
@@ -65,12 +76,12 @@ export function serve(lock, { name, version, capabilities, permits = 0, producti
       case 'renew':
       case 'check':
         if (!capabilities.includes(q.f)) break
-        if (q.f === 'check') return { value: await lock.check(q.key) }
-        return await lock.renew(q.key)
+        if (q.f === 'check') return { value: await lock.check(q.key, ...signal) }
+        return await lock.renew(q.key, ...signal)
       case 'release':
         if (depth > 1) holds.set(mine, { token, depth: depth - 1 })
         else holds.delete(mine)
-        await lock.release(q.key)
+        await lock.release(q.key, ...signal)
         return {}
       case 'write':
         await ask('POST', token === undefined ? q.url : `${q.url}&token=${token}`)
@@ -82,8 +93,12 @@ export function serve(lock, { name, version, capabilities, permits = 0, producti
       case 'close':
         if (lock.close) {
           await Promise.all(open) // the earlier ones: an acquire could leave a lock behind
-          await lock.close()
+          await lock.close(...signal)
         }
+        return {}
+      case 'end': // from now on, only the library's timers and connections keep the process alive
+        input.off('close', exit).close()
+        process.stdin.destroy()
         return {}
     }
     throw new NoEffect(`cannot ${q.f}`)
@@ -97,16 +112,27 @@ export function serve(lock, { name, version, capabilities, permits = 0, producti
       r = { type: e instanceof NoEffect ? 'fail' : 'info', error: String(e?.message ?? e) || 'unknown' }
       if (r.type === 'info') r = { ...r, thrown: thrown(e) }
     }
-    send({ id: q.id, ...r }, () => q.f === 'close' && process.exit(0))
+    controllers.delete(q.id)
+    send({ id: q.id, ...r }, () => q.f === 'close' && exit())
   }
 
-  readline.createInterface({ input: process.stdin })
+  function signalFor(q) {
+    const controller = new AbortController()
+    controllers.set(q.id, controller)
+    if (q.cancelled) controller.abort()
+    return controller.signal
+  }
+
+  const exit = () => process.exit(0)
+  const input = readline.createInterface({ input: process.stdin })
     .on('line', line => {
       const q = JSON.parse(line)
+      if (q.f === 'cancel') return controllers.get(q.id)?.abort()
+      if (capabilities.includes('cancel')) q.signal = signalFor(q)
       const answered = current.run(q, answer, q).then(() => open.delete(answered))
       open.add(answered)
     })
-    .on('close', () => process.exit(0)) // the harness is gone
+    .on('close', exit) // the harness is gone
 }
 
 // thrown describes an exception by its type, and by its innermost place outside Node itself.
@@ -131,7 +157,8 @@ function measure() {
 }
 
 // poll calls attempt until it returns something true or wait milliseconds have
-// passed, for locks that cannot wait by themselves.
+// passed, for locks that cannot wait by themselves. It makes no further attempt once the
+// caller is cancelled.
 export async function poll(attempt, wait, delay = 10) {
   const request = current.getStore() ?? {}
   for (const end = performance.now() + wait; ;) {
@@ -140,6 +167,7 @@ export async function poll(attempt, wait, delay = 10) {
     if (got) return got
     if (performance.now() >= end) throw busy()
     await new Promise(resolve => setTimeout(resolve, delay))
+    request.signal?.throwIfAborted()
   }
 }
 

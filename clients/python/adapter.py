@@ -6,13 +6,15 @@ See https://github.com/lockcheck/lockcheck/blob/main/docs/client-protocol.md.
 
 from __future__ import annotations
 
-import gc, json, os, queue, socket, sys, threading, time
+import contextvars, gc, json, os, queue, socket, sys, threading, time
 
 TYPE_CHECKING = False  # importing typing would slow down the start of every client
 if TYPE_CHECKING:
-    from typing import Any, Callable, TypeVar
+    import asyncio
+    from typing import Any, Callable, Coroutine, NoReturn, TypeVar
 
     Message = dict[str, Any]
+    Answer = Callable[[Message], Coroutine[Any, Any, None]]
     T = TypeVar("T")
 
 
@@ -28,11 +30,22 @@ class Rejected(Exception):
     """The resource certainly did not apply the request."""
 
 
-class Current(threading.local):
-    """The request that a thread serves."""
+class Caller:
+    """The thread or task that serves an actor."""
 
-    actor: str | None = None
-    tried = 0.0  # when the last attempt of its acquire began
+    def __init__(self, actor: str | None = None) -> None:
+        self.actor = actor
+        self.tried = 0.0  # when the last attempt of its acquire began
+
+
+class Current:
+    """Stands for the Caller of the thread or task that uses it."""
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(caller.get(), name)
+
+    def __setattr__(self, name: str, value: object) -> None:
+        setattr(caller.get(), name, value)
 
 
 class Hold:
@@ -45,9 +58,12 @@ class Hold:
 
 answers, sending = sys.stdout, threading.Lock()
 sys.stdout = sys.stderr  # a stray print must not look like an answer
+caller = contextvars.ContextVar("caller", default=Caller())
 current = Current()
 holds: dict[tuple[str | None, str], Hold] = {}  # by actor and key
-inboxes: dict[str, queue.Queue[Message]] = {}  # requests, by actor
+inboxes: dict[str | None, Any] = {}  # queues of requests, by actor; None in a queue ends its actor
+served: Any = None  # the adapter, which must outlive the main thread
+loop: asyncio.AbstractEventLoop | None = None  # if the adapter's methods are coroutines
 
 
 def send(message: Message) -> None:
@@ -57,8 +73,8 @@ def send(message: Message) -> None:
 
 
 def actor() -> str | None:
-    """Returns the actor whose request this thread serves, or None without "actors"."""
-    return current.actor
+    """Returns the actor whose request this thread or task serves, or None without "actors"."""
+    return caller.get().actor
 
 
 def lost(key: str, actor: str | None = None) -> None:
@@ -66,10 +82,10 @@ def lost(key: str, actor: str | None = None) -> None:
     each grant, from any thread, and name the capability "lost".
 
     With "actors", pass what actor() returned during the acquire. Otherwise the notice is for
-    the actor of this thread or, from a thread of the library, for all that hold key.
+    the actor of this thread or task or, from a thread of the library, for all that hold key.
     """
     actor = actor or current.actor
-    if actor or not inboxes:
+    if actor or not any(inboxes.copy()):
         send({"f": "lost", "key": key, **({"actor": actor} if actor else {})})
         return
     for (holder, k), hold in holds.copy().items():
@@ -99,14 +115,26 @@ def report_crash(crash: threading.ExceptHookArgs, log: Callable[..., object] = t
     log(crash)
 
 
+def report_task_crash(loop: asyncio.AbstractEventLoop, context: Message) -> None:
+    """Reports an exception that has ended a task of the library, and that nobody has looked at."""
+    import asyncio
+
+    e = context.get("exception")
+    if e is not None and isinstance(context.get("future"), asyncio.Task):
+        send({"f": "crashed", "thrown": thrown(e), "error": repr(e)})
+    loop.default_exception_handler(context)
+
+
 def measure(last: bool) -> Message:
-    """Counts the threads, and the bytes that were allocated since the experiment began and are still in use."""
+    """Counts the threads and tasks, and the bytes that were allocated since the experiment began and are still in use."""
     import tracemalloc  # only now, because the import takes long
 
     if not tracemalloc.is_tracing():
         tracemalloc.start()
     gc.collect()
     footprint = {"threads": threading.active_count(), "memory": tracemalloc.get_traced_memory()[0]}
+    if loop:
+        footprint["threads"] += len(sys.modules["asyncio"].all_tasks())
     if last:
         tracemalloc.stop()
     return footprint
@@ -118,7 +146,7 @@ def main(
     """Serves requests on standard input with lock, which has the methods
 
     open(servers, ttl)         connect: a list of {name, software, url}, seconds
-    acquire(key, wait)         take the lock within wait seconds; 0: try once
+    acquire(key, wait)         take the lock within wait seconds; 0: try once; with "block", math.inf: no limit
     acquire_shared(key, wait)  with "shared": the same for a reader
     release(key)               give it up
     renew(key), check(key)     if capabilities name them
@@ -130,94 +158,253 @@ def main(
 
     With "actors", each actor calls lock from a thread of its own. permits makes the lock a
     semaphore with that many permits. production_ttl_ms is the lease that the lock has in production.
+
+    If acquire is a coroutine, main runs asyncio's event loop, and each actor is a task. Only then can the
+    lock have "cancel", which is Task.cancel. Let CancelledError pass, as an application does.
     """
-    hello = {"protocol": 1, "name": name, "version": version, "capabilities": capabilities, "measures": True}
+    global served
+    served = lock
+    uses_tasks = is_coroutine_function(lock.acquire)
+    if "cancel" in capabilities and not uses_tasks:
+        raise ValueError('Python cannot cancel a thread: remove the capability "cancel", or write acquire with async def')
+    hello = {"protocol": 1, "name": name, "version": version, "capabilities": capabilities}
+    hello.update(measures=True, ends=True)
     threading.excepthook = report_crash
     if permits:
         hello.update(permits=permits, capabilities=sorted({*capabilities, "semaphore"}))
     if production_ttl_ms is not None:
         hello["production_ttl_ms"] = production_ttl_ms
 
-    def serve(q: Message) -> Message:
+    async def serve(q: Message) -> Message:
         f, key = q["f"], q.get("key", "")
         mine = current.actor, key
         hold = holds.get(mine) or Hold()
         if f == "open":
-            lock.open(q.get("servers", []), q.get("ttl_ms", 0) / 1000)
+            await result(lock.open(q.get("servers", []), q.get("ttl_ms", 0) / 1000))
             return hello
         if f == "acquire":
             acquire = lock.acquire_shared if q.get("mode") == "shared" else lock.acquire
+            blocks = q.get("block") and "block" in capabilities
+            wait = float("inf") if blocks else q.get("wait_ms", 0) / 1000
             asked = current.tried = time.monotonic()
-            grant = dict(acquire(key, q.get("wait_ms", 0) / 1000) or {})
+            grant = dict(await result(acquire(key, wait)) or {})
             if grant.get("lease_ms"):  # must count from the request, not from the last attempt
                 grant["lease_ms"] += int((current.tried - asked) * 1000)
             hold = holds[mine] = hold if "reentrant" in capabilities else Hold()
             hold.token, hold.depth, hold.told = grant.get("token", hold.token), hold.depth + 1, False
             return grant
         if f == "renew" and "renew" in capabilities:
-            return lock.renew(key) or {}
+            return await result(lock.renew(key)) or {}
         if f == "check" and "check" in capabilities:
-            return {"value": lock.check(key)}
+            return {"value": await result(lock.check(key))}
         if f == "release":
             try:
-                lock.release(key)
+                await result(lock.release(key))
             finally:
                 hold.depth -= 1
                 if hold.depth <= 0:
                     holds.pop(mine, None)
             return {}
         if f == "write":
-            ask("POST", q["url"] if hold.token is None else "%s&token=%d" % (q["url"], hold.token))
+            await ask_aside("POST", q["url"] if hold.token is None else "%s&token=%d" % (q["url"], hold.token))
             return {} if hold.token is None else {"token": hold.token}
         if f == "read":
-            return {"value": ask("GET", q["url"])}
+            return {"value": await ask_aside("GET", q["url"])}
         if f == "measure":
             return {"value": measure(q.get("last", False))}
         if f == "close":
             if hasattr(lock, "close"):
-                lock.close()
+                await result(lock.close())
+            return {}
+        if f == "end":
             return {}
         raise NotHeld("cannot " + f)
 
-    def answer(q: Message) -> None:
+    async def answer(q: Message) -> None:
         try:
-            result = {"type": "ok", **serve(q)}
+            outcome = {"type": "ok", **await serve(q)}
         except (Busy, NotHeld, Rejected) as e:
-            result = {"type": "fail", "error": str(e) or type(e).__name__}
-        except Exception as e:  # such as a timeout or a lost connection: it may have happened
-            result = {"type": "info", "error": repr(e), "thrown": thrown(e)}
-        send({"id": q["id"], **result})
+            outcome = {"type": "fail", "error": str(e) or type(e).__name__}
+        except unknown as e:  # such as a timeout or a lost connection: it may have happened
+            outcome = {"type": "info", "error": repr(e), "thrown": thrown(e)}
+        send({"id": q["id"], **outcome})
 
-    for line in sys.stdin:
-        q = json.loads(line)
-        if "actor" in q:
-            if q["actor"] not in inboxes:
-                inboxes[q["actor"]] = start_actor(q["actor"], answer)
-            inboxes[q["actor"]].put(q)
-            continue
-        for inbox in inboxes.values():  # close comes after the open requests
-            inbox.join()
-        answer(q)
-        if q["f"] == "close":
-            return
+    unknown: tuple[type[BaseException], ...] = (Exception,)
+    if uses_tasks:
+        import asyncio  # only now, because the import takes long
+
+        unknown += (asyncio.CancelledError,)
+        asyncio.run(serve_tasks(answer))
+    else:
+        serve_threads(answer)
 
 
-def start_actor(name: str, answer: Callable[[Message], None]) -> queue.Queue[Message]:
-    """Starts the thread of an actor, and returns the queue for its requests."""
-    inbox: queue.Queue[Message] = queue.Queue()
+def is_coroutine_function(f: object) -> bool:
+    """Does without inspect, whose import takes long."""
+    co_coroutine = 0x80
+    return hasattr(f, "__code__") and bool(f.__code__.co_flags & co_coroutine)
 
-    def work() -> None:
-        current.actor = name
+
+async def result(returned: Any) -> Any:
+    """Returns the result of one of the adapter's methods."""
+    return await returned if loop and hasattr(returned, "__await__") else returned
+
+
+def exit_now(status: int = 0) -> NoReturn:
+    """Exits without waiting for any thread."""
+    sys.stderr.flush()
+    os._exit(status)
+
+
+def die(e: BaseException) -> NoReturn:
+    """Exits because of an exception that would end only one thread or task, such as that of sys.exit."""
+    print(repr(e), file=sys.stderr)
+    exit_now(1)
+
+
+def serve_threads(answer: Answer) -> None:
+    """Serves each actor on a thread of its own, and requests without an actor on this one."""
+
+    def answer_now(q: Message) -> None:
         try:
-            while True:
-                answer(inbox.get())
-                inbox.task_done()
-        except BaseException as e:  # such as sys.exit, which would end only this thread
-            print(repr(e), file=sys.stderr, flush=True)
-            os._exit(1)
+            answer(q).send(None)  # without an event loop, it never suspends
+        except StopIteration:
+            pass
 
-    threading.Thread(target=work, name=name, daemon=True).start()
-    return inbox
+    def work(name: str) -> None:
+        caller.set(Caller(name))
+        try:
+            while q := inboxes[name].get():
+                answer_now(q)
+                inboxes[name].task_done()
+        except BaseException as e:
+            die(e)
+
+    ended = False
+    try:
+        for line in sys.stdin:
+            q = json.loads(line)
+            if q["f"] == "cancel":
+                continue
+            if name := q.get("actor"):
+                if name not in inboxes:
+                    inboxes[name] = queue.Queue()
+                    # It is no daemon, because the library's threads would inherit that.
+                    threading.Thread(target=work, args=[name], name=name, daemon=False).start()
+                inboxes[name].put(q)
+                continue
+            for inbox in inboxes.values():  # close comes after the open requests
+                inbox.join()
+            answer_now(q)
+            ended = q["f"] == "end"
+            if ended or q["f"] == "close":
+                break
+    except BaseException as e:
+        if inboxes:  # an actor that waits would keep the process alive
+            die(e)
+        raise
+    for inbox in inboxes.values():
+        inbox.put(None)
+    if inboxes and not ended:
+        # The exit is an ordinary one, with its handlers, unless a thread holds it up.
+        deadline = threading.Timer(0.1, exit_now)
+        deadline.daemon = True
+        deadline.start()
+
+
+async def serve_tasks(answer: Answer) -> None:
+    """Serves each actor in a task of its own, and requests without an actor in one more. It returns after "end"."""
+    import asyncio
+
+    global loop
+    loop = running = asyncio.get_running_loop()
+    running.set_exception_handler(report_task_crash)
+    tasks: dict[str | None, asyncio.Task[None]] = {}  # by actor
+    unanswered: dict[int, Message] = {}  # by id
+    begun: set[int] = set()
+    ended = asyncio.Event()
+
+    async def serve(q: Message, task: asyncio.Task[None]) -> None:
+        if q["f"] == "close":  # it comes after the open requests
+            for name in filter(None, inboxes.copy()):
+                await inboxes[name].join()
+        begun.add(q["id"])
+        if q.get("cancelled"):
+            task.cancel()
+        await answer(q)
+        begun.remove(q["id"])
+        del unanswered[q["id"]]
+        if q["f"] == "close":
+            exit_now()
+        if q["f"] == "end":
+            ended.set()
+        if q.get("cancelled"):
+            await forget_cancellation(task)
+
+    async def work(name: str | None) -> None:
+        caller.set(Caller(name))
+        try:
+            while q := await inboxes[name].get():
+                await serve(q, tasks[name])
+                inboxes[name].task_done()
+        except BaseException as e:
+            die(e)
+
+    def cancel(q: Message | None) -> None:
+        if q is None or q["f"] not in ("acquire", "renew", "check", "release", "close"):
+            return
+        q["cancelled"] = True
+        if q["id"] in begun:
+            tasks[q.get("actor")].cancel()
+
+    def dispatch(q: Message) -> None:
+        if q["f"] == "cancel":
+            return cancel(unanswered.get(q["id"]))
+        name = q.get("actor")
+        if name not in tasks:
+            inboxes[name] = asyncio.Queue()
+            tasks[name] = asyncio.create_task(work(name), name=name)
+        unanswered[q["id"]] = q
+        inboxes[name].put_nowait(q)
+
+    def read() -> None:
+        try:
+            for line in sys.stdin:
+                q = json.loads(line)
+                running.call_soon_threadsafe(dispatch, q)
+                if q["f"] == "end":
+                    return
+        except BaseException as e:
+            die(e)
+        exit_now()
+
+    threading.Thread(target=read, name="requests", daemon=True).start()
+    await ended.wait()
+    for inbox in inboxes.values():
+        inbox.put_nowait(None)
+    await asyncio.wait(tasks.values())
+
+
+async def forget_cancellation(task: asyncio.Task[None]) -> None:
+    """Keeps a cancellation of the running task from reaching its next request."""
+    import asyncio
+
+    try:
+        await asyncio.sleep(0)  # it is still pending if the library never waited
+    except asyncio.CancelledError:
+        pass
+    while sys.version_info >= (3, 11) and task.cancelling():
+        task.uncancel()
+
+
+async def ask_aside(method: str, url: str) -> str:
+    """Is ask, which does not hold up an event loop."""
+    if not loop:
+        return ask(method, url)
+    from concurrent.futures import ThreadPoolExecutor
+
+    with ThreadPoolExecutor(1) as thread:  # a shared pool would let one slow write delay others
+        return await loop.run_in_executor(thread, ask, method, url)
 
 
 def ask(method: str, url: str) -> str:
@@ -246,13 +433,25 @@ def ask(method: str, url: str) -> str:
 
 def poll(attempt: Callable[[], T], wait: float, delay: float = 0.01) -> T:
     """Calls attempt until it returns something true or wait seconds passed, for
-    locks that cannot wait by themselves."""
+    locks that cannot wait by themselves. With asyncio, await poll, which awaits each attempt."""
     end = time.monotonic() + wait
-    while True:
-        current.tried = time.monotonic()
-        got = attempt()
-        if got:
-            return got
+
+    def pause() -> float:
         if time.monotonic() >= end:
             raise Busy("still held by another")
-        time.sleep(delay)
+        return delay
+
+    async def poll_in_task() -> Any:
+        while True:
+            current.tried = time.monotonic()
+            if got := await result(attempt()):
+                return got
+            await sys.modules["asyncio"].sleep(pause())
+
+    if loop and threading.current_thread() is threading.main_thread():
+        return poll_in_task()  # type: ignore[return-value]  # T is awaitable too
+    while True:
+        current.tried = time.monotonic()
+        if got := attempt():
+            return got
+        time.sleep(pause())
