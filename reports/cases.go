@@ -62,6 +62,12 @@ func (c Case) name() string {
 	if c.Run.Resource != "" && !c.Run.OfProgram() {
 		name += ", " + c.Run.Resource
 	}
+	if c.Run.Variant != "" {
+		name += ", variant " + Printable(c.Run.Variant)
+	}
+	if c.Run.Coverage != nil && c.Run.Coverage.Shard != "" {
+		name += ", shard " + Printable(c.Run.Coverage.Shard)
+	}
 	if c.Variant != "" {
 		name += ", " + c.Variant
 	}

@@ -18,12 +18,15 @@ func Counted(n int, noun string) string {
 	return fmt.Sprintf("%d %ss", n, noun)
 }
 
-// Title returns the scenario, backend and resource of the run, and its faults at single
+// Title returns the scenario, backend, resource and variant of the run, and its faults at single
 // messages.
 func (r *Run) Title() string {
 	title := fmt.Sprintf("%s on %s, %s", r.Scenario, r.Backend, r.Resource)
 	if r.OfProgram() {
 		title = r.Scenario + " on " + r.Backend
+	}
+	if r.Variant != "" {
+		title += ", variant " + r.Variant
 	}
 	if r.AtMessage != "" {
 		title += ", with " + r.AtMessage

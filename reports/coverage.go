@@ -26,6 +26,9 @@ type Coverage struct {
 	Grid        Grid           `json:"-"` // Planned and Covered, by move
 	ByStory     bool           `json:"-"` // the plan is that of a program: it counts stories, not pairs
 
+	Shard string `json:"shard,omitempty" jsonschema:"for a lock: the part of the whole plan that this plan is, such as 2/4"`
+	Short bool   `json:"short,omitempty" jsonschema:"the plan is the short one of a variant"`
+
 	Assumed    []string `json:"assumed,omitempty" jsonschema:"capabilities that the lock showed, although the client does not declare them"`
 	Violations []string `json:"violations,omitempty" jsonschema:"violations that count, known ones included, as property: cause, and for a lock as property: cause (deciding call)"`
 	Doubt      string   `json:"doubt,omitempty" jsonschema:"the first violation that was not confirmed"`

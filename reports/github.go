@@ -186,7 +186,11 @@ func summaryRow(c Case) string {
 		}
 		return fmt.Sprintf("| %s | %s | | | %s | |\n", cell, MarkdownText(c.title()), MarkdownText(c.Message))
 	}
-	return fmt.Sprintf("| %s | %s | %s | %s | %s | %s |\n", outcomeCell(c.Outcome), MarkdownText(c.Run.Scenario), MarkdownText(c.Run.Backend),
+	lock := c.Run.Backend
+	if c.Run.Variant != "" {
+		lock += ", variant " + c.Run.Variant
+	}
+	return fmt.Sprintf("| %s | %s | %s | %s | %s | %s |\n", outcomeCell(c.Outcome), MarkdownText(c.Run.Scenario), MarkdownText(lock),
 		MarkdownText(c.Run.Resource), MarkdownText(c.Message), milliseconds(int64(c.Run.Duration)))
 }
 

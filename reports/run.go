@@ -48,6 +48,7 @@ type Run struct {
 	Scenario  string        `json:"scenario"`
 	Backend   string        `json:"backend"`
 	Resource  string        `json:"resource"`
+	Variant   string        `json:"variant,omitempty" jsonschema:"name of the lock's options, unless they are the usual ones"`
 	Runtime   string        `json:"runtime,omitempty" jsonschema:"how servers ran: local, docker or virtual"`
 	TTL       time.Duration `json:"-"` // "ttl_ms"
 	Seed      int64         `json:"seed" jsonschema:"seed of all random choices"`

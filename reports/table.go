@@ -51,14 +51,14 @@ func Table(w io.Writer, runs []*Run, o Options) error {
 	return err
 }
 
-// Groups divides the runs by scenario, backend and resource, in the order of their
+// Groups divides the runs by scenario, backend, resource and variant, in the order of their
 // first occurrence.
 func Groups(runs []*Run) [][]*Run {
-	type id struct{ scenario, backend, resource string }
+	type id struct{ scenario, backend, resource, variant string }
 	positions := map[id]int{}
 	var all [][]*Run
 	for _, r := range runs {
-		k := id{r.Scenario, r.Backend, r.Resource}
+		k := id{r.Scenario, r.Backend, r.Resource, r.Variant}
 		i, ok := positions[k]
 		if !ok {
 			i = len(all)

@@ -160,6 +160,9 @@ func (t *textReport) writeRun() {
 	if r.Resource != "" {
 		what += ", resource " + r.Resource
 	}
+	if r.Variant != "" {
+		what += ", variant " + r.Variant
+	}
 	if r.TTL > 0 {
 		what += ", lease " + r.TTL.String()
 	}

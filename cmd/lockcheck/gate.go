@@ -80,7 +80,7 @@ func (a *app) gated(p *plan, g gate, m manner, name string) *output {
 	}
 	know := func(scenario string, s *run.Spec) {
 		resource := run.ResourceOf(s.Backend, s.Resource)
-		s.Known = g.known.Known(scenario, s.Backend.Name, resource)
+		s.Known = g.known.For(s.Variant).Known(scenario, s.Backend.Name, resource)
 		s.Accepted = slices.Concat(s.Accepted, g.known.Accepted(scenario, s.Backend.Name, resource))
 	}
 	for i, c := range p.Cases {

@@ -79,6 +79,7 @@ runs were inconclusive.`,
 			if _, err := p.singleCase("hunt"); err != nil {
 				return err
 			}
+			h.Variants = p.flags.variant.further()
 			files, err := a.openCI("lockcheck hunt", f)
 			if err != nil {
 				return err
@@ -90,6 +91,7 @@ runs were inconclusive.`,
 	fs := c.Flags()
 	f.add(c)
 	f.addPace(c, 0)
+	f.variant.add(c, "the usual options, and in generated stories also each variant")
 	fs.Lookup("ttl").Usage = fmt.Sprintf("lease (TTL) that the clients request (default: %v)", huntTTL)
 	fs.Lookup(settings.ProductionTTLField).Hidden = false
 	for _, name := range []string{"repeat", "json", "gate", "fail-fast"} {
@@ -137,8 +139,12 @@ func (a *app) hunt(ctx context.Context, t explore.Test, h *faults.Hunt) (reports
 	if h.First < h.Elapsed {
 		what += fmt.Sprintf(" (an earlier violation, after %v, could not be reproduced)", h.First.Round(time.Second))
 	}
-	fmt.Fprintf(a.stdout, "%s is violated, found after %s; see %s\n%s; saved as %s:\n%s",
-		h.Property(), what, h.Run.Dir, h.Rated(), h.Save, h.Scenario.Source)
+	violated := h.Property() + " is violated"
+	if h.Run.Variant != "" {
+		violated += " in the variant " + h.Run.Variant
+	}
+	fmt.Fprintf(a.stdout, "%s, found after %s; see %s\n%s; saved as %s:\n%s",
+		violated, what, h.Run.Dir, h.Rated(), h.Save, h.Scenario.Source)
 	return reports.JudgedBy(h.Run), ended(exitOf[status])
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -44,6 +45,7 @@ func (a *app) useLibrary(c *cobra.Command) error {
 	if err != nil {
 		return err
 	}
+	offerVariants(c, l.Variants)
 	values := leaseFlags(l.TTL, l.Lease)
 	values["client"] = asArray(client)
 	switch {
@@ -103,6 +105,8 @@ func (a *app) reinstall(ctx context.Context, spec *run.Spec) error {
 	if err != nil {
 		return usage(err)
 	}
-	spec.Client, err = a.install(ctx, l)
+	client, err := a.install(ctx, l)
+	_, ofVariant := spec.SplitClient()
+	spec.Client = slices.Concat(client, ofVariant)
 	return err
 }

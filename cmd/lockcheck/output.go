@@ -66,7 +66,10 @@ type failure struct {
 }
 
 func (a *app) output(p *plan, m manner) *output {
-	return &output{app: a, plan: p, manner: m, verdicts: map[checker.Property]*checker.Property{}}
+	return &output{
+		app: a, plan: p, manner: m, verdicts: map[checker.Property]*checker.Property{},
+		sum: summary.Summary{Variants: p.variants, Shard: p.shard},
+	}
 }
 
 // total returns the number of planned runs of named scenarios, or 0 if they are not all that is planned.

@@ -15,6 +15,7 @@ import (
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/config/settings"
+	"github.com/lockcheck/lockcheck/internal/config/shard"
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/faults"
 	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
@@ -39,6 +40,7 @@ type runFlags struct {
 	client    string             // command line
 	library   library.Lock       // the lock of --library, or zero
 	version   map[string]*string // versions of images, by software
+	variant   variantFlag
 	server    serverFlags
 	endpoints endpointFlags
 	ci        ciFlags
@@ -154,8 +156,10 @@ func (f *runFlags) complete() error {
 	}
 	f.Seed = cmp.Or(f.Seed, int64(rand.Uint32()))
 	var err error
-	f.Client, err = splitCommand(f.client)
-	return err
+	if f.Client, err = splitCommand(f.client); err != nil {
+		return err
+	}
+	return f.useVariant()
 }
 
 // plan is the test of a command.
@@ -164,6 +168,9 @@ type plan struct {
 	command string   // name of the command: "run"
 	flags   runFlags // after complete was called
 	missing []scenario.Missing
+
+	variants []library.Variant // those that follow the usual options
+	shard    shard.Part
 }
 
 // newPlan plans the runs of the named scenarios, as the flags of a command say.

@@ -108,6 +108,9 @@ func (a *app) useLock(c *cobra.Command, l *project.Lock) error {
 			values["client"] = asArray(client)
 		}
 	}
+	if variants, listed := l.Variants(); listed && !namesClient(c) { // their arguments are for the file's client
+		offerVariants(c, variants)
+	}
 	if err := setUnlessGiven(c, values); err != nil {
 		return err
 	}

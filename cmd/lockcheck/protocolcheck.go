@@ -24,6 +24,7 @@ import (
 // protocolFlags name the client to test and the servers that it uses.
 type protocolFlags struct {
 	client    string
+	variant   variantFlag
 	backend   string
 	server    serverFlags
 	endpoints endpointFlags
@@ -69,6 +70,7 @@ command line is wrong, and 4 if the environment failed.`,
 	fs.StringVar(&f.client, "client", "", `command that starts the adapter of your lock, as 'COMMAND ARGS' or a JSON array`)
 	fs.StringVar(&f.backend, "backend", "redis", "servers to start, such as redis or etcd")
 	addLibrary(c, new(string))
+	f.variant.add(c, "the usual options")
 	f.server.add(c)
 	f.endpoints.add(c, "URLs of servers that are already running")
 	c.MarkFlagsMutuallyExclusive("endpoints", custom.Field)
@@ -94,6 +96,11 @@ func (a *app) protocolCheck(c *cobra.Command, f protocolFlags) (err error) {
 	case len(f.endpoints.urls) > 0 && c.Flags().Changed("backend"):
 		return usagef("use either --backend, which starts servers, or --endpoints, which names running ones")
 	}
+	variant, err := f.variant.chosen()
+	if err != nil {
+		return err
+	}
+	command = append(command, variant.Args...)
 	dir, err := guard.TempDir()
 	if err != nil {
 		return environment(err)

@@ -71,7 +71,8 @@ func (a *app) replay(ctx context.Context, dir string, p explore.Test, asJSON boo
 		return err
 	}
 	here, _ := project.Here() // a run has all that it needs, so a mistake in the file does not matter
-	if err := a.buildIfOf(ctx, here.Lock, rec.Spec.Client); err != nil {
+	client, _ := rec.Spec.SplitClient()
+	if err := a.buildIfOf(ctx, here.Lock, client); err != nil {
 		return err
 	}
 	if err := a.reinstall(ctx, &rec.Spec); err != nil {

@@ -22,6 +22,7 @@ func (a *app) runCommand() *cobra.Command {
 	var gated gateFlags
 	var faults []string
 	var named bool
+	var shardText string
 	c := &cobra.Command{
 		Use:   "run [FILE|SCENARIO...] [-- COMMAND...]",
 		Short: "Test your application or lock, as lockcheck.yaml or the flags describe it",
@@ -42,14 +43,18 @@ If neither file exists, lockcheck reads the compose file in that folder.
 
 To describe a lock in lockcheck.yaml, set "library" or "client" for the lock itself, and
 "backend" or "server" for its servers. The other fields are "build", "scenarios", "nodes",
-"ttl" and "production-ttl". If you name a scenario on the command line, lockcheck runs it
-against the lock in lockcheck.yaml. To test a built-in lock instead, give --backend without
---client.
+"ttl", "production-ttl" and "variants". If you name a scenario on the command line,
+lockcheck runs it against the lock in lockcheck.yaml. To test a built-in lock instead, give
+--backend without --client.
 
 The suite "ci" generates a list of test cases, called stories, and runs them all. A short
 --budget ends the suite early. With a long --budget, lockcheck adds further, less likely
 stories. If you give --budget with any other scenario, lockcheck repeats that scenario until
 the time is up. It then reports a statistical upper bound on the rate of violations per run.
+
+A variant is the same lock with other options. After the usual options, "ci" gives each
+variant a short search. With --budget, the variants get whole searches, and share the
+second half of the time.
 
 The exit status is 0 after a pass, 1 after a finding, 2 for a wrong command line or file,
 3 if the test proved nothing, 4 if a server, a client or the machine failed, and 130 after
@@ -71,6 +76,10 @@ an interrupt.`),
 			}
 			if here, _ := project.Here(); len(args) == 0 && namesOtherLibrary(c, here.Lock) {
 				args = []string{"ci"}
+			}
+			part, err := parseShard(shardText)
+			if err != nil {
+				return err
 			}
 			if namesScenarios(args) {
 				if args, err = a.useLockIn(c, args, true); err != nil {
@@ -102,6 +111,10 @@ an interrupt.`),
 			if err != nil {
 				return err
 			}
+			if err := p.keepShard(part); err != nil {
+				return err
+			}
+			p.addVariants(g.budget > 0)
 			if p.Patient = true; c.Flags().Changed("parallel") {
 				p.Crowd = cmp.Or(p.Parallel, explore.DefaultParallel())
 			}
@@ -130,6 +143,8 @@ an interrupt.`),
 	c.MarkFlagsMutuallyExclusive("budget", "repeat")
 	c.Flags().StringSliceVar(&faults, "faults", nil, "inject random faults of these kinds, as in 'pause,clock:0.2'. The optional number is a weight: a kind with a lower weight is chosen less often. 'freeze' is another name for 'pause'")
 	c.Flags().BoolVar(&named, "named", false, "with a suite such as 'ci', run the suite's scenario files instead of generating test cases")
+	c.Flags().StringVar(&shardText, "shard", "", shardUsage)
+	f.variant.add(c, "the usual options, and in generated stories also each variant")
 	a.addProgramFlags(c)
 	return c
 }

@@ -47,9 +47,9 @@ type Result struct {
 type Answer struct{ Question, Answer string }
 
 // caseID is the same for the runs of a scenario on a lock, whatever their seeds and added faults.
-type caseID struct{ scenario, backend, resource string }
+type caseID struct{ scenario, backend, resource, variant string }
 
-func caseOf(r *reports.Run) caseID { return caseID{r.Scenario, r.Backend, r.Resource} }
+func caseOf(r *reports.Run) caseID { return caseID{r.Scenario, r.Backend, r.Resource, r.Variant} }
 
 // statuses has the statuses that the runs of a case count as.
 type statuses struct {

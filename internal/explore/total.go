@@ -55,7 +55,7 @@ func newTotal() *Total {
 
 func settingsOf(r *reports.Run) *reports.Run {
 	return &reports.Run{
-		Schema: r.Schema, Scenario: r.Scenario, Backend: r.Backend, Resource: r.Resource, Runtime: r.Runtime,
+		Schema: r.Schema, Scenario: r.Scenario, Backend: r.Backend, Resource: r.Resource, Variant: r.Variant, Runtime: r.Runtime,
 		TTL: r.TTL, Seed: r.Seed, Repeat: r.Repeat, Gate: r.Gate, Versions: maps.Clone(r.Versions),
 	}
 }
@@ -153,6 +153,7 @@ func (t *Total) end(conclude func(*Total)) {
 		}
 	}
 	conclude(t)
+	t.Shard, t.Short = t.Spec.Shard.String(), t.Spec.Short
 }
 
 // Held returns the properties that held in a trial that passed, and were violated in none of them.

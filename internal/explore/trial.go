@@ -32,6 +32,9 @@ type Case struct {
 
 func (c Case) String() string {
 	s := cmp.Or(c.Title, fmt.Sprintf("%s on %s, %s", c.Scenario.Name, c.Spec.Backend.Name, run.ResourceOf(c.Spec.Backend, c.Spec.Resource)))
+	if c.Spec.Variant != "" {
+		s += ", variant " + c.Spec.Variant
+	}
 	if c.Client != "" {
 		s = c.Client + ": " + s
 	}

@@ -88,6 +88,7 @@ func describe(sc *scenarios.Scenario, o Options) *journal {
 		Summary:   sc.Summary,
 		Backend:   o.Backend.Name,
 		Resource:  o.Resource,
+		Variant:   o.Variant,
 		Runtime:   o.Runtime,
 		Seed:      o.Seed,
 		Repeat:    o.Repeat,
@@ -105,6 +106,9 @@ func describe(sc *scenarios.Scenario, o Options) *journal {
 // makeFolder creates the run's folder, and writes the scenario and the options into it.
 func (r *journal) makeFolder() (err error) {
 	lock := fmt.Sprintf("-%s-%s", r.options.Backend.Name, r.options.Resource)
+	if r.options.Variant != "" {
+		lock += "-" + r.options.Variant
+	}
 	name := safename.Fit(r.scenario.Name, longestRunName-len(lock), safename.Portable) + lock
 	if r.summary.Dir, err = makeRunDir(r.options.Out, name); err != nil {
 		return err

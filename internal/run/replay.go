@@ -13,6 +13,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/config/program"
+	"github.com/lockcheck/lockcheck/internal/library"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
@@ -109,6 +110,9 @@ func Reload(dir string) (*Recorded, error) {
 		err = nil
 	}
 	if err != nil {
+		return nil, fmt.Errorf("%s: %w: %w", filepath.Join(dir, specFile), ErrNoRun, err)
+	}
+	if err := library.CheckVariantName(spec.Variant); err != nil && spec.Variant != "" { // it becomes part of a path
 		return nil, fmt.Errorf("%s: %w: %w", filepath.Join(dir, specFile), ErrNoRun, err)
 	}
 	spec.Faults, spec.Random = nil, spec.Random || len(spec.Faults) > 0

@@ -77,6 +77,10 @@ type Spec struct {
 	Library string `json:"library,omitempty"`
 	// Variant names the options of the lock that Client has, or is "" for the usual ones.
 	Variant string `json:"variant,omitempty"`
+	// VariantArgs is the number of arguments at the end of Client that choose those options.
+	VariantArgs int `json:"variant_args,omitempty"`
+	// Short asks for a short search of generated stories.
+	Short bool `json:"-"`
 	// Shard is the part of the generated stories that this test plays.
 	Shard shard.Part `json:"-"`
 	// LibraryFailover is a backend with replicas on which that adapter runs, or "".
@@ -204,8 +208,11 @@ func (s Spec) Command(verb string, sc *scenarios.Scenario) string {
 	if s.Library != "" {
 		add(settings.LibraryField, s.Library)
 	} else {
-		add("client", JoinCommand(known.HideArgs(s.Client)))
+		usual, _ := s.SplitClient()
+		add("client", JoinCommand(known.HideArgs(usual)))
 	}
+	add("variant", s.variantFlag(known))
+	add("shard", s.Shard.String())
 	for _, software := range slices.Sorted(maps.Keys(s.Bin)) {
 		add("bin", software+"="+s.Bin[software])
 	}

@@ -16,13 +16,34 @@ func (v Verdict) Differences(l library.Lock) (all []string) {
 	} else if !slices.ContainsFunc(v.Doubts, library.IsCrash) {
 		all = append(v.unfinished(), "missing: the crash of a client")
 	}
-	for _, f := range l.Expected {
-		occurred := slices.ContainsFunc(f.Signatures(), func(s string) bool { return slices.Contains(v.Findings, s) })
-		if !occurred && !f.MayOccur && v.Findings != nil {
+	if v.Findings == nil {
+		return all
+	}
+	all = slices.Concat(all, missing(l.Expected, v.Findings), unknown(l, v.Findings))
+	for _, variant := range l.Variants {
+		own := v.Variants[variant.Name]
+		occurred := slices.Concat(own, v.Findings) // a variant does not repeat what the usual options have shown
+		for _, difference := range slices.Concat(missing(variant.Expected, occurred), unknown(l.WithVariant(variant.Name), own)) {
+			all = append(all, "variant "+variant.Name+": "+difference)
+		}
+	}
+	return all
+}
+
+// missing returns a line for each finding that should have occurred, and has not.
+func missing(expected []library.Finding, occurred []string) (all []string) {
+	for _, f := range expected {
+		found := slices.ContainsFunc(f.Signatures(), func(s string) bool { return slices.Contains(occurred, s) })
+		if !found && !f.MayOccur {
 			all = append(all, "missing: "+strings.Join(f.Signatures(), ", or "))
 		}
 	}
-	for _, signature := range v.Findings {
+	return all
+}
+
+// unknown returns a text for each signature that a lock does not expect.
+func unknown(l library.Lock, signatures []string) (all []string) {
+	for _, signature := range signatures {
 		if _, known := l.Known(signature); !known {
 			all = append(all, "new: "+signature+"\n"+manifestEntry(signature))
 		}
@@ -35,8 +56,12 @@ func (v Verdict) unfinished() (all []string) {
 	for _, doubt := range v.Doubts {
 		all = append(all, "not confirmed: "+doubt)
 	}
-	if want := min(len(v.Findings), 1); v.Status != want {
-		all = append(all, fmt.Sprintf("the exit status is %d, with %d listed findings", v.Status, len(v.Findings)))
+	listed := len(v.Findings)
+	for _, signatures := range v.Variants {
+		listed += len(signatures)
+	}
+	if v.Status != min(listed, 1) {
+		all = append(all, fmt.Sprintf("the exit status is %d, with %d listed findings", v.Status, listed))
 	}
 	return all
 }

@@ -33,6 +33,9 @@ type Verdict struct {
 	Headline string   `json:"headline"`
 	Findings []string `json:"findings"` // each as a checker.Property.Signature
 	Doubts   []string `json:"doubts"`   // what has no verdict, such as a failure that was not confirmed
+
+	// Variants has the further findings of each variant, by its name.
+	Variants map[string][]string `json:"variants,omitempty"`
 }
 
 // Suite plays the whole suite ci on locks of the catalogue.
@@ -133,10 +136,17 @@ func (v *Verdict) readFindings(dir string) error {
 	if err != nil {
 		return err
 	}
-	v.Findings = []string{}
+	v.Findings, v.Variants = []string{}, nil
 	for _, entry := range written.Violations {
 		p := checker.Property{Name: entry.Property, Cause: entry.Cause, Call: entry.Call}
-		v.Findings = append(v.Findings, p.Signature())
+		if entry.Variant == "" {
+			v.Findings = append(v.Findings, p.Signature())
+			continue
+		}
+		if v.Variants == nil {
+			v.Variants = map[string][]string{}
+		}
+		v.Variants[entry.Variant] = append(v.Variants[entry.Variant], p.Signature())
 	}
 	slices.Sort(v.Findings)
 	v.Findings = slices.Compact(v.Findings)

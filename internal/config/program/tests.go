@@ -2,15 +2,13 @@ package program
 
 import (
 	"errors"
-	"fmt"
-	"hash/crc32"
 	"math"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/config/settings"
+	"github.com/lockcheck/lockcheck/internal/config/shard"
 )
 
 // Suite has the settings of a service whose requests come from its own tests, or from a person's clicks.
@@ -67,19 +65,8 @@ func MatchesRoute(pattern string, names ...string) bool {
 // Owns reports whether a route belongs to the shard. That depends only on its name, so no route falls between
 // two jobs whose tests have sent different requests.
 func (s *Suite) Owns(route string) bool {
-	n, of := s.shard()
-	return of == 0 || int(crc32.ChecksumIEEE([]byte(route))%uint32(of)) == n-1
-}
-
-// shard returns the numbers in Shard, or zeros.
-func (s *Suite) shard() (n, of int) {
-	first, second, _ := strings.Cut(s.Shard, "/")
-	n, _ = strconv.Atoi(strings.TrimSpace(first))
-	of, _ = strconv.Atoi(strings.TrimSpace(second))
-	if n < 1 || n > of || of > math.MaxInt32 {
-		return 0, 0
-	}
-	return n, of
+	part, _ := shard.Parse(s.Shard) // checkSuite reports a mistake
+	return part.Owns(route)
 }
 
 // checkSuite passes the mistakes in the settings of recorded requests to wrong.
@@ -101,8 +88,8 @@ func (c *Config) checkSuite(wrong func(field string, err error)) {
 	if c.BasePort < 0 || c.BasePort > math.MaxUint16 {
 		wrong("base-port", errors.New("must be between 1 and 65535"))
 	}
-	if _, of := c.shard(); of == 0 && c.Shard != "" {
-		wrong("shard", fmt.Errorf("%q is no shard: write the number of this job and the number of all jobs, from 1/4 to 4/4", c.Shard))
+	if _, err := shard.Parse(c.Shard); err != nil {
+		wrong("shard", err)
 	}
 	for field, patterns := range map[string][]string{"only": c.Only, "skip": c.Skip} {
 		if slices.ContainsFunc(patterns, func(pattern string) bool { return strings.TrimSpace(pattern) == "" }) {

@@ -26,6 +26,9 @@ func (l *Lock) Build(ctx context.Context, progress, output io.Writer) error {
 // Secrets returns those in the file's commands and in the environment.
 func (l *Lock) Secrets() secret.Set {
 	texts := slices.Concat(shell.Script(l.build), l.client)
+	for _, v := range l.variants {
+		texts = append(texts, v.Args...)
+	}
 	if l.Server != nil {
 		texts = append(texts, l.Server.Texts()...)
 	}
@@ -36,17 +39,24 @@ func (l *Lock) Secrets() secret.Set {
 // file's folder becomes the path of that file. Call it after [Lock.Build].
 func (l *Lock) Client(ctx context.Context) ([]string, error) {
 	command := slices.Clone(l.client)
-	for i, word := range command {
-		isPath := strings.ContainsRune(word, filepath.Separator) && !filepath.IsAbs(word)
-		if i == 0 && isPath || i > 0 && l.exists(word) {
-			command[i] = l.path(word)
-		}
+	if strings.ContainsRune(command[0], filepath.Separator) && !filepath.IsAbs(command[0]) {
+		command[0] = l.path(command[0])
 	}
+	l.findFiles(command[1:])
 	if err := toolchain.Installed(command[0]); err != nil {
 		return nil, l.wrong(settings.ClientField, err)
 	}
 	command[0] = toolchain.BehindShim(ctx, command[0], l.dir())
 	return command, nil
+}
+
+// findFiles replaces each argument that names a file in the file's folder by its path from the working folder.
+func (l *Lock) findFiles(args []string) {
+	for i, word := range args {
+		if l.exists(word) {
+			args[i] = l.path(word)
+		}
+	}
 }
 
 // Written returns the client's command as the file has it.

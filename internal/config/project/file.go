@@ -103,8 +103,8 @@ func Schema() *jsonschema.Schema {
 	s := settings.Schema(allFields())
 	s.Title = "the test of a lock or of a program"
 	s.Description = "What lockcheck reads from " + settings.FileName + ". Flags of the same names take precedence. " +
-		"A file with the field client or library describes a lock, and may have backend, server, nodes, ttl, production-ttl, build and scenarios. " +
-		"A file with the field program or compose describes a whole program, and may have all fields but client, library, production-ttl and scenarios."
+		"A file with the field client or library describes a lock, and may have backend, server, nodes, ttl, production-ttl, build, scenarios and variants. " +
+		"A file with the field program or compose describes a whole program, and may have all fields but client, library, production-ttl, scenarios and variants."
 	for _, f := range new(Lock).fields() {
 		if p := s.Properties[f.Name]; p.Description != f.Doc {
 			p.Description = "For a lock: " + f.Doc + ". For a program: " + p.Description + "."

@@ -31,6 +31,7 @@ type Lock struct {
 
 	libraryName string
 	client      []string
+	variants    []library.Variant
 	build       string
 	file        settings.Mapping
 }
@@ -40,7 +41,7 @@ const (
 )
 
 // onlyOfLocks are the fields, besides the client, that programs do not have.
-var onlyOfLocks = []string{scenariosField, settings.ProductionTTLField}
+var onlyOfLocks = []string{scenariosField, settings.ProductionTTLField, settings.VariantsField}
 
 func (l *Lock) fields() []settings.Field {
 	words := func(text string) ([]string, error) { return strings.Fields(strings.ReplaceAll(text, ",", " ")), nil }
@@ -54,6 +55,7 @@ func (l *Lock) fields() []settings.Field {
 		{Name: "ttl", Doc: "lease (TTL) that the clients request (default: set by the scenario)", Value: &l.TTL},
 		{Name: settings.ProductionTTLField, Doc: settings.ProductionTTLDoc, Value: &l.ProductionTTL},
 		{Name: scenariosField, Doc: "names or files of the scenarios to run (default: ci)", Value: settings.List{To: &l.Scenarios, Split: words}},
+		l.variantsField(),
 	}
 }
 

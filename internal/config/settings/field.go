@@ -19,7 +19,7 @@ import (
 type Field struct {
 	Name, Doc string
 	// Value is where the setting goes: a pointer to a string, a bool, an int or a time.Duration,
-	// or a [List], [Variables] or a [Section].
+	// or a [List], [Variables], a [Section] or [Sections].
 	Value any
 	// Command means that a single text is a command line.
 	Command bool
@@ -62,6 +62,9 @@ func (f Field) IsSet() bool {
 
 // set sets the field from its value in a mapping. Errors begin with their place.
 func (f Field) set(n *yaml.Node, in Mapping, place string) (err error) {
+	if sections, ok := f.Value.(Sections); ok {
+		return sections.read(n, in, f.Name)
+	}
 	v := SectionValue{Path: in.Path, Place: place}
 	section, isSection := f.Value.(Section)
 	switch {
@@ -202,6 +205,9 @@ func Schema(fields []Field) *jsonschema.Schema {
 		case Section:
 			p = Schema(v.Fields)
 			p.Type, p.Types, p.Items = "", []string{"array", "string", "object"}, scalars()
+		case Sections:
+			p = &jsonschema.Schema{Type: "array", Items: Schema(v.Fields)}
+			p.Items.Required = v.Required
 		}
 		p.Description = f.Doc
 		s.Properties[f.Name] = p

@@ -29,6 +29,9 @@ const (
 // BuildField has the command that builds a client or a program.
 const BuildField = "build"
 
+// VariantsField lists the other options of a lock.
+const VariantsField = "variants"
+
 // ProductionTTLField is the field, and the flag, with the lease that a lock has in production.
 const ProductionTTLField = "production-ttl"
 

@@ -41,3 +41,9 @@ func (p Part) String() string {
 func (p Part) Owns(name string) bool {
 	return p.Of == 0 || int(crc32.ChecksumIEEE([]byte(name))%uint32(p.Of)) == p.N-1
 }
+
+// Takes reports whether the entry with an index belongs to the part. Unlike [Part.Owns], it divides a short list
+// evenly, but all jobs must have the same list.
+func (p Part) Takes(index int) bool {
+	return p.Of == 0 || index%p.Of == p.N-1
+}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/config/settings"
@@ -44,6 +45,22 @@ func defaults(l library.Lock, prefix string) (text []byte) {
 	}
 	if l.Lease > 0 {
 		field(settings.ProductionTTLField, l.Lease, "The lease that your lock has in production: put yours here. Findings that depend on time are judged at it.")
+	}
+	return text
+}
+
+// variantsOf returns the field with the variants of a lock, or nothing if it has none.
+func variantsOf(l library.Lock) (text []byte) {
+	if len(l.Variants) == 0 {
+		return nil
+	}
+	text = fmt.Appendf(text, "# Other options of the lock. lockcheck appends the args to the client's command. Remove those that you do not use.\n%s:\n", settings.VariantsField)
+	for _, v := range l.Variants {
+		var args []string
+		for _, arg := range v.Args {
+			args = append(args, strconv.Quote(arg))
+		}
+		text = fmt.Appendf(text, "  - name: %q\n    summary: %q\n    args: [%s]\n", v.Name, v.Summary, strings.Join(args, ", "))
 	}
 	return text
 }
@@ -93,6 +110,7 @@ func CopyOf(l library.Lock) (Starter, error) {
 	text = fmt.Appendf(text, "# %s. lockcheck starts this program once for each client.\n", l.Summary)
 	text = fmt.Appendf(text, "client: %s\n", shell.Join(slices.Concat(r.client, l.Args)...))
 	text = append(text, defaults(l, "")...)
+	text = append(text, variantsOf(l)...)
 	s.Files = append(s.Files, File{settings.FileName, "says what to test, and on which servers", text})
 	return s, nil
 }

@@ -34,11 +34,27 @@ type KnownViolation struct {
 	Scenario string        `json:"scenario" jsonschema:"name of the scenario"`
 	Backend  string        `json:"backend" jsonschema:"as --backend names it"`
 	Resource string        `json:"resource" jsonschema:"as --resource names it"`
+	Variant  string        `json:"variant,omitempty" jsonschema:"the only variant of the lock for which the violation is accepted; the usual options and all variants if left out"`
 	Property string        `json:"property" jsonschema:"name of the violated property"`
 	Cause    string        `json:"cause,omitempty" jsonschema:"cause of the violation, for generated stories; any cause if left out"`
 	Call     string        `json:"call,omitempty" jsonschema:"deciding call of the violation, for the stories of a lock, such as release: delete; any call if left out"`
 	Harm     *checker.Harm `json:"harm,omitempty" jsonschema:"for a program that is judged by its data: the one finding that the entry accepts"`
 	Note     string        `json:"note,omitempty" jsonschema:"why the violation is accepted; kept when the file is written again"`
+}
+
+// For returns the entries that apply to a variant of a lock, or to its usual options if variant is "".
+// It returns nil for a nil baseline.
+func (k *Baseline) For(variant string) *Baseline {
+	if k == nil {
+		return nil
+	}
+	part := *k
+	part.Violations = slices.DeleteFunc(slices.Clone(k.Violations), func(v KnownViolation) bool { return !v.appliesTo(variant) })
+	return &part
+}
+
+func (v KnownViolation) appliesTo(variant string) bool {
+	return v.Variant == "" || v.Variant == variant
 }
 
 // Known returns the violations that are known of a case, as in reports.Run.Known. It returns none
@@ -125,7 +141,7 @@ func (v KnownViolation) isOf(scenario, backend, resource string) bool {
 // matches reports whether the entry stands for a violation that has occurred, or for a part of its data.
 func (v KnownViolation) matches(w KnownViolation) bool {
 	switch {
-	case !v.isOf(w.Scenario, w.Backend, w.Resource) || v.Property != w.Property:
+	case !v.isOf(w.Scenario, w.Backend, w.Resource) || !v.appliesTo(w.Variant) || v.Property != w.Property:
 		return false
 	case v.Harm == nil:
 		sameCause := v.Cause == "" || slices.Contains(v.causes(), w.Cause)
@@ -143,9 +159,33 @@ type seen struct {
 	violated, held, undecided int  // numbers of runs
 	wide                      bool // the entry has accepted a finding without naming its harm
 	anyCall                   bool // the entry has accepted a finding without naming its deciding call
+	inVariants                bool // the entry names no variant, and variants have shown the violation
 }
 
-func (v KnownViolation) in(runs []*reports.Run) (s seen) {
+// in returns what runs have shown of an entry. Only runs with the entry's own options can show that it has vanished.
+func (v KnownViolation) in(runs []*reports.Run) seen {
+	var own, others []*reports.Run
+	for _, r := range runs {
+		if r.Variant == v.Variant {
+			own = append(own, r)
+		} else if v.appliesTo(r.Variant) {
+			others = append(others, r)
+		}
+	}
+	s := v.count(own)
+	s.inVariants = v.count(others).violated > 0
+	if slices.ContainsFunc(own, hasPartOfPlan) { // the entry may stand for further calls in the rest of the plan
+		s.anyCall = false
+	}
+	return s
+}
+
+// hasPartOfPlan reports whether a run is the total of a shard or of a short search.
+func hasPartOfPlan(r *reports.Run) bool {
+	return r.Coverage != nil && (r.Coverage.Shard != "" || r.Coverage.Short)
+}
+
+func (v KnownViolation) count(runs []*reports.Run) (s seen) {
 	for _, r := range runs {
 		if !v.isOf(r.Scenario, r.Backend, r.Resource) {
 			continue
@@ -159,7 +199,7 @@ func (v KnownViolation) in(runs []*reports.Run) (s seen) {
 				violated = slices.ContainsFunc(causesIn(r), v.matches)
 				s.wide = s.wide || violated
 			}
-			held = r.Coverage != nil && r.Coverage.Covered == r.Coverage.Planned // one story shows little
+			held = r.Coverage != nil && r.Coverage.Covered == r.Coverage.Planned && !hasPartOfPlan(r) // one story shows little
 			held = held && (v.Harm == nil || !slices.ContainsFunc(v.Harm.Requests, func(name string) bool { return !slices.Contains(r.Coverage.Requests, name) }))
 		}
 		switch {
@@ -208,14 +248,18 @@ func causesIn(r *reports.Run) (all []KnownViolation) {
 }
 
 func entryOf(r *reports.Run, p checker.Property) KnownViolation {
-	return KnownViolation{Scenario: r.Scenario, Backend: r.Backend, Resource: r.Resource, Property: p.Name, Cause: p.Cause, Call: p.Call, Harm: p.Harm}
+	return KnownViolation{Scenario: r.Scenario, Backend: r.Backend, Resource: r.Resource, Variant: r.Variant, Property: p.Name, Cause: p.Cause, Call: p.Call, Harm: p.Harm}
 }
 
 // vanished reports whether the property held in at least one run and was violated in none.
 func (s seen) vanished() bool { return s.violated == 0 && s.held > 0 }
 
 func (v KnownViolation) String() string {
-	return fmt.Sprintf("%s on %s, %s: %s", v.Scenario, v.Backend, v.Resource, reports.Printable(v.identity()))
+	lock := v.Backend + ", " + v.Resource
+	if v.Variant != "" {
+		lock += ", variant " + v.Variant
+	}
+	return fmt.Sprintf("%s on %s: %s", v.Scenario, lock, reports.Printable(v.identity()))
 }
 
 // Compare lists the known violations that vanished or stayed undecided, and counts those
@@ -230,7 +274,10 @@ func (k *Baseline) Compare(runs []*reports.Run) (lines []string) {
 		case s.anyCall:
 			again++
 			lines = append(lines, fmt.Sprintf("warning: the baseline's entry %q names no call, so it also accepts a new finding with the same cause. Add --write-baseline to replace it by one entry for each finding", v.identity()))
-		case s.violated > 0:
+		case s.inVariants && s.vanished():
+			again++
+			lines = append(lines, fmt.Sprintf("warning: the baseline's entry %q names no variant, but only variants still have that finding. Add --write-baseline to replace it by one entry for each of them", v.identity()))
+		case s.violated > 0, s.inVariants:
 			again++
 		case s.vanished():
 			lines = append(lines, fmt.Sprintf("vanished: %s is in the baseline, but was not violated in %s: remove it from the baseline", v, reports.Counted(s.held, "run")))
@@ -259,7 +306,7 @@ func (k *Baseline) After(runs []*reports.Run) *Baseline {
 	next.Covers = slices.Clone(cmp.Or(k, next).Covers)
 	var wide []KnownViolation
 	for _, v := range cmp.Or(k, next).Violations {
-		if s := v.in(runs); s.wide || s.anyCall {
+		if s := v.in(runs); s.wide || s.anyCall || s.inVariants && s.vanished() {
 			wide = append(wide, v)
 		} else if !s.vanished() {
 			next.Violations = append(next.Violations, v)
@@ -280,7 +327,8 @@ func (k *Baseline) After(runs []*reports.Run) *Baseline {
 		}
 	}
 	slices.SortStableFunc(next.Violations, func(a, b KnownViolation) int {
-		return cmp.Or(cmp.Compare(a.Scenario, b.Scenario), cmp.Compare(a.Backend, b.Backend), cmp.Compare(a.Resource, b.Resource), cmp.Compare(a.identity(), b.identity()))
+		return cmp.Or(cmp.Compare(a.Scenario, b.Scenario), cmp.Compare(a.Backend, b.Backend), cmp.Compare(a.Resource, b.Resource),
+			cmp.Compare(a.Variant, b.Variant), cmp.Compare(a.identity(), b.identity()))
 	})
 	return next
 }

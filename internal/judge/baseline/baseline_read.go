@@ -15,6 +15,7 @@ import (
 	"github.com/lockcheck/lockcheck/backends/resource"
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/config/document"
+	"github.com/lockcheck/lockcheck/internal/library"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/sys/registry"
@@ -72,6 +73,12 @@ func (v KnownViolation) check() error {
 		return fmt.Errorf("unknown property %q: there are %s", v.Property, strings.Join(checker.PropertyNames(), ", "))
 	case v.Call != "" && (v.Cause == "" || v.Harm != nil):
 		return errors.New("a call needs a cause, and goes with no harm: copy the entry from a file that --write-baseline has written")
+	case v.Variant == library.UsualOptions:
+		return errors.New("an entry for the usual options has no variant: remove that field")
+	case v.Variant != "" && v.Harm != nil:
+		return errors.New("a variant belongs to a lock, and goes with no harm: remove one of them")
+	case v.Variant != "":
+		return library.CheckVariantName(v.Variant)
 	case v.Harm == nil:
 		return nil
 	case len(v.Harm.Requests) == 0 || v.Harm.Cause == "":

@@ -15,6 +15,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/scenario/player"
 	"github.com/lockcheck/lockcheck/internal/kinds/stories"
 	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
+	"github.com/lockcheck/lockcheck/internal/library"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/run"
 	"github.com/lockcheck/lockcheck/reports"
@@ -29,6 +30,7 @@ type Hunt struct {
 	// message. Nil means the scenario of the case.
 	Short    *scenarios.Scenario
 	Generate bool              // generated stories come first
+	Variants []library.Variant // the stories test them after the usual options
 	Time     time.Duration     // limit for finding a violation; shrinking takes extra time
 	Save     string            // file for the shrunk scenario
 	Tell     func(line string) // called with one line for each event of the hunt
@@ -103,16 +105,41 @@ func (h *Hunt) tellStories(ctx context.Context, t explore.Test) (_ *explore.Find
 		spec = spec.Virtual()
 	}
 	h.Trials, t.Subjects = 1, []run.Spec{spec}
+	for _, v := range h.Variants {
+		t.Subjects = append(t.Subjects, spec.WithVariant(v))
+	}
+	played := 0
 	t.OnTotal = func(total *explore.Total) {
-		h.Trials = total.Stories
-		h.Tell(total.Coverage.String())
+		played += total.Stories
+		h.Trials = played
+		if total.Spec.Variant == spec.Variant {
+			h.Tell(total.Coverage.String())
+		}
 	}
 	r, err := t.Run(ctx, o.Test)
 	if err != nil {
 		h.Tell("the generated stories failed: " + err.Error())
 		return nil, ""
 	}
+	for _, v := range h.Variants {
+		h.Tell("variant " + v.Name + ": " + outcomeOf(r, v.Name))
+	}
 	return violation(r), fmt.Sprintf("Found among the stories of seed %d", spec.Seed)
+}
+
+// outcomeOf says in a few words what the stories have shown of a variant.
+func outcomeOf(r *explore.Result, variant string) string {
+	for _, f := range r.Findings {
+		if f.Run.Variant == variant {
+			return fmt.Sprintf("%s (%s); see %s", f.Run.Status, f.Run.Outline(), f.Run.Dir)
+		}
+	}
+	for _, total := range r.Totals {
+		if total.Spec.Variant == variant {
+			return reports.Stories(total.Passed()) + " passed"
+		}
+	}
+	return "not tested"
 }
 
 // simulate searches for faults that break the lock in virtual time.
@@ -210,6 +237,9 @@ func (h *Hunt) count(r *reports.Run) string {
 // with a comment that contains how, such as "Found from seed 1".
 func (h *Hunt) save(f *explore.Finding, how string) (err error) {
 	h.Finding = f
+	if f.Run.Variant != "" {
+		how += ". Run it with --variant " + f.Run.Variant
+	}
 	f.Scenario.Source = f.Source()
 	f.Scenario, err = f.Scenario.Edit(scenarios.Edit{
 		Comment: fmt.Sprintf("%s.\n%s is violated. %s.", how, f.Property(), h.Rated()),

@@ -135,7 +135,7 @@ func (s *Summary) allDecided() bool {
 // isWhole reports whether enough was tested to say that a lock has no further flaw.
 func (s *Summary) isWhole() bool {
 	ranAllScenarios := len(s.Coverage) > 0 || len(s.Untested) == 0
-	ranAll := ranAllScenarios && s.partTested() == ""
+	ranAll := ranAllScenarios && s.partTested() == "" && s.Shard.Of == 0
 	return ranAll && s.allDecided() && !s.fitness.cut
 }
 

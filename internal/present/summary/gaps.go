@@ -39,6 +39,9 @@ func (s *Summary) Missing() (lines []string) {
 	if s.testsFailed && s.Status == reports.Violation { // without a finding, the total has this reason
 		lines = append(lines, "the tests failed")
 	}
+	if s.Shard.Of > 0 {
+		lines = append(lines, "the test was only "+s.shardName())
+	}
 	for _, r := range s.routes() {
 		if hasGap(r) {
 			lines = append(lines, r.Name+": "+routeMessage(r))
@@ -59,7 +62,7 @@ func (s *Summary) Missing() (lines []string) {
 func (s *Summary) partTested() string {
 	routes, whole := s.routesTested()
 	plan := s.planGaps()
-	outside := s.outsideGaps()
+	outside := slices.Concat(s.variantGaps(), s.outsideGaps())
 	var parts []string
 	switch {
 	case whole && plan != nil:
@@ -88,7 +91,7 @@ func (s *Summary) gapsBesideRoutes() []gap {
 	if c, _ := s.application(); c.Unmet > 0 {
 		races = []gap{{"races between requests", reports.Counted(c.Unmet, "race") + " not reached"}}
 	}
-	return slices.Concat(races, s.planGaps(), s.outsideGaps())
+	return slices.Concat(races, s.planGaps(), s.variantGaps(), s.outsideGaps())
 }
 
 // planGaps says how little the stories have covered, or returns nil if they left out little.

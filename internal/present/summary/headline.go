@@ -1,6 +1,7 @@
 package summary
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -34,8 +35,20 @@ func (s *Summary) verdict() (word, meaning string) {
 	if n := len(s.unreached()); n > 0 {
 		meaning = clauses(meaning, reports.Counted(n, "finding")+" that the baseline never reached")
 	}
+	var scope []string
+	if variants := s.onlyInVariants(); variants != "" {
+		scope = append(scope, variants)
+	}
+	if s.Shard.Of > 0 {
+		scope = append(scope, s.shardName())
+	}
+	if scope != nil {
+		word += " (" + clauses(scope...) + ")"
+	}
 	return word, meaning
 }
+
+func (s *Summary) shardName() string { return fmt.Sprintf("shard %d of %d", s.Shard.N, s.Shard.Of) }
 
 // plainVerdict is verdict without the limits of the servers and the unreached findings.
 func (s *Summary) plainVerdict() (word, meaning string) {
@@ -65,6 +78,8 @@ func (s *Summary) plainVerdict() (word, meaning string) {
 		word, meaning = "Passed, with known violations", s.despiteFlaws()
 	case part != "":
 		return "Passed in part", part
+	case s.Shard.Of > 0:
+		return word, fmt.Sprintf("the lock passes only if all %d shards do", s.Shard.Of)
 	default:
 		meaning = s.withoutFlaws()
 	}

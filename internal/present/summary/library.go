@@ -42,7 +42,7 @@ func (s *Summary) fromCatalogue(f *finding) (facts []labelled) {
 	var unknown []labelled
 	for _, entry := range f.entries {
 		p := checker.Property{Name: entry.Property, Cause: entry.Cause, Call: entry.Call}
-		known, ok := s.Library.Known(p.Signature())
+		known, ok := s.Library.WithVariant(entry.Variant).Known(p.Signature())
 		if !ok || !s.Library.ExpectsOn(entry.Backend) {
 			unknown = append(unknown, labelled{"not " + knownLabel, p.Signature()})
 			continue

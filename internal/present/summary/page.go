@@ -100,6 +100,9 @@ type view struct {
 
 	Departures        []string
 	DeparturesHeading string
+
+	Variants        []string
+	VariantsHeading string
 }
 
 // listView is the part of the list of defects that has one heading.
@@ -151,6 +154,7 @@ func (s *Summary) Page() (string, error) {
 		RoutesHeading: routesHeading, FixHeading: fixHeading, AcceptedHeading: acceptedHeading, LimitsHeading: limitsHeading, UntestedHeading: untestedHeading,
 		Unreached: harmLines(s.unreached()), UnreachedHeading: unreachedHeading, UnreachedAdvice: s.unreachedAdvice(),
 		Departures: s.Library.Departures, DeparturesHeading: departuresHeading,
+		Variants: s.variantLines(), VariantsHeading: variantsHeading,
 	}
 	v.Recording = s.scope()
 	if s.Program != "" {
@@ -212,6 +216,9 @@ func (s *Summary) viewOf(e entry, withDiagram bool) (findingView, error) {
 	}
 	if len(s.locks) > 1 {
 		v.Where += ", on " + r.Backend
+	}
+	if r.Variant != "" {
+		v.Where += ", variant " + r.Variant
 	}
 	if !withDiagram || len(r.Events) == 0 {
 		return v, nil

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/lockcheck/lockcheck/checker"
+	"github.com/lockcheck/lockcheck/internal/config/shard"
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/judge/baseline"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
@@ -29,6 +30,9 @@ type Summary struct {
 	Untested []string         // scenarios, faults and moves that were left out
 	Notes    []string
 	Library  library.Lock // what was tested, or zero if that is no lock of the catalogue
+	// Variants are those that should follow the lock's usual options.
+	Variants []library.Variant
+	Shard    shard.Part // of a lock's test
 	// Printed is the folder of the run whose whole report stands above the text of the summary, or "".
 	Printed  string
 	Terminal reports.Options // for Text
@@ -48,6 +52,8 @@ type Summary struct {
 	locks     []string
 	versions  map[string]string
 	rows      []*row
+
+	ofVariants []*explore.Total // of the searches of Variants
 
 	testsFailed bool // see explore.Result
 }
@@ -82,7 +88,9 @@ func (s *Summary) Add(r *reports.Run) {
 	default:
 		s.Count(r.Status, r.Coverage.Passed())
 	}
-	s.locks, s.skipped = withNew(s.locks, lockOf(r)), withNew(s.skipped, r.Skipped...)
+	if !s.isFurther(r.Variant) {
+		s.locks, s.skipped = withNew(s.locks, lockOf(r)), withNew(s.skipped, r.Skipped...)
+	}
 	if s.versions == nil {
 		s.versions = map[string]string{}
 	}
@@ -124,6 +132,10 @@ func (s *Summary) Conclude(r *explore.Result) {
 		s.Coverage, s.legend = append(s.Coverage, t.Coverage), t.Legend
 		s.accepted = append(s.accepted, t.Accepted...)
 		s.fitness.violated = withNew(s.fitness.violated, t.Violated...)
+		if s.isFurther(t.Spec.Variant) { // it gets one line
+			s.ofVariants = append(s.ofVariants, t)
+			continue
+		}
 		if t.Stories+t.Planned > 0 {
 			notes = append(notes, strings.Split(t.Coverage.String(), "\n")...)
 		}
@@ -172,7 +184,7 @@ func (s *Summary) addFinding(r *reports.Run) *finding {
 		}
 		id += " " + r.Call()
 	}
-	id = lockOf(r) + " " + r.Resource + " " + id
+	id = lockOf(r) + " " + r.Resource + " " + r.Variant + " " + id
 	if i := slices.IndexFunc(s.findings, func(f *finding) bool { return f.id == id }); i >= 0 {
 		f, other := s.findings[i], r
 		if r.Gravity() < f.run.Gravity() {

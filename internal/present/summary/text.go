@@ -59,6 +59,7 @@ func (s *Summary) blocks() string {
 	}
 	return Departures(s.Library) +
 		block(routesHeading, routes) +
+		block(variantsHeading, s.variantLines()) +
 		block(fixHeading, s.fixLines()) +
 		block(unreachedHeading, s.unreachedLines()) +
 		block(acceptedHeading, harmLines(s.accepted)) +
