@@ -14,6 +14,7 @@ func (r *results) livenessVerdict() Property {
 	}
 	p, applies := r.begin(Liveness, version)
 	best := choice{property: Liveness, options: &r.options}
+	r.weigh(r.clients, &p, &best)
 	for _, k := range r.locks {
 		p.Count += len(k.stuck)
 		for i := range k.stuck {

@@ -141,6 +141,8 @@ const (
 	ReleaseThrows = "release throws"               // a release overcame a server's error, freed the lock, and still reported a failure
 	Crashed       = "crashed"                      // an uncaught exception in a library ended its process, although no fault had cost it a lock
 	NoProgress    = "no progress"                  // a client waited for longer than the bound while nobody held the lock
+
+	OutlivesProgram = "outlives its program" // the main thread of a holder had ended, and the lock kept its process alive
 )
 
 // Causes of the violations of Wait, Holding, Errors and Leaks.
@@ -154,6 +156,11 @@ const (
 	ShortLease         = "lease too short"      // a call left less on the server than it declared
 	LongLease          = "lease too long"       // a call left far more on the server than it declared
 	ShrinkingLease     = "lease shrinks"        // each renewal left less than the one before
+
+	// These three follow the loss of the grant's entry on the servers.
+	RenewedWhenGone  = "renewed after eviction"  // a renewal reported success
+	ReleasedWhenGone = "released after eviction" // a release reported success, although the client declares "confirms"
+	Recreated        = "entry re-created"        // the library made the entry again in the background, and did not tell its holder
 
 	// These two causes go on with the type of the exception, if the client has named it: "exception KeyError".
 	Exception   = "exception"    // a call ended in an exception

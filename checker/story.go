@@ -69,6 +69,11 @@ var causeTitles = map[string]string{
 	ConnectionLeak:     "Connections leak",
 	MemoryLeak:         "Memory leaks",
 	EndlessTraffic:     "Traffic after release",
+
+	OutlivesProgram:  "Lock outlives its program",
+	RenewedWhenGone:  "Renewal hides a lost lock",
+	ReleasedWhenGone: "Release hides a lost lock",
+	Recreated:        "Lost lock taken again silently",
 }
 
 // reasonFor says, by cause, who is to blame for a violation. %s stands for the culprit's name.
@@ -113,6 +118,11 @@ var advice = map[string]string{
 	ConnectionLeak:     "Return each connection to its pool or close it, on every path of the call.",
 	MemoryLeak:         "Forget a lock when its last user has released it or has given up, or limit the cache.",
 	EndlessTraffic:     "Stop the renewals of a lock when it is released.",
+
+	OutlivesProgram:  "Renew in a daemon thread, or with a timer that does not keep the process alive. The lock then ends one lease after its program.",
+	RenewedWhenGone:  "Extend the lease only if the entry still exists and is yours, in one atomic step, and otherwise report the loss. A living session does not prove that.",
+	ReleasedWhenGone: `Report a failure if the release finds no entry of its own to delete. If the library does not promise that, do not declare "confirms".`,
+	Recreated:        "Extend the lease only if the entry still exists and is yours. Otherwise stop renewing and tell the holder, because another client may have had the lock in between.",
 }
 
 // Story describes the violation of a property and what it did to the data. counts reports

@@ -18,22 +18,9 @@ const notWatched = "lockcheck did not watch this run"
 func (r *results) undisturbed(name, held, untested string) Property {
 	p := Property{Name: name, Convention: r.options.convention(name, "1")}
 	best := choice{property: name, options: &r.options}
-	weigh := func(o *excuse.Outcome) {
-		if o.Excuse != "" || o.Rule.Property() != name {
-			return
-		}
-		p.Count++
-		if best.takes(o.Span.To, r.causeOf(&o.Violation)) {
-			r.describeBreach(&o.Violation).describe(&p)
-		}
-	}
-	for i := range r.clients {
-		weigh(&r.clients[i])
-	}
+	r.weigh(r.clients, &p, &best)
 	for _, k := range r.locks {
-		for i := range k.outcomes {
-			weigh(&k.outcomes[i])
-		}
+		r.weigh(k.outcomes, &p, &best)
 	}
 	switch {
 	case best.made:
@@ -45,6 +32,20 @@ func (r *results) undisturbed(name, held, untested string) Property {
 		p.decide(Held, held)
 	}
 	return p
+}
+
+// weigh counts the outcomes that violate a property, and describes one if it is the best choice so far.
+func (r *results) weigh(outcomes []excuse.Outcome, p *Property, best *choice) {
+	for i := range outcomes {
+		o := &outcomes[i]
+		if o.Excuse != "" || o.Rule.Property() != p.Name {
+			continue
+		}
+		p.Count++
+		if best.takes(o.Span.To, r.causeOf(&o.Violation)) {
+			r.describeBreach(&o.Violation).describe(p)
+		}
+	}
 }
 
 // someCall reports whether a watched run has an operation that meets a condition.

@@ -18,6 +18,7 @@ var causeOfBreach = map[spec.Rule]string{
 	spec.UnprovokedLoss: LostWithoutFault, spec.NoticeAfterRelease: NoticeAfterRelease,
 	spec.ShortLease: ShortLease, spec.LongLease: LongLease, spec.ShrinkingLease: ShrinkingLease,
 	spec.Exception: Exception, spec.ThreadCrash: ThreadCrash, spec.EndlessTraffic: EndlessTraffic,
+	spec.OutlivesProgram: OutlivesProgram, spec.RenewedWhenGone: RenewedWhenGone, spec.ReleasedWhenGone: ReleasedWhenGone, spec.Recreated: Recreated,
 }
 
 var causeOfLeak = map[*evidence.Resource]string{evidence.Threads: ThreadLeak, evidence.Connections: ConnectionLeak, evidence.Memory: MemoryLeak}
@@ -60,6 +61,9 @@ func (r *results) describeBreach(v *find.Violation) *violation {
 	if v.Rule.Property() == Leaks {
 		r.showLastUse(v.Seen, w)
 	}
+	if v.Seen != nil && v.Seen.Mishap != nil {
+		r.showGrant(v, w)
+	}
 	slices.Sort(w.Events)
 	return &violation{time: v.Span.To, blame: blame{r.causeOf(v), Service}, why: w.Why, story: story, witness: w}
 }
@@ -97,6 +101,9 @@ func (r *results) releaseIn(v *find.Violation) *history.Op {
 
 // tellBreach says in a clause what happened.
 func (r *results) tellBreach(v *find.Violation) string {
+	if v.Seen != nil && v.Seen.Mishap != nil {
+		return r.tellMishap(v)
+	}
 	switch v.Rule.Property() {
 	case Wait:
 		return r.tellWait(v)

@@ -26,17 +26,20 @@ import (
 //	left A 5 9.9 9.8                   leases that were read from the server, one each second
 //	usage A 5 threads=4,36,68 rested=4 also: connections, memory, and the word names
 //	idle A 5 uses=128 before=0 after=9 also: named
+//	evicted A 5                        also: recreated, and liveson with stayed=3
 //	A release 2-? unknown              no answer at all
 //	A lost 5 known=4
 //	partition A 4-9                    also: pause, clock, kill, reset, error; on a server: lag, failover, and the word minority
 //	resource 6 accept B token=7        or reject
-//	shutdown A 5-6                     also, with one time: started, crash, hang, overcame, gaveup
+//	shutdown A 5-6                     also: endmain; with one time: started, crash, hang, overcame, gaveup
 //	excused token 0                    the scenario excuses a property
 type sketch struct {
 	events  []history.Event
 	options checker.Options
 	lease   int64
 }
+
+var mishapEvents = map[string]string{"evicted": record.EvictedEvent, "recreated": record.RecreatedEvent, "liveson": record.LivesOnEvent}
 
 var sketchClients = []string{"A", "B", "C", "D", "E"}
 
@@ -131,6 +134,8 @@ func (s *sketch) read(f []string) {
 		s.events = append(s.events, history.Event{Time: seconds(f[1]), Process: history.Resource, Type: outcome, F: history.Write, Key: w["key"], Client: f[3], Token: w.token()})
 	case slices.Contains([]string{"threw", "left", "usage", "idle"}, f[0]):
 		s.readObservation(f, w)
+	case mishapEvents[f[0]] != "":
+		s.note(seconds(f[2]), mishapEvents[f[0]], record.Mishap{Client: f[1], Control: "E", Stayed: w.time("stayed")}).Key = w["key"]
 	case f[1] == history.Lost:
 		s.events = append(s.events, history.Event{Time: seconds(f[2]), Process: f[0], Type: history.Info, F: f[1], Key: w["key"], Until: w.time("known")})
 	case slices.Contains(sketchClients, f[0]):
@@ -240,6 +245,9 @@ func (s *sketch) readDisturbance(kind, target string, during evidence.Span, w wo
 	case "shutdown":
 		s.note(during.From, history.Close, on(target))
 		s.note(during.To, history.Closed, on(target))
+	case "endmain":
+		s.note(during.From, history.Close, on(target))
+		s.note(during.To, record.GoneEvent, on(target))
 	case "started":
 		s.note(during.From, history.Started, on(target))
 	case "crash":

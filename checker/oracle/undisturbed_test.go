@@ -29,6 +29,7 @@ func TestTheRulesForAnUndisturbedClient(t *testing.T) {
 		keeps  = "watched lease=10 can=keepalive,lost,check; A acquire 0-1 ok lease=10; "
 		renews = "watched lease=10 can=renew; A acquire 0-1 ok lease=10; A renew 2-3 ok lease=10; "
 		used   = "watched lease=10; A acquire 0-1 ok lease=10; A release 2-3 ok; "
+		evicts = "evict n1 4-4.9; evicted A 5; "
 		stuck  = waits + "A release 3-4 ok; B acquire 2-42 fail limit=42 waited=42; C acquire 2.5-43 ok lease=9 limit=44; "
 	)
 	for _, c := range []struct{ name, sketch, want string }{
@@ -74,6 +75,22 @@ func TestTheRulesForAnUndisturbedClient(t *testing.T) {
 		{"it shrinks until it is short", keeps + "left A 5 7.4 7 6 5 4 3 2.5 2 1", "hold: lease shrinks (renew)"},
 		{"some renewals are late", keeps + "left A 5 9.9 9.8 9.9 9.6 9.9 9.9 9.3 9.2 9.9", ""},
 		{"the machine gets busy", keeps + "left A 5 9.9 9.9 9.9 9.5 9.4 9.5 9.5 9.5 9.4", ""},
+
+		{"an evicted lock is renewed", renews + evicts + "A renew 6-7 ok lease=10", "hold: renewed after eviction (renew)"},
+		{"the renewal is refused", renews + evicts + "A renew 6-7 fail; A release 7-8 fail; B acquire 8-9 ok lease=10", ""},
+		{"it began before the eviction", renews + "A renew 3.5-7 ok lease=10; " + evicts, ""},
+		{"it belongs to a new grant", renews + evicts + "A release 6-7 fail; A acquire 7-8 ok lease=10; A renew 8-9 ok lease=10", ""},
+		{"a release claims success", renews + evicts + "A release 6-7 ok", ""},
+		{"it promises to confirm", "watched lease=10 can=confirms; A acquire 0-1 ok lease=10; " + evicts + "A release 6-7 ok", "hold: released after eviction (release)"},
+		{"the entry comes back", keeps + evicts + "recreated A 15", "hold: entry re-created (renew)"},
+		{"the holder is told of that", keeps + evicts + "A lost 4.5; recreated A 15", ""},
+		{"its check says so too", keeps + evicts + "A check 14-14.5 ok value=false; recreated A 15", ""},
+
+		{"a lock keeps its process alive", keeps + "endmain A 2-32; B acquire 29-30 fail; liveson A 31 stayed=25", "liveness: outlives its program (no call)"},
+		{"the control has only just ended", keeps + "endmain A 2-32; B acquire 29-30 fail; liveson A 31 stayed=5", ""},
+		{"the control lives on too", keeps + "endmain A 2-32; B acquire 29-30 fail", ""},
+		{"the lock outlasts the process", keeps + "endmain A 2-3; B acquire 29-30 fail", "liveness: never freed (no call)"},
+		{"the library releases on its way out", keeps + "endmain A 2-5; B acquire 3-4 ok lease=10", ""},
 
 		{"a refusal throws", used + "B acquire 4-5 unknown thrown=KeyError", "errors: exception KeyError (acquire)"},
 		{"an old kit names no type", used + "B acquire 4-5 unknown", "errors: exception (acquire)"},

@@ -68,7 +68,24 @@ func wildSketch(seed uint64) string {
 	if w.chance(0.1) {
 		w.observe(pick(r, clients...))
 	}
+	if w.chance(0.1) {
+		w.mishap(pick(r, clients...))
+	}
 	return strings.Join(w.lines, "\n")
+}
+
+// mishap writes what lockcheck has seen after an eviction, or after the end of a main thread.
+func (w *wild) mishap(who string) {
+	at := w.r.Float64() * w.now
+	switch pick(w.r, "evicted", "evicted", "recreated", "liveson") {
+	case "evicted":
+		w.add("evicted %s %.4f", who, at)
+	case "recreated":
+		w.add("evicted %s %.4f", who, at)
+		w.add("recreated %s %.4f", who, at+w.pause())
+	default:
+		w.add("liveson %s %.4f stayed=%.4f", who, w.now+20, w.now+20-at)
+	}
 }
 
 // observe writes something that lockcheck has measured of a client.
@@ -90,7 +107,7 @@ func (w *wild) begin() {
 	w.watched = w.chance(0.6)
 	options := "options"
 	if w.watched {
-		can := slices.DeleteFunc([]string{"keepalive", "lost", "check", "shutdown", "wait", "renew"}, func(string) bool { return w.chance(0.5) })
+		can := slices.DeleteFunc([]string{"keepalive", "lost", "check", "shutdown", "wait", "renew", "confirms"}, func(string) bool { return w.chance(0.5) })
 		w.add("watched lease=%d permits=2 can=%s", wildLease, strings.Join(append(can, kind), ","))
 	} else {
 		models := map[string]string{"": pick(w.r, "", "", "mutex"), "reentrant": "reentrant-mutex", "semaphore": "semaphore:2"}
@@ -111,12 +128,12 @@ func (w *wild) begin() {
 func (w *wild) disturb(who string) {
 	from := w.now - 0.0005
 	to := from + w.pause()
-	switch kind := pick(w.r, "pause", "partition", "partition", "clock", "error", "kill", "shutdown", "crash", "server", "lost", "lost"); kind {
+	switch kind := pick(w.r, "pause", "partition", "partition", "clock", "error", "kill", "shutdown", "endmain", "crash", "server", "lost", "lost"); kind {
 	case "lost":
 		w.add("%s lost %.4f%s", who, from, w.known(from))
 	case "server":
 		w.add("partition n1 %.4f-%.4f %s", from, to, pick(w.r, "", "minority"))
-	case "kill", "shutdown", "crash":
+	case "kill", "shutdown", "endmain", "crash":
 		w.add("%s %s %.4f-%.4f", kind, who, from, from+0.1)
 		w.add("started %s %.4f", who, from+0.2)
 		w.holds[who] = false

@@ -20,3 +20,11 @@ type Lister interface {
 	// Entries returns the keys whose names contain a text. It looks at all keys of the server.
 	Entries(ctx context.Context, part string) ([]Entry, error)
 }
+
+// Eraser is a server from which single entries can be deleted, as by an eviction or an operator.
+type Eraser interface {
+	// Mentions returns the names of the entries that mention a text. A server that only copies another has none.
+	Mentions(ctx context.Context, text string) ([]string, error)
+	// Erase deletes an entry that Mentions has returned for a text. The entry may be gone already.
+	Erase(ctx context.Context, name, text string) error
+}

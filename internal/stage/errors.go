@@ -57,3 +57,31 @@ func (e serverError) Inject(ctx context.Context, _ []nemesis.Target) (nemesis.Pr
 func (serverError) Heal(context.Context) (nemesis.Proof, error) {
 	return "later requests get the server's own answers", nil
 }
+
+// FailRequests lets the servers answer the requests of a client's node with transient errors, as a fault on that node.
+// given counts those errors. Some traffic must pass proxies, and the scenario must have moves.
+func (s *Stage) FailRequests(ctx context.Context, who string) (f *Fault, given func() int, err error) {
+	e := &lastingErrors{wire: s.messages.wire, who: who}
+	f, err = s.inject(ctx, &Fault{Fault: e, Kind: nemesis.Kind{Name: record.LastingErrors}}, s.member(s.NodeOf(who)))
+	return f, func() int { return e.failing.Given() }, err
+}
+
+type lastingErrors struct {
+	wire    *wire.Wire
+	who     string
+	failing *wire.Failing // nil before Inject
+}
+
+// Inject implements nemesis.Fault.
+func (e *lastingErrors) Inject(context.Context, []nemesis.Target) (nemesis.Proof, error) {
+	e.failing = e.wire.Fail(e.who)
+	return "the servers answer each request with an error, if they have one for it", nil
+}
+
+// Heal implements nemesis.Fault.
+func (e *lastingErrors) Heal(context.Context) (nemesis.Proof, error) {
+	if e.failing != nil {
+		e.failing.End()
+	}
+	return nemesis.Proof(fmt.Sprintf("later requests get the server's own answers; errors so far: %d", e.failing.Given())), nil
+}

@@ -59,6 +59,7 @@ type Wire struct {
 	latest     int64 // time of the last event of a client, which in virtual time may be ahead of the clock
 	exchanges  map[proxy.Link]*exchange
 	following  []*Following
+	failing    []*Failing
 	ears       []*ear
 	listener   func(Message) // nil for none
 	messages   []Message
@@ -108,6 +109,9 @@ func (w *Wire) Tap(l proxy.Link) proxy.Tap {
 			requests := transactions.Read(decoder.Protocol(), data, decoded)
 			for _, f := range w.following {
 				stops = append(stops, f.number(chunk, decoded, requests, decoder.Unreadable())...)
+			}
+			for _, f := range w.failing {
+				stops = f.addStop(stops, chunk, requests)
 			}
 		}
 		return stops, chief(decoded).Kind == protocol.Handshake

@@ -85,6 +85,13 @@ func (r *reader) readHarness(e *history.Event) {
 				all[len(all)-1].Closed = e.Time
 			}
 		}
+	case record.GoneEvent:
+		r.ClosedAt = Never
+		for _, client := range r.clients(e.Targets()) {
+			if all := r.exits[client]; len(all) > 0 && all[len(all)-1].Asked {
+				all[len(all)-1].Seen = e.Time
+			}
+		}
 	case history.Started:
 		r.addExit(e.Targets(), Exit{Time: e.Time}) // an answer may have overtaken the news of the death
 	case history.Keep:

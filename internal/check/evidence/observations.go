@@ -26,6 +26,8 @@ type Observation struct {
 	Lease *record.Lease
 	Usage *record.Usage
 	Idle  *record.Idle
+
+	Mishap *record.Mishap // the event's F says which
 }
 
 // Observations returns those of the clients that have made a call, in the order of the history.
@@ -52,6 +54,8 @@ func (r *Run) readObservation(e *history.Event) *Observation {
 		value = &o.Usage
 	case isNote(e, record.IdleEvent):
 		value = &o.Idle
+	case isNote(e, record.EvictedEvent), isNote(e, record.RecreatedEvent), isNote(e, record.LivesOnEvent):
+		value = &o.Mishap
 	default:
 		return nil
 	}

@@ -29,6 +29,7 @@ const (
 	CanShutDown = "shutdown"
 	CanFence    = "token"
 	CanSurvive  = "durable"
+	CanConfirm  = "confirms"
 )
 
 // Options are those of checker.Options that say how to read a history. Times are in nanoseconds.

@@ -12,14 +12,14 @@ type Client struct{ *evidence.Run }
 // owner is a client with one of its locks.
 type owner struct{ client, key int32 }
 
-// Violations returns the violations of the rules in wait.go, hold.go, errors.go and leaks.go that concern one client.
+// Violations returns the violations of the rules in wait.go, hold.go, errors.go, leaks.go and mishaps.go that concern one client.
 func (c Client) Violations() (all []Violation) {
 	if !c.Watched {
 		return nil
 	}
 	rules := []func() []Violation{
 		c.earlyRefusals, c.overdueAnswers, c.unfoundedLosses, c.shortLeases, c.longLeases, c.shrinkingLeases,
-		c.exceptions, c.crashes, c.leaks, c.endlessTraffic,
+		c.exceptions, c.crashes, c.leaks, c.endlessTraffic, c.claimsAfterEviction, c.recreations, c.survivors,
 	}
 	for _, rule := range rules {
 		all = append(all, rule()...)

@@ -4,7 +4,7 @@
 //
 // Read grants.go first. It says what each answer promises, and what each client believes. Then read a file for each
 // property: mutex.go, lease.go, token.go, fence.go, state.go, release.go and liveness.go. What an undisturbed client may
-// expect beyond those is in wait.go, hold.go, errors.go and leaks.go.
+// expect beyond those is in wait.go, hold.go, errors.go and leaks.go, and mishaps.go has the rules for its mishaps.
 //
 // The comment of each rule has a history that breaks it, and a test checks these examples. Times are in seconds.
 //
@@ -13,6 +13,9 @@
 //	B acquire 2-9 fail limit=9          B was told to wait until 9 s
 //	left A 5 9.9 9.8                    from 5 s on, lockcheck read from the server what each renewal had left
 //	usage A 9 threads=4,36,68           A had so many threads after 0, 32 and 64 uses
+//	evicted A 5                         lockcheck deleted the entry of A's grant; "recreated" says that it is back
+//	endmain A 2-9                       A's main thread ended at 2 s, and its process at 9 s
+//	liveson A 8 stayed=5                A's process still ran 5 s after that of a control had ended
 //	A lost 5                            the library told A that it had lost the lock
 //	pause A 4-9                         a fault; its target is a client, or else a server
 //	watched lease=10 can=keepalive      lockcheck has recorded all faults, and asked for this lease
@@ -61,6 +64,7 @@ const (
 	ReleaseThrows    Rule = "release throws"
 	CallHangs        Rule = "call hangs"
 	NoProgress       Rule = "no progress"
+	OutlivesProgram  Rule = "outlives program"
 )
 
 // The rules of the properties wait, hold, errors and leaks.
@@ -74,6 +78,9 @@ const (
 	ShortLease         Rule = "short lease"
 	LongLease          Rule = "long lease"
 	ShrinkingLease     Rule = "shrinking lease"
+	RenewedWhenGone    Rule = "renewed when gone"
+	ReleasedWhenGone   Rule = "released when gone"
+	Recreated          Rule = "recreated"
 
 	Exception   Rule = "exception"
 	ThreadCrash Rule = "thread crash"
@@ -89,6 +96,7 @@ var Rules = []Rule{
 	RefusedWhileFree, ReaderRefused, Starved, NotReleased, KeptAtExit, KeptForDead, HolderRefused, ReleaseThrows, CallHangs, NoProgress,
 	EarlyRefusal, OverdueAnswer, SlowHandOver, UnprovokedLoss, NoticeAfterRelease, ShortLease, LongLease, ShrinkingLease,
 	Exception, ThreadCrash, Leak, EndlessTraffic,
+	OutlivesProgram, RenewedWhenGone, ReleasedWhenGone, Recreated,
 }
 
 // Property returns the name of the property that a breach of the rule violates.
@@ -108,7 +116,7 @@ func (r Rule) Property() string {
 		return "release"
 	case EarlyRefusal, OverdueAnswer, SlowHandOver:
 		return "wait"
-	case UnprovokedLoss, NoticeAfterRelease, ShortLease, LongLease, ShrinkingLease:
+	case UnprovokedLoss, NoticeAfterRelease, ShortLease, LongLease, ShrinkingLease, RenewedWhenGone, ReleasedWhenGone, Recreated:
 		return "hold"
 	case Exception, ThreadCrash:
 		return "errors"

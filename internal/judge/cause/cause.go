@@ -34,7 +34,7 @@ type finding struct {
 // rules are tried in order, and each returns nil unless it applies. Those that point at one command
 // come before those that argue from a fault.
 var rules = []func(*evidence) *finding{
-	mishandledError,
+	mishandledError, wornOutByErrors,
 	grantedWithoutAnswer, grantedByMinority, differentNames, differentNumbers, lockedAsReader, freedWithOtherLock, endedWithTransaction,
 	countsFailedAcquire, countsResentAcquire, acquiredTwice, renewsAfterRelease, renewsAfterFailedAcquire, removedByOther, removedByOldRelease, releasedTwice, freedByInnerRelease,
 	removedByRenewal,
@@ -67,7 +67,7 @@ func Find(r *reports.Run) *reports.Diagnosis {
 	}
 	primary := gather(r, r.Primary())
 	all := []*evidence{primary}
-	if checker.OfUndisturbed(primary.Name) { // the rules below argue from faults and from rivals
+	if checker.OfUndisturbed(primary.Name) || primary.Cause == checker.OutlivesProgram { // the rules below argue from faults and from rivals
 		all = nil
 	}
 	// A frozen holder often shows its flaw only after the overlap that no lock prevents.

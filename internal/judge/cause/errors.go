@@ -17,6 +17,7 @@ const (
 	rollBack     = "Roll the transaction back after every error, or close its connection."
 	closeSession = "If an unlock fails, repeat it or close its connection: the session keeps the lock through the error."
 	keepRenewing = "Go on renewing after an error, until the server says that the lock is lost. If you give up, tell the holder."
+	forgetErrors = "Undo on every path what a failed call has taken or counted, such as a connection of the pool or a number of failures. Ask the servers again at the next call."
 	reportError  = "Report a lease only if the server's answer says so. After an error, repeat the request or report the failure."
 )
 
@@ -39,6 +40,24 @@ func mishandledError(e *evidence) *finding {
 		}
 	}
 	return nil
+}
+
+// wornOutByErrors applies if a client has got many errors in a row, and has sent no acquire since.
+func wornOutByErrors(e *evidence) *finding {
+	f := e.fault(0, e.First, func(f verdict.Fault) bool { return f.Kind == record.LastingErrors })
+	if f == nil || len(f.On) == 0 || !e.causeIs(checker.EndlessErrors, checker.NotRecovered, checker.CallHangs) {
+		return nil
+	}
+	own := e.all.of(e.node(f.On[0]))
+	failed := own.between(f.From, f.To).where((*call).erred)
+	if len(failed) == 0 || own.between(f.To, e.First).some(does(effect.Takes)) {
+		return nil
+	}
+	last := failed[len(failed)-1]
+	return &finding{
+		cause:  fmt.Sprintf("The server answered %d of %s's requests with an error. %[2]s did not ask the server for the lock again when the errors had ended.", len(failed), last.Client),
+		repair: forgetErrors, context: calls{last},
+	}
 }
 
 // erred reports whether the answer is an error, also in the protocols whose effects have no outcome.

@@ -36,9 +36,9 @@ func decidingCall(p *checker.Property, h *history.History) string {
 	}
 	s := sceneOf(p, h)
 	switch p.Kind() {
-	case checker.ForeignRelease, checker.InnerRelease, checker.NotReleased, checker.ReleaseThrows:
+	case checker.ForeignRelease, checker.InnerRelease, checker.NotReleased, checker.ReleaseThrows, checker.ReleasedWhenGone:
 		return history.Release
-	case checker.LostRenewed:
+	case checker.LostRenewed, checker.RenewedWhenGone, checker.Recreated:
 		return history.Renew
 	case checker.EndlessErrors, checker.GaveUpEarly, checker.Overdue:
 		return history.Acquire

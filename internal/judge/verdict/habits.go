@@ -23,6 +23,8 @@ type Habits struct {
 	polling   record.Polling
 	leftover  *record.Leftover
 	growth    string // the note on an undecided experiment, or ""
+
+	allLiveOn, noEntry, unconfirmed bool // see Notes and Untested
 }
 
 // Add adds a history.
@@ -31,6 +33,7 @@ func (x *Habits) Add(h *history.History) {
 	handOvers, _ := WaitTimes(h)
 	x.handOvers = append(x.handOvers, handOvers...)
 	x.addNotes(r)
+	x.unconfirmed = x.unconfirmed || spec.Client{Run: r}.ReleasesUnconfirmed()
 }
 
 func (x *Habits) addNotes(r *evidence.Run) {
@@ -41,6 +44,10 @@ func (x *Habits) addNotes(r *evidence.Run) {
 		case e.F == record.PollingEvent && json.Unmarshal(e.Value, &polling) == nil:
 			x.polling.PerSecond = max(x.polling.PerSecond, polling.PerSecond)
 			x.polling.Peak = max(x.polling.Peak, polling.Peak)
+		case e.F == record.AllLiveOnEvent:
+			x.allLiveOn = true
+		case e.F == record.NoEntryEvent:
+			x.noEntry = true
 		case e.F == record.LeftoverEvent:
 			_ = json.Unmarshal(e.Value, &x.leftover) // this program wrote the event
 		}
@@ -82,7 +89,21 @@ func (x *Habits) Notes() (notes []string) {
 	if x.growth != "" {
 		notes = append(notes, x.growth)
 	}
+	if x.unconfirmed {
+		notes = append(notes, "a release reports success although the lock's entry is gone from the servers, so it does not show that the lock was held to the end")
+	}
 	return notes
+}
+
+// Untested says which moves could not test what they are for, and why.
+func (x *Habits) Untested() (all []string) {
+	if x.allLiveOn {
+		all = append(all, "whether a held lock keeps its process alive (the process outlives its main thread without a lock too, and a holder then keeps its lock: close the client on every path)")
+	}
+	if x.noEntry {
+		all = append(all, "the loss of the lock's entry (no entry on the servers names the lock only while it is held)")
+	}
+	return all
 }
 
 // WaitTimes returns how long each waiter needed to get a released lock, and the longest time by which a wait has outlasted

@@ -25,6 +25,8 @@ func DependsOnTime(r *reports.Run) bool {
 // time. The service's own promises, such as rising tokens, hold under any delay.
 func needsTime(p *checker.Property, lease time.Duration) bool {
 	switch {
+	case slices.Contains([]string{checker.RenewedWhenGone, checker.ReleasedWhenGone, checker.Recreated}, p.Cause):
+		return false // the entry was gone, however long anything took
 	case p.Name == checker.Liveness:
 		return p.Cause != checker.ReleaseThrows && p.Cause != checker.Crashed
 	case checker.OfUndisturbed(p.Name):

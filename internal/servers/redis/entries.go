@@ -43,3 +43,23 @@ func (r *redis) Entries(ctx context.Context, part string) (all []servers.Entry, 
 	})
 	return all, err
 }
+
+// Mentions implements servers.Eraser. An entry is a key.
+func (r *redis) Mentions(ctx context.Context, text string) (names []string, err error) {
+	if role, err := r.Role(ctx); role != servers.Primary {
+		return nil, err
+	}
+	entries, err := r.Entries(ctx, text)
+	for _, e := range entries {
+		names = append(names, e.Name)
+	}
+	return names, err
+}
+
+// Erase implements servers.Eraser.
+func (r *redis) Erase(ctx context.Context, name, _ string) error {
+	return withConn(ctx, r.address(), func(c conn) error {
+		_, err := ask[int](c, "DEL", name)
+		return err
+	})
+}

@@ -81,6 +81,8 @@ func DescribeLock(s *stage.Stage, who string) *Lock {
 	l.Replication = s.Replication()
 	l.Quorum = l.Quorum && !l.Replication.Streams // a lock may refuse without its replica
 	l.Measures = a.Measures()
+	l.Ends = a.Ends()
+	l.Evicts = s.CanEvict()
 	l.ProductionTTL = a.ProductionTTL()
 	for _, use := range s.Faults {
 		kind, err := nemesis.Find(use.Fault)
