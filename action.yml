@@ -30,7 +30,7 @@ inputs:
     description: Routes to leave out, one in each line
     default: ""
   shard:
-    description: This job's part of the routes, such as 2/4; each job of the matrix needs its own artifact
+    description: This job's part of a service's routes or of a lock's stories, such as 2/4; each job of the matrix needs its own artifact
     default: ""
   request:
     description: Requests to that program, such as POST /orders; each begins a line, and its headers and body may follow. Lines with three number signs also separate them
@@ -165,8 +165,7 @@ runs:
           while read -r line; do add --only "$line"; done <<<"${ONLY//$'\r'/}"
           while read -r line; do add --skip "$line"; done <<<"${SKIP//$'\r'/}"
           add --tests "$TESTS"
-          add --shard "$SHARD"
-          unset TESTS ONLY SKIP SHARD # test runners read variables with such names
+          unset TESTS ONLY SKIP # test runners read variables with such names
         else
           command=(run "${scenarios[@]}")
           if [ "$SCENARIOS" = "no-fault gc-pause" ]; then
@@ -177,6 +176,8 @@ runs:
           add --library "$LIBRARY"
           [ -z "$CLIENT" ] || args+=(--client "$CLIENT")
         fi
+        add --shard "$SHARD"
+        unset SHARD
         mkdir -p lockcheck-runs
         # With exec, because GitHub signals only this shell when it cancels the job.
         exec "$LOCKCHECK" "${command[@]}" --out lockcheck-runs --junit lockcheck-runs/junit.xml "${args[@]}"

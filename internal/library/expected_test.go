@@ -13,26 +13,34 @@ func TestEachLockHasItsExpectedVerdict(t *testing.T) {
 		if l.Expected == nil {
 			t.Errorf("%v has no field expected: run make catalogue LIBRARIES=%s", l, l.Name)
 		}
-		var seen []string
-		for _, f := range l.Expected {
-			for what, has := range map[string]bool{
-				"a property that exists":   slices.Contains(checker.PropertyNames(), f.Property),
-				"a cause":                  f.Cause != "",
-				"a call":                   len(f.Calls) > 0 && !slices.Contains(f.Calls, ""),
-				"the kind defect or limit": f.Kind == Defect || f.Kind == Limit,
-				"a sentence in why":        strings.HasSuffix(f.Why, "."),
-				"a source":                 f.Source != "",
-			} {
-				if !has {
-					t.Errorf("%s: %v needs %s", l.Name, f.Signatures(), what)
-				}
+		checkExpected(t, l)
+		for _, v := range l.Variants {
+			checkExpected(t, l.WithVariant(v.Name))
+		}
+	}
+}
+
+func checkExpected(t *testing.T, l Lock) {
+	t.Helper()
+	var seen []string
+	for _, f := range l.Expected {
+		for what, has := range map[string]bool{
+			"a property that exists":   slices.Contains(checker.PropertyNames(), f.Property),
+			"a cause":                  f.Cause != "",
+			"a call":                   len(f.Calls) > 0 && !slices.Contains(f.Calls, ""),
+			"the kind defect or limit": f.Kind == Defect || f.Kind == Limit,
+			"a sentence in why":        strings.HasSuffix(f.Why, "."),
+			"a source":                 f.Source != "",
+		} {
+			if !has {
+				t.Errorf("%s: %v needs %s", l.Name, f.Signatures(), what)
 			}
-			for _, signature := range f.Signatures() {
-				if slices.Contains(seen, signature) {
-					t.Errorf("%s lists %s twice", l.Name, signature)
-				}
-				seen = append(seen, signature)
+		}
+		for _, signature := range f.Signatures() {
+			if slices.Contains(seen, signature) {
+				t.Errorf("%s lists %s twice", l.Name, signature)
 			}
+			seen = append(seen, signature)
 		}
 	}
 }

@@ -44,6 +44,25 @@ func TestDifferences(t *testing.T) {
 	}
 }
 
+func TestAVariantIsComparedWithItsOwnFindingsToo(t *testing.T) {
+	l := flawed
+	l.Variants = []library.Variant{
+		{Name: "a", Expected: []library.Finding{{Property: "liveness", Cause: "never freed", Calls: []string{"acquire: create"}}}}, {Name: "b"},
+	}
+	for name, c := range map[string]struct {
+		variants map[string][]string
+		want     []string
+	}{
+		"as expected":     {map[string][]string{"a": {lostCreate}, "b": {lateGrant}}, nil},
+		"another variant": {map[string][]string{"b": {lostCreate}}, []string{"variant a: missing: " + lostCreate, "variant b: new: " + lostCreate}},
+	} {
+		v := Verdict{Status: 1, Findings: []string{lostDelete}, Variants: c.variants}
+		if got := v.Differences(l); !slices.EqualFunc(got, c.want, strings.HasPrefix) {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
 func TestOnlyAnExpectedCrashIsNoDifference(t *testing.T) {
 	crashing := library.Lock{Crash: "It has no listener."}
 	crashed := Verdict{Status: 4, Doubts: []string{"client A ended by itself (exit status 1)"}}
@@ -84,16 +103,17 @@ func TestSlicesHaveEachLockOnce(t *testing.T) {
 	}
 }
 
-// standIn returns a suite whose program reports one finding and one doubt.
+// standIn returns a suite whose program reports one finding, one more of a variant, and one doubt.
 func standIn(t *testing.T) Suite {
 	var cases bytes.Buffer
 	must(t, reports.Overview{Headline: "Failed"}.JUnit(&cases, "ci", []reports.Case{{Title: "a", Outcome: reports.Errored, Message: "no replay"}}))
 	const entry = `{"scenario": "stories", "backend": "b", "resource": "r", "property": "liveness", "cause": "never freed", "call": "acquire: delete"}`
+	const ofVariant = `{"scenario": "stories", "backend": "b", "resource": "r", "variant": "a", "property": "mutex", "cause": "late answer", "call": "acquire"}`
 	script := `#!/bin/sh
 while [ $# -gt 0 ]; do
 	case $1 in
 	--junit) echo '` + cases.String() + `' >"$2" ;;
-	--write-baseline) echo '{"schema": "lockcheck-baseline/v1", "violations": [` + entry + `]}' >"$2" ;;
+	--write-baseline) echo '{"schema": "lockcheck-baseline/v1", "violations": [` + entry + `, ` + ofVariant + `]}' >"$2" ;;
 	esac
 	shift
 done
@@ -109,6 +129,7 @@ func TestAVerdictIsKeptAndOnlyReusedOnRequest(t *testing.T) {
 	played, err := s.Play(t.Context(), flawed)
 	must(t, err)
 	want := Verdict{Status: 1, Seconds: played.Seconds, Headline: "Failed.", Findings: []string{lostDelete}, Doubts: []string{"no replay"}}
+	want.Variants = map[string][]string{"a": {lateGrant}}
 	if !reflect.DeepEqual(played, want) {
 		t.Errorf("got %+v, want %+v", played, want)
 	}

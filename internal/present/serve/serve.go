@@ -333,7 +333,11 @@ func trends(all []entry) []trend {
 		if e.Running || e.Run.Scenario == "" {
 			continue
 		}
-		k := [3]string{e.Run.Scenario, e.Run.Backend, e.Run.Resource}
+		lock := e.Run.Backend
+		if e.Run.Variant != "" {
+			lock += ", variant " + e.Run.Variant
+		}
+		k := [3]string{e.Run.Scenario, lock, e.Run.Resource}
 		i, found := positions[k]
 		if !found {
 			i = len(ts)
