@@ -22,7 +22,7 @@ const (
 	WriteOK   = "write-ok"
 	MeasureOK = "measure-ok"
 	CrashNote = record.CrashEvent
-	PlainOK   = "ok" // answers release and close
+	PlainOK   = "ok" // answers release, end and close
 	NotOK     = "not-ok"
 	LostNote  = "lost"
 )
@@ -104,6 +104,8 @@ func protocolSchema() *jsonschema.Schema {
 	}
 	wait := property{"wait_ms", integer(0, "how long to wait for the lock; if it is missing, the client tries once"), false}
 	timeout := property{"timeout_ms", integer(1, "replaces a shorter limit that the adapter sets for the operation; the library keeps its own timeouts"), false}
+	block := property{"block", boolean("wait without a limit; only if the client declared block"), false}
+	cancelled := property{"cancelled", boolean("cancel the caller, and then call the library; only if the client declared cancel"), false}
 
 	thrown := property{"thrown", object("the exception, if the client knows it",
 		property{"type", nonEmptyText("its type, such as redis.exceptions.LockError"), true},
@@ -134,16 +136,18 @@ func protocolSchema() *jsonschema.Schema {
 			property{"servers", &jsonschema.Schema{Type: "array", Items: server}, false},
 			property{"ttl_ms", integer(1, "lease to request"), false},
 			property{"resource_dsn", nonEmptyText("database of the protected object, if it is in PostgreSQL"), false})},
-		{history.Acquire, request(history.Acquire, "Request: take the lock.", key, actor, wait, mode, timeout, op)},
-		{history.Renew, request(history.Renew, "Request: extend the lease of the current grant.", key, actor, timeout, op)},
-		{history.Release, request(history.Release, "Request: give the lock up.", key, actor, timeout, op)},
+		{history.Acquire, request(history.Acquire, "Request: take the lock.", key, actor, wait, block, mode, timeout, cancelled, op)},
+		{history.Renew, request(history.Renew, "Request: extend the lease of the current grant.", key, actor, timeout, cancelled, op)},
+		{history.Release, request(history.Release, "Request: give the lock up.", key, actor, timeout, cancelled, op)},
 		{history.Check, request(history.Check, "Request: say whether the client believes that it holds the lock.", key, actor, timeout, op)},
 		{history.Write, request(history.Write, "Request: POST to url.", key, actor, url, op,
 			property{"value", &jsonschema.Schema{Type: "string", Description: "what is written; it is part of url"}, false})},
 		{history.Read, request(history.Read, "Request: GET url.", key, actor, url, op)},
 		{Measure, request(Measure, "Request: say what the process uses. It comes only if the answer to open has measures.", actor,
-			property{"last", &jsonschema.Schema{Type: "boolean", Description: "the experiment ends, so the client may stop tracing its memory"}, false})},
-		{"close", request("close", "Request: answer, then exit.")},
+			property{"last", boolean("the experiment ends, so the client may stop tracing its memory"), false})},
+		{End, request(End, "Request: answer, then let the main thread and the actors' threads end, without a call of the library. It comes only if the answer to open has ends.")},
+		{"close", request("close", "Request: answer, then exit.", cancelled)},
+		{Cancel, request(Cancel, "Notice: cancel the caller of the request with this id, unless that is answered. It may come at any time if the client declared cancel, and gets no answer.", actor)},
 
 		{OpenOK, ok("Answer to open: connected.",
 			property{"protocol", constant(Version), true},
@@ -151,20 +155,21 @@ func protocolSchema() *jsonschema.Schema {
 			property{"version", &jsonschema.Schema{Type: "string", Description: "version of the client"}, false},
 			property{"capabilities", capabilities, false},
 			property{"production_ttl_ms", integer(1, "lease that the lock has in production"), false},
-			property{"measures", &jsonschema.Schema{Type: "boolean", Description: "the client answers measure"}, false},
+			property{"measures", boolean("the client answers measure"), false},
+			property{"ends", boolean("the client answers end"), false},
 			property{"permits", integer(1, "how many may hold the lock at a time; required with semaphore, and only then"), false})},
 		{GrantedOK, ok("Answer to acquire or renew: granted.", token,
 			property{"lease_ms", integer(1, "lease that the service promises, from the moment at which the request was read"), false},
 			property{"valid_ms", integer(1, "how long the client acts as a holder, from the moment at which the request was read"), false})},
-		{CheckOK, ok("Answer to check.", property{"value", &jsonschema.Schema{Type: "boolean", Description: "whether the client believes that it holds the lock"}, true})},
+		{CheckOK, ok("Answer to check.", property{"value", boolean("whether the client believes that it holds the lock"), true})},
 		{ReadOK, ok("Answer to read.", property{"value", &jsonschema.Schema{Type: "string", Description: "body of the resource's answer"}, true})},
 		{WriteOK, ok("Answer to write: the resource accepted it.", token)},
 		{MeasureOK, ok("Answer to measure.", property{"value", footprint, true})},
-		{PlainOK, ok("Answer to release or close: done.")},
+		{PlainOK, ok("Answer to release, end or close: done.")},
 		{NotOK, object("Answer to any request: the operation certainly had no effect (fail), or its outcome is unknown (info).", id,
 			property{"type", &jsonschema.Schema{Type: "string", Enum: []any{string(history.Fail), string(history.Info)}}, true},
 			property{"error", &jsonschema.Schema{Type: "string", Description: "why"}, false},
-			property{"sent", &jsonschema.Schema{Type: "boolean", Description: "with fail: false if the request was never sent, and true if it was refused"}, false}, thrown, token)},
+			property{"sent", boolean("with fail: false if the request was never sent, and true if it was refused"), false}, thrown, token)},
 		{CrashNote, object("Crash notice: an exception has ended a thread in the background. It may come at any time.",
 			property{"f", constant(record.CrashEvent), true}, thrown,
 			property{"error", &jsonschema.Schema{Type: "string", Description: "the exception's message"}, false})},
@@ -209,6 +214,10 @@ func constant(v any) *jsonschema.Schema { return &jsonschema.Schema{Const: &v} }
 func nonEmptyText(doc string) *jsonschema.Schema {
 	one := 1
 	return &jsonschema.Schema{Type: "string", MinLength: &one, Description: doc}
+}
+
+func boolean(doc string) *jsonschema.Schema {
+	return &jsonschema.Schema{Type: "boolean", Description: doc}
 }
 
 func integer(least float64, doc string) *jsonschema.Schema {

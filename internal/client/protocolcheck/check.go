@@ -94,6 +94,8 @@ func Run(ctx context.Context, o Options) error {
 		{"acquire of a lock that the client holds is granted", (*check).checkReentrant},
 		{"release by the holder frees the lock", (*check).checkRelease},
 		{"acquire that waits is granted on release", (*check).checkHandOver},
+		{"acquire without a limit is granted on release", (*check).checkBlock},
+		{"a cancel ends its request, and no other", (*check).checkCancel},
 		{"fields of a later version are ignored", (*check).checkUnknownFields},
 		{"keys may contain any characters", (*check).checkAnyKey},
 		{"actors of one process are served at the same time", (*check).checkActors},
@@ -101,6 +103,7 @@ func Run(ctx context.Context, o Options) error {
 		{"close releases the client's locks", (*check).checkShutdown},
 		{"a lease ends unless the client renews it", (*check).checkLeaseEnd},
 		{"a frozen client continues when it thaws", (*check).checkFreeze},
+		{"end is answered", (*check).checkEnd},
 		{"close ends the client", (*check).checkClose},
 		{"the end of its standard input ends the client", (*check).checkEndOfInput},
 	}
@@ -170,7 +173,7 @@ func (c *check) request(p *peer, r client.Request) *exchange {
 }
 
 func (c *check) requestWith(p *peer, r client.Request, more map[string]any) *exchange {
-	if r.F != "open" && r.F != "close" && r.Key == "" {
+	if r.F != "open" && r.F != "close" && r.F != client.End && r.Key == "" {
 		r.Key = c.key
 	}
 	if r.F == history.Acquire {
@@ -254,7 +257,7 @@ func (c *check) connect(name string, ttl time.Duration) *peer {
 		return nil
 	}
 	p.ttl = ttl
-	p.hello = client.Hello{Name: c.Secrets.Hide(e.Name), Version: c.Secrets.Hide(e.Version), Capabilities: e.Capabilities, Permits: e.Permits}
+	p.hello = client.Hello{Name: c.Secrets.Hide(e.Name), Version: c.Secrets.Hide(e.Version), Capabilities: e.Capabilities, Permits: e.Permits, Ends: e.Ends}
 	production, err := e.ProductionLease()
 	p.hello.ProductionTTL = production
 	if err := cmp.Or(err, p.hello.CheckKind()); err != nil {
@@ -668,7 +671,8 @@ func (c *check) checkLeaseEnd() {
 	if c.err != nil || c.stopped {
 		return
 	}
-	if cutShort := lost && time.Now().Before(promisedUntil); cutShort && c.excludes {
+	alone := len(crowd) == 0 // otherwise the rival may have got a permit of the crowd, which does not renew
+	if cutShort := lost && time.Now().Before(promisedUntil); cutShort && alone && c.excludes {
 		step := c.what
 		c.what = "renew extends the holder's lease"
 		c.reportWrong(fmt.Sprintf("E's renew answered ok with a lease of %d ms, but D was granted the lock before that lease had ended", renewal.TTL), renewal.messages())
@@ -814,6 +818,8 @@ func (c *check) afterLoss(holder *peer, noticed bool) {
 	e := c.request(holder, client.Request{F: history.Release})
 	switch {
 	case e == nil:
+	case e.Type == history.OK && holder.hello.Can(client.CanConfirm):
+		c.reportWrong(`C declares "confirms", but its release answered ok after it had lost the lock`, e.messages())
 	case e.Type == history.OK:
 		c.report(Note, "C had lost the lock, but its release answered ok. Answer fail if the library can tell; if it cannot, that is a weakness of the library", e.messages())
 	case e.Type == history.Info:
@@ -844,6 +850,18 @@ func (c *check) awaitNotice(p *peer) bool {
 			c.err = context.Cause(c.ctx)
 			return false
 		}
+	}
+}
+
+// checkEnd does not wait for the process, which its library may keep alive.
+func (c *check) checkEnd() {
+	if !c.a.hello.Ends {
+		c.reportSkipped("ends")
+		return
+	}
+	p := c.connectRival()
+	if p != nil && c.answers(p, client.Request{F: client.End}, history.OK, `it states "ends"`) {
+		c.reportRight()
 	}
 }
 

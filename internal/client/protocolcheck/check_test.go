@@ -72,15 +72,15 @@ func TestGoodAdapter(t *testing.T) { checkIsGood(t, "good") }
 func TestASlowAdapterIsGoodToo(t *testing.T) { checkIsGood(t, "cold") }
 
 func checkIsGood(t *testing.T, kind string) {
-	undeclared := regexp.MustCompile(`^skipped: .* "(reentrant|semaphore|actors|shared|shutdown)"$`)
+	undeclared := regexp.MustCompile(`^skipped: .* "(reentrant|semaphore|actors|shared|shutdown|block|cancel|ends)"$`)
 	lines := talk(t, kind, func(protocolcheck.Line) bool { return false })
 	for _, l := range lines {
 		if l.Result != protocolcheck.Right && !undeclared.MatchString(l.Why) {
 			t.Errorf("%+v", l)
 		}
 	}
-	if len(lines) != 22 {
-		t.Errorf("%d lines, want 22", len(lines))
+	if len(lines) != 25 {
+		t.Errorf("%d lines, want 25", len(lines))
 	}
 }
 
@@ -124,6 +124,7 @@ func TestBadAdapters(t *testing.T) {
 		{"lazy", wrong, "a lease ends unless the client renews it", `E declares "keepalive", but D was granted the lock`, ""},
 		{"cold-for-good", wrong, "a lease ends unless the client renews it", "E answered fail, want ok: the lock is free", ""},
 		{"no-notice", wrong, "a frozen client continues when it thaws", `C declares "lost", but sent no notice`, ""},
+		{"unconfirmed", wrong, "a frozen client continues when it thaws", `C declares "confirms", but its release answered ok`, `"f":"release"`},
 		{"stays", wrong, "close ends the client", "A still runs 3s after it answered close", ""},
 		{"orphan", wrong, "the end of its standard input ends the client", "B still runs 3s after its standard input ended", ""},
 		{"vague", note, "acquire of a lock that another client holds fails", "info is allowed", `"info"`},
@@ -283,6 +284,10 @@ func (a *fileLock) twist(q client.Request, r fields) fields {
 		r["capabilities"] = []string{"waits"}
 	case a.kind == "lazy" && q.F == "open":
 		r["capabilities"] = append(r["capabilities"].([]string), "keepalive")
+	case a.kind == "unconfirmed" && q.F == "open":
+		r["capabilities"] = append(r["capabilities"].([]string), "confirms")
+	case a.kind == "unconfirmed" && q.F == "release":
+		r["type"] = "ok"
 	case a.kind == "vague" && r["type"] == "fail":
 		r["type"] = "info"
 	case q.F != "acquire" || r["type"] != "ok":

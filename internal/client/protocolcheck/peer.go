@@ -175,7 +175,7 @@ func (p *peer) stopReading(why error) {
 func (p *peer) send(r client.Request, more map[string]any) (string, error) {
 	p.last++
 	r.ID, p.awaited = p.last, p.last
-	if p.hello.Can(client.CanActors) && r.F != "close" {
+	if p.hello.Can(client.CanActors) && r.F != "close" && r.F != client.End {
 		r.Actor = cmp.Or(r.Actor, p.name)
 	}
 	b, err := json.Marshal(r)
@@ -189,11 +189,15 @@ func (p *peer) send(r client.Request, more map[string]any) (string, error) {
 		}
 		b = append(append(b[:len(b)-1], ','), fields[1:]...)
 	}
+	return string(b), p.write(b)
+}
+
+func (p *peer) write(line []byte) error {
 	p.stdin.SetWriteDeadline(time.Now().Add(p.patience)) // pipes support deadlines
-	if _, err := p.stdin.Write(append(b, '\n')); err != nil {
-		return string(b), p.noAnswer(string(b), fmt.Sprintf("it does not read its standard input (%v)", err))
+	if _, err := p.stdin.Write(append(line, '\n')); err != nil {
+		return p.noAnswer(string(line), fmt.Sprintf("it does not read its standard input (%v)", err))
 	}
-	return string(b), nil
+	return nil
 }
 
 // noAnswer returns the fault of a client that gave no answer, with the details.
