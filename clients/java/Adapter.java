@@ -72,7 +72,8 @@ public final class Adapter {
             return new Grant(0, can("lease") ? ttlMillis() : 0);
         }
 
-        private boolean await(L lock, long waitMillis) throws InterruptedException {
+        /** Waits for a lock as the request says, and returns whether it was granted. */
+        protected boolean await(L lock, long waitMillis) throws InterruptedException {
             if (!blocks()) return waitMillis == 0 ? lock.tryLock() : lock.tryLock(waitMillis, TimeUnit.MILLISECONDS);
             if (can("cancel")) lock.lockInterruptibly();
             else lock.lock();
@@ -93,6 +94,7 @@ public final class Adapter {
     public static final class Held<T> {
         // A ThreadLocal would let the objects go when their thread ends.
         private final Map<Thread, Map<String, Deque<T>>> all = new ConcurrentHashMap<>();
+        private final ThreadLocal<Map.Entry<String, T>> released = new ThreadLocal<>();
 
         private Map<String, Deque<T>> mine() { return all.computeIfAbsent(Thread.currentThread(), t -> new HashMap<>()); }
 
@@ -117,6 +119,16 @@ public final class Adapter {
             handles.pop();
             if (handles.isEmpty()) mine().remove(key);
             return handle;
+        }
+
+        /** Whether release has an object for the key. */
+        public boolean hasUsed(String key) { return has(key) || released.get() != null && released.get().getKey().equals(key); }
+
+        /** Like remove, but it keeps the actor's last object, so that a second release reaches the library too. */
+        public T release(String key) throws NoEffect {
+            if (!hasUsed(key)) throw new NoEffect("never acquired");
+            if (has(key)) released.set(Map.entry(key, remove(key)));
+            return released.get().getValue();
         }
     }
 

@@ -8,12 +8,14 @@ import java.util.regex.*;
 public class MyLock implements Adapter.Lock {
     private String url;
     private long seconds;
-    private final Map<String, Long> tokens = new HashMap<>();
+    private final Adapter.Held<Long> tokens = new Adapter.Held<>(); // by thread and key: keep your library's lock objects here
 
     public static void main(String[] args) throws IOException {
         // The last arguments say what the lock can do. Remove "token" if yours has no fencing token.
-        // Add "keepalive" if it renews its lease by itself. Adapter.java names the others.
-        Adapter.serve(new MyLock(), "my-lock", "1", "lease", "token");
+        // Add "keepalive" if it renews its lease by itself, and "cancel" if an interrupt ends its calls.
+        // "actors" lets several threads call this object, and "confirms" says that release notices a lost lock.
+        // Adapter.java names the others.
+        Adapter.serve(new MyLock(), "my-lock", "1", "lease", "token", "actors", "confirms");
     }
 
     /** Connects to the servers of "backend" in lockcheck.yaml. ttlMillis is the lease to request. */
@@ -23,7 +25,10 @@ public class MyLock implements Adapter.Lock {
         etcd("maintenance/status", "{}"); // the first request loads classes, which must not use up a lease
     }
 
-    /** Tries once. NoEffect means "certainly not granted"; after any other exception, nobody knows. */
+    /**
+     * Tries once. If your library can wait, declare "wait" and pass it waitMillis.
+     * NoEffect means "certainly not granted"; after any other exception, nobody knows.
+     */
     public Adapter.Grant acquire(String key, long waitMillis) throws Exception {
         long asked = System.nanoTime();
         long lease = number(etcd("lease/grant", "{'TTL':" + seconds + "}"), "ID");
@@ -36,8 +41,7 @@ public class MyLock implements Adapter.Lock {
 
     /** NoEffect means "certainly not held". */
     public void release(String key) throws Exception {
-        Long token = tokens.remove(key);
-        if (token == null) throw new Adapter.NoEffect("never acquired");
+        long token = tokens.release(key); // a second release gets the same token, and so reaches the library
         String mine = created(key, token); // with mine = "", this deletes anybody's lock
         String answer = transaction(mine, "{'request_delete_range':{'key':" + encode(key) + "}}");
         if (!answer.contains("\"succeeded\"")) throw new Adapter.NoEffect("the lease has ended");

@@ -59,3 +59,40 @@ class Standard extends Adapter.StandardLock<ReentrantLock> {
 
     protected ReentrantLock lock(String key) { return only; }
 }
+
+/** The scripted lock of interrupts_test.go. Its arguments are its capabilities. */
+class Probe implements Adapter.Lock {
+    final Thread main = Thread.currentThread();
+    volatile boolean slowClose;
+
+    public static void main(String[] args) throws Exception { Adapter.serve(new Probe(), "probe", "1", args); }
+
+    public void open(List<String> urls, long ttlMillis) {}
+
+    public Adapter.Grant acquire(String key, long waitMillis) throws Exception {
+        if (key.equals("busy")) Thread.sleep(Long.MAX_VALUE);
+        if (key.equals("watched")) outlive(Thread.currentThread(), key, Adapter.actor());
+        slowClose |= key.equals("slow close");
+        return new Adapter.Grant(Thread.currentThread().isInterrupted() ? 2 : Adapter.blocks() ? 3 : 1, 0);
+    }
+
+    public void release(String key) {}
+
+    public void close() throws InterruptedException {
+        if (slowClose) Thread.sleep(Long.MAX_VALUE);
+    }
+
+    // The thread is a daemon only if the holder's is one. Its notice says that the program's own threads have ended.
+    void outlive(Thread holder, String key, String actor) {
+        new Thread(() -> {
+            try {
+                holder.join();
+                main.join();
+                if (!Thread.currentThread().isDaemon()) Adapter.lost(key, actor);
+                Thread.sleep(Long.MAX_VALUE);
+            } catch (InterruptedException e) {
+                throw new IllegalStateException(e);
+            }
+        }).start();
+    }
+}

@@ -1,6 +1,6 @@
 // Command etcd tests the mutex of go.etcd.io/etcd/client/v3/concurrency. With
 // -retry-unlock, the next check repeats an Unlock that got no answer. With -one-session,
-// all mutexes of a client share its session. The two together were reported to break the
+// all mutexes of a goroutine share its session. The two together were reported to break the
 // lock.
 package main
 
@@ -10,6 +10,7 @@ import (
 	"flag"
 	"fmt"
 	"math"
+	"strings"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -19,7 +20,7 @@ import (
 )
 
 func main() {
-	one := flag.Bool("one-session", false, "use one session for all mutexes")
+	one := flag.Bool("one-session", false, "use one session for all mutexes of a goroutine")
 	retry := flag.Bool("retry-unlock", false, "repeat an Unlock that got no answer, at the next check")
 	flag.Parse()
 	name := "etcd-concurrency"
@@ -31,17 +32,18 @@ func main() {
 	}
 	adapter.Main(adapter.Adapter{
 		Name: name, Module: "go.etcd.io/etcd/client/v3",
-		Capabilities: []string{"wait", "token", "lease", "lost", "keepalive"},
+		Capabilities: []string{"wait", "token", "lease", "lost", "keepalive", "cancel", "block"},
 		Open: func(ctx context.Context, c adapter.Config) (adapter.Lock, error) {
 			return open(c, *one, *retry)
 		},
 	})
 }
 
+// lock is one goroutine. It has its own sessions, because mutexes of one session do not exclude each other.
 type lock struct {
 	client *clientv3.Client
 	ttl    int // seconds
-	held   map[string]*held
+	grants adapter.Handles[*held]
 
 	oneSession    bool                          // all mutexes share a session
 	shared        *concurrency.Session          // nil until it is needed
@@ -59,15 +61,19 @@ func open(c adapter.Config, one, retry bool) (adapter.Lock, error) {
 	if err != nil {
 		return nil, err
 	}
+	return &lock{client: client, ttl: int(math.Ceil(c.TTL.Seconds())), oneSession: one, retryUnlock: retry}, nil
+}
+
+func (l *lock) Actor(string) adapter.Lock {
 	return &lock{
-		client: client, ttl: int(math.Ceil(c.TTL.Seconds())), held: map[string]*held{},
-		oneSession: one, retryUnlock: retry, failedUnlocks: map[string]*concurrency.Mutex{},
-	}, nil
+		client: l.client, ttl: l.ttl,
+		oneSession: l.oneSession, retryUnlock: l.retryUnlock, failedUnlocks: map[string]*concurrency.Mutex{},
+	}
 }
 
 // session returns a new session, or the one that all mutexes share.
 func (l *lock) session() (*concurrency.Session, error) {
-	if l.shared != nil {
+	if l.shared != nil && lives(l.shared) {
 		return l.shared, nil
 	}
 	s, err := concurrency.NewSession(l.client, concurrency.WithTTL(l.ttl))
@@ -90,10 +96,16 @@ func (l *lock) Acquire(ctx context.Context, key string, wait time.Duration) (ada
 	if err != nil {
 		return adapter.Grant{}, err
 	}
-	h := &held{s, concurrency.NewMutex(s, key)}
-	if wait == 0 {
+	h, used := l.grants.Latest(key)
+	if !used || h.session != s {
+		h = &held{s, concurrency.NewMutex(s, key)}
+	}
+	switch wait {
+	case 0:
 		err = h.mutex.TryLock(ctx)
-	} else {
+	case adapter.Forever:
+		err = h.mutex.Lock(ctx)
+	default:
 		ctx, cancel := context.WithTimeout(ctx, wait)
 		defer cancel()
 		err = h.mutex.Lock(ctx)
@@ -107,7 +119,7 @@ func (l *lock) Acquire(ctx context.Context, key string, wait time.Duration) (ada
 		}
 		return adapter.Grant{}, errors.Join(err, closed)
 	}
-	l.held[key] = h
+	l.grants.Put(key, h)
 	// The token is a revision at which this client owned the lock. The library renews the
 	// lease by itself. It does not say how much of the lease is left after a wait.
 	g := adapter.Grant{Token: h.mutex.Header().Revision, Lost: s.Done()}
@@ -118,13 +130,18 @@ func (l *lock) Acquire(ctx context.Context, key string, wait time.Duration) (ada
 }
 
 func (l *lock) Release(ctx context.Context, key string) error {
-	if !l.holds(key) {
-		delete(l.held, key)
+	_, first := l.grants.Held(key)
+	h, used := l.grants.Release(key)
+	if !used || first && !lives(h.session) {
 		return adapter.ErrNotHeld
 	}
-	h := l.held[key]
-	delete(l.held, key)
 	err := h.mutex.Unlock(ctx)
+	if err != nil && strings.Contains(err.Error(), "already been released") { // older versions lack ErrLockReleased
+		return fmt.Errorf("%w: %w", adapter.ErrNotHeld, err)
+	}
+	if !first {
+		return err
+	}
 	if err != nil && l.retryUnlock {
 		l.failedUnlocks[key] = h.mutex
 		return err
@@ -139,16 +156,13 @@ func (l *lock) Check(key string) bool {
 		defer cancel()
 		_ = m.Unlock(ctx)
 	}
-	return l.holds(key)
+	h, held := l.grants.Held(key)
+	return held && lives(h.session)
 }
 
-func (l *lock) holds(key string) bool {
-	h := l.held[key]
-	if h == nil {
-		return false
-	}
+func lives(s *concurrency.Session) bool {
 	select {
-	case <-h.session.Done():
+	case <-s.Done():
 		return false
 	default:
 		return true

@@ -18,7 +18,7 @@ import (
 func main() {
 	adapter.Main(adapter.Adapter{
 		Name: "etcd-rwmutex", Module: "go.etcd.io/etcd/client/v3",
-		Capabilities: []string{"wait", "lease", "lost", "keepalive"},
+		Capabilities: []string{"wait", "lease", "lost", "keepalive", "block"},
 		Open: func(_ context.Context, c adapter.Config) (adapter.Lock, error) {
 			client, err := clientv3.New(clientv3.Config{Endpoints: c.URLs, DialTimeout: 5 * time.Second})
 			return &lock{client: client, ttl: int(math.Ceil(c.TTL.Seconds()))}, err
@@ -29,7 +29,7 @@ func main() {
 type lock struct {
 	client *clientv3.Client
 	ttl    int // seconds
-	held   map[string]held
+	grants adapter.Handles[held]
 }
 
 type held struct {
@@ -38,7 +38,7 @@ type held struct {
 	unlock  func() error
 }
 
-func (l *lock) Actor(string) adapter.Lock { return &lock{l.client, l.ttl, map[string]held{}} }
+func (l *lock) Actor(string) adapter.Lock { return &lock{client: l.client, ttl: l.ttl} }
 
 func (l *lock) Acquire(ctx context.Context, key string, wait time.Duration) (adapter.Grant, error) {
 	return l.take(ctx, key, wait, (*recipe.RWMutex).Lock, (*recipe.RWMutex).Unlock)
@@ -71,7 +71,7 @@ func (l *lock) take(ctx context.Context, key string, wait time.Duration, lock, u
 		}
 		return adapter.Grant{}, errors.Join(err, closed)
 	}
-	l.held[key] = held{s, limits, func() error { return unlock(m) }}
+	l.grants.Put(key, held{s, limits, func() error { return unlock(m) }})
 	g := adapter.Grant{Lost: s.Done()}
 	if wait == 0 { // the library does not say how much of the lease is left after a wait
 		g.Lease = time.Duration(l.ttl) * time.Second
@@ -80,12 +80,15 @@ func (l *lock) take(ctx context.Context, key string, wait time.Duration, lock, u
 }
 
 func (l *lock) Release(ctx context.Context, key string) error {
-	h, ok := l.held[key]
-	delete(l.held, key)
-	if !ok || h.session.Ctx().Err() != nil {
+	_, first := l.grants.Held(key)
+	h, used := l.grants.Release(key)
+	if !used || first && h.session.Ctx().Err() != nil {
 		return adapter.ErrNotHeld
 	}
 	h.limits.operation = ctx
+	if !first { // the recipe does not refuse a second release, but the session has ended
+		return errors.Join(adapter.ErrNotHeld, h.unlock())
+	}
 	return errors.Join(h.unlock(), h.session.Close())
 }
 

@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"strings"
@@ -19,7 +20,7 @@ import (
 func main() {
 	adapter.Main(adapter.Adapter{
 		Name: "goose", Module: "github.com/pressly/goose/v3",
-		Capabilities: []string{"wait", "lease", "keepalive"},
+		Capabilities: []string{"wait", "lease", "keepalive", "cancel", "confirms"},
 		Open:         open,
 	})
 }
@@ -38,6 +39,8 @@ func open(_ context.Context, c adapter.Config) (adapter.Lock, error) {
 	return &lock{db, c.TTL, map[string]goose.Locker{}}, err
 }
 
+func (l *lock) Actor(string) adapter.Lock { return &lock{l.db, l.ttl, map[string]goose.Locker{}} }
+
 func (l *lock) Acquire(ctx context.Context, key string, wait time.Duration) (adapter.Grant, error) {
 	locker, err := goose.NewPostgresTableLocker(
 		goose.WithTableLockID(1+int64(crc32.ChecksumIEEE([]byte(key)))),
@@ -52,15 +55,21 @@ func (l *lock) Acquire(ctx context.Context, key string, wait time.Duration) (ada
 	// The lease is renewed until the context of Lock ends.
 	working, end := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, end)
+	if ctx.Err() != nil {
+		end() // AfterFunc might come too late for the call
+	}
 	if err := locker.Lock(working, l.db); err != nil {
 		end()
 		return adapter.Grant{}, certain(err, "already held by another instance", adapter.ErrBusy)
 	}
-	stop()
+	if !stop() { // the renewal has ended with the caller's context
+		return adapter.Grant{}, errors.Join(ctx.Err(), locker.Unlock(ctx, l.db))
+	}
 	l.held[key] = locker
 	return adapter.Grant{Lease: l.ttl}, nil
 }
 
+// Release keeps a second release from the library, which allows exactly one Unlock.
 func (l *lock) Release(ctx context.Context, key string) error {
 	locker := l.held[key]
 	if locker == nil {

@@ -16,7 +16,7 @@ import (
 func main() {
 	adapter.Main(adapter.Adapter{
 		Name: "go-redis-setnx", Module: "github.com/redis/go-redis/v9",
-		Capabilities: []string{"lease"},
+		Capabilities: []string{"lease", "cancel", "confirms"},
 		Open:         open,
 	})
 }
@@ -24,7 +24,7 @@ func main() {
 type lock struct {
 	rdb    *redis.Client
 	ttl    time.Duration
-	values map[string]string
+	values adapter.Handles[string]
 }
 
 func open(ctx context.Context, c adapter.Config) (adapter.Lock, error) {
@@ -33,8 +33,10 @@ func open(ctx context.Context, c adapter.Config) (adapter.Lock, error) {
 		return nil, err
 	}
 	rdb := redis.NewClient(o)
-	return &lock{rdb, c.TTL, map[string]string{}}, rdb.Ping(ctx).Err()
+	return &lock{rdb: rdb, ttl: c.TTL}, rdb.Ping(ctx).Err()
 }
+
+func (l *lock) Actor(string) adapter.Lock { return &lock{rdb: l.rdb, ttl: l.ttl} }
 
 // Acquire trusts the library: false means that the key existed.
 func (l *lock) Acquire(ctx context.Context, key string, _ time.Duration) (adapter.Grant, error) {
@@ -46,15 +48,15 @@ func (l *lock) Acquire(ctx context.Context, key string, _ time.Duration) (adapte
 	case !set:
 		return adapter.Grant{}, adapter.ErrBusy
 	}
-	l.values[key] = value
+	l.values.Put(key, value)
 	return adapter.Grant{Lease: l.ttl}, nil
 }
 
 var compareDelete = redis.NewScript(`if redis.call("get", KEYS[1]) == ARGV[1] then return redis.call("del", KEYS[1]) end return 0`)
 
 func (l *lock) Release(ctx context.Context, key string) error {
-	n, err := compareDelete.Run(ctx, l.rdb, []string{key}, l.values[key]).Int()
-	delete(l.values, key)
+	value, _ := l.values.Release(key)
+	n, err := compareDelete.Run(ctx, l.rdb, []string{key}, value).Int()
 	if err == nil && n == 0 {
 		return adapter.ErrNotHeld
 	}

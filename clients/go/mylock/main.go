@@ -17,24 +17,29 @@ import (
 
 func main() {
 	// Capabilities say what the lock can do. Remove "token" if yours has no fencing token.
-	// Add "keepalive" if it renews its lease by itself. The protocol has more:
+	// Add "keepalive" if it renews its lease by itself. "cancel" says that the calls end with
+	// their context, and "confirms" that Release notices a lost lock. The protocol has more:
 	// https://github.com/lockcheck/lockcheck/blob/main/docs/client-protocol.md#capabilities
-	adapter.Main(adapter.Adapter{Name: "my-lock", Capabilities: []string{"lease", "token"}, Open: open})
+	adapter.Main(adapter.Adapter{Name: "my-lock", Capabilities: []string{"lease", "token", "cancel", "confirms"}, Open: open})
 }
 
 type lock struct {
 	url    string
 	ttl    time.Duration
-	tokens map[string]int64
+	tokens adapter.Handles[int64] // keep your library's lock objects here
 }
 
 // open connects to the servers of "backend" in lockcheck.yaml. c.TTL is the lease to request.
 func open(_ context.Context, c adapter.Config) (adapter.Lock, error) {
 	seconds := time.Duration(math.Ceil(c.TTL.Seconds()))
-	return &lock{c.URLs[0], seconds * time.Second, map[string]int64{}}, nil
+	return &lock{url: c.URLs[0], ttl: seconds * time.Second}, nil
 }
 
-// Acquire tries once. ErrBusy means "certainly not granted"; after any other error, nobody knows.
+// Actor returns the lock for one goroutine. Share with the others what your program shares, such as a client.
+func (l *lock) Actor(string) adapter.Lock { return &lock{url: l.url, ttl: l.ttl} }
+
+// Acquire tries once. If your library can wait, declare "wait" and pass it the last argument.
+// ErrBusy means "certainly not granted"; after any other error, nobody knows.
 func (l *lock) Acquire(ctx context.Context, key string, _ time.Duration) (adapter.Grant, error) {
 	asked := time.Now()
 	lease, err := l.etcd(ctx, "lease/grant", object{"TTL": l.ttl.Seconds()})
@@ -51,17 +56,16 @@ func (l *lock) Acquire(ctx context.Context, key string, _ time.Duration) (adapte
 	case time.Since(asked) >= l.ttl:
 		return adapter.Grant{}, errors.New("the lease was over when the answer came")
 	}
-	l.tokens[key] = answer.Header.Revision
-	return adapter.Grant{Token: l.tokens[key], Lease: l.ttl}, nil
+	l.tokens.Put(key, answer.Header.Revision)
+	return adapter.Grant{Token: answer.Header.Revision, Lease: l.ttl}, nil
 }
 
 // Release returns ErrNotHeld for "certainly not held".
 func (l *lock) Release(ctx context.Context, key string) error {
-	token, held := l.tokens[key]
-	if !held {
+	token, used := l.tokens.Release(key) // a second release gets the same token, and so reaches the library
+	if !used {
 		return adapter.ErrNotHeld
 	}
-	delete(l.tokens, key)
 	mine := []object{created(key, token)} // with mine = nil, this deletes anybody's lock
 	remove := object{"request_delete_range": object{"key": []byte(key)}}
 	answer, err := l.etcd(ctx, "kv/txn", object{"compare": mine, "success": []object{remove}})

@@ -17,7 +17,7 @@ import (
 func main() {
 	adapter.Main(adapter.Adapter{
 		Name: "pgx-advisory", Module: "github.com/jackc/pgx/v5",
-		Capabilities: []string{"wait", "reentrant"},
+		Capabilities: []string{"wait", "reentrant", "block", "confirms"},
 		Open:         open,
 	})
 }
@@ -59,7 +59,11 @@ func (l *lock) Acquire(ctx context.Context, key string, wait time.Duration) (ada
 	if wait == 0 {
 		err = l.conn.QueryRow(ctx, "SELECT pg_try_advisory_lock(hashtextextended($1, 0))", key).Scan(&got)
 	} else {
-		_, err = l.conn.Exec(ctx, fmt.Sprintf("SET lock_timeout = %d", wait.Milliseconds()))
+		limit := wait.Milliseconds()
+		if wait == adapter.Forever {
+			limit = 0
+		}
+		_, err = l.conn.Exec(ctx, fmt.Sprintf("SET lock_timeout = %d", limit))
 		if err == nil {
 			_, err = l.conn.Exec(ctx, "SELECT pg_advisory_lock(hashtextextended($1, 0))", key)
 		}

@@ -1,9 +1,11 @@
-// Command rueidislock tests the lock of github.com/redis/rueidis.
+// Command rueidislock tests the lock of github.com/redis/rueidis. With -majority, it keeps
+// the default of three keys for each lock.
 package main
 
 import (
 	"context"
 	"errors"
+	"flag"
 	"time"
 
 	"github.com/redis/rueidis"
@@ -12,18 +14,22 @@ import (
 	"github.com/lockcheck/lockcheck/clients/go/adapter"
 )
 
+var majority = flag.Bool("majority", false, "keep the defaults of KeyMajority and NoLoopTracking")
+
 func main() {
+	flag.Parse()
 	adapter.Main(adapter.Adapter{
 		Name: "rueidislock", Module: "github.com/redis/rueidis",
-		Capabilities: []string{"lease", "lost", "keepalive"},
+		Capabilities: []string{"wait", "lease", "lost", "keepalive", "cancel", "block"},
 		Open:         open,
 	})
 }
 
+// lock is one goroutine. All share the Locker.
 type lock struct {
-	locker rueidislock.Locker
-	ttl    time.Duration
-	held   map[string]context.CancelFunc // releases the lock of each key
+	locker   rueidislock.Locker
+	ttl      time.Duration
+	releases adapter.Handles[context.CancelFunc]
 }
 
 func open(_ context.Context, c adapter.Config) (adapter.Lock, error) {
@@ -31,29 +37,58 @@ func open(_ context.Context, c adapter.Config) (adapter.Lock, error) {
 	if err != nil {
 		return nil, err
 	}
-	locker, err := rueidislock.NewLocker(rueidislock.LockerOption{ClientOption: options, KeyMajority: 1, NoLoopTracking: true, KeyValidity: c.TTL})
-	return &lock{locker, c.TTL, map[string]context.CancelFunc{}}, err
+	settings := rueidislock.LockerOption{ClientOption: options, KeyValidity: c.TTL}
+	if !*majority {
+		settings.KeyMajority, settings.NoLoopTracking = 1, true
+	}
+	locker, err := rueidislock.NewLocker(settings)
+	return &lock{locker: locker, ttl: c.TTL}, err
 }
 
-func (l *lock) Acquire(ctx context.Context, key string, _ time.Duration) (adapter.Grant, error) {
-	holding, release, err := l.locker.TryWithContext(context.WithoutCancel(ctx), key) // the lock ends with this context
+func (l *lock) Actor(string) adapter.Lock { return &lock{locker: l.locker, ttl: l.ttl} }
+
+func (l *lock) Acquire(ctx context.Context, key string, wait time.Duration) (adapter.Grant, error) {
+	if wait > 0 {
+		waiting, stop := context.WithTimeout(ctx, wait)
+		defer stop()
+		if g, err := l.take(waiting, key, l.locker.WithContext); err == nil || ctx.Err() != nil {
+			return g, err
+		}
+		// WithContext does not say whether the server refused or failed, so a single try follows.
+	}
+	g, err := l.take(ctx, key, l.locker.TryWithContext)
 	if errors.Is(err, rueidislock.ErrNotLocked) {
 		err = adapter.ErrBusy
 	}
+	return g, err
+}
+
+// take calls the library with a context that follows ctx only during the call, because the lock ends with its context.
+func (l *lock) take(ctx context.Context, key string, with func(context.Context, string) (context.Context, context.CancelFunc, error)) (adapter.Grant, error) {
+	working, end := context.WithCancel(context.WithoutCancel(ctx))
+	detach := context.AfterFunc(ctx, end)
+	if ctx.Err() != nil {
+		end() // AfterFunc might come too late for the call
+	}
+	holding, release, err := with(working, key)
+	if ended := !detach(); ended && err == nil {
+		release()
+		err = ctx.Err()
+	}
 	if err != nil {
+		end()
 		return adapter.Grant{}, err
 	}
-	l.held[key] = release
+	l.releases.Put(key, release)
 	return adapter.Grant{Lease: l.ttl, Lost: holding.Done()}, nil
 }
 
 // Release also succeeds for a lost lock, because the library's release returns nothing.
 func (l *lock) Release(_ context.Context, key string) error {
-	release, ok := l.held[key]
-	if !ok {
+	release, used := l.releases.Release(key)
+	if !used {
 		return adapter.ErrNotHeld
 	}
-	delete(l.held, key)
 	release()
 	return nil
 }

@@ -22,6 +22,8 @@ func main() {
 		// Add "exits" if the process ends on purpose after losing a lock.
 		// Add "shutdown" if its method Close releases all locks, and "durable" if grants
 		// survive a restart of the servers. A semaphore sets Permits.
+		// Add "cancel" if its calls end with their context, "block" if it can wait for
+		// adapter.Forever, and "confirms" if Release notices that the lock was gone.
 		// The methods Renew, Check, AcquireShared and Actor add their capabilities.
 		Capabilities: nil,
 		Open:         open,
@@ -39,6 +41,9 @@ func open(ctx context.Context, c adapter.Config) (adapter.Lock, error) {
 	dir := filepath.Join(os.TempDir(), "my-locks")
 	return &lock{dir, map[string]*os.File{}}, os.MkdirAll(dir, 0o700)
 }
+
+// Actor returns the lock for one goroutine. Share with the others what your program shares.
+func (l *lock) Actor(string) adapter.Lock { return &lock{l.dir, map[string]*os.File{}} }
 
 func (l *lock) Acquire(ctx context.Context, key string, wait time.Duration) (adapter.Grant, error) {
 	f, err := os.Create(filepath.Join(l.dir, url.QueryEscape(key)))

@@ -12,7 +12,8 @@ public class CuratorLatch extends CuratorSession {
     private final Adapter.Held<Candidate> held = new Adapter.Held<>();
 
     public static void main(String[] args) throws Exception {
-        Adapter.serve(new CuratorLatch(), "curator-leader-latch", VERSION, "wait", "lease", "keepalive", "durable", "check", "lost");
+        Adapter.serve(new CuratorLatch(), "curator-leader-latch", VERSION,
+            "wait", "lease", "keepalive", "durable", "check", "lost", "actors", "cancel", "block");
     }
 
     public Adapter.Grant acquire(String key, long waitMillis) throws Exception {
@@ -20,17 +21,19 @@ public class CuratorLatch extends CuratorSession {
         var latch = new LeaderLatch(curator, path(key), java.util.UUID.randomUUID().toString());
         latch.start();
         try {
-            awaitLead(latch, waitMillis);
+            if (Adapter.blocks()) latch.await();
+            else awaitLead(latch, waitMillis);
         } catch (Exception e) {
             latch.close();
             throw e;
         }
+        String actor = Adapter.actor();
         var deposed = new AtomicBoolean();
         var listener = new LeaderLatchListener() {
             public void isLeader() {}
 
             public void notLeader() {
-                if (!deposed.getAndSet(true)) Adapter.lost(key);
+                if (!deposed.getAndSet(true)) Adapter.lost(key, actor);
             }
         };
         latch.addListener(listener);
@@ -43,7 +46,13 @@ public class CuratorLatch extends CuratorSession {
         return held.has(key) && !held.get(key).deposed().get() && held.get(key).latch().hasLeadership();
     }
 
-    public void release(String key) throws Exception { held.remove(key).latch().close(); }
+    public void release(String key) throws Exception {
+        try {
+            held.release(key).latch().close();
+        } catch (IllegalStateException e) { // it is closed already
+            throw new Adapter.NoEffect(e.toString());
+        }
+    }
 
     // A latch cannot try once. So a try goes on until the latch leads, or another one is seen to lead.
     private static void awaitLead(LeaderLatch latch, long waitMillis) throws Exception {

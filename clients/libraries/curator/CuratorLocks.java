@@ -1,46 +1,64 @@
 import java.util.*;
-import java.util.concurrent.*;
+import java.util.concurrent.TimeUnit;
 import org.apache.curator.framework.recipes.locks.*;
+import org.apache.curator.retry.RetryNTimes;
 
-/** Curator's re-entrant locks. The argument is mutex or read-write. All threads share the object for a key. */
+/**
+ * Curator's re-entrant locks, whose objects all threads share. The first argument is mutex or read-write. With the argument
+ * no-retries, the client repeats no request.
+ */
 public class CuratorLocks extends CuratorSession {
+    /** The objects for a key. A mutex has no reader. */
+    private record Sides(InterProcessMutex writer, InterProcessMutex reader) {}
+
+    private record Taken(Sides sides, InterProcessMutex lock) {}
+
     private static boolean readWrite;
-    private final Map<String, InterProcessMutex> mutexes = new ConcurrentHashMap<>();
-    private final Map<String, InterProcessReadWriteLock> pairs = new ConcurrentHashMap<>();
-    private final Adapter.Held<InterProcessMutex> held = new Adapter.Held<>();
+    private final Adapter.Recent<Sides> recent = new Adapter.Recent<>();
+    private final Adapter.Held<Taken> held = new Adapter.Held<>();
 
     public static void main(String[] args) throws Exception {
         readWrite = args[0].equals("read-write");
-        var can = new ArrayList<>(List.of("wait", "lease", "keepalive", "durable", "lost", "reentrant", "actors"));
+        var can = new ArrayList<>(List.of("wait", "lease", "keepalive", "durable", "lost", "reentrant", "actors", "cancel", "block"));
         if (readWrite) can.add("shared");
-        Adapter.serve(new CuratorLocks(), "curator-" + args[0], VERSION, can.toArray(String[]::new));
+        var locks = new CuratorLocks();
+        if (List.of(args).contains("no-retries")) locks.retryPolicy = new RetryNTimes(0, 0);
+        Adapter.serve(locks, "curator-" + args[0], VERSION, can.toArray(String[]::new));
     }
 
     public Adapter.Grant acquire(String key, long waitMillis) throws Exception {
-        return take(key, readWrite ? pair(key).writeLock() : mutex(key), waitMillis);
+        Sides sides = sides(key);
+        return take(key, new Taken(sides, sides.writer()), waitMillis);
     }
 
     public Adapter.Grant acquireShared(String key, long waitMillis) throws Exception {
-        return take(key, pair(key).readLock(), waitMillis);
+        Sides sides = sides(key);
+        return take(key, new Taken(sides, sides.reader()), waitMillis);
     }
 
     public void release(String key) throws Exception {
-        InterProcessMutex lock = held.remove(key);
+        InterProcessMutex lock = held.hasUsed(key) ? held.release(key).lock() : sides(key).writer();
         if (!held.has(key)) released(key);
-        lock.release();
+        try {
+            lock.release();
+        } catch (IllegalMonitorStateException e) {
+            throw new Adapter.NoEffect(e.toString());
+        }
     }
 
-    private Adapter.Grant take(String key, InterProcessMutex lock, long waitMillis) throws Exception {
-        if (!lock.acquire(waitMillis, TimeUnit.MILLISECONDS)) throw new Adapter.NoEffect("held by another");
-        held.put(key, lock);
+    private Adapter.Grant take(String key, Taken wanted, long waitMillis) throws Exception {
+        if (Adapter.blocks()) wanted.lock().acquire();
+        else if (!wanted.lock().acquire(waitMillis, TimeUnit.MILLISECONDS)) throw new Adapter.NoEffect("held by another");
+        held.put(key, wanted);
         return granted(key);
     }
 
-    private InterProcessMutex mutex(String key) {
-        return mutexes.computeIfAbsent(key, k -> new InterProcessMutex(curator, path(k)));
-    }
+    // A holder can enter again only through the objects that it has used.
+    private Sides sides(String key) throws Exception { return held.has(key) ? held.get(key).sides() : recent.get(key, this::create); }
 
-    private InterProcessReadWriteLock pair(String key) {
-        return pairs.computeIfAbsent(key, k -> new InterProcessReadWriteLock(curator, path(k)));
+    private Sides create(String key) {
+        if (!readWrite) return new Sides(new InterProcessMutex(curator, path(key)), null);
+        var pair = new InterProcessReadWriteLock(curator, path(key));
+        return new Sides(pair.writeLock(), pair.readLock());
     }
 }

@@ -1,6 +1,7 @@
 import java.net.*;
 import java.nio.charset.StandardCharsets;
 import java.util.*;
+import org.apache.curator.RetryPolicy;
 import org.apache.curator.framework.*;
 import org.apache.curator.retry.ExponentialBackoffRetry;
 
@@ -12,6 +13,7 @@ abstract class CuratorSession implements Adapter.Lock {
 
     private final Set<Holder> holders = new HashSet<>();
     private boolean connected = true;
+    protected RetryPolicy retryPolicy = new ExponentialBackoffRetry(1000, 3);
     protected CuratorFramework curator;
 
     public void open(List<String> urls, long ttlMillis) throws Exception {
@@ -19,7 +21,7 @@ abstract class CuratorSession implements Adapter.Lock {
         curator = CuratorFrameworkFactory.builder()
             .connectString(String.join(",", hosts))
             .sessionTimeoutMs((int) ttlMillis)
-            .retryPolicy(new ExponentialBackoffRetry(1000, 3))
+            .retryPolicy(retryPolicy)
             .build();
         curator.getConnectionStateListenable().addListener((client, state) -> changed(state.isConnected()));
         curator.start();

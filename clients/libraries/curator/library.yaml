@@ -9,6 +9,10 @@ locks:
   - name: curator
     summary: Curator's InterProcessMutex
     args: [mutex]
+    variants:
+      - name: no-retries
+        summary: the retry policy repeats no request (RetryNTimes with 0)
+        args: [no-retries]
     expected: [] # it passes
   - name: curator-read-write
     summary: Curator's InterProcessReadWriteLock

@@ -8,6 +8,10 @@ since: 0.9.0
 with: [github.com/redis/go-redis/v9@9.24.1]
 adapter: [../../go/redislock/main.go]
 backends: [redis, redis-aof-*, redis-replicated]
+variants:
+  - name: exponential
+    summary: the pauses of a waiter grow (ExponentialBackoff)
+    args: [-exponential]
 departures:
   - go-redis's ContextTimeoutEnabled is on. By default, go-redis ignores deadlines.
   - Each call has a deadline of 5 s, or of three leases in a replay, in addition to its waiting time. Without one, Obtain takes the lease as its deadline.

@@ -10,6 +10,10 @@ locks:
   - name: redisson
     summary: Redisson's RLock, with its watchdog
     args: [plain]
+    variants:
+      - name: fixed-lease
+        summary: each acquire names its lease, so that no watchdog renews it
+        args: [fixed-lease]
     expected: [] # it passes
   - name: redisson-fair
     summary: Redisson's fair lock

@@ -9,8 +9,12 @@ adapter: [../../go/redsync/main.go]
 args: [-client-retries]
 backends: [redis, redis-aof-*, redlock]
 lease: 8s
+variants:
+  - name: shuffled
+    summary: a Mutex shuffles the servers, and waits only for a majority (WithShufflePools, WithFailFast)
+    args: [-shuffle]
 departures:
-  - An acquire tries every 20 ms while it may wait, in place of 32 times with random pauses.
+  - An acquire tries every 20 ms while it may wait, in place of 32 times with random pauses. TryLock makes the last try.
   - A try may take 25 % of the lease, in place of 5 %.
   - go-redis's ContextTimeoutEnabled is on. By default, go-redis ignores deadlines.
   - Each call has a deadline of 5 s, or of three leases in a replay, in addition to its waiting time.

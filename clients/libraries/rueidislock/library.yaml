@@ -7,7 +7,12 @@ version: 1.0.80
 adapter: [../../go/rueidislock/main.go]
 backends: [redis, redis-aof-*]
 lease: 5s # KeyValidity
+variants:
+  - name: majority
+    summary: a lock needs two of three keys, and NoLoopTracking is off, as by default
+    args: [-majority]
 departures:
+  - A wait whose time is up ends with one TryWithContext.
   - KeyMajority is 1 in place of 2, and NoLoopTracking is on, as in the manual's example for one server.
 expected:
   - property: mutex

@@ -27,7 +27,15 @@ abstract class ShedLocks implements Adapter.Lock {
         return new Adapter.Grant(0, Adapter.ttlMillis());
     }
 
-    public void release(String key) throws Exception { held.remove(key).unlock(); }
+    public void release(String key) throws Exception {
+        boolean again = !held.has(key);
+        try {
+            held.release(key).unlock();
+        } catch (IllegalStateException e) {
+            if (again) throw new Adapter.NoEffect(e.toString()); // the object is no longer valid
+            throw e;
+        }
+    }
 
     private static Duration lease() { return Duration.ofMillis(Adapter.ttlMillis()); }
 }

@@ -2,13 +2,16 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import javax.sql.DataSource;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
-import org.springframework.integration.jdbc.lock.JdbcLockRegistry;
+import org.springframework.integration.jdbc.lock.*;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 
 /** Spring Integration's locks on PostgreSQL, as beans of an application. */
 public class SpringJdbc extends SpringLocks {
     public static void main(String[] args) throws Exception {
-        new SpringJdbc().serve("spring-integration-jdbc", JdbcLockRegistry.class);
+        var locks = new SpringJdbc();
+        boolean seesMissingRow = LockRepository.class.getMethod("delete", String.class).getReturnType() == boolean.class; // since 6.4
+        if (seesMissingRow) locks.can.add("confirms");
+        locks.serve("spring-integration-jdbc", JdbcLockRegistry.class);
     }
 
     public void open(List<String> urls, long ttlMillis) throws Exception {

@@ -5,10 +5,10 @@ import org.springframework.integration.support.locks.*;
 /** The locks of a LockRegistry. A subclass sets the registry in open. */
 @SuppressWarnings("rawtypes") // the registries have a type parameter only since version 7
 abstract class SpringLocks extends Adapter.StandardLock<Lock> {
+    protected final List<String> can = new ArrayList<>(List.of("wait", "lease", "reentrant", "actors", "cancel", "block"));
     protected LockRegistry registry;
 
     void serve(String name, Class<?> registryClass) throws Exception {
-        var can = new ArrayList<>(List.of("wait", "lease", "reentrant", "actors", "cancel", "block"));
         if (RenewableLockRegistry.class.isAssignableFrom(registryClass)) can.add("renew");
         Adapter.serve(this, name, Adapter.versionOf(registryClass), can.toArray(String[]::new));
     }

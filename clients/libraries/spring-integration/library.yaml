@@ -34,8 +34,18 @@ locks:
     adapter: [SpringRedis.java, SpringLocks.java, ../connections/Lettuce.java]
     backends: [redis, redis-aof-*, redis-sentinel, redis-cluster]
     lease: 60s
+    variants:
+      - &pub-sub
+        name: pub-sub
+        summary: waiters listen for a release, and do not poll (RedisLockType.PUB_SUB_LOCK)
+        args: [pub-sub]
+      - name: renewal
+        summary: a TaskScheduler renews the leases (setRenewalTaskScheduler)
+        args: [renewal]
     older:
       - {below: 7.1.0, with: [io.lettuce:lettuce-core@6.8.1.RELEASE]}
+      - {below: 6.4.0, variants: [*pub-sub]}
+      - {below: 5.5.13, variants: []}
     expected:
       - property: mutex
         cause: late answer
