@@ -69,6 +69,8 @@ func (r variantResult) String() string {
 		text = "no verdict"
 	case r.known != nil:
 		text = "no new finding, but violates " + strings.Join(r.known, ", ") + " like the usual options or as in the baseline"
+	case r.Partial():
+		text = "passed in part"
 	default:
 		text = "passed"
 	}

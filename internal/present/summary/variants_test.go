@@ -42,6 +42,20 @@ func TestAFindingNamesItsVariant(t *testing.T) {
 	}
 }
 
+func TestAVariantsLineSaysHowMuchWasTested(t *testing.T) {
+	short := reports.Coverage{Stories: 9, Covered: 20, Planned: 20, Short: true}
+	for want, r := range map[string]variantResult{
+		"passed; a short search of 9 stories":                            {Coverage: short},
+		"passed in part; 9 stories, which covered 2 of 20 planned pairs": {Coverage: reports.Coverage{Stories: 9, Covered: 2, Planned: 20}},
+		"no new finding, but violates token like the usual options":      {Coverage: short, known: []string{checker.Token}},
+		"no verdict; ": {Coverage: short, doubts: 1},
+	} {
+		if r.searches = 1; !strings.HasPrefix(r.String(), want) {
+			t.Errorf("got %q, want %q", r, want)
+		}
+	}
+}
+
 func TestAVariantThatWasLeftOutIsAGap(t *testing.T) {
 	s := ofLibrary(reports.Pass, runOf("a", reports.Pass))
 	s.Variants = []library.Variant{{Name: "fair"}}
