@@ -10,7 +10,7 @@ import (
 func (r *results) livenessVerdict() Property {
 	version := "2"
 	if r.Watched {
-		version = "5"
+		version = "6"
 	}
 	p, applies := r.begin(Liveness, version)
 	best := choice{property: Liveness, options: &r.options}

@@ -16,7 +16,11 @@ const notWatched = "lockcheck did not watch this run"
 
 // undisturbed returns the verdict on a property. If nothing violates it, held says what was tested, or is "" for nothing.
 func (r *results) undisturbed(name, held, untested string) Property {
-	p := Property{Name: name, Convention: r.options.convention(name, "1")}
+	version := "1"
+	if name == Holding {
+		version = "2"
+	}
+	p := Property{Name: name, Convention: r.options.convention(name, version)}
 	best := choice{property: name, options: &r.options}
 	r.weigh(r.clients, &p, &best)
 	for _, k := range r.locks {

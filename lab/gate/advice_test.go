@@ -117,6 +117,12 @@ var remedies = map[string]remedy{
 	"leaks-memory":      right("Forget a lock"),
 	"renews-on":         right("Stop the renewals"),
 
+	"outlives-main":     right("in a daemon thread"),
+	"renews-evicted":    right("only if the entry still exists"),
+	"recreates-evicted": right("only if the entry still exists"),
+	"confirms-evicted":  right("finds no entry of its own"),
+	"errors-drain-pool": right("Undo on every path"),
+
 	"takeover_race":         right(checkDelete),
 	"reentry_without_count": right("Count the acquires"),
 	"scripts_loaded_once":   right("After NOSCRIPT"),

@@ -83,6 +83,7 @@ var correct = []lock{
 	{name: "waits-for-replica", backend: "redis-replicated", client: python + "testdata/waits_for_replica.py"},
 	undisturbed("keepalive", ""),
 	undisturbed("pooled", ""),
+	{name: "mishaps", backend: "redis", client: python + "testdata/mishaps.py ok"},
 	{name: "etcd-lock", backend: "etcd", client: python + "testdata/etcd_lock.py ok"},
 	{name: "python-starter", backend: "etcd", client: python + "../../clients/python/my_lock.py"},
 	{name: "redis", backend: "redis"},
@@ -101,7 +102,7 @@ var libraries = []lock{
 
 // broken returns all broken locks that are programs. Package reported has the others.
 func broken(t *testing.T) []lock {
-	all := slices.Concat(cases, needNoFault, libraries)
+	all := slices.Concat(cases, needNoFault, needMishap, libraries)
 	for _, m := range slices.Concat(mutants.All(), mutants.Published()) {
 		all = append(all, lock{name: m.Name, backend: m.Backend(), client: program + " mutant " + m.Name, scenario: m.Scenario, flaw: anyFlaw})
 	}

@@ -164,6 +164,13 @@ func (l *etcdLock) Renew(ctx context.Context, name string) (backends.Grant, erro
 	if err != nil {
 		return backends.Grant{}, err
 	}
+	own, err := l.cli.Get(ctx, h.key, clientv3.WithCountOnly()) // the lease outlives a key that was deleted
+	if err != nil {
+		return backends.Grant{}, err
+	}
+	if own.Count == 0 {
+		return backends.Grant{}, backends.ErrNotHeld
+	}
 	h.dog.extended(asked)
 	return backends.Grant{TTL: time.Duration(r.TTL) * time.Second}, nil
 }

@@ -23,7 +23,7 @@ func mishaps() []move {
 		}, {
 			name: "evict", summary: "loses the entry of its lock on the servers, as by an eviction or an operator. Its library must not create the entry again, and its renewal and its release must not claim success. The client takes the lock anew for each of these checks",
 			fault: eviction, delicate: true,
-			offered: func(l *Lock) bool { return l.Evicts && l.Permits <= 1 }, // a semaphore may count its permits in an entry that stays
+			offered: func(l *Lock) bool { return l.Permits <= 1 }, // a semaphore may count its permits in an entry that stays
 			when:    ideal.HoldsOrdinarily,
 			also:    ideal.HoldsAlone,
 			ends:    true,

@@ -88,6 +88,9 @@ func DescribeLock(s *stage.Stage, who string) *Lock {
 		kind, err := nemesis.Find(use.Fault)
 		f := fault{use.Fault, use.On[0] == onServers}
 		target := who
+		if f == eviction { // the move deletes single entries, which the nemesis's fault of that name cannot do
+			continue
+		}
 		if len(servers) == 0 && (f.onServers || slices.Contains(kind.Needs, nemesis.Links)) {
 			continue
 		}
@@ -100,6 +103,9 @@ func DescribeLock(s *stage.Stage, who string) *Lock {
 		if err == nil {
 			l.Faults = append(l.Faults, f.id())
 		}
+	}
+	if l.Evicts {
+		l.Faults = append(l.Faults, eviction.id())
 	}
 	return l
 }
