@@ -41,3 +41,16 @@ func TestARenewalThreadThatIsNoDaemonFailsAndItsFixPasses(t *testing.T) {
 		published("python-redis-lock-auto-renewal@4.0.1").expect(t, []string{"run", filepath.Join(decided.Dir, run.SourceFile)}, 0)
 	})
 }
+
+// The excuse shows that the holder has found its lock gone, so the right entry was deleted.
+func TestEachServerLosesTheEntryOfALock(t *testing.T) {
+	t.Parallel()
+	for _, l := range []lock{
+		{backend: "redlock"}, {backend: "redis-sentinel"}, {backend: "redis-cluster"}, {backend: "zookeeper"},
+		{backend: "etcd", client: program + " mutant correct-etcd"},
+		{backend: "postgres-lease", client: python + "testdata/spring_3445.py ok"},
+	} {
+		l.name = l.backend
+		eachSeed(t, l, func(t *testing.T, _ int) { l.expect(t, []string{"run", "testdata/evict.yaml"}, 0, "hold: recovery") })
+	}
+}
