@@ -47,6 +47,10 @@ type Backend struct {
 	MinTTL func(o Options) time.Duration
 	// Traits are the names of the [Traits] that the lock has.
 	Traits []string
+	// Cancellable means that lockcheck may cancel the context of any call, even before the call.
+	Cancellable bool
+	// ConfirmsRelease means that Release fails if the lock was gone from the servers.
+	ConfirmsRelease bool
 	// Default is the rank of the backend when users do not choose one: of those that suit the
 	// scenarios, they get the one with the lowest rank whose servers are installed. 0 ranks last.
 	Default int

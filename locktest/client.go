@@ -194,7 +194,7 @@ func serveLock(ctx context.Context, c Config, from io.Reader, out io.Writer, dia
 		return nil // the harness has ended
 	}
 	lock, env, err := open(ctx, c, first, dial)
-	b := backends.Backend{Name: fmt.Sprintf("%T", lock), Traits: traits(c, lock)}
+	b := backends.Backend{Name: fmt.Sprintf("%T", lock), Traits: traits(c, lock), Cancellable: c.Cancellable, ConfirmsRelease: c.ConfirmsRelease}
 	b.Open = func(context.Context, backends.Config) (backends.Client, error) {
 		if err != nil {
 			return nil, fmt.Errorf("Config.Lock: %w", err)

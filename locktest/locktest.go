@@ -112,6 +112,11 @@ type Config struct {
 	// ReleasesOnClose means that the lock's method Close releases the locks of all its actors.
 	// If Close returns nil, others must not have to wait for a lease to end.
 	ReleasesOnClose bool
+	// Cancellable lets stories cancel the context of a call, before the call and at each of its messages.
+	// The caller must then hold the lock and know it, or the lock must end with its lease.
+	Cancellable bool
+	// ConfirmsRelease means that Release returns an error if the lock was gone from the servers.
+	ConfirmsRelease bool
 	// Durable means that grants and the order of tokens survive when the servers are killed and
 	// start again with their data. [Redis] keeps no data: use the servers "redis-aof-always".
 	Durable bool

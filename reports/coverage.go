@@ -29,6 +29,9 @@ type Coverage struct {
 	Shard string `json:"shard,omitempty" jsonschema:"for a lock: the part of the whole plan that this plan is, such as 2/4"`
 	Short bool   `json:"short,omitempty" jsonschema:"the plan is the short one of a variant"`
 
+	Programs     int `json:"programs,omitempty" jsonschema:"stories that were random programs, and have a verdict"`
+	ProgramCalls int `json:"program_calls,omitempty" jsonschema:"calls in those programs"`
+
 	Assumed    []string `json:"assumed,omitempty" jsonschema:"capabilities that the lock showed, although the client does not declare them"`
 	Violations []string `json:"violations,omitempty" jsonschema:"violations that count, known ones included, as property: cause, and for a lock as property: cause (deciding call)"`
 	Doubt      string   `json:"doubt,omitempty" jsonschema:"the first violation that was not confirmed"`
@@ -99,6 +102,9 @@ func (c Coverage) String() string {
 	}
 	if c.Unreachable > 0 {
 		text += fmt.Sprintf("; %d more did not come about with this lock", c.Unreachable)
+	}
+	if c.Programs > 0 {
+		text += fmt.Sprintf("\n%s made %s", Counted(c.Programs, "random program"), Counted(c.ProgramCalls, "call"))
 	}
 	if len(c.Timeouts) > 0 {
 		text += "\nWithout an answer, the client " + Printable(strings.Join(c.Timeouts, "; "))

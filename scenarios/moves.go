@@ -16,6 +16,8 @@ type Move struct {
 	Name   string
 	Client string // who makes the move; "" for moves of time and of servers
 	At     At     // the zero value means that nothing disturbs the move's messages
+	// Program is set for the move random-program, and nil for all others.
+	Program *Program
 
 	Line int
 }
@@ -44,6 +46,9 @@ func (a At) Message() Message {
 // String describes the move, such as "A release (latency before DEL on redis)".
 func (m Move) String() string {
 	text, at := strings.TrimSpace(m.Client+" "+m.Name), m.At
+	if m.Program != nil {
+		return text + " " + m.Program.String()
+	}
 	if at == (At{}) {
 		return text
 	}
@@ -84,6 +89,9 @@ func (m Move) YAML() string {
 	if at.Number > 1 {
 		pairs = append(pairs, fmt.Sprintf("message: %d", at.Number))
 	}
+	if m.Program != nil {
+		pairs = append(pairs, "program: "+m.Program.String())
+	}
 	return join(pairs)
 }
 
@@ -118,6 +126,8 @@ func moveFields(m *Move) []field {
 		{"from", "the server that sends the message, if the message is a reply. The value `servers` means any server", false, text(&m.At.From)},
 		{"command", "the command in the message, such as `SET`, `DELETE` or `KV/Txn`. If the message is a reply, give the command of its request", false, text(&m.At.Command)},
 		{"message", "which message gets the fault, if several messages of the move match the other fields. For example, `2` means the second match. The default is `1`", false, number(&m.At.Number)},
+		{"program", "for the move `random-program`, what its threads do", false,
+			mapping(&m.Program, "a program", programFields, func(p *Program, line int) { p.Line = line })},
 	}
 }
 
@@ -131,6 +141,7 @@ func (v *validator) moves() {
 	}
 	for i, m := range s.Moves {
 		v.knownClients(m.Line, m.Client, m.At.By)
+		v.program(m.Program)
 		at := m.At
 		if at == (At{}) {
 			continue

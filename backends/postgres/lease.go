@@ -20,6 +20,8 @@ func init() {
 		Open:    openLease,
 		MinTTL:  func(backends.Options) time.Duration { return time.Millisecond },
 		Traits:  []string{backends.Lease, backends.Token, backends.Durable},
+
+		Cancellable: true,
 	}
 	register("lease", b)
 	registerAt("postgres-synchronous-lease", ", with a synchronous standby", synchronous, b)

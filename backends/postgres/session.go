@@ -26,7 +26,7 @@ func init() {
 	}
 	const summary = "a session-level advisory lock in PostgreSQL"
 	traits := []string{backends.Session}
-	register("session", backends.Backend{Summary: summary, Traits: traits, Open: open(twoIntegers), Observe: observe, Default: 2})
+	register("session", backends.Backend{Summary: summary, Traits: traits, Open: open(twoIntegers), Observe: observe, Default: 2, Cancellable: true})
 	backends.RegisterAlias("postgres", "postgres-session")
 	backends.RegisterAlias("postgresql", "postgres-session")
 	backends.RegisterAlias("postgres-replicated", "postgres-replicated-session")

@@ -17,3 +17,10 @@ func (c *Conversation) Cancel() bool {
 	}
 	return true
 }
+
+// CancelClose makes a later Close cancel its caller before the call. The client must have declared CanCancel.
+func (c *Conversation) CancelClose() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.cancelsClose = true
+}

@@ -95,6 +95,20 @@ func (c *Conversation) Do(ctx context.Context, r Request) (history.Event, error)
 	return n.Wait(ctx)
 }
 
+// Rehearse is Do for an operation that the history does not get, so that no rule judges it. It is for finding out
+// what a client can do. No recorded operation may use the same key.
+func (c *Conversation) Rehearse(ctx context.Context, r Request) (Response, error) {
+	r.rehearsed = true
+	n, err := c.Invoke(ctx, r)
+	if err == nil {
+		_, err = n.Wait(ctx)
+	}
+	if err != nil {
+		return Response{}, err
+	}
+	return n.response, nil
+}
+
 func (c *Conversation) send(ctx context.Context, r Request) (*Pending, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -113,7 +127,7 @@ func (c *Conversation) send(ctx context.Context, r Request) (*Pending, error) {
 		return nil, ctx.Err()
 	}
 	n := &Pending{done: make(chan struct{})}
-	if isOperation(r.F) {
+	if r.isRecorded() {
 		n.invoked = c.rec.Record(invocationEvent(c.name, r, c.hello, c.rec.Now()))
 		r.Op = n.invoked.Index
 		if r.URL != "" {
@@ -142,7 +156,7 @@ func (c *Conversation) complete(r Response, err error) {
 		return
 	}
 	n.response, n.err = r, err
-	if isOperation(n.request.F) {
+	if n.request.isRecorded() {
 		e := completionEvent(n.invoked, r, n.request.Wait, c.rec.Now())
 		if r.Type == history.Info {
 			e.Thrown = c.thrown(r)
@@ -170,7 +184,7 @@ func (c *Conversation) complete(r Response, err error) {
 func (c *Conversation) Close(ctx context.Context) error {
 	c.mu.Lock()
 	if !c.closed && c.err == nil {
-		c.closing = c.request(Request{F: "close"})
+		c.closing = c.request(Request{F: "close", Cancelled: c.cancelsClose})
 	}
 	c.closed = true
 	c.mu.Unlock()

@@ -10,6 +10,9 @@ import (
 // isOperation reports whether requests of this kind are part of the history.
 func isOperation(f string) bool { return f != "open" && f != "close" && f != Measure && f != End }
 
+// isRecorded reports whether a request is part of the history.
+func (r *Request) isRecorded() bool { return isOperation(r.F) && !r.rehearsed }
+
 func jsonString(s string) json.RawMessage {
 	b, _ := json.Marshal(s) // marshalling a string cannot fail
 	return b

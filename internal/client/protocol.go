@@ -58,6 +58,8 @@ type Request struct {
 	Last bool `json:"last,omitempty"`
 	// Op is the index of the invocation in the history. Invoke sets it.
 	Op int64 `json:"op,omitempty"`
+
+	rehearsed bool // see Conversation.Rehearse
 }
 
 // Measure is the request for a client's [Footprint]. It is no operation, so histories do not have it.

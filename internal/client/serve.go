@@ -54,11 +54,11 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, b backends.Backend,
 
 	// The end of the input means that the harness has ended. Notice that even during an
 	// operation.
-	requests := make(chan Request)
+	requests := make(chan incoming)
 	ended := make(chan error, 1)
 	go func() {
 		defer cancel()
-		ended <- readRequests(ctx, in, requests)
+		ended <- s.readRequests(ctx, in, requests)
 	}()
 	for {
 		select {
@@ -68,7 +68,7 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, b backends.Backend,
 			cancel()
 			return err
 		case r := <-requests:
-			s.dispatch(ctx, r)
+			s.dispatch(r)
 			if r.F == "close" && len(s.broken) == 0 {
 				return nil
 			}
@@ -76,7 +76,7 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, b backends.Backend,
 	}
 }
 
-func readRequests(ctx context.Context, in io.Reader, requests chan<- Request) error {
+func (s *server) readRequests(ctx context.Context, in io.Reader, requests chan<- incoming) error {
 	lines := bufio.NewScanner(in)
 	lines.Buffer(make([]byte, 0, 4096), MaxLine)
 	for n := 1; lines.Scan(); n++ {
@@ -84,8 +84,12 @@ func readRequests(ctx context.Context, in io.Reader, requests chan<- Request) er
 		if err := json.Unmarshal(lines.Bytes(), &r); err != nil {
 			return fmt.Errorf("line %d is not a request: %w", n, err)
 		}
+		if r.F == Cancel {
+			s.callers.cancel(r.ID)
+			continue
+		}
 		select {
-		case requests <- r:
+		case requests <- s.callers.add(ctx, r):
 		case <-ctx.Done():
 			return nil
 		}
@@ -98,6 +102,7 @@ type server struct {
 	backend backends.Backend
 	dial    Dialer
 	web     *http.Client
+	callers callers
 
 	// set by open
 	opened backends.Client
@@ -114,36 +119,36 @@ type server struct {
 }
 
 // dispatch answers a request, or leaves that to the goroutine of its actor.
-func (s *server) dispatch(ctx context.Context, r Request) {
+func (s *server) dispatch(r incoming) {
 	switch {
 	case r.F == "open":
-		s.answer(ctx, r, s.open)
+		s.answer(r, s.open)
 	case r.F == "close":
 		s.stopActors()
-		s.answer(ctx, r, s.shutDown)
+		s.answer(r, s.shutDown)
 	case s.opened == nil:
 		s.send(Response{ID: r.ID, Type: history.Fail, Error: "not opened yet"})
 	case r.F == Measure:
 		s.send(Response{ID: r.ID, Type: history.OK, Value: record.Encode(ownFootprint())})
 	case s.hello.Can(CanActors):
-		s.actor(ctx, cmp.Or(r.Actor, s.config.Process)).inbox <- r
+		s.actor(cmp.Or(r.Actor, s.config.Process)).inbox <- r
 	default:
-		s.answer(ctx, r, s.actor(ctx, "").perform)
+		s.answer(r, s.actor("").perform)
 	}
 }
 
 // actor returns the actor with this name, and starts it at first use.
-func (s *server) actor(ctx context.Context, name string) *actor {
+func (s *server) actor(name string) *actor {
 	if a := s.actors[name]; a != nil {
 		return a
 	}
-	a := &actor{server: s, name: name, client: s.opened, held: map[string]*hold{}, inbox: make(chan Request, 1)}
+	a := &actor{server: s, name: name, client: s.opened, held: map[string]*hold{}, inbox: make(chan incoming, 1)}
 	s.actors[name] = a
 	if s.hello.Can(CanActors) {
 		s.working.Go(func() {
 			a.client = s.opened.(backends.MultiActor).Actor(name)
 			for r := range a.inbox {
-				s.answer(ctx, r, a.perform)
+				s.answer(r, a.perform)
 			}
 		})
 	}
@@ -165,6 +170,7 @@ func (s *server) stopActors() {
 }
 
 func (s *server) send(r Response) {
+	s.callers.cancel(r.ID)
 	out := <-s.out
 	defer func() { s.out <- out }()
 	if err := out.Encode(r); err != nil {
@@ -184,11 +190,11 @@ func (s *server) close() {
 }
 
 // answer executes a request and sends the answer. execute also gets the time at which it began.
-func (s *server) answer(ctx context.Context, r Request, execute func(context.Context, Request, time.Time) (Response, error)) {
+func (s *server) answer(r incoming, execute func(context.Context, Request, time.Time) (Response, error)) {
 	read := time.Now()
 	timeout := max(operationTimeout, time.Duration(r.Timeout)*time.Millisecond)
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(r.Wait)*time.Millisecond+timeout)
-	answer, err := execute(ctx, r, read)
+	ctx, cancel := context.WithTimeout(r.caller, time.Duration(r.Wait)*time.Millisecond+timeout)
+	answer, err := execute(ctx, r.Request, read)
 	cancel()
 	answer.ID = r.ID
 	switch {
@@ -263,6 +269,8 @@ func describe(b backends.Backend, c backends.Client) Hello {
 	byMethod(CanCount, implements[backends.Semaphore](c))
 	byMethod(CanShutDown, implements[backends.AllReleaser](c))
 	declare(CanSurvive, b.Has(backends.Durable))
+	declare(CanCancel, b.Cancellable)
+	declare(CanConfirm, b.ConfirmsRelease)
 	if h.Can(CanCount) {
 		h.Permits = c.(backends.Semaphore).Permits()
 	}

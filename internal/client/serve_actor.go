@@ -20,7 +20,7 @@ type actor struct {
 	name   string // as in its requests: "" unless the client declared CanActors
 	client backends.Client
 	held   map[string]*hold // grants by lock name
-	inbox  chan Request     // for an actor with its own goroutine
+	inbox  chan incoming    // for an actor with its own goroutine
 }
 
 // hold is an unreleased grant.

@@ -40,6 +40,8 @@ type session struct {
 	killed  bool     // the harness has begun to kill the program
 	crashes int      // notices of them
 	clean   bool     // see Conversation.ClosedCleanly
+
+	cancelsClose bool // see Conversation.CancelClose
 }
 
 // program is a running client: reading from it reads its answers, and writing to it

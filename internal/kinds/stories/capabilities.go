@@ -21,7 +21,7 @@ func learnt(t *moves.Trace) moves.Lock {
 // undeclared returns the capabilities that would add moves or checks, and that the lock lacks.
 func undeclared(l moves.Lock) []string {
 	can := func(capability string) bool { return slices.Contains(l.Can, capability) }
-	all := []string{client.CanRenew, client.CanCheck, client.CanActors, client.CanReentrant, client.CanShutDown, client.CanSurvive}
+	all := []string{client.CanRenew, client.CanCheck, client.CanActors, client.CanReentrant, client.CanShutDown, client.CanSurvive, client.CanCancel, client.CanBlock, client.CanConfirm}
 	if !can(client.CanShare) && !can(client.CanCount) { // a lock has at most one of them
 		all = append(all, client.CanShare, client.CanCount)
 	}

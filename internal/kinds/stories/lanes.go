@@ -175,7 +175,9 @@ func (l *lanes) play(ctx context.Context, t *explore.Trial) (*run.Played, error)
 	l.busy = append(l.busy, one)
 	l.mu.Unlock()
 	played, err := one.Play(sc, moves.KeyStem(sc.Key))
-	l.adapt(k.lease, played)
+	if moves.ProgramOf(sc) == nil { // the threads of a program delay each other
+		l.adapt(k.lease, played)
+	}
 	earlier := one.earlier
 	if whole := joined(earlier, sc); whole != nil { // kept processes keep what earlier stories did to them
 		t.WithPast = new(t.Case)
@@ -290,7 +292,11 @@ func (l *lanes) openLane(k kind) (_ *run.Lane, err error) {
 			return nil, err
 		}
 	}
-	return run.OpenLane(l.ctx, l.cast, o)
+	cast := *l.cast
+	if k.crowd {
+		cast.Clients, cast.Nodes = l.lock.Crowd()
+	}
+	return run.OpenLane(l.ctx, &cast, o)
 }
 
 // host returns the servers that guests share. It starts them unless they are running.

@@ -46,7 +46,7 @@ func storyOf(lease time.Duration, nodes int, names ...string) explore.Case {
 // onCluster has room for 20 guests, or for 5 lanes with a whole cluster.
 var onCluster = layout{
 	lock: moves.Lock{Servers: []string{"s1", "s2", "s3"}, Quorum: true}, footprint: footprint{clients: 10, servers: 30},
-	usual: kind{time.Second, 1, true}, most: 20, ceiling: 30, budget: 200,
+	usual: kind{time.Second, 1, true, false}, most: 20, ceiling: 30, budget: 200,
 }
 
 func TestOnlyStoriesThatSpareTheServersShareThem(t *testing.T) {

@@ -3,9 +3,11 @@ package stories
 import (
 	"math"
 	"runtime"
+	"slices"
 	"syscall"
 	"time"
 
+	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/explore"
 	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
 	"github.com/lockcheck/lockcheck/internal/run"
@@ -30,6 +32,7 @@ type kind struct {
 	lease time.Duration
 	nodes int
 	guest bool // it shares its servers with the other guests
+	crowd bool // it has the threads for random programs
 }
 
 // footprint is what a lane needs, with memory in bytes. What is not known is zero.
@@ -56,7 +59,7 @@ type layout struct {
 // newLayout returns the layout for a lock. most limits the stories in progress; 0 means as many as there is
 // room for. shares is the result of run.CanShare.
 func newLayout(lock moves.Lock, usual run.Spec, shares bool, f footprint, most int) layout {
-	l := layout{lock: lock, footprint: f, usual: kind{usual.TTL, usual.Nodes, shares}, most: most, budget: math.MaxInt64 / 2}
+	l := layout{lock: lock, footprint: f, usual: kind{lease: usual.TTL, nodes: usual.Nodes, guest: shares}, most: most, budget: math.MaxInt64 / 2}
 	processors := runtime.GOMAXPROCS(0)
 	perProcessor := lanesPerProcessor * min(max(1, float64(usual.TTL)/float64(defaultLease)), 2)
 	if l.ceiling = max(most, min(int(perProcessor)*processors, mostLanes)); most > 0 {
@@ -90,7 +93,8 @@ func (l *layout) spareMemory() int64 {
 func (l *layout) kindOf(c explore.Case) kind {
 	protected := c.Spec.TTL != l.usual.lease && !moves.Withholds(c.Scenario)
 	guest := l.usual.guest && !protected && !l.lock.NeedsOwnServers(c.Scenario)
-	return kind{c.Spec.TTL, c.Spec.Nodes, guest}
+	crowd := moves.ProgramOf(c.Scenario) != nil && slices.Contains(l.lock.Can, client.CanActors)
+	return kind{c.Spec.TTL, c.Spec.Nodes, guest, crowd}
 }
 
 // size returns the memory of a lane. That is at least a byte, and at most the budget.

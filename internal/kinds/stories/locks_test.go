@@ -4,8 +4,10 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"hash/crc32"
 	"io"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -26,6 +28,7 @@ type testLock struct {
 	sha      string
 	acquires int
 	mine     map[string]*testGrant
+	buckets  *sync.Map // of the process: the actor that holds a lock, by a hash of the lock's name
 }
 
 type testGrant struct {
@@ -55,6 +58,8 @@ end
 if ARGV[4] == 'first' and inside == 0 then redis.call('pexpire', KEYS[1], ARGV[2] + 1) end
 return 1`
 
+func bucketOf(key string) byte { return byte(crc32.ChecksumIEEE([]byte(key)) >> 7) }
+
 func (l *testLock) has(kind string) bool { return l.flawed && l.kind == kind }
 
 func (l *testLock) Acquire(ctx context.Context, key string, wait time.Duration) (backends.Grant, error) {
@@ -68,6 +73,12 @@ func (l *testLock) take(ctx context.Context, key, mode string) (backends.Grant, 
 	asked, g := time.Now(), l.mine[key]
 	if l.kind == "one at a time" && g == nil && len(l.mine) > 0 {
 		return backends.Grant{}, backends.ErrBusy
+	}
+	if owner, taken := l.buckets.Load(bucketOf(key)); taken && owner != l && l.has("buckets") {
+		return backends.Grant{}, backends.ErrBusy
+	}
+	if l.kind == "ascii" && strings.ContainsFunc(key, func(r rune) bool { return r > 127 }) {
+		return backends.Grant{}, errors.New("a name must be ASCII")
 	}
 	if g == nil || l.kind != "reentrant" {
 		g = &testGrant{field: mode + rand.Text()}
@@ -101,11 +112,15 @@ func (l *testLock) take(ctx context.Context, key, mode string) (backends.Grant, 
 		return backends.Grant{}, err
 	case !in:
 		return backends.Grant{}, backends.ErrBusy
+	case ctx.Err() != nil && l.has("cancel"): // as if a watchdog went on for a caller that is gone
+		l.HSet(context.WithoutCancel(ctx), key, g.field, time.Now().Add(time.Hour).UnixMilli())
+		return backends.Grant{}, ctx.Err()
 	case time.Since(asked) >= l.ttl:
 		return backends.Grant{}, errors.New("the answer took as long as the lease")
 	}
 	g.depth++
 	l.mine[key] = g
+	l.buckets.Store(bucketOf(key), l)
 	return backends.Grant{TTL: l.ttl}, nil
 }
 
@@ -118,6 +133,7 @@ func (l *testLock) Release(ctx context.Context, key string) error {
 		return nil
 	}
 	delete(l.mine, key)
+	l.buckets.Delete(bucketOf(key))
 	if l.has("one of hundreds") && strings.HasSuffix(key, "17") {
 		return nil
 	}
@@ -164,7 +180,7 @@ func serveTestLock(kind string, flawed bool) func(context.Context, io.Reader, io
 }
 
 func testBackend(kind string, flawed bool) backends.Backend {
-	b := backends.Backend{Name: kind, Traits: []string{backends.Lease}}
+	b := backends.Backend{Name: kind, Traits: []string{backends.Lease}, Cancellable: kind == "cancel"}
 	if kind == "reentrant" {
 		b.Traits = append(b.Traits, backends.Reentrant)
 	}
@@ -173,10 +189,10 @@ func testBackend(kind string, flawed bool) backends.Backend {
 			Addr: strings.TrimPrefix(c.Servers[0].URL, "redis://"), Dialer: c.Dial, MaxRetries: -1, ReadTimeout: -1, WriteTimeout: -1,
 			DisableIdentity: true, MaintNotificationsConfig: builtin.NoNotifications(),
 		})
-		l := &testLock{kind: kind, flawed: flawed, Client: rdb, ttl: c.TTL, process: c.Process, mine: map[string]*testGrant{}}
+		l := &testLock{kind: kind, flawed: flawed, Client: rdb, ttl: c.TTL, process: c.Process, mine: map[string]*testGrant{}, buckets: new(sync.Map)}
 		l.sha, err = rdb.ScriptLoad(ctx, enter).Result()
 		if special, ok := map[string]backends.Client{
-			"actors": withActors{l}, "shared": withReaders{l}, "semaphore": withPermits{l}, "shutdown": withShutdown{l},
+			"actors": withActors{l}, "buckets": withActors{l}, "cancel": withActors{l}, "shared": withReaders{l}, "semaphore": withPermits{l}, "shutdown": withShutdown{l},
 			"dead reader": withReaders{l}, "dead permit": withPermits{l},
 		}[kind]; ok {
 			return special, err

@@ -11,7 +11,7 @@ import (
 )
 
 // passes shrink a story.
-var passes = []explore.Pass{without(withoutOne), without(withoutTwo), without(withoutOne)}
+var passes = []explore.Pass{without(withoutOne), without(withoutTwo), without(withoutOne), smallerPrograms}
 
 // without returns the pass that leaves out moves in one way.
 func without(fewer func([]scenarios.Move) [][]scenarios.Move) explore.Pass {
@@ -57,6 +57,9 @@ func joined(earlier []*scenarios.Scenario, last *scenarios.Scenario) *scenarios.
 func withMoves(sc *scenarios.Scenario, all []scenarios.Move) *scenarios.Scenario {
 	changed := *sc
 	changed.Moves = all
+	if moves.ProgramOf(sc) != nil && moves.ProgramOf(&changed) == nil {
+		return withThreads(&changed, 0)
+	}
 	return &changed
 }
 
@@ -89,16 +92,22 @@ func movesOf(t *explore.Trial) (made []scenarios.Move) {
 // withoutOne returns the stories that lack a run of moves, the longest first, or the disturbance
 // of a message.
 func withoutOne(all []scenarios.Move) (fewer [][]scenarios.Move) {
-	for size := len(all) / 2; size > 0; size /= 2 {
-		for at := 0; at+size <= len(all); at += size {
-			fewer = append(fewer, slices.Delete(slices.Clone(all), at, at+size))
-		}
-	}
+	fewer = withoutRuns(all, len(all)/2)
 	for i, m := range all {
 		if m.At != (scenarios.At{}) {
 			plain := slices.Clone(all)
 			plain[i].At = scenarios.At{}
 			fewer = append(fewer, plain)
+		}
+	}
+	return fewer
+}
+
+// withoutRuns returns the lists that lack a run of up to longest elements, the longest run first.
+func withoutRuns[T any](all []T, longest int) (fewer [][]T) {
+	for size := longest; size > 0; size /= 2 {
+		for at := 0; at+size <= len(all); at += size {
+			fewer = append(fewer, slices.Delete(slices.Clone(all), at, at+size))
 		}
 	}
 	return fewer

@@ -53,6 +53,8 @@ func retries(lease time.Duration) []explore.Retry {
 type Options struct {
 	// Within ends the search early. Unlike a budget, it never extends the plan. 0 means no limit.
 	Within time.Duration
+	// Endless lets random programs go on until Within is over.
+	Endless bool
 	// Faults limits the kinds of faults that moves inject; nil means all.
 	Faults []string
 	// Inspect is called with each folder that has logs of clients, before it is removed. It may be
@@ -77,6 +79,9 @@ type search struct {
 	vanishings []moves.Vanishing
 	tooShort   string // the note that says why the search uses a lease of one second, or ""
 	plan       *moves.Plan
+	inProgress int  // stories of the plan
+	atFaults   bool // the plan has begun the stories without faults, and has gone on to others
+	programs   *programs
 	gate       *moves.Coverage // of the plan before it was extended; nil until then
 	played     bool
 	crowded    bool // see verdict.Crowded
@@ -110,7 +115,9 @@ func (s *search) run(ctx context.Context) (err error) {
 		return fmt.Errorf("the semaphore has %d permits, and stories can fill at most %d: test it with fewer", s.lock.Permits, moves.MostPermits)
 	}
 	s.lock.OneService = s.spec.OneService()
-	s.plan = moves.NewPlan(s.lock, s.spec.Seed)
+	scope := moves.Scope{Shard: s.spec.Shard, Short: s.short}
+	s.plan = scope.NewPlan(s.lock, s.spec.Seed)
+	s.programs = newPrograms(s.spec.Seed, scope)
 	s.plan.LearnOpening(trace)
 	flawed := opening.Run.Status == reports.Violation && len(s.lock.Assumed) == 0 && opening.Doubts&explore.Slow == 0
 	if flawed {
@@ -192,7 +199,25 @@ func (s *search) nodesFor(sc *scenarios.Scenario) int {
 	return s.spec.Nodes
 }
 
+// next proposes a random program or a story of the plan.
 func (s *search) next(m explore.Moment) (explore.Case, bool) {
+	goesOn := (s.test.Budget > 0 || s.Endless) && m.Left > 0 && !m.Decided
+	if s.atFaults && s.programs.isDue(goesOn && s.gate != nil) {
+		if c, ok := s.nextProgram(m.Limit); ok {
+			return c, true
+		}
+	}
+	if c, ok := s.nextStory(m); ok {
+		return c, true
+	}
+	planIsAlmostOver := s.inProgress <= mostAtOnce
+	if s.programs.mayFollow(goesOn) && planIsAlmostOver {
+		return s.nextProgram(m.Limit)
+	}
+	return explore.Case{}, false
+}
+
+func (s *search) nextStory(m explore.Moment) (explore.Case, bool) {
 	switch {
 	case s.timeouts.obstacle != "":
 		s.plan.FitInto(0)
@@ -200,7 +225,7 @@ func (s *search) next(m explore.Moment) (explore.Case, bool) {
 		s.plan.FitInto(m.Left)
 	}
 	story := s.plan.Next(m.Limit)
-	planIsOver := story == nil && m.Idle && s.played
+	planIsOver := story == nil && s.inProgress == 0 && s.played && s.programs.next.Large
 	budgetIsLeft := s.test.Budget > 0 && m.Left > 0
 	if planIsOver && budgetIsLeft && !m.Decided {
 		s.gate = cmp.Or(s.gate, new(s.plan.Coverage()))
@@ -213,11 +238,13 @@ func (s *search) next(m explore.Moment) (explore.Case, bool) {
 	if story == nil {
 		return explore.Case{}, false
 	}
+	s.inProgress++
 	sc := s.plan.Scenario(story)
 	c := s.caseOf(sc, max(sc.TTL.Time, s.spec.Lease(sc)))
 	c.Takes, c.Data = story.Takes, story
 	c.Minimal = moves.NeedsLongLease(sc)
 	c.Optional = c.Minimal
+	s.atFaults = s.atFaults || story.Takes > reports.NoFault && !c.Minimal && s.played
 	if moves.Withholds(sc) {
 		s.timeouts.open++
 	}
@@ -240,6 +267,7 @@ func traceOf(t *explore.Trial) *moves.Trace {
 }
 
 func (s *search) assess(t *explore.Trial) {
+	s.programs.regroup(t)
 	switch {
 	case refusesLease(t):
 		t.Assessment = explore.Assessment{}
@@ -269,6 +297,14 @@ func (s *search) needsLongerLease(t *explore.Trial) bool {
 
 func (s *search) learn(t *explore.Trial) {
 	s.slowWaits.learn(t)
+	if t.Fate == explore.Failed {
+		s.programs.noteFailure(t)
+	}
+	if draw, isProgram := t.Data.(moves.Draw); isProgram {
+		s.programs.learn(t, draw)
+		return
+	}
+	s.inProgress--
 	story := t.Data.(*moves.Story)
 	if moves.Withholds(t.Scenario) {
 		s.learnTimeouts(t)
@@ -296,6 +332,7 @@ func (s *search) conclude(t *explore.Total) {
 		t.Beyond, plan = plan.Covered-s.gate.Covered, *s.gate
 	}
 	t.Planned, t.Covered, t.Unreachable, t.Missing, t.Grid = plan.Planned, plan.Covered, plan.Unreachable, plan.Missing, plan.Grid
+	s.programs.describe(t)
 	t.Spec, t.Assumed = s.subject, s.lock.Assumed
 	t.Legend = explore.Legend{
 		Title: "Moves", Row: "move", Plain: "by itself", Cell: "in how many of the planned situations stories made the move, whether they then passed or failed",

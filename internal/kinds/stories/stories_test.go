@@ -176,7 +176,7 @@ func TestTheSlowEndingComesOnceForEachExperience(t *testing.T) {
 
 func TestStoriesPassEachKindOfCorrectLock(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
-	kinds := []string{"shutdown", "actors", "reentrant", "semaphore", "shared"}
+	kinds := []string{"shutdown", "actors", "cancel", "reentrant", "semaphore", "shared"}
 	if !serverstest.WantsLong() {
 		kinds = kinds[:1]
 	}

@@ -18,6 +18,8 @@ func Redis() []backends.Backend {
 	plain := onRedis("redis", "a key on one Redis server. A client acquires the lock with `SET NX PX`. A release deletes the key only if the key still holds the value that this client set", single(nil))
 	plain.Default = 1 // it starts fastest
 	plain.WithReplicas = "redis-replicated"
+	plain.Cancellable = true
+	plain.ConfirmsRelease = true
 	aof := func(fsync string) backends.Backend {
 		b := onRedis("redis-aof-"+fsync, "like `redis`, but the server keeps an append-only file, with `appendfsync "+fsync+"`",
 			single(map[string]string{"appendonly": "yes", "appendfsync": fsync}))

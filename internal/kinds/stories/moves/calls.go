@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
@@ -19,6 +20,8 @@ type call struct {
 	done   chan struct{}
 	answer history.Event
 	then   func(history.Event)
+
+	cancelled atomic.Bool // it asks for no further lock
 }
 
 // request is one request of a call.
@@ -58,8 +61,11 @@ func (p *player) begin(i int, work func(asker) history.Event, then func(history.
 			<-c.before.done
 		}
 		c.answer = work(func(r client.Request) history.Event {
+			if c.cancelled.Load() && r.F == history.Acquire {
+				return history.Event{}
+			}
 			if r.F == history.Write {
-				r.Value = fmt.Sprintf("%s-%d", m.name, p.written.Add(1))
+				r.Value = fmt.Sprintf("%s-%d", m.name, p.writes.Add(1))
 			} else {
 				r.Timeout = p.callLimit.Milliseconds()
 			}
@@ -184,6 +190,9 @@ func (p *player) collect() {
 				c.apply()
 			default:
 			}
+		}
+		if m.isThread {
+			continue // it ends with the first client of its process
 		}
 		a := p.stage.Client(m.name)
 		switch err := a.Err(); {

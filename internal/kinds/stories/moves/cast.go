@@ -25,13 +25,18 @@ const roommate = "A2"
 // Cast returns all clients that the stories for a lock need, and those that share a node. A
 // semaphore needs enough to fill it while two clients are busy.
 func (l *Lock) Cast() (clients []string, nodes map[string]string) {
+	if l.can(client.CanActors) {
+		return append(l.processes(), roommate), map[string]string{roommate: "A"}
+	}
+	return l.processes(), nil
+}
+
+// processes returns the clients that have a process of their own.
+func (l *Lock) processes() (clients []string) {
 	for i := range max(ideal.Players, min(l.Permits, MostPermits)+2) {
 		clients = append(clients, string(rune('A'+i)))
 	}
-	if l.can(client.CanActors) {
-		return append(clients, roommate), map[string]string{roommate: "A"}
-	}
-	return clients, nil
+	return clients
 }
 
 // Opening returns the first story. Its trace shows what the lock can do.
@@ -115,6 +120,9 @@ func (l Lock) WithFaults(kinds []string) Lock {
 	l.Faults = slices.DeleteFunc(slices.Clone(l.Faults), func(id string) bool {
 		return kinds != nil && !slices.ContainsFunc(kinds, func(kind string) bool { return id == kind || id == fault{kind, true}.id() })
 	})
+	if kinds != nil && !slices.Contains(kinds, client.Cancel) {
+		l.Can = slices.DeleteFunc(slices.Clone(l.Can), func(c string) bool { return c == client.CanCancel })
+	}
 	return l
 }
 

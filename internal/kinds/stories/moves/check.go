@@ -3,9 +3,9 @@ package moves
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
+	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
 	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/sys/registry"
@@ -30,7 +30,7 @@ func Check(sc *scenarios.Scenario) error {
 	for _, k := range faultsAtMessages() {
 		kinds = append(kinds, k.Name)
 	}
-	kinds = append(kinds, record.Withhold, failOver, switchOver)
+	kinds = append(kinds, record.Withhold, client.Cancel, failOver, switchOver)
 	for n, m := range sc.Moves {
 		wrong := func(format string, args ...any) {
 			errs = append(errs, scenarios.Error{File: sc.File, Line: m.Line, Msg: fmt.Sprintf(format, args...)})
@@ -39,10 +39,14 @@ func Check(sc *scenarios.Scenario) error {
 		switch known := find(m.Name); {
 		case len(sc.Clients) < ideal.Players && n == 0:
 			wrong("moves need at least %d clients, because some of them probe: add more to \"clients\"", ideal.Players)
-		case n == 0 && len(sc.Nodes) > 0 && !maps.Equal(sc.Nodes, map[string]string{sc.Clients[1]: sc.Clients[0]}):
-			wrong("with moves, only the second client can share the node of the first: change \"nodes\" or the order of \"clients\"")
+		case n == 0 && misplaced(sc) != "":
+			wrong("%s: change \"nodes\" or the order of \"clients\"", misplaced(sc))
 		case known == nil:
 			wrong("unknown move %q%s", m.Name, registry.Hint(m.Name, names))
+		case (m.Name == RandomProgram) != (m.Program != nil):
+			wrong("the move %s and \"program\" belong together: write both, as in \"move: %[1]s, program: {keys: 8}\"", RandomProgram)
+		case m.Program != nil && unknownIn(m.Program) != "":
+			wrong("%s", unknownIn(m.Program))
 		case known.general && m.Client != "":
 			wrong("no client makes the move %s: leave out \"client\"", m.Name)
 		case !known.general && m.Client == "":
@@ -62,4 +66,46 @@ func Check(sc *scenarios.Scenario) error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// misplaced says why the clients of a story cannot share their nodes as written, or returns "".
+func misplaced(sc *scenarios.Scenario) string {
+	hasProgram := ProgramOf(sc) != nil
+	for name, node := range sc.Nodes {
+		place := slices.Index(sc.Clients, name)
+		host := slices.Index(sc.Clients, node)
+		switch {
+		case hasProgram && (place < ideal.Players || host >= outsider):
+			return "with a random program, the first three clients have their own nodes, and further ones can share only those of the first two"
+		case !hasProgram && (place != 1 || host != 0):
+			return "with moves, only the second client can share the node of the first"
+		}
+	}
+	return ""
+}
+
+// unknownIn describes the first word of a program that means nothing, or returns "".
+func unknownIn(p *scenarios.Program) string {
+	var kinds, ops, faults []string
+	isEmpty := func(word string) bool { return word == "" }
+	for _, k := range nameKinds[1:] {
+		kinds = append(kinds, k.name)
+	}
+	for _, op := range operations {
+		ops = append(ops, op.name)
+	}
+	for _, f := range programFaults() {
+		faults = append(faults, f.name)
+	}
+	for _, list := range []struct {
+		what         string
+		given, known []string
+	}{{"kind of names", slices.DeleteFunc([]string{p.Names}, isEmpty), kinds}, {"operation", p.Operations, ops}, {"fault", p.Faults, faults}} {
+		for _, word := range list.given {
+			if !slices.Contains(list.known, word) {
+				return fmt.Sprintf("unknown %s %q in a program%s", list.what, word, registry.Hint(word, list.known))
+			}
+		}
+	}
+	return ""
 }

@@ -79,9 +79,11 @@ func (p *player) repeatDelayed(i int, thrown thrownCall) {
 	}
 }
 
+var firstRequest = scenarios.Message{To: scenarios.AnyServer, Number: 1}
+
 // delayFirstRequest makes a call of a client, and holds back its first request for some time.
 func (p *player) delayFirstRequest(i int, delay time.Duration, call func()) {
-	traffic := p.stage.Follow(p.cast[i].name, scenarios.Message{To: scenarios.AnyServer, Number: 1})
+	traffic := p.stage.Follow(p.cast[i].name, firstRequest)
 	if traffic == nil {
 		call()
 		return

@@ -72,7 +72,7 @@ func TestThePlanHasTheDecidingStoryOfEachBrokenLock(t *testing.T) {
 		if err != nil || invalid != nil {
 			t.Fatal(err, invalid)
 		}
-		if len(sc.Moves) == 0 { // one of the suite's named scenarios
+		if len(sc.Moves) == 0 || ProgramOf(sc) != nil { // one of the suite's named scenarios, or drawn beside the plan
 			continue
 		}
 		var l Lock

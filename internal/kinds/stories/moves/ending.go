@@ -17,7 +17,7 @@ import (
 func (p *player) warmUp() {
 	for i, m := range p.cast {
 		a := p.stage.Client(m.name)
-		if a.Warm {
+		if a.Warm || m.isThread {
 			continue
 		}
 		key := p.key + "-" + fmt.Sprint(i)
@@ -47,7 +47,7 @@ func (p *player) seat(i int) ideal.Seat {
 func (p *player) probers() (all []int) {
 	for _, g := range []ideal.Grip{ideal.Idle, ideal.Done} {
 		for i := len(p.cast) - 1; i >= 0; i-- {
-			if p.cast[i].open == nil && p.seat(i) == (ideal.Seat{Grip: g}) {
+			if m := p.cast[i]; m.open == nil && !m.isThread && p.seat(i) == (ideal.Seat{Grip: g}) {
 				all = append(all, i)
 			}
 		}

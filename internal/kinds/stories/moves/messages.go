@@ -27,6 +27,9 @@ func (p *player) follow(m scenarios.Move, move func()) (_ []scenarios.Message, _
 		p.atHit = func(h wire.Hit) {
 			defer h.Release()
 			obstacle = errorObstacle(m.At, h)
+			if m.At.Fault == client.Cancel && !p.Can(client.CanCancel) {
+				obstacle = `the client does not declare "cancel"`
+			}
 			if obstacle == "" {
 				p.disturb(m, h)
 			}
@@ -96,10 +99,14 @@ func (p *player) disturb(made scenarios.Move, h wire.Hit) {
 		p.heal(f)
 		return
 	}
+	p.escalate(reports.OrdinaryFault)
+	if at.Fault == client.Cancel {
+		p.cancelAt(i, find(made.Name).operation(), h)
+		return
+	}
 	command := p.stage.Secrets.Hide(strings.TrimSuffix(h.Command, ";"))
 	hit := record.Hit{Client: made.Client, Operation: find(made.Name).operation(), Command: command}
 	record.Note(p.stage.Events, history.Event{F: record.HitEvent, Value: record.Encode(hit)})
-	p.escalate(reports.OrdinaryFault)
 	h.Fault = at.Fault
 	p.broken = true
 	p.cast[i].mayLose = true

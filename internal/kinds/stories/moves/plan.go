@@ -24,6 +24,7 @@ const (
 // messages. Its methods must not be called concurrently.
 type Plan struct {
 	lock   Lock
+	scope  Scope
 	rng    *rand.Rand
 	weight int
 
@@ -95,6 +96,7 @@ type pair struct {
 
 	covered, claimed bool // claimed means that a story in progress is meant to cover it
 	again            bool // it is to be covered once more
+	foreign          bool // it is outside the plan's scope
 	outwaited        bool // its client never gave up on the withheld message
 	// The lock may differ from the ideal one. These count the stories in which the move did not
 	// happen, and in which it did and did not lead to the expected situation.
@@ -119,7 +121,7 @@ func (e *edge) leads() bool {
 	return e.to != nil && p.absent < attempts+p.followed && p.strayed < attempts+p.followed
 }
 
-func (e *edge) injects() bool { return e.move.fault != fault{} }
+func (e *edge) injects() bool { return e.move.fault != fault{} || e.move.cancels }
 
 func (e *edge) withholds() bool { return e.at.Fault == record.Withhold }
 
@@ -148,10 +150,16 @@ func (e *edge) duration() int {
 }
 
 // NewPlan returns the plan of the gate for a lock.
-func NewPlan(l Lock, seed int64) *Plan {
+func NewPlan(l Lock, seed int64) *Plan { return Scope{}.NewPlan(l, seed) }
+
+// NewPlan returns a part of the gate's plan for a lock.
+func (s Scope) NewPlan(l Lock, seed int64) *Plan {
 	p := &Plan{
-		lock: l, rng: rand.New(rand.NewPCG(uint64(seed), 0)), weight: gateWeight, patience: UsualPatience,
+		lock: l, scope: s, rng: rand.New(rand.NewPCG(uint64(seed), 0)), weight: gateWeight, patience: UsualPatience,
 		pairs: map[string]*pair{}, themes: map[theme]*bool{}, messages: map[string][]scenarios.Message{}, sightings: map[sighted]*sightings{},
+	}
+	if s.Short {
+		p.weight = shortWeight
 	}
 	p.build()
 	return p
@@ -278,7 +286,7 @@ func (p *Plan) pairOf(e *edge, name, move string) *pair {
 			t.grip = e.from.Seats[e.who].Grip
 		}
 		p.themes[t] = cmp.Or(p.themes[t], new(bool))
-		p.pairs[name] = &pair{name: name, move: move, told: p.themes[t], message: p.sightingsOf(e)}
+		p.pairs[name] = &pair{name: name, move: move, told: p.themes[t], message: p.sightingsOf(e), foreign: !p.scope.has(e, name)}
 	}
 	return p.pairs[name]
 }
@@ -375,7 +383,7 @@ func (p *Plan) bestEdge(limit reports.Gravity, condition func(*edge) bool) (want
 			continue
 		}
 		for _, e := range n.edges {
-			eligible := e.takes <= best.takes && condition(e) && e.pair.open()
+			eligible := e.takes <= best.takes && condition(e) && p.needs(e)
 			if eligible && e.rank().before(best) {
 				wanted = e
 				best = e.rank()
@@ -464,7 +472,7 @@ func (p *Plan) choose(n *node, most reports.Gravity, goOn bool) *edge {
 	if n.takes > most {
 		return nil
 	}
-	untried := func(e *edge) bool { return e.takes <= most && e.pair.open() && !e.alone() }
+	untried := func(e *edge) bool { return e.takes <= most && p.needs(e) && !e.alone() }
 	return cmp.Or(pick(p.rng, n.edges, func(e *edge) bool { return untried(e) && e.leads() == goOn }), pick(p.rng, n.edges, untried))
 }
 
@@ -568,7 +576,7 @@ func (p *Plan) Missing(limit reports.Gravity) int {
 	missing := map[*pair]bool{}
 	for _, n := range p.reach() {
 		for _, e := range n.edges {
-			if e.path().takes < limit && !e.pair.covered && e.pair.possible() {
+			if e.path().takes < limit && !e.pair.covered && e.pair.possible() && !e.pair.foreign {
 				missing[e.pair] = true
 			}
 		}
@@ -587,6 +595,8 @@ func (p *Plan) Coverage() Coverage {
 	}
 	for _, one := range p.pairs {
 		switch {
+		case one.foreign:
+			continue
 		case one.covered:
 			c.Covered++
 			c.Planned++

@@ -163,6 +163,7 @@ func (p *Plan) addFaults(plain *edge, at scenarios.At, path string) {
 			p.addSequel(&e, after, []string{goFirst})
 		}
 	}
+	p.addCancellation(plain, at, path)
 	p.addWithholding(plain, at, path)
 	p.addFailover(plain, at, path)
 }

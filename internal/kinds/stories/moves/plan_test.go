@@ -53,7 +53,7 @@ func playAll(t *testing.T, p *Plan, play func(*Story) *Trace) (all []*scenarios.
 }
 
 func TestDelicateMovesGetTheirShortestStoryAndInRealTimeALongLease(t *testing.T) {
-	want := []string{"A try, A take-hundreds", "A try-shared, A take-hundreds", "A try-shared, B try-shared, A die-sharing"}
+	want := []string{"A try-shared, B try-shared, A die-sharing"}
 	for seed := range int64(4) {
 		l := lockWith("lease keepalive shared")
 		l.Virtual = seed == 0
@@ -94,10 +94,11 @@ func TestEachSeedCoversTheSamePairsWithOtherStories(t *testing.T) {
 }
 
 func TestPlansHaveEachMoveAndOnlyThoseOfTheLock(t *testing.T) {
-	made := map[string]bool{BeginAgain: true}
-	for _, capabilities := range []string{"", "lease", "wait lease renew check reentrant actors durable", "wait lease keepalive shared shutdown", "wait lease keepalive lost durable"} {
+	made := map[string]bool{BeginAgain: true, RandomProgram: true, "take-hundreds": true, "pass-on": true, "work-beside": true} // only story files have these
+	for _, capabilities := range []string{"", "lease", "wait lease renew check reentrant actors durable", "wait lease keepalive shared shutdown cancel", "wait lease keepalive lost durable"} {
 		l := lockWith(capabilities)
 		l.Replication = stage.Replication{Members: l.Servers[:2], Streams: true}
+		l.Ends, l.Evicts = true, true
 		for _, sc := range playAll(t, NewPlan(l, 1), perfect) {
 			sc.TTL = Opening().TTL
 			parsed, err := scenarios.Parse("story", scenarios.MovesFile(sc))

@@ -36,7 +36,8 @@ type player struct {
 	freed   []release     // of further locks, which have not been tried since
 	lease   time.Duration // as requested, or as the lock states it if that is longer
 	calls   sync.WaitGroup
-	written atomic.Int64
+	writes  atomic.Int64
+	written scenarios.Move // the present move, as the scenario has it
 
 	callLimit   time.Duration          // see client.Request.Timeout
 	lastGranted atomic.Pointer[member] // the client that got a lock last
@@ -58,6 +59,8 @@ type player struct {
 	calmSince     time.Time // when a fault last began or ended
 	leftSince     time.Time // when the lease of state.left began
 	examined      []string  // the moves whose uses have had their experiments
+	programs      int       // so far
+	limits        Limits
 	err           error
 
 	hits  <-chan wire.Hit // receives the message that the move awaits, if any
@@ -68,6 +71,7 @@ type player struct {
 // member is a client on the stage.
 type member struct {
 	name     string
+	isThread bool                       // it takes part only in random programs
 	open     *call                      // nil if it has no request
 	fault    *stage.Fault               // the one that its health stands for
 	asked    atomic.Pointer[time.Time]  // see begin
@@ -93,8 +97,8 @@ func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario, endings *
 	p := &player{stage: s, ctx: running, stem: sc.Key, key: sc.Key, lease: s.Lease}
 	defer p.calls.Wait()
 	defer cancel()
-	for _, name := range sc.Clients {
-		p.cast = append(p.cast, &member{name: name})
+	for i, name := range sc.Clients {
+		p.cast = append(p.cast, &member{name: name, isThread: isThread(sc, i)})
 	}
 	p.lock = DescribeLock(s, sc.Clients[0])
 	p.Model = p.lock.model(ideal.State{Together: s.NodeOf(sc.Clients[0]) == s.NodeOf(sc.Clients[1])})
@@ -113,6 +117,7 @@ func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario, endings *
 		}
 		trace.Moves = append(trace.Moves, p.make(m))
 	}
+	trace.Limits = p.limits
 	trace.Outlived = p.outlived
 	trace.Timeouts = p.timeouts
 	trace.Vanishings = p.vanishings
@@ -150,6 +155,7 @@ func (p *player) make(m scenarios.Move) (made Made) {
 	record.Note(p.stage.Events, history.Event{F: record.MoveEvent, Value: record.Encode(m.String())})
 	made.Pair = pairName(p.State, mv, who)
 	p.mover = max(who, 0)
+	p.written = m
 	if mv.warmUp != nil {
 		mv.warmUp(p, who)
 	}

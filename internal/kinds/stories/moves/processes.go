@@ -31,12 +31,20 @@ func (p *player) bury(i int) {
 
 func (p *player) shutDown(i int) {
 	held := p.Seats[i].Grants > 0
+	p.close(i)
+	if held {
+		p.visitAfterExit()
+	}
+}
+
+func (p *player) close(i int) {
 	p.bury(i)
 	p.fail(p.stage.ShutDown(p.ctx, p.cast[i].name))
 	p.await(i, 0)
-	if !held {
-		return
-	}
+}
+
+// visitAfterExit lets another client take the lock of a holder that has shut down, if that must be possible at once.
+func (p *player) visitAfterExit() {
 	if successor := p.FreeAtExit(); successor != ideal.Nobody {
 		p.visit(successor)
 	}

@@ -42,6 +42,8 @@ type move struct {
 	talks, overtakes bool
 	onlyTimeouts     bool // the plan only withholds its answers, because another move sends the same calls
 	background       bool // its only messages of its own are those that a client sends by itself
+	cancellable      bool // the plan cancels its caller at each of its messages
+	cancels          bool // it cancels a caller
 	inProcess        bool // the plan also has it for clients that share a process
 	roommates        bool // only such a client makes it
 
@@ -91,12 +93,12 @@ func init() {
 	table = []move{
 		// Clients.
 		{
-			name: "try", summary: "asks for the lock once, without waiting. If it gets the lock, it writes to the protected data", talks: true, overtakes: true, inProcess: true,
+			name: "try", summary: "asks for the lock once, without waiting. If it gets the lock, it writes to the protected data", talks: true, cancellable: true, overtakes: true, inProcess: true,
 			when:   func(_ *ideal.Model, a ideal.Seat) bool { return a.Grip.Free() && a.Health <= ideal.Apart },
 			effect: (*ideal.Model).Try,
 			do:     func(p *player, i int) { p.try(i, false) },
 		}, {
-			name: "try-shared", summary: "asks once for the read lock of a read-write lock, without waiting", needs: client.CanShare, talks: true, overtakes: true, inProcess: true,
+			name: "try-shared", summary: "asks once for the read lock of a read-write lock, without waiting", needs: client.CanShare, talks: true, cancellable: true, overtakes: true, inProcess: true,
 			when:   ideal.Asks,
 			effect: (*ideal.Model).TryShared,
 			do:     func(p *player, i int) { p.try(i, true) },
@@ -108,13 +110,13 @@ func init() {
 			ends: true, delays: true,
 			do: (*player).trySlowly,
 		}, {
-			name: "wait", summary: "waits until it gets the lock", cost: 1, talks: true, inProcess: true,
+			name: "wait", summary: "waits until it gets the lock", cost: 1, talks: true, cancellable: true, inProcess: true,
 			when:   ideal.KeptOut,
 			also:   ideal.Asks,
 			effect: (*ideal.Model).Wait,
 			do:     func(p *player, i int) { p.wait(i, false) },
 		}, {
-			name: "wait-shared", summary: "waits for the read lock of a read-write lock", needs: client.CanShare, cost: 1, talks: true, inProcess: true,
+			name: "wait-shared", summary: "waits for the read lock of a read-write lock", needs: client.CanShare, cost: 1, talks: true, cancellable: true, inProcess: true,
 			when:   func(m *ideal.Model, a ideal.Seat) bool { return ideal.Asks(m, a) && !m.Admits(true) },
 			also:   ideal.Asks,
 			effect: (*ideal.Model).WaitShared,
@@ -156,7 +158,7 @@ func init() {
 			when: func(m *ideal.Model, a ideal.Seat) bool { return ideal.Believes(m, a) && m.Writes(a) },
 			do:   (*player).write,
 		}, {
-			name: "release", summary: "releases the lock, even if its lease has already expired", talks: true, overtakes: true, inProcess: true,
+			name: "release", summary: "releases the lock, even if its lease has already expired", talks: true, cancellable: true, overtakes: true, inProcess: true,
 			when:   ideal.Believes,
 			effect: (*ideal.Model).Release,
 			do:     (*player).release,
@@ -186,7 +188,7 @@ func init() {
 			effect: (*ideal.Model).TakeMore,
 			do:     func(p *player, i int) { p.takeMore(i, p.similarKeys()) },
 		}, {
-			name: "take-hundreds", summary: "holds the story's lock, takes up to 200 more locks, and keeps them for a while. The story ends after this move", cost: 2, strains: true, delicate: true,
+			name: "take-hundreds", summary: "holds the story's lock, takes up to 200 more locks, and keeps them for a while. The story ends after this move", cost: never, strains: true, delicate: true,
 			when:   func(_ *ideal.Model, a ideal.Seat) bool { return ideal.IsFit(a) },
 			effect: (*ideal.Model).TakeHundreds,
 			ends:   true,
@@ -209,6 +211,13 @@ func init() {
 			do:     (*player).contend,
 		},
 
+		{
+			name: RandomProgram, summary: "all clients make random calls on many locks at the same time, as the field `program` says",
+			general: true, cost: never, strains: true,
+			when: func(m *ideal.Model, _ ideal.Seat) bool { return m.Quiet(ideal.Players) },
+			do:   (*player).playProgram,
+		},
+
 		// Lasting use.
 		{
 			name: "nest", summary: "takes and releases a second lock while it holds the story's lock. It then goes on using the story's lock", cost: 2, alone: true, inProcess: true,
@@ -222,13 +231,13 @@ func init() {
 			do:   (*player).chain,
 		}, {
 			name: "pass-on", summary: "releases the lock. Another thread in the client's process then takes the lock and keeps it. If the lock is re-entrant, the client begins the move by acquiring the lock a second time, and then releases the lock twice",
-			needs: client.CanActors, cost: 1, alone: true, inProcess: true, roommates: true,
+			needs: client.CanActors, cost: never, alone: true, inProcess: true, roommates: true,
 			when: ideal.HoldsAlone,
 			ends: true,
 			do:   (*player).passOn,
 		}, {
 			name: "work-beside", summary: "holds the story's lock, and takes 40 more locks. Meanwhile, another thread of the same process takes and releases 40 different locks",
-			needs: client.CanActors, cost: 1, strains: true, delicate: true, inProcess: true, roommates: true,
+			needs: client.CanActors, cost: never, strains: true, delicate: true, inProcess: true, roommates: true,
 			when: ideal.HoldsAlone,
 			ends: true,
 			do:   (*player).workBeside,
@@ -472,7 +481,7 @@ func init() {
 			do:   (*player).beginAgain,
 		},
 	}
-	table = slices.Concat(table, mishaps())
+	table = slices.Concat(table, cancellations(), mishaps())
 }
 
 // BeginAgain is the move that joins two stories.
@@ -484,7 +493,7 @@ const goFirst = "go-first"
 // carryOn is the move in which a client takes and releases the lock again and again after a fault.
 const carryOn = "carry-on"
 
-// never is the cost of a move that a plan has at most as a sequel.
+// never is the cost of a move that a plan has at most as a sequel. A story file may still have it.
 const never = 1000
 
 // find returns the move with a name, or nil.
@@ -515,7 +524,7 @@ func (m *move) takes() reports.Gravity {
 	switch {
 	case m.delays:
 		return reports.LongDelay
-	case m.fault != fault{}:
+	case m.fault != fault{}, m.cancels:
 		return reports.OrdinaryFault
 	}
 	return reports.NoFault

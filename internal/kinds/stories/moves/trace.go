@@ -20,6 +20,7 @@ type Trace struct {
 	// Outlived means that the lock was still refused long after an undisturbed holder's lease.
 	Outlived bool `json:"outlived,omitempty"`
 
+	Limits     Limits      `json:"limits,omitzero"`
 	Timeouts   []Timeout   `json:"timeouts,omitempty"`
 	Vanishings []Vanishing `json:"vanishings,omitempty"`
 }

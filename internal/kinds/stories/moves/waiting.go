@@ -14,11 +14,21 @@ func (p *player) wait(i int, shared bool) { p.waitUpTo(i, shared, p.leases(longW
 
 // waitUpTo is wait, with the time after which the client asks again.
 func (p *player) waitUpTo(i int, shared bool, limit time.Duration) {
-	var wait time.Duration
-	if p.Can(client.CanWait) {
-		wait = limit
+	p.beginWaiting(i, shared, p.repeat(p.lock.waitFor(p.key, shared, limit), time.Hour))
+}
+
+// waitFor returns the request of a client that wants to wait until it gets a lock. The limit is for a lock that
+// cannot wait without one.
+func (l *Lock) waitFor(key string, shared bool, limit time.Duration) client.Request {
+	switch {
+	case l.can(client.CanBlock):
+		r := acquire(key, shared, time.Hour)
+		r.Block = true
+		return r
+	case l.can(client.CanWait):
+		return acquire(key, shared, limit)
 	}
-	p.beginWaiting(i, shared, p.repeat(acquire(p.key, shared, wait), time.Hour))
+	return acquire(key, shared, 0)
 }
 
 // waitOnce is wait for a client that walks away after an error, as most applications do.
