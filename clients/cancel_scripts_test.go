@@ -5,6 +5,7 @@ import (
 	"io"
 	"os/exec"
 	"reflect"
+	"strings"
 	"testing"
 )
 
@@ -139,4 +140,36 @@ adapter.main(Lock(), "test", "1", ["actors", "block"])`)
 		t.Fatal(err)
 	}
 	p.exits()
+}
+
+// The lock keeps the key as its object. check says whether that object is still kept.
+func TestKitsKeepHeldObjectsAndFewOthers(t *testing.T) {
+	const python = `
+import adapter
+class Lock:
+    def acquire(self, key, wait): adapter.reuse(key, lambda: key)
+    def release(self, key): pass
+    def check(self, key):
+        try: return adapter.kept(key) == key
+        except adapter.NotHeld: return False
+adapter.main(Lock(), "test", "1", ["actors", "check"])`
+	const node = `
+import { keep, kept, serve } from './node/adapter.js'
+serve({ acquire(key) { keep(key, key) }, release() {}, check: key => kept(key) === key }, { capabilities: ['actors', 'check'] })`
+	do := func(f, key string) example {
+		return example{message{"f": f, "key": key, "actor": "A"}, message{"type": "ok"}}
+	}
+	keeps := func(actor, key string, want bool) example {
+		return example{message{"f": "check", "key": key, "actor": actor}, message{"value": want}}
+	}
+	examples := []example{do("acquire", "held")}
+	for key := range strings.SplitSeq("abcdefghijklmnop", "") {
+		examples = append(examples, do("acquire", key), do("release", key))
+	}
+	examples = append(examples, keeps("A", "held", true), keeps("A", "p", true), keeps("A", "a", false), keeps("A2", "held", false))
+	for language, command := range map[string]func(*testing.T) []string{
+		"python": scripted("python3", "-B", "-c", python), "node": scripted("node", "--input-type=module", "-e", node),
+	} {
+		t.Run(language, func(t *testing.T) { expectAnswers(t, command(t), examples) })
+	}
 }

@@ -24,6 +24,24 @@ const served = new Set()
 // actor returns the actor whose request is being served, or undefined without "actors".
 export const actor = () => current.getStore()?.actor
 
+const holds = new Map() // by actor and key: the token, and how many acquires are not released
+const objects = new Map() // by actor: what it keeps, by key, the oldest first
+
+// keep keeps the library's object for this actor and key, and returns it. The object stays while the actor
+// holds the key, or while it is among the last few others. So a second release can reach it, and nothing leaks.
+export function keep(key, value) {
+  const name = actor()
+  const mine = objects.get(name) ?? new Map()
+  mine.delete(key)
+  const idle = [...mine.keys()].filter(k => !holds.has(`${name} ${k}`))
+  for (const k of idle.slice(0, -8)) mine.delete(k)
+  objects.set(name, mine.set(key, value))
+  return value
+}
+
+// kept returns what this actor has given to keep, or undefined.
+export const kept = key => objects.get(actor())?.get(key)
+
 // lost says that the library has told the client of the loss of its lock. Call it once for
 // each grant, and name the capability "lost". With "actors", pass what actor() returned
 // during the acquire.
@@ -50,7 +68,6 @@ export const lost = (key, holder = actor()) => send({ f: 'lost', key, actor: hol
 export function serve(lock, { name, version, capabilities, permits = 0, production_ttl_ms = /** @type {number | undefined} */ (undefined) }) {
   console.log = console.error // a print by mistake must not be taken for an answer
   const semaphore = permits ? { permits, capabilities: [...new Set([...capabilities, 'semaphore'])] } : {}
-  const holds = new Map() // by actor and key: the token, and how many acquires are not released
   const open = new Set() // promises of the requests that are not answered
   const controllers = new Map() // with "cancel": of the same requests, by id
   served.add(lock)

@@ -1,31 +1,36 @@
 // @ts-check
 // Tests advisory-lock, which opens a connection to PostgreSQL for each acquire.
+// With the argument "block", a wait may have no limit.
 import { createRequire } from 'node:module'
 import advisoryLock from 'advisory-lock'
-import { busy, notHeld, serve } from './adapter.js'
+import { keep, kept, notHeld, poll, serve } from './adapter.js'
 
-/** @type {Map<string, () => Promise<unknown>>} */
-const held = new Map()
+const waits = process.argv.includes('block') ? ['wait', 'block'] : []
 let url = ''
 
 serve({
   /** @param {{url: string}[]} servers */
   async open(servers) { url = servers[0].url },
-  /** @param {string} key */
-  async acquire(key) {
-    const unlock = await advisoryLock.default(url)(key).tryLock()
-    if (!unlock) throw busy()
-    held.set(key, unlock)
+  /** @type {(key: string, wait: number) => Promise<void>} */
+  async acquire(key, wait) {
+    const mutex = kept(key)?.mutex ?? advisoryLock.default(url)(key)
+    const unlock = await (wait === Infinity ? mutex.lock() : poll(() => mutex.tryLock(), wait))
+    keep(key, { mutex, unlock, released: false })
   },
   /** @param {string} key */
   async release(key) {
-    const unlock = held.get(key)
-    if (!unlock) throw notHeld()
-    held.delete(key)
-    await unlock()
+    const grant = kept(key)
+    if (!grant) throw notHeld()
+    const again = grant.released
+    grant.released = true
+    try {
+      await grant.unlock()
+    } catch (error) {
+      throw again ? notHeld(String(error)) : error // the first unlock has closed the connection
+    }
   },
 }, {
   name: 'advisory-lock',
   version: createRequire(import.meta.url)('advisory-lock/package.json').version,
-  capabilities: [],
+  capabilities: ['actors', ...waits],
 })

@@ -1,10 +1,8 @@
 // @ts-check
 // Tests the lock that Consul's manual describes: a key that a session with a TTL acquires. Consul
 // ends a session after twice its TTL. The token is the index of the write that took the key.
-import { busy, notHeld, serve } from './adapter.js'
+import { busy, keep, kept, notHeld, serve } from './adapter.js'
 
-/** @type {Map<string, string>} */
-const sessions = new Map()
 let url = ''
 let ttl = 0
 
@@ -30,13 +28,12 @@ serve({
     const { ID } = await call('PUT', 'session/create', { TTL: `${ttl}ms`, LockDelay: '0s' })
     const { Results } = await change('lock', key, ID)
     if (!Results) throw busy() // the session ends by itself
-    sessions.set(key, ID)
+    keep(key, ID)
     return { lease_ms: ttl, token: Results[0].KV.ModifyIndex }
   },
   /** @param {string} key */
   async release(key) {
-    const session = sessions.get(key)
-    sessions.delete(key)
+    const session = kept(key)
     if (!session || !(await change('unlock', key, session)).Results) throw notHeld()
   },
-}, { name: 'consul-session', version: '1', capabilities: ['lease', 'token'] })
+}, { name: 'consul-session', version: '1', capabilities: ['lease', 'token', 'actors', 'confirms'] })

@@ -4,14 +4,13 @@
 import { randomUUID } from 'node:crypto'
 import { createRequire } from 'node:module'
 import Redis from 'ioredis'
-import { notHeld, poll, serve } from './adapter.js'
+import { keep, kept, notHeld, poll, serve } from './adapter.js'
 
 const connection = process.argv.includes('ioredis-defaults') ? {} : { commandTimeout: 5000, maxRetriesPerRequest: 0 }
-const held = new Map()
 let redis, ttl
 
 async function ifMine(key, command, ...args) {
-  const value = held.get(key)
+  const value = kept(key)
   if (!value) throw notHeld()
   const script = `if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('${command}', KEYS[1], unpack(ARGV, 2)) else return 0 end`
   if (await redis.eval(script, 1, key, value, ...args) !== 1) throw notHeld()
@@ -26,7 +25,7 @@ serve({
   async acquire(key, wait) {
     const value = randomUUID()
     await poll(() => redis.set(key, value, 'PX', ttl, 'NX'), wait)
-    held.set(key, value)
+    keep(key, value)
     return { lease_ms: ttl }
   },
   async renew(key) {
@@ -34,10 +33,10 @@ serve({
     return { lease_ms: ttl }
   },
   async release(key) {
-    await ifMine(key, 'del').finally(() => held.delete(key))
+    await ifMine(key, 'del')
   },
 }, {
   name: 'ioredis',
   version: createRequire(import.meta.url)('ioredis/package.json').version,
-  capabilities: ['wait', 'lease', 'renew'],
+  capabilities: ['wait', 'lease', 'renew', 'actors', 'confirms'],
 })

@@ -3,11 +3,10 @@ import { Buffer } from 'node:buffer'
 import http from 'node:http'
 import { performance } from 'node:perf_hooks'
 import { text } from 'node:stream/consumers'
-import { busy, notHeld, serve } from './adapter.js'
+import { busy, keep, kept, notHeld, serve } from './adapter.js'
 
 let url = ''
 let seconds = 0
-const tokens = new Map()
 
 serve({
   /**
@@ -31,17 +30,17 @@ serve({
     const answer = await etcd('kv/txn', { compare: [created(key, 0)], success: [put] })
     if (!answer.succeeded) throw busy()
     if (performance.now() - asked >= seconds * 1000) throw new Error('the lease was over when the answer came')
-    tokens.set(key, Number(answer.header.revision))
-    return { token: tokens.get(key), lease_ms: seconds * 1000 }
+    const token = keep(key, Number(answer.header.revision)) // keep your library's lock object instead
+    return { token, lease_ms: seconds * 1000 }
   },
 
   /**
-   * notHeld means "certainly not held".
+   * notHeld means "certainly not held". Let a second release reach your library too.
    * @param {string} key
    */
   async release(key) {
-    const token = tokens.get(key)
-    if (!tokens.delete(key)) throw notHeld('never acquired')
+    const token = kept(key)
+    if (!token) throw notHeld('never acquired')
     const mine = [created(key, token)] // with mine = [], this deletes anybody's lock
     const remove = { request_delete_range: { key: encode(key) } }
     const answer = await etcd('kv/txn', { compare: mine, success: [remove] })
@@ -51,9 +50,12 @@ serve({
   name: 'my-lock',
   version: '1',
   // What the lock can do. Remove 'token' if yours has no fencing token.
-  // Add 'keepalive' if it renews its lease by itself. The protocol has more:
+  // 'actors': tasks call these methods at the same time; keep and kept are for one task.
+  // 'confirms': release fails if the lock was gone. Add 'keepalive' if it renews its lease by itself.
+  // Use a library as its manual does: add 'wait' and 'block' for its own ways to wait, and
+  // 'cancel' if it takes the AbortSignal that then is each method's last argument. There is more:
   // https://github.com/lockcheck/lockcheck/blob/main/docs/client-protocol.md#capabilities
-  capabilities: ['lease', 'token'],
+  capabilities: ['lease', 'token', 'actors', 'confirms'],
 })
 
 // These three functions stand in for a library.

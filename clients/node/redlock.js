@@ -1,32 +1,39 @@
 // Tests the package redlock on one or more Redis servers.
 // With the argument "ioredis-defaults", ioredis repeats commands and has no timeout.
+// With "block", a wait may have no limit.
 import { createRequire } from 'node:module'
 import Redis from 'ioredis'
 import Redlock from 'redlock'
-import { busy, notHeld, serve } from './adapter.js'
+import { busy, keep, kept, notHeld, serve } from './adapter.js'
 
 const connection = process.argv.includes('ioredis-defaults') ? {} : { commandTimeout: 5000, maxRetriesPerRequest: 0 }
 const retryDelay = 20
-const held = new Map()
-let redlock, ttl, failures
+let redlock, ttl
+let failures = 0
 
-async function acquire(key, wait) {
-  failures = 0
-  const asked = Date.now()
+// call returns the result of request. It throws no(message) if the servers refused, and the
+// library's error if one of them may have been unreachable.
+async function call(request, no) {
+  const before = failures
   try {
-    held.set(key, await redlock.lockWithOptions(key, ttl, { retryCount: Math.floor(wait / retryDelay), retryDelay }))
+    return await request()
   } catch (e) {
-    throw refused(e, busy)
+    throw e instanceof Redlock.LockError && failures === before ? no(e.message) : e
   }
-  return grant(key, asked)
 }
 
-// grant returns the lease of the successful try, less the library's allowance for clock
-// drift.
-const grant = (key, asked) => ({ lease_ms: Math.max(1, held.get(key).expiration - asked) })
+// grant keeps the lock that request returns. Its lease is that of the successful try, less the
+// library's allowance for clock drift.
+async function grant(key, request, no) {
+  const asked = Date.now()
+  const lock = keep(key, await call(request, no))
+  return { lease_ms: Math.max(1, lock.expiration - asked) }
+}
 
-// refused returns no(message) if the servers refused, and e if they were unreachable.
-const refused = (e, no) => e instanceof Redlock.LockError && failures === 0 ? no(e.message) : e
+function mine(key) {
+  if (!kept(key)) throw notHeld()
+  return kept(key)
+}
 
 serve({
   async open(servers, ms) {
@@ -36,30 +43,16 @@ serve({
     redlock = new Redlock(clients, { retryCount: 0, retryDelay, retryJitter: 0 })
     redlock.on('clientError', e => { failures++; console.error(e.message) })
   },
-  acquire,
-  async renew(key) {
-    const lock = held.get(key)
-    if (!lock) throw notHeld()
-    failures = 0
-    const asked = Date.now()
-    try {
-      held.set(key, await lock.extend(ttl))
-    } catch (e) {
-      throw refused(e, notHeld)
-    }
-    return grant(key, asked)
+  acquire(key, wait) {
+    const retryCount = wait === Infinity ? -1 : Math.floor(wait / retryDelay)
+    return grant(key, () => redlock.lockWithOptions(key, ttl, { retryCount, retryDelay }), busy)
   },
-  async release(key) {
-    const lock = held.get(key)
-    if (!lock) throw notHeld()
-    held.delete(key)
-    failures = 0
-    await lock.unlock().catch(e => { throw refused(e, notHeld) })
-  },
+  renew: key => grant(key, () => mine(key).extend(ttl), notHeld),
+  release: key => call(() => mine(key).unlock(), notHeld),
   // The library recommends comparing its deadline before each use.
-  check: async key => held.has(key) && held.get(key).expiration > Date.now(),
+  check: async key => kept(key)?.expiration > Date.now(),
 }, {
   name: 'redlock',
   version: createRequire(import.meta.url)('redlock/package.json').version,
-  capabilities: ['wait', 'lease', 'renew', 'check'],
+  capabilities: ['wait', 'lease', 'renew', 'check', 'actors', 'confirms', ...process.argv.includes('block') ? ['block'] : []],
 })

@@ -1,14 +1,14 @@
 // Tests version 5 of the package redlock on one or more Redis servers.
 // With the argument "ioredis-defaults", ioredis repeats commands and has no timeout.
+// With "block", a wait may have no limit.
 import { createRequire } from 'node:module'
 import Redis from 'ioredis'
 import Redlock, { ExecutionError, ResourceLockedError } from 'redlock5'
-import { busy, notHeld, serve } from './adapter.js'
+import { busy, keep, kept, notHeld, serve } from './adapter.js'
 
 const entryPoint = createRequire(import.meta.url).resolve('redlock5') // the package does not export its package.json
 const connection = process.argv.includes('ioredis-defaults') ? {} : { commandTimeout: 5000, maxRetriesPerRequest: 0 }
 const retryDelay = 20
-const held = new Map()
 let redlock, ttl
 
 // refused returns no(message) if each server that refused did so because of the lock, and
@@ -20,8 +20,8 @@ async function refused(e, no) {
 }
 
 function mine(key) {
-  if (!held.has(key)) throw notHeld()
-  return held.get(key)
+  if (!kept(key)) throw notHeld()
+  return kept(key)
 }
 
 serve({
@@ -32,8 +32,9 @@ serve({
     redlock = new Redlock(clients, { retryCount: 0, retryDelay, retryJitter: 0 })
   },
   async acquire(key, wait) {
+    const retryCount = wait === Infinity ? -1 : Math.floor(wait / retryDelay)
     try {
-      held.set(key, await redlock.acquire([key], ttl, { retryCount: Math.floor(wait / retryDelay) }))
+      keep(key, await redlock.acquire([key], ttl, { retryCount }))
     } catch (e) {
       throw await refused(e, busy)
     }
@@ -41,20 +42,18 @@ serve({
   },
   async renew(key) {
     try {
-      held.set(key, await mine(key).extend(ttl))
+      keep(key, await mine(key).extend(ttl))
     } catch (e) {
       throw await refused(e, notHeld)
     }
     return { lease_ms: ttl }
   },
   async release(key) {
-    const lock = mine(key)
-    held.delete(key)
-    await lock.release().catch(async e => { throw await refused(e, notHeld) })
+    await mine(key).release().catch(async e => { throw await refused(e, notHeld) })
   },
-  check: async key => held.has(key) && held.get(key).expiration > Date.now(),
+  check: async key => kept(key)?.expiration > Date.now(),
 }, {
   name: 'redlock',
   version: createRequire(entryPoint)('../../package.json').version.replace(/^v/, ''),
-  capabilities: ['wait', 'lease', 'renew', 'check'],
+  capabilities: ['wait', 'lease', 'renew', 'check', 'actors', 'confirms', ...process.argv.includes('block') ? ['block'] : []],
 })

@@ -35,8 +35,10 @@ serve({
   version: '1',
   // What the lock can do: wait, token, lease, renew, check, lost, deadline, reentrant,
   // and keepalive if it renews its lease by itself.
+  // Add "confirms" if release fails when the lock was gone, "block" if wait may be Infinity, and
+  // "cancel" if your library takes the AbortSignal that then is each function's last argument.
   // Add "exits" if the process ends on purpose after losing a lock.
-  // More kinds: "actors" if tasks may use the lock at the same time (keep grants by actor()),
+  // More kinds: "actors" if tasks may use the lock at the same time (store grants with keep and kept),
   // "shared" with a function acquireShared, "shutdown" if a function close releases all
   // locks, "durable" if grants survive a restart of the servers. A semaphore adds permits: N.
   capabilities: [],

@@ -36,6 +36,7 @@ class Caller:
     def __init__(self, actor: str | None = None) -> None:
         self.actor = actor
         self.tried = 0.0  # when the last attempt of its acquire began
+        self.objects: dict[str, Any] = {}  # what it keeps, by key, the oldest first
 
 
 class Current:
@@ -75,6 +76,30 @@ def send(message: Message) -> None:
 def actor() -> str | None:
     """Returns the actor whose request this thread or task serves, or None without "actors"."""
     return caller.get().actor
+
+
+def keep(key: str, value: T) -> T:
+    """Keeps the library's object for this actor and key, and returns it. The object stays while the actor holds
+    the key, or while it is among the last few others. So a second release can reach it, and nothing leaks."""
+    objects, name = current.objects, current.actor
+    objects.pop(key, None)
+    idle = [k for k in objects if (name, k) not in holds]
+    for k in idle[:-8]:
+        del objects[k]
+    objects[key] = value
+    return value
+
+
+def kept(key: str) -> Any:
+    """Returns what this actor has given to keep, or raises NotHeld."""
+    if key not in current.objects:
+        raise NotHeld("never acquired")
+    return current.objects[key]
+
+
+def reuse(key: str, make: Callable[[], T]) -> T:
+    """Returns the object that this actor keeps for key. If there is none, it keeps a new one from make."""
+    return keep(key, current.objects[key] if key in current.objects else make())
 
 
 def lost(key: str, actor: str | None = None) -> None:

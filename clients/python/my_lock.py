@@ -16,7 +16,6 @@ class Lock:
     def open(self, servers: list[dict[str, str]], ttl: float) -> None:
         """Connects to the servers of `backend` in lockcheck.yaml. ttl is the lease to request, in seconds."""
         self.url, self.ttl = servers[0]["url"], math.ceil(ttl)
-        self.tokens: dict[str, int] = {}
 
     def acquire(self, key: str, wait: float) -> dict[str, int]:
         """Tries once. Busy means "certainly not granted"; after any other exception, nobody knows."""
@@ -28,14 +27,12 @@ class Lock:
             raise adapter.Busy("held by another")
         if time.monotonic() - asked >= self.ttl:
             raise TimeoutError("the lease was over when the answer came")
-        self.tokens[key] = int(answer["header"]["revision"])
-        return {"token": self.tokens[key], "lease_ms": self.ttl * 1000}
+        token = adapter.keep(key, int(answer["header"]["revision"]))  # keep your library's lock object instead
+        return {"token": token, "lease_ms": self.ttl * 1000}
 
     def release(self, key: str) -> None:
-        """NotHeld means "certainly not held"."""
-        if key not in self.tokens:
-            raise adapter.NotHeld("never acquired")
-        mine = [created(key, self.tokens.pop(key))]  # with mine = [], this deletes anybody's lock
+        """NotHeld means "certainly not held". Let a second release reach your library too."""
+        mine = [created(key, adapter.kept(key))]  # with mine = [], this deletes anybody's lock
         delete = {"request_delete_range": {"key": encode(key)}}
         if not etcd(self.url, "kv/txn", compare=mine, success=[delete]).get("succeeded"):
             raise adapter.NotHeld("the lease has ended")
@@ -66,6 +63,9 @@ def etcd(url: str, call: str, **request: object) -> Any:
 
 
 # The list says what the lock can do. Remove "token" if yours has no fencing token.
-# Add "keepalive" if it renews its lease by itself. The protocol has more:
+# "actors": threads call these methods at the same time; keep and kept are for one thread.
+# "confirms": release fails if the lock was gone. Add "keepalive" if it renews its lease by itself.
+# Use a library as its manual does: add "wait" and "block" for its own ways to wait, and call
+# adapter.reuse if its lock objects can be reused. For asyncio, write async def, and add "cancel". There is more:
 # https://github.com/lockcheck/lockcheck/blob/main/docs/client-protocol.md#capabilities
-adapter.main(Lock(), "my-lock", "1", ["lease", "token"])
+adapter.main(Lock(), "my-lock", "1", ["lease", "token", "actors", "confirms"])

@@ -1,5 +1,9 @@
-"""Tests PostgreSQL's advisory locks as one uses them with psycopg2. They last as long as their session."""
+"""Tests PostgreSQL's advisory locks as one uses them with psycopg2. They last as long as their session.
 
+With the argument block, a wait may have no limit.
+"""
+
+import math, sys
 from collections import Counter
 
 import psycopg2
@@ -24,7 +28,10 @@ class Lock:
 
     def acquire(self, key, wait):
         self.connect()
-        adapter.poll(lambda: self.query("SELECT pg_try_advisory_lock(hashtextextended(%s, 0))", key), wait)
+        if wait == math.inf:
+            self.query("SELECT pg_advisory_lock(hashtextextended(%s, 0))", key)
+        else:
+            adapter.poll(lambda: self.query("SELECT pg_try_advisory_lock(hashtextextended(%s, 0))", key), wait)
         self.held[key] += 1  # the server counts too, and wants as many unlocks
 
     def renew(self, key):
@@ -33,9 +40,9 @@ class Lock:
         self.query("SELECT 1")  # fails if the session has ended
 
     def release(self, key):
-        if not self.held[key]:
-            raise adapter.NotHeld("never acquired")
         self.held[key] -= 1
+        if self.held[key] <= 0:
+            del self.held[key]
         try:
             had = self.query("SELECT pg_advisory_unlock(hashtextextended(%s, 0))", key)
         except psycopg2.Error as e:
@@ -47,4 +54,7 @@ class Lock:
             raise adapter.NotHeld("the session does not hold it")
 
 
-adapter.main(Lock(), "psycopg2-advisory", psycopg2.__version__.split()[0], ["wait", "renew", "reentrant"])
+capabilities = ["wait", "renew", "reentrant", "confirms"]
+if "block" in sys.argv[1:]:
+    capabilities.append("block")
+adapter.main(Lock(), "psycopg2-advisory", psycopg2.__version__.split()[0], capabilities)

@@ -40,6 +40,7 @@ var gate = slices.Concat(
 	inParts(rest, 1),
 	ofCatalogue(
 		"go-redis redislock redsync rueidislock redis-py pottery python-redis-lock python-redis-lock-auto-renewal",
+		"redis-py-asyncio pottery-asyncio",
 		"advisory-lock goose pgx psycopg2 redlock sesame-redlock",
 		"ioredis redis-semaphore redis-semaphore-permits",
 		"bullmq consul mongodb-lock",

@@ -1,12 +1,14 @@
-"""Tests kazoo's locks. The argument is lock, read-write or semaphore.
+"""Tests kazoo's locks. The argument is lock, read-write or semaphore. With a further argument block, a wait may have no limit.
 
-As the manual advises, holders stop when the connection is suspended or lost.
+Each thread reuses a lock object of its own. As the manual advises, holders stop when the connection is suspended or lost.
 """
 
 from __future__ import annotations
 
+import math
 import sys
 import threading
+from collections.abc import Callable
 from urllib.parse import quote, urlsplit
 
 import adapter
@@ -16,6 +18,7 @@ from kazoo.recipe.lock import Lock, Semaphore
 from kazoo.version import __version__
 
 KIND = sys.argv[1]
+BLOCK = "block" in sys.argv[2:]
 PERMITS = 2 if KIND == "semaphore" else 0
 
 
@@ -26,7 +29,6 @@ def path(key: str) -> str:
 class Locks:
     def open(self, servers: list[dict[str, str]], ttl: float) -> None:
         self.ttl = ttl
-        self.held: dict[tuple[str, str | None], Lock | Semaphore] = {}  # by key and actor
         self.untold: set[tuple[str, str | None]] = set()  # holders that know of no loss
         self.telling = threading.RLock()
         hosts = ",".join(urlsplit(server["url"]).netloc for server in servers)
@@ -42,20 +44,24 @@ class Locks:
 
     def acquire(self, key: str, wait: float) -> dict[str, int]:
         if KIND == "semaphore":
-            return self.take(key, self.zk.Semaphore(path(key), max_leases=PERMITS), wait)
+            return self.take(key, "permit", lambda: self.zk.Semaphore(path(key), max_leases=PERMITS), wait)
         recipe = self.zk.WriteLock if KIND == "read-write" else self.zk.Lock
-        return self.take(key, recipe(path(key)), wait)
+        return self.take(key, "write", lambda: recipe(path(key)), wait)
 
     def acquire_shared(self, key: str, wait: float) -> dict[str, int]:
-        return self.take(key, self.zk.ReadLock(path(key)), wait)
+        return self.take(key, "read", lambda: self.zk.ReadLock(path(key)), wait)
 
-    def take(self, key: str, lock: Lock | Semaphore, wait: float) -> dict[str, int]:
+    def take(self, key: str, mode: str, make: Callable[[], Lock | Semaphore], wait: float) -> dict[str, int]:
+        lock, last_mode = adapter.reuse(key, lambda: (make(), mode))
+        if lock.is_acquired or mode != last_mode:  # the manual says that an object blocks until it is released
+            lock, _ = adapter.keep(key, (make(), mode))
         try:
-            if not lock.acquire(blocking=wait > 0, timeout=wait or None):
+            if wait == math.inf:
+                lock.__enter__()  # with lock:
+            elif not lock.acquire(blocking=wait > 0, timeout=wait or None):
                 raise adapter.Busy("held by another")
         except LockTimeout as e:
             raise adapter.Busy(repr(e)) from e
-        self.held[key, adapter.actor()] = lock
         with self.telling:
             self.untold.add((key, adapter.actor()))
             self.changed(self.zk.state)  # the listener may have run just before
@@ -64,8 +70,10 @@ class Locks:
     def release(self, key: str) -> None:
         with self.telling:
             self.untold.discard((key, adapter.actor()))
-        lock = self.held.pop((key, adapter.actor()), None)
-        if lock is None or not lock.release():
+        lock, _ = adapter.kept(key)
+        if BLOCK and lock.is_acquired:
+            lock.__exit__(None, None, None)
+        elif not lock.release():
             raise adapter.NotHeld()
 
     def close(self) -> None:
@@ -73,6 +81,8 @@ class Locks:
 
 
 capabilities = ["wait", "lease", "keepalive", "lost", "actors"]
+if BLOCK:
+    capabilities.append("block")
 if KIND == "read-write":
     capabilities.append("shared")
 adapter.main(Locks(), "kazoo-" + KIND, __version__, capabilities, PERMITS)

@@ -6,6 +6,8 @@ since: 2.5.0
 adapter: [kazoo_locks.py]
 backends: [zookeeper]
 lease: 10s # the session timeout
+variants:
+  - {name: block, args: [block], summary: "with lock:, which waits without a limit"}
 older:
   - {below: 2.10.0, with: [six@1.17.0]}
 locks:

@@ -1,4 +1,3 @@
-summary: pottery's Redlock, which allows three renewals
 manual: https://github.com/brainix/pottery#redlock
 ecosystem: pypi
 package: pottery
@@ -19,4 +18,15 @@ expected:
     calls: [renew]
     kind: limit
     why: A lock may be extended num_extensions times, by default three.
-    source: pottery/redlock.py, Redlock.extend and the docstring of Redlock.__init__
+    source: pottery/redlock.py, Redlock.extend and the docstring of Redlock.__init__; AIORedlock does the same
+locks:
+  - name: pottery
+    summary: pottery's Redlock, which allows three renewals
+    variants:
+      - {name: block, args: [block], summary: "with lock:, which waits without a limit"}
+  - name: pottery-asyncio
+    summary: pottery's AIORedlock, which allows three renewals
+    since: 3.0.1
+    adapter: [pottery_asyncio.py]
+    variants:
+      - {name: block, args: [block], summary: "async with lock:, which waits without a limit"}

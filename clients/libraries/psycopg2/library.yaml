@@ -10,4 +10,6 @@ backends: [postgres-session, pgbouncer-*-session]
 departures:
   - The connection is in autocommit mode.
   - An unlock that fails closes the connection, whose session would keep the lock.
+variants:
+  - {name: block, args: [block], summary: "pg_advisory_lock, which waits without a limit"}
 expected: [] # it passes

@@ -15,7 +15,40 @@ locks:
   - name: python-redis-lock
     summary: python-redis-lock's Lock, with an expiry
     expected: [] # it passes
+    variants:
+      - name: no-expiry
+        args: [no-expiry, block]
+        summary: "with lock: and no expiry, as by default"
+        expected:
+          - property: liveness
+            cause: never freed
+            calls: [no call, acquire, release, "acquire: SET", "release: EVALSHA"]
+            kind: limit
+            why: Without an expiry, the lock stays for ever if its holder dies, or if the grant or the release is lost.
+            source: the README, under "Troubleshooting"
+      - name: reuse
+        args: [reuse]
+        summary: a thread uses one Lock for all its acquires
   - name: python-redis-lock-auto-renewal
     summary: python-redis-lock's Lock, with auto_renewal
     args: [auto-renewal]
     expected: [] # it passes
+    variants:
+      - {name: block, args: [block], summary: "with lock:, which waits without a limit"}
+      - name: reuse
+        args: [reuse]
+        summary: a thread uses one Lock for all its acquires
+        expected:
+          - property: liveness
+            cause: endless errors
+            calls: [acquire]
+            kind: defect
+            why: &started A Lock whose renewal thread has died still refers to that thread, so each later acquire takes the key and then throws.
+            source: &stop redis_lock/__init__.py, Lock._stop_lock_renewer and Lock._start_lock_renewer
+          - property: errors
+            cause: exception redis_lock.AlreadyStarted
+            calls: [acquire]
+            may-occur: true
+            kind: defect
+            why: *started
+            source: *stop

@@ -1,11 +1,19 @@
-"""Tests the Lock of python-redis-lock. With the argument auto-renewal, a thread renews its lease."""
+"""Tests the Lock of python-redis-lock. Its arguments choose the options:
+
+auto-renewal  a thread renews the lease
+no-expiry     the lock has no lease
+block         a wait may have no limit
+reuse         each thread uses one Lock for all its acquires of a key
+"""
 
 from __future__ import annotations
 
+import itertools
 import math
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Iterator
+from contextlib import contextmanager
 from importlib.metadata import version
 
 import adapter
@@ -13,54 +21,76 @@ from redis import Redis
 from redis_lock import Lock, NotAcquired
 
 AUTO_RENEWAL = "auto-renewal" in sys.argv[1:]
+EXPIRES = "no-expiry" not in sys.argv[1:]
+BLOCK = "block" in sys.argv[1:]
+REUSE = "reuse" in sys.argv[1:]
 
 
 class Locks:
     def open(self, servers: list[dict[str, str]], ttl: float) -> None:
-        self.expire = math.ceil(ttl)
+        self.seconds = math.ceil(ttl)
+        self.grant = {"lease_ms": self.seconds * 1000} if EXPIRES else {}
         self.redis = Redis.from_url(servers[0]["url"])
-        self.held: dict[tuple[str, str | None], Lock] = {}  # by key and actor
+
+    def new_lock(self, key: str) -> tuple[Lock, Iterator[int | None]]:
+        """Returns a Lock, and the arguments that its renewals take in turn."""
+        lock = Lock(self.redis, key, expire=self.seconds if EXPIRES else None, auto_renewal=AUTO_RENEWAL)
+        return lock, itertools.cycle([None, self.seconds])
 
     def acquire(self, key: str, wait: float) -> dict[str, int]:
-        lock = Lock(self.redis, key, expire=self.expire, auto_renewal=AUTO_RENEWAL)
+        lock, renewals = adapter.reuse(key, lambda: self.new_lock(key)) if REUSE else self.new_lock(key)
         end = time.monotonic() + wait
 
         def attempt() -> bool:
             # The library waits only for whole seconds, up to a lease. Single tries fill the rest.
-            seconds = min(int(end - time.monotonic()), self.expire)
+            seconds = min(int(end - time.monotonic()), self.seconds)
             if seconds > 0:
                 return bool(lock.acquire(timeout=seconds))
             return bool(lock.acquire(blocking=False))
 
-        adapter.poll(attempt, wait)
-        self.held[key, adapter.actor()] = lock
-        return {"lease_ms": self.expire * 1000}
+        if wait == math.inf:
+            lock.__enter__()  # with lock:
+        else:
+            adapter.poll(attempt, wait)
+        adapter.keep(key, (lock, renewals))
+        return self.grant
 
     def check(self, key: str) -> bool:
-        lock = self.held.get((key, adapter.actor()))
-        return lock is not None and bool(lock.get_owner_id() == lock.id)
+        try:
+            lock, _ = adapter.kept(key)
+        except adapter.NotHeld:
+            return False
+        return bool(lock.get_owner_id() == lock.id)
 
     def renew(self, key: str) -> dict[str, int]:
-        call(Lock.extend, self.held.get((key, adapter.actor())))
-        return {"lease_ms": self.expire * 1000}
+        lock, renewals = adapter.kept(key)
+        with refusals():
+            lock.extend(expire=next(renewals))
+        return self.grant
 
     def release(self, key: str) -> None:
-        lock = self.held.pop((key, adapter.actor()), None)
-        call(Lock.release, lock)
+        lock, _ = adapter.kept(key)
+        with refusals():
+            if BLOCK:
+                lock.__exit__(None, None, None)
+            else:
+                lock.release()
 
 
-def call(method: Callable[[Lock], None], lock: Lock | None) -> None:
-    """Calls a method of a lock, and raises NotHeld if that was refused."""
-    if lock is None:
-        raise adapter.NotHeld("never acquired")
+@contextmanager
+def refusals() -> Iterator[None]:
     try:
-        method(lock)
+        yield
     except NotAcquired as e:
         raise adapter.NotHeld(repr(e)) from e
 
 
 name = "python-redis-lock"
-capabilities = ["wait", "lease", "renew", "check", "actors"]
+capabilities = ["wait", "check", "actors", "confirms"]
+if EXPIRES:
+    capabilities += ["lease", "renew"]
+if BLOCK:
+    capabilities.append("block")
 if AUTO_RENEWAL:
     name += "-auto-renewal"
     capabilities.append("keepalive")

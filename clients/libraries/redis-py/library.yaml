@@ -1,5 +1,4 @@
 # There is no default lease: state yours with --production-ttl.
-summary: redis-py's Lock
 manual: https://redis.readthedocs.io/en/stable/lock.html
 ecosystem: pypi
 package: redis
@@ -19,4 +18,16 @@ expected:
     calls: [acquire]
     kind: defect
     why: acquire reports success however long the answer took, also after the lease has ended.
-    source: redis/lock.py, Lock.acquire
+    source: redis/lock.py and redis/asyncio/lock.py, Lock.acquire
+locks:
+  - name: redis-py
+    summary: redis-py's Lock
+    variants:
+      - {name: block, args: [block], summary: "with lock:, which waits without a limit"}
+      - {name: retry, args: [retry], summary: the client repeats a failed command three times}
+  - name: redis-py-asyncio
+    summary: the Lock of redis.asyncio
+    since: 4.2.2
+    adapter: [redis_py_asyncio.py]
+    variants:
+      - {name: block, args: [block], summary: "async with lock:, which waits without a limit"}

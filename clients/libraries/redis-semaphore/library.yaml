@@ -8,8 +8,13 @@ adapter: [../../node/redis-semaphore.js]
 backends: [redis, redis-aof-*]
 lease: 10s # lockTimeout
 departures:
-  - An acquire makes one attempt, which lockcheck repeats. By default, it tries for 10 s.
+  - An acquire tries for as long as lockcheck lets it wait. By default, it tries for 10 s.
   - onLockLost tells the holder. By default, it throws.
+older:
+  - {below: 5.8.0, with: [ioredis@5.11.1]}
+variants:
+  - {name: block, args: [block], summary: "acquire() without a limit"}
+  - {name: no-refresh, args: [no-refresh], summary: "refreshInterval 0, so that nothing renews the lease"}
 locks:
   - name: redis-semaphore
     summary: redis-semaphore's Mutex

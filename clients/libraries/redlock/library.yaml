@@ -12,6 +12,8 @@ backends: [redis, redis-aof-*, redlock]
 lease: 5s # there is no default; each lease is that of the manual's example
 departures:
   - An acquire tries every 20 ms while it may wait, and a renewal or a release is never repeated. By default, each is repeated ten times, about 200 ms apart.
+variants:
+  - {name: block, args: [block], summary: "retryCount -1, which waits without a limit"}
 older:
   - {below: 5.0.0, adapter: [../../node/redlock.js], lease: 1s}
 expected:

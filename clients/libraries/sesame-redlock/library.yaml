@@ -10,6 +10,8 @@ lease: 5s # there is no default; this is the manual's example
 departures:
   - The lease is renewed when half of it is left, in place of 500 ms.
   - retryCount is 0, in place of 10.
+variants:
+  - {name: retry, args: [retry], summary: a retryCount that fills the wait with a try every 20 ms}
 expected:
   - property: mutex
     cause: held on while cut off
