@@ -40,10 +40,9 @@ var gate = slices.Concat(
 	inParts(rest, 1),
 	ofCatalogue(
 		"go-redis redislock redsync rueidislock redis-py pottery python-redis-lock python-redis-lock-auto-renewal",
-		"redis-py-asyncio pottery-asyncio",
 		"advisory-lock goose pgx psycopg2 redlock sesame-redlock",
-		"ioredis redis-semaphore redis-semaphore-permits",
-		"bullmq consul mongodb-lock",
+		"ioredis redis-semaphore redis-semaphore-permits redis-py-asyncio",
+		"bullmq consul mongodb-lock pottery-asyncio",
 		"client-go",
 		"etcdctl",
 		"etcd etcd-read-write kazoo",

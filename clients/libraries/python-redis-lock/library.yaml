@@ -26,6 +26,14 @@ locks:
             kind: limit
             why: Without an expiry, the lock stays for ever if its holder dies, or if the grant or the release is lost.
             source: the README, under "Troubleshooting"
+          - &timeout
+            property: errors
+            cause: exception redis.exceptions.TimeoutError
+            calls: [acquire]
+            may-occur: true
+            kind: defect
+            why: A waiter's BLPOP lasts for a lease, or for ever without one, and redis-py 8 gives up on a reply after 5 s.
+            source: redis_lock/__init__.py, blpop_timeout in Lock.acquire
       - name: reuse
         args: [reuse]
         summary: a thread uses one Lock for all its acquires
@@ -34,7 +42,7 @@ locks:
     args: [auto-renewal]
     expected: [] # it passes
     variants:
-      - {name: block, args: [block], summary: "with lock:, which waits without a limit"}
+      - {name: block, args: [block], summary: "with lock:, which waits without a limit", expected: [*timeout]}
       - name: reuse
         args: [reuse]
         summary: a thread uses one Lock for all its acquires
