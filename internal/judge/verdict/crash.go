@@ -82,12 +82,13 @@ func (f *facts) lastFaultOn(e history.Event) *Fault {
 }
 
 // lockWasInDanger is a stricter mayHaveLostLock for all clients of a process. One error of a server costs no
-// lock, and a broken connection costs none that has a lease.
+// lock, nor do errors for less than a lease. A broken connection costs none that has a lease.
 func (f *facts) lockWasInDanger(e history.Event) bool {
 	harmful := *f
 	harmful.faults = slices.DeleteFunc(slices.Clone(f.faults), func(x Fault) bool {
 		leaseSurvives := x.Kind == "reset" && f.leased()
-		return x.Kind == record.Overtaking || x.Kind == record.ServerError || leaseSurvives
+		briefErrors := x.Kind == record.LastingErrors && min(x.To, e.Time)-x.From < f.lease
+		return x.Kind == record.Overtaking || x.Kind == record.ServerError || briefErrors || leaseSurvives
 	})
 	names := f.clientsEndedBy(e)
 	start := f.startOf(names[0], e.Time)
@@ -137,6 +138,8 @@ func (c crash) occasion(client string) string {
 		return "although no fault had touched " + client
 	case c.fault.Kind == record.ServerError:
 		return "after one error from the server"
+	case c.fault.Kind == record.LastingErrors:
+		return "after errors from the server"
 	}
 	return fmt.Sprintf("after the fault %q", c.fault.Kind)
 }

@@ -16,6 +16,7 @@ func TestWhoIsToBlameForACrash(t *testing.T) {
 	ends := func(thrower string) string {
 		return `90 harness close info "value":{"on":"A","uncaught":"` + thrower + `"},` + failure + "\n"
 	}
+	lastingErrors := strings.ReplaceAll(frozen+thawed, "pause", "errors")
 	const keeps, declare = "lease keepalive", `declare the capability "exits"`
 	for _, c := range []struct {
 		name, can, story string
@@ -23,6 +24,8 @@ func TestWhoIsToBlameForACrash(t *testing.T) {
 		says             string
 	}{
 		{"an error of the server", keeps, fault("error") + ends("library"), reports.Violation, "ended A's whole process (exit status 1: ReplyError: READONLY)"},
+		{"errors for a short time", keeps, fault("errors") + ends("library"), reports.Violation, "after errors from the server"},
+		{"errors for a whole lease", keeps, lastingErrors + strings.Replace(ends("library"), "90 ", "200 ", 1), reports.Error, declare},
 		{"a broken connection", keeps, fault("reset") + ends("library"), reports.Violation, `Library crashes its process: after the fault "reset"`},
 		{"a pause after the release", keeps, "12 A release ok\n" + fault("pause") + ends("library"), reports.Violation, "Library crashes"},
 		{"a holder may have lost its lock", keeps, fault("pause") + ends("library"), reports.Error, declare},
