@@ -14,6 +14,14 @@ locks:
       - name: fixed-lease
         summary: each acquire names its lease, so that no watchdog renews it
         args: [fixed-lease]
+        expected:
+          - property: mutex
+            cause: late answer
+            calls: [acquire]
+            may-occur: true
+            kind: defect
+            why: tryLock reports success however long the answer took, also after the lease has ended.
+            source: RedissonLock.java, tryLock
     expected: [] # it passes
   - name: redisson-fair
     summary: Redisson's fair lock
@@ -32,6 +40,12 @@ locks:
         kind: defect
         why: A waiter keeps its place in the queue for its whole waiting time if it dies during its first call, or if that call times out.
         source: RedissonFairLock.java, tryLockInnerAsync, and RedissonLock.java, tryLock
+      - property: hold
+        cause: released after eviction
+        calls: [release]
+        kind: defect
+        why: unlock reports success if the lock's key is missing, whereas the other locks throw IllegalMonitorStateException.
+        source: RedissonFairLock.java, unlockInnerAsync
   - name: redisson-read-write
     summary: Redisson's RReadWriteLock
     args: [read-write]
