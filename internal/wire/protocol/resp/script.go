@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/label"
 )
@@ -42,19 +43,8 @@ func (c command) scriptSteps(v *value, scripts map[string]string) (steps []label
 	if err != nil || keys < 0 || keys > maxItems {
 		return nil
 	}
-	source = luaComment.ReplaceAllString(source, "")
-	s := script{request: v, keys: keys, aliases: map[string]string{}}
-	for _, m := range luaLocal.FindAllStringSubmatch(source, -1) {
-		names, values := strings.Split(m[1], ","), luaArgument.FindAllString(m[2], -1)
-		for i := range min(len(names), len(values)) {
-			s.aliases[strings.TrimSpace(names[i])] = strings.TrimSpace(values[i])
-		}
-	}
-	for _, m := range luaCall.FindAllStringSubmatch(source, -1) {
-		steps = append(steps, s.label(m[1]))
-	}
-	if len(steps) < strings.Count(source, "call(") { // a list that lacks a command would mislead
-		return nil
+	for _, call := range callsIn(source) {
+		steps = append(steps, call.label(v, keys))
 	}
 	return steps
 }
@@ -71,19 +61,83 @@ func (c command) scriptText(steps []label.Label) string {
 	return label.TextOf(c.verb + " {" + strings.Join(names, "; ") + "}")
 }
 
-// script is a Lua script with the keys and arguments of one request.
-type script struct {
-	request *value
-	keys    int
-	aliases map[string]string // the first values of local variables
+// luaStep is a call of a command in a script. Each of its arguments consists of operands that are joined.
+type luaStep [][]operand
+
+// operand is a literal, or a part of the request.
+type operand struct {
+	literal string
+	list    string // "KEYS" or "ARGV"; "" for a literal
+	index   int    // in that list, from 1
 }
 
-// label describes a call in the script like a request, so that it hides the same arguments.
-func (s script) label(arguments string) label.Label {
+// parsedScripts has the results of callsIn, because clients run the same few scripts thousands of times a second.
+var parsedScripts = struct {
+	sync.Mutex
+	calls map[string][]luaStep
+}{calls: map[string][]luaStep{}}
+
+// callsIn returns the calls in a script, or nil unless it understands all of them. The caller must not change them.
+func callsIn(source string) []luaStep {
+	parsedScripts.Lock()
+	defer parsedScripts.Unlock()
+	calls, known := parsedScripts.calls[source]
+	if known {
+		return calls
+	}
+	if len(parsedScripts.calls) >= maxScripts {
+		clear(parsedScripts.calls)
+	}
+	calls = parseScript(luaComment.ReplaceAllString(source, ""))
+	parsedScripts.calls[source] = calls
+	return calls
+}
+
+func parseScript(source string) (calls []luaStep) {
+	aliases := map[string]string{} // the first values of local variables
+	for _, m := range luaLocal.FindAllStringSubmatch(source, -1) {
+		names, values := strings.Split(m[1], ","), luaArgument.FindAllString(m[2], -1)
+		for i := range min(len(names), len(values)) {
+			aliases[strings.TrimSpace(names[i])] = strings.TrimSpace(values[i])
+		}
+	}
+	for _, m := range luaCall.FindAllStringSubmatch(source, -1) {
+		var call luaStep
+		for _, expression := range luaArgument.FindAllString(m[1], maxItems) {
+			var argument []operand
+			for part := range strings.SplitSeq(expression, "..") {
+				argument = append(argument, operandOf(strings.TrimSpace(part), aliases))
+			}
+			call = append(call, argument)
+		}
+		calls = append(calls, call)
+	}
+	if len(calls) < strings.Count(source, "call(") { // a list that lacks a command would mislead
+		return nil
+	}
+	return calls
+}
+
+func operandOf(expression string, aliases map[string]string) operand {
+	if meant := aliases[expression]; luaInput.MatchString(meant) {
+		expression = meant
+	}
+	if m := luaLiteral.FindStringSubmatch(expression); m != nil {
+		return operand{literal: m[1] + m[2] + m[3]}
+	}
+	if m := luaInput.FindStringSubmatch(expression); m != nil {
+		n, _ := strconv.Atoi(m[2])
+		return operand{list: m[1], index: min(n, maxItems)}
+	}
+	return operand{literal: label.Ellipsis}
+}
+
+// label describes the call like a request, so that it hides the same arguments. request runs the script with so many keys.
+func (s luaStep) label(request *value, keys int) label.Label {
 	call := &value{typ: '*'}
-	for _, expression := range luaArgument.FindAllString(arguments, maxItems) {
-		for part := range strings.SplitSeq(expression, "..") {
-			call.extendItem([]byte(s.evaluate(strings.TrimSpace(part))))
+	for _, argument := range s {
+		for _, o := range argument {
+			call.extendItem(o.evaluate(request, keys))
 		}
 		call.endItem()
 		call.length++
@@ -92,22 +146,15 @@ func (s script) label(arguments string) label.Label {
 }
 
 // evaluate returns the value of a literal, of a key, or of an argument that is a number.
-func (s script) evaluate(expression string) string {
-	if meant := s.aliases[expression]; luaInput.MatchString(meant) {
-		expression = meant
+func (o operand) evaluate(request *value, keys int) []byte {
+	switch argument := request.item(2 + keys + o.index); {
+	case o.list == "":
+		return []byte(o.literal)
+	case o.index == 0:
+	case o.list == "KEYS" && o.index <= keys:
+		return request.item(2 + o.index)
+	case o.list == "ARGV" && len(argument) > 0 && isNumber(argument):
+		return argument
 	}
-	if m := luaLiteral.FindStringSubmatch(expression); m != nil {
-		return m[1] + m[2] + m[3]
-	}
-	if m := luaInput.FindStringSubmatch(expression); m != nil {
-		n, _ := strconv.Atoi(m[2])
-		n = min(n, maxItems)
-		if m[1] == "KEYS" && 0 < n && n <= s.keys {
-			return string(s.request.item(2 + n))
-		}
-		if argument := s.request.item(2 + s.keys + n); m[1] == "ARGV" && n > 0 && len(argument) > 0 && isNumber(argument) {
-			return string(argument)
-		}
-	}
-	return label.Ellipsis
+	return []byte(label.Ellipsis)
 }
