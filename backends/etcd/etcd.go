@@ -219,6 +219,13 @@ func (c *client) Renew(ctx context.Context, key string) (backends.Grant, error) 
 	if err != nil {
 		return backends.Grant{}, err
 	}
+	exists, err := c.cli.Txn(ctx).If(h.owner.exists()).Commit() // the lease outlives a key that somebody has deleted
+	if err != nil {
+		return backends.Grant{}, err
+	}
+	if !exists.Succeeded {
+		return backends.Grant{}, backends.ErrNotHeld
+	}
 	return backends.Grant{Token: &h.owner.revision, TTL: time.Duration(r.TTL) * time.Second}, nil
 }
 

@@ -19,6 +19,9 @@ type Hit struct {
 	Command   string `json:"command,omitempty"` // the first word of the request; "" if the move counts chunks of traffic
 }
 
+// Cancelled is the Hit.Command of a cancelled call, because the same code handles a cancellation at each of its commands.
+const Cancelled = "cancelled"
+
 // Call names the call without its client, as in "release: delete".
 func (h Hit) Call() string {
 	if h.Command == "" {

@@ -75,6 +75,7 @@ func (s *search) describeVanishings(t *explore.Total) {
 // describeHabits adds what the stories have measured of waits and of growth, and what they could not measure.
 func (s *search) describeHabits(t *explore.Total) {
 	t.Notes = s.habits.Notes()
+	t.Skipped = append(t.Skipped, s.habits.Untested()...)
 	if !s.virtual() {
 		t.Waiting = s.habits.Waiting()
 	}

@@ -65,6 +65,8 @@ func flawOf(p *checker.Property, underFault bool) flaw {
 		return flaw{class: lateGrant}
 	case p.Cause == checker.HeldWhileCut, p.Cause == checker.UnnoticedLoss:
 		return flaw{class: lateNotice}
+	case p.Cause == checker.RenewedWhenGone, p.Cause == checker.ReleasedWhenGone, p.Cause == checker.Recreated:
+		return flaw{class: lateNotice}
 	case checker.OfUndisturbed(p.Name):
 		return flaw{availability, cmp.Or(unavailable[p.Cause], checker.Risk(p.Name))}
 	case p.Name != checker.Liveness:

@@ -76,15 +76,12 @@ func (p *player) allowCancelling(i int) *stage.Fault {
 
 // cancelling is allowCancelling for the time of one operation, which then is the deciding call of a violation.
 func (p *player) cancelling(i int, operation string, call func()) {
-	hit := record.Hit{Client: p.cast[i].name, Operation: operation, Command: cancelledCall}
+	hit := record.Hit{Client: p.cast[i].name, Operation: operation, Command: record.Cancelled}
 	record.Note(p.stage.Events, history.Event{F: record.HitEvent, Value: record.Encode(hit)})
 	f := p.allowCancelling(i)
 	call()
 	p.heal(f)
 }
-
-// cancelledCall stands for the command in the deciding call. Most commands of an operation are cancelled by the same code.
-const cancelledCall = "cancelled"
 
 // cancel cancels the open work of a client, and gives the client some time to answer.
 func (p *player) cancel(i int) {

@@ -53,7 +53,7 @@ func playAll(t *testing.T, p *Plan, play func(*Story) *Trace) (all []*scenarios.
 }
 
 func TestDelicateMovesGetTheirShortestStoryAndInRealTimeALongLease(t *testing.T) {
-	want := []string{"A try-shared, B try-shared, A die-sharing"}
+	want := []string{"A try, A evict", "A try-shared, B try-shared, A die-sharing"}
 	for seed := range int64(4) {
 		l := lockWith("lease keepalive shared")
 		l.Virtual = seed == 0

@@ -61,7 +61,7 @@ func (l *Lock) Program(d Draw) *scenarios.Scenario {
 		threads = c.threads
 		p.Keys = c.keys
 		p.Holds = c.holds
-		p.Calls = 1000
+		p.Calls = 1500
 	}
 	p.Holds = min(p.Holds, l.mostHolds(d.Holds))
 	if d.Faulty {

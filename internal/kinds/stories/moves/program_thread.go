@@ -138,7 +138,7 @@ func (t *thread) step() {
 		t.release(t.held[0])
 	case t.sometimes(opSleep, 0.1):
 		r.sleep(t.upTo(0.02))
-	case isFull, t.holds(key), holds && t.chance(0.3):
+	case isFull, t.holds(key), holds && t.chance(0.1+0.4*t.fullness()):
 		t.useOne()
 	case t.takeRoom():
 		t.acquireSomehow(key)
@@ -152,6 +152,9 @@ func (t *thread) step() {
 func (t *thread) holds(key *entry) bool {
 	return slices.ContainsFunc(t.held, func(h *holding) bool { return h.entry == key })
 }
+
+// fullness returns the share of the process's room that is in use. Threads release seldom until they have used much of it.
+func (t *thread) fullness() float64 { return float64(len(t.room)) / float64(cap(t.room)) }
 
 // takeRoom reports whether the process may ask for one more lock. The thread must then call acquire.
 func (t *thread) takeRoom() bool {
