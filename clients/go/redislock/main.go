@@ -117,8 +117,11 @@ func (l *lock) Renew(ctx context.Context, key string) (adapter.Grant, error) {
 }
 
 func (l *lock) Release(ctx context.Context, key string) error {
-	held, _ := l.locks.Release(key)
-	err := held.Release(ctx) // returns ErrLockNotHeld if held is nil
+	held, used := l.locks.Release(key)
+	if !used {
+		return adapter.ErrNotHeld
+	}
+	err := held.Release(ctx)
 	if errors.Is(err, redislock.ErrLockNotHeld) {
 		return fmt.Errorf("%w: %w", adapter.ErrNotHeld, err)
 	}
