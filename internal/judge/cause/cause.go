@@ -41,7 +41,7 @@ var rules = []func(*evidence) *finding{
 	renewedBlindly, overwritten, mistookForOwn, trustedCount, grantedDespiteRefusal, shortLease, renewalRefused,
 	grantedOutOfTurn, nodeOutlivedClient, deleteLost, createUnanswered, neverDeleted,
 	threadsShareOwner, sharedExpiry, releasedLate,
-	outlivedCaller, unlockedElsewhere, lockedTwice, waitWentOn, deadWaiter, namesCollide, scriptForgotten, neverReconnects, neverInsertsAgain,
+	unlockedElsewhere, lockedTwice, waitWentOn, deadWaiter, namesCollide, scriptForgotten, neverReconnects, neverInsertsAgain,
 	staysWithOldPrimary, ignoredWait,
 	clientClock, serverForgot, renewedNothing, longLease, extendedByLoser, noExpiry, ownToken, counterDeleted, countedApart, committedAfterRelease,
 	waitOutlivedLease, neverRenewed, lateGrant, noLocalDeadline, needsFencing,
