@@ -41,6 +41,7 @@ type footprint struct {
 	servers int64 // with as many nodes as the user has asked for
 
 	start time.Duration // processor time to start its clients
+	short bool          // the search is so short that it can afford fewer starts
 }
 
 // costly reports whether new clients cost so much that warm ones are worth keeping.
@@ -69,6 +70,9 @@ func newLayout(lock moves.Lock, usual run.Spec, shares bool, f footprint, most i
 	l.most = min(l.ceiling, int(l.budget/l.size(l.usual)))
 	if f.start > 0 {
 		affordable := int(time.Duration(processors) * startsPerProcessor / f.start)
+		if f.short {
+			affordable /= 4
+		}
 		l.most = min(l.most, max(affordable, fewestSlowLanes))
 	}
 	if usual.Runtime == run.DockerRuntime || len(usual.Servers) > 0 {

@@ -11,14 +11,16 @@ const shortWeight = 2
 // Scope says which part of the gate's plan a search plays. The zero value is all of it.
 type Scope struct {
 	Shard shard.Part
-	Short bool // only the most ordinary situations, and no story that holds a message back or fails over
+	Short bool // only the most ordinary situations, and no story that holds a message back or needs new processes
 }
 
 // has reports whether the pair of an edge is in the scope. That depends only on the pair's name and kind, so the
 // shards of a plan need not agree on a seed.
 func (s Scope) has(e *edge, name string) bool {
 	heldBack := e.at.Doing != "" || e.at.Fault != "" && e.takes == reports.LongDelay
-	isSlow := heldBack || e.needsLongLease()
+	endsProcess := e.move.fault == kill || e.move.further == kill || e.at.Fault == kill.kind
+	needsOtherLane := e.move.delicate || e.needsLongLease()
+	isSlow := heldBack || endsProcess || needsOtherLane
 	return s.Shard.Owns(name) && !(s.Short && isSlow)
 }
 

@@ -29,6 +29,9 @@ const (
 // outsider is the client that has its process to itself, and that no fault hits.
 const outsider = ideal.Players - 1
 
+// outsiderHolds leaves most locks to the other processes, because the outsider releases its own before the probes.
+const outsiderHolds = 4
+
 // program is a random program in progress. Its own methods belong to the goroutine of the story.
 type program struct {
 	*player
@@ -67,7 +70,7 @@ func (r *program) prepare() {
 	stem := fmt.Sprintf("%s-p%d", r.key, r.programs)
 	r.ledger = newLedger(r.keyNames(stem))
 	holds := r.rehearseHolds(stem)
-	rooms := map[int]chan struct{}{}
+	rooms := map[int]chan struct{}{outsider: make(chan struct{}, min(holds, outsiderHolds))}
 	for i, m := range r.cast {
 		t := &thread{program: r, place: i, process: r.index(r.stage.NodeOf(m.name)), rng: rand.New(rand.NewPCG(uint64(r.Seed), uint64(i+1)))}
 		if rooms[t.process] == nil {

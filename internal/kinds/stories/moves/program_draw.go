@@ -27,10 +27,10 @@ type Draw struct {
 }
 
 // corners are the first programs of each seed. They have the extremes of scale, and all operations that do not idle.
-var corners = []struct{ threads, keys, holds int }{
-	{5, scenarios.MaxProgramKeys, 200},
-	{9, 16, 32},
-	{9, 1, 32},
+var corners = []struct{ threads, keys, holds, calls int }{
+	{5, scenarios.MaxProgramKeys, 200, 2000},
+	{9, 16, 32, 1000},
+	{9, 1, 32, 1000},
 }
 
 // Program returns a story that consists of one random program.
@@ -61,7 +61,7 @@ func (l *Lock) Program(d Draw) *scenarios.Scenario {
 		threads = c.threads
 		p.Keys = c.keys
 		p.Holds = c.holds
-		p.Calls = 1500
+		p.Calls = c.calls
 	}
 	p.Holds = min(p.Holds, l.mostHolds(d.Holds))
 	if d.Faulty {
