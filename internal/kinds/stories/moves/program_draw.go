@@ -31,6 +31,7 @@ var corners = []struct{ threads, keys, holds, calls int }{
 	{5, scenarios.MaxProgramKeys, 200, 2000},
 	{9, 16, 32, 1000},
 	{9, 1, 32, 1000},
+	{3, scenarios.MaxProgramKeys, 32, 1000},
 }
 
 // Program returns a story that consists of one random program.
