@@ -22,7 +22,7 @@ const RandomProgram = "random-program"
 
 // Times of a program, as parts of a lease.
 const (
-	burstTime   = 0.25 // if leases lapse; otherwise a burst may last for a whole lease
+	briefHold   = 0.25 // of a lock that lapses
 	patientWait = 16   // longer than all that follows the wait, so that a place in a queue does not expire unseen
 )
 
@@ -91,10 +91,7 @@ func (r *program) has(operation string) bool { return slices.Contains(r.Operatio
 // burst lets all threads make calls until the calls or the time are used up. It calls meanwhile, which may be nil, at
 // a random call or when the threads have come to rest.
 func (r *program) burst(meanwhile func()) {
-	length := r.briefly(1)
-	if r.lapses {
-		length = r.briefly(burstTime)
-	}
+	length := r.burstLength()
 	b := newBurst(r.Calls, length, r.rng.IntN(r.Calls*3/2+1))
 	for _, t := range r.threads {
 		t.do(func() { t.takePart(b) })
@@ -105,6 +102,16 @@ func (r *program) burst(meanwhile func()) {
 	}
 	r.settle(length)
 	r.revive()
+}
+
+// burstLength returns the time limit of a burst. It lets a slow client make all calls, unless the threads mostly wait.
+func (r *program) burstLength() time.Duration {
+	const callsPerLease = 400
+	longest := 5.0
+	if len(r.Faults) > 0 { // such a program has many bursts
+		longest = 0.5
+	}
+	return r.briefly(min(max(0.25, float64(r.Calls)/callsPerLease), longest))
 }
 
 // settle waits until each thread has finished its work, waits for a lock, or is stalled by a fault.

@@ -134,7 +134,7 @@ func (t *thread) step() {
 	holds := len(t.held) > 0
 	isFull := holds && !r.has(opNest)
 	switch {
-	case holds && r.lapses && time.Since(t.held[0].since) > r.leases(burstTime):
+	case holds && r.lapses && time.Since(t.held[0].since) > r.leases(briefHold):
 		t.release(t.held[0])
 	case t.sometimes(opSleep, 0.1):
 		r.sleep(t.upTo(0.02))

@@ -1,12 +1,11 @@
 # {"can":["lease","keepalive"],"servers":["redis"],"faults":["partition","kill","restart on servers","pause","reset","clock","partition on servers","latency"]}
 name: stories
-summary: "A try, A take-hundreds"
+summary: "random-program {seed: 616436, calls: 2000, keys: 512, holds: 200, names: path, operations: [nest, write, release-again, keep]}"
 clients: [A, B, C]
-key: job-e85a2726a
-ttl: 1.6s
+key: job-afc75bc2a
+ttl: 2s
 backends: [redis]
 resources: [fenced]
 violates: mutex
 moves:
-  - {client: A, move: try}
-  - {client: A, move: take-hundreds}
+  - {move: random-program, program: {seed: 616436, calls: 2000, keys: 512, holds: 200, names: path, operations: [nest, write, release-again, keep]}}

@@ -1,12 +1,11 @@
-# {"can":["lease","keepalive"],"servers":["redis"],"faults":["partition","kill","restart on servers","pause","reset","clock","partition on servers","latency"]}
+# {"can":["lease","keepalive"],"servers":["redis"],"measures":true,"ends":true,"evicts":true,"faults":["partition","kill","restart on servers","pause","reset","clock","partition on servers","failover on servers","latency","evict on servers"]}
 name: stories
-summary: "A try, A take-hundreds"
+summary: "random-program {seed: 452954, calls: 100, keys: 128, holds: 8, operations: [nest]}"
 clients: [A, B, C]
-key: job-f881b0a5a
+key: job-c5316912a
 ttl: 2s
 backends: [redis]
 resources: [fenced]
 violates: liveness
 moves:
-  - {client: A, move: try}
-  - {client: A, move: take-hundreds}
+  - {move: random-program, program: {seed: 452954, calls: 100, keys: 128, holds: 8, operations: [nest]}}
