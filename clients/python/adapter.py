@@ -37,6 +37,7 @@ class Caller:
         self.actor = actor
         self.tried = 0.0  # when the last attempt of its acquire began
         self.objects: dict[str, Any] = {}  # what it keeps, by key, the oldest first
+        callers.append(self)
 
 
 class Current:
@@ -59,6 +60,7 @@ class Hold:
 
 answers, sending = sys.stdout, threading.Lock()
 sys.stdout = sys.stderr  # a stray print must not look like an answer
+callers: list[Caller] = []  # what they keep must outlive their threads, as a program's global variables do
 caller = contextvars.ContextVar("caller", default=Caller())
 current = Current()
 holds: dict[tuple[str | None, str], Hold] = {}  # by actor and key

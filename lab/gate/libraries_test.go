@@ -40,6 +40,8 @@ func TestStoriesOfLibraries(t *testing.T) {
 		{story: "redisson-first-timeout", says: "could not get a lock"},
 		{story: "redisson-next-reader", says: "The lease ended all the same", fixed: "redisson-read-write@4.7.0"},
 		{story: "redisson-dead-reader", says: "dead holder", fixed: "redisson-read-write@4.6.1"},
+		{story: "redisson-interrupted", says: "could not get a lock", fixed: "redisson@4.9.0"},
+		{story: "python-redis-lock-main-ends", says: "Lock outlives its program", fixed: "python-redis-lock-auto-renewal@4.0.1"},
 		{story: "curator-missed-turn", says: "B could not get a lock", fixed: "curator-leader-latch@5.8.0"},
 		{story: "curator-old-session", says: "Loss not noticed", fixed: "curator-leader-latch@5.7.0"},
 	} {

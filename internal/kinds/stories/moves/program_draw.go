@@ -70,7 +70,11 @@ func (l *Lock) Program(d Draw) *scenarios.Scenario {
 	}
 	sc := &scenarios.Scenario{Name: Name, Assume: l.Assumed, Moves: []scenarios.Move{{Name: RandomProgram, Program: p}}}
 	sc.Clients, sc.Nodes = l.crowd(threads)
-	if !l.Virtual {
+	switch {
+	case l.Virtual:
+	case d.Faulty && !d.Large: // the gate ends with these, and their faults last for leases
+		sc.TTL.Time = LongLease / 2
+	default:
 		sc.TTL.Time = LongLease
 	}
 	return sc
