@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/config/shard"
@@ -26,6 +27,10 @@ var (
 const (
 	calmAtOnce = 2 // more would take the processors from the stories beside them
 	mostAtOnce = 4
+
+	// longestHeadStart limits how long programs wait for the stories without faults, which a slow client may not
+	// finish within a budget.
+	longestHeadStart = 30 * time.Second
 )
 
 // programs are those of one search. Their numbers are the data of their cases.
@@ -82,7 +87,7 @@ func (ps *programs) isDue(extended bool) bool {
 	return !ps.next.Faulty && ps.open < calmAtOnce
 }
 
-// mayFollow reports whether the next program may begin when the plan has no story left. A program always follows the
+// mayFollow reports whether the next program may begin when the plan has no story left. A program follows the
 // stories that take as little, because a story shows a flaw more clearly.
 func (ps *programs) mayFollow(endless bool) bool {
 	return (endless || !ps.next.Large) && ps.open < mostAtOnce

@@ -80,9 +80,10 @@ type search struct {
 	tooShort   string // the note that says why the search uses a lease of one second, or ""
 	plan       *moves.Plan
 	inProgress int  // stories of the plan
-	atFaults   bool // the plan has begun the stories without faults, and has gone on to others
+	atFaults   bool // the plan has gone on from the stories without faults to others
 	programs   *programs
 	gate       *moves.Coverage // of the plan before it was extended; nil until then
+	began      time.Time
 	played     bool
 	crowded    bool // see verdict.Crowded
 }
@@ -91,7 +92,8 @@ func (s *search) virtual() bool { return s.spec.Runtime == run.VirtualRuntime }
 
 // run plays the first story on new processes, and then the plan for what the lock declares there.
 func (s *search) run(ctx context.Context) (err error) {
-	began, t := time.Now(), s.test
+	t := s.test
+	s.began = time.Now()
 	s.keys = rand.New(rand.NewPCG(uint64(s.spec.Seed), 1))
 	if s.virtual() {
 		s.spec.TTL = cmp.Or(s.spec.TTL, run.VirtualLease)
@@ -132,7 +134,7 @@ func (s *search) run(ctx context.Context) (err error) {
 		opening.Run.Seen, kind.Fallback = &reports.Rate{Hits: 1, Runs: 1}, opening
 	}
 	if s.Within > 0 {
-		kind.Time = max(1, s.Within-time.Since(began))
+		kind.Time = max(1, s.Within-time.Since(s.began))
 	}
 	if t.Exhaustive {
 		kind.MostFailures = 0
@@ -201,8 +203,10 @@ func (s *search) nodesFor(sc *scenarios.Scenario) int {
 
 // next proposes a random program or a story of the plan.
 func (s *search) next(m explore.Moment) (explore.Case, bool) {
-	goesOn := (s.test.Budget > 0 || s.Endless) && m.Left > 0 && !m.Decided
-	if s.atFaults && s.programs.isDue(goesOn && s.gate != nil) {
+	usesAllTime := s.test.Budget > 0 || s.Endless
+	goesOn := usesAllTime && m.Left > 0 && !m.Decided
+	hasWaited := !s.virtual() && time.Since(s.began) > longestHeadStart
+	if (s.atFaults || hasWaited) && s.programs.isDue(goesOn && s.gate != nil) {
 		if c, ok := s.nextProgram(m.Limit); ok {
 			return c, true
 		}
@@ -225,7 +229,8 @@ func (s *search) nextStory(m explore.Moment) (explore.Case, bool) {
 		s.plan.FitInto(m.Left)
 	}
 	story := s.plan.Next(m.Limit)
-	planIsOver := story == nil && s.inProgress == 0 && s.played && s.programs.next.Large
+	allHaveBegun := story == nil && s.programs.next.Large
+	planIsOver := allHaveBegun && s.inProgress == 0 && s.played
 	budgetIsLeft := s.test.Budget > 0 && m.Left > 0
 	if planIsOver && budgetIsLeft && !m.Decided {
 		s.gate = cmp.Or(s.gate, new(s.plan.Coverage()))
@@ -244,7 +249,8 @@ func (s *search) nextStory(m explore.Moment) (explore.Case, bool) {
 	c.Takes, c.Data = story.Takes, story
 	c.Minimal = moves.NeedsLongLease(sc)
 	c.Optional = c.Minimal
-	s.atFaults = s.atFaults || story.Takes > reports.NoFault && !c.Minimal && s.played
+	hasQuickFault := story.Takes > reports.NoFault && !c.Minimal
+	s.atFaults = s.atFaults || hasQuickFault && s.played
 	if moves.Withholds(sc) {
 		s.timeouts.open++
 	}

@@ -57,14 +57,16 @@ func locksOf(subjects []run.Spec) (locks [][]run.Spec) {
 // testLock searches the usual options of a lock, and then its variants. If there is a time limit, the variants
 // share its second half, and those that do not fit are left out.
 func (o Options) testLock(ctx context.Context, t *explore.Test, usual run.Spec, variants []run.Spec) error {
-	limited, end := o.Within > 0, time.Now().Add(o.Within)
+	limited := o.Within > 0
+	end := time.Now().Add(o.Within)
 	if limited {
 		variants = variants[:min(len(variants), int(o.Within/2/leastForVariant))]
 	}
 	if len(variants) > 0 {
 		o.Within /= 2
 	}
-	findings, totals := len(t.Result.Findings), len(t.Result.Totals)
+	findings := len(t.Result.Findings)
+	totals := len(t.Result.Totals)
 	if err := o.search(ctx, t, usual); err != nil {
 		return err
 	}

@@ -24,7 +24,8 @@ func (p *player) endMain(i int) {
 // A slow machine delays the control too, so the holder's time counts only from the end of the control.
 func (p *player) examineSurvivor(i int) {
 	rivals := p.RivalsOf(i)
-	control, rival := rivals[0], rivals[1]
+	control := rivals[0]
+	rival := rivals[1]
 	if p.take(rival, false, 0) || !p.visitOther(control) {
 		return
 	}

@@ -39,7 +39,8 @@ func (p *player) evict(i int) {
 		if p.Seats[i].Health == ideal.Down { // a client may exit when it loses its lock
 			p.start(i)
 		}
-		if p.stopped() || p.unanswered() || !p.take(i, shared, p.patience()) || !e.evictGrant() {
+		canAsk := !p.stopped() && !p.unanswered()
+		if !canAsk || !p.take(i, shared, p.patience()) || !e.evictGrant() {
 			return
 		}
 		round()

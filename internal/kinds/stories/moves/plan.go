@@ -576,7 +576,8 @@ func (p *Plan) Missing(limit reports.Gravity) int {
 	missing := map[*pair]bool{}
 	for _, n := range p.reach() {
 		for _, e := range n.edges {
-			if e.path().takes < limit && !e.pair.covered && e.pair.possible() && !e.pair.foreign {
+			isDue := !e.pair.covered && !e.pair.foreign
+			if isDue && e.path().takes < limit && e.pair.possible() {
 				missing[e.pair] = true
 			}
 		}

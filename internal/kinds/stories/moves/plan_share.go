@@ -31,5 +31,6 @@ func (p *Plan) needs(e *edge) bool {
 		return e.pair.open()
 	}
 	_, known := p.messages[e.pair.name]
-	return e.pair.open() && e.pair == e.plain && !known && p.teaches(e)
+	hasNews := e.pair == e.plain && !known
+	return hasNews && e.pair.open() && p.teaches(e)
 }

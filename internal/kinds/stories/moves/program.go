@@ -122,10 +122,7 @@ func (r *program) settle(expected time.Duration) {
 	}
 	end := time.Now().Add(expected + patience)
 	for _, t := range r.threads {
-		for t.isBusy() && !t.waits.Load() && time.Now().Before(end) && !r.stopped() {
-			if r.seat(t.process).Health.Stalled() {
-				break
-			}
+		for t.isActive() && time.Now().Before(end) && !r.stopped() {
 			r.idle(r.briefly(tryPause/4), r.cast[t.place].open.done) // a thread that begins to wait closes no channel
 		}
 	}

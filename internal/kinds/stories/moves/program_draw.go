@@ -47,6 +47,9 @@ func (l *Lock) Program(d Draw) *scenarios.Scenario {
 		p.Calls = oneOf(300, 3000, 30_000)
 		p.Holds = oneOf(4, 32, 200)
 	}
+	if l.Virtual { // no time passes in a simulated call, so only this number ends a burst
+		p.Calls = min(p.Calls, 3000)
+	}
 	isCorner := d.Number < len(corners)
 	for _, op := range operations {
 		wanted := rng.IntN(2) == 0 || op.name == opKeep

@@ -81,7 +81,8 @@ func (t *thread) hasRoom() bool { return len(t.room) < cap(t.room) }
 // because a queue that is stuck would keep them until their own limits.
 func (r *program) sweep() {
 	sweepers := slices.DeleteFunc(slices.Clone(r.threads), func(t *thread) bool {
-		return t.place != outsider && (!t.isMain() || t.isBusy() || !t.hasRoom())
+		isReady := t.place == t.process && !t.isBusy() && t.hasRoom()
+		return t.place != outsider && !isReady
 	})
 	visits := map[*thread][]*entry{}
 	for n, key := range r.ledger.find(func(u usage) bool { return !u.touched.IsZero() }) {

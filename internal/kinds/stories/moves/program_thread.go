@@ -8,7 +8,6 @@ import (
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/client"
-	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
 	"github.com/lockcheck/lockcheck/internal/stage"
 )
 
@@ -33,8 +32,8 @@ var operations = []struct{ name, needs string }{
 	{opRenew, client.CanRenew}, {opCheck, client.CanCheck}, {opWrite, ""}, {opReleaseAgain, ""}, {opSleep, ""}, {opKeep, client.CanKeep},
 }
 
-// thread is a client in a program. Its work runs in the background, one piece after another. Only that work may use
-// the fields below waits while the thread is busy.
+// thread is a client in a program. Its work runs in the background, one piece after another. While the thread is busy,
+// only that work may use the second group of fields.
 type thread struct {
 	program *program
 	place   int           // in the cast
@@ -46,9 +45,9 @@ type thread struct {
 	rng    *rand.Rand
 	client *stage.Client
 	asker  asker
-	gone   bool // the client or the story has ended
-	took   time.Duration
-	held   []*holding // the oldest first
+	gone   bool          // the client or the story has ended
+	took   time.Duration // by its last call that did not wait
+	held   []*holding    // the oldest first
 }
 
 // holding is a grant that a thread has not released.
@@ -73,6 +72,12 @@ func (t *thread) do(work func()) {
 
 // isBusy reports whether the thread has unfinished work. It is for the goroutine of the story.
 func (t *thread) isBusy() bool { return t.program.cast[t.place].open != nil }
+
+// isActive reports whether a busy thread neither waits for a lock nor is stalled by a fault.
+func (t *thread) isActive() bool {
+	stalled := t.program.seat(t.process).Health.Stalled()
+	return t.isBusy() && !t.waits.Load() && !stalled
+}
 
 func (t *thread) chance(probability float64) bool { return t.rng.Float64() < probability }
 
@@ -251,6 +256,3 @@ func (t *thread) forgetAll() {
 	}
 	t.held = nil
 }
-
-// isMain reports whether the thread is the first of its process.
-func (t *thread) isMain() bool { return t.place == t.process || t.place < ideal.Players }
