@@ -17,7 +17,7 @@ type Move struct {
 	Client string // who makes the move; "" for moves of time and of servers
 	At     At     // the zero value means that nothing disturbs the move's messages
 	// Program is set for the move random-program, and nil for all others.
-	Program *Program
+	Program *Program `json:",omitempty"`
 
 	Line int
 }
