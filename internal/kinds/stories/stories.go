@@ -214,7 +214,7 @@ func (s *search) next(m explore.Moment) (explore.Case, bool) {
 	if c, ok := s.nextStory(m); ok {
 		return c, true
 	}
-	planIsAlmostOver := s.inProgress <= mostAtOnce
+	planIsAlmostOver := s.inProgress <= mostAtOnce || s.atFaults && !s.virtual()
 	if s.programs.mayFollow(goesOn) && planIsAlmostOver {
 		return s.nextProgram(m.Limit)
 	}
