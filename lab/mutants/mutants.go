@@ -94,13 +94,13 @@ const role = "mutant"
 
 func init() { selfexec.Register(role, serve) }
 
-// serve runs the client process.
+// serve runs the client process. The last name counts, so that the arguments of a variant can choose another mutant.
 func serve(args []string) int {
-	if len(args) != 1 {
+	if len(args) == 0 {
 		fmt.Fprintln(os.Stderr, "usage: lockcheck mutant NAME")
 		return 2
 	}
-	m, err := Find(args[0])
+	m, err := Find(args[len(args)-1])
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "lockcheck mutant:", err)
 		return 2
