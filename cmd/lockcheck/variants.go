@@ -46,7 +46,8 @@ func offerVariants(c *cobra.Command, all []library.Variant) {
 		return
 	}
 	if f := flag.Value.(*variantFlag); !f.settled {
-		f.offered, f.settled = all, true
+		f.offered = all
+		f.settled = true
 	}
 }
 

@@ -18,7 +18,8 @@ func (c *Conversation) Cancel() bool {
 	return true
 }
 
-// CancelClose makes a later Close cancel its caller before the call. The client must have declared CanCancel.
+// CancelClose makes Close call the library's shutdown from a caller that is already cancelled.
+// The client must have declared CanCancel.
 func (c *Conversation) CancelClose() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -8,7 +8,13 @@ import (
 )
 
 // isOperation reports whether requests of this kind are part of the history.
-func isOperation(f string) bool { return f != "open" && f != "close" && f != Measure && f != End }
+func isOperation(f string) bool {
+	switch f {
+	case "open", "close", Measure, End:
+		return false
+	}
+	return true
+}
 
 // isRecorded reports whether a request is part of the history.
 func (r *Request) isRecorded() bool { return isOperation(r.F) && !r.rehearsed }

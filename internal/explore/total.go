@@ -153,7 +153,8 @@ func (t *Total) end(conclude func(*Total)) {
 		}
 	}
 	conclude(t)
-	t.Shard, t.Short = t.Spec.Shard.String(), t.Spec.Short
+	t.Shard = t.Spec.Shard.String()
+	t.Short = t.Spec.Short
 }
 
 // Held returns the properties that held in a trial that passed, and were violated in none of them.

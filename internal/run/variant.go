@@ -22,8 +22,8 @@ func (s Spec) SplitClient() (usual, added []string) {
 	return s.Client[:at:at], s.Client[at:]
 }
 
-// variantFlag returns the value of --variant, or "". It has the arguments too, unless the catalogue knows them,
-// so that the command needs no lockcheck.yaml.
+// variantFlag returns the value of --variant, or "". The value includes the arguments of a variant that is not in
+// the catalogue, so that the command works without lockcheck.yaml.
 func (s Spec) variantFlag(known secret.Set) string {
 	_, added := s.SplitClient()
 	if len(added) == 0 {

@@ -136,7 +136,8 @@ func (v *Verdict) readFindings(dir string) error {
 	if err != nil {
 		return err
 	}
-	v.Findings, v.Variants = []string{}, nil
+	v.Findings = []string{}
+	v.Variants = nil
 	for _, entry := range written.Violations {
 		p := checker.Property{Name: entry.Property, Cause: entry.Cause, Call: entry.Call}
 		if entry.Variant == "" {

@@ -39,7 +39,8 @@ func open(_ context.Context, c adapter.Config) (adapter.Lock, error) {
 	}
 	settings := rueidislock.LockerOption{ClientOption: options, KeyValidity: c.TTL}
 	if !*majority {
-		settings.KeyMajority, settings.NoLoopTracking = 1, true
+		settings.KeyMajority = 1
+		settings.NoLoopTracking = true
 	}
 	locker, err := rueidislock.NewLocker(settings)
 	return &lock{locker: locker, ttl: c.TTL}, err

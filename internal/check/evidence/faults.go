@@ -47,7 +47,7 @@ func (f Injection) Hits(client int32) bool { return f.Servers || slices.Contains
 // Exit is the end of a client's process.
 type Exit struct {
 	Time   int64 // the earliest at which it can have ended
-	Seen   int64 // when lockcheck recorded it, or killed a process that had outlived its main thread; 0 for a fault
+	Seen   int64 // when lockcheck recorded the end, or killed the process for outliving its main thread; 0 if a fault ended it
 	Asked  bool  // lockcheck asked it to shut down
 	Event  int32 // Index of that request
 	Closed int64 // when it had answered and ended; 0 if the history does not say so

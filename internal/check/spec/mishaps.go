@@ -104,7 +104,8 @@ func (c Client) toldOf(eviction *evidence.Observation, until int64) bool {
 func (c Client) lastAcquire(o *evidence.Observation) (call int64) {
 	for i := range c.Ops {
 		op := &c.Ops[i]
-		if op.Kind == history.KindAcquire && op.Process == o.Client && c.Keys[op.Key] == o.Key && op.Call < o.Time {
+		asksForLock := op.Kind == history.KindAcquire && op.Process == o.Client && c.Keys[op.Key] == o.Key
+		if asksForLock && op.Call < o.Time {
 			call = op.Call
 		}
 	}

@@ -173,7 +173,8 @@ func (c *check) request(p *peer, r client.Request) *exchange {
 }
 
 func (c *check) requestWith(p *peer, r client.Request, more map[string]any) *exchange {
-	if r.F != "open" && r.F != "close" && r.F != client.End && r.Key == "" {
+	needsKey := r.F != "open" && r.F != "close" && r.F != client.End
+	if needsKey && r.Key == "" {
 		r.Key = c.key
 	}
 	if r.F == history.Acquire {

@@ -254,6 +254,9 @@ func entryOf(r *reports.Run, p checker.Property) KnownViolation {
 // vanished reports whether the property held in at least one run and was violated in none.
 func (s seen) vanished() bool { return s.violated == 0 && s.held > 0 }
 
+// onlyInVariants reports whether the finding has vanished with the usual options, but a variant still has it.
+func (s seen) onlyInVariants() bool { return s.inVariants && s.vanished() }
+
 func (v KnownViolation) String() string {
 	lock := v.Backend + ", " + v.Resource
 	if v.Variant != "" {
@@ -274,7 +277,7 @@ func (k *Baseline) Compare(runs []*reports.Run) (lines []string) {
 		case s.anyCall:
 			again++
 			lines = append(lines, fmt.Sprintf("warning: the baseline's entry %q names no call, so it also accepts a new finding with the same cause. Add --write-baseline to replace it by one entry for each finding", v.identity()))
-		case s.inVariants && s.vanished():
+		case s.onlyInVariants():
 			again++
 			lines = append(lines, fmt.Sprintf("warning: the baseline's entry %q names no variant, but only variants still have that finding. Add --write-baseline to replace it by one entry for each of them", v.identity()))
 		case s.violated > 0, s.inVariants:
@@ -306,7 +309,7 @@ func (k *Baseline) After(runs []*reports.Run) *Baseline {
 	next.Covers = slices.Clone(cmp.Or(k, next).Covers)
 	var wide []KnownViolation
 	for _, v := range cmp.Or(k, next).Violations {
-		if s := v.in(runs); s.wide || s.anyCall || s.inVariants && s.vanished() {
+		if s := v.in(runs); s.wide || s.anyCall || s.onlyInVariants() {
 			wide = append(wide, v)
 		} else if !s.vanished() {
 			next.Violations = append(next.Violations, v)

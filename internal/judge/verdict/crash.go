@@ -88,7 +88,8 @@ func (f *facts) lockWasInDanger(e history.Event) bool {
 	harmful.faults = slices.DeleteFunc(slices.Clone(f.faults), func(x Fault) bool {
 		leaseSurvives := x.Kind == "reset" && f.leased()
 		briefErrors := x.Kind == record.LastingErrors && min(x.To, e.Time)-x.From < f.lease
-		return x.Kind == record.Overtaking || x.Kind == record.ServerError || briefErrors || leaseSurvives
+		hitsOneRequest := x.Kind == record.Overtaking || x.Kind == record.ServerError
+		return hitsOneRequest || briefErrors || leaseSurvives
 	})
 	names := f.clientsEndedBy(e)
 	start := f.startOf(names[0], e.Time)

@@ -97,7 +97,8 @@ func (h *Hunt) tellStories(ctx context.Context, t explore.Test) (_ *explore.Find
 	if !h.Generate {
 		return nil, ""
 	}
-	spec, o := t.Cases[0].Spec, stories.Options{Faults: []string{}, Within: h.Time / phaseShare, Endless: true}
+	spec := t.Cases[0].Spec
+	o := stories.Options{Faults: []string{}, Within: h.Time / phaseShare, Endless: true}
 	for _, f := range spec.Faults {
 		o.Faults = append(o.Faults, f.Kind)
 	}

@@ -33,12 +33,12 @@ const (
 	longestHeadStart = 30 * time.Second
 )
 
-// programs are those of one search. Their numbers are the data of their cases.
+// programs are those of one search. The case of a program has its moves.Draw as data.
 type programs struct {
 	quota
 	shard shard.Part
 
-	next   moves.Draw // its number may belong to another shard
+	next   moves.Draw // the next program of this shard
 	open   int
 	done   int // those of the quota that have a verdict
 	beyond int // the same for further ones
@@ -60,15 +60,11 @@ func newPrograms(seed int64, scope moves.Scope) *programs {
 
 func (q quota) size() int { return q.calm + q.faulty }
 
-func (ps *programs) owns(number int) bool {
-	return ps.shard.Of == 0 || number%ps.shard.Of == ps.shard.N-1
-}
-
 // advance goes on to the next program of the shard. Beyond the quota, two of three programs have faults.
 func (ps *programs) advance() {
 	d := &ps.next
 	d.Number++
-	if !ps.owns(d.Number) {
+	if !ps.shard.Takes(d.Number) {
 		d.Number += (ps.shard.N - 1 - d.Number%ps.shard.Of + ps.shard.Of) % ps.shard.Of
 	}
 	d.Large = d.Number >= ps.size()
@@ -98,13 +94,14 @@ func (s *search) nextProgram(limit reports.Gravity) (explore.Case, bool) {
 	draw := s.programs.next
 	sc := s.lock.Program(draw)
 	program := moves.ProgramOf(sc)
-	if moves.Takes(program) >= limit {
+	takes := moves.Takes(program)
+	if takes >= limit {
 		return explore.Case{}, false
 	}
 	s.programs.advance()
 	s.programs.open++
 	c := s.caseOf(sc, max(sc.TTL.Time, s.spec.Lease(sc)))
-	c.Takes = moves.Takes(program)
+	c.Takes = takes
 	c.Data = draw
 	c.Optional = c.Spec.TTL != s.spec.Lease(moves.Opening()) // the lock may take only the lease of the opening
 	if len(program.Faults) > 0 {
@@ -159,7 +156,7 @@ func (ps *programs) learn(t *explore.Trial, draw moves.Draw) {
 // describe adds the programs to a total. Each program of the quota counts as a planned pair.
 func (ps *programs) describe(t *explore.Total) {
 	for number := range ps.size() {
-		if ps.owns(number) {
+		if ps.shard.Takes(number) {
 			covered := t.Grid[programCell].Covered < ps.done
 			t.Grid.Add(programCell, covered)
 		}

@@ -89,7 +89,8 @@ func (s *Summary) Add(r *reports.Run) {
 		s.Count(r.Status, r.Coverage.Passed())
 	}
 	if !s.isFurther(r.Variant) {
-		s.locks, s.skipped = withNew(s.locks, lockOf(r)), withNew(s.skipped, r.Skipped...)
+		s.locks = withNew(s.locks, lockOf(r))
+		s.skipped = withNew(s.skipped, r.Skipped...)
 	}
 	if s.versions == nil {
 		s.versions = map[string]string{}

@@ -112,7 +112,7 @@ func (r *program) rehearseCall(f, key string) client.Response {
 
 // Limits is what programs have found that a lock cannot do.
 type Limits struct {
-	Holds    int         `json:"holds,omitempty"` // the most for which a process has room; 0 if no program wanted more
+	Holds    int         `json:"holds,omitempty"` // how many locks a process may hold at a time; 0 if no program reached that limit
 	Rejected []Rejection `json:"rejected,omitempty"`
 }
 

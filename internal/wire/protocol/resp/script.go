@@ -96,7 +96,8 @@ func callsIn(source string) []luaStep {
 func parseScript(source string) (calls []luaStep) {
 	aliases := map[string]string{} // the first values of local variables
 	for _, m := range luaLocal.FindAllStringSubmatch(source, -1) {
-		names, values := strings.Split(m[1], ","), luaArgument.FindAllString(m[2], -1)
+		names := strings.Split(m[1], ",")
+		values := luaArgument.FindAllString(m[2], -1)
 		for i := range min(len(names), len(values)) {
 			aliases[strings.TrimSpace(names[i])] = strings.TrimSpace(values[i])
 		}
