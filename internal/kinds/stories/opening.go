@@ -99,7 +99,7 @@ func (s *search) lanesLike(ctx context.Context, on *stage.Stage, lease time.Dura
 	clients := on.ClientMemory()
 	f := footprint{clients: clients * int64(len(cast.Clients)-len(cast.Nodes)) / int64(started), servers: max(0, on.Memory()-clients)}
 	f.start = on.Clients()[0].StartCost() * time.Duration(len(cast.Clients)-len(cast.Nodes))
-	f.short = s.short
+	f.short = s.spec.Short
 	usual := s.caseOf(cast, lease)
 	usual.Player = player.Player{Endings: &s.endings}
 	o := s.test.Options(usual)

@@ -68,7 +68,6 @@ type search struct {
 	test       *explore.Test
 	subject    run.Spec
 	spec       run.Spec // the same, with the lease
-	short      bool     // it plays only a small plan, as for a variant
 	keys       *rand.Rand
 	lock       moves.Lock
 	lanes      *lanes // nil in virtual time
@@ -117,7 +116,7 @@ func (s *search) run(ctx context.Context) (err error) {
 		return fmt.Errorf("the semaphore has %d permits, and stories can fill at most %d: test it with fewer", s.lock.Permits, moves.MostPermits)
 	}
 	s.lock.OneService = s.spec.OneService()
-	scope := moves.Scope{Shard: s.spec.Shard, Short: s.short}
+	scope := moves.Scope{Shard: s.spec.Shard, Short: s.spec.Short}
 	s.plan = scope.NewPlan(s.lock, s.spec.Seed)
 	s.programs = newPrograms(s.spec.Seed, scope)
 	s.plan.LearnOpening(trace)

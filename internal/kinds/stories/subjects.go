@@ -93,7 +93,7 @@ func (o Options) testLock(ctx context.Context, t *explore.Test, usual run.Spec, 
 }
 
 func (o Options) search(ctx context.Context, t *explore.Test, subject run.Spec) error {
-	s := &search{Options: o, test: t, subject: subject, spec: subject, short: subject.Short}
+	s := &search{Options: o, test: t, subject: subject, spec: subject}
 	return s.run(ctx)
 }
 

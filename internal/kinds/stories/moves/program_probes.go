@@ -37,7 +37,7 @@ func (r *program) standStill() {
 	for process := range outsider {
 		if t := r.neighbourIn(process); t != nil {
 			n := min(len(free), mostFree)
-			visits[t] = free[:n]
+			visits[t] = usedFirst(free[:n])
 			free = free[n:]
 		}
 	}
@@ -49,6 +49,14 @@ func (r *program) standStill() {
 	r.insist(visits)
 	r.settle(0)
 	r.revive()
+}
+
+// usedFirst puts the locks that nobody has held at the end. The first lock that stays refused decides the cause of the
+// violation, and a lock that was never released has another cause. One flaw must not get two causes by luck.
+func usedFirst(keys []*entry) []*entry {
+	isNew := func(key *entry) bool { return key.read().granted.IsZero() }
+	isUsed := func(key *entry) bool { return !isNew(key) }
+	return slices.Concat(slices.DeleteFunc(slices.Clone(keys), isNew), slices.DeleteFunc(slices.Clone(keys), isUsed))
 }
 
 // neighbourIn returns a thread that can ask for a lock while its process holds others, or nil. It prefers a thread
