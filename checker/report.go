@@ -166,6 +166,8 @@ const (
 	Exception   = "exception"    // a call ended in an exception
 	ThreadCrash = "thread crash" // an exception ended a thread in the background
 
+	Swallowed = "cancellation swallowed" // a cancelled call left its caller no sign of the cancellation
+
 	ThreadLeak     = "threads grow"
 	ConnectionLeak = "connections grow"
 	MemoryLeak     = "memory grows"

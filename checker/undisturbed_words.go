@@ -17,7 +17,7 @@ var causeOfBreach = map[spec.Rule]string{
 	spec.EarlyRefusal: GaveUpEarly, spec.OverdueAnswer: Overdue, spec.SlowHandOver: SlowHandOver,
 	spec.UnprovokedLoss: LostWithoutFault, spec.NoticeAfterRelease: NoticeAfterRelease,
 	spec.ShortLease: ShortLease, spec.LongLease: LongLease, spec.ShrinkingLease: ShrinkingLease,
-	spec.Exception: Exception, spec.ThreadCrash: ThreadCrash, spec.EndlessTraffic: EndlessTraffic,
+	spec.Exception: Exception, spec.ThreadCrash: ThreadCrash, spec.Swallowed: Swallowed, spec.EndlessTraffic: EndlessTraffic,
 	spec.OutlivesProgram: OutlivesProgram, spec.RenewedWhenGone: RenewedWhenGone, spec.ReleasedWhenGone: ReleasedWhenGone, spec.Recreated: Recreated,
 }
 
@@ -61,7 +61,7 @@ func (r *results) describeBreach(v *find.Violation) *violation {
 	if v.Rule.Property() == Leaks {
 		r.showLastUse(v.Seen, w)
 	}
-	if v.Seen != nil && v.Seen.Mishap != nil {
+	if v.Seen != nil && v.Seen.Mishap != nil && v.Rule != spec.Swallowed {
 		r.showGrant(v, w)
 	}
 	slices.Sort(w.Events)

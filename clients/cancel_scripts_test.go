@@ -94,6 +94,15 @@ func TestKitsCancelTheCaller(t *testing.T) {
 	}
 }
 
+func TestPythonReportsASwallowedCancellation(t *testing.T) {
+	p := startScript(t, "python3", "-B", "testdata/tasks.py")
+	p.exchange(`{"id":1,"f":"open"}`, message{"type": "ok"})
+	p.exchange(`{"id":2,"f":"acquire","key":"swallows","cancelled":true}`, message{"type": "ok", "swallowed": true})
+	p.exchange(`{"id":3,"f":"acquire","key":"swallows"}`, message{"type": "ok", "swallowed": nil})
+	p.exchange(`{"id":4,"f":"acquire","key":"yields","cancelled":true}`, message{"type": "info", "swallowed": nil})
+	p.exchange(`{"id":5,"f":"acquire","key":"deaf","cancelled":true}`, message{"type": "ok", "swallowed": nil})
+}
+
 // Each lock starts background work that outlasts the main thread, and then sends a loss notice.
 // A close would send another.
 func TestEndLeavesTheProcessToTheLibrary(t *testing.T) {

@@ -131,6 +131,19 @@ func TestGoAndJavaExitAtTheEndOfInputDuringAWaitWithoutLimit(t *testing.T) {
 	})
 }
 
+func TestJavaReportsASwallowedInterrupt(t *testing.T) {
+	p := startProbe(t, java("Probe")(t), "", "cancel")
+	for i, c := range []struct {
+		key       string
+		swallowed any
+	}{{"swallows", true}, {"wraps", true}, {"busy", nil}, {"k", nil}} {
+		p.acquire(2+i, c.key, "cancelled")
+		p.expect(message{"swallowed": c.swallowed})
+	}
+	p.acquire(6, "swallows")
+	p.expect(message{"swallowed": nil})
+}
+
 func TestJavaCancelsAClose(t *testing.T) {
 	p := startProbe(t, java("Probe")(t), "", "cancel")
 	p.acquire(2, "slow close")

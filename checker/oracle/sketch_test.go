@@ -26,7 +26,7 @@ import (
 //	left A 5 9.9 9.8                   leases that were read from the server, one each second
 //	usage A 5 threads=4,36,68 rested=4 also: connections, memory, and the word names
 //	idle A 5 uses=128 before=0 after=9 also: named
-//	evicted A 5                        also: recreated, and liveson with stayed=3
+//	evicted A 5                        also: recreated, swallowed, and liveson with stayed=3
 //	A release 2-? unknown              no answer at all
 //	A lost 5 known=4
 //	partition A 4-9                    also: pause, clock, kill, reset, error; on a server: lag, failover, and the word minority
@@ -39,7 +39,9 @@ type sketch struct {
 	lease   int64
 }
 
-var mishapEvents = map[string]string{"evicted": record.EvictedEvent, "recreated": record.RecreatedEvent, "liveson": record.LivesOnEvent}
+var mishapEvents = map[string]string{
+	"evicted": record.EvictedEvent, "recreated": record.RecreatedEvent, "liveson": record.LivesOnEvent, "swallowed": record.SwallowedEvent,
+}
 
 var sketchClients = []string{"A", "B", "C", "D", "E"}
 

@@ -26,7 +26,7 @@ public final class Adapter {
 
     /**
      * One client of a lock. One thread calls its methods or, with the capability "actors", one thread for each actor.
-     * With the capability "cancel", that thread may be interrupted before or during a call.
+     * With the capability "cancel", that thread may be interrupted before or during a call. Let InterruptedException pass.
      */
     public interface Lock {
         /** Connects to the servers. ttlMillis is the lease to request. */
@@ -242,9 +242,11 @@ public final class Adapter {
             if (cancelled && thread != null) thread.interrupt();
         }
 
-        synchronized void finish() {
+        /** Returns whether the thread was interrupted, and no longer is. */
+        synchronized boolean finish() {
             thread = null;
-            Thread.interrupted();
+            boolean pending = Thread.interrupted();
+            return cancelled && !pending;
         }
     }
 
@@ -350,6 +352,7 @@ public final class Adapter {
         actor.set(text(q, "actor"));
         blocks.set(can("block") && flag(q, "block"));
         String answer;
+        boolean threwInterrupt = false;
         call.begin();
         try {
             answer = "\"type\":\"ok\"" + perform(text(q, "f"), q);
@@ -359,12 +362,14 @@ public final class Adapter {
             answer = "\"type\":\"fail\",\"error\":" + quote("" + e.getMessage());
         } catch (Exception e) {
             answer = "\"type\":\"info\"" + thrown(e);
+            threwInterrupt = e instanceof InterruptedException || e.getClass() == InterruptedIOException.class;
         } catch (Error e) { // it would end only this thread, and leave the request open
             e.printStackTrace();
             Runtime.getRuntime().halt(1);
             return;
         }
-        call.finish();
+        boolean usedInterrupt = call.finish();
+        if (usedInterrupt && !threwInterrupt) answer += ",\"swallowed\":true";
         long id = number(q, "id");
         unanswered.remove(id);
         out.println("{\"id\":" + id + "," + answer + "}");

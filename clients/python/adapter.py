@@ -248,12 +248,18 @@ def main(
         raise NotHeld("cannot " + f)
 
     async def answer(q: Message) -> None:
+        threw_cancellation = False
         try:
             outcome = {"type": "ok", **await serve(q)}
         except (Busy, NotHeld, Rejected) as e:
             outcome = {"type": "fail", "error": str(e) or type(e).__name__}
         except unknown as e:  # such as a timeout or a lost connection: it may have happened
             outcome = {"type": "info", "error": repr(e), "thrown": thrown(e)}
+            threw_cancellation = not isinstance(e, Exception)
+        if uses_tasks and q.get("cancelled"):
+            pending = await forget_cancellation()
+            if not pending and not threw_cancellation:
+                outcome["swallowed"] = True
         send({"id": q["id"], **outcome})
 
     unknown: tuple[type[BaseException], ...] = (Exception,)
@@ -365,8 +371,6 @@ async def serve_tasks(answer: Answer) -> None:
             exit_now()
         if q["f"] == "end":
             ended.set()
-        if q.get("cancelled"):
-            await forget_cancellation(task)
 
     async def work(name: str | None) -> None:
         caller.set(Caller(name))
@@ -412,16 +416,19 @@ async def serve_tasks(answer: Answer) -> None:
     await asyncio.wait(tasks.values())
 
 
-async def forget_cancellation(task: asyncio.Task[None]) -> None:
-    """Keeps a cancellation of the running task from reaching its next request."""
+async def forget_cancellation() -> bool:
+    """Keeps a cancellation of the running task from reaching its next request. Returns whether it was still
+    pending, as it is if the library never waited."""
     import asyncio
 
+    task, pending = asyncio.current_task(), False
     try:
-        await asyncio.sleep(0)  # it is still pending if the library never waited
+        await asyncio.sleep(0)
     except asyncio.CancelledError:
-        pass
-    while sys.version_info >= (3, 11) and task.cancelling():
+        pending = True
+    while sys.version_info >= (3, 11) and task and task.cancelling():
         task.uncancel()
+    return pending
 
 
 async def ask_aside(method: str, url: str) -> str:

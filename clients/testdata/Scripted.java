@@ -71,6 +71,8 @@ class Probe implements Adapter.Lock {
 
     public Adapter.Grant acquire(String key, long waitMillis) throws Exception {
         if (key.equals("busy")) Thread.sleep(Long.MAX_VALUE);
+        if (key.equals("swallows")) Thread.interrupted();
+        if (key.equals("wraps") && Thread.interrupted()) throw new IllegalStateException(new InterruptedException());
         if (key.equals("watched")) outlive(Thread.currentThread(), key, Adapter.actor());
         slowClose |= key.equals("slow close");
         return new Adapter.Grant(Thread.currentThread().isInterrupted() ? 2 : Adapter.blocks() ? 3 : 1, 0);

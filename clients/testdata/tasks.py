@@ -1,6 +1,7 @@
-"""A lock for asyncio that follows the script of TestKitsCancelTheCaller."""
+"""A lock for asyncio that follows the script of TestKitsCancelTheCaller. The key "swallows" hides a cancellation."""
 
 import asyncio
+import contextlib
 import math
 
 import adapter
@@ -17,6 +18,9 @@ class Lock:
             await adapter.poll(lambda: asyncio.sleep(0, False), wait)
         if key == "yields":
             await asyncio.sleep(0)
+        if key == "swallows":
+            with contextlib.suppress(asyncio.CancelledError):
+                await asyncio.sleep(0)
         return {"token": 1 if wait == math.inf else 0}
 
     async def close(self):

@@ -172,6 +172,9 @@ func (c *Conversation) complete(r Response, err error) {
 		} else {
 			n.event = c.rec.Record(e)
 		}
+		if r.Swallowed {
+			c.noteSwallowed(e)
+		}
 	}
 	c.open = nil
 	close(n.done)

@@ -116,6 +116,8 @@ type Response struct {
 	Sent *bool `json:"sent,omitempty"`
 	// Thrown is the history.Exception behind an answer "info" or a crash notice.
 	Thrown json.RawMessage `json:"thrown,omitempty"`
+	// Swallowed means that the caller was cancelled, and that the library has left no sign of that.
+	Swallowed bool `json:"swallowed,omitempty"`
 
 	// An agent adds when the client sent this: Elapsed nanoseconds after the agent had read
 	// request After.

@@ -16,6 +16,9 @@ const (
 	RecreatedEvent = "recreated" // the entries of that grant are back, and nobody has asked for the lock or renewed it
 	NoEntryEvent   = "no-entry"  // the servers showed no entry of the client's grant, so none was evicted
 
+	// SwallowedEvent says that the client's last call was cancelled, and that its library has left no sign of that.
+	SwallowedEvent = "swallowed"
+
 	// LivesOnEvent says that the holder's process still runs, although its main thread has ended. The process of the
 	// control, which had released its locks, has ended with its main thread.
 	LivesOnEvent = "lives-on"

@@ -54,7 +54,7 @@ func (r *Run) readObservation(e *history.Event) *Observation {
 		value = &o.Usage
 	case isNote(e, record.IdleEvent):
 		value = &o.Idle
-	case isNote(e, record.EvictedEvent), isNote(e, record.RecreatedEvent), isNote(e, record.LivesOnEvent):
+	case isNote(e, record.EvictedEvent), isNote(e, record.RecreatedEvent), isNote(e, record.LivesOnEvent), isNote(e, record.SwallowedEvent):
 		value = &o.Mishap
 	default:
 		return nil

@@ -1,8 +1,11 @@
 package spec
 
 import (
+	"slices"
+
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/check/evidence"
+	"github.com/lockcheck/lockcheck/internal/record"
 )
 
 // exceptions is a rule of the property errors. A call on a lock ends in an exception, and not in a grant or a refusal.
@@ -47,6 +50,26 @@ func (c Client) crashes() (found []Violation) {
 	for _, o := range c.Observations() {
 		if o.Crash != nil && o.Time < c.ClosedAt && !c.closing(o.Client, o.Time) {
 			found = append(found, observed(ThreadCrash, o, o.Time-c.Requested))
+		}
+	}
+	return found
+}
+
+// swallowedCancellations is a rule of the property errors. The caller of a call on a lock is cancelled, and the library
+// neither throws the cancellation nor leaves it pending. The caller then works on, and whoever has cancelled it waits in
+// vain. It does not matter what the call answers. The client's kit observes this, so no fault excuses it.
+//
+//	watched lease=10 can=cancel
+//	A acquire 0-1 fail
+//	swallowed A 1.1
+func (c Client) swallowedCancellations() (found []Violation) {
+	for _, o := range c.observationsOf(record.SwallowedEvent) {
+		for i := range slices.Backward(c.Ops) {
+			op := &c.Ops[i]
+			if op.Process == o.Client && evidence.OnLock(op) && op.Call <= o.Time {
+				found = append(found, Violation{Swallowed, op, evidence.Span{From: op.Call, To: o.Time}, o})
+				break
+			}
 		}
 	}
 	return found

@@ -84,6 +84,7 @@ const (
 
 	Exception   Rule = "exception"
 	ThreadCrash Rule = "thread crash"
+	Swallowed   Rule = "swallowed"
 
 	Leak           Rule = "leak"
 	EndlessTraffic Rule = "endless traffic"
@@ -96,7 +97,7 @@ var Rules = []Rule{
 	RefusedWhileFree, ReaderRefused, Starved, NotReleased, KeptAtExit, KeptForDead, HolderRefused, ReleaseThrows, CallHangs, NoProgress,
 	EarlyRefusal, OverdueAnswer, SlowHandOver, UnprovokedLoss, NoticeAfterRelease, ShortLease, LongLease, ShrinkingLease,
 	Exception, ThreadCrash, Leak, EndlessTraffic,
-	OutlivesProgram, RenewedWhenGone, ReleasedWhenGone, Recreated,
+	OutlivesProgram, RenewedWhenGone, ReleasedWhenGone, Recreated, Swallowed,
 }
 
 // Property returns the name of the property that a breach of the rule violates.
@@ -118,7 +119,7 @@ func (r Rule) Property() string {
 		return "wait"
 	case UnprovokedLoss, NoticeAfterRelease, ShortLease, LongLease, ShrinkingLease, RenewedWhenGone, ReleasedWhenGone, Recreated:
 		return "hold"
-	case Exception, ThreadCrash:
+	case Exception, ThreadCrash, Swallowed:
 		return "errors"
 	case Leak, EndlessTraffic:
 		return "leaks"

@@ -44,7 +44,7 @@ func decidingCall(p *checker.Property, h *history.History) string {
 		return history.Acquire
 	case checker.ShortLease, checker.LongLease, checker.ShrinkingLease:
 		return history.Renew
-	case checker.HolderRefused, checker.CallHangs, checker.Exception:
+	case checker.HolderRefused, checker.CallHangs, checker.Exception, checker.Swallowed:
 		return record.LockCall(s.attempt(p.First).Kind)
 	case checker.NotRecovered:
 		return s.hitOn(s.attempt(history.Never).Process)

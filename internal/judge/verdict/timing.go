@@ -27,6 +27,8 @@ func needsTime(p *checker.Property, lease time.Duration) bool {
 	switch {
 	case slices.Contains([]string{checker.RenewedWhenGone, checker.ReleasedWhenGone, checker.Recreated}, p.Cause):
 		return false // the entry was gone, however long anything took
+	case p.Cause == checker.Swallowed:
+		return false
 	case p.Name == checker.Liveness:
 		return p.Cause != checker.ReleaseThrows && p.Cause != checker.Crashed
 	case checker.OfUndisturbed(p.Name):

@@ -56,6 +56,7 @@ var unavailable = map[string]string{
 	checker.SlowHandOver:       "a waiter can sleep beside a free lock",
 	checker.LostWithoutFault:   "a holder can lose its lock without any fault, and is told",
 	checker.NoticeAfterRelease: "a released lock can be reported as lost",
+	checker.Swallowed:          "a cancelled caller can work on",
 }
 
 // flawOf classifies a violation. A late grant that took no fault is no narrow case.

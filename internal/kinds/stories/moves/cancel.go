@@ -48,7 +48,7 @@ func cancellations() []move {
 			when: ordinary(waits), also: waits,
 			do: (*player).cancelWait,
 		}, {
-			name: "cancel-at-grant", summary: "waits for the lock, and is cancelled just as the holder hands the lock over. The move repeats that with other delays", cost: 2,
+			name: "cancel-at-grant", summary: "waits for the lock, and is cancelled just as the holder hands the lock over. The move repeats that with other delays, and with and without a limit on the wait", cost: 2,
 			when: ideal.FacesHolder,
 			do:   (*player).cancelAtGrant,
 		},
@@ -168,7 +168,7 @@ func (p *player) cancelAtGrant(i int) {
 	var handOver time.Duration
 	p.cancelling(i, history.Acquire, func() {
 		for round := 0; round <= rounds && ideal.IsFit(p.Seats[holder]) && !p.stopped(); round++ {
-			p.wait(i, false)
+			p.waitInTurn(i, round)
 			began := time.Now()
 			p.Release(holder)
 			p.begin(holder, p.repeat(client.Request{F: history.Release, Key: p.key}, 0), ignore)
@@ -188,4 +188,13 @@ func (p *player) cancelAtGrant(i int) {
 			p.take(holder, false, p.briefly(shortWait))
 		}
 	})
+}
+
+// waitInTurn lets a client wait, and gives the wait a limit in every second round. A library may have other code for that.
+func (p *player) waitInTurn(i, round int) {
+	if round%2 == 0 || !p.Can(client.CanWait) {
+		p.wait(i, false)
+		return
+	}
+	p.beginWaiting(i, false, p.repeat(acquire(p.key, false, p.leases(longWait)), time.Hour))
 }
