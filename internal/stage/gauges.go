@@ -27,10 +27,7 @@ func (s *Stage) Sample(ctx context.Context, who string, last bool) (sample recor
 		sample.Threads = own.Threads
 		sample.Memory = own.Memory
 	}
-	if n, ok := s.nodes[node].(nemesis.Processes); ok {
-		pids, _ := n.PIDs() // processes that are not visible do not count
-		sample.Threads = max(sample.Threads, guard.Threads(pids))
-	}
+	sample.Threads = max(sample.Threads, guard.Threads(s.pidsOf(who)))
 	if s.net.mesh == nil {
 		return sample, nil
 	}
@@ -39,6 +36,17 @@ func (s *Stage) Sample(ctx context.Context, who string, last bool) (sample recor
 		sample.Connections += stats.Open
 	}
 	return sample, nil
+}
+
+// WaitsForTimeOfDay is [guard.WaitsForTimeOfDay] for the processes of a client.
+func (s *Stage) WaitsForTimeOfDay(who string) bool { return guard.WaitsForTimeOfDay(s.pidsOf(who)) }
+
+// pidsOf returns those processes of a client's node that are visible here.
+func (s *Stage) pidsOf(who string) (pids []int) {
+	if n, ok := s.nodes[s.NodeOf(who)].(nemesis.Processes); ok {
+		pids, _ = n.PIDs()
+	}
+	return pids
 }
 
 // Overhear is [wire.Wire.Overhear]. It returns nil if no traffic passes proxies. The scenario must have moves.

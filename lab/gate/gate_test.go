@@ -180,6 +180,14 @@ func TestALeaseInWholeSecondsIsNoFlawAndHidesNone(t *testing.T) {
 	}
 }
 
+// The broken twin of this lock must still fail: see cases.
+func TestALockThatSleepsUntilATimeOfDayGetsNoClockThatIsAhead(t *testing.T) {
+	l := lock{name: "time-of-day", backend: "redis", client: python + "testdata/time_of_day.py ok"}
+	eachSeed(t, l, func(t *testing.T, seed int) {
+		l.expect(t, []string{"run", "ci", "--seed", fmt.Sprint(seed)}, 0, "a clock that is ahead")
+	})
+}
+
 func TestALostSessionIsNotBlamedOnARelease(t *testing.T) {
 	serverstest.Gate(t)
 	t.Parallel()

@@ -63,6 +63,8 @@ var cases = []lock{
 	{name: "spring-3445", backend: "postgres-lease", client: python + "testdata/spring_3445.py", flaw: cause(checker.ReleaseThrows)},
 	{name: "never-rolls-back", backend: "postgres-lease", client: python + "testdata/sql_errors.py never-rolls-back", flaw: cause(checker.EndlessErrors)},
 	{name: "keeps-session", backend: "postgres-session", client: python + "testdata/sql_errors.py keeps-session", flaw: cause(checker.NeverFreed)},
+	{name: "swallows-cancellation", backend: "redis", client: python + "testdata/swallows_cancellation.py", flaw: cause(checker.Swallowed)},
+	{name: "time-of-day", backend: "redis", client: python + "testdata/time_of_day.py", flaw: anyFlaw},
 }
 
 // correct has the locks that must pass.
@@ -81,6 +83,7 @@ var correct = []lock{
 	{name: "watchdog-gives-up", backend: "redis", client: python + "testdata/watchdog_gives_up.py ok"},
 	{name: "roommates", backend: "redis", client: python + "testdata/roommates.py ok"},
 	{name: "waits-for-replica", backend: "redis-replicated", client: python + "testdata/waits_for_replica.py"},
+	{name: "swallows-cancellation", backend: "redis", client: python + "testdata/swallows_cancellation.py ok"},
 	undisturbed("keepalive", ""),
 	undisturbed("pooled", ""),
 	{name: "mishaps", backend: "redis", client: python + "testdata/mishaps.py ok"},

@@ -337,6 +337,7 @@ func (s *search) conclude(t *explore.Total) {
 		t.Beyond, plan = plan.Covered-s.gate.Covered, *s.gate
 	}
 	t.Planned, t.Covered, t.Unreachable, t.Missing, t.Grid = plan.Planned, plan.Covered, plan.Unreachable, plan.Missing, plan.Grid
+	t.Timeouts, t.Skipped = s.timeouts.describe()
 	s.programs.describe(t)
 	t.Spec, t.Assumed = s.subject, s.lock.Assumed
 	t.Legend = explore.Legend{
@@ -351,7 +352,6 @@ func (s *search) conclude(t *explore.Total) {
 	if s.tooShort != "" {
 		t.Refuted = append(t.Refuted, s.tooShort)
 	}
-	t.Timeouts, t.Skipped = s.timeouts.describe()
 	s.describeVanishings(t)
 	s.describeHabits(t)
 	if why := s.withoutFailover(); why != "" {
@@ -363,7 +363,12 @@ func (s *search) conclude(t *explore.Total) {
 	if names := undeclared(s.lock); len(names) > 0 {
 		t.Skipped = append(t.Skipped, "the capabilities "+strings.Join(names, ", ")+" (the client does not declare them)")
 	}
-	if names := s.lock.Unavailable(); len(names) > 0 {
+	names := s.lock.Unavailable()
+	if s.lock.RenewsByTimeOfDay {
+		names = slices.DeleteFunc(names, func(name string) bool { return name == moves.ClockAhead })
+		t.Skipped = append(t.Skipped, "a clock that is ahead (a holder sleeps until a time of day, and lockcheck cannot move the kernel's timers)")
+	}
+	if len(names) > 0 {
 		t.Skipped = append(t.Skipped, "the moves "+strings.Join(names, ", ")+" (not available here)")
 	}
 }

@@ -30,6 +30,9 @@ type Lock struct {
 	OneService bool     `json:"-"`
 	Faults     []string `json:"faults,omitempty"` // see fault.id
 
+	// RenewsByTimeOfDay means that a clock which is ahead would delay the renewals. Only the opening finds that out.
+	RenewsByTimeOfDay bool `json:"renews_by_time_of_day,omitempty"`
+
 	Replication stage.Replication `json:"replication,omitzero"`
 
 	ProductionTTL time.Duration `json:"production_ttl_ns,omitempty"` // as the adapter states it, or 0

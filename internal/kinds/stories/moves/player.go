@@ -119,6 +119,7 @@ func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario, endings *
 	}
 	trace.Limits = p.limits
 	trace.Outlived = p.outlived
+	trace.Lock.RenewsByTimeOfDay = p.renewsByTimeOfDay(sc)
 	trace.Timeouts = p.timeouts
 	trace.Vanishings = p.vanishings
 	record.Note(s.Events, history.Event{F: record.TraceEvent, Value: record.Encode(trace)})

@@ -390,10 +390,11 @@ func init() {
 			effect: (*ideal.Model).Reset,
 			do:     (*player).reset,
 		}, {
-			name: "clock-ahead", summary: "has its clock set two leases ahead", fault: clock, cost: 2,
-			when:   func(_ *ideal.Model, a ideal.Seat) bool { return a == ideal.Seat{} },
-			effect: ideal.Harms(ideal.Ahead),
-			do:     func(p *player, i int) { p.skew(i, ideal.Ahead, 2) },
+			name: ClockAhead, summary: "has its clock set two leases ahead", fault: clock, cost: 2,
+			offered: func(l *Lock) bool { return !l.RenewsByTimeOfDay },
+			when:    func(_ *ideal.Model, a ideal.Seat) bool { return a == ideal.Seat{} },
+			effect:  ideal.Harms(ideal.Ahead),
+			do:      func(p *player, i int) { p.skew(i, ideal.Ahead, 2) },
 		}, {
 			name: "clock-behind", summary: "has its clock set two leases back", fault: clock, cost: 2,
 			when:   func(_ *ideal.Model, a ideal.Seat) bool { return a == ideal.Seat{} },

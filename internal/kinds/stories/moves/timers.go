@@ -1,0 +1,31 @@
+package moves
+
+import (
+	"reflect"
+
+	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/scenarios"
+)
+
+// A wrong clock does not move the kernel's timers. So a clock that is ahead makes a sleep until a time of day longer,
+// which no real clock does. This file finds the locks whose renewals such a clock would delay.
+
+// ClockAhead is the move that a lock with Lock.RenewsByTimeOfDay does not get.
+const ClockAhead = "clock-ahead"
+
+// renewsByTimeOfDay reports whether a thread of the opening's holder sleeps until a time of day, while its library
+// renews the lock. It looks several times, because the thread may be busy. In other stories it returns false.
+func (p *player) renewsByTimeOfDay(sc *scenarios.Scenario) bool {
+	const looks = 5
+	renews := p.Can(client.CanKeep) || p.outlived
+	if !renews || p.lock.Virtual || !reflect.DeepEqual(sc.Moves, Opening().Moves) {
+		return false
+	}
+	for range looks {
+		if p.stage.WaitsForTimeOfDay(p.cast[0].name) {
+			return true
+		}
+		p.idle(p.briefly(tryPause), nil)
+	}
+	return false
+}
