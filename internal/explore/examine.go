@@ -18,6 +18,8 @@ type Pass func(*Trial) []Candidate
 type Candidate struct {
 	Case
 	Key string // the same for equal candidates
+	// Random means that its runs differ, so that it may fail by luck. Shrinking takes it only if it fails twice.
+	Random bool
 }
 
 // rarity is a real failure that does not return reliably. It becomes a finding at the end of the search,
@@ -184,7 +186,11 @@ func (s *search) shrink(ctx context.Context, whole *Trial) (trail []*Trial) {
 				some = append(some, c.Case)
 			}
 			for i, r := range s.repeat(ctx, s.Shrink, whole.Symptom, false, some...) {
-				if r.Hits >= s.Shrink.Hits {
+				fails := r.Hits >= s.Shrink.Hits
+				if fails && left[i].Random {
+					fails = s.repeat(ctx, s.Shrink, whole.Symptom, false, some[i])[0].Hits >= s.Shrink.Hits
+				}
+				if fails {
 					trail, left = append(trail, r.shown), pass(r.shown)
 					s.test.Progress.Shrunk(r.shown.Case)
 					break

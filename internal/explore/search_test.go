@@ -209,6 +209,28 @@ func shrinking(name string, plays func(moves int) byte) (*fake, Case) {
 	}}}}, c
 }
 
+func TestARandomCandidateMustFailTwice(t *testing.T) {
+	tried := map[int]bool{}
+	f, c := shrinking("v", func(moves int) byte {
+		first := !tried[moves]
+		tried[moves] = true
+		if moves >= 8 || first {
+			return 'v'
+		}
+		return 'w'
+	})
+	pass := f.Smaller[0]
+	f.Smaller[0] = func(t *Trial) []Candidate {
+		smaller := pass(t)
+		smaller[0].Random = true
+		return smaller
+	}
+	_, outcome, _ := f.search(t, c)
+	if moves := len(outcome.Findings[0].Scenario.Moves); moves != 8 {
+		t.Errorf("the finding has %d moves, want 8", moves)
+	}
+}
+
 // If luck lets candidates pass, the search steps back until the failure returns often enough.
 func TestAFindingIsTheSmallestCaseThatIsConfirmed(t *testing.T) {
 	for lucky, want := range map[int]int{0: 4, 1: 7, 4: 9} {

@@ -4,10 +4,9 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"hash/crc32"
 	"io"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -28,7 +27,7 @@ type testLock struct {
 	sha      string
 	acquires int
 	mine     map[string]*testGrant
-	buckets  *sync.Map // of the process: the actor that holds a lock, by a hash of the lock's name
+	held     *atomic.Int32 // the locks of all actors of the process
 }
 
 type testGrant struct {
@@ -58,12 +57,16 @@ end
 if ARGV[4] == 'first' and inside == 0 then redis.call('pexpire', KEYS[1], ARGV[2] + 1) end
 return 1`
 
-func bucketOf(key string) byte { return byte(crc32.ChecksumIEEE([]byte(key)) >> 7) }
-
 func (l *testLock) has(kind string) bool { return l.flawed && l.kind == kind }
 
 func (l *testLock) Acquire(ctx context.Context, key string, wait time.Duration) (backends.Grant, error) {
-	return backends.Poll(ctx, wait, func(ctx context.Context) (backends.Grant, error) { return l.take(ctx, key, "w") })
+	return backends.Poll(ctx, wait, func(ctx context.Context) (backends.Grant, error) {
+		crowded := int(l.held.Load())-len(l.mine) > 16
+		if crowded && (wait == 0 && l.has("crowded try") || wait > 0 && l.has("crowded wait")) {
+			return backends.Grant{}, backends.ErrBusy
+		}
+		return l.take(ctx, key, "w")
+	})
 }
 
 func (l *testLock) take(ctx context.Context, key, mode string) (backends.Grant, error) {
@@ -72,9 +75,6 @@ func (l *testLock) take(ctx context.Context, key, mode string) (backends.Grant, 
 	}
 	asked, g := time.Now(), l.mine[key]
 	if l.kind == "one at a time" && g == nil && len(l.mine) > 0 {
-		return backends.Grant{}, backends.ErrBusy
-	}
-	if owner, taken := l.buckets.Load(bucketOf(key)); taken && owner != l && l.has("buckets") {
 		return backends.Grant{}, backends.ErrBusy
 	}
 	if l.kind == "ascii" && strings.ContainsFunc(key, func(r rune) bool { return r > 127 }) {
@@ -118,9 +118,11 @@ func (l *testLock) take(ctx context.Context, key, mode string) (backends.Grant, 
 	case time.Since(asked) >= l.ttl:
 		return backends.Grant{}, errors.New("the answer took as long as the lease")
 	}
+	if l.mine[key] == nil {
+		l.held.Add(1)
+	}
 	g.depth++
 	l.mine[key] = g
-	l.buckets.Store(bucketOf(key), l)
 	return backends.Grant{TTL: l.ttl}, nil
 }
 
@@ -133,7 +135,7 @@ func (l *testLock) Release(ctx context.Context, key string) error {
 		return nil
 	}
 	delete(l.mine, key)
-	l.buckets.Delete(bucketOf(key))
+	l.held.Add(-1)
 	if l.has("one of hundreds") && strings.HasSuffix(key, "17") {
 		return nil
 	}
@@ -189,10 +191,11 @@ func testBackend(kind string, flawed bool) backends.Backend {
 			Addr: strings.TrimPrefix(c.Servers[0].URL, "redis://"), Dialer: c.Dial, MaxRetries: -1, ReadTimeout: -1, WriteTimeout: -1,
 			DisableIdentity: true, MaintNotificationsConfig: builtin.NoNotifications(),
 		})
-		l := &testLock{kind: kind, flawed: flawed, Client: rdb, ttl: c.TTL, process: c.Process, mine: map[string]*testGrant{}, buckets: new(sync.Map)}
+		l := &testLock{kind: kind, flawed: flawed, Client: rdb, ttl: c.TTL, process: c.Process, mine: map[string]*testGrant{}, held: new(atomic.Int32)}
 		l.sha, err = rdb.ScriptLoad(ctx, enter).Result()
 		if special, ok := map[string]backends.Client{
-			"actors": withActors{l}, "buckets": withActors{l}, "cancel": withActors{l}, "shared": withReaders{l}, "semaphore": withPermits{l}, "shutdown": withShutdown{l},
+			"actors": withActors{l}, "crowded try": withActors{l}, "crowded wait": withActors{l}, "cancel": withActors{l},
+			"shared": withReaders{l}, "semaphore": withPermits{l}, "shutdown": withShutdown{l},
 			"dead reader": withReaders{l}, "dead permit": withPermits{l},
 		}[kind]; ok {
 			return special, err

@@ -19,12 +19,16 @@ import (
 // playProgram plays a program with seven threads on a testLock, in virtual time.
 func playProgram(t *testing.T, kind, program string) *run.Played {
 	t.Helper()
+	return playProgramOn(t, virtualStories(t, kind, false), program)
+}
+
+func playProgramOn(t *testing.T, s virtualTest, program string) *run.Played {
+	t.Helper()
 	text := "name: x\nclients: [A, B, C, A2, B2, A3, B3]\nnodes: {A2: A, B2: B, A3: A, B3: B}\nmoves: [{move: random-program, program: " + program + "}]"
 	sc, err := scenarios.Parse("story.yaml", []byte(text))
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := virtualStories(t, kind, false)
 	r, err := playVirtual(sc, run.Options{Spec: s.Spec, Serve: s.Serve})
 	if err != nil {
 		t.Fatal(err)
@@ -33,7 +37,7 @@ func playProgram(t *testing.T, kind, program string) *run.Played {
 }
 
 func TestAProgramFindsAFlawOfScaleAndIsShrunkToAFile(t *testing.T) {
-	s := virtualStories(t, "buckets", true)
+	s := virtualStories(t, "crowded try", true)
 	s.FailFast = true
 	findings := tell(t, s).Findings
 	if len(findings) == 0 {
@@ -45,14 +49,21 @@ func TestAProgramFindsAFlawOfScaleAndIsShrunkToAFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := moves.ProgramOf(saved)
-	if f.Property() != checker.Liveness || p == nil || len(p.Faults) > 0 || len(p.Operations) > 1 || f.Run.Gravity() != reports.NoFault {
-		t.Fatalf("%s\n%s", f.Run.Headline(), saved.Source)
+	// How far the program shrinks is a matter of luck. But it cannot fail without nest, and needs no write.
+	isShrunk := p != nil && len(p.Faults) == 0 && slices.Contains(p.Operations, "nest") && !slices.Contains(p.Operations, "write")
+	if f.Property() != checker.Liveness || !f.Confirmed || !isShrunk || f.Run.Gravity() != reports.NoFault {
+		t.Fatalf("%s, in %d of %d runs\n%s", f.Run.Primary().Signature(), f.Hits, f.Runs, saved.Source)
 	}
-	for flawed, want := range map[bool]reports.Status{true: reports.Violation, false: reports.Pass} {
-		r, err := playVirtual(saved, run.Options{Spec: s.Spec, Serve: serveTestLock("buckets", flawed)})
-		if err != nil || r.Status != want {
-			t.Errorf("the saved story, flawed %v: %v, %s", flawed, err, r.Headline())
-		}
+	r, err := playVirtual(saved, run.Options{Spec: s.Spec, Serve: serveTestLock("crowded try", false)})
+	if err != nil || r.Status != reports.Pass {
+		t.Errorf("a correct lock does not pass the saved story: %v, %s", err, r.Headline())
+	}
+}
+
+func TestThreadsStandStillWhileAWaiterSleepsBesideAFreeLock(t *testing.T) {
+	r := playProgramOn(t, virtualStories(t, "crowded wait", true), "{seed: 1, calls: 3000, keys: 512, holds: 32, operations: [wait-long, nest]}")
+	if r.Status != reports.Violation || r.Primary().Cause != checker.NoProgress {
+		t.Error(r.Headline())
 	}
 }
 
@@ -80,6 +91,15 @@ func TestAProgramStaysWithinWhatALockCanDo(t *testing.T) {
 	}
 }
 
+func TestTheTotalNamesTheNamesThatALockRejects(t *testing.T) {
+	s := virtualStories(t, "ascii", false)
+	s.Spec = s.Spec.Shortened()
+	s.Spec.Seed = 4 // its first program has such names
+	if skipped := strings.Join(tell(t, s).Totals[0].Skipped, "\n"); !strings.Contains(skipped, "unicode names of locks (the client rejects them") {
+		t.Errorf("not tested:\n%s", skipped)
+	}
+}
+
 func TestAWrittenProgramMustHappenAsWritten(t *testing.T) {
 	for program, why := range map[string]string{
 		"{operations: [renew]}": `does not declare "renew"`, "{faults: [cancel]}": "the fault cancel is not available",
@@ -104,6 +124,18 @@ func TestOnlyACancellationShowsAGrantThatOutlivesItsCaller(t *testing.T) {
 	s.Faults = []string{}
 	if findings := tell(t, s).Findings; len(findings) > 0 {
 		t.Errorf("without cancellations: %s", findings[0].Run.Headline())
+	}
+}
+
+// A program with faults takes each deciding call for that of the baseline, so the plan must tell the calls apart.
+func TestABaselineHidesNoFlawWithTheSameCauseAtAnotherCall(t *testing.T) {
+	s := virtualStories(t, "cancel", true)
+	s.Faults = []string{"cancel"}
+	s.FailFast = true
+	s.Spec.Known = []string{"liveness: never freed (release: HDEL)"}
+	findings := tell(t, s).Findings
+	if len(findings) == 0 || findings[0].Run.Primary().Signature() != "liveness: never freed (acquire: cancelled)" {
+		t.Errorf("the flaw at the acquire is not the first of %d findings", len(findings))
 	}
 }
 

@@ -25,7 +25,7 @@ func smallerPrograms(t *explore.Trial) (all []explore.Candidate) {
 		c.Scenario = withMoves(sc, []scenarios.Move{{Name: moves.RandomProgram, Program: &smaller}})
 		c.Data = shrunk{}
 		if smaller.String() != p.String() || len(sc.Clients) < len(t.Scenario.Clients) {
-			all = append(all, explore.Candidate{Case: c, Key: fmt.Sprint(len(sc.Clients), describe(c.Scenario))})
+			all = append(all, explore.Candidate{Case: c, Key: fmt.Sprint(len(sc.Clients), describe(c.Scenario)), Random: true})
 		}
 	}
 	for _, faults := range withoutRuns(p.Faults, len(p.Faults)) {

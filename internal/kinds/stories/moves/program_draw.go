@@ -27,11 +27,15 @@ type Draw struct {
 }
 
 // corners are the first programs of each seed. They have the extremes of scale, and all operations that do not idle.
-var corners = []struct{ threads, keys, holds, calls int }{
-	{5, scenarios.MaxProgramKeys, 200, 2000},
-	{9, 16, 32, 1000},
-	{9, 1, 32, 1000},
-	{3, scenarios.MaxProgramKeys, 32, 1000},
+// The first has no waiter, because a thread that waits cannot probe beside the many locks of its neighbour.
+var corners = []struct {
+	threads, keys, holds, calls int
+	waits                       bool
+}{
+	{5, scenarios.MaxProgramKeys, 200, 2000, false},
+	{9, 16, 32, 1000, true},
+	{9, 1, 32, 1000, true},
+	{3, scenarios.MaxProgramKeys, 32, 1000, true},
 }
 
 // Program returns a story that consists of one random program.
@@ -54,7 +58,8 @@ func (l *Lock) Program(d Draw) *scenarios.Scenario {
 	for _, op := range operations {
 		wanted := rng.IntN(2) == 0 || op.name == opKeep
 		if isCorner {
-			wanted = op.name != opSleep && op.name != opWait
+			idles := op.name == opSleep || op.name == opWait
+			wanted = !idles && (op.name != opWaitLong || corners[d.Number].waits)
 		}
 		if wanted && l.hasOperation(op.needs) {
 			p.Operations = append(p.Operations, op.name)

@@ -25,6 +25,7 @@ type entry struct {
 // usage is how threads have used a lock.
 type usage struct {
 	users   int       // the threads that hold the lock or ask for it
+	holders int       // those of them that hold it
 	process int       // that of the last holder, or else of the first thread that asked
 	granted time.Time // when the last grant came
 	touched time.Time // when a thread last began or ended its use; zero if none has
@@ -71,14 +72,18 @@ func (e *entry) enter(process int) {
 func (e *entry) grant(process int) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	e.holders++
 	e.process = process
 	e.granted = time.Now()
 }
 
-// leave notes that a thread was refused, or has released the lock.
-func (e *entry) leave() {
+// leave notes that a thread has released the lock, or has not got it.
+func (e *entry) leave(held bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	if held {
+		e.holders--
+	}
 	e.users--
 	e.touched = time.Now()
 }

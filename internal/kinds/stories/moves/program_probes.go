@@ -48,7 +48,18 @@ func (r *program) standStill() {
 	})
 	r.insist(visits)
 	r.settle(0)
+	r.awaitHandOvers()
 	r.revive()
+}
+
+// awaitHandOvers stands still while a thread waits for a lock that nobody holds. A held lock may be in its way, and
+// the releases would hide that. After a fault, such a wait proves nothing, and would only use up the leases.
+func (r *program) awaitHandOvers() {
+	isAwaited := func(u usage) bool { return u.users > 0 && u.holders == 0 }
+	end := time.Now().Add(r.patience())
+	for len(r.Faults) == 0 && len(r.ledger.find(isAwaited)) > 0 && time.Now().Before(end) && !r.stopped() {
+		r.idle(r.briefly(tryPause/4), nil)
+	}
 }
 
 // usedFirst puts the locks that nobody has held at the end. The first lock that stays refused decides the cause of the

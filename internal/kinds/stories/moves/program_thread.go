@@ -192,7 +192,7 @@ func (t *thread) acquire(key *entry, request client.Request) *holding {
 	h := &holding{entry: key, shared: request.Mode == client.Shared, depth: 1, since: time.Now()}
 	key.enter(t.process)
 	if !t.ask(request) {
-		t.leave(h)
+		t.leave(key, false)
 		return nil
 	}
 	key.grant(t.process)
@@ -200,8 +200,8 @@ func (t *thread) acquire(key *entry, request client.Request) *holding {
 	return h
 }
 
-func (t *thread) leave(h *holding) {
-	h.leave()
+func (t *thread) leave(key *entry, held bool) {
+	key.leave(held)
 	<-t.room
 }
 
@@ -239,7 +239,7 @@ func (t *thread) release(h *holding) {
 		t.ask(request)
 	}
 	t.held = slices.DeleteFunc(t.held, func(other *holding) bool { return other == h })
-	t.leave(h)
+	t.leave(h.entry, true)
 }
 
 // releaseAll releases the locks in random order.
@@ -252,7 +252,7 @@ func (t *thread) releaseAll() {
 // forgetAll notes that the process has ended.
 func (t *thread) forgetAll() {
 	for _, h := range t.held {
-		t.leave(h)
+		t.leave(h.entry, true)
 	}
 	t.held = nil
 }
