@@ -124,6 +124,17 @@ var excuseCases = map[string]struct{ property, correct, broken string }{
 		A release 4.4-4.5 ok key=c
 		A release 4.6-4.7 ok key=d
 		B acquire 5-6 unknown thrown=TooManyClients`},
+	"own-limit": {"liveness", `
+		watched lease=5
+		B acquire 0-1 ok lease=5 key=b
+		A acquire 59-60 ok lease=5
+		A acquire 60-61 fail key=b`, `
+		watched lease=5
+		B acquire 0-1 ok lease=5 key=b
+		A acquire 49-50 ok lease=5
+		A acquire 50-51 fail key=b
+		A acquire 54-55 fail key=b
+		A acquire 58-59 fail key=b`},
 	"unanswered-request": {"liveness", `
 		watched lease=5
 		A acquire 0-1 ok lease=5

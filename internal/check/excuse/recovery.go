@@ -91,28 +91,40 @@ func (l *lock) refusedAtLimit(client int32) bool {
 // capacity covers an acquire for which the other grants may have left no connection.
 func capacity(l *lock, v *find.Violation) covered {
 	const smallestPool = 4 // that of pgx
+	hasNoLease := func(op *history.Op) bool { return l.Terms[op.Term].TTL <= 0 && !l.Can(op.Process, evidence.CanLease) }
+	return wholly(v.Op.Kind == history.KindAcquire && l.countOtherLocks(v.Op, hasNoLease) >= smallestPool)
+}
+
+// ownLimit covers the refusal of a client that holds another lock.
+func ownLimit(l *lock, v *find.Violation) covered {
+	isOwn := func(op *history.Op) bool { return op.Process == v.Op.Process }
+	return wholly(l.Watched && l.countOtherLocks(v.Op, isOwn) > 0)
+}
+
+// countOtherLocks returns how many other locks are granted and not released when a call begins. It reads only the
+// operations that meet a condition.
+func (l *lock) countOtherLocks(call *history.Op, counts func(*history.Op) bool) int {
 	held := map[int32]bool{}
-	n, _ := l.Position(v.Op.Index)
+	n, _ := l.Position(call.Index)
 	for i := range l.Ops[:n] {
 		op := &l.Ops[i]
-		leased := l.Terms[op.Term].TTL > 0 || l.Can(op.Process, evidence.CanLease)
 		switch {
-		case op.Key == v.Op.Key || leased:
-		case evidence.Granted(op) && l.Lives(op.Process, op.Call, v.Op.Call):
+		case op.Key == call.Key || !counts(op):
+		case evidence.Granted(op) && l.Lives(op.Process, op.Call, call.Call):
 			held[op.Key] = true
 		case op.Kind == history.KindRelease:
 			delete(held, op.Key)
 		}
 	}
-	return wholly(v.Op.Kind == history.KindAcquire && len(held) >= smallestPool)
+	return len(held)
 }
 
-// timeout covers a short call if a delay of about its length gives its client the same exception. It also covers
-// the call that shows this.
+// timeout covers a short call if a delay of about its length gives a client the same exception. All clients run
+// the same library. It also covers the call that shows this.
 func timeout(l *lock, v *find.Violation) covered {
 	took := v.Span.To - v.Op.Call
 	explains := func(op *history.Op) bool {
-		alike := op.Process == v.Op.Process && op.Kind == v.Op.Kind && op.Outcome == history.Unknown
+		alike := op.Kind == v.Op.Kind && op.Outcome == history.Unknown
 		if !alike || l.typeThrownBy(op) != l.typeThrownBy(v.Op) {
 			return false
 		}

@@ -101,7 +101,7 @@ var Table = []Excuse{
 	}, {
 		Name:        "timeout",
 		Fault:       "none: an overtaking or a busy machine has outlasted a timeout of at most 500 ms",
-		Whom:        "that client, if it throws the same exception when such a call is delayed for about as long while nobody else acts",
+		Whom:        "all clients, if one throws the same exception when such a call is delayed for about as long while nobody else acts",
 		Lasts:       "for that call",
 		MustNotHide: "a library that throws when it loses a race",
 		Covers:      map[spec.Rule]cover{spec.Exception: timeout},
@@ -112,6 +112,13 @@ var Table = []Excuse{
 		Lasts:       "for that call",
 		MustNotHide: "a library that leaks a connection with each lock that it has released",
 		Covers:      map[spec.Rule]cover{spec.Exception: capacity, spec.EarlyRefusal: capacity, spec.OverdueAnswer: capacity},
+	}, {
+		Name:        "own-limit",
+		Fault:       "none: a client may be able to hold only so many locks at a time, for example one for each session",
+		Whom:        "a client that holds another lock, in a watched run",
+		Lasts:       "for single refusals. A client that keeps asking for longer than the bound still starves",
+		MustNotHide: "a client whose locks share a few local locks, so that one blocks another",
+		Covers:      map[spec.Rule]cover{spec.RefusedWhileFree: ownLimit},
 	}, {
 		Name:  "unanswered-request",
 		Fault: "an acquire or a renewal without an answer, which the service may grant at any later time",

@@ -6,6 +6,7 @@ import (
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/check/evidence"
 	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
+	"github.com/lockcheck/lockcheck/internal/record"
 	"github.com/lockcheck/lockcheck/internal/wire"
 	"github.com/lockcheck/lockcheck/reports"
 	"github.com/lockcheck/lockcheck/scenarios"
@@ -46,16 +47,29 @@ func (p *player) collectExceptions() {
 }
 
 // examineExceptions repeats each such call on a new lock, and delays it for twice its time while nobody else acts.
-// If the call ends in the same exception, a delay explains the first one.
+// If the call ends in the same exception, a delay explains the first one. The checker judges the exceptions of a story
+// that is stuck too, so that story also needs the repeats. Another client stands in for one that still waits.
 func (p *player) examineExceptions() {
+	if stuck := p.err; record.IsInconclusive(stuck) {
+		p.err = nil
+		defer func() { p.err = stuck }()
+	}
 	p.collectExceptions()
 	for i, m := range p.cast {
-		isUp := i >= len(p.Seats) || p.Seats[i].Health == ideal.Up // no fault hits the extra holders of a semaphore
-		isReady := isUp && m.open == nil
-		if m.suspect != nil && isReady && !p.stopped() {
-			p.repeatDelayed(i, *m.suspect)
+		caller := i
+		if !p.isIdle(i) {
+			caller = outsider
+		}
+		if m.suspect != nil && p.isIdle(caller) && !p.stopped() {
+			p.repeatDelayed(caller, *m.suspect)
 		}
 	}
+}
+
+// isIdle reports whether a client can make a call at once.
+func (p *player) isIdle(i int) bool {
+	isUp := i >= len(p.Seats) || p.Seats[i].Health == ideal.Up // no fault hits the extra holders of a semaphore
+	return isUp && p.cast[i].open == nil
 }
 
 func (p *player) repeatDelayed(i int, thrown thrownCall) {
