@@ -33,6 +33,8 @@ func TestStoriesOfLibraries(t *testing.T) {
 		{story: "spring-clock", says: "Lock granted twice"},
 		{story: "spring-local-locks", says: "A2 could not get a lock", fixed: "spring-integration-jdbc@7.1.1"},
 		{story: "spring-kept-row", says: "Lock not freed by its release", fixed: "spring-integration-jdbc@7.1.1"},
+		{story: "spring-lost-interrupt", says: "Cancellation swallowed", fixed: "spring-integration-redis@7.2.1"},
+		{story: "redsync-late-clean-up", says: "Lock granted twice"},
 		{story: "redisson-read-only", says: "counted too many acquires"},
 		{story: "redisson-unconfirmed", says: "counted too many acquires", fixed: "redisson"},
 		{story: "redisson-dead-waiter", says: "could not get a lock"},

@@ -18,4 +18,10 @@ departures:
   - A try may take 25 % of the lease, in place of 5 %.
   - go-redis's ContextTimeoutEnabled is on. By default, go-redis ignores deadlines.
   - Each call has a deadline of 5 s, or of three leases in a replay, in addition to its waiting time.
-expected: [] # it passes
+expected:
+  - property: lease
+    cause: granted twice
+    calls: ["acquire: EVALSHA"]
+    kind: defect
+    why: All tries of one Lock have the same value, so the delayed clean-up of a refused try deletes the grant of a later try.
+    source: mutex.go, lockContext

@@ -42,6 +42,13 @@ locks:
       - name: renewal
         summary: a TaskScheduler renews the leases (setRenewalTaskScheduler)
         args: [renewal]
+        expected:
+          - property: liveness
+            cause: never freed
+            calls: ["release: EVALSHA"]
+            kind: defect
+            why: An unlock whose request fails gives up the local lock and does not stop the renewals, so the process keeps the key for as long as it lives.
+            source: RedisLockRegistry.java, RedisLock.removeLockKey
     older:
       - {below: 7.1.0, with: [io.lettuce:lettuce-core@6.8.1.RELEASE]}
       - {below: 6.4.0, variants: [*pub-sub]}
