@@ -55,9 +55,15 @@ func (r *program) standStill() {
 // awaitHandOvers stands still while a thread waits for a lock that nobody holds. A held lock may be in its way, and
 // the releases would hide that. After a fault, such a wait proves nothing, and would only use up the leases.
 func (r *program) awaitHandOvers() {
+	if len(r.Faults) > 0 {
+		return
+	}
 	isAwaited := func(u usage) bool { return u.users > 0 && u.holders == 0 }
 	end := time.Now().Add(r.patience())
-	for len(r.Faults) == 0 && len(r.ledger.find(isAwaited)) > 0 && time.Now().Before(end) && !r.stopped() {
+	for time.Now().Before(end) && !r.stopped() {
+		if len(r.ledger.find(isAwaited)) == 0 {
+			return
+		}
 		r.idle(r.briefly(tryPause/4), nil)
 	}
 }
