@@ -77,9 +77,11 @@ func wildSketch(seed uint64) string {
 // mishap writes what lockcheck has seen after an eviction, or after the end of a main thread.
 func (w *wild) mishap(who string) {
 	at := w.r.Float64() * w.now
-	switch pick(w.r, "evicted", "evicted", "recreated", "liveson") {
+	switch pick(w.r, "evicted", "evicted", "recreated", "liveson", "swallowed") {
 	case "evicted":
 		w.add("evicted %s %.4f", who, at)
+	case "swallowed":
+		w.add("swallowed %s %.4f", who, at)
 	case "recreated":
 		w.add("evicted %s %.4f", who, at)
 		w.add("recreated %s %.4f", who, at+w.pause())
