@@ -38,7 +38,7 @@ func (s *Stage) Sample(ctx context.Context, who string, last bool) (sample recor
 	return sample, nil
 }
 
-// WaitsForTimeOfDay is [guard.WaitsForTimeOfDay] for the processes of a client.
+// WaitsForTimeOfDay reports whether a thread of a client sleeps until a time of the wall clock.
 func (s *Stage) WaitsForTimeOfDay(who string) bool { return guard.WaitsForTimeOfDay(s.pidsOf(who)) }
 
 // pidsOf returns those processes of a client's node that are visible here.

@@ -119,8 +119,8 @@ func (l *lock) countOtherLocks(call *history.Op, counts func(*history.Op) bool) 
 	return len(held)
 }
 
-// timeout covers a short call if a delay of about its length gives a client the same exception. All clients run
-// the same library. It also covers the call that shows this.
+// timeout covers a short call if a call of the same kind, delayed for about as long, ends in the same exception.
+// The delayed call is covered too. It may be that of any client, because all clients run the same library.
 func timeout(l *lock, v *find.Violation) covered {
 	took := v.Span.To - v.Op.Call
 	explains := func(op *history.Op) bool {

@@ -117,7 +117,7 @@ var Table = []Excuse{
 		Fault:       "none: a client may be able to hold only so many locks at a time, for example one for each session",
 		Whom:        "a client that holds another lock, in a watched run",
 		Lasts:       "for single refusals. A client that keeps asking for longer than the bound still starves",
-		MustNotHide: "a client whose locks share a few local locks, so that one blocks another",
+		MustNotHide: "a library that maps many names to one local mutex, so that a held lock blocks a free one",
 		Covers:      map[spec.Rule]cover{spec.RefusedWhileFree: ownLimit},
 	}, {
 		Name:  "unanswered-request",

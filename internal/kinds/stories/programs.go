@@ -33,7 +33,7 @@ const (
 	longestHeadStart = 30 * time.Second
 )
 
-// programs are those of one search. The case of a program has its moves.Draw as data.
+// programs tracks the random programs of one search. The explore.Case of a program has its moves.Draw in Data.
 type programs struct {
 	quota
 	shard shard.Part

@@ -47,8 +47,10 @@ func (p *player) collectExceptions() {
 }
 
 // examineExceptions repeats each such call on a new lock, and delays it for twice its time while nobody else acts.
-// If the call ends in the same exception, a delay explains the first one. The checker judges the exceptions of a story
-// that is stuck too, so that story also needs the repeats. Another client stands in for one that still waits.
+// If the repeat ends in the same exception, a delay explains the original call.
+//
+// A story that has ended as inconclusive gets the repeats too, because the checker still judges its exceptions.
+// If the original caller is not idle, the outsider makes the repeat.
 func (p *player) examineExceptions() {
 	if stuck := p.err; record.IsInconclusive(stuck) {
 		p.err = nil

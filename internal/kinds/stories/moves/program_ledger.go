@@ -77,7 +77,7 @@ func (e *entry) grant(process int) {
 	e.granted = time.Now()
 }
 
-// leave notes that a thread has released the lock, or has not got it.
+// leave notes that a thread no longer uses the lock. held is true after a release, and false after a failed acquire.
 func (e *entry) leave(held bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

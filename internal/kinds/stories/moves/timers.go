@@ -10,11 +10,11 @@ import (
 // A wrong clock does not move the kernel's timers. So a clock that is ahead makes a sleep until a time of day longer,
 // which no real clock does. This file finds the locks whose renewals such a clock would delay.
 
-// ClockAhead is the move that a lock with Lock.RenewsByTimeOfDay does not get.
+// ClockAhead is the move that sets a client's clock ahead. The plan leaves it out if Lock.RenewsByTimeOfDay is true.
 const ClockAhead = "clock-ahead"
 
-// renewsByTimeOfDay reports whether a thread of the opening's holder sleeps until a time of day, while its library
-// renews the lock. It looks several times, because the thread may be busy. In other stories it returns false.
+// renewsByTimeOfDay reports whether the lock renews in the background, and its holder has a thread that sleeps until
+// a time of day. It looks only in the opening, and several times there, because the thread may be awake.
 func (p *player) renewsByTimeOfDay(sc *scenarios.Scenario) bool {
 	const looks = 5
 	renews := p.Can(client.CanKeep) || p.outlived

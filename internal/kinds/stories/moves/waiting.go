@@ -17,8 +17,8 @@ func (p *player) waitUpTo(i int, shared bool, limit time.Duration) {
 	p.beginWaiting(i, shared, p.repeat(p.lock.waitFor(p.key, shared, limit), time.Hour))
 }
 
-// waitFor returns the request of a client that wants to wait until it gets a lock. The request has the limit
-// only if the lock needs one to wait.
+// waitFor returns the request of a client that wants to wait until it gets a lock. The argument limit
+// applies only to a lock that declares "wait" and not "block".
 func (l *Lock) waitFor(key string, shared bool, limit time.Duration) client.Request {
 	switch {
 	case l.can(client.CanBlock):
