@@ -8,7 +8,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/check/spec"
 )
 
-// This file words the violations that follow an eviction, a cancellation, or the end of a holder's main thread.
+// This file words the violations that follow an eviction or the end of a holder's main thread.
 
 func (r *results) tellMishap(v *find.Violation) string {
 	holder := v.Seen.Mishap.Client
@@ -16,23 +16,10 @@ func (r *results) tellMishap(v *find.Violation) string {
 	case spec.OutlivesProgram:
 		return fmt.Sprintf("%s's main thread had ended, but its process lived on, and %s was still refused the lock at least %s later; the process of %s, which had released its lock, ended with its main thread",
 			holder, r.Processes[v.Op.Process], formatMillis(v.To-v.From), v.Seen.Mishap.Control)
-	case spec.Swallowed:
-		return fmt.Sprintf("%s was cancelled, and its %s %s and left no sign of the cancellation", holder, callNouns[v.Op.Kind], r.tellOutcome(v.Op))
 	case spec.Recreated:
 		return fmt.Sprintf("the entry of %s's lock was deleted from the servers, and its library created it again in the background without telling %[1]s", holder)
 	}
 	return fmt.Sprintf("the entry of %s's lock was deleted from the servers, and %[1]s's %s still reported success", holder, callNouns[v.Op.Kind])
-}
-
-// tellOutcome says how a call has ended, without a subject.
-func (r *results) tellOutcome(op *history.Op) string {
-	switch thrown := r.Thrown(op); {
-	case thrown != nil:
-		return "threw " + thrown.Type
-	case op.Outcome == history.Done:
-		return "succeeded"
-	}
-	return "failed"
 }
 
 // showGrant adds to a witness the last grant of a mishap's holder.

@@ -61,7 +61,7 @@ func (r *results) describeBreach(v *find.Violation) *violation {
 	if v.Rule.Property() == Leaks {
 		r.showLastUse(v.Seen, w)
 	}
-	if v.Seen != nil && v.Seen.Mishap != nil && v.Rule != spec.Swallowed {
+	if v.Seen != nil && v.Seen.Mishap != nil {
 		r.showGrant(v, w)
 	}
 	slices.Sort(w.Events)
@@ -172,7 +172,21 @@ func (r *results) tellLease(v *find.Violation) string {
 		l.Client, call, len(series), formatMillis(series[0].Lease.Least), formatMillis(l.Most))
 }
 
+// tellOutcome says how a call has ended, without a subject.
+func (r *results) tellOutcome(op *history.Op) string {
+	switch thrown := r.Thrown(op); {
+	case thrown != nil:
+		return "threw " + thrown.Type
+	case op.Outcome == history.Done:
+		return "succeeded"
+	}
+	return "failed"
+}
+
 func (r *results) tellError(v *find.Violation) string {
+	if v.Rule == spec.Swallowed {
+		return fmt.Sprintf("%s was cancelled, and its %s %s and left no sign of the cancellation", v.Seen.Swallowed.Client, callNouns[v.Op.Kind], r.tellOutcome(v.Op))
+	}
 	what := "an error"
 	if thrown := r.thrownIn(v); thrown != nil {
 		what = thrown.Type

@@ -29,5 +29,5 @@ func (c *Conversation) CancelClose() {
 
 // noteSwallowed records that the library has swallowed the cancellation of the call that has just been answered.
 func (c *Conversation) noteSwallowed(call history.Event) {
-	record.Note(c.rec, history.Event{F: record.SwallowedEvent, Key: call.Key, Value: record.Encode(record.Mishap{Client: c.name})})
+	record.Note(c.rec, history.Event{F: record.SwallowedEvent, Key: call.Key, Value: record.Encode(record.Swallowed{Client: c.name})})
 }

@@ -16,9 +16,6 @@ const (
 	RecreatedEvent = "recreated" // the entries of that grant are back, and nobody has asked for the lock or renewed it
 	NoEntryEvent   = "no-entry"  // the servers showed no entry of the client's grant, so none was evicted
 
-	// SwallowedEvent says that the client's last call was cancelled, and that its library has left no sign of that.
-	SwallowedEvent = "swallowed"
-
 	// LivesOnEvent says that the holder's process still runs, although its main thread has ended. The process of the
 	// control, which had released its locks, has ended with its main thread.
 	LivesOnEvent = "lives-on"
@@ -32,4 +29,12 @@ type Mishap struct {
 	Control string `json:"control,omitempty"`
 	// Stayed is for how long the process has outlived that of the control, in nanoseconds.
 	Stayed int64 `json:"stayed_ns,omitempty"`
+}
+
+// SwallowedEvent is an event of the process "harness", whose key is that of a lock and whose value is a Swallowed.
+const SwallowedEvent = "swallowed"
+
+// Swallowed says that a client's last call was cancelled, and that its library has left no sign of that.
+type Swallowed struct {
+	Client string `json:"client"`
 }

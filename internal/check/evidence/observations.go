@@ -27,7 +27,8 @@ type Observation struct {
 	Usage *record.Usage
 	Idle  *record.Idle
 
-	Mishap *record.Mishap // the event's F says which
+	Swallowed *record.Swallowed
+	Mishap    *record.Mishap // the event's F says which
 }
 
 // Observations returns those of the clients that have made a call, in the order of the history.
@@ -54,7 +55,9 @@ func (r *Run) readObservation(e *history.Event) *Observation {
 		value = &o.Usage
 	case isNote(e, record.IdleEvent):
 		value = &o.Idle
-	case isNote(e, record.EvictedEvent), isNote(e, record.RecreatedEvent), isNote(e, record.LivesOnEvent), isNote(e, record.SwallowedEvent):
+	case isNote(e, record.SwallowedEvent):
+		value = &o.Swallowed
+	case isNote(e, record.EvictedEvent), isNote(e, record.RecreatedEvent), isNote(e, record.LivesOnEvent):
 		value = &o.Mishap
 	default:
 		return nil
