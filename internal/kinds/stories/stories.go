@@ -363,12 +363,5 @@ func (s *search) conclude(t *explore.Total) {
 	if names := undeclared(s.lock); len(names) > 0 {
 		t.Skipped = append(t.Skipped, "the capabilities "+strings.Join(names, ", ")+" (the client does not declare them)")
 	}
-	names := s.lock.Unavailable()
-	if s.lock.RenewsByTimeOfDay {
-		names = slices.DeleteFunc(names, func(name string) bool { return name == moves.ClockAhead })
-		t.Skipped = append(t.Skipped, "a clock that is ahead (a holder sleeps until a time of day, and lockcheck cannot move the kernel's timers)")
-	}
-	if len(names) > 0 {
-		t.Skipped = append(t.Skipped, "the moves "+strings.Join(names, ", ")+" (not available here)")
-	}
+	t.Skipped = append(t.Skipped, s.lock.Gaps()...)
 }

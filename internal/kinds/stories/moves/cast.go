@@ -2,6 +2,7 @@ package moves
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/client"
@@ -126,12 +127,20 @@ func (l Lock) WithFaults(kinds []string) Lock {
 	return l
 }
 
-// Unavailable returns the moves that the lock has, but that cannot be made here.
-func (l *Lock) Unavailable() (names []string) {
+// Gaps words the moves that the lock has, but that cannot be made here.
+func (l *Lock) Gaps() (gaps []string) {
+	var names []string
 	for _, m := range table {
-		if l.has(&m) && !l.offers(&m) {
+		switch {
+		case !l.has(&m) || l.offers(&m):
+		case m.gap != "" && !m.offered(l):
+			gaps = append(gaps, m.gap)
+		default:
 			names = append(names, m.name)
 		}
 	}
-	return names
+	if len(names) > 0 {
+		gaps = append(gaps, "the moves "+strings.Join(names, ", ")+" (not available here)")
+	}
+	return gaps
 }

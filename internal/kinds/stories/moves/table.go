@@ -27,6 +27,7 @@ type move struct {
 	alone         bool   // earlier moves could hide what the move finds, so it gets its own story
 
 	offered func(*Lock) bool // whether the move can be made on these clients and servers; nil means always
+	gap     string           // what "Not tested" says, with the reason, if offered is false; "" only names the move
 
 	// sequels are moves of the same client (after a general move, of the first), or general ones.
 	// Each list gets a story in which it follows this move.
@@ -390,8 +391,9 @@ func init() {
 			effect: (*ideal.Model).Reset,
 			do:     (*player).reset,
 		}, {
-			name: ClockAhead, summary: "has its clock set two leases ahead", fault: clock, cost: 2,
+			name: "clock-ahead", summary: "has its clock set two leases ahead", fault: clock, cost: 2,
 			offered: func(l *Lock) bool { return !l.RenewsByTimeOfDay },
+			gap:     "a clock that is ahead (a holder sleeps until a time of day, and lockcheck cannot move the kernel's timers)",
 			when:    func(_ *ideal.Model, a ideal.Seat) bool { return a == ideal.Seat{} },
 			effect:  ideal.Harms(ideal.Ahead),
 			do:      func(p *player, i int) { p.skew(i, ideal.Ahead, 2) },

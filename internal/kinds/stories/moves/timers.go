@@ -10,9 +10,6 @@ import (
 // A wrong clock does not move the kernel's timers. So a clock that is ahead makes a sleep until a time of day longer,
 // which no real clock does. This file finds the locks whose renewals such a clock would delay.
 
-// ClockAhead is the move that sets a client's clock ahead. The plan leaves it out if Lock.RenewsByTimeOfDay is true.
-const ClockAhead = "clock-ahead"
-
 // renewsByTimeOfDay reports whether the lock renews in the background, and its holder has a thread that sleeps until
 // a time of day. It looks only in the opening, and several times there, because the thread may be awake.
 func (p *player) renewsByTimeOfDay(sc *scenarios.Scenario) bool {
