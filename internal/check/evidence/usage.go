@@ -50,6 +50,15 @@ func (r *Resource) Outgrown(u *record.Usage) bool {
 	return r.Grows(u) && (LastRound(u).Uses >= MostUses || r.Total(u) >= r.Largest)
 }
 
+// UsesToOutgrow estimates after how many uses a resource that grows as it has so far is Outgrown. It allows for a
+// last round, which doubles the uses.
+func (r *Resource) UsesToOutgrow(u *record.Usage) int64 {
+	if !r.Grows(u) || r.Total(u) <= 0 {
+		return MostUses
+	}
+	return min(MostUses, 2*r.Largest*LastRound(u).Uses/r.Total(u))
+}
+
 // Stays reports whether at least half of a resource's growth has outlasted a rest.
 func (r *Resource) Stays(u *record.Usage) bool {
 	return u.Rested != nil && r.Of(*u.Rested)-r.Of(u.Rounds[0]) >= r.Total(u)/2

@@ -103,7 +103,7 @@ func (e *experiment) run() bool {
 		e.Rounds = append(e.Rounds, e.sample(false))
 		goOn = e.uses < fewestUses
 		if e.some((*evidence.Resource).Grows) {
-			limit = e.patience(time.Since(began))
+			limit = patience(&e.Usage, time.Since(began)/time.Duration(e.uses))
 			goOn = !e.some((*evidence.Resource).Outgrown) || len(e.Rounds) <= spec.SteadyRounds
 		}
 		goOn = goOn && time.Since(began) < limit
@@ -116,10 +116,12 @@ func (e *experiment) run() bool {
 	return !e.stopped()
 }
 
-// patience returns how long the experiment of a growing client may last, given how long its uses have taken so far.
-func (e *experiment) patience(taken time.Duration) time.Duration {
-	if taken*evidence.MostUses/time.Duration(e.uses) < longestExperiment {
-		return longestExperiment
+// patience returns how long the experiment of a growing client may last, given how long each use has taken so far.
+func patience(u *record.Usage, perUse time.Duration) time.Duration {
+	for _, r := range evidence.Resources {
+		if perUse*time.Duration(r.UsesToOutgrow(u)) < longestExperiment {
+			return longestExperiment
+		}
 	}
 	return growingExperiment
 }
