@@ -21,6 +21,7 @@ type Span struct {
 
 	Request history.Event // at Asked; it describes the fault
 	Outcome history.Event // ok with the proof, or fail with the error
+	End     history.Event // info, with the proof that the fault is over
 }
 
 // Until returns the time until which the fault was certainly in effect, if it took effect.
@@ -88,6 +89,7 @@ func (f *Faults) Observe(e history.Event) (s *Span) {
 	case e.Type == history.Info:
 		if s = f.take(kind, on, healing, inEffect, injecting); s != nil {
 			s.Over = e.Time
+			s.End = e
 		}
 	default:
 		if s = f.take(kind, on, injecting); s == nil {

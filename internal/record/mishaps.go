@@ -6,6 +6,9 @@ const (
 	LastingErrors = "errors" // the servers answer a client's requests with transient errors, until the fault is healed
 )
 
+// ErrorCount ends the proof that LastingErrors are over, and is followed by their number.
+const ErrorCount = "errors so far: "
+
 // GoneEvent is an event of the process "harness". The clients in its value were asked to end their main thread, and
 // their process may have run until now.
 const GoneEvent = "gone"

@@ -83,5 +83,5 @@ func (e *lastingErrors) Heal(context.Context) (nemesis.Proof, error) {
 	if e.failing != nil {
 		e.failing.End()
 	}
-	return nemesis.Proof(fmt.Sprintf("later requests get the server's own answers; errors so far: %d", e.failing.Given())), nil
+	return nemesis.Proof(fmt.Sprint("later requests get the server's own answers; ", record.ErrorCount, e.failing.Given())), nil
 }

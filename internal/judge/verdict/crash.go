@@ -88,7 +88,7 @@ func (f *facts) lockWasInDanger(e history.Event) bool {
 	harmful.faults = slices.DeleteFunc(slices.Clone(f.faults), func(x Fault) bool {
 		leaseSurvives := x.Kind == "reset" && f.leased()
 		briefErrors := x.Kind == record.LastingErrors && min(x.To, e.Time)-x.From < f.lease
-		hitsOneRequest := x.Kind == record.Overtaking || x.Kind == record.ServerError
+		hitsOneRequest := x.Kind == record.Overtaking || x.oneError
 		return hitsOneRequest || briefErrors || leaseSurvives
 	})
 	names := f.clientsEndedBy(e)
@@ -137,7 +137,7 @@ func (c crash) occasion(client string) string {
 	switch {
 	case c.fault == nil:
 		return "although no fault had touched " + client
-	case c.fault.Kind == record.ServerError:
+	case c.fault.oneError:
 		return "after one error from the server"
 	case c.fault.Kind == record.LastingErrors:
 		return "after errors from the server"

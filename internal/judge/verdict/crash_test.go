@@ -17,6 +17,10 @@ func TestWhoIsToBlameForACrash(t *testing.T) {
 		return `90 harness close info "value":{"on":"A","uncaught":"` + thrower + `"},` + failure + "\n"
 	}
 	lastingErrors := strings.ReplaceAll(frozen+thawed, "pause", "errors")
+	counted := func(n string) string {
+		return strings.TrimSuffix(lastingErrors, "}\n") + `,"proof":"errors so far: ` + n + "\"}\n"
+	}
+	endsLate := strings.Replace(ends("library"), "90 ", "200 ", 1)
 	const keeps, declare = "lease keepalive", `declare the capability "exits"`
 	for _, c := range []struct {
 		name, can, story string
@@ -25,7 +29,9 @@ func TestWhoIsToBlameForACrash(t *testing.T) {
 	}{
 		{"an error of the server", keeps, fault("error") + ends("library"), reports.Violation, "ended A's whole process (exit status 1: ReplyError: READONLY)"},
 		{"errors for a short time", keeps, fault("errors") + ends("library"), reports.Violation, "after errors from the server"},
-		{"errors for a whole lease", keeps, lastingErrors + strings.Replace(ends("library"), "90 ", "200 ", 1), reports.Error, declare},
+		{"errors for a whole lease", keeps, lastingErrors + endsLate, reports.Error, declare},
+		{"eleven errors in a whole lease", keeps, counted("11") + endsLate, reports.Error, declare},
+		{"one error, and a slow exit", keeps, counted("1") + endsLate, reports.Violation, "after one error from the server"},
 		{"a broken connection", keeps, fault("reset") + ends("library"), reports.Violation, `Library crashes its process: after the fault "reset"`},
 		{"a pause after the release", keeps, "12 A release ok\n" + fault("pause") + ends("library"), reports.Violation, "Library crashes"},
 		{"a holder may have lost its lock", keeps, fault("pause") + ends("library"), reports.Error, declare},

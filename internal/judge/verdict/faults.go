@@ -18,6 +18,8 @@ type Fault struct {
 	// Victim is the old primary of a failover, and else the first target or "".
 	Victim  string
 	mayKill bool // it may end the clients among its targets, and is over when one starts again
+	// oneError means that a server has answered exactly one request with an error, however long the fault lasted.
+	oneError bool
 }
 
 // Faults returns the faults of a history, in the order in which they began.
@@ -29,7 +31,7 @@ func injections(faults *record.Faults) (all []Fault) {
 			MayEnd bool `json:"may_end"`
 		}
 		_ = json.Unmarshal(s.Request.Value, &v) // histories from elsewhere have other values
-		f := Fault{s.Kind, s.On, s.Asked, s.Over, victimOf(s), v.MayEnd || s.Request.EndsClients()}
+		f := Fault{s.Kind, s.On, s.Asked, s.Over, victimOf(s), v.MayEnd || s.Request.EndsClients(), gaveOneError(s)}
 		if f.mayKill {
 			f.To = min(s.Over, s.Restarted)
 		}
@@ -40,12 +42,20 @@ func injections(faults *record.Faults) (all []Fault) {
 
 // victimOf reads the old primary from the proof of a failover, whose targets are all servers that share the data.
 func victimOf(s *record.Span) string {
-	var outcome struct{ Proof string }
-	_ = json.Unmarshal(s.Outcome.Value, &outcome) // histories from elsewhere have other values
-	if name, _, ok := strings.Cut(outcome.Proof, " was the primary"); ok {
+	if name, _, ok := strings.Cut(proofIn(s.Outcome), " was the primary"); ok {
 		return name
 	}
 	return cmp.Or(s.On...)
+}
+
+func gaveOneError(s *record.Span) bool {
+	return s.Kind == record.ServerError || strings.HasSuffix(proofIn(s.End), record.ErrorCount+"1")
+}
+
+func proofIn(e history.Event) string {
+	var value struct{ Proof string }
+	_ = json.Unmarshal(e.Value, &value) // histories from elsewhere have other values
+	return value.Proof
 }
 
 // grantsUnderFault counts the grants that were confirmed while a fault was certainly in effect.
