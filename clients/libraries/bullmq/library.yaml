@@ -12,4 +12,18 @@ lease: 30s # lockDuration
 departures:
   - Workers look for stalled jobs four times in a lease, in place of once.
   - A job may stall 100 times, in place of once.
-expected: [] # it passes
+expected:
+  - property: liveness
+    cause: freed late
+    calls: [no call]
+    may-occur: true
+    kind: limit
+    why: A job whose lock has expired stays active until two checks for stalled jobs have seen it, and only a running worker checks.
+    source: commands/moveStalledJobsToWait-9.lua
+  - property: mutex
+    cause: late answer
+    calls: [acquire]
+    may-occur: true
+    kind: defect
+    why: A worker starts its job however long the answer took, also after the job's lock has expired.
+    source: classes/worker.js, Worker.processJob
