@@ -21,7 +21,7 @@ type Span struct {
 
 	Request history.Event // at Asked; it describes the fault
 	Outcome history.Event // ok with the proof, or fail with the error
-	End     history.Event // info, with the proof that the fault is over
+	End     history.Event // at Over; it has the proof of the healing
 }
 
 // Until returns the time until which the fault was certainly in effect, if it took effect.

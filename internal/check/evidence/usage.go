@@ -50,8 +50,8 @@ func (r *Resource) Outgrown(u *record.Usage) bool {
 	return r.Grows(u) && (LastRound(u).Uses >= MostUses || r.Total(u) >= r.Largest)
 }
 
-// UsesToOutgrow estimates after how many uses a resource that grows as it has so far is Outgrown. It allows for a
-// last round, which doubles the uses.
+// UsesToOutgrow estimates after how many uses Outgrown will be true, if the resource keeps its rate of growth.
+// The estimate is doubled, because the last round may double the uses.
 func (r *Resource) UsesToOutgrow(u *record.Usage) int64 {
 	if !r.Grows(u) || r.Total(u) <= 0 {
 		return MostUses

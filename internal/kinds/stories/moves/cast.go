@@ -127,7 +127,7 @@ func (l Lock) WithFaults(kinds []string) Lock {
 	return l
 }
 
-// Gaps words the moves that the lock has, but that cannot be made here.
+// Gaps returns the entries under "Not tested" for the moves that the lock has, but that cannot be made here.
 func (l *Lock) Gaps() (gaps []string) {
 	var names []string
 	for _, m := range table {

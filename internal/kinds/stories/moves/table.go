@@ -27,7 +27,7 @@ type move struct {
 	alone         bool   // earlier moves could hide what the move finds, so it gets its own story
 
 	offered func(*Lock) bool // whether the move can be made on these clients and servers; nil means always
-	gap     string           // what "Not tested" says, with the reason, if offered is false; "" only names the move
+	gap     string           // the entry under "Not tested" if offered returns false; without it, the move is only named
 
 	// sequels are moves of the same client (after a general move, of the first), or general ones.
 	// Each list gets a story in which it follows this move.

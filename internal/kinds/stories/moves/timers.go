@@ -11,7 +11,7 @@ import (
 // which no real clock does. This file finds the locks whose renewals such a clock would delay.
 
 // renewsByTimeOfDay reports whether the lock renews in the background, and its holder has a thread that sleeps until
-// a time of day. It looks only in the opening, and several times there, because the thread may be awake.
+// a time of day. It looks several times, because the thread may be awake. Outside the opening, it returns false.
 func (p *player) renewsByTimeOfDay(sc *scenarios.Scenario) bool {
 	const looks = 5
 	renews := p.Can(client.CanKeep) || p.outlived
