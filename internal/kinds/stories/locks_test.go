@@ -33,6 +33,7 @@ type testLock struct {
 type testGrant struct {
 	field string
 	depth int
+	until time.Time
 }
 
 const enter = `
@@ -74,6 +75,9 @@ func (l *testLock) take(ctx context.Context, key, mode string) (backends.Grant, 
 		time.Sleep(l.ttl * 3 / 2)
 	}
 	asked, g := time.Now(), l.mine[key]
+	if g != nil && asked.Before(g.until) && l.kind != "reentrant" {
+		return backends.Grant{}, errors.New("the protocol promises that a holder does not ask for its lock")
+	}
 	if l.kind == "one at a time" && g == nil && len(l.mine) > 0 {
 		return backends.Grant{}, backends.ErrBusy
 	}
@@ -122,6 +126,7 @@ func (l *testLock) take(ctx context.Context, key, mode string) (backends.Grant, 
 		l.held.Add(1)
 	}
 	g.depth++
+	g.until = asked.Add(l.ttl)
 	l.mine[key] = g
 	return backends.Grant{TTL: l.ttl}, nil
 }

@@ -115,3 +115,12 @@ func TestAFreeLockThatIsRefusedFailsAtAnySpeed(t *testing.T) {
 		}
 	}
 }
+
+// When A has released the story's lock, A is the only client that is free to probe.
+func TestNoClientProbesALockThatItHolds(t *testing.T) {
+	r := playMoves(t, virtualStories(t, "shared", false),
+		"{client: A, move: try-shared}, {client: A, move: take-more}, {client: B, move: try-shared}, {client: C, move: try-shared}, {client: A, move: release}")
+	if r.Status != reports.Pass {
+		t.Error(r.Headline())
+	}
+}

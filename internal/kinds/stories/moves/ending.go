@@ -2,6 +2,7 @@ package moves
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
@@ -75,7 +76,8 @@ func (p *player) probe() {
 // admits have got it. Those that got it then release it. fill reports whether that many did.
 func (p *player) fill(key string, shared bool) (full bool) {
 	inside := 0
-	probers := p.probers()
+	holdsKey := func(i int) bool { return slices.Contains(p.cast[i].others, key) }
+	probers := slices.DeleteFunc(p.probers(), holdsKey)
 	for _, i := range probers[:min(len(probers), p.Permits())] {
 		before := inside
 		p.begin(i, p.repeat(acquire(key, shared, 0), 0), func(answer history.Event) {
