@@ -40,3 +40,10 @@ expected:
     kind: defect
     why: After a pause, a leader takes a free Lease again as if it renewed it, and never learns that another client has led meanwhile.
     source: tools/leaderelection/leaderelection.go, tryAcquireOrRenew
+  - property: liveness
+    cause: freed late
+    calls: [acquire, release, no call]
+    may-occur: true
+    kind: limit
+    why: A candidate counts a Lease's duration from when it first sees that Lease, so its first try fails however long ago the Lease has expired.
+    source: tools/leaderelection/leaderelection.go, isLeaseValid, and the package's comment

@@ -85,6 +85,13 @@ locks:
         kind: limit
         why: Without usingDbTime(), an unlock stores the time of its own clock, so a client whose clock is ahead keeps the others out for that long.
         source: SqlStatementsSource.java, getUnlockStatement, and the README under "JdbcTemplate"
+      - property: liveness
+        cause: freed late
+        calls: [acquire]
+        may-occur: true
+        kind: limit
+        why: Without usingDbTime(), a client compares the end of a lock with its own clock, so a client whose clock is behind is refused a lock that has expired.
+        source: SqlStatementsSource.java, getUpdateStatement, and the README under "JdbcTemplate"
   - name: shedlock-redis
     summary: ShedLock on Spring Data Redis
     package: net.javacrumbs.shedlock:shedlock-provider-redis-spring
