@@ -192,9 +192,9 @@ func (p *player) cancelAtGrant(i int) {
 
 // waitInTurn lets a client wait, and gives the wait a limit in every second round. A library may have other code for that.
 func (p *player) waitInTurn(i, round int) {
-	if round%2 == 0 || !p.Can(client.CanWait) {
+	if round%2 == 0 {
+		p.block(i, false)
+	} else {
 		p.wait(i, false)
-		return
 	}
-	p.beginWaiting(i, false, p.repeat(acquire(p.key, false, p.leases(longWait)), time.Hour))
 }

@@ -152,10 +152,10 @@ func (p *player) queueOften(i int) {
 }
 
 // waitLong lets a client wait for as long as the holder can stay, up to four leases, and then use its grant.
-func (p *player) waitLong(i int) {
+func (p *player) waitLong(i int, wait func(i int, shared bool)) {
 	holder := p.FitHolders()[0]
 	p.use(holder) // shows that these calls work without a wait
-	p.wait(i, false)
+	wait(i, false)
 	p.notePolling(i, holder, func() {
 		if ideal.CanKeep(&p.Model, p.Seats[holder]) {
 			p.keep(holder)

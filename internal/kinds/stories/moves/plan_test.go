@@ -95,7 +95,7 @@ func TestEachSeedCoversTheSamePairsWithOtherStories(t *testing.T) {
 
 func TestPlansHaveEachMoveAndOnlyThoseOfTheLock(t *testing.T) {
 	made := map[string]bool{BeginAgain: true, RandomProgram: true, "take-hundreds": true, "pass-on": true, "work-beside": true} // only story files have these
-	for _, capabilities := range []string{"", "lease", "wait lease renew check reentrant actors durable", "wait lease keepalive shared shutdown cancel", "wait lease keepalive lost durable"} {
+	for _, capabilities := range []string{"", "lease", "wait lease renew check reentrant actors durable", "wait lease keepalive shared shutdown cancel block", "wait lease keepalive lost durable"} {
 		l := lockWith(capabilities)
 		l.Replication = stage.Replication{Members: l.Servers[:2], Streams: true}
 		l.Ends, l.Evicts = true, true
@@ -354,5 +354,29 @@ func TestEachCallIsWithheldFirstAndAgainOnlyIfItsClientNeverGaveUp(t *testing.T)
 	again := playAll(t, p, play)
 	if len(again) != 4 || again[0].Moves[1].Name != "release" || again[0].TTL.Time != 40*time.Second {
 		t.Errorf("%d stories wait longer: %v", len(again), again)
+	}
+}
+
+// A library may clean up after a dead waiter in only one form of its wait.
+func TestAWaitWithoutALimitReplacesNoOtherWait(t *testing.T) {
+	deaths := map[string]bool{} // by the move that the client has made just before
+	for _, sc := range playAll(t, NewPlan(lockWith("lease wait block"), 1), perfect) {
+		last := map[string]string{}
+		for _, m := range sc.Moves {
+			if m.Name == "die" {
+				deaths[last[m.Client]] = true
+			}
+			last[m.Client] = m.Name
+		}
+	}
+	if !deaths["wait"] || !deaths["block"] {
+		t.Errorf("clients die only after %v", deaths)
+	}
+	l := lockWith("wait block")
+	if r := l.waitFor("k", false, time.Second); r.Block || r.Wait != 1000 {
+		t.Errorf("a wait with a limit is %+v", r)
+	}
+	if r := l.blockFor("k", false, time.Second); !r.Block {
+		t.Errorf("a wait without a limit is %+v", r)
 	}
 }

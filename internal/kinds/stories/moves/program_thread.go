@@ -178,7 +178,7 @@ func (t *thread) acquireSomehow(key *entry) {
 	mayWaitLong := len(t.held) == 0 && t.place != outsider
 	switch {
 	case mayWaitLong && t.sometimes(opWaitLong, 0.3):
-		request = t.program.lock.waitFor(key.name, shared, t.program.leases(patientWait))
+		request = t.program.lock.blockFor(key.name, shared, t.program.leases(patientWait))
 		t.waits.Store(true)
 		defer t.waits.Store(false)
 	case t.sometimes(opWait, 0.3):

@@ -246,7 +246,7 @@ func init() {
 			name: "wait-long", summary: "waits for up to four leases while another client holds the lock, and then uses the lock", needs: client.CanWait, cost: 2, alone: true, inProcess: true,
 			when: ideal.FacesHolder,
 			ends: true,
-			do:   (*player).waitLong,
+			do:   func(p *player, i int) { p.waitLong(i, p.wait) },
 		}, {
 			name: "visit-often", summary: "takes and releases the free lock 32 times", cost: 3, alone: true, inProcess: true,
 			sequels: [][]string{{"try", "keep"}, {"try", "die"}, {"try", "cut", "outlast"}},
@@ -484,7 +484,7 @@ func init() {
 			do:   (*player).beginAgain,
 		},
 	}
-	table = slices.Concat(table, cancellations(), mishaps())
+	table = slices.Concat(table, blockingMoves(), cancellations(), mishaps())
 }
 
 // BeginAgain is the move that joins two stories.

@@ -17,18 +17,12 @@ func (p *player) waitUpTo(i int, shared bool, limit time.Duration) {
 	p.beginWaiting(i, shared, p.repeat(p.lock.waitFor(p.key, shared, limit), time.Hour))
 }
 
-// waitFor returns the request of a client that wants to wait until it gets a lock. The argument limit
-// applies only to a lock that declares "wait" and not "block".
+// waitFor returns a request that waits for up to limit. It only tries if the lock cannot wait.
 func (l *Lock) waitFor(key string, shared bool, limit time.Duration) client.Request {
-	switch {
-	case l.can(client.CanBlock):
-		r := acquire(key, shared, time.Hour)
-		r.Block = true
-		return r
-	case l.can(client.CanWait):
-		return acquire(key, shared, limit)
+	if !l.can(client.CanWait) {
+		limit = 0
 	}
-	return acquire(key, shared, 0)
+	return acquire(key, shared, limit)
 }
 
 // waitOnce is wait for a client that walks away after an error, as most applications do.

@@ -118,9 +118,9 @@ func (p *player) awaitReaction(operation *request, h wire.Hit) Timeout {
 // operation names what a client does in a move that talks. Moves with one operation send the same calls.
 func (m *move) operation() string {
 	switch m.name {
-	case "try", "wait", "wait-once":
+	case "try", "wait", "wait-once", "block":
 		return history.Acquire
-	case "try-shared", "wait-shared":
+	case "try-shared", "wait-shared", "block-shared":
 		return "shared acquire"
 	case "keep":
 		return "the background"
