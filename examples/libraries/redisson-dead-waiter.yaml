@@ -1,4 +1,4 @@
-# lockcheck run redisson-dead-waiter.yaml --library redisson-fair
+# lockcheck run redisson-dead-waiter.yaml --library redisson-fair@4.8.0
 name: redisson-dead-waiter
 summary: A waiter dies, and its place in the queue keeps the others out
 clients: [A, B, C]

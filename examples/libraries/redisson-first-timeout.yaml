@@ -1,4 +1,4 @@
-# lockcheck run redisson-first-timeout.yaml --library redisson-fair
+# lockcheck run redisson-first-timeout.yaml --library redisson-fair@4.8.0
 name: redisson-first-timeout
 summary: A waiter whose first call has timed out stays in the queue
 clients: [A, B, C]

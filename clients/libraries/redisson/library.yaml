@@ -27,19 +27,6 @@ locks:
     summary: Redisson's fair lock
     args: [fair]
     expected:
-      - property: liveness
-        cause: never freed
-        calls: [acquire]
-        kind: defect
-        why: A waiter that dies keeps its place in the queue for its whole waiting time, although the manual says 5 s.
-        source: RedissonFairLock.java, tryLockInnerAsync
-      - property: liveness
-        cause: never freed
-        calls: ["acquire: EVALSHA"]
-        may-occur: true
-        kind: defect
-        why: A waiter keeps its place in the queue for its whole waiting time if it dies during its first call, or if that call times out.
-        source: RedissonFairLock.java, tryLockInnerAsync, and RedissonLock.java, tryLock
       - property: hold
         cause: released after eviction
         calls: [release]
