@@ -7,11 +7,11 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
 )
 
-// This file has the waits without a limit. A library often has other code for them than for a wait with a limit, so
-// they come in addition to those waits.
+// This file has the waits without a limit. A library often has separate code for a wait with a limit and for one
+// without, so the plan tests both.
 
-// blockingMoves returns the moves that wait without a limit. Each ends its story, so that the plan covers what happens
-// to a waiter with a limit too.
+// blockingMoves returns the moves that wait without a limit. Only its sequels follow such a move. Otherwise it could
+// cover the pairs of a waiter, and a waiter with a limit would never meet those faults.
 func blockingMoves() []move {
 	harms := [][]string{{"die"}, {"reset"}, {"freeze", "outlast"}, {"cut", "outlast"}}
 	facesWriter := func(m *ideal.Model, a ideal.Seat) bool {
@@ -46,12 +46,13 @@ func blockingMoves() []move {
 	return all
 }
 
-// block is wait without a limit, if the lock has such a wait.
+// block lets a client wait without a limit while the story goes on. It falls back on a limit as blockFor does.
 func (p *player) block(i int, shared bool) {
 	p.beginWaiting(i, shared, p.repeat(p.lock.blockFor(p.key, shared, p.leases(longWait)), time.Hour))
 }
 
-// blockFor returns a request that waits without a limit. If the lock has no such wait, blockFor is waitFor.
+// blockFor returns a request that waits without a limit. If the lock does not declare "block", the request waits
+// for up to limit.
 func (l *Lock) blockFor(key string, shared bool, limit time.Duration) client.Request {
 	if !l.can(client.CanBlock) {
 		return l.waitFor(key, shared, limit)
