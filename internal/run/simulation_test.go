@@ -44,6 +44,18 @@ func TestServersInVirtualTime(t *testing.T) {
 	}
 }
 
+// A request that directly follows a failover never uses a connection to the dead server. The scheduler
+// could bring that about only rarely, so the test needs many runs.
+func TestFailoverInVirtualTimeDoesNotDependOnTheScheduler(t *testing.T) {
+	sc, err := scenarios.Load("redis-failover")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for range 300 {
+		simulate(t, sc, "redis-replicated")
+	}
+}
+
 // Servers that are down or frozen grant nothing, and then continue with their data.
 func TestServersAreBackInVirtualTime(t *testing.T) {
 	for _, c := range []struct{ fault, backend string }{

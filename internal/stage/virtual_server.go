@@ -71,8 +71,13 @@ func (m *machine) Running() bool {
 	return m.server != nil
 }
 
-// Kill implements nemesis.Restarter.
-func (m *machine) Kill(context.Context) error { return m.end() }
+// Kill implements nemesis.Restarter. It returns when the proxies have passed on the ends of the server's
+// connections. Otherwise the scheduler would decide whether the next request is sent on one of them.
+func (m *machine) Kill(context.Context) error {
+	err := m.end()
+	time.Sleep(time.Nanosecond) // virtual time moves only when all other goroutines wait
+	return err
+}
 
 // end ends the server. It does nothing if the server is down.
 func (m *machine) end() error {
@@ -97,8 +102,8 @@ func (m *machine) durable() bool {
 }
 
 // Restart implements nemesis.Restarter.
-func (m *machine) Restart(_ context.Context, keepData bool) error {
-	if err := m.end(); err != nil {
+func (m *machine) Restart(ctx context.Context, keepData bool) error {
+	if err := m.Kill(ctx); err != nil {
 		return err
 	}
 	m.mu.Lock()
