@@ -6,7 +6,8 @@ const (
 	LastingErrors = "errors" // the servers answer a client's requests with transient errors, until the fault is healed
 )
 
-// ErrorCount is part of the proof that the fault LastingErrors is over. That proof ends as in "errors so far: 3".
+// ErrorCount labels the number of errors that a client has got from the fault LastingErrors. The proof of the fault's
+// healing ends with the label and the number, as in "errors so far: 3".
 const ErrorCount = "errors so far: "
 
 // GoneEvent is an event of the process "harness". The clients in its value were asked to end their main thread, and

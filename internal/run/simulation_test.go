@@ -44,8 +44,8 @@ func TestServersInVirtualTime(t *testing.T) {
 	}
 }
 
-// A request that directly follows a failover never uses a connection to the dead server. The scheduler
-// could bring that about only rarely, so the test needs many runs.
+// The first request after a failover must not use a connection to the dead server. Only a rare order of
+// goroutines leads to that mistake, so the test needs many runs.
 func TestFailoverInVirtualTimeDoesNotDependOnTheScheduler(t *testing.T) {
 	sc, err := scenarios.Load("redis-failover")
 	if err != nil {

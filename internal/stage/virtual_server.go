@@ -71,11 +71,11 @@ func (m *machine) Running() bool {
 	return m.server != nil
 }
 
-// Kill implements nemesis.Restarter. It returns when the proxies have passed on the ends of the server's
-// connections. Otherwise the scheduler would decide whether the next request is sent on one of them.
+// Kill implements nemesis.Restarter. It waits until the proxies have closed the clients' connections to the
+// server. Otherwise a client's next request could use a dead connection, depending on the order of goroutines.
 func (m *machine) Kill(context.Context) error {
 	err := m.end()
-	time.Sleep(time.Nanosecond) // virtual time moves only when all other goroutines wait
+	time.Sleep(time.Nanosecond) // in virtual time, a sleep ends only when all other goroutines are idle
 	return err
 }
 

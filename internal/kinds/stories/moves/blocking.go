@@ -10,8 +10,8 @@ import (
 // This file has the waits without a limit. A library often has separate code for a wait with a limit and for one
 // without, so the plan tests both.
 
-// blockingMoves returns the moves that wait without a limit. Only its sequels follow such a move. Otherwise it could
-// cover the pairs of a waiter, and a waiter with a limit would never meet those faults.
+// blockingMoves returns the moves that wait without a limit. The plan continues such a move only with its sequels.
+// Otherwise the plan could test a fault on this waiter alone, and never on a waiter with a limit.
 func blockingMoves() []move {
 	harms := [][]string{{"die"}, {"reset"}, {"freeze", "outlast"}, {"cut", "outlast"}}
 	facesWriter := func(m *ideal.Model, a ideal.Seat) bool {
@@ -46,7 +46,8 @@ func blockingMoves() []move {
 	return all
 }
 
-// block lets a client wait without a limit while the story goes on. It falls back on a limit as blockFor does.
+// block lets a client wait without a limit while the story goes on. If the lock does not declare "block", the client
+// waits as in the move wait.
 func (p *player) block(i int, shared bool) {
 	p.beginWaiting(i, shared, p.repeat(p.lock.blockFor(p.key, shared, p.leases(longWait)), time.Hour))
 }
