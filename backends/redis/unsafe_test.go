@@ -19,7 +19,7 @@ func TestLateReleases(t *testing.T) {
 				t.Fatal(err)
 			}
 			key := "late-" + name
-			late := client(t, b, url, 50*time.Millisecond)
+			late := client(t, b, url, time.Second) // the client rejects a grant whose answer takes longer
 			holder, third := client(t, b, url, time.Hour), client(t, b, url, time.Hour)
 			if _, err := late.Acquire(t.Context(), key, 0); err != nil {
 				t.Fatal(err)
