@@ -32,6 +32,7 @@ archives:
   - formats: [tar.gz]
     files:
       - LICENSE
+      - {src: internal/hooks/jvm/asm.txt, dst: LICENSE-ASM}
       - README.md
       - CHANGELOG.md
       - docs

@@ -32,6 +32,9 @@ type Coverage struct {
 	Programs     int `json:"programs,omitempty" jsonschema:"stories that were random programs, and have a verdict"`
 	ProgramCalls int `json:"program_calls,omitempty" jsonschema:"calls in those programs"`
 
+	Pauses Pauses `json:"pauses,omitzero" jsonschema:"stories that pause one thread before one line of the library"`
+	Files  []File `json:"files,omitempty" jsonschema:"the hooked source files that the client has loaded, with the lines that were executed"`
+
 	Assumed    []string `json:"assumed,omitempty" jsonschema:"capabilities that the lock showed, although the client does not declare them"`
 	Violations []string `json:"violations,omitempty" jsonschema:"violations that count, known ones included, as property: cause, and for a lock as property: cause (deciding call)"`
 	Doubt      string   `json:"doubt,omitempty" jsonschema:"the first violation that was not confirmed"`
@@ -105,6 +108,12 @@ func (c Coverage) String() string {
 	}
 	if c.Programs > 0 {
 		text += fmt.Sprintf("\n%s made %s", Counted(c.Programs, "random program"), Counted(c.ProgramCalls, "call"))
+	}
+	if c.Pauses.Played > 0 {
+		text += "\n" + c.Pauses.String()
+	}
+	if len(c.Files) > 0 {
+		text += "\n" + describeExecuted(c.Files)
 	}
 	if len(c.Timeouts) > 0 {
 		text += "\nWithout an answer, the client " + Printable(strings.Join(c.Timeouts, "; "))
