@@ -165,6 +165,7 @@ const (
 	// These two causes go on with the type of the exception, if the client has named it: "exception KeyError".
 	Exception   = "exception"    // a call ended in an exception
 	ThreadCrash = "thread crash" // an exception ended a thread in the background
+	DataRace    = "data race"    // Go's race detector has reported one; the function that writes follows
 
 	Swallowed = "cancellation swallowed" // a cancelled call left its caller no sign of the cancellation
 

@@ -14,9 +14,9 @@ func (p *Property) Signature() string {
 	return p.Identity() + " (" + p.Call + ")"
 }
 
-// Kind returns the Cause without the type of an exception.
+// Kind returns the Cause without the type of an exception, and without the function of a data race.
 func (p *Property) Kind() string {
-	for _, kind := range []string{Exception, ThreadCrash} {
+	for _, kind := range []string{Exception, ThreadCrash, DataRace} {
 		if p.Name == Errors && strings.HasPrefix(p.Cause, kind) {
 			return kind
 		}

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/lockcheck/lockcheck/history"
 	"github.com/lockcheck/lockcheck/internal/check/evidence"
 	"github.com/lockcheck/lockcheck/internal/check/find"
 	"github.com/lockcheck/lockcheck/internal/check/spec"
+	"github.com/lockcheck/lockcheck/internal/record"
 )
 
 // This file words the violations of Wait, Holding, Errors and Leaks.
@@ -17,7 +19,7 @@ var causeOfBreach = map[spec.Rule]string{
 	spec.EarlyRefusal: GaveUpEarly, spec.OverdueAnswer: Overdue, spec.SlowHandOver: SlowHandOver,
 	spec.UnprovokedLoss: LostWithoutFault, spec.NoticeAfterRelease: NoticeAfterRelease,
 	spec.ShortLease: ShortLease, spec.LongLease: LongLease, spec.ShrinkingLease: ShrinkingLease,
-	spec.Exception: Exception, spec.ThreadCrash: ThreadCrash, spec.Swallowed: Swallowed, spec.EndlessTraffic: EndlessTraffic,
+	spec.Exception: Exception, spec.ThreadCrash: ThreadCrash, spec.Swallowed: Swallowed, spec.DataRace: DataRace, spec.EndlessTraffic: EndlessTraffic,
 	spec.OutlivesProgram: OutlivesProgram, spec.RenewedWhenGone: RenewedWhenGone, spec.ReleasedWhenGone: ReleasedWhenGone, spec.Recreated: Recreated,
 }
 
@@ -26,6 +28,9 @@ var causeOfLeak = map[*evidence.Resource]string{evidence.Threads: ThreadLeak, ev
 func (r *results) causeOf(v *find.Violation) string {
 	if v.Rule == spec.Leak {
 		return causeOfLeak[spec.Leaked(v.Seen.Usage)]
+	}
+	if v.Rule == spec.DataRace {
+		return strings.TrimSpace(DataRace + " " + v.Seen.Race.Function())
 	}
 	if thrown := r.thrownIn(v); thrown != nil {
 		return causeOfBreach[v.Rule] + " " + thrown.Type
@@ -183,7 +188,21 @@ func (r *results) tellOutcome(op *history.Op) string {
 	return "failed"
 }
 
+func tellAccess(a record.Access) string {
+	const mostFrames = 8
+	verb := "read"
+	if a.Writes {
+		verb = "wrote"
+	}
+	return verb + " in " + cmp.Or(strings.Join(a.Stack[:min(len(a.Stack), mostFrames)], " < "), "an unknown place")
+}
+
 func (r *results) tellError(v *find.Violation) string {
+	if v.Rule == spec.DataRace {
+		race := v.Seen.Race
+		return fmt.Sprintf("two goroutines of %s used the same memory without synchronization. One %s. The other %s",
+			race.Client, tellAccess(race.Accesses[1]), tellAccess(race.Accesses[0]))
+	}
 	if v.Rule == spec.Swallowed {
 		return fmt.Sprintf("%s was cancelled, and its %s %s and left no sign of the cancellation", v.Seen.Swallowed.Client, callNouns[v.Op.Kind], r.tellOutcome(v.Op))
 	}

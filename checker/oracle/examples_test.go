@@ -54,7 +54,7 @@ func TestEachExampleOfTheSpecificationBreaksItsRule(t *testing.T) {
 		"shortLeases":     {spec.ShortLease}, "longLeases": {spec.LongLease}, "shrinkingLeases": {spec.ShrinkingLease},
 		"exceptions": {spec.Exception}, "crashes": {spec.ThreadCrash}, "leaks": {spec.Leak}, "endlessTraffic": {spec.EndlessTraffic},
 		"claimsAfterEviction": {spec.RenewedWhenGone, spec.ReleasedWhenGone}, "recreations": {spec.Recreated}, "survivors": {spec.OutlivesProgram},
-		"swallowedCancellations": {spec.Swallowed},
+		"swallowedCancellations": {spec.Swallowed}, "dataRaces": {spec.DataRace},
 	}
 	shown := map[spec.Rule]bool{}
 	for function, texts := range examples(t) {

@@ -134,7 +134,7 @@ func (s *sketch) read(f []string) {
 	case f[0] == "resource":
 		outcome := map[string]history.Type{"accept": history.OK, "reject": history.Fail}[f[2]]
 		s.events = append(s.events, history.Event{Time: seconds(f[1]), Process: history.Resource, Type: outcome, F: history.Write, Key: w["key"], Client: f[3], Token: w.token()})
-	case slices.Contains([]string{"threw", "left", "usage", "idle"}, f[0]):
+	case slices.Contains([]string{"threw", "raced", "left", "usage", "idle"}, f[0]):
 		s.readObservation(f, w)
 	case mishapEvents[f[0]] != "":
 		s.note(seconds(f[2]), mishapEvents[f[0]], record.Mishap{Client: f[1], Control: "E", Stayed: w.time("stayed")}).Key = w["key"]
@@ -206,6 +206,9 @@ func (s *sketch) readObservation(f []string, w words) {
 	switch f[0] {
 	case "threw":
 		s.note(at, record.CrashEvent, record.Crash{Client: who, Thrown: w.thrown()})
+	case "raced":
+		write := record.Access{Writes: true, In: "lock.shuffle", Stack: []string{"lock.shuffle at lock.go:7"}}
+		s.note(at, record.RaceEvent, record.Race{Client: who, Accesses: [2]record.Access{write, write}})
 	case "left":
 		for i, text := range f[3:] {
 			least, most := interval(text)

@@ -77,7 +77,9 @@ func wildSketch(seed uint64) string {
 // mishap writes what lockcheck has seen after an eviction, or after the end of a main thread.
 func (w *wild) mishap(who string) {
 	at := w.r.Float64() * w.now
-	switch pick(w.r, "evicted", "evicted", "recreated", "liveson", "swallowed") {
+	switch pick(w.r, "evicted", "evicted", "recreated", "liveson", "swallowed", "raced") {
+	case "raced":
+		w.add("raced %s %.4f", who, at)
 	case "evicted":
 		w.add("evicted %s %.4f", who, at)
 	case "swallowed":

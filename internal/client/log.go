@@ -1,6 +1,7 @@
 package client
 
 import (
+	"io"
 	"os"
 	"regexp"
 	"slices"
@@ -21,12 +22,12 @@ func OpenLog(path string, secrets secret.Set) (stderr *os.File, finish func(), e
 	if err != nil {
 		return nil, nil, err
 	}
-	return pipeTo(file, secrets)
+	return pipeTo(file, secrets, io.Discard)
 }
 
-// pipeTo is OpenLog for a file that is open. It closes the file.
-func pipeTo(file *logfile.File, secrets secret.Set) (stderr *os.File, finish func(), err error) {
-	stderr, drain, err := secrets.Pipe(file)
+// pipeTo is OpenLog for a file that is open. It closes the file. reader gets a copy of the text.
+func pipeTo(file *logfile.File, secrets secret.Set, reader io.Writer) (stderr *os.File, finish func(), err error) {
+	stderr, drain, err := secrets.Pipe(io.MultiWriter(reader, file))
 	if err != nil {
 		file.Close()
 		return nil, nil, err

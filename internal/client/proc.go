@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -23,11 +24,12 @@ const drainTimeout = time.Second
 
 // Options say which program to run as a client.
 type Options struct {
-	Name     string   // name of the client in the history, such as "A"
-	Command  []string // program and arguments
-	Dir      string   // "" means the current folder
-	Env      []string // added to the harness's environment
-	Stderr   string   // file to which the program's standard error is appended; "" discards it
+	Name     string     // name of the client in the history, such as "A"
+	Command  []string   // program and arguments
+	Dir      string     // "" means the current folder
+	Env      []string   // added to the harness's environment
+	Files    []*os.File // the program gets them from file descriptor 3 on; Start closes them
+	Stderr   string     // file to which the program's standard error is appended; "" discards it
 	Recorder *history.Recorder
 	Secrets  secret.Set // to hide in what the program writes
 	// Space is a prefix that requests to the program add to lock names. Histories do not
@@ -69,9 +71,10 @@ func Start(o Options) (*Proc, error) {
 	}
 	cmd := exec.Command(o.Command[0], o.Command[1:]...)
 	cmd.Dir = o.Dir
-	cmd.Env = append(os.Environ(), o.Env...)
+	cmd.Env = slices.Concat(os.Environ(), []string{raceOptions()}, o.Env)
+	cmd.ExtraFiles = slices.Clone(o.Files)
 
-	var childFiles []*os.File // this process's copies of the child's file descriptors
+	childFiles := slices.Clone(o.Files) // this process's copies of the child's file descriptors
 	defer func() {
 		for _, f := range childFiles {
 			f.Close()
@@ -94,7 +97,7 @@ func Start(o Options) (*Proc, error) {
 	if o.Stderr != "" {
 		var stderr *os.File
 		if log, err = logfile.Open(o.Stderr); err == nil {
-			stderr, finishLog, err = pipeTo(log, o.Secrets)
+			stderr, finishLog, err = pipeTo(log, o.Secrets, &raceReader{client: o.Name, rec: o.Recorder})
 		}
 		if err != nil {
 			stdinW.Close()

@@ -28,6 +28,7 @@ type Observation struct {
 	Idle  *record.Idle
 
 	Swallowed *record.Swallowed
+	Race      *record.Race
 	Mishap    *record.Mishap // the event's F says which
 }
 
@@ -57,6 +58,8 @@ func (r *Run) readObservation(e *history.Event) *Observation {
 		value = &o.Idle
 	case isNote(e, record.SwallowedEvent):
 		value = &o.Swallowed
+	case isNote(e, record.RaceEvent):
+		value = &o.Race
 	case isNote(e, record.EvictedEvent), isNote(e, record.RecreatedEvent), isNote(e, record.LivesOnEvent):
 		value = &o.Mishap
 	default:

@@ -19,7 +19,7 @@ func (c Client) Violations() (all []Violation) {
 	}
 	rules := []func() []Violation{
 		c.earlyRefusals, c.overdueAnswers, c.unfoundedLosses, c.shortLeases, c.longLeases, c.shrinkingLeases,
-		c.exceptions, c.crashes, c.swallowedCancellations, c.leaks, c.endlessTraffic, c.claimsAfterEviction, c.recreations, c.survivors,
+		c.exceptions, c.crashes, c.swallowedCancellations, c.dataRaces, c.leaks, c.endlessTraffic, c.claimsAfterEviction, c.recreations, c.survivors,
 	}
 	for _, rule := range rules {
 		all = append(all, rule()...)

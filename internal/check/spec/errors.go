@@ -75,6 +75,19 @@ func (c Client) swallowedCancellations() (found []Violation) {
 	return found
 }
 
+// dataRaces is a rule of the property errors. Two goroutines of a client use the same memory without synchronization,
+// and one of them writes. Go's race detector observes this, so no fault excuses it.
+//
+//	watched lease=10
+//	A acquire 0-1 ok lease=10
+//	raced A 4
+func (c Client) dataRaces() (found []Violation) {
+	for _, o := range c.observationsOf(record.RaceEvent) {
+		found = append(found, observed(DataRace, o, o.Time))
+	}
+	return found
+}
+
 // closing reports whether a client had been asked to shut down by t, and had not started again.
 func (c Client) closing(client int32, t int64) (asked bool) {
 	for _, e := range c.ExitsOf(client) {

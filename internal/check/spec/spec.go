@@ -85,6 +85,7 @@ const (
 	Exception   Rule = "exception"
 	ThreadCrash Rule = "thread crash"
 	Swallowed   Rule = "swallowed"
+	DataRace    Rule = "data race"
 
 	Leak           Rule = "leak"
 	EndlessTraffic Rule = "endless traffic"
@@ -97,7 +98,7 @@ var Rules = []Rule{
 	RefusedWhileFree, ReaderRefused, Starved, NotReleased, KeptAtExit, KeptForDead, HolderRefused, ReleaseThrows, CallHangs, NoProgress,
 	EarlyRefusal, OverdueAnswer, SlowHandOver, UnprovokedLoss, NoticeAfterRelease, ShortLease, LongLease, ShrinkingLease,
 	Exception, ThreadCrash, Leak, EndlessTraffic,
-	OutlivesProgram, RenewedWhenGone, ReleasedWhenGone, Recreated, Swallowed,
+	OutlivesProgram, RenewedWhenGone, ReleasedWhenGone, Recreated, Swallowed, DataRace,
 }
 
 // Property returns the name of the property that a breach of the rule violates.
@@ -119,7 +120,7 @@ func (r Rule) Property() string {
 		return "wait"
 	case UnprovokedLoss, NoticeAfterRelease, ShortLease, LongLease, ShrinkingLease, RenewedWhenGone, ReleasedWhenGone, Recreated:
 		return "hold"
-	case Exception, ThreadCrash, Swallowed:
+	case Exception, ThreadCrash, Swallowed, DataRace:
 		return "errors"
 	case Leak, EndlessTraffic:
 		return "leaks"

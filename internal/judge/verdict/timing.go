@@ -27,7 +27,7 @@ func needsTime(p *checker.Property, lease time.Duration) bool {
 	switch {
 	case slices.Contains([]string{checker.RenewedWhenGone, checker.ReleasedWhenGone, checker.Recreated}, p.Cause):
 		return false // the entry was gone, however long anything took
-	case p.Cause == checker.Swallowed:
+	case p.Cause == checker.Swallowed, p.Kind() == checker.DataRace:
 		return false
 	case p.Name == checker.Liveness:
 		return p.Cause != checker.ReleaseThrows && p.Cause != checker.Crashed
@@ -49,7 +49,7 @@ func MustRepeat(r *reports.Run) bool {
 		return false
 	}
 	flaw, _ := FirstFlaw(r)
-	if flaw == nil {
+	if flaw == nil || flaw.Kind() == checker.DataRace { // the detector has no false alarms
 		return false
 	}
 	return needsCalm(flaw) || slices.Contains([]string{checker.CallHangs, checker.HolderRefused, checker.ReleaseThrows}, flaw.Cause)

@@ -56,6 +56,7 @@ var unavailable = map[string]string{
 	checker.SlowHandOver:       "a waiter can sleep beside a free lock",
 	checker.LostWithoutFault:   "a holder can lose its lock without any fault, and is told",
 	checker.NoticeAfterRelease: "a released lock can be reported as lost",
+	checker.DataRace:           "goroutines can corrupt the library's state",
 	checker.Swallowed:          "a cancelled caller can work on",
 }
 
