@@ -48,6 +48,7 @@ func (a *app) useLibrary(c *cobra.Command) error {
 	offerVariants(c, l.Variants)
 	values := leaseFlags(l.TTL, l.Lease)
 	values["client"] = asArray(client)
+	values[settings.HooksField] = strings.Join(l.Hooks, ",")
 	switch {
 	case c.Flags().Changed(custom.Field), endpointsSuffice(c, l.Server != ""):
 	case l.Server != "":

@@ -17,6 +17,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/config/settings"
 	"github.com/lockcheck/lockcheck/internal/config/shard"
 	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/hooks"
 	"github.com/lockcheck/lockcheck/internal/kinds/faults"
 	"github.com/lockcheck/lockcheck/internal/kinds/scenario"
 	"github.com/lockcheck/lockcheck/internal/library"
@@ -57,6 +58,7 @@ func (f *runFlags) add(c *cobra.Command) {
 	fs.IntVar(&f.repeat, "repeat", 1, "number of runs of each scenario")
 	fs.StringVar(&f.client, "client", "", `command that starts the adapter of your lock, as 'COMMAND ARGS' or a JSON array (default: the backend's built-in lock)`)
 	addLibrary(c, &f.Library)
+	fs.StringSliceVar(&f.Hooks, settings.HooksField, nil, settings.HooksDoc+" (default: those of the library)")
 	f.server.add(c)
 	f.addResults(c)
 	f.addBin(c)
@@ -153,6 +155,11 @@ func (f *runFlags) complete() error {
 	if l, err := library.Find(f.Library); err == nil {
 		f.library = l
 		f.LibraryFailover = l.FailoverBackend()
+	}
+	for _, name := range f.Hooks {
+		if err := hooks.CheckName(name); err != nil {
+			return usagef("--%s: %w", settings.HooksField, err)
+		}
 	}
 	f.Seed = cmp.Or(f.Seed, int64(rand.Uint32()))
 	var err error

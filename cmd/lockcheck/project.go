@@ -8,6 +8,7 @@ import (
 	"io"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -110,6 +111,9 @@ func (a *app) useLock(c *cobra.Command, l *project.Lock) error {
 	}
 	if variants, listed := l.Variants(); listed && !namesClient(c) { // their arguments are for the file's client
 		offerVariants(c, variants)
+	}
+	if names, listed := l.Hooks(); listed && !namesClient(c) {
+		values[settings.HooksField] = strings.Join(names, ",")
 	}
 	if err := setUnlessGiven(c, values); err != nil {
 		return err

@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"path"
 	"runtime"
+	"slices"
 
 	"github.com/lockcheck/lockcheck/clients"
+	"github.com/lockcheck/lockcheck/internal/hooks"
 )
 
 const (
@@ -52,8 +54,13 @@ func installWithGo(ctx context.Context, s *site) ([]string, error) {
 		return nil, s.unavailable(err)
 	}
 	program := s.path("client")
-	if err := s.run(ctx, env, "go", "build", "-mod=readonly", "-buildvcs=false", "-ldflags=-s -w", "-o", program, "."); err != nil {
-		return nil, s.misfit(err)
+	build := func(flags ...string) error {
+		return s.run(ctx, env, slices.Concat([]string{"go", "build", "-mod=readonly", "-buildvcs=false", "-ldflags=-s -w", "-o", program}, flags, []string{"."})...)
+	}
+	if build(hooks.GoFlags(s.Hooks)...) != nil { // the C compiler may not work, and the test then says what it lacks
+		if err := build(); err != nil {
+			return nil, s.misfit(err)
+		}
 	}
 	if err := checkBuiltVersion(s, program); err != nil {
 		return nil, err

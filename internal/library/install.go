@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/internal/config/toolchain"
+	"github.com/lockcheck/lockcheck/internal/hooks"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 )
@@ -88,6 +89,9 @@ func (l Lock) site(ctx context.Context) (_ *site, err error) {
 	}
 	inputs := sha256.New()
 	fmt.Fprintln(inputs, recipe, l.Packages(), s.files)
+	if l.Ecosystem == Go {
+		fmt.Fprintln(inputs, hooks.GoFlags(l.Hooks))
+	}
 	if program := ecosystems[l.Ecosystem].runtime; program != "" {
 		if err := toolchain.Installed(program); err != nil {
 			return nil, err

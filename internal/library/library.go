@@ -41,6 +41,7 @@ type Lock struct {
 	Imports  []Import `yaml:"imports"`
 	Programs []string `yaml:"programs"` // what the adapter starts from PATH
 
+	Hooks    []string  `yaml:"hooks"` // the lock's packages, classes, modules or files
 	Variants []Variant `yaml:"variants"`
 
 	Backends []string      `yaml:"backends"` // the default, and then patterns of others

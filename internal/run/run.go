@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/lockcheck/lockcheck/history"
+	"github.com/lockcheck/lockcheck/internal/hooks"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/stage"
 	"github.com/lockcheck/lockcheck/reports"
@@ -73,6 +74,10 @@ func Play(ctx context.Context, sc *scenarios.Scenario, o Options) (_ *Played, er
 			err = fmt.Errorf("with the faults %v: %w", sc.Messages, err)
 		}
 		return played, err
+	}
+	if o.Lines == nil && len(o.Hooks) > 0 && len(o.Client) > 0 {
+		o.Lines = hooks.NewLines(o.Hooks)
+		defer func() { err = errors.Join(err, o.Lines.Close()) }()
 	}
 	r, err := newJournal(sc, o)
 	if err != nil {

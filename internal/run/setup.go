@@ -53,7 +53,7 @@ func (r *journal) realPlatform() *stage.Real {
 	composed := o.Program != nil && o.Program.Contained() // its player has the containers
 	platform := &stage.Real{
 		Dir: r.summary.Dir, Client: o.Client, ClientImage: o.ClientImage, Containers: o.Runtime == DockerRuntime && !composed,
-		Versions: o.Versions, Bin: o.Bin, Cache: o.Cache, Network: o.Network,
+		Versions: o.Versions, Bin: o.Bin, Cache: o.Cache, Network: o.Network, Lines: o.Lines,
 	}
 	if o.Host != nil {
 		platform.Host = o.Host.Host

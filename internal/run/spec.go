@@ -19,6 +19,8 @@ import (
 	"github.com/lockcheck/lockcheck/internal/config/request"
 	"github.com/lockcheck/lockcheck/internal/config/settings"
 	"github.com/lockcheck/lockcheck/internal/config/shard"
+	"github.com/lockcheck/lockcheck/internal/hooks"
+	"github.com/lockcheck/lockcheck/internal/library"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/servers/address"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
@@ -75,6 +77,10 @@ type Spec struct {
 
 	// Library is the entry of the catalogue that Client is the adapter of, as NAME@VERSION, or "".
 	Library string `json:"library,omitempty"`
+	// Hooks names the packages, classes, modules or files of the lock, whose lines get hooks in generated stories.
+	Hooks []string `json:"hooks,omitempty"`
+	// Lines collects what the hooks of several runs have seen. It may be nil.
+	Lines *hooks.Lines `json:"-"`
 	// Variant names the options of the lock that Client has, or is "" for the usual ones.
 	Variant string `json:"variant,omitempty"`
 	// VariantArgs is the number of arguments at the end of Client that choose those options.
@@ -211,12 +217,21 @@ func (s Spec) Command(verb string, sc *scenarios.Scenario) string {
 		usual, _ := s.SplitClient()
 		add("client", JoinCommand(known.HideArgs(usual)))
 	}
+	add(settings.HooksField, s.hooksFlag())
 	add("variant", s.variantFlag(known))
 	add("shard", s.Shard.String())
 	for _, software := range slices.Sorted(maps.Keys(s.Bin)) {
 		add("bin", software+"="+s.Bin[software])
 	}
 	return shell.Join(args...)
+}
+
+// hooksFlag returns the value of --hooks, or "" if the catalogue has the same names.
+func (s Spec) hooksFlag() string {
+	if l, err := library.Find(s.Library); err == nil && slices.Equal(l.Hooks, s.Hooks) {
+		return ""
+	}
+	return strings.Join(s.Hooks, ",")
 }
 
 // JoinCommand returns a client's command line in the format of the flag --client: separated

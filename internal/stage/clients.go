@@ -31,6 +31,8 @@ type Client struct {
 	// Warm means that the client has used a lock. The story sets it. It becomes false again when the
 	// client or the servers restart.
 	Warm bool
+	// Renewed means that the client's library has renewed a lock in the background. The story sets it.
+	Renewed bool
 
 	hello    client.Hello
 	resource resource.At // the resource's address for this client
@@ -264,6 +266,9 @@ func (s *Stage) closeClients(ctx context.Context) error {
 	if s.dead.Load() {
 		patience = 0 // the clients may be waiting for the dead server
 	}
+	collecting, stop := context.WithTimeout(ctx, patience)
+	defer stop()
+	s.CollectLines(collecting)
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	closed := make(chan error)

@@ -7,6 +7,7 @@ import (
 	"os"
 
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/hooks"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
 	"github.com/lockcheck/lockcheck/nemesis"
@@ -22,6 +23,7 @@ type Real struct {
 	Bin         map[string]string // paths of server programs, by software
 	Cache       *servers.Cache    // may be nil
 	Network     string            // ProxyNetwork, NetnsNetwork, or "" for the one that the faults need
+	Lines       *hooks.Lines      // says what to hook in the clients, and collects the result; nil means no hooks
 	Host        *Host             // runs the needed servers, which no fault may hit; nil means that the run starts them
 
 	stage    *Stage
@@ -87,7 +89,9 @@ func (r *Real) startServers(ctx context.Context) (started []server, err error) {
 
 func (*Real) listen() (net.Listener, error) { return nil, nil }
 
-func (r *Real) newClientNode(m member) clientNode { return &processes{member: m, platform: r} }
+func (r *Real) newClientNode(m member) clientNode {
+	return &processes{member: m, platform: r, links: map[string]*hooks.Link{}}
+}
 
 func (r *Real) watch(ctx context.Context) error {
 	if err := r.startObserver(ctx); err != nil {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/client"
+	"github.com/lockcheck/lockcheck/internal/hooks"
 	"github.com/lockcheck/lockcheck/internal/servers"
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
 	"github.com/lockcheck/lockcheck/internal/sys/safename"
@@ -32,7 +33,8 @@ type processes struct {
 	member
 	platform  *Real
 	all       []*client.Proc
-	container servers.Container // nil unless the client runs from Real.ClientImage
+	links     map[string]*hooks.Link // by the first client of each process
+	container servers.Container      // nil unless the client runs from Real.ClientImage
 }
 
 func (n *processes) startClient(ctx context.Context, o client.Options) (_ *client.Conversation, err error) {
@@ -46,6 +48,7 @@ func (n *processes) startClient(ctx context.Context, o client.Options) (_ *clien
 	o.Stderr = filepath.Join(r.Dir, safename.File("client-", o.Name, ".log", r.stage.Scenario.Clients))
 	o.Env = []string{clientVariable + "=" + n.run}
 	o.Start = func(cmd *exec.Cmd) error { return r.powers.start(n.name, cmd, false) }
+	n.hook(&o)
 	p, err := client.Start(o)
 	if err != nil {
 		return nil, err

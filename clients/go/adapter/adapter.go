@@ -16,7 +16,9 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"path/filepath"
 	"runtime"
+	"runtime/coverage"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -153,9 +155,25 @@ var (
 // its wait.
 const operationTimeout = 5 * time.Second
 
+// saveCounters writes the counters of a program that was built with -cover, once a second. Go writes them only
+// when a program exits, and lockcheck kills many.
+func saveCounters(dir string) {
+	for dir != "" {
+		time.Sleep(time.Second)
+		older, _ := filepath.Glob(filepath.Join(dir, fmt.Sprintf("covcounters.*.%d.*", os.Getpid())))
+		if coverage.WriteCountersDir(dir) != nil {
+			return
+		}
+		for _, file := range older {
+			os.Remove(file)
+		}
+	}
+}
+
 // Main serves requests on standard input until it is asked to close or the
 // harness is gone.
 func Main(a Adapter) {
+	go saveCounters(os.Getenv("GOCOVERDIR"))
 	s := &server{adapter: a, out: json.NewEncoder(os.Stdout)}
 	actors := map[string]chan request{} // the first has no name, unless the lock is a MultiActor
 	var working sync.WaitGroup

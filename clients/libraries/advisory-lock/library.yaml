@@ -5,6 +5,7 @@ package: advisory-lock
 version: 2.0.0
 since: 2.0.0
 adapter: [../../node/advisory-lock.js]
+hooks: [advisory-lock]
 backends: [postgres-session, pgbouncer-*-session]
 crash: The library's pg.Client has no listener for error, and the caller cannot add one, so a broken connection ends the process. See src/index.ts, newClient.
 variants:

@@ -7,6 +7,7 @@ version: 6.9.14
 since: 5.21.0 # earlier connections may ignore the option url, and go to the default port
 with: [ioredis@6.2.0]
 adapter: [../../node/bullmq.js]
+hooks: [bullmq/dist/cjs/classes/lock-manager.js, bullmq/dist/esm/classes/lock-manager.js]
 backends: [redis, redis-aof-*]
 lease: 30s # lockDuration
 departures:

@@ -5,6 +5,7 @@ package: k8s.io/client-go
 driver: true
 version: 0.38.0
 adapter: [../../kubernetes/main.go]
+hooks: [k8s.io/client-go/tools/leaderelection]
 backends: [kubernetes]
 lease: 15s # there is no default; this is LeaseDuration in Kubernetes's own components
 ttl: 2s # candidates compare renewals in whole seconds, so they may miss those of a lease of 1 s

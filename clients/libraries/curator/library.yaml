@@ -3,6 +3,7 @@ ecosystem: maven
 package: org.apache.curator:curator-recipes
 version: 5.9.0
 adapter: [CuratorLocks.java, CuratorSession.java]
+hooks: [org.apache.curator.framework.recipes.locks]
 backends: [zookeeper]
 lease: 60s # the session timeout
 locks:
@@ -24,6 +25,7 @@ locks:
     expected: [] # it passes
   - name: curator-leader-latch
     summary: Curator's LeaderLatch
+    hooks: [org.apache.curator.framework.recipes.leader.LeaderLatch]
     adapter: [CuratorLatch.java, CuratorSession.java]
     departures:
       - A latch that has lost the lead does not act as the leader again before its next acquire, even if the lead returns.

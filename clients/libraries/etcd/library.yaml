@@ -13,6 +13,10 @@ departures:
 locks:
   - name: etcd
     summary: the Mutex of etcd's package concurrency
+    hooks:
+      - go.etcd.io/etcd/client/v3/concurrency/mutex.go
+      - go.etcd.io/etcd/client/v3/concurrency/session.go
+      - go.etcd.io/etcd/client/v3/concurrency/key.go
     adapter: [../../go/etcd/main.go]
     expected:
       - property: mutex
@@ -30,6 +34,11 @@ locks:
         source: lease.go, recvKeepAlive and deadlineLoop
   - name: etcd-read-write
     summary: etcd's experimental RWMutex
+    hooks:
+      - go.etcd.io/etcd/client/v3/concurrency/session.go
+      - go.etcd.io/etcd/client/v3/experimental/recipes/rwmutex.go
+      - go.etcd.io/etcd/client/v3/experimental/recipes/key.go
+      - go.etcd.io/etcd/client/v3/experimental/recipes/wait.go
     adapter: [../../go/etcdrw/main.go]
     departures:
       - *session

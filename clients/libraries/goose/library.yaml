@@ -7,6 +7,7 @@ version: 3.30.2
 since: 3.26.0
 with: [github.com/jackc/pgx/v5@5.14.1]
 adapter: [../../go/goose/main.go]
+hooks: [github.com/pressly/goose/v3/lock]
 backends: [postgres-lease, postgres-async-commit-lease]
 lease: 30s
 ttl: 1s

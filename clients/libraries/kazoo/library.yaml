@@ -4,6 +4,7 @@ package: kazoo
 version: 2.11.0
 since: 2.5.0
 adapter: [kazoo_locks.py]
+hooks: [kazoo.recipe.lock]
 backends: [zookeeper]
 lease: 10s # the session timeout
 variants:

@@ -5,6 +5,7 @@ package: mongodb-lock
 version: 1.0.1
 with: [mongodb@3.7.4]
 adapter: [../../node/mongodb-lock.js]
+hooks: [mongodb-lock]
 server: mongodb
 lease: 30s
 expected:

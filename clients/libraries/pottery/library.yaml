@@ -22,10 +22,12 @@ expected:
 locks:
   - name: pottery
     summary: pottery's Redlock, which allows three renewals
+    hooks: [pottery.redlock, pottery.executor]
     variants:
       - {name: block, args: [block], summary: "with lock:, which waits without a limit"}
   - name: pottery-asyncio
     summary: pottery's AIORedlock, which allows three renewals
+    hooks: [pottery.aioredlock]
     since: 3.0.1
     adapter: [pottery_asyncio.py]
     variants:

@@ -8,6 +8,7 @@ adapter: [python_redis_lock.py]
 backends: [redis, redis-aof-*]
 lease: 60s # by default a lock never expires; this is expire in the manual's example
 ttl: 1s
+hooks: [redis_lock]
 departures:
   - The lock has an expiry. By default, it never expires.
   - The client comes from Redis.from_url, which repeats no command. Redis(host=...) repeats one up to ten times in redis-py 8.

@@ -22,11 +22,13 @@ expected:
 locks:
   - name: redis-py
     summary: redis-py's Lock
+    hooks: [redis.lock]
     variants:
       - {name: block, args: [block], summary: "with lock:, which waits without a limit"}
       - {name: retry, args: [retry], summary: the client repeats a failed command three times}
   - name: redis-py-asyncio
     summary: the Lock of redis.asyncio
+    hooks: [redis.asyncio.lock]
     since: 4.2.2
     adapter: [redis_py_asyncio.py]
     variants:

@@ -5,6 +5,7 @@ version: 5.8.0
 since: 5.2.0 # earlier versions ignore acquireAttemptsLimit, and try for 10 s
 with: [ioredis@6.2.0]
 adapter: [../../node/redis-semaphore.js]
+hooks: [redis-semaphore]
 backends: [redis, redis-aof-*]
 lease: 10s # lockTimeout
 departures:

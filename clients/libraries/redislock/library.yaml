@@ -7,6 +7,7 @@ version: 0.10.0
 since: 0.9.0
 with: [github.com/redis/go-redis/v9@9.24.1]
 adapter: [../../go/redislock/main.go]
+hooks: [github.com/bsm/redislock]
 backends: [redis, redis-aof-*, redis-replicated]
 variants:
   - name: exponential

@@ -10,6 +10,13 @@ locks:
   - name: redisson
     summary: Redisson's RLock, with its watchdog
     args: [plain]
+    hooks:
+      - org.redisson.RedissonBaseLock
+      - org.redisson.RedissonLock
+      - org.redisson.RedissonLockEntry
+      - org.redisson.renewal
+      - org.redisson.pubsub.LockPubSub
+      - org.redisson.pubsub.PublishSubscribe
     variants:
       - name: fixed-lease
         summary: each acquire names its lease, so that no watchdog renews it
@@ -26,6 +33,14 @@ locks:
   - name: redisson-fair
     summary: Redisson's fair lock
     args: [fair]
+    hooks:
+      - org.redisson.RedissonBaseLock
+      - org.redisson.RedissonLock
+      - org.redisson.RedissonFairLock
+      - org.redisson.RedissonLockEntry
+      - org.redisson.renewal
+      - org.redisson.pubsub.LockPubSub
+      - org.redisson.pubsub.PublishSubscribe
     expected:
       - property: hold
         cause: released after eviction
@@ -36,15 +51,37 @@ locks:
   - name: redisson-read-write
     summary: Redisson's RReadWriteLock
     args: [read-write]
+    hooks:
+      - org.redisson.RedissonBaseLock
+      - org.redisson.RedissonLock
+      - org.redisson.RedissonReadLock
+      - org.redisson.RedissonWriteLock
+      - org.redisson.RedissonLockEntry
+      - org.redisson.renewal
+      - org.redisson.pubsub.LockPubSub
+      - org.redisson.pubsub.PublishSubscribe
     expected: [] # it passes
   - name: redisson-fenced
     summary: Redisson's RFencedLock
     since: 3.19.0
     adapter: [RedissonFenced.java, RedissonLocks.java, RedissonClients.java]
+    hooks:
+      - org.redisson.RedissonBaseLock
+      - org.redisson.RedissonLock
+      - org.redisson.RedissonFencedLock
+      - org.redisson.RedissonLockEntry
+      - org.redisson.renewal
+      - org.redisson.pubsub.LockPubSub
+      - org.redisson.pubsub.PublishSubscribe
     expected: [] # it passes
   - name: redisson-semaphore # a permit has no default lease, so it gets that of the locks
     summary: Redisson's RPermitExpirableSemaphore, with two permits
     adapter: [RedissonSemaphore.java, RedissonClients.java]
+    hooks:
+      - org.redisson.RedissonPermitExpirableSemaphore
+      - org.redisson.RedissonLockEntry
+      - org.redisson.pubsub.SemaphorePubSub
+      - org.redisson.pubsub.PublishSubscribe
     expected:
       - property: lease
         cause: too many holders

@@ -6,6 +6,7 @@ version: 5.0.0-beta.2
 since: 4.2.0
 with: [ioredis@6.2.0]
 adapter: [../../node/redlock5.js]
+hooks: [redlock]
 imports: [{from: redlock5, to: redlock}]
 args: [ioredis-defaults]
 backends: [redis, redis-aof-*, redlock]

@@ -6,6 +6,7 @@ version: 4.18.1
 since: 4.12.0
 with: [github.com/redis/go-redis/v9@9.24.1]
 adapter: [../../go/redsync/main.go]
+hooks: [github.com/go-redsync/redsync/v4]
 args: [-client-retries]
 backends: [redis, redis-aof-*, redlock]
 lease: 8s

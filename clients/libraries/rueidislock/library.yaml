@@ -5,6 +5,7 @@ package: github.com/redis/rueidis
 driver: true
 version: 1.0.80
 adapter: [../../go/rueidislock/main.go]
+hooks: [github.com/redis/rueidis/rueidislock]
 backends: [redis, redis-aof-*]
 lease: 5s # KeyValidity
 variants:

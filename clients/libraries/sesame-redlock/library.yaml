@@ -5,6 +5,7 @@ package: "@sesamecare-oss/redlock"
 version: 1.4.0
 with: [ioredis@6.2.0]
 adapter: [../../node/sesame-redlock.js]
+hooks: ["@sesamecare-oss/redlock"]
 backends: [redis, redis-aof-*, redlock]
 lease: 5s # there is no default; this is the manual's example
 departures:

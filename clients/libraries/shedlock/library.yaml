@@ -1,6 +1,7 @@
 manual: https://github.com/lukas-krecan/ShedLock
 ecosystem: maven
 version: 7.12.0
+hooks: [net.javacrumbs.shedlock]
 lease: 10m # ShedLock has no default; this is defaultLockAtMostFor in its manual
 locks:
   - name: shedlock

@@ -5,6 +5,7 @@ since: 5.4.0
 locks:
   - name: spring-integration-jdbc
     summary: Spring Integration's JdbcLockRegistry
+    hooks: [org.springframework.integration.jdbc.lock]
     package: org.springframework.integration:spring-integration-jdbc
     with: [org.postgresql:postgresql@42.7.15, com.zaxxer:HikariCP@7.1.0]
     adapter: [SpringJdbc.java, JdbcBeans.java, SpringLocks.java, ../connections/Postgres.java]
@@ -29,6 +30,7 @@ locks:
         source: JdbcLockRegistry.java, JdbcLock.tryLock
   - name: spring-integration-redis
     summary: Spring Integration's RedisLockRegistry
+    hooks: [org.springframework.integration.redis.util.RedisLockRegistry]
     package: org.springframework.integration:spring-integration-redis
     with: [io.lettuce:lettuce-core@7.5.2.RELEASE]
     adapter: [SpringRedis.java, SpringLocks.java, ../connections/Lettuce.java]

@@ -10,6 +10,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/config/settings"
 	"github.com/lockcheck/lockcheck/internal/config/toolchain"
+	"github.com/lockcheck/lockcheck/internal/hooks"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
 	"github.com/lockcheck/lockcheck/internal/sys/shell"
 )
@@ -17,6 +18,13 @@ import (
 // Build runs the field build, if there is one, in the file's folder. progress gets the command, and
 // output gets what the command prints. Secrets are masked in both.
 func (l *Lock) Build(ctx context.Context, progress, output io.Writer) error {
+	if len(l.hooks) > 0 && !hooks.HasLauncher(l.client) {
+		// Only Go reads these flags. If the build fails with them, the test goes on, and says what it lacks.
+		flags := "GOFLAGS=" + strings.Join(append(strings.Fields(os.Getenv("GOFLAGS")), hooks.GoFlags(l.hooks)...), " ")
+		if toolchain.Build(ctx, l.build, l.dir(), l.Secrets(), progress, io.Discard, flags) == nil {
+			return nil
+		}
+	}
 	if err := toolchain.Build(ctx, l.build, l.dir(), l.Secrets(), progress, output); err != nil {
 		return l.wrong(settings.BuildField, err)
 	}

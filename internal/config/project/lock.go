@@ -12,6 +12,7 @@ import (
 	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/config/program"
 	"github.com/lockcheck/lockcheck/internal/config/settings"
+	"github.com/lockcheck/lockcheck/internal/hooks"
 	"github.com/lockcheck/lockcheck/internal/library"
 	"github.com/lockcheck/lockcheck/internal/servers/custom"
 	"github.com/lockcheck/lockcheck/internal/sys/shell"
@@ -32,6 +33,7 @@ type Lock struct {
 	libraryName string
 	client      []string
 	variants    []library.Variant
+	hooks       []string
 	build       string
 	file        settings.Mapping
 }
@@ -41,7 +43,7 @@ const (
 )
 
 // onlyOfLocks are the fields, besides the client, that programs do not have.
-var onlyOfLocks = []string{scenariosField, settings.ProductionTTLField, settings.VariantsField}
+var onlyOfLocks = []string{scenariosField, settings.ProductionTTLField, settings.VariantsField, settings.HooksField}
 
 func (l *Lock) fields() []settings.Field {
 	words := func(text string) ([]string, error) { return strings.Fields(strings.ReplaceAll(text, ",", " ")), nil }
@@ -55,6 +57,7 @@ func (l *Lock) fields() []settings.Field {
 		{Name: "ttl", Doc: "lease (TTL) that the clients request (default: set by the scenario)", Value: &l.TTL},
 		{Name: settings.ProductionTTLField, Doc: settings.ProductionTTLDoc, Value: &l.ProductionTTL},
 		{Name: scenariosField, Doc: "names or files of the scenarios to run (default: ci)", Value: settings.List{To: &l.Scenarios, Split: words}},
+		{Name: settings.HooksField, Doc: settings.HooksDoc + ". This list replaces that of a library, and [] means none", Value: settings.List{To: &l.hooks, Split: words}},
 		l.variantsField(),
 	}
 }
@@ -100,6 +103,11 @@ func (l *Lock) check() error {
 	}
 	if l.ProductionTTL < time.Millisecond && l.file.Has(settings.ProductionTTLField) {
 		errs = append(errs, l.wrong(settings.ProductionTTLField, errors.New("must be at least 1ms: write the lease that your lock has in production, such as 30s, or leave the field out")))
+	}
+	for _, name := range l.hooks {
+		if err := hooks.CheckName(name); err != nil {
+			errs = append(errs, l.wrong(settings.HooksField, err))
+		}
 	}
 	for i, name := range l.Scenarios {
 		if strings.ContainsAny(name, "./") && !filepath.IsAbs(name) {
@@ -166,6 +174,9 @@ func (l *Lock) checkServers() error {
 func (l *Lock) wrong(field string, err error) error {
 	return fmt.Errorf("%s: %w", l.file.Place(field), err)
 }
+
+// Hooks returns the names under the field hooks, and whether the file has that field.
+func (l *Lock) Hooks() (names []string, listed bool) { return l.hooks, l.file.Has(settings.HooksField) }
 
 // Path returns the path of the file.
 func (l *Lock) Path() string { return l.file.Path }

@@ -29,6 +29,12 @@ const (
 // BuildField has the command that builds a client or a program.
 const BuildField = "build"
 
+// HooksField is the field, and the flag, that names the code of a lock.
+const HooksField = "hooks"
+
+// HooksDoc explains HooksField.
+const HooksDoc = "packages, classes, modules or files of the lock, such as com.example.lock. lockcheck counts which of their lines run, and in the JVM and in Python it pauses threads there"
+
 // VariantsField lists the other options of a lock.
 const VariantsField = "variants"
 

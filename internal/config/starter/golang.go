@@ -35,7 +35,7 @@ func golang(dir string) (Starter, error) {
 	s, err := lock{
 		source: "go/mylock/main.go", path: goDir + "/main.go", adapterSource: "go/adapter/adapter.go", adapterPath: goDir + "/adapter/adapter.go",
 		imports: [2]string{"github.com/lockcheck/lockcheck/clients/go/adapter", importPath + "/adapter"},
-		build:   build, client: "./" + buildDir + "/my-lock", needs: []string{"go"},
+		build:   build, client: "./" + buildDir + "/my-lock", hook: importPath + "/main.go", needs: []string{"go"},
 	}.starter()
 	if !joins {
 		s.Files = append(s.Files, File{goDir + "/go.mod", "makes the lock a module of its own", []byte("module " + goDir + "\n\ngo " + oldestGo + "\n")})

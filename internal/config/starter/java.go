@@ -30,7 +30,7 @@ func (b mavenBuild) script() []byte {
 func java(dir string) (Starter, error) {
 	const sources, script = "Adapter.java MyLock.java", "lockcheck-build.sh"
 	l := lock{
-		source: "java/MyLock.java", adapterSource: "java/Adapter.java", needs: []string{"javac"},
+		source: "java/MyLock.java", adapterSource: "java/Adapter.java", hook: "MyLock", needs: []string{"javac"},
 		build:  "javac -d " + buildDir + " " + sources,
 		client: quickJava + " -cp " + buildDir + " MyLock",
 	}

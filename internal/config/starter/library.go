@@ -110,6 +110,7 @@ func CopyOf(l library.Lock) (Starter, error) {
 	text = fmt.Appendf(text, "# %s. lockcheck starts this program once for each client.\n", l.Summary)
 	text = fmt.Appendf(text, "client: %s\n", shell.Join(slices.Concat(r.client, l.Args)...))
 	text = append(text, defaults(l, "")...)
+	text = append(text, hooksField(l.Hooks...)...)
 	text = append(text, variantsOf(l)...)
 	s.Files = append(s.Files, File{settings.FileName, "says what to test, and on which servers", text})
 	return s, nil

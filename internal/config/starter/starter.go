@@ -64,18 +64,19 @@ type lock struct {
 	path, adapterPath     string    // default: the names of the sources
 	imports               [2]string // how the source names the adapter, and how the written file does
 	build, client         string
+	hook                  string // names the lock's code, or is ""
 	needs                 []string
 }
 
 func python(string) (Starter, error) {
-	return lock{source: "python/my_lock.py", adapterSource: "python/adapter.py", client: "python3 my_lock.py", needs: []string{"python3"}}.starter()
+	return lock{source: "python/my_lock.py", adapterSource: "python/adapter.py", client: "python3 my_lock.py", hook: "my_lock", needs: []string{"python3"}}.starter()
 }
 
 // node writes files that end in .mjs, which are modules whatever a package.json says.
 func node(string) (Starter, error) {
 	return lock{
 		source: "node/my-lock.js", path: "my-lock.mjs", adapterSource: "node/adapter.js", adapterPath: "adapter.mjs",
-		imports: [2]string{"'./adapter.js'", "'./adapter.mjs'"}, client: "node my-lock.mjs", needs: []string{"node"},
+		imports: [2]string{"'./adapter.js'", "'./adapter.mjs'"}, client: "node my-lock.mjs", hook: "my-lock.mjs", needs: []string{"node"},
 	}.starter()
 }
 
@@ -112,13 +113,28 @@ backend: etcd
 nodes: 1
 %s# The program that takes and releases your lock. lockcheck starts it once for each client.
 client: %s
-# Names or files of scenarios. The suite ci generates hundreds of stories with faults.
+%s# Names or files of scenarios. The suite ci generates hundreds of stories with faults.
 scenarios: [ci]
 # The lease that clients request. By default, it is short, so that the test ends soon.
 # ttl: 2s
 # The lease that your lock has in production: put yours here. Findings that depend on time are judged at it.
 production-ttl: 30s
-`, build, l.client)
+`, build, l.client, hooksField(l.hook))
+}
+
+// hooksField returns the field with the names of a lock's code, or nothing if there are none.
+func hooksField(names ...string) []byte {
+	if len(names) == 0 || names[0] == "" {
+		return nil
+	}
+	text := fmt.Appendf(nil, `# The packages, classes or modules of the lock: add those of your library. lockcheck reports which of their lines
+# ran, and looks for races between threads in them.
+%s:
+`, settings.HooksField)
+	for _, name := range names {
+		text = fmt.Appendf(text, "  - %q\n", name)
+	}
+	return text
 }
 
 //go:embed job service

@@ -12,8 +12,8 @@ import (
 )
 
 // Build runs a shell command in the folder dir, and does nothing if the command is "". progress gets
-// the command, and output gets what the command prints. The known secrets are masked in both.
-func Build(ctx context.Context, command, dir string, known secret.Set, progress, output io.Writer) error {
+// the command, and output gets what the command prints. The known secrets are masked in both. env is added to its environment.
+func Build(ctx context.Context, command, dir string, known secret.Set, progress, output io.Writer, env ...string) error {
 	if command == "" {
 		return nil
 	}
@@ -32,6 +32,7 @@ func Build(ctx context.Context, command, dir string, known secret.Set, progress,
 	script := shell.Script(command)
 	cmd := exec.CommandContext(ctx, script[0], script[1:]...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, hidden, hidden
+	cmd.Env = append(cmd.Environ(), env...)
 	if err := cmd.Run(); err != nil {
 		return fmt.Errorf("the command failed: %w", err)
 	}
