@@ -166,8 +166,9 @@ type diagram struct {
 	freezes       map[string]bool // faults that keep clients from running
 	shared        bool            // several clients may hold the lock, so only the times in crowds are marked
 	crowds        []checker.Overlap
-	ofProgram     bool // the lanes are copies of a whole program, and all rows are shown
-	ofService     bool // that program is a service
+	pause         *record.Pause // of one thread, or nil
+	ofProgram     bool          // the lanes are copies of a whole program, and all rows are shown
+	ofService     bool          // that program is a service
 
 	rows         []row
 	ops          int
@@ -193,6 +194,7 @@ func newDiagram(events []history.Event, rep *checker.Report, o Options) *diagram
 		d.exchanges = o.Diagnosis.Wire
 	}
 	names := d.addReleasers(events, d.addSenders(d.fromWitnesses(), events))
+	names = d.addPaused(events, names)
 	hasLock, hasResource := false, false
 	seen := map[string]bool{}
 	var inOrder, proving []string
@@ -245,6 +247,9 @@ func newDiagram(events []history.Event, rep *checker.Report, o Options) *diagram
 	if hasResource && d.resourceLane < 0 {
 		d.resourceLane = len(d.lanes)
 		d.lanes = append(d.lanes, "resource")
+	}
+	for _, name := range declaredClients(events) { // a fault on a process also names its threads that did nothing
+		seen[name] = true
 	}
 	for name := range seen {
 		if d.clients[name] == nil {
@@ -311,6 +316,15 @@ func (d *diagram) addReleasers(events []history.Event, names []string) []string 
 	return names
 }
 
+// declaredClients returns the clients that lockcheck has started.
+func declaredClients(events []history.Event) []string {
+	var capabilities map[string][]string
+	if i := slices.IndexFunc(events, func(e history.Event) bool { return e.Process == history.Harness && e.F == record.ClientsEvent }); i >= 0 {
+		_ = json.Unmarshal(events[i].Value, &capabilities) // a value that cannot be read declares none
+	}
+	return slices.Collect(maps.Keys(capabilities))
+}
+
 func isClient(process string) bool {
 	return process != history.Harness && process != history.Nemesis && process != history.Resource && process != history.Observer
 }
@@ -326,6 +340,8 @@ func (d *diagram) addEvent(e history.Event) {
 		d.addFault(e)
 	case e.Process == history.Resource:
 		d.addResourceEvent(e)
+	case e.Process == history.Harness:
+		d.addPause(e)
 	case isClient(e.Process):
 		// A check is drawn and counted when it completes.
 		if e.Type == history.Invoke && (e.F != history.Check || d.clients[e.Process] == nil) {

@@ -18,6 +18,8 @@ type Move struct {
 	At     At     // the zero value means that nothing disturbs the move's messages
 	// Program is set for the move random-program, and nil for all others.
 	Program *Program `json:",omitempty"`
+	// Pause is set for the move pause-thread, and nil for all others.
+	Pause *Pause `json:",omitempty"`
 
 	Line int
 }
@@ -48,6 +50,9 @@ func (m Move) String() string {
 	text, at := strings.TrimSpace(m.Client+" "+m.Name), m.At
 	if m.Program != nil {
 		return text + " " + m.Program.String()
+	}
+	if m.Pause != nil {
+		return text + " " + m.Pause.String()
 	}
 	if at == (At{}) {
 		return text
@@ -92,6 +97,9 @@ func (m Move) YAML() string {
 	if m.Program != nil {
 		pairs = append(pairs, "program: "+m.Program.String())
 	}
+	if m.Pause != nil {
+		pairs = append(pairs, "pause: "+m.Pause.String())
+	}
 	return join(pairs)
 }
 
@@ -128,6 +136,8 @@ func moveFields(m *Move) []field {
 		{"message", "which message gets the fault, if several messages of the move match the other fields. For example, `2` means the second match. The default is `1`", false, number(&m.At.Number)},
 		{"program", "for the move `random-program`, what its threads do", false,
 			mapping(&m.Program, "a program", programFields, func(p *Program, line int) { p.Line = line })},
+		{"pause", "for the move `pause-thread`, what the two threads do", false,
+			mapping(&m.Pause, "a pause", pauseFields, func(p *Pause, line int) { p.Line = line })},
 	}
 }
 
@@ -142,6 +152,7 @@ func (v *validator) moves() {
 	for i, m := range s.Moves {
 		v.knownClients(m.Line, m.Client, m.At.By)
 		v.program(m.Program)
+		v.pause(m.Pause)
 		at := m.At
 		if at == (At{}) {
 			continue

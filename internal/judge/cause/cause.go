@@ -62,6 +62,9 @@ func Find(r *reports.Run) *reports.Diagnosis {
 	} else if r.OfProgram() {
 		return nil
 	}
+	if d := betweenThreads(r); d != nil {
+		return d
+	}
 	if r.Primary().Cause == checker.Crashed { // the exception says it all
 		return nil
 	}

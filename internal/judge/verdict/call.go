@@ -20,9 +20,18 @@ func (f *facts) nameCalls(rep *checker.Report) {
 	}
 	for i := range rep.Properties {
 		if p := &rep.Properties[i]; p.Verdict == checker.Violated {
-			p.Call = cmp.Or(decidingCall(p, f.h), checker.NoCall)
+			p.Call = cmp.Or(pausedCall(p, f.h), decidingCall(p, f.h), checker.NoCall)
 		}
 	}
+}
+
+// pausedCall returns the work in which a thread was paused before a violation, or "". The line is left out, because
+// one defect shows at many, and their numbers change with each release.
+func pausedCall(p *checker.Property, h *history.History) string {
+	if pause := record.PauseBefore(h, p.First); pause != nil {
+		return pause.During + ": paused thread"
+	}
+	return ""
 }
 
 // decidingCall returns the call that decides a violation, or "". Where the cause itself points at an operation, the

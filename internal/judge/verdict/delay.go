@@ -205,6 +205,9 @@ func (f *facts) delayDuring(from, to int64) int64 {
 			measure(s.Healing, s.Over)
 		}
 	}
+	for _, p := range record.Pauses(f.h.Other) {
+		measure(p.From.Time, p.To.Time)
+	}
 	for i, e := range f.h.Other {
 		if i > 0 && e.Process == history.Harness && e.F == record.StartedEvent {
 			measure(f.h.Other[i-1].Time, e.Time)

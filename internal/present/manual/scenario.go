@@ -37,6 +37,7 @@ var introductions = map[string]string{
 	"steps": "Each step does one of four things: it makes a client perform an operation (`do`), injects a [fault](faults.md) (`fault`), ends a fault (`heal`), or waits (`await`). " +
 		"For example, `{client: A, do: acquire}` makes client A acquire the lock, and `{fault: pause, on: A}` freezes A. See also [Targets of a fault](#targets-of-a-fault).",
 	"moves.program": "In a [random program](stories.md#random-programs), each of the scenario's `clients` is a thread that makes random calls. That page lists the operations, the faults and the kinds of name.",
+	"moves.pause":   "The move `pause-thread` pauses one thread of the first client's process before one line of its library. [Races between threads](threads.md#a-pause) lists what the two threads can do.",
 	"moves": "A *story* is a test case that lockcheck generates, and a [move](moves.md) is one of its steps. Each entry of `moves` is one move, such as `{client: A, move: try}`. A move can have a fault at one of its [messages](messages.md), " +
 		"which are the requests and replies between the client and the servers. The fields `to`, `from`, `command` and `message` say which message gets the fault. " +
 		"For example, `{client: A, move: release, fault: latency, to: redis, command: DEL}` delays the `DEL` that A's release sends.",

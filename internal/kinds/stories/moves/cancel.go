@@ -36,11 +36,11 @@ func cancellations() []move {
 			when: ordinary(holds), also: ideal.Believes,
 			do: (*player).releaseCancelled,
 		}, {
-			name: "shut-down-cancelled", summary: "is cancelled, and then shuts its library down",
+			name: "shut-down-cancelled", summary: "is cancelled, and then shuts its library down", exits: true,
 			when: ideal.HoldsAlone, also: ideal.Unharmed,
 			do: (*player).shutDownCancelled,
 		}, {
-			name: "cancel-shut-down", summary: "shuts its library down, and is cancelled while its first request waits",
+			name: "cancel-shut-down", summary: "shuts its library down, and is cancelled while its first request waits", exits: true,
 			when: ideal.HoldsAlone, also: ideal.Unharmed,
 			do: (*player).cancelShutDown,
 		}, {

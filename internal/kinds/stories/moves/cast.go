@@ -23,11 +23,14 @@ const LongLease = 2 * time.Second
 // roommate is the client that shares the process of A.
 const roommate = "A2"
 
+// thirdThread is a further client of that process. Only a pause needs it.
+const thirdThread = "A3"
+
 // Cast returns all clients that the stories for a lock need, and those that share a node. A
 // semaphore needs enough to fill it while two clients are busy.
 func (l *Lock) Cast() (clients []string, nodes map[string]string) {
 	if l.can(client.CanActors) {
-		return append(l.processes(), roommate), map[string]string{roommate: "A"}
+		return append(l.processes(), roommate, thirdThread), map[string]string{roommate: "A", thirdThread: "A"}
 	}
 	return l.processes(), nil
 }
@@ -52,12 +55,10 @@ func Opening() *scenarios.Scenario {
 // Scenario returns the name, the clients and the moves of a story. A TTL other than 0 is its minimum lease.
 func (p *Plan) Scenario(s *Story) *scenarios.Scenario {
 	sc := &scenarios.Scenario{Name: Name, Assume: p.lock.Assumed}
-	sc.Clients, sc.Nodes = p.lock.Cast()
-	sc.Clients = slices.DeleteFunc(sc.Clients, func(name string) bool { return name == roommate })
+	sc.Clients = p.lock.processes()
 	if s.edges[0].from.Together {
 		sc.Clients[1] = roommate
-	} else {
-		sc.Nodes = nil
+		sc.Nodes = map[string]string{roommate: "A"}
 	}
 	for _, e := range s.edges {
 		m := scenarios.Move{Name: e.move.name, At: e.at}
@@ -101,8 +102,9 @@ func NeedsLongLease(sc *scenarios.Scenario) bool { return Withholds(sc) || Needs
 
 // NeedsNewProcesses reports whether a client's release overtakes a request that its library sends in the background.
 // The first such request may take further round trips, as for a script that the server does not know yet.
+// The same goes for a story that races the first use of a library.
 func NeedsNewProcesses(sc *scenarios.Scenario) bool {
-	return slices.ContainsFunc(sc.Moves, func(m scenarios.Move) bool {
+	return racesFirstUse(sc) || slices.ContainsFunc(sc.Moves, func(m scenarios.Move) bool {
 		return m.At.By == m.Client && m.At.Doing == "release" && m.At.To != ""
 	})
 }

@@ -47,6 +47,10 @@ func Check(sc *scenarios.Scenario) error {
 			wrong("the move %s and \"program\" belong together: write both, as in \"move: %[1]s, program: {keys: 8}\"", RandomProgram)
 		case m.Program != nil && unknownIn(m.Program) != "":
 			wrong("%s", unknownIn(m.Program))
+		case (m.Name == PauseThread) != (m.Pause != nil):
+			wrong("the move %s and \"pause\" belong together: write both, as in \"move: %[1]s, pause: {during: release, meanwhile: acquire}\"", PauseThread)
+		case m.Pause != nil && unknownInPause(m.Pause) != "":
+			wrong("%s", unknownInPause(m.Pause))
 		case known.general && m.Client != "":
 			wrong("no client makes the move %s: leave out \"client\"", m.Name)
 		case !known.general && m.Client == "":
@@ -70,14 +74,14 @@ func Check(sc *scenarios.Scenario) error {
 
 // misplaced says why the clients of a story cannot share their nodes as written, or returns "".
 func misplaced(sc *scenarios.Scenario) string {
-	hasProgram := ProgramOf(sc) != nil
+	hasThreads := HasThreads(sc)
 	for name, node := range sc.Nodes {
 		place := slices.Index(sc.Clients, name)
 		host := slices.Index(sc.Clients, node)
 		switch {
-		case hasProgram && (place < ideal.Players || host >= outsider):
-			return "with a random program, the first three clients have their own nodes, and further ones can share only those of the first two"
-		case !hasProgram && (place != 1 || host != 0):
+		case hasThreads && (place < ideal.Players || host >= outsider):
+			return "with a random program or a pause, the first three clients have their own nodes, and further ones can share only those of the first two"
+		case !hasThreads && (place != 1 || host != 0):
 			return "with moves, only the second client can share the node of the first"
 		}
 	}

@@ -18,7 +18,7 @@ import (
 func (p *player) warmUp() {
 	for i, m := range p.cast {
 		a := p.stage.Client(m.name)
-		if a.Warm || m.isThread {
+		if a.Warm || m.isThread || i == subject && p.keepsCold {
 			continue
 		}
 		key := p.key + "-" + fmt.Sprint(i)

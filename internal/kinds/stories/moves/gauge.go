@@ -17,15 +17,19 @@ import (
 type gauge struct {
 	*player
 	holder *member
+	key    string
 	names  []string // of the keys that carry the lease
 }
 
 // gaugeOf returns the gauge for the lock of a holder, or nil if the servers show no key with its name and an expiry.
-func (p *player) gaugeOf(i int) *gauge {
-	g := &gauge{player: p, holder: p.cast[i]}
-	wholeName := regexp.MustCompile(regexp.QuoteMeta(p.key) + `($|[^\pL\d-])`) // similar locks have longer names
+func (p *player) gaugeOf(i int) *gauge { return p.gaugeFor(i, p.key) }
+
+// gaugeFor is gaugeOf for any lock of a holder.
+func (p *player) gaugeFor(i int, key string) *gauge {
+	g := &gauge{player: p, holder: p.cast[i], key: key}
+	wholeName := regexp.MustCompile(regexp.QuoteMeta(key) + `($|[^\pL\d-])`) // similar locks have longer names
 	var fitting []string
-	for _, e := range p.stage.Entries(p.ctx, p.key) {
+	for _, e := range p.stage.Entries(p.ctx, key) {
 		if !e.Expires() || !wholeName.MatchString(e.Name) {
 			continue
 		}

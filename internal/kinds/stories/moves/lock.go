@@ -25,6 +25,7 @@ type Lock struct {
 	Virtual  bool     `json:"virtual,omitempty"`  // the clients are goroutines
 	Measures bool     `json:"measures,omitempty"` // the clients report their own threads and memory
 	Ends     bool     `json:"ends,omitempty"`     // the clients can end their main thread
+	Pauses   bool     `json:"pauses,omitempty"`   // the clients have hooks that can pause a thread
 	Evicts   bool     `json:"evicts,omitempty"`   // lockcheck can delete the lock's entry from the servers
 	// OneService means that a client may ask any of the servers, and gets the same answer.
 	OneService bool     `json:"-"`

@@ -14,7 +14,7 @@ func mishaps() []move {
 	return []move{
 		{
 			name: "end-main", summary: "ends its main thread while it holds the lock, without a release. The lock must end with its lease. If the process lives on, a client that has released its lock ends its main thread too, which shows whether the lock is what keeps the process alive",
-			needs: client.CanKeep, alone: true,
+			needs: client.CanKeep, alone: true, exits: true,
 			offered: func(l *Lock) bool { return l.Ends && l.Permits <= 1 },
 			when:    ideal.HoldsOrdinarily,
 			also:    ideal.HoldsAlone,

@@ -94,7 +94,7 @@ func TestEachSeedCoversTheSamePairsWithOtherStories(t *testing.T) {
 }
 
 func TestPlansHaveEachMoveAndOnlyThoseOfTheLock(t *testing.T) {
-	made := map[string]bool{BeginAgain: true, RandomProgram: true, "take-hundreds": true, "pass-on": true, "work-beside": true} // only story files have these
+	made := map[string]bool{BeginAgain: true, RandomProgram: true, PauseThread: true, "take-hundreds": true, "pass-on": true, "work-beside": true} // only story files have these
 	for _, capabilities := range []string{"", "lease", "wait lease renew check reentrant actors durable", "wait lease keepalive shared shutdown cancel block", "wait lease keepalive lost durable"} {
 		l := lockWith(capabilities)
 		l.Replication = stage.Replication{Members: l.Servers[:2], Streams: true}

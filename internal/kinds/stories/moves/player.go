@@ -61,6 +61,8 @@ type player struct {
 	examined      []string  // the moves whose uses have had their experiments
 	programs      int       // so far
 	limits        Limits
+	raced         Paused // in the last move with a pause
+	keepsCold     bool   // the first client gets no warm-up
 	err           error
 
 	hits  <-chan wire.Hit // receives the message that the move awaits, if any
@@ -71,7 +73,7 @@ type player struct {
 // member is a client on the stage.
 type member struct {
 	name     string
-	isThread bool                       // it takes part only in random programs
+	isThread bool                       // it takes part only in random programs and in pauses
 	open     *call                      // nil if it has no request
 	fault    *stage.Fault               // the one that its health stands for
 	asked    atomic.Pointer[time.Time]  // see begin
@@ -110,7 +112,12 @@ func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario, endings *
 	}
 	trace := Trace{Lock: *p.lock}
 	p.noteTakes()
+	if endsProcesses(sc) {
+		s.CollectLines(ctx)
+	}
+	p.keepsCold = racesFirstUse(sc)
 	p.warmUp()
+	p.keepsCold = false
 	for _, m := range sc.Moves {
 		if p.stopped() {
 			break
@@ -118,6 +125,7 @@ func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario, endings *
 		trace.Moves = append(trace.Moves, p.make(m))
 	}
 	trace.Limits = p.limits
+	trace.Paused = p.raced
 	trace.Outlived = p.outlived
 	trace.Lock.RenewsByTimeOfDay = p.renewsByTimeOfDay(sc)
 	trace.Timeouts = p.timeouts

@@ -2,14 +2,24 @@ package moves
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/internal/kinds/stories/ideal"
+	"github.com/lockcheck/lockcheck/scenarios"
 )
 
 // This file has the moves that end and start the processes of clients.
+
+// endsProcesses reports whether a story may end the process of a client.
+func endsProcesses(sc *scenarios.Scenario) bool {
+	return slices.ContainsFunc(sc.Moves, func(m scenarios.Move) bool {
+		hasFaults := m.Program != nil && len(m.Program.Faults) > 0
+		return hasFaults || m.At.Fault == kill.kind || find(m.Name).endsProcess()
+	})
+}
 
 func (p *player) die(i int) {
 	p.mend(i)

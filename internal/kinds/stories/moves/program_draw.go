@@ -148,7 +148,10 @@ func Takes(p *scenarios.Program) (most reports.Gravity) {
 	return most
 }
 
-// isThread reports whether a client is a further thread of a program, and takes no part in other moves.
+// HasThreads reports whether a story has a move in which further threads take part.
+func HasThreads(sc *scenarios.Scenario) bool { return ProgramOf(sc) != nil || PauseOf(sc) != nil }
+
+// isThread reports whether a client is a further thread of a program or a pause, and takes no part in other moves.
 func isThread(sc *scenarios.Scenario, place int) bool {
 	return place >= ideal.Players && sc.Nodes[sc.Clients[place]] != ""
 }

@@ -23,6 +23,7 @@ type move struct {
 	strains       bool   // it may use up the servers' connections, or overload the machine
 	delicate      bool   // a busy machine can hide the flaws that the move finds, so the move gets its own story and LongLease
 	leaks         bool   // a client may fail to start, and only the end of a process cleans up after that
+	exits         bool   // its client's process ends without a fault
 	settles       bool   // it waits for the open requests itself
 	alone         bool   // earlier moves could hide what the move finds, so it gets its own story
 
@@ -217,6 +218,11 @@ func init() {
 			general: true, cost: never, strains: true,
 			when: func(m *ideal.Model, _ ideal.Seat) bool { return m.Quiet(ideal.Players) },
 			do:   (*player).playProgram,
+		}, {
+			name: PauseThread, summary: "one thread of the first client's process is paused before a line of the library, while another thread works, as the field `pause` says",
+			general: true, cost: never,
+			when: func(m *ideal.Model, _ ideal.Seat) bool { return m.Quiet(ideal.Players) },
+			do:   (*player).pauseThread,
 		},
 
 		// Lasting use.
@@ -309,7 +315,7 @@ func init() {
 
 		// Nodes.
 		{
-			name: "shut-down", summary: "is asked to shut down, and exits", cost: 2,
+			name: "shut-down", summary: "is asked to shut down, and exits", exits: true, cost: 2,
 			when:   ideal.WorthHarming,
 			also:   ideal.Unharmed,
 			effect: (*ideal.Model).ShutDown,
@@ -521,6 +527,9 @@ func (m *move) fits(state *ideal.Model, who int, byHand bool) bool {
 	mayAlso := byHand && m.also != nil
 	return m.when(state, a) || mayAlso && m.also(state, a)
 }
+
+// endsProcess reports whether the move ends the process of its client.
+func (m *move) endsProcess() bool { return m.exits || m.fault == kill || m.further == kill }
 
 // takes returns what a failure during the move takes at least.
 func (m *move) takes() reports.Gravity {

@@ -21,6 +21,7 @@ type Trace struct {
 	Outlived bool `json:"outlived,omitempty"`
 
 	Limits     Limits      `json:"limits,omitzero"`
+	Paused     Paused      `json:"paused,omitzero"`
 	Timeouts   []Timeout   `json:"timeouts,omitempty"`
 	Vanishings []Vanishing `json:"vanishings,omitempty"`
 }
@@ -83,6 +84,7 @@ func DescribeLock(s *stage.Stage, who string) *Lock {
 	l.Quorum = l.Quorum && !l.Replication.Streams // a lock may refuse without its replica
 	l.Measures = a.Measures()
 	l.Ends = a.Ends()
+	l.Pauses = s.Hooks(who).Obstacle() == nil
 	l.Evicts = s.CanEvict()
 	l.ProductionTTL = a.ProductionTTL()
 	for _, use := range s.Faults {
