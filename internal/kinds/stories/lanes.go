@@ -327,11 +327,17 @@ func (l *lanes) discard(some ...*lane) {
 	l.err = errors.Join(append(errs, l.err)...)
 }
 
-// close closes the lanes. No story may be in progress.
-func (l *lanes) close() error {
+// closeIdle closes the lanes, but not their hosts. No story may be in progress, and none may follow.
+func (l *lanes) closeIdle() {
 	l.cancel(nil)
 	l.early.Wait()
 	l.discard(l.idle...)
+	l.idle = nil
+}
+
+// close closes the lanes. No story may be in progress.
+func (l *lanes) close() error {
+	l.closeIdle()
 	for _, h := range l.hosts {
 		l.err = errors.Join(l.err, h.Close())
 	}

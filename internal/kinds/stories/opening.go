@@ -7,7 +7,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lockcheck/lockcheck/backends"
 	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/hooks"
 	"github.com/lockcheck/lockcheck/internal/kinds/scenario/player"
 	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
 	"github.com/lockcheck/lockcheck/internal/run"
@@ -26,6 +28,19 @@ type scout struct {
 func (s scout) Play(ctx context.Context, on *stage.Stage, sc *scenarios.Scenario) error {
 	s.look(on)
 	return s.Player.Play(ctx, on, sc)
+}
+
+// usualLease returns the lease of a search for which the user has chosen none. Under the race detector, a client that
+// connects to many servers would time out in its first call.
+func usualLease(spec run.Spec) time.Duration {
+	isSlow := len(spec.Client) > 0 && hooks.HasRaceDetector(spec.Client)
+	if !isSlow || spec.Backend.Servers == nil || spec.OneService() {
+		return defaultLease
+	}
+	if servers := spec.Backend.Servers(backends.Options{Nodes: spec.Nodes, TTL: defaultLease}); len(servers) < 3 {
+		return defaultLease
+	}
+	return time.Second
 }
 
 // open plays the first story, and settles the lease of the search. A lock that counts whole seconds rounds the

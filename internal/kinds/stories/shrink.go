@@ -11,7 +11,7 @@ import (
 )
 
 // passes shrink a story.
-var passes = []explore.Pass{without(withoutOne), without(withoutTwo), without(withoutOne), smallerPrograms}
+var passes = []explore.Pass{without(withoutOne), without(withoutTwo), without(withoutOne), smallerPrograms, withoutPause}
 
 // without returns the pass that leaves out moves in one way.
 func without(fewer func([]scenarios.Move) [][]scenarios.Move) explore.Pass {
@@ -57,7 +57,7 @@ func joined(earlier []*scenarios.Scenario, last *scenarios.Scenario) *scenarios.
 func withMoves(sc *scenarios.Scenario, all []scenarios.Move) *scenarios.Scenario {
 	changed := *sc
 	changed.Moves = all
-	if moves.ProgramOf(sc) != nil && moves.ProgramOf(&changed) == nil {
+	if moves.HasThreads(sc) && !moves.HasThreads(&changed) {
 		return withThreads(&changed, 0)
 	}
 	return &changed

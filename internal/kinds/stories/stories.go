@@ -14,6 +14,7 @@ import (
 
 	"github.com/lockcheck/lockcheck/internal/client"
 	"github.com/lockcheck/lockcheck/internal/explore"
+	"github.com/lockcheck/lockcheck/internal/hooks"
 	"github.com/lockcheck/lockcheck/internal/judge/verdict"
 	"github.com/lockcheck/lockcheck/internal/kinds/scenario/player"
 	"github.com/lockcheck/lockcheck/internal/kinds/stories/moves"
@@ -81,6 +82,7 @@ type search struct {
 	inProgress int  // stories of the plan
 	atFaults   bool // the plan has gone on from the stories without faults to others
 	programs   *programs
+	pauses     *pauses
 	gate       *moves.Coverage // of the plan before it was extended; nil until then
 	began      time.Time
 	played     bool
@@ -97,7 +99,11 @@ func (s *search) run(ctx context.Context) (err error) {
 	if s.virtual() {
 		s.spec.TTL = cmp.Or(s.spec.TTL, run.VirtualLease)
 	}
-	s.spec.TTL = cmp.Or(s.spec.TTL, defaultLease)
+	s.spec.TTL = cmp.Or(s.spec.TTL, usualLease(s.spec))
+	if len(s.spec.Hooks) > 0 && len(s.spec.Client) > 0 {
+		s.spec.Lines = hooks.NewLines(s.spec.Hooks)
+		defer func() { err = errors.Join(err, s.spec.Lines.Close()) }()
+	}
 	opening, err := s.open(ctx)
 	if s.lanes != nil {
 		defer func() { err = errors.Join(err, s.lanes.close()) }()
@@ -119,6 +125,7 @@ func (s *search) run(ctx context.Context) (err error) {
 	scope := moves.Scope{Shard: s.spec.Shard, Short: s.spec.Short}
 	s.plan = scope.NewPlan(s.lock, s.spec.Seed)
 	s.programs = newPrograms(s.spec.Seed, scope)
+	s.pauses = newPauses(&s.lock, s.spec.Lines, s.spec.Seed, s.spec.Shard)
 	s.plan.LearnOpening(trace)
 	flawed := opening.Run.Status == reports.Violation && len(s.lock.Assumed) == 0 && opening.Doubts&explore.Slow == 0
 	if flawed {
@@ -200,13 +207,18 @@ func (s *search) nodesFor(sc *scenarios.Scenario) int {
 	return s.spec.Nodes
 }
 
-// next proposes a random program or a story of the plan.
+// next proposes a random program, a pause, or a story of the plan.
 func (s *search) next(m explore.Moment) (explore.Case, bool) {
 	usesAllTime := s.test.Budget > 0 || s.Endless
 	goesOn := usesAllTime && m.Left > 0 && !m.Decided
 	hasWaited := !s.virtual() && time.Since(s.began) > longestHeadStart
 	if (s.atFaults || hasWaited) && s.programs.isDue(goesOn && s.gate != nil) {
 		if c, ok := s.nextProgram(m.Limit); ok {
+			return c, true
+		}
+	}
+	if s.played {
+		if c, ok := s.nextPause(m.Limit, goesOn && s.gate != nil); ok { // the pauses go before an extended plan
 			return c, true
 		}
 	}
@@ -305,6 +317,13 @@ func (s *search) learn(t *explore.Trial) {
 	if t.Fate == explore.Failed {
 		s.programs.noteFailure(t)
 	}
+	if p, isPause := t.Data.(*plannedPause); isPause {
+		s.pauses.learn(t, p)
+		return
+	}
+	if t.Run != nil {
+		s.pauses.earned += t.Run.Duration
+	}
 	if draw, isProgram := t.Data.(moves.Draw); isProgram {
 		s.programs.learn(t, draw)
 		return
@@ -339,6 +358,11 @@ func (s *search) conclude(t *explore.Total) {
 	t.Planned, t.Covered, t.Unreachable, t.Missing, t.Grid = plan.Planned, plan.Covered, plan.Unreachable, plan.Missing, plan.Grid
 	t.Timeouts, t.Skipped = s.timeouts.describe()
 	s.programs.describe(t)
+	s.pauses.describe(t)
+	if s.lanes != nil {
+		s.lanes.closeIdle() // their clients tell the last of their lines
+	}
+	s.describeHooks(t)
 	t.Spec, t.Assumed = s.subject, s.lock.Assumed
 	t.Legend = explore.Legend{
 		Title: "Moves", Row: "move", Plain: "by itself", Cell: "in how many of the planned situations stories made the move, whether they then passed or failed",

@@ -98,6 +98,8 @@ type view struct {
 	Unreached                         []string
 	UnreachedHeading, UnreachedAdvice string
 
+	Files []reports.File // of the lock's usual options
+
 	Departures        []string
 	DeparturesHeading string
 
@@ -157,6 +159,9 @@ func (s *Summary) Page() (string, error) {
 		Variants: s.variantLines(), VariantsHeading: variantsHeading,
 	}
 	v.Recording = s.scope()
+	if len(s.Coverage) > 0 {
+		v.Files = s.Coverage[0].Files
+	}
 	if s.Program != "" {
 		v.Lock = s.Program + " on " + v.Lock
 	}
