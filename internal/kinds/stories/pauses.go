@@ -16,11 +16,8 @@ import (
 // This file decides when a search plays its pauses, and counts them.
 
 const (
-	// storiesPerPause is the time that other stories get for each part of time that pauses take. The first stories near
-	// shared state get more, above all within a budget, which may end long before the plan.
-	storiesPerPause        = 5
-	storiesPerSharedPause  = 3
-	storiesPerPauseInHaste = 1
+	// storiesPerPause is the time that other stories get for each part of time that pauses take.
+	storiesPerPause = 4
 	// failuresPerRace ends a race, because one defect may show at each of its lines.
 	failuresPerRace = 3
 	// firstUsesAtOnce and mostEarlyFirstUses limit the stories that start their own processes.
@@ -101,12 +98,10 @@ func (ps *pauses) isDue(next *plannedPause, allowed allowance) bool {
 	switch {
 	case next.rank <= rankOfFirstUse || allowed == allTime:
 		return true
-	case next.rank > rankOfShared || next.again:
-		return storiesPerPause*spent < ps.earned
-	case allowed == shareOfBudget:
-		return storiesPerPauseInHaste*spent < ps.earned
+	case allowed == shareOfBudget && next.rank == rankOfShared && !next.again: // a budget may end long before the plan
+		return spent < ps.earned
 	}
-	return storiesPerSharedPause*spent < ps.earned
+	return storiesPerPause*spent < ps.earned
 }
 
 // take removes the next pause from the queue, or returns nil if none may begin now.

@@ -84,7 +84,7 @@ func TestShardsSplitThePauses(t *testing.T) {
 
 func TestPausesKeepToTheirShareAndSayWhatIsLeft(t *testing.T) {
 	ps := surveyed(shard.Part{}, 2)
-	ps.earned = storiesPerSharedPause * 10 * time.Hour
+	ps.earned = storiesPerPause * 10 * time.Hour
 	for p := ps.take(usualShare); p != nil; p = ps.take(usualShare) {
 		ps.end(p, &explore.Trial{Fate: explore.Passed, Run: &reports.Run{Duration: time.Hour}}, moves.Paused{Overlap: moves.Finished})
 	}

@@ -125,6 +125,7 @@ func (s *search) run(ctx context.Context) (err error) {
 	scope := moves.Scope{Shard: s.spec.Shard, Short: s.spec.Short}
 	s.plan = scope.NewPlan(s.lock, s.spec.Seed)
 	s.programs = newPrograms(s.spec.Seed, scope)
+	s.lock.Pauses = s.lock.Pauses && !scope.Short // the surveys alone would use up their share
 	s.pauses = newPauses(&s.lock, s.spec.Lines, s.spec.Seed, s.spec.Shard)
 	s.plan.LearnOpening(trace)
 	flawed := opening.Run.Status == reports.Violation && len(s.lock.Assumed) == 0 && opening.Doubts&explore.Slow == 0
