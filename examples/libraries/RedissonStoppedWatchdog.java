@@ -27,7 +27,7 @@ public class RedissonStoppedWatchdog {
         Object scheduler = client.getServiceManager().getRenewalScheduler();
         Object task = ((AtomicReference<?>) field(scheduler.getClass(), "reference").get(scheduler)).get();
         Field entries = field(task.getClass().getSuperclass(), "name2entry");
-        entries.set(task, new ConcurrentHashMap<Object, Object>((ConcurrentHashMap<?, ?>) entries.get(task)) {
+        var slowEntries = new ConcurrentHashMap<Object, Object>() {
             @Override
             public Object compute(Object name, BiFunction<Object, Object, ?> change) {
                 return super.compute(name, (key, old) -> {
@@ -41,7 +41,9 @@ public class RedissonStoppedWatchdog {
                     return entry;
                 });
             }
-        });
+        };
+        slowEntries.putAll((ConcurrentHashMap<?, ?>) entries.get(task));
+        entries.set(task, slowEntries);
 
         mine.lock();
         pause(config.getLockWatchdogTimeout() * 3 / 2);
