@@ -38,6 +38,7 @@ func open(_ context.Context, c adapter.Config) (adapter.Lock, error) {
 		return nil, err
 	}
 	settings := rueidislock.LockerOption{ClientOption: options, KeyValidity: c.TTL}
+	settings.TryNextAfter = c.TTL / 4 // 20 ms are too little for the race detector on a busy machine
 	if !*majority {
 		settings.KeyMajority = 1
 		settings.NoLoopTracking = true

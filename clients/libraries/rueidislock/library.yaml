@@ -14,6 +14,7 @@ variants:
     args: [-majority]
 departures:
   - A wait whose time is up ends with one TryWithContext.
+  - A try may take a quarter of the lease, in place of 20 ms (TryNextAfter).
   - KeyMajority is 1 in place of 2, and NoLoopTracking is on, as in the manual's example for one server.
 expected:
   - property: mutex
