@@ -5,7 +5,6 @@ version: 5.8.0
 since: 5.2.0 # earlier versions ignore acquireAttemptsLimit, and try for 10 s
 with: [ioredis@6.2.0]
 adapter: [../../node/redis-semaphore.js]
-hooks: [redis-semaphore]
 backends: [redis, redis-aof-*]
 lease: 10s # lockTimeout
 departures:
@@ -19,6 +18,7 @@ variants:
 locks:
   - name: redis-semaphore
     summary: redis-semaphore's Mutex
+    hooks: [redis-semaphore/lib/Lock.js, redis-semaphore/lib/RedisMutex.js, redis-semaphore/lib/mutex]
     expected:
       - property: mutex
         cause: held on while cut off
@@ -40,6 +40,7 @@ locks:
         source: lib/Lock.js, _processRefresh and _startRefresh
   - name: redis-semaphore-permits
     summary: redis-semaphore's Semaphore, with two permits
+    hooks: [redis-semaphore/lib/Lock.js, redis-semaphore/lib/RedisSemaphore.js, redis-semaphore/lib/semaphore]
     args: [semaphore, "2"]
     expected:
       - property: mutex
