@@ -17,7 +17,7 @@ import (
 
 const (
 	// storiesPerPause is the time that other stories get for each part of time that pauses take.
-	storiesPerPause = 4
+	storiesPerPause = 5
 	// failuresPerRace ends a race, because one defect may show at each of its lines.
 	failuresPerRace = 3
 	// firstUsesAtOnce and mostEarlyFirstUses limit the stories that start their own processes.

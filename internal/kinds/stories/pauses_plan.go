@@ -80,7 +80,8 @@ func (ps *pauses) plan() {
 // dropStrayRenewals removes the steps of a renewal from the surveys of other works. The timer has fired there by
 // chance, so a pause would wait in vain for those lines.
 func (ps *pauses) dropStrayRenewals() {
-	first, all := map[string]bool{}, map[string]bool{} // lines of a renewal
+	all := map[string]bool{}   // lines of a renewal
+	first := map[string]bool{} // those with which one begins
 	for _, r := range ps.races {
 		if r.During != moves.Renewal {
 			continue
