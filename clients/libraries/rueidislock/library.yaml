@@ -29,3 +29,10 @@ expected:
     kind: defect
     why: The key expires at a time from the client's clock (PXAT), so a holder whose clock is behind loses its lock early.
     source: rueidislock/lock.go, locker.try and locker.acquire
+  - property: liveness
+    cause: no progress
+    calls: [no call]
+    may-occur: true
+    kind: defect
+    why: The goroutine of a refused try may run before the refusal is counted. It then removes the waiter's gate, so that no release wakes the waiter.
+    source: rueidislock/lock.go, monitoring and failures in locker.try
