@@ -16,8 +16,6 @@ import (
 	"strings"
 	"sync"
 
-	"golang.org/x/tools/cover"
-
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
 )
 
@@ -133,7 +131,7 @@ func (ls *Lines) readGoCounters() error {
 	if err := runTool(c.dir, "go", "tool", "covdata", "textfmt", "-i", ".", "-o", "profile"); err != nil {
 		return err
 	}
-	profiles, err := cover.ParseProfiles(filepath.Join(c.dir, "profile"))
+	profiles, err := readProfiles(filepath.Join(c.dir, "profile"))
 	if err != nil {
 		return err
 	}
@@ -142,12 +140,12 @@ func (ls *Lines) readGoCounters() error {
 		return err
 	}
 	for _, p := range profiles {
-		isNamed := func(name string) bool { return strings.HasPrefix(p.FileName+"/", name+"/") }
-		folder, isLinked := folders[path.Dir(p.FileName)]
+		isNamed := func(name string) bool { return strings.HasPrefix(p.file+"/", name+"/") }
+		folder, isLinked := folders[path.Dir(p.file)]
 		if !isLinked || !slices.ContainsFunc(ls.names, isNamed) {
 			continue
 		}
-		if err := ls.noteGoFile(p, filepath.Join(folder, path.Base(p.FileName))); err != nil {
+		if err := ls.noteGoFile(p, filepath.Join(folder, path.Base(p.file))); err != nil {
 			return err
 		}
 	}
@@ -155,10 +153,10 @@ func (ls *Lines) readGoCounters() error {
 }
 
 // noteGoFile adds the lines on which the statements of a file begin.
-func (ls *Lines) noteGoFile(p *cover.Profile, source string) error {
+func (ls *Lines) noteGoFile(p *profile, source string) error {
 	text, err := os.ReadFile(source)
 	if err != nil {
-		return fmt.Errorf("the source of %s is missing: build the client on this machine, and without -trimpath", p.FileName)
+		return fmt.Errorf("the source of %s is missing: build the client on this machine, and without -trimpath", p.file)
 	}
 	positions := token.NewFileSet()
 	file, err := parser.ParseFile(positions, source, text, parser.SkipObjectResolution)
@@ -175,13 +173,13 @@ func (ls *Lines) noteGoFile(p *cover.Profile, source string) error {
 				return true
 			}
 			at := positions.Position(n.Pos())
-			name := fmt.Sprintf("%s:%d", p.FileName, at.Line)
+			name := fmt.Sprintf("%s:%d", p.file, at.Line)
 			flags := "-"
 			if followsError(outer) {
 				flags = "e"
 			}
 			ls.note("line", name+" "+flags+" "+nameOf(function))
-			if hasRun(p, at) {
+			if p.hasRun(at) {
 				ls.note("ran", name)
 			}
 			return true
@@ -232,12 +230,4 @@ func nameOf(function *ast.FuncDecl) string {
 		}
 	}
 	return function.Name.Name
-}
-
-func hasRun(p *cover.Profile, at token.Position) bool {
-	return slices.ContainsFunc(p.Blocks, func(b cover.ProfileBlock) bool {
-		place := []int{at.Line, at.Column}
-		hasBegun := slices.Compare([]int{b.StartLine, b.StartCol}, place) <= 0
-		return b.Count > 0 && hasBegun && slices.Compare(place, []int{b.EndLine, b.EndCol}) < 0
-	})
 }
