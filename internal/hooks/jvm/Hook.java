@@ -101,8 +101,8 @@ public final class Hook {
     private static void obey(String verb, String argument) {
         synchronized (monitor) {
             switch (verb) {
-                case "watch" -> watched = true;
-                case "arm" -> armed = argument;
+                case "watch" -> { watched = true; }
+                case "arm" -> { armed = argument; }
                 case "resume" -> paused.remove(Long.valueOf(argument));
                 case "report" -> sendReport();
                 default -> {

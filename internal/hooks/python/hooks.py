@@ -176,7 +176,7 @@ def run(args: list[str]) -> None:
     script.__file__ = os.path.abspath(args[0])
     with open(args[0], "rb") as source:
         code = compile(source.read(), script.__file__, "exec", dont_inherit=True)
-    exec(code, vars(script))
+    exec(code, vars(script))  # noqa: S102 - the script is the user's own client
 
 
 connect()
