@@ -36,7 +36,7 @@ var (
 	}
 	lockGroups = []flagGroup{
 		{"A service, a worker or a job", strings.Join(usualOfPrograms, " ")},
-		{"The lock", "library client variant backend resource ttl production-ttl endpoints allow-remote"},
+		{"The lock", "library client variant hooks backend resource ttl production-ttl endpoints allow-remote"},
 		{"Leases and pauses", "leases pauses deaths least most tail"},
 		{"The matrix", "quick full against from"},
 		{"Faults and time", "verify faults budget shard time for repeat parallel fail-fast named patience seed"},
