@@ -43,7 +43,7 @@ func (p Pauses) String() string {
 // describeExecuted returns the share of the executed lines in a sentence. It counts unused files apart, because a package
 // may have other locks too.
 func describeExecuted(files []File) string {
-	lines, executed, unused := 0, 0, 0
+	var lines, executed, unused int
 	for _, f := range files {
 		if f.Executed == 0 {
 			unused++

@@ -72,7 +72,7 @@ func Start(o Options) (*Proc, error) {
 	cmd := exec.Command(o.Command[0], o.Command[1:]...)
 	cmd.Dir = o.Dir
 	cmd.Env = slices.Concat(os.Environ(), []string{raceOptions()}, o.Env)
-	cmd.ExtraFiles = slices.Clone(o.Files)
+	cmd.ExtraFiles = o.Files
 
 	childFiles := slices.Clone(o.Files) // this process's copies of the child's file descriptors
 	defer func() {

@@ -69,7 +69,8 @@ func accessesIn(report []string) (all []record.Access) {
 		}
 		a := record.Access{Writes: strings.EqualFold(heading[1], "write")}
 		for _, frame := range stackFrame.FindAllStringSubmatch(paragraph, -1) {
-			function, place := frame[1], frame[2]
+			function := frame[1]
+			place := frame[2]
 			a.Stack = append(a.Stack, shortName(function)+" at "+path.Base(place))
 			if a.In == "" && !isStandard(function, place) {
 				a.In = shortName(function)

@@ -95,5 +95,5 @@ func withRunner(_ string, args []string) ([]string, error) {
 	return slices.Concat(args[:at], []string{filepath.Join(dir, "hooks.py")}, args[at:]), err
 }
 
-// pythonOption matches the options that leave the next argument alone.
+// pythonOption matches Python's options that consist of one argument, such as -B or -Xdev.
 var pythonOption = regexp.MustCompile(`^-([bBdEIOPqsSuv]+|[XW].+)$`)

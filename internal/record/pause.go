@@ -6,14 +6,14 @@ import (
 	"github.com/lockcheck/lockcheck/history"
 )
 
-// Events of the process "harness" that begin and end the pause of one thread. The value of both is a Pause.
+// The process "harness" records these events when it pauses and resumes one thread. The value of each is a Pause.
 // A scheduler may pause any thread, so such a pause is no fault, and excuses nothing.
 const (
 	PausedEvent  = "paused"
 	ResumedEvent = "resumed"
 )
 
-// Pause is a thread that waits before a line of its library.
+// Pause says which thread lockcheck has held before which line of the library.
 type Pause struct {
 	Client string `json:"client"` // whose work the thread does
 	During string `json:"during"` // that work, such as "release"

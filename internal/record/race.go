@@ -18,7 +18,8 @@ type Access struct {
 
 // Function names a race by the function that writes. The name does not depend on the order of the accesses.
 func (r Race) Function() string {
-	a, b := r.Accesses[0], r.Accesses[1]
+	a := r.Accesses[0]
+	b := r.Accesses[1]
 	switch {
 	case a.Writes && b.Writes:
 		return min(a.In, b.In)

@@ -18,7 +18,8 @@ import (
 // Build runs the field build, if there is one, in the file's folder. progress gets the command, and
 // output gets what the command prints. Secrets are masked in both.
 func (l *Lock) Build(ctx context.Context, progress, output io.Writer) error {
-	if len(l.hooks) > 0 && !hooks.HasLauncher(l.client) {
+	mayBuildGo := l.build != "" && !hooks.HasLauncher(l.client)
+	if mayBuildGo && len(l.hooks) > 0 {
 		// Only Go reads these flags. If the build fails with them, the test goes on, and says what it lacks.
 		flags := "GOFLAGS=" + strings.Join(append(strings.Fields(os.Getenv("GOFLAGS")), hooks.GoFlags(l.hooks)...), " ")
 		if toolchain.Build(ctx, l.build, l.dir(), l.Secrets(), progress, io.Discard, flags) == nil {

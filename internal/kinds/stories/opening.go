@@ -30,8 +30,8 @@ func (s scout) Play(ctx context.Context, on *stage.Stage, sc *scenarios.Scenario
 	return s.Player.Play(ctx, on, sc)
 }
 
-// usualLease returns the lease of a search for which the user has chosen none. Under the race detector, a client that
-// connects to many servers would time out in its first call.
+// usualLease returns the lease of a search for which the user has chosen none. The race detector slows a client so
+// much that, at the default lease, its first call to three or more servers may time out.
 func usualLease(spec run.Spec) time.Duration {
 	isSlow := len(spec.Client) > 0 && hooks.HasRaceDetector(spec.Client)
 	if !isSlow || spec.Backend.Servers == nil || spec.OneService() {

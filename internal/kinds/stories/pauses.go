@@ -34,12 +34,12 @@ type pauses struct {
 	races    []*race
 	surveyed int             // races whose survey has ended
 	unlearnt int             // those of them that get no pause, because their survey did not pass
+	planned  []*plannedPause // all but the surveys
 	queue    []*plannedPause // the surveys, and then the pauses
 	open     []*plannedPause
 
 	spent, earned time.Duration // by the stories with a pause, and by all others
 	threads       int           // the most that ran hooked lines in one survey
-	count         reports.Pauses
 }
 
 // lineTable knows the code of the hooked lines.
@@ -159,7 +159,7 @@ func (ps *pauses) learn(t *explore.Trial, p *plannedPause) {
 
 func hasVerdict(t *explore.Trial) bool { return t.Fate == explore.Passed || t.Fate == explore.Failed }
 
-// end counts a pause, and changes the queue by what its story has shown.
+// end records the result of a story. It may queue the pause once more, or drop the other pauses of a race that keeps failing.
 func (ps *pauses) end(p *plannedPause, t *explore.Trial, seen moves.Paused) {
 	ps.open = slices.DeleteFunc(ps.open, func(other *plannedPause) bool { return other == p })
 	if t.Fate == explore.Failed {
@@ -176,10 +176,8 @@ func (ps *pauses) end(p *plannedPause, t *explore.Trial, seen moves.Paused) {
 		ps.queue = slices.DeleteFunc(ps.queue, func(other *plannedPause) bool { return other.race == p.race })
 	}
 	if hasVerdict(t) {
-		ps.tally(p, -1)
 		p.played = true
 		p.overlap = max(p.overlap, seen.Overlap)
-		ps.tally(p, 1)
 	}
 	// A thread that seems to be blocked may only have been slow.
 	if p.overlap != moves.Finished && !p.again && p.failures < failuresPerRace {
@@ -188,17 +186,21 @@ func (ps *pauses) end(p *plannedPause, t *explore.Trial, seen moves.Paused) {
 	}
 }
 
-// tally adds n to the counts that a pause belongs to.
-func (ps *pauses) tally(p *plannedPause, n int) {
-	if p.played {
-		ps.count.Played += n
+// count returns how far the planned pauses have come.
+func (ps *pauses) count() reports.Pauses {
+	count := reports.Pauses{Planned: len(ps.planned)}
+	for _, p := range ps.planned {
+		if p.played {
+			count.Played++
+		}
+		switch p.overlap {
+		case moves.Finished:
+			count.Finished++
+		case moves.Blocked:
+			count.Blocked++
+		}
 	}
-	switch p.overlap {
-	case moves.Finished:
-		ps.count.Finished += n
-	case moves.Blocked:
-		ps.count.Blocked += n
-	}
+	return count
 }
 
 // enqueue adds a pause after those of its rank.
@@ -209,9 +211,10 @@ func (ps *pauses) enqueue(p *plannedPause) {
 
 // describe adds the pauses to a total.
 func (ps *pauses) describe(t *explore.Total) {
-	t.Pauses = ps.count
-	left := ps.count.Planned - ps.count.Played
-	if missed := ps.count.Played - ps.count.Finished - ps.count.Blocked; missed > 0 {
+	count := ps.count()
+	t.Pauses = count
+	left := count.Planned - count.Played
+	if missed := count.Played - count.Finished - count.Blocked; missed > 0 {
 		t.Skipped = append(t.Skipped, reports.Counted(missed, "pause")+" of one thread (nothing overlapped: the line did not run, or no other thread did)")
 	}
 	if ps.unlearnt > 0 {
@@ -222,7 +225,7 @@ func (ps *pauses) describe(t *explore.Total) {
 		t.Skipped = append(t.Skipped, "pauses of one thread (the test ended before it had learnt their lines)")
 	case left > 0:
 		t.Skipped = append(t.Skipped, fmt.Sprintf("%d of %s of one thread (%s; --budget and --shard make room for more)",
-			left, reports.Counted(ps.count.Planned, "pause"), ps.describeLeft()))
+			left, reports.Counted(count.Planned, "pause"), ps.describeLeft()))
 	}
 }
 

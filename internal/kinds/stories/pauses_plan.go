@@ -74,7 +74,7 @@ func (ps *pauses) plan() {
 		}
 	}
 	slices.SortStableFunc(ps.queue, func(a, b *plannedPause) int { return a.rank - b.rank })
-	ps.count.Planned = len(ps.queue)
+	ps.planned = slices.Clone(ps.queue)
 }
 
 // dropStrayRenewals removes the steps of a renewal from the surveys of other works. The timer has fired there by

@@ -119,8 +119,8 @@ func TestABlockedThreadGetsASecondStoryAndCountsOnce(t *testing.T) {
 		}
 		ps.end(p, &explore.Trial{Fate: explore.Passed, Run: &reports.Run{}}, seen)
 	}
-	if want := (reports.Pauses{Planned: 38, Played: 38, Finished: 9, Blocked: 29}); ps.count != want {
-		t.Errorf("%#v, want %#v", ps.count, want)
+	if want := (reports.Pauses{Planned: 38, Played: 38, Finished: 9, Blocked: 29}); ps.count() != want {
+		t.Errorf("%#v, want %#v", ps.count(), want)
 	}
 }
 

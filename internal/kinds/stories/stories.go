@@ -337,7 +337,7 @@ func (s *search) learn(t *explore.Trial) {
 	if t.Fate == explore.Failed && t.NeedsNeighbours() {
 		s.lanes.stopSharing() // a client may harm the locks of others, which only a story of its own shows well
 	}
-	if t.Fate != explore.Passed && t.Fate != explore.Failed {
+	if !hasVerdict(t) {
 		s.plan.Drop(story)
 		return
 	}

@@ -15,10 +15,13 @@ import (
 
 // warmUp lets clients that are new to their servers use another lock first. They connect and load
 // their scripts, so that a move sends the same messages on new processes as on kept ones.
-func (p *player) warmUp() {
+func (p *player) warmUp() { p.warmUpAllBut(ideal.Nobody) }
+
+// warmUpAllBut is warmUp for a story in which one client must not have used its library.
+func (p *player) warmUpAllBut(cold int) {
 	for i, m := range p.cast {
 		a := p.stage.Client(m.name)
-		if a.Warm || m.isThread || i == subject && p.keepsCold {
+		if a.Warm || m.isThread || i == cold {
 			continue
 		}
 		key := p.key + "-" + fmt.Sprint(i)
@@ -217,11 +220,16 @@ func (p *player) vacate() {
 		case len(waiting) == 0:
 			return
 		case !p.awaitAny(waiting, within):
-			p.fail(record.Inconclusive(fmt.Errorf("%s waited for %v for a lock that nobody held", p.cast[waiting[0]].name, within)))
+			p.failWaiter(waiting[0], within)
 		default:
 			p.probe()
 		}
 	}
+}
+
+// failWaiter ends a story in which a waiter has not got the free lock in time.
+func (p *player) failWaiter(i int, within time.Duration) {
+	p.fail(record.Inconclusive(fmt.Errorf("%s waited for %v for a lock that nobody held", p.cast[i].name, within)))
 }
 
 // useTurn lets a holder renew and check its lock, because an earlier fault may have broken only one

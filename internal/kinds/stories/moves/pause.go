@@ -30,7 +30,7 @@ type Overlap int
 
 // Overlaps.
 const (
-	NoOverlap Overlap = iota // no thread was paused, or no other ran meanwhile
+	NoOverlap Overlap = iota // no thread reached the line, or no other thread ran during the pause
 	Blocked                  // the other thread ran until it had to wait
 	Finished
 )
@@ -101,7 +101,7 @@ func (r *race) prepareRenewal() {
 	if r.During != Renewal && r.Meanwhile != Renewal {
 		return
 	}
-	r.awaitQuiet(r.ctx, nil) // so that the next line is the first of a renewal
+	r.awaitQuiet(r.ctx, nil) // a renewal in progress must end, so that the story sees the next one from its first line
 	if process := r.stage.Client(r.cast[subject].name); !process.Renewed {
 		r.watch.AwaitStep(r.ctx, r.watch.Count(), r.lease)
 		r.awaitQuiet(r.ctx, nil)
@@ -131,7 +131,7 @@ func (r *race) overlap() {
 // awaitLine returns when a thread is paused, or when the work is over. done is nil for work that does not end in an answer.
 func (r *race) awaitLine(pause *hooks.Pause, before int, done <-chan struct{}) {
 	limit := r.lease + answerTimeout
-	if r.letGo != nil { // the work may wait for what is held up, and would time out
+	if r.letGo != nil { // the subject's call may queue behind the held renewal or answer, and must not time out there
 		limit = r.briefly(blockedAfter)
 	}
 	ctx, cancel := context.WithTimeout(r.ctx, limit)
@@ -191,7 +191,8 @@ func (r *race) occupyConnection() {
 	}
 }
 
-// workAfter lets the other thread work without a pause.
+// workAfter lets the other thread work when no thread was paused. In a story without a line, it also records the steps
+// of the first work, which are those from the index before on.
 func (r *race) workAfter(before int) {
 	steps := r.watch.Steps()
 	done := r.meanwhile.begin(r, r.other)

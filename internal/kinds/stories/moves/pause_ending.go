@@ -33,7 +33,7 @@ func (r *race) serveWaiters() {
 			return
 		}
 		if time.Now().After(end) {
-			r.fail(record.Inconclusive(fmt.Errorf("%s waited for %v for a lock that nobody held", r.cast[r.waiters[0]].name, within)))
+			r.failWaiter(r.waiters[0], within)
 		}
 		for i := range r.cast {
 			r.releaseIt(i)

@@ -45,7 +45,8 @@ type work struct {
 	early    func(*race)                  // begins it before the paused work; may be nil
 	around   func(r *race, resume func()) // goes on with it when the pause ends; may be nil
 
-	// begin begins the work of a client. The result is closed when the work is over. It is nil if no answer shows that.
+	// begin lets a client start the work. It returns a channel that is closed when the client has its answer, or nil
+	// for work whose end the story does not await, such as a renewal.
 	begin func(r *race, client int) <-chan struct{}
 }
 
@@ -107,7 +108,8 @@ func isSolo(paused, meanwhile *work) bool {
 
 // lacksFor returns the capability that a lock lacks for a pause, or "".
 func (l *Lock) lacksFor(p scenarios.Pause) string {
-	paused, meanwhile := findWork(pausedWorks, p.During), findWork(rivalWorks, p.Meanwhile)
+	paused := findWork(pausedWorks, p.During)
+	meanwhile := findWork(rivalWorks, p.Meanwhile)
 	needs := []string{paused.needs, meanwhile.needs}
 	if !isSolo(paused, meanwhile) {
 		needs = append(needs, client.CanActors)
@@ -173,7 +175,8 @@ func (p *player) newRace(pause scenarios.Pause) *race {
 		}
 	}
 	threads = append(threads, ideal.Nobody, ideal.Nobody)
-	r.other, r.decoy = threads[0], threads[1]
+	r.other = threads[0]
+	r.decoy = threads[1]
 	if isSolo(r.paused, r.meanwhile) {
 		r.other = subject
 	}

@@ -62,7 +62,6 @@ type player struct {
 	programs      int       // so far
 	limits        Limits
 	raced         Paused // in the last move with a pause
-	keepsCold     bool   // the first client gets no warm-up
 	err           error
 
 	hits  <-chan wire.Hit // receives the message that the move awaits, if any
@@ -115,9 +114,11 @@ func Play(ctx context.Context, s *stage.Stage, sc *scenarios.Scenario, endings *
 	if endsProcesses(sc) {
 		s.CollectLines(ctx)
 	}
-	p.keepsCold = racesFirstUse(sc)
-	p.warmUp()
-	p.keepsCold = false
+	if racesFirstUse(sc) {
+		p.warmUpAllBut(subject)
+	} else {
+		p.warmUp()
+	}
 	for _, m := range sc.Moves {
 		if p.stopped() {
 			break
