@@ -214,6 +214,7 @@ bench: build examples/workers/node_modules ## measure checkers, readers, simulat
 	$(GO) test ./history -run '^$$' -bench Decode
 	$(GO) test ./internal/logs -run '^$$' -bench . -benchtime 3x
 	$(GO) test ./internal/kinds/faults ./internal/kinds/stories -run '^$$' -bench 'Simulate|Stories' -benchtime 5s
+	$(GO) test ./internal/kinds/stories -run '^$$' -bench 'Programs|Pauses' -benchtime 1x
 	$(GO) test ./internal/wire ./internal/wire/patch -run '^$$' -bench 'RoundTrip|Follow'
 	$(GO) test ./internal/kinds/services -run '^$$' -bench . -benchtime 1x
 	$(GO) test ./internal/kinds/services/execute/store -run '^$$' -bench . -benchtime 1x -timeout 0

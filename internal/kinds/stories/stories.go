@@ -87,6 +87,8 @@ type search struct {
 	began      time.Time
 	played     bool
 	crowded    bool // see verdict.Crowded
+
+	propose func(explore.Moment) (explore.Case, bool) // replaces next in a benchmark, or is nil
 }
 
 func (s *search) virtual() bool { return s.spec.Runtime == run.VirtualRuntime }
@@ -136,6 +138,9 @@ func (s *search) run(ctx context.Context) (err error) {
 	kind := explore.Kind{
 		Rules: rules, Next: s.next, Prepare: s.prepare, Room: func() int { return virtualRoom }, Assess: s.assess, Learn: s.learn,
 		Smaller: passes, Standalone: standalone, Conclude: s.conclude, Production: s.production(),
+	}
+	if s.propose != nil {
+		kind.Next = s.propose
 	}
 	if flawed { // the plan has the same story, and shows its flaw better
 		opening.Run.Seen, kind.Fallback = &reports.Rate{Hits: 1, Runs: 1}, opening
