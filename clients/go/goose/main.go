@@ -36,7 +36,11 @@ type lock struct {
 
 func open(_ context.Context, c adapter.Config) (adapter.Lock, error) {
 	db, err := sql.Open("pgx", c.URLs[0])
-	return &lock{db, c.TTL, map[string]goose.Locker{}}, err
+	if err != nil {
+		return nil, err
+	}
+	db.SetMaxIdleConns(16) // with the default of 2, many threads spend their time on logins, and miss their heartbeats
+	return &lock{db, c.TTL, map[string]goose.Locker{}}, nil
 }
 
 func (l *lock) Actor(string) adapter.Lock { return &lock{l.db, l.ttl, map[string]goose.Locker{}} }

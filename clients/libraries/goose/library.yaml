@@ -14,6 +14,7 @@ ttl: 1s
 departures:
   - An acquire tries every 20 ms, in place of every 5 s.
   - A release is repeated once after 20 ms, in place of every 2 s for a minute.
+  - The pool keeps 16 idle connections, in place of 2.
   - Each call has a deadline of 5 s, or of three leases in a replay, in addition to its waiting time.
 expected:
   - property: mutex
