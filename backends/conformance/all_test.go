@@ -98,8 +98,12 @@ func runOn(t *testing.T, name string, start func(*testing.T, backends.Backend, b
 	if err != nil {
 		t.Fatal(err)
 	}
+	servers := start(t, b, backends.Options{})
+	if name == "zookeeper" {
+		keepCommitting(t, servers)
+	}
 	conformance.Run(t, conformance.Subject{
-		Backend: b, Servers: start(t, b, backends.Options{}), Command: command,
+		Backend: b, Servers: servers, Command: command,
 		Brief: slices.Contains(brief, name) && os.Getenv("LOCKCHECK_ALL") == "",
 		Fails: fails[name],
 	})
