@@ -35,10 +35,10 @@ const mostRequests = 1 << 16
 
 // followSubmit follows the requests of io_submit, in their order.
 func (c *Control) followSubmit(n notification) error {
-	if n.args[1] == 0 {
+	if n.Args[1] == 0 {
 		return nil
 	}
-	addresses, err := peek[uint64](n, n.args[2], min(n.args[1], mostRequests))
+	addresses, err := peek[uint64](n, n.Args[2], min(n.Args[1], mostRequests))
 	for i := 0; err == nil && i < len(addresses); i++ {
 		err = c.followRequest(n, addresses[i])
 	}
@@ -74,7 +74,7 @@ var (
 // checkRingSetup returns an error for a ring whose requests need no system call.
 func checkRingSetup(n notification) error {
 	const polledByKernel = 1 << 1 // IORING_SETUP_SQPOLL
-	params, err := peek[struct{ _, _, flags uint32 }](n, n.args[1], 1)
+	params, err := peek[struct{ _, _, flags uint32 }](n, n.Args[1], 1)
 	if err == nil && params[0].flags&polledByKernel != 0 {
 		return errHiddenRing
 	}
@@ -84,13 +84,13 @@ func checkRingSetup(n notification) error {
 // checkRing returns an error unless all the requests that io_uring_enter submits are harmless.
 func checkRing(n notification) error {
 	const byIndex = 1 << 4 // IORING_ENTER_REGISTERED_RING: the first argument is no descriptor
-	if uint32(n.args[1]) == 0 {
+	if uint32(n.Args[1]) == 0 {
 		return nil
 	}
-	if n.args[3]&byIndex != 0 {
+	if n.Args[3]&byIndex != 0 {
 		return errHiddenRing
 	}
-	text, err := n.describe(n.args[0])
+	text, err := n.describe(n.Args[0])
 	if err != nil {
 		return err
 	}

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lockcheck/lockcheck/internal/sys/execstop"
+	"github.com/lockcheck/lockcheck/internal/sys/seccomp"
 )
 
 // New returns a control of a healthy disk. The caller must close it.
@@ -205,99 +206,28 @@ func (c *Control) Applied() error {
 	if err != nil {
 		return fmt.Errorf("receive the descriptor: %w", err)
 	}
-	messages, err := unix.ParseSocketControlMessage(space[:n])
-	if err != nil || len(messages) != 1 {
-		return fmt.Errorf("receive the descriptor: %d messages: %w", len(messages), err)
-	}
-	fds, err := unix.ParseUnixRights(&messages[0])
-	if err != nil || len(fds) != 1 {
-		return fmt.Errorf("receive the descriptor: got %d descriptors: %w", len(fds), err)
-	}
-	// Non-blocking, so that Go's poller waits, and Close ends the wait.
-	if err := unix.SetNonblock(fds[0], true); err != nil {
-		return errors.Join(err, unix.Close(fds[0]))
-	}
-	f := os.NewFile(uintptr(fds[0]), "seccomp listener")
-	c.listeners = append(c.listeners, f)
-	c.serving.Go(func() { c.serve(f) })
-	return nil
-}
-
-// notification is struct seccomp_notif.
-type notification struct {
-	id   uint64
-	pid  uint32 // id of the thread
-	_    uint32 // flags
-	nr   uint32
-	arch uint32
-	_    uint64 // instruction pointer
-	args [6]uint64
-}
-
-// response is struct seccomp_notif_resp.
-type response struct {
-	id    uint64
-	_     int64 // value
-	error int32
-	flags uint32
-}
-
-func ioctl[T any](fd uintptr, request uintptr, arg *T) error {
-	if _, _, e := unix.Syscall(unix.SYS_IOCTL, fd, request, uintptr(unsafe.Pointer(arg))); e != 0 {
-		return e
-	}
-	return nil
-}
-
-// serve answers the calls of one process and its descendants until all have
-// ended or the control is closed.
-func (c *Control) serve(f *os.File) {
-	defer f.Close()
-	conn, err := f.SyscallConn()
+	f, err := seccomp.Listener(space[:n])
 	if err != nil {
-		return // closed
+		return err
 	}
-	for ended := false; !ended; {
-		var n notification
-		var got bool
-		err := conn.Read(func(fd uintptr) bool {
-			var events int16
-			events, got, ended = next(fd, &n)
-			return events != 0
-		})
-		if err != nil {
-			return // closed
-		}
-		if got {
-			c.handle(f, n)
-		}
-	}
+	c.listeners = append(c.listeners, f)
+	c.serving.Go(func() { seccomp.Serve(f, func(call seccomp.Call) { c.handle(f, notification(call)) }) })
+	return nil
 }
 
-// next receives a notification, but never waits for one. If events is 0, there is none at
-// present.
-func next(fd uintptr, n *notification) (events int16, got, ended bool) {
-	p := []unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}
-	if _, err := unix.Poll(p, 0); err != nil {
-		return unix.POLLIN, false, false // EINTR: look again
-	}
-	if p[0].Revents&unix.POLLIN != 0 {
-		// This fails if the process has ended meanwhile.
-		return p[0].Revents, ioctl(fd, unix.SECCOMP_IOCTL_NOTIF_RECV, n) == nil, false
-	}
-	return p[0].Revents, false, p[0].Revents != 0
-}
+// notification is an intercepted system call.
+type notification seccomp.Call
 
 // handle decides how to answer a call.
 func (c *Control) handle(f *os.File, n notification) {
 	if !n.behaves() {
 		c.follow(n)
-		answer(f, n.id, 0)
+		seccomp.Answer(f, n.ID, 0)
 		return
 	}
 	c.mu.Lock()
 	b, changed, held := c.behaviour, c.changed, c.held
-	isSync := slices.Contains(syncCalls, n.nr)
+	isSync := slices.Contains(syncCalls, n.Number)
 	if isSync && b.Delay > 0 {
 		held.Add(1) // must happen before Set waits for held calls
 	}
@@ -307,11 +237,11 @@ func (c *Control) handle(f *os.File, n notification) {
 		c.writes.Add(1)
 		if b.Full && toRegularFile(n) {
 			c.refused.Add(1)
-			answer(f, n.id, unix.ENOSPC)
+			seccomp.Answer(f, n.ID, unix.ENOSPC)
 			return
 		}
 		c.follow(n)
-		answer(f, n.id, 0)
+		seccomp.Answer(f, n.ID, 0)
 		return
 	}
 	c.syncs.Add(1)
@@ -339,26 +269,12 @@ func (c *Control) finish(f *os.File, n notification, b Behaviour) {
 	} else {
 		c.follow(n)
 	}
-	answer(f, n.id, unix.Errno(b.Fail))
-}
-
-// answer lets the call continue, or fail with e if e is not 0. It ignores the
-// error if the process is gone.
-func answer(f *os.File, id uint64, e unix.Errno) {
-	r := response{id: id, error: -int32(e)}
-	if e == 0 {
-		r.flags = unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE
-	}
-	conn, err := f.SyscallConn()
-	if err != nil {
-		return // closed
-	}
-	_ = conn.Control(func(fd uintptr) { _ = ioctl(fd, unix.SECCOMP_IOCTL_NOTIF_SEND, &r) })
+	seccomp.Answer(f, n.ID, unix.Errno(b.Fail))
 }
 
 // toRegularFile reports whether the call's first argument is a regular file.
 func toRegularFile(n notification) bool {
-	fi, err := os.Stat(n.descriptor(n.args[0]))
+	fi, err := os.Stat(n.descriptor(n.Args[0]))
 	return err == nil && fi.Mode().IsRegular()
 }
 

@@ -24,8 +24,8 @@ const (
 
 // behaves reports whether a Behaviour applies to a call. All others are intercepted only to be followed.
 func (n notification) behaves() bool {
-	return n.arch == unix.AUDIT_ARCH_X86_64 &&
-		(slices.Contains(syncCalls, n.nr) || slices.Contains(writeCalls, n.nr) && uint32(n.args[0]) > lastStandard)
+	return n.Arch == unix.AUDIT_ARCH_X86_64 &&
+		(slices.Contains(syncCalls, n.Number) || slices.Contains(writeCalls, n.Number) && uint32(n.Args[0]) > lastStandard)
 }
 
 // filter returns the BPF program for an option of Control.Kind. It passes the selected calls to us and

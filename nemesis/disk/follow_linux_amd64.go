@@ -27,10 +27,10 @@ func (c *Control) follow(n notification) {
 }
 
 func (c *Control) followCall(n notification) error {
-	if n.arch != unix.AUDIT_ARCH_X86_64 {
+	if n.Arch != unix.AUDIT_ARCH_X86_64 {
 		return errors.New("it runs a 32-bit program")
 	}
-	switch a := n.args; n.nr {
+	switch a := n.Args; n.Number {
 	case unix.SYS_SYNC, unix.SYS_SYNCFS:
 		c.WriteBack()
 	case unix.SYS_FSYNC, unix.SYS_FDATASYNC:
@@ -71,19 +71,19 @@ func (c *Control) followCall(n notification) error {
 
 // descriptor returns the path of a file that the caller has open.
 func (n notification) descriptor(fd uint64) string {
-	return fmt.Sprintf("/proc/%d/fd/%d", n.pid, int32(fd))
+	return fmt.Sprintf("/proc/%d/fd/%d", n.Thread, int32(fd))
 }
 
 // describe returns what the kernel says about a file that the caller has open.
 func (n notification) describe(fd uint64) (string, error) {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/fdinfo/%d", n.pid, int32(fd)))
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/fdinfo/%d", n.Thread, int32(fd)))
 	return string(text), err
 }
 
 // dying reports whether the caller has ended so far that it has no program any more. Only root may
 // then read its descriptors.
 func (n notification) dying() bool {
-	line, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", n.pid)) // empty if it is gone
+	line, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", n.Thread)) // empty if it is gone
 	return len(line) == 0
 }
 
@@ -92,7 +92,7 @@ func peek[T any](n notification, address, count uint64) ([]T, error) {
 	all := make([]T, count)
 	size := len(all) * int(unsafe.Sizeof(all[0]))
 	here := []unix.Iovec{{Base: (*byte)(unsafe.Pointer(&all[0])), Len: uint64(size)}}
-	_, err := unix.ProcessVMReadv(int(n.pid), here, []unix.RemoteIovec{{Base: uintptr(address), Len: size}}, 0)
+	_, err := unix.ProcessVMReadv(int(n.Thread), here, []unix.RemoteIovec{{Base: uintptr(address), Len: size}}, 0)
 	return all, err
 }
 
@@ -194,12 +194,12 @@ func (c *Control) followCopy(n notification, fd, where, length uint64) error {
 }
 
 func (c *Control) followFallocate(n notification) error {
-	w := change{offset: int64(n.args[2]), length: int64(n.args[3]), vague: true, inPlace: true}
-	switch mode := uint32(n.args[1]) &^ (unix.FALLOC_FL_KEEP_SIZE | unix.FALLOC_FL_UNSHARE_RANGE); mode {
+	w := change{offset: int64(n.Args[2]), length: int64(n.Args[3]), vague: true, inPlace: true}
+	switch mode := uint32(n.Args[1]) &^ (unix.FALLOC_FL_KEEP_SIZE | unix.FALLOC_FL_UNSHARE_RANGE); mode {
 	case 0: // it only reserves space
 		return nil
 	case unix.FALLOC_FL_PUNCH_HOLE, unix.FALLOC_FL_ZERO_RANGE:
-		return c.followWrite(n, n.args[0], w)
+		return c.followWrite(n, n.Args[0], w)
 	default:
 		return c.refuse(n, fmt.Sprintf("fallocate with mode %#x", mode))
 	}
@@ -212,11 +212,11 @@ const (
 )
 
 func (c *Control) followIoctl(n notification) error {
-	switch request := uint32(n.args[1]); request {
+	switch request := uint32(n.Args[1]); request {
 	case unix.FS_IOC_SETFLAGS, unix.FIDEDUPERANGE, mapExtents, setAttributes: // the contents stay
 		return nil
 	case unix.FICLONE, unix.FICLONERANGE:
-		return c.followWrite(n, n.args[0], wholeFile)
+		return c.followWrite(n, n.Args[0], wholeFile)
 	default:
 		return c.refuse(n, fmt.Sprintf("ioctl %#x", request))
 	}
@@ -224,7 +224,7 @@ func (c *Control) followIoctl(n notification) error {
 
 // refuse returns an error if the first argument of a call, whose effect is not known, is a data file.
 func (c *Control) refuse(n notification, call string) error {
-	t, err := c.find(n.descriptor(n.args[0]))
+	t, err := c.find(n.descriptor(n.Args[0]))
 	if t == nil || !t.inside {
 		return err
 	}

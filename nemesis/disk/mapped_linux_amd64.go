@@ -11,10 +11,10 @@ import (
 // This file follows the files that processes change through their memory.
 
 func (c *Control) followMmap(n notification) error {
-	if n.args[3]&unix.MAP_ANONYMOUS != 0 || n.args[2]&unix.PROT_WRITE == 0 {
+	if n.Args[3]&unix.MAP_ANONYMOUS != 0 || n.Args[2]&unix.PROT_WRITE == 0 {
 		return nil
 	}
-	t, err := c.find(n.descriptor(n.args[4]))
+	t, err := c.find(n.descriptor(n.Args[4]))
 	if t == nil {
 		return err
 	}
@@ -26,7 +26,7 @@ func (c *Control) followMprotect(n notification) error {
 }
 
 func (c *Control) followMsync(n notification) error {
-	if n.args[2]&unix.MS_SYNC == 0 {
+	if n.Args[2]&unix.MS_SYNC == 0 {
 		return nil
 	}
 	return c.eachMapped(n, c.cache.syncRange)
@@ -35,7 +35,7 @@ func (c *Control) followMsync(n notification) error {
 // eachMapped calls do for each part of a file that is shared in the memory which the call's first two
 // arguments name. from and to are offsets in the file.
 func (c *Control) eachMapped(n notification, do func(t *target, from, to int64) error) error {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/maps", n.pid))
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/maps", n.Thread))
 	if err != nil {
 		return err
 	}
@@ -47,9 +47,9 @@ func (c *Control) eachMapped(n notification, do func(t *target, from, to int64) 
 		}
 		var start, end, offset uint64
 		if _, err := fmt.Sscanf(line, "%x-%x %s %x", &start, &end, new(string), &offset); err != nil {
-			return fmt.Errorf("read the mappings of process %d: %w", n.pid, err)
+			return fmt.Errorf("read the mappings of process %d: %w", n.Thread, err)
 		}
-		from, to := max(start, n.args[0]), min(end, n.args[0]+n.args[1])
+		from, to := max(start, n.Args[0]), min(end, n.Args[0]+n.Args[1])
 		if from >= to {
 			continue
 		}
