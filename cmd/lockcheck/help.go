@@ -24,7 +24,7 @@ var (
 var (
 	programGroups = []flagGroup{
 		{"What to test", "tests request browse load once"},
-		{"Your program", "backend data env build setup beside ttl name timeout"},
+		{"Your program", "backend data env build setup beside ttl name timeout confine"},
 		{"Recorded tests", "only skip shard allow-failed-tests base-port"},
 		{"Requests", "header prepare linger"},
 		{"Compose", "compose service port env-file profile store without"},

@@ -98,7 +98,7 @@ func (a *app) replay(ctx context.Context, dir string, p explore.Test, asJSON boo
 		}
 		fmt.Fprintf(a.stdout, "%d/%d  %s: %s (%s) %s; see %s\n", runs, p.Repeats, r.Title(), r.Status, r.Outline(), r.Duration.Round(time.Millisecond), r.Dir)
 	}
-	_, err = a.runTest(ctx, p, shows, scenario.Test)
+	_, err = a.runTest(ctx, p, shows, kinds.Fenced(rec.Spec.Program, scenario.Test))
 	if err := errors.Join(err, printing); err != nil {
 		return environment(err)
 	}

@@ -53,6 +53,10 @@ var ByData explore.Part = services.Test
 
 // OfProgram is the only part of lockcheck program. Each of its two tests may find that the program suits the other.
 func OfProgram(ctx context.Context, t *explore.Test) error {
+	return Fenced(t.Subjects[0].Program, testProgram)(ctx, t)
+}
+
+func testProgram(ctx context.Context, t *explore.Test) error {
 	if t.Subjects[0].Program.ByData() {
 		if err := ByData(ctx, t); !errors.Is(err, services.ErrByWork) {
 			return err
@@ -84,5 +88,5 @@ func inquiryIn(dir string) *servicelog.Inquiry {
 	if log == nil || log.Window == nil {
 		return nil
 	}
-	return &servicelog.Inquiry{Lead: log.Lead, Window: log.Window, Tables: log.Tables}
+	return &servicelog.Inquiry{Lead: log.Lead, Window: log.Window, Tables: log.Tables, NeedsOneCopy: log.NeedsOneCopy}
 }

@@ -33,7 +33,7 @@ func (c *Config) Check() error {
 		return errors.New("which program? Put its command after --, or describe it in " + settings.FileName + " or a compose file")
 	}
 	for _, f := range c.Compose.fields() {
-		if f.IsSet() && !c.Contained() {
+		if f.IsSet() && !c.Contained() && f.Name != AllowField {
 			wrong(f.Name, errors.New("it needs a compose file, as in lockcheck program compose.yaml"))
 		}
 	}
@@ -59,6 +59,7 @@ func (c *Config) Check() error {
 	c.checkService(wrong)
 	c.checkSuite(wrong)
 	c.checkCompanions(wrong)
+	c.checkAllowed(wrong)
 	if errors.Join(errs...) == nil && slices.Contains(c.Faults, worklog.Failover) && c.Pairs() == nil {
 		wrong(FaultsField, errors.New("a failover needs a replica: choose a backend such as redis-replicated or postgres-replicated"))
 	}

@@ -50,6 +50,7 @@ type Config struct {
 	Suite
 	Compose
 	Companions
+	Confinement
 
 	Accept   []string      `json:"accept,omitempty"` // kinds of harm
 	Faults   []string      `json:"faults,omitempty"` // nil means all
@@ -110,7 +111,7 @@ func (c *Config) Fields() []settings.Field {
 		{Name: AcceptField, Doc: "kinds of findings that do not fail the test: " + strings.Join(servicelog.HarmKinds(), ", "), Value: settings.List{To: &c.Accept, Split: words}},
 		{Name: "timeout", Doc: "time limit for each of three waits: until a shell command finishes, until the program begins its work, and until one copy takes over from the other after a fault", Value: &c.Timeout},
 		{Name: "parallel", Doc: "number of stories (test cases) that run at the same time. Each parallel story gets its own set of servers, and the command in --tests runs once for each set. The maximum is 16 for a job, a worker, a scheduler, or a service with --tests. A service with --request or --browse always runs one story at a time (default: depends on the kind of program and on the number of processors)", Value: &c.Parallel},
-	}, slices.Concat(c.Suite.fields(), c.Service.fields(), c.Compose.fields(), c.Companions.fields())...)
+	}, slices.Concat(c.Suite.fields(), c.Service.fields(), c.Compose.fields(), c.Companions.fields(), c.Confinement.fields())...)
 }
 
 func words(text string) ([]string, error) {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -31,6 +32,39 @@ func Of(pid int) (all []Socket) {
 		}
 	}
 	return all
+}
+
+// OwnedBy returns the sockets of some processes in this network namespace.
+func OwnedBy(pids []int) []Socket {
+	own := Inodes(pids)
+	if len(own) == 0 {
+		return nil
+	}
+	return slices.DeleteFunc(Of(os.Getpid()), func(s Socket) bool { return !own[s.Inode] })
+}
+
+// Inodes returns the inodes of the sockets that some processes have open.
+func Inodes(pids []int) map[string]bool {
+	inodes := map[string]bool{}
+	for _, to := range OpenFiles(pids) {
+		if strings.HasPrefix(to, "socket:[") {
+			inodes[strings.Trim(to, "socket:[]")] = true
+		}
+	}
+	return inodes
+}
+
+// OpenFiles returns the paths of the files that some processes have open. A socket is "socket:[INODE]".
+func OpenFiles(pids []int) (paths []string) {
+	for _, pid := range pids {
+		files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid)) // the pattern is valid
+		for _, file := range files {
+			if to, err := os.Readlink(file); err == nil {
+				paths = append(paths, to)
+			}
+		}
+	}
+	return paths
 }
 
 // parseAddress reads an address that the kernel has printed as words of 32 bits in its own byte order.

@@ -6,6 +6,8 @@ backend: etcd
 program: [sh, job.sh, "{dir}/invoices"]
 env:
   ETCD_URL: "{url}"
+# The test stops if the program connects to a database that lockcheck did not start.
+confine: true
 # The lease that the program takes. Leave it out if the lock ends with its connection.
 ttl: 2s
 # The program does its job and ends, unlike a daemon.

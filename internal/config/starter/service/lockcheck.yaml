@@ -12,6 +12,8 @@ env:
   ETCD_URL: "{url}"
   # lockcheck stands in for an outside API, and counts its calls.
   MAIL_URL: "{api}"
+# The test stops if the service connects to a database that lockcheck did not start.
+confine: true
 # Each request meets itself and the others. A curl command or a .http file works too.
 request:
   - 'POST /orders {"customer": "ada"}'

@@ -3,9 +3,6 @@ package process
 import (
 	"fmt"
 	"os"
-	"path/filepath"
-	"slices"
-	"strings"
 
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
 	"github.com/lockcheck/lockcheck/internal/sys/sockets"
@@ -13,7 +10,7 @@ import (
 
 // RemotePorts returns the ports to which processes have TCP connections.
 func RemotePorts(pids []int) (ports []int) {
-	for _, s := range socketsOf(pids) {
+	for _, s := range sockets.OwnedBy(pids) {
 		if !s.Listens {
 			ports = append(ports, int(s.Remote.Port()))
 		}
@@ -23,7 +20,7 @@ func RemotePorts(pids []int) (ports []int) {
 
 // Listeners returns the TCP addresses on which processes listen.
 func Listeners(pids []int) (addresses []string) {
-	for _, s := range socketsOf(pids) {
+	for _, s := range sockets.OwnedBy(pids) {
 		if s.Listens {
 			addresses = append(addresses, s.Local.String())
 		}
@@ -31,31 +28,8 @@ func Listeners(pids []int) (addresses []string) {
 	return addresses
 }
 
-func socketsOf(pids []int) []sockets.Socket {
-	own := map[string]bool{} // by inode
-	for _, to := range OpenFiles(pids) {
-		if strings.HasPrefix(to, "socket:[") {
-			own[strings.Trim(to, "socket:[]")] = true
-		}
-	}
-	if len(own) == 0 {
-		return nil
-	}
-	return slices.DeleteFunc(sockets.Of(os.Getpid()), func(s sockets.Socket) bool { return !own[s.Inode] })
-}
-
-// OpenFiles returns the paths of the files that some processes have open. A socket is "socket:[INODE]".
-func OpenFiles(pids []int) (paths []string) {
-	for _, pid := range pids {
-		files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid)) // the pattern is valid
-		for _, file := range files {
-			if to, err := os.Readlink(file); err == nil {
-				paths = append(paths, to)
-			}
-		}
-	}
-	return paths
-}
+// OpenFiles returns the paths of the files that some processes have open.
+func OpenFiles(pids []int) []string { return sockets.OpenFiles(pids) }
 
 // WorkingFolders returns the working folders of some processes.
 func WorkingFolders(pids []int) []string { return readLinks(pids, "cwd") }

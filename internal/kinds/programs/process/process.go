@@ -8,6 +8,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/lockcheck/lockcheck/internal/sys/confine"
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
 	"github.com/lockcheck/lockcheck/internal/sys/home"
 )
@@ -24,6 +25,9 @@ type Command struct {
 	Ended func()
 	// Obstacle says why the command cannot start, or is nil.
 	Obstacle error
+	// Fence watches the connections of the command, which it knows as Subject. It may be nil.
+	Fence   *confine.Fence
+	Subject confine.Subject
 }
 
 // Family is a main process with all its children: a [guard.Family], or a container.
@@ -53,8 +57,16 @@ func Start(c Command) (*Process, error) {
 	} else if home.Away() {
 		return startAtHome(c)
 	}
-	f, output, err := start(launch{c.Args, c.Env, c.Dir, c.Terminal})
+	var output io.ReadCloser
+	c.Subject.Env = c.Env
+	f, err := c.Fence.Start(c.Subject, c.Args, func(args []string) (f *guard.Family, err error) {
+		f, output, err = start(launch{args, c.Env, c.Dir, c.Terminal})
+		return f, err
+	})
 	if err != nil {
+		if output != nil {
+			output.Close()
+		}
 		return nil, err
 	}
 	return Follow(f, f.Exited, f.Gone, output, c), nil

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -20,6 +21,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/outage"
 	"github.com/lockcheck/lockcheck/internal/kinds/programs/process"
 	"github.com/lockcheck/lockcheck/internal/stage"
+	"github.com/lockcheck/lockcheck/internal/sys/confine"
 	"github.com/lockcheck/lockcheck/internal/sys/guard"
 	"github.com/lockcheck/lockcheck/internal/sys/home"
 	"github.com/lockcheck/lockcheck/internal/sys/logfile"
@@ -158,7 +160,10 @@ func (r *Rig) Environment(v program.Values) []string {
 func (r *Rig) Command(script string, v program.Values) process.Command {
 	v, done, err := r.forUser(v)
 	script, _ = v.Expand(script) // program.Config.Check reports placeholders without a value
-	return process.Command{Args: shell.Script(script), Dir: r.Config.Dir, Env: r.Environment(v), Ended: done, Obstacle: err}
+	return process.Command{
+		Args: shell.Script(script), Dir: r.Config.Dir, Env: r.Environment(v), Ended: done, Obstacle: err,
+		Fence: r.Config.Fence, Subject: confine.Subject{Name: "a request"},
+	}
 }
 
 // start runs a shell command until its main process ends, or its time is over. The caller must end the process unless it is nil.
@@ -168,6 +173,7 @@ func (r *Rig) start(ctx context.Context, name, script string, v program.Values) 
 		return nil, "", err
 	}
 	c := r.Command(script, v)
+	c.Subject = confine.Subject{Name: "the command " + strconv.Quote(name), Downloads: true}
 	c.Line = func(line string) string { return r.keep(line, log) }
 	if x, err = process.Start(c); err != nil {
 		return nil, "", err
