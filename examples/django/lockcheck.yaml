@@ -16,6 +16,8 @@ beside:
 # Your tests. Those that use the test client run a second time, and then send their requests to a copy.
 # In a big project, name the apps or the files to test at the end of this command.
 tests: python3 -m lockcheck_django manage.py test --noinput
+# The test stops if the application connects to a database that lockcheck did not start.
+confine: true
 # Variables for all these commands. Add those that your settings need.
 env:
   DATABASE_URL: "{data.url}"
@@ -24,4 +26,5 @@ env:
   # lockcheck's mail server. Each mail counts as data.
   LOCKCHECK_SMTP_URL: "{smtp.url}"
   # Further addresses that the application may call, as URL or HOST:PORT, with spaces between them.
+  # List them in a field allow-host too.
   LOCKCHECK_ALLOW: ""

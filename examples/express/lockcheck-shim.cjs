@@ -7,6 +7,7 @@
 const fs = require('node:fs')
 const http = require('node:http')
 const net = require('node:net')
+const { resolve } = require('node:path')
 const { URL } = require('node:url')
 const util = require('node:util')
 
@@ -28,7 +29,7 @@ const DRIVERS = [
 
 if (env.LOCKCHECK_URL) {
   // A child process may start in another folder.
-  env.NODE_OPTIONS = env.NODE_OPTIONS?.replace('./lockcheck-shim.cjs', () => JSON.stringify(__filename)) ?? ''
+  env.NODE_OPTIONS = env.NODE_OPTIONS?.replace(/(\.\.?\/)+lockcheck-shim\.cjs/, () => JSON.stringify(__filename)) ?? ''
   // Vitest gives its workers a BASE_URL of its own.
   env.LOCKCHECK_BASE_URL ||= env.BASE_URL?.startsWith('http://') ? env.BASE_URL : ''
 
@@ -36,7 +37,7 @@ if (env.LOCKCHECK_URL) {
   if (env.LOCKCHECK_BASE_URL) divertSupertest(Number(new URL(env.LOCKCHECK_BASE_URL).port))
   if (env.LOCKCHECK_PORT) moveApplication(Number(env.LOCKCHECK_PORT))
   if (env.LOCKCHECK_SERVERS) confineDrivers(env.LOCKCHECK_SERVERS.split(',').map(url => new URL(url)))
-  if (env.LOCKCHECK_ENV_FILES) loadEnvFiles(env.LOCKCHECK_ENV_FILES.split(','))
+  if (env.LOCKCHECK_ENV_FILES) loadEnvFiles(env.LOCKCHECK_ENV_FILES.split(',').map(file => resolve(__dirname, file)))
 }
 
 /** Fills `applications` and `mocks`. */
@@ -116,7 +117,7 @@ function choosePorts(choose) {
 
 /**
  * Keeps database drivers away from your own servers. A connection to any other address goes to lockcheck's
- * server of the same kind, and fails if lockcheck has none.
+ * server of the same kind, and fails if lockcheck has none. supertest must not leave this machine either.
  * @param {URL[]} servers those that lockcheck has started
  */
 function confineDrivers(servers) {
@@ -128,6 +129,9 @@ function confineDrivers(servers) {
     const wanted = optionsOf(given)
     const port = Number(wanted.port)
     const caller = callingPackage()
+    if (caller === 'superagent' && !wanted.path && !isLocal(wanted.host)) {
+      throw new Error(`lockcheck-shim: refused a request to ${wanted.host}, because a test must not reach another host`)
+    }
     const driver = DRIVERS.find(d => d.packages.includes(caller)) ?? DRIVERS.find(d => d.port === port)
     if (!driver || belongsToTest(wanted, servers)) return Reflect.apply(connect, this, args)
 
@@ -161,12 +165,19 @@ function optionsOf([first, second]) {
  * @param {URL[]} servers
  * @returns {boolean}
  */
-function belongsToTest({ host = 'localhost', port, path }, servers) {
+function belongsToTest({ host, port, path }, servers) {
   if (path) return false
-  const isLocal = ['localhost', '127.0.0.1', '::1'].includes(host)
-  const isServer = servers.some(url => url.port === String(port) && (isLocal || url.hostname === host))
+  const isServer = servers.some(url => url.port === String(port) && (isLocal(host) || url.hostname === host))
   const isMock = [...mocks].some(mock => Object(mock.address()).port === Number(port))
-  return isServer || (isLocal && isMock)
+  return isServer || (isLocal(host) && isMock)
+}
+
+/**
+ * @param {string} [host]
+ * @returns {boolean}
+ */
+function isLocal(host = 'localhost') {
+  return ['localhost', '127.0.0.1', '0.0.0.0', '::1', '::'].includes(host)
 }
 
 /**

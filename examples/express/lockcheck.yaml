@@ -10,6 +10,8 @@ setup: npx --no-install node-pg-migrate up
 program: ["node", "src/server.js"]
 # The test files share one database, so they run one at a time.
 tests: PORT={base.port} NODE_OPTIONS="$NODE_OPTIONS --experimental-vm-modules" npx --no-install jest --runInBand --forceExit --coverage=false --testTimeout=30000
+# The test stops if the application connects to a database that lockcheck did not start.
+confine: true
 # The setup, the copies and the tests get these variables.
 env:
   DATABASE_URL: "{data.url}"

@@ -13,6 +13,8 @@ tests: |
   export JAVA_TOOL_OPTIONS="$JAVA_TOOL_OPTIONS -XX:TieredStopAtLevel=1"
   mvn -B test -Djunit.jupiter.extensions.autodetection.enabled=true -Djunit.jupiter.execution.parallel.enabled=false \
     -Dmaven.test.additionalClasspath="$PWD"/target/lockcheck/shim
+# The test stops if the application connects to a database that lockcheck did not start.
+confine: true
 timeout: 5m # for the start of a copy
 env:
   # The database: lockcheck's server replaces the one in your properties.
@@ -29,3 +31,4 @@ env:
   # Redis: lockcheck's server replaces the one in your properties.
   SPRING_DATA_REDIS_HOST: "{host}"
   SPRING_DATA_REDIS_PORT: "{port}"
+  SPRING_DATA_REDIS_URL: "{url}"

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -244,11 +245,16 @@ func (s *site) run(ctx context.Context, env []string, command ...string) error {
 	}
 	said := strings.TrimSpace(string(out))
 	secrets := secret.Find(strings.Fields(said), os.Environ()) // the address of a registry may have a password
-	lines := strings.Split(secrets.Hide(said), "\n")
+	lines := strings.Split(hidePaths(secrets.Hide(said)), "\n")
 	lines = slices.DeleteFunc(lines, func(line string) bool { return strings.HasPrefix(line, "go: downloading ") })
 	lines = lines[:min(len(lines), mostLines)]
 	return fmt.Errorf("%s: %w\n  %s", filepath.Base(command[0]), err, strings.Join(lines, "\n  "))
 }
+
+var urlWithPath = regexp.MustCompile(`(https?://[^/\s]+/)[^\s"'<>]*[^\s"'<>:,.)]`)
+
+// hidePaths masks the path of each URL, because some registries have their token there.
+func hidePaths(text string) string { return urlWithPath.ReplaceAllString(text, "${1}"+secret.Mask) }
 
 // checkVersion returns an error if the tool has installed another version than the requested one.
 func (s *site) checkVersion(installed string) error {

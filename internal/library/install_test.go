@@ -10,6 +10,8 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/lockcheck/lockcheck/internal/sys/secret"
+
 	"github.com/lockcheck/lockcheck/internal/sys/guard/guardtest"
 	"github.com/lockcheck/lockcheck/internal/sys/selfexec"
 )
@@ -104,12 +106,12 @@ func TestALibraryIsInstalledOnce(t *testing.T) {
 
 func TestErrorsHideThePasswordsOfRegistries(t *testing.T) {
 	t.Setenv("NPM_TOKEN", "hunter2222-of-the-environment")
-	l := withTools(t, "redlock", tools{"node": "", "npm": `echo "GET https://me:hunter2222@registry.example/redlock refused $NPM_TOKEN"; exit 1`})
+	l := withTools(t, "redlock", tools{"node": "", "npm": `echo "GET https://me:hunter2222@registry.example/token-in-the-path/redlock refused $NPM_TOKEN"; exit 1`})
 	_, err := l.Install(t.Context(), io.Discard)
-	wantError(t, err, "registry.example/redlock refused")
-	for _, secret := range []string{"hunter2222", "of-the-environment"} {
-		if strings.Contains(err.Error(), secret) {
-			t.Errorf("the error shows %s: %v", secret, err)
+	wantError(t, err, "registry.example/"+secret.Mask+" refused")
+	for _, hidden := range []string{"hunter2222", "of-the-environment", "token-in-the-path"} {
+		if strings.Contains(err.Error(), hidden) {
+			t.Errorf("the error shows %s: %v", hidden, err)
 		}
 	}
 }

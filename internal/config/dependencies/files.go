@@ -59,8 +59,26 @@ func (p *project) firstVisit(file string) bool {
 // glob returns the matching files. A malformed pattern matches none.
 func (p *project) glob(patterns ...string) (files []string) {
 	for _, pattern := range patterns {
+		if above, below, isDeep := strings.Cut(pattern, "**/"); isDeep {
+			files = append(files, p.globBelow(above, below)...)
+			continue
+		}
 		matches, _ := fs.Glob(os.DirFS(p.dir), pattern)
 		files = append(files, matches...)
+	}
+	return files
+}
+
+// globBelow returns the matches of a pattern at any depth below the folders that match above. Like npm, it enters no
+// link, no hidden folder and no node_modules.
+func (p *project) globBelow(above, pattern string) []string {
+	files := p.glob(above + pattern)
+	for _, folder := range p.glob(above + "*") {
+		name := filepath.Base(folder)
+		isForeign := name == "node_modules" || strings.HasPrefix(name, ".")
+		if info, err := os.Lstat(p.path(folder)); err == nil && info.IsDir() && !isForeign {
+			files = append(files, p.globBelow(folder+"/", pattern)...)
+		}
 	}
 	return files
 }

@@ -34,6 +34,7 @@ type section struct {
 		} `xml:",any"`
 	} `xml:"properties"`
 	Modules      []string   `xml:"modules>module"`
+	Subprojects  []string   `xml:"subprojects>subproject"` // Maven 4's name for modules
 	Dependencies []artifact `xml:"dependencies>dependency"`
 	Managed      []artifact `xml:"dependencyManagement>dependencies>dependency"`
 }
@@ -77,10 +78,11 @@ func (p *project) pom(file string) *pom {
 		return p.poms[file]
 	}
 	m.defined = p.mavenConfig()
+	m.Modules = append(m.Modules, m.Subprojects...)
 	for _, profile := range m.Profiles {
 		if strings.TrimSpace(profile.Active) == "true" {
 			m.Properties.All = append(m.Properties.All, profile.Properties.All...)
-			m.Modules = append(m.Modules, profile.Modules...)
+			m.Modules = slices.Concat(m.Modules, profile.Modules, profile.Subprojects)
 			m.Dependencies = slices.Concat(profile.Dependencies, m.Dependencies)
 			m.Managed = slices.Concat(profile.Managed, m.Managed)
 		}

@@ -36,11 +36,22 @@ type nodeProject struct {
 	Project
 	manifest struct {
 		Name, Main, Type                                    string
-		Scripts                                             map[string]string
+		Scripts                                             map[string]nodeScriptText
 		Dependencies, DevDependencies, OptionalDependencies map[string]any
 	}
 	code  []nodeFile
 	notes []string
+}
+
+// nodeScriptText is the value of an entry of "scripts". It is "" unless that is a string: people write comments as lists.
+type nodeScriptText string
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (t *nodeScriptText) UnmarshalJSON(value []byte) error {
+	if value[0] != '"' {
+		return nil
+	}
+	return json.Unmarshal(value, (*string)(t))
 }
 
 // nodeFile is a file of source code or of settings, without the lines that are comments.

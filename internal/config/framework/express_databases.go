@@ -16,6 +16,8 @@ var (
 	prismaProvider   = regexp.MustCompile(`provider\s*=\s*"(\w+)"`)
 	prismaVariable   = regexp.MustCompile(`\b(?:url|directUrl)\s*[=:]\s*(?:env(?:<\w+>)?\(|process\.env[.[])\s*["']?(\w+)`)
 	prismaFixedURL   = regexp.MustCompile(`\b(?:url|directUrl)\s*[=:]\s*["'\x60]`)
+	// prismaFixedClient matches an address in the options of a client, which replaces that of the schema.
+	prismaFixedClient = regexp.MustCompile(`\b(datasourceUrl|datasources\s*:\s*\{\s*\w+\s*:\s*\{\s*url)\s*:\s*["'\x60]\w+://`)
 )
 
 func (n *nodeProject) usesPrisma() bool { return n.depends("prisma", "@prisma/client") }
@@ -195,6 +197,10 @@ func (n *nodeProject) serverVariables(s servers) (*nodeVariables, error) {
 	if s.SQL != "" && !hasDatabase {
 		return nil, errors.New("nothing was written, because the application reads no variable for its database, so a test would reach your own. " +
 			"Let the application, its migration and its tests take the address from process.env.DATABASE_URL, and run lockcheck init express again")
+	}
+	if files := n.filesWhere(func(f nodeFile) bool { return prismaFixedClient.MatchString(f.text) }); files != nil {
+		return nil, fmt.Errorf("nothing was written, because a Prisma client has a fixed address in %s, so a test would reach your own database. "+
+			"Let that client take its address from a variable, and run lockcheck init express again", nodeFileList(files))
 	}
 	parts := []string{"host", "port", "user", "password"}
 	lacksPart := slices.ContainsFunc(parts, func(part string) bool { return !has("sql", part) })

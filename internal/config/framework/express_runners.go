@@ -2,6 +2,8 @@ package framework
 
 import (
 	"errors"
+	"fmt"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -37,28 +39,59 @@ var (
 	nodeOptionValue = regexp.MustCompile(`^(\d+(%|m?s)?|true|false)$`)
 
 	nodeSupertest = regexp.MustCompile(`["']supertest["']`)
+	// nodeTargetURL matches a URL that supertest gets in place of an application, and captures its host.
+	nodeTargetURL = regexp.MustCompile(`(?:["']supertest["']\)|\b(?:request|supertest|agent))\(\s*["'\x60]https?://([\w.-]+)`)
 	// nodeInProcess matches what changes the application only inside the process of the tests.
 	nodeInProcess = regexp.MustCompile(`\b(jest|vi)\.(mock|doMock|unstable_mockModule|spyOn|useFakeTimers)\(|\bsinon\.|\bnock\(|\bmock\.(method|module|timers)\b|\.override(Provider|Guard)\(|\bexpress\(\)|["'](proxyquire|pg-mem|ioredis-mock|testcontainers|@testcontainers/\w+)["']`)
 )
 
-// testCommands returns the commands of the script that runs the tests with supertest.
-func (n *nodeProject) testCommands() (nodeTests, error) {
-	users := n.filesWhere(func(f nodeFile) bool { return nodeSupertest.MatchString(f.text) })
+// aimsElsewhere reports whether a file lets supertest send requests to another machine.
+func (f nodeFile) aimsElsewhere() bool {
+	isRemote := func(match []string) bool { return match[1] != "localhost" && match[1] != "127.0.0.1" }
+	return nodeSupertest.MatchString(f.text) && slices.ContainsFunc(nodeTargetURL.FindAllStringSubmatch(f.text, -1), isRemote)
+}
+
+// testScripts returns the names that the script of the tests may have, the best first. users are the files with supertest.
+func (n *nodeProject) testScripts(users []string) []string {
+	remote := n.filesWhere(nodeFile.aimsElsewhere)
 	var specific []string
-	scripts := []string{"test", "tests", "test:ci"}
+	general := []string{"test", "tests", "test:ci"}
 	for _, kind := range []string{"e2e", "integration", "int", "api", "functional"} {
 		inPath := regexp.MustCompile(`(^|[/._-])` + kind + `[/._-]`)
+		if slices.ContainsFunc(remote, inPath.MatchString) {
+			continue
+		}
 		if slices.ContainsFunc(users, inPath.MatchString) {
 			specific = append(specific, "test:"+kind, "test-"+kind, kind)
 		}
-		scripts = append(scripts, "test:"+kind)
+		general = append(general, "test:"+kind)
 	}
-	for _, script := range slices.Concat(specific, scripts) {
-		if tests := n.testsOf(script); tests.runners != nil {
-			n.noteTestScript(script, tests)
-			n.noteTestFiles(users)
-			return tests, nil
+	return slices.Concat(specific, general)
+}
+
+// testCommands returns the commands of the script that runs the tests with supertest.
+func (n *nodeProject) testCommands() (nodeTests, error) {
+	users := n.filesWhere(func(f nodeFile) bool { return nodeSupertest.MatchString(f.text) })
+	if remote := n.filesWhere(nodeFile.aimsElsewhere); remote != nil {
+		if len(remote) == len(users) {
+			return nodeTests{}, fmt.Errorf("nothing was written, because all tests with supertest aim at another host: %s. "+
+				"Let them take their address from process.env.BASE_URL, and run lockcheck init express again", nodeFileList(remote))
 		}
+		n.note("These tests aim at another host, and the shim refuses their requests: %s.\n"+
+			"If the field tests runs them, leave them out there.", nodeFileList(remote))
+	}
+	for _, script := range n.testScripts(users) {
+		tests := n.testsOf(script)
+		if tests.runners == nil {
+			continue
+		}
+		if reflect.DeepEqual(tests.runners, n.testsOf("test").runners) { // "test" calls that script, and may prepare its data
+			script = "test"
+			tests = n.testsOf(script)
+		}
+		n.noteTestScript(script, tests)
+		n.noteTestFiles(users)
+		return tests, nil
 	}
 	for _, runner := range []string{"jest", "vitest", "mocha"} {
 		if n.depends(runner) {

@@ -2,6 +2,7 @@ package framework
 
 import (
 	"cmp"
+	"fmt"
 	"path"
 	"regexp"
 	"slices"
@@ -20,6 +21,7 @@ type nodeCommand struct {
 	patterns  []string // those words that the shell expands to files
 	variables []nodeVariable
 	envFiles  []string // those that a wrapper or Node loads
+	folder    string   // into which an earlier "cd" has gone, from the project's folder; "" for that one
 	isPartial bool     // a word is left out, because only a run of the script could show it
 	verbatim  string   // replaces the words in a command that init has made up, and may have placeholders
 }
@@ -66,8 +68,8 @@ func (n *nodeProject) commandsOf(script string) []nodeCommand {
 
 // expandScript returns the commands of a script. callers are the scripts that lead to it, and call is the last one's command.
 func (n *nodeProject) expandScript(script string, callers []string, call nodeCommand) (commands []nodeCommand) {
-	text, exists := n.manifest.Scripts[script]
-	if !exists || slices.Contains(callers, script) {
+	text := string(n.manifest.Scripts[script])
+	if text == "" || slices.Contains(callers, script) {
 		return nil
 	}
 	callers = append(slices.Clone(callers), script)
@@ -80,6 +82,8 @@ func (n *nodeProject) expandScript(script string, callers []string, call nodeCom
 		case written.Substituted:
 		case len(c.words) == 0: // such as "export NODE_ENV=test"
 			inherited = c
+		case c.words[0] == "cd" && len(c.words) == 2:
+			inherited.folder = path.Join(inherited.folder, c.words[1])
 		default:
 			own = append(own, c)
 		}
@@ -135,6 +139,9 @@ func parseNodeCommand(written shell.Command, script string, inherited nodeComman
 		isUnknown := strings.Contains(word, shell.Unknown)
 		switch {
 		case isPrefix && assignment != nil && !isUnknown:
+			if assignment[1] == "DOTENV_CONFIG_PATH" {
+				c.envFiles = append(slices.Clone(c.envFiles), path.Clean(assignment[2]))
+			}
 			c.variables = append([]nodeVariable{{Name: assignment[1], Value: strings.TrimSpace(assignment[2])}}, c.variables...)
 		case envFile != nil && (isWrapper || strings.HasPrefix(word, "--env-file=")):
 			c.envFiles = append(slices.Clone(c.envFiles), path.Clean(envFile[1]))
@@ -157,9 +164,18 @@ func parseNodeCommand(written shell.Command, script string, inherited nodeComman
 func nodeScript(prefix string, commands []nodeCommand) string {
 	var lines []string
 	for _, c := range commands {
-		lines = append(lines, cmp.Or(c.verbatim, prefix+c.line()))
+		lines = append(lines, cmp.Or(c.verbatim, c.inFolder(prefix+c.line())))
 	}
 	return strings.Join(lines, " && ")
+}
+
+// inFolder returns a script that runs line in the folder of the command. Node must find the shim from there.
+func (c nodeCommand) inFolder(line string) string {
+	if path.Clean(c.folder) == "." {
+		return line
+	}
+	wayBack := strings.Repeat("../", strings.Count(c.folder, "/")+1)
+	return fmt.Sprintf("(cd %s && NODE_OPTIONS='--require %s' && %s)", nodeLiteral(shell.Quote(c.folder)), wayBack+expressShimFile, line)
 }
 
 var nodeInDoubleQuotes = strings.NewReplacer(`\`, `\\`, `"`, `\"`, `$`, `\$`, "`", "\\`")

@@ -3,6 +3,7 @@ package framework
 import (
 	"maps"
 	"path"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -37,7 +38,8 @@ func (c nodeCommand) isSafeSetup() bool {
 	isComplete := len(c.words) > 1 && !c.isPartial
 	isOtherTask := nodeOtherTask.MatchString(c.text()) || nodeOtherTask.MatchString(c.script) || slices.Contains(c.words, "create")
 	isSetup := isComplete && c.preparesData() && !isOtherTask
-	return isSetup && runsInNode && !hasAddress
+	staysInProject := filepath.IsLocal(path.Clean(c.folder))
+	return isSetup && runsInNode && !hasAddress && staysInProject
 }
 
 func (c nodeCommand) seeds() bool { return nodeSeeds.MatchString(c.text()) }

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -73,6 +74,7 @@ func (c expressCase) outcome(t *testing.T) string {
 	var file struct {
 		Name, Backend, Data, Build, Setup, Tests string
 		Program                                  []string
+		Confine                                  bool
 		Env                                      map[string]string
 	}
 	decoder := yaml.NewDecoder(bytes.NewReader(s.Files[0].Text))
@@ -268,4 +270,62 @@ func TestExpressMigratesOnlyTheDatabaseOfTheTest(t *testing.T) {
 	}
 	tryExpressCases(t, append(cases, expressCase{name: "a file that leaves the database", files: expressFiles{"schema.sql": "CREATE DATABASE shop;\n\\c shop\n"},
 		want: []string{"setup=\n", "Found no migration"}}))
+}
+
+func TestExpressReachesNothingOfTheDevelopers(t *testing.T) {
+	const staging = "require('supertest')('https://staging.example.invalid').post('/things')"
+	tryExpressCases(t, []expressCase{
+		{
+			name: "tests for another host, and a migration in a folder",
+			scripts: `"test": "npm run test-integration", "migrate": "cd database; db-migrate up",
+				"test-integration": "DOTENV_CONFIG_PATH=.env.ci mocha -r dotenv/config 'test/integration/*.js'",
+				"test-e2e": "NODE_TLS_REJECT_UNAUTHORIZED='0' mocha 'test/e2e/*.js'"`,
+			files: map[string]string{"test/integration/a.js": "require('supertest')(app)", "test/e2e/a.js": staging, ".env.ci": "", ".env.example": ""},
+			want: []string{
+				`the script "test" in`, "test/integration/*.js", "aim at another host, and the shim refuses their requests: test/e2e/a.js",
+				"setup=(cd database && NODE_OPTIONS='--require ../lockcheck-shim.cjs' && npx --no-install db-migrate up)\n",
+				"LOCKCHECK_ENV_FILES=.env.ci,.env.example",
+			},
+			not: []string{"e2e/*", "NODE_TLS"},
+		},
+		{name: "only such tests", files: map[string]string{"test/app.test.js": staging}, want: []string{"error: nothing was written", "test/app.test.js"}},
+		{name: "tests for this machine", files: map[string]string{"test/app.test.js": "require('supertest')('http://localhost:3000')"}, not: []string{"another host"}},
+		{name: "checks of TLS", scripts: `"test": "NODE_TLS_REJECT_UNAUTHORIZED=0 jest"`, want: []string{"tests=PORT"}, not: []string{"NODE_TLS"}},
+		{name: "a migration outside the project", scripts: `"migrate": "cd ../other && db-migrate up"`, want: []string{"setup=\n"}},
+		{
+			name: "a fixed address in Prisma's client", packages: "pg prisma",
+			files: map[string]string{"reports.js": "new PrismaClient({datasourceUrl: 'postgresql://localhost/shop'})"},
+			want:  []string{"error: nothing was written, because a Prisma client has a fixed address in reports.js"},
+		},
+		{name: "a comment among the scripts", scripts: `"//": ["note"]`, want: []string{"program=node server.js"}},
+	})
+}
+
+func TestExpressCopiesNoValueThatGitIgnores(t *testing.T) {
+	if _, err := exec.LookPath("git"); err != nil {
+		t.Skip(err)
+	}
+	dir := t.TempDir()
+	project := expressCase{files: map[string]string{
+		".gitignore":      "test/secrets.js\n",
+		"test/secrets.js": "process.env.STRIPE_KEY = 'made-up-key';",
+		"test/setup.js":   "process.env.CURRENCY = 'euro';",
+	}}.project()
+	if err := os.CopyFS(dir, project); err != nil {
+		t.Fatal(err)
+	}
+	for _, state := range []string{"without a repository", "in a repository"} {
+		p, _ := Open(dir)
+		s, err := expressStarter(p)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := string(s.Files[0].Text) + strings.Join(s.Notes, "\n")
+		if strings.Contains(got, "made-up-key") || !strings.Contains(got, "euro") || !strings.Contains(got, "Git ignores test/secrets.js") {
+			t.Errorf("%s:\n%s", state, got)
+		}
+		if err := p.git("init", "--quiet"); err != nil {
+			t.Fatal(err)
+		}
+	}
 }

@@ -194,16 +194,7 @@ func (n *nodeProject) addSettings(env *nodeVariables, commands []nodeCommand, se
 	if folders := server.variable("NODE_PATH"); folders != "" {
 		env.add(nodeVariable{Name: "NODE_PATH", Value: nodeLiteral(folders)})
 	}
-	var fixed []nodeVariable
-	for _, f := range n.code {
-		// What a single test sets does not hold for the others, unless it is the key of their tokens.
-		isSingleTest := nodeSupertest.MatchString(f.text) || matchesAny([]string{"*.test.*", "*.spec.*"}, path.Base(f.path))
-		for _, v := range slices.Concat(f.assignments(), nodeVariablesIn(nodeEnvDefault, f.text)) {
-			if f.isTest() && (!isSingleTest || nodeSigningKey.MatchString(v.Name)) {
-				fixed = append(fixed, v)
-			}
-		}
-	}
+	fixed := n.variablesOfTests()
 	for _, c := range commands {
 		fixed = append(fixed, c.variables...)
 	}
@@ -212,7 +203,8 @@ func (n *nodeProject) addSettings(env *nodeVariables, commands []nodeCommand, se
 		scheme, _, _ := strings.Cut(v.Value, "://")
 		isAddress := isServer || nodeSchemes[scheme] != "" || nodePortName.MatchString(v.Name)
 		isSetElsewhere := slices.Contains([]string{"NODE_OPTIONS", "NODE_PATH", "BASE_URL"}, v.Name)
-		if !isAddress && !isSetElsewhere {
+		turnsOffChecks := v.Name == "NODE_TLS_REJECT_UNAUTHORIZED"
+		if !isAddress && !isSetElsewhere && !turnsOffChecks {
 			env.add(nodeVariable{v.Name, nodeLiteral(v.Value), "Your scripts and tests set these."})
 		}
 	}
@@ -238,11 +230,33 @@ func (n *nodeProject) addSettings(env *nodeVariables, commands []nodeCommand, se
 	}
 }
 
+// variablesOfTests returns the values that the code of the tests sets for all of them. It leaves out the files that Git
+// ignores, because users commit lockcheck.yaml.
+func (n *nodeProject) variablesOfTests() (all []nodeVariable) {
+	for _, f := range n.code {
+		set := slices.Concat(f.assignments(), nodeVariablesIn(nodeEnvDefault, f.text))
+		// What a single test sets does not hold for the others, unless it is the key of their tokens.
+		if nodeSupertest.MatchString(f.text) || matchesAny([]string{"*.test.*", "*.spec.*"}, path.Base(f.path)) {
+			set = slices.DeleteFunc(set, func(v nodeVariable) bool { return !nodeSigningKey.MatchString(v.Name) })
+		}
+		switch {
+		case !f.isTest() || len(set) == 0:
+		case n.isIgnored(f.path):
+			n.note("Git ignores %s, so lockcheck.yaml has none of its values. If the application needs them, export them before the test.", f.path)
+		default:
+			all = append(all, set...)
+		}
+	}
+	return all
+}
+
+var nodeTestEnvName = regexp.MustCompile(`test|\bci\b`)
+
 // testEnvFiles returns the files with variables that the project has for its tests.
 func (n *nodeProject) testEnvFiles(commands []nodeCommand) (files []string) {
 	var named []string
 	for _, c := range commands {
-		named = append(named, slices.DeleteFunc(slices.Clone(c.envFiles), func(file string) bool { return !strings.Contains(file, "test") })...)
+		named = append(named, slices.DeleteFunc(slices.Clone(c.envFiles), func(file string) bool { return !nodeTestEnvName.MatchString(file) })...)
 	}
 	for _, file := range slices.Concat(named, nodeTestEnvFiles) {
 		if n.has(file) && !slices.Contains(files, file) {

@@ -33,8 +33,19 @@ func (p Project) has(file string) bool {
 	return err == nil
 }
 
-// foreignFolders hold what package managers and compilers write.
-var foreignFolders = []string{"node_modules", "site-packages", "__pycache__", "target", "build", "dist", "coverage", "lockcheck-runs"}
+var (
+	// foreignFolders hold what package managers and lockcheck write.
+	foreignFolders = []string{"node_modules", "site-packages", "__pycache__", "lockcheck-runs"}
+	// outputFolders hold what compilers write. Below src, these are ordinary names of packages.
+	outputFolders = []string{"target", "build", "dist", "coverage"}
+)
+
+func isForeignFolder(folder string) bool {
+	name := path.Base(folder)
+	isBelowSources := strings.Contains("/"+folder, "/src/")
+	isOutput := slices.Contains(outputFolders, name) && !isBelowSources
+	return isOutput || strings.HasPrefix(name, ".") || slices.Contains(foreignFolders, name)
+}
 
 // sources returns the project's own files whose names match one of the patterns, those nearest to the top first.
 // It does not enter hidden folders.
@@ -43,12 +54,10 @@ func (p Project) sources(patterns ...string) (files []string) {
 		if err != nil || file == "." {
 			return nil
 		}
-		name := entry.Name()
-		if !entry.IsDir() && matchesAny(patterns, name) {
+		if !entry.IsDir() && matchesAny(patterns, entry.Name()) {
 			files = append(files, file)
 		}
-		isForeign := strings.HasPrefix(name, ".") || slices.Contains(foreignFolders, name)
-		if entry.IsDir() && isForeign {
+		if entry.IsDir() && isForeignFolder(file) {
 			return fs.SkipDir
 		}
 		return nil

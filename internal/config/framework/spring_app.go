@@ -47,7 +47,7 @@ var (
 	sendsRequests    = regexp.MustCompile(`MockMvc|RANDOM_PORT|DEFINED_PORT`)
 	activeProfiles   = regexp.MustCompile(`@ActiveProfiles\(([^)]*)\)`)
 	quotedWord       = regexp.MustCompile(`"([\w.-]+)"`)
-	boot2Version     = regexp.MustCompile(`(?i)spring[._-]?(framework\.)?boot(-starter-parent|-dependencies|-gradle-plugin)?(</artifactId>)?\W{0,40}(version\W{1,5})?2\.\d`)
+	boot2Version     = regexp.MustCompile(`(?i)(^|[^\w.-])((org|ext|version)\.)?spring[._-]?(framework\.)?boot(-starter-parent|-dependencies|-gradle-plugin)?(</artifactId>)?\W{0,40}(version\W{1,5})?2\.\d`)
 )
 
 func readSpringApp(p Project) (springApp, error) {
@@ -138,16 +138,19 @@ func mentions(sources []springSource, pattern string) bool {
 	return slices.ContainsFunc(sources, func(s springSource) bool { return wanted.MatchString(s.text) })
 }
 
-// chooseSQL returns the backend of the driver that the application's URL names, or else of its first driver.
-func (a springApp) chooseSQL() (backend string) {
+// chooseSQL returns the backend of the driver that the application's URL names, or else of a driver that a module uses.
+// The last choice is a driver that the build only mentions, as it may in a profile.
+func (a springApp) chooseSQL() string {
 	url := a.settings.ofMain().value("spring.datasource.url")
-	for _, d := range springDrivers {
-		isNamed := strings.Contains(url, d.scheme)
-		if a.Packages.Has(library.Maven, d.packages...) && (backend == "" || isNamed) {
-			backend = d.backend
+	isMentioned := func(d springDriver) bool { return a.Packages.Has(library.Maven, d.packages...) }
+	isNamed := func(d springDriver) bool { return isMentioned(d) && strings.Contains(url, d.scheme) }
+	isUsed := func(d springDriver) bool { return a.uses(strings.Join(d.packages, "|")) }
+	for _, fits := range []func(springDriver) bool{isNamed, isUsed, isMentioned} {
+		if i := slices.IndexFunc(springDrivers, fits); i >= 0 {
+			return springDrivers[i].backend
 		}
 	}
-	return backend
+	return ""
 }
 
 func (a springApp) driver() springDriver {

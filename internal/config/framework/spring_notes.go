@@ -10,7 +10,7 @@ import (
 // notes returns what the user should know before the first run.
 func (a springApp) notes() []string {
 	all := []string{
-		a.addressNote(), a.moduleNote(), a.schemaNote(), a.databasesNote(), a.profileNote(), a.switchesNote(),
+		a.addressNote(), a.moduleNote(), a.schemaNote(), a.databasesNote(), a.optionsNote(), a.profileNote(), a.switchesNote(),
 		a.unsetNote(), a.otherServersNote(), a.testsNote(), a.mocksNote(),
 	}
 	return slices.DeleteFunc(all, func(note string) bool { return note == "" })
@@ -29,6 +29,7 @@ var (
 	fixedAddress = regexp.MustCompile(`"(rediss?://[\w.@:-]+:\d+|jdbc:(postgresql|mysql|mariadb)://\w)|"(localhost|127\.0\.0\.1)", *6379` +
 		`|Redisson\.create\(\)|Config\.from(YAML|JSON)\(|(Lettuce|Jedis)ConnectionFactory\(\);?$`)
 	redisGroupKey = regexp.MustCompile(`redis.*\.(sentinel|cluster|masterreplica)\.nodes$`)
+	serverURL     = regexp.MustCompile(`\b(rediss?|jdbc:(postgresql|mysql|mariadb))://`)
 )
 
 // fixedAddresses returns the places at which the application names a server that no variable replaces.
@@ -41,7 +42,8 @@ func (a springApp) fixedAddresses() (places []string) {
 		}
 	}
 	for _, s := range a.settings.inForce() {
-		if redisGroupKey.MatchString(s.name()) || s.name() == "spring.datasource.jndiname" {
+		keepsURL := serverURL.MatchString(s.withDefaults()) && !a.overrides(s) // as an entry of a list does
+		if keepsURL || redisGroupKey.MatchString(s.name()) || s.name() == "spring.datasource.jndiname" {
 			places = append(places, s.file+": "+s.key)
 		}
 	}
@@ -81,6 +83,15 @@ func (a springApp) databasesNote() string {
 	}
 	slices.Sort(keys)
 	return listNote("These properties seem to hold the URL of a database too:", slices.Compact(keys), "All of them will lead to lockcheck's one database.")
+}
+
+func (a springApp) optionsNote() string {
+	if a.servers.SQL == "" {
+		return ""
+	}
+	_, dropped := a.urlOptions()
+	return listNote("The copies will not get these options of spring.datasource.url:", dropped,
+		"If one of them changes what a statement does, add it to the URLs under \"env\".")
 }
 
 func (a springApp) profileNote() string {
@@ -133,8 +144,8 @@ func (a springApp) unsetNote() string {
 func (a springApp) otherServersNote() string {
 	const others = `kafka|amqp|rabbit|rocketmq|activemq|artemis|pulsar|mongo|elasticsearch|cassandra|couchbase|neo4j|r2dbc|curator|zookeeper|hazelcast|nacos`
 	return listNote("lockcheck.yaml starts no server for these libraries:", a.libraries(others),
-		"The copies will use the addresses in your properties, and lockcheck neither compares nor restores the data\n"+
-			"there. Point them at servers for tests under \"env\", or test your compose file instead.")
+		"lockcheck neither compares nor restores the data there, and refuses connections to your own servers. Point\n"+
+			"the copies at servers for tests under \"env\" and \"allow-host\", or test your compose file instead.")
 }
 
 // springStaysInProcess matches what keeps the requests of a test from reaching a copy.

@@ -52,6 +52,12 @@ func (a springApp) readSettings() (s springSettings) {
 			s.all = append(s.all, a.settingsIn(file)...)
 		}
 	}
+	// Spring Boot also reads the working folder, and prefers its files to those in the jar.
+	for _, file := range a.sources("application*.properties", "application*.yml", "application*.yaml") {
+		if folder := path.Dir(file); folder == "." || folder == "config" {
+			s.all = append(s.all, a.settingsIn(file)...)
+		}
+	}
 	rank := func(s springSetting) int {
 		return slices.Index([]bool{false, true}, s.ofTests)*2 + min(len(s.profile), 1)
 	}
@@ -192,12 +198,16 @@ func (s springSetting) variable() string {
 	return strings.NewReplacer(".", "_", "-", "_", "[", "_", "]", "").Replace(strings.ToUpper(s.key))
 }
 
-// withDefaults returns the value with each ${NAME:DEFAULT} replaced by its default.
+// withDefaults returns the value with each ${NAME:DEFAULT} replaced by its default, which may have placeholders too.
 func (s springSetting) withDefaults() string {
-	return springPlaceholder.ReplaceAllStringFunc(s.value, func(placeholder string) string {
-		_, fallback, _ := strings.Cut(strings.TrimSuffix(placeholder, "}"), ":")
-		return fallback
-	})
+	value := s.value
+	for springPlaceholder.MatchString(value) {
+		value = springPlaceholder.ReplaceAllStringFunc(value, func(placeholder string) string {
+			_, fallback, _ := strings.Cut(strings.TrimSuffix(placeholder, "}"), ":")
+			return fallback
+		})
+	}
+	return value
 }
 
 func (s springSettings) has(pattern string) bool { return len(s.matching(pattern)) > 0 }

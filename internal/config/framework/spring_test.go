@@ -113,6 +113,45 @@ func TestInitSpring(t *testing.T) {
 			springFileSet{bootProperties: "spring.datasource.url=${URL:jdbc:mysql://db/shop?useSSL=true&allowMultiQueries=true&password=hunter2}"},
 			[]string{"backend: mysql", `"{jdbc-url}&allowMultiQueries=true"`, "!hunter2"},
 		},
+		"the isolation level in the URL": {
+			bootPostgres,
+			springFileSet{bootProperties: "spring.datasource.url=jdbc:postgresql://db/shop?options=-c%20default_transaction_isolation=serializable&readOnly=true"},
+			[]string{`"{jdbc-url}&options=-c%20default_transaction_isolation=serializable"`, "options of spring.datasource.url:\n  readOnly\n"},
+		},
+		"variables of a session": {
+			bootJPA + "com.mysql:mysql-connector-j",
+			springFileSet{bootProperties: "spring.datasource.url=jdbc:mysql://db/shop?sessionVariables=transaction_isolation='SERIALIZABLE'"},
+			[]string{`&sessionVariables=transaction_isolation='SERIALIZABLE'"`, "!will not get"},
+		},
+		"a nested default": {
+			bootRedis, springFileSet{bootYAML: "shop.lock: ${LOCK_URL:redis://${LOCK_HOST:localhost}:6379}"},
+			[]string{`SHOP_LOCK: "{url}"`, `SPRING_DATA_REDIS_URL: "{url}"`, "confine: true", "!cannot override"},
+		},
+		"addresses in lists": {
+			bootPostgres + bootRedis,
+			springFileSet{bootYAML: "tenants: [{name: eu, url: 'jdbc:postgresql://localhost/eu'}]\nlocks: ['redis://localhost:6379', 'redis://localhost:6380']"},
+			[]string{"application.yml: tenants", "application.yml: locks", "exit 1"},
+		},
+		"settings in the working folder": {
+			bootPostgres, springFileSet{"config/application.yml": "spring.datasource.hikari.jdbc-url: jdbc:postgresql://localhost/shop"},
+			[]string{`SPRING_DATASOURCE_HIKARI_JDBC_URL: "{jdbc-url}"`},
+		},
+		"a package with the name of an output folder": {
+			bootPostgres,
+			springFileSet{"src/main/java/shop/Shop.java": "", "src/main/java/coverage/App.java": "@SpringBootApplication", "target/src/main/java/Old.java": "@SpringBootApplication"},
+			[]string{"backend: postgres", "!The build also has"},
+		},
+		"a plugin's own version": {
+			"", springFileSet{"pom.xml": strings.Replace(bootPOM("3.5.0", bootRedis), "<dependencies>",
+				"<properties><pagehelper-spring-boot.version>2.1.0</pagehelper-spring-boot.version></properties><dependencies>", 1)},
+			[]string{"SPRING_DATA_REDIS_HOST", "!javax"},
+		},
+		"a driver that is only managed": {
+			"", springFileSet{"pom.xml": strings.Replace(bootPOM("3.5.0", bootJPA+"com.mysql:mysql-connector-j"), "<dependencies>",
+				"<dependencyManagement><dependencies><dependency><groupId>org.postgresql</groupId><artifactId>postgresql</artifactId>"+
+					"</dependency></dependencies></dependencyManagement><dependencies>", 1)},
+			[]string{"backend: mysql"},
+		},
 		"Spring Boot 2": {
 			"", springFileSet{"pom.xml": bootPOM("2.7.18", bootRedis)},
 			[]string{"SPRING_REDIS_HOST", "!SPRING_DATA_REDIS", "Forwarder.java for javax"},

@@ -18,8 +18,23 @@ var (
 	embeddedDatabase = regexp.MustCompile(`(?i)h2|hsql|derby|sqlite`)
 	variableName     = regexp.MustCompile(`^[A-Z]\w*$`)
 	// meaningfulOption matches the options of a JDBC URL that change what a statement does.
-	meaningfulOption = regexp.MustCompile(`[?&]((?:currentSchema|stringtype|allowMultiQueries|useAffectedRows|rewriteBatchedStatements|serverTimezone)=[\w%/,+-]+)`)
+	meaningfulOption = regexp.MustCompile(`^(currentSchema|stringtype|allowMultiQueries|useAffectedRows|rewriteBatchedStatements|` +
+		`serverTimezone|options|sessionVariables|transactionIsolation)=[^{}$]+$`)
 )
+
+// urlOptions returns the options of the application's JDBC URL that the copies get, and the names of the others.
+func (a springApp) urlOptions() (kept, dropped []string) {
+	_, query, _ := strings.Cut(a.settings.ofMain().value("spring.datasource.url"), "?")
+	for option := range strings.SplitSeq(query, "&") {
+		name, _, _ := strings.Cut(option, "=")
+		if meaningfulOption.MatchString(option) {
+			kept = append(kept, option)
+		} else if name != "" {
+			dropped = append(dropped, name)
+		}
+	}
+	return kept, dropped
+}
 
 // variables returns the groups of env. Spring prefers a variable to all files of properties, whatever the profile.
 func (a springApp) variables() (groups []springVariables) {
@@ -68,8 +83,9 @@ func (a springApp) sqlVariables() map[string]string {
 	url := a.servers.OfSQL("jdbc-url")
 	user := a.servers.OfSQL("user")
 	password := a.servers.OfSQL("password")
-	for _, option := range meaningfulOption.FindAllStringSubmatch(a.settings.ofMain().value("spring.datasource.url"), -1) {
-		url += "&" + option[1]
+	options, _ := a.urlOptions()
+	for _, option := range options {
+		url += "&" + option
 	}
 	values := map[string]string{
 		"SPRING_DATASOURCE_URL": url, "SPRING_DATASOURCE_USERNAME": user, "SPRING_DATASOURCE_PASSWORD": password,
@@ -190,7 +206,8 @@ func (a springApp) redisVariables() map[string]string {
 	if a.isBoot2 {
 		prefix = "SPRING_REDIS_"
 	}
-	values := map[string]string{prefix + "HOST": "{host}", prefix + "PORT": "{port}"}
+	// A URL beats the host and the port, and may be in a file that init does not read.
+	values := map[string]string{prefix + "URL": "{url}", prefix + "HOST": "{host}", prefix + "PORT": "{port}"}
 	a.override(values, `redis.*host(name)?$`, "{host}")
 	a.override(values, `redis(.*\.)?port$`, "{port}")
 	a.override(values, `redis.*(database|\.db)$`, "0")
