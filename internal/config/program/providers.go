@@ -63,7 +63,7 @@ func ParseMock(text string) (Mock, error) {
 	return Mock{}, errors.New("expected a URL without a login and a query, such as http://localhost:12111, or a service of the compose file, such as stripe-mock:12111")
 }
 
-// checkProviders passes the mistakes in the mocks and the allowed hosts to wrong. Package compose checks their names.
+// checkProviders passes the mistakes in the mocks to wrong. Package compose checks their names.
 func (c *Config) checkProviders(wrong func(field string, err error)) {
 	for _, text := range c.Mocks {
 		switch mock, err := ParseMock(text); {
@@ -74,10 +74,6 @@ func (c *Config) checkProviders(wrong func(field string, err error)) {
 		case !c.Uses(API):
 			wrong(MockField, errNoAPI)
 		}
-	}
-	for _, text := range c.Allowed {
-		_, err := ParseHost(text)
-		wrong(AllowField, err)
 	}
 }
 

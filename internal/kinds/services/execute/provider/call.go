@@ -44,7 +44,7 @@ func readCall(r *http.Request) (call, error) {
 		body:   body,
 	}
 	if strings.Contains(c.route, "*") {
-		c.fields["path"] = r.URL.Path
+		c.fields[unusedName(c.fields, "path")] = r.URL.Path
 	}
 	if goesToStripe(r, body) {
 		c.takeStripeKey(r)
@@ -52,6 +52,14 @@ func readCall(r *http.Request) (call, error) {
 		c.takeKey(r.Header)
 	}
 	return c, nil
+}
+
+// unusedName returns name, or a longer one if the query or the body has a field of that name.
+func unusedName(fields contents.Row, name string) string {
+	if _, isTaken := fields[name]; isTaken {
+		return unusedName(fields, "url_"+name)
+	}
+	return name
 }
 
 // comparableText returns the beginning of body without its multipart boundary, which differs in each attempt.

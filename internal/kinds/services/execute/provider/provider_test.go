@@ -57,6 +57,8 @@ func TestSecondCall(t *testing.T) {
 		"other content":      {"POST /|a=1|Upstash-Content-Based-Deduplication: true", "POST /|a=2|Upstash-Content-Based-Deduplication: true", next, 2, ""},
 		"equal PUT":          {"PUT /plan|a=1", "", same, 1, ""},
 		"other PUT":          {"PUT /plan|a=1", "PUT /plan|a=2", next, 2, ""},
+		"PUT of other path":  {"PUT /files/7|path=a", "PUT /files/7|path=b", next, 2, ""},
+		"PUT with other id":  {"PUT /files/7|path=a", "PUT /files/8|path=a", next, 2, ""},
 		"GET":                {"GET /rates", "", "^200", 0, ""},
 		"declined":           {"POST /declined||Idempotency-Key: k", "", "^402", 0, ""},
 		"token":              {"POST /token|grant_type=client_credentials", "", `"access_token".*"token_type".*"expires_in": 3600}$`, 0, ""},
