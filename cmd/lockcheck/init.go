@@ -38,7 +38,7 @@ the first match:
 
 "init spring", "init django" and "init express" name your application's framework. They also
 write a shim: code that makes MockMvc, Django's test client or supertest send its requests
-to lockcheck.
+to lockcheck. "init flask" and "init fastapi" write the shim for WSGI and for ASGI.
 
 --library chooses the lock library. An adapter is the small program through which lockcheck
 calls a lock. --copy writes the library's adapter into the folder lockcheck-adapter, where

@@ -34,7 +34,8 @@ func (a *app) initUsedFramework() (done bool, err error) {
 func (a *app) initFramework(f framework.Framework) error {
 	p, problems := framework.Open(".")
 	a.warnOfUnread(problems)
-	if !f.UsedBy(p) {
+	isRecognised := f.UsedBy != nil
+	if isRecognised && !f.UsedBy(p) {
 		return usagef("this folder has no %s application: run lockcheck init %s in the folder in which you build it and run its tests", f.Title, f.Name)
 	}
 	s, err := f.Starter(p)
@@ -47,7 +48,9 @@ func (a *app) initFramework(f framework.Framework) error {
 	} else if err != nil {
 		return environment(err)
 	}
-	fmt.Fprintf(a.stdout, "found %s\n\n", f.Title)
+	if isRecognised {
+		fmt.Fprintf(a.stdout, "found %s\n\n", f.Title)
+	}
 	return a.started(s, kept, "Race the requests of your tests, which takes a few minutes:")
 }
 

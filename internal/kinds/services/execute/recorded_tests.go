@@ -119,7 +119,7 @@ func nothingRecorded(e *env, failure string) error {
 	}
 	advice := fmt.Sprintf("Let them read the service's address from the variable BASE_URL, or pass it in their command as {%s}. "+
 		"If they have a fixed port on localhost, name it with --base-port. They must not start the service themselves. "+
-		"If they call it in their own process, as Django's client, MockMvc and supertest do, they need the shim that lockcheck init writes", program.BaseURL)
+		"If they call it in their own process, they need a shim: run lockcheck init with spring, django, express, flask (for WSGI) or fastapi (for ASGI)", program.BaseURL)
 	if note := e.hideOutput(e.inspector.TestsNote()); note != "" { // the tests have a shim already
 		advice = "They report: " + note + ". tests.log has the details. Write a test that the shim can send, or name a request with --request"
 	}
