@@ -141,9 +141,24 @@ func (w *worker) turn(ctx context.Context, s *story, place scenarios.Message) er
 		return err
 	}
 	e.awaitIdle(ctx, b, second)
+	if endsWithPoll && !w.rivalHasLooked(s, claim) {
+		s.observed.Missed = b + " did not look for an item while " + a + " was held back"
+	}
 	w.noteTakeover(s)
 	w.noteLostLease(s)
 	return w.daemon.endTurn(ctx, s, place)
+}
+
+// rivalHasLooked reports whether B has worked, or has had a poll in its server, since A's hold began.
+func (w *worker) rivalHasLooked(s *story, poll *servicelog.Call) bool {
+	e := w.env
+	held := e.traffic.Held(a)
+	if len(held) == 0 || e.watch.Holds(b) || w.rivalHasItem(s) {
+		return true
+	}
+	since := new(e.traffic.Read(held[0])).At()
+	isLook := func(c *traffic.Call, _ bool) bool { return c.Repeats(poll) && (c.Answered == 0 || c.Answered > since) }
+	return len(e.traffic.Sent(b, isLook)) > 0
 }
 
 // rivalHasItem reports whether B has begun with an item. After a cut or a freeze, B must also have got the item's lock.
@@ -187,7 +202,9 @@ func (w *worker) gather(ctx context.Context, s *story) error {
 	claims := holdRepeatsOf(w.daemon.profile().Steps[0].Call)
 	e.traffic.Hold(a, claims)
 	e.traffic.Hold(b, claims)
-	e.watch.Await(ctx, 3*e.model.Chance, func() bool { return e.watch.Holds(a) && e.watch.Holds(b) })
+	if !e.watch.Await(ctx, 3*e.model.Chance, func() bool { return e.watch.Holds(a) && e.watch.Holds(b) }) {
+		s.observed.Missed = "the copies did not both ask for an item"
+	}
 	if err := w.queue(ctx, s, a); err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package execute
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -20,14 +21,42 @@ func (w *worker) makeModel(ctx context.Context) error {
 	if e.config.ByWork() && !e.readsAllServers() {
 		return learn.ErrGlobalLock
 	}
-	if err := w.daemon.startAlone(ctx, "an item is queued"); err != nil {
+	if err := w.daemon.startAlone(ctx, itemTitle); err != nil {
 		return err
 	}
+	return inOrder(ctx, w.learnItems, w.relearnIfLucky, e.checkTracking, e.learnServers, w.ruleOutGlobalLock)
+}
+
+const itemTitle = "an item is queued"
+
+// learnItems traces one item, and then runs two more on the other copy.
+func (w *worker) learnItems(ctx context.Context) error {
 	if err := inOrder(ctx, w.watchIdle, w.traceItem); err != nil {
 		return err
 	}
-	e.tried()
-	return inOrder(ctx, w.switchCopies, e.advanceSequences, w.runOneItem, w.runSecondItem, e.checkTracking, e.learnServers, w.ruleOutGlobalLock)
+	w.env.tried()
+	return inOrder(ctx, w.switchCopies, w.env.advanceSequences, w.runOneItem, w.runSecondItem)
+}
+
+// relearnIfLucky makes the model again if the traced item has lacked a call of the later ones. No story would hold that call.
+func (w *worker) relearnIfLucky(ctx context.Context) error {
+	e := w.env
+	if e.model.Worker.Untraced == nil {
+		return nil
+	}
+	if err := w.restoreItems(ctx); err != nil {
+		return err
+	}
+	if err := e.learn(ctx, learn.Begin{Titles: []string{itemTitle}}); err != nil {
+		return err
+	}
+	if err := w.learnItems(ctx); err != nil {
+		return err
+	}
+	if c := e.model.Worker.Untraced; c != nil {
+		e.noteUntested(fmt.Sprintf("a hold at [%s], which the worker sends only for some items", e.secrets.Hide(c.Short())))
+	}
+	return nil
 }
 
 // watchIdle watches what a copy does without items.

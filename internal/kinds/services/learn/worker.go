@@ -15,6 +15,8 @@ import (
 // All lists of calls that its methods take must be interpreted.
 type Worker struct {
 	Queue *normalize.Queue // nil for other kinds of program, and before the first item
+	// Untraced is a call that two undisturbed items have sent, and that the traced one has not. It is nil if there is none.
+	Untraced *servicelog.Call
 
 	item normalize.Item  // the first item
 	idle normalize.State // what an idle copy changes

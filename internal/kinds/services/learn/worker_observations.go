@@ -150,11 +150,15 @@ func (o SecondItem) teachRepetition(m *Model, once Run) {
 	m.Serials.add(Items(2, o.Run))
 	m.Filter.Learn(o.State, o.State, true) // compare the run with itself to find the generated values that two items share
 	m.learnTokens(0)
+	calls := m.Interpret(o.Calls)
+	traced := m.Interpret(m.Traces.byRequest[0].Calls)
+	m.Worker.Untraced = m.Interpret(once.Calls).Where(func(c *servicelog.Call) bool {
+		return c.Objects != nil && slices.ContainsFunc(calls, c.Resembles) && !slices.ContainsFunc(traced, c.Resembles)
+	}).First()
 	if len(m.Filter.Rows(o.State)) < 2*len(m.Filter.Rows(once.State)) {
 		return
 	}
 	// Drop the steps that the second item did not send. It changed as many rows as the first, so they belong to a timer.
-	calls := m.Interpret(o.Calls)
 	p := &m.Requests[0]
 	p.Steps = slices.DeleteFunc(p.Steps, func(s Step) bool { return !slices.ContainsFunc(calls, s.Resembles) })
 }

@@ -59,7 +59,7 @@ func hasVagueNames(c *servicelog.Call) bool {
 // so a commit counts as a write to everything in its server.
 func worstConflict(c *servicelog.Call, rivals servicelog.Calls) (worst likelihood) {
 	hasDataRole := c.Role != "" && c.Role != servicelog.Begins && c.Role != servicelog.Aborts
-	usesData := hasDataRole || c.Does.Any(fact.Unknown)
+	usesData := hasDataRole || c.Does.Any(fact.Unknown|fact.Reads|fact.Writes) // a call on the table of a queue or a lock has no role
 	for _, rival := range rivals {
 		involvesCommit := c.Role == servicelog.Commits || (rival.Role == servicelog.Commits && changes(c))
 		if involvesCommit && c.Server == rival.Server {

@@ -9,6 +9,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/services/plan/move"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 	"github.com/lockcheck/lockcheck/internal/record/worklog"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 	"github.com/lockcheck/lockcheck/scenarios"
 )
 
@@ -127,7 +128,7 @@ func (p *Plan) isWorthHolding(rival learn.Profile, c *servicelog.Call) bool {
 		return true
 	}
 	// Hold a worker or a scheduler only at the writes of its work, because each story takes seconds.
-	isWrite := changes(c) && !c.Polled && !isPreamble(c)
+	isWrite := (changes(c) || c.Does.Any(fact.Writes) && c.Role == "") && !c.Polled && !isPreamble(c)
 	return isWrite && rival.Has(c)
 }
 
