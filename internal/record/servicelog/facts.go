@@ -12,11 +12,12 @@ import (
 type Facts struct {
 	Does    fact.Does     `json:"does,omitempty"`
 	Written []string      `json:"written,omitempty"` // those of Call.Objects that it may change
-	Below   []string      `json:"below,omitempty"`   // see fact.Request for this list and the next five fields
+	Below   []string      `json:"below,omitempty"`   // see fact.Request for this list and the next six fields
 	Tested  []string      `json:"tested,omitempty"`
 	Matched []string      `json:"matched,omitempty"`
 	Moved   []string      `json:"moved,omitempty"`
 	Sought  []string      `json:"sought,omitempty"`
+	Joined  []string      `json:"joined,omitempty"`
 	Origin  string        `json:"origin,omitempty"`
 	Counter string        `json:"counter,omitempty"` // the one of Call.Objects that it increments
 	Expiry  time.Duration `json:"expiry_ns,omitempty"`

@@ -215,7 +215,7 @@ func (c *connection) addAhead(e *edit, rule Rule, sql []byte) {
 func (c *connection) change(e *edit, rule Rule, sql []byte) {
 	switch {
 	case rule.Locks != "":
-		e.text = c.dialect.ForUpdate(sql, rule.Locks)
+		e.text = c.dialect.Locking(sql, rule.Locks)
 	case rule.Condition != "":
 		e.text = c.dialect.And(sql, rule.Condition)
 		e.needsRow = e.text != nil

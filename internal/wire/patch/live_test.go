@@ -187,7 +187,7 @@ func TestRulesOnRealServers(t *testing.T) {
 }
 
 func locksRow(c *client) {
-	c.apply(patch.Rule{Begins: true, Locks: "shows"}, readShow, 1)
+	c.apply(patch.Rule{Begins: true, Locks: "FOR UPDATE"}, readShow, 1)
 	c.do(readShow, 1)
 	c.wantFreeShows("1")
 	if c.traffic.Calls(true).Last().InTransaction && !c.isMySQL {
@@ -210,7 +210,7 @@ func locksRow(c *client) {
 }
 
 func joinsTransactions(c *client) {
-	c.apply(patch.Rule{Begins: true, Locks: "shows"}, readShow, 1)
+	c.apply(patch.Rule{Begins: true, Locks: "FOR UPDATE"}, readShow, 1)
 	c.do("START TRANSACTION READ ONLY")
 	c.do(readShow, 1)
 	c.do("COMMIT")
@@ -234,7 +234,7 @@ func joinsTransactions(c *client) {
 func endsAfterWrite(c *client) {
 	c.do(sellOut, "new", 1)
 	write := c.traffic.Calls(true).Last().Form
-	c.apply(patch.Rule{Begins: true, Until: []uint32{write}, Locks: "shows"}, readShow, 1)
+	c.apply(patch.Rule{Begins: true, Until: []uint32{write}, Locks: "FOR UPDATE"}, readShow, 1)
 	c.do(readShow, 1)
 	c.do("BEGIN")
 	c.do(sellOut, "full", 1)
@@ -249,7 +249,7 @@ func endsAfterWrite(c *client) {
 }
 
 func sparesReaders(c *client) {
-	c.apply(patch.Rule{Locks: "shows"}, readShow, 1)
+	c.apply(patch.Rule{Locks: "FOR UPDATE"}, readShow, 1)
 	c.do("START TRANSACTION READ ONLY")
 	c.do(readShow, 1)
 	c.do("COMMIT")
@@ -260,7 +260,7 @@ func sparesReaders(c *client) {
 }
 
 func rollsBack(c *client) {
-	c.apply(patch.Rule{Begins: true, Locks: "shows"}, readShow, 1)
+	c.apply(patch.Rule{Begins: true, Locks: "FOR UPDATE"}, readShow, 1)
 	c.do(readShow, 1)
 	c.do(sellOut, "full", 1)
 	c.endRequest(false)
@@ -269,7 +269,7 @@ func rollsBack(c *client) {
 }
 
 func commitsBeforeQuit(c *client) {
-	c.apply(patch.Rule{Begins: true, Locks: "shows"}, readShow, 1)
+	c.apply(patch.Rule{Begins: true, Locks: "FOR UPDATE"}, readShow, 1)
 	c.do(readShow, 1)
 	c.do(sellOut, "full", 1)
 	_ = c.conn.Raw(func(any) error { return driver.ErrBadConn }) // the pool closes such a connection
@@ -336,7 +336,7 @@ func releasesLock(c *client) {
 }
 
 func needsRequest(c *client) {
-	c.apply(patch.Rule{Begins: true, Locks: "shows"}, readShow, 1)
+	c.apply(patch.Rule{Begins: true, Locks: "FOR UPDATE"}, readShow, 1)
 	c.endRequest(true)
 	c.do(readShow, 1)
 	c.wantFreeShows("2")

@@ -27,7 +27,7 @@ type Rule struct {
 	KeyColumn string
 	// After is sent at the end of a request that has got Before, which is then sent only once. On MySQL it must return no rows.
 	After string
-	// Locks is the table whose rows the statement locks with FOR UPDATE.
+	// Locks is a clause such as FOR UPDATE, which the statement gets at its end.
 	Locks string
 	// Condition is added to the statement's WHERE. If the statement then changes no row, the client gets an error.
 	Condition string

@@ -193,12 +193,27 @@ func (e contest) rowLock() *Repair {
 }
 
 func (e contest) lockRows(kind string, read *call, table string) *Repair {
-	clause := "FOR UPDATE"
-	if read.Protocol == "PostgreSQL" && len(read.Objects) > 1 {
-		clause += " OF " + table
-	}
+	clause := lockingClause(read, table)
 	spans := e.spans(read, func(c *call) bool { return canLock(c, table) })
-	return e.lock(kind, "Lock the row: add `"+clause+"` to {places}.", patch.Rule{Locks: schema.Fold(table)}, spans)
+	r := e.lock(kind, "Lock the row: add `"+clause+"` to {places}.", patch.Rule{}, spans)
+	for i, c := range r.Calls {
+		r.Rules[i].Locks = lockingClause(c, table)
+		if r.Rules[i].Locks != clause {
+			r.Advice += " The second statement needs `" + r.Rules[i].Locks + "` instead."
+		}
+	}
+	return r
+}
+
+// lockingClause returns the clause with which a read locks the rows of a table. In a join, the clause names that table,
+// because PostgreSQL refuses to lock the optional side.
+func lockingClause(read *call, table string) string {
+	for _, joined := range read.Joined {
+		if name, alias, _ := strings.Cut(joined, fact.As); schema.Same(name, table) {
+			return "FOR UPDATE OF " + alias
+		}
+	}
+	return "FOR UPDATE"
 }
 
 // earlierRowLock advises a lock on a single row that the request has loaded before, and that it changes or that is the

@@ -20,7 +20,9 @@ type Request struct {
 	Tested, Matched, Moved Names
 	// Sought has the conditions of a statement: each column that must equal a value, such as "id" or "lower(email)",
 	// and each column that must be empty, followed by IsNull. Further stands for all other conditions.
-	Sought  Names
+	Sought Names
+	// Joined has "TABLE AS NAME" for each table of a read with JOIN in PostgreSQL, whose FOR UPDATE OF needs that name.
+	Joined  Names
 	Origin  string        // the FILE:LINE that a comment in the statement names, or ""
 	Counter string        // the key that it increments, or ""
 	Lease   time.Duration // the longest expiry that it sets
@@ -35,6 +37,9 @@ func (r Request) ShortForm() uint32 { return uint32(r.Form>>32 ^ r.Form) }
 // Parts of Request.Sought.
 const IsNull, Further = " IS NULL", "…"
 
+// As separates the table from its name in Request.Joined.
+const As = " AS "
+
 // Then returns the facts of a request that consists of r and next.
 func (r Request) Then(next Request) Request {
 	if next.Objects.overflows(r.Objects) {
@@ -43,7 +48,8 @@ func (r Request) Then(next Request) Request {
 	return Request{
 		r.Does | next.Does, r.Objects.With(next.Objects.List()...), r.Written.With(next.Written.List()...), r.Below.With(next.Below.List()...),
 		r.Tested.With(next.Tested.List()...), r.Matched.With(next.Matched.List()...), r.Moved.With(next.Moved.List()...),
-		r.Sought.With(next.Sought.List()...), cmp.Or(r.Origin, next.Origin), cmp.Or(next.Counter, r.Counter), max(r.Lease, next.Lease), r.Method, r.Form*31 + next.Form,
+		r.Sought.With(next.Sought.List()...), r.Joined.With(next.Joined.List()...),
+		cmp.Or(r.Origin, next.Origin), cmp.Or(next.Counter, r.Counter), max(r.Lease, next.Lease), r.Method, r.Form*31 + next.Form,
 	}
 }
 

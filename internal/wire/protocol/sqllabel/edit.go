@@ -2,7 +2,9 @@ package sqllabel
 
 import (
 	"slices"
+	"strings"
 
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 	"github.com/lockcheck/lockcheck/internal/wire/protocol/scan"
 )
 
@@ -18,8 +20,11 @@ type editable struct {
 }
 
 func (d Dialect) editable(sql []byte) (_ editable, ok bool) {
+	return editableOf(sql, d.tokens(sql))
+}
+
+func editableOf(sql []byte, all []token) (_ editable, ok bool) {
 	e := editable{sql: sql}
-	all := d.tokens(sql)
 	depth := 0
 	for i, t := range all {
 		switch {
@@ -45,18 +50,27 @@ func (e editable) index(keyword string) int {
 	return slices.IndexFunc(e.tokens, func(t token) bool { return t.is(keyword) })
 }
 
-// ForUpdate returns a SELECT that also locks the rows which it reads from a table. It returns nil unless sql is a single SELECT.
-func (d Dialect) ForUpdate(sql []byte, table string) []byte {
+// Locking returns a SELECT with a clause such as FOR UPDATE at its end. It returns nil unless sql is a single SELECT.
+func (d Dialect) Locking(sql []byte, clause string) []byte {
 	e, ok := d.editable(sql)
 	if !ok || e.index("SELECT") < 0 {
 		return nil
 	}
-	locked := slices.Concat(e.sql, []byte("\nFOR UPDATE"))
-	needsName := d == PostgreSQL && e.index("JOIN") >= 0 // PostgreSQL refuses to lock the optional side of a join
-	if alias := e.aliasOf(table); needsName && alias != nil {
-		return slices.Concat(locked, []byte(" OF "), alias)
+	return slices.Concat(e.sql, []byte("\n"+clause))
+}
+
+// joinedTables returns fact.Request.Joined for the tokens of one statement.
+func joinedTables(t []token, tables []string) (joined fact.Names) {
+	e, ok := editableOf(nil, t)
+	if !ok || e.index("JOIN") < 0 {
+		return ""
 	}
-	return locked
+	for _, table := range tables {
+		if alias := e.aliasOf(table[strings.LastIndex(table, ".")+1:]); alias != nil {
+			joined = joined.With(table + fact.As + string(alias))
+		}
+	}
+	return joined
 }
 
 // aliasOf returns the name by which the statement refers to a table, or nil.

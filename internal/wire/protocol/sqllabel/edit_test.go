@@ -7,7 +7,7 @@ import (
 
 func oneLine(sql []byte) string { return strings.ReplaceAll(string(sql), "\n", "⏎") }
 
-func TestForUpdate(t *testing.T) {
+func TestLocking(t *testing.T) {
 	for _, c := range []struct {
 		dialect   Dialect
 		sql, want string
@@ -15,17 +15,28 @@ func TestForUpdate(t *testing.T) {
 		{PostgreSQL, `SELECT n FROM t WHERE id = $1 LIMIT 1`, `SELECT n FROM t WHERE id = $1 LIMIT 1⏎FOR UPDATE`},
 		{PostgreSQL, `SELECT n FROM t; -- end`, `SELECT n FROM t⏎FOR UPDATE`},
 		{PostgreSQL, `SELECT ';' FROM t -- why`, `SELECT ';' FROM t -- why⏎FOR UPDATE`},
-		{PostgreSQL, `SELECT "t".n FROM "t" LEFT JOIN u ON u.id = "t".u`, `SELECT "t".n FROM "t" LEFT JOIN u ON u.id = "t".u⏎FOR UPDATE OF "t"`},
-		{PostgreSQL, `SELECT 1 FROM u JOIN public.t AS x ON true`, `SELECT 1 FROM u JOIN public.t AS x ON true⏎FOR UPDATE OF x`},
-		{PostgreSQL, `select 1 from t t1_0 join u on true`, `select 1 from t t1_0 join u on true⏎FOR UPDATE OF t1_0`},
 		{MySQL, "SELECT 1 FROM `t` JOIN u ON true", "SELECT 1 FROM `t` JOIN u ON true⏎FOR UPDATE"},
 		{PostgreSQL, `SELECT 1; SELECT 2`, ``},
 		{PostgreSQL, `UPDATE t SET n = (SELECT 1)`, ``},
 		{MySQL, `SELECT n FROM t WHERE a = 'x\' OR b'`, ``},
 		{PostgreSQL, ``, ``},
 	} {
-		if got := oneLine(c.dialect.ForUpdate([]byte(c.sql), "t")); got != c.want {
+		if got := oneLine(c.dialect.Locking([]byte(c.sql), "FOR UPDATE")); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.sql, got, c.want)
+		}
+	}
+}
+
+func TestJoinedTablesHaveTheNamesThatALockNeeds(t *testing.T) {
+	for sql, want := range map[string]string{
+		`SELECT "t".n FROM "t" LEFT JOIN u ON u.id = "t".u`: `t AS "t", u AS u`,
+		`SELECT 1 FROM u JOIN public.t AS x ON true`:        `u AS u, t AS x`,
+		`select 1 from t t1_0 join u on true`:               `t AS t1_0, u AS u`,
+		`SELECT 1 FROM t WHERE u IN (SELECT id FROM u)`:     ``,
+	} {
+		joined := PostgreSQL.factsOf(PostgreSQL.tokens([]byte(sql))).Joined
+		if got := strings.Join(joined.List(), ", "); got != want {
+			t.Errorf("%s: got %s, want %s", sql, got, want)
 		}
 	}
 }

@@ -134,6 +134,9 @@ func (r *reading) complete() fact.Request {
 	if dataVerbs.Find(r.verb.text) != "" {
 		f.Sought = soughtBy(t)
 	}
+	if tables := f.Objects.List(); r.dialect == PostgreSQL && len(tables) > 1 && !f.Does.Any(fact.Writes) {
+		f.Joined = joinedTables(t, tables)
+	}
 	if f.Does.Any(fact.Writes) {
 		addColumns(&f, t)
 	} else {

@@ -36,6 +36,7 @@ func describe(c *servicelog.Call, m protocol.Message, hide func(string) string) 
 		Matched: f.Matched.List(),
 		Moved:   f.Moved.List(),
 		Sought:  f.Sought.List(),
+		Joined:  f.Joined.List(),
 		Origin:  f.Origin,
 		Counter: objectOf(c, f.Counter),
 		Expiry:  f.Lease,
