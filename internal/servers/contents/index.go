@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/go-sql-driver/mysql"
@@ -20,26 +22,20 @@ const trialIndex = "lockcheck_trial"
 
 // indexer is a database that can get an index.
 type indexer interface {
-	definer
-	// indexStatements returns the statements that create and drop an index. Both are "" if the database lacks its table.
-	indexStatements(context.Context, schema.Index) (create, drop string, err error)
+	// addIndex creates an index. drop is nil if the database lacks the table.
+	addIndex(context.Context, schema.Index) (drop func(context.Context) error, _ error)
 }
 
-// AddIndex creates a unique index in the first database that has its table. The caller must drop the index before the
-// next restore. Both steps return ErrLocked if an open transaction is in the way.
+// AddIndex creates a unique index in the first database that has its table. The caller must call drop, which does
+// nothing if a restore has removed the index. Both steps return ErrLocked if an open transaction is in the way.
 func (d *Data) AddIndex(ctx context.Context, index schema.Index) (drop func(context.Context) error, _ error) {
 	for _, s := range d.stores {
 		database, isSQL := clientOf(s.store).(indexer)
 		if !isSQL {
 			continue
 		}
-		create, remove, err := database.indexStatements(ctx, index)
-		if err != nil {
-			return nil, err
-		}
-		if create != "" {
-			drop = func(ctx context.Context) error { return unlessNeeded(defineSoon(ctx, database, remove)) }
-			return drop, duplicatesError(defineSoon(ctx, database, create))
+		if drop, err := database.addIndex(ctx, index); drop != nil || err != nil {
+			return drop, duplicatesError(err)
 		}
 	}
 	return nil, fmt.Errorf("no database has the table %s", index.Table)
@@ -63,26 +59,21 @@ func duplicatesError(err error) error {
 	return err
 }
 
-// unlessNeeded ignores that MySQL keeps an index which has taken the place of the implicit one of a foreign key.
-// The next restore creates such a table anew, because its definition has changed.
-func unlessNeeded(err error) error {
-	const neededInForeignKey = 1553
-	if errors.Is(err, &mysql.MySQLError{Number: neededInForeignKey}) {
-		return nil
-	}
-	return err
-}
-
-func (p *postgres) indexStatements(ctx context.Context, index schema.Index) (create, drop string, _ error) {
+func (p *postgres) addIndex(ctx context.Context, index schema.Index) (drop func(context.Context) error, _ error) {
 	var home string
 	const query = `SELECT coalesce((SELECT relnamespace::regnamespace::text FROM pg_class WHERE oid = to_regclass($1)), '')`
 	if err := p.conn.QueryRow(ctx, query, index.Table).Scan(&home); err != nil || home == "" {
-		return "", "", err
+		return nil, err
 	}
-	return fmt.Sprintf("CREATE UNIQUE INDEX %s ON %s", trialIndex, index), fmt.Sprintf("DROP INDEX %s.%s", home, trialIndex), nil
+	drop = func(ctx context.Context) error {
+		return defineSoon(ctx, p, fmt.Sprintf("DROP INDEX IF EXISTS %s.%s", home, trialIndex))
+	}
+	return drop, defineSoon(ctx, p, fmt.Sprintf("CREATE UNIQUE INDEX %s ON %s", trialIndex, index))
 }
 
-func (m *mariaDB) indexStatements(ctx context.Context, index schema.Index) (create, drop string, _ error) {
+// addIndex lets drop bring back the index that the server had made for a foreign key. The server removes that index
+// when the new one can take its place, and then refuses to drop the new one alone.
+func (m *mariaDB) addIndex(ctx context.Context, index schema.Index) (drop func(context.Context) error, _ error) {
 	var table, home, name string
 	query := `SELECT table_schema, table_name FROM information_schema.tables WHERE table_schema` + notOfMariaDB
 	err := m.each(ctx, query, []any{&home, &name}, func() {
@@ -91,12 +82,34 @@ func (m *mariaDB) indexStatements(ctx context.Context, index schema.Index) (crea
 		}
 	})
 	if err != nil || table == "" {
-		return "", "", err
+		return nil, err
+	}
+	before, err := m.definition(ctx, "TABLE "+table)
+	if err != nil {
+		return nil, mariaDBError(err)
+	}
+	drop = func(ctx context.Context) error {
+		now, err := m.definition(ctx, "TABLE "+table)
+		if err != nil || !strings.Contains(now, backquote(trialIndex)) {
+			return mariaDBError(err)
+		}
+		displaced := slices.DeleteFunc(plainIndexes(before), func(key string) bool { return strings.Contains(now, key) })
+		changes := append([]string{"DROP INDEX " + trialIndex}, displaced...)
+		return defineSoon(ctx, m, "ALTER TABLE "+table+" "+strings.Join(changes, ", ADD "))
 	}
 	var keys []string
 	for _, key := range index.Keys {
 		keys = append(keys, backquote(key))
 	}
-	create = fmt.Sprintf("ALTER TABLE %s ADD UNIQUE %s (%s)", table, trialIndex, strings.Join(keys, ", "))
-	return create, fmt.Sprintf("ALTER TABLE %s DROP INDEX %s", table, trialIndex), nil
+	return drop, defineSoon(ctx, m, fmt.Sprintf("ALTER TABLE %s ADD UNIQUE %s (%s)", table, trialIndex, strings.Join(keys, ", ")))
+}
+
+var plainIndex = regexp.MustCompile(`(?m)^ +(KEY .*[^,\n]),?$`)
+
+// plainIndexes returns the indexes in a table's definition that are not unique.
+func plainIndexes(definition string) (keys []string) {
+	for _, match := range plainIndex.FindAllStringSubmatch(definition, -1) {
+		keys = append(keys, match[1])
+	}
+	return keys
 }

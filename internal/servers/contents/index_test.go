@@ -14,8 +14,16 @@ func TestAnAddedIndexLeavesNothingBehind(t *testing.T) {
 		ctx := t.Context()
 		c := connect(t, e)
 		c.run(t, `CREATE TABLE teams (id int PRIMARY KEY); INSERT INTO teams VALUES (1);
-			CREATE TABLE members (team int, name varchar(9), FOREIGN KEY (team) REFERENCES teams (id)); INSERT INTO members VALUES (1, 'a')`)
+			CREATE TABLE members (team int, name varchar(9), FOREIGN KEY (team) REFERENCES teams (id)); INSERT INTO members VALUES (1, 'a');
+			CREATE TABLE visits (id serial PRIMARY KEY, team int NOT NULL, guest int NOT NULL, FOREIGN KEY (team) REFERENCES teams (id))`)
 		d := follow(t, e)
+		for range 2 { // the second index has the name of the first
+			drop, err := d.AddIndex(ctx, schema.Index{Table: "visits", Keys: []string{"team", "guest"}})
+			must(t, err)
+			must(t, drop(ctx))
+			c.run(t, "INSERT INTO visits (team, guest) VALUES (1, 7), (1, 7)")
+			must(t, d.Undo(ctx, everything))
+		}
 		for _, keys := range [][]string{{"name"}, {"team", "name"}} {
 			index := schema.Index{Table: "members", Keys: keys}
 			drop, err := d.AddIndex(ctx, index)
@@ -39,5 +47,21 @@ func TestAnAddedIndexLeavesNothingBehind(t *testing.T) {
 			}
 			must(t, d.Undo(ctx, everything))
 		}
+	})
+}
+
+// A trial restores the data to see whether a later request gets through. MySQL's restore may create the table anew.
+func TestAnIndexCanBeDroppedAfterARestore(t *testing.T) {
+	eachSQL(t, func(t *testing.T, e backends.Endpoint) {
+		ctx := t.Context()
+		c := connect(t, e)
+		c.run(t, `CREATE TABLE members (id serial PRIMARY KEY, name varchar(9))`)
+		d := follow(t, e)
+		drop, err := d.AddIndex(ctx, schema.Index{Table: "members", Keys: []string{"name"}})
+		must(t, err)
+		c.run(t, "INSERT INTO members (name) VALUES ('a')")
+		must(t, d.Undo(ctx, everything))
+		must(t, drop(ctx))
+		c.run(t, "INSERT INTO members (name) VALUES ('a'), ('a')")
 	})
 }
