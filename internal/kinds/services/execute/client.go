@@ -128,7 +128,7 @@ func (c *client) ask(ctx context.Context, i int, to string) (*attempt, error) {
 
 // await waits for the answer to an attempt, and for the calls that follow the answer. Queued work stays parked.
 func (c *client) await(ctx context.Context, x *attempt, limit time.Duration) {
-	if !c.env.watch.Await(ctx, limit, x.hasEnded) {
+	if !c.env.awaitAnswers(ctx, limit, x.hasEnded) {
 		x.abandon()
 		x.Reply.Hung = true
 		x.Reply.Said = fmt.Sprintf("it still waited after %v", limit.Round(time.Second))

@@ -24,7 +24,7 @@ func finishRequests(ctx context.Context, s *story) error {
 		}
 	}
 	limit := hangLimit(s) * time.Duration(max(1, len(s.attempts)/2))
-	if !s.env.watch.Await(ctx, limit, func() bool { return len(s.pending()) == 0 }) {
+	if !s.env.awaitAnswers(ctx, limit, func() bool { return len(s.pending()) == 0 }) {
 		if err := context.Cause(ctx); err != nil {
 			return err
 		}

@@ -77,7 +77,9 @@ func (n *engine) withRepair(ctx context.Context, repair race.Repair, work func()
 		defer n.dropIndex(context.WithoutCancel(ctx), drop)
 	}
 	e.traffic.Patcher.Apply(repair.Rules)
+	e.isRepaired = repair.Rules != nil
 	err = work()
+	e.isRepaired = false
 	patient, cancel := context.WithTimeout(ctx, patienceWithPatch)
 	defer cancel()
 	report := e.traffic.Patcher.Remove(patient)
@@ -85,6 +87,17 @@ func (n *engine) withRepair(ctx context.Context, repair race.Repair, work func()
 		err = errors.New(report.Obstacle)
 	}
 	return report.Matches, cmp.Or(context.Cause(ctx), err)
+}
+
+// awaitAnswers waits until hasAnswers holds, but no longer than limit. It reports whether hasAnswers holds.
+// A deadlock ends the wait only if a repair is in place, because the program itself may have a timeout that resolves it.
+func (e *env) awaitAnswers(ctx context.Context, limit time.Duration, hasAnswers func() bool) bool {
+	span := 2 * time.Second // PostgreSQL resolves the deadlocks that it sees after one second
+	for _, r := range e.model.Requests {
+		span += 2 * r.Pause
+	}
+	e.watch.Await(ctx, limit, func() bool { return hasAnswers() || (e.isRepaired && e.watch.IsDeadlocked(ctx, span)) })
+	return hasAnswers()
 }
 
 // dropIndex gives up the servers if the index stays, because the index would change the verdicts of later stories.

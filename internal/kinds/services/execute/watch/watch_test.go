@@ -209,3 +209,29 @@ func TestAWorkerWorksUntilItsLastStep(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyWaitsForLocksAreADeadlock(t *testing.T) {
+	const span, update = 2 * time.Second, "UPDATE a SET n = 1"
+	for name, c := range map[string]struct {
+		change func(*world)
+		want   bool
+	}{
+		"the only call waits for a lock": {func(*world) {}, true},
+		"that call is merely slow":       {func(w *world) { w.waits = nil }, false},
+		"the holder runs a slow query":   {func(w *world) { w.ask("B", 22, update); time.Sleep(span) }, false},
+		"the holder has just got a row":  {func(w *world) { w.ask("B", 22, update)() }, false},
+		"the holder wants a processor":   {func(w *world) { w.busyUntil = time.Now().Add(span) }, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld()
+			time.Sleep(ms)
+			w.ask("A", 11, update)
+			w.waits = []contents.Wait{{Server: "db", Session: 11}}
+			time.Sleep(span)
+			c.change(w)
+			if got := w.IsDeadlocked(t.Context(), span); got != c.want {
+				t.Errorf("%s: got %v", name, got)
+			}
+		})
+	}
+}
