@@ -39,8 +39,8 @@ func tryLaterOn(ctx context.Context, s *story, name string) error {
 		return nil
 	case err != nil:
 		return err
-	case try.attempt.succeeded() && !try.lockedOut:
-		return compareLater(ctx, s, try.attempt)
+	case try.worked, try.attempt.succeeded() && !try.lockedOut:
+		return compareLater(ctx, s, try.run)
 	case name == a && s.fault() != "":
 		return s.faults.retire("a later request gets " + e.describe(try.attempt))
 	case try.lockedOut || try.attempt.Outcome == servicelog.Unknown:
@@ -51,13 +51,9 @@ func tryLaterOn(ctx context.Context, s *story, name string) error {
 }
 
 // compareLater uses a later request to check that the model still holds.
-func compareLater(ctx context.Context, s *story, x *attempt) error {
+func compareLater(ctx context.Context, s *story, run learn.Run) error {
 	if skipsQueuedWork(s) {
 		return nil
-	}
-	run, err := s.env.snapshot(ctx, x)
-	if err != nil {
-		return err
 	}
 	return s.env.learn(ctx, learn.Repeat{Run: run})
 }
@@ -71,6 +67,7 @@ func skipsQueuedWork(s *story) bool {
 // laterTry is a request after a story.
 type laterTry struct {
 	attempt      *attempt
+	run          learn.Run
 	worked       bool
 	lockedOut    bool // a lock may have kept the request from its work
 	unknownLease bool // the story may have left a lock whose lease lockcheck cannot read
@@ -126,12 +123,14 @@ func sendLater(ctx context.Context, s *story, to string) (try laterTry, err erro
 	} else if try.attempt, err = s.tools.client.send(ctx, i, e.sender.List()[i], to, e.model.Bound()); err != nil {
 		return try, err
 	}
-	changes, err := e.changes(ctx)
-	try.worked = e.model.Worked(try.attempt.Request, changes)
+	if try.run, err = e.snapshot(ctx, try.attempt); err != nil {
+		return try, err
+	}
+	try.worked = e.model.Worked(try.run)
 	try.unknownLease = mayHaveLease && s.observed.Interrupted
 	showsLock := lockStays || try.unknownLease || len(e.calls().With(servicelog.Denied)) > 0
 	try.lockedOut = showsLock && !try.worked
-	return try, err
+	return try, nil
 }
 
 // requireKnownLease returns an error if a lock became free only after a long wait, and --ttl is not set.

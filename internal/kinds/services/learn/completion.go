@@ -3,7 +3,6 @@ package learn
 import (
 	"slices"
 
-	"github.com/lockcheck/lockcheck/internal/kinds/services/learn/normalize"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
 )
 
@@ -44,7 +43,12 @@ func (p Profile) IsCompletedBy(calls servicelog.Calls) bool {
 	return len(alone.With(servicelog.Writes)) > 0 || len(calls.With(servicelog.Locks)) > 0
 }
 
-// Worked reports whether r has succeeded and left an effect in changes. A request that only reads needs no effect.
-func (m *Model) Worked(r Request, changes normalize.Changes) bool {
-	return r.Outcome == servicelog.Done && (m.Filter.Counts(changes...) || len(m.Serials.Rows(r.Index)) == 0)
+// Worked reports whether the only request of run has succeeded and left an effect. A request that only reads needs no effect.
+func (m *Model) Worked(run Run) bool {
+	r := run.Requests[0]
+	usual := m.Serials.Rows(r.Index)
+	if m.Answers.IsUnusual(r) { // its body may only have changed with the clock, so the data decides
+		return len(usual) > 0 && differenceOfRows(usual, m.Serials.undisturbedView(run).Rows) == ""
+	}
+	return r.Outcome == servicelog.Done && (m.Filter.Counts(run.Changes...) || len(usual) == 0)
 }

@@ -73,7 +73,9 @@ func (g *generated) occurrencesIn(s State) occurrences {
 // findUsages derives the usage of each spot from the pairs.
 func (g *generated) findUsages() {
 	g.symbols = map[spot]*usage{}
+	var clocked []column
 	for _, p := range g.pairs {
+		clocked = append(clocked, clockedColumns(p.runs[0])...)
 		first := g.occurrencesIn(p.runs[0])
 		second := g.occurrencesIn(p.runs[1])
 		g.learnRun(p.runs[0], first)
@@ -86,7 +88,8 @@ func (g *generated) findUsages() {
 	for at, u := range g.symbols {
 		// Symbols that both recur and change come from a small set, as the names of copies do.
 		// Recurring alone proves nothing: a restored counter hands out the same numbers in every run.
-		if (u.recurs && u.changes) || isSignedEachSecond(at.column) {
+		isFromSmallSet := u.recurs && u.changes
+		if isFromSmallSet || isSignedEachSecond(at.column) || slices.Contains(clocked, at.column) {
 			u.unique = false
 		}
 	}
