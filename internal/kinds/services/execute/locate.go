@@ -100,7 +100,7 @@ func (l *locator) outputOf(request string, c Blamed, fail func(*story) (string, 
 	output, err := l.runUnjudged(fail)
 	isNodeStatement := l.sawNode && c.IsSQL()
 	needsTracer := err == nil && isNodeStatement && !l.checkout.NamesCaller(output)
-	if needsTracer && !l.preloaded[c.sender()] {
+	if needsTracer && l.tracerTries[c.sender()] < mostTracerTries {
 		var traced string
 		traced, err = l.preloadTracer(c.sender(), fail)
 		output = cmp.Or(traced, output)
@@ -111,16 +111,22 @@ func (l *locator) outputOf(request string, c Blamed, fail func(*story) (string, 
 	return output
 }
 
-// preloadTracer restarts a sender with callsite.NodeTracer, and repeats a run. The copies keep the tracer only if this
-// run names a caller, which also proves that the program works with the tracer.
+// mostTracerTries limits the restarts for a program that does not work with the tracer. One try is too few, because the
+// program may swallow the error of that one call.
+const mostTracerTries = 3
+
+// preloadTracer restarts a sender with callsite.NodeTracer, and repeats a run. The copies keep the tracer if the program
+// reports the failed call, which proves that it works with the tracer. That call need not have a caller: a COMMIT has none.
 func (l *locator) preloadTracer(sender string, fail func(*story) (string, error)) (output string, err error) {
-	l.preloaded[sender] = true
+	l.tracerTries[sender]++
 	l.group.SetNodeOptions(sender, callsite.NodeTracer())
 	if err = l.env.copies.Stop(sender); err == nil {
 		output, err = l.runUnjudged(fail)
 	}
-	if !l.checkout.NamesCaller(output) {
+	if output == "" {
 		l.group.SetNodeOptions(sender, "")
+	} else {
+		l.tracerTries[sender] = mostTracerTries
 	}
 	return output, err
 }
@@ -202,8 +208,9 @@ func (n *engine) holdBefore(ctx context.Context, s *story, c Blamed) error {
 func awaitStackTrace(ctx context.Context, s *story, name string, output func() string) string {
 	const patience = 750 * time.Millisecond
 	e := s.env
-	e.watch.Await(ctx, patience, func() bool { return protocol.Rejection.MatchString(output()) })
-	e.awaitIdle(ctx, name, patience)
+	// Only the time in which the copy sleeps counts, so a busy machine costs no line.
+	e.watch.AwaitSleep(ctx, name, patience, e.model.Margin(), func() bool { return protocol.Rejection.MatchString(output()) })
+	e.awaitIdle(ctx, name, e.model.Margin()/5)
 	text := ""
 	for text != output() { // the rest of the trace may still be in a pipe
 		text = output()
