@@ -47,7 +47,14 @@ func (c clues) linkedTo(other clues) bool {
 		return false
 	}
 	sharesFailedWrite := c.failsAtWriteOf(other) || other.failsAtWriteOf(c)
-	return c.overlaps(other) || sharesFailedWrite || c.isEntangledWith(other)
+	lackOneRetry := c.lacksRetry() && other.lacksRetry()
+	return c.overlaps(other) || sharesFailedWrite || lackOneRetry || c.isEntangledWith(other)
+}
+
+// lacksRetry reports whether a finding is only an error after a serialization failure. The server may reject any
+// statement of any transaction that way, so one loop around the transactions repairs all such findings.
+func (c clues) lacksRetry() bool {
+	return c.harm.Kind == servicelog.Error && strings.EqualFold(c.run.diagnosis().Anomaly, string(servicelog.SerializationFailure))
 }
 
 // hasStatementsOf reports whether two findings blame the same statements. Two handlers may send equal statements, so

@@ -56,6 +56,11 @@ func killed(r *reports.Run) *reports.Run {
 	return r
 }
 
+func rejected(r *reports.Run) *reports.Run {
+	r.Diagnosis.Anomaly = "Serialization failure"
+	return r
+}
+
 func TestWhichFindingsAreOneDefect(t *testing.T) {
 	type runs = []*reports.Run
 	check, count, insert, commit := at(2, "SELECT ban"), at(3, "SELECT count"), at(4, "INSERT ban"), at(0, "COMMIT")
@@ -66,43 +71,46 @@ func TestWhichFindingsAreOneDefect(t *testing.T) {
 		findings runs
 		want     int
 	}{
-		"two harms at the same statements":    {runs{found("error", "/a", count, insert), found("damage bans", "/a", count, insert)}, 1},
-		"two routes through one function":     {runs{found("error", "/a", count, insert), found("error", "/b", count, insert)}, 1},
-		"a chain of windows":                  {runs{found("answers", "/a", check, count), found("damage bans", "/a", count, insert)}, 1},
-		"a chain across routes":               {runs{found("answers", "/a", check, count), found("damage bans", "/b", count, insert)}, 1},
-		"one stale read, two writes":          {runs{found("damage a", "/a", read, write), found("damage b", "/a", read, at(0, "INSERT log"))}, 1},
-		"one route beside two others":         {runs{found("damage a", "/a,/b", read, write), found("damage a", "/a,/c", read, write)}, 1},
-		"a line that only one finding has":    {runs{found("error", "/a", at(11, read.Text), write), found("damage a", "/a", read, write)}, 1},
-		"an early unlock":                     {runs{found("damage a", "/a", at(0, "UNLOCK k"), commit), found("damage b", "/a", at(0, "UNLOCK k"), commit)}, 1},
-		"the lock of another item":            {runs{found("damage a", "/a", at(0, "UNLOCK item:1"), commit), found("damage b", "/a", at(0, "UNLOCK item:2"), commit)}, 1},
-		"two locks of one handler":            {runs{found("damage a", "/a", at(0, "UNLOCK item:1"), commit), found("damage b", "/a", at(0, "UNLOCK user:1"), commit)}, 2},
-		"one racy write in two routes":        {runs{found("damage a", "/a", insert), found("damage a", "/b", insert)}, 1},
-		"the same statements after a fault":   {runs{found("error", "/a", count, insert), killed(found("damage a", "/a", count, insert))}, 1},
-		"one function for two tables":         {runs{found("damage a", "/a", at(11, "SELECT a"), at(12, "DELETE a")), found("damage b", "/b", at(11, "SELECT b"), at(12, "DELETE b"))}, 1},
-		"the same lines harm the same data":   {runs{found("damage x", "/a", at(7, "SELECT a"), at(9, "DELETE a")), found("damage x", "/b", at(7, "SELECT b"), at(9, "DELETE b"))}, 1},
-		"two windows of a long handler":       {runs{found("damage a b.n", "/a", at(0, "SELECT a"), commit), found("damage a b", "/a", at(0, "SELECT b"), commit)}, 1},
-		"such windows in two handlers":        {runs{found("damage a b.n", "/a", at(0, "SELECT a"), commit), found("damage a b", "/b", at(0, "SELECT b"), commit)}, 2},
-		"two whole races in one table":        {runs{found("damage a", "/a", at(2, "SELECT a"), at(4, "INSERT a")), found("damage a b", "/a", at(11, "SELECT a"), at(12, "UPDATE a"))}, 2},
-		"an error at a write with two frames": {runs{found("damage a", "/a", at(2, "SELECT a"), at(4, "UPDATE a")), found("error", "/a", at(9, "UPDATE a"), commit)}, 1},
-		"such an error in another handler":    {runs{found("damage a", "/a", at(2, "SELECT a"), at(4, "UPDATE a")), found("error", "/b", at(9, "UPDATE a"), commit)}, 2},
-		"two limits of one order":             {runs{found("damage order stock.n", "/a", at(0, "SELECT stock"), commit), found("damage coupon order stock.n", "/a", at(0, "SELECT coupon"), commit)}, 2},
-		"two columns of one table":            {runs{found("damage a.x", "/a", at(2, "SELECT a"), commit), found("damage a.y", "/a", at(11, "SELECT a"), commit)}, 2},
-		"a generic repository":                {runs{found("damage a", "/a", at(7, "SELECT a"), at(9, "UPDATE a")), found("damage b", "/b", at(7, "SELECT b"), at(9, "UPDATE b"))}, 2},
-		"errors in a generic repository":      {runs{found("error", "/a", at(7, "SELECT a"), at(9, "UPDATE a")), found("error", "/b", at(7, "SELECT b"), at(9, "UPDATE b"))}, 2},
-		"one wrapper for all statements":      {runs{found("damage x", "/a", at(7, "SELECT a"), at(7, "UPDATE a")), found("damage x", "/b", at(7, "SELECT b"), at(7, "UPDATE b"))}, 2},
-		"a wrapper that calls and commits":    {runs{found("damage x", "/a", at(11, "SELECT user"), at(12, "UPDATE a")), found("damage x", "/b", at(11, "SELECT user"), at(12, "INSERT b"))}, 2},
-		"two handlers read the user":          {runs{found("damage a", "/a", user, insert), found("damage a", "/b", user, at(12, "UPDATE account"))}, 2},
-		"the user, and then a commit":         {runs{found("damage a", "/a", user, commit), found("damage a", "/b", user, commit)}, 2},
-		"the user ends one and opens another": {runs{found("answers", "/a", check, user), found("damage a", "/b", user, at(12, "UPDATE account"))}, 2},
-		"two races end at one commit":         {runs{found("damage a", "/a", read, commit), found("damage b", "/a", user, commit)}, 2},
-		"nothing but a commit":                {runs{killed(found("damage a", "/a", commit)), killed(found("half-done b", "/a", commit))}, 2},
-		"equal statements at other lines":     {runs{found("damage a", "/a", at(3, read.Text), at(4, write.Text)), found("damage b", "/a", at(11, read.Text), at(12, write.Text))}, 2},
-		"two handlers without lines":          {runs{found("damage a", "/a", read, write), found("damage a", "/b", read, write)}, 2},
-		"a pair does not join its routes":     {runs{found("damage a", "/a", read, write), found("damage a", "/b,/a", read, write)}, 2},
-		"no statements":                       {runs{found("error", "/a"), found("damage a", "/a")}, 2},
-		"a race and a missing transaction":    {runs{found("damage a", "/a", read, write), killed(found("half-done a", "/a", write, insert))}, 2},
-		"a fault at a shared write":           {runs{killed(found("half-done a", "/a", insert)), killed(found("half-done a", "/b", insert))}, 2},
-		"another backend":                     {runs{found("damage bans", "/a", count, insert), elsewhere}, 2},
+		"two harms at the same statements":       {runs{found("error", "/a", count, insert), found("damage bans", "/a", count, insert)}, 1},
+		"two routes through one function":        {runs{found("error", "/a", count, insert), found("error", "/b", count, insert)}, 1},
+		"a chain of windows":                     {runs{found("answers", "/a", check, count), found("damage bans", "/a", count, insert)}, 1},
+		"a chain across routes":                  {runs{found("answers", "/a", check, count), found("damage bans", "/b", count, insert)}, 1},
+		"one stale read, two writes":             {runs{found("damage a", "/a", read, write), found("damage b", "/a", read, at(0, "INSERT log"))}, 1},
+		"one route beside two others":            {runs{found("damage a", "/a,/b", read, write), found("damage a", "/a,/c", read, write)}, 1},
+		"a line that only one finding has":       {runs{found("error", "/a", at(11, read.Text), write), found("damage a", "/a", read, write)}, 1},
+		"an early unlock":                        {runs{found("damage a", "/a", at(0, "UNLOCK k"), commit), found("damage b", "/a", at(0, "UNLOCK k"), commit)}, 1},
+		"the lock of another item":               {runs{found("damage a", "/a", at(0, "UNLOCK item:1"), commit), found("damage b", "/a", at(0, "UNLOCK item:2"), commit)}, 1},
+		"two locks of one handler":               {runs{found("damage a", "/a", at(0, "UNLOCK item:1"), commit), found("damage b", "/a", at(0, "UNLOCK user:1"), commit)}, 2},
+		"one racy write in two routes":           {runs{found("damage a", "/a", insert), found("damage a", "/b", insert)}, 1},
+		"the same statements after a fault":      {runs{found("error", "/a", count, insert), killed(found("damage a", "/a", count, insert))}, 1},
+		"one function for two tables":            {runs{found("damage a", "/a", at(11, "SELECT a"), at(12, "DELETE a")), found("damage b", "/b", at(11, "SELECT b"), at(12, "DELETE b"))}, 1},
+		"the same lines harm the same data":      {runs{found("damage x", "/a", at(7, "SELECT a"), at(9, "DELETE a")), found("damage x", "/b", at(7, "SELECT b"), at(9, "DELETE b"))}, 1},
+		"two windows of a long handler":          {runs{found("damage a b.n", "/a", at(0, "SELECT a"), commit), found("damage a b", "/a", at(0, "SELECT b"), commit)}, 1},
+		"such windows in two handlers":           {runs{found("damage a b.n", "/a", at(0, "SELECT a"), commit), found("damage a b", "/b", at(0, "SELECT b"), commit)}, 2},
+		"two whole races in one table":           {runs{found("damage a", "/a", at(2, "SELECT a"), at(4, "INSERT a")), found("damage a b", "/a", at(11, "SELECT a"), at(12, "UPDATE a"))}, 2},
+		"an error at a write with two frames":    {runs{found("damage a", "/a", at(2, "SELECT a"), at(4, "UPDATE a")), found("error", "/a", at(9, "UPDATE a"), commit)}, 1},
+		"such an error in another handler":       {runs{found("damage a", "/a", at(2, "SELECT a"), at(4, "UPDATE a")), found("error", "/b", at(9, "UPDATE a"), commit)}, 2},
+		"two limits of one order":                {runs{found("damage order stock.n", "/a", at(0, "SELECT stock"), commit), found("damage coupon order stock.n", "/a", at(0, "SELECT coupon"), commit)}, 2},
+		"two columns of one table":               {runs{found("damage a.x", "/a", at(2, "SELECT a"), commit), found("damage a.y", "/a", at(11, "SELECT a"), commit)}, 2},
+		"a generic repository":                   {runs{found("damage a", "/a", at(7, "SELECT a"), at(9, "UPDATE a")), found("damage b", "/b", at(7, "SELECT b"), at(9, "UPDATE b"))}, 2},
+		"errors in a generic repository":         {runs{found("error", "/a", at(7, "SELECT a"), at(9, "UPDATE a")), found("error", "/b", at(7, "SELECT b"), at(9, "UPDATE b"))}, 2},
+		"one wrapper for all statements":         {runs{found("damage x", "/a", at(7, "SELECT a"), at(7, "UPDATE a")), found("damage x", "/b", at(7, "SELECT b"), at(7, "UPDATE b"))}, 2},
+		"a wrapper that calls and commits":       {runs{found("damage x", "/a", at(11, "SELECT user"), at(12, "UPDATE a")), found("damage x", "/b", at(11, "SELECT user"), at(12, "INSERT b"))}, 2},
+		"two handlers read the user":             {runs{found("damage a", "/a", user, insert), found("damage a", "/b", user, at(12, "UPDATE account"))}, 2},
+		"the user, and then a commit":            {runs{found("damage a", "/a", user, commit), found("damage a", "/b", user, commit)}, 2},
+		"the user ends one and opens another":    {runs{found("answers", "/a", check, user), found("damage a", "/b", user, at(12, "UPDATE account"))}, 2},
+		"two races end at one commit":            {runs{found("damage a", "/a", read, commit), found("damage b", "/a", user, commit)}, 2},
+		"nothing but a commit":                   {runs{killed(found("damage a", "/a", commit)), killed(found("half-done b", "/a", commit))}, 2},
+		"equal statements at other lines":        {runs{found("damage a", "/a", at(3, read.Text), at(4, write.Text)), found("damage b", "/a", at(11, read.Text), at(12, write.Text))}, 2},
+		"two handlers without lines":             {runs{found("damage a", "/a", read, write), found("damage a", "/b", read, write)}, 2},
+		"a pair does not join its routes":        {runs{found("damage a", "/a", read, write), found("damage a", "/b,/a", read, write)}, 2},
+		"no statements":                          {runs{found("error", "/a"), found("damage a", "/a")}, 2},
+		"a race and a missing transaction":       {runs{found("damage a", "/a", read, write), killed(found("half-done a", "/a", write, insert))}, 2},
+		"a fault at a shared write":              {runs{killed(found("half-done a", "/a", insert)), killed(found("half-done a", "/b", insert))}, 2},
+		"two handlers lack a retry":              {runs{rejected(found("error", "/a", insert)), rejected(found("error", "/b", write))}, 1},
+		"no retry, and another error":            {runs{rejected(found("error", "/a", insert)), found("error", "/b", write)}, 2},
+		"no retry, and damage after a rejection": {runs{rejected(found("error", "/a", insert)), rejected(found("damage a", "/b", write))}, 2},
+		"another backend":                        {runs{found("damage bans", "/a", count, insert), elsewhere}, 2},
 	} {
 		for range 2 {
 			if got := reports.Defects(c.findings); len(got) != c.want || len(slices.Concat(got...)) != len(c.findings) {

@@ -36,9 +36,9 @@ const (
 	nextNumber   = `Cause Next number from the highest.*`
 )
 
-// whole has the subjects whose whole search is live outside the gate too: one of each kind, and a correct service.
+// whole has the subjects whose whole search is live outside the gate too: one of each kind, and two correct services.
 // All but the first two are long tests.
-var whole = []string{"wallet/read-before-lock", "wallet/conditional", "nightly/two-steps", "mailer/stream plain", "clock/advances_late"}
+var whole = []string{"wallet/read-before-lock", "wallet/conditional", "nightly/two-steps", "mailer/stream plain", "clock/advances_late", "evidence/log_in"}
 
 var families = []family{
 	{name: "wallet", folder: "wallet", choose: func(c *program.Config, name string) { chooseVariant(c, name+", LEASE=4") }, subjects: []subject{
@@ -207,6 +207,19 @@ var families = []family{
 		{"ignores", onlyRaces, reports.Violation, `Cause Result ignored.*Repair .*[Gg]o on only if`},
 		{"refused_late", onlyRaces, reports.Violation, `unique violation.*Cause Write before an error.*Repair Send .* in one transaction`},
 		{"unlocks_early", onlyRaces, reports.Violation, `Lost update.*Cause Write after the lock.*unlock SELECT pg_advisory_unlock`},
+	}},
+	{name: "evidence", folder: "evidence", choose: chooseCauses, subjects: []subject{
+		{"join", onlyRaces, reports.Violation, `members has 2 added rows instead of 1.*Repair Take an advisory lock`},
+		{"top_up", onlyRaces, reports.Violation, "Lost update.*add `FOR UPDATE OF a` to"},
+		{"buy", onlyRaces, reports.Violation, `Balance: 10.*Cause Late read`},
+		{"ticket", onlyRaces, reports.Violation, `Cause Success after a rejected commit`},
+		{"debit", onlyRaces, reports.Violation, `Serialization failure.*Cause No retry`},
+		{"log_in", onlyRaces, reports.Pass, `serial run\? Yes`},
+	}},
+	{name: "claims", folder: "claims", choose: chooseVariant, needs: pyMySQL, subjects: []subject{
+		{"plain", "overtake", reports.Violation, `mails has \d added rows instead of.*Takes no fault`},
+		{"lucky", "overtake", reports.Violation, `mails has \d added rows instead of.*Takes no fault`},
+		{"conditional", "overtake", reports.Pass, `effect of one run\? Yes`},
 	}},
 	{name: "named", folder: "named", choose: chooseWork, subjects: []subject{
 		{"buy", "overtake", reports.Violation, "Cause Release before commit: A released the lock .product:.*read SELECT stock.*write UPDATE products.*put the transaction inside the lock"},

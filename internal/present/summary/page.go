@@ -93,6 +93,7 @@ type view struct {
 
 	RoutesHeading, FixHeading, AcceptedHeading, LimitsHeading, UntestedHeading string
 
+	Reach     string   // how many of an application's routes and races were reached, unless the headline says so
 	Recording []string // the counts of an application's requests, and its phases
 
 	Unreached                         []string
@@ -158,7 +159,8 @@ func (s *Summary) Page() (string, error) {
 		Departures: s.Library.Departures, DeparturesHeading: departuresHeading,
 		Variants: s.variantLines(), VariantsHeading: variantsHeading,
 	}
-	v.Recording = s.scope()
+	v.Reach = s.reach()
+	v.Recording = s.recording()
 	if len(s.Coverage) > 0 {
 		v.Files = s.Coverage[0].Files
 	}

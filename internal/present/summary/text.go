@@ -44,12 +44,25 @@ func (s *Summary) Text(page string) string {
 
 // scope says what the test of an application has covered, a line for each part. It is empty for any other test.
 func (s *Summary) scope() []string {
-	c, _ := s.application()
-	all := reports.Overview{Recorded: c.Recorded, Phases: c.Phases}.Lines()
-	if routes, _ := s.routesTested(); routes != "" && s.defects() != nil { // otherwise the headline has them
-		all = slices.Insert(all, 0, routes)
+	if reach := s.reach(); reach != "" {
+		return slices.Insert(s.recording(), 0, reach)
 	}
-	return all
+	return s.recording()
+}
+
+// reach says how many routes and races of an application were reached. It is "" if the headline says that.
+func (s *Summary) reach() string {
+	if s.defects() == nil {
+		return ""
+	}
+	routes, _ := s.routesTested()
+	return routes
+}
+
+// recording returns the counts of an application's requests, and its phases.
+func (s *Summary) recording() []string {
+	c, _ := s.application()
+	return reports.Overview{Recorded: c.Recorded, Phases: c.Phases}.Lines()
 }
 
 func (s *Summary) blocks() string {

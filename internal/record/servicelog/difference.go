@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -159,7 +160,7 @@ func (d Difference) MayBeChance() bool {
 // Outside reports whether the rows are calls of the outside API.
 func (d Difference) Outside() bool { return slices.Concat(d.Now, d.Serial)[0].Change == Called }
 
-// Columns returns the columns in which the first missing row differs from the first extra one. It
+// Columns returns the columns in which the first missing row differs from the first extra one, with the times last. It
 // returns nil if the number of rows differs.
 func (d Difference) Columns() []string {
 	if len(d.Missing) != len(d.Extra) {
@@ -167,7 +168,7 @@ func (d Difference) Columns() []string {
 	}
 	a, b := d.Missing[0], d.Extra[0]
 	all := slices.Compact(slices.Sorted(slices.Values(append(a.columns(), b.columns()...))))
-	return slices.DeleteFunc(all, func(column string) bool {
+	return slices.DeleteFunc(d.timesLast(all), func(column string) bool {
 		if d, isTime := a.Ahead[column]; isTime {
 			return d.Meets(b.Ahead[column]) && a.Values[column] == b.Values[column]
 		}
@@ -175,7 +176,30 @@ func (d Difference) Columns() []string {
 	})
 }
 
-// Names returns the columns that differ, as TABLE.COLUMN. If the number of added or removed rows differs, it returns the table.
+// timestamp matches a value that ends with a time of day, perhaps as part of a line NAME=VALUE.
+var timestamp = regexp.MustCompile(`(^|=)\d{4}-\d\d-\d\d[ T]\d\d:\d\d:[\d.:+Z -]+$`)
+
+// isTime reports whether a column has a timestamp, or a generated value without a note, in a row that differs.
+func (d Difference) isTime(column string) bool {
+	return slices.ContainsFunc(slices.Concat(d.Missing, d.Extra), func(r Row) bool {
+		return r.value(column) == Varies || timestamp.MatchString(r.value(column))
+	})
+}
+
+// timesLast moves the columns with times behind the others. A time usually only follows from another change.
+func (d Difference) timesLast(columns []string) []string {
+	var others, times []string
+	for _, column := range columns {
+		if d.isTime(column) {
+			times = append(times, column)
+		} else {
+			others = append(others, column)
+		}
+	}
+	return append(others, times...)
+}
+
+// Names returns the columns that differ, as TABLE.COLUMN, with the times last. If the number of added or removed rows differs, it returns the table.
 func (d Difference) Names() (names []string) {
 	odd, asMany, columns := slices.Concat(d.Missing, d.Extra), len(d.Missing) == len(d.Extra), map[string]string{}
 	for _, r := range odd {
@@ -191,7 +215,7 @@ func (d Difference) Names() (names []string) {
 		}
 		return slices.Sorted(slices.Values(all))
 	}
-	for column := range columns {
+	for _, column := range d.timesLast(slices.Sorted(maps.Keys(columns))) {
 		if !slices.Equal(values(d.Missing, column), values(d.Extra, column)) {
 			column, _, _ = strings.Cut(column, "[") // the length of a JSON array depends on the story
 			names = append(names, d.Table+"."+column)
@@ -207,7 +231,7 @@ func (d Difference) Names() (names []string) {
 func (d Difference) String() string {
 	odd, columns := slices.Concat(d.Extra, d.Missing), d.Columns()
 	if len(odd) == 1 { // the other side has the row as it was
-		columns = slices.Sorted(maps.Keys(odd[0].Was))
+		columns = d.timesLast(slices.Sorted(maps.Keys(odd[0].Was)))
 	}
 	if len(columns) > 0 {
 		name := columns[0]

@@ -15,6 +15,8 @@ type Inquiry struct {
 	Tables  schema.Tables `json:"tables,omitempty"`
 	Origins []Origin      `json:"origins,omitempty"`
 	Stories int           `json:"stories"` // how many further stories the window took
+	// NeedsOneCopy means that the story's requests went to one copy, and that the same hold did no harm with two copies.
+	NeedsOneCopy bool `json:"needs_one_copy,omitempty"`
 	// Trials has the repairs that were tried, in that order. Only the last one can work.
 	Trials []Trial `json:"trials,omitempty"`
 }
@@ -99,7 +101,7 @@ func (l *Log) Differences() []Difference {
 }
 
 // ordered sorts differences: the lead of the inquiry, then outside calls, then parents before their children, and
-// otherwise as the calls have written them.
+// otherwise as the calls have written them. Those in which only times differ come last.
 func (l *Log) ordered(all []Difference) []Difference {
 	ranks, writes := map[string][]int{}, l.Calls.With(Writes)
 	for _, d := range all {
@@ -109,6 +111,8 @@ func (l *Log) ordered(all []Difference) []Difference {
 		}
 		if d.Outside() {
 			rank[1] = 0
+		} else if columns := d.Columns(); len(columns) > 0 && d.isTime(columns[0]) {
+			rank[1] = 2
 		}
 		if slices.ContainsFunc(all, func(parent Difference) bool { return parent.Table != d.Table && l.refers(d, parent.Table) }) {
 			rank[2] = 1

@@ -81,12 +81,16 @@ type Answer struct {
 // AnswerTable stands for the answers where a table is named, and StatusField for the status among their fields.
 const AnswerTable, StatusField = "answer", "http_status"
 
-// String returns the status, and the body if it counts.
+// String returns the status, and the body if it counts. It leaves out times if the body has other fields.
 func (a Answer) String() string {
 	const most = 4
 	fields := slices.DeleteFunc(strings.Split(a.Body, "\n"), func(line string) bool { return strings.HasPrefix(line, StatusField+"=") })
-	if len(fields) > most {
-		fields = append(fields[:most], Varies)
+	shown := slices.DeleteFunc(slices.Clone(fields), timestamp.MatchString)
+	if len(shown) == 0 {
+		shown = fields
+	}
+	if shown = shown[:min(len(shown), most)]; len(shown) < len(fields) {
+		fields = append(shown, Varies)
 	}
 	return strings.TrimSpace(a.Status + " " + strings.Join(fields, " "))
 }

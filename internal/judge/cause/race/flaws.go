@@ -38,6 +38,8 @@ var (
 		repair: "Keep the lock until {second} has taken effect."}
 	releasedBetween = &flaw{name: unlockedEarly.name, text: "{own} releases {held} after {first}, so {other} gets in before {second}.",
 		repair: unlockedEarly.repair, ownEdges: true}
+	lateRead = &flaw{name: "Late read", text: "{own} sent {second} after its lock from {lock} had ended, so its answer shows what {other} had changed by then. The data is right.",
+		repair: "If the answer must show the result of its own request, send {second} under the lock, or use what the write returns.", ownEdges: true}
 	releasedUnused = &flaw{name: "Release before the work", text: "{own} took {held} and released it again before {first}, so {other} gets in before {second}.",
 		repair: "Keep the lock until {second} has taken effect. In asynchronous code, wait for the work before the release: look for a missing `await`."}
 	lockOutsideTransaction = &flaw{name: "Lock outside a transaction", text: "{lock} locks only until its transaction ends, and {own} had begun none on that connection.",
@@ -69,7 +71,7 @@ var (
 var (
 	stateInProcess = &flaw{name: "State in each process", text: "a copy remembers its own requests, but not those of the other. Two copies go wrong even without overlap.",
 		repair: "Keep that state in the database or in Redis, and check it in the statement or the transaction that writes.", ownEdges: true}
-	stateWithinCopy = &flaw{name: "State shared within a copy", text: "two requests in one process disturbed each other.",
+	stateWithinCopy = &flaw{name: "State shared within a copy", text: "two requests in one process disturbed each other, and the same overlap on two copies did no harm.",
 		repair: "Look for a variable, a client or a transaction that all requests share, and give each request its own."}
 	lockWithinCopy = &flaw{name: "Lock shared within a copy", text: "{lock} did not keep apart two requests of one process.",
 		repair: "Give each request its own connection, lock object and owner id. A lock of a session or an owner lets that session or owner in again."}
@@ -84,6 +86,8 @@ var (
 		repair: "Write nothing after the refusal.", ownEdges: true}
 	writeBeforeError = &flaw{name: "Write before an error", text: "the server rejected {own}'s {second}, but its earlier {first} stays.",
 		repair: "Send {first} and {second} in one transaction, and roll it back after that error.", ownEdges: true}
+	commitIgnored = &flaw{name: "Success after a rejected commit", text: "the server refused {own}'s {second}, so its {first} is gone, but {own} answered with success.",
+		repair: "Answer only when the commit has succeeded: wait for its result, and retry the whole transaction or fail if the server rejects it.", ownEdges: true}
 	timerInEachCopy = &flaw{name: "Timer in each copy", text: "A and B both sent {first}, and nothing kept the second from the tick.", repair: recordTick}
 	lockForgetsTick = &flaw{name: "Lock forgets the tick", text: "{lock} keeps two copies apart, but the later one gets it when it is free again, and repeats the tick.", repair: recordTick, ownEdges: true}
 	pooledSession   = &flaw{name: "Session lock behind a pooler", text: "{lock} belongs to a session of the server, which PgBouncer lends to another client after each transaction. " +
@@ -100,7 +104,7 @@ var (
 		repair: "Lock the rows in one order everywhere, such as by id, before the first write."}
 	uniqueViolation = &flaw{name: "Error not handled", text: "a unique index protected the data by rejecting {own}'s {second}, and {own} failed on that.",
 		repair: "Catch that error of {second}, and go on as after a check that has found the row."}
-	serializationFailure = &flaw{name: "Error not handled", text: "the server protected the data by rejecting {own}'s {second}, and {own} failed on that.", repair: "Retry the whole transaction after this error."}
+	serializationFailure = &flaw{name: "No retry", text: "the server protected the data by rejecting {own}'s {second}, and {own} failed on that.", repair: "Retry the whole transaction after this error."}
 	otherRejection       = &flaw{name: "Error not handled", text: serializationFailure.text, repair: "Catch the error, and retry or refuse the request."}
 	unfinishedWorkSeen   = &flaw{name: "Unfinished work seen", text: "{own} failed although no server gave it an error, while {other} was halfway.",
 		repair: "Take one lock before the first read. If this failure is how the job gives way, name its text with --refused."}

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/lockcheck/lockcheck/checker"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
@@ -31,8 +32,8 @@ func (e *evidence) headline(p *checker.Property, c *cause) (anomaly, text string
 	switch {
 	case c.flaw.name == deadlock.name:
 		anomaly = "Deadlock"
-	case kind == servicelog.Error && e.failsOnIndex():
-		anomaly = "Unique violation"
+	case kind == servicelog.Error:
+		anomaly = e.serverError()
 	case kind == servicelog.WrongAnswers:
 		anomaly, joint = "Wrong answer", ", and "
 	case kind == servicelog.Damage && e.Kind != servicelog.Scheduler:
@@ -46,11 +47,14 @@ func (e *evidence) headline(p *checker.Property, c *cause) (anomaly, text string
 	return anomaly, cmp.Or(e.occasionOfWork(), e.occasion()) + joint + p.Why + "."
 }
 
-// failsOnIndex reports whether a request or a worker has failed because a unique index rejected its row.
-func (e *evidence) failsOnIndex() bool {
+// serverError names the error with which a server has made a request or a worker fail, such as "Unique violation", or returns "".
+func (e *evidence) serverError() string {
 	f := e.Failure()
-	wasRejected := f != nil && f.Rejected != nil
-	return e.Kind != servicelog.Job && wasRejected && f.Rejected.ServerError() == servicelog.UniqueViolation
+	if e.Kind == servicelog.Job || f == nil || f.Rejected == nil || f.Rejected.ServerError() == "" {
+		return ""
+	}
+	name := string(f.Rejected.ServerError())
+	return strings.ToUpper(name[:1]) + name[1:]
 }
 
 // occasion says in a clause what has happened to which requests.

@@ -42,27 +42,21 @@ func (e *evidence) pattern(c *cause, anomaly string) string {
 	return "This is " + name + "."
 }
 
-// levelThatAllows returns an isolation level at which a transaction from the read to the write still has the
-// race, or "" if none is known. A server's default level is not recorded. So the level is READ COMMITTED, at
-// which a plain read keeps nobody out, unless the transaction has chosen REPEATABLE READ.
+// levelThatAllows returns the isolation level of the transaction in which the race has happened, or "" if there was none.
+// A session's default level is not recorded. So the level is READ COMMITTED, at which a plain read keeps nobody out,
+// unless the transaction has chosen REPEATABLE READ.
 // In MySQL, REPEATABLE READ is the default and allows the same races, so the result names both levels.
 func (e *evidence) levelThatAllows(c *cause) string {
 	read, write := c.first, c.second
-	changesRowsOfOneServer := read.IsSQL() && write.Server == read.Server && !write.Does.Any(fact.Defines)
-	if !changesRowsOfOneServer || c.lock != nil {
+	changesRows := read.IsSQL() && !write.Does.Any(fact.Defines)
+	if !changesRows || !e.inOneTransaction(read, write) || c.lock != nil {
 		return ""
 	}
-	earlier := e.own.Before(read)
-	if e.inOneTransaction(read, write) {
-		choice := earlier.Where(func(x *call) bool { return x.Does.Any(fact.KeepsSnapshot) && e.inOneTransaction(x, read) }).Last()
-		if choice != nil && strings.Contains(strings.ToUpper(choice.Text), "REPEATABLE READ") {
-			return "REPEATABLE READ"
-		}
-	}
-	if len(earlier.With(servicelog.Writes, servicelog.Locks)) > 0 { // a transaction would keep their row locks
-		return ""
-	}
-	if read.Protocol == "MySQL" {
+	choice := e.own.Before(read).Where(func(x *call) bool { return x.Does.Any(fact.KeepsSnapshot) && e.inOneTransaction(x, read) }).Last()
+	switch {
+	case choice != nil && strings.Contains(strings.ToUpper(choice.Text), "REPEATABLE READ"):
+		return "REPEATABLE READ"
+	case read.Protocol == "MySQL":
 		// The server may be MariaDB, whose newer versions prevent a lost update at REPEATABLE READ. So the claim is only about MySQL.
 		return "READ COMMITTED or at MySQL's REPEATABLE READ"
 	}

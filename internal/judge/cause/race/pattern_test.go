@@ -13,7 +13,10 @@ func TestAPatternSaysOnlyWhatTheCallsShow(t *testing.T) {
 		return func(c *cause) calls {
 			start := statement("A", "", "")
 			start.Text = begin
-			start.Does = fact.Begins | fact.KeepsSnapshot
+			start.Does = fact.Begins
+			if begin != "BEGIN" {
+				start.Does |= fact.KeepsSnapshot
+			}
 			commit := statement("A", servicelog.Commits, "")
 			commit.Does = fact.Commits
 			for _, one := range (calls{start, c.first, c.second}) {
@@ -28,13 +31,14 @@ func TestAPatternSaysOnlyWhatTheCallsShow(t *testing.T) {
 		story   func(*cause) calls
 		want    string
 	}{
-		"a lost update":   {lostUpdate, plain, "This is a read-modify-write race" + allowed},
-		"a duplicate":     {duplicate, plain, "This is a check-then-act race" + allowed},
+		"a lost update":   {lostUpdate, inTransaction("BEGIN"), "This is a read-modify-write race" + allowed},
+		"no transaction":  {lostUpdate, plain, "This is a read-modify-write race."},
+		"a duplicate":     {duplicate, inTransaction("BEGIN"), "This is a check-then-act race" + allowed},
 		"no known harm":   {"", plain, ""},
 		"repeatable read": {writeSkew, inTransaction("BEGIN ISOLATION LEVEL REPEATABLE READ"), "This is write skew, which a transaction at REPEATABLE READ does not prevent."},
 		"MySQL": {lostUpdate, func(c *cause) calls {
 			c.first.Protocol = "MySQL"
-			return plain(c)
+			return inTransaction("BEGIN")(c)
 		}, "This is a read-modify-write race, which a transaction at READ COMMITTED or at MySQL's REPEATABLE READ does not prevent."},
 		"an earlier write": {duplicate, func(c *cause) calls {
 			return calls{statement("A", servicelog.Writes, "teams"), c.first, c.second}

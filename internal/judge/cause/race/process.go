@@ -16,7 +16,7 @@ func blameMemory(e *evidence) *cause {
 	return &cause{flaw: stateInProcess, first: e.lateWrite()}
 }
 
-// blameSharedProcess applies if all requests went to one copy. The search has tried them on two before.
+// blameSharedProcess applies if all requests went to one copy.
 func blameSharedProcess(e *evidence) *cause {
 	wentElsewhere := slices.ContainsFunc(e.Requests, func(r servicelog.Request) bool { return r.Copy != e.own.name })
 	if e.Kind != servicelog.Service || len(e.Requests) < 2 || wentElsewhere {
@@ -28,6 +28,9 @@ func blameSharedProcess(e *evidence) *cause {
 	if c := blameEarlyRelease(e.splitAtHold()); c != nil { // on a busy machine, the stories with two copies may have missed it
 		c.flaw = releaseWithinCopy
 		return c
+	}
+	if !e.NeedsOneCopy {
+		return &cause{flaw: unknown}
 	}
 	return &cause{flaw: stateWithinCopy, first: e.lateWrite()}
 }

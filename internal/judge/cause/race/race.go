@@ -39,7 +39,7 @@ type evidence struct {
 // search has tried the same story without it.
 var rules = []func(*evidence) *cause{
 	blameSequence, blamePooler, blameBacklog, blameMemory, blameConflict, blameEarlyRelease, blameEarlyTask, blameEarlyClearing,
-	blameError, blameCollision, blameRetry, blameRedelivery, blameServer, blameRepeatedCall, blameSteps, blameFailedRun,
+	blameRejectedCommit, blameError, blameCollision, blameRetry, blameRedelivery, blameServer, blameRepeatedCall, blameSteps, blameFailedRun,
 	blameShortLease, blameCallAfterFault, blameToken, blameLateWrite, blameConnection, blameShutdown,
 	blameSharedProcess, blameRefusedRequest, blameForeignRelease, blameIgnoredRefusal, blameEarlyCommit, blameCall,
 	blameNumber, blameWindow, blameTimer, blameStatement,

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/wire/protocol/fact"
 )
 
 // This file has the rules for what a copy does when a server refuses it a lock or a write.
@@ -61,6 +62,25 @@ func blameIgnoredRefusal(e *evidence) *cause {
 	return &cause{flaw: refusalIgnored, first: denied, second: write, rival: e.other.locks.First()}
 }
 
+// blameRejectedCommit applies if the server has refused the last commit of a request, which has answered with success.
+func blameRejectedCommit(e *evidence) *cause {
+	if e.Kind != servicelog.Service || e.hasFault() || e.differences == nil {
+		return nil
+	}
+	for _, r := range e.Requests {
+		own := e.own.During(r)
+		commit := own.Where(func(c *call) bool { return c.Does.Any(fact.Commits) }).Last()
+		if r.Outcome != servicelog.Done || commit == nil || len(own.After(commit).With(servicelog.Writes)) > 0 {
+			continue
+		}
+		lost := e.damaged(own.Before(commit).Beside(commit).With(servicelog.Writes)).Last()
+		if wasRefused := commit.Failed || commit.Role == servicelog.Aborts; wasRefused && lost != nil {
+			return &cause{flaw: commitIgnored, first: lost, second: commit}
+		}
+	}
+	return nil
+}
+
 // blameEarlyCommit applies if a constraint has rejected a write, and what differs was written and committed before that.
 func blameEarlyCommit(e *evidence) *cause {
 	rejected := e.own.Where(func(c *call) bool { return c.Failed && c.ServerError() != "" }).First()
@@ -69,7 +89,8 @@ func blameEarlyCommit(e *evidence) *cause {
 	}
 	early := e.own.Before(rejected).With(servicelog.Writes).Where(func(c *call) bool {
 		end := e.own.End(c)
-		return c.Server == rejected.Server && e.differences[0].IsWrittenBy(c) && end.Role != servicelog.Aborts && end.Sent < rejected.Sent
+		isCommitted := end.Role == servicelog.Commits || end == c && !c.InTransaction
+		return c.Server == rejected.Server && e.differences[0].IsWrittenBy(c) && isCommitted && end.Sent < rejected.Sent
 	}).First()
 	if early == nil {
 		return nil

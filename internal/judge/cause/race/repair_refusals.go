@@ -20,7 +20,8 @@ import (
 func (e contest) uniqueIndex() *Repair {
 	read := e.read
 	table := e.Tables.Find(cmp.Or(read.Objects...))
-	if !read.Says.Any(fact.Empty) || !e.adds(table) || slices.Contains(read.Sought, fact.Further) {
+	hasOtherConditions := slices.Contains(read.Sought, fact.Further) || len(read.Objects) > 1 // a join may leave out rows
+	if !read.Says.Any(fact.Empty) || !e.adds(table) || hasOtherConditions {
 		return nil
 	}
 	var keys, empty []string

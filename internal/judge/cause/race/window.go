@@ -134,6 +134,10 @@ func (e *evidence) releasedBy(c *call) *call {
 func (e *evidence) afterRelease(lock *call) *cause {
 	guarded := e.own.under(lock)
 	first := cmp.Or(guarded.Where(e.second.Affects).Last(), guarded.Last())
+	onlyReadsOn := e.second.Role == servicelog.Reads && len(e.own.After(e.second).With(servicelog.Writes)) == 0
+	if onlyReadsOn && e.differences == nil {
+		return &cause{flaw: lateRead, first: e.opens, second: e.second, lock: lock}
+	}
 	if first == nil || lock.UntilCommit || lock.Does.Any(fact.Advisory) {
 		return &cause{flaw: unlockedEarly, first: e.opens, second: e.second, lock: lock}
 	}

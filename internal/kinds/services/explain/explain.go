@@ -134,6 +134,24 @@ func (e *Explainer) FindWindow(ctx context.Context, f Finding, prober Prober) {
 	if hold == 0 || (hold > 0 && f.Story.Theme == plan.QueuedWork) {
 		f.Log.Window = e.measureWindow(ctx, f, prober)
 	}
+	if f.Story.Theme == plan.OneCopy {
+		f.Log.NeedsOneCopy = e.isHarmlessOnTwoCopies(ctx, f, prober)
+	}
+}
+
+// isHarmlessOnTwoCopies plays the finding's story with its rival on B, unless that very story has been played.
+// A story that the plan takes for equivalent is no evidence.
+func (e *Explainer) isHarmlessOnTwoCopies(ctx context.Context, f Finding, prober Prober) bool {
+	calls, offset := e.plan.CallsAroundHold(f.Story)
+	twin, ok := e.plan.Overtaking(f.Story.Pair, calls[f.Story.Step-offset].Place())
+	if _, isPlayed := e.outcomes[twin.Key()]; ok && !isPlayed && ctx.Err() == nil {
+		if r := prober.Probe(ctx, twin); r != nil {
+			e.Remember(twin, r)
+		}
+	}
+	o := e.outcomes[twin.Key()]
+	hasVerdict := o.results != nil
+	return hasVerdict && !f.Harm.CoveredBy(o.harms...)
 }
 
 // FindLines fills in the source lines of f.Log.Inquiry: those of the blamed calls, and of the calls that the repair locks.

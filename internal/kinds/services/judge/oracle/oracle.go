@@ -71,6 +71,9 @@ func (o *Oracle) Judge(s *Story) (*Judgement, error) {
 	if j.Changes != nil && !j.isHarmless() {
 		j.Remarks = append(j.Remarks, j.Changes...)
 	}
+	if j.Read != nil && !j.Explained() {
+		o.contrast(j.Log)
+	}
 	if j.Recovery != nil {
 		j.Recovery.Failure = o.model.Hide(j.Recovery.Failure)
 	}
@@ -86,7 +89,7 @@ func (o *Oracle) redact(c *servicelog.Call) {
 	for _, text := range []*string{&c.Name, &c.Text, &c.Command, &c.Counter, &c.Origin} {
 		*text = o.model.Hide(*text)
 	}
-	for _, names := range []*[]string{&c.Objects, &c.Written, &c.Below, &c.Sought} {
+	for _, names := range []*[]string{&c.Objects, &c.Written, &c.Below, &c.Sought, &c.Joined} {
 		if *names != nil {
 			*names = strings.Split(o.model.Hide(strings.Join(*names, "\n")), "\n")
 		}
