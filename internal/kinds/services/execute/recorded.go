@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"strings"
-	"time"
 
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn/routes"
@@ -206,7 +205,7 @@ func (r *recordedRequests) enter(ctx context.Context, f fixture) error {
 		return err
 	}
 	r.current = f
-	r.experiments.driver.lastRepeat = time.Time{}
+	r.experiments.driver.confirmed = map[string]bool{}
 	var begin learn.Begin
 	for _, recorded := range f.requests {
 		begin.Titles = append(begin.Titles, recorded.Route)

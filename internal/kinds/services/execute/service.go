@@ -1,11 +1,11 @@
 package execute
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/lockcheck/lockcheck/internal/kinds/services/judge/oracle"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/plan/move"
@@ -15,10 +15,11 @@ import (
 
 // service is the driver of a program that answers requests, whether they are given or recorded.
 type service struct {
-	env        *env
-	tools      *tools
-	idleLocks  int       // the number of advisory locks that stay after serial runs
-	lastRepeat time.Time // see confirmModel
+	env       *env
+	tools     *tools
+	idleLocks int // the number of advisory locks that stay after serial runs
+	// confirmed has the harm that has outlasted both a long wait and new serial runs of the current model, by harmKey.
+	confirmed map[string]bool
 }
 
 func checkSerialRequest(e *env, x *attempt, nth int) error {
@@ -142,6 +143,10 @@ func (d *service) observePatiently(ctx context.Context, s *story) error {
 	if err := s.observe(ctx); err != nil || s.log.Unfinished() || s.log.Explained() {
 		return err
 	}
+	onlyRepeatsHarm := s.pace.Hurry && !s.isTrial && d.confirmed[harmKey(s)]
+	if onlyRepeatsHarm && !e.model.Late.Lingers {
+		return nil
+	}
 	e.watch.Settle(ctx, lateWork+2*e.model.Late.Quiet)
 	err := d.tools.backlog.drain(ctx, drainOptions{
 		enough: func() (bool, error) { return false, nil },
@@ -208,23 +213,31 @@ func (d *service) checkLiveness(ctx context.Context, s *story) error {
 }
 
 // confirmModel repeats the story's requests serially, in both orders, before the story counts as a violation.
-// An application does so only now and then, because the search for a window fails a dozen stories in a row.
+// An application does so once for each harm, because the search for a window fails a dozen stories in a row.
 func (d *service) confirmModel(ctx context.Context, s *story) error {
-	const recently = 20 * time.Second
 	order := s.order()
 	savesTime := d.env.rules.recorded && len(order) == 2
-	if savesTime {
-		if time.Since(d.lastRepeat) < recently {
-			return nil
-		}
-		d.lastRepeat = time.Now()
+	if savesTime && d.confirmed[harmKey(s)] {
+		return nil
 	}
 	if err := d.tools.serial.repeat(ctx, b, order...); err != nil {
 		return err
 	}
-	if savesTime && order[0] == order[1] {
-		return nil
+	if !savesTime || order[0] != order[1] {
+		slices.Reverse(order)
+		if err := d.tools.serial.repeat(ctx, b, order...); err != nil {
+			return err
+		}
 	}
-	slices.Reverse(order)
-	return d.tools.serial.repeat(ctx, b, order...)
+	s.updateLog()
+	if savesTime && !s.log.Explained() {
+		d.confirmed[harmKey(s)] = true
+	}
+	return nil
+}
+
+// harmKey is equal for two stories of one model that have the same fault and the same harm.
+func harmKey(s *story) string {
+	harm := cmp.Or(s.log.Harm(), &servicelog.Harm{})
+	return fmt.Sprintln(s.fault(), harm.Kind, harm.Data)
 }
