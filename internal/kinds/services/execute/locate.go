@@ -206,8 +206,13 @@ func (n *engine) holdBefore(ctx context.Context, s *story, c Blamed) error {
 
 // awaitStackTrace returns the output or the answer that mentions the server's error, or "". Any other trace may be of another call.
 func awaitStackTrace(ctx context.Context, s *story, name string, output func() string) string {
-	const patience = 750 * time.Millisecond
 	e := s.env
+	patience := 750 * time.Millisecond
+	isHandled := len(s.attempts) > 0 && s.last().hasEnded() && s.last().succeeded()
+	mayLogLater := e.rules.findsWork || e.model.Late.Lingers || e.config.Contained() || servicelog.IsCompanion(name)
+	if isHandled && !mayLogLater {
+		patience = 5 * moment // the handler has caught the error, and has had its turn to log it
+	}
 	// Only the time in which the copy sleeps counts, so a busy machine costs no line.
 	e.watch.AwaitSleep(ctx, name, patience, e.model.Margin(), func() bool { return protocol.Rejection.MatchString(output()) })
 	e.awaitIdle(ctx, name, e.model.Margin()/5)
