@@ -134,14 +134,16 @@ func (e *evidence) releasedBy(c *call) *call {
 func (e *evidence) afterRelease(lock *call) *cause {
 	guarded := e.own.under(lock)
 	first := cmp.Or(guarded.Where(e.second.Affects).Last(), guarded.Last())
+	c := &cause{flaw: releasedBetween, first: first, second: e.second, lock: lock}
+	if first == nil || lock.UntilCommit || lock.Does.Any(fact.Advisory) {
+		c.flaw = unlockedEarly
+		c.first = e.opens
+	}
 	onlyReadsOn := e.second.Role == servicelog.Reads && len(e.own.After(e.second).With(servicelog.Writes)) == 0
 	if onlyReadsOn && e.differences == nil {
-		return &cause{flaw: lateRead, first: e.opens, second: e.second, lock: lock}
+		c.flaw = lateRead
 	}
-	if first == nil || lock.UntilCommit || lock.Does.Any(fact.Advisory) {
-		return &cause{flaw: unlockedEarly, first: e.opens, second: e.second, lock: lock}
-	}
-	return &cause{flaw: releasedBetween, first: first, second: e.second, lock: lock}
+	return c
 }
 
 // isBlind reports whether a call takes a lock without a check that the lock is free.
