@@ -321,6 +321,7 @@ var families = []family{
 	}},
 	{name: "tasks", folder: "tasks", choose: chooseVariant, needs: pyMySQL, subjects: []subject{
 		{"stays", "kill", reports.Violation, `the next one is not finished.*Harm stuck.*Lock without an end: A was killed.*task_locks`},
+		{"stays, PAUSE=0.8", "kill", reports.Violation, `the next one is not finished.*Lock without an end: A was killed.*task_locks`},
 		{"cleans", "kill", reports.Pass, `Is each item finished\? Yes`},
 		{"crashes", "kill", reports.Violation, `crashed without a fault: RuntimeError: another worker has the task.*Harm error.*Refusal not handled`},
 	}},

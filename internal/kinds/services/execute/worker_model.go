@@ -24,33 +24,41 @@ func (w *worker) makeModel(ctx context.Context) error {
 	if err := w.daemon.startAlone(ctx, itemTitle); err != nil {
 		return err
 	}
-	return inOrder(ctx, w.learnItems, w.relearnIfLucky, e.checkTracking, e.learnServers, w.ruleOutGlobalLock)
+	err := w.learnItems(ctx, 0)
+	mayBeMended := err == nil || isError[modelError](err) // a trace that ends too early may disagree with the later items
+	if mayBeMended && e.model.Worker.Untraced != nil {
+		err = w.relearnItems(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	return inOrder(ctx, e.checkTracking, e.learnServers, w.ruleOutGlobalLock)
 }
 
 const itemTitle = "an item is queued"
 
-// learnItems traces one item, and then runs two more on the other copy.
-func (w *worker) learnItems(ctx context.Context) error {
-	if err := inOrder(ctx, w.watchIdle, w.traceItem); err != nil {
+// learnItems traces one item, and then runs two more on the other copy. The trace waits at least patience for a further call.
+func (w *worker) learnItems(ctx context.Context, patience time.Duration) error {
+	if err := w.watchIdle(ctx); err != nil {
+		return err
+	}
+	if err := w.traceItem(ctx, patience); err != nil {
 		return err
 	}
 	w.env.tried()
 	return inOrder(ctx, w.switchCopies, w.env.advanceSequences, w.runOneItem, w.runSecondItem)
 }
 
-// relearnIfLucky makes the model again if the traced item has lacked a call of the later ones. No story would hold that call.
-func (w *worker) relearnIfLucky(ctx context.Context) error {
+// relearnItems makes the model again, because the trace lacks a call of the later items. No story would hold that call.
+func (w *worker) relearnItems(ctx context.Context) error {
 	e := w.env
-	if e.model.Worker.Untraced == nil {
-		return nil
-	}
 	if err := w.restoreItems(ctx); err != nil {
 		return err
 	}
 	if err := e.learn(ctx, learn.Begin{Titles: []string{itemTitle}}); err != nil {
 		return err
 	}
-	if err := w.learnItems(ctx); err != nil {
+	if err := w.learnItems(ctx, 2*second); err != nil {
 		return err
 	}
 	if c := e.model.Worker.Untraced; c != nil {
@@ -110,9 +118,9 @@ func (w *worker) awaitEmptyQueue(ctx context.Context, started int64) (idleSince 
 }
 
 // traceItem single-steps the first item.
-func (w *worker) traceItem(ctx context.Context) (err error) {
+func (w *worker) traceItem(ctx context.Context, patience time.Duration) (err error) {
 	e := w.env
-	t := &itemTracer{env: e}
+	t := &itemTracer{env: e, patience: patience}
 	if err := t.run(ctx); err != nil {
 		return err
 	}

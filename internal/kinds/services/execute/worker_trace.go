@@ -14,6 +14,7 @@ type itemTracer struct {
 	env      *env
 	item     learn.FirstItem
 	previous normalize.State // the data at the previous stop
+	patience time.Duration   // the shortest silence that ends the trace
 }
 
 func (t *itemTracer) run(ctx context.Context) (err error) {
@@ -74,5 +75,11 @@ func (t *itemTracer) isFinished(ctx context.Context) (_ bool, err error) {
 	if t.item.Run, err = e.snapshot(ctx); err != nil || len(t.item.Stops) == 0 {
 		return false, err
 	}
-	return time.Since(t.previous.Time) > e.model.Worker.SilenceAfter(t.item) && !e.copies.Runnable(a), nil
+	needed := max(t.patience, e.model.Worker.SilenceAfter(t.item))
+	activity := e.traffic.Activity(a, 0)
+	if activity.Open > 0 { // the server is slow, or the call blocks on purpose
+		needed += 2 * second
+	}
+	silence := min(time.Since(t.previous.Time), e.watch.Since(activity.Last))
+	return silence > needed && !e.copies.Runnable(a), nil
 }

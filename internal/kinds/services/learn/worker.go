@@ -15,7 +15,7 @@ import (
 // All lists of calls that its methods take must be interpreted.
 type Worker struct {
 	Queue *normalize.Queue // nil for other kinds of program, and before the first item
-	// Untraced is a call that two undisturbed items have sent, and that the traced one has not. It is nil if there is none.
+	// Untraced is a call that two undisturbed items have sent, and at which the trace has not stopped. It is nil if there is none.
 	Untraced *servicelog.Call
 
 	item normalize.Item  // the first item
@@ -45,7 +45,7 @@ func (w *Worker) itemOf(o FirstItem) normalize.Item {
 }
 
 // SilenceAfter returns how long a copy must be silent before the first item counts as finished.
-// A handler may take seconds, so the time is long until the item has had an effect.
+// A handler may take seconds, so the time is long until the item has had an effect, and the copy has asked for the next one.
 func (w *Worker) SilenceAfter(sofar FirstItem) time.Duration {
 	item := w.itemOf(sofar)
 	trial := normalize.NewFilter(w.config.Ignore, w.hide) // the model's filter must not learn from half an item
@@ -55,7 +55,7 @@ func (w *Worker) SilenceAfter(sofar FirstItem) time.Duration {
 		trial.LearnLocks([]normalize.State{sofar.With(changes...)}, sofar.State)
 	}
 	queue := trial.LearnQueue(item)
-	if !trial.HasEffect(item) {
+	if !trial.HasEffect(item) || w.owesPoll(sofar.Calls) {
 		return min(w.config.Timeout/4, 10*LongSecond)
 	}
 	leftQueueEarly := slices.ContainsFunc(item.During, func(state normalize.Changes) bool {
@@ -65,6 +65,12 @@ func (w *Worker) SilenceAfter(sofar FirstItem) time.Duration {
 		return 2 * LongSecond
 	}
 	return LateWork
+}
+
+// owesPoll reports whether a poll has brought the item, and no such poll has followed. calls must include the background.
+func (w *Worker) owesPoll(calls servicelog.Calls) bool {
+	claim := calls.Where(func(c *servicelog.Call) bool { return c.Polled }).First()
+	return claim != nil && !slices.ContainsFunc(calls.After(claim), claim.Repeats)
 }
 
 // ShowsEffect reports whether an undisturbed item changes any compared data.

@@ -151,9 +151,10 @@ func (o SecondItem) teachRepetition(m *Model, once Run) {
 	m.Filter.Learn(o.State, o.State, true) // compare the run with itself to find the generated values that two items share
 	m.learnTokens(0)
 	calls := m.Interpret(o.Calls)
-	traced := m.Interpret(m.Traces.byRequest[0].Calls)
+	// Ask the profile, and not the trace's calls. Those include a call that came just after the last stop.
 	m.Worker.Untraced = m.Interpret(once.Calls).Where(func(c *servicelog.Call) bool {
-		return c.Objects != nil && slices.ContainsFunc(calls, c.Resembles) && !slices.ContainsFunc(traced, c.Resembles)
+		isOfItem := c.Objects != nil && !c.Waited() && slices.ContainsFunc(calls, c.Resembles)
+		return isOfItem && !m.Requests[0].Has(c)
 	}).First()
 	if len(m.Filter.Rows(o.State)) < 2*len(m.Filter.Rows(once.State)) {
 		return

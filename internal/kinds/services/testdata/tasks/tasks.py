@@ -1,4 +1,7 @@
-"""A task locks its span with a row, as in apache/druid#1460. Only the variant "cleans" removes the row of a task that is over."""
+"""A task locks its span with a row, as in apache/druid#1460. Only the variant "cleans" removes the row of a task that is over.
+
+PAUSE is the number of seconds between the end of a task and the release of its lock.
+"""
 import os
 import time
 import urllib.parse
@@ -28,5 +31,6 @@ while True:
         if sql("SELECT id FROM task_locks WHERE task_id = %s", task):
             sql("INSERT IGNORE INTO segments VALUES (%s, %s, %s, true, now(3))", f"{source}_{task}", source, span)
             sql("UPDATE tasks SET status = 'SUCCESS', active = false WHERE id = %s", task)
+            time.sleep(float(os.environ.get("PAUSE", "0")))
             sql("DELETE FROM task_locks WHERE task_id = %s", task)
     time.sleep(0.2)
