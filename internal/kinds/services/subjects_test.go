@@ -219,7 +219,11 @@ var families = []family{
 	{name: "claims", folder: "claims", choose: chooseVariant, needs: pyMySQL, subjects: []subject{
 		{"plain", "overtake", reports.Violation, `mails has \d added rows instead of.*Takes no fault`},
 		{"lucky", "overtake", reports.Violation, `mails has \d added rows instead of.*Takes no fault`},
+		{"cleans", "overtake", reports.Violation, `mails has \d added rows instead of.*Takes no fault`},
 		{"conditional", "overtake", reports.Pass, `effect of one run\? Yes`},
+		{"standby", "overtake", reports.Pass, `one copy was refused a lock and asked for no item`},
+		{"blocked", "overtake", reports.Pass, `one copy was refused a lock and asked for no item`},
+		{"dozes", "overtake", reports.Inconclusive, `B did not look for an item`},
 	}},
 	{name: "named", folder: "named", choose: chooseWork, subjects: []subject{
 		{"buy", "overtake", reports.Violation, "Cause Release before commit: A released the lock .product:.*read SELECT stock.*write UPDATE products.*put the transaction inside the lock"},

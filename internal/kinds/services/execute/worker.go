@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/lockcheck/lockcheck/internal/kinds/programs/process"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/traffic"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/plan/move"
@@ -13,14 +14,16 @@ import (
 
 // worker is the driver of a program that takes items from a queue. Each item counts as a request.
 type worker struct {
-	env    *env
-	tools  *tools
-	daemon *daemon
-	pickup time.Duration // how long the latest serial item waited in the queue
+	env      *env
+	tools    *tools
+	daemon   *daemon
+	election *election
+	pickup   time.Duration // how long the latest serial item waited in the queue
 }
 
 func newWorker(e *env, t *tools) (driver, modeller) {
 	w := &worker{env: e, tools: t, daemon: &daemon{env: e, launcher: t.launcher}}
+	w.election = &election{env: e, stances: map[*process.Process]stance{}}
 	return w, fixedModel(w.makeModel)
 }
 
@@ -44,6 +47,7 @@ func (w *worker) begin(ctx context.Context, s *story) error {
 	if err := w.daemon.ensureCopies(ctx, s); err != nil {
 		return err
 	}
+	w.election.update()
 	e.traffic.Begin()
 	return nil
 }
@@ -141,7 +145,7 @@ func (w *worker) turn(ctx context.Context, s *story, place scenarios.Message) er
 		return err
 	}
 	e.awaitIdle(ctx, b, second)
-	if endsWithPoll && !w.rivalHasLooked(s, claim) {
+	if endsWithPoll && !w.rivalHasLooked(s, claim) && !w.election.keepsOut(s, b) {
 		s.observed.Missed = b + " did not look for an item while " + a + " was held back"
 	}
 	w.noteTakeover(s)
@@ -202,8 +206,11 @@ func (w *worker) gather(ctx context.Context, s *story) error {
 	claims := holdRepeatsOf(w.daemon.profile().Steps[0].Call)
 	e.traffic.Hold(a, claims)
 	e.traffic.Hold(b, claims)
-	if !e.watch.Await(ctx, 3*e.model.Chance, func() bool { return e.watch.Holds(a) && e.watch.Holds(b) }) {
-		s.observed.Missed = "the copies did not both ask for an item"
+	e.watch.Await(ctx, 3*e.model.Chance, func() bool { return e.watch.Holds(a) && e.watch.Holds(b) })
+	for _, name := range []string{a, b} {
+		if !e.watch.Holds(name) && !w.election.keepsOut(s, name) {
+			s.observed.Missed = "the copies did not both ask for an item"
+		}
 	}
 	if err := w.queue(ctx, s, a); err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 )
 
 func (w *worker) end(ctx context.Context, s *story) error {
+	w.election.mayChange = w.election.mayChange || s.fault() != ""
 	if err := w.daemon.release(ctx, s); err != nil {
 		return err
 	}

@@ -155,8 +155,8 @@ func (t *Tally) unprovedThemes() (names []string) {
 		return nil
 	}
 	for _, theme := range plan.Themes(t.config) {
-		// These stories wait for a call of each copy, which a worker or a scheduler may never send.
-		isOptional := t.rules.findsWork && slices.Contains([]string{plan.Halfway, plan.LateHalfway, plan.Burst}, theme.Name)
+		// Do not require halfway stories of a worker or a scheduler, which may never repeat the call that they wait for.
+		isOptional := t.rules.findsWork && (theme.Name == plan.Halfway || theme.Name == plan.LateHalfway)
 		if !isOptional && t.planned[theme.Name] > 0 && t.covered[theme.Name] == 0 {
 			names = append(names, theme.Name)
 		}

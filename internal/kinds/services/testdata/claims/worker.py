@@ -4,7 +4,12 @@ VARIANT is one of:
   plain        the mark has no condition
   conditional  the mark has one, which is correct
   lucky        like plain, but a new process claims its first job in one statement
+  standby      like plain, but only the elected copy works, which is correct
+  blocked      like standby, but the other copy waits inside the server
+  cleans       like plain: both copies work, and the election only decides who cleans up
+  dozes        like cleans, but the other copy asks for a job only every five minutes
 """
+import math
 import os
 import sys
 import time
@@ -13,6 +18,8 @@ import urllib.parse
 import pymysql
 
 VARIANT = os.environ["VARIANT"]
+# PAUSES has the seconds between the polls of the copy that was not elected.
+PAUSES = {"standby": math.inf, "blocked": math.inf, "cleans": 0, "dozes": 300}
 ME = f"worker-{os.getpid()}"
 url = urllib.parse.urlparse(os.environ["DB"])
 db = pymysql.connect(host=url.hostname, port=url.port, user=url.username, password=url.password, database=url.path[1:], autocommit=True)
@@ -28,9 +35,22 @@ def claim_first(job):
     return cursor.execute("DELETE FROM jobs WHERE id = %s AND worker IS NULL", (job,))
 
 
+def is_elected():
+    cursor.execute("SELECT GET_LOCK('leader', %s)", (3600 if VARIANT == "blocked" else 0,))
+    return cursor.fetchone()[0] == 1
+
+
 def work():
     is_first = VARIANT == "lucky"
+    is_leader = VARIANT not in PAUSES
+    next_poll = math.inf if PAUSES.get(VARIANT) == math.inf else 0
     while True:
+        is_leader = is_leader or is_elected()
+        if not is_leader:
+            if time.monotonic() < next_poll:
+                time.sleep(0.5)
+                continue
+            next_poll = time.monotonic() + PAUSES[VARIANT]
         if not cursor.execute("SELECT id FROM jobs WHERE worker IS NULL ORDER BY id LIMIT 1"):
             time.sleep(0.5)
             continue
