@@ -12,6 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/lockcheck/lockcheck/internal/config/document"
+	"github.com/lockcheck/lockcheck/internal/sys/sourcetree"
 )
 
 // text returns a file of the project in UTF-8 with Unix line ends, or "" if it cannot be read.
@@ -33,36 +34,13 @@ func (p Project) has(file string) bool {
 	return err == nil
 }
 
-var (
-	// foreignFolders hold what package managers and lockcheck write.
-	foreignFolders = []string{"node_modules", "site-packages", "__pycache__", "lockcheck-runs"}
-	// outputFolders hold what compilers write. Below src, these are ordinary names of packages.
-	outputFolders = []string{"target", "build", "dist", "coverage"}
-)
-
-func isForeignFolder(folder string) bool {
-	name := path.Base(folder)
-	isBelowSources := strings.Contains("/"+folder, "/src/")
-	isOutput := slices.Contains(outputFolders, name) && !isBelowSources
-	return isOutput || strings.HasPrefix(name, ".") || slices.Contains(foreignFolders, name)
-}
-
 // sources returns the project's own files whose names match one of the patterns, those nearest to the top first.
-// It does not enter hidden folders.
 func (p Project) sources(patterns ...string) (files []string) {
-	_ = fs.WalkDir(p.Files, ".", func(file string, entry fs.DirEntry, err error) error { // an unreadable folder has no sources
-		if err != nil || file == "." {
-			return nil
-		}
-		if !entry.IsDir() && matchesAny(patterns, entry.Name()) {
+	for file := range sourcetree.Files(p.Files) {
+		if matchesAny(patterns, path.Base(file)) {
 			files = append(files, file)
 		}
-		if entry.IsDir() && isForeignFolder(file) {
-			return fs.SkipDir
-		}
-		return nil
-	})
-	slices.SortStableFunc(files, func(a, b string) int { return strings.Count(a, "/") - strings.Count(b, "/") })
+	}
 	return files
 }
 

@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/lockcheck/lockcheck/internal/sys/sourcetree"
 )
 
 // This file tells the user where a foreign address comes from.
@@ -48,37 +50,30 @@ func variablesWith(mention *regexp.Regexp, env []string) (places []string) {
 	return places
 }
 
-var (
-	settingsFile = regexp.MustCompile(`^\.env|\.(env|ya?ml|properties|json|toml|ini|conf|xml|py|[cm]?[jt]s|rb|go|java|kt|php)$`)
-	// foreignFolder matches the folders that hold none of the project's settings.
-	foreignFolder = regexp.MustCompile(`^(\..+|node_modules|site-packages|vendor|target|build|dist|lockcheck.*)$`)
-)
+var settingsFile = regexp.MustCompile(`^\.env|\.(env|ya?ml|properties|json|toml|ini|conf|xml|py|[cm]?[jt]s|rb|go|java|kt|php)$`)
 
 // linesWith returns FILE:LINE for the first match in each of a project's files, those nearest to the top first.
 func linesWith(mention *regexp.Regexp, dir string) (places []string) {
 	const mostFiles, largest = 5000, 256 << 10
 	project := os.DirFS(dir)
 	read := 0
-	_ = fs.WalkDir(project, ".", func(file string, entry fs.DirEntry, err error) error { // what cannot be read names nothing
-		switch {
-		case read == mostFiles:
-			return fs.SkipAll
-		case err != nil, entry.IsDir() && foreignFolder.MatchString(entry.Name()):
-			return fs.SkipDir
-		case !entry.Type().IsRegular() || !settingsFile.MatchString(entry.Name()):
-			return nil
+	for file := range sourcetree.Files(project) {
+		if !settingsFile.MatchString(filepath.Base(file)) {
+			continue
 		}
 		read++
-		if info, err := entry.Info(); err != nil || info.Size() > largest {
-			return nil
+		if read > mostFiles {
+			break
 		}
-		text, _ := fs.ReadFile(project, file)
+		info, err := fs.Stat(project, file)
+		if err != nil || !info.Mode().IsRegular() || info.Size() > largest {
+			continue
+		}
+		text, _ := fs.ReadFile(project, file) // what cannot be read names nothing
 		if at := mention.FindIndex(text); at != nil {
 			line := 1 + strings.Count(string(text[:at[1]]), "\n")
 			places = append(places, fmt.Sprintf("%s:%d", file, line))
 		}
-		return nil
-	})
-	slices.SortStableFunc(places, func(a, b string) int { return strings.Count(a, "/") - strings.Count(b, "/") })
+	}
 	return places
 }
