@@ -7,10 +7,11 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/lockcheck/lockcheck/internal/sys/guard"
 )
 
 // Socket is a listener, or a connection in any state.
@@ -46,25 +47,12 @@ func OwnedBy(pids []int) []Socket {
 // Inodes returns the inodes of the sockets that some processes have open.
 func Inodes(pids []int) map[string]bool {
 	inodes := map[string]bool{}
-	for _, to := range OpenFiles(pids) {
+	for _, to := range guard.OpenFiles(pids) {
 		if strings.HasPrefix(to, "socket:[") {
 			inodes[strings.Trim(to, "socket:[]")] = true
 		}
 	}
 	return inodes
-}
-
-// OpenFiles returns the paths of the files that some processes have open. A socket is "socket:[INODE]".
-func OpenFiles(pids []int) (paths []string) {
-	for _, pid := range pids {
-		files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid)) // the pattern is valid
-		for _, file := range files {
-			if to, err := os.Readlink(file); err == nil {
-				paths = append(paths, to)
-			}
-		}
-	}
-	return paths
 }
 
 // parseAddress reads an address that the kernel has printed as words of 32 bits in its own byte order.

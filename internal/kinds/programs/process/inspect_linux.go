@@ -28,9 +28,6 @@ func Listeners(pids []int) (addresses []string) {
 	return addresses
 }
 
-// OpenFiles returns the paths of the files that some processes have open.
-func OpenFiles(pids []int) []string { return sockets.OpenFiles(pids) }
-
 // WorkingFolders returns the working folders of some processes.
 func WorkingFolders(pids []int) []string { return readLinks(pids, "cwd") }
 

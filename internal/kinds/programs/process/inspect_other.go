@@ -8,9 +8,6 @@ func RemotePorts([]int) []int { return nil }
 // Listeners finds no addresses on this system.
 func Listeners([]int) []string { return nil }
 
-// OpenFiles sees no files on this system.
-func OpenFiles([]int) []string { return nil }
-
 // HasEnded sees no processes on this system.
 func HasEnded(int) bool { return false }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/lockcheck/lockcheck/internal/kinds/services/explain/callsite"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
+	"github.com/lockcheck/lockcheck/internal/sys/guard"
 	"github.com/lockcheck/lockcheck/internal/sys/sleep"
 )
 
@@ -167,7 +168,7 @@ func hasPort(placeholders program.Values, port int) bool {
 func (*local) review() error { return nil }
 
 func (l *local) writtenDatabases(c *instance) []string {
-	return l.options.Config.WrittenSQLite(l.ready, l.rig.Values[program.Dir], process.OpenFiles(c.Processes()))
+	return l.options.Config.WrittenSQLite(l.ready, l.rig.Values[program.Dir], guard.OpenFiles(c.Processes()))
 }
 
 func (*local) mayBeDatabase(string, servicelog.Calls) bool { return true }

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/lockcheck/lockcheck/internal/kinds/programs/process"
+	"github.com/lockcheck/lockcheck/internal/sys/guard"
 	"github.com/lockcheck/lockcheck/internal/sys/logfile"
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
 )
@@ -61,7 +61,7 @@ func (g *Group) Listen(name, marker string) (output func() string, err error) {
 	}
 	fmt.Fprintln(log, marker)
 	sizes := map[string]int64{}
-	for _, path := range process.OpenFiles(c.Processes()) {
+	for _, path := range guard.OpenFiles(c.Processes()) {
 		if info, err := os.Stat(path); err == nil && filepath.Ext(path) == ".log" && !g.options.Config.Contained() {
 			sizes[path] = info.Size()
 		}
