@@ -48,7 +48,8 @@ func (c clues) linkedTo(other clues) bool {
 	}
 	sharesFailedWrite := c.failsAtWriteOf(other) || other.failsAtWriteOf(c)
 	lackOneRetry := c.lacksRetry() && other.lacksRetry()
-	return c.overlaps(other) || sharesFailedWrite || lackOneRetry || c.isEntangledWith(other)
+	sharesPart := c.overlaps(other) || c.isEntangledWith(other)
+	return sharesPart || sharesFailedWrite || lackOneRetry
 }
 
 // lacksRetry reports whether a finding is only an error after a serialization failure. The server may reject any

@@ -24,8 +24,9 @@ const (
 
 // behaves reports whether a Behaviour applies to a call. All others are intercepted only to be followed.
 func (n notification) behaves() bool {
-	return n.Arch == unix.AUDIT_ARCH_X86_64 &&
-		(slices.Contains(syncCalls, n.Number) || slices.Contains(writeCalls, n.Number) && uint32(n.Args[0]) > lastStandard)
+	syncs := slices.Contains(syncCalls, n.Number)
+	writesFile := slices.Contains(writeCalls, n.Number) && uint32(n.Args[0]) > lastStandard
+	return n.Arch == unix.AUDIT_ARCH_X86_64 && (syncs || writesFile)
 }
 
 // filter returns the BPF program for an option of Control.Kind. It passes the selected calls to us and

@@ -49,7 +49,8 @@ func (c *Control) eachMapped(n notification, do func(t *target, from, to int64) 
 		if _, err := fmt.Sscanf(line, "%x-%x %s %x", &start, &end, new(string), &offset); err != nil {
 			return fmt.Errorf("read the mappings of process %d: %w", n.Thread, err)
 		}
-		from, to := max(start, n.Args[0]), min(end, n.Args[0]+n.Args[1])
+		from := max(start, n.Args[0])
+		to := min(end, n.Args[0]+n.Args[1])
 		if from >= to {
 			continue
 		}

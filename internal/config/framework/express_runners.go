@@ -51,9 +51,9 @@ func (f nodeFile) aimsElsewhere() bool {
 	return nodeSupertest.MatchString(f.text) && slices.ContainsFunc(nodeTargetURL.FindAllStringSubmatch(f.text, -1), isRemote)
 }
 
-// testScripts returns the names that the script of the tests may have, the best first. users are the files with supertest.
-func (n *nodeProject) testScripts(users []string) []string {
-	remote := n.filesWhere(nodeFile.aimsElsewhere)
+// testScripts returns the names that the script of the tests may have, the best first.
+// users are the files with supertest, and remote are those of them that aim at another host.
+func testScripts(users, remote []string) []string {
 	var specific []string
 	general := []string{"test", "tests", "test:ci"}
 	for _, kind := range []string{"e2e", "integration", "int", "api", "functional"} {
@@ -72,7 +72,8 @@ func (n *nodeProject) testScripts(users []string) []string {
 // testCommands returns the commands of the script that runs the tests with supertest.
 func (n *nodeProject) testCommands() (nodeTests, error) {
 	users := n.filesWhere(func(f nodeFile) bool { return nodeSupertest.MatchString(f.text) })
-	if remote := n.filesWhere(nodeFile.aimsElsewhere); remote != nil {
+	remote := n.filesWhere(nodeFile.aimsElsewhere)
+	if remote != nil {
 		if len(remote) == len(users) {
 			return nodeTests{}, fmt.Errorf("nothing was written, because all tests with supertest aim at another host: %s. "+
 				"Let them take their address from process.env.BASE_URL, and run lockcheck init express again", nodeFileList(remote))
@@ -80,7 +81,7 @@ func (n *nodeProject) testCommands() (nodeTests, error) {
 		n.note("These tests aim at another host, and the shim refuses their requests: %s.\n"+
 			"If the field tests runs them, leave them out there.", nodeFileList(remote))
 	}
-	for _, script := range n.testScripts(users) {
+	for _, script := range testScripts(users, remote) {
 		tests := n.testsOf(script)
 		if tests.runners == nil {
 			continue

@@ -36,10 +36,12 @@ func (c nodeCommand) isSafeSetup() bool {
 	runsInNode := slices.Contains(nodeMigrators, c.program()) || slices.Contains(nodeInterpreters, c.program())
 	hasAddress := strings.Contains(c.text(), "://")
 	isComplete := len(c.words) > 1 && !c.isPartial
-	isOtherTask := nodeOtherTask.MatchString(c.text()) || nodeOtherTask.MatchString(c.script) || slices.Contains(c.words, "create")
+	namesOtherTask := nodeOtherTask.MatchString(c.text()) || nodeOtherTask.MatchString(c.script)
+	isOtherTask := namesOtherTask || slices.Contains(c.words, "create")
 	isSetup := isComplete && c.preparesData() && !isOtherTask
 	staysInProject := filepath.IsLocal(path.Clean(c.folder))
-	return isSetup && runsInNode && !hasAddress && staysInProject
+	isGuarded := runsInNode && !hasAddress && staysInProject
+	return isSetup && isGuarded
 }
 
 func (c nodeCommand) seeds() bool { return nodeSeeds.MatchString(c.text()) }

@@ -26,7 +26,7 @@ var (
 // Tests returns the command that runs the tests with the shim.
 func (g pythonGateway) Tests() string { return "python3 -m pytest -p " + g.shim }
 
-// starter returns the shim, and lockcheck.yaml unless the project has that file.
+// starter returns the files that init writes: the shim, and a lockcheck.yaml if the project has none yet.
 func (g pythonGateway) starter(p Project) (starter.Starter, error) {
 	shim, errShim := pythonFiles.ReadFile("python/" + g.shim + ".py")
 	s := starter.Starter{Edit: settings.FileName, Needs: []string{"python3"}, Files: []starter.File{
@@ -40,7 +40,7 @@ func (g pythonGateway) starter(p Project) (starter.Starter, error) {
 	description, errDescription := render(string(template), g)
 	s.Files = append(s.Files, starter.File{Path: settings.FileName, Purpose: "says how to start the application and its tests", Text: description})
 	s.Notes = []string{
-		fmt.Sprintf("%s has the usual names. Check its fields setup, program and env.", settings.FileName),
+		fmt.Sprintf("%s only guesses your commands and variables. Check its fields setup, program and env.", settings.FileName),
 		"The tests must use the database of the copies, and commit what they write. A mock in their process does not reach a copy.",
 	}
 	return s, errors.Join(errShim, errTemplate, errDescription)

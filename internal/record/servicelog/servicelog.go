@@ -89,7 +89,8 @@ func (a Answer) String() string {
 	if len(shown) == 0 {
 		shown = fields
 	}
-	if shown = shown[:min(len(shown), most)]; len(shown) < len(fields) {
+	shown = shown[:min(len(shown), most)]
+	if len(shown) < len(fields) {
 		fields = append(shown, Varies)
 	}
 	return strings.TrimSpace(a.Status + " " + strings.Join(fields, " "))

@@ -48,8 +48,9 @@ type Fence struct {
 	breach error
 }
 
-// Raise returns a fence. Call it before the test starts any server. The returned context ends when a program goes for a
-// database or a cache that is not the test's. The caller must call Close.
+// Raise returns a new fence, which the caller must close. The fence treats each server that listens now as foreign, so call
+// Raise before the test starts its servers. With Options.Enforce, a connection to a foreign database or cache cancels the
+// returned context.
 func Raise(ctx context.Context, o Options) (*Fence, context.Context) {
 	f := &Fence{options: o, world: lookAround(o.Allowed), seen: map[destination]bool{}}
 	f.closing, f.close = context.WithCancel(context.Background())
@@ -57,7 +58,7 @@ func Raise(ctx context.Context, o Options) (*Fence, context.Context) {
 	return f, ctx
 }
 
-// Close ends the fence. It returns a note for each foreign address that a program went for, and why the fence has
+// Close ends the fence. It returns a note for each foreign address that a program has tried, and why the fence has
 // stopped the test, or nil.
 func (f *Fence) Close() (notes []string, breach error) {
 	f.close()
@@ -133,6 +134,7 @@ func (f *Fence) judge(s Subject, to destination, a attempt) verdict {
 		return allow
 	}
 	event := fmt.Sprintf("%s %s to %s, which lockcheck did not start", s.Name, a, server.at(to))
+	// A second program must not see its refusal before the test has been stopped, so it waits here for the advice.
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if server.keepsData && f.options.Enforce {

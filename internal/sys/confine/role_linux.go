@@ -53,7 +53,8 @@ func become(args []string) error {
 	if _, _, err := fence.WriteMsgUnix([]byte(message), rights, nil); err != nil {
 		return err
 	}
-	_, _ = io.Copy(io.Discard, fence) // the fence has the message when it closes the connection
+	// Wait until the fence has read the message. The fence then closes the connection.
+	_, _ = io.Copy(io.Discard, fence)
 	return syscall.Exec(path, command, os.Environ())
 }
 

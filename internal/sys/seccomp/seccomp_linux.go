@@ -30,7 +30,7 @@ type response struct {
 	flags uint32
 }
 
-// Listener returns the listener that the control message of a Unix socket has passed. The caller must close it.
+// Listener extracts a filter's listener from the control message of a Unix socket. The caller must close it.
 func Listener(control []byte) (*os.File, error) {
 	messages, err := unix.ParseSocketControlMessage(control)
 	if err != nil || len(messages) != 1 {
@@ -40,7 +40,7 @@ func Listener(control []byte) (*os.File, error) {
 	if err != nil || len(fds) != 1 {
 		return nil, fmt.Errorf("receive the descriptor: got %d descriptors: %w", len(fds), err)
 	}
-	// Non-blocking, so that Go's poller waits, and Close ends the wait.
+	// Go polls only a non-blocking file, and only then can Close interrupt a wait for the next call.
 	if err := unix.SetNonblock(fds[0], true); err != nil {
 		return nil, errors.Join(err, unix.Close(fds[0]))
 	}

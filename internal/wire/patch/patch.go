@@ -91,6 +91,13 @@ func (p *Patcher) Apply(rules []Rule) {
 	p.epoch++
 }
 
+// HasRules reports whether any rule applies now.
+func (p *Patcher) HasRules() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.rules) > 0
+}
+
 // Remove ends the rules, and rolls back the transactions that they have left open. It waits for that until ctx ends.
 func (p *Patcher) Remove(ctx context.Context) Report {
 	p.mu.Lock()

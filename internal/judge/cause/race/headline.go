@@ -50,7 +50,8 @@ func (e *evidence) headline(p *checker.Property, c *cause) (anomaly, text string
 // serverError names the error with which a server has made a request or a worker fail, such as "Unique violation", or returns "".
 func (e *evidence) serverError() string {
 	f := e.Failure()
-	if e.Kind == servicelog.Job || f == nil || f.Rejected == nil || f.Rejected.ServerError() == "" {
+	wasRejected := f != nil && f.Rejected != nil
+	if e.Kind == servicelog.Job || !wasRejected || f.Rejected.ServerError() == "" {
 		return ""
 	}
 	name := string(f.Rejected.ServerError())

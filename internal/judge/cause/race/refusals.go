@@ -89,8 +89,10 @@ func blameEarlyCommit(e *evidence) *cause {
 	}
 	early := e.own.Before(rejected).With(servicelog.Writes).Where(func(c *call) bool {
 		end := e.own.End(c)
-		isCommitted := end.Role == servicelog.Commits || end == c && !c.InTransaction
-		return c.Server == rejected.Server && e.differences[0].IsWrittenBy(c) && isCommitted && end.Sent < rejected.Sent
+		commitsItself := end == c && !c.InTransaction
+		isCommitted := end.Role == servicelog.Commits || commitsItself
+		writesDifference := c.Server == rejected.Server && e.differences[0].IsWrittenBy(c)
+		return writesDifference && isCommitted && end.Sent < rejected.Sent
 	}).First()
 	if early == nil {
 		return nil

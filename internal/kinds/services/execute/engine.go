@@ -21,10 +21,10 @@ type engine struct {
 	modeller modeller
 	open     func(context.Context) error // prepares the owners
 
-	started     bool
-	modelLost   bool
-	traces      map[callOrigin]string // see locator.outputOf
-	tracerTries map[string]int        // of locator.preloadTracer, by sender
+	started   bool
+	modelLost bool
+	traces    map[callOrigin]string  // see locator.outputOf
+	tracers   map[string]tracerState // by sender
 }
 
 // tools has the parts that all drivers share. Each part uses only those above it.
@@ -47,7 +47,7 @@ func newEngine(e *env, open func(context.Context) error) *engine {
 	t.client = &client{env: e, launcher: t.launcher, backlog: t.backlog}
 	t.restorer = &restorer{env: e, launcher: t.launcher, backlog: t.backlog}
 	t.serial = &serialRunner{env: e, launcher: t.launcher, backlog: t.backlog, client: t.client, restorer: t.restorer}
-	n := &engine{env: e, tools: t, open: open, traces: map[callOrigin]string{}, tracerTries: map[string]int{}}
+	n := &engine{env: e, tools: t, open: open, traces: map[callOrigin]string{}, tracers: map[string]tracerState{}}
 	n.driver, n.modeller = e.rules.newDriver(e, t)
 	return n
 }

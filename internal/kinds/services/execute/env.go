@@ -45,7 +45,6 @@ type env struct {
 	facts      learn.Copies // collected for completeModel
 	tests      Period
 	tainted    bool                   // the servers have state that no restore removes, so the next story needs new servers
-	isRepaired bool                   // a repair is in place
 	onSnapshot func(servicelog.Calls) // gets the calls of each snapshot; may be nil
 }
 

@@ -100,7 +100,7 @@ func (l *locator) outputOf(request string, c Blamed, fail func(*story) (string, 
 	output, err := l.runUnjudged(fail)
 	isNodeStatement := l.sawNode && c.IsSQL()
 	needsTracer := err == nil && isNodeStatement && !l.checkout.NamesCaller(output)
-	if needsTracer && l.tracerTries[c.sender()] < mostTracerTries {
+	if needsTracer && l.tracers[c.sender()].isWorthATry() {
 		var traced string
 		traced, err = l.preloadTracer(c.sender(), fail)
 		output = cmp.Or(traced, output)
@@ -111,23 +111,30 @@ func (l *locator) outputOf(request string, c Blamed, fail func(*story) (string, 
 	return output
 }
 
-// mostTracerTries limits the restarts for a program that does not work with the tracer. One try is too few, because the
+// tracerState says how the tries of locator.preloadTracer have ended for one sender.
+type tracerState struct {
+	tries    int
+	isLoaded bool
+}
+
+// isWorthATry limits the restarts for a program that does not work with the tracer. One try is too few, because the
 // program may swallow the error of that one call.
-const mostTracerTries = 3
+func (t tracerState) isWorthATry() bool {
+	const mostTries = 3
+	return !t.isLoaded && t.tries < mostTries
+}
 
 // preloadTracer restarts a sender with callsite.NodeTracer, and repeats a run. The copies keep the tracer if the program
 // reports the failed call, which proves that it works with the tracer. That call need not have a caller: a COMMIT has none.
 func (l *locator) preloadTracer(sender string, fail func(*story) (string, error)) (output string, err error) {
-	l.tracerTries[sender]++
 	l.group.SetNodeOptions(sender, callsite.NodeTracer())
 	if err = l.env.copies.Stop(sender); err == nil {
 		output, err = l.runUnjudged(fail)
 	}
 	if output == "" {
 		l.group.SetNodeOptions(sender, "")
-	} else {
-		l.tracerTries[sender] = mostTracerTries
 	}
+	l.tracers[sender] = tracerState{tries: l.tracers[sender].tries + 1, isLoaded: output != ""}
 	return output, err
 }
 
@@ -209,7 +216,8 @@ func awaitStackTrace(ctx context.Context, s *story, name string, output func() s
 	e := s.env
 	patience := 750 * time.Millisecond
 	isHandled := len(s.attempts) > 0 && s.last().hasEnded() && s.last().succeeded()
-	mayLogLater := e.rules.findsWork || e.model.Late.Lingers || e.config.Contained() || servicelog.IsCompanion(name)
+	worksAfterAnswer := e.rules.findsWork || e.model.Late.Lingers || servicelog.IsCompanion(name)
+	mayLogLater := worksAfterAnswer || e.config.Contained()
 	if isHandled && !mayLogLater {
 		patience = 5 * moment // the handler has caught the error, and has had its turn to log it
 	}

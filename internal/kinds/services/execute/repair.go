@@ -77,9 +77,7 @@ func (n *engine) withRepair(ctx context.Context, repair race.Repair, work func()
 		defer n.dropIndex(context.WithoutCancel(ctx), drop)
 	}
 	e.traffic.Patcher.Apply(repair.Rules)
-	e.isRepaired = repair.Rules != nil
 	err = work()
-	e.isRepaired = false
 	patient, cancel := context.WithTimeout(ctx, patienceWithPatch)
 	defer cancel()
 	report := e.traffic.Patcher.Remove(patient)
@@ -96,7 +94,8 @@ func (e *env) awaitAnswers(ctx context.Context, limit time.Duration, hasAnswers 
 	for _, r := range e.model.Requests {
 		span += 2 * r.Pause
 	}
-	e.watch.Await(ctx, limit, func() bool { return hasAnswers() || (e.isRepaired && e.watch.IsDeadlocked(ctx, span)) })
+	isRepairDeadlocked := func() bool { return e.traffic.Patcher.HasRules() && e.watch.IsDeadlocked(ctx, span) }
+	e.watch.Await(ctx, limit, func() bool { return hasAnswers() || isRepairDeadlocked() })
 	return hasAnswers()
 }
 

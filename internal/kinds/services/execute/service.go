@@ -229,8 +229,11 @@ func (d *service) confirmModel(ctx context.Context, s *story) error {
 			return err
 		}
 	}
-	s.updateLog()
-	if savesTime && !s.log.Explained() {
+	if !savesTime {
+		return nil
+	}
+	s.updateLog() // the new serial runs may explain the story
+	if !s.log.Explained() {
 		d.confirmed[harmKey(s)] = true
 	}
 	return nil

@@ -139,8 +139,8 @@ func (e *Explainer) FindWindow(ctx context.Context, f Finding, prober Prober) {
 	}
 }
 
-// isHarmlessOnTwoCopies plays the finding's story with its rival on B, unless that very story has been played.
-// A story that the plan takes for equivalent is no evidence.
+// isHarmlessOnTwoCopies reports whether the finding's harm goes away if the rival request runs on B instead of A.
+// It plays that story if the search has not done so, even if the plan has skipped the story as equivalent to another.
 func (e *Explainer) isHarmlessOnTwoCopies(ctx context.Context, f Finding, prober Prober) bool {
 	calls, offset := e.plan.CallsAroundHold(f.Story)
 	twin, ok := e.plan.Overtaking(f.Story.Pair, calls[f.Story.Step-offset].Place())

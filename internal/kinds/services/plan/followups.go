@@ -128,8 +128,9 @@ func (p *Plan) isWorthHolding(rival learn.Profile, c *servicelog.Call) bool {
 		return true
 	}
 	// Hold a worker or a scheduler only at the writes of its work, because each story takes seconds.
-	isWrite := (changes(c) || c.Does.Any(fact.Writes) && c.Role == "") && !c.Polled && !isPreamble(c)
-	return isWrite && rival.Has(c)
+	writesQueue := c.Does.Any(fact.Writes) && c.Role == ""
+	isWork := !c.Polled && !isPreamble(c) && rival.Has(c)
+	return isWork && (changes(c) || writesQueue)
 }
 
 // mayCollide reports whether both writes may contain a check, as in INSERT … WHERE NOT EXISTS. Overlapping checks can both pass.

@@ -83,13 +83,15 @@ func termsOfComparison(t []token) []string {
 		column, value = value, column
 	}
 	term := operandBefore(column)
-	comparesColumns := beginsWithColumn(value) || len(value) == 1 && isName(value[0])
+	isBareName := len(value) == 1 && isName(value[0])
+	comparesColumns := isBareName || beginsWithColumn(value)
 	if term == "" || comparesColumns || slices.ContainsFunc(column, isLoosening) {
 		return []string{fact.Further}
 	}
 	// A flag and a list choose some rows of the table. They are no part of a key.
 	isFlag := truths.Find(value[0].text) != ""
-	isList := value[0].is("ANY") || t[at].is("IN") && slices.ContainsFunc(value, func(x token) bool { return x.is(",") })
+	hasComma := slices.ContainsFunc(value, func(x token) bool { return x.is(",") })
+	isList := value[0].is("ANY") || (t[at].is("IN") && hasComma)
 	if isFlag || isList || slices.ContainsFunc(value, isLoosening) {
 		return []string{term, fact.Further}
 	}

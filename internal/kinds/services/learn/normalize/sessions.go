@@ -42,12 +42,14 @@ var sessionPresets = sync.OnceValue(func() (all []sessionPreset) {
 	return all
 })
 
-// isSignedEachSecond reports whether equal sessions have equal values in a column only if they are saved in the same second.
-// On a slow machine, no serial run shows that such a value may repeat.
-func isSignedEachSecond(at column) bool {
-	return slices.ContainsFunc(sessionPresets(), func(p sessionPreset) bool {
-		return p.Signed != "" && at == column{table: p.Table, name: p.Signed}
-	})
+// signedSessionColumns returns the columns in which frameworks sign a session together with the current second.
+func signedSessionColumns() (signed []column) {
+	for _, p := range sessionPresets() {
+		if p.Signed != "" {
+			signed = append(signed, column{table: p.Table, name: p.Signed})
+		}
+	}
+	return signed
 }
 
 // shortestID is the length from which an id is too long to guess, or to occur in another text by chance.

@@ -73,9 +73,10 @@ func (g *generated) occurrencesIn(s State) occurrences {
 // findUsages derives the usage of each spot from the pairs.
 func (g *generated) findUsages() {
 	g.symbols = map[spot]*usage{}
-	var clocked []column
+	// Two values in a clocked column are equal if they are made in the same second, which slow serial runs never show.
+	clocked := signedSessionColumns()
 	for _, p := range g.pairs {
-		clocked = append(clocked, clockedColumns(p.runs[0])...)
+		clocked = append(clocked, webTokenColumns(p.runs[0])...)
 		first := g.occurrencesIn(p.runs[0])
 		second := g.occurrencesIn(p.runs[1])
 		g.learnRun(p.runs[0], first)
@@ -89,7 +90,7 @@ func (g *generated) findUsages() {
 		// Symbols that both recur and change come from a small set, as the names of copies do.
 		// Recurring alone proves nothing: a restored counter hands out the same numbers in every run.
 		isFromSmallSet := u.recurs && u.changes
-		if isFromSmallSet || isSignedEachSecond(at.column) || slices.Contains(clocked, at.column) {
+		if isFromSmallSet || slices.Contains(clocked, at.column) {
 			u.unique = false
 		}
 	}

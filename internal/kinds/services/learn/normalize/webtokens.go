@@ -8,9 +8,8 @@ import (
 	"github.com/lockcheck/lockcheck/internal/sys/secret"
 )
 
-// clockedColumns returns the columns in which two web tokens of s differ in nothing but their times.
-// Such tokens are equal if they are issued in the same second, which slow serial runs never show.
-func clockedColumns(s State) (clocked []column) {
+// webTokenColumns returns the columns in which two web tokens of s differ in nothing but their times.
+func webTokenColumns(s State) (clocked []column) {
 	type token struct {
 		column
 		claims string
