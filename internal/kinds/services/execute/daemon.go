@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockcheck/lockcheck/internal/kinds/services/execute/traffic"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/learn"
 	"github.com/lockcheck/lockcheck/internal/kinds/services/plan/move"
 	"github.com/lockcheck/lockcheck/internal/record/servicelog"
@@ -82,40 +81,6 @@ func (d *daemon) ensureCopies(ctx context.Context, s *story) error {
 func (d *daemon) swap() {
 	d.env.traffic.Swap()
 	d.env.copies.Swap()
-}
-
-// holdFirst calls offerWork, and holds back the first copy that reaches place. That copy is A from then on.
-// The other copy is held back at the message of the story's Turn, if that move has one.
-func (d *daemon) holdFirst(ctx context.Context, s *story, place scenarios.Message, offerWork func() error) error {
-	e := d.env
-	if place == (scenarios.Message{}) {
-		return offerWork()
-	}
-	isFirstHold := holdAt(place)
-	isSecondHold := holdAt(s.findMove(move.Turn).At.Message())
-	var first *traffic.Call // only rules use this variable, and the traffic calls one rule at a time
-	rule := func(c *traffic.Call, reply bool) bool {
-		if first == nil && isFirstHold(c, reply) {
-			first = c
-			return true
-		}
-		return first != nil && c.Copy != first.Copy && isSecondHold(c, reply)
-	}
-	e.traffic.Hold(a, rule)
-	e.traffic.Hold(b, rule)
-	if err := offerWork(); err != nil {
-		return err
-	}
-	cameFirst := func(name string) bool {
-		return e.watch.Holds(name) && len(e.traffic.Sent(name, func(c *traffic.Call, _ bool) bool { return c == first })) > 0
-	}
-	limit := d.patience(s.pace) + min(3*d.profile().Took, e.config.Timeout)
-	if !e.watch.Await(ctx, limit, func() bool { return cameFirst(a) || cameFirst(b) }) {
-		s.observed.Missed = "no copy sent " + place.Command
-	} else if cameFirst(b) {
-		d.swap()
-	}
-	return nil
 }
 
 // addWork adds an item or a tick to a story. It counts as a request that has succeeded at once.

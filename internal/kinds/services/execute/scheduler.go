@@ -56,7 +56,7 @@ func (d *scheduler) move(ctx context.Context, s *story, m scenarios.Move) (made 
 		if err := s.faults.prepareOutage(ctx); err != nil {
 			return true, err
 		}
-		return true, d.daemon.holdFirst(ctx, s, m.At.Message(), func() error {
+		return true, d.daemon.holdFirst(ctx, s, m.At.Message(), nil, func() error {
 			d.daemon.addWork(s, a)
 			return nil
 		})

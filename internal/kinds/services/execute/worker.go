@@ -81,8 +81,12 @@ func (w *worker) queue(ctx context.Context, s *story, name string) error {
 
 func (w *worker) queueFirst(ctx context.Context, s *story, place scenarios.Message) error {
 	e := w.env
+	var poll *servicelog.Call
+	if claim := w.daemon.profile().Steps[0].Call; claim.Polled && !claim.Waited() {
+		poll = claim
+	}
 	if s.faults.outage == nil {
-		return w.daemon.holdFirst(ctx, s, place, func() error { return w.queue(ctx, s, a) })
+		return w.daemon.holdFirst(ctx, s, place, poll, func() error { return w.queue(ctx, s, a) })
 	}
 	// The replica must get the item but not the claim, so both copies wait until the replica lags.
 	e.traffic.Hold(a, holdEveryCall)
@@ -93,7 +97,7 @@ func (w *worker) queueFirst(ctx context.Context, s *story, place scenarios.Messa
 	if err := s.faults.prepareOutage(ctx); err != nil {
 		return err
 	}
-	return w.daemon.holdFirst(ctx, s, place, func() error {
+	return w.daemon.holdFirst(ctx, s, place, poll, func() error {
 		e.traffic.Reconsider()
 		return nil
 	})
