@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+
+	"golang.org/x/sys/unix"
 )
 
 // This file follows asynchronous I/O, or says that it cannot.
@@ -71,14 +73,31 @@ var (
 	errHiddenRing = errors.New("it uses io_uring, and the kernel does not show for what: turn that off in the server")
 )
 
+// ringFlags returns the flags of an io_uring_setup.
+func ringFlags(n notification) (uint32, error) {
+	params, err := peek[struct{ _, _, flags uint32 }](n, n.Args[1], 1)
+	return params[0].flags, err
+}
+
 // checkRingSetup returns an error for a ring whose requests need no system call.
 func checkRingSetup(n notification) error {
 	const polledByKernel = 1 << 1 // IORING_SETUP_SQPOLL
-	params, err := peek[struct{ _, _, flags uint32 }](n, n.Args[1], 1)
-	if err == nil && params[0].flags&polledByKernel != 0 {
+	flags, err := ringFlags(n)
+	if err == nil && flags&polledByKernel != 0 {
 		return errHiddenRing
 	}
 	return err
+}
+
+// asksForUnlistedRing reports whether a call sets up a ring whose requests /proc does not list. Linux rejects such a
+// call before 6.6, so libraries have a fallback: liburing asks for an ordinary ring, and libuv goes without one.
+func asksForUnlistedRing(n notification) bool {
+	const withoutIndexes = 1 << 16 // IORING_SETUP_NO_SQARRAY
+	if n.Arch != unix.AUDIT_ARCH_X86_64 || n.Number != unix.SYS_IO_URING_SETUP {
+		return false
+	}
+	flags, err := ringFlags(n)
+	return err == nil && flags&withoutIndexes != 0
 }
 
 // checkRing returns an error unless all the requests that io_uring_enter submits are harmless.

@@ -220,6 +220,10 @@ type notification seccomp.Call
 
 // handle decides how to answer a call.
 func (c *Control) handle(f *os.File, n notification) {
+	if c.options.Data != "" && asksForUnlistedRing(n) {
+		seccomp.Answer(f, n.ID, unix.EINVAL)
+		return
+	}
 	if !n.behaves() {
 		c.follow(n)
 		seccomp.Answer(f, n.ID, 0)

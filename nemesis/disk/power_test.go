@@ -111,6 +111,12 @@ var writers = []struct {
 	{"io_submit writes", 0, func(f *os.File) error { return submit(f, opWrite, "new") }, old, 3},
 	{"io_submit syncs", 0, func(f *os.File) error { return errors.Join(put(f, "n"), submit(f, opSync, "")) }, "n" + old[1:], 0},
 	{"io_uring does nothing to files", 0, func(f *os.File) error { return errors.Join(put(f, "n"), ring(f, 0, ringNothing)) }, old, 1},
+	{"io_uring without indexes is refused", 0, func(f *os.File) error {
+		if err := ring(f, ringWithoutIndexes, ringSync); !errors.Is(err, unix.EINVAL) {
+			return errors.Join(errors.New("want EINVAL"), err)
+		}
+		return put(f, "n")
+	}, old, 1},
 }
 
 // hiders change "data/f" in ways that cannot be followed. why is a part of the error.
@@ -181,8 +187,8 @@ func submit(f *os.File, opcode uint16, text string) error {
 	}
 }
 
-// Opcodes and a flag of io_uring.
-const ringNothing, ringSync, ringPolled = 0, 3, 2
+// Opcodes and flags of io_uring.
+const ringNothing, ringSync, ringPolled, ringWithoutIndexes = 0, 3, 2, 1 << 16
 
 // ring submits one request with io_uring.
 func ring(f *os.File, flags uint32, opcode byte) error {
