@@ -52,7 +52,7 @@ func (f nodeFile) aimsElsewhere() bool {
 }
 
 // testScripts returns the names that the script of the tests may have, the best first.
-// users are the files with supertest, and remote are those of them that aim at another host.
+// users has the files that use supertest. remote has those that send their requests to another host.
 func testScripts(users, remote []string) []string {
 	var specific []string
 	general := []string{"test", "tests", "test:ci"}

@@ -53,7 +53,7 @@ func become(args []string) error {
 	if _, _, err := fence.WriteMsgUnix([]byte(message), rights, nil); err != nil {
 		return err
 	}
-	// Wait until the fence has read the message. The fence then closes the connection.
+	// Wait for the fence to close the connection, which shows that the fence has read the message.
 	_, _ = io.Copy(io.Discard, fence)
 	return syscall.Exec(path, command, os.Environ())
 }

@@ -30,7 +30,7 @@ type response struct {
 	flags uint32
 }
 
-// Listener extracts a filter's listener from the control message of a Unix socket. The caller must close it.
+// Listener extracts a filter's listener from the control message of a Unix socket. The caller must close the listener.
 func Listener(control []byte) (*os.File, error) {
 	messages, err := unix.ParseSocketControlMessage(control)
 	if err != nil || len(messages) != 1 {

@@ -12,7 +12,7 @@ import (
 
 // holdFirst calls offerWork, and holds back the first copy that reaches place. That copy is A from then on.
 // The other copy is held back at the message of the story's Turn, if that move has one.
-// Until then, the copies take turns with the call poll, which may be nil.
+// poll is the call that asks for an item. Unless it is nil, the copies take turns with that call until one reaches place.
 func (d *daemon) holdFirst(ctx context.Context, s *story, place scenarios.Message, poll *servicelog.Call, offerWork func() error) error {
 	e := d.env
 	if place == (scenarios.Message{}) {
@@ -32,7 +32,7 @@ func (d *daemon) holdFirst(ctx context.Context, s *story, place scenarios.Messag
 	}
 	limit := d.patience(s.pace) + min(3*d.profile().Took, e.config.Timeout)
 	isReached := e.watch.Await(ctx, limit, func() bool {
-		e.traffic.Reconsider() // a poll may have had to wait for one that has found nothing
+		e.traffic.Reconsider() // let a waiting poll go on if the other copy's poll has found nothing
 		return cameFirst(a) || cameFirst(b)
 	})
 	if !isReached {
@@ -43,11 +43,12 @@ func (d *daemon) holdFirst(ctx context.Context, s *story, place scenarios.Messag
 	return nil
 }
 
-// firstHold decides which calls wait during holdFirst. Only rules use its calls, and the traffic runs one rule at a time.
+// firstHold decides which calls wait during holdFirst.
+// The fields first and latestPoll need no lock: only rules use them, and the traffic runs one rule at a time.
 type firstHold struct {
 	isFirst, isSecond traffic.Rule
 	poll              *servicelog.Call
-	isOver            atomic.Bool // the polls need no longer take turns
+	isOver            atomic.Bool // holdFirst has returned, so no poll has to wait
 
 	first      *traffic.Call // the call that is held back for the story
 	latestPoll *traffic.Call // the latest poll that has passed

@@ -16,7 +16,7 @@ func TestTheWaitForAStackTraceIsShortOnlyAfterASuccess(t *testing.T) {
 		want    string
 	}{
 		"a handler logs the error that it has caught": {outcome: servicelog.Done, delay: 3 * moment, want: trace},
-		"a handler has logged nothing by its answer":  {outcome: servicelog.Done, delay: second / 2},
+		"a log long after a success is not awaited":   {outcome: servicelog.Done, delay: second / 2},
 		"work after the answer logs the error":        {outcome: servicelog.Done, lingers: true, delay: second / 2, want: trace},
 		"a failed request logs the error late":        {outcome: servicelog.Unknown, delay: second / 2, want: trace},
 	} {
@@ -61,7 +61,7 @@ func TestAnApplicationConfirmsEachHarmOnce(t *testing.T) {
 		driver.confirmed = map[string]bool{}
 		first := restores()
 		if again := restores(); again >= first {
-			t.Errorf("the first story restores the data %d times, and its repeat %d times", first, again)
+			t.Errorf("the repeated story restores the data %d times, want fewer than the first story's %d", again, first)
 		}
 		driver.confirmed = map[string]bool{harmKey(&story{log: &servicelog.Log{}}): true}
 		if afterOtherHarm := restores(); afterOtherHarm != first {

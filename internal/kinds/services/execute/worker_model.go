@@ -37,7 +37,8 @@ func (w *worker) makeModel(ctx context.Context) error {
 
 const itemTitle = "an item is queued"
 
-// learnItems traces one item, and then runs two more on the other copy. The trace waits at least patience for a further call.
+// learnItems traces one item, and then runs two more on the other copy.
+// The trace ends only after the worker has been silent for patience, or for longer if the model asks for that.
 func (w *worker) learnItems(ctx context.Context, patience time.Duration) error {
 	if err := w.watchIdle(ctx); err != nil {
 		return err

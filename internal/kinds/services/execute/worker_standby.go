@@ -12,7 +12,7 @@ type stance int
 
 const (
 	undecided stance = iota
-	standsBy         // a server has refused the process a lock, or lets it wait
+	standsBy         // the process was refused a lock, or waits inside a server
 	asks             // the process has asked for an item
 )
 
@@ -55,7 +55,7 @@ func isKeptOut(c *servicelog.Call) bool {
 	return false
 }
 
-// keepsOut reports whether the named copy is a standby. The story then gets a note for the user.
+// keepsOut reports whether the named copy is a standby. If so, it adds a note for the user to the story.
 func (el *election) keepsOut(s *story, name string) bool {
 	el.update()
 	if el.stances[el.env.inspector.Process(name)] != standsBy {

@@ -14,7 +14,7 @@ type itemTracer struct {
 	env      *env
 	item     learn.FirstItem
 	previous normalize.State // the data at the previous stop
-	patience time.Duration   // the shortest silence that ends the trace
+	patience time.Duration   // the worker must be silent for at least this long before the trace ends
 }
 
 func (t *itemTracer) run(ctx context.Context) (err error) {

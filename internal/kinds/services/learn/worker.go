@@ -55,7 +55,7 @@ func (w *Worker) SilenceAfter(sofar FirstItem) time.Duration {
 		trial.LearnLocks([]normalize.State{sofar.With(changes...)}, sofar.State)
 	}
 	queue := trial.LearnQueue(item)
-	if !trial.HasEffect(item) || w.owesPoll(sofar.Calls) {
+	if !trial.HasEffect(item) || owesPoll(sofar.Calls) {
 		return min(w.config.Timeout/4, 10*LongSecond)
 	}
 	leftQueueEarly := slices.ContainsFunc(item.During, func(state normalize.Changes) bool {
@@ -68,7 +68,7 @@ func (w *Worker) SilenceAfter(sofar FirstItem) time.Duration {
 }
 
 // owesPoll reports whether a poll has brought the item, and no such poll has followed. calls must include the background.
-func (w *Worker) owesPoll(calls servicelog.Calls) bool {
+func owesPoll(calls servicelog.Calls) bool {
 	claim := calls.Where(func(c *servicelog.Call) bool { return c.Polled }).First()
 	return claim != nil && !slices.ContainsFunc(calls.After(claim), claim.Repeats)
 }
